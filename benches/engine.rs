@@ -66,14 +66,14 @@ fn cpu_time(since: Instant) -> Duration {
 }
 
 /// Returns the resident memory in bytes.
-fn resident() -> u64 {
+fn resident_bytes() -> u64 {
     let text = std::fs::read_to_string("/proc/self/statm").unwrap_or_default();
     text.split(' ').nth(1).and_then(|p| p.parse::<u64>().ok()).unwrap_or(0) * 4096
 }
 
 /// Parses an option for profiling: `--nodes 6,100` runs only the table, with these sizes.
 /// `--masters 1` selects a row of the sentinels' table. `--seconds 1000` sets the simulated time.
-fn numbers(flag: &str) -> Option<Vec<u64>> {
+fn option_numbers(flag: &str) -> Option<Vec<u64>> {
     let mut args = std::env::args().skip_while(|a| a != flag).skip(1);
     Some(args.next()?.split(',').filter_map(|n| n.parse().ok()).collect())
 }
@@ -309,7 +309,7 @@ fn sentinels() {
 }
 
 /// Plans masters with `replicas` replicas each, and sentinels that monitor all of them.
-fn watched(masters: u32, replicas: u32, sentinels: u32) -> Arc<Plan> {
+fn sentinel_plan(masters: u32, replicas: u32, sentinels: u32) -> Arc<Plan> {
     let mut plan = (*plan(2, 15000)).clone();
     let first = plan.nodes[0].clone();
     let ip = |net: u8, i: u32| Ipv4Addr::new(10, net, (i / 250) as u8, (i % 250 + 1) as u8);

@@ -66,7 +66,7 @@ const MOMENTS: u64 = 8;
 const ROUNDS: usize = 7;
 
 /// The median and the longest of the pictures of a panel at a size, each at its shortest.
-fn pictures_of(m: &mut Model, size: (u16, u16)) -> (Duration, Duration) {
+fn frame_times(m: &mut Model, size: (u16, u16)) -> (Duration, Duration) {
     m.size = size;
     let mut terminal =
         Terminal::new(TestBackend::new(size.0, size.1)).expect("a terminal in memory");
@@ -92,7 +92,7 @@ fn pictures_of(m: &mut Model, size: (u16, u16)) -> (Duration, Duration) {
 
 /// How long it takes until the packets around a moment are known, after everything else is: median
 /// and longest. The screen is drawn meanwhile.
-fn searches(m: &mut Model) -> (Duration, Duration) {
+fn packet_search_times(m: &mut Model) -> (Duration, Duration) {
     let from = m.timeline().formed_at().expect("formed");
     let span = m.end().0;
     let mut times: Vec<Duration> = Vec::new();
@@ -117,7 +117,7 @@ fn ms(d: Duration) -> String {
 }
 
 /// A row for each panel: median and longest at each size.
-fn pictures(name: &str, scenario: &Scenario, floor: Duration) -> bool {
+fn check_frames(name: &str, scenario: &Scenario, floor: Duration) -> bool {
     let mut m = model(scenario);
     m.seek(m.end());
     settle(&mut m);
@@ -129,7 +129,7 @@ fn pictures(name: &str, scenario: &Scenario, floor: Duration) -> bool {
     let mut row = |name: &str, m: &mut Model| {
         let mut row = format!("{name:<10}");
         for size in SIZES {
-            let (median, longest) = pictures_of(m, size);
+            let (median, longest) = frame_times(m, size);
             worst = worst.max(longest);
             row += &format!("{:>15}", format!("{} / {}", ms(median), ms(longest)));
         }
@@ -140,7 +140,7 @@ fn pictures(name: &str, scenario: &Scenario, floor: Duration) -> bool {
         m.show_panel(panel);
         row(panel.name(), &mut m);
     }
-    let (median, longest) = searches(&mut m);
+    let (median, longest) = packet_search_times(&mut m);
     println!(
         "packets around a moment are found in {} / {} ms, in slices between pictures",
         ms(median),
@@ -237,15 +237,15 @@ fn verdict(what: &str, figure: &str, good: bool) -> bool {
 }
 
 /// Resident memory of this process, MiB.
-fn resident() -> u64 {
+fn resident_mib() -> u64 {
     let text = std::fs::read_to_string("/proc/self/status").unwrap_or_default();
     let line = text.lines().find(|l| l.starts_with("VmRSS"));
     line.and_then(|l| l.split_whitespace().nth(1)?.parse::<u64>().ok()).unwrap_or(0) / 1024
 }
 
 /// Goes to places all over the run; whether the floors hold.
-fn seeks(scenario: &Scenario) -> bool {
-    let before = resident();
+fn check_seeks(scenario: &Scenario) -> bool {
+    let before = resident_mib();
     let begun = Instant::now();
     let mut m = model(scenario);
     m.seek(m.end());
@@ -276,7 +276,7 @@ fn seeks(scenario: &Scenario) -> bool {
         ran.as_millis(),
         m.record().len(),
         m.timeline().checkpoints(),
-        resident(),
+        resident_mib(),
     );
     assert!(m.end() >= formed + Dur::secs(600));
     let seeks =
@@ -288,15 +288,15 @@ fn seeks(scenario: &Scenario) -> bool {
         &format!("{} ms", ms(worst)),
         worst < Duration::from_millis(50),
     );
-    let memory = resident();
+    let memory = resident_mib();
     good & verdict("memory (floor 256 MiB)", &format!("{memory} MiB"), memory < 256)
 }
 
 fn main() {
-    let mut good = seeks(&long());
-    good &= pictures("6 nodes", &small(), Duration::from_millis(4));
+    let mut good = check_seeks(&long());
+    good &= check_frames("6 nodes", &small(), Duration::from_millis(4));
     good &= lessons();
-    good &= pictures("100 nodes", &large(), Duration::from_millis(16));
+    good &= check_frames("100 nodes", &large(), Duration::from_millis(16));
     println!("\n{}", if good { "all floors hold" } else { "not all floors hold" });
     if !good {
         std::process::exit(1);

@@ -125,7 +125,7 @@ impl Case<'_> {
         let mut truth = self.truth.clone();
         let is_cluster = truth.world.is_cluster();
         let mut nodes: Vec<HostId> = truth.world.node_hosts().collect();
-        nodes.retain(|&node| truth.runs(node) && (is_cluster || truth.is_sentinel(node)));
+        nodes.retain(|&node| truth.is_running(node) && (is_cluster || truth.is_sentinel(node)));
         let witness =
             *nodes.get(Rng::named(self.seed, "witness").below(nodes.len() as u32) as usize)?;
         let replies = self.view_of(&mut truth, witness);
@@ -180,7 +180,7 @@ impl Case<'_> {
                 Ending::NotHealthy(String::new())
             };
         }
-        let is_healthy = self.truth.clone().comes_true(Truth::is_healthy);
+        let is_healthy = self.truth.clone().wait_until(Truth::is_healthy);
         if is_healthy { Ending::HealthyAtOnce } else { Ending::NotHealthy(String::new()) }
     }
 
@@ -224,21 +224,24 @@ fn judge(
     before: &Truth,
     after: &mut Truth,
 ) -> Ending {
-    let is_healthy = after.comes_true(Truth::is_healthy);
+    let is_healthy = after.wait_until(Truth::is_healthy);
     let recovers_alone = advice["writable_by_itself_ms"].as_u64() > Some(0);
     let ends_outage = plan["writable_ms"].as_u64() > Some(0);
-    if promise != "nothing" && recovers_alone && !before.clone().comes_true(Truth::is_writable) {
+    if promise != "nothing" && recovers_alone && !before.clone().wait_until(Truth::is_writable) {
         return Ending::Untrue("it does not recover by itself".into());
     }
     let state = format!("{followed:?}, {:?}", slotscope::explain::waits_for(&after.world));
     if promise != "nothing" && ends_outage && !after.is_writable() {
         return Ending::Untrue(format!("clients cannot write after the plan ({state})"));
     }
-    if promise == "health" && plan["standing"] == "healthy" && !is_healthy && !after.has_outcasts()
+    if promise == "health"
+        && plan["standing"] == "healthy"
+        && !is_healthy
+        && !after.has_unlisted_nodes()
     {
         return Ending::Untrue(format!("it is not healthy after the plan ({state})"));
     }
-    after.pass(Dur::secs(5));
+    after.advance(Dur::secs(5));
     if is_healthy && followed.is_ok() { Ending::HealthyAtOnce } else { Ending::NotHealthy(state) }
 }
 

@@ -49,7 +49,7 @@ fn rearrange(seed: u64) -> String {
     let script: Vec<&str> = lines.take_while(|line| !line.is_empty()).map(str::trim).collect();
 
     assert_eq!(site.follow(&script), Ok(()), "{context}");
-    site.truth.pass(Dur::secs(20));
+    site.truth.advance(Dur::secs(20));
     site.check_keys(&keys, &context);
     let left = heading.split_once("but leave").and_then(|(_, rest)| rest.split(' ').nth(1));
     let promised = left.map_or(0, |number| number.parse().expect("a number"));
@@ -93,11 +93,12 @@ struct Site<'a> {
 impl Site<'_> {
     fn new(seed: u64, folder: &Path) -> Site<'_> {
         let mut random = Rng::named(seed, "layout");
-        let plan = if seed.is_multiple_of(3) { watched(&mut random) } else { cluster(&mut random) };
+        let plan =
+            if seed.is_multiple_of(3) { sentinel_plan(&mut random) } else { cluster(&mut random) };
         let mut truth = Truth::after(&with_plan(plan));
         let count = 2 + random.below(3);
         let mut hosts = BTreeMap::new();
-        for node in truth.world.node_hosts().filter(|&node| truth.runs(node)) {
+        for node in truth.world.node_hosts().filter(|&node| truth.is_running(node)) {
             hosts.insert(node, format!("h{}", random.below(count)));
         }
         for node in servers(&truth) {
@@ -105,13 +106,13 @@ impl Site<'_> {
                 truth.reply(node, &["SET", &format!("k{number}"), "1"]);
             }
         }
-        truth.pass(Dur::secs(2));
+        truth.advance(Dur::secs(2));
         Site { truth, hosts, folder }
     }
 
     /// Returns the last running process, which is a sentinel if there are any.
     fn witness(&self) -> HostId {
-        *self.hosts.keys().rfind(|&&node| self.truth.runs(node)).expect("a process")
+        *self.hosts.keys().rfind(|&&node| self.truth.is_running(node)).expect("a process")
     }
 
     fn what_if(&mut self, options: &[&str]) -> String {
@@ -127,7 +128,7 @@ impl Site<'_> {
         };
         let replies: String = questions.iter().map(|q| self.truth.reply(witness, q)).collect();
         let mut map = String::new();
-        for (&node, host) in self.hosts.iter().filter(|(node, _)| self.truth.runs(**node)) {
+        for (&node, host) in self.hosts.iter().filter(|(node, _)| self.truth.is_running(**node)) {
             let is_asked = node == witness && self.truth.is_sentinel(node);
             let name = if is_asked { "asked".into() } else { self.truth.address(node) };
             map += &format!("{name} {}\n", host.replace(' ', "-"));
@@ -229,7 +230,7 @@ fn cluster(random: &mut Rng) -> Plan {
     Plan { formation: Formation::NodesConf { masters }, ..Plan::new("cluster", nodes) }
 }
 
-fn watched(random: &mut Rng) -> Plan {
+fn sentinel_plan(random: &mut Rng) -> Plan {
     const MASTER: &str = "10.7.0.1";
     let size = 2 + random.below(2);
     let sentinels = 2 + random.below(3);

@@ -46,7 +46,7 @@ impl Shell<'_> {
 
     fn run(&mut self, line: &str) -> Option<()> {
         if let Some(comment) = line.strip_prefix("# ") {
-            return self.by_hand(comment.trim_end_matches('.'));
+            return self.follow_comment(comment.trim_end_matches('.'));
         }
         if line.starts_with("wait_for()") || line.starts_with("echo ") || ["(", ")"].contains(&line)
         {
@@ -61,7 +61,7 @@ impl Shell<'_> {
         }
         let words = self.words(line)?;
         match &*words[0] {
-            "sleep" => self.truth.pass(Dur::secs(words[1].parse().ok()?)),
+            "sleep" => self.truth.advance(Dur::secs(words[1].parse().ok()?)),
             "wait_for" => self.wait(&words[1], &[words[2..].to_vec()], &[])?,
             _ => drop(self.redis_cli(&words)?),
         }
@@ -98,13 +98,13 @@ impl Shell<'_> {
             for command in body {
                 self.redis_cli(command)?;
             }
-            self.truth.pass(Dur::secs(1));
+            self.truth.advance(Dur::secs(1));
         }
         None
     }
 
     fn redis_cli(&mut self, words: &[String]) -> Option<String> {
-        self.truth.pass(Dur::ms(10));
+        self.truth.advance(Dur::ms(10));
         let words: Vec<&str> = words.iter().map(String::as_str).collect();
         match words[..] {
             ["redis-cli", "-h", host, "-p", port, ref command @ ..] => {
@@ -115,13 +115,13 @@ impl Shell<'_> {
                 let words = arguments.iter().map(|word| word.to_string()).collect();
                 self.truth.world.act(&Action::RedisCli { words, answers: Vec::new() });
                 let is_done = |truth: &Truth| truth.world.tools().all(|tool| tool.is_done());
-                self.truth.comes_true(is_done).then(String::new)
+                self.truth.wait_until(is_done).then(String::new)
             }
             _ => None,
         }
     }
 
-    fn by_hand(&mut self, comment: &str) -> Option<()> {
+    fn follow_comment(&mut self, comment: &str) -> Option<()> {
         let w = &self.truth.world;
         let mut everybody: Vec<String> = w.hosts.iter().map(|host| host.name.clone()).collect();
         everybody.retain(|name| !name.starts_with("redis-cli"));
@@ -158,7 +158,7 @@ impl Shell<'_> {
         } else {
             vec![Action::DiskFull { node: name("Free disk space on ")?, full: false }]
         };
-        self.truth.pass(Dur::ms(10));
+        self.truth.advance(Dur::ms(10));
         for action in actions {
             self.truth.world.act(&action);
         }

@@ -28,11 +28,11 @@ impl Truth {
         let world = World::new(scenario.plan.clone(), scenario.seed, scenario.explained_at());
         let mut truth = Truth { world, monitor: Monitor::default() };
         check::form(&mut truth.world, &mut truth.monitor);
-        truth.pass(scenario.script.over());
+        truth.advance(scenario.script.over());
         truth
     }
 
-    pub fn pass(&mut self, time: Dur) {
+    pub fn advance(&mut self, time: Dur) {
         let end = self.world.now() + time;
         check::advance(&mut self.world, &mut self.monitor, end);
     }
@@ -69,7 +69,7 @@ impl Truth {
         self.world.plan.nodes[node.0 as usize].sentinel.is_some()
     }
 
-    pub fn runs(&self, node: HostId) -> bool {
+    pub fn is_running(&self, node: HostId) -> bool {
         self.world.hosts[node].is_up() && !self.world.hosts[node].paused
     }
 
@@ -80,13 +80,13 @@ impl Truth {
             return format!("Could not connect to Redis at {address}: Connection refused\n");
         }
         for _ in 0..50 {
-            if !self.runs(node) {
+            if !self.is_running(node) {
                 break;
             }
             if self.world.hosts[node].is_reading(self.world.now()) {
                 return self.world.ask(node, words).map(|value| raw(&value)).unwrap_or_default();
             }
-            self.pass(Dur::ms(100));
+            self.advance(Dur::ms(100));
         }
         String::new()
     }
@@ -112,7 +112,7 @@ impl Truth {
     }
 
     /// Returns whether a node is not in the table of any other, and so not part of the cluster.
-    pub fn has_outcasts(&self) -> bool {
+    pub fn has_unlisted_nodes(&self) -> bool {
         let w = &self.world;
         let is_listed = |node: HostId| {
             let mut tables = w.node_hosts().filter(|&n| n != node).filter_map(|n| w.bus(n));
@@ -160,19 +160,19 @@ impl Truth {
         let has_open_slots = |node: HostId| {
             w.bus(node).is_some_and(|bus| bus.migrating_to.len() + bus.importing_from.len() > 0)
         };
-        w.node_hosts().all(|node| self.runs(node) && !has_open_slots(node))
+        w.node_hosts().all(|node| self.is_running(node) && !has_open_slots(node))
             && !w.net.cuts.keys().any(|&(from, to)| self.is_node(from) && self.is_node(to))
             && probe::is_stable(w)
             && self.is_writable()
     }
 
     /// Returns whether `holds` comes true within a few minutes.
-    pub fn comes_true(&mut self, holds: fn(&Truth) -> bool) -> bool {
+    pub fn wait_until(&mut self, holds: fn(&Truth) -> bool) -> bool {
         for _ in 0..100 {
             if holds(self) {
                 return true;
             }
-            self.pass(Dur::secs(2));
+            self.advance(Dur::secs(2));
         }
         false
     }

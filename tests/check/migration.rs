@@ -7,7 +7,7 @@ use slotscope::base::Dur;
 use slotscope::check::Outcome;
 use slotscope::trace::{Fact, Level};
 
-use super::{adds_up, all, parse};
+use super::{all, assert_adds_up, parse};
 
 const MOVE: &str = r#"
     title = "slots move at once"
@@ -68,9 +68,9 @@ fn holders(outcome: &Outcome) -> BTreeMap<String, u32> {
     holders
 }
 
-fn nothing_is_lost(what: &str, outcome: &Outcome) {
+fn assert_nothing_lost(what: &str, outcome: &Outcome) {
     let ledger = all(outcome);
-    adds_up(what, &ledger);
+    assert_adds_up(what, &ledger);
     assert_eq!(ledger.lost + ledger.unserved, 0, "{what}: {ledger:?}");
     assert!(ledger.acked > 6000, "{what}: {ledger:?}");
     let shop = outcome
@@ -89,7 +89,7 @@ fn nothing_is_lost(what: &str, outcome: &Outcome) {
 fn no_write_is_lost_if_a_master_dies_during_a_migration() {
     for (version, command) in DIALECTS {
         let quiet = run(version, command, "");
-        nothing_is_lost(version, &quiet);
+        assert_nothing_lost(version, &quiet);
         let phases = phases(&quiet);
         assert!(phases.len() >= 5, "{version}: {phases:?}");
         for ((phase, at), node) in phases.iter().flat_map(|phase| [(phase, "n1"), (phase, "n2")]) {
@@ -101,7 +101,7 @@ fn no_write_is_lost_if_a_master_dies_during_a_migration() {
                 at.0
             );
             let outcome = run(version, command, &kill);
-            nothing_is_lost(&format!("{version}, {node} dies at {phase}"), &outcome);
+            assert_nothing_lost(&format!("{version}, {node} dies at {phase}"), &outcome);
         }
     }
 }

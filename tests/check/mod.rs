@@ -39,7 +39,7 @@ fn all(outcome: &Outcome) -> Ledger {
 }
 
 /// Checks that the counts add up and every lost write has a cause.
-fn adds_up(name: &str, ledger: &Ledger) {
+fn assert_adds_up(name: &str, ledger: &Ledger) {
     assert_eq!(ledger.acked, ledger.kept + ledger.lost + ledger.unserved, "{name}: {ledger:?}");
     assert_eq!(ledger.lost, ledger.lost_by_cause.values().sum::<u64>(), "{name}");
     assert_eq!(ledger.lost_by_cause.get(&Cause::Unexplained), None, "{name}: {ledger:?}");
@@ -53,7 +53,7 @@ fn incidents_meet_their_expectations_and_explain_every_loss() {
         let wrong: Vec<String> =
             outcome.verdicts.iter().filter(|v| !v.ok).map(|v| v.to_string()).collect();
         assert!(wrong.is_empty(), "{}: {wrong:?}", scenario.name);
-        adds_up(&scenario.name, &all(&outcome));
+        assert_adds_up(&scenario.name, &all(&outcome));
     }
 }
 
@@ -138,7 +138,7 @@ fn counts_as_many_losses_as_a_search_of_the_data() {
         let outcome = s.run(seed, Level::Debug);
         let w = &outcome.world;
         let ledger = all(&outcome);
-        adds_up("partition", &ledger);
+        assert_adds_up("partition", &ledger);
         let app = w.host("app").and_then(|h| w.client(h)?.app()).expect("the application");
         let mut gone = 0;
         for e in &w.trace.events {
@@ -182,7 +182,7 @@ fn a_claim_with_an_equal_epoch_loses_no_writes() {
         .find(stays)
         .expect("one in two seeds");
     let ledger = all(&outcome);
-    adds_up(file, &ledger);
+    assert_adds_up(file, &ledger);
     assert_eq!(ledger.lost_by_cause.get(&Cause::LeftBehind), None, "{ledger:?}");
 }
 
@@ -206,7 +206,7 @@ fn a_flush_loses_only_earlier_writes() {
     "#;
     let outcome = parse(FLUSH).run(1, Level::Headline);
     let ledger = all(&outcome);
-    adds_up("flush", &ledger);
+    assert_adds_up("flush", &ledger);
     assert_eq!(ledger.lost_by_cause, BTreeMap::from([(Cause::Deleted, ledger.lost)]));
     assert!((490..=505).contains(&ledger.lost) && ledger.kept >= 490, "{ledger:?}");
 }
@@ -234,7 +234,7 @@ fn replicaof_drops_writes_that_only_the_old_master_had() {
     "#;
     let outcome = parse(DEMOTED).run(1, Level::Headline);
     let ledger = all(&outcome);
-    adds_up("demoted", &ledger);
+    assert_adds_up("demoted", &ledger);
     assert_eq!(
         ledger.lost_by_cause,
         BTreeMap::from([(Cause::Resynced, ledger.lost)]),
@@ -251,7 +251,7 @@ fn ledger_after(settings: &str, client: &str, steps: &str) -> Ledger {
     );
     let scenario = parse(&text);
     let ledger = all(&scenario.run(1, Level::Headline));
-    adds_up("a test", &ledger);
+    assert_adds_up("a test", &ledger);
     ledger
 }
 
@@ -313,7 +313,7 @@ fn replicaof_drops_writes_that_a_replica_had_saved() {
     "#;
     let outcome = parse(EMPTIED).run(1, Level::Headline);
     let ledger = all(&outcome);
-    adds_up("emptied", &ledger);
+    assert_adds_up("emptied", &ledger);
     assert_eq!(
         ledger.lost_by_cause,
         BTreeMap::from([(Cause::Resynced, ledger.lost)]),

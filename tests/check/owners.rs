@@ -3,7 +3,7 @@
 use slotscope::check::{Cause, Ledger};
 use slotscope::trace::Level;
 
-use super::{adds_up, all, parse};
+use super::{all, assert_adds_up, parse};
 
 const SENTINELS: &str = "[replication]\nreplicas = 2\n\
                          [sentinel]\ndown-after-milliseconds = 1000\nfailover-timeout = 3000";
@@ -19,7 +19,7 @@ fn ledger(deployment: &str, client: &str, end: &str, steps: &[(&str, &str)]) -> 
         text += &format!("[[step]]\nat = \"{at}\"\ndo.{action}\n");
     }
     let ledger = all(&parse(&text).run(1, Level::Headline));
-    adds_up(&text, &ledger);
+    assert_adds_up(&text, &ledger);
     ledger
 }
 

@@ -7,7 +7,7 @@ use slotscope::redis::tools::clients::history;
 use slotscope::trace::Level;
 use slotscope::world::World;
 
-use super::{adds_up, parse};
+use super::{assert_adds_up, parse};
 
 const REPLICAS: &str = "[replication]\nreplicas = 2\nconfig.repl-diskless-sync-delay = 0\n";
 /// These sentinels never reach their quorum.
@@ -49,7 +49,7 @@ fn run(deployment: &str, steps: &[Step], stop: u64, masters: &[&str]) -> (Ledger
         w.stop_client(client);
     }
     let ledger = check::ledger(&w, &book, None);
-    adds_up(&text, &ledger);
+    assert_adds_up(&text, &ledger);
     assert!(ledger.acked > 20 && ledger.unserved == 0, "{text}{ledger:?}");
 
     let app = w.client(client).and_then(|c| c.app()).expect("an application");
@@ -70,7 +70,7 @@ fn run(deployment: &str, steps: &[Step], stop: u64, masters: &[&str]) -> (Ledger
 
 /// Checks a repair with a client that goes on writing, and with one that stops before it.
 #[track_caller]
-fn loses_nothing(deployment: &str, steps: &[Step], masters: &[&str]) {
+fn assert_loses_nothing(deployment: &str, steps: &[Step], masters: &[&str]) {
     for stop in [900, 6500] {
         let (ledger, missing) = run(deployment, steps, stop, masters);
         assert_eq!((ledger.lost, missing), (0, 0), "{steps:?}, stop at {stop}: {ledger:?}");
@@ -91,8 +91,8 @@ const FAULTS: [[Step; 2]; 3] = [
 fn an_old_master_returns_beside_a_promoted_replica() {
     for [fault, back] in FAULTS {
         let steps = [fault, PROMOTE[0], PROMOTE[1], back, FOLLOW];
-        loses_nothing(REPLICAS, &steps, &["n2"]);
-        loses_nothing(REPLICAS, &steps[..4], &["n2"]);
+        assert_loses_nothing(REPLICAS, &steps, &["n2"]);
+        assert_loses_nothing(REPLICAS, &steps[..4], &["n2"]);
     }
 }
 
@@ -112,7 +112,7 @@ fn a_replica_is_promoted_by_hand_under_sentinels() {
         back,
         FOLLOW,
     ];
-    loses_nothing(&format!("{REPLICAS}{SENTINELS}"), &steps, &["n2"]);
+    assert_loses_nothing(&format!("{REPLICAS}{SENTINELS}"), &steps, &["n2"]);
 }
 
 #[test]
@@ -129,7 +129,7 @@ fn the_files_of_stopped_sentinels_do_not_undo_a_promotion() {
 #[test]
 fn an_old_master_starts_after_a_takeover() {
     let steps = [FAULTS[0][0], (1200, "n4 CLUSTER FAILOVER TAKEOVER"), FAULTS[0][1]];
-    loses_nothing(CLUSTER, &steps, &["n4"]);
+    assert_loses_nothing(CLUSTER, &steps, &["n4"]);
 }
 
 #[test]
@@ -141,7 +141,7 @@ fn fix_closes_a_slot_that_is_being_written() {
             (at, "n1 CLUSTER SETSLOT 5061 MIGRATING {n2.id}"),
             (if at == 100 { 4000 } else { 1500 }, "redis-cli.run = '--cluster fix {n1}'"),
         ];
-        loses_nothing(CLUSTER, &steps, &[if at == 100 { "n2" } else { "n1" }]);
+        assert_loses_nothing(CLUSTER, &steps, &[if at == 100 { "n2" } else { "n1" }]);
     }
 }
 

@@ -11,7 +11,7 @@ use slotscope::trace::{Fact, HostId, Level};
 use slotscope::world::World;
 
 /// Returns the time of the client's first acknowledged write to an address other than `old`.
-fn elsewhere(w: &World, client: &str, old: Addr) -> NodeTime {
+fn first_write_elsewhere(w: &World, client: &str, old: Addr) -> NodeTime {
     let host =
         w.hosts.enumerate().find(|(_, h)| h.name == client).map(|(id, _)| id).expect("a client");
     let c = w.sentinel_client(host).expect("a client of sentinels");
@@ -38,7 +38,7 @@ fn libraries_find_the_new_master_by_their_own_rules() {
         let promoted = times(w, Kind::Promoted)[0].1;
         let first = switched.iter().map(|s| s.1).min().expect("a switch");
         let [py, jedis, lettuce] =
-            ["redis-py", "jedis", "lettuce"].map(|name| elsewhere(w, name, old).0);
+            ["redis-py", "jedis", "lettuce"].map(|name| first_write_elsewhere(w, name, old).0);
         // redis-py rejects a master that the sentinel considers down, and no sentinel names another
         // before it has switched.
         assert!(py >= first, "seed {seed}: redis-py writes {py}, the first switch is at {first}");

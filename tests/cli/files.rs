@@ -30,7 +30,7 @@ fn rejects_unwritable_paths_before_the_work() {
 }
 
 /// Runs a command with a file size limit of 512 bytes, which has the effect of a full disk.
-fn with_little_room(words: &[&str]) -> Option<i32> {
+fn run_with_full_disk(words: &[&str]) -> Option<i32> {
     let program = "trap '' XFSZ; ulimit -f 1; exec \"$0\" \"$@\" > /dev/null";
     let out = Command::new("sh").args(["-c", program, PROGRAM]).args(words).output();
     out.expect("a shell").status.code()
@@ -69,7 +69,7 @@ fn a_full_disk_keeps_the_files_of_the_last_run() {
         } else {
             [words, &["--at", "2"]].concat()
         };
-        assert_eq!(with_little_room(&words), Some(2), "{words:?}");
+        assert_eq!(run_with_full_disk(&words), Some(2), "{words:?}");
     }
     for (file, before) in files.iter().zip(&before) {
         assert!(text(Path::new(file)) == *before, "{file} is another one");
@@ -94,6 +94,6 @@ fn a_full_disk_leaves_no_empty_configuration() {
     let out = dir.path().join("deploy");
     let words =
         ["export", plan.to_str().expect("a path"), "--deploy", out.to_str().expect("a path")];
-    assert_eq!(with_little_room(&words), Some(2));
+    assert_eq!(run_with_full_disk(&words), Some(2));
     assert!(out.join("n1").is_dir() && !out.join("n1/redis.conf").exists());
 }

@@ -29,7 +29,7 @@ fn slotscope(words: &[&str]) -> (Option<i32>, String) {
 
 /// Checks that every command that reads scenarios rejects the file with an error that contains all
 /// of `words`.
-fn rejected(file: &Path, words: &[&str]) {
+fn assert_rejected(file: &Path, words: &[&str]) {
     for command in ["run", "explain", "lab"] {
         let (code, text) = slotscope(&[command, file.to_str().expect("a path")]);
         assert_eq!(code, Some(2), "{command} {}: {text}", file.display());
@@ -83,7 +83,7 @@ fn a_scenario_is_not_its_own_configuration_file() {
     let dir = tempfile::tempdir().expect("a folder");
     let text = "title = \"t\"\n[cluster]\nreplicas-per-master = 0\nconf-files = [\"own.toml\", \
                 \"own.toml\", \"own.toml\"]\n";
-    rejected(&scenario(dir.path(), "own", text), &["own.toml:1:1: Bad directive"]);
+    assert_rejected(&scenario(dir.path(), "own", text), &["own.toml:1:1: Bad directive"]);
 }
 
 #[test]
@@ -186,7 +186,7 @@ fn shows_the_position_of_errors_in_scenarios() {
         ),
     ];
     for (name, text, words) in cases {
-        rejected(&scenario(dir.path(), name, &text), words);
+        assert_rejected(&scenario(dir.path(), name, &text), words);
     }
 }
 
@@ -203,7 +203,7 @@ fn rejects_two_nodes_on_one_port() {
     }
     let text = "title = \"t\"\n[cluster]\nmasters = 3\nconf-files = [\"1.conf\", \"2.conf\", \
                 \"3.conf\"]\n";
-    rejected(&scenario(dir.path(), "ports", text), &["7001"]);
+    assert_rejected(&scenario(dir.path(), "ports", text), &["7001"]);
 }
 
 #[test]
@@ -213,13 +213,13 @@ fn rejects_files_that_are_not_scenarios() {
     let bytes: Vec<u8> =
         (0..100_000u32).map(|i| (i.wrapping_mul(2_654_435_761) >> 13) as u8).collect();
     std::fs::write(&binary, bytes).expect("a file");
-    rejected(&binary, &["binary.toml"]);
+    assert_rejected(&binary, &["binary.toml"]);
     // A sparse file of one gigabyte, which must not be read to the end.
     let huge = dir.path().join("huge.toml");
     File::create(&huge).and_then(|f| f.set_len(1 << 30)).expect("a file");
-    rejected(&huge, &["huge.toml"]);
-    rejected(&dir.path().join("absent.toml"), &["absent.toml"]);
-    rejected(dir.path(), &[]);
+    assert_rejected(&huge, &["huge.toml"]);
+    assert_rejected(&dir.path().join("absent.toml"), &["absent.toml"]);
+    assert_rejected(dir.path(), &[]);
     // The same files given as recordings.
     for file in [&huge, &binary, &dir.path().join("absent.json")] {
         let file = file.to_str().expect("a path");

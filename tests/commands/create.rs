@@ -6,7 +6,7 @@ use crate::support::Cluster;
 
 /// Creates a cluster of six nodes, and returns the output of redis-cli.
 fn create(seed: u64) -> Vec<String> {
-    let mut c = Cluster::alone([7000, 7001, 7002, 7003, 7004, 7005], seed);
+    let mut c = Cluster::unconnected([7000, 7001, 7002, 7003, 7004, 7005], seed);
     c.run(Dur::secs(3));
     let line = "--cluster create 127.0.0.1:7000 127.0.0.1:7001 127.0.0.1:7002 127.0.0.1:7003 \
                 127.0.0.1:7004 127.0.0.1:7005 --cluster-replicas 1 --cluster-yes";

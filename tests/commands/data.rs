@@ -87,7 +87,7 @@ fn waits_for_replicas_to_acknowledge_the_latest_write() {
     assert!(text(&c.ask(1, "GET bar")).starts_with("MOVED"));
     // Commands that follow on a blocked connection are answered in order.
     c.ask(0, "SET bar 3");
-    c.free(0);
+    c.wait_until_free(0);
     let before_asking = c.world.replies.len();
     let sent = [&["WAIT", "2", "200"][..], &["GET", "bar"], &["PING"]];
     for words in sent {
@@ -117,7 +117,7 @@ fn serves_the_longest_waiting_client_first() {
     // Each command gets a new connection if the previous one is blocked.
     let before_asking = c.world.replies.len();
     for line in ["BLPOP bar 0", "BRPOP bar 0", "RPUSH bar a b c"] {
-        c.free(0);
+        c.wait_until_free(0);
         let words = line.split(' ').map(String::from).collect();
         c.world.act(&Action::Command { node: "n1".into(), words });
     }

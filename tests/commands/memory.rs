@@ -8,7 +8,7 @@ use slotscope::resp::Value;
 const OOM: &str = "OOM command not allowed when used memory > 'maxmemory'.";
 
 /// Returns a cluster whose first master and all replicas hold more than they may.
-fn full() -> Cluster {
+fn full_cluster() -> Cluster {
     let mut c = Cluster::formed(PORTS, 3);
     for node in [0, 3, 4, 5] {
         c.ask(node, "CONFIG SET maxmemory 2000");
@@ -20,7 +20,7 @@ fn full() -> Cluster {
 
 #[test]
 fn a_full_master_refuses_commands_that_need_memory() {
-    let mut c = full();
+    let mut c = full_cluster();
     assert_eq!(c.ask(0, "SET bar 2"), Value::error(OOM));
     assert_eq!(text(&c.ask(0, "GET bar")), "1");
     assert!(text(&c.ask(0, "SET foo 1")).starts_with("MOVED"), "redirection comes first");
@@ -37,7 +37,7 @@ fn a_full_master_refuses_commands_that_need_memory() {
 
 #[test]
 fn a_full_master_queues_nothing_in_a_transaction() {
-    let mut c = full();
+    let mut c = full_cluster();
     assert_eq!(c.ask(0, "MULTI"), Value::ok());
     assert_eq!(c.ask(0, "GET bar"), Value::error(OOM));
     assert!(text(&c.ask(0, "EXEC")).starts_with("EXECABORT"));
@@ -45,7 +45,7 @@ fn a_full_master_queues_nothing_in_a_transaction() {
 
 #[test]
 fn a_script_may_go_on_once_it_has_written() {
-    let mut c = full();
+    let mut c = full_cluster();
     let mut eval = |script: &str| {
         let script = script.replace("SET", "return redis.call('set', KEYS[1], 2)");
         text(&c.ask_words(0, &["EVAL", &script, "1", "bar"])).to_string()

@@ -67,7 +67,7 @@ fn blocks_the_source_until_a_silent_target_times_out() {
     let mut c = open_slot(9);
     c.world.act(&Action::Pause { node: "n2".into() });
     let before = c.world.now();
-    c.free(0);
+    c.wait_until_free(0);
     assert_eq!(c.world.ask(HostId(0), &["MIGRATE", "127.0.0.1", "7001", "bar", "0", "300"]), None);
     assert!(!c.world.hosts[HostId(0)].is_reading(c.world.now()));
     let before_ping = c.world.replies.len();

@@ -209,7 +209,7 @@ fn crashes_when_a_replica_with_slots_gets_another_master() {
     assert_eq!(c.ask(replica, "CLUSTER DELSLOTS 9"), Value::ok());
     assert_eq!(c.ask(replica, "CLUSTER ADDSLOTS 9"), Value::ok());
     let host = slotscope::trace::HostId(replica as u32);
-    c.free(replica);
+    c.wait_until_free(replica);
     assert_eq!(c.world.ask(host, &["CLUSTER", "REPLICATE", &other]), None);
     assert!(c.world.server(host).is_none(), "the process has crashed");
 }

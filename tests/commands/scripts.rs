@@ -62,7 +62,7 @@ fn ends_an_endless_script_and_counts_its_time() {
         let answer = c.ask_words_and_wait(0, &["EVAL", script, "1", "bar"]);
         let killed = "ERR Script killed by user with SCRIPT KILL... script: ";
         assert!(text(&answer).starts_with(killed), "{script}: {answer:?}");
-        c.free(0);
+        c.wait_until_free(0);
         let took = c.world.now().since(before);
         assert!(Dur::ms(39) < took && took < Dur::ms(60), "{script}: {took}");
     }

@@ -67,8 +67,8 @@ fn redis_cli_sends_the_same_commands_as_the_real_one() {
         "",
     );
     pair.settle();
-    half_moved(&mut pair);
-    uncovered(&mut pair);
+    fix_half_moved_slot(&mut pair);
+    fix_uncovered_slot(&mut pair);
     pair.run("--cluster rebalance {n1} --cluster-use-empty-masters --cluster-threshold 1", "");
     pair.settle();
     pair.run("--cluster rebalance {n1}", "");
@@ -82,7 +82,7 @@ fn redis_cli_sends_the_same_commands_as_the_real_one() {
     pair.run("--cluster del-node {n1} {n8.id}", "");
     pair.members = 7;
     pair.run("--cluster set-timeout {n1} 2500", "");
-    pair.views();
+    pair.compare_views();
     let shown = pair.differences.join("\n");
     assert!(
         pair.differences.is_empty(),
@@ -94,7 +94,7 @@ fn redis_cli_sends_the_same_commands_as_the_real_one() {
 }
 
 /// An interrupted migration: both nodes still have the slot open, and half of its keys have moved.
-fn half_moved(pair: &mut Pair) {
+fn fix_half_moved_slot(pair: &mut Pair) {
     let (slot, keys) = pair.fill(0, 2_000..2_001, 4).remove(0);
     pair.ask(6, &format!("CLUSTER SETSLOT {slot} IMPORTING {{n1.id}}"));
     pair.ask(0, &format!("CLUSTER SETSLOT {slot} MIGRATING {{n7.id}}"));
@@ -170,7 +170,7 @@ fn nodes_json(text: &str, names: &[String]) -> Vec<String> {
 }
 
 /// Removes the owner of a slot, once with keys and once without.
-fn uncovered(pair: &mut Pair) {
+fn fix_uncovered_slot(pair: &mut Pair) {
     let (slot, _) = pair.fill(0, 3_000..3_001, 2).remove(0);
     for n in 0..7 {
         pair.ask(n, &format!("CLUSTER DELSLOTS {slot}"));
@@ -408,7 +408,7 @@ impl Pair {
     }
 
     /// Compares CLUSTER NODES of every member.
-    fn views(&mut self) {
+    fn compare_views(&mut self) {
         self.settle();
         for n in 0..self.members {
             let [real, sim] = [true, false].map(|real| {

@@ -585,7 +585,7 @@ fn sorted(value: &Value) -> Value {
 
 /// Whether two replies to a command are equivalent. `unordered` means that the key is a hash table,
 /// whose order depends on a random seed.
-fn equivalent(words: &[String], real: &Value, sim: &Value, unordered: bool) -> bool {
+fn are_equivalent(words: &[String], real: &Value, sim: &Value, unordered: bool) -> bool {
     if real == sim {
         return true;
     }
@@ -646,12 +646,12 @@ impl Run {
         self.asked += 1;
         if node == 3 {
             // Let the replica catch up.
-            self.both.pass(4);
+            self.both.advance(4);
         }
         if words[0].contains("EXPIRE") && words.iter().any(|w| w == "GT" || w == "LT") {
             // Move the clocks on, so that the comparison of expiries does not depend on their
             // speed.
-            self.both.pass(5);
+            self.both.advance(5);
         }
         let line = words.join("\u{1f}");
         [REAL, SIM].map(|side| {
@@ -666,7 +666,7 @@ impl Run {
         })
     }
 
-    fn must(&mut self, node: usize, line: &str) -> [Value; 2] {
+    fn ask_line(&mut self, node: usize, line: &str) -> [Value; 2] {
         self.ask(node, &words(line))
     }
 
@@ -699,25 +699,25 @@ impl Run {
         self.sequences += 1;
         for n in 0..4 {
             for line in ["DISCARD", "UNWATCH", "READWRITE"] {
-                self.must(n, line);
+                self.ask_line(n, line);
             }
         }
         for n in [0, 1] {
-            self.must(n, &format!("CLUSTER SETSLOT {SLOT} STABLE"));
+            self.ask_line(n, &format!("CLUSTER SETSLOT {SLOT} STABLE"));
         }
         for n in 0..3 {
-            self.must(n, "FLUSHALL");
+            self.ask_line(n, "FLUSHALL");
         }
         if sequence.migrates {
-            self.must(1, &format!("CLUSTER SETSLOT {SLOT} IMPORTING {{m0:id}}"));
-            self.must(0, &format!("CLUSTER SETSLOT {SLOT} MIGRATING {{m1:id}}"));
+            self.ask_line(1, &format!("CLUSTER SETSLOT {SLOT} IMPORTING {{m0:id}}"));
+            self.ask_line(0, &format!("CLUSTER SETSLOT {SLOT} MIGRATING {{m1:id}}"));
         }
         let before = self.offsets();
         // The queued commands of each node, to compare the replies in EXEC.
         let mut queued: [Vec<Vec<String>>; 4] = Default::default();
         for step in &sequence.steps {
             match step {
-                Step::Wait => self.both.pass(60),
+                Step::Wait => self.both.advance(60),
                 Step::Ask(node, words) => {
                     let [real, sim] = self.ask(*node, words);
                     let name = words[0].as_str();
@@ -726,10 +726,10 @@ impl Run {
                             let commands = &queued[*node];
                             a.len() == commands.len()
                                 && a.iter().zip(b).zip(commands).all(|((a, b), words)| {
-                                    equivalent(words, a, b, self.is_table(*node, words))
+                                    are_equivalent(words, a, b, self.is_table(*node, words))
                                 })
                         }
-                        _ => equivalent(words, &real, &sim, self.is_table(*node, words)),
+                        _ => are_equivalent(words, &real, &sim, self.is_table(*node, words)),
                     };
                     if !is_equivalent {
                         let node = ROLES[*node];
@@ -743,7 +743,7 @@ impl Run {
                         queued[*node].push(words.clone());
                     } else if executed || short(words) {
                         // Wait until the key has expired on both sides.
-                        self.both.pass(170);
+                        self.both.advance(170);
                     }
                     if matches!(name, "EXEC" | "DISCARD") {
                         queued[*node].clear();
@@ -757,12 +757,12 @@ impl Run {
             }
         }
         for n in 0..4 {
-            self.must(n, "DISCARD");
+            self.ask_line(n, "DISCARD");
         }
         let short = |step: &Step| matches!(step, Step::Ask(_, words) if expires_soon(words));
         if sequence.steps.iter().any(short) {
             // Wait for two expire cycles, which delete the remaining expired keys.
-            self.both.pass(250);
+            self.both.advance(250);
         }
         let after = self.offsets();
         let grown = |side: usize| [0, 1, 2].map(|m| after[side][m] - before[side][m]);
@@ -780,7 +780,7 @@ impl Run {
     fn scan(&mut self, node: usize, options: &[String]) -> Result<bool, TestCaseError> {
         let mut found = [Vec::new(), Vec::new()];
         if node == 3 {
-            self.both.pass(4);
+            self.both.advance(4);
         }
         for side in [REAL, SIM] {
             let mut cursor = "0".to_string();
@@ -834,10 +834,10 @@ fn runs_data_commands_like_a_real_cluster() {
         let mut run = run.borrow_mut();
         for n in 0..4 {
             // Keep PINGs out of the replication streams.
-            run.must(n, "CONFIG SET repl-ping-replica-period 3600");
+            run.ask_line(n, "CONFIG SET repl-ping-replica-period 3600");
         }
         // Wait for earlier PINGs.
-        run.both.pass(1500);
+        run.both.advance(1500);
         run.began = Instant::now();
     }
     let config = Config {

@@ -83,7 +83,7 @@ fn load_folder(server: &Servers) -> (AofImage, Option<Truncation>) {
 fn start_with(server: &mut Servers, dump: &RdbFile) -> String {
     server.kill(0);
     std::fs::write(server.home(0).join("dump.rdb"), dump.write()).expect("a writable folder");
-    server.again(0, false);
+    server.restart(0, false);
     state(server)
 }
 
@@ -93,7 +93,7 @@ fn reads_and_writes_the_files_of_a_real_server() {
         skip(&why);
         return;
     }
-    let mut server = Servers::of_files(&real::free_ports(1), &SETTINGS);
+    let mut server = Servers::with_conf_files(&real::free_ports(1), &SETTINGS);
     let send = |server: &mut Servers, line: &str| {
         let reply = server.ask(0, &line.split(' ').collect::<Vec<_>>());
         assert!(!reply.is_error(), "{line}: {reply}");
@@ -181,7 +181,7 @@ fn reads_and_writes_the_files_of_a_real_server() {
     );
     let conf = std::fs::read_to_string(home.join("redis.conf")).expect("the server's file");
     std::fs::write(home.join("redis.conf"), conf + "appendonly yes\n").expect("a writable file");
-    server.again(0, false);
+    server.restart(0, false);
     assert_eq!(state(&mut server), before);
 }
 
@@ -192,7 +192,7 @@ fn reads_and_writes_nodes_conf_of_real_nodes() {
         return;
     }
     let ports = real::free_ports(2);
-    let mut nodes = Servers::of_files(
+    let mut nodes = Servers::with_conf_files(
         &ports,
         &[("cluster-enabled", "yes"), ("cluster-announce-hostname", "a.example")],
     );
@@ -224,7 +224,7 @@ fn reads_and_writes_nodes_conf_of_real_nodes() {
         let image = NodesImage::read(file.as_bytes(), &mut names).expect("a valid file");
         assert_eq!(image.text(&names), file);
         std::fs::write(&path, image.text(&names)).expect("a writable folder");
-        nodes.again(n, false);
+        nodes.restart(n, false);
         let nodes_text = send(&mut nodes, n, "CLUSTER NODES");
         assert!(nodes_text.contains(&open) && nodes_text.contains(" 5002-16383"), "{nodes_text}");
     }

@@ -57,7 +57,7 @@ struct Both {
     differences: Vec<String>,
     compared: usize,
     /// Time spent waiting for views that never matched.
-    in_vain: Duration,
+    wasted: Duration,
     begin: Instant,
 }
 
@@ -86,7 +86,7 @@ impl Both {
             protocol: Protocol::Resp2,
             differences: Vec::new(),
             compared: 0,
-            in_vain: Duration::ZERO,
+            wasted: Duration::ZERO,
             begin: Instant::now(),
         };
         for side in [REAL, SIM] {
@@ -165,7 +165,7 @@ impl Both {
         }
     }
 
-    fn through(&mut self, role: &str, line: &str, shape: Shape) -> [String; 2] {
+    fn shaped_replies(&mut self, role: &str, line: &str, shape: Shape) -> [String; 2] {
         [REAL, SIM].map(|side| {
             let value = self.ask(side, role, line);
             match &value {
@@ -176,43 +176,48 @@ impl Both {
     }
 
     /// Compares the replies to a line after `shape` has been applied.
-    fn shaped(&mut self, role: &str, line: &str, shape: Shape) {
-        let [real, sim] = self.through(role, line, shape);
+    fn compare_shaped(&mut self, role: &str, line: &str, shape: Shape) {
+        let [real, sim] = self.shaped_replies(role, line, shape);
         self.compare(role, line, &real, &sim);
     }
 
     /// Like `compare`, but repeats the question until the replies match, because news travels at
     /// different speeds.
-    fn settled(&mut self, role: &str, line: &str, ask: impl Fn(&mut Both) -> [String; 2]) {
+    fn compare_until_equal(
+        &mut self,
+        role: &str,
+        line: &str,
+        ask: impl Fn(&mut Both) -> [String; 2],
+    ) {
         let begin = Instant::now();
         let mut answers = ask(self);
-        let patience = SETTLING.min(SETTLING_ALL.saturating_sub(self.in_vain));
+        let patience = SETTLING.min(SETTLING_ALL.saturating_sub(self.wasted));
         while answers[REAL] != answers[SIM] && begin.elapsed() < patience {
-            self.pass(POLL_MS);
+            self.advance(POLL_MS);
             answers = ask(self);
         }
         if answers[REAL] != answers[SIM] {
-            self.in_vain += begin.elapsed();
+            self.wasted += begin.elapsed();
         }
         self.compare(role, line, &answers[REAL], &answers[SIM]);
     }
 
     /// Compares the replies to each line, except for ids and ports.
-    fn same(&mut self, role: &str, lines: &[&str]) {
+    fn compare_lines(&mut self, role: &str, lines: &[&str]) {
         for line in lines {
-            self.shaped(role, line, Names::value);
+            self.compare_shaped(role, line, Names::value);
         }
     }
 
-    fn info(&mut self, role: &str, line: &str) {
-        self.settled(role, line, |b| {
+    fn compare_info(&mut self, role: &str, line: &str) {
+        self.compare_until_equal(role, line, |b| {
             let [real, sim] = [REAL, SIM].map(|side| b.ask(side, role, line));
             [(REAL, &real), (SIM, &sim)].map(|(side, v)| shape::info(&b.names[side], v, &sim))
         });
     }
 
     /// Compares everything that a node reports about the cluster.
-    fn views(&mut self, role: &str) {
+    fn compare_views(&mut self, role: &str) {
         let views: [(&str, Shape); 7] = [
             ("CLUSTER NODES", shape::nodes),
             ("CLUSTER INFO", shape::cluster_info),
@@ -223,7 +228,7 @@ impl Both {
             ("ROLE", shape::role),
         ];
         for (line, shape) in views {
-            self.settled(role, line, |b| b.through(role, line, shape));
+            self.compare_until_equal(role, line, |b| b.shaped_replies(role, line, shape));
         }
     }
 
@@ -302,7 +307,7 @@ impl Both {
     }
 
     /// Lets time pass on both sides.
-    fn pass(&mut self, ms: u64) {
+    fn advance(&mut self, ms: u64) {
         std::thread::sleep(Duration::from_millis(ms));
         self.sim.run(Dur::ms(ms));
     }
@@ -334,14 +339,14 @@ fn cluster_commands_match_a_real_cluster() {
     quiet_views(&mut b);
     refusals(&mut b);
     redirections(&mut b);
-    slots_on_the_move(&mut b);
+    slot_migration(&mut b);
     lone_nodes(&mut b);
-    third_protocol(&mut b);
+    resp3(&mut b);
     failovers(&mut b);
-    forced(&mut b);
+    forced_failovers(&mut b);
     endpoints(&mut b);
     a_lost_master(&mut b);
-    farewell(&mut b);
+    error_counters(&mut b);
     let shown = b.differences.join("\n");
     assert!(b.differences.is_empty(), "{} of {} differ:\n{shown}", b.differences.len(), b.compared);
     println!("{} replies compared in {} s", b.compared, b.begin.elapsed().as_secs());
@@ -350,33 +355,36 @@ fn cluster_commands_match_a_real_cluster() {
 /// Compares the views of all nodes in a healthy cluster.
 fn quiet_views(b: &mut Both) {
     for role in ["m0", "m1", "m2", "r0", "r1", "r2"] {
-        b.views(role);
-        b.same(role, &["CONFIG RESETSTAT"]);
-        b.info(role, "INFO");
-        b.info(role, "INFO all");
-        b.info(role, "INFO replication server");
+        b.compare_views(role);
+        b.compare_lines(role, &["CONFIG RESETSTAT"]);
+        b.compare_info(role, "INFO");
+        b.compare_info(role, "INFO all");
+        b.compare_info(role, "INFO replication server");
         for n in 0..3 {
-            b.shaped(role, &format!("CLUSTER REPLICAS {{m{n}}}"), shape::nodes);
-            b.shaped(role, &format!("CLUSTER SLAVES {{m{n}}}"), shape::nodes);
+            b.compare_shaped(role, &format!("CLUSTER REPLICAS {{m{n}}}"), shape::nodes);
+            b.compare_shaped(role, &format!("CLUSTER SLAVES {{m{n}}}"), shape::nodes);
         }
     }
-    b.same("m0", &["CLUSTER HELP", "CONFIG HELP", "INFO nonsense", "CLIENT GETNAME"]);
+    b.compare_lines("m0", &["CLUSTER HELP", "CONFIG HELP", "INFO nonsense", "CLIENT GETNAME"]);
     for pattern in ["*", "cluster-*", "*timeout*", "save maxmemory hz", "nonsense", "HZ hz"] {
-        b.shaped("m0", &format!("CONFIG GET {pattern}"), shape::config);
+        b.compare_shaped("m0", &format!("CONFIG GET {pattern}"), shape::config);
     }
-    b.same("m0", &lines::SETTINGS);
+    b.compare_lines("m0", &lines::SETTINGS);
 }
 
 /// Compares error replies of a master and a replica.
 fn refusals(b: &mut Both) {
-    b.same("m0", &["SET bar v", "SET {bar}2 v", "SET {bar}1 v", "CLUSTER COUNTKEYSINSLOT 5061"]);
+    b.compare_lines(
+        "m0",
+        &["SET bar v", "SET {bar}2 v", "SET {bar}1 v", "CLUSTER COUNTKEYSINSLOT 5061"],
+    );
     b.until_text("r0", "INFO keyspace", "keys=3");
     for role in ["m0", "r0"] {
-        b.same(role, lines::CLUSTER);
-        b.same(role, lines::OTHERS);
+        b.compare_lines(role, lines::CLUSTER);
+        b.compare_lines(role, lines::OTHERS);
     }
-    b.same("m0", lines::MASTER);
-    b.same("r0", lines::REPLICA);
+    b.compare_lines("m0", lines::MASTER);
+    b.compare_lines("r0", lines::REPLICA);
     let spaces =
         [&["CLIENT", "SETNAME", "a b"][..], &["NOPE", "a\r\nb", "c d"], &["CLUSTER", "a\r\nb"]];
     for words in spaces {
@@ -386,17 +394,17 @@ fn refusals(b: &mut Both) {
         });
         b.compare("m0", &words.join("+"), &real, &sim);
     }
-    b.info("r0", "INFO keyspace");
+    b.compare_info("r0", "INFO keyspace");
 }
 
 /// Compares redirections: keys of other nodes, unassigned slots, several slots.
 fn redirections(b: &mut Both) {
     for role in ["m0", "r0", "m1"] {
-        b.same(role, lines::KEYS);
+        b.compare_lines(role, lines::KEYS);
     }
     // Without its slot the key cannot be served, and the cluster is down for the rest.
-    b.same("m0", &["CLUSTER DELSLOTS 5061 5062"]);
-    b.same(
+    b.compare_lines("m0", &["CLUSTER DELSLOTS 5061 5062"]);
+    b.compare_lines(
         "m0",
         &[
             "GET bar",
@@ -407,64 +415,73 @@ fn redirections(b: &mut Both) {
             "CLUSTER DELSLOTS 5061",
         ],
     );
-    b.shaped("m0", "CLUSTER SLOTS", shape::slots);
-    b.shaped("m0", "CLUSTER SHARDS", shape::shards);
-    b.same(
+    b.compare_shaped("m0", "CLUSTER SLOTS", shape::slots);
+    b.compare_shaped("m0", "CLUSTER SHARDS", shape::shards);
+    b.compare_lines(
         "m0",
         &["CONFIG SET cluster-allow-reads-when-down yes", "GET hello", "GET foo", "SET hello v"],
     );
-    b.same("m0", &["CONFIG SET cluster-allow-reads-when-down no"]);
-    b.same("m0", &["CLUSTER ADDSLOTSRANGE 5061 5062", "GET bar", "CLUSTER ADDSLOTS 5061"]);
+    b.compare_lines("m0", &["CONFIG SET cluster-allow-reads-when-down no"]);
+    b.compare_lines("m0", &["CLUSTER ADDSLOTSRANGE 5061 5062", "GET bar", "CLUSTER ADDSLOTS 5061"]);
     b.until_text("m0", "CLUSTER INFO", "cluster_state:ok");
-    b.same("m0", &["GET bar", "SET hello v", "DEL hello"]);
+    b.compare_lines("m0", &["GET bar", "SET hello v", "DEL hello"]);
 }
 
 /// Moves a slot from m0 to m1 and back.
-fn slots_on_the_move(b: &mut Both) {
+fn slot_migration(b: &mut Both) {
     // The first master that imports a slot takes the next epoch. Two at the same time collide.
     b.loosen_epochs();
-    b.same("m1", &["CLUSTER SETSLOT 5061 IMPORTING {m0}"]);
-    b.same("m0", &["CLUSTER SETSLOT 5061 MIGRATING {m1}"]);
+    b.compare_lines("m1", &["CLUSTER SETSLOT 5061 IMPORTING {m0}"]);
+    b.compare_lines("m0", &["CLUSTER SETSLOT 5061 MIGRATING {m1}"]);
     for role in ["m0", "m1", "r0"] {
-        b.shaped(role, "CLUSTER NODES", shape::nodes);
+        b.compare_shaped(role, "CLUSTER NODES", shape::nodes);
     }
-    b.same("m0", &["GET bar", "GET {bar}9", "DEL bar {bar}9", "DEL {bar}8 {bar}9", "SET {bar}9 v"]);
-    b.same("m1", &["GET bar", "ASKING", "GET bar", "GET bar", "ASKING", "SET {bar}9 v"]);
-    b.same(
+    b.compare_lines(
+        "m0",
+        &["GET bar", "GET {bar}9", "DEL bar {bar}9", "DEL {bar}8 {bar}9", "SET {bar}9 v"],
+    );
+    b.compare_lines("m1", &["GET bar", "ASKING", "GET bar", "GET bar", "ASKING", "SET {bar}9 v"]);
+    b.compare_lines(
         "m1",
         &["ASKING", "PING", "GET {bar}9", "ASKING", "DEL {bar}8 {bar}9", "ASKING", "GET {bar}9"],
     );
-    b.same("m0", &["CLUSTER SETSLOT 5061 NODE {m1}", "CLUSTER GETKEYSINSLOT 5061 10", "GET bar"]);
-    b.same("m0", &["DEL bar", "DEL {bar}1", "DEL {bar}2", "CLUSTER COUNTKEYSINSLOT 5061"]);
-    b.same("m1", &["CLUSTER SETSLOT 5061 NODE {m1}", "CLUSTER GETKEYSINSLOT 5061 10"]);
-    b.same("m0", &["CLUSTER SETSLOT 5061 NODE {m1}", "GET bar"]);
-    b.pass(200);
-    b.same("m2", &["CLUSTER SETSLOT 5061 NODE {m1}", "GET bar"]);
-    b.shaped("m2", "CLUSTER BUMPEPOCH", shape::bump);
-    b.shaped("m2", "CLUSTER BUMPEPOCH", shape::bump);
-    b.pass(300);
+    b.compare_lines(
+        "m0",
+        &["CLUSTER SETSLOT 5061 NODE {m1}", "CLUSTER GETKEYSINSLOT 5061 10", "GET bar"],
+    );
+    b.compare_lines("m0", &["DEL bar", "DEL {bar}1", "DEL {bar}2", "CLUSTER COUNTKEYSINSLOT 5061"]);
+    b.compare_lines("m1", &["CLUSTER SETSLOT 5061 NODE {m1}", "CLUSTER GETKEYSINSLOT 5061 10"]);
+    b.compare_lines("m0", &["CLUSTER SETSLOT 5061 NODE {m1}", "GET bar"]);
+    b.advance(200);
+    b.compare_lines("m2", &["CLUSTER SETSLOT 5061 NODE {m1}", "GET bar"]);
+    b.compare_shaped("m2", "CLUSTER BUMPEPOCH", shape::bump);
+    b.compare_shaped("m2", "CLUSTER BUMPEPOCH", shape::bump);
+    b.advance(300);
     for role in ["m0", "m1", "m2", "r0", "r1"] {
-        b.views(role);
+        b.compare_views(role);
     }
-    b.same(
+    b.compare_lines(
         "m1",
         &["DEL {bar}9", "CLUSTER SETSLOT 5061 MIGRATING {m0}", "CLUSTER SETSLOT 5061 STABLE"],
     );
-    b.shaped("m1", "CLUSTER NODES", shape::nodes);
-    b.same("m0", &["CLUSTER SETSLOT 5061 IMPORTING {m1}", "CLUSTER SETSLOT 5061 NODE {m0}"]);
-    b.same("m1", &["CLUSTER SETSLOT 5061 NODE {m0}"]);
-    b.pass(300);
+    b.compare_shaped("m1", "CLUSTER NODES", shape::nodes);
+    b.compare_lines(
+        "m0",
+        &["CLUSTER SETSLOT 5061 IMPORTING {m1}", "CLUSTER SETSLOT 5061 NODE {m0}"],
+    );
+    b.compare_lines("m1", &["CLUSTER SETSLOT 5061 NODE {m0}"]);
+    b.advance(300);
     for role in ["m0", "m1", "m2", "r0", "r1"] {
-        b.views(role);
+        b.compare_views(role);
     }
 }
 
 /// Compares a node that is not in the cluster, until it joins, and a server without cluster mode.
 fn lone_nodes(b: &mut Both) {
-    b.same("alone", lines::ALONE);
-    b.info("alone", "INFO");
-    b.views("fresh");
-    b.same(
+    b.compare_lines("alone", lines::ALONE);
+    b.compare_info("alone", "INFO");
+    b.compare_views("fresh");
+    b.compare_lines(
         "fresh",
         &[
             "GET foo",
@@ -474,33 +491,33 @@ fn lone_nodes(b: &mut Both) {
             "CLUSTER SET-CONFIG-EPOCH 5",
         ],
     );
-    b.same(
+    b.compare_lines(
         "fresh",
         &["CLUSTER SET-CONFIG-EPOCH 6", "CLUSTER BUMPEPOCH", "CLUSTER REPLICATE {fresh}"],
     );
-    b.same(
+    b.compare_lines(
         "fresh",
         &["CLUSTER FAILOVER", "CLUSTER FAILOVER FORCE", "CLUSTER RESET", "CLUSTER FORGET {fresh}"],
     );
-    b.same("fresh", &["CLUSTER ADDSLOTSRANGE 0 100 102 16383", "GET foo"]);
-    b.views("fresh");
-    b.same(
+    b.compare_lines("fresh", &["CLUSTER ADDSLOTSRANGE 0 100 102 16383", "GET foo"]);
+    b.compare_views("fresh");
+    b.compare_lines(
         "fresh",
         &["CLUSTER SETSLOT 101 IMPORTING {fresh}", "CLUSTER ADDSLOTS 101", "CLUSTER SLOTS"],
     );
     b.until_text("fresh", "CLUSTER INFO", "cluster_state:ok");
-    b.views("fresh");
-    b.same(
+    b.compare_views("fresh");
+    b.compare_lines(
         "fresh",
         &["SET foo v", "CLUSTER RESET", "CLUSTER RESET HARD", "CLUSTER FLUSHSLOTS", "FLUSHALL"],
     );
-    b.same("fresh", &["CLUSTER FLUSHSLOTS", "CLUSTER NODES x", "GET foo"]);
-    b.views("fresh");
-    b.same("fresh", &["CLUSTER RESET HARD"]);
+    b.compare_lines("fresh", &["CLUSTER FLUSHSLOTS", "CLUSTER NODES x", "GET foo"]);
+    b.compare_views("fresh");
+    b.compare_lines("fresh", &["CLUSTER RESET HARD"]);
     b.learn_names();
-    b.views("fresh");
+    b.compare_views("fresh");
     // The node joins, becomes a replica and is forgotten.
-    b.same(
+    b.compare_lines(
         "m0",
         &["CLUSTER MEET 127.0.0.1 {fresh:port}", "CLUSTER MEET 127.0.0.1 {fresh:port} {fresh:bus}"],
     );
@@ -511,34 +528,37 @@ fn lone_nodes(b: &mut Both) {
         });
         b.until_text(role, "CLUSTER INFO", "cluster_state:ok");
     }
-    b.pass(300);
+    b.advance(300);
     for role in ["m0", "fresh"] {
-        b.views(role);
+        b.compare_views(role);
     }
-    b.same(
+    b.compare_lines(
         "fresh",
         &["CLUSTER REPLICATE {r0}", "CLUSTER REPLICATE {m1}", "CLUSTER REPLICATE {fresh}"],
     );
     b.until_text("fresh", "INFO replication", "master_link_status:up");
-    b.pass(300);
+    b.advance(300);
     for role in ["m0", "m1", "fresh"] {
-        b.views(role);
+        b.compare_views(role);
     }
-    b.info("m1", "INFO replication");
-    b.same("fresh", &["CLUSTER FORGET {m1}", "CLUSTER REPLICATE {m2}", "CLUSTER FORGET {m1}"]);
-    b.shaped("fresh", "CLUSTER NODES", shape::nodes);
+    b.compare_info("m1", "INFO replication");
+    b.compare_lines(
+        "fresh",
+        &["CLUSTER FORGET {m1}", "CLUSTER REPLICATE {m2}", "CLUSTER FORGET {m1}"],
+    );
+    b.compare_shaped("fresh", "CLUSTER NODES", shape::nodes);
     for role in ["m0", "m1", "m2", "r0", "r1", "r2"] {
-        b.same(role, &["CLUSTER FORGET {fresh}", "CLUSTER FORGET {fresh}"]);
+        b.compare_lines(role, &["CLUSTER FORGET {fresh}", "CLUSTER FORGET {fresh}"]);
     }
-    b.same("fresh", &["CLUSTER RESET SOFT"]);
-    b.pass(300);
+    b.compare_lines("fresh", &["CLUSTER RESET SOFT"]);
+    b.advance(300);
     for role in ["m0", "r1", "fresh"] {
-        b.views(role);
+        b.compare_views(role);
     }
 }
 
 /// Compares replies in RESP3.
-fn third_protocol(b: &mut Both) {
+fn resp3(b: &mut Both) {
     b.protocol = Protocol::Resp3;
     for side in [REAL, SIM] {
         let n = b.node(side, "m0");
@@ -553,10 +573,10 @@ fn third_protocol(b: &mut Both) {
         "CONFIG GET nope",
         "GET hello",
     ] {
-        b.same("m0", &[line]);
+        b.compare_lines("m0", &[line]);
     }
-    b.shaped("m0", "CLUSTER SLOTS", |names, v| names.value(v));
-    b.views("m0");
+    b.compare_shaped("m0", "CLUSTER SLOTS", |names, v| names.value(v));
+    b.compare_views("m0");
     for (line, kind) in [("CLUSTER NODES", "txt"), ("CLUSTER INFO", "txt"), ("INFO", "txt")] {
         for side in [REAL, SIM] {
             let value = b.ask(side, "m0", line);
@@ -572,53 +592,53 @@ fn third_protocol(b: &mut Both) {
         assert!(hello.as_pairs().is_some(), "{hello:?}");
     }
     b.protocol = Protocol::Resp2;
-    b.same("m0", &["GET hello"]);
+    b.compare_lines("m0", &["GET hello"]);
 }
 
 /// r0 replaces m0, and m0 takes over again with TAKEOVER.
 fn failovers(b: &mut Both) {
     // A PING at the wrong moment would put a master ahead of its replica and force a full resync.
     for role in ["m0", "m1", "m2", "r0", "r1", "r2"] {
-        b.same(role, &["CONFIG SET repl-ping-replica-period 3600"]);
+        b.compare_lines(role, &["CONFIG SET repl-ping-replica-period 3600"]);
     }
     let before = b.epoch("r0");
-    b.same("r0", &["CLUSTER FAILOVER"]);
+    b.compare_lines("r0", &["CLUSTER FAILOVER"]);
     b.until_text("r0", "CLUSTER NODES", "myself,master");
     for role in ["m0", "m1", "r0", "r2"] {
         b.until_greatest(role, "r0", before);
     }
     b.until_text("m0", "CLUSTER NODES", "myself,slave");
     b.until_text("m0", "INFO replication", "master_link_status:up");
-    b.pass(300);
+    b.advance(300);
     for role in ["m0", "m1", "m2", "r0", "r1", "r2"] {
-        b.views(role);
-        b.info(role, "INFO replication");
+        b.compare_views(role);
+        b.compare_info(role, "INFO replication");
     }
-    b.same("r0", &["GET bar", "CLUSTER FAILOVER"]);
-    b.same(
+    b.compare_lines("r0", &["GET bar", "CLUSTER FAILOVER"]);
+    b.compare_lines(
         "m0",
         &["GET bar", "SET bar v", "READONLY", "GET bar", "SET bar v", "READWRITE", "GET bar"],
     );
     let before = b.epoch("m0");
-    b.same("m0", &["CLUSTER FAILOVER TAKEOVER"]);
+    b.compare_lines("m0", &["CLUSTER FAILOVER TAKEOVER"]);
     // A node that has not heard of the epoch would use it again.
     for role in ["m0", "m1", "m2", "r0", "r1", "r2"] {
         b.until_greatest(role, "m0", before);
     }
     b.until_text("r0", "CLUSTER NODES", "myself,slave");
     b.until_text("r0", "INFO replication", "master_link_status:up");
-    b.pass(300);
+    b.advance(300);
     for role in ["m0", "m1", "r0"] {
-        b.views(role);
-        b.info(role, "INFO replication");
+        b.compare_views(role);
+        b.compare_info(role, "INFO replication");
     }
 }
 
 /// r1 replaces m1 with FORCE, and m1 does the same.
-fn forced(b: &mut Both) {
+fn forced_failovers(b: &mut Both) {
     for (heir, other) in [("r1", "m1"), ("m1", "r1")] {
         let before = b.epoch(heir);
-        b.same(heir, &["CLUSTER FAILOVER FORCE x", "CLUSTER FAILOVER FORCE"]);
+        b.compare_lines(heir, &["CLUSTER FAILOVER FORCE x", "CLUSTER FAILOVER FORCE"]);
         for role in ["m0", "m1", "m2", "r1"] {
             b.until_greatest(role, heir, before);
         }
@@ -629,11 +649,11 @@ fn forced(b: &mut Both) {
         for role in ["m0", "m2", heir] {
             b.until_replica(role, other);
         }
-        b.pass(300);
-        b.same(heir, &["CLUSTER FAILOVER FORCE", "CLUSTER FAILOVER TAKEOVER"]);
+        b.advance(300);
+        b.compare_lines(heir, &["CLUSTER FAILOVER FORCE", "CLUSTER FAILOVER TAKEOVER"]);
         for role in ["m0", "m1", "m2", "r0", "r1", "r2"] {
-            b.views(role);
-            b.info(role, "INFO replication");
+            b.compare_views(role);
+            b.compare_info(role, "INFO replication");
         }
     }
 }
@@ -647,18 +667,18 @@ fn endpoints(b: &mut Both) {
                 .is_ok_and(|rows| rows.len() == 3 && rows.iter().all(|row| row.nodes.len() == 2))
         });
     }
-    b.same("m0", &["CONFIG SET cluster-announce-hostname host-0.example"]);
-    b.same("r1", &["CONFIG SET cluster-announce-hostname host-4.example"]);
+    b.compare_lines("m0", &["CONFIG SET cluster-announce-hostname host-0.example"]);
+    b.compare_lines("r1", &["CONFIG SET cluster-announce-hostname host-4.example"]);
     for role in ["m0", "m1"] {
         b.until_text(role, "CLUSTER NODES", ",host-0.example");
         b.until_text(role, "CLUSTER NODES", ",host-4.example");
         for kind in ["hostname", "unknown-endpoint", "ip"] {
-            b.same(role, &[&format!("CONFIG SET cluster-preferred-endpoint-type {kind}")]);
-            b.same(role, &["GET bar", "GET foo", "CLUSTER SLOTS"]);
-            b.views(role);
+            b.compare_lines(role, &[&format!("CONFIG SET cluster-preferred-endpoint-type {kind}")]);
+            b.compare_lines(role, &["GET bar", "GET foo", "CLUSTER SLOTS"]);
+            b.compare_views(role);
         }
     }
-    b.same(
+    b.compare_lines(
         "m0",
         &["CONFIG SET cluster-announce-hostname \"\"", "CONFIG SET cluster-announce-hostname a..b"],
     );
@@ -677,19 +697,22 @@ fn a_lost_master(b: &mut Both) {
     for role in ["m0", "m1", "r0", "r1", "r2"] {
         b.until_greatest(role, "r2", before);
     }
-    b.pass(300);
+    b.advance(300);
     for role in ["m0", "m1", "r0", "r1", "r2"] {
-        b.views(role);
-        b.same(role, &["GET foo", "CLUSTER REPLICAS {r2}", "CLUSTER COUNT-FAILURE-REPORTS {r2}"]);
-        b.info(role, "INFO replication");
+        b.compare_views(role);
+        b.compare_lines(
+            role,
+            &["GET foo", "CLUSTER REPLICAS {r2}", "CLUSTER COUNT-FAILURE-REPORTS {r2}"],
+        );
+        b.compare_info(role, "INFO replication");
     }
 }
 
 /// Compares the error counters.
-fn farewell(b: &mut Both) {
+fn error_counters(b: &mut Both) {
     for role in ["m1", "r1"] {
-        b.info(role, "INFO errorstats");
+        b.compare_info(role, "INFO errorstats");
     }
-    b.same("m1", &["CONFIG RESETSTAT"]);
-    b.info("m1", "INFO errorstats");
+    b.compare_lines("m1", &["CONFIG RESETSTAT"]);
+    b.compare_info("m1", "INFO errorstats");
 }

@@ -18,7 +18,7 @@ const SETTINGS: [(&str, &str); 2] = [("save", ""), ("enable-debug-command", "yes
 /// Whether a field depends on clocks, memory or file sizes. The simulator does not replay the
 /// append-only file command by command, so with `aof` the counters of loaded keys and changes are
 /// ignored too.
-fn is_measured(field: &str, aof: bool) -> bool {
+fn is_volatile(field: &str, aof: bool) -> bool {
     if aof && ["rdb_changes_since_last_save", "rdb_last_load_keys_loaded"].contains(&field) {
         return true;
     }
@@ -31,13 +31,13 @@ fn fields(side: &mut Side, n: usize) -> Vec<String> {
     let info = side.info(n, "persistence");
     let aof = KINDS[n].0 == "yes" || info.contains(&("aof_enabled".into(), "1".into()));
     let shown = |(k, v): &(String, String)| {
-        if is_measured(k, aof) { k.clone() } else { format!("{k}:{v}") }
+        if is_volatile(k, aof) { k.clone() } else { format!("{k}:{v}") }
     };
     info.iter().map(shown).collect()
 }
 
 fn keys(side: &mut Side, n: usize) -> String {
-    let Value::Array(all) = side.tell(n, "KEYS *") else { return "no list".into() };
+    let Value::Array(all) = side.ask_line(n, "KEYS *") else { return "no list".into() };
     let mut names: Vec<&str> = all.iter().filter_map(Value::as_str).collect();
     names.sort_unstable();
     format!("keys {}", names.join(" "))
@@ -53,7 +53,7 @@ fn answers(side: &mut Side, n: usize, lines: &[&str]) -> Vec<String> {
         }
         None => value.to_string(),
     };
-    lines.iter().map(|line| format!("{line}: {}", log(side.tell(n, line)))).collect()
+    lines.iter().map(|line| format!("{line}: {}", log(side.ask_line(n, line)))).collect()
 }
 
 /// Returns the fields, keys and files of a server.
@@ -66,7 +66,7 @@ fn state(side: &mut Side, n: usize) -> Vec<String> {
 
 /// Kills and restarts a server once its commands are in the file. Redis buffers them while an fsync
 /// is running.
-fn back(side: &mut Side, n: usize, wipe: bool) -> Vec<String> {
+fn restart_when_flushed(side: &mut Side, n: usize, wipe: bool) -> Vec<String> {
     while side
         .info(n, "persistence")
         .iter()
@@ -74,7 +74,7 @@ fn back(side: &mut Side, n: usize, wipe: bool) -> Vec<String> {
     {
         side.wait(10);
     }
-    side.again(n, wipe);
+    side.restart(n, wipe);
     state(side, n)
 }
 
@@ -91,7 +91,7 @@ fn story(side: &mut Side) -> Vec<Chapter> {
         out.push(("as it begins", state(side, n)));
         let mut log = answers(side, n, &["SET a 1", "SET b 2", "INCR a", "DEL b", "RPUSH c x y"]);
         side.wait(100);
-        log.extend(back(side, n, false));
+        log.extend(restart_when_flushed(side, n, false));
         out.push(("killed and started again", log));
 
         let mut log = answers(side, n, &["SET d 1", "BGREWRITEAOF"]);
@@ -99,7 +99,7 @@ fn story(side: &mut Side) -> Vec<Chapter> {
         log.extend(state(side, n));
         log.extend(answers(side, n, &["SET e 1"]));
         side.wait(100);
-        log.extend(back(side, n, false));
+        log.extend(restart_when_flushed(side, n, false));
         out.push(("the file is written anew", log));
 
         let mut log = answers(
@@ -111,12 +111,12 @@ fn story(side: &mut Side) -> Vec<Chapter> {
         side.wait(JOB_MS);
         log.extend(state(side, n));
         let last = |v: &Value| matches!(v, Value::Int(at) if *at > 1_000_000_000);
-        log.push(format!("LASTSAVE is a time: {}", last(&side.tell(n, "LASTSAVE"))));
+        log.push(format!("LASTSAVE is a time: {}", last(&side.ask_line(n, "LASTSAVE"))));
         log.extend(answers(side, n, &["SET g 1", "BGSAVE"]));
         side.wait(JOB_MS);
         log.extend(answers(side, n, &["SET h 1"]));
         side.wait(100);
-        log.extend(back(side, n, false));
+        log.extend(restart_when_flushed(side, n, false));
         out.push(("dumps", log));
 
         let wrong = [
@@ -144,7 +144,7 @@ fn story(side: &mut Side) -> Vec<Chapter> {
         log.push(side.ask(n, &["CONFIG", "SET", "save", ""]).to_string());
         log.extend(answers(side, n, &["SET k 1"]));
         side.wait(100);
-        log.extend(back(side, n, false));
+        log.extend(restart_when_flushed(side, n, false));
         out.push(("a save point", log));
 
         let other = if *aof == "yes" { "no" } else { "yes" };
@@ -153,13 +153,13 @@ fn story(side: &mut Side) -> Vec<Chapter> {
         log.extend(answers(side, n, &["CONFIG REWRITE", "SET l 1"]));
         side.wait(100);
         log.extend(state(side, n));
-        log.extend(back(side, n, false));
+        log.extend(restart_when_flushed(side, n, false));
         out.push(("the append-only file is turned on or off", log));
 
-        let mut log = back(side, n, true);
+        let mut log = restart_when_flushed(side, n, true);
         log.extend(answers(side, n, &["SET m 1"]));
         side.wait(100);
-        log.extend(back(side, n, false));
+        log.extend(restart_when_flushed(side, n, false));
         out.push(("an empty folder", log));
     }
     out
@@ -172,7 +172,7 @@ fn persistence_matches_real_servers() {
         return;
     }
     let ports = real::free_ports(KINDS.len());
-    let real = story(&mut Side::Real(Box::new(Servers::of_files(&ports, &SETTINGS))));
+    let real = story(&mut Side::Real(Box::new(Servers::with_conf_files(&ports, &SETTINGS))));
     let simulated = story(&mut Side::simulated(&ports, &SETTINGS));
     let found = side::differences(&real, &simulated);
     assert!(found.is_empty(), "{} differences:\n{}", found.len(), found.join("\n"));

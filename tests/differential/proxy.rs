@@ -26,7 +26,7 @@ impl Proxies {
             // These threads wait for connections until the process ends.
             std::thread::spawn(move || {
                 for client in listener.incoming().flatten() {
-                    carry(n, client, back, &log);
+                    forward(n, client, back, &log);
                 }
             });
         }
@@ -44,7 +44,7 @@ impl Proxies {
 }
 
 /// Forwards bytes both ways. Requests are logged before they are forwarded, so the order is causal.
-fn carry(n: usize, client: TcpStream, back: u16, log: &Log) {
+fn forward(n: usize, client: TcpStream, back: u16, log: &Log) {
     let Ok(server) = TcpStream::connect(("127.0.0.1", back)) else {
         let _ = client.shutdown(Shutdown::Both);
         return;

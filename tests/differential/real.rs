@@ -125,7 +125,7 @@ impl Servers {
     }
 
     /// Starts servers with a configuration file, so that CONFIG REWRITE and restarts work.
-    pub fn of_files(ports: &[u16], settings: &[(&str, &str)]) -> Servers {
+    pub fn with_conf_files(ports: &[u16], settings: &[(&str, &str)]) -> Servers {
         let dir = tempfile::tempdir().expect("a temporary folder");
         let node = |&port: &u16| {
             let home = dir.path().join(port.to_string());
@@ -158,7 +158,7 @@ impl Servers {
 
     /// Kills a server and starts it again. `wipe` deletes its data and restores its original
     /// configuration.
-    pub fn again(&mut self, n: usize, wipe: bool) {
+    pub fn restart(&mut self, n: usize, wipe: bool) {
         self.kill(n);
         if wipe {
             for file in self.files(n) {

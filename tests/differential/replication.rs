@@ -35,7 +35,7 @@ const COUNTERS: [&str; 3] = ["sync_full", "sync_partial_ok", "sync_partial_err"]
 
 impl Side {
     /// Waits until the replica has everything and its master knows.
-    fn in_sync(&mut self, replica: usize, master: usize) {
+    fn wait_for_sync(&mut self, replica: usize, master: usize) {
         let deadline = Instant::now() + PATIENCE;
         // Looks for this replica's port, because another one may already be online with the same
         // offset.
@@ -65,7 +65,7 @@ impl Side {
     }
 
     /// Waits until the roles are swapped.
-    fn turned(&mut self, old: usize, new: usize) {
+    fn wait_for_swap(&mut self, old: usize, new: usize) {
         for _ in 0..500 {
             let role = self.field(old, "replication", "role");
             let state = self.field(old, "replication", "master_failover_state");
@@ -142,46 +142,46 @@ fn story(side: &mut Side, ports: &[u16]) -> Vec<(&'static str, Vec<String>)> {
 
     side.ask(0, &["SET", "before", "1"]);
     side.ask(1, &["REPLICAOF", "127.0.0.1", &port(0)]);
-    side.in_sync(1, 0);
+    side.wait_for_sync(1, 0);
     fill(side, 0, 10);
-    side.in_sync(1, 0);
+    side.wait_for_sync(1, 0);
     out.push(("a first synchronisation", side.state()));
 
     side.ask(1, &["REPLICAOF", "127.0.0.1", &port(0)]);
     side.ask(0, &["CLIENT", "KILL", "TYPE", "replica"]);
     fill(side, 0, 3);
-    side.in_sync(1, 0);
+    side.wait_for_sync(1, 0);
     out.push(("a killed link resumes", side.state()));
 
     side.ask(2, &["REPLICAOF", "127.0.0.1", &port(1)]);
-    side.in_sync(2, 1);
+    side.wait_for_sync(2, 1);
     fill(side, 0, 5);
-    side.in_sync(1, 0);
-    side.in_sync(2, 1);
+    side.wait_for_sync(1, 0);
+    side.wait_for_sync(2, 1);
     out.push(("a chain has one history", side.state()));
 
     side.ask(1, &["REPLICAOF", "NO", "ONE"]);
-    side.in_sync(2, 1);
+    side.wait_for_sync(2, 1);
     fill(side, 1, 4);
-    side.in_sync(2, 1);
+    side.wait_for_sync(2, 1);
     out.push(("the middle is promoted, its replica resumes", side.state()));
 
     side.ask(0, &["REPLICAOF", "127.0.0.1", &port(1)]);
-    side.in_sync(0, 1);
+    side.wait_for_sync(0, 1);
     out.push(("the old master resumes under the second id", side.state()));
 
     side.ask(0, &["REPLICAOF", "NO", "ONE"]);
     fill(side, 0, 2);
     side.ask(0, &["REPLICAOF", "127.0.0.1", &port(1)]);
-    side.in_sync(0, 1);
+    side.wait_for_sync(0, 1);
     out.push(("what was written apart is thrown away", side.state()));
 
     side.ask(1, &["CONFIG", "SET", "repl-backlog-size", "16384"]);
     side.ask(2, &["REPLICAOF", "127.0.0.1", "1"]);
     fill(side, 1, 400);
-    side.in_sync(0, 1);
+    side.wait_for_sync(0, 1);
     side.ask(2, &["REPLICAOF", "127.0.0.1", &port(1)]);
-    side.in_sync(2, 1);
+    side.wait_for_sync(2, 1);
     out.push(("too much was missed for the backlog", side.state()));
     failovers(side, ports, &mut out);
     out
@@ -190,7 +190,7 @@ fn story(side: &mut Side, ports: &[u16]) -> Vec<(&'static str, Vec<String>)> {
 /// FAILOVER, starting with n2 as the master of the others.
 fn failovers(side: &mut Side, ports: &[u16], out: &mut Vec<(&'static str, Vec<String>)>) {
     let answers = |side: &mut Side, n: usize, lines: &[String]| -> Vec<String> {
-        lines.iter().map(|line| format!("n{} {}", n + 1, side.tell(n, line))).collect()
+        lines.iter().map(|line| format!("n{} {}", n + 1, side.ask_line(n, line))).collect()
     };
     let to = |n: usize| format!("FAILOVER TO 127.0.0.1 {}", ports[n]);
     let lines = [
@@ -208,43 +208,43 @@ fn failovers(side: &mut Side, ports: &[u16], out: &mut Vec<(&'static str, Vec<St
     let refused = answers(side, 1, &lines);
     out.push(("what is refused", [refused, answers(side, 0, &["FAILOVER".into()])].concat()));
 
-    side.in_sync(0, 1);
+    side.wait_for_sync(0, 1);
     let done = answers(side, 1, &[to(0)]);
-    side.turned(1, 0);
+    side.wait_for_swap(1, 0);
     // Replicas acknowledge once a second, at different moments.
-    side.in_sync(1, 0);
-    side.in_sync(2, 1);
+    side.wait_for_sync(1, 0);
+    side.wait_for_sync(2, 1);
     out.push(("the roles are turned", [done, side.state()].concat()));
 
-    side.tell(0, "SET after failover");
-    side.in_sync(1, 0);
-    side.in_sync(2, 1);
+    side.ask_line(0, "SET after failover");
+    side.wait_for_sync(1, 0);
+    side.wait_for_sync(2, 1);
     out.push(("a write goes down the chain", side.state()));
 
     // The next acknowledgement is up to a second away.
-    side.tell(0, "SET unacknowledged 1");
+    side.ask_line(0, "SET unacknowledged 1");
     let lines =
         [to(1), to(1), format!("REPLICAOF 127.0.0.1 {}", ports[1]), "INFO replication".into()];
     let mut waiting = answers(side, 0, &lines);
     waiting.pop();
     waiting.push(side.field(0, "replication", "master_failover_state"));
     waiting.extend(answers(side, 0, &["FAILOVER ABORT".into()]));
-    side.in_sync(1, 0);
-    side.in_sync(2, 1);
+    side.wait_for_sync(1, 0);
+    side.wait_for_sync(2, 1);
     out.push(("it waits, and is aborted", [waiting, side.state()].concat()));
 
-    side.in_sync(1, 0);
-    side.tell(0, "SET unacknowledged 2");
+    side.wait_for_sync(1, 0);
+    side.ask_line(0, "SET unacknowledged 2");
     let mut late = answers(side, 0, &[format!("{} TIMEOUT 1", to(1))]);
     side.wait(500);
     late.push(side.field(0, "replication", "master_failover_state"));
     out.push(("it takes too long", late));
 
-    side.in_sync(1, 0);
+    side.wait_for_sync(1, 0);
     let any = answers(side, 0, &["FAILOVER TIMEOUT 5000".into()]);
-    side.turned(0, 1);
-    side.in_sync(0, 1);
-    side.in_sync(2, 1);
+    side.wait_for_swap(0, 1);
+    side.wait_for_sync(0, 1);
+    side.wait_for_sync(2, 1);
     out.push(("to any replica", [any, side.state()].concat()));
 }
 

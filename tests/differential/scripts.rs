@@ -161,7 +161,8 @@ fn runs_scripts_like_a_real_server() {
         out.extend(cluster(&mut start(&ports[3..], &CLUSTER)));
         out
     };
-    let real = run(&|ports, settings| Side::Real(Box::new(Servers::of_files(ports, settings))));
+    let real =
+        run(&|ports, settings| Side::Real(Box::new(Servers::with_conf_files(ports, settings))));
     let simulated = run(&Side::simulated);
     let found = side::differences(&real, &simulated);
     assert!(found.is_empty(), "{} differences:\n{}", found.len(), found.join("\n"));

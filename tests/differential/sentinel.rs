@@ -44,12 +44,12 @@ struct Both {
     differences: Vec<String>,
     compared: usize,
     /// Time spent waiting for views that never matched.
-    in_vain: Duration,
+    wasted: Duration,
     begin: Instant,
 }
 
 /// Returns the extra directives of a data node.
-fn of_data(n: usize, ports: &[u16]) -> Directives {
+fn data_node_directives(n: usize, ports: &[u16]) -> Directives {
     let mut out = Vec::new();
     if n > 0 {
         out.push(("replicaof", vec!["127.0.0.1".into(), ports[0].to_string()]));
@@ -79,7 +79,7 @@ fn simulated(ports: &[u16]) -> World {
             for (name, value) in SETTINGS {
                 conf.set(name, &[value], Source::File).expect("a directive of Redis");
             }
-            for (name, values) in of_data(n, ports) {
+            for (name, values) in data_node_directives(n, ports) {
                 let values: Vec<&str> = values.iter().map(String::as_str).collect();
                 conf.set(name, &values, Source::File).expect("a directive of Redis");
             }
@@ -99,7 +99,7 @@ fn simulated(ports: &[u16]) -> World {
 impl Both {
     fn start() -> Both {
         let ports = real::free_ports(NODES.len());
-        let data: Vec<_> = (0..3).map(|n| (ports[n], of_data(n, &ports))).collect();
+        let data: Vec<_> = (0..3).map(|n| (ports[n], data_node_directives(n, &ports))).collect();
         let files: Vec<_> = SENTINELS.iter().map(|&n| (ports[n], file(n, &ports))).collect();
         let mut both = Both {
             real: Servers::with_sentinels(&data, &files),
@@ -109,7 +109,7 @@ impl Both {
             protocol: Protocol::Resp2,
             differences: Vec::new(),
             compared: 0,
-            in_vain: Duration::ZERO,
+            wasted: Duration::ZERO,
             begin: Instant::now(),
         };
         for n in SENTINELS {
@@ -171,7 +171,7 @@ impl Both {
         self.raw(side, n, &words)
     }
 
-    fn pass(&mut self, ms: u64) {
+    fn advance(&mut self, ms: u64) {
         std::thread::sleep(Duration::from_millis(ms));
         self.sim.run_for(Dur::ms(ms));
     }
@@ -198,7 +198,7 @@ impl Both {
                 "{}> {line} does not come (real, sim: {ready:?})",
                 NODES[n]
             );
-            self.pass(POLL_MS);
+            self.advance(POLL_MS);
         }
     }
 
@@ -231,22 +231,22 @@ impl Both {
     }
 
     /// Repeats a command until the replies match.
-    fn settled(&mut self, n: usize, line: &str, shape: fn(&Names, &Value) -> String) {
+    fn compare_until_equal(&mut self, n: usize, line: &str, shape: fn(&Names, &Value) -> String) {
         let begin = Instant::now();
         let mut answers = self.answers(n, line, shape);
-        let patience = SETTLING.min(SETTLING_ALL.saturating_sub(self.in_vain));
+        let patience = SETTLING.min(SETTLING_ALL.saturating_sub(self.wasted));
         while answers[REAL] != answers[SIM] && begin.elapsed() < patience {
-            self.pass(POLL_MS);
+            self.advance(POLL_MS);
             answers = self.answers(n, line, shape);
         }
         if answers[REAL] != answers[SIM] {
-            self.in_vain += begin.elapsed();
+            self.wasted += begin.elapsed();
         }
         self.record(n, line, answers);
     }
 
     /// Compares the replies to each line, except for ids and ports.
-    fn same(&mut self, n: usize, lines: &[&str]) {
+    fn compare_lines(&mut self, n: usize, lines: &[&str]) {
         for line in lines {
             let answers = self.answers(n, line, Names::value);
             self.record(n, line, answers);
@@ -254,7 +254,7 @@ impl Both {
     }
 
     /// Compares everything that a sentinel reports.
-    fn views(&mut self, n: usize) {
+    fn compare_views(&mut self, n: usize) {
         for what in [
             "MASTERS",
             "MASTER mymaster",
@@ -262,14 +262,14 @@ impl Both {
             "SLAVES mymaster",
             "SENTINELS mymaster",
         ] {
-            self.settled(n, &format!("SENTINEL {what}"), instances);
+            self.compare_until_equal(n, &format!("SENTINEL {what}"), instances);
         }
         for what in
             ["INFO", "INFO sentinel", "INFO all", "INFO server clients", "INFO default nonsense"]
         {
-            self.settled(n, what, info);
+            self.compare_until_equal(n, what, info);
         }
-        self.settled(n, "SENTINEL INFO-CACHE mymaster nobody", cache);
+        self.compare_until_equal(n, "SENTINEL INFO-CACHE mymaster nobody", cache);
         let lines = [
             "SENTINEL GET-MASTER-ADDR-BY-NAME mymaster",
             "SENTINEL GET-MASTER-ADDR-BY-NAME nobody",
@@ -286,9 +286,9 @@ impl Both {
             "PING",
         ];
         for line in lines {
-            self.settled(n, line, Names::value);
+            self.compare_until_equal(n, line, Names::value);
         }
-        self.settled(n, "ROLE", role);
+        self.compare_until_equal(n, "ROLE", role);
     }
 }
 
@@ -456,16 +456,16 @@ fn sentinel_commands_match_real_sentinels() {
     }
     let mut b = Both::start();
     for n in SENTINELS {
-        b.views(n);
+        b.compare_views(n);
     }
-    b.same(SENTINELS[1], REFUSED);
-    b.same(SENTINELS[1], NON_SENTINEL_COMMANDS);
+    b.compare_lines(SENTINELS[1], REFUSED);
+    b.compare_lines(SENTINELS[1], NON_SENTINEL_COMMANDS);
     settings(&mut b);
     a_master_dies(&mut b);
     by_command(&mut b);
     sentinels_die(&mut b);
-    watched_anew(&mut b);
-    third_protocol(&mut b);
+    reset_monitor_and_remove(&mut b);
+    resp3(&mut b);
     let shown = b.differences.join("\n");
     assert!(b.differences.is_empty(), "{} of {} differ:\n{shown}", b.differences.len(), b.compared);
     println!("{} replies compared in {} s", b.compared, b.begin.elapsed().as_secs());
@@ -599,23 +599,26 @@ const NON_SENTINEL_COMMANDS: &[&str] = &[
 /// Changes settings, checks that they are reported, and restores them.
 fn settings(b: &mut Both) {
     let n = SENTINELS[1];
-    b.same(n, &["SENTINEL SET mymaster quorum 9 parallel-syncs 3"]);
-    b.settled(n, "SENTINEL MASTER mymaster", instances);
-    b.settled(n, "INFO sentinel", info);
-    b.same(n, &["SENTINEL CKQUORUM mymaster"]);
-    b.same(n, &["SENTINEL SET mymaster failover-timeout 5000 down-after-milliseconds 4000"]);
+    b.compare_lines(n, &["SENTINEL SET mymaster quorum 9 parallel-syncs 3"]);
+    b.compare_until_equal(n, "SENTINEL MASTER mymaster", instances);
+    b.compare_until_equal(n, "INFO sentinel", info);
+    b.compare_lines(n, &["SENTINEL CKQUORUM mymaster"]);
+    b.compare_lines(
+        n,
+        &["SENTINEL SET mymaster failover-timeout 5000 down-after-milliseconds 4000"],
+    );
     for what in ["MASTER", "REPLICAS", "SENTINELS"] {
-        b.settled(n, &format!("SENTINEL {what} mymaster"), instances);
+        b.compare_until_equal(n, &format!("SENTINEL {what} mymaster"), instances);
     }
     // A rejected value does not undo the ones before it.
-    b.same(n, &["SENTINEL SET mymaster quorum 2 parallel-syncs 0"]);
-    b.same(
+    b.compare_lines(n, &["SENTINEL SET mymaster quorum 2 parallel-syncs 0"]);
+    b.compare_lines(
         n,
         &["SENTINEL SET mymaster parallel-syncs 1 failover-timeout 4000 down-after-milliseconds \
            3000"],
     );
-    b.same(n, &["SENTINEL SET mymaster rename-command GET fetch rename-command GET GET"]);
-    b.settled(n, "SENTINEL MASTER mymaster", instances);
+    b.compare_lines(n, &["SENTINEL SET mymaster rename-command GET fetch rename-command GET GET"]);
+    b.compare_until_equal(n, "SENTINEL MASTER mymaster", instances);
     let config = [
         "SENTINEL CONFIG SET announce-port 26999",
         "SENTINEL CONFIG GET ANNOUNCE-PORT",
@@ -629,14 +632,14 @@ fn settings(b: &mut Both) {
         "SENTINEL FLUSHCONFIG",
         "SENTINEL SIMULATE-FAILURE crash-after-election crash-after-promotion",
     ];
-    b.same(n, &config);
-    b.settled(n, "INFO sentinel", info);
-    b.same(n, &["SENTINEL SIMULATE-FAILURE help"]);
-    b.settled(n, "INFO sentinel", info);
+    b.compare_lines(n, &config);
+    b.compare_until_equal(n, "INFO sentinel", info);
+    b.compare_lines(n, &["SENTINEL SIMULATE-FAILURE help"]);
+    b.compare_until_equal(n, "INFO sentinel", info);
 }
 
 /// Checks that a failover passes through the same states on both sides.
-fn watch(b: &mut Both, n: usize) {
+fn compare_failover_states(b: &mut Both, n: usize) {
     let [real, sim] = [REAL, SIM].map(|side| states(b, side, n));
     // Some states last only one timer run. The real side may miss them but never shows others.
     let known: Vec<&String> = real.iter().filter(|state| !sim.contains(state)).collect();
@@ -679,7 +682,7 @@ fn states(b: &mut Both, side: usize, n: usize) -> Vec<String> {
 
 fn a_master_dies(b: &mut Both) {
     b.kill(0);
-    watch(b, SENTINELS[0]);
+    compare_failover_states(b, SENTINELS[0]);
     let port = b.ports[1].to_string();
     for n in SENTINELS {
         b.until(n, "SENTINEL GET-MASTER-ADDR-BY-NAME mymaster", &|v| {
@@ -693,16 +696,16 @@ fn a_master_dies(b: &mut Both) {
         });
     }
     for n in SENTINELS {
-        b.views(n);
+        b.compare_views(n);
     }
-    b.same(SENTINELS[0], &["SENTINEL IS-MASTER-DOWN-BY-ADDR 127.0.0.1 {r1:port} 1 {s1}"]);
+    b.compare_lines(SENTINELS[0], &["SENTINEL IS-MASTER-DOWN-BY-ADDR 127.0.0.1 {r1:port} 1 {s1}"]);
 }
 
 /// SENTINEL FAILOVER promotes r2, and r1 stays up.
 fn by_command(b: &mut Both) {
     let n = SENTINELS[2];
-    b.same(n, &["SENTINEL FAILOVER mymaster", "SENTINEL FAILOVER mymaster"]);
-    watch(b, n);
+    b.compare_lines(n, &["SENTINEL FAILOVER mymaster", "SENTINEL FAILOVER mymaster"]);
+    compare_failover_states(b, n);
     let port = b.ports[2].to_string();
     for n in SENTINELS {
         b.until(n, "SENTINEL GET-MASTER-ADDR-BY-NAME mymaster", &|v| {
@@ -711,10 +714,10 @@ fn by_command(b: &mut Both) {
     }
     for n in SENTINELS {
         for what in ["MASTER mymaster", "SENTINELS mymaster"] {
-            b.settled(n, &format!("SENTINEL {what}"), instances);
+            b.compare_until_equal(n, &format!("SENTINEL {what}"), instances);
         }
-        b.settled(n, "INFO sentinel", info);
-        b.settled(n, "ROLE", role);
+        b.compare_until_equal(n, "INFO sentinel", info);
+        b.compare_until_equal(n, "ROLE", role);
     }
     // With the only other replica dead, nobody can be promoted.
     let n = SENTINELS[0];
@@ -722,7 +725,7 @@ fn by_command(b: &mut Both) {
     b.until(n, "SENTINEL REPLICAS mymaster", &|v| {
         rows(v).iter().all(|r| value(r, "flags").contains("s_down"))
     });
-    b.same(n, &["SENTINEL FAILOVER mymaster"]);
+    b.compare_lines(n, &["SENTINEL FAILOVER mymaster"]);
 }
 
 /// Kills one sentinel after the other.
@@ -737,35 +740,38 @@ fn sentinels_die(b: &mut Both) {
                     && value(r, "flags") == "s_down,sentinel,disconnected"
             })
         });
-        b.settled(n, "SENTINEL SENTINELS mymaster", instances);
-        b.same(n, &["SENTINEL CKQUORUM mymaster"]);
+        b.compare_until_equal(n, "SENTINEL SENTINELS mymaster", instances);
+        b.compare_lines(n, &["SENTINEL CKQUORUM mymaster"]);
     }
-    b.same(n, &["SENTINEL SET mymaster quorum 2", "SENTINEL CKQUORUM mymaster"]);
+    b.compare_lines(n, &["SENTINEL SET mymaster quorum 2", "SENTINEL CKQUORUM mymaster"]);
 }
 
 /// Compares RESET, MONITOR and REMOVE.
-fn watched_anew(b: &mut Both) {
+fn reset_monitor_and_remove(b: &mut Both) {
     let n = SENTINELS[0];
-    b.same(n, &["SENTINEL RESET my*"]);
-    b.settled(n, "SENTINEL MASTER mymaster", instances);
-    b.settled(n, "SENTINEL SENTINELS mymaster", instances);
-    b.same(n, &["SENTINEL CKQUORUM mymaster"]);
-    b.same(
+    b.compare_lines(n, &["SENTINEL RESET my*"]);
+    b.compare_until_equal(n, "SENTINEL MASTER mymaster", instances);
+    b.compare_until_equal(n, "SENTINEL SENTINELS mymaster", instances);
+    b.compare_lines(n, &["SENTINEL CKQUORUM mymaster"]);
+    b.compare_lines(
         n,
         &["SENTINEL MONITOR other 127.0.0.1 {r2:port} 3", "SENTINEL GET-MASTER-ADDR-BY-NAME other"],
     );
-    b.settled(n, "SENTINEL MASTERS", instances);
-    b.settled(n, "INFO sentinel", info);
-    b.same(n, &["SENTINEL CKQUORUM other", "SENTINEL FAILOVER other"]);
-    b.same(n, &["SENTINEL MONITOR nowhere 127.0.0.1 1 1"]);
-    b.settled(n, "SENTINEL MASTERS", instances);
-    b.same(n, &["SENTINEL REMOVE nowhere", "SENTINEL REMOVE nowhere", "SENTINEL REMOVE other"]);
-    b.settled(n, "SENTINEL MASTERS", instances);
-    b.settled(n, "ROLE", role);
+    b.compare_until_equal(n, "SENTINEL MASTERS", instances);
+    b.compare_until_equal(n, "INFO sentinel", info);
+    b.compare_lines(n, &["SENTINEL CKQUORUM other", "SENTINEL FAILOVER other"]);
+    b.compare_lines(n, &["SENTINEL MONITOR nowhere 127.0.0.1 1 1"]);
+    b.compare_until_equal(n, "SENTINEL MASTERS", instances);
+    b.compare_lines(
+        n,
+        &["SENTINEL REMOVE nowhere", "SENTINEL REMOVE nowhere", "SENTINEL REMOVE other"],
+    );
+    b.compare_until_equal(n, "SENTINEL MASTERS", instances);
+    b.compare_until_equal(n, "ROLE", role);
 }
 
 /// Compares replies in RESP3, which has maps.
-fn third_protocol(b: &mut Both) {
+fn resp3(b: &mut Both) {
     let n = SENTINELS[0];
     let hello = |names: &Names, v: &Value| {
         let shown = names.value(v);
@@ -779,5 +785,5 @@ fn third_protocol(b: &mut Both) {
     b.protocol = Protocol::Resp3;
     let answers = b.answers(n, "HELLO 3", hello);
     b.record(n, "HELLO 3", answers);
-    b.views(n);
+    b.compare_views(n);
 }

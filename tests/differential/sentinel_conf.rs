@@ -80,7 +80,7 @@ const WRONG: &[&str] = &[
 ];
 
 /// Returns the line number and message with which a real sentinel rejects a file.
-fn real_one(file: &std::path::Path, text: &str) -> (usize, String) {
+fn real_error(file: &std::path::Path, text: &str) -> (usize, String) {
     std::fs::write(file, text).expect("a file in a folder of the test");
     let mut command = Command::new("redis-server");
     command.arg(file).arg("--sentinel");
@@ -115,7 +115,7 @@ fn sentinel_conf_errors_match_a_real_sentinel() {
     let mut differences = Vec::new();
     for line in WRONG {
         let text = format!("{}{line}\n", RIGHT.replace("{port}", &port));
-        let real = real_one(&file, &text);
+        let real = real_error(&file, &text);
         let ours = match parse_sentinel_conf("sentinel.conf", &text) {
             Ok(_) => (0, "it is right".to_string()),
             Err(errors) => (errors[0].place.line, errors[0].message.to_string()),

@@ -45,7 +45,7 @@ impl Side {
         }
     }
     /// Like `ask`, with words separated by spaces.
-    pub fn tell(&mut self, n: usize, line: &str) -> Value {
+    pub fn ask_line(&mut self, n: usize, line: &str) -> Value {
         self.ask(n, &line.split(' ').collect::<Vec<_>>())
     }
     pub fn wait(&mut self, ms: u64) {
@@ -56,16 +56,16 @@ impl Side {
     }
     /// Kills and restarts a server, and waits until it has loaded its data. `wipe` deletes the data
     /// first.
-    pub fn again(&mut self, n: usize, wipe: bool) {
+    pub fn restart(&mut self, n: usize, wipe: bool) {
         match self {
-            Side::Real(servers) => servers.again(n, wipe),
+            Side::Real(servers) => servers.restart(n, wipe),
             Side::Simulated(world) => {
                 world.act(&Action::Restart { node: name(n), wipe });
                 world.run_for(Dur::secs(1));
             }
         }
         for _ in 0..100 {
-            if !self.tell(n, "PING").is_error() {
+            if !self.ask_line(n, "PING").is_error() {
                 return;
             }
             self.wait(50);

@@ -15,7 +15,7 @@ use crate::support::skip;
 const PASSWORD: &str = r#"it's "a" $HOME `b` \n #1"#;
 
 /// Returns the first of `count` consecutive free ports, with the reservation that keeps them free.
-fn free(count: usize) -> (u16, Ports) {
+fn free_port_range(count: usize) -> (u16, Ports) {
     let ports = Ports::free(200).expect("free ports");
     let row = ports.0.windows(count).find(|w| usize::from(w[count - 1] - w[0]) == count - 1);
     (row.expect("free ports in a row")[0], ports)
@@ -31,8 +31,8 @@ impl Deployment {
     /// Exports a scenario. In the texts, PASSWORD is replaced by the password and PORT by the first
     /// of `count` ports. `watcher` is the sentinel.conf of three sentinels, which use the last
     /// three ports.
-    fn written(scenario: &str, watcher: &str, count: u16) -> (Deployment, String) {
-        let (port, ports) = free(usize::from(count));
+    fn export(scenario: &str, watcher: &str, count: u16) -> (Deployment, String) {
+        let (port, ports) = free_port_range(usize::from(count));
         let dir = tempfile::tempdir().expect("a folder");
         let file = dir.path().join("scenario.toml");
         let text = scenario
@@ -112,7 +112,7 @@ fn starts_and_forms_a_cluster_with_a_password() {
         skip(&why);
         return;
     }
-    let (d, _) = Deployment::written(
+    let (d, _) = Deployment::export(
         "title = \"t\"\n[cluster]\nmasters = 3\nreplicas-per-master = 1\nbase-port = PORT\nconfig \
          = { requirepass = PASSWORD, masterauth = PASSWORD, save = \"\" }\n",
         "",
@@ -140,7 +140,7 @@ fn writes_only_directives_that_the_version_supports() {
             "title = \"t\"\n[cluster]\nversion = \"{version}\"\nbase-port = PORT\nconfig = {{ \
              cluster-databases = 4 }}\n"
         );
-        let (d, _) = Deployment::written(&text, "", 6);
+        let (d, _) = Deployment::export(&text, "", 6);
         let conf =
             std::fs::read_to_string(d.home().join("n1/redis.conf")).expect("a configuration");
         assert_eq!(conf.contains("\ncluster-databases 4\n"), knows, "{version}: {conf}");
@@ -155,7 +155,7 @@ fn sentinels_with_a_password_monitor_their_master() {
         skip(&why);
         return;
     }
-    let (d, printed) = Deployment::written(
+    let (d, printed) = Deployment::export(
         "title = \"t\"\n[replication]\nreplicas = 1\nbase-port = PORT\nconfig = { requirepass = \
          PASSWORD, masterauth = PASSWORD, save = \"\" }\n[sentinel]\nconf-files = [\"s1.conf\", \
          \"s2.conf\", \"s3.conf\"]\n",

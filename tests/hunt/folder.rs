@@ -96,7 +96,7 @@ impl Workdir {
 
     /// Checks that the search is refused with these texts, and that the folder stays as it is.
     #[track_caller]
-    fn refuses(&self, words: &str, texts: &[&str]) {
+    fn assert_refused(&self, words: &str, texts: &[&str]) {
         let before = self.files();
         let refused = self.hunt(words);
         assert_eq!(refused.code, Some(2), "{}", refused.text());
@@ -139,7 +139,7 @@ fn every_option_that_changes_the_results_is_compared() {
         (format!("{same} --version redis-7.2"), "redis-7.2"),
         (format!("{same} --orders"), "--orders: off then, on now"),
     ] {
-        dir.refuses(&words, &["out belongs to another search\n", difference]);
+        dir.assert_refused(&words, &["out belongs to another search\n", difference]);
     }
 
     // None of this changes the results.
@@ -148,7 +148,7 @@ fn every_option_that_changes_the_results_is_compared() {
     assert_eq!(dir.hunt(&format!("{same} --threads 1 --for 1h")).text(), first.text());
 
     dir.edit("pair.toml", "masters = 1", "masters = 3");
-    dir.refuses(&same, &["the scenario: `masters = 1` then, `masters = 3` now"]);
+    dir.assert_refused(&same, &["the scenario: `masters = 1` then, `masters = 3` now"]);
 }
 
 #[test]
@@ -160,7 +160,10 @@ fn the_servers_that_verify_reports_are_compared() {
     let dir = Workdir::new();
     let words = format!("{PAIR} --seeds 1..1");
     assert_eq!(dir.hunt(&words).code, Some(0));
-    dir.refuses(&format!("{words} --verify redis-server"), &["--verify: none then, redis-server"]);
+    dir.assert_refused(
+        &format!("{words} --verify redis-server"),
+        &["--verify: none then, redis-server"],
+    );
 }
 
 #[test]
@@ -178,7 +181,10 @@ fn the_files_of_the_scenario_are_compared() {
     dir.hunt(words).has(&["1 seed run:"]);
     assert!(dir.files().values().all(|text| !text.contains("hunter2")));
     dir.edit("common.conf", "1000", "2000");
-    dir.refuses(words, &["a.conf: `cluster-node-timeout 1000` then, `cluster-node-timeout 2000`"]);
+    dir.assert_refused(
+        words,
+        &["a.conf: `cluster-node-timeout 1000` then, `cluster-node-timeout 2000`"],
+    );
 }
 
 #[test]
@@ -187,11 +193,11 @@ fn another_model_or_format_is_named() {
     let words = format!("{PAIR} --seeds 1..1");
     assert_eq!(dir.hunt(&words).code, Some(0));
     dir.edit("out/search.json", &format!("\"model\": {MODEL}"), "\"model\": 8");
-    dir.refuses(&words, &[&format!("the version of the model: 8 then, {MODEL} now")]);
+    dir.assert_refused(&words, &[&format!("the version of the model: 8 then, {MODEL} now")]);
     dir.edit("out/search.json", "\"format\": 2", "\"format\": 3");
-    dir.refuses(&words, &["written by a newer version"]);
+    dir.assert_refused(&words, &["written by a newer version"]);
     dir.edit("out/search.json", "{", "");
-    dir.refuses(&words, &["search.json is damaged"]);
+    dir.assert_refused(&words, &["search.json is damaged"]);
 }
 
 #[test]
@@ -338,14 +344,14 @@ fn a_folder_in_format_1_is_continued() {
     let old = Workdir::format1("with-known");
     let words = format!("{PAIR} --seeds 3..12 --known known.txt");
     if MODEL != FORMAT1_MODEL {
-        old.refuses(&words, &["the version of the model: 9 then"]);
+        old.assert_refused(&words, &["the version of the model: 9 then"]);
         return;
     }
     let opened = old.hunt(&format!("{words} --for 1us"));
     opened.has(&["seeds 3 to 10)", "older version, which did not save --known"]);
     let new = Workdir::new();
     assert_eq!(old.hunt(&words).text(), new.hunt(&words).text());
-    old.refuses(&format!("{PAIR} --seeds 3..12"), &["a second time` only then"]);
+    old.assert_refused(&format!("{PAIR} --seeds 3..12"), &["a second time` only then"]);
 
     let with_report = Workdir::format1("with-report").hunt(&format!("{PAIR} --seeds 1..21"));
     with_report.has(&["21 seeds run:", "out/one-win-per-epoch-7/report.md"]);
@@ -356,19 +362,23 @@ fn a_folder_in_format_1_is_continued() {
 #[test]
 fn a_folder_in_format_1_is_compared() {
     let words = format!("{PAIR} --seeds 1..21");
-    Workdir::format1("with-known").refuses(&words, &["--known: given then, none now"]);
-    Workdir::format1("with-orders").refuses("failover.toml", &["--orders: on then, off now"]);
+    Workdir::format1("with-known").assert_refused(&words, &["--known: given then, none now"]);
+    Workdir::format1("with-orders")
+        .assert_refused("failover.toml", &["--orders: on then, off now"]);
     let dir = Workdir::format1("with-report");
-    dir.refuses(&format!("{words} --known known.txt"), &["a second time` only now"]);
-    dir.refuses(&format!("{words} --check epoch-grows"), &["--check: none then, epoch-grows now"]);
-    dir.refuses(&words.replace("1..", "2.."), &["the first seed: 1 then, 2 now"]);
-    dir.refuses("pair.toml --faults kill", &["--faults: force restart then, kill now"]);
+    dir.assert_refused(&format!("{words} --known known.txt"), &["a second time` only now"]);
+    dir.assert_refused(
+        &format!("{words} --check epoch-grows"),
+        &["--check: none then, epoch-grows now"],
+    );
+    dir.assert_refused(&words.replace("1..", "2.."), &["the first seed: 1 then, 2 now"]);
+    dir.assert_refused("pair.toml --faults kill", &["--faults: force restart then, kill now"]);
     if MODEL == FORMAT1_MODEL {
         dir.edit("pair.toml", "masters = 1", "masters = 3");
-        dir.refuses(&words, &["the scenario: `masters = 1`"]);
+        dir.assert_refused(&words, &["the scenario: `masters = 1`"]);
     }
     dir.edit("out/search.json", "model 9", "model 8");
-    dir.refuses(&words, &["the version of the model: 8 then"]);
+    dir.assert_refused(&words, &["the version of the model: 8 then"]);
 }
 
 #[test]

@@ -45,7 +45,7 @@ fn words() -> String {
 }
 
 /// Starts or continues the search, and interrupts it. Returns whether it finished anyway.
-fn disturb(dir: &Workdir, interruption: Interruption, random: u64) -> bool {
+fn run_interrupted(dir: &Workdir, interruption: Interruption, random: u64) -> bool {
     let blocks = match interruption {
         Interruption::FullDisk(blocks) => blocks.to_string(),
         _ => "unlimited".into(),
@@ -97,7 +97,7 @@ fn an_interrupted_search_ends_like_an_undisturbed_one() {
     for round in 0..rounds {
         let random = mix(round + 1);
         let interruption = Interruption::draw(random, kept.len() as u64);
-        let has_finished = disturb(&dir, interruption, mix(random));
+        let has_finished = run_interrupted(&dir, interruption, mix(random));
         let when = format!("round {round}, {interruption:?}");
         let saved = dir.saved_seeds();
         assert!(saved.is_superset(&kept), "{when}: seeds are gone");

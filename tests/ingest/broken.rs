@@ -87,7 +87,7 @@ fn write_logs(world: &World, folder: &Path, has_ports: bool) {
 }
 
 /// One vote does not count, because it more often means that logs are missing.
-fn several(voters: usize) -> Option<usize> {
+fn count_if_several(voters: usize) -> Option<usize> {
     (voters > 1).then_some(voters)
 }
 
@@ -121,7 +121,7 @@ fn cluster_failovers(world: &World) -> Vec<Value> {
             Some(_) => None,
         };
         let old = world.names.owner(from).map(name);
-        all.push(json!([old, name(event.host), several(voters.count()), option]));
+        all.push(json!([old, name(event.host), count_if_several(voters.count()), option]));
     }
     all
 }
@@ -142,7 +142,7 @@ fn sentinel_failovers(world: &World) -> Vec<Value> {
         let own_vote = (began..i).find(|&at| is_own(at, Kind::Vote)).map(|at| &events[at].1.detail);
         let is_for_it = |detail: &Detail| Some(detail) == own_vote;
         let voters = events.iter().filter(|(_, e)| is_for_it(&e.detail)).map(|(host, _)| host);
-        let votes = several(voters.collect::<BTreeSet<_>>().len());
+        let votes = count_if_several(voters.collect::<BTreeSet<_>>().len());
         let old = format!("{} ({}:{})", about.group, about.master.ip, about.master.port);
         all.push(json!([old, format!("{}:{}", about.at.ip, about.at.port), votes, null]));
     }

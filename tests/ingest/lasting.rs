@@ -122,7 +122,7 @@ fn says_what_log_lines_lack() {
 }
 
 /// Returns the logs of a master that is lost at second 2, of its replica n2, and of another master.
-fn refused(replica: &[(&str, &str)], other: &[(&str, &str)]) -> [String; 3] {
+fn lost_master_logs(replica: &[(&str, &str)], other: &[(&str, &str)]) -> [String; 3] {
     let own = |process: &str, id: &str, lines: &[(&str, &str)]| {
         let known = format!("* Node configuration loaded, I'm {}", id.repeat(40));
         log(process, &[("00.000", &known), ("02.000", "# Cluster state changed: ok")])
@@ -145,7 +145,7 @@ fn says_why_a_replica_does_not_take_over() {
     let old = "# Currently unable to failover: Disconnected from master for longer than allowed.";
     let other = [("06.000", &*denied), ("16.000", &denied)];
     let of = |replica: &[(&str, &str)], other: &[(&str, &str)]| {
-        let [n1, n2, n3] = refused(replica, other);
+        let [n1, n2, n3] = lost_master_logs(replica, other);
         ingest(&[("n1.log", &n1), ("n2.log", &n2), ("n3.log", &n3)], &["--brief"])
     };
     let output = of(&[("06.000", asks), ("16.000", asks), ("30.000", old)], &other);

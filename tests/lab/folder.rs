@@ -76,7 +76,7 @@ fn rejects_merging_parts_with_different_configurations() {
 }
 
 /// Starts an experiment that never finishes.
-fn endless(file: &str, out: &Path) -> Child {
+fn start_endless_experiment(file: &str, out: &Path) -> Child {
     let child = program(["lab", file, "--trials", "1000000", "--threads", "1", "--out"])
         .arg(out)
         .stdout(Stdio::null())
@@ -95,7 +95,7 @@ fn a_second_process_cannot_write_to_the_folder() {
     let dir = tempfile::tempdir().expect("a folder");
     let file = super::scenario(dir.path());
     let out = dir.path().join("out");
-    let mut first = endless(&file, &out);
+    let mut first = start_endless_experiment(&file, &out);
     let words = [&file, "--trials", "1000000", "--resume", "--out", &out.display().to_string()];
     let second = lab(&words, &[]);
     first.kill().and_then(|()| first.wait()).expect("it was running");

@@ -49,7 +49,7 @@ impl Run {
     }
 
     /// Interrupts it once the rows file has `at` bytes, unless it ends before.
-    fn disturb(&self, by: Interruption, at: u64) -> ExitStatus {
+    fn interrupt(&self, by: Interruption, at: u64) -> ExitStatus {
         if let Interruption::FullDisk = by {
             return self.start(&(at / 512).to_string()).wait().expect("it ends");
         }
@@ -110,7 +110,7 @@ fn interrupted_runs_keep_each_finished_trial_once() {
             [Interruption::Kill, Interruption::Term, Interruption::FullDisk][(draw % 3) as usize];
         // Some interruptions come at the start, others while reports are written.
         let at = (draw >> 8) % (length * 5 / 4);
-        let status = run.disturb(by, at);
+        let status = run.interrupt(by, at);
         run.check(&format!("round {round}, {by:?} at {at} bytes"));
         if status.success() {
             assert!(reports(&run.out) == expected, "round {round}: another report");

@@ -33,11 +33,11 @@ pub struct AnsweredLesson {
 }
 
 /// Returns all lessons. They are run once for all tests.
-pub fn taught() -> &'static [AnsweredLesson] {
+pub fn answered_lessons() -> &'static [AnsweredLesson] {
     static ALL: OnceLock<Vec<AnsweredLesson>> = OnceLock::new();
     ALL.get_or_init(|| {
         let run = |(name, scenario): (String, Scenario)| {
-            let truths = of(&scenario).truths(&scenario.plan, scenario.seed);
+            let truths = lesson_of(&scenario).truths(&scenario.plan, scenario.seed);
             AnsweredLesson { name, scenario, truths }
         };
         lessons().into_par_iter().map(run).collect()
@@ -52,26 +52,26 @@ fn lessons() -> Vec<(String, Scenario)> {
     found
 }
 
-fn of(scenario: &Scenario) -> &Lesson {
+fn lesson_of(scenario: &Scenario) -> &Lesson {
     scenario.lesson.as_deref().expect("a lesson")
 }
 
 #[test]
 fn lessons_are_numbered_without_a_gap() {
     for (i, (name, scenario)) in lessons().iter().enumerate() {
-        assert_eq!(of(scenario).order as usize, i + 1, "{name}");
+        assert_eq!(lesson_of(scenario).order as usize, i + 1, "{name}");
         assert!(name.starts_with(&format!("{:02}-", i + 1)), "{name}");
-        assert!(!of(scenario).chapter.is_empty(), "{name}");
-        assert!(!of(scenario).commands.is_empty(), "{name}");
-        assert!(!of(scenario).exercise.hints.is_empty(), "{name}");
+        assert!(!lesson_of(scenario).chapter.is_empty(), "{name}");
+        assert!(!lesson_of(scenario).commands.is_empty(), "{name}");
+        assert!(!lesson_of(scenario).exercise.hints.is_empty(), "{name}");
     }
 }
 
 #[test]
 fn every_question_has_an_answer_in_the_run() {
-    for AnsweredLesson { name, scenario, truths } in taught() {
+    for AnsweredLesson { name, scenario, truths } in answered_lessons() {
         assert!(!truths.is_empty(), "{name}");
-        for (p, &truth) in of(scenario).predictions.iter().zip(truths) {
+        for (p, &truth) in lesson_of(scenario).predictions.iter().zip(truths) {
             let question = &p.question.en;
             // Also `None` if several choices are right.
             let truth = truth.unwrap_or_else(|| panic!("{name}: {question}: the run does not say"));
@@ -89,14 +89,18 @@ fn every_question_has_an_answer_in_the_run() {
 #[test]
 fn lesson_texts_are_narrated_in_the_run() {
     for (name, scenario) in lessons() {
-        let says = &of(&scenario).says;
+        let says = &lesson_of(&scenario).says;
         // The goal is on screen until the first text is due.
         assert!(says.first().is_some_and(|say| say.at <= Dur::secs(4)), "{name} begins too late");
         for (i, say) in says.iter().enumerate() {
             // Several texts may share a moment.
-            let last = of(&scenario).saying(say.at).expect("a text");
+            let last = lesson_of(&scenario).saying(say.at).expect("a text");
             assert!(last >= i && says[last].at == say.at, "{name}");
-            assert_eq!(of(&scenario).translate(&say.text.en, Lang::Zh), say.text.zh, "{name}");
+            assert_eq!(
+                lesson_of(&scenario).translate(&say.text.en, Lang::Zh),
+                say.text.zh,
+                "{name}"
+            );
         }
     }
 }
@@ -123,13 +127,13 @@ fn validates_what_a_text_shows() {
     let scenario =
         parse(&format!("{say}panel = \"writes\"\nnode = \"n1\"\nspeed = \"1/100\"\n{note}"));
     let scenario = scenario.unwrap_or_else(|e| panic!("{e}"));
-    let shown = of(&scenario).says.last().expect("it").shown;
+    let shown = lesson_of(&scenario).says.last().expect("it").shown;
     let speed = shown.speed.map(|i| SPEEDS[i]);
     assert_eq!(
         (shown.panel.map(|p| p.name()), shown.node, speed),
         (Some("Writes"), Some(0), Some((1, 100)))
     );
-    assert_eq!(of(&scenario).notes.last().map(|n| n.section.as_str()), Some("5.6.1"));
+    assert_eq!(lesson_of(&scenario).notes.last().map(|n| n.section.as_str()), Some("5.6.1"));
     for (more, wanted) in [
         (format!("{say}panel = \"vots\""), ["no panel `vots`", "did you mean `Votes`?"]),
         (format!("{say}node = \"n99\""), ["no node `n99`", "n1"]),
@@ -178,11 +182,11 @@ fn explains_errors_in_pointers_dials_bugs_and_goals() {
 #[test]
 fn no_position_of_the_right_answer_dominates() {
     let mut words = vec!["lessons", "--lang", "en"];
-    words.extend(taught().iter().map(|t| t.name.as_str()));
+    words.extend(answered_lessons().iter().map(|t| t.name.as_str()));
     let (printed, _) = slotscope(&words);
     let mut counts = [0; 9];
-    for AnsweredLesson { scenario, truths, .. } in taught() {
-        for (p, truth) in of(scenario).predictions.iter().zip(truths) {
+    for AnsweredLesson { scenario, truths, .. } in answered_lessons() {
+        for (p, truth) in lesson_of(scenario).predictions.iter().zip(truths) {
             let (Answer::Choice(choices), Some(Truth::Choice(i))) = (&p.answer, truth) else {
                 continue;
             };

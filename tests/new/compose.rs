@@ -4,7 +4,7 @@ use slotscope::params::MonitorConf;
 use slotscope::scenario::Scenario;
 use slotscope::trace::Level;
 
-use super::{hosts, printed, rejected, run_in, run_with};
+use super::{assert_rejected, hosts, printed, run_in, run_with};
 use crate::support::program::{Output, in_inputs, output, program};
 
 const SENTINEL: &str = include_str!("../fixtures/inputs/new/sentinel.yaml");
@@ -157,8 +157,8 @@ fn selects_one_of_several_deployments() {
         run_with(&[("c.yml", &compose)], &format!("new --from c.yml --service {service}"))
     };
     with("far").has(&["sentinels = 3", "The servers of cluster."]);
-    rejected(&with("sentinal"), &["did you mean `sentinel`?"]);
-    rejected(&with("web"), &["`web` belongs to no cluster"]);
+    assert_rejected(&with("sentinal"), &["did you mean `sentinel`?"]);
+    assert_rejected(&with("web"), &["`web` belongs to no cluster"]);
 }
 
 #[test]
@@ -228,7 +228,7 @@ fn names_missing_files() {
     output.has(&["named like replicas", "Their settings are not known", "behaves like redis-6.2"]);
     assert_eq!(hosts(&printed(&output)), ["redis-master", "redis-replica", "sentinel"]);
     let output = from(&format!("services:\n{}{}", service("a"), service("b")));
-    rejected(&output, &["unknown without a.conf and b.conf"]);
+    assert_rejected(&output, &["unknown without a.conf and b.conf"]);
 }
 
 #[test]
@@ -242,7 +242,7 @@ fn gives_a_reason_if_there_is_nothing_to_simulate() {
         ("  db:\n    image: redis\n   ports: []", "compose.yaml:4:4: invalid YAML"),
         ("  db: { extends: db }", "`db` extends itself"),
     ] {
-        rejected(&from(&format!("services:\n{services}\n")), &[reason]);
+        assert_rejected(&from(&format!("services:\n{services}\n")), &[reason]);
     }
 }
 
@@ -255,13 +255,16 @@ fn enforces_its_limits() {
         variables += "V=$V$V$V$V$V$V$V$V\n";
     }
     let too_much = ["expands to more than 64 MiB"];
-    rejected(&from(&format!("{aliases}{SENTINEL}")), &too_much);
-    rejected(&run_with(&[("c", SENTINEL), (".env", &variables)], "new --from c"), &too_much);
-    rejected(&from_script(&variables), &too_much);
+    assert_rejected(&from(&format!("{aliases}{SENTINEL}")), &too_much);
+    assert_rejected(&run_with(&[("c", SENTINEL), (".env", &variables)], "new --from c"), &too_much);
+    assert_rejected(&from_script(&variables), &too_much);
     let deep = format!("x: {}{}\n{SENTINEL}", "[".repeat(40), "]".repeat(40));
-    rejected(&from(&deep), &["nested deeper than 32 levels"]);
-    rejected(&from(&format!("#{}\n{SENTINEL}", " ".repeat(1 << 20))), &["larger than 1 MiB"]);
+    assert_rejected(&from(&deep), &["nested deeper than 32 levels"]);
+    assert_rejected(
+        &from(&format!("#{}\n{SENTINEL}", " ".repeat(1 << 20))),
+        &["larger than 1 MiB"],
+    );
     let many = SENTINEL.replace("replicas: 3", "replicas: 9999999999");
-    rejected(&from(&many), &["more than 2,000 servers"]);
-    rejected(&from_script("again() { again; }; again; sh /start.sh"), &["cannot tell"]);
+    assert_rejected(&from(&many), &["more than 2,000 servers"]);
+    assert_rejected(&from_script("again() { again; }; again; sh /start.sh"), &["cannot tell"]);
 }

@@ -34,7 +34,7 @@ fn printed(output: &Output) -> Scenario {
 }
 
 #[track_caller]
-fn rejected(output: &Output, says: &[&str]) {
+fn assert_rejected(output: &Output, says: &[&str]) {
     assert_eq!(output.code, Some(2), "{}", output.text());
     output.has(says);
 }
@@ -106,8 +106,8 @@ fn replaces_a_file_only_when_forced() {
     let text = || fs::read_to_string(&path).expect("a file");
     let mine = "services:\n  all:\n    image: grokzen/redis-cluster\n";
     fs::write(&path, mine).expect("written");
-    rejected(&run_in(dir.path(), "new a.toml"), &["a.toml already exists", "--force"]);
-    rejected(&run_in(dir.path(), "new a.toml --force --from ./a.toml"), &["is the source"]);
+    assert_rejected(&run_in(dir.path(), "new a.toml"), &["a.toml already exists", "--force"]);
+    assert_rejected(&run_in(dir.path(), "new a.toml --force --from ./a.toml"), &["is the source"]);
     assert_eq!(text(), mine);
     assert_eq!(run_in(dir.path(), "new a.toml --force").code, Some(0));
     assert!(text().starts_with("title = "));
@@ -122,8 +122,11 @@ fn says_when_no_failover_is_possible() {
     ] {
         run_with(&[], &format!("new a.toml -q {options}")).has(&["warning: ", why]);
     }
-    rejected(&run_with(&[], "new --wait 2"), &["never be confirmed by a master with 1 replica"]);
-    rejected(&run_with(&[], "new --masters 1001"), &["2,002 nodes are too many"]);
+    assert_rejected(
+        &run_with(&[], "new --wait 2"),
+        &["never be confirmed by a master with 1 replica"],
+    );
+    assert_rejected(&run_with(&[], "new --masters 1001"), &["2,002 nodes are too many"]);
 }
 
 /// Returns a line of CLUSTER NODES. `master` is 0 for a master.
@@ -160,8 +163,8 @@ fn translates_a_cluster_whose_masters_have_different_numbers_of_replicas() {
 fn rejects_other_texts_at_once() {
     for text in ["", "port 7000\n", "title = \"t\"\n"] {
         let output = run_with(&[("in", text)], "new --from in");
-        rejected(&output, &["neither a compose file nor the output of CLUSTER NODES"]);
+        assert_rejected(&output, &["neither a compose file nor the output of CLUSTER NODES"]);
     }
     let cut_off = node_line(1, "myself,master", 0, "0-100");
-    rejected(&run_with(&[("in", &cut_off)], "new --from in"), &["16,283 slots"]);
+    assert_rejected(&run_with(&[("in", &cut_off)], "new --from in"), &["16,283 slots"]);
 }

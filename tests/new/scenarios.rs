@@ -6,7 +6,7 @@ use std::path::Path;
 
 use slotscope::scenario::library;
 
-use super::{rejected, run_in, run_with};
+use super::{assert_rejected, run_in, run_with};
 
 const FOLDER: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/scenarios");
 
@@ -50,7 +50,7 @@ fn prints_a_scenario_by_any_of_its_names() {
         assert_eq!(run_with(&[], &format!("scenarios {name}")).out, text_of(path));
     }
     run_with(&[], "scenarios failover").has(&["refers to 6 other files", "--save DIR"]);
-    rejected(&run_with(&[], "scenarios failovr"), &["did you mean `failover`?"]);
+    assert_rejected(&run_with(&[], "scenarios failovr"), &["did you mean `failover`?"]);
 }
 
 #[test]
@@ -66,6 +66,6 @@ fn a_copy_runs_like_the_original_and_replaces_nothing() {
 
     fs::remove_file(&copy).expect("removed");
     fs::write(dir.path().join("mine/conf/26381.conf"), "changed").expect("written");
-    rejected(&save(), &["26381.conf already exists"]);
+    assert_rejected(&save(), &["26381.conf already exists"]);
     assert!(!copy.exists());
 }

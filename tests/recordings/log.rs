@@ -42,7 +42,7 @@ const IGNORED: [&str; 18] = [
 
 /// Reduces a log line to the role letter, level and text. Node ids become roles, other numbers
 /// become `N`. How a node learned about FAIL is ignored because it depends on chance.
-fn essence(line: &str, roles: &BTreeMap<String, &str>) -> Option<String> {
+fn normalize_line(line: &str, roles: &BTreeMap<String, &str>) -> Option<String> {
     let (process, rest) = line.split_once(' ')?;
     let letter = process.split_once(':')?.1;
     // Skips the day, month, year and time.
@@ -74,8 +74,8 @@ fn essence(line: &str, roles: &BTreeMap<String, &str>) -> Option<String> {
 }
 
 /// Reduces a whole log, without the replica's attempts to reach its dead master.
-fn essences(log: &str, roles: &BTreeMap<String, &str>) -> Vec<String> {
-    let mut lines: Vec<String> = log.lines().filter_map(|l| essence(l, roles)).collect();
+fn normalize_log(log: &str, roles: &BTreeMap<String, &str>) -> Vec<String> {
+    let mut lines: Vec<String> = log.lines().filter_map(|l| normalize_line(l, roles)).collect();
     if let Some(promoted) = lines.iter().position(|l| l.contains("Discarding previously cached")) {
         let tries = ["Connecting to MASTER", "sync started", "Non blocking connect"];
         let mut i = 0;
@@ -106,7 +106,7 @@ fn recorded() -> Vec<Vec<String>> {
         .map(|i| {
             std::fs::read_to_string(format!("{RECORDED}/n{i}.log")).expect("the fixture is there")
         })
-        .map(|log| essences(&log, &names))
+        .map(|log| normalize_log(&log, &names))
         .collect()
 }
 
@@ -200,7 +200,7 @@ fn logs_a_failover_like_redis() {
         for (host, log) in logs.iter().enumerate() {
             let class = class(host, log);
             seen.insert(class);
-            let got = state_before_plan(cleared_last(essences(log, &names)));
+            let got = state_before_plan(cleared_last(normalize_log(log, &names)));
             let mut want = cleared_last(expected(class).clone());
             // A FAIL message may arrive before the node suspects anything itself.
             let suspects = got.iter().any(|l| l.contains("possibly failing"));

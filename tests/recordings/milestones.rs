@@ -110,7 +110,7 @@ fn part(log: &str) -> &'static str {
     }
 }
 
-fn by_part(
+fn milestones_by_role(
     logs: &[String],
     kinds: &[&[(&'static str, &'static str)]],
 ) -> BTreeMap<&'static str, Vec<Vec<&'static str>>> {
@@ -143,7 +143,7 @@ fn manual_failovers_follow_the_recorded_order() {
         [("manual", &[][..]), ("force", &["FORCE"]), ("takeover", &["TAKEOVER"])]
     {
         let kinds: &[&[_]] = &[&ELECTION, &RESYNC];
-        let want = by_part(&recorded(&format!("example_S4/{variant}")), kinds);
+        let want = milestones_by_role(&recorded(&format!("example_S4/{variant}")), kinds);
         assert!(want.contains_key("winner"), "{variant}: {want:?}");
         for seed in 1..=6 {
             let mut w = formed(1, seed);
@@ -159,7 +159,7 @@ fn manual_failovers_follow_the_recorded_order() {
                 w.act(&start("n1"));
                 w.run_for(Dur::secs(7));
             }
-            let got = by_part(&simulated(&w, from), kinds);
+            let got = milestones_by_role(&simulated(&w, from), kinds);
             assert_eq!(got, want, "{variant}, seed {seed}");
         }
     }
@@ -177,7 +177,7 @@ fn an_election_between_two_replicas_follows_the_recorded_order() {
         }
         by
     };
-    let want = from_election(by_part(&recorded("example_S2_nt2000/lag"), kinds));
+    let want = from_election(milestones_by_role(&recorded("example_S2_nt2000/lag"), kinds));
     assert!(
         ["winner", "rival", "voter", "returner", "other"].iter().all(|p| want.contains_key(p)),
         "{want:?}"
@@ -196,7 +196,7 @@ fn an_election_between_two_replicas_follows_the_recorded_order() {
             split += 1;
             continue;
         }
-        assert_eq!(from_election(by_part(&logs, kinds)), want, "seed {seed}");
+        assert_eq!(from_election(milestones_by_role(&logs, kinds)), want, "seed {seed}");
     }
     assert!(split < 3, "{split} of 8 elections were split");
 }
@@ -207,7 +207,7 @@ fn an_election_between_two_replicas_follows_the_recorded_order() {
 fn a_returning_majority_follows_the_recorded_order() {
     // The middle of the recorded logs is missing, so only their last events are compared.
     let kinds: &[&[_]] = &[&ELECTION];
-    let mut want = by_part(&recorded("example_S5"), kinds);
+    let mut want = milestones_by_role(&recorded("example_S5"), kinds);
     want.remove("other");
     for seed in 1..=6 {
         let mut w = formed(1, seed);
@@ -217,7 +217,7 @@ fn a_returning_majority_follows_the_recorded_order() {
         w.run_for(Dur::secs(8));
         w.act(&start("n2"));
         w.run_for(Dur::ms(5500));
-        let got = by_part(&simulated(&w, from), kinds);
+        let got = milestones_by_role(&simulated(&w, from), kinds);
         for (part, recorded) in &want {
             let ends = |have: &Vec<&str>| {
                 recorded.iter().any(|r| have.ends_with(&r[r.len().saturating_sub(5)..]))

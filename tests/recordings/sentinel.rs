@@ -67,7 +67,12 @@ fn by_role(lines: &[(String, String)]) -> Vec<Vec<String>> {
 
 /// Runs trials until every sentinel has the recorded lines, and returns the seed. The error is the
 /// number of sentinels whose lines appeared in some trial.
-fn repeat(setup: &Setup, variant: &str, rare: bool, want: &[Vec<String>]) -> Result<u64, usize> {
+fn find_matching_seed(
+    setup: &Setup,
+    variant: &str,
+    rare: bool,
+    want: &[Vec<String>],
+) -> Result<u64, usize> {
     let mut found: BTreeSet<usize> = BTreeSet::new();
     for seed in SEEDS {
         let mut r = Recorder::new(setup, variant, seed);
@@ -117,7 +122,7 @@ fn sentinels_log_the_same_events_as_real_ones() {
             want.sort();
         }
         assert!(!want.is_empty(), "{name}: the recording has lines");
-        match repeat(&setup, variant, rare, &want) {
+        match find_matching_seed(&setup, variant, rare, &want) {
             Ok(seed) => report.push(format!("{name}: all lines equal with seed {seed}")),
             // Each of five sentinels counts the votes at a different moment.
             Err(n) if n == want.len() => report.push(format!("{name}: all lines of each sentinel")),

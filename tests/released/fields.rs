@@ -26,10 +26,10 @@ pub fn of_output(name: &str, text: &str) -> Result<Fields, String> {
     let mut found = Fields::new();
     let read = |text: &str| serde_json::from_str::<Value>(text).map_err(|e| format!("{name}: {e}"));
     match name.rsplit_once('.') {
-        Some((_, "json")) => below(&read(text)?, "", &mut found),
+        Some((_, "json")) => collect_fields(&read(text)?, "", &mut found),
         Some((_, "jsonl")) => {
             for line in text.lines() {
-                below(&read(line)?, "", &mut found);
+                collect_fields(&read(line)?, "", &mut found);
             }
         }
         Some((_, "csv")) => {
@@ -44,7 +44,7 @@ pub fn of_output(name: &str, text: &str) -> Result<Fields, String> {
     if found.is_empty() { Err(format!("{name}: is empty")) } else { Ok(found) }
 }
 
-fn below(value: &Value, at: &str, found: &mut Fields) {
+fn collect_fields(value: &Value, at: &str, found: &mut Fields) {
     if !at.is_empty() {
         found.entry(at.to_string()).or_default().insert(kind(value));
     }
@@ -52,12 +52,12 @@ fn below(value: &Value, at: &str, found: &mut Fields) {
         Value::Object(map) => {
             let dot = if at.is_empty() { "" } else { "." };
             for (key, value) in map {
-                below(value, &format!("{at}{dot}{key}"), found);
+                collect_fields(value, &format!("{at}{dot}{key}"), found);
             }
         }
         Value::Array(list) => {
             for value in list {
-                below(value, &format!("{at}[]"), found);
+                collect_fields(value, &format!("{at}[]"), found);
             }
         }
         _ => {}

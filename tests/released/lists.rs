@@ -10,7 +10,7 @@ use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 
 use super::fields::{self, Fields};
-use super::{copied, slotscope, versions};
+use super::{copy_to_temp_dir, slotscope, versions};
 
 /// Reads a list. Returns its first line without `# `, and the names.
 fn read(path: &Path) -> (String, Vec<String>) {
@@ -84,7 +84,7 @@ pub fn run(version: &Path, command: &str) -> Arc<Finished> {
     let go = || {
         let words = slotscope::resp::split_args(command).expect("every quote is closed");
         let words: Vec<String> = words.into_iter().map(text).collect();
-        let dir = copied(version);
+        let dir = copy_to_temp_dir(version);
         let out = slotscope(dir.path(), words.iter().map(String::as_str));
         let new = files(dir.path()).into_iter().filter_map(|path| {
             let inside = path.strip_prefix(dir.path()).expect("below the folder").to_path_buf();

@@ -37,7 +37,7 @@ fn versions_with(name: &str) -> Vec<PathBuf> {
 }
 
 /// Copies the files of a version, because opening them may change them.
-pub fn copied(version: &Path) -> tempfile::TempDir {
+pub fn copy_to_temp_dir(version: &Path) -> tempfile::TempDir {
     fn copy(from: &Path, to: &Path) {
         fs::create_dir_all(to).expect("can make a folder");
         for entry in fs::read_dir(from).expect("a folder") {
@@ -111,7 +111,7 @@ fn asked(dir: &Path) -> u64 {
 #[test]
 fn resumes_a_killed_experiment() {
     for version in versions() {
-        let dir = copied(&version);
+        let dir = copy_to_temp_dir(&version);
         let half = dir.path().join("half");
         let file = half.join("trials-0-of-1.jsonl");
         let stored = whole_lines(&file);
@@ -134,7 +134,7 @@ fn resumes_a_killed_experiment() {
 #[test]
 fn merges_the_parts_of_an_experiment() {
     for version in versions() {
-        let dir = copied(&version);
+        let dir = copy_to_temp_dir(&version);
         let mut stored = Vec::new();
         for part in 0..2 {
             let file = version.join(format!("shard{part}/trials-{part}-of-2.jsonl"));
@@ -195,7 +195,7 @@ fn replays_a_session_of_real_clients() {
 #[test]
 fn keeps_finished_trials_on_real_servers() {
     for version in versions_with("verified") {
-        let dir = copied(&version);
+        let dir = copy_to_temp_dir(&version);
         let server = version.join("bin/redis-server");
         let command = "verify cluster-kill.toml --trials 2 --simulated 4 --out verified --resume";
         let mut words: Vec<&str> = command.split(' ').collect();
@@ -212,7 +212,7 @@ fn keeps_finished_trials_on_real_servers() {
 #[test]
 fn a_saved_branch_keeps_its_actions() {
     for version in versions() {
-        let dir = copied(&version);
+        let dir = copy_to_temp_dir(&version);
         let words = ["run", "branch.toml", "--format", "json", "--trace", "trace.jsonl"];
         let text = fs::read_to_string(version.join("branch.toml")).expect("a scenario");
         let is_adapted = text.contains("# not true in this run:");

@@ -4,7 +4,7 @@
 use std::fs;
 use std::path::Path;
 
-use super::{copied, versions_with};
+use super::{copy_to_temp_dir, versions_with};
 use crate::support::program::{Output, output, program};
 
 /// The folder of the one finding among the stored seeds.
@@ -26,7 +26,7 @@ fn seeds_run(report: &Output) -> Option<u32> {
 #[test]
 fn a_half_done_search_continues_and_keeps_its_finding() {
     for version in versions_with("half-hunt") {
-        let dir = copied(&version);
+        let dir = copy_to_temp_dir(&version);
         let report = hunt(dir.path(), &["--seeds", "1..60", "--out", "half-hunt"]);
         assert_eq!(report.code, Some(3), "{}", report.text());
         assert_eq!(seeds_run(&report), Some(60), "{}", report.text());
@@ -42,7 +42,7 @@ fn a_half_done_search_continues_and_keeps_its_finding() {
 #[test]
 fn a_half_done_search_does_not_start_again() {
     for version in versions_with("half-hunt") {
-        let dir = copied(&version);
+        let dir = copy_to_temp_dir(&version);
         let report = hunt(dir.path(), &["--seeds", "1..60", "--out", "half-hunt", "--for", "1us"]);
         assert!(matches!(seeds_run(&report), Some(47 | 48)), "{}", report.text());
     }
@@ -52,7 +52,7 @@ fn a_half_done_search_does_not_start_again() {
 #[test]
 fn reads_a_list_of_known_violations() {
     for version in versions_with("known.txt") {
-        let report = hunt(copied(&version).path(), &["--seeds", "52..52"]);
+        let report = hunt(copy_to_temp_dir(&version).path(), &["--seeds", "52..52"]);
         assert_eq!(report.code, Some(0), "{}", report.text());
         let counts_it = |line: &str| line.starts_with("1 ") && line.contains("known");
         assert!(report.out.lines().any(counts_it), "{}", report.text());

@@ -13,7 +13,7 @@ fn server(version: &str, config: &str) -> World {
 }
 
 #[track_caller]
-fn replies(w: &mut World, line: &str, part: &str) {
+fn assert_reply(w: &mut World, line: &str, part: &str) {
     let words: Vec<&str> = line.split(' ').collect();
     let reply = w.ask(w.host("n1").expect("n1"), &words).expect("a reply").to_string();
     assert!(reply.contains(part), "{line}: {reply}");
@@ -34,7 +34,7 @@ fn commands_are_renamed_or_disabled() {
         ("exec", "EXECABORT Transaction discarded because of previous errors."),
         ("acl dryrun default set a b", "Command 'set' not found"),
     ] {
-        replies(&mut w, line, reply);
+        assert_reply(&mut w, line, reply);
     }
     let renamed = &w.servers().next().expect("n1").1.sessions.access.renamed;
     let names = ["config", "SLAVEOF", "REPLICAOF"].map(|command| renamed.name_of(command));
@@ -64,7 +64,7 @@ fn the_channels_of_a_new_user_depend_on_the_version() {
         ("redis-7.0", ", acl-pubsub-default = 'allchannels'", true),
     ] {
         let mut w = server(version, &format!("{user}{more}"));
-        replies(&mut w, "publish news x", if is_allowed { "0" } else { "NOPERM" });
+        assert_reply(&mut w, "publish news x", if is_allowed { "0" } else { "NOPERM" });
         let access = &w.servers().next().expect("n1").1.sessions.access;
         assert_eq!(access.allows_channel("default", "news"), is_allowed, "{version}{more}");
         assert!(access.allows("default", &["REPLICAOF", "NO", "ONE"]));
@@ -76,8 +76,8 @@ fn the_channels_of_a_new_user_depend_on_the_version() {
 fn only_subscribers_that_lose_a_channel_are_disconnected() {
     let text = "end = '1s'\nreplication.replicas = 0\nsentinel.sentinels = 1";
     let mut w = check(text).run(1, Level::Headline).world;
-    replies(&mut w, "acl setuser default resetchannels &__sentinel__:*", "OK");
-    replies(&mut w, "pubsub numsub __sentinel__:hello", "(integer) 1");
-    replies(&mut w, "acl setuser default resetchannels &news", "OK");
-    replies(&mut w, "pubsub numsub __sentinel__:hello", "(integer) 0");
+    assert_reply(&mut w, "acl setuser default resetchannels &__sentinel__:*", "OK");
+    assert_reply(&mut w, "pubsub numsub __sentinel__:hello", "(integer) 1");
+    assert_reply(&mut w, "acl setuser default resetchannels &news", "OK");
+    assert_reply(&mut w, "pubsub numsub __sentinel__:hello", "(integer) 0");
 }

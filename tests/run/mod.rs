@@ -33,7 +33,7 @@ fn logs(file: &str) -> impl Fn(&str) -> String {
 }
 
 /// Counts the lines with a level: `.` debug, `-` verbose, `*` notice, `#` warning.
-fn marked(log: &str, mark: &str) -> usize {
+fn count_lines_with_level(log: &str, mark: &str) -> usize {
     log.lines().filter(|line| line.split(' ').nth(5) == Some(mark)).count()
 }
 
@@ -82,15 +82,29 @@ fn a_master_without_slots_has_no_vote() {
 #[test]
 fn logs_respect_loglevel() {
     let log = logs("loglevel.toml");
-    assert_eq!(marked(&log("n1"), ".") + marked(&log("n1"), "-"), 0, "{}", log("n1"));
-    assert!(marked(&log("n1"), "*") > 0);
+    assert_eq!(
+        count_lines_with_level(&log("n1"), ".") + count_lines_with_level(&log("n1"), "-"),
+        0,
+        "{}",
+        log("n1")
+    );
+    assert!(count_lines_with_level(&log("n1"), "*") > 0);
 
     let log = logs("loglevel-set.toml");
-    assert_eq!((marked(&log("n4"), "*"), marked(&log("n4"), ".")), (0, 0), "{}", log("n4"));
-    assert!(marked(&log("n4"), "#") > 0);
-    assert!(marked(&log("n5"), ".") > 0);
+    assert_eq!(
+        (count_lines_with_level(&log("n4"), "*"), count_lines_with_level(&log("n4"), ".")),
+        (0, 0),
+        "{}",
+        log("n4")
+    );
+    assert!(count_lines_with_level(&log("n4"), "#") > 0);
+    assert!(count_lines_with_level(&log("n5"), ".") > 0);
     // Only lines after CONFIG SET.
-    assert!(marked(&log("n6"), "*") > 0 && marked(&log("n6"), ".") == 0, "{}", log("n6"));
+    assert!(
+        count_lines_with_level(&log("n6"), "*") > 0 && count_lines_with_level(&log("n6"), ".") == 0,
+        "{}",
+        log("n6")
+    );
     assert!(!log("n6").contains("monotonic clock"));
 
     assert_eq!(logs("valkey.toml")("n1"), "", "loglevel nothing");

@@ -122,9 +122,9 @@ fn the_soft_limit_closes_a_subscriber_after_its_seconds() {
     let served = Served::start(&["--masters", "1", "--speed", "stop", "--config", limit]);
     let _subscriber = subscribe(served.port);
     assert_eq!(publish(served.port, 400), 400);
-    served.order("step 58s");
+    served.send_control("step 58s");
     assert_eq!(publish(served.port, 1), 1);
-    served.order("step 4s");
+    served.send_control("step 4s");
     assert_eq!(publish(served.port, 1), 0);
     assert!(served.notes().contains("the soft client-output-buffer-limit for pubsub"));
 }

@@ -92,7 +92,7 @@ fn a_command_for_a_node_gets_its_own_reply_or_an_error() {
             ("INCR count", "-ERR n1 is not running."),
         ],
     );
-    let mut control = served.to(served.control).expect("it answers");
+    let mut control = served.connect(served.control).expect("it answers");
     let binary = vec![0xff_u8, 0xfe];
     assert_eq!(redis::cmd("ECHO").arg(&binary).query(&mut control), Ok(binary.clone()));
     let refused = redis::cmd("GET").arg(&binary).exec(&mut control).expect_err("it is not UTF-8");

@@ -38,7 +38,7 @@ impl Piped {
         Piped { program, out, control: client.get_connection().expect("it answers") }
     }
 
-    fn order(&mut self, line: &str) -> redis::RedisResult<Value> {
+    fn send_control(&mut self, line: &str) -> redis::RedisResult<Value> {
         let words: Vec<&str> = line.split(' ').collect();
         redis::cmd(words[0]).arg(&words[1..]).query(&mut self.control)
     }
@@ -69,7 +69,7 @@ fn prints_each_fault_and_failover_once() {
     ] {
         let mut served = Piped::start(words, "C.UTF-8");
         for line in ["kill n1", "step 8s", "start n1", "step 2s"] {
-            served.order(line).expect("it is done");
+            served.send_control(line).expect("it is done");
         }
         let text = served.stop();
         let lines: Vec<&str> = text.trim().lines().collect();
@@ -88,11 +88,12 @@ fn prints_each_fault_and_failover_once() {
 #[test]
 fn programs_get_english_under_a_chinese_locale() {
     let mut served = Piped::start(&["--masters", "1"], "zh_CN.UTF-8");
-    let error = served.order("speed fast").expect_err("no such speed").to_string();
+    let error = served.send_control("speed fast").expect_err("no such speed").to_string();
     assert!(error.contains("unknown speed"), "{error}");
-    served.order("kill n1").expect("it is done");
+    served.send_control("kill n1").expect("it is done");
     let table: Vec<String> =
-        redis::from_redis_value(served.order("nodes table").expect("a table")).expect("lines");
+        redis::from_redis_value(served.send_control("nodes table").expect("a table"))
+            .expect("lines");
     assert!(table.len() == 1 && table[0].starts_with("n1  127.0.0.1:"), "{table:?}");
     assert!(served.stop().contains("n1 被杀死"));
 }
@@ -103,7 +104,7 @@ fn a_reader_who_stops_reading_does_not_stop_the_deployment() {
     // The lines are long, so that they soon fill the pipe.
     let fault = format!("error n1 GET ERR{}", "x".repeat(900));
     for _ in 0..200 {
-        served.order(&fault).expect("it is done");
+        served.send_control(&fault).expect("it is done");
     }
     let printed = served.stop().matches("answers").count();
     assert!((1..200).contains(&printed), "the pipe was full after {printed} lines");

@@ -61,18 +61,18 @@ impl Served {
         std::fs::read_to_string(&self.stderr).expect("a file")
     }
 
-    fn to(&self, port: u16) -> RedisResult<Connection> {
+    fn connect(&self, port: u16) -> RedisResult<Connection> {
         Client::open(("127.0.0.1", port))?.get_connection_with_timeout(Duration::from_secs(30))
     }
 
     /// Sends a command to the control port.
-    fn order(&self, line: &str) -> Value {
+    fn send_control(&self, line: &str) -> Value {
         let mut words = line.split(' ');
         let mut command = redis::cmd(words.next().expect("a word"));
         for word in words {
             command.arg(word);
         }
-        let mut control = self.to(self.control).expect("the simulator answers");
+        let mut control = self.connect(self.control).expect("the simulator answers");
         command.query(&mut control).unwrap_or_else(|e| panic!("{line}: {e}"))
     }
 }
@@ -99,10 +99,10 @@ fn a_failover_takes_seconds_and_loses_nothing() {
             redis::cmd("SET").arg(format!("key:{i}")).arg(i).query(&mut app).expect("a write");
     }
 
-    served.order("kill n1");
-    assert!(served.to(served.port).is_err(), "the port of a dead process refuses");
+    served.send_control("kill n1");
+    assert!(served.connect(served.port).is_err(), "the port of a dead process refuses");
     let begin = Instant::now();
-    served.order("step 60s");
+    served.send_control("step 60s");
     assert!(begin.elapsed() < Duration::from_secs(30), "a minute passes in less");
 
     let mut app = cluster.get_connection().expect("a node that it knows still runs");
@@ -115,24 +115,24 @@ fn a_failover_takes_seconds_and_loses_nothing() {
     }
     // After each command the ports are in their new state.
     for _ in 0..20 {
-        served.order("start n1");
-        served.order("step 1s");
-        assert!(served.to(served.port).is_ok(), "it listens again");
-        served.order("kill n1");
-        assert!(served.to(served.port).is_err(), "nobody listens");
+        served.send_control("start n1");
+        served.send_control("step 1s");
+        assert!(served.connect(served.port).is_ok(), "it listens again");
+        served.send_control("kill n1");
+        assert!(served.connect(served.port).is_err(), "nobody listens");
     }
-    served.order("start n1");
-    served.order("step 10s");
-    let mut n1 = served.to(served.port).expect("it listens again");
+    served.send_control("start n1");
+    served.send_control("step 10s");
+    let mut n1 = served.connect(served.port).expect("it listens again");
     let role: Vec<Value> = redis::cmd("ROLE").query(&mut n1).expect("a role");
     assert_eq!(text(&role[0]), "slave");
 
     // The saved session is a scenario that runs without sockets.
     let dir = tempfile::tempdir().expect("a folder");
     let file = dir.path().join("mine.toml");
-    served.order(&format!("save {}", file.display()));
-    served.order("step 1s");
-    served.order(&format!("save {}", file.display()));
+    served.send_control(&format!("save {}", file.display()));
+    served.send_control("step 1s");
+    served.send_control(&format!("save {}", file.display()));
     assert_eq!(
         std::fs::read_dir(dir.path()).expect("a folder").count(),
         2,
@@ -153,7 +153,7 @@ fn a_failover_takes_seconds_and_loses_nothing() {
 fn options_choose_the_version_and_directives() {
     let words = ["--masters", "1", "--version", "redis-7.2.5", "--config", "maxmemory=100mb"];
     let served = Served::start(&words);
-    let mut node = served.to(served.port).expect("it answers");
+    let mut node = served.connect(served.port).expect("it answers");
     let info: String = redis::cmd("INFO").arg("server").query(&mut node).expect("a text");
     assert!(info.contains("redis_version:7.2.5\r\n"), "{info}");
     let set: Vec<String> =
@@ -179,7 +179,7 @@ fn directives_without_effect_get_one_note_each() {
     let mut client = buffers::RawClient::connect(served.port);
     for _ in 0..2 {
         assert_eq!(client.ask("CONFIG SET hz 20 maxclients 5"), "+OK");
-        assert_eq!(served.order("n1> config set timeout 5"), Value::Okay);
+        assert_eq!(served.send_control("n1> config set timeout 5"), Value::Okay);
     }
     assert_eq!(
         served.notes(),
@@ -193,8 +193,9 @@ fn directives_without_effect_get_one_note_each() {
 fn a_read_from_a_replica_does_not_overtake_a_write_on_loopback() {
     // With the clock stopped, no real delay can help the write.
     let served = Served::start(&["--masters", "1", "--replicas", "1", "--speed", "stop"]);
-    let [mut master, mut replica] = [0, 1].map(|i| served.to(served.port + i).expect("it answers"));
-    served.order("step 2s");
+    let [mut master, mut replica] =
+        [0, 1].map(|i| served.connect(served.port + i).expect("it answers"));
+    served.send_control("step 2s");
     redis::cmd("SET").arg("a").arg(1).exec(&mut master).expect("a write");
     assert_eq!(redis::cmd("GET").arg("a").query(&mut replica), Ok(Some(1)));
 }
@@ -202,8 +203,8 @@ fn a_read_from_a_replica_does_not_overtake_a_write_on_loopback() {
 #[test]
 fn requests_of_two_clients_run_in_the_order_of_their_arrival() {
     let served = Served::start(&["--masters", "1"]);
-    let mut first = served.to(served.port).expect("it answers");
-    let mut second = served.to(served.port).expect("it answers");
+    let mut first = served.connect(served.port).expect("it answers");
+    let mut second = served.connect(served.port).expect("it answers");
     let count = redis::cmd("INCR").arg("a").get_packed_command();
     // Both requests are waiting when the program goes on.
     programs::signal(&served.program, "-STOP");
@@ -236,17 +237,17 @@ fn clients_that_ask_hear_of_planned_maintenance() {
     assert!(next().contains("proto") && next() == "OK");
 
     let [n1, n2, n4] = [0, 1, 3].map(|i| format!("127.0.0.1:{}", served.port + i));
-    let id = served.order("n2> CLUSTER MYID");
-    served.order(&format!("n1> CLUSTER SETSLOT 7 MIGRATING {}", text(&id)));
-    served.order(&format!("n2> CLUSTER SETSLOT 7 NODE {}", text(&id)));
-    served.order("step 5s");
-    served.order("n4> CLUSTER FAILOVER");
-    served.order("step 5s");
+    let id = served.send_control("n2> CLUSTER MYID");
+    served.send_control(&format!("n1> CLUSTER SETSLOT 7 MIGRATING {}", text(&id)));
+    served.send_control(&format!("n2> CLUSTER SETSLOT 7 NODE {}", text(&id)));
+    served.send_control("step 5s");
+    served.send_control("n4> CLUSTER FAILOVER");
+    served.send_control("step 5s");
     // A client learns nothing from a master that is killed.
-    served.order("kill n4");
-    served.order("step 60s");
-    assert_eq!(served.order("push n2 MOVING 15 n1"), Value::Int(1));
-    assert_eq!(served.order("push n1 MOVING 15 n2"), Value::Int(0));
+    served.send_control("kill n4");
+    served.send_control("step 60s");
+    assert_eq!(served.send_control("push n2 MOVING 15 n1"), Value::Int(1));
+    assert_eq!(served.send_control("push n1 MOVING 15 n2"), Value::Int(0));
     let moved = |number: u8, from: &str, to: &str, slots: &str| {
         format!(
             "1) \"SMIGRATED\"\n2) (integer) {number}\n3) 1) 1) \"{from}\"\n      2) \"{to}\"\n      3) \"{slots}\""
@@ -266,7 +267,7 @@ fn a_scenario_without_a_date_starts_now() {
         std::fs::write(&file, text).expect("a file");
         vec![file.display().to_string()]
     });
-    let mut node = served.to(served.port).expect("it answers");
+    let mut node = served.connect(served.port).expect("it answers");
     let shown: Vec<u64> = redis::cmd("TIME").query(&mut node).expect("a time");
     let now = std::time::SystemTime::UNIX_EPOCH.elapsed().expect("a time").as_secs();
     assert!(shown[0].abs_diff(now) < 30, "{shown:?}, but it is {now}");
@@ -275,13 +276,14 @@ fn a_scenario_without_a_date_starts_now() {
 #[test]
 fn sentinels_return_reachable_addresses() {
     let served = Served::start(&["--sentinels", "3", "--speed", "leap"]);
-    let nodes: Vec<Vec<String>> = redis::from_redis_value(served.order("nodes")).expect("a list");
+    let nodes: Vec<Vec<String>> =
+        redis::from_redis_value(served.send_control("nodes")).expect("a list");
     let at = |name: &str| {
         let node = nodes.iter().find(|node| node[0] == name).expect("a node");
         node[1].rsplit(':').next().and_then(|port| port.parse::<u16>().ok()).expect("a port")
     };
     let sentinel = nodes.iter().find(|node| node[2] == "sentinel").expect("a sentinel");
-    let mut sentinel = served.to(at(&sentinel[0])).expect("it answers");
+    let mut sentinel = served.connect(at(&sentinel[0])).expect("it answers");
     let masters: Vec<std::collections::BTreeMap<String, String>> =
         redis::cmd("SENTINEL").arg("MASTERS").query(&mut sentinel).expect("its masters");
     let name = masters[0]["name"].clone();
@@ -295,13 +297,13 @@ fn sentinels_return_reachable_addresses() {
     assert_eq!(master().1, at("n1"));
     // Control commands work on a replica's port, even though it drops its clients when it is
     // promoted.
-    let mut replica = served.to(at("n2")).expect("it answers");
+    let mut replica = served.connect(at("n2")).expect("it answers");
     let _: () =
         redis::cmd("SLOTSCOPE").arg("KILL").arg("n1").query(&mut replica).expect("it is done");
     let _: () =
         redis::cmd("SLOTSCOPE").arg("STEP").arg("120s").query(&mut replica).expect("it has passed");
     let (_, port) = master();
     assert_ne!(port, at("n1"));
-    let mut new = served.to(port).expect("the new master answers");
+    let mut new = served.connect(port).expect("the new master answers");
     let _: () = redis::cmd("SET").arg("a").arg(1).query(&mut new).expect("it takes writes");
 }

@@ -46,12 +46,12 @@ impl Installation {
     }
 }
 
-fn to(port: u16) -> RedisResult<Connection> {
+fn connect_to(port: u16) -> RedisResult<Connection> {
     Client::open(("127.0.0.1", port))?.get_connection_with_timeout(Duration::from_secs(5))
 }
 
 /// Polls until `look` returns a value.
-fn until<T>(what: &str, mut look: impl FnMut() -> Option<T>) -> T {
+fn poll_until<T>(what: &str, mut look: impl FnMut() -> Option<T>) -> T {
     let begin = Instant::now();
     loop {
         if let Some(found) = look() {
@@ -87,7 +87,7 @@ fn data_survives_every_kind_of_exit() {
         .expect("a file");
     let begin = || {
         let program = place.run("redis-server", &["a.conf", "--maxmemory", "100mb"]);
-        let conn = until("it answers", || to(port).ok());
+        let conn = poll_until("it answers", || connect_to(port).ok());
         (program, conn)
     };
     let set = |conn: &mut Connection, i: i32| {
@@ -114,14 +114,14 @@ fn data_survives_every_kind_of_exit() {
     set(&mut conn, 2);
     program.kill().expect("it is killed");
     program.wait().expect("it ends");
-    until("the port is free", || to(port).is_err().then_some(()));
+    poll_until("the port is free", || connect_to(port).is_err().then_some(()));
 
     // kill -9 of the simulator: the process ends too.
     let (mut program, mut conn) = begin();
     assert_eq!(size(&mut conn), 2);
     set(&mut conn, 3);
     let universe =
-        until("a deployment runs", || universe_of(&fs::canonicalize(place.dir.path()).ok()?));
+        poll_until("a deployment runs", || universe_of(&fs::canonicalize(place.dir.path()).ok()?));
     assert!(
         Command::new("kill")
             .args(["-9", &universe.to_string()])
@@ -141,7 +141,7 @@ fn data_survives_every_kind_of_exit() {
         log.contains("Ready to accept connections") && log.contains("User requested shutdown"),
         "{log}"
     );
-    until("the deployment ends after its last program", || {
+    poll_until("the deployment ends after its last program", || {
         universe_of(&fs::canonicalize(place.dir.path()).ok()?).is_none().then_some(())
     });
 }
@@ -153,12 +153,15 @@ fn a_program_answers_and_shuts_down_as_soon_as_its_port_is_open() {
     for _ in 0..10 {
         let mut program = place.run("redis-server", &["--port", &port.to_string(), "--save", ""]);
         let mut first =
-            until("it listens", || std::net::TcpStream::connect(("127.0.0.1", port)).ok());
+            poll_until("it listens", || std::net::TcpStream::connect(("127.0.0.1", port)).ok());
         let mut reply = [0; 5];
         first.write_all(b"PING\r\n").and_then(|()| first.read_exact(&mut reply)).expect("a reply");
         assert_eq!(&reply, b"+PONG");
         signal(&program, "-TERM");
-        assert_eq!(until("it ends", || program.try_wait().expect("its status")).code(), Some(0));
+        assert_eq!(
+            poll_until("it ends", || program.try_wait().expect("its status")).code(),
+            Some(0)
+        );
     }
 }
 
@@ -195,7 +198,7 @@ fn programs_read_users_and_simulate_the_requested_version() {
     let words = ["--port", &port, "--aclfile", "users.acl", "--logfile", "log"];
     let mut command = place.command("redis-server", &words);
     let mut program = command.env("SLOTSCOPE_VERSION", "valkey-8.1").spawn().expect("it starts");
-    until("it listens", || std::net::TcpStream::connect(("127.0.0.1", place.ports.0[0])).ok());
+    poll_until("it listens", || std::net::TcpStream::connect(("127.0.0.1", place.ports.0[0])).ok());
     let log_in = |password: &str| {
         let client =
             Client::open(format!("redis://ann:{password}@127.0.0.1:{port}")).expect("an address");
@@ -212,7 +215,8 @@ fn programs_read_users_and_simulate_the_requested_version() {
     assert_eq!(wrong.code(), Some("NOPERM"));
     redis::cmd("GET").arg("a").exec(&mut conn).expect("ann may read a");
     let is_ready = |log: &String| log.contains("Ready to accept");
-    let log = until("it is ready", || fs::read_to_string(place.path("log")).ok().filter(is_ready));
+    let log =
+        poll_until("it is ready", || fs::read_to_string(place.path("log")).ok().filter(is_ready));
     assert!(log.contains("Valkey is starting") && log.contains("connections tcp"), "{log}");
     program.kill().expect("it is killed");
     program.wait().expect("it ends");
@@ -231,7 +235,7 @@ fn a_cluster_node_refuses_data_from_other_databases() {
     let place = Installation::new();
     let port = place.ports.0[0].to_string();
     let mut alone = place.run("redis-server", &["--port", &port]);
-    let mut conn = until("it answers", || to(place.ports.0[0]).ok());
+    let mut conn = poll_until("it answers", || connect_to(place.ports.0[0]).ok());
     redis::cmd("SELECT").arg(1).exec(&mut conn).expect("a database");
     redis::cmd("SET").arg("a").arg(1).exec(&mut conn).expect("a write");
     let _ = redis::cmd("SHUTDOWN").arg("SAVE").exec(&mut conn);
@@ -250,7 +254,7 @@ fn a_program_reads_a_whole_pipeline_and_logs_directives_without_effect() {
     let conf = format!("port {port}\nlogfile log\npidfile pid\nmaxclients 99\n");
     fs::write(place.path("a.conf"), conf).expect("a file");
     let mut program = place.run("redis-server", &["a.conf", "--io-threads", "2"]);
-    let mut conn = until("it answers", || to(port).ok());
+    let mut conn = poll_until("it answers", || connect_to(port).ok());
     super::buffers::send_large_pipeline(port);
     redis::cmd("CONFIG").arg(&["SET", "timeout", "5"]).exec(&mut conn).expect("it is accepted");
     signal(&program, "-TERM");
@@ -275,7 +279,7 @@ fn a_sentinel_notes_that_its_scripts_are_not_run() {
     );
     fs::write(place.path("s.conf"), conf).expect("a file");
     let started = place.run("redis-sentinel", &["s.conf"]).wait_with_output().expect("it forks");
-    let mut conn = until("it answers", || to(port).ok());
+    let mut conn = poll_until("it answers", || connect_to(port).ok());
     let _ = redis::cmd("SHUTDOWN").exec(&mut conn);
     let note = String::from_utf8_lossy(&started.stderr);
     let expected = "s.conf: without effect in the simulator: `sentinel notification-script` (";

@@ -22,7 +22,7 @@ pub fn run(command: &mut Command) -> Measured {
     let mut peak = 0;
     let status = format!("/proc/{}/status", child.id());
     let code = loop {
-        peak = peak.max(high_water(&status).unwrap_or(0));
+        peak = peak.max(peak_memory(&status).unwrap_or(0));
         if let Some(ended) = child.try_wait().expect("a child") {
             break ended.code();
         }
@@ -33,7 +33,7 @@ pub fn run(command: &mut Command) -> Measured {
     Measured { code, text: String::from_utf8_lossy(&text).into_owned(), peak }
 }
 
-fn high_water(status: &str) -> Option<u64> {
+fn peak_memory(status: &str) -> Option<u64> {
     let text = std::fs::read_to_string(status).ok()?;
     let bytes = |name: &str| {
         let line = text.lines().find_map(|l| l.strip_prefix(name))?;

@@ -71,7 +71,7 @@ impl Cluster {
     }
 
     /// Returns six running nodes that don't know each other.
-    pub fn alone(ports: [u16; 6], seed: u64) -> Cluster {
+    pub fn unconnected(ports: [u16; 6], seed: u64) -> Cluster {
         Cluster::started(ports, &[], Formation::None, seed)
     }
 
@@ -107,7 +107,7 @@ impl Cluster {
     }
 
     pub fn ask_words(&mut self, n: usize, words: &[&str]) -> Value {
-        self.free(n);
+        self.wait_until_free(n);
         let answer = self.world.ask(HostId(n as u32), words);
         answer.unwrap_or_else(|| panic!("n{} does not answer {words:?}", n + 1))
     }
@@ -124,7 +124,7 @@ impl Cluster {
     }
 
     pub fn ask_words_and_wait(&mut self, n: usize, words: &[&str]) -> Value {
-        self.free(n);
+        self.wait_until_free(n);
         let before = self.world.replies.len();
         if let Some(answer) = self.world.ask(HostId(n as u32), words) {
             return answer;
@@ -140,7 +140,7 @@ impl Cluster {
     }
 
     /// Runs until the event loop of node `n` is free. Saving nodes.conf blocks it.
-    pub fn free(&mut self, n: usize) {
+    pub fn wait_until_free(&mut self, n: usize) {
         for _ in 0..1000 {
             if self.world.hosts[HostId(n as u32)].is_reading(self.world.now()) {
                 return;

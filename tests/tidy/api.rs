@@ -20,7 +20,7 @@ use crate::released::{lists::missing, versions};
 const INTERNAL: &str = "redis";
 
 /// Returns the source text in one line, independent of its formatting.
-fn plain(code: &impl Spanned) -> String {
+fn one_line(code: &impl Spanned) -> String {
     let text = code.span().source_text().unwrap_or_default();
     let mut out = String::new();
     for word in text.split_whitespace() {
@@ -38,23 +38,23 @@ fn plain(code: &impl Spanned) -> String {
 /// Returns the types of a function: `(&self, u64) -> Dur`.
 fn signature(s: &syn::Signature) -> String {
     let inputs = s.inputs.iter().map(|input| match input {
-        syn::FnArg::Receiver(me) => plain(me),
-        syn::FnArg::Typed(typed) => plain(&*typed.ty),
+        syn::FnArg::Receiver(me) => one_line(me),
+        syn::FnArg::Typed(typed) => one_line(&*typed.ty),
     });
-    let generics = if s.generics.params.is_empty() { String::new() } else { plain(&s.generics) };
+    let generics = if s.generics.params.is_empty() { String::new() } else { one_line(&s.generics) };
     let output = match &s.output {
         syn::ReturnType::Default => String::new(),
-        syn::ReturnType::Type(_, ty) => format!(" -> {}", plain(&**ty)),
+        syn::ReturnType::Type(_, ty) => format!(" -> {}", one_line(&**ty)),
     };
     let limits =
-        s.generics.where_clause.as_ref().map_or_else(String::new, |w| format!(" {}", plain(w)));
+        s.generics.where_clause.as_ref().map_or_else(String::new, |w| format!(" {}", one_line(w)));
     let constant = if s.constness.is_some() { "const " } else { "" };
     format!("{constant}{generics}({}){output}{limits}", inputs.collect::<Vec<_>>().join(", "))
 }
 
 /// Collects the names that a macro invocation declares: `NAME: ...`, `NAME = ...`, `NAME { ... }`,
 /// or the first one.
-fn declared(tokens: TokenStream, found: &mut Vec<String>) {
+fn collect_declared_names(tokens: TokenStream, found: &mut Vec<String>) {
     let tokens: Vec<TokenTree> = tokens.into_iter().collect();
     let opens = |before: Option<&TokenTree>| match before {
         None | Some(TokenTree::Group(_)) => true,
@@ -74,7 +74,7 @@ fn declared(tokens: TokenStream, found: &mut Vec<String>) {
                 found.push(name.to_string())
             }
             (TokenTree::Group(g), _) if g.delimiter() == Delimiter::Brace => {
-                declared(g.stream(), found)
+                collect_declared_names(g.stream(), found)
             }
             _ => {}
         }
@@ -172,13 +172,13 @@ fn resolved(library: &Library, module: &str, path: &[String]) -> Tokens {
         return path.last().cloned().into_iter().collect();
     };
     let syn::Item::Type(alias) = item else { return full_name(home, item) };
-    let ty = plain(&*alias.ty);
+    let ty = one_line(&*alias.ty);
     match &*alias.ty {
         _ if alias.generics.params.is_empty() => {
             tokens(&ty, &mut |path| resolved(library, home, path))
         }
         // Another name for a type with the same parameters.
-        syn::Type::Path(of) if ty.ends_with(&plain(&alias.generics)) => {
+        syn::Type::Path(of) if ty.ends_with(&one_line(&alias.generics)) => {
             resolved(library, home, &segments(&of.path))
         }
         _ => full_name(home, item),
@@ -259,7 +259,7 @@ impl<'a> Listing<'a> {
             match item {
                 syn::Item::Macro(m) if !m.mac.path.is_ident("macro_rules") => {
                     let mut names = Vec::new();
-                    declared(m.mac.tokens.clone(), &mut names);
+                    collect_declared_names(m.mac.tokens.clone(), &mut names);
                     for name in &names {
                         self.add(module, format!("made {}", join(shown, name)));
                     }
@@ -296,10 +296,10 @@ impl<'a> Listing<'a> {
                 self.add(home, format!("mod {path}"));
                 self.module(&join(home, &own), &path, None);
             }
-            syn::Item::Const(i) => self.add(home, format!("const {path}: {}", plain(&*i.ty))),
-            syn::Item::Static(i) => self.add(home, format!("static {path}: {}", plain(&*i.ty))),
+            syn::Item::Const(i) => self.add(home, format!("const {path}: {}", one_line(&*i.ty))),
+            syn::Item::Static(i) => self.add(home, format!("static {path}: {}", one_line(&*i.ty))),
             syn::Item::Type(i) => {
-                self.add(home, format!("type {path} = {}", plain(&*i.ty)));
+                self.add(home, format!("type {path} = {}", one_line(&*i.ty)));
                 if let Some((home, item)) = self.library.find_type(home, &[own]) {
                     let name = path.rsplit("::").next();
                     self.item(home, item, shown, name);
@@ -335,7 +335,7 @@ impl<'a> Listing<'a> {
     fn fields(&mut self, home: &str, fields: &syn::Fields, path: &str, all: bool) {
         for (i, f) in fields.iter().enumerate().filter(|(_, f)| all || is_public(&f.vis)) {
             let name = f.ident.as_ref().map_or_else(|| i.to_string(), ToString::to_string);
-            self.add(home, format!("field {path}.{name}: {}", plain(&f.ty)));
+            self.add(home, format!("field {path}.{name}: {}", one_line(&f.ty)));
         }
     }
 
@@ -352,7 +352,7 @@ impl<'a> Listing<'a> {
             self.impls.get(&(home.to_string(), own.to_string())).cloned().unwrap_or_default();
         for (module, block) in blocks {
             if let Some((of, _)) = &block.trait_ {
-                self.add(module, format!("impl {} for {path}", plain(of)));
+                self.add(module, format!("impl {} for {path}", one_line(of)));
                 continue;
             }
             for part in &block.items {
@@ -364,7 +364,7 @@ impl<'a> Listing<'a> {
                         );
                     }
                     syn::ImplItem::Const(c) if is_public(&c.vis) => {
-                        self.add(module, format!("const {path}::{}: {}", c.ident, plain(&c.ty)));
+                        self.add(module, format!("const {path}::{}: {}", c.ident, one_line(&c.ty)));
                     }
                     _ => {}
                 }
@@ -427,7 +427,7 @@ fn generics(g: &syn::Generics) -> String {
         syn::GenericParam::Const(c) => c.default.is_some(),
         syn::GenericParam::Lifetime(_) => false,
     };
-    if g.params.iter().all(has_default) { String::new() } else { plain(g) }
+    if g.params.iter().all(has_default) { String::new() } else { one_line(g) }
 }
 
 #[test]

@@ -49,7 +49,7 @@ type Mention = (usize, String);
 
 /// Collects every `crate::name`, `crate::{a, b::c}`, and every `super` that reaches the crate root.
 /// `depth` is the module depth of the code.
-fn mentions(code: TokenStream, depth: usize, found: &mut Vec<Mention>) {
+fn collect_mentions(code: TokenStream, depth: usize, found: &mut Vec<Mention>) {
     let tokens: Vec<TokenTree> = code.into_iter().collect();
     let word = |i: usize| match tokens.get(i) {
         Some(TokenTree::Ident(word)) => Some(word.to_string()),
@@ -64,7 +64,7 @@ fn mentions(code: TokenStream, depth: usize, found: &mut Vec<Mention>) {
         let mut inside = depth;
         match word(i).as_deref() {
             Some("crate") if colons(i + 1) => {
-                name_after(&tokens[i + 3..], found);
+                collect_first_names(&tokens[i + 3..], found);
                 i += 2;
             }
             Some("super") if i < 2 || !colons(i - 2) => {
@@ -74,7 +74,7 @@ fn mentions(code: TokenStream, depth: usize, found: &mut Vec<Mention>) {
                     i += 3;
                 }
                 if chain >= depth && colons(i + 1) {
-                    name_after(&tokens[i + 3..], found);
+                    collect_first_names(&tokens[i + 3..], found);
                 }
             }
             Some("mod") if matches!(tokens.get(i + 2), Some(TokenTree::Group(_))) => {
@@ -84,14 +84,14 @@ fn mentions(code: TokenStream, depth: usize, found: &mut Vec<Mention>) {
             _ => {}
         }
         if let Some(TokenTree::Group(group)) = tokens.get(i) {
-            mentions(group.stream(), inside, found);
+            collect_mentions(group.stream(), inside, found);
         }
         i += 1;
     }
 }
 
 /// Collects the first name of a path, or of each path in a group.
-fn name_after(tokens: &[TokenTree], found: &mut Vec<Mention>) {
+fn collect_first_names(tokens: &[TokenTree], found: &mut Vec<Mention>) {
     match tokens.first() {
         Some(TokenTree::Ident(name)) => {
             found.push((name.span().start().line, name.to_string()));
@@ -100,7 +100,7 @@ fn name_after(tokens: &[TokenTree], found: &mut Vec<Mention>) {
             let all: Vec<TokenTree> = group.stream().into_iter().collect();
             let paths = all.split(|t| matches!(t, TokenTree::Punct(p) if p.as_char() == ','));
             for path in paths {
-                name_after(path, found);
+                collect_first_names(path, found);
             }
         }
         _ => {}
@@ -108,13 +108,17 @@ fn name_after(tokens: &[TokenTree], found: &mut Vec<Mention>) {
 }
 
 /// Returns the imports of a file that point to a lower layer.
-fn edges_down(path: &str, code: &str, table: &[Layer]) -> Vec<String> {
+fn forbidden_imports(path: &str, code: &str, table: &[Layer]) -> Vec<String> {
     let Some(from) = module_of(path) else { return Vec::new() };
     let Some(at) = table.iter().position(|row| row.module == from) else {
         return vec![format!("{path}: module `{from}` is not in the table of src/lib.rs")];
     };
     let mut found = Vec::new();
-    mentions(code.parse().unwrap_or_else(|e| panic!("{path}: {e}")), depth_of(path), &mut found);
+    collect_mentions(
+        code.parse().unwrap_or_else(|e| panic!("{path}: {e}")),
+        depth_of(path),
+        &mut found,
+    );
     // An old path may lead to a later module of the same layer, to which its item has moved.
     let has_old_paths = path.ends_with("/deprecated.rs");
     let mut mistakes = Vec::new();
@@ -136,7 +140,7 @@ fn modules_import_only_from_modules_above_them() {
     let table = table();
     let mut mistakes = Vec::new();
     for path in files_ending("src", ".rs") {
-        mistakes.extend(edges_down(&path, &read(&path), &table));
+        mistakes.extend(forbidden_imports(&path, &read(&path), &table));
     }
     no_mistakes("Imports must point up in the table of src/lib.rs.", &mistakes);
 }
@@ -149,7 +153,7 @@ fn finds_every_kind_of_import() {
         what: String::new(),
     };
     let table = [row("L0", "base"), row("L1", "slot"), row("L1", "resp"), row("L3", "world")];
-    let down = |path: &str, code: &str| edges_down(path, code, &table).len();
+    let down = |path: &str, code: &str| forbidden_imports(path, code, &table).len();
     assert_eq!(down("src/slot/mod.rs", "use crate::base::Dur;"), 0);
     assert_eq!(down("src/slot/mod.rs", "use crate::world::World;"), 1);
     assert_eq!(down("src/slot/mod.rs", "use crate::{base::Dur, world::{World, host}};"), 1);

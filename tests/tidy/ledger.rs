@@ -58,7 +58,7 @@ impl Names {
     }
 
     /// Whether a longer name ends with this word, as in `AUTH_ACK`.
-    fn ends_one(&self, word: &str) -> bool {
+    fn is_suffix_of_a_name(&self, word: &str) -> bool {
         self.files_of.keys().any(|n| n.strip_suffix(word).is_some_and(|rest| rest.ends_with('_')))
     }
 }
@@ -94,7 +94,7 @@ fn source(text: &str, names: &Names) -> Result<Source, String> {
         }
         let files = names.files(word);
         let here = named_file.is_some_and(|f| files.contains(f));
-        if files.is_empty() && is_code(word) && !names.ends_one(word) {
+        if files.is_empty() && is_code(word) && !names.is_suffix_of_a_name(word) {
             return Err(format!("{} has no `{word}`", names.title));
         }
         if files.is_empty() || !(here || is_code(word)) {
@@ -223,7 +223,7 @@ fn short(file: &str) -> &str {
     file.trim_start_matches("src/")
 }
 
-fn ours(item: &Item) -> String {
+fn item_label(item: &Item) -> String {
     if item.path.is_empty() { "the file".into() } else { format!("`{}`", item.path) }
 }
 
@@ -246,7 +246,7 @@ fn ledger(entries: &[Entry], tests: &[Test]) -> String {
     );
     for entry in entries.iter().filter(|e| !e.deviations.is_empty()) {
         let text = entry.deviations.join(" ");
-        let place = format!("`{}` {}", short(&entry.item.file), ours(&entry.item));
+        let place = format!("`{}` {}", short(&entry.item.file), item_label(&entry.item));
         out.push_str(&format!("| {place} | {} | {} |\n", sources(entry), cell(&text)));
     }
     out.push_str(
@@ -269,7 +269,7 @@ fn ledger(entries: &[Entry], tests: &[Test]) -> String {
         let tests: Vec<String> = tests.into_iter().collect();
         out.push_str(&format!(
             "| {} | {} | {} |\n",
-            ours(&entry.item),
+            item_label(&entry.item),
             sources(entry),
             tests.join("; ")
         ));

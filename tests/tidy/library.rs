@@ -39,7 +39,7 @@ pub fn join(module: &str, name: &str) -> String {
 }
 
 /// Whether an item exists only in tests.
-fn for_tests(attributes: &[syn::Attribute]) -> bool {
+fn is_test_only(attributes: &[syn::Attribute]) -> bool {
     let is_test =
         |a: &syn::Attribute| a.parse_args::<syn::Path>().is_ok_and(|p| p.is_ident("test"));
     attributes.iter().any(|a| a.path().is_ident("cfg") && is_test(a))
@@ -127,7 +127,7 @@ impl Library {
         for item in items {
             match item {
                 syn::Item::Use(u) => imports(&u.tree, &[], is_public(&u.vis), &mut used),
-                item if head(&item).is_some_and(|(attributes, ..)| for_tests(attributes)) => {}
+                item if head(&item).is_some_and(|(attributes, ..)| is_test_only(attributes)) => {}
                 syn::Item::Mod(mut m) => {
                     let name = m.ident.to_string();
                     let inside = m.content.take();

@@ -76,12 +76,13 @@ impl Output {
 // ---- what runs show -----------------------------------------------------------------------------
 
 /// Whether a path matches a pattern, in which `<...>` is any name.
-fn fits(pattern: &str, path: &str) -> bool {
+fn matches_pattern(pattern: &str, path: &str) -> bool {
     let Some((before, rest)) = pattern.split_once('<') else { return pattern == path };
     let (_, after) = rest.split_once('>').expect("a closed bracket");
     let Some(path) = path.strip_prefix(before) else { return false };
     let ends = path.char_indices().map(|(i, _)| i).chain([path.len()]).skip(1);
-    ends.take_while(|&i| !path[..i].contains(['.', '['])).any(|i| fits(after, &path[i..]))
+    ends.take_while(|&i| !path[..i].contains(['.', '[']))
+        .any(|i| matches_pattern(after, &path[i..]))
 }
 
 /// Returns the types that a field and its elements may have. `array of string` has strings at `[]`.
@@ -110,15 +111,16 @@ fn differences(rows: &[Field], seen: &Fields) -> Vec<String> {
         rows.iter().any(|r| {
             let starts = r.path.match_indices(['.', '[']).map(|(i, _)| &r.path[..i]);
             let lists = r.path.match_indices("[]").map(|(i, _)| &r.path[..i + 2]);
-            starts.chain(lists).any(|start| !start.is_empty() && fits(start, path))
+            starts.chain(lists).any(|start| !start.is_empty() && matches_pattern(start, path))
         })
     };
     let mut found = Vec::new();
     for (path, kinds) in seen {
         // An exact path takes precedence over a pattern.
         let is_named = described.iter().any(|(pattern, _)| pattern == path);
-        let rows =
-            described.iter().filter(|(p, _)| if is_named { p == path } else { fits(p, path) });
+        let rows = described
+            .iter()
+            .filter(|(p, _)| if is_named { p == path } else { matches_pattern(p, path) });
         let allowed: BTreeSet<&str> = rows.flat_map(|(_, kinds)| kinds).copied().collect();
         if kinds.is_subset(&allowed) || (kinds.contains("object") && holds_others(path)) {
             continue;
@@ -129,7 +131,8 @@ fn differences(rows: &[Field], seen: &Fields) -> Vec<String> {
             format!("`{path}` is {kinds:?}, not {allowed:?}")
         });
     }
-    let missing = rows.iter().filter(|r| !r.rare && !seen.keys().any(|path| fits(&r.path, path)));
+    let missing =
+        rows.iter().filter(|r| !r.rare && !seen.keys().any(|path| matches_pattern(&r.path, path)));
     found.extend(missing.map(|r| format!("`{}` is described but appears in no output", r.path)));
     found
 }
@@ -208,7 +211,9 @@ fn finds_undescribed_fields() {
         assert_eq!(of(&wrong).len(), 1, "{wrong}: {:?}", of(&wrong));
     }
     assert!(
-        fits("<point>.<metric>", "lab.phase: votes") && !fits("<a>", "b.c") && !fits("a", "ab")
+        matches_pattern("<point>.<metric>", "lab.phase: votes")
+            && !matches_pattern("<a>", "b.c")
+            && !matches_pattern("a", "ab")
     );
 }
 

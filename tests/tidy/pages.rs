@@ -10,44 +10,47 @@ use slotscope::world::plan::Step;
 use super::layers::table;
 use super::source::doc;
 use super::{page, read};
-use crate::lessons::{AnsweredLesson, taught};
+use crate::lessons::{AnsweredLesson, answered_lessons};
 use crate::support::program::{output, program};
 
 /// Returns the first line of a generated page.
-fn made_by(what: &str) -> String {
+fn generated_header(what: &str) -> String {
     format!("<!-- Generated from {what} by tests/tidy/pages.rs. Do not edit. -->\n")
 }
 
 #[test]
 fn the_page_of_directives_is_up_to_date() {
-    let text = made_by("src/params/table.rs") + &slotscope::params::reference_markdown();
+    let text = generated_header("src/params/table.rs") + &slotscope::params::reference_markdown();
     page("book/src/reference/directives.md", &text);
 }
 
 #[test]
 fn the_page_of_versions_is_up_to_date() {
-    let text = made_by("src/redis/rules/") + &slotscope::redis::rules::reference_markdown();
+    let text =
+        generated_header("src/redis/rules/") + &slotscope::redis::rules::reference_markdown();
     page("book/src/reference/versions.md", &text);
 }
 
 #[test]
 fn the_page_of_scenario_files_is_up_to_date() {
-    let text = made_by("src/scenario/schema") + &slotscope::scenario::reference_markdown();
+    let text = generated_header("src/scenario/schema") + &slotscope::scenario::reference_markdown();
     page("book/src/reference/scenario.md", &text);
-    let text = made_by("src/scenario/schema") + &slotscope::scenario::lesson_reference_markdown();
+    let text =
+        generated_header("src/scenario/schema") + &slotscope::scenario::lesson_reference_markdown();
     page("book/src/reference/lesson.md", &text);
 }
 
 #[test]
 fn the_page_of_faults_and_checks_is_up_to_date() {
-    let text = made_by("src/lab/hunt/swarm.rs and src/check/invariant")
+    let text = generated_header("src/lab/hunt/swarm.rs and src/check/invariant")
         + &slotscope::lab::hunt::reference_markdown();
     page("book/src/reference/checks.md", &text);
 }
 
 #[test]
 fn the_page_of_commands_is_up_to_date() {
-    let mut text = made_by("src/cli/") + "# Commands\n\nThe output of `--help` for each command.\n";
+    let mut text =
+        generated_header("src/cli/") + "# Commands\n\nThe output of `--help` for each command.\n";
     manual(&mut text, &slotscope::cli::command(), &[]);
     page("book/src/reference/commands.md", &text);
 }
@@ -64,7 +67,8 @@ fn manual(out: &mut String, command: &clap::Command, words: &[&str]) {
 
 #[test]
 fn the_page_of_limits_is_up_to_date() {
-    let text = made_by("src/cli/limits.rs") + &slotscope::cli::limits::reference_markdown();
+    let text =
+        generated_header("src/cli/limits.rs") + &slotscope::cli::limits::reference_markdown();
     page("book/src/reference/limits.md", &text);
 }
 
@@ -72,7 +76,7 @@ fn the_page_of_limits_is_up_to_date() {
 fn the_page_of_keys_is_up_to_date() {
     page(
         "book/src/reference/keys.md",
-        &(made_by("src/tui/keys.rs") + &slotscope::tui::keys::reference_markdown()),
+        &(generated_header("src/tui/keys.rs") + &slotscope::tui::keys::reference_markdown()),
     );
 }
 
@@ -103,7 +107,7 @@ fn facts() -> String {
     });
     let table = read("src/trace/table.rs");
     let mut sections = sections(&text).into_iter().peekable();
-    let mut out = made_by("src/trace/fact.rs");
+    let mut out = generated_header("src/trace/fact.rs");
     out.push_str(
         "# Trace events\n\nEverything that can happen in a run. Each event has a time, a host and \
          the event that caused it. A trace keeps\nevents up to its level: headline, notice, debug \
@@ -146,7 +150,7 @@ fn the_page_of_facts_is_up_to_date() {
 }
 
 /// Replaces the text between `<!-- NAME: ... -->` and `<!-- end of NAME -->` on a page.
-fn part(path: &str, name: &str, made: &str) {
+fn check_generated_part(path: &str, name: &str, made: &str) {
     let text = read(path);
     let (head, rest) =
         text.split_once(&format!("<!-- {name}: ")).expect("the mark before the part");
@@ -162,7 +166,7 @@ fn the_map_has_the_table_of_layers() {
     for row in table() {
         rows.push_str(&format!("| {} | `{}` | {} |\n", row.layer, row.module, row.what));
     }
-    part("book/src/internals/map.md", "layers", &rows);
+    check_generated_part("book/src/internals/map.md", "layers", &rows);
 }
 
 #[test]
@@ -175,7 +179,11 @@ fn the_book_has_the_examples_that_ci_runs() {
         ("reference/packages.md", "failover.rs", "rust"),
     ] {
         let text = read(&format!("tests/packages/examples/{file}"));
-        part(&format!("book/src/{page}"), file, &format!("```{language}\n{text}```\n"));
+        check_generated_part(
+            &format!("book/src/{page}"),
+            file,
+            &format!("```{language}\n{text}```\n"),
+        );
     }
 }
 
@@ -201,7 +209,7 @@ fn the_network_page_has_all_presets() {
             preset.loss_ppm
         ));
     }
-    part("book/src/internals/network-and-hosts.md", "presets", &rows);
+    check_generated_part("book/src/internals/network-and-hosts.md", "presets", &rows);
 }
 
 /// Returns the output of the program.
@@ -225,7 +233,7 @@ fn the_pictures_of_the_readme_are_up_to_date() {
 
 #[test]
 fn the_pages_of_lessons_are_up_to_date() {
-    for AnsweredLesson { name, scenario, truths } in taught() {
+    for AnsweredLesson { name, scenario, truths } in answered_lessons() {
         let lesson = scenario.lesson.as_ref().expect("a lesson");
         let file = format!("scenarios/lessons/{name}.toml");
         let step = |s: &Step| format!("{:<6} {}\n", s.at.to_string(), steps::line(&s.action));
@@ -239,7 +247,10 @@ fn the_pages_of_lessons_are_up_to_date() {
                 &format!("../../images/lessons/{}", lang.name()),
                 &solution,
             );
-            page(&format!("book/src/lessons/{}/{name}.md", lang.name()), &(made_by(&file) + &made));
+            page(
+                &format!("book/src/lessons/{}/{name}.md", lang.name()),
+                &(generated_header(&file) + &made),
+            );
         }
     }
 }
@@ -255,7 +266,7 @@ fn the_glossary_is_up_to_date() {
         };
         text += &format!("| {both} | {} | {} |\n", meaning.en, meaning.zh);
     }
-    part("book/src/reference/glossary.md", "terms", &text);
+    check_generated_part("book/src/reference/glossary.md", "terms", &text);
 }
 
 #[test]
@@ -267,14 +278,14 @@ fn the_summary_has_the_lessons() {
             let folder = lang.name();
             format!("    - [{}. {title}](lessons/{folder}/{}.md)\n", lesson.order, t.name)
         };
-        let rows: String = taught().iter().map(row).collect();
-        part("book/src/SUMMARY.md", &format!("lessons in {}", lang.name()), &rows);
+        let rows: String = answered_lessons().iter().map(row).collect();
+        check_generated_part("book/src/SUMMARY.md", &format!("lessons in {}", lang.name()), &rows);
     }
 }
 
 #[test]
 fn the_pictures_of_lessons_are_up_to_date() {
-    for AnsweredLesson { name, scenario, .. } in taught() {
+    for AnsweredLesson { name, scenario, .. } in answered_lessons() {
         if scenario.lesson.as_ref().expect("a lesson").picture.is_none() {
             continue;
         }

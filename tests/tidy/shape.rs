@@ -102,7 +102,7 @@ impl Kind<'_> {
     }
 
     /// Wraps the type in a list (`array`, `[]`) or a map (`object`, `.<name>`).
-    fn many(self, word: &str, step: &str) -> Self {
+    fn wrap_in(self, word: &str, step: &str) -> Self {
         match self.inside {
             Some((rest, module, item)) => Kind {
                 word: word.into(),
@@ -249,11 +249,11 @@ impl<'a> Reader<'a> {
     fn kind(&self, module: &'a str, ty: &'a syn::Type) -> Option<Kind<'a>> {
         let path = match ty {
             syn::Type::Reference(r) => return self.kind(module, &r.elem),
-            syn::Type::Slice(s) => return Some(self.kind(module, &s.elem)?.many("array", "[]")),
+            syn::Type::Slice(s) => return Some(self.kind(module, &s.elem)?.wrap_in("array", "[]")),
             // 20-byte ids are serialised as 40 hex digits.
             syn::Type::Array(_) => return Some(Kind::plain("string")),
             syn::Type::Tuple(t) => {
-                return Some(self.kind(module, t.elems.first()?)?.many("array", "[]"));
+                return Some(self.kind(module, t.elems.first()?)?.wrap_in("array", "[]"));
             }
             syn::Type::Path(p) => &p.path,
             _ => return None,
@@ -271,9 +271,11 @@ impl<'a> Reader<'a> {
             ("Option", Some(t)) => return Some(self.kind(module, t)?.or_null()),
             ("Box" | "Arc", Some(t)) => return self.kind(module, t),
             ("Vec" | "BTreeSet", Some(t)) => {
-                return Some(self.kind(module, t)?.many("array", "[]"));
+                return Some(self.kind(module, t)?.wrap_in("array", "[]"));
             }
-            ("BTreeMap", Some(t)) => return Some(self.kind(module, t)?.many("object", ".<name>")),
+            ("BTreeMap", Some(t)) => {
+                return Some(self.kind(module, t)?.wrap_in("object", ".<name>"));
+            }
             ("u8" | "u16" | "u32" | "u64" | "usize" | "i32" | "i64", _) => {
                 return Some(Kind::plain("integer"));
             }

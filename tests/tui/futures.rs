@@ -116,13 +116,13 @@ fn saved(file: &Path, victim: &str, place: &Path) -> (Model, scenario::Scenario)
     (m, saved)
 }
 
-fn same_run(m: &Model, saved: &scenario::Scenario) {
+fn assert_same_run(m: &Model, saved: &scenario::Scenario) {
     let mut straight = World::new(Arc::clone(&saved.plan), saved.seed, Level::Headline);
     straight.run_until(m.now());
     assert_eq!(straight.trace.digest, m.timeline().world().trace.digest);
 }
 
-fn put(place: &Path, text: &str) {
+fn write_file(place: &Path, text: &str) {
     std::fs::create_dir_all(place.parent().expect("a folder")).expect("made");
     std::fs::write(place, text).expect("written");
 }
@@ -136,21 +136,21 @@ fn a_saved_branch_includes_its_files_and_overwrites_none() {
     let conf = |port: u16, timeout: u16| {
         format!("port {port}\ncluster-enabled yes\ncluster-node-timeout {timeout}\n")
     };
-    put(&at("shared/redis.conf"), &conf(7000, 1000));
-    put(&at("far/redis.conf"), &conf(7001, 2000));
-    put(&at("mine/conf/redis.conf"), &conf(7002, 3000));
+    write_file(&at("shared/redis.conf"), &conf(7000, 1000));
+    write_file(&at("far/redis.conf"), &conf(7001, 2000));
+    write_file(&at("mine/conf/redis.conf"), &conf(7002, 3000));
     let far = at("far/redis.conf");
     let files = format!("[\"../shared/redis.conf\", '{}', \"conf/redis.conf\"]", far.display());
     let text = format!(
         "title = \"t\"\nend = \"20s\"\n[cluster]\nreplicas-per-master = 0\nconf-files = {files}\n"
     );
-    put(&at("mine/plan.toml"), &text);
+    write_file(&at("mine/plan.toml"), &text);
     let theirs = ["theirs/deep/redis.conf", "theirs/deep/conf/redis.conf"].map(at);
     for place in &theirs {
-        put(place, &conf(7777, 9000));
+        write_file(place, &conf(7777, 9000));
     }
     let (m, branch) = saved(&at("mine/plan.toml"), "n2", &at("theirs/deep/branch.toml"));
-    same_run(&m, &branch);
+    assert_same_run(&m, &branch);
     for place in theirs {
         assert_eq!(
             std::fs::read_to_string(&place).expect("there"),
@@ -164,19 +164,19 @@ fn a_saved_branch_includes_its_files_and_overwrites_none() {
     for gone in ["shared", "far", "mine"] {
         std::fs::remove_dir_all(at(gone)).expect("gone");
     }
-    same_run(&m, &load(&at("theirs/deep/branch.toml")).unwrap_or_else(|e| panic!("{e}")));
+    assert_same_run(&m, &load(&at("theirs/deep/branch.toml")).unwrap_or_else(|e| panic!("{e}")));
 }
 
 #[test]
 fn a_saved_branch_of_sentinels_has_their_files() {
     let dir = tempfile::tempdir().expect("a folder");
-    put(
+    write_file(
         &dir.path().join("conf/26379.conf"),
         "port 26379\nsentinel monitor mymaster 127.0.0.1 6379 3\n",
     );
     let file = Path::new("@/sentinel/chapter-sentinel.toml");
     let (m, branch) = saved(file, "n1", &dir.path().join("branch.toml"));
-    same_run(&m, &branch);
+    assert_same_run(&m, &branch);
 }
 
 /// Later edits of the files don't affect the branch.
@@ -185,17 +185,20 @@ fn a_saved_branch_has_its_files_as_they_were_at_the_start() {
     let dir = tempfile::tempdir().expect("a folder");
     let plan = dir.path().join("plan.toml");
     let conf = dir.path().join("redis.conf");
-    put(&conf, "port 6379\n");
-    put(&plan, "title = \"t\"\n[replication]\nreplicas = 0\nconf-files = [\"redis.conf\"]\n");
+    write_file(&conf, "port 6379\n");
+    write_file(
+        &plan,
+        "title = \"t\"\n[replication]\nreplicas = 0\nconf-files = [\"redis.conf\"]\n",
+    );
     let mut m = play(plan.to_str().expect("a path"));
     m.named = m.source.as_ref().map(|source| scenario::named(source).expect("its files"));
-    put(&conf, "port 7000\n");
+    write_file(&conf, "port 7000\n");
     line(&mut m, &format!("save {}", dir.path().join("branch.toml").display()));
     let branch = load(&dir.path().join("branch.toml")).unwrap_or_else(|e| panic!("{e}"));
     assert_eq!(branch.plan.nodes[0].conf.port, 6379);
     assert_eq!(std::fs::read_to_string(&conf).expect("there"), "port 7000\n");
     // An existing name is rejected, and no other files are left behind.
-    put(&dir.path().join("other/taken.toml"), "mine");
+    write_file(&dir.path().join("other/taken.toml"), "mine");
     line(&mut m, &format!("save {}", dir.path().join("other/taken.toml").display()));
     assert!(m.note.as_ref().is_some_and(|n| n.contains("exists")), "{:?}", m.note);
     assert_eq!(std::fs::read_dir(dir.path().join("other")).expect("a folder").count(), 1);

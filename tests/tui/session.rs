@@ -53,13 +53,13 @@ impl Visitor {
         self.session.update(Msg::Term(Event::Resize(w, h)));
         self.settle();
     }
-    fn hold(&mut self, code: KeyCode, held: KeyModifiers) -> &mut Visitor {
+    fn press_with(&mut self, code: KeyCode, held: KeyModifiers) -> &mut Visitor {
         self.session.update(Msg::Term(Event::Key(KeyEvent::new(code, held))));
         self.settle();
         self
     }
     pub fn press(&mut self, code: KeyCode) -> &mut Visitor {
-        self.hold(code, KeyModifiers::NONE)
+        self.press_with(code, KeyModifiers::NONE)
     }
     pub fn type_in(&mut self, keys: &str) -> &mut Visitor {
         for c in keys.chars() {
@@ -68,7 +68,7 @@ impl Visitor {
         self
     }
     pub fn palette(&mut self) -> &mut Visitor {
-        self.hold(KeyCode::Char('p'), KeyModifiers::CONTROL)
+        self.press_with(KeyCode::Char('p'), KeyModifiers::CONTROL)
     }
 
     /// Lets time pass.

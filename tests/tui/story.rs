@@ -42,7 +42,7 @@ struct TraceBuilder {
 
 impl TraceBuilder {
     /// Adds an event at a time in ms. Nodes are numbered from 1; 0 is the world.
-    fn tell(&mut self, ms: u64, node: u32, cause: FactId, fact: Fact) -> FactId {
+    fn add(&mut self, ms: u64, node: u32, cause: FactId, fact: Fact) -> FactId {
         let host = HostId(node.wrapping_sub(1));
         let at = SimTime(ms * 1000);
         self.world.trace.events.push(Event { at, clock: at.0, host, cause, fact });
@@ -65,48 +65,47 @@ fn world() -> World {
     t.world.run_until(SimTime::ZERO);
     let none = FactId::NONE;
     for n in 1..=6 {
-        t.tell(0, n, none, Fact::Started { boot: 1, pid: 1000 + n });
-        t.tell(0, n, none, Fact::Ready { port: 6999 + n as u16 });
-        t.tell(0, n, none, Fact::StateChanged { ok: true });
+        t.add(0, n, none, Fact::Started { boot: 1, pid: 1000 + n });
+        t.add(0, n, none, Fact::Ready { port: 6999 + n as u16 });
+        t.add(0, n, none, Fact::StateChanged { ok: true });
         if n <= 3 {
-            t.tell(0, n, none, Fact::Promoted { from: id(n) });
+            t.add(0, n, none, Fact::Promoted { from: id(n) });
         }
     }
     let said =
         "n1 is killed. Nobody knows yet: watch the ping column, then the suspicions on its lane.";
-    t.tell(3000, 0, none, Fact::Say { text: said.into() });
-    let killed = t.tell(3000, 1, none, Fact::Killed);
-    let lost = t.tell(3001, 5, killed, Fact::MasterLinkLost);
-    t.tell(3100, 2, none, Fact::Pinged { node: id(3) });
+    t.add(3000, 0, none, Fact::Say { text: said.into() });
+    let killed = t.add(3000, 1, none, Fact::Killed);
+    let lost = t.add(3001, 5, killed, Fact::MasterLinkLost);
+    t.add(3100, 2, none, Fact::Pinged { node: id(3) });
     for (ms, n) in [(4200, 4), (4300, 6), (4500, 5), (4700, 2)] {
-        t.tell(ms, n, killed, Fact::Pfail { node: id(1) });
+        t.add(ms, n, killed, Fact::Pfail { node: id(1) });
     }
-    let suspected = t.tell(4800, 3, killed, Fact::Pfail { node: id(1) });
-    let failed =
-        t.tell(4801, 3, suspected, Fact::FailQuorum { node: id(1), reports: 2, needed: 2 });
-    t.tell(4801, 3, failed, Fact::StateChanged { ok: false });
+    let suspected = t.add(4800, 3, killed, Fact::Pfail { node: id(1) });
+    let failed = t.add(4801, 3, suspected, Fact::FailQuorum { node: id(1), reports: 2, needed: 2 });
+    t.add(4801, 3, failed, Fact::StateChanged { ok: false });
     for n in [2, 4, 5, 6] {
-        let heard = t.tell(4802, n, failed, Fact::FailMessage { from: id(3), node: id(1) });
-        t.tell(4802, n, heard, Fact::StateChanged { ok: false });
+        let heard = t.add(4802, n, failed, Fact::FailMessage { from: id(3), node: id(1) });
+        t.add(4802, n, heard, Fact::StateChanged { ok: false });
     }
-    let scheduled = t.tell(
+    let scheduled = t.add(
         4840,
         5,
         lost,
         Fact::ElectionScheduled { delay_ms: 620, rank: 0, offset: 37, shard_rank: 0 },
     );
-    let started = t.tell(5460, 5, scheduled, Fact::ElectionStarted { epoch: 7, config_epoch: 0 });
-    t.tell(5461, 2, started, Fact::VoteGranted { to: id(5), epoch: 7 });
-    t.tell(5461, 3, started, Fact::VoteGranted { to: id(5), epoch: 7 });
-    let won = t.tell(5462, 5, started, Fact::ElectionWon { kind: FailoverKind::Automatic });
-    t.tell(5462, 5, won, Fact::Promoted { from: id(1) });
+    let started = t.add(5460, 5, scheduled, Fact::ElectionStarted { epoch: 7, config_epoch: 0 });
+    t.add(5461, 2, started, Fact::VoteGranted { to: id(5), epoch: 7 });
+    t.add(5461, 3, started, Fact::VoteGranted { to: id(5), epoch: 7 });
+    let won = t.add(5462, 5, started, Fact::ElectionWon { kind: FailoverKind::Automatic });
+    t.add(5462, 5, won, Fact::Promoted { from: id(1) });
     for n in [5, 2, 3, 4, 6] {
         if n != 5 {
-            t.tell(5510, n, won, Fact::SlotsMoved { to: id(5), from: id(1), count: 5461 });
+            t.add(5510, n, won, Fact::SlotsMoved { to: id(5), from: id(1), count: 5461 });
         }
-        t.tell(5510, n, won, Fact::StateChanged { ok: true });
+        t.add(5510, n, won, Fact::StateChanged { ok: true });
     }
-    t.tell(7000, 2, none, Fact::Paused);
+    t.add(7000, 2, none, Fact::Paused);
     t.world
 }
 

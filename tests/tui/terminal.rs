@@ -79,7 +79,7 @@ fn press(script: &mut Child, keys: &str) {
 }
 
 /// Waits for the end, and kills the process after a timeout. Returns whether it ended by itself.
-fn ends(script: &mut Child) -> bool {
+fn wait_for_exit(script: &mut Child) -> bool {
     let ended = wait_for(|| script.try_wait().is_ok_and(|s| s.is_some()));
     if !ended {
         script.kill().expect("it runs");
@@ -107,7 +107,7 @@ fn restores_the_terminal_however_the_player_ends() {
         } else {
             press(&mut script, how);
         }
-        let ended = ends(&mut script);
+        let ended = wait_for_exit(&mut script);
         assert!(ended, "{how:?} does not end it");
         let screen = text(&out);
         for sequence in LEAVE_SCREEN {
@@ -159,7 +159,7 @@ fn ctrl_c_ends_the_program_from_a_lesson() {
         assert!(wait_for(|| text(&out).contains(shown)), "{shown}: {}", text(&out));
         press(&mut script, key);
     }
-    let ended = ends(&mut script);
+    let ended = wait_for_exit(&mut script);
     assert!(ended, "it is still there");
 }
 
@@ -183,7 +183,7 @@ fn a_solved_exercise_survives_a_kill() {
     let solved = wait_for(|| progress().contains("06-hash-slots passed"));
     let pid = child_of(script.id()).expect("the program runs");
     assert!(Command::new("kill").args(["-KILL", &pid]).status().expect("kill runs").success());
-    assert!(ends(&mut script) && solved, "{}", text(&out));
+    assert!(wait_for_exit(&mut script) && solved, "{}", text(&out));
     assert!(progress().starts_with("06-hash-slots passed 0 "), "{}", progress());
 }
 
@@ -227,7 +227,7 @@ fn restores_the_terminal_after_a_panic() {
         wait_for(|| text(&out).contains(ENTER_SCREEN) && text(&out).contains("Nodes and time"));
     assert!(drawn, "{}", text(&out));
     press(&mut script, "!");
-    let ended = ends(&mut script);
+    let ended = wait_for_exit(&mut script);
     let screen = text(&out);
     assert!(ended, "it does not end: {screen}");
     let panicked = screen.find("panicked at").unwrap_or_else(|| panic!("no panic: {screen}"));

@@ -2,7 +2,9 @@
 
 use std::fs;
 
-use super::{HOSTS, NODES, SCENARIO, WHAT_IF, accepted, rejected, run_on, with_hosts};
+use super::{
+    HOSTS, NODES, SCENARIO, WHAT_IF, assert_accepted, assert_rejected, run_on, with_hosts,
+};
 use crate::support::program::{Output, output, program};
 
 /// Runs the program in a folder with these files.
@@ -22,11 +24,14 @@ fn respelled(name: &str) -> String {
 #[test]
 fn a_comment_may_touch_a_host() {
     for name in ["h1#note", "h1＃注释", "h1#2", "h1#the old one", "\"h1\"#note"] {
-        accepted(with_hosts(respelled(name)), &["failure of host h1.", "is read as a comment"]);
+        assert_accepted(
+            with_hosts(respelled(name)),
+            &["failure of host h1.", "is read as a comment"],
+        );
     }
     let numbered = with_hosts(HOSTS.replace(" h", " box#"));
     numbered.lacks(&["comment"]);
-    accepted(numbered, &["5 hosts", "failure of host box#1."]);
+    assert_accepted(numbered, &["5 hosts", "failure of host box#1."]);
 }
 
 #[test]
@@ -34,14 +39,20 @@ fn decoration_does_not_make_a_second_place() {
     let says = "may be the same name";
     for name in "‘h1’ 'h1' 「h1」 `h1` **h1** hー1 h─1 h① h1（备） h1&nbsp; h1\u{f020}".split(' ')
     {
-        rejected(with_hosts(respelled(name)), &[says]);
+        assert_rejected(with_hosts(respelled(name)), &[says]);
     }
-    rejected(with_hosts(respelled("h1\u{fffd}")), &[says, "U+FFFD"]);
-    rejected(with_hosts([HOSTS.trim_end().as_bytes(), b"\xca\n"].concat()), &[says, "U+00CA"]);
+    assert_rejected(with_hosts(respelled("h1\u{fffd}")), &[says, "U+FFFD"]);
+    assert_rejected(
+        with_hosts([HOSTS.trim_end().as_bytes(), b"\xca\n"].concat()),
+        &[says, "U+00CA"],
+    );
     let racks = HOSTS.replace('\n', " r1\n").replacen("r1", "'r1'", 1);
-    rejected(with_hosts(racks), &["`r1` and `'r1'`"]);
-    accepted(with_hosts(HOSTS.replace('\n', " h-1\n")), &["rack h-1"]);
-    accepted(run_on("run {}", format!("{SCENARIO}hosts = [\"h1\", \"'h1'\"]\n")), &["two places"]);
+    assert_rejected(with_hosts(racks), &["`r1` and `'r1'`"]);
+    assert_accepted(with_hosts(HOSTS.replace('\n', " h-1\n")), &["rack h-1"]);
+    assert_accepted(
+        run_on("run {}", format!("{SCENARIO}hosts = [\"h1\", \"'h1'\"]\n")),
+        &["two places"],
+    );
 }
 
 #[test]
@@ -52,11 +63,14 @@ fn a_gate_does_not_pass_over_an_ignored_column() {
         words.extend(["nodes", "--gate", "fatal = 0", "--hosts", "map"]);
         run_with(&words, &[("nodes", NODES), ("map", &format!("{header}\n{rows}"))])
     };
-    rejected(gated("node,host,rack,机房"), &["column `机房` of the host map is ignored", "--gate"]);
-    rejected(gated("node,host"), &["columns 3 and 4 of the host map are ignored"]);
+    assert_rejected(
+        gated("node,host,rack,机房"),
+        &["column `机房` of the host map is ignored", "--gate"],
+    );
+    assert_rejected(gated("node,host"), &["columns 3 and 4 of the host map are ignored"]);
     assert_eq!(gated("node,host,rack,zone").code, Some(1));
-    accepted(gated("node,host,rack,note"), &["survive any single failure"]);
-    accepted(with_hosts(format!("node,host,rack,site\n{rows}")), &["column `site`"]);
+    assert_accepted(gated("node,host,rack,note"), &["survive any single failure"]);
+    assert_accepted(with_hosts(format!("node,host,rack,site\n{rows}")), &["column `site`"]);
 }
 
 #[test]
@@ -69,7 +83,7 @@ fn scenarios_may_have_any_character_in_free_text() {
         "redis-cli = { run = '--cluster call {n1} ECHO it’s' }",
     ] {
         let scenario = format!("{SCENARIO}[[step]]\nat = '0.5s'\ndo.{action}\n");
-        accepted(run_on("run {}", scenario), &["is kept"]);
+        assert_accepted(run_on("run {}", scenario), &["is kept"]);
     }
 }
 
@@ -79,8 +93,8 @@ fn a_chosen_name_works_if_it_has_one_spelling() {
         let step = format!("[[step]]\nat = '0.5s'\ndo.kill = 'host:{host}'\n");
         run_on("run {}", format!("{SCENARIO}hosts = ['A（1）', 'b']\n{step}"))
     };
-    accepted(killing("A（1）"), &["U+FF08 (full-width parenthesis) is kept"]);
-    rejected(killing("A(1)"), &["unexpected character U+FF08"]);
+    assert_accepted(killing("A（1）"), &["U+FF08 (full-width parenthesis) is kept"]);
+    assert_rejected(killing("A(1)"), &["unexpected character U+FF08"]);
 }
 
 #[test]
@@ -94,9 +108,9 @@ fn configuration_files_may_have_any_character_in_free_text() {
         "dbfilename dump（1）.rdb",
         "search.x a，b",
     ] {
-        accepted(run(line), &["is kept"]);
+        assert_accepted(run(line), &["is kept"]);
     }
-    rejected(run("slave-announce-ip db–1"), &["unexpected character U+2013"]);
+    assert_rejected(run("slave-announce-ip db–1"), &["unexpected character U+2013"]);
     let sentinel = |first: &str, second: &str| {
         let text = format!(
             "sentinel monitor {first} 10.0.0.1 6379 1\nsentinel parallel-syncs {second} 1\n"
@@ -117,7 +131,7 @@ fn numbered(text: &str, form: &str) -> String {
 fn line_numbers_are_not_hosts() {
     let what_if = |text: &str| run_on(&format!("{WHAT_IF} -"), text);
     for form in ["N | ", "LN: ", "N: ", "N\n"] {
-        accepted(what_if(&numbered(NODES, form)), &["6 nodes on 6 hosts"]);
+        assert_accepted(what_if(&numbered(NODES, form)), &["6 nodes on 6 hosts"]);
     }
     let mut log = String::new();
     for (second, state) in ["ok", "fail"].repeat(6).iter().enumerate() {
@@ -130,9 +144,9 @@ fn line_numbers_are_not_hosts() {
     for form in ["N | ", "LN: ", "  N | "] {
         assert_eq!(ingest(&numbered(&log, form)).text(), clean.text(), "{form}");
     }
-    rejected(ingest(&numbered(&log, "N")), &["line numbers seem to be joined to the pids"]);
+    assert_rejected(ingest(&numbered(&log, "N")), &["line numbers seem to be joined to the pids"]);
     let by_port = numbered(&log, "7000 | ") + &numbered(&log, "7001 | ");
-    accepted(ingest(&by_port), &["7000", "7001"]);
+    assert_accepted(ingest(&by_port), &["7000", "7001"]);
 }
 
 #[test]
@@ -147,7 +161,7 @@ fn notes_columns_of_keys_that_are_not_understood() {
         ("key|bytes\na|10\n", unsplit),
         ("key  bytes\na  10\n", unsplit),
     ] {
-        accepted(run_on("slot --csv --keys {}", table), &[says]);
+        assert_accepted(run_on("slot --csv --keys {}", table), &[says]);
     }
     assert_eq!(run_on("slot --csv --keys {}", "key,Size (bytes)\na|b,10\n").err, "");
 }
@@ -163,13 +177,13 @@ fn notes_decoration_around_keys() {
         ("a\n b\n", "a blank at the start, as in ` b`"),
         ("a\nb\n1\n2\n", "`1` to `2` look like line numbers"),
     ] {
-        accepted(run_on("slot --keys {}", list), &[says]);
+        assert_accepted(run_on("slot --keys {}", list), &[says]);
     }
     for list in ["1\n2\n3\n", "7:a\n3:b\n", "{a}\n{b}\n"] {
         assert_eq!(run_on("slot --keys {}", list).err, "", "{list}");
     }
     let fenced = run_on("slot --groups {}", "```\n{a}1 {a}2\n```\n");
     fenced.lacks(&["quotes"]);
-    accepted(fenced, &["1 group checked", "fences"]);
+    assert_accepted(fenced, &["1 group checked", "fences"]);
     run_on("slot --groups {}", "1. {a}1 {a}2\n2. {b}1 {b}2\n").has(&["line numbers"]);
 }

@@ -253,7 +253,7 @@ fn a_stopped_trial_ends_with_an_error() {
 }
 
 /// Counts the processes with a working directory below `dir`.
-fn working_in(dir: &Path) -> usize {
+fn count_processes_in(dir: &Path) -> usize {
     let all = std::fs::read_dir("/proc").expect("processes").filter_map(Result::ok);
     all.filter(|p| std::fs::read_link(p.path().join("cwd")).is_ok_and(|cwd| cwd.starts_with(dir)))
         .count()
@@ -263,7 +263,7 @@ fn working_in(dir: &Path) -> usize {
 fn until(dir: &Path, is: impl Fn(usize) -> bool) -> bool {
     for _ in 0..400 {
         std::thread::sleep(std::time::Duration::from_millis(50));
-        if is(working_in(dir)) {
+        if is(count_processes_in(dir)) {
             return true;
         }
     }
@@ -363,15 +363,15 @@ fn the_next_run_removes_the_folder_of_a_dead_run_but_not_of_a_live_one() {
     let within = dir.path().canonicalize().expect("a path");
     let start = || verify_within(&within, &paused_until("10m"), &["--trials", "1"]);
     let mut live = start();
-    assert!(until(&within, |n| n == 2), "{} servers run", working_in(&within));
+    assert!(until(&within, |n| n == 2), "{} servers run", count_processes_in(&within));
     let of_live_run = scratch_folders(&within);
     for signal in [Signal::KILL, Signal::TERM] {
         let mut run = start();
-        assert!(until(&within, |n| n == 4), "{} servers run", working_in(&within));
+        assert!(until(&within, |n| n == 4), "{} servers run", count_processes_in(&within));
         assert_eq!(scratch_folders(&within).len(), 2, "the folder of a dead run is gone");
         kill_process(Pid::from_child(&run), signal).expect("it runs");
         run.wait().expect("it is a child");
-        assert!(until(&within, |n| n == 2), "{} servers are left", working_in(&within));
+        assert!(until(&within, |n| n == 2), "{} servers are left", count_processes_in(&within));
     }
     assert_eq!(scratch_folders(&within), of_live_run);
     live.kill().expect("it runs");

@@ -24,7 +24,7 @@ const NODES: &str = "\
 
 /// Runs `what-if --single` and checks the exit code and the output.
 #[track_caller]
-fn says(input: &str, code: i32, has: &[&str], lacks: &[&str]) {
+fn assert_report(input: &str, code: i32, has: &[&str], lacks: &[&str]) {
     let (found, text) = what_if(&quick(&["-", "--single"]), input);
     assert_eq!(found, Some(code), "{text}");
     for part in has {
@@ -93,7 +93,7 @@ fn saves_nothing_without_trouble() {
 fn never_recommends_fix_while_a_master_is_missing() {
     let check = "M: 0101010101010101010101010101010101010101 10.0.0.1:6379\n   slots:[0-5460] \
                  (5461 slots) master\n";
-    says(check, 0, &["5461-16383 have no owner"], &["--cluster fix", "addslots"]);
+    assert_report(check, 0, &["5461-16383 have no owner"], &["--cluster fix", "addslots"]);
 }
 
 /// The table after the second master stopped to answer `seconds` ago. It has these flags.
@@ -146,14 +146,19 @@ fn optimised_tables_of_several_nodes_are_compared() {
 
 #[test]
 fn believes_the_later_table_of_a_node() {
-    says(&format!("{}\nlater:\n{NODES}", down("master,fail", 2)), 0, &[SURVIVES], &["no reply"]);
+    assert_report(
+        &format!("{}\nlater:\n{NODES}", down("master,fail", 2)),
+        0,
+        &[SURVIVES],
+        &["no reply"],
+    );
 }
 
 #[test]
 fn reads_rows_after_other_words() {
     let prefixed: String = NODES.lines().map(|l| format!("db1: {l}\n")).collect();
     for text in [format!("$ redis-cli cluster nodes{NODES}"), prefixed] {
-        says(&text, 0, &["6 nodes on 6 hosts", SURVIVES], &[]);
+        assert_report(&text, 0, &["6 nodes on 6 hosts", SURVIVES], &[]);
     }
 }
 
@@ -161,7 +166,12 @@ fn reads_rows_after_other_words() {
 fn names_leftovers_at_the_address_of_another_node() {
     let old = "0707070707070707070707070707070707070707 10.0.0.2:6379@16379 master,fail - 1 1 7 \
                disconnected\n";
-    says(&[NODES, old].concat(), 0, &["6 nodes", "07070707... has no slots", SURVIVES], &[]);
+    assert_report(
+        &[NODES, old].concat(),
+        0,
+        &["6 nodes", "07070707... has no slots", SURVIVES],
+        &[],
+    );
 }
 
 #[test]
@@ -171,7 +181,7 @@ fn asks_the_masters_about_a_slot_that_is_open_on_a_replica() {
         .replace("myself,", "")
         .replace("10.0.0.4:6379@16379 slave", "10.0.0.4:6379@16379 myself,slave");
     let text = asked.replacen(" connected\n0505", open, 1);
-    says(
+    assert_report(
         &text,
         0,
         &[
@@ -195,7 +205,7 @@ fn optimised_open_slots_are_left_alone_while_a_master_cannot_be_reached() {
 #[test]
 fn explains_a_loopback_address_of_another_node() {
     let text = NODES.replace("10.0.0.2:6379@16379", "127.0.0.1:6380@16380");
-    says(&text, 0, &["127.0.0.1:6380 runs on 10.0.0.1"], &["is unknown"]);
+    assert_report(&text, 0, &["127.0.0.1:6380 runs on 10.0.0.1"], &["is unknown"]);
 }
 
 #[test]
@@ -212,7 +222,7 @@ fn recommends_a_third_host() {
     ];
     // Only the new node is given a master.
     let moves = [7004, 7005, 7006].map(|port| format!("-p {port} cluster replicate"));
-    says(&text, 0, &has, &moves.each_ref().map(String::as_str));
+    assert_report(&text, 0, &has, &moves.each_ref().map(String::as_str));
 }
 
 #[test]
@@ -229,7 +239,7 @@ fn names_texts_for_other_commands() {
         ),
         ("1:M 20 Dec 2026 10:00:00.000 * Ready\n", "for `slotscope ingest`"),
     ] {
-        says(text, 2, &[part], &[]);
+        assert_report(text, 2, &[part], &[]);
     }
 }
 
@@ -249,7 +259,7 @@ fn does_not_mix_the_masters_of_a_sentinel() {
         format!("name\n{name}\nip\n{ip}\nport\n6379\nflags\ns_down,master\nquorum\n2\n")
     };
     let input = master("a", "10.0.0.1") + &master("b", "10.0.0.2");
-    says(&input, 2, &["a second master, b"], &["Plan"]);
+    assert_report(&input, 2, &["a second master, b"], &["Plan"]);
 }
 
 #[test]

@@ -19,13 +19,13 @@ fn cargo(arguments: &[&str]) -> Result<String, Box<dyn Error>> {
 }
 
 /// Returns every licence, notice and copyright file below a folder.
-fn texts(folder: &Path, found: &mut Vec<String>) -> Result<(), Box<dyn Error>> {
+fn collect_licence_texts(folder: &Path, found: &mut Vec<String>) -> Result<(), Box<dyn Error>> {
     for entry in fs::read_dir(folder)? {
         let path = entry?.path();
         let name = path.file_name().unwrap_or_default().to_string_lossy().to_uppercase();
         let names = ["LICENSE", "LICENCE", "COPYING", "COPYRIGHT", "NOTICE", "UNLICENSE"];
         if path.is_dir() {
-            texts(&path, found)?;
+            collect_licence_texts(&path, found)?;
         } else if names.iter().any(|word| name.starts_with(word)) && !name.ends_with(".RS") {
             found.push(String::from_utf8_lossy(&fs::read(&path)?).replace("\r\n", "\n"));
         }

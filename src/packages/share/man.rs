@@ -92,7 +92,7 @@ fn add(
 }
 
 /// Possible values go into the sentence instead of a separate list.
-fn short(arg: Arg) -> Arg {
+fn inline_possible_values(arg: Arg) -> Arg {
     if arg.get_id() == "help" {
         return arg.help("Print help").long_help("Print help");
     }
