@@ -2,7 +2,7 @@
 
 use super::remedy::password;
 use crate::base::Id as _;
-use crate::explain::summary::some_names;
+use crate::explain::summary::abbreviated_names;
 use crate::trace::HostId;
 use crate::world::World;
 
@@ -67,6 +67,6 @@ impl Directory {
             let is_alone = || self.entries.iter().filter(is_there).count() == 1;
             if entry.name.contains(':') && is_alone() { host } else { &entry.name }
         };
-        some_names(&nodes.iter().map(name).collect::<Vec<_>>())
+        abbreviated_names(&nodes.iter().map(name).collect::<Vec<_>>())
     }
 }

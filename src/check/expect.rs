@@ -64,7 +64,7 @@ impl Count {
         }
     }
 
-    fn text(self, lang: Lang) -> String {
+    fn describe(self, lang: Lang) -> String {
         match self {
             Count::Exactly(n) => n.to_string(),
             Count::AtLeast(n) => localized("at least {0}", "至少 {0}").with(lang, &[&n]),
@@ -103,7 +103,7 @@ fn quantity(count: Count, [one, many, zh]: Noun, lang: Lang) -> String {
 
 impl fmt::Display for Count {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&self.text(Lang::En))
+        f.write_str(&self.describe(Lang::En))
     }
 }
 
@@ -226,10 +226,10 @@ pub(super) fn refusal_name(why: CantFailover) -> &'static str {
 impl Expect {
     /// Describes the expectation for people, as a clause.
     pub(crate) fn text(&self, lang: Lang) -> String {
-        self.worded(Wording::People(lang))
+        self.describe(Wording::People(lang))
     }
 
-    pub(super) fn worded(&self, wording: Wording) -> String {
+    pub(super) fn describe(&self, wording: Wording) -> String {
         let lang = wording.lang();
         let every = || localized("every running node", "每个运行中的节点").get(lang).to_string();
         let who = |node: &Option<String>| node.clone().unwrap_or_else(every);
@@ -243,14 +243,14 @@ impl Expect {
             }
             Expect::Slots { node, want: SlotsWanted::Count(n) } => {
                 localized("{0} owns {1} slots", "{0} 负责 {1} 个槽")
-                    .with(lang, &[node, &n.text(lang)])
+                    .with(lang, &[node, &n.describe(lang)])
             }
             Expect::Slots { node, want: SlotsWanted::These(s) } => {
                 localized("{0} owns the slots {1}", "{0} 负责槽 {1}").with(lang, &[node, s])
             }
             Expect::Epoch { node, want } => {
                 localized("currentEpoch of {0} is {1}", "{0} 的 currentEpoch 是 {1}")
-                    .with(lang, &[&who(node), &want.text(lang)])
+                    .with(lang, &[&who(node), &want.describe(lang)])
             }
             Expect::Failover { of, by, within } => {
                 let by = if by.is_empty() {
@@ -278,7 +278,7 @@ impl Expect {
             Expect::Refused { node, why } => {
                 let why = refusal_name(*why);
                 let text = localized("{0} cannot fail over ({1})", "{0} 无法故障转移（{1}）");
-                wording.either("{0} says that it cannot fail over: {1}", text, &[node, &why])
+                wording.fill("{0} says that it cannot fail over: {1}", text, &[node, &why])
             }
             Expect::Migrated { node, to: Some(to) } => {
                 localized("{0} migrates to {1}", "{0} 迁移到 {1}").with(lang, &[node, to])
@@ -297,7 +297,7 @@ impl Expect {
                 localized("no running node knows {0}", "没有运行中的节点认识 {0}")
                     .with(lang, &[node])
             }
-            Expect::Writes(want) if wording == Wording::Stored => want.stored(),
+            Expect::Writes(want) if wording == Wording::Stored => want.stored_text(),
             Expect::Writes(want) => want.clause(lang),
             Expect::Link { node, up: true } => {
                 localized("{0} is in sync with its master", "{0} 已与主节点同步")
@@ -313,7 +313,7 @@ impl Expect {
             Expect::Key { node, key, value: None } => {
                 localized("{0} has no {1}", "{0} 没有 {1}").with(lang, &[node, key])
             }
-            Expect::Health { node, overall } => wording.either(
+            Expect::Health { node, overall } => wording.fill(
                 "the cluster is {0} in the eyes of {1}",
                 localized("{1} sees the cluster as {0}", "{1} 认为集群{0}"),
                 &[&overall.text().get(lang), &who(node)],
@@ -344,9 +344,12 @@ impl Expect {
                 };
                 localized("{0} replied {1}", "{0} 返回 {1}").with(lang, &[node, &reply])
             }
-            Expect::Happened { what, times, since } => happened(what, *times, *since, wording),
+            Expect::Happened { what, times, since } => {
+                describe_happened(what, *times, *since, wording)
+            }
             Expect::Order(patterns) => {
-                let events: Vec<String> = patterns.iter().map(|p| event(p, wording)).collect();
+                let events: Vec<String> =
+                    patterns.iter().map(|p| describe_event(p, wording)).collect();
                 let then = localized("{0}, then {1}", "{0}，然后 {1}");
                 let joined = events.into_iter().reduce(|a, b| then.with(lang, &[&a, &b]));
                 joined.unwrap_or_default()
@@ -361,14 +364,14 @@ impl Expect {
     }
 }
 
-pub(super) fn event(pattern: &Pattern, wording: Wording) -> String {
+pub(super) fn describe_event(pattern: &Pattern, wording: Wording) -> String {
     match wording {
         Wording::Stored => pattern.to_string(),
         Wording::People(lang) => pattern.clause(lang),
     }
 }
 
-fn happened(what: &Pattern, times: Count, since: Option<Dur>, wording: Wording) -> String {
+fn describe_happened(what: &Pattern, times: Count, since: Option<Dur>, wording: Wording) -> String {
     let (stored, text) = match times {
         Count::Exactly(0) | Count::AtMost(0) => {
             ("never: {0}", localized("\"{0}\" never happens", "不会出现“{0}”"))
@@ -378,14 +381,18 @@ fn happened(what: &Pattern, times: Count, since: Option<Dur>, wording: Wording) 
         Count::AtMost(1) => ("{0}, {1} times", localized("{0} (at most once)", "{0}（最多 1 次）")),
         _ => ("{0}, {1} times", localized("{0} ({1} times)", "{0}（{1} 次）")),
     };
-    let text = wording.either(stored, text, &[&event(what, wording), &times.text(wording.lang())]);
+    let text = wording.fill(
+        stored,
+        text,
+        &[&describe_event(what, wording), &times.describe(wording.lang())],
+    );
     let Some(since) = since else { return text };
     let from = localized("from {1} on, {0}", "从 {1} 起，{0}");
-    wording.either("{0}, since {1}", from, &[&text, &wording.time(since)])
+    wording.fill("{0}, since {1}", from, &[&text, &wording.time(since)])
 }
 
 impl WritesWanted {
-    fn stored(&self) -> String {
+    fn stored_text(&self) -> String {
         let mut parts = Vec::new();
         for (name, count) in WRITE_COUNTS.iter().zip(self.counts) {
             parts.extend(count.map(|count| format!("{name} {count}")));
@@ -419,7 +426,7 @@ impl WritesWanted {
 /// Writes the stored wording, which experiments use as the name of a metric.
 impl fmt::Display for Expect {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&self.worded(Wording::Stored))
+        f.write_str(&self.describe(Wording::Stored))
     }
 }
 

@@ -4,7 +4,7 @@
 use std::sync::Arc;
 
 use super::expect::{Count, Expect, Role, SlotsWanted};
-use super::judge::{answer, role_of, running};
+use super::judge::{evaluate, role_of, running_nodes};
 use super::ledger::{Book, ledger};
 use super::{Finding, Run, Script, Wording};
 use crate::trace::Level;
@@ -22,7 +22,7 @@ pub fn untrue(
     for (i, e) in script.expectations.iter().enumerate() {
         run.advance(script, e.at);
         if run.verdicts.get(i).is_some_and(|v| !v.ok) {
-            wrong.push((i, instead(&run.world, &run.monitor.book, &e.expect)));
+            wrong.push((i, replacement(&run.world, &run.monitor.book, &e.expect)));
         }
     }
     run.advance(script, script.over());
@@ -30,7 +30,7 @@ pub fn untrue(
 }
 
 /// Returns an expectation of the same kind that holds now.
-fn instead(w: &World, book: &Book, expect: &Expect) -> Option<Expect> {
+fn replacement(w: &World, book: &Book, expect: &Expect) -> Option<Expect> {
     let taken = |of: &String| Expect::Failover { of: of.clone(), by: Vec::new(), within: None };
     let all = match expect.clone() {
         Expect::ClusterState { node, ok } => vec![Expect::ClusterState { node, ok: !ok }],
@@ -49,7 +49,7 @@ fn instead(w: &World, book: &Book, expect: &Expect) -> Option<Expect> {
             len.into_iter().map(|n| Expect::Slots { node: node.clone(), want: want(n) }).collect()
         }
         Expect::Epoch { node, .. } => {
-            let epochs = running(w).map(|(_, bus)| Count::Exactly(bus.current_epoch));
+            let epochs = running_nodes(w).map(|(_, bus)| Count::Exactly(bus.current_epoch));
             epochs.map(|want| Expect::Epoch { node: node.clone(), want }).collect()
         }
         Expect::Failover { of, .. } => vec![taken(&of), Expect::NoFailover { of: Some(of) }],
@@ -81,5 +81,5 @@ fn instead(w: &World, book: &Book, expect: &Expect) -> Option<Expect> {
         | Expect::Order(_)
         | Expect::Agreement => Vec::new(),
     };
-    all.into_iter().find(|e| answer(w, book, e, Wording::Stored).0)
+    all.into_iter().find(|e| evaluate(w, book, e, Wording::Stored).0)
 }

@@ -1,7 +1,8 @@
 //! Checks whether an expectation holds in the current state of a world.
 
 use super::expect::{
-    Count, Expect, ReplyWanted, Role, SlotsWanted, WRITE_COUNTS, WritesWanted, event, refusal_name,
+    Count, Expect, ReplyWanted, Role, SlotsWanted, WRITE_COUNTS, WritesWanted, describe_event,
+    refusal_name,
 };
 use super::ledger::{Book, ledger};
 use super::{Expectation, Verdict, Wording, happening::Pattern};
@@ -24,11 +25,11 @@ pub(crate) fn judge_in(
     expectation: &Expectation,
     wording: Wording,
 ) -> Verdict {
-    let (ok, seen) = answer(w, book, &expectation.expect, wording);
+    let (ok, seen) = evaluate(w, book, &expectation.expect, wording);
     Verdict {
         at: expectation.at,
         line: expectation.line,
-        text: expectation.expect.worded(wording),
+        text: expectation.expect.describe(wording),
         ok,
         seen,
     }
@@ -49,16 +50,16 @@ pub(super) fn list(items: &[String], lang: Lang) -> String {
 }
 
 /// Returns whether the expectation holds, and a description of the actual state.
-pub(super) fn answer(w: &World, book: &Book, expect: &Expect, wording: Wording) -> Answer {
+pub(super) fn evaluate(w: &World, book: &Book, expect: &Expect, wording: Wording) -> Answer {
     let lang = wording.lang();
     let say = |text: Localized| text.get(lang).to_string();
     let when = |at: SimTime| wording.time(Dur::ms(w.since_formed(at).max(0) as u64 / 1000));
     match expect {
-        Expect::ClusterState { node, ok } => each(w, node, wording, SAYS, |_, bus| {
+        Expect::ClusterState { node, ok } => judge_each_node(w, node, wording, SAYS, |_, bus| {
             let says = if bus.state_ok { "ok" } else { "fail" };
             (bus.state_ok == *ok, says.into())
         }),
-        Expect::Epoch { node, want } => each(w, node, wording, SAYS, |_, bus| {
+        Expect::Epoch { node, want } => judge_each_node(w, node, wording, SAYS, |_, bus| {
             (want.holds(bus.current_epoch), bus.current_epoch.to_string())
         }),
         Expect::Role { node, .. } if w.host(node).is_some_and(|h| w.sentinel(h).is_some()) => {
@@ -69,8 +70,8 @@ pub(super) fn answer(w: &World, book: &Book, expect: &Expect, wording: Wording) 
             let ok = *role == is || matches!((role, &is), (Role::Replica, Role::ReplicaOf(_)));
             (ok, localized("it is {0}", "它{0}").with(lang, &[&is.text(lang)]))
         }
-        Expect::Slots { node, want } => slots(w, node, want, lang),
-        Expect::Failover { of, by, within } => failover(w, of, by, *within, wording),
+        Expect::Slots { node, want } => judge_slots(w, node, want, lang),
+        Expect::Failover { of, by, within } => judge_failover(w, of, by, *within, wording),
         Expect::NoFailover { of } => {
             let found = promotions(w, of.as_deref()).next();
             let seen = match found {
@@ -83,12 +84,12 @@ pub(super) fn answer(w: &World, book: &Book, expect: &Expect, wording: Wording) 
         Expect::Refused { node, why } => {
             let reason =
                 |e: &Event| if let Fact::CantFailover { why } = e.fact { Some(why) } else { None };
-            let ok = on(w, node).any(|e| reason(e) == Some(*why));
+            let ok = events_on(w, node).any(|e| reason(e) == Some(*why));
             let name = |why| match wording {
                 Wording::Stored => format!("{why:?}"),
                 Wording::People(_) => refusal_name(why).into(),
             };
-            let said: Vec<String> = on(w, node).filter_map(reason).map(name).collect();
+            let said: Vec<String> = events_on(w, node).filter_map(reason).map(name).collect();
             let seen = if said.is_empty() {
                 say(localized("it logged no reason", "它没有记录原因"))
             } else {
@@ -101,7 +102,7 @@ pub(super) fn answer(w: &World, book: &Book, expect: &Expect, wording: Wording) 
                 if let Fact::MigratingTo { master } = e.fact { Some(master) } else { None }
             };
             let moves: Vec<String> =
-                on(w, node).filter_map(target).map(|to| w.names.nick(to)).collect();
+                events_on(w, node).filter_map(target).map(|to| w.names.nick(to)).collect();
             let ok = to.as_ref().map_or(!moves.is_empty(), |to| moves.contains(to));
             let seen = if moves.is_empty() {
                 say(localized("it stayed", "它没有迁移"))
@@ -115,7 +116,7 @@ pub(super) fn answer(w: &World, book: &Book, expect: &Expect, wording: Wording) 
                 let never = localized("{0} never had a node ID", "{0} 从未有过节点 ID");
                 return (!knows, never.with(lang, &[node]));
             };
-            each(w, who, wording, DOES, |_, bus| {
+            judge_each_node(w, who, wording, DOES, |_, bus| {
                 let found = bus.find(id).is_some();
                 let seen = if found {
                     localized("knows it", "认识它")
@@ -125,7 +126,7 @@ pub(super) fn answer(w: &World, book: &Book, expect: &Expect, wording: Wording) 
                 (found == *knows || bus.me().id == id, say(seen))
             })
         }
-        Expect::Writes(want) => writes(w, book, want, wording),
+        Expect::Writes(want) => judge_writes(w, book, want, wording),
         Expect::Link { node, up } => match server(w, node) {
             None => (!up, say(DOWN)),
             Some(_) if w.host(node).is_some_and(|h| w.hosts[h].paused) => {
@@ -165,14 +166,14 @@ pub(super) fn answer(w: &World, book: &Book, expect: &Expect, wording: Wording) 
             },
         },
         Expect::Health { node, overall } => {
-            each(w, node, wording, SAYS, |host, _| match w.health_in(host, lang) {
+            judge_each_node(w, node, wording, SAYS, |host, _| match w.health_in(host, lang) {
                 None => {
-                    (false, wording.either("it does not answer", localized("nothing", "为空"), &[]))
+                    (false, wording.fill("it does not answer", localized("nothing", "为空"), &[]))
                 }
                 Some(health) => (health.overall == *overall, health.text(lang)),
             })
         }
-        Expect::RedisCli { exit, prints } => tool(w, *exit, prints.as_deref(), lang),
+        Expect::RedisCli { exit, prints } => judge_redis_cli(w, *exit, prints.as_deref(), lang),
         Expect::Reply { node, want } => {
             let Some(text) = last_reply(w, node) else {
                 return (
@@ -203,17 +204,17 @@ pub(super) fn answer(w: &World, book: &Book, expect: &Expect, wording: Wording) 
                             "它发生了 {0} 次，第一次在 {1}",
                         )
                     };
-                    wording.either("{0} times, first at {1}", text, &[&found.len(), &when(e.at)])
+                    wording.fill("{0} times, first at {1}", text, &[&found.len(), &when(e.at)])
                 }
             };
             (times.holds(found.len() as u64), seen)
         }
-        Expect::Order(patterns) => order(w, patterns, wording),
-        Expect::Agreement => agreement(w, lang),
+        Expect::Order(patterns) => judge_order(w, patterns, wording),
+        Expect::Agreement => judge_agreement(w, lang),
     }
 }
 
-fn writes(w: &World, book: &Book, want: &WritesWanted, wording: Wording) -> Answer {
+fn judge_writes(w: &World, book: &Book, want: &WritesWanted, wording: Wording) -> Answer {
     let ledger = ledger(w, book, want.client.as_deref());
     let mut ok = true;
     // What people are told: the counts that differ from the expectation.
@@ -249,7 +250,7 @@ fn writes(w: &World, book: &Book, want: &WritesWanted, wording: Wording) -> Answ
 
 /// Checks one node, or all running nodes. On failure, the answer names the offending nodes.
 /// `clause` joins the name of a node and its answer.
-fn each(
+fn judge_each_node(
     w: &World,
     node: &Option<String>,
     wording: Wording,
@@ -259,18 +260,18 @@ fn each(
     let lang = wording.lang();
     if let Some(name) = node {
         return match w.host(name).and_then(|h| Some(check(h, w.bus(h)?))) {
-            Some((ok, seen)) => (ok, wording.either("{1}", clause, &[name, &seen])),
+            Some((ok, seen)) => (ok, wording.fill("{1}", clause, &[name, &seen])),
             None => (false, DOWN.get(lang).into()),
         };
     }
-    if running(w).next().is_none() {
+    if running_nodes(w).next().is_none() {
         return (false, NO_NODE.get(lang).into());
     }
     let mut wrong = Vec::new();
-    for (host, bus) in running(w) {
+    for (host, bus) in running_nodes(w) {
         let (ok, seen) = check(host, bus);
         if !ok {
-            wrong.push(wording.either("{0}: {1}", clause, &[&w.names.host_name(host), &seen]));
+            wrong.push(wording.fill("{0}: {1}", clause, &[&w.names.host_name(host), &seen]));
         }
     }
     if wrong.is_empty() {
@@ -291,7 +292,7 @@ pub(crate) fn last_reply<'a>(w: &'a World, node: &str) -> Option<&'a str> {
 }
 
 /// Returns the cluster nodes that are running and not paused.
-pub(crate) fn running(w: &World) -> impl Iterator<Item = (HostId, &Bus)> {
+pub(crate) fn running_nodes(w: &World) -> impl Iterator<Item = (HostId, &Bus)> {
     w.servers().filter(|(h, _)| !w.hosts[*h].paused).filter_map(|(h, s)| Some((h, s.bus.as_ref()?)))
 }
 
@@ -300,14 +301,14 @@ fn server<'a>(w: &'a World, node: &str) -> Option<&'a Server> {
 }
 
 /// Returns the events on a node since the deployment was formed.
-fn on<'a>(w: &'a World, node: &str) -> impl Iterator<Item = &'a Event> {
+fn events_on<'a>(w: &'a World, node: &str) -> impl Iterator<Item = &'a Event> {
     let host = w.host(node);
     let from = w.formed_at.unwrap_or_default();
     w.trace.events.iter().filter(move |e| e.at >= from && Some(e.host) == host)
 }
 
 /// Checks the exit code and the output of the last run of redis-cli.
-fn tool(w: &World, exit: Option<u8>, prints: Option<&str>, lang: Lang) -> Answer {
+fn judge_redis_cli(w: &World, exit: Option<u8>, prints: Option<&str>, lang: Lang) -> Answer {
     let Some(tool) = w.tools().last() else {
         return (false, localized("it was never run", "从未运行过").get(lang).into());
     };
@@ -356,7 +357,7 @@ pub(crate) fn role_of(w: &World, node: &str) -> Role {
     }
 }
 
-fn slots(w: &World, node: &str, want: &SlotsWanted, lang: Lang) -> Answer {
+fn judge_slots(w: &World, node: &str, want: &SlotsWanted, lang: Lang) -> Answer {
     let Some(bus) = w.host(node).and_then(|h| w.bus(h)) else {
         return (false, DOWN.get(lang).into());
     };
@@ -389,7 +390,13 @@ fn promotions<'a>(w: &'a World, of: Option<&str>) -> impl Iterator<Item = (&'a E
     })
 }
 
-fn failover(w: &World, of: &str, by: &[String], within: Option<Dur>, wording: Wording) -> Answer {
+fn judge_failover(
+    w: &World,
+    of: &str,
+    by: &[String],
+    within: Option<Dur>,
+    wording: Wording,
+) -> Answer {
     let lang = wording.lang();
     let mut seen: Vec<String> = Vec::new();
     let mut ok = false;
@@ -406,7 +413,7 @@ fn failover(w: &World, of: &str, by: &[String], within: Option<Dur>, wording: Wo
             ),
             (None, None) => (localized("{0} took over", "{0} 已接管"), Dur::ZERO),
         };
-        seen.push(text.with(lang, &[&winner, &wording.measured(time)]));
+        seen.push(text.with(lang, &[&winner, &wording.measured_time(time)]));
         let in_time = within.is_none_or(|limit| took.is_some_and(|d| d <= limit));
         ok |= in_time && (by.is_empty() || by.iter().any(|b| b == winner));
     }
@@ -417,18 +424,24 @@ fn failover(w: &World, of: &str, by: &[String], within: Option<Dur>, wording: Wo
 /// Returns the time of the last fault that affected the node, at or before `until`.
 fn last_fault(w: &World, node: &str, until: SimTime) -> Option<SimTime> {
     let host = w.host(node)?;
-    w.trace.events.iter().rev().filter(|e| e.at <= until).find(|e| hits(e, host)).map(|e| e.at)
+    w.trace
+        .events
+        .iter()
+        .rev()
+        .filter(|e| e.at <= until)
+        .find(|e| is_fault_of(e, host))
+        .map(|e| e.at)
 }
 
 /// Returns the time of the node's first fault after `from`.
 fn first_fault(w: &World, node: &str, from: SimTime) -> Option<SimTime> {
     let host = w.host(node)?;
-    w.trace.events.iter().find(|e| e.at > from && hits(e, host)).map(|e| e.at)
+    w.trace.events.iter().find(|e| e.at > from && is_fault_of(e, host)).map(|e| e.at)
 }
 
 /// Returns whether an event is a fault that affects the host: its process stops or hangs, or one of
 /// its links is cut.
-fn hits(e: &Event, host: HostId) -> bool {
+fn is_fault_of(e: &Event, host: HostId) -> bool {
     match e.fact {
         Fact::Killed | Fact::Crashed | Fact::Exited { .. } | Fact::ShutdownRequested => {
             e.host == host
@@ -439,7 +452,7 @@ fn hits(e: &Event, host: HostId) -> bool {
     }
 }
 
-fn order(w: &World, patterns: &[Pattern], wording: Wording) -> Answer {
+fn judge_order(w: &World, patterns: &[Pattern], wording: Wording) -> Answer {
     let lang = wording.lang();
     let formed = w.formed_at.unwrap_or_default();
     let mut from = w.trace.events.partition_point(|e| e.at < formed);
@@ -449,17 +462,17 @@ fn order(w: &World, patterns: &[Pattern], wording: Wording) -> Answer {
                 "there was no \"{0}\" after the events before it",
                 "前面的事件之后没有“{0}”",
             );
-            return (false, none.with(lang, &[&event(pattern, wording)]));
+            return (false, none.with(lang, &[&describe_event(pattern, wording)]));
         };
         from += i + 1;
     }
     (true, localized("in this order", "顺序如此").get(lang).into())
 }
 
-fn agreement(w: &World, lang: Lang) -> Answer {
-    let mut views = running(w).filter(|(_, bus)| bus.nodes.len() > 1);
+fn judge_agreement(w: &World, lang: Lang) -> Answer {
+    let mut views = running_nodes(w).filter(|(_, bus)| bus.nodes.len() > 1);
     let Some((first, reference)) = views.next() else { return (false, NO_NODE.get(lang).into()) };
-    let wanted = roles(w, reference);
+    let wanted = masters_by_node(w, reference);
     for (h, bus) in views {
         let a = w.names.host_name(first);
         let b = w.names.host_name(h);
@@ -470,7 +483,7 @@ fn agreement(w: &World, lang: Lang) -> Answer {
             );
             return (false, text.with(lang, &[&a, &b]));
         }
-        if roles(w, bus) != wanted {
+        if masters_by_node(w, bus) != wanted {
             let text = localized(
                 "{0} and {1} disagree about who is a replica of whom",
                 "{0} 和 {1} 对谁是谁的从节点有分歧",
@@ -482,7 +495,7 @@ fn agreement(w: &World, lang: Lang) -> Answer {
 }
 
 /// Returns each running node and its master, as seen by `bus`.
-fn roles(w: &World, bus: &Bus) -> Vec<(NodeId, NodeId)> {
+fn masters_by_node(w: &World, bus: &Bus) -> Vec<(NodeId, NodeId)> {
     let up =
         |id: NodeId| w.names.owner(id).is_some_and(|h| w.server(h).is_some() && !w.hosts[h].paused);
     let master = |master: Option<_>| master.map_or(NodeId::NONE, |master| bus.id(master));

@@ -52,7 +52,7 @@ pub use happening::{Happening, Pattern};
 pub use instead::untrue;
 pub use invariant::{Finding, Invariant, Judgement, Monitor};
 pub use judge::judge;
-pub(crate) use judge::{judge_in, last_reply, role_of, running};
+pub(crate) use judge::{judge_in, last_reply, role_of, running_nodes};
 pub use ledger::{Book, Cause, Ledger, ledger};
 pub(crate) use violation::reword;
 pub(crate) use wording::Wording;
@@ -174,14 +174,14 @@ impl Run {
 
     /// Starts a run and advances it only as far as other seeds share it. See [`Plan::formations`].
     #[cfg(feature = "lab")]
-    pub(crate) fn shared(plan: &Arc<Plan>, seed: u64, level: Level) -> Run {
+    pub(crate) fn new_shared(plan: &Arc<Plan>, seed: u64, level: Level) -> Run {
         let mut world = World::new(plan.clone(), seed, level);
         let mut monitor = Monitor::default();
         form_until(&mut world, &mut monitor, |world| world.agreed_at.is_some());
         Run { world, monitor, verdicts: Vec::new(), wording: Wording::Stored }
     }
 
-    /// Turns a [shared](Run::shared) run into the one that [`Run::new`] returns for `seed`.
+    /// Turns a [shared](Run::new_shared) run into the one that [`Run::new`] returns for `seed`.
     #[cfg(feature = "lab")]
     pub(crate) fn continue_as(&mut self, seed: u64) {
         self.world.continue_as(seed);
@@ -219,18 +219,18 @@ impl Run {
             let text = localized("the deployment is formed", "部署组建完成").get(lang).into();
             let late = localized("it was not formed within {0}", "{0} 内没有完成");
             let seen =
-                wording.either("not formed within {0}", late, &[&wording.time(FORMATION_LIMIT)]);
+                wording.fill("not formed within {0}", late, &[&wording.time(FORMATION_LIMIT)]);
             self.verdicts.push(Verdict { at: Dur::ZERO, line: 0, text, ok: false, seen });
             let never = |e: &Expectation| Verdict {
                 at: e.at,
                 line: e.line,
-                text: e.expect.worded(wording),
+                text: e.expect.describe(wording),
                 ok: false,
                 seen: lang.scope(|| reword(violation::NEVER_FORMED.stored)),
             };
             self.verdicts.extend(script.expectations.iter().map(never));
         }
-        self.verdicts.extend(triggered(&self.world, self.wording));
+        self.verdicts.extend(trigger_verdicts(&self.world, self.wording));
         let mut findings = self.monitor.finish(&self.world);
         for finding in &mut findings {
             finding.expected = script.breaks.iter().any(|i| i.name == finding.invariant.name);
@@ -241,7 +241,7 @@ impl Run {
 
 /// Returns a verdict for each event trigger. A verdict fails if the run ended before the triggered
 /// steps were executed.
-fn triggered(w: &World, wording: Wording) -> Vec<Verdict> {
+fn trigger_verdicts(w: &World, wording: Wording) -> Vec<Verdict> {
     let lang = wording.lang();
     let since = |t: SimTime| Dur::ms(w.since_formed(t) as u64 / 1000);
     let verdict = |Waiting { step, trigger, due }: &Waiting| {
@@ -252,8 +252,10 @@ fn triggered(w: &World, wording: Wording) -> Vec<Verdict> {
         } else {
             localized("the step {1} after \"{0}\" is carried out", "“{0}”之后 {1} 的步骤得到执行")
         };
-        let text =
-            text.with(lang, &[&expect::event(&trigger.event, wording), &wording.time(trigger.by)]);
+        let text = text.with(
+            lang,
+            &[&expect::describe_event(&trigger.event, wording), &wording.time(trigger.by)],
+        );
         let (seen, time) = match *due {
             None => (
                 localized(

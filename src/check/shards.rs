@@ -10,47 +10,47 @@ use crate::world::World;
 #[derive(Clone, Debug, Default)]
 pub(super) struct Shards {
     /// The shard of each node that has followed or replaced another.
-    of: BTreeMap<NodeId, NodeId>,
+    by_node: BTreeMap<NodeId, NodeId>,
     /// For each host, the shard that its data belongs to, if known.
-    data: BTreeMap<HostId, NodeId>,
+    data_by_host: BTreeMap<HostId, NodeId>,
 }
 
 impl Shards {
-    pub(super) fn of(&self, node: NodeId) -> NodeId {
-        self.of.get(&node).copied().unwrap_or(node)
+    pub(super) fn shard_of(&self, node: NodeId) -> NodeId {
+        self.by_node.get(&node).copied().unwrap_or(node)
     }
 
     /// Processes an event. Returns false if it promotes a replica that does not have its shard's
     /// data.
-    pub(super) fn see(&mut self, w: &World, e: &Event) -> bool {
+    pub(super) fn observe(&mut self, w: &World, e: &Event) -> bool {
         match e.fact {
             Fact::SyncDone | Fact::PartialResync { .. } => {
                 let Some(bus) = w.bus(e.host) else { return true };
                 let Some(master) = bus.me().slaveof else { return true };
-                let shard = self.of(bus.id(master));
-                self.of.insert(bus.me().id, shard);
-                self.data.insert(e.host, shard);
+                let shard = self.shard_of(bus.id(master));
+                self.by_node.insert(bus.me().id, shard);
+                self.data_by_host.insert(e.host, shard);
             }
             Fact::Ready { .. } if w.server(e.host).is_none_or(|s| !s.db.has_keys()) => {
-                self.data.remove(&e.host);
+                self.data_by_host.remove(&e.host);
             }
             Fact::Command { ref text, ref reply }
                 if text.starts_with("CLUSTER RESET") && **reply == *"OK" =>
             {
                 if let Some(id) = w.node_id(e.host) {
-                    self.of.remove(&id);
+                    self.by_node.remove(&id);
                 }
             }
             Fact::Promoted { from } => {
-                let shard = self.of(from);
+                let shard = self.shard_of(from);
                 if let Some(id) = w.node_id(e.host) {
-                    self.of.insert(id, shard);
+                    self.by_node.insert(id, shard);
                 }
                 // The old master had the data, too, even if it never received it from another node.
                 if let Some(old) = w.names.owner(from) {
-                    self.data.insert(old, shard);
+                    self.data_by_host.insert(old, shard);
                 }
-                return self.data.insert(e.host, shard) == Some(shard);
+                return self.data_by_host.insert(e.host, shard) == Some(shard);
             }
             _ => {}
         }

@@ -16,7 +16,7 @@ pub(super) struct Description {
 
 impl Description {
     /// Returns the stored description with its placeholders filled in.
-    pub fn of(&self, parts: &[&dyn Display]) -> String {
+    pub fn fill(&self, parts: &[&dyn Display]) -> String {
         localized(self.stored, "").with(Lang::En, parts)
     }
 
@@ -157,7 +157,7 @@ mod tests {
         let parts: [&dyn Display; 5] = [&"n1", &"127.0.0.1:7000", &"7", &"主", &"a,"];
         for description in ALL {
             for lang in Lang::ALL {
-                let shown = lang.scope(|| reword(&description.of(&parts)));
+                let shown = lang.scope(|| reword(&description.fill(&parts)));
                 assert_eq!(shown, description.shown.with(lang, &parts));
             }
         }

@@ -22,7 +22,7 @@ impl Wording {
     }
 
     /// Fills in a text that reads differently when it is stored.
-    pub(super) fn either(
+    pub(super) fn fill(
         self,
         stored: &'static str,
         text: Localized,
@@ -42,7 +42,7 @@ impl Wording {
     }
 
     /// Like [`Wording::time`], for a measured time. Stored texts cut it to about three digits.
-    pub(super) fn measured(self, time: Dur) -> String {
+    pub(super) fn measured_time(self, time: Dur) -> String {
         let us = time.0;
         match us {
             _ if self != Wording::Stored => time.rounded(),

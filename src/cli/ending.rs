@@ -5,7 +5,7 @@ use serde_json::Value;
 use crate::advice::diagnosis::{Diagnosis, ProblemKind, Standing};
 use crate::advice::directory::Directory;
 use crate::base::tr;
-use crate::explain::summary::{Lost, Summary, some_names};
+use crate::explain::summary::{Lost, Summary, abbreviated_names};
 use crate::report::{Report, Tone, counted};
 use crate::trace::HostId;
 use crate::world::World;
@@ -138,7 +138,7 @@ fn one_line_verdict(diagnosis: &Diagnosis, findings: &[String]) -> String {
 fn add_causes(report: &mut Report, all: &[&Lost]) {
     let most = if report.is_verbose() { all.len() } else { MAX_OUTAGES };
     for lost in all.iter().take(most) {
-        let names = some_names(&lost.masters);
+        let names = abbreviated_names(&lost.masters);
         let heading = tr!("Why nobody replaced {names}:", "{names} 没有被接替的原因：");
         report.paragraph(Tone::Strong, heading);
         for cause in &lost.causes {

@@ -271,7 +271,7 @@ fn check(loaded: &LoadedLesson, is_strict: bool, lang: Lang) -> Checks {
         verify_completeness(&mut checks, &loaded.lesson, &staging);
     }
     // A lesson without pointers makes no promise about its screens, and long cards are paged.
-    let has_pointers = staging.pointing_says > 0;
+    let has_pointers = staging.texts_with_pointers > 0;
     let walk = loaded.tour(&Lang::ALL, &CHECKED_SIZES).walk();
     for (i, shot) in walk.shots.iter().enumerate() {
         for flaw in &shot.flaws {

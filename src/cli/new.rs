@@ -9,7 +9,7 @@ use clap::builder::RangedU64ValueParser;
 
 use super::{finish, output, read_paste};
 use crate::base::{Dur, tr};
-use crate::explain::summary::some_names;
+use crate::explain::summary::abbreviated_names;
 use crate::files::{shell_quote, write_new, write_whole};
 use crate::production::what_if::{Layout, sentinels::is_sentinel};
 use crate::production::{cluster_nodes, compose};
@@ -271,7 +271,7 @@ fn report(draft: &Draft, name: &str) -> Report {
     for (names, role, hosts) in draft.groups() {
         let mut seen = BTreeSet::new();
         let hosts: Vec<&String> = hosts.iter().filter(|host| seen.insert(*host)).collect();
-        table.row([names, role, some_names(&hosts)]);
+        table.row([names, role, abbreviated_names(&hosts)]);
     }
     report.table(table);
     add_remarks(&mut report, &draft.remarks);

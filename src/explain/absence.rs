@@ -32,7 +32,7 @@ pub fn absences(trace: &Trace, names: &Registry, plan: &Plan, told: &[Failover])
         told.iter().any(|f| f.victim == host && covers(f))
     };
     let mut out: Vec<Absence> = Vec::new();
-    for (_, e) in story.in_short().between(trace.time_zero(), story.end()) {
+    for (_, e) in story.without_peer_reports().between(trace.time_zero(), story.end()) {
         let away = out.iter_mut().find(|a| a.host == e.host && a.to.is_none());
         match (&e.fact, away) {
             (Fact::Started { .. }, Some(away)) => away.to = Some(e.at),

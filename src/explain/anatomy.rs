@@ -1,6 +1,6 @@
 //! Finds the failovers in a trace and analyses each of them.
 
-use super::story::{Index, Story, failed_node, is_candidacy, stops};
+use super::story::{Index, Story, failed_node, is_candidacy, stops_process};
 use super::votes::{ballots, losers};
 use super::{Failover, Times, mechanism::mechanisms, recap::Recap, steps};
 use crate::base::{SimTime, tr};
@@ -13,29 +13,32 @@ use std::collections::{BTreeMap, BTreeSet};
 /// order, then the failed attempts.
 pub fn failovers(trace: &Trace, names: &Registry, plan: &Plan) -> Vec<Failover> {
     let index = Index::new(trace, names, plan);
-    tried(Story::new(trace, names, plan, &index)).into_iter().map(|(f, _)| f).collect()
+    attempted_failovers(Story::new(trace, names, plan, &index))
+        .into_iter()
+        .map(|(f, _)| f)
+        .collect()
 }
 
 /// Returns the [`failovers`] of a world and then its [`unreplaced`] masters, each with its recap.
 pub(crate) fn analyse(w: &World) -> Vec<(Failover, Recap)> {
     let index = Index::new(&w.trace, &w.names, &w.plan);
     let story = Story::new(&w.trace, &w.names, &w.plan, &index);
-    let mut all = tried(story);
+    let mut all = attempted_failovers(story);
     let known: Vec<&Failover> = all.iter().map(|(f, _)| f).collect();
-    let others = untried(story, &known);
+    let others = unattempted_failovers(story, &known);
     all.extend(others);
     all
 }
 
-pub(super) fn tried(story: Story<'_>) -> Vec<(Failover, Recap)> {
+pub(super) fn attempted_failovers(story: Story<'_>) -> Vec<(Failover, Recap)> {
     let formed = story.trace.time_zero();
     let promoted = |(id, e): (FactId, &Event)| match e.fact {
-        Fact::Promoted { from } => Some(finished(story, id, e, from)),
+        Fact::Promoted { from } => Some(finished_failover(story, id, e, from)),
         _ => None,
     };
     let mut out: Vec<_> =
-        story.in_short().between(formed, story.end()).filter_map(promoted).collect();
-    out.extend(unfinished(story, formed, &out));
+        story.without_peer_reports().between(formed, story.end()).filter_map(promoted).collect();
+    out.extend(unfinished_failovers(story, formed, &out));
     out
 }
 
@@ -50,10 +53,13 @@ pub fn unreplaced(
 ) -> Vec<Failover> {
     let index = Index::new(trace, names, plan);
     let story = Story::new(trace, names, plan, &index);
-    untried(story, &tried.iter().collect::<Vec<_>>()).into_iter().map(|(f, _)| f).collect()
+    unattempted_failovers(story, &tried.iter().collect::<Vec<_>>())
+        .into_iter()
+        .map(|(f, _)| f)
+        .collect()
 }
 
-fn untried(story: Story<'_>, tried: &[&Failover]) -> Vec<(Failover, Recap)> {
+fn unattempted_failovers(story: Story<'_>, tried: &[&Failover]) -> Vec<(Failover, Recap)> {
     let formed = story.trace.time_zero();
     // For each suspected node, the time at which a majority first agreed on its failure (`true`),
     // or else the time at which it was first suspected (`false`).
@@ -75,15 +81,20 @@ fn untried(story: Story<'_>, tried: &[&Failover]) -> Vec<(Failover, Recap)> {
         let Some(victim) = story.owner(victim_node) else { continue };
         let is_lost = failed || !running.contains(&victim);
         if is_lost && !is_tried(victim_node, at) && story.masters(at).contains(&victim) {
-            out.push(unwon(story, victim, victim_node, at));
+            out.push(without_winner(story, victim, victim_node, at));
         }
     }
     out
 }
 
 /// Builds a failover without a winner. `at` is any time by which other nodes suspected the master.
-fn unwon(story: Story<'_>, victim: HostId, victim_node: NodeId, at: SimTime) -> (Failover, Recap) {
-    let injected = story.fault(victim, at);
+fn without_winner(
+    story: Story<'_>,
+    victim: HostId,
+    victim_node: NodeId,
+    at: SimTime,
+) -> (Failover, Recap) {
+    let injected = story.last_fault(victim, at);
     build(
         story,
         FailoverStart { kind: FailoverKind::Automatic, victim, victim_node, injected },
@@ -95,20 +106,20 @@ fn unwon(story: Story<'_>, victim: HostId, victim_node: NodeId, at: SimTime) -> 
 /// Returns whether the event is a fault or a command that can begin a failover.
 pub(crate) fn is_trouble(fact: &Fact) -> bool {
     let is_command = matches!(fact, Fact::ManualAccepted { .. } | Fact::TakingOver);
-    is_command || stops(fact) || matches!(fact, Fact::Busy { .. } | Fact::LinkCut { .. })
+    is_command || stops_process(fact) || matches!(fact, Fact::Busy { .. } | Fact::LinkCut { .. })
 }
 
 /// Returns the end of the time window for a failover that completed at `done`: just before the next
 /// fault or CLUSTER FAILOVER, or else the end of the run.
-fn end_after(story: Story<'_>, done: SimTime) -> SimTime {
+fn end_of_window(story: Story<'_>, done: SimTime) -> SimTime {
     let next = story
-        .in_short()
+        .without_peer_reports()
         .between(done, story.end())
         .find(|(_, e)| e.at > done && is_trouble(&e.fact));
     next.map_or(story.end(), |(_, e)| SimTime(e.at.0 - 1))
 }
 
-fn finished(
+fn finished_failover(
     story: Story<'_>,
     promoted: FactId,
     e: &Event,
@@ -116,8 +127,9 @@ fn finished(
 ) -> (Failover, Recap) {
     let winner = e.host;
     let victim = story.owner(victim_node).unwrap_or(winner);
-    let order = story
-        .cause(promoted, |fact| matches!(fact, Fact::ManualAccepted { .. } | Fact::TakingOver));
+    let order = story.find_cause(promoted, |fact| {
+        matches!(fact, Fact::ManualAccepted { .. } | Fact::TakingOver)
+    });
     let kind = match order.and_then(|id| story.trace.get(id)).map(|e| &e.fact) {
         Some(Fact::TakingOver) => FailoverKind::Takeover,
         Some(Fact::ManualAccepted { forced: true }) => FailoverKind::Forced,
@@ -126,16 +138,16 @@ fn finished(
     };
     let injected = match order {
         Some(order) => {
-            story.cause(order, |fact| matches!(fact, Fact::Command { .. })).or(Some(order))
+            story.find_cause(order, |fact| matches!(fact, Fact::Command { .. })).or(Some(order))
         }
         None => {
-            let failed = story.cause(promoted, |fact| {
+            let failed = story.find_cause(promoted, |fact| {
                 matches!(fact, Fact::FailQuorum { .. } | Fact::FailMessage { .. })
             });
-            story.fault(victim, failed.and_then(|id| story.time(id)).unwrap_or(e.at))
+            story.last_fault(victim, failed.and_then(|id| story.time(id)).unwrap_or(e.at))
         }
     };
-    let to = end_after(story, e.at);
+    let to = end_of_window(story, e.at);
     build(
         story,
         FailoverStart { kind, victim, victim_node, injected },
@@ -146,7 +158,7 @@ fn finished(
 
 /// Returns the failovers without a winner in which a replica scheduled an election or logged why it
 /// could not.
-fn unfinished(
+fn unfinished_failovers(
     story: Story<'_>,
     formed: SimTime,
     done: &[(Failover, Recap)],
@@ -154,7 +166,7 @@ fn unfinished(
     // For each victim, the last time at which a replica scheduled an election or could not hold
     // one.
     let mut tried: BTreeMap<NodeId, SimTime> = BTreeMap::new();
-    for (id, e) in story.in_short().between(formed, story.end()) {
+    for (id, e) in story.without_peer_reports().between(formed, story.end()) {
         if let Fact::ElectionScheduled { .. } | Fact::CantFailover { .. } = e.fact
             && let Some(node) = failed_node(story.trace, id)
         {
@@ -175,7 +187,8 @@ fn unfinished(
         done.iter().any(|(f, _)| f.victim_node == node && f.times.won.is_some_and(ends_it))
     };
     let open = tried.into_iter().filter(|&(node, at)| !covered(node, at));
-    open.filter_map(|(node, at)| Some(unwon(story, story.owner(node)?, node, at))).collect()
+    open.filter_map(|(node, at)| Some(without_winner(story, story.owner(node)?, node, at)))
+        .collect()
 }
 
 struct FailoverStart {
@@ -192,8 +205,8 @@ fn build(
     to: SimTime,
 ) -> (Failover, Recap) {
     let (promoted, winner) = end.unzip();
-    let focus = story.focus((start.victim, start.victim_node), winner);
-    let story = story.about(&focus);
+    let focus = story.relevant_indexes((start.victim, start.victim_node), winner);
+    let story = story.limited_to(&focus);
     let suspected = |e: &Event| matches!(e.fact, Fact::Pfail { node } if node == start.victim_node);
     let won_at = promoted.and_then(|id| story.time(id));
     let until = won_at.unwrap_or(to);
@@ -220,13 +233,13 @@ fn build(
         losers: Vec::new(),
         mechanisms: Vec::new(),
     };
-    let served = times(story, &mut failover, won_at, to);
+    let served = fill_times(story, &mut failover, won_at, to);
     failover.losers = losers(story, &failover, to);
     let mut recap = steps::recap(story, &failover);
     let served_by = served.and_then(|id| story.trace.get(id)).map(|e| &e.fact);
     recap.has_first_write = matches!(served_by, Some(Fact::WriteAccepted { .. }));
     failover.phases = recap.described_phases();
-    failover.chain = chain(story, &failover, promoted, served);
+    failover.chain = causal_chain(story, &failover, promoted, served);
     failover.mechanisms = mechanisms(story, &failover, to);
     let rules = failover.rules(story.trace, story.plan);
     let costly = failover.mechanisms.iter().filter(|mechanism| mechanism.is_costly());
@@ -240,7 +253,7 @@ fn build(
 
 /// Fills in the time of each step of a failover. Returns the event that shows the winner serving
 /// its slots.
-fn times(
+fn fill_times(
     story: Story<'_>,
     failover: &mut Failover,
     won: Option<SimTime>,
@@ -317,7 +330,7 @@ fn times(
 }
 
 /// Returns the causal chain from the fault or command to the promotion, and on to the first write.
-fn chain(
+fn causal_chain(
     story: Story<'_>,
     failover: &Failover,
     promoted: Option<FactId>,

@@ -48,7 +48,7 @@ pub(super) fn promotions(w: &World) -> (Vec<Recap>, Vec<String>) {
             milestones,
             master: old.into(),
             successor: Some(new.into()),
-            trigger: began.and_then(|(id, _)| story.trigger(id)),
+            trigger: began.and_then(|(id, _)| story.describe_trigger(id)),
             ..Recap::default()
         });
     }

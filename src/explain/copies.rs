@@ -101,7 +101,7 @@ fn upstream(w: &World, host: HostId) -> Option<HostId> {
 
 /// Returns the nodes that are or were linked by replication to a master outside a cluster, through
 /// any number of other nodes. The one with the most data comes first.
-pub(crate) fn holders(w: &World, master: HostId) -> Vec<Holder> {
+pub(crate) fn replication_holders(w: &World, master: HostId) -> Vec<Holder> {
     let upstreams: Vec<Option<HostId>> = w.node_hosts().map(|host| upstream(w, host)).collect();
     let mut holders: Vec<Holder> = Vec::new();
     let mut add = |host: HostId, relation: Relation| {
@@ -139,7 +139,7 @@ pub(crate) fn holders(w: &World, master: HostId) -> Vec<Holder> {
 }
 
 /// Returns the master that a cluster node follows, running or not, or its own id if it is a master.
-fn head(w: &World, host: HostId) -> Option<NodeId> {
+fn master_or_own_id(w: &World, host: HostId) -> Option<NodeId> {
     if let Some(bus) = w.bus(host) {
         return Some(bus.row(bus.my_master_or_me()).id);
     }
@@ -176,7 +176,7 @@ pub(crate) fn cluster_holders(
     let slots = w.names.slots(claims.get(&node).copied().unwrap_or(ClaimId::EMPTY));
     let mut holders = Vec::new();
     for host in w.node_hosts().filter(|&host| host != master) {
-        let head = head(w, host);
+        let head = master_or_own_id(w, host);
         let is_listed = w.node_id(host).is_some_and(|id| replicas.contains(&id));
         if is_listed || head == Some(node) {
             holders.push(Holder { host, relation: Relation::Replica });

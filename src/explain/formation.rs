@@ -16,12 +16,12 @@ pub fn waits_for(w: &World) -> Vec<String> {
         match w.server(host) {
             Some(server) => {
                 nodes += usize::from(server.bus.is_some());
-                out.extend(replica(w, host, server));
+                out.extend(describe_replica(w, host, server));
             }
             None => out.push(tr!("{} is not running", "{} 没有运行", w.names.host(host))),
         }
     }
-    out.extend(w.sentinels_lack().map(|(h, lack)| sentinel(w, h, &lack)));
+    out.extend(w.sentinel_shortfalls().map(|(h, lack)| describe_sentinel(w, h, &lack)));
     for (host, server) in w.servers() {
         let Some(bus) = &server.bus else { continue };
         let name = w.names.host(host);
@@ -54,7 +54,7 @@ pub fn waits_for(w: &World) -> Vec<String> {
 }
 
 /// Describes why a replica is not in sync.
-fn replica(w: &World, host: HostId, server: &Server) -> Option<String> {
+fn describe_replica(w: &World, host: HostId, server: &Server) -> Option<String> {
     let master = server.repl.masterhost?;
     if server.repl.state == LinkState::Connected {
         return None;
@@ -102,7 +102,7 @@ fn only_on_loopback(client: &str, server: &str) -> String {
 }
 
 /// Describes what a sentinel still needs before it is ready.
-fn sentinel(w: &World, host: HostId, lack: &Shortfall) -> String {
+fn describe_sentinel(w: &World, host: HostId, lack: &Shortfall) -> String {
     let name = w.names.host(host);
     let called =
         |at: Addr| w.host_at(at).map_or_else(|| at.to_string(), |h| w.names.host(h).to_string());

@@ -17,7 +17,7 @@ use crate::world::World;
 struct Connectivity<'a>(&'a World);
 
 impl Connectivity<'_> {
-    fn runs(self, h: HostId) -> bool {
+    fn is_running(self, h: HostId) -> bool {
         self.0.hosts[h].is_active()
     }
 
@@ -59,12 +59,13 @@ pub(crate) fn lost_master(w: &World, host: HostId, node: Option<NodeId>) -> Opti
     let Some((bus, node)) = node.and_then(|node| Some((observer(connectivity, host, node)?, node)))
     else {
         if w.is_cluster() {
-            let is_alone = w.node_hosts().all(|other| other == host || !connectivity.runs(other));
+            let is_alone =
+                w.node_hosts().all(|other| other == host || !connectivity.is_running(other));
             lost.state = if is_alone { MasterState::Alone } else { MasterState::Forgotten };
         } else {
             lost.state = MasterState::Unwatched;
         }
-        return (!connectivity.runs(host)).then_some(lost);
+        return (!connectivity.is_running(host)).then_some(lost);
     };
     let may_vote = || bus.in_order().filter(|n| n.may_vote());
     lost.voters = may_vote().count();
@@ -75,15 +76,17 @@ pub(crate) fn lost_master(w: &World, host: HostId, node: Option<NodeId>) -> Opti
         voters
             .iter()
             .copied()
-            .filter(move |&v| connectivity.runs(v) && connectivity.can_talk(by, v))
+            .filter(move |&v| connectivity.is_running(v) && connectivity.can_talk(by, v))
     };
     let majority = lost.voters / 2 + 1;
     let has_majority = |votes: usize| votes >= majority;
     if w.node_id(host) != Some(node) {
         lost.state = MasterState::Emptied { unmarked };
-    } else if connectivity.runs(host) {
-        let others =
-            || w.node_hosts().filter(|&h| h != host && connectivity.runs(h) && w.bus(h).is_some());
+    } else if connectivity.is_running(host) {
+        let others = || {
+            w.node_hosts()
+                .filter(|&h| h != host && connectivity.is_running(h) && w.bus(h).is_some())
+        };
         lost.state = if has_majority(reached(host).count()) {
             return None;
         } else if others().any(|h| connectivity.is_cut(h, host)) {
@@ -104,7 +107,7 @@ pub(crate) fn lost_master(w: &World, host: HostId, node: Option<NodeId>) -> Opti
         let votes = reached(h).filter(|&v| epoch(v) <= epoch(h)).count();
         Replica {
             name: w.names.host_name(h).into(),
-            is_down: !connectivity.runs(h),
+            is_down: !connectivity.is_running(h),
             no_failover: server.is_some_and(|s| s.conf.cluster_replica_no_failover),
             data_too_old: server.is_some_and(|s| {
                 let time = w.hosts[h].clock.read(w.now()).unix();
@@ -121,7 +124,7 @@ pub(crate) fn lost_master(w: &World, host: HostId, node: Option<NodeId>) -> Opti
     }
     let candidate = lost.candidate().and_then(|r| w.host(&r.name));
     lost.votes = candidate.map_or_else(
-        || voters.iter().filter(|&&v| connectivity.runs(v)).count(),
+        || voters.iter().filter(|&&v| connectivity.is_running(v)).count(),
         |c| reached(c).count(),
     );
     Some(lost)
@@ -132,7 +135,7 @@ pub(crate) fn lost_master(w: &World, host: HostId, node: Option<NodeId>) -> Opti
 fn observer(connectivity: Connectivity<'_>, host: HostId, node: NodeId) -> Option<&Bus> {
     let views = || {
         let others =
-            connectivity.0.node_hosts().filter(move |&h| h != host && connectivity.runs(h));
+            connectivity.0.node_hosts().filter(move |&h| h != host && connectivity.is_running(h));
         others.filter_map(move |h| connectivity.0.bus(h))
     };
     let knows_slots = |bus: &&Bus| bus.find(node).is_some_and(|row| bus.row(row).may_vote());

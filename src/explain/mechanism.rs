@@ -77,7 +77,7 @@ impl Mechanism {
 /// Returns the mechanisms that affected a failover, in a fixed order. `to` is the end of the
 /// failover's time window.
 pub(super) fn mechanisms(story: Story<'_>, failover: &Failover, to: SimTime) -> Vec<Mechanism> {
-    let mut out = elections(failover);
+    let mut out = election_mechanisms(failover);
     let victim = failover.victim_node;
     let declared = |e: &&Event| matches!(e.fact, Fact::FailQuorum { node, .. } if node == victim);
     let first = story.events(failover.injected_at, to).find(declared).map(|e| e.host);
@@ -108,7 +108,7 @@ pub(super) fn mechanisms(story: Story<'_>, failover: &Failover, to: SimTime) -> 
     out
 }
 
-fn elections(failover: &Failover) -> Vec<Mechanism> {
+fn election_mechanisms(failover: &Failover) -> Vec<Mechanism> {
     let mut out = Vec::new();
     let mut rest = &failover.ballots[..];
     while let Some(first) = rest.first() {

@@ -68,7 +68,7 @@ pub(crate) fn promotions(trace: &Trace, names: &Registry, plan: &Plan) -> Vec<Re
         sentinel::analyse(trace, names, plan).into_iter().map(|(_, recap)| recap).collect()
     } else {
         let index = Index::new(trace, names, plan);
-        let all = anatomy::tried(Story::new(trace, names, plan, &index));
+        let all = anatomy::attempted_failovers(Story::new(trace, names, plan, &index));
         all.into_iter().map(|(_, recap)| recap).collect()
     };
     recaps.retain(|recap| recap.successor.is_some());

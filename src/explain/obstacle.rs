@@ -79,7 +79,7 @@ pub(crate) enum Obstacle {
 
 impl Obstacle {
     /// Returns the reason as a sentence without a full stop.
-    pub fn cause(&self) -> String {
+    pub fn describe(&self) -> String {
         match self {
             Obstacle::Unwatched { master } => {
                 tr!(

@@ -110,7 +110,7 @@ impl Recap {
                 Cell::from(time.phase.name().to_string()),
                 Cell::from(time.length().rounded()),
                 Cell::new(Tone::Accent, bar(time.length().0, longest, BAR_WIDTH)),
-                Cell::new(Tone::Dim, self.note(time).unwrap_or_default()),
+                Cell::new(Tone::Dim, self.phase_note(time).unwrap_or_default()),
             ]);
         }
         report.table(table);
@@ -124,7 +124,7 @@ impl Recap {
     }
 
     /// Says in a few words what happens in a phase.
-    pub fn note(&self, time: PhaseTime) -> Option<String> {
+    pub fn phase_note(&self, time: PhaseTime) -> Option<String> {
         let old = &self.master;
         let new = self.successor.as_ref();
         let candidate = self.leader.as_ref().or(new);
@@ -186,15 +186,15 @@ impl Recap {
         let all = [
             (times.down_since, Some(tr!("{old} goes down", "{old} 下线"))),
             (times.began, self.trigger.clone()),
-            (times.suspected, self.suspicion()),
-            (times.failed, self.confirmation()),
+            (times.suspected, self.suspicion_text()),
+            (times.failed, self.confirmation_text()),
             (
                 times.retried,
                 Some(tr!("an election has failed; another one is due", "选举失败，准备再次选举")),
             ),
-            (times.elected, self.leadership()),
-            (times.promoted, self.promotion()),
-            (times.writable, self.first_write()),
+            (times.elected, self.leadership_text()),
+            (times.promoted, self.promotion_text()),
+            (times.writable, self.first_write_text()),
             (self.rejoined, Some(tr!("{old} becomes a replica", "{old} 成为从节点"))),
         ];
         let known = all.into_iter().filter_map(|(at, text)| at.zip(text));
@@ -204,13 +204,13 @@ impl Recap {
         moments
     }
 
-    fn suspicion(&self) -> Option<String> {
+    fn suspicion_text(&self) -> Option<String> {
         let first = self.first_to_suspect.as_ref()?;
         let flag = if self.milestones.by_sentinels { "SDOWN" } else { "PFAIL" };
         Some(tr!("{first} suspects {} ({flag})", "{first} 怀疑 {} 已下线（{flag}）", self.master))
     }
 
-    fn confirmation(&self) -> Option<String> {
+    fn confirmation_text(&self) -> Option<String> {
         let old = &self.master;
         if self.milestones.by_sentinels {
             return Some(tr!(
@@ -229,13 +229,13 @@ impl Recap {
         })
     }
 
-    fn leadership(&self) -> Option<String> {
+    fn leadership_text(&self) -> Option<String> {
         let leader = self.leader.as_ref()?;
         let votes = counted(self.votes?, "vote", "票");
         Some(tr!("{leader} is elected leader with {votes}", "{leader} 以 {votes}当选领头哨兵"))
     }
 
-    fn promotion(&self) -> Option<String> {
+    fn promotion_text(&self) -> Option<String> {
         let new = self.successor.as_ref()?;
         Some(match (&self.leader, self.votes) {
             (Some(leader), _) => {
@@ -249,7 +249,7 @@ impl Recap {
         })
     }
 
-    fn first_write(&self) -> Option<String> {
+    fn first_write_text(&self) -> Option<String> {
         let new = self.successor.as_ref()?;
         Some(match &self.client {
             Some(client) => tr!("{client} writes to {new}", "{client} 成功写入 {new}"),

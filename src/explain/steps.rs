@@ -1,6 +1,6 @@
 //! The milestones of a failover in a cluster, and what determined the length of each phase.
 
-use super::story::{Story, failure};
+use super::story::{Story, marked_as_failed};
 use super::{Failover, recap::Recap};
 use crate::base::{Dur, SimTime, tr};
 use crate::trace::phase::{Milestones, Phase};
@@ -14,7 +14,7 @@ pub(super) fn recap(story: Story<'_>, failover: &Failover) -> Recap {
         milestones: milestones(story, failover),
         master: name(failover.victim),
         successor: failover.winner.map(name),
-        trigger: failover.injected.and_then(|id| story.trigger(id)),
+        trigger: failover.injected.and_then(|id| story.describe_trigger(id)),
         votes: won.map(|ballot| ballot.received.max(1)),
         votes_needed: won.map(|ballot| ballot.needed).filter(|needed| *needed > 0),
         ..Recap::default()
@@ -23,11 +23,11 @@ pub(super) fn recap(story: Story<'_>, failover: &Failover) -> Recap {
         recap.client = failover.times.slots_served.and_then(|at| story.client_of_write(winner, at));
         recap.stayed_down =
             failover.times.slots_served.is_some_and(|at| stayed_down(story, winner, won, at));
-        recap.rejoined = story.demotion(failover.victim, won);
+        recap.rejoined = story.demoted_at(failover.victim, won);
     }
     match failover.kind {
-        FailoverKind::Automatic => detection(story, failover, &mut recap),
-        FailoverKind::Manual | FailoverKind::Forced => hand_over(&mut recap),
+        FailoverKind::Automatic => describe_detection(story, failover, &mut recap),
+        FailoverKind::Manual | FailoverKind::Forced => describe_handover(&mut recap),
         FailoverKind::Takeover => {}
     }
     if failover.kind != FailoverKind::Automatic {
@@ -105,7 +105,7 @@ fn milestones(story: Story<'_>, failover: &Failover) -> Milestones {
 
 /// Returns the first event matching `test`, starting at the fault or command that triggered the
 /// failover.
-fn first<'a>(
+fn first_event<'a>(
     story: Story<'a>,
     failover: &Failover,
     test: impl Fn(&Fact) -> bool,
@@ -116,10 +116,10 @@ fn first<'a>(
 }
 
 /// Describes the phases up to the election of an automatic failover.
-fn detection(story: Story<'_>, failover: &Failover, recap: &mut Recap) {
+fn describe_detection(story: Story<'_>, failover: &Failover, recap: &mut Recap) {
     let victim = failover.victim_node;
     if let Some(e) =
-        first(story, failover, |fact| matches!(fact, Fact::Pfail { node } if *node == victim))
+        first_event(story, failover, |fact| matches!(fact, Fact::Pfail { node } if *node == victim))
     {
         let name = story.names.host_name(e.host);
         let timeout = story.node_timeout(e.host);
@@ -139,7 +139,7 @@ fn detection(story: Story<'_>, failover: &Failover, recap: &mut Recap) {
         recap.reasons.insert(Phase::Silence, reason);
     }
     let confirms = |fact: &Fact| matches!(fact, Fact::FailQuorum { node, .. } if *node == victim);
-    if let Some(e) = first(story, failover, confirms) {
+    if let Some(e) = first_event(story, failover, confirms) {
         let name = story.names.host_name(e.host);
         let reason = tr!(
             "until {name} knows from gossip that a majority suspects it",
@@ -165,15 +165,19 @@ fn detection(story: Story<'_>, failover: &Failover, recap: &mut Recap) {
     let confirmer = recap.first_to_confirm.as_deref();
     recap.is_cluster_down =
         refusing.iter().any(|e| Some(story.names.host_name(e.host)) == confirmer);
-    if let Some(reason) = election_delay(story, failover, !refusing.is_empty()) {
+    if let Some(reason) = describe_election_delay(story, failover, !refusing.is_empty()) {
         recap.reasons.insert(Phase::ElectionDelay, reason);
     }
 }
 
-fn election_delay(story: Story<'_>, failover: &Failover, is_cluster_down: bool) -> Option<String> {
+fn describe_election_delay(
+    story: Story<'_>,
+    failover: &Failover,
+    is_cluster_down: bool,
+) -> Option<String> {
     let delay = failover.times.announced_delay_ms?;
     let winner = story.names.host_name(failover.winner?);
-    let parts = story.delay(failover.winner?, failover.times.scheduled?, delay);
+    let parts = story.describe_delay(failover.winner?, failover.times.scheduled?, delay);
     let mut reason = tr!("{winner} waits {delay} ms: {parts}", "{winner} 等待 {delay} ms：{parts}");
     if let Some(held) = delay_before_scheduling(story, failover) {
         reason = tr!(
@@ -203,14 +207,14 @@ fn delay_before_scheduling(story: Story<'_>, failover: &Failover) -> Option<Dur>
     let planned =
         failover.times.scheduled.filter(|&at| failover.ballots.iter().all(|b| b.started >= at))?;
     let knows = |e: &&Event| {
-        Some(e.host) == failover.winner && failure(&e.fact) == Some(failover.victim_node)
+        Some(e.host) == failover.winner && marked_as_failed(&e.fact) == Some(failover.victim_node)
     };
     let known = story.events(failover.injected_at, planned).find(knows)?;
     Some(planned.since(known.at)).filter(|&held| held > USUAL_DELAY)
 }
 
 /// Describes the phases up to the election of a manual failover.
-fn hand_over(recap: &mut Recap) {
+fn describe_handover(recap: &mut Recap) {
     let request =
         tr!("until the master gets the request and pauses writes", "直到主节点收到请求并暂停写入");
     let offset = tr!(

@@ -30,7 +30,7 @@ pub(super) struct Index {
     /// For each host, the events in which any node reports something about it.
     about: BTreeMap<HostId, Vec<u32>>,
     /// All events that are not in `about`.
-    rest: Vec<u32>,
+    other_events: Vec<u32>,
     /// Replicas that scheduled or started an election, or logged why they could not. Keyed by the
     /// node that they would replace, or by `None` if a command triggered the election.
     candidates: BTreeMap<Option<NodeId>, BTreeSet<HostId>>,
@@ -63,7 +63,7 @@ impl Index {
         for (i, e) in trace.events.iter().enumerate() {
             match subject(e, names) {
                 Some(host) => index.about.entry(host).or_default().push(i as u32),
-                None => index.rest.push(i as u32),
+                None => index.other_events.push(i as u32),
             }
             let mut change = |host: HostId, owns: bool| {
                 let changed = if owns { masters.insert(host) } else { masters.remove(&host) };
@@ -87,7 +87,7 @@ impl Index {
                 Fact::Started { .. } | Fact::Resumed if running.insert(e.host) => {
                     index.running.push((e.at, e.host, true));
                 }
-                ref fact if stops(fact) && running.remove(&e.host) => {
+                ref fact if stops_process(fact) && running.remove(&e.host) => {
                     index.running.push((e.at, e.host, false))
                 }
                 ref fact if is_candidacy(fact) => {
@@ -103,7 +103,7 @@ impl Index {
 }
 
 /// Returns whether the event stops or freezes a process.
-pub(super) fn stops(fact: &Fact) -> bool {
+pub(super) fn stops_process(fact: &Fact) -> bool {
     matches!(fact, Fact::Killed | Fact::Crashed | Fact::Exited { .. } | Fact::Paused)
 }
 
@@ -117,7 +117,7 @@ pub(super) fn is_candidacy(fact: &Fact) -> bool {
 }
 
 /// Returns the node that the event marks as FAIL, if any.
-pub(super) fn failure(fact: &Fact) -> Option<NodeId> {
+pub(super) fn marked_as_failed(fact: &Fact) -> Option<NodeId> {
     if let Fact::FailQuorum { node, .. } | Fact::FailMessage { node, .. } = *fact {
         Some(node)
     } else {
@@ -153,7 +153,7 @@ fn first_masters(plan: &Plan) -> BTreeSet<HostId> {
 
 /// Applies all changes up to and including time `t` to `set`. Each change adds (true) or removes
 /// (false) a host.
-fn after(
+fn apply_changes(
     mut set: BTreeSet<HostId>,
     changes: &[(SimTime, HostId, bool)],
     time: SimTime,
@@ -178,23 +178,23 @@ impl<'a> Story<'a> {
         Story { trace, names, plan, index, focus: None }
     }
 
-    /// Limits the story to the events with these indexes, such as those from [`Story::focus`].
-    pub fn about(self, focus: &'a [u32]) -> Story<'a> {
+    /// Limits the story to the events with these indexes, such as those from [`Story::relevant_indexes`].
+    pub fn limited_to(self, focus: &'a [u32]) -> Story<'a> {
         Story { focus: Some(focus), ..self }
     }
 
     /// Leaves out the events that all nodes record about each other, such as suspicions and votes.
-    pub fn in_short(self) -> Story<'a> {
-        self.about(&self.index.rest)
+    pub fn without_peer_reports(self) -> Story<'a> {
+        self.limited_to(&self.index.other_events)
     }
 
     /// Returns the indexes of the events needed to explain one failover.
-    pub fn focus(self, victim: (HostId, NodeId), winner: Option<HostId>) -> Vec<u32> {
+    pub fn relevant_indexes(self, victim: (HostId, NodeId), winner: Option<HostId>) -> Vec<u32> {
         let mut hosts: BTreeSet<HostId> = winner.into_iter().chain([victim.0]).collect();
         for of in [Some(victim.1), None] {
             hosts.extend(self.index.candidates.get(&of).into_iter().flatten());
         }
-        let mut all = self.index.rest.clone();
+        let mut all = self.index.other_events.clone();
         for some in hosts.iter().filter_map(|h| self.index.about.get(h)) {
             all.extend(some);
         }
@@ -255,35 +255,37 @@ impl<'a> Story<'a> {
 
     /// Breaks a node's election delay down into its components. `at` matters because an upgrade may
     /// change the formula.
-    pub fn delay(self, host: HostId, at: SimTime, delay_ms: i64) -> String {
+    pub fn describe_delay(self, host: HostId, at: SimTime, delay_ms: i64) -> String {
         let rules = rules_at(self.trace, self.plan, host, at);
-        super::words::delay(&rules, self.node_timeout(host), delay_ms)
+        super::words::describe_delay(&rules, self.node_timeout(host), delay_ms)
     }
 
     /// Returns the nodes whose process is running and not paused at the given time.
     pub fn running(self, time: SimTime) -> BTreeSet<HostId> {
-        after(BTreeSet::new(), &self.index.running, time)
+        apply_changes(BTreeSet::new(), &self.index.running, time)
     }
 
     /// Returns the nodes that own slots at the given time, according to the other nodes.
     pub fn masters(self, time: SimTime) -> BTreeSet<HostId> {
-        after(first_masters(self.plan), &self.index.masters, time)
+        apply_changes(first_masters(self.plan), &self.index.masters, time)
     }
 
     /// Returns whether the event stops or freezes the host, or cuts one of its links.
-    pub fn hits(self, e: &Event, host: HostId) -> bool {
+    pub fn is_fault_of(self, e: &Event, host: HostId) -> bool {
         match e.fact {
             Fact::LinkCut { from, to } => from == host || to == host,
-            ref fact => e.host == host && (stops(fact) || matches!(fact, Fact::Busy { .. })),
+            ref fact => {
+                e.host == host && (stops_process(fact) || matches!(fact, Fact::Busy { .. }))
+            }
         }
     }
 
     /// Returns the host's most recent fault at or before `until`. If several happened at the same
     /// time, returns the first.
-    pub fn fault(self, host: HostId, until: SimTime) -> Option<FactId> {
-        let story = self.in_short();
-        let at = story.events(SimTime::ZERO, until).rfind(|e| self.hits(e, host))?.at;
-        story.between(at, at).find(|(_, e)| self.hits(e, host)).map(|(id, _)| id)
+    pub fn last_fault(self, host: HostId, until: SimTime) -> Option<FactId> {
+        let story = self.without_peer_reports();
+        let at = story.events(SimTime::ZERO, until).rfind(|e| self.is_fault_of(e, host))?.at;
+        story.between(at, at).find(|(_, e)| self.is_fault_of(e, host)).map(|(id, _)| id)
     }
 
     /// Returns when the host's process stopped or froze, if it is not running at `at`.
@@ -294,7 +296,7 @@ impl<'a> Story<'a> {
     }
 
     /// Describes the fault or command that began a failover.
-    pub fn trigger(self, id: FactId) -> Option<String> {
+    pub fn describe_trigger(self, id: FactId) -> Option<String> {
         let e = self.trace.get(id)?;
         let name = self.names.host_name(e.host);
         Some(match e.fact {
@@ -318,12 +320,12 @@ impl<'a> Story<'a> {
     }
 
     /// Returns when a host first became a replica, from `from` on.
-    pub fn demotion(self, host: HostId, from: SimTime) -> Option<SimTime> {
+    pub fn demoted_at(self, host: HostId, from: SimTime) -> Option<SimTime> {
         let follows = |e: &&Event| {
             e.host == host
                 && matches!(e.fact, Fact::Reconfigured { .. } | Fact::ReplicaofEnabled { .. })
         };
-        self.in_short().events(from, self.end()).find(follows).map(|e| e.at)
+        self.without_peer_reports().events(from, self.end()).find(follows).map(|e| e.at)
     }
 
     /// Returns the time of the step that delays a host's messages at time `at`, if a round trip
@@ -344,7 +346,7 @@ impl<'a> Story<'a> {
 
     /// Walks back from an event through its chain of causes, and returns the first event matching
     /// `test`.
-    pub fn cause(self, of: FactId, test: impl Fn(&Fact) -> bool) -> Option<FactId> {
+    pub fn find_cause(self, of: FactId, test: impl Fn(&Fact) -> bool) -> Option<FactId> {
         let is_it = |&id: &FactId| self.trace.get(id).is_some_and(|e| test(&e.fact));
         self.trace.chain(of).into_iter().find(is_it)
     }
@@ -352,5 +354,5 @@ impl<'a> Story<'a> {
 
 /// Returns the node whose failure caused the event.
 pub(crate) fn failed_node(trace: &Trace, of: FactId) -> Option<NodeId> {
-    trace.chain(of).into_iter().find_map(|id| failure(&trace.get(id)?.fact))
+    trace.chain(of).into_iter().find_map(|id| marked_as_failed(&trace.get(id)?.fact))
 }

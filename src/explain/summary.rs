@@ -15,7 +15,7 @@
 
 use super::obstacle::Obstacle;
 use super::recap::{KeyMoment, Recap};
-use super::story::stops;
+use super::story::stops_process;
 use super::{
     Absence, Failover, absences, analyse, by_command, last_owners, lost_master, sentinel, waits_for,
 };
@@ -89,7 +89,7 @@ impl Summary {
             away.retain(|absence| !self.was_replaced(w, absence));
             away.extend(self.lost_successor(w));
         }
-        for lost in unexplained(w, &all, &away) {
+        for lost in other_lost_masters(w, &all, &away) {
             self.add_lost(Some(lost));
         }
         away.extend(all.iter().filter(|f| f.winner.is_none()).filter_map(|f| restart_of(w, f)));
@@ -191,14 +191,15 @@ impl Summary {
         if self.unformed.is_some() {
             return tr!("The deployment did not form.", "部署没有组建完成。");
         }
-        let sentences: Vec<String> = self.replaced().into_iter().chain(self.unreplaced()).collect();
+        let sentences: Vec<String> =
+            self.replaced_text().into_iter().chain(self.unreplaced_text()).collect();
         if sentences.is_empty() {
-            return self.without_failover();
+            return self.no_failover_text();
         }
         sentences.join(&tr!(" ", ""))
     }
 
-    fn replaced(&self) -> Option<String> {
+    fn replaced_text(&self) -> Option<String> {
         let slowest = self.slowest()?;
         if self.failovers.len() == 1 {
             return Some(slowest.sentence());
@@ -219,9 +220,9 @@ impl Summary {
     }
 
     /// Names the masters that are lost when the run ends.
-    pub fn unreplaced(&self) -> Option<String> {
+    pub fn unreplaced_text(&self) -> Option<String> {
         let masters: Vec<&String> = self.lost.iter().flat_map(|lost| &lost.masters).collect();
-        let names = some_names(&masters);
+        let names = abbreviated_names(&masters);
         match masters.len() {
             0 => None,
             1 => {
@@ -233,7 +234,7 @@ impl Summary {
         }
     }
 
-    fn without_failover(&self) -> String {
+    fn no_failover_text(&self) -> String {
         match (&self.restarts[..], self.attempts.first()) {
             ([], None) => tr!("No failover took place.", "没有发生故障转移。"),
             ([], Some(attempt)) if attempt.milestones.is_manual => tr!(
@@ -310,14 +311,14 @@ impl Lost {
         since: Option<SimTime>,
     ) -> Option<Lost> {
         let lost = lost_master(w, host, node)?;
-        let causes = lost.obstacles().iter().map(Obstacle::cause).collect();
+        let causes = lost.obstacles().iter().map(Obstacle::describe).collect();
         Some(Lost { masters: vec![lost.name], since, causes })
     }
 }
 
 /// Returns the masters whose slots are not served when the run ends, except those with an
 /// unsuccessful failover in `told`.
-pub(crate) fn unexplained(w: &World, told: &[Failover], away: &[Absence]) -> Vec<Lost> {
+pub(crate) fn other_lost_masters(w: &World, told: &[Failover], away: &[Absence]) -> Vec<Lost> {
     let (owners, _) = last_owners(w);
     let mut masters: Vec<_> = owners.iter().map(|&(host, node)| (host, Some(node))).collect();
     for absence in away.iter().filter(|absence| absence.to.is_none()) {
@@ -347,7 +348,7 @@ pub(super) fn stopped_at(w: &World, host: HostId) -> Option<SimTime> {
     if w.hosts[host].is_active() {
         return None;
     }
-    w.trace.events.iter().rfind(|e| e.host == host && stops(&e.fact)).map(|e| e.at)
+    w.trace.events.iter().rfind(|e| e.host == host && stops_process(&e.fact)).map(|e| e.at)
 }
 
 /// Returns whether an attempt is a rival or a latecomer of a failover that succeeded.
@@ -356,7 +357,7 @@ fn is_same_failure(done: &Recap, attempt: &Recap) -> bool {
 }
 
 /// Lists the first few names, and counts the rest.
-pub(crate) fn some_names(names: &[impl AsRef<str>]) -> String {
+pub(crate) fn abbreviated_names(names: &[impl AsRef<str>]) -> String {
     if names.len() <= MAX_NAMES {
         return listed(names);
     }

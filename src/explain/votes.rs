@@ -91,17 +91,19 @@ pub(super) fn ballots(story: Story<'_>, victim: NodeId, from: SimTime, to: SimTi
                 }
             }
             Fact::VoteDenied { to, why }
-                if let Some(ballot) = latest(&mut out, story.owner(*to)) =>
+                if let Some(ballot) = latest_ballot(&mut out, story.owner(*to)) =>
             {
                 ballot.denied.push(Refusal { by: e.host, at: e.at, why: *why });
             }
             Fact::VoteReceived { votes, needed, .. }
-                if let Some(ballot) = latest(&mut out, Some(e.host)) =>
+                if let Some(ballot) = latest_ballot(&mut out, Some(e.host)) =>
             {
                 ballot.received = *votes;
                 ballot.needed = *needed;
             }
-            Fact::ElectionWon { .. } if let Some(ballot) = latest(&mut out, Some(e.host)) => {
+            Fact::ElectionWon { .. }
+                if let Some(ballot) = latest_ballot(&mut out, Some(e.host)) =>
+            {
                 ballot.won = true
             }
             _ => {}
@@ -121,7 +123,7 @@ pub(super) fn ballots(story: Story<'_>, victim: NodeId, from: SimTime, to: SimTi
     out
 }
 
-fn latest(ballots: &mut [Ballot], candidate: Option<HostId>) -> Option<&mut Ballot> {
+fn latest_ballot(ballots: &mut [Ballot], candidate: Option<HostId>) -> Option<&mut Ballot> {
     ballots.iter_mut().rfind(|b| Some(b.candidate) == candidate)
 }
 

@@ -16,7 +16,7 @@ pub(crate) struct MonitoredMaster {
     pub is_down: bool,
     pub sentinels: Vec<Sentinel>,
     /// The master's host name as known to the sentinels, if it no longer resolves.
-    pub lost_name: Option<UnresolvedName>,
+    pub unresolved_name: Option<UnresolvedName>,
 }
 
 /// A host name that does not resolve while its node is down.
@@ -38,7 +38,7 @@ pub(crate) struct Sentinel {
     pub master: String,
     pub config_epoch: u64,
     pub quorum: usize,
-    pub others: Vec<Peer>,
+    pub peers: Vec<Peer>,
     pub replicas: Vec<KnownReplica>,
     pub sees_down: bool,
     /// Whether the sentinel is replacing the master because of SENTINEL FAILOVER.
@@ -60,7 +60,7 @@ pub(crate) struct Peer {
 pub(crate) struct KnownReplica {
     pub name: String,
     /// Why the replica cannot be promoted, or `None` if it can.
-    pub why_not: Option<&'static str>,
+    pub unfit_reason: Option<&'static str>,
 }
 
 /// The prospects of a failover led by one sentinel, given the nodes that it can reach.
@@ -73,29 +73,29 @@ pub(crate) struct Prospect<'a> {
     pub votes: usize,
     pub needed: usize,
     /// Number of replicas that can be promoted.
-    pub heirs: usize,
+    pub eligible_replicas: usize,
 }
 
 impl Prospect<'_> {
-    pub fn detects(&self) -> bool {
+    pub fn has_quorum(&self) -> bool {
         self.agreeing >= self.by.quorum
     }
-    pub fn authorises(&self) -> bool {
+    pub fn has_majority(&self) -> bool {
         self.votes >= self.needed
     }
-    pub fn succeeds(&self) -> bool {
-        self.detects() && self.authorises() && self.heirs > 0
+    pub fn can_succeed(&self) -> bool {
+        self.has_quorum() && self.has_majority() && self.eligible_replicas > 0
     }
 }
 
 impl Sentinel {
     /// Returns the number of sentinels that this one knows, itself included.
-    pub fn known(&self) -> usize {
-        1 + self.others.len()
+    pub fn known_sentinels(&self) -> usize {
+        1 + self.peers.len()
     }
     /// Returns the number of votes that this sentinel needs to lead a failover.
-    pub fn needed(&self) -> usize {
-        votes_needed(self.known(), self.quorum)
+    pub fn votes_needed(&self) -> usize {
+        votes_needed(self.known_sentinels(), self.quorum)
     }
 }
 
@@ -106,7 +106,7 @@ pub(crate) fn votes_needed(known: usize, quorum: usize) -> usize {
 }
 
 /// Explains that these sentinels are in TILT, so they do not report a master as down.
-pub(crate) fn in_tilt(names: &[&str]) -> String {
+pub(crate) fn describe_tilt(names: &[&str]) -> String {
     let who = listed(names);
     if names.len() == 1 {
         return tr!(
@@ -122,7 +122,7 @@ pub(crate) fn in_tilt(names: &[&str]) -> String {
 
 /// Explains how a lost node's unresolvable host name causes TILT. `lookup` is how long a DNS lookup
 /// blocks a sentinel, if known.
-pub(crate) fn slow_lookups(name: &str, lookup: Option<Dur>) -> String {
+pub(crate) fn describe_slow_lookups(name: &str, lookup: Option<Dur>) -> String {
     match lookup.map(Dur::rounded) {
         Some(time) => tr!(
             "{name} does not resolve any more. Each lookup blocks a sentinel for {time}, and more \
@@ -145,10 +145,12 @@ impl MonitoredMaster {
     /// Returns the potential attempt by the sentinel that is best placed to lead a failover.
     /// `reaches(a, b)` tells whether two nodes can reach each other, and `reaches(a, a)` whether a
     /// node is running.
-    pub fn best(&self, reaches: &dyn Fn(&str, &str) -> bool) -> Option<Prospect<'_>> {
+    pub fn best_prospect(&self, reaches: &dyn Fn(&str, &str) -> bool) -> Option<Prospect<'_>> {
         let attempts =
-            self.running(reaches).map(|by| self.attempt(by, reaches)).collect::<Vec<_>>();
-        let rank = |a: &Prospect<'_>| (a.succeeds(), a.detects(), a.authorises(), a.heirs > 0);
+            self.running(reaches).map(|by| self.prospect_of(by, reaches)).collect::<Vec<_>>();
+        let rank = |a: &Prospect<'_>| {
+            (a.can_succeed(), a.has_quorum(), a.has_majority(), a.eligible_replicas > 0)
+        };
         attempts.into_iter().rev().max_by_key(rank)
     }
 
@@ -157,13 +159,13 @@ impl MonitoredMaster {
         self.sentinels.iter().filter(move |s| s.master == self.master && reaches(&s.name, &s.name))
     }
 
-    fn attempt<'a>(
+    fn prospect_of<'a>(
         &'a self,
         by: &'a Sentinel,
         reaches: &dyn Fn(&str, &str) -> bool,
     ) -> Prospect<'a> {
         let is_heard = |s: &&Sentinel| {
-            let is_known = s.myid != by.myid && by.others.iter().any(|other| other.id == s.myid);
+            let is_known = s.myid != by.myid && by.peers.iter().any(|other| other.id == s.myid);
             is_known && reaches(&by.name, &s.name)
         };
         let heard: Vec<&Sentinel> = self.running(reaches).filter(is_heard).collect();
@@ -175,11 +177,11 @@ impl MonitoredMaster {
             by,
             agreeing: if by.tilt { 0 } else { count(&|s| !s.tilt) },
             votes: count(&|_| true),
-            needed: by.needed(),
-            heirs: by
+            needed: by.votes_needed(),
+            eligible_replicas: by
                 .replicas
                 .iter()
-                .filter(|r| r.why_not.is_none() && reaches(&by.name, &r.name))
+                .filter(|r| r.unfit_reason.is_none() && reaches(&by.name, &r.name))
                 .count(),
         }
     }
@@ -190,14 +192,16 @@ impl MonitoredMaster {
         let group = &self.group;
         let master = &self.master;
         if self.sentinels.is_empty() {
-            return vec![Obstacle::Unwatched { master: master.clone() }.cause()];
+            return vec![Obstacle::Unwatched { master: master.clone() }.describe()];
         }
-        let Some(best) = self.best(reaches) else {
+        let Some(best) = self.best_prospect(reaches) else {
             return vec![tr!("no sentinel of {group} is running", "{group} 的哨兵都没有运行")];
         };
         let mut out = Vec::new();
-        let lost =
-            self.lost_name.as_ref().filter(|lost| !lost.is_recognised && self.sentinels.len() > 1);
+        let lost = self
+            .unresolved_name
+            .as_ref()
+            .filter(|lost| !lost.is_recognised && self.sentinels.len() > 1);
         if let Some(UnresolvedName { name, .. }) = lost {
             out.push(tr!(
                 "{name} does not resolve any more. Asked about it, the other sentinels answer \
@@ -206,7 +210,7 @@ impl MonitoredMaster {
                  （Redis 6.2.7 已修复）"
             ));
         }
-        if best.succeeds() {
+        if best.can_succeed() {
             return out;
         }
         let running: Vec<&Sentinel> =
@@ -214,16 +218,16 @@ impl MonitoredMaster {
         let those = |test: &dyn Fn(&Sentinel) -> bool| -> Vec<&Sentinel> {
             running.iter().copied().filter(|s| test(s)).collect()
         };
-        let is_agreed = best.detects() && best.authorises();
-        let known = best.by.known();
+        let is_agreed = best.has_quorum() && best.has_majority();
+        let known = best.by.known_sentinels();
         let quorum = best.by.quorum;
         let strangers = those(&|s| {
-            let knows = |id: &String| *id == s.myid || s.others.iter().any(|other| other.id == *id);
+            let knows = |id: &String| *id == s.myid || s.peers.iter().any(|other| other.id == *id);
             running.iter().any(|other| !knows(&other.myid))
         });
         if !is_agreed && !strangers.is_empty() {
-            out.push(lost_contact(&strangers, master));
-        } else if !best.authorises() {
+            out.push(describe_lost_contact(&strangers, master));
+        } else if !best.has_majority() {
             let by = &best.by.name;
             let votes = best.votes;
             let needed = best.needed;
@@ -237,10 +241,12 @@ impl MonitoredMaster {
             ));
         }
         let tilted = those(&|s| s.tilt);
-        if !best.detects() && !tilted.is_empty() {
-            out.push(in_tilt(&names(&tilted)));
+        if !best.has_quorum() && !tilted.is_empty() {
+            out.push(describe_tilt(&names(&tilted)));
             out.extend(
-                self.lost_name.as_ref().map(|lost| slow_lookups(&lost.name, Some(lost.lookup))),
+                self.unresolved_name
+                    .as_ref()
+                    .map(|lost| describe_slow_lookups(&lost.name, Some(lost.lookup))),
             );
         }
         let twins = those(&|s| self.sentinels.iter().any(|o| o.name != s.name && o.myid == s.myid));
@@ -255,10 +261,10 @@ impl MonitoredMaster {
             ));
         }
         if best.by.replicas.is_empty() && strangers.is_empty() {
-            out.push(Obstacle::NoReplica { master: master.clone() }.cause());
-        } else if best.heirs == 0 {
+            out.push(Obstacle::NoReplica { master: master.clone() }.describe());
+        } else if best.eligible_replicas == 0 {
             let unfit = |r: &KnownReplica| {
-                let why = match r.why_not {
+                let why = match r.unfit_reason {
                     Some(why) => why.to_string(),
                     None if reaches(&r.name, &r.name) => tr!("it is cut off", "它的网络不通"),
                     None => tr!("it is down", "它已下线"),
@@ -276,7 +282,7 @@ fn names<'a>(sentinels: &[&'a Sentinel]) -> Vec<&'a str> {
 }
 
 /// Explains why running sentinels do not know each other.
-fn lost_contact(strangers: &[&Sentinel], master: &str) -> String {
+fn describe_lost_contact(strangers: &[&Sentinel], master: &str) -> String {
     let who = listed(&names(strangers));
     let what = if strangers.iter().any(|s| s.replicas.is_empty()) {
         tr!("the other sentinels and all replicas", "其他哨兵和所有从节点")

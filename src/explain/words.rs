@@ -1,6 +1,6 @@
 //! Sentences that explain facts and mechanisms.
 
-use super::{Loser, LoserWhy, Mechanism, summary::some_names};
+use super::{Loser, LoserWhy, Mechanism, summary::abbreviated_names};
 use crate::base::{Lang, localized, tr};
 use crate::redis::rules::{DelayMs, RankTie, Rules};
 use crate::trace::{Fact, HostId, Names, text::cannot_said};
@@ -138,7 +138,7 @@ pub fn why_by(fact: &Fact, rules: &Rules, node_timeout: u64) -> Option<String> {
 }
 
 /// Breaks an election delay down into its components.
-pub(super) fn delay(rules: &Rules, node_timeout: u64, delay_ms: i64) -> String {
+pub(super) fn describe_delay(rules: &Rules, node_timeout: u64, delay_ms: i64) -> String {
     let lang = Lang::current();
     if delay_ms == 0 && rules.cluster.best_replica_does_not_wait {
         let text = localized(
@@ -156,7 +156,7 @@ pub(super) fn delay(rules: &Rules, node_timeout: u64, delay_ms: i64) -> String {
 }
 
 fn list(hosts: &[HostId], names: &impl Names) -> String {
-    some_names(&hosts.iter().map(|h| names.host(*h)).collect::<Vec<_>>())
+    abbreviated_names(&hosts.iter().map(|h| names.host(*h)).collect::<Vec<_>>())
 }
 
 impl Mechanism {

@@ -59,10 +59,10 @@ fn unreadable(e: io::Error) -> String {
 /// If the bytes are not text. The message says why.
 pub fn decode(bytes: Vec<u8>) -> Result<Text, String> {
     if let Some((encoding, mark)) = Encoding::for_bom(&bytes).filter(|(e, _)| e.name() != "UTF-8") {
-        return strictly(encoding, &bytes[mark..]);
+        return decode_strictly(encoding, &bytes[mark..]);
     }
-    if let Some(encoding) = half_empty(&bytes) {
-        return strictly(encoding, &bytes);
+    if let Some(encoding) = detect_utf16(&bytes) {
+        return decode_strictly(encoding, &bytes);
     }
     let binary =
         |&b: &u8| b < 0x20 && !matches!(b, b'\t' | b'\n' | b'\r' | 0x0c | 0x1b) || b == 0x7f;
@@ -80,7 +80,7 @@ pub fn decode(bytes: Vec<u8>) -> Result<Text, String> {
         }),
         Err(e) => {
             let at = e.utf8_error().valid_up_to();
-            strictly(legacy_encoding(e.as_bytes()), e.as_bytes()).map_err(|_| {
+            decode_strictly(legacy_encoding(e.as_bytes()), e.as_bytes()).map_err(|_| {
                 tr!(
                     "the text from byte {at} on is neither UTF-8 nor GB 18030",
                     "从第 {at} 个字节起，既不是 UTF-8 也不是 GB 18030 编码"
@@ -110,7 +110,7 @@ fn legacy_encoding(bytes: &[u8]) -> &'static Encoding {
 
 /// Detects UTF-16 without a byte order mark. Most of the first 32 code units must contain a zero
 /// byte, consistently in the same position.
-fn half_empty(bytes: &[u8]) -> Option<&'static Encoding> {
+fn detect_utf16(bytes: &[u8]) -> Option<&'static Encoding> {
     let begin = &bytes[..bytes.len().min(64) & !1];
     let zeros = |first: usize| begin.iter().skip(first).step_by(2).filter(|&&b| b == 0).count();
     let even = zeros(0);
@@ -125,7 +125,7 @@ fn half_empty(bytes: &[u8]) -> Option<&'static Encoding> {
     }
 }
 
-fn strictly(encoding: &'static Encoding, bytes: &[u8]) -> Result<Text, String> {
+fn decode_strictly(encoding: &'static Encoding, bytes: &[u8]) -> Result<Text, String> {
     let name = encoding.name();
     let text = encoding.decode_without_bom_handling_and_without_replacement(bytes);
     let text = text.ok_or_else(|| {

@@ -154,7 +154,7 @@ impl<R: BufRead> Rows<R> {
                     "more than {MAX_CELLS} cells in one row; each row needs its own line",
                     "一行中的单元格超过 {MAX_CELLS} 个，每条记录应各占一行"
                 );
-                return Err(wrong(line, what));
+                return Err(line_error(line, what));
             }
         }
     }
@@ -208,7 +208,7 @@ impl<R: BufRead> Rows<R> {
                      quote twice",
                     "这里的引号没有闭合；单元格内的引号要连写两个，并给整个单元格加上引号"
                 );
-                return Err(wrong(opened, what));
+                return Err(line_error(opened, what));
             }
             let end = memchr(b'"', buffer);
             let taken = &buffer[..end.unwrap_or(buffer.len())];
@@ -236,7 +236,10 @@ impl<R: BufRead> Rows<R> {
                 "`{shown}` follows a closing quote; inside a quoted cell, write a quote twice",
                 "闭合的引号后面还有 `{shown}`；单元格内的引号要连写两个"
             );
-            return Err(wrong(line, lookalike::with_fix(what, &String::from_utf8_lossy(after))));
+            return Err(line_error(
+                line,
+                lookalike::with_fix(what, &String::from_utf8_lossy(after)),
+            ));
         }
         self.bytes.truncate(closed);
         Ok(more)
@@ -246,7 +249,7 @@ impl<R: BufRead> Rows<R> {
         if self.bytes.len() <= MAX_ROW_BYTES {
             return Ok(());
         }
-        Err(wrong(
+        Err(line_error(
             line,
             tr!(
                 "a row of more than {} MiB: {cause}",
@@ -257,7 +260,7 @@ impl<R: BufRead> Rows<R> {
     }
 }
 
-fn wrong(line: u64, what: String) -> TableError {
+fn line_error(line: u64, what: String) -> TableError {
     TableError::Line { line, what }
 }
 
@@ -296,9 +299,10 @@ impl Shape {
     /// back to a comma. If the first line is `sep=;` or similar, only that separator is tried.
     pub fn of(start: &[u8], wanted: &[&[&str]], fits: impl Fn(&Row<'_>) -> bool) -> Shape {
         let start = &start[..start.len().min(SAMPLE_BYTES)];
-        let told = separator_line(start);
+        let told = declared_separator(start);
         let separators: Vec<u8> = told.map_or(SEPARATORS.to_vec(), |s| vec![s]);
-        let headers = separators.iter().filter_map(|&separator| header(start, separator, wanted));
+        let headers =
+            separators.iter().filter_map(|&separator| find_header(start, separator, wanted));
         let named = |shape: &Shape| shape.header.iter().flat_map(|h| &h.columns).flatten().count();
         // Choose the header with the most wanted names. If several have the same number, the first
         // one wins.
@@ -356,7 +360,7 @@ impl Shape {
 }
 
 /// Parses a first line such as `sep=;`, the spreadsheet convention for declaring the separator.
-fn separator_line(start: &[u8]) -> Option<u8> {
+fn declared_separator(start: &[u8]) -> Option<u8> {
     let line = start.split(|b| matches!(b, b'\r' | b'\n')).next()?;
     let line = line.strip_prefix(b"\"").and_then(|l| l.strip_suffix(b"\"")).unwrap_or(line);
     match line {
@@ -367,16 +371,16 @@ fn separator_line(start: &[u8]) -> Option<u8> {
     }
 }
 
-fn header(start: &[u8], separator: u8, wanted: &[&[&str]]) -> Option<Shape> {
+fn find_header(start: &[u8], separator: u8, wanted: &[&[&str]]) -> Option<Shape> {
     let mut rows = Rows::new(start, separator, false);
     // A row with only one of the wanted names counts as the header only if it is the first row, or
     // if all rows above it are titles. Such a row looks the same with every separator, so accept it
     // only with the first separator, or with the one that a `sep=` line declares.
-    let mut titled = separator == SEPARATORS[0] || separator_line(start) == Some(separator);
+    let mut titled = separator == SEPARATORS[0] || declared_separator(start) == Some(separator);
     for _ in 0..MAX_HEADER_ROW {
         let row = rows.next().ok()??;
         let typed = row.cells().flat_map(|cell| names_in(cell, wanted));
-        let names: Vec<String> = typed.map(|name| plain_name(&name)).collect();
+        let names: Vec<String> = typed.map(|name| normalized_name(&name)).collect();
         let place = |known: &&[&str]| names.iter().position(|n| known.contains(&n.as_str()));
         let columns: Vec<Option<usize>> = wanted.iter().map(place).collect();
         if columns.first()?.is_some() && (titled || columns.iter().flatten().count() > 1) {
@@ -398,7 +402,7 @@ fn names_in(cell: &[u8], wanted: &[&[&str]]) -> Vec<String> {
     let parts: Vec<String> =
         text.split(lookalike::is_wide_separator).map(|part| part.trim().into()).collect();
     let is_wanted =
-        |part: &String| wanted.iter().any(|names| names.contains(&plain_name(part).as_str()));
+        |part: &String| wanted.iter().any(|names| names.contains(&normalized_name(part).as_str()));
     if parts.iter().any(is_wanted) && !text.contains(['(', '（']) {
         parts
     } else {
@@ -408,7 +412,7 @@ fn names_in(cell: &[u8], wanted: &[&[&str]]) -> Vec<String> {
 
 /// Normalises a column name, so that `Size (bytes)` equals `size`, and `Size in bytes` equals
 /// `size_in_bytes`.
-pub(crate) fn plain_name(cell: &str) -> String {
+pub(crate) fn normalized_name(cell: &str) -> String {
     let text = lookalike::normalized(cell).to_lowercase().replace(['_', '-'], " ");
     text.split(['(', '[']).next().unwrap_or("").trim().to_string()
 }
@@ -420,10 +424,11 @@ pub(crate) fn plain_name(cell: &str) -> String {
 /// If the cell is not a whole number, or is ambiguous, like `1.234`.
 pub fn whole_number(cell: &[u8]) -> Result<u64, String> {
     let typed = decode_lossy(cell);
-    plain_number(lookalike::plain(&typed).trim()).map_err(|why| lookalike::with_fix(why, &typed))
+    parse_plain_number(lookalike::plain(&typed).trim())
+        .map_err(|why| lookalike::with_fix(why, &typed))
 }
 
-fn plain_number(text: &str) -> Result<u64, String> {
+fn parse_plain_number(text: &str) -> Result<u64, String> {
     if let Ok(number) = text.parse() {
         return Ok(number);
     }

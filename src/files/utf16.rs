@@ -14,7 +14,7 @@ pub struct Utf16<R> {
     strict: bool,
     /// Decoded text that the caller has not read yet.
     text: Cursor<String>,
-    ended: bool,
+    has_ended: bool,
 }
 
 /// Number of bytes to decode at a time.
@@ -24,7 +24,7 @@ impl<R: Read> Utf16<R> {
     /// Creates a reader for UTF-16LE or UTF-16BE. Any byte order mark is skipped.
     pub fn new(input: R, encoding: &'static Encoding, strict: bool) -> Utf16<R> {
         let decoder = encoding.new_decoder_with_bom_removal();
-        Utf16 { input, decoder, strict, text: Cursor::default(), ended: false }
+        Utf16 { input, decoder, strict, text: Cursor::default(), has_ended: false }
     }
 
     fn fill(&mut self) -> io::Result<()> {
@@ -32,11 +32,11 @@ impl<R: Read> Utf16<R> {
         self.input.by_ref().take(CHUNK).read_to_end(&mut bytes)?;
         let room = self.decoder.max_utf8_buffer_length(bytes.len());
         let mut text = String::with_capacity(room.unwrap_or(0));
-        self.ended = bytes.is_empty();
+        self.has_ended = bytes.is_empty();
         if !self.strict {
-            let _ = self.decoder.decode_to_string(&bytes, &mut text, self.ended);
+            let _ = self.decoder.decode_to_string(&bytes, &mut text, self.has_ended);
         } else if let (DecoderResult::Malformed(..), _) =
-            self.decoder.decode_to_string_without_replacement(&bytes, &mut text, self.ended)
+            self.decoder.decode_to_string_without_replacement(&bytes, &mut text, self.has_ended)
         {
             let why = tr!(
                 "starts like UTF-16, but the rest is not valid",
@@ -53,7 +53,7 @@ impl<R: Read> Read for Utf16<R> {
     fn read(&mut self, out: &mut [u8]) -> io::Result<usize> {
         loop {
             let read = self.text.read(out)?;
-            if read > 0 || out.is_empty() || self.ended {
+            if read > 0 || out.is_empty() || self.has_ended {
                 return Ok(read);
             }
             self.fill()?;

@@ -15,7 +15,7 @@ use crate::base::tr;
 pub struct Output {
     /// The path as the caller gave it, for messages.
     shown: PathBuf,
-    to: Target,
+    target: Target,
 }
 
 #[derive(Debug)]
@@ -32,7 +32,7 @@ impl Output {
     /// # Errors
     /// Fails immediately if the path is not writable. The message includes the path.
     pub fn create(path: &Path) -> Result<Output, String> {
-        let fail = |e: io::Error| sentence(path, &e);
+        let fail = |e: io::Error| write_error(path, &e);
         // Replace a symlink's target rather than the link itself.
         let place = fs::canonicalize(path).unwrap_or_else(|_| path.to_path_buf());
         let old = fs::metadata(&place).ok();
@@ -53,11 +53,11 @@ impl Output {
                 if old.is_some() {
                     File::options().append(true).open(&place).map_err(fail)?;
                 }
-                let file = beside(folder(&place), &place, old.as_ref()).map_err(fail)?;
+                let file = create_temp_file(folder(&place), &place, old.as_ref()).map_err(fail)?;
                 Target::File { file: BufWriter::new(file), place }
             }
         };
-        Ok(Output { shown: path.to_path_buf(), to })
+        Ok(Output { shown: path.to_path_buf(), target: to })
     }
 
     /// Completes the new file and replaces the old one with it.
@@ -65,11 +65,11 @@ impl Output {
     /// # Errors
     /// Returns a message with the path. The old file is unchanged.
     pub fn finish(self) -> Result<(), String> {
-        self.end(true)
+        self.commit(true)
     }
 
-    fn end(self, synced: bool) -> Result<(), String> {
-        let done = match self.to {
+    fn commit(self, synced: bool) -> Result<(), String> {
+        let done = match self.target {
             Target::Stream(mut file) => file.flush(),
             Target::File { file, place } => {
                 file.into_inner().map_err(io::IntoInnerError::into_error).and_then(|f| {
@@ -81,20 +81,20 @@ impl Output {
                 })
             }
         };
-        done.map_err(|e| sentence(&self.shown, &e))
+        done.map_err(|e| write_error(&self.shown, &e))
     }
 }
 
 impl Write for Output {
     fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
-        match &mut self.to {
+        match &mut self.target {
             Target::File { file, .. } => file.write(bytes),
             Target::Stream(file) => file.write(bytes),
         }
     }
 
     fn flush(&mut self) -> io::Result<()> {
-        match &mut self.to {
+        match &mut self.target {
             Target::File { file, .. } => file.flush(),
             Target::Stream(file) => file.flush(),
         }
@@ -115,8 +115,8 @@ pub fn write_whole(path: &Path, bytes: &[u8]) -> Result<(), String> {
 /// Same as [`write_whole`].
 pub fn write_soon(path: &Path, bytes: &[u8]) -> Result<(), String> {
     let mut out = Output::create(path)?;
-    out.write_all(bytes).map_err(|e| sentence(path, &e))?;
-    out.end(false)
+    out.write_all(bytes).map_err(|e| write_error(path, &e))?;
+    out.commit(false)
 }
 
 /// Like [`write_whole`], but the contents are written by a closure.
@@ -128,7 +128,7 @@ pub fn write_by(
     write: impl FnOnce(&mut Output) -> io::Result<()>,
 ) -> Result<(), String> {
     let mut out = Output::create(path)?;
-    write(&mut out).map_err(|e| sentence(path, &e))?;
+    write(&mut out).map_err(|e| write_error(path, &e))?;
     out.finish()
 }
 
@@ -137,11 +137,11 @@ pub fn write_by(
 /// # Errors
 /// Returns a message with the path and the cause.
 pub fn write_new(path: &Path, bytes: &[u8]) -> Result<bool, String> {
-    let fail = |e: io::Error| sentence(path, &e);
+    let fail = |e: io::Error| write_error(path, &e);
     if fs::symlink_metadata(path).is_ok() {
         return Ok(false);
     }
-    let mut file = beside(folder(path), path, None).map_err(fail)?;
+    let mut file = create_temp_file(folder(path), path, None).map_err(fail)?;
     file.write_all(bytes).and_then(|()| file.as_file().sync_all()).map_err(fail)?;
     match file.persist_noclobber(path) {
         Ok(_) => Ok(true),
@@ -166,7 +166,7 @@ pub fn check_writable(path: &Path) -> Result<(), String> {
 /// Removes temporary files left behind by processes that were killed while writing this file. The
 /// caller must ensure that no other process is writing it.
 pub(crate) fn remove_leftovers(path: &Path) {
-    let start = start_of_part(path);
+    let start = temp_prefix(path);
     for entry in fs::read_dir(folder(path)).into_iter().flatten().flatten() {
         let name = entry.file_name();
         if name
@@ -183,7 +183,7 @@ pub(crate) fn remove_leftovers(path: &Path) {
 const TEMP_SUFFIX: &str = ".part";
 
 /// Returns the name prefix shared by all temporary files for `path`.
-fn start_of_part(path: &Path) -> String {
+fn temp_prefix(path: &Path) -> String {
     let name = path.file_name().unwrap_or_default().to_string_lossy();
     format!(".{}.", name.chars().take(40).collect::<String>())
 }
@@ -193,8 +193,12 @@ fn folder(path: &Path) -> &Path {
 }
 
 /// Creates a temporary file in the folder, with the permissions of the old file if there is one.
-fn beside(dir: &Path, place: &Path, old: Option<&fs::Metadata>) -> io::Result<NamedTempFile> {
-    let prefix = start_of_part(place);
+fn create_temp_file(
+    dir: &Path,
+    place: &Path,
+    old: Option<&fs::Metadata>,
+) -> io::Result<NamedTempFile> {
+    let prefix = temp_prefix(place);
     let mut builder = Builder::new();
     builder.prefix(&prefix).suffix(TEMP_SUFFIX);
     #[cfg(unix)]
@@ -210,7 +214,7 @@ fn beside(dir: &Path, place: &Path, old: Option<&fs::Metadata>) -> io::Result<Na
     Ok(file)
 }
 
-fn sentence(path: &Path, e: &io::Error) -> String {
+fn write_error(path: &Path, e: &io::Error) -> String {
     // The error's own message goes on with the path of the temporary file, which means nothing to
     // the user.
     let cause = super::os_error(e);

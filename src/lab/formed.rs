@@ -34,7 +34,7 @@ impl ClusterCache {
             Some(which) => {
                 let cluster = self.find(&scenario.plan, which);
                 let mut run =
-                    cluster.get_or_init(|| Run::shared(&scenario.plan, which, level)).clone();
+                    cluster.get_or_init(|| Run::new_shared(&scenario.plan, which, level)).clone();
                 run.continue_as(seed);
                 run
             }

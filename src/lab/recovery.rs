@@ -8,7 +8,7 @@
 use std::collections::BTreeSet;
 
 use crate::base::{Dur, SimTime};
-use crate::check::{Run, Script, running};
+use crate::check::{Run, Script, running_nodes};
 use crate::explain::is_trouble;
 use crate::redis::ClusterShape as _;
 use crate::redis::bus::{Bus, time::Mstime};
@@ -165,11 +165,11 @@ fn is_ping_delayed(w: &World, host: HostId, sent_ms: u64, timeout_ms: u64) -> bo
 // ---- Cluster ------------------------------------------------------------------------------------
 
 fn cluster(w: &World) -> Recovery {
-    if running(w).next().is_none() {
+    if running_nodes(w).next().is_none() {
         return Recovery::Unsettled;
     }
     let voters: Vec<HostId> =
-        running(w).filter(|(_, bus)| bus.me().may_vote()).map(|(host, _)| host).collect();
+        running_nodes(w).filter(|(_, bus)| bus.me().may_vote()).map(|(host, _)| host).collect();
     let reaches_majority = |&(host, bus): &(HostId, &Bus)| {
         let timeout = Dur::ms(bus.conf.cluster_node_timeout);
         let answers_in_time =
@@ -177,7 +177,7 @@ fn cluster(w: &World) -> Recovery {
         voters.iter().filter(|&&voter| answers_in_time(voter)).count() as u32 > bus.size / 2
     };
     // A node that knows no master with slots is not part of a cluster.
-    let members = running(w).filter(|(_, bus)| bus.rows().any(|row| row.may_vote()));
+    let members = running_nodes(w).filter(|(_, bus)| bus.rows().any(|row| row.may_vote()));
     let (majority, minority): (Vec<_>, Vec<_>) = members.partition(reaches_majority);
     let Some(&(_, reference)) = majority.first().or(minority.first()) else {
         return Recovery::Complete;

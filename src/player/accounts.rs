@@ -170,7 +170,7 @@ impl Accounts {
     }
 
     fn page(&mut self, world: &World, book: &Book) {
-        let book = &book.closed(world);
+        let book = &book.closed_copy(world);
         let counts = ledger(world, book, None);
         if counts.lost != self.pages.last().map_or(0, |(_, before)| before.lost) {
             self.lost.push((world.now(), book.lost_writes(world)));

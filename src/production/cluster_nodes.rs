@@ -2,7 +2,7 @@
 
 use super::what_if::Layout;
 use crate::base::tr;
-use crate::explain::summary::some_names;
+use crate::explain::summary::abbreviated_names;
 use crate::scenario::draft::{Directives, Draft, Node, Remarks};
 use crate::slot::{SLOTS, SlotSet};
 
@@ -62,7 +62,7 @@ fn remarks(layout: &Layout, masters: &[usize], left_out: &[&str]) -> Remarks {
     let mut remarks = Remarks::default();
     let masters = || masters.iter().map(|&master| &layout.members[master]);
     if !left_out.is_empty() {
-        let nodes = some_names(left_out);
+        let nodes = abbreviated_names(left_out);
         remarks.leave_out(tr!(
             "Nodes that are failing or serve no slots: {nodes}.",
             "有故障或不负责任何槽的节点：{nodes}。"
@@ -70,7 +70,7 @@ fn remarks(layout: &Layout, masters: &[usize], left_out: &[&str]) -> Remarks {
     }
     let failing: Vec<&str> = masters().filter(|m| m.failing).map(|m| m.addr.as_str()).collect();
     if !failing.is_empty() {
-        let masters = some_names(&failing);
+        let masters = abbreviated_names(&failing);
         remarks.assume(tr!(
             "All masters work at the start, including {masters}.",
             "开始时所有主节点都正常，包括 {masters}。"

@@ -21,14 +21,14 @@ pub(crate) fn excerpt(line: &str, start: usize, length: usize) -> String {
     let mut from = 0;
     let mut head = "";
     if columns(&chars) >= LINE_WIDTH && columns(&chars[..start]) > LINE_WIDTH / 2 + ELLIPSIS.len() {
-        from = start - fitting(chars[..start].iter().rev(), LINE_WIDTH / 2);
+        from = start - count_fitting(chars[..start].iter().rev(), LINE_WIDTH / 2);
         head = ELLIPSIS;
     }
     let mut to = chars.len();
     let mut tail = "";
     // The last column is kept for a caret after the end of the line.
     if head.len() + columns(&chars[from..]) >= LINE_WIDTH {
-        to = from + fitting(chars[from..].iter(), LINE_WIDTH - head.len() - ELLIPSIS.len());
+        to = from + count_fitting(chars[from..].iter(), LINE_WIDTH - head.len() - ELLIPSIS.len());
         tail = ELLIPSIS;
     }
     let text: String = chars[from..to].iter().collect();
@@ -43,7 +43,7 @@ fn columns(chars: &[char]) -> usize {
 
 /// Returns how many of the characters fit in `room` columns. Invisible ones count as one column, so
 /// that a flood of them is cut too.
-fn fitting<'a>(chars: impl Iterator<Item = &'a char>, room: usize) -> usize {
+fn count_fitting<'a>(chars: impl Iterator<Item = &'a char>, room: usize) -> usize {
     let mut used = 0;
     let fits = |c: &&char| {
         used += c.width().unwrap_or(0).max(1);

@@ -224,7 +224,7 @@ impl Block {
                 // The lines of an entry hang, so that each entry is seen to begin.
                 let hanging = indent.repeat(2);
                 for line in printable(text).lines() {
-                    for part in wrap::hang(line, screen.width, indent, &hanging) {
+                    for part in wrap::wrap_hanging(line, screen.width, indent, &hanging) {
                         lines.push(screen.paint(*tone, &part));
                     }
                 }

@@ -88,7 +88,7 @@ pub(crate) fn notice(severity: Severity, message: &str, screen: Screen) -> Strin
         } else if line.is_empty() || line.starts_with(' ') {
             lines.push(line.to_string());
         } else {
-            lines.extend(wrap::hang(line, screen.width, INDENT, INDENT));
+            lines.extend(wrap::wrap_hanging(line, screen.width, INDENT, INDENT));
         }
         is_first = line.is_empty();
     }
@@ -97,7 +97,7 @@ pub(crate) fn notice(severity: Severity, message: &str, screen: Screen) -> Strin
 
 fn labelled(label: &str, tone: Tone, text: &str, screen: Screen) -> Vec<String> {
     let hanging = INDENT.repeat(if label.starts_with(INDENT) { 2 } else { 1 });
-    let mut lines = wrap::hang(text, screen.width, label, &hanging);
+    let mut lines = wrap::wrap_hanging(text, screen.width, label, &hanging);
     if let Some(first) = lines.first_mut() {
         *first = first.replacen(label, &screen.paint(tone, label), 1);
     }

@@ -67,7 +67,7 @@ pub(crate) struct Table {
 struct ColumnWidth {
     index: usize,
     room: usize,
-    least: usize,
+    min: usize,
 }
 
 impl Table {
@@ -93,7 +93,7 @@ impl Table {
         if self.rows.is_empty() {
             return lines;
         }
-        for mut part in self.parts(screen.width) {
+        for mut part in self.column_groups(screen.width) {
             shrink(&mut part, screen.width);
             if !lines.is_empty() {
                 lines.push(String::new());
@@ -109,12 +109,12 @@ impl Table {
     }
 
     /// Splits the columns into groups that can be fitted to `room`. Empty columns are left out.
-    fn parts(&self, room: usize) -> Vec<Vec<ColumnWidth>> {
+    fn column_groups(&self, room: usize) -> Vec<Vec<ColumnWidth>> {
         let all = (0..self.columns.len()).map(|index| self.measure(index));
         let mut parts: Vec<Vec<ColumnWidth>> = Vec::new();
         let mut part: Vec<ColumnWidth> = Vec::new();
         for fit in all.filter(|fit| fit.room > 0) {
-            let needed = total(part.iter().chain([&fit]).map(|fit| fit.least));
+            let needed = total_width(part.iter().chain([&fit]).map(|fit| fit.min));
             if needed > room && part.len() > 1 {
                 let first = part[0];
                 parts.push(std::mem::replace(&mut part, vec![first]));
@@ -135,7 +135,7 @@ impl Table {
         // A line of a title takes about two lines at most.
         let widest_word = title.lines().map(wrap::widest_word).max().unwrap_or(0);
         let least_for_title = widest_word.max(title_width.div_ceil(2));
-        ColumnWidth { index, room, least: least.max(least_for_title) }
+        ColumnWidth { index, room, min: least.max(least_for_title) }
     }
 
     fn row_lines(
@@ -146,7 +146,11 @@ impl Table {
         on: Screen,
     ) -> Vec<String> {
         let wrapped = |fit: &ColumnWidth| -> Vec<String> {
-            row[fit.index].text.split('\n').flat_map(|line| wrap::cell(line, fit.room)).collect()
+            row[fit.index]
+                .text
+                .split('\n')
+                .flat_map(|line| wrap::wrap_cell(line, fit.room))
+                .collect()
         };
         let mut cells: Vec<Vec<String>> = part.iter().map(wrapped).collect();
         let height = cells.iter().map(Vec::len).max().unwrap_or(0);
@@ -174,7 +178,7 @@ impl Table {
 }
 
 /// Returns the width of a table whose columns have these widths.
-fn total(columns: impl Iterator<Item = usize>) -> usize {
+fn total_width(columns: impl Iterator<Item = usize>) -> usize {
     let with_gaps: usize = columns.map(|room| room + GAP.len()).sum();
     (INDENT.len() + with_gaps).saturating_sub(GAP.len())
 }
@@ -182,11 +186,11 @@ fn total(columns: impl Iterator<Item = usize>) -> usize {
 /// Takes room from the columns that can spare the most, until the table fits.
 fn shrink(part: &mut [ColumnWidth], room: usize) {
     for fit in &mut *part {
-        fit.room = fit.room.min(room).max(fit.least);
+        fit.room = fit.room.min(room).max(fit.min);
     }
-    while total(part.iter().map(|fit| fit.room)) > room {
-        match part.iter_mut().max_by_key(|fit| fit.room - fit.least) {
-            Some(fit) if fit.room > fit.least => fit.room -= 1,
+    while total_width(part.iter().map(|fit| fit.room)) > room {
+        match part.iter_mut().max_by_key(|fit| fit.room - fit.min) {
+            Some(fit) if fit.room > fit.min => fit.room -= 1,
             _ => return,
         }
     }

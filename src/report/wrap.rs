@@ -25,13 +25,13 @@ pub(crate) fn wrap(text: &str, room: usize) -> Vec<String> {
 
 /// Wraps text, with `first` before its first line and `others` before the rest. A word that is
 /// longer than a line stays whole, because it is a path or a name that the reader may copy.
-pub(crate) fn hang(text: &str, room: usize, first: &str, others: &str) -> Vec<String> {
+pub(crate) fn wrap_hanging(text: &str, room: usize, first: &str, others: &str) -> Vec<String> {
     let options = options(room).initial_indent(first).subsequent_indent(others);
     lines(text, options.break_words(false))
 }
 
 /// Wraps the text of a table's cell. Its indentation applies to all of its lines.
-pub(super) fn cell(text: &str, room: usize) -> Vec<String> {
+pub(super) fn wrap_cell(text: &str, room: usize) -> Vec<String> {
     if width(text) <= room {
         return vec![text.into()];
     }
@@ -109,7 +109,10 @@ mod tests {
 
     #[test]
     fn keeps_paths_and_quantities_whole() {
-        assert_eq!(hang("see logs/node-1/redis.log", 12, "", ""), ["see", "logs/node-1/redis.log"]);
+        assert_eq!(
+            wrap_hanging("see logs/node-1/redis.log", 12, "", ""),
+            ["see", "logs/node-1/redis.log"]
+        );
         assert_eq!(wrap("after 19.4 s", 10), ["after", "19.4 s"]);
     }
 }

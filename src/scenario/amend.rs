@@ -39,10 +39,10 @@ pub fn amended(
     let (untrue, findings) = check::untrue(&scenario.plan, &scenario.script, scenario.seed);
     let Ok(tree) = DeTable::parse(text) else { return Ok(text.to_string()) };
     let tree = tree.get_ref();
-    let steps = list(tree.get("step"));
+    let steps = as_array(tree.get("step"));
     let mut edits = Vec::new();
     if let Some((from, mark)) = remarks.other_run {
-        let told = list(tree.get("lesson").and_then(|lesson| lesson.get_ref().get("say")));
+        let told = as_array(tree.get("lesson").and_then(|lesson| lesson.get_ref().get("say")));
         for told in
             steps.into_iter().chain(told).flat_map(|all| all.iter()).map(|told| told.get_ref())
         {
@@ -91,7 +91,7 @@ pub fn amended(
     Ok(out)
 }
 
-fn list<'a, 'b>(all: Option<&'a Spanned<DeValue<'b>>>) -> Option<&'a DeArray<'b>> {
+fn as_array<'a, 'b>(all: Option<&'a Spanned<DeValue<'b>>>) -> Option<&'a DeArray<'b>> {
     all.and_then(|all| all.get_ref().as_array())
 }
 
@@ -147,7 +147,7 @@ fn amend_step(
     let gone = table
         .iter()
         .filter(|(key, _)| is_replaced(key.get_ref()))
-        .flat_map(|(k, v)| lines(text, k.span(), v));
+        .flat_map(|(k, v)| lines_of_entry(text, k.span(), v));
     let mut old: Vec<_> =
         if in_braces { vec![whole_lines(text, &expect.span())] } else { gone.collect() };
     old.sort_by_key(|place| place.start);
@@ -165,7 +165,7 @@ fn amend_step(
     {
         let (key, value) = expectation(instead);
         if is_replaced(key) || !table.contains_key(key) {
-            add(&mut new, key, value);
+            add_expectation(&mut new, key, value);
         }
     }
     let stays = table.iter().any(|(key, _)| !is_replaced(key.get_ref())) || !new.is_empty();
@@ -188,7 +188,7 @@ fn amend_step(
 
 /// Adds an expectation. If `key` already holds a table of nodes, the new node is merged into it.
 /// Any other existing value wins.
-fn add(all: &mut Vec<(&'static str, String)>, key: &'static str, value: String) {
+fn add_expectation(all: &mut Vec<(&'static str, String)>, key: &'static str, value: String) {
     let Some((_, before)) = all.iter_mut().find(|(k, _)| *k == key) else {
         all.push((key, value));
         return;
@@ -204,10 +204,14 @@ fn add(all: &mut Vec<(&'static str, String)>, key: &'static str, value: String) 
 
 /// Returns the lines that a key and its value occupy. With dotted keys, a table's lines need not be
 /// contiguous.
-fn lines(text: &str, key: Range<usize>, value: &Spanned<DeValue<'_>>) -> Vec<Range<usize>> {
+fn lines_of_entry(
+    text: &str,
+    key: Range<usize>,
+    value: &Spanned<DeValue<'_>>,
+) -> Vec<Range<usize>> {
     match value.get_ref().as_table() {
         Some(table) if !text[value.span().start..].starts_with('{') => {
-            table.iter().flat_map(|(key, value)| lines(text, key.span(), value)).collect()
+            table.iter().flat_map(|(key, value)| lines_of_entry(text, key.span(), value)).collect()
         }
         _ => vec![whole_lines(text, &(key.start..value.span().end))],
     }

@@ -38,7 +38,7 @@ fn reference(id: &str) -> Value {
     json!({ "allOf": [{ "$ref": format!("#/definitions/{id}") }] })
 }
 
-fn closed(properties: Map<String, Value>) -> Value {
+fn closed_object(properties: Map<String, Value>) -> Value {
     json!({ "type": "object", "properties": properties, "additionalProperties": false })
 }
 
@@ -54,7 +54,7 @@ fn object(tables: &[&Table]) -> Value {
             }
         }
     }
-    let mut object = closed(properties);
+    let mut object = closed_object(properties);
     if !required.is_empty() {
         object["required"] = json!(required);
     }
@@ -70,7 +70,7 @@ fn object(tables: &[&Table]) -> Value {
 
 fn property(table: &Table, key: &Key) -> Value {
     let mut property = known_values(table, key).unwrap_or_else(|| of_shape(&key.shape));
-    let mut description = format!("{}\n\nValue: {}.", without_links(key.doc), key.takes);
+    let mut description = format!("{}\n\nValue: {}.", without_links(key.doc), key.value_type);
     if !key.default.is_empty() && key.default != REQUIRED {
         description += &format!(" Default: {}.", key.default);
     }
@@ -99,11 +99,11 @@ fn of_shape(shape: &Shape) -> Value {
 fn known_values(table: &Table, key: &Key) -> Option<Value> {
     Some(match (table.name, key.name.as_str()) {
         (_, name @ ("config" | "rules")) => reference(name),
-        (_, "what") => described(HAPPENINGS.iter().map(|event| (event.name, event.doc))),
+        (_, "what") => described_enum(HAPPENINGS.iter().map(|event| (event.name, event.doc))),
         // Patch releases are valid too.
-        (_, "version") => suggested(Version::ALL.map(Version::name), &key.shape),
+        (_, "version") => suggested_enum(Version::ALL.map(Version::name), &key.shape),
         ("top", "breaks") => {
-            let items = described(INVARIANTS.iter().map(|rule| (rule.name, rule.doc)));
+            let items = described_enum(INVARIANTS.iter().map(|rule| (rule.name, rule.doc)));
             json!({ "type": "array", "items": items })
         }
         ("[network]", "preset") => json!({ "enum": NetModel::PRESETS.map(|model| model.preset) }),
@@ -115,20 +115,20 @@ fn known_values(table: &Table, key: &Key) -> Option<Value> {
                     all.push((name, preset.doc().1));
                 }
             }
-            described(all.into_iter())
+            described_enum(all.into_iter())
         }
         _ => return None,
     })
 }
 
 /// Allows these words. Taplo shows their descriptions.
-fn described<'a>(words: impl Iterator<Item = (&'a str, &'a str)>) -> Value {
+fn described_enum<'a>(words: impl Iterator<Item = (&'a str, &'a str)>) -> Value {
     let (words, docs): (Vec<&str>, Vec<&str>) = words.unzip();
     json!({ "enum": words, "x-taplo": { "docs": { "enumValues": docs } } })
 }
 
 /// Offers these words, and allows any value of the shape.
-fn suggested(words: impl serde::Serialize, shape: &Shape) -> Value {
+fn suggested_enum(words: impl serde::Serialize, shape: &Shape) -> Value {
     json!({ "anyOf": [{ "enum": words }, of_shape(shape)] })
 }
 
@@ -136,8 +136,8 @@ fn directives() -> Value {
     let mut properties = Map::new();
     for (name, directive) in params::all_names() {
         let mut property = match directive.kind {
-            Kind::YesNo => suggested(["yes", "no"], &Shape::SETTING),
-            Kind::Choice { names, .. } => suggested(names, &Shape::SETTING),
+            Kind::YesNo => suggested_enum(["yes", "no"], &Shape::SETTING),
+            Kind::Choice { names, .. } => suggested_enum(names, &Shape::SETTING),
             _ => of_shape(&Shape::SETTING),
         };
         let Directive { doc, default, .. } = directive;
@@ -155,7 +155,7 @@ fn directives() -> Value {
             json!(format!("The arguments of `{name}`, with one line of text for each use."));
         properties.insert(name.into(), property);
     }
-    closed(properties)
+    closed_object(properties)
 }
 
 fn rules() -> Value {
@@ -166,7 +166,7 @@ fn rules() -> Value {
             json!(format!("{}\n\nValue: {}.", rule.doc, rule.allowed_values()));
         properties.insert(rule.key.into(), property);
     }
-    closed(properties)
+    closed_object(properties)
 }
 
 /// Reduces the Markdown links in a text to their words, because they lead to pages of the book.

@@ -175,12 +175,12 @@ pub fn count() -> usize {
 
 /// Returns the built-in scenarios in menu order, each with a name that [`find`] accepts.
 pub fn scenarios() -> Vec<(String, Scenario)> {
-    below("")
+    scenarios_below("")
 }
 
 /// Returns the lessons in order, with their names.
 pub fn lessons() -> Vec<(String, Scenario)> {
-    let mut found = below("lessons/");
+    let mut found = scenarios_below("lessons/");
     for (name, _) in &mut found {
         name.drain(.."lessons/".len());
     }
@@ -189,7 +189,7 @@ pub fn lessons() -> Vec<(String, Scenario)> {
 }
 
 /// Returns the scenarios in a folder.
-fn below(folder: &str) -> Vec<(String, Scenario)> {
+fn scenarios_below(folder: &str) -> Vec<(String, Scenario)> {
     let all = paths().filter(|path| inside(path).starts_with(folder));
     all.filter_map(|path| Some((inside(&path).to_string(), super::load(Path::new(&path)).ok()?)))
         .collect()

@@ -156,7 +156,7 @@ impl<'a> Lookalikes<'a> {
         match value.get_ref() {
             DeValue::Table(entries) => {
                 for (name, inner) in entries {
-                    self.name(name.get_ref(), name.span());
+                    self.check_name(name.get_ref(), name.span());
                     path.push(name.get_ref());
                     self.visit(path, inner);
                     path.pop();
@@ -168,45 +168,45 @@ impl<'a> Lookalikes<'a> {
                 }
             }
             DeValue::String(text) => match path[..] {
-                [.., "command", "run"] => self.command(text, value.span()),
-                [.., "redis-cli", "run"] => self.arguments(text, value.span()),
-                [.., "key", "name"] => self.data(text, value.span()),
+                [.., "command", "run"] => self.check_command(text, value.span()),
+                [.., "redis-cli", "run"] => self.check_arguments(text, value.span()),
+                [.., "key", "name"] => self.check_data(text, value.span()),
                 [.., "picture", "keys"] => {}
                 [.., key] if is_in(PROSE_KEYS, key) => {}
-                [.., key] if is_in(NAME_KEYS, key) => self.chosen(text, value.span()),
-                [.., key] if is_verbatim(key) => self.data(text, value.span()),
-                _ => self.name(text, value.span()),
+                [.., key] if is_in(NAME_KEYS, key) => self.check_chosen_name(text, value.span()),
+                [.., key] if is_verbatim(key) => self.check_data(text, value.span()),
+                _ => self.check_name(text, value.span()),
             },
             _ => {}
         }
     }
 
     /// Checks a name with a fixed spelling, or a reference to a place, such as `host:db1`.
-    fn name(&mut self, name: &str, span: Range<usize>) {
+    fn check_name(&mut self, name: &str, span: Range<usize>) {
         if let Some(("host" | "rack" | "zone", place)) = name.split_once(':') {
-            self.chosen(place, span);
-        } else if let Some(found) = self.stray(name, &span) {
+            self.check_chosen_name(place, span);
+        } else if let Some(found) = self.find_stray(name, &span) {
             self.problems.push(unexpected(span, found));
         }
     }
 
-    fn chosen(&mut self, name: &str, span: Range<usize>) {
+    fn check_chosen_name(&mut self, name: &str, span: Range<usize>) {
         let normalized = lookalike::normalized(name);
         self.spellings.entry(normalized.clone()).or_default().insert(name.into());
-        if let Some(found) = self.stray(name, &span) {
+        if let Some(found) = self.find_stray(name, &span) {
             self.unusual.push((normalized, span, found));
         }
     }
 
-    fn stray(&self, name: &str, span: &Range<usize>) -> Option<Lookalike> {
+    fn find_stray(&self, name: &str, span: &Range<usize>) -> Option<Lookalike> {
         // A character that is written as an escape, such as `\u00a0`, is meant.
         let is_typed = |l: &Lookalike| self.text[span.clone()].contains(l.found);
         lookalike::strays_in_name(name).map(|(_, found)| found).find(is_typed)
     }
 
-    fn data(&mut self, text: &str, span: Range<usize>) {
+    fn check_data(&mut self, text: &str, span: Range<usize>) {
         if let Some(found) = lookalike::first(text) {
-            self.keep(span.start, || kept(found));
+            self.keep(span.start, || kept_note(found));
         }
     }
 
@@ -216,28 +216,28 @@ impl<'a> Lookalikes<'a> {
         }
     }
 
-    fn command(&mut self, line: &str, span: Range<usize>) {
+    fn check_command(&mut self, line: &str, span: Range<usize>) {
         let command = line.split_ascii_whitespace().next().unwrap_or_default();
         if is_in(ADMIN_COMMANDS, command) {
-            self.arguments(line, span);
+            self.check_arguments(line, span);
         } else {
-            self.name(command, span.clone());
-            self.data(line, span);
+            self.check_name(command, span.clone());
+            self.check_data(line, span);
         }
     }
 
     /// Checks the words of an administrative command or of redis-cli.
-    fn arguments(&mut self, line: &str, span: Range<usize>) {
+    fn check_arguments(&mut self, line: &str, span: Range<usize>) {
         let words: Vec<&str> = line.split_ascii_whitespace().collect();
         let mut is_data = false;
         for (position, word) in words.iter().enumerate() {
             let is_master = position == 2 && words[0].eq_ignore_ascii_case("sentinel");
             if is_data {
-                self.data(word, span.clone());
+                self.check_data(word, span.clone());
             } else if is_master {
-                self.chosen(word, span.clone());
+                self.check_chosen_name(word, span.clone());
             } else {
-                self.name(word, span.clone());
+                self.check_name(word, span.clone());
             }
             is_data |= takes_free_text(word) || is_in(BEFORE_DATA, word);
         }
@@ -246,7 +246,7 @@ impl<'a> Lookalikes<'a> {
 }
 
 /// Returns the note about a lookalike in a key, value, password or path.
-pub(super) fn kept(found: Lookalike) -> String {
+pub(super) fn kept_note(found: Lookalike) -> String {
     tr!(
         "{found} is kept, because Redis takes this text byte for byte",
         "{found}会原样保留，因为 Redis 逐字节使用这段文本"

@@ -61,13 +61,13 @@ pub(super) fn scenario(
         dir: dir.to_path_buf(),
         text: text.clone(),
         sources: vec![(shown.to_string(), text)],
-        lenient: !read.cut.is_empty(),
-        names_unsure: read.cut.iter().any(|top| NAMING_TABLES.contains(&top.as_str())),
+        has_skipped_parts: !read.invalid_keys.is_empty(),
+        may_lack_names: read.invalid_keys.iter().any(|top| NAMING_TABLES.contains(&top.as_str())),
         problems: read.problems,
         notes: read.note.iter().map(|note| format!("{shown}:{note}")).collect(),
         ..Lower::default()
     };
-    let made = if read.usable { lower.file(name, &read.file) } else { None };
+    let made = if read.is_usable { lower.file(name, &read.file) } else { None };
     let Lower { mut problems, sources, staging, .. } = lower;
     if let Some(scenario) = made
         && problems.is_empty()
@@ -98,27 +98,27 @@ struct Lower {
     sources: Vec<(String, Arc<str>)>,
     problems: Vec<Problem>,
     notes: Vec<String>,
-    asked: Vec<strange::VersionedDirective>,
+    versioned_directives: Vec<strange::VersionedDirective>,
     /// The directives of `config` tables that have no effect.
     ignored: Vec<Unmodelled>,
     /// Number of configuration files read for nodes.
-    files: usize,
+    conf_files_read: usize,
     /// Whether invalid parts of the file were skipped. If so, missing keys are not reported,
     /// because they may be in those parts.
-    lenient: bool,
+    has_skipped_parts: bool,
     /// Whether the invalid parts of the file that were skipped might have defined node or client
     /// names.
-    names_unsure: bool,
+    may_lack_names: bool,
     nodes: Vec<NodeSpec>,
     /// Nodes whose configuration file could not be read. Checks that depend on it are skipped.
-    unread: Vec<String>,
+    unreadable_nodes: Vec<String>,
     clients: Vec<ClientPlan>,
     /// The slots and masters of a cluster's nodes when it is formed.
     layout: Vec<NodeLayout>,
     /// The nodes to which a step gives another address.
-    moving: Vec<String>,
+    moving_nodes: Vec<String>,
     /// Whether cluster mode is disabled on the nodes.
-    standalone: bool,
+    is_standalone: bool,
     /// The rules of the deployment's version.
     rules: Arc<Rules>,
     steps: Vec<Step>,
@@ -141,7 +141,7 @@ impl Lower {
                     "a deployment is either a cluster or a master with replicas: remove one",
                     "一个部署要么是集群，要么是主从复制，请删除其中一个"
                 );
-                self.wrong(
+                self.report(
                     r.span(),
                     tr!(
                         "the scenario has both [cluster] and [replication]",
@@ -154,7 +154,7 @@ impl Lower {
             (None, Some(r)) => self.replication(r.get_ref(), &nodes),
             (Some(c), None) => self.deployment(c, &nodes),
             (None, None) => {
-                self.missing(
+                self.report_missing(
                     0..0,
                     tr!(
                         "the scenario has no [cluster] or [replication] table",
@@ -173,9 +173,9 @@ impl Lower {
             None => formation,
         };
         self.note_versions();
-        self.note_strange_directives();
+        self.note_unsupported_directives();
         let network = self.network(&file.network);
-        self.note_names(&network);
+        self.note_lost_names(&network);
         self.clients(&file.client);
         self.reject_twins();
         for slow in &file.network.slow {
@@ -192,12 +192,12 @@ impl Lower {
         self.check_size(end, first_client.or(file.step.first().map(Spanned::span)).unwrap_or(0..0));
         let seed = file.seed.as_ref().map_or(1, |s| *s.get_ref());
         if let Some(seed) = file.seed.as_ref().filter(|s| *s.get_ref() < 0) {
-            self.wrong(seed.span(), tr!("`seed` must not be negative", "`seed` 不能是负数"), "");
+            self.report(seed.span(), tr!("`seed` must not be negative", "`seed` 不能是负数"), "");
         }
         let model = self.number(&file.model, 1..=u32::MAX.into(), "model");
         // The upper limit is the end of the year 9999.
         let unix = self.number(&file.unix_time, 0..=253_402_300_799, "unix-time");
-        let breaks = self.breaks(&file.breaks);
+        let breaks = self.expected_violations(&file.breaks);
         let oracle = file.oracle.as_ref().and_then(|o| self.oracle(o));
         let formations =
             cluster.as_ref().and_then(|c| self.number(&c.formations, 0..=64, "formations"));
@@ -243,22 +243,22 @@ impl Lower {
             notes: std::mem::take(&mut self.notes),
             oracle,
         };
-        scenario.notes.extend(scenario.warning(Lang::current()));
+        scenario.notes.extend(scenario.model_warning(Lang::current()));
         Some(scenario)
     }
 
     fn title(&mut self, file: &schema::File, lesson: Option<&Lesson>) -> String {
         match (&file.title, lesson) {
             (None, Some(lesson)) => return self.with_translation(&lesson.title),
-            (Some(t), None) => return self.told(t, "title"),
+            (Some(t), None) => return self.translatable(t, "title"),
             (Some(t), Some(_)) => {
                 let help = tr!(
                     "remove this one: a lesson has its title in [lesson]",
                     "请删除这一个，课程的标题写在 [lesson] 中"
                 );
-                self.wrong(t.span(), tr!("there are two titles", "标题有两个"), help);
+                self.report(t.span(), tr!("there are two titles", "标题有两个"), help);
             }
-            (None, None) => self.missing(
+            (None, None) => self.report_missing(
                 0..0,
                 tr!("the scenario has no title", "场景没有标题"),
                 tr!("start the file with `title = \"...\"`", "请在文件开头写上 `title = \"...\"`"),
@@ -275,7 +275,7 @@ impl Lower {
             return last.map_or(DEFAULT_LENGTH, |last| last + DEFAULT_TAIL);
         };
         if let Some(last) = last.filter(|&last| end.get_ref().0 < last) {
-            self.wrong(
+            self.report(
                 end.span(),
                 tr!("the run ends before its last step", "运行在最后一个步骤之前就结束了"),
                 tr!("set `end` to {last} or later", "请把 `end` 设为 {last} 或更晚"),
@@ -285,11 +285,11 @@ impl Lower {
     }
 
     /// Looks up the invariants that the run is expected to violate.
-    fn breaks(&mut self, names: &[Spanned<String>]) -> Vec<&'static Invariant> {
+    fn expected_violations(&mut self, names: &[Spanned<String>]) -> Vec<&'static Invariant> {
         let must = INVARIANTS.iter().filter(|i| i.kind != Kind::Sometimes).map(|i| (i.name, i));
         names
             .iter()
-            .filter_map(|name| self.pick(name, localized("invariant", "不变量"), must.clone()))
+            .filter_map(|name| self.look_up(name, localized("invariant", "不变量"), must.clone()))
             .collect()
     }
 
@@ -297,15 +297,15 @@ impl Lower {
         const NAMES: &str = "S1, S2, S3, S4, S5, S6, S7, S8, S9, S10, S11, T1, T2, T3, T4, T5, \
                              T6, T7, T8, T9, T10, R1handshake, R1lag, R1cut, R1full";
         let oracle = table.get_ref();
-        let name = self.need(&oracle.scenario, table.span(), "scenario = \"S1\"")?;
-        self.pick(name, localized("recorded scenario", "录制场景"), NAMES.split(", ").zip(0..))?;
+        let name = self.require(&oracle.scenario, table.span(), "scenario = \"S1\"")?;
+        self.look_up(name, localized("recorded scenario", "录制场景"), NAMES.split(", ").zip(0..))?;
         Some(Oracle { scenario: name.get_ref().clone(), variants: oracle.variants.clone() })
     }
 
     // ---- errors ---------------------------------------------------------------------------------
 
     /// Reports an error. `help` suggests how to fix it, and may be empty.
-    fn wrong(&mut self, span: Range<usize>, message: impl Into<String>, help: impl Into<String>) {
+    fn report(&mut self, span: Range<usize>, message: impl Into<String>, help: impl Into<String>) {
         if self.problems.len() < MAX_PROBLEMS {
             let help = Some(help.into()).filter(|help| !help.is_empty());
             self.problems.push(Problem::new(span, &message.into(), help));
@@ -319,42 +319,47 @@ impl Lower {
         message: impl Into<String>,
         help: impl Into<String>,
     ) -> Option<T> {
-        self.wrong(span, message, help);
+        self.report(span, message, help);
         None
     }
 
     /// Reports a missing key, unless it may be in a part of the file that was skipped.
-    fn missing(&mut self, span: Range<usize>, message: impl Into<String>, help: impl Into<String>) {
-        if !self.lenient {
-            self.wrong(span, message, help);
+    fn report_missing(
+        &mut self,
+        span: Range<usize>,
+        message: impl Into<String>,
+        help: impl Into<String>,
+    ) {
+        if !self.has_skipped_parts {
+            self.report(span, message, help);
         }
     }
 
     /// Reports that the table at `place` lacks a key. `example` has the form `key = value`.
-    fn missing_key(&mut self, place: Range<usize>, example: &str) {
+    fn report_missing_key(&mut self, place: Range<usize>, example: &str) {
         let key = example.split([' ', '.']).next().unwrap_or_default();
         let help = tr!("add it, for example `{example}`", "请补上，例如 `{example}`");
-        self.missing(place, tr!("missing key `{key}`", "缺少键 `{key}`"), help);
+        self.report_missing(place, tr!("missing key `{key}`", "缺少键 `{key}`"), help);
     }
 
-    /// Returns the value of a required key, or reports it like [`Lower::missing_key`].
-    fn need<'a, T>(
+    /// Returns the value of a required key, or reports it like [`Lower::report_missing_key`].
+    fn require<'a, T>(
         &mut self,
         value: &'a Option<T>,
         place: Range<usize>,
         example: &str,
     ) -> Option<&'a T> {
         if value.is_none() {
-            self.missing_key(place, example);
+            self.report_missing_key(place, example);
         }
         value.as_ref()
     }
 
     /// Reports a key that cannot be used together with the key `other`.
-    fn conflict(&mut self, span: Range<usize>, key: &str, other: &str) {
+    fn report_conflict(&mut self, span: Range<usize>, key: &str, other: &str) {
         let message =
             tr!("`{key}` cannot be used with `{other}`", "`{key}` 不能与 `{other}` 同时使用");
-        self.wrong(span, message, tr!("remove one of them", "请删除其中一个"));
+        self.report(span, message, tr!("remove one of them", "请删除其中一个"));
     }
 
     /// Returns the value of an optional integer key. Reports an error if it is outside `range`.
@@ -385,16 +390,16 @@ impl Lower {
                 "`{key}` must have {least} to {most} entries, not {count}",
                 "`{key}` 必须有 {least} 到 {most} 项，实际有 {count} 项"
             );
-            self.missing(place, message, "");
+            self.report_missing(place, message, "");
         }
     }
 
     // ---- names ----------------------------------------------------------------------------------
 
     /// Reports an unknown name, unless its definition may have been skipped.
-    fn unknown_name(&mut self, name: &Spanned<String>, what: Localized, known: &[String]) {
+    fn report_unknown_name(&mut self, name: &Spanned<String>, what: Localized, known: &[String]) {
         const MAX_LISTED: usize = 12;
-        if self.names_unsure {
+        if self.may_lack_names {
             return;
         }
         let mut known: Vec<&str> = known.iter().map(String::as_str).collect();
@@ -405,11 +410,11 @@ impl Lower {
             let near = near.filter(|near| known[left_out.clone()].contains(near));
             known.splice(left_out, near.into_iter().chain(["..."]));
         }
-        self.wrong(name.span(), unknown(what, name.get_ref(), &known), "");
+        self.report(name.span(), unknown(what, name.get_ref(), &known), "");
     }
 
     /// Looks up a word in a table, or reports that it is unknown.
-    fn pick<'a, T>(
+    fn look_up<'a, T>(
         &mut self,
         word: &Spanned<String>,
         what: Localized,
@@ -418,7 +423,7 @@ impl Lower {
         let (known, values): (Vec<&str>, Vec<T>) = table.into_iter().unzip();
         let found = known.iter().position(|name| name == word.get_ref());
         if found.is_none() {
-            self.wrong(word.span(), unknown(what, word.get_ref(), &known), "");
+            self.report(word.span(), unknown(what, word.get_ref(), &known), "");
         }
         values.into_iter().nth(found?)
     }
@@ -437,7 +442,7 @@ impl Lower {
     fn node_index(&mut self, name: &Spanned<String>) -> Option<usize> {
         let found = self.nodes.iter().position(|n| n.name == *name.get_ref());
         if found.is_none() {
-            self.unknown_name(name, NODE, &self.node_names());
+            self.report_unknown_name(name, NODE, &self.node_names());
         }
         found
     }
@@ -458,7 +463,7 @@ impl Lower {
     ) -> Option<String> {
         match words.map(|w| w.0.as_slice()) {
             None | Some([]) => {
-                self.missing_key(place.clone(), NODE_EXAMPLE);
+                self.report_missing_key(place.clone(), NODE_EXAMPLE);
                 None
             }
             Some([one]) => Some(self.node(one)),
@@ -472,22 +477,22 @@ impl Lower {
 
     /// Expands names, `n1..n9`, `all`, `host:h1`, `rack:r1` and `zone:a` to nodes and, if
     /// `with_clients` is set, clients. The result is deduplicated and in deployment order.
-    fn group(&mut self, words: &Words, with_clients: bool) -> Vec<String> {
+    fn expand_group(&mut self, words: &Words, with_clients: bool) -> Vec<String> {
         if words.0.is_empty() {
-            self.wrong(
+            self.report(
                 0..0,
                 tr!("a list of nodes is empty", "有一个节点列表是空的"),
                 tr!("name at least one node, or remove the key", "请至少写一个节点，或删除这个键"),
             );
         }
         let picked: Vec<String> =
-            words.0.iter().flat_map(|word| self.members(word, with_clients)).collect();
+            words.0.iter().flat_map(|word| self.expand_name(word, with_clients)).collect();
         let mut known = self.names();
         known.retain(|name| picked.contains(name));
         known
     }
 
-    fn members(&mut self, word: &Spanned<String>, with_clients: bool) -> Vec<String> {
+    fn expand_name(&mut self, word: &Spanned<String>, with_clients: bool) -> Vec<String> {
         let text = word.get_ref().as_str();
         if text == "all" {
             return self.node_names();
@@ -518,7 +523,7 @@ impl Lower {
                     "rack" => localized("rack", "机架"),
                     _ => localized("zone", "可用区"),
                 };
-                self.unknown_name(word, what, &known);
+                self.report_unknown_name(word, what, &known);
             }
             return found;
         }
@@ -533,7 +538,7 @@ impl Lower {
         let (known, what) =
             if with_clients { (self.names(), NODE_OR_CLIENT) } else { (self.node_names(), NODE) };
         if !known.iter().any(|k| k == text) {
-            self.unknown_name(word, what, &known);
+            self.report_unknown_name(word, what, &known);
             return Vec::new();
         }
         vec![text.to_string()]

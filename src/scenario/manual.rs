@@ -42,7 +42,7 @@ impl Page {
                 let name = key.name.as_str();
                 let default = if defaults { format!(" {} |", key.default) } else { String::new() };
                 let doc = self.linked(key.doc);
-                out.push_str(&format!("| `{name}` | {} |{default} {doc} |\n", key.takes));
+                out.push_str(&format!("| `{name}` | {} |{default} {doc} |\n", key.value_type));
             }
         }
         out

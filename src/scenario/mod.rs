@@ -155,13 +155,13 @@ impl Scenario {
     pub(crate) fn opening_note(&self, lang: Lang) -> Option<String> {
         let ignored: Vec<&str> = self.ignored_directives().collect();
         if ignored.is_empty() || self.lesson.is_some() {
-            return self.warning(lang);
+            return self.model_warning(lang);
         }
-        self.warning(lang).or(Some(ignored.join(localized("; ", "；").get(lang))))
+        self.model_warning(lang).or(Some(ignored.join(localized("; ", "；").get(lang))))
     }
 
     /// Returns a warning if the run was saved with a different version of the simulation model.
-    pub(crate) fn warning(&self, lang: Lang) -> Option<String> {
+    pub(crate) fn model_warning(&self, lang: Lang) -> Option<String> {
         let text = localized(
             "Slotscope's model differs from when this run was saved (now {0}, then {1}), so the \
              same seed may give a different run",
@@ -265,7 +265,7 @@ fn read_source(path: &Path) -> Result<(Source, Vec<String>), Box<Diagnostics>> {
     let dir = path.parent().unwrap_or(Path::new("")).to_path_buf();
     let name = path.file_stem().map_or("scenario".into(), |s| s.to_string_lossy().into_owned());
     let (text, note) = read::without_paste(text);
-    let notes = encoding.map(|e| read_as(&shown, e)).into_iter();
+    let notes = encoding.map(|e| encoding_note(&shown, e)).into_iter();
     let notes = notes.chain(note.map(|note| format!("{shown}: {note}"))).collect();
     Ok((Source { name, shown, text, dir }, notes))
 }
@@ -283,7 +283,7 @@ fn nearest_file(path: &Path) -> Option<String> {
 }
 
 /// Returns a note saying that a file was decoded as `encoding` rather than UTF-8.
-fn read_as(shown: &str, encoding: &str) -> String {
+fn encoding_note(shown: &str, encoding: &str) -> String {
     tr!(
         "{shown}: read as {encoding}; if its words look wrong, save it as UTF-8",
         "{shown}: 已按 {encoding} 编码读取；如果出现乱码，请另存为 UTF-8"

@@ -39,10 +39,10 @@ pub(super) struct ParsedFile {
     pub problems: Vec<Problem>,
     /// Top-level keys that contain errors, such as `cluster` or `step`. Their invalid parts were
     /// skipped.
-    pub cut: Vec<String>,
+    pub invalid_keys: Vec<String>,
     /// Whether the result is worth validating further. False after a TOML syntax error, or if there
     /// are already too many errors.
-    pub usable: bool,
+    pub is_usable: bool,
     /// A note that begins with its line number.
     pub note: Option<String>,
 }
@@ -72,7 +72,7 @@ pub(super) fn without_paste(text: String) -> (String, Option<String>) {
 pub(super) fn read(path: &str, text: &str) -> ParsedFile {
     let (tree, errors) = DeTable::parse_recoverable(text);
     if !errors.is_empty() {
-        if let Some(problem) = syntax::other_kind(path, text) {
+        if let Some(problem) = syntax::wrong_kind_of_file(path, text) {
             return ParsedFile { problems: vec![problem], ..ParsedFile::default() };
         }
         let mut problems = syntax::problems(text, &errors);
@@ -91,8 +91,8 @@ pub(super) fn read(path: &str, text: &str) -> ParsedFile {
     ParsedFile {
         file: file.unwrap_or_default(),
         problems: reader.problems,
-        cut: reader.cut,
-        usable,
+        invalid_keys: reader.invalid_keys,
+        is_usable: usable,
         note,
     }
 }
@@ -119,42 +119,42 @@ fn mismatch(value: &Value<'_>, wanted: impl Display) -> String {
 #[derive(Default)]
 pub(super) struct Reader {
     problems: Vec<Problem>,
-    cut: Vec<String>,
+    invalid_keys: Vec<String>,
     /// The key path to the current value, outermost key first.
     path: Vec<String>,
 }
 
 impl Reader {
-    pub fn wrong(&mut self, span: Range<usize>, message: impl Into<String>, help: Option<String>) {
+    pub fn report(&mut self, span: Range<usize>, message: impl Into<String>, help: Option<String>) {
         if self.problems.len() < MAX_PROBLEMS {
             self.problems.push(Problem::new(span, &message.into(), help));
-            self.cut.extend(self.path.first().cloned());
+            self.invalid_keys.extend(self.path.first().cloned());
         }
     }
 
     /// Reports a value of the wrong type.
-    pub fn unwanted<T>(&mut self, value: &Value<'_>, wanted: impl Display) -> Option<T> {
-        self.wrong(value.span(), mismatch(value, wanted), None);
+    pub fn report_wrong_type<T>(&mut self, value: &Value<'_>, wanted: impl Display) -> Option<T> {
+        self.report(value.span(), mismatch(value, wanted), None);
         None
     }
 
     /// Reports an unknown key, and suggests a similar one or lists all allowed keys.
-    pub fn unknown_key(&mut self, key: &Spanned<impl AsRef<str>>, known: &[&str]) {
+    pub fn report_unknown_key(&mut self, key: &Spanned<impl AsRef<str>>, known: &[&str]) {
         let name = key.get_ref().as_ref();
         let message = tr!("unknown key `{name}`", "未知的键 `{name}`");
-        self.wrong(key.span(), message, Some(suggestion(name, known)));
+        self.report(key.span(), message, Some(suggestion(name, known)));
     }
 
     /// Returns the index of the value in the list of allowed words.
     pub fn word(&mut self, value: &Value<'_>, known: &[&str]) -> Option<usize> {
         let DeValue::String(word) = value.get_ref() else {
-            self.wrong(value.span(), mismatch(value, STRING), Some(choices(known)));
+            self.report(value.span(), mismatch(value, STRING), Some(choices(known)));
             return None;
         };
         let found = known.iter().position(|k| k == word);
         if found.is_none() {
             let message = tr!("unknown value `{word}`", "未知的值 `{word}`");
-            self.wrong(value.span(), message, Some(suggestion(word, known)));
+            self.report(value.span(), message, Some(suggestion(word, known)));
         }
         found
     }
@@ -165,7 +165,9 @@ impl Reader {
         value: &Value<'_>,
         each: &mut dyn FnMut(&Spanned<String>, &Value<'_>, &mut Reader),
     ) -> Option<()> {
-        let DeValue::Table(table) = value.get_ref() else { return self.unwanted(value, TABLE) };
+        let DeValue::Table(table) = value.get_ref() else {
+            return self.report_wrong_type(value, TABLE);
+        };
         for (key, value) in table {
             // The file will be rejected anyway, so skip the rest, which may be long.
             if self.problems.len() >= MAX_PROBLEMS {
@@ -191,12 +193,12 @@ impl Reader {
             .position(|name| name == key.get_ref())
         {
             Some(number) => each(number, value, r),
-            None => r.unknown_key(key, &known),
+            None => r.report_unknown_key(key, &known),
         })
     }
 
     /// Checks that a table has exactly one entry.
-    pub fn only(&mut self, value: &Value<'_>) -> Option<()> {
+    pub fn require_one_entry(&mut self, value: &Value<'_>) -> Option<()> {
         let entries = value.get_ref().as_table().map_or(1, |table| table.len());
         if entries != 1 {
             let help =
@@ -205,7 +207,7 @@ impl Reader {
                 "expected exactly one entry, found {entries}",
                 "这里只能有一项，实际有 {entries} 项"
             );
-            self.wrong(value.span(), message, Some(help));
+            self.report(value.span(), message, Some(help));
         }
         (entries == 1).then_some(())
     }
@@ -235,7 +237,7 @@ impl<T: FromValue> FromValue for Vec<T> {
             let name = reader.path.join(".");
             let help =
                 tr!("write `[[{name}]]` with two brackets", "请写成 `[[{name}]]`，用两层方括号");
-            reader.wrong(
+            reader.report(
                 value.span(),
                 mismatch(value, LIST),
                 value.get_ref().is_table().then_some(help),
@@ -250,7 +252,11 @@ impl FromValue for String {
     const SHAPE: Shape = Shape::Text;
 
     fn from_value(value: &Value<'_>, reader: &mut Reader) -> Option<Self> {
-        value.get_ref().as_str().map(str::to_string).or_else(|| reader.unwanted(value, STRING))
+        value
+            .get_ref()
+            .as_str()
+            .map(str::to_string)
+            .or_else(|| reader.report_wrong_type(value, STRING))
     }
 }
 
@@ -259,7 +265,10 @@ impl FromValue for bool {
 
     fn from_value(value: &Value<'_>, reader: &mut Reader) -> Option<Self> {
         value.get_ref().as_bool().or_else(|| {
-            reader.unwanted(value, localized("`true` or `false`", "布尔值 `true` 或 `false`"))
+            reader.report_wrong_type(
+                value,
+                localized("`true` or `false`", "布尔值 `true` 或 `false`"),
+            )
         })
     }
 }
@@ -269,11 +278,11 @@ impl FromValue for i64 {
 
     fn from_value(value: &Value<'_>, reader: &mut Reader) -> Option<Self> {
         let DeValue::Integer(n) = value.get_ref() else {
-            return reader.unwanted(value, localized("a whole number", "整数"));
+            return reader.report_wrong_type(value, localized("a whole number", "整数"));
         };
         let number = i64::from_str_radix(n.as_str(), n.radix()).ok();
         if number.is_none() {
-            reader.wrong(value.span(), tr!("the number is too large", "数字太大"), None);
+            reader.report(value.span(), tr!("the number is too large", "数字太大"), None);
         }
         number
     }
@@ -295,7 +304,7 @@ mod tests {
         let mut seen = 0;
         reader.entries(&tree, &mut |key, _, reader| {
             seen += 1;
-            reader.wrong(key.span(), "unknown", None);
+            reader.report(key.span(), "unknown", None);
         });
         assert_eq!((seen, reader.problems.len()), (MAX_PROBLEMS, MAX_PROBLEMS));
     }

@@ -7,7 +7,7 @@ use crate::report::reported_by;
 use crate::text::paste::{Kind, kind};
 
 /// If the text is another kind of file, returns one error that says what it is and what reads it.
-pub(super) fn other_kind(path: &str, text: &str) -> Option<Problem> {
+pub(super) fn wrong_kind_of_file(path: &str, text: &str) -> Option<Problem> {
     if text.lines().any(is_toml) {
         return None;
     }
@@ -68,7 +68,7 @@ pub(super) fn problems(text: &str, errors: &[toml::de::Error]) -> Vec<Problem> {
         let span = error.span().unwrap_or(0..0);
         // `0..0` would mean the whole file.
         let span = span.start..span.end.max(1);
-        let (message, help) = explained(&error.message().trim().replace('\n', "; "));
+        let (message, help) = reword(&error.message().trim().replace('\n', "; "));
         problems.push(Problem::new(span, &message, help));
     }
     problems.sort_by_key(|problem| problem.span.start);
@@ -77,7 +77,7 @@ pub(super) fn problems(text: &str, errors: &[toml::de::Error]) -> Vec<Problem> {
 }
 
 /// Rewords the parser's most common messages, and returns help for them.
-fn explained(message: &str) -> (String, Option<String>) {
+fn reword(message: &str) -> (String, Option<String>) {
     let what = message.split(", expected ").next().unwrap_or_default();
     let is_unclosed_string = what.starts_with("invalid") && what.ends_with(" string");
     let (message, help) = match what {

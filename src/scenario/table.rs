@@ -31,7 +31,7 @@ impl Shape {
 pub(super) struct Key {
     pub name: Name,
     pub shape: Shape,
-    pub takes: &'static str,
+    pub value_type: &'static str,
     /// The default value, as shown on the reference page.
     pub default: &'static str,
     pub doc: &'static str,
@@ -43,7 +43,7 @@ pub(super) const fn key<T: super::read::FromValue>(
     default: &'static str,
     doc: &'static str,
 ) -> Key {
-    Key { name: Name::of(rust), shape: T::SHAPE, takes, default, doc }
+    Key { name: Name::of(rust), shape: T::SHAPE, value_type: takes, default, doc }
 }
 
 /// A table of a scenario file.
@@ -70,15 +70,16 @@ impl Name {
         let mut i = if from.len() > 2 && from[1] == b'#' { 2 } else { 0 };
         while i < from.len() {
             if from[i].is_ascii_uppercase() && name.len > 0 {
-                name = name.and(b'-');
+                name = name.with_byte(b'-');
             }
-            name = name.and(if from[i] == b'_' { b'-' } else { from[i].to_ascii_lowercase() });
+            name =
+                name.with_byte(if from[i] == b'_' { b'-' } else { from[i].to_ascii_lowercase() });
             i += 1;
         }
         name
     }
 
-    const fn and(mut self, c: u8) -> Name {
+    const fn with_byte(mut self, c: u8) -> Name {
         self.text[self.len] = c;
         self.len += 1;
         self
@@ -157,7 +158,7 @@ macro_rules! one_of {
                 r: &mut $crate::scenario::read::Reader,
             ) -> Option<Self> {
                 let mut found = None;
-                r.only(value)?;
+                r.require_one_entry(value)?;
                 r.table(value, Self::TABLE.keys, &mut |mut before, value, r| {
                     $(if before == 0 {
                         found = $crate::scenario::read::FromValue::from_value(value, r).map($table::$variant);

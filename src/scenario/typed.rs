@@ -42,7 +42,7 @@ fn find<'a>(nodes: &'a [NodeSpec], name: &str) -> Option<&'a NodeSpec> {
 }
 
 /// Replaces a node's name with the placeholder for its id. Returns other words unchanged.
-fn id(nodes: &[NodeSpec], word: &str) -> String {
+fn id_placeholder(nodes: &[NodeSpec], word: &str) -> String {
     find(nodes, word).map_or(word.to_string(), |node| format!("{{{}.id}}", node.name))
 }
 
@@ -55,7 +55,7 @@ pub(crate) fn command_with_nodes(words: &[String], nodes: &[NodeSpec]) -> Vec<St
     let mut out = before.to_vec();
     match lower[..] {
         ["cluster", "replicate" | "forget" | "replicas" | "slaves" | "count-failure-reports"]
-        | ["cluster", "setslot", _, _] => out.push(id(nodes, last)),
+        | ["cluster", "setslot", _, _] => out.push(id_placeholder(nodes, last)),
         ["cluster", "meet"] | ["replicaof" | "slaveof"] => {
             out.extend([node.address().to_string(), node.conf.port.to_string()]);
         }
@@ -132,14 +132,15 @@ fn subcommand_with_nodes(words: &[String], nodes: &[NodeSpec]) -> Vec<String> {
         }
         let node = find(nodes, word);
         if matches!(previous, "--cluster-from" | "--cluster-to" | "--cluster-master-id") {
-            let ids: Vec<String> = word.split(',').map(|name| id(nodes, name)).collect();
+            let ids: Vec<String> =
+                word.split(',').map(|name| id_placeholder(nodes, name)).collect();
             out.push(ids.join(","));
         } else if has_address && matches!(subcommand, "call" | "backup") {
             out.push(word.clone());
         } else if has_address && subcommand == "del-node" {
-            out.push(id(nodes, word));
+            out.push(id_placeholder(nodes, word));
         } else if let Some((name, weight)) = word.split_once('=') {
-            out.push(format!("{}={weight}", id(nodes, name)));
+            out.push(format!("{}={weight}", id_placeholder(nodes, name)));
         } else {
             has_address |= node.is_some() || word.contains(':');
             out.push(node.map_or(word.clone(), |node| node.addr().to_string()));

@@ -139,8 +139,11 @@ fn apply(file: &mut Table, setting: &Setting) -> Result<(), String> {
     if matches!(path[..], ["client", .., "wait"]) && setting.value != OFF {
         path.push("replicas");
     }
-    let text =
-        if setting.value == OFF { off_at(&path).map_err(explain)? } else { Some(&*setting.value) };
+    let text = if setting.value == OFF {
+        off_value(&path).map_err(explain)?
+    } else {
+        Some(&*setting.value)
+    };
     let value = text.map(value_of);
     let Some((last, tables)) = path.split_last() else { return Ok(()) };
     let was_there = set(file, tables, last, value.as_ref()).map_err(explain)?;
@@ -149,7 +152,7 @@ fn apply(file: &mut Table, setting: &Setting) -> Result<(), String> {
     if value.is_none() && !was_there && !siblings.contains(last) {
         let parent = setting.key.strip_suffix(last).unwrap_or_default();
         let known: Vec<String> = siblings.iter().map(|key| format!("{parent}{key}")).collect();
-        return Err(unknown(&setting.key, &known));
+        return Err(unknown_setting_error(&setting.key, &known));
     }
     Ok(())
 }
@@ -180,7 +183,11 @@ fn path_of<'a>(key: &'a str, file: &Table) -> Result<Vec<&'a str>, String> {
     let parts: Vec<&str> = key.split('.').collect();
     let [one] = parts[..] else {
         let known = keys_of(parts[0]).next().is_some() || file.contains_key(parts[0]);
-        return if known { Ok(parts) } else { Err(unknown(key, &known_keys(&[deployment]))) };
+        return if known {
+            Ok(parts)
+        } else {
+            Err(unknown_setting_error(key, &known_keys(&[deployment])))
+        };
     };
     if TOP_LEVEL_KEYS.contains(&one) {
         return Ok(parts);
@@ -197,7 +204,7 @@ fn path_of<'a>(key: &'a str, file: &Table) -> Result<Vec<&'a str>, String> {
     if let Some(table) = tables.iter().find(|t| keys_of(t).any(|k| k == one)) {
         return Ok(vec![*table, one]);
     }
-    Err(unknown(key, &known_keys(&tables)))
+    Err(unknown_setting_error(key, &known_keys(&tables)))
 }
 
 /// Returns the names of settings, the most common first.
@@ -212,7 +219,7 @@ fn known_keys(tables: &[&str]) -> Vec<String> {
     known
 }
 
-fn unknown(key: &str, known: &[String]) -> String {
+fn unknown_setting_error(key: &str, known: &[String]) -> String {
     let names = || known.iter().map(String::as_str);
     // People shorten long names more often than they mistype them.
     let is_end = |name: &&str| name.strip_suffix(key).is_some_and(|s| s.ends_with(['-', '.']));
@@ -256,7 +263,7 @@ fn time_unit(path: &[&str]) -> Option<Dur> {
 }
 
 /// Returns the value that turns the key at this path off, or `None` if its absence does.
-fn off_at(path: &[&str]) -> Result<Option<&'static str>, String> {
+fn off_value(path: &[&str]) -> Result<Option<&'static str>, String> {
     if let [.., "rules", name] = path {
         let takes_no = Rules::default().set(name, "no").is_ok();
         return Ok(Some(if takes_no { "no" } else { OFF }));
@@ -308,10 +315,10 @@ fn set(
         return Ok(before.is_some());
     };
     if let ("node", Some(name)) = (*first, rest.first()) {
-        describe(table, name);
+        ensure_node_table(table, name);
     }
     if TABLE_LISTS.contains(first) && !table.contains_key(*first) {
-        return Err(no_list(first));
+        return Err(missing_list_error(first));
     }
     if value.is_none() && !table.contains_key(*first) {
         return Ok(false);
@@ -323,12 +330,12 @@ fn set(
     }
 }
 
-fn no_list(list: &str) -> String {
+fn missing_list_error(list: &str) -> String {
     tr!("the scenario has no [[{list}]]", "场景中没有 [[{list}]]")
 }
 
 /// Adds a `[[node]]` table if the file has none for this node.
-fn describe(file: &mut Table, name: &str) {
+fn ensure_node_table(file: &mut Table, name: &str) {
     let nodes = file.entry("node").or_insert_with(|| Value::Array(Vec::new()));
     let Value::Array(nodes) = nodes else { return };
     let known = name.parse::<usize>().is_ok()
@@ -365,7 +372,7 @@ fn set_in_list(
         _ => (0..items.len(), path),
     };
     if chosen.is_empty() {
-        return Err(no_list(list));
+        return Err(missing_list_error(list));
     }
     let mut was_there = false;
     for item in &mut items[chosen] {

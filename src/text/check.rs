@@ -1,13 +1,17 @@
 //! Converts the output of `redis-cli --cluster check` to a CLUSTER NODES table.
 
-use super::nodes::{NodeFlags, NodeLine, NodesText, PORT, flags, name, number, slots};
-use super::{Line, MAX_TEXT_ERRORS, TextError, lines};
+use super::nodes::{
+    NodeFlags, NodeLine, NodesText, PORT, parse_flags, parse_name, parse_number, parse_slot_range,
+};
+use super::{Line, MAX_TEXT_ERRORS, TextError, split_lines};
 use crate::base::tr;
 
 /// Returns whether the text looks like the output of `redis-cli --cluster check` or a similar
 /// subcommand, which has lines that begin with `M: ` or `S: `.
 pub fn is_check(text: impl AsRef<[u8]>) -> bool {
-    String::from_utf8_lossy(text.as_ref()).lines().any(|l| head(&plain(l)).is_some())
+    String::from_utf8_lossy(text.as_ref())
+        .lines()
+        .any(|l| strip_role_prefix(&strip_colours(l)).is_some())
 }
 
 /// Parses the node list in the output of `redis-cli --cluster check`. Epochs and times are set to
@@ -20,8 +24,8 @@ pub fn is_check(text: impl AsRef<[u8]>) -> bool {
 /// Returns up to [`MAX_TEXT_ERRORS`] errors with their positions.
 pub fn parse_check(text: impl AsRef<[u8]>) -> Result<NodesText, Vec<TextError>> {
     // Strip colour codes first, so that error positions refer to the visible text.
-    let seen: Vec<u8> = plain(&String::from_utf8_lossy(text.as_ref())).into_bytes();
-    let all = lines(&seen).map_err(|e| vec![e])?;
+    let seen: Vec<u8> = strip_colours(&String::from_utf8_lossy(text.as_ref())).into_bytes();
+    let all = split_lines(&seen).map_err(|e| vec![e])?;
     let mut found = NodesText { nodes: Vec::new(), vars: None };
     let mut errors = Vec::new();
     let mut last = 0;
@@ -29,15 +33,15 @@ pub fn parse_check(text: impl AsRef<[u8]>) -> Result<NodesText, Vec<TextError>> 
         if line.text.starts_with(">>> Performing Cluster Check") {
             found.nodes.clear();
         }
-        if let Some(rest) = head(line.text) {
+        if let Some(rest) = strip_role_prefix(line.text) {
             last = line.number;
-            match node(line, rest) {
+            match parse_node(line, rest) {
                 Ok(node) => found.nodes.push(node),
                 Err(error) => errors.push(error),
             }
         } else if line.number <= last + 3
             && let Some(node) = found.nodes.last_mut()
-            && let Err(error) = detail(line, node)
+            && let Err(error) = parse_detail(line, node)
         {
             errors.push(error);
         }
@@ -49,7 +53,7 @@ pub fn parse_check(text: impl AsRef<[u8]>) -> Result<NodesText, Vec<TextError>> 
 }
 
 /// Removes colour codes (`ESC [ ... m`).
-fn plain(text: &str) -> String {
+fn strip_colours(text: &str) -> String {
     let mut out = String::with_capacity(text.len());
     let mut rest = text;
     while let Some((before, after)) = rest.split_once("\x1b[") {
@@ -60,11 +64,11 @@ fn plain(text: &str) -> String {
     out + rest
 }
 
-fn head(line: &str) -> Option<&str> {
+fn strip_role_prefix(line: &str) -> Option<&str> {
     line.strip_prefix("M: ").or_else(|| line.strip_prefix("S: "))
 }
 
-fn node(line: &Line<'_>, rest: &str) -> Result<NodeLine, TextError> {
+fn parse_node(line: &Line<'_>, rest: &str) -> Result<NodeLine, TextError> {
     let words: Vec<&str> = rest.split_ascii_whitespace().collect();
     let [id, addr] = words[..] else {
         return Err(line.error_at(
@@ -77,10 +81,10 @@ fn node(line: &Line<'_>, rest: &str) -> Result<NodeLine, TextError> {
             line.error_at(addr, tr!("not an address: ip:port", "不是有效的地址，应写成 ip:port"))
         );
     };
-    let port: u16 = number(line, port, PORT)?;
+    let port: u16 = parse_number(line, port, PORT)?;
     let role = if line.text.starts_with('M') { NodeFlags::MASTER } else { NodeFlags::SLAVE };
     Ok(NodeLine {
-        name: name(line, id)?,
+        name: parse_name(line, id)?,
         ip: ip.into(),
         port,
         cport: port.saturating_add(10_000),
@@ -98,20 +102,20 @@ fn node(line: &Line<'_>, rest: &str) -> Result<NodeLine, TextError> {
 }
 
 /// Parses `   slots:[0-5460],[7000] (5462 slots) master` and `   replicates ID`.
-fn detail(line: &Line<'_>, node: &mut NodeLine) -> Result<(), TextError> {
+fn parse_detail(line: &Line<'_>, node: &mut NodeLine) -> Result<(), TextError> {
     let text = line.text.trim_start();
     if let Some(id) = text.strip_prefix("replicates ") {
-        node.master = Some(name(line, id.trim_end())?);
+        node.master = Some(parse_name(line, id.trim_end())?);
     } else if let Some(rest) = text.strip_prefix("slots:") {
         let (list, rest) = rest.split_once(" (").unwrap_or((rest, ""));
         for range in
             list.split(',').map(|r| r.trim_matches(['[', ']', ' '])).filter(|r| !r.is_empty())
         {
-            node.slots.push(slots(line, range)?);
+            node.slots.push(parse_slot_range(line, range)?);
         }
         if let Some((_, words)) = rest.split_once("slots)") {
             for word in words.split_ascii_whitespace() {
-                node.flags = node.flags.with(flags(line, word)?);
+                node.flags = node.flags.with(parse_flags(line, word)?);
             }
         }
     }

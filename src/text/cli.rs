@@ -1,6 +1,6 @@
 //! Parses replies in the format that redis-cli prints on a terminal.
 
-use super::{Line, TextError, lines};
+use super::{Line, TextError, split_lines};
 use crate::resp::{Value, split_words};
 
 /// Maximum nesting depth.
@@ -14,7 +14,7 @@ const MAX_DEPTH: usize = 64;
 ///
 /// redis: redis-cli.c cliFormatReplyTTY @7.0.15
 pub fn parse_cli(text: impl AsRef<[u8]>) -> Result<Value, TextError> {
-    let mut lines = lines(text.as_ref())?;
+    let mut lines = split_lines(text.as_ref())?;
     while lines.len() > 1 && lines.last().is_some_and(|line| line.text.is_empty()) {
         lines.pop();
     }
@@ -41,11 +41,11 @@ impl<'a> Reader<'a> {
         if depth > MAX_DEPTH {
             return Err(line.error_at(text, "nested too deep"));
         }
-        match index(text) {
+        match parse_index(text) {
             Some(first) if first.number == 1 => self.list(column, first, depth),
             _ => {
                 self.at += 1;
-                leaf(&line, text)
+                parse_leaf(&line, text)
             }
         }
     }
@@ -66,7 +66,7 @@ impl<'a> Reader<'a> {
             if indent < column {
                 break;
             }
-            let Some(next) = line.text.get(column..).and_then(index) else { break };
+            let Some(next) = line.text.get(column..).and_then(parse_index) else { break };
             if next.width != first.width || next.mark != first.mark {
                 break;
             }
@@ -89,7 +89,7 @@ impl<'a> Reader<'a> {
         let Some(arrow) = find_arrow(text) else {
             return Err(line.error_at(text, "not 'key => value'"));
         };
-        let key = leaf(&line, &text[..arrow])?;
+        let key = parse_leaf(&line, &text[..arrow])?;
         let rest = &text[arrow + 4..];
         if rest.is_empty() {
             self.at += 1;
@@ -98,11 +98,11 @@ impl<'a> Reader<'a> {
             }
             return Ok((key, self.value(column, depth + 1)?));
         }
-        if index(rest).is_some() {
+        if parse_index(rest).is_some() {
             return Ok((key, self.value(column + arrow + 4, depth + 1)?));
         }
         self.at += 1;
-        Ok((key, leaf(&line, rest)?))
+        Ok((key, parse_leaf(&line, rest)?))
     }
 }
 
@@ -115,7 +115,7 @@ struct Index {
     mark: u8,
 }
 
-fn index(text: &str) -> Option<Index> {
+fn parse_index(text: &str) -> Option<Index> {
     let bytes = text.as_bytes();
     let spaces = bytes.iter().take(16).take_while(|&&b| b == b' ').count();
     let digits = bytes[spaces..].iter().take(10).take_while(|b| b.is_ascii_digit()).count();
@@ -145,7 +145,7 @@ fn find_arrow(text: &str) -> Option<usize> {
 }
 
 /// Parses a value that fits on one line.
-fn leaf(line: &Line<'_>, text: &str) -> Result<Value, TextError> {
+fn parse_leaf(line: &Line<'_>, text: &str) -> Result<Value, TextError> {
     let after = |head: &str| text.strip_prefix(head);
     Ok(match text {
         "(nil)" => Value::Nil,

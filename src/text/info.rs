@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use super::{TextError, lines};
+use super::{TextError, split_lines};
 
 /// A section of INFO: its title and its `name:value` lines, in order.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -40,7 +40,7 @@ pub struct ClusterInfo {
 /// redis: server.c genRedisInfoString @7.0.15
 pub fn parse_info(text: impl AsRef<[u8]>) -> Result<Vec<InfoSection>, TextError> {
     let mut sections: Vec<InfoSection> = Vec::new();
-    for line in lines(text.as_ref())?.into_iter().filter(|line| !line.text.is_empty()) {
+    for line in split_lines(text.as_ref())?.into_iter().filter(|line| !line.text.is_empty()) {
         if let Some(title) = line.text.strip_prefix("# ") {
             sections.push(InfoSection { title: title.into(), fields: Vec::new() });
             continue;
@@ -69,11 +69,11 @@ const LINK_LIMIT_FIELD: &str = "total_cluster_links_buffer_limit_exceeded";
 pub fn parse_cluster_info(text: impl AsRef<[u8]>) -> Result<ClusterInfo, TextError> {
     let mut found = ClusterInfo::default();
     let mut known = Vec::new();
-    for line in lines(text.as_ref())?.into_iter().filter(|line| !line.text.is_empty()) {
+    for line in split_lines(text.as_ref())?.into_iter().filter(|line| !line.text.is_empty()) {
         let Some((name, value)) = line.text.split_once(':') else {
             return Err(line.error_at(line.text, "not 'name:value'"));
         };
-        if found.take(name, value).map_err(|why| line.error_at(value, why))? {
+        if found.set_field(name, value).map_err(|why| line.error_at(value, why))? {
             known.push(line);
         }
     }
@@ -101,7 +101,7 @@ pub fn parse_cluster_info(text: impl AsRef<[u8]>) -> Result<ClusterInfo, TextErr
 
 impl ClusterInfo {
     /// Stores a field. Returns `false` if the field does not exist in Redis 7.0.15.
-    fn take(&mut self, name: &str, value: &str) -> Result<bool, &'static str> {
+    fn set_field(&mut self, name: &str, value: &str) -> Result<bool, &'static str> {
         if name == "cluster_state" {
             self.state_ok = match value {
                 "ok" => true,

@@ -149,7 +149,7 @@ pub(crate) fn check_limits(text: &[u8]) -> Result<(), String> {
 }
 
 /// Splits the input into lines. Fails if it is too large or is binary data.
-fn lines(text: &[u8]) -> Result<Vec<Line<'_>>, TextError> {
+fn split_lines(text: &[u8]) -> Result<Vec<Line<'_>>, TextError> {
     let refuse = |start: usize, message: String| {
         let line = 1 + text[..start].iter().filter(|&&b| b == b'\n').count();
         let text = "";

@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use super::{Line, MAX_TEXT_ERRORS, TextError, lines};
+use super::{Line, MAX_TEXT_ERRORS, TextError, split_lines};
 use crate::base::{Localized, localized, tr};
 use crate::report::counted;
 use crate::resp::split_words;
@@ -95,7 +95,7 @@ pub struct NodesText {
 /// deviates: Redis parses numbers with atoi, which reads `70x` as 70, and ignores a range that ends
 /// before it begins; here both are errors. redis: cluster.c clusterLoadConfig @7.0.15
 pub fn parse_nodes(text: impl AsRef<[u8]>) -> Result<NodesText, Vec<TextError>> {
-    let lines = lines(text.as_ref()).map_err(|error| vec![error])?;
+    let lines = split_lines(text.as_ref()).map_err(|error| vec![error])?;
     let mut found = NodesText::default();
     let mut errors = Vec::new();
     for line in lines.iter().filter(|line| !line.text.trim().is_empty()) {
@@ -280,7 +280,7 @@ fn read_vars(line: &Line<'_>, words: &[&str]) -> Result<NodesVars, TextError> {
         ));
     }
     for pair in words[1..].chunks_exact(2) {
-        let value = number(line, pair[1], EPOCH)?;
+        let value = parse_number(line, pair[1], EPOCH)?;
         if pair[0].eq_ignore_ascii_case("currentEpoch") {
             vars.current_epoch = value;
         } else if pair[0].eq_ignore_ascii_case("lastVoteEpoch") {
@@ -293,20 +293,20 @@ fn read_vars(line: &Line<'_>, words: &[&str]) -> Result<NodesVars, TextError> {
 
 fn read_node(line: &Line<'_>, words: &[&str]) -> Result<NodeLine, TextError> {
     let mut node = NodeLine {
-        name: name(line, words[0])?,
+        name: parse_name(line, words[0])?,
         ip: String::new(),
         port: 0,
         cport: 0,
         hostname: String::new(),
         aux: Vec::new(),
-        flags: flags(line, words[2])?,
+        flags: parse_flags(line, words[2])?,
         master: match words[3] {
             "-" => None,
-            text => Some(name(line, text)?),
+            text => Some(parse_name(line, text)?),
         },
-        ping_sent: number(line, words[4], TIME)?,
-        pong_received: number(line, words[5], TIME)?,
-        epoch: number(line, words[6], EPOCH)?,
+        ping_sent: parse_number(line, words[4], TIME)?,
+        pong_received: parse_number(line, words[5], TIME)?,
+        epoch: parse_number(line, words[6], EPOCH)?,
         connected: match words[7] {
             "connected" => true,
             "disconnected" => false,
@@ -323,19 +323,19 @@ fn read_node(line: &Line<'_>, words: &[&str]) -> Result<NodeLine, TextError> {
         slots: Vec::new(),
         open: Vec::new(),
     };
-    address(line, words[1], &mut node)?;
+    parse_address(line, words[1], &mut node)?;
     for &word in &words[8..] {
         if word.starts_with('[') {
-            node.open.push(open_slot(line, word)?);
+            node.open.push(parse_open_slot(line, word)?);
         } else {
-            node.slots.push(slots(line, word)?);
+            node.slots.push(parse_slot_range(line, word)?);
         }
     }
     Ok(node)
 }
 
 /// Parses `ip:port[@cport][,hostname[,aux]...]`. The ip may contain colons or be empty.
-fn address(line: &Line<'_>, word: &str, node: &mut NodeLine) -> Result<(), TextError> {
+fn parse_address(line: &Line<'_>, word: &str, node: &mut NodeLine) -> Result<(), TextError> {
     let mut parts = word.split(',');
     let host = parts.next().unwrap_or_default();
     node.hostname = parts.next().unwrap_or_default().into();
@@ -349,9 +349,9 @@ fn address(line: &Line<'_>, word: &str, node: &mut NodeLine) -> Result<(), TextE
     node.ip = ip.into();
     let (port, cport) =
         ports.split_once('@').map_or((ports, None), |(port, cport)| (port, Some(cport)));
-    node.port = number(line, port, PORT)?;
+    node.port = parse_number(line, port, PORT)?;
     node.cport = match cport {
-        Some(cport) => number(line, cport, localized("a bus port", "总线端口"))?,
+        Some(cport) => parse_number(line, cport, localized("a bus port", "总线端口"))?,
         None => (node.port.checked_add(10_000)).ok_or_else(|| {
             line.error_at(
                 port,
@@ -365,7 +365,7 @@ fn address(line: &Line<'_>, word: &str, node: &mut NodeLine) -> Result<(), TextE
     Ok(())
 }
 
-pub(super) fn flags(line: &Line<'_>, word: &str) -> Result<NodeFlags, TextError> {
+pub(super) fn parse_flags(line: &Line<'_>, word: &str) -> Result<NodeFlags, TextError> {
     let mut flags = NodeFlags::NONE;
     for part in word.split(',').filter(|part| !part.eq_ignore_ascii_case("noflags")) {
         let Some(bit) = NodeFlags::NAMES.iter().position(|name| name.eq_ignore_ascii_case(part))
@@ -382,14 +382,16 @@ pub(super) fn flags(line: &Line<'_>, word: &str) -> Result<NodeFlags, TextError>
     Ok(flags)
 }
 
-fn open_slot(line: &Line<'_>, word: &str) -> Result<OpenSlot, TextError> {
+fn parse_open_slot(line: &Line<'_>, word: &str) -> Result<OpenSlot, TextError> {
     let parts = word.strip_prefix('[').and_then(|word| word.strip_suffix(']'));
     let migrating = parts.and_then(|parts| parts.split_once("->-"));
     let importing = parts.and_then(|parts| parts.split_once("-<-"));
     match (migrating, importing) {
-        (Some((number, to)), _) => Ok(OpenSlot::Migrating(slot(line, number)?, name(line, to)?)),
+        (Some((number, to)), _) => {
+            Ok(OpenSlot::Migrating(parse_slot(line, number)?, parse_name(line, to)?))
+        }
         (_, Some((number, from))) => {
-            Ok(OpenSlot::Importing(slot(line, number)?, name(line, from)?))
+            Ok(OpenSlot::Importing(parse_slot(line, number)?, parse_name(line, from)?))
         }
         _ => Err(line.error_at(
             word,
@@ -402,10 +404,10 @@ fn open_slot(line: &Line<'_>, word: &str) -> Result<OpenSlot, TextError> {
 }
 
 /// Parses `0-5460` or `5462`.
-pub(super) fn slots(line: &Line<'_>, word: &str) -> Result<(u16, u16), TextError> {
+pub(super) fn parse_slot_range(line: &Line<'_>, word: &str) -> Result<(u16, u16), TextError> {
     let (first, last) = word.split_once('-').unwrap_or((word, word));
-    let first = slot(line, first)?;
-    let last = slot(line, last)?;
+    let first = parse_slot(line, first)?;
+    let last = parse_slot(line, last)?;
     if first > last {
         return Err(line.error_at(
             word,
@@ -415,8 +417,8 @@ pub(super) fn slots(line: &Line<'_>, word: &str) -> Result<(u16, u16), TextError
     Ok((first, last))
 }
 
-fn slot(line: &Line<'_>, word: &str) -> Result<u16, TextError> {
-    let slot: u16 = number(line, word, localized("a slot", "槽"))?;
+fn parse_slot(line: &Line<'_>, word: &str) -> Result<u16, TextError> {
+    let slot: u16 = parse_number(line, word, localized("a slot", "槽"))?;
     if slot < SLOTS {
         Ok(slot)
     } else {
@@ -425,7 +427,7 @@ fn slot(line: &Line<'_>, word: &str) -> Result<u16, TextError> {
     }
 }
 
-pub(super) fn name(line: &Line<'_>, word: &str) -> Result<NodeName, TextError> {
+pub(super) fn parse_name(line: &Line<'_>, word: &str) -> Result<NodeName, TextError> {
     NodeName::new(word).ok_or_else(|| {
         let message = tr!(
             "not a node id, which is 40 lower-case letters and digits (length here: {})",
@@ -436,7 +438,7 @@ pub(super) fn name(line: &Line<'_>, word: &str) -> Result<NodeName, TextError> {
     })
 }
 
-pub(super) fn number<T: std::str::FromStr>(
+pub(super) fn parse_number<T: std::str::FromStr>(
     line: &Line<'_>,
     word: &str,
     what: Localized,

@@ -78,9 +78,9 @@ type Read<T> = Result<T, ReplyError>;
 
 /// redis: cluster.c clusterReplyMultiBulkSlots @7.0.15
 pub fn parse_slots(reply: &Value) -> Read<Vec<SlotsRow>> {
-    each(reply, "", |row, at| {
+    parse_each(reply, "", |row, at| {
         let items = array(row, at)?;
-        let [first, last, nodes @ ..] = items else { return wrong(at, "fewer than two items") };
+        let [first, last, nodes @ ..] = items else { return error_at(at, "fewer than two items") };
         let nodes = nodes.iter().enumerate().map(|(i, node)| endpoint(node, &join(at, i + 3)));
         Ok(SlotsRow {
             first: slot(first, &join(at, 1))?,
@@ -92,16 +92,16 @@ pub fn parse_slots(reply: &Value) -> Read<Vec<SlotsRow>> {
 
 /// redis: cluster.c clusterReplyShards @7.0.15
 pub fn parse_shards(reply: &Value) -> Read<Vec<Shard>> {
-    each(reply, "", |row, at| {
+    parse_each(reply, "", |row, at| {
         let mut fields = Fields::new(row, at)?;
-        let (slots, slots_at) = fields.need("slots")?;
-        let bounds = each(slots, &slots_at, slot)?;
+        let (slots, slots_at) = fields.require("slots")?;
+        let bounds = parse_each(slots, &slots_at, slot)?;
         if bounds.len() % 2 == 1 {
-            return wrong(&slots_at, "a range without its end");
+            return error_at(&slots_at, "a range without its end");
         }
-        let (nodes, nodes_at) = fields.need("nodes")?;
-        let nodes = each(nodes, &nodes_at, shard_node)?;
-        let id = fields.maybe("id", owned)?;
+        let (nodes, nodes_at) = fields.require("nodes")?;
+        let nodes = parse_each(nodes, &nodes_at, shard_node)?;
+        let id = fields.read_optional("id", owned_text)?;
         Ok(Shard {
             id,
             slots: bounds.chunks_exact(2).map(|pair| (pair[0], pair[1])).collect(),
@@ -112,17 +112,17 @@ pub fn parse_shards(reply: &Value) -> Read<Vec<Shard>> {
 
 /// redis: cluster.c addReplyClusterLinkDescription @7.0.15
 pub fn parse_links(reply: &Value) -> Read<Vec<LinkRow>> {
-    each(reply, "", |row, at| {
+    parse_each(reply, "", |row, at| {
         let mut fields = Fields::new(row, at)?;
         Ok(LinkRow {
             to: fields.read("direction", |value, at| match text(value, at)? {
                 "to" => Ok(true),
                 "from" => Ok(false),
-                other => wrong(at, format!("not a direction: '{other}'")),
+                other => error_at(at, format!("not a direction: '{other}'")),
             })?,
             node: fields.read("node", name)?,
             create_time: fields.read("create-time", int)?,
-            events: fields.read("events", owned)?,
+            events: fields.read("events", owned_text)?,
             send_buffer_allocated: fields.read("send-buffer-allocated", int)?,
             send_buffer_used: fields.read("send-buffer-used", int)?,
         })
@@ -132,16 +132,16 @@ pub fn parse_links(reply: &Value) -> Read<Vec<LinkRow>> {
 /// Parses a node entry in CLUSTER SLOTS. Redis 6.2 omits the map of additional endpoints.
 fn endpoint(value: &Value, at: &str) -> Read<Endpoint> {
     let [endpoint, port, id, rest @ ..] = array(value, at)? else {
-        return wrong(at, "fewer than three items");
+        return error_at(at, "fewer than three items");
     };
     let at_others = join(at, 4);
     let others = rest.first().map_or(Some(Vec::new()), Value::as_pairs);
-    let Some(others) = others else { return wrong(&at_others, "not a map") };
+    let Some(others) = others else { return error_at(&at_others, "not a map") };
     let others = others
         .into_iter()
-        .map(|(kind, other)| Ok((owned(kind, &at_others)?, owned(other, &at_others)?)));
+        .map(|(kind, other)| Ok((owned_text(kind, &at_others)?, owned_text(other, &at_others)?)));
     Ok(Endpoint {
-        endpoint: optional(endpoint, &join(at, 1))?,
+        endpoint: optional_text(endpoint, &join(at, 1))?,
         port: int(port, &join(at, 2))?,
         name: name(id, &join(at, 3))?,
         others: others.collect::<Read<_>>()?,
@@ -152,21 +152,21 @@ fn shard_node(value: &Value, at: &str) -> Read<ShardNode> {
     let mut fields = Fields::new(value, at)?;
     Ok(ShardNode {
         name: fields.read("id", name)?,
-        port: fields.maybe("port", int)?,
-        tls_port: fields.maybe("tls-port", int)?,
-        ip: fields.read("ip", owned)?,
-        endpoint: fields.read("endpoint", optional)?,
-        hostname: fields.maybe("hostname", owned)?,
-        availability_zone: fields.maybe("availability-zone", owned)?,
+        port: fields.read_optional("port", int)?,
+        tls_port: fields.read_optional("tls-port", int)?,
+        ip: fields.read("ip", owned_text)?,
+        endpoint: fields.read("endpoint", optional_text)?,
+        hostname: fields.read_optional("hostname", owned_text)?,
+        availability_zone: fields.read_optional("availability-zone", owned_text)?,
         is_master: fields.read("role", |value, at| match text(value, at)? {
             "master" => Ok(true),
             "replica" => Ok(false),
-            other => wrong(at, format!("not a role: '{other}'")),
+            other => error_at(at, format!("not a role: '{other}'")),
         })?,
         replication_offset: fields.read("replication-offset", int)?,
         health: fields.read("health", |value, at| match text(value, at)? {
             health @ ("online" | "fail" | "loading") => Ok(health.to_string()),
-            other => wrong(at, format!("not a health: '{other}'")),
+            other => error_at(at, format!("not a health: '{other}'")),
         })?,
     })
 }
@@ -180,7 +180,7 @@ struct Fields<'a> {
 impl<'a> Fields<'a> {
     fn new(value: &'a Value, at: &str) -> Read<Self> {
         let Some(pairs) = value.as_pairs() else {
-            return wrong(at, "neither a map nor a flat list of pairs");
+            return error_at(at, "neither a map nor a flat list of pairs");
         };
         Ok(Fields { at: at.into(), pairs })
     }
@@ -188,17 +188,17 @@ impl<'a> Fields<'a> {
         let place = self.pairs.iter().position(|(key, _)| key.as_str() == Some(name))?;
         Some(self.pairs.remove(place).1)
     }
-    fn need(&mut self, name: &str) -> Read<(&'a Value, String)> {
+    fn require(&mut self, name: &str) -> Read<(&'a Value, String)> {
         let Some(value) = self.take(name) else {
-            return wrong(&self.at, format!("no field '{name}'"));
+            return error_at(&self.at, format!("no field '{name}'"));
         };
         Ok((value, join(&self.at, name)))
     }
     fn read<T>(&mut self, name: &str, read: impl FnOnce(&'a Value, &str) -> Read<T>) -> Read<T> {
-        let (value, at) = self.need(name)?;
+        let (value, at) = self.require(name)?;
         read(value, &at)
     }
-    fn maybe<T>(
+    fn read_optional<T>(
         &mut self,
         name: &str,
         read: impl FnOnce(&'a Value, &str) -> Read<T>,
@@ -208,7 +208,7 @@ impl<'a> Fields<'a> {
     }
 }
 
-fn each<'a, T>(
+fn parse_each<'a, T>(
     value: &'a Value,
     at: &str,
     read: impl Fn(&'a Value, &str) -> Read<T>,
@@ -217,45 +217,45 @@ fn each<'a, T>(
 }
 
 fn array<'a>(value: &'a Value, at: &str) -> Read<&'a [Value]> {
-    value.as_array().map_or_else(|| wrong(at, "not an array"), Ok)
+    value.as_array().map_or_else(|| error_at(at, "not an array"), Ok)
 }
 
 fn slot(value: &Value, at: &str) -> Read<u16> {
     let slot: u16 = int(value, at)?;
-    if slot < SLOTS { Ok(slot) } else { wrong(at, format!("not a slot: {slot}")) }
+    if slot < SLOTS { Ok(slot) } else { error_at(at, format!("not a slot: {slot}")) }
 }
 
 fn int<T: TryFrom<i64>>(value: &Value, at: &str) -> Read<T> {
     let number = value.as_int().and_then(|number| T::try_from(number).ok());
-    number.map_or_else(|| wrong(at, "not an integer in range"), Ok)
+    number.map_or_else(|| error_at(at, "not an integer in range"), Ok)
 }
 
 fn name(value: &Value, at: &str) -> Read<NodeName> {
-    NodeName::new(text(value, at)?).map_or_else(|| wrong(at, "not a node name"), Ok)
+    NodeName::new(text(value, at)?).map_or_else(|| error_at(at, "not a node name"), Ok)
 }
 
 fn text<'a>(value: &'a Value, at: &str) -> Read<&'a str> {
     match value {
         Value::Bulk(_) | Value::Status(_) => {
-            value.as_str().map_or_else(|| wrong(at, "not UTF-8"), Ok)
+            value.as_str().map_or_else(|| error_at(at, "not UTF-8"), Ok)
         }
-        _ => wrong(at, "not a string"),
+        _ => error_at(at, "not a string"),
     }
 }
 
-fn owned(value: &Value, at: &str) -> Read<String> {
+fn owned_text(value: &Value, at: &str) -> Read<String> {
     text(value, at).map(str::to_string)
 }
 
-fn optional(value: &Value, at: &str) -> Read<Option<String>> {
-    if *value == Value::Nil { Ok(None) } else { owned(value, at).map(Some) }
+fn optional_text(value: &Value, at: &str) -> Read<Option<String>> {
+    if *value == Value::Nil { Ok(None) } else { owned_text(value, at).map(Some) }
 }
 
 fn join(at: &str, next: impl std::fmt::Display) -> String {
     if at.is_empty() { next.to_string() } else { format!("{at}.{next}") }
 }
 
-fn wrong<T>(at: &str, why: impl Into<String>) -> Read<T> {
+fn error_at<T>(at: &str, why: impl Into<String>) -> Read<T> {
     let path = if at.is_empty() { "reply" } else { at };
     Err(ReplyError { path: path.into(), why: why.into() })
 }

@@ -16,7 +16,7 @@ const EVENTS_PER_RUNG: u64 = 1024;
 pub struct Digest {
     state: u64,
     events: u64,
-    ladder: Vec<Rung>,
+    rungs: Vec<Rung>,
 }
 
 /// The digest after `events` dispatched events.
@@ -32,7 +32,7 @@ impl Digest {
         self.state = mix(self.state ^ at_us.wrapping_mul(0x9E37_79B9_7F4A_7C15)) ^ what;
         self.events += 1;
         if self.events.is_multiple_of(EVENTS_PER_RUNG) {
-            self.ladder.push(Rung { events: self.events, value: self.state });
+            self.rungs.push(Rung { events: self.events, value: self.state });
         }
     }
 
@@ -53,9 +53,9 @@ impl Digest {
     /// Returns the first intermediate digest that differs between two runs. The runs diverge within
     /// the 1,024 events before it.
     pub fn parted_before(&self, other: &Digest) -> Option<Rung> {
-        let n = self.ladder.len().min(other.ladder.len());
-        let i = (0..n).find(|&i| self.ladder[i] != other.ladder[i])?;
-        Some(self.ladder[i])
+        let n = self.rungs.len().min(other.rungs.len());
+        let i = (0..n).find(|&i| self.rungs[i] != other.rungs[i])?;
+        Some(self.rungs[i])
     }
 }
 

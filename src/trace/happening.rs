@@ -33,7 +33,7 @@ pub(crate) enum About {
 use About::{Address, Host, Nobody, Node};
 
 /// Returns the instance that a sentinel event is about.
-fn watched(e: &SentinelEvent) -> About {
+fn subject_of(e: &SentinelEvent) -> About {
     e.about.as_ref().map_or(Nobody, |about| Address(about.at))
 }
 
@@ -156,30 +156,30 @@ pub const HAPPENINGS: &[Happening] = happenings! {
     "write-refused", "`on` starts to refuse a client's writes, seen from the node or from the client `about`."
         as "writes start to fail on {0}", "{0} 上的写入开始失败",
         Fact::WriteRefused { by, .. } => Host(*by);
-    "+sdown", "The sentinel `on` considers an instance down.", Fact::Sentinel(e) if e.event == Kind::Sdown => watched(e);
-    "-sdown", "The sentinel `on` considers an instance up again.", Fact::Sentinel(e) if e.event == Kind::SdownCleared => watched(e);
-    "+odown", "Enough sentinels agree that the master is down.", Fact::Sentinel(e) if e.event == Kind::Odown => watched(e);
-    "-odown", "Not enough sentinels agree any more that the master is down.", Fact::Sentinel(e) if e.event == Kind::OdownCleared => watched(e);
-    "+try-failover", "The sentinel `on` starts a failover.", Fact::Sentinel(e) if e.event == Kind::TryFailover => watched(e);
-    "+vote-for-leader", "The sentinel `on` votes.", Fact::Sentinel(e) if e.event == Kind::Vote => watched(e);
-    "+elected-leader", "The sentinel `on` has a majority of the votes.", Fact::Sentinel(e) if e.event == Kind::Elected => watched(e);
-    "+selected-slave", "The replica `about` was selected as the new master.", Fact::Sentinel(e) if e.event == Kind::Selected => watched(e);
-    "+promoted-slave", "The replica `about` reports that it is a master.", Fact::Sentinel(e) if e.event == Kind::Promoted => watched(e);
-    "+slave-reconf-sent", "The replica `about` is told to follow the new master.", Fact::Sentinel(e) if e.event == Kind::ReconfSent => watched(e);
-    "+slave-reconf-done", "The replica `about` is in sync with the new master.", Fact::Sentinel(e) if e.event == Kind::ReconfDone => watched(e);
-    "+failover-end", "The failover is over.", Fact::Sentinel(e) if e.event == Kind::End => watched(e);
-    "+failover-end-for-timeout", "The failover ended because it took too long.", Fact::Sentinel(e) if e.event == Kind::EndForTimeout => watched(e);
-    "+switch-master", "The sentinel `on` switched to the new master.", Fact::Sentinel(e) if e.event == Kind::Switch => watched(e);
-    "+convert-to-slave", "`about` is made a replica.", Fact::Sentinel(e) if e.event == Kind::ConvertToSlave => watched(e);
-    "+fix-slave-config", "`about` is made to follow the right master.", Fact::Sentinel(e) if e.event == Kind::FixSlaveConfig => watched(e);
-    "+reboot", "`about` was restarted.", Fact::Sentinel(e) if e.event == Kind::Reboot => watched(e);
-    "+reset-master", "SENTINEL RESET.", Fact::Sentinel(e) if e.event == Kind::Reset => watched(e);
-    "+tilt", "The sentinel `on` distrusts its clock and stops acting.", Fact::Sentinel(e) if e.event == Kind::Tilt => watched(e);
-    "-tilt", "The sentinel `on` acts again after TILT.", Fact::Sentinel(e) if e.event == Kind::TiltOver => watched(e);
-    "-failover-abort-not-elected", "No sentinel was elected in time.", Fact::Sentinel(e) if e.event == Kind::AbortNotElected => watched(e);
-    "-failover-abort-no-good-slave", "No replica was suitable.", Fact::Sentinel(e) if e.event == Kind::AbortNoGoodSlave => watched(e);
-    "-failover-abort-slave-timeout", "The replica was not promoted in time.", Fact::Sentinel(e) if e.event == Kind::AbortSlaveTimeout => watched(e);
-    "-failover-abort-master-timeout", "The master could not be asked in time to hand over.", Fact::Sentinel(e) if e.event == Kind::AbortMasterTimeout => watched(e);
+    "+sdown", "The sentinel `on` considers an instance down.", Fact::Sentinel(e) if e.event == Kind::Sdown => subject_of(e);
+    "-sdown", "The sentinel `on` considers an instance up again.", Fact::Sentinel(e) if e.event == Kind::SdownCleared => subject_of(e);
+    "+odown", "Enough sentinels agree that the master is down.", Fact::Sentinel(e) if e.event == Kind::Odown => subject_of(e);
+    "-odown", "Not enough sentinels agree any more that the master is down.", Fact::Sentinel(e) if e.event == Kind::OdownCleared => subject_of(e);
+    "+try-failover", "The sentinel `on` starts a failover.", Fact::Sentinel(e) if e.event == Kind::TryFailover => subject_of(e);
+    "+vote-for-leader", "The sentinel `on` votes.", Fact::Sentinel(e) if e.event == Kind::Vote => subject_of(e);
+    "+elected-leader", "The sentinel `on` has a majority of the votes.", Fact::Sentinel(e) if e.event == Kind::Elected => subject_of(e);
+    "+selected-slave", "The replica `about` was selected as the new master.", Fact::Sentinel(e) if e.event == Kind::Selected => subject_of(e);
+    "+promoted-slave", "The replica `about` reports that it is a master.", Fact::Sentinel(e) if e.event == Kind::Promoted => subject_of(e);
+    "+slave-reconf-sent", "The replica `about` is told to follow the new master.", Fact::Sentinel(e) if e.event == Kind::ReconfSent => subject_of(e);
+    "+slave-reconf-done", "The replica `about` is in sync with the new master.", Fact::Sentinel(e) if e.event == Kind::ReconfDone => subject_of(e);
+    "+failover-end", "The failover is over.", Fact::Sentinel(e) if e.event == Kind::End => subject_of(e);
+    "+failover-end-for-timeout", "The failover ended because it took too long.", Fact::Sentinel(e) if e.event == Kind::EndForTimeout => subject_of(e);
+    "+switch-master", "The sentinel `on` switched to the new master.", Fact::Sentinel(e) if e.event == Kind::Switch => subject_of(e);
+    "+convert-to-slave", "`about` is made a replica.", Fact::Sentinel(e) if e.event == Kind::ConvertToSlave => subject_of(e);
+    "+fix-slave-config", "`about` is made to follow the right master.", Fact::Sentinel(e) if e.event == Kind::FixSlaveConfig => subject_of(e);
+    "+reboot", "`about` was restarted.", Fact::Sentinel(e) if e.event == Kind::Reboot => subject_of(e);
+    "+reset-master", "SENTINEL RESET.", Fact::Sentinel(e) if e.event == Kind::Reset => subject_of(e);
+    "+tilt", "The sentinel `on` distrusts its clock and stops acting.", Fact::Sentinel(e) if e.event == Kind::Tilt => subject_of(e);
+    "-tilt", "The sentinel `on` acts again after TILT.", Fact::Sentinel(e) if e.event == Kind::TiltOver => subject_of(e);
+    "-failover-abort-not-elected", "No sentinel was elected in time.", Fact::Sentinel(e) if e.event == Kind::AbortNotElected => subject_of(e);
+    "-failover-abort-no-good-slave", "No replica was suitable.", Fact::Sentinel(e) if e.event == Kind::AbortNoGoodSlave => subject_of(e);
+    "-failover-abort-slave-timeout", "The replica was not promoted in time.", Fact::Sentinel(e) if e.event == Kind::AbortSlaveTimeout => subject_of(e);
+    "-failover-abort-master-timeout", "The master could not be asked in time to hand over.", Fact::Sentinel(e) if e.event == Kind::AbortMasterTimeout => subject_of(e);
     "file-copied", "An operator copied a file."
         as "an operator copies a file", "运维人员复制文件",
         Fact::FileCopied { found: true, to, .. } if !to.is_empty() => Nobody;

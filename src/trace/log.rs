@@ -46,7 +46,7 @@ impl fmt::Display for Date {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let ms = self.0 / 1000 % 1000;
         let secs = self.0 / 1_000_000;
-        let (year, month, day) = civil(secs / 86_400);
+        let (year, month, day) = civil_date(secs / 86_400);
         let of_day = secs % 86_400;
         let month = MONTHS[month as usize - 1];
         write!(
@@ -61,7 +61,7 @@ impl fmt::Display for Date {
 
 /// Converts days since 1 January 1970 to (year, month, day), with months from 1 to 12. Internally,
 /// years start in March so that the leap day comes last, and a 400-year era has 146,097 days.
-fn civil(days: u64) -> (u64, u64, u64) {
+fn civil_date(days: u64) -> (u64, u64, u64) {
     let z = days + 719_468;
     let era = z / 146_097;
     let day_of_era = z % 146_097;
@@ -79,7 +79,7 @@ fn civil(days: u64) -> (u64, u64, u64) {
 pub fn ctime(secs: u64) -> String {
     const DAYS: [&str; 7] = ["Thu", "Fri", "Sat", "Sun", "Mon", "Tue", "Wed"];
     let day = DAYS[(secs / 86_400 % 7) as usize];
-    let (year, month, d) = civil(secs / 86_400);
+    let (year, month, d) = civil_date(secs / 86_400);
     let of_day = secs % 86_400;
     let month = MONTHS[month as usize - 1];
     format!(
@@ -103,12 +103,12 @@ enum Stage {
 #[derive(Clone, Debug, Default)]
 struct Process {
     pid: u32,
-    replica: bool,
+    is_replica: bool,
     stage: Stage,
-    cluster: bool,
-    sentinel: bool,
+    is_cluster: bool,
+    is_sentinel: bool,
     children: u32,
-    sockets: bool,
+    saves_to_sockets: bool,
     release: Release,
     port: Option<u16>,
     /// Votes received in the current election.
@@ -120,7 +120,7 @@ struct Process {
 pub struct Logger {
     processes: BTreeMap<HostId, Process>,
     /// Votes needed for a majority, or `None` until an event reveals the number.
-    needed: Option<u32>,
+    votes_needed: Option<u32>,
 }
 
 /// Returns all log lines of a run, each paired with the event that produced it.
@@ -159,16 +159,17 @@ impl Logger {
         let port_of = |node| self.processes.get(&names.owner(node)?)?.port;
         let writer = Writer {
             release: process.release,
-            is_master: !process.replica,
+            is_master: !process.is_replica,
             names,
             port_of: &port_of,
         };
         let mut new = out.split_off(begin);
         new.retain_mut(|line| writer.reword(&e.fact, line));
         out.append(&mut new);
-        if let Some(text) = writer.adds(&e.fact, self.needed.map(|needed| (process.votes, needed)))
+        if let Some(text) =
+            writer.extra_line(&e.fact, self.votes_needed.map(|needed| (process.votes, needed)))
         {
-            let role = if process.replica { 'S' } else { 'M' };
+            let role = if process.is_replica { 'S' } else { 'M' };
             out.push(LogLine {
                 pid: process.pid,
                 role,
@@ -198,24 +199,24 @@ impl Logger {
             Fact::ElectionStarted { .. } => process.votes = 0,
             Fact::VoteReceived { votes, needed, .. } => {
                 process.votes = votes;
-                self.needed = Some(needed);
+                self.votes_needed = Some(needed);
             }
-            Fact::FailQuorum { needed, .. } if needed > 0 => self.needed = Some(needed),
+            Fact::FailQuorum { needed, .. } if needed > 0 => self.votes_needed = Some(needed),
             // Redis derives the role letter in its log from `masterhost`, which changes before
             // these lines are logged.
-            Fact::CachedMasterMade | Fact::ConnectingToMaster { .. } => process.replica = true,
-            Fact::Promoted { .. } | Fact::SecondaryReplid { .. } => process.replica = false,
-            Fact::NodeConfigNew { .. } | Fact::NodeConfigLoaded { .. } => process.cluster = true,
-            Fact::SentinelNote(_) => process.sentinel = true,
-            Fact::BgsaveStarted { sockets } => process.sockets = sockets,
+            Fact::CachedMasterMade | Fact::ConnectingToMaster { .. } => process.is_replica = true,
+            Fact::Promoted { .. } | Fact::SecondaryReplid { .. } => process.is_replica = false,
+            Fact::NodeConfigNew { .. } | Fact::NodeConfigLoaded { .. } => process.is_cluster = true,
+            Fact::SentinelNote(_) => process.is_sentinel = true,
+            Fact::BgsaveStarted { sockets } => process.saves_to_sockets = sockets,
             Fact::ChildForked { .. } => process.children += 1,
             _ => {}
         }
         let pid = process.pid;
         let version = process.release.version_text();
-        let role = if process.sentinel {
+        let role = if process.is_sentinel {
             'X'
-        } else if process.replica {
+        } else if process.is_replica {
             'S'
         } else {
             'M'
@@ -254,7 +255,7 @@ impl Logger {
             && matches!(e.fact, Fact::Ready { .. } | Fact::Loaded { .. })
         {
             process.stage = Stage::ModeLogged;
-            let mode = if process.cluster { "cluster" } else { "standalone" };
+            let mode = if process.is_cluster { "cluster" } else { "standalone" };
             let port = events[i..].iter().filter(|l| l.host == e.host).find_map(|l| match l.fact {
                 Fact::Ready { port } => Some(port),
                 _ => None,
@@ -274,7 +275,7 @@ impl Logger {
                     format!("Done loading RDB, keys loaded: {keys}, keys expired: 0."),
                 );
             }
-            Fact::ReplicaSynced { addr } if process.sockets => {
+            Fact::ReplicaSynced { addr } if process.saves_to_sockets => {
                 let next = "Waiting for REPLCONF ACK from slave to enable streaming";
                 let text =
                     format!("Streamed RDB transfer with replica {addr} succeeded (socket). {next}");

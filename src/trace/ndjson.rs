@@ -24,7 +24,7 @@ use crate::base::{Dur, SimTime};
 const NODE: &str = "$node";
 const HOST: &str = "$host";
 
-fn marked<S: Serializer>(serializer: S, mark: &str, id: u32) -> Result<S::Ok, S::Error> {
+fn serialize_tagged<S: Serializer>(serializer: S, mark: &str, id: u32) -> Result<S::Ok, S::Error> {
     let mut map = serializer.serialize_map(Some(1))?;
     map.serialize_entry(mark, &id)?;
     map.end()
@@ -32,12 +32,12 @@ fn marked<S: Serializer>(serializer: S, mark: &str, id: u32) -> Result<S::Ok, S:
 
 impl Serialize for NodeId {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        marked(serializer, NODE, self.0)
+        serialize_tagged(serializer, NODE, self.0)
     }
 }
 impl Serialize for HostId {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        marked(serializer, HOST, self.0)
+        serialize_tagged(serializer, HOST, self.0)
     }
 }
 impl Serialize for Dur {
@@ -69,7 +69,7 @@ impl<N: Names> Serialize for Line<'_, N> {
         map.serialize_entry("fact", &fact)?;
         if let Value::Object(fields) = fields {
             for (key, value) in fields {
-                map.serialize_entry(&key, &named(value, names))?;
+                map.serialize_entry(&key, &with_names(value, names))?;
             }
         }
         if e.cause != FactId::NONE {
@@ -80,7 +80,7 @@ impl<N: Names> Serialize for Line<'_, N> {
 }
 
 /// Replaces tagged ids with names, and 20-byte arrays with hex strings.
-fn named(value: Value, names: &impl Names) -> Value {
+fn with_names(value: Value, names: &impl Names) -> Value {
     match value {
         Value::Object(mut map) => {
             let id = |mark: &str| map.get(mark).and_then(Value::as_u64).map(|n| n as u32);
@@ -91,7 +91,7 @@ fn named(value: Value, names: &impl Names) -> Value {
                 return names.host(HostId(n)).into();
             }
             for v in map.values_mut() {
-                *v = named(v.take(), names);
+                *v = with_names(v.take(), names);
             }
             Value::Object(map)
         }
@@ -100,7 +100,7 @@ fn named(value: Value, names: &impl Names) -> Value {
             .map(|b| format!("{:02x}", b.as_u64().unwrap_or(0)))
             .collect::<String>()
             .into(),
-        Value::Array(items) => items.into_iter().map(|item| named(item, names)).collect(),
+        Value::Array(items) => items.into_iter().map(|item| with_names(item, names)).collect(),
         other => other,
     }
 }

@@ -246,7 +246,7 @@ kinds! {
 impl Kind {
     /// Returns whether the published message starts with the instance that the event is about. If
     /// not, the instance appears only in the trace.
-    fn names_instance(self) -> bool {
+    fn starts_with_instance(self) -> bool {
         use Kind::*;
         !matches!(self, NewEpoch | Vote | Switch | Tilt | TiltOver)
             && !matches!(self, ScriptStarted | ScriptEnded | ScriptFailed | ScriptTimedOut)
@@ -289,7 +289,7 @@ impl SentinelEvent {
 
 /// Returns the name of the host with this id, or the first 8 digits of the id if the host is
 /// unknown. Any other text, such as an address, is returned unchanged.
-pub(super) fn called(id: &str, names: &dyn Names) -> String {
+pub(super) fn sentinel_name(id: &str, names: &dyn Names) -> String {
     let short = || if is_id(id) { id[..8].to_string() } else { id.to_string() };
     names.called_by(id).unwrap_or_else(short)
 }
@@ -304,7 +304,7 @@ impl SentinelEvent {
         let group = self.group().unwrap_or("?");
         let about = self.about.as_ref().map_or_else(String::new, |s| match s.kind {
             Watched::Sentinel => {
-                localized("sentinel {0}", "哨兵 {0}").with(lang, &[&called(&s.name, names)])
+                localized("sentinel {0}", "哨兵 {0}").with(lang, &[&sentinel_name(&s.name, names)])
             }
             Watched::Master => localized("master {0} at {1}:{2}", "主节点 {0}（{1}:{2}）")
                 .with(lang, &[&group, &s.host(), &s.at.port]),
@@ -339,11 +339,11 @@ impl SentinelNote {
 }
 
 sentences! { Detail, lang names;
-    Vote { leader, epoch } => "votes for {0} in epoch {1}", "在纪元 {1} 投票给 {0}" [called(leader, names), epoch];
+    Vote { leader, epoch } => "votes for {0} in epoch {1}", "在纪元 {1} 投票给 {0}" [sentinel_name(leader, names), epoch];
     Agree { count, quorum } => "agreed by {0}, quorum {1}", "{0} 个哨兵同意，quorum 是 {1}" [count, quorum];
     Switch { from, to } =>
         "from {0}:{1} to {2}:{3}", "从 {0}:{1} 到 {2}:{3}" [from.address(), from.port, to.address(), to.port];
-    Moved { ip, port, id } => "{0} is now at {1}:{2}", "{0} 现在的地址是 {1}:{2}" [called(id, names), ip, port];
+    Moved { ip, port, id } => "{0} is now at {1}:{2}", "{0} 现在的地址是 {1}:{2}" [sentinel_name(id, names), ip, port];
     Epoch(epoch) => "{0}", "{0}" [epoch];
     Words(words) => "{0}", "{0}" [words];
     Script { name, signal: 0, code } => "{0} returned {1}", "{0} 返回 {1}" [name, code];
@@ -358,7 +358,7 @@ sentences! { SentinelNote, lang names;
     Saved => "saves its configuration", "保存配置";
     VoteHeard { by, leader, epoch } =>
         "learns that {0} voted for {1} in epoch {2}", "得知 {0} 在纪元 {2} 投票给 {1}"
-        [called(by, names), called(leader, names), epoch];
+        [sentinel_name(by, names), sentinel_name(leader, names), epoch];
     Delay { group, until } =>
         "will not start a failover of {0} before {1}: the last attempt was too recent",
         "在 {1} 之前不再尝试 {0} 的故障转移：上次尝试才过去不久" [group, super::log::ctime(*until)];
@@ -452,7 +452,7 @@ impl SentinelNote {
 /// sentinelEvent @7.0.15
 impl fmt::Display for SentinelEvent {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        if self.event.names_instance()
+        if self.event.starts_with_instance()
             && let Some(about) = &self.about
         {
             write!(f, "{about}")?;

@@ -7,7 +7,8 @@
 use std::fmt::Display;
 
 use super::text::{
-    Topic, brief, cannot_log, cannot_said, denied_in, denied_log, packet_kind, short, write_error,
+    Topic, cannot_said, cant_failover_log, denied_in, deny_reason_log, first_line, packet_kind,
+    short_id, write_error,
 };
 use super::{EpochCause, Fact, FailClearReason, FailoverKind, HostId, Job, Level, LogLevel, Names};
 use crate::base::{Address, Hex, Lang, Localized, localized};
@@ -87,7 +88,7 @@ fn count(n: impl Into<u64>, of: Count, lang: Lang) -> String {
 }
 
 /// Describes the task that blocks a process.
-fn busy_with(what: &str, lang: Lang) -> String {
+fn describe_task(what: &str, lang: Lang) -> String {
     if what == "slow command" {
         localized("slow command", "慢命令").get(lang).into()
     } else {
@@ -96,7 +97,7 @@ fn busy_with(what: &str, lang: Lang) -> String {
 }
 
 /// Returns the name of a child process's job, as Redis logs it when the child exits.
-fn saving(sockets: bool) -> &'static str {
+fn child_job_name(sockets: bool) -> &'static str {
     if sockets { "RDB transfer" } else { "saving" }
 }
 
@@ -138,7 +139,7 @@ facts! { names, lang;
     Upgraded { release } => Headline Action, "now runs {0}", "从现在起是 {0}" [release];
     Paused => Headline Action, "is paused: it neither reads nor answers", "被暂停：既不读取也不响应";
     Resumed => Headline Action, "runs again after the pause", "暂停结束，继续运行";
-    Busy { what, time } => Headline Action, "is busy for {0} ({1})", "忙于 {1}，持续 {0}" [time.rounded(), busy_with(what, lang)];
+    Busy { what, time } => Headline Action, "is busy for {0} ({1})", "忙于 {1}，持续 {0}" [time.rounded(), describe_task(what, lang)];
     LinkCut { from, to } => Headline Action,
         "packets from {0} to {1} are now dropped", "从现在起，{0} 发给 {1} 的报文都会丢失"
         [names.host(*from), names.host(*to)];
@@ -149,18 +150,18 @@ facts! { names, lang;
         "has its clock changed by {0} ms", "时钟被调整 {0} ms" [format!("{by_ms:+}")];
     Command { text, reply } if reply.is_empty() => Headline Action, "receives {0}", "收到命令 {0}" [text];
     Command { text, reply } => Headline Action,
-        "receives {0}, replies {1}", "收到命令 {0}，返回 {1}" [text, brief(reply)];
+        "receives {0}, replies {1}", "收到命令 {0}，返回 {1}" [text, first_line(reply)];
     Say { text } => Headline Action, "{0}", "{0}" [text];
 
     // ---- start
     NodeConfigNew { node } => Notice Process,
         log Notice "No cluster configuration found, I'm {}" [names.node_hex(*node)],
-        "has no nodes.conf and takes a new id, {0}", "没有 nodes.conf，生成新的节点 ID：{0}" [short(names, *node)];
+        "has no nodes.conf and takes a new id, {0}", "没有 nodes.conf，生成新的节点 ID：{0}" [short_id(names, *node)];
     NodeConfigLoaded { node } => Notice Process,
         log Notice "Node configuration loaded, I'm {}" [names.node_hex(*node)],
-        "reads its nodes.conf, id {0}", "读取自己的 nodes.conf，节点 ID 是 {0}" [short(names, *node)];
+        "reads its nodes.conf, id {0}", "读取自己的 nodes.conf，节点 ID 是 {0}" [short_id(names, *node)];
     HardReset { node } => Notice Process, log Notice "Node hard reset, now I'm {}" [names.node_hex(*node)],
-        "forgets everything and takes a new id, {0}", "清空集群信息，生成新的节点 ID：{0}" [short(names, *node)];
+        "forgets everything and takes a new id, {0}", "清空集群信息，生成新的节点 ID：{0}" [short_id(names, *node)];
     Loaded { keys, ms, source } => Notice Process,
         log Notice "DB loaded from {}: {}.{:03} seconds"
             [if *source == "AOF" { "append only file" } else { "disk" }, ms / 1000, ms % 1000],
@@ -320,7 +321,7 @@ facts! { names, lang;
         log Warning "Failover auth granted to {} for epoch {epoch}" [names.node_hex(*to)],
         "votes for {0} in epoch {1}", "在纪元 {1} 投票给 {0}" [names.nick(*to), epoch];
     VoteDenied { to, why } => Headline Election,
-        log Warning "Failover auth denied to {}: {}" [names.node_hex(*to), denied_log(why)],
+        log Warning "Failover auth denied to {}: {}" [names.node_hex(*to), deny_reason_log(why)],
         "refuses to vote for {0}: {1}", "拒绝投票给 {0}：{1}" [names.nick(*to), denied_in(why, lang)];
     VoteReceived { from, votes, needed } => Headline Election,
         "gets the vote of {0}: has {1} of {2} needed",
@@ -358,7 +359,7 @@ facts! { names, lang;
         "takes configEpoch {0}, because {1} had the same one", "把 configEpoch 改为 {0}，因为 {1} 的与它相同"
         [epoch, names.nick(*with)];
     CantFailover { why } => Headline Election,
-        log Warning "Currently unable to failover: {}" [cannot_log(*why)],
+        log Warning "Currently unable to failover: {}" [cant_failover_log(*why)],
         "cannot fail over: {0}", "不能做故障转移：{0}" [cannot_said(*why).get(lang)];
     ManualAccepted { forced: false } => Headline Election, log Warning "Manual failover user request accepted.",
         "starts a manual failover", "开始手动故障转移";
@@ -435,10 +436,10 @@ facts! { names, lang;
         "learns that {0} owns the slots now, and deletes its {1}; writes were paused for {2} ms",
         "得知 {0} 已接管这些槽，于是删除自己的 {1}：写入暂停了 {2} ms" [names.nick(*to), count(*keys, KEYS, lang), ms];
     SlotMoveFailed { slots, why } => Headline Role,
-        "aborts the move of slots {0}: {1}", "放弃迁移槽 {0}：{1}" [slots, brief(why)];
+        "aborts the move of slots {0}: {1}", "放弃迁移槽 {0}：{1}" [slots, first_line(why)];
     SlotMoveLog { text, warning } => Notice Role,
         log_by (if *warning { LogLevel::Warning } else { LogLevel::Notice }, text.to_string()),
-        "notes: {0}", "记录：{0}" [brief(text)];
+        "notes: {0}", "记录：{0}" [first_line(text)];
 
     // ---- replication
     MasterLinkLost => Headline Replication, log Warning "Connection with master lost.",
@@ -528,12 +529,12 @@ facts! { names, lang;
         log Notice "Starting BGSAVE for SYNC with target: disk",
         "forks a child that writes the data to disk", "fork 子进程把数据写到磁盘";
     BgsaveDone { ok: true, sockets, .. } => Notice Replication,
-        log Notice "Background {} terminated with success" [saving(*sockets)],
+        log Notice "Background {} terminated with success" [child_job_name(*sockets)],
         "sees its child finish writing the data", "写数据的子进程已完成";
     BgsaveDone { killed: true, sockets, .. } => Headline Replication,
-        log Warning "Background {} terminated by signal 10" [saving(*sockets)],
+        log Warning "Background {} terminated by signal 10" [child_job_name(*sockets)],
         "kills the child that wrote the data", "杀掉写数据的子进程";
-    BgsaveDone { sockets, .. } => Headline Replication, log Warning "Background {} error" [saving(*sockets)],
+    BgsaveDone { sockets, .. } => Headline Replication, log Warning "Background {} error" [child_job_name(*sockets)],
         "could not write its data: the child failed", "数据没有写成：子进程失败";
     ChildForked { job: Job::Disk } => Notice Process, "forks a child that writes an RDB file",
         "fork 子进程写 RDB 文件";
@@ -695,7 +696,7 @@ facts! { names, lang;
     WriteAccepted { slot, .. } => Headline Client,
         "can write to slot {0}", "对槽 {0} 的写入被接受" [slot];
     WriteRefused { by: HostId(u32::MAX), slot, error } => Headline Client,
-        "refuses a write to slot {0}: {1}", "拒绝对槽 {0} 的写入：{1}" [slot, brief(error)];
+        "refuses a write to slot {0}: {1}", "拒绝对槽 {0} 的写入：{1}" [slot, first_line(error)];
     WriteRefused { slot, error, .. } => Headline Client,
         "cannot write to slot {0}: {1}", "无法写入槽 {0}：{1}" [slot, write_error(error, lang)];
     WriteAcked { key, version, slot, .. } => Debug Client,
@@ -705,11 +706,11 @@ facts! { names, lang;
         "gets no acknowledgement of write {0} to its key {1}, slot {2}: {3}",
         "对键 {1} 的第 {0} 次写入没有得到确认，槽 {2}：{3}"
         [version, key, slot, write_error(error, lang)];
-    Printed { text, routine: true } => Notice Client, "prints {0}", "打印 {0}" [brief(text)];
-    Printed { text, routine: false } => Headline Client, "prints {0}", "打印 {0}" [brief(text)];
+    Printed { text, routine: true } => Notice Client, "prints {0}", "打印 {0}" [first_line(text)];
+    Printed { text, routine: false } => Headline Client, "prints {0}", "打印 {0}" [first_line(text)];
     ToolStarted { line } => Headline Action, "runs redis-cli {0}", "运行 redis-cli {0}" [line];
     ToolEnded { code } => Headline Client, "ends with exit code {0}", "结束，退出码 {0}" [code];
-    CommandRead { from, text } => Packet Client, "reads {0} from {1}", "从 {1} 读到 {0}" [brief(text), from];
+    CommandRead { from, text } => Packet Client, "reads {0} from {1}", "从 {1} 读到 {0}" [first_line(text), from];
 }
 
 #[cfg(test)]

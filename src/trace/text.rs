@@ -158,7 +158,7 @@ pub fn headline_in(fact: &Fact, names: &impl Names, lang: Lang) -> String {
 }
 
 /// redis: clusterSendFailoverAuthIfNeeded @7.0.15
-pub(super) fn denied_log(why: &DenyReason) -> String {
+pub(super) fn deny_reason_log(why: &DenyReason) -> String {
     match why {
         DenyReason::OldEpoch { requested, current } => {
             format!("reqEpoch ({requested}) < curEpoch({current})")
@@ -178,7 +178,7 @@ pub(super) fn denied_log(why: &DenyReason) -> String {
 }
 
 /// redis: cluster.c clusterLogCantFailover @7.0.15
-pub(super) fn cannot_log(why: CantFailover) -> &'static str {
+pub(super) fn cant_failover_log(why: CantFailover) -> &'static str {
     match why {
         CantFailover::DataAge => {
             "Disconnected from master for longer than allowed. Please check the \
@@ -240,7 +240,7 @@ pub fn cannot_said(why: CantFailover) -> Localized {
 }
 
 /// Returns the first line of a reply, shortened if necessary.
-pub(super) fn brief(text: &str) -> String {
+pub(super) fn first_line(text: &str) -> String {
     let line = text.lines().next().unwrap_or("");
     let cut: String = line.chars().take(60).collect();
     if cut.len() < text.trim_end().len() { format!("{cut}...") } else { cut }
@@ -260,11 +260,11 @@ pub(crate) fn write_error(error: &str, lang: Lang) -> String {
         "connection refused" => localized("connection refused", "连接被拒绝"),
         "connection lost" => localized("connection lost", "连接断开"),
         "timeout" => localized("timeout", "超时"),
-        reply => return brief(reply),
+        reply => return first_line(reply),
     };
     text.get(lang).into()
 }
 
-pub(super) fn short(names: &dyn Names, node: NodeId) -> String {
+pub(super) fn short_id(names: &dyn Names, node: NodeId) -> String {
     names.node_hex(node).chars().take(8).collect()
 }

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use serde::Serialize;
 
-use super::sentinel::{Place, Subject, called};
+use super::sentinel::{Place, Subject, sentinel_name};
 use super::text::{Names, Topic, sentences};
 use crate::base::{Lang, Localized, localized};
 
@@ -138,10 +138,12 @@ impl DownWhy {
 }
 
 /// Lists the sentinels that agree that the master is down.
-fn listed(all: &[Opinion], names: &dyn Names, lang: Lang) -> String {
+fn list_opinions(all: &[Opinion], names: &dyn Names, lang: Lang) -> String {
     let one = localized("{0} said so about {1} {2} ms ago", "{0} 在 {2} ms 前说过 {1} 已下线");
-    let all: Vec<String> =
-        all.iter().map(|o| one.with(lang, &[&called(&o.of, names), &o.about, &o.age_ms])).collect();
+    let all: Vec<String> = all
+        .iter()
+        .map(|o| one.with(lang, &[&sentinel_name(&o.of, names), &o.about, &o.age_ms]))
+        .collect();
     let nobody = localized("nobody else", "没有其他哨兵").get(lang);
     if all.is_empty() { nobody.into() } else { all.join(localized(", ", "，").get(lang)) }
 }
@@ -150,15 +152,15 @@ sentences! { SentinelThought, lang names;
     Down { about, for_ms, limit_ms, why } => "{0} {1} for {2} ms: more than {3}", "{0} {1}，已 {2} ms：超过 {3}"
         [about.at, why.text().get(lang), for_ms, limit_ms];
     Opinions { group, yes } =>
-        "counts who sees {0} as down: itself, {1}", "统计认为 {0} 已下线的哨兵：自己，{1}" [group, listed(yes, names, lang)];
+        "counts who sees {0} as down: itself, {1}", "统计认为 {0} 已下线的哨兵：自己，{1}" [group, list_opinions(yes, names, lang)];
     Candidate { group, epoch, voters, needed, .. } =>
         "wants to lead the failover of {0} in epoch {1}: needs {2} of {3} votes",
         "想在纪元 {1} 负责 {0} 的故障转移：需要 {3} 票中的 {2} 票" [group, epoch, needed, voters];
     VoteKept { by, epoch, given: Some(id), given_epoch, .. } =>
         "does not vote for {0} in epoch {1}: it voted for {2} in epoch {3}",
-        "在纪元 {1} 不投票给 {0}：它在纪元 {3} 已投票给 {2}" [called(by, names), epoch, called(id, names), given_epoch];
+        "在纪元 {1} 不投票给 {0}：它在纪元 {3} 已投票给 {2}" [sentinel_name(by, names), epoch, sentinel_name(id, names), given_epoch];
     VoteKept { by, epoch, .. } =>
-        "does not vote for {0} in epoch {1}", "在纪元 {1} 不投票给 {0}" [called(by, names), epoch];
+        "does not vote for {0} in epoch {1}", "在纪元 {1} 不投票给 {0}" [sentinel_name(by, names), epoch];
     HoldsBack { group, ms } =>
         "will not start a failover of {0} itself for {1} ms", "{1} ms 之内不会自己发起 {0} 的故障转移" [group, ms];
     Choice { group, replicas } =>

@@ -115,7 +115,7 @@ pub(super) struct Writer<'a, N> {
 impl<N: Names> Writer<'_, N> {
     /// Returns this release's log line for the event, if it is more detailed than the one in
     /// 7.0.15.
-    fn own(&self, fact: &Fact) -> Option<String> {
+    fn detailed_line(&self, fact: &Fact) -> Option<String> {
         match fact {
             Fact::ElectionScheduled { delay_ms, rank, offset, shard_rank }
                 if self.release.has("Valkey 8.1") =>
@@ -142,7 +142,7 @@ impl<N: Names> Writer<'_, N> {
             return false;
         }
         let applies = |row: &&(&str, &str, LogLevel)| {
-            self.release.has(row.0) && after(row.1, &line.text).is_some()
+            self.release.has(row.0) && strip_phrase(row.1, &line.text).is_some()
         };
         let is_trouble = || WARNINGS.iter().any(|begin| line.text.starts_with(begin));
         if let Some((_, _, level)) = LEVELS.iter().find(applies) {
@@ -153,8 +153,8 @@ impl<N: Names> Writer<'_, N> {
         }
         let rows =
             LINES.iter().filter(|(since, _)| self.release.has(since)).flat_map(|(_, rows)| *rows);
-        let mut rows = rows.filter_map(|(old, new)| self.replaced(&line.text, old, new));
-        if let Some(text) = self.own(fact).or_else(|| rows.next()) {
+        let mut rows = rows.filter_map(|(old, new)| self.replace_phrase(&line.text, old, new));
+        if let Some(text) = self.detailed_line(fact).or_else(|| rows.next()) {
             line.text = text;
         }
         // Don't replace words in a client's name (after ` from '`) or a master's name (after
@@ -171,8 +171,8 @@ impl<N: Names> Writer<'_, N> {
         true
     }
 
-    fn replaced(&self, text: &str, old: &str, new: &str) -> Option<String> {
-        let (ids, rest) = after(old, text)?;
+    fn replace_phrase(&self, text: &str, old: &str, new: &str) -> Option<String> {
+        let (ids, rest) = strip_phrase(old, text)?;
         let mut ids = ids.into_iter();
         let mut last = "";
         let mut out = String::new();
@@ -215,7 +215,7 @@ impl<N: Names> Writer<'_, N> {
 
     /// Returns the extra line, if any, that this release logs but 7.0.15 does not. `votes` is
     /// (received, needed), if known.
-    pub fn adds(&self, fact: &Fact, votes: Option<(u32, u32)>) -> Option<String> {
+    pub fn extra_line(&self, fact: &Fact, votes: Option<(u32, u32)>) -> Option<String> {
         match *fact {
             Fact::Promoted { from } if self.release.has("Valkey 8.1") => {
                 let id = self.names.node_hex(from);
@@ -239,7 +239,7 @@ impl<N: Names> Writer<'_, N> {
 
 /// Matches the start of `text` against `phrase`, in which each `@` is a placeholder for a node id.
 /// Returns the ids and the rest of the text.
-fn after<'a>(phrase: &str, text: &'a str) -> Option<(Vec<&'a str>, &'a str)> {
+fn strip_phrase<'a>(phrase: &str, text: &'a str) -> Option<(Vec<&'a str>, &'a str)> {
     let mut parts = phrase.split('@');
     let mut ids = Vec::new();
     let mut rest = text.strip_prefix(parts.next()?)?;

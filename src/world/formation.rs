@@ -71,7 +71,7 @@ impl World {
             return false;
         }
         if self.agreed_at.is_none() {
-            self.unsettled = probe::unsettled(self, self.unsettled);
+            self.unsettled = probe::first_unsettled_server(self, self.unsettled);
         }
         self.unsettled.is_none() && probe::sentinels_are_ready(self)
     }

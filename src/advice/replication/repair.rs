@@ -6,7 +6,7 @@ use crate::advice::diagnosis::{ProblemKind, Standing};
 use crate::advice::operator::{Approach, Intent, Operator, sides};
 use crate::advice::remedy::{Condition, Step, Word, password};
 
-use crate::explain::copies::{has_all_of, holders};
+use crate::explain::copies::{has_all_of, replication_holders};
 use crate::params::MonitorConf;
 use crate::redis::users::DEFAULT;
 use crate::trace::HostId;
@@ -226,7 +226,7 @@ fn follows(w: &World, replica: HostId, master: HostId, hops: usize) -> bool {
 /// Returns the candidate with the most data. A stopped master is not one.
 fn richest(w: &World, set: &ReplicationSet, candidates: &[HostId]) -> Option<HostId> {
     let head = set.head(w);
-    let others = holders(w, head).into_iter().map(|holder| holder.host);
+    let others = replication_holders(w, head).into_iter().map(|holder| holder.host);
     let best = others
         .chain(set.servers.clone())
         .find(|server| *server != head && candidates.contains(server));

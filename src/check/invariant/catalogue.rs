@@ -31,7 +31,7 @@ pub struct Invariant {
     /// A one-sentence description.
     pub doc: &'static str,
     doc_zh: &'static str,
-    pub(super) what: InvariantId,
+    pub(super) id: InvariantId,
 }
 
 impl Invariant {
@@ -49,7 +49,7 @@ macro_rules! invariants {
             $($what,)*
         }
         const ROWS: &[Invariant] = &[$(Invariant {
-            name: $name, kind: Kind::$kind, doc: $doc, doc_zh: $zh, what: InvariantId::$what,
+            name: $name, kind: Kind::$kind, doc: $doc, doc_zh: $zh, id: InvariantId::$what,
         },)*];
     };
 }
@@ -136,11 +136,7 @@ mod tests {
     #[test]
     fn names_are_unique() {
         for (i, a) in INVARIANTS.iter().enumerate() {
-            assert!(
-                INVARIANTS[..i].iter().all(|b| b.name != a.name && b.what != a.what),
-                "{}",
-                a.name
-            );
+            assert!(INVARIANTS[..i].iter().all(|b| b.name != a.name && b.id != a.id), "{}", a.name);
             assert!(a.doc.ends_with('.'), "{}", a.name);
         }
     }

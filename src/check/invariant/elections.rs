@@ -1,8 +1,8 @@
 //! Checks of epochs, votes and elections in a cluster.
 
-use super::{InvariantId, Monitor, served_by};
+use super::{InvariantId, Monitor, master_or_own_id};
 use crate::base::Dur;
-use crate::check::{judge::running, violation};
+use crate::check::{judge::running_nodes, violation};
 use crate::redis::bus::node::Flags;
 use crate::trace::{Event, Fact, FailoverKind, NodeId};
 use crate::world::{World, plan::Action};
@@ -12,46 +12,48 @@ use crate::world::{World, plan::Action};
 pub(super) struct Vote {
     to: NodeId,
     /// Whether the voter considered the candidate's master down.
-    is_down: bool,
+    is_master_down: bool,
 }
 
 impl Monitor {
-    pub(super) fn epoch(&mut self, w: &World, e: &Event) {
+    pub(super) fn check_epoch(&mut self, w: &World, e: &Event) {
         let Some(bus) = w.bus(e.host) else { return };
         let id = bus.me().id;
         let epoch = bus.current_epoch;
         let before = self.epochs.insert(id, epoch).unwrap_or(0);
         if epoch < before {
             let who = w.names.host_name(e.host);
-            self.broke(
+            self.record_violation(
                 InvariantId::EpochGrows,
                 e.at,
-                violation::EPOCH_FELL.of(&[&who, &before, &epoch]),
+                violation::EPOCH_FELL.fill(&[&who, &before, &epoch]),
             );
         }
     }
 
-    pub(super) fn vote(&mut self, w: &World, e: &Event, to: NodeId, epoch: u64) {
+    pub(super) fn check_vote(&mut self, w: &World, e: &Event, to: NodeId, epoch: u64) {
         let Some(bus) = w.bus(e.host) else { return };
         let master = bus.find(to).and_then(|node| bus.row(node).slaveof);
         let is_down = master.is_some_and(|master| bus.row(master).is(Flags::FAILING));
-        if let Some(before) = self.votes.insert((bus.me().id, epoch), Vote { to, is_down }) {
+        if let Some(before) =
+            self.votes.insert((bus.me().id, epoch), Vote { to, is_master_down: is_down })
+        {
             let who = w.names.host_name(e.host);
             let a = w.names.nick(before.to);
             let b = w.names.nick(to);
-            self.broke(
+            self.record_violation(
                 InvariantId::OneVote,
                 e.at,
-                violation::TWO_VOTES.of(&[&who, &a, &b, &epoch]),
+                violation::TWO_VOTES.fill(&[&who, &a, &b, &epoch]),
             );
         }
     }
 
     /// When a replica requests votes again, checks that there was a reason why it lost its previous
     /// election.
-    pub(super) fn election(&mut self, w: &World, e: &Event) {
-        let [last, earlier] = self.campaigns;
-        self.campaigns = [Some((e.at, e.host)), last];
+    pub(super) fn check_repeated_election(&mut self, w: &World, e: &Event) {
+        let [last, earlier] = self.last_elections;
+        self.last_elections = [Some((e.at, e.host)), last];
         let Some((lost, _)) = last.filter(|&(_, host)| host == e.host) else { return };
         let Some(bus) = w.bus(e.host) else { return };
         let timeout = Dur::ms(bus.conf.cluster_node_timeout);
@@ -62,49 +64,49 @@ impl Monitor {
         });
         let faults = delays.map(|(at, _)| at + timeout).filter(|at| *at <= e.at + timeout);
         let fault = faults
-            .chain([self.last_fault, self.busy_until, self.clocks_right])
+            .chain([self.last_fault, self.busy_until, self.clocks_caught_up_at])
             .max()
             .unwrap_or_default();
         // A master that has voted refuses other replicas of the same master for two node timeouts.
         let had_rival = earlier.is_some_and(|(at, _)| lost <= at + timeout + timeout);
         let is_calm = fault + timeout <= lost && w.net.cuts.is_empty() && w.net.slow.is_empty();
-        let master = served_by(bus);
-        let voters = running(w)
+        let master = master_or_own_id(bus);
+        let voters = running_nodes(w)
             .filter(|(_, voter)| voter.me().may_vote() && voter.find(bus.me().id).is_some());
         let are_disks_fast = w.hosts.iter().all(|host| host.slow_disk == Dur::ZERO);
         let has_majority = voters.count() as u32 > bus.size / 2;
-        let is_master_down = running(w).all(|(_, other)| other.me().id != master);
+        let is_master_down = running_nodes(w).all(|(_, other)| other.me().id != master);
         if is_calm && !had_rival && are_disks_fast && has_majority && is_master_down {
             let who = w.names.host_name(e.host);
             let master = w.names.nick(master);
-            self.broke(
+            self.record_violation(
                 InvariantId::NeededElection,
                 e.at,
-                violation::ANOTHER_ELECTION.of(&[&who, &master]),
+                violation::ANOTHER_ELECTION.fill(&[&who, &master]),
             );
         }
     }
 
-    pub(super) fn win(&mut self, w: &World, e: &Event, kind: FailoverKind) {
-        self.won = Some(kind);
+    pub(super) fn check_win(&mut self, w: &World, e: &Event, kind: FailoverKind) {
+        self.won_kind = Some(kind);
         let Some(bus) = w.bus(e.host) else { return };
         let epoch = bus.election.epoch;
-        self.votes_for(w, e, kind);
-        if let Some(before) = self.wins.insert(epoch, e.host) {
+        self.check_winners_votes(w, e, kind);
+        if let Some(before) = self.winners.insert(epoch, e.host) {
             let a = w.names.host_name(before);
             let b = w.names.host_name(e.host);
             let seen = if a == b {
-                violation::WON_TWICE.of(&[&a, &epoch])
+                violation::WON_TWICE.fill(&[&a, &epoch])
             } else {
-                violation::TWO_WINNERS.of(&[&a, &b, &epoch])
+                violation::TWO_WINNERS.fill(&[&a, &b, &epoch])
             };
-            self.broke(InvariantId::OneWin, e.at, seen);
+            self.record_violation(InvariantId::OneWin, e.at, seen);
         }
     }
 
     /// Checks that the winner of an election had enough votes and, unless an operator asked for the
     /// failover, that a voter considered its master down.
-    fn votes_for(&mut self, w: &World, e: &Event, kind: FailoverKind) {
+    fn check_winners_votes(&mut self, w: &World, e: &Event, kind: FailoverKind) {
         let Some(bus) = w.bus(e.host) else { return };
         let me = bus.me().id;
         let epoch = bus.election.epoch;
@@ -116,15 +118,16 @@ impl Monitor {
             w.trace.events.iter().rev().filter(|v| v.host == e.host).find_map(counted).unwrap_or(0);
         let mine = self.votes.iter().filter(|((_, of), vote)| *of == epoch && vote.to == me);
         let votes = mine.clone().count() as u32;
-        let doubts = mine.filter(|(_, vote)| vote.is_down).count();
+        let doubts = mine.filter(|(_, vote)| vote.is_master_down).count();
         let who = w.names.host_name(e.host);
-        let is_automatic = kind == FailoverKind::Automatic && !self.ordered.contains(&e.host);
+        let is_automatic =
+            kind == FailoverKind::Automatic && !self.manual_candidates.contains(&e.host);
         if votes < needed {
-            let seen = violation::FEW_VOTES.of(&[&who, &epoch, &votes, &needed]);
-            self.broke(InvariantId::WinMajority, e.at, seen);
+            let seen = violation::FEW_VOTES.fill(&[&who, &epoch, &votes, &needed]);
+            self.record_violation(InvariantId::WinMajority, e.at, seen);
         } else if votes > 0 && doubts == 0 && is_automatic {
-            let seen = violation::HEALTHY_REPLACED.of(&[&who, &votes]);
-            self.broke(InvariantId::NeededFailover, e.at, seen);
+            let seen = violation::HEALTHY_REPLACED.fill(&[&who, &votes]);
+            self.record_violation(InvariantId::NeededFailover, e.at, seen);
         }
     }
 }

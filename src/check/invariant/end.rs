@@ -2,10 +2,10 @@
 
 use std::collections::BTreeMap;
 
-use super::{InvariantId, Monitor, served_by};
+use super::{InvariantId, Monitor, master_or_own_id};
 use crate::base::Dur;
 use crate::check::ledger::{Cause, ledger};
-use crate::check::{judge::running, violation};
+use crate::check::{judge::running_nodes, violation};
 use crate::redis::bus::{Bus, failover::is_too_old};
 use crate::trace::{HostId, NodeId};
 use crate::world::{World, plan::NodeSpec};
@@ -16,7 +16,7 @@ const SETTLING_MARGIN: Dur = Dur::secs(3);
 impl Monitor {
     /// Checks that the deployment was formed and has had time to settle: no link is cut or slow,
     /// and the last fault or command was long enough ago.
-    pub(super) fn settled(&self, w: &World) -> Result<(), &'static str> {
+    pub(super) fn require_settled(&self, w: &World) -> Result<(), &'static str> {
         if w.formed_at.is_none() {
             return Err(violation::NEVER_FORMED.stored);
         }
@@ -26,22 +26,27 @@ impl Monitor {
         if !w.net.slow.is_empty() {
             return Err(violation::SLOW.stored);
         }
-        let timeout = running(w).map(|(_, bus)| bus.conf.cluster_node_timeout).max().unwrap_or(0);
+        let timeout =
+            running_nodes(w).map(|(_, bus)| bus.conf.cluster_node_timeout).max().unwrap_or(0);
         if w.now().since(self.last_fault) < Dur::ms(2 * timeout) + SETTLING_MARGIN {
             return Err(violation::TOO_SOON.stored);
         }
         Ok(())
     }
 
-    pub(super) fn converged(&mut self, w: &World) {
+    pub(super) fn check_convergence(&mut self, w: &World) {
         let at = w.now();
-        let nodes: Vec<_> = running(w).filter(|(_, bus)| bus.nodes.len() > 1).collect();
+        let nodes: Vec<_> = running_nodes(w).filter(|(_, bus)| bus.nodes.len() > 1).collect();
         for pair in nodes.windows(2) {
             let [(a, x), (b, y)] = pair else { continue };
             if !x.owners.same_as(&y.owners) {
                 let a = w.names.host_name(*a);
                 let b = w.names.host_name(*b);
-                self.broke(InvariantId::ViewsConverge, at, violation::TWO_OWNERS.of(&[&a, &b]));
+                self.record_violation(
+                    InvariantId::ViewsConverge,
+                    at,
+                    violation::TWO_OWNERS.fill(&[&a, &b]),
+                );
             }
         }
         let mut epochs: BTreeMap<u64, HostId> = BTreeMap::new();
@@ -50,20 +55,20 @@ impl Monitor {
             if let Some(other) = epochs.insert(epoch, *h) {
                 let a = w.names.host_name(other);
                 let b = w.names.host_name(*h);
-                self.broke(
+                self.record_violation(
                     InvariantId::EpochsUnique,
                     at,
-                    violation::SAME_EPOCH.of(&[&a, &b, &epoch]),
+                    violation::SAME_EPOCH.fill(&[&a, &b, &epoch]),
                 );
             }
         }
     }
 
     /// Checks the states, roles and keys of all running nodes after everything has settled.
-    pub(super) fn cluster_at_rest(&mut self, w: &World) {
+    pub(super) fn check_settled_cluster(&mut self, w: &World) {
         let at = w.now();
         let nodes: Vec<(HostId, &Bus)> =
-            running(w).filter(|(_, bus)| bus.nodes.len() > 1).collect();
+            running_nodes(w).filter(|(_, bus)| bus.nodes.len() > 1).collect();
         if let Some((a, first)) = nodes.first()
             && let Some((b, other)) = nodes.iter().find(|(_, bus)| bus.state_ok != first.state_ok)
         {
@@ -71,28 +76,28 @@ impl Monitor {
             let a = w.names.host_name(*a);
             let b = w.names.host_name(*b);
             let seen =
-                violation::TWO_STATES.of(&[&a, &says(first.state_ok), &b, &says(other.state_ok)]);
-            self.broke(InvariantId::StatesAgree, at, seen);
+                violation::TWO_STATES.fill(&[&a, &says(first.state_ok), &b, &says(other.state_ok)]);
+            self.record_violation(InvariantId::StatesAgree, at, seen);
         }
         // The master that serves the slots of each shard.
         let masters = nodes.iter().filter(|(_, bus)| bus.me().may_vote());
         let serving: BTreeMap<NodeId, HostId> =
-            masters.map(|&(host, bus)| (self.shards.of(bus.me().id), host)).collect();
+            masters.map(|&(host, bus)| (self.shards.shard_of(bus.me().id), host)).collect();
         for (host, bus) in nodes {
             let Some(server) = w.server(host) else { continue };
-            let mine = served_by(bus);
-            let serves = serving.get(&self.shards.of(mine)).copied();
+            let mine = master_or_own_id(bus);
+            let serves = serving.get(&self.shards.shard_of(mine)).copied();
             if let Some(owner) =
                 serves.filter(|&owner| !bus.me().may_vote() && w.names.owner(mine) != Some(owner))
             {
                 let who = w.names.host_name(host);
                 let owner = w.names.host_name(owner);
                 if bus.me().is_master() {
-                    let seen = violation::EMPTY_MASTER.of(&[&who, &owner]);
-                    self.broke(InvariantId::NoEmptyMasters, at, seen);
+                    let seen = violation::EMPTY_MASTER.fill(&[&who, &owner]);
+                    self.record_violation(InvariantId::NoEmptyMasters, at, seen);
                 } else {
-                    let seen = violation::WRONG_MASTER.of(&[&who, &w.names.nick(mine), &owner]);
-                    self.broke(InvariantId::FollowOwner, at, seen);
+                    let seen = violation::WRONG_MASTER.fill(&[&who, &w.names.nick(mine), &owner]);
+                    self.record_violation(InvariantId::FollowOwner, at, seen);
                 }
             }
             let master =
@@ -100,7 +105,11 @@ impl Monitor {
             if let Some(master) = master.filter(|&h| h != host) {
                 let a = w.names.host_name(host);
                 let b = w.names.host_name(master);
-                self.broke(InvariantId::NoSubReplicas, at, violation::SUB_REPLICA.of(&[&a, &b]));
+                self.record_violation(
+                    InvariantId::NoSubReplicas,
+                    at,
+                    violation::SUB_REPLICA.fill(&[&a, &b]),
+                );
             }
             let open = |slot| {
                 let importer = w.names.owner(mine).and_then(|h| w.bus(h)).unwrap_or(bus);
@@ -108,28 +117,30 @@ impl Monitor {
             };
             let ghosts = |slot: &u16| bus.owners.get(*slot) != Some(mine) && !open(*slot);
             if let Some(slot) = server.db.used_slots().find(ghosts) {
-                let seen = violation::GHOST_KEYS.of(&[&w.names.host_name(host), &slot]);
-                self.broke(InvariantId::NoGhosts, at, seen);
+                let seen = violation::GHOST_KEYS.fill(&[&w.names.host_name(host), &slot]);
+                self.record_violation(InvariantId::NoGhosts, at, seen);
             }
         }
     }
 
-    pub(super) fn covered(&mut self, w: &World) {
-        if let Some((host, _)) = running(w).find(|(_, bus)| bus.nodes.len() > 1 && !bus.state_ok) {
-            let seen = violation::STILL_DOWN.of(&[&w.names.host_name(host)]);
-            self.broke(InvariantId::CoverageReturns, w.now(), seen);
+    pub(super) fn check_coverage(&mut self, w: &World) {
+        if let Some((host, _)) =
+            running_nodes(w).find(|(_, bus)| bus.nodes.len() > 1 && !bus.state_ok)
+        {
+            let seen = violation::STILL_DOWN.fill(&[&w.names.host_name(host)]);
+            self.record_violation(InvariantId::CoverageReturns, w.now(), seen);
         }
     }
 
     /// Checks that a majority of the masters is running, and that there was enough time for an
     /// election after the last fault.
-    pub(super) fn elected(&self, w: &World) -> Result<(), &'static str> {
-        let masters = running(w).filter(|(_, bus)| bus.me().may_vote()).count() as u32;
-        if running(w).any(|(_, bus)| masters < bus.size / 2 + 1) {
+    pub(super) fn require_possible_election(&self, w: &World) -> Result<(), &'static str> {
+        let masters = running_nodes(w).filter(|(_, bus)| bus.me().may_vote()).count() as u32;
+        if running_nodes(w).any(|(_, bus)| masters < bus.size / 2 + 1) {
             return Err(violation::FEW_MASTERS.stored);
         }
-        let long = running(w).map(|(_, bus)| election_time(bus)).max().unwrap_or_default();
-        if w.now() < self.last_fault.max(self.clocks_right) + long {
+        let long = running_nodes(w).map(|(_, bus)| election_time(bus)).max().unwrap_or_default();
+        if w.now() < self.last_fault.max(self.clocks_caught_up_at) + long {
             return Err(violation::TOO_SOON.stored);
         }
         Ok(())
@@ -137,11 +148,11 @@ impl Monitor {
 
     /// Checks that a master that is down has been replaced if it has a replica with recent enough
     /// data.
-    pub(super) fn served(&mut self, w: &World) {
+    pub(super) fn check_masters_replaced(&mut self, w: &World) {
         let runs = |id: NodeId| {
             w.names.owner(id).is_some_and(|h| w.bus(h).is_some() && !w.hosts[h].paused)
         };
-        let waits = running(w).find(|&(host, bus)| {
+        let waits = running_nodes(w).find(|&(host, bus)| {
             let Some(master) = bus.my_master() else { return false };
             let row = bus.row(master);
             let is_master_down = row.numslots > 0 && !runs(row.id);
@@ -160,19 +171,23 @@ impl Monitor {
         });
         if let Some((host, bus)) = waits {
             let who = w.names.host_name(host);
-            let master = w.names.nick(served_by(bus));
-            let seen = violation::NOT_REPLACED.of(&[&who, &master]);
-            self.broke(InvariantId::ReplicaServes, w.now(), seen);
+            let master = w.names.nick(master_or_own_id(bus));
+            let seen = violation::NOT_REPLACED.fill(&[&who, &master]);
+            self.record_violation(InvariantId::ReplicaServes, w.now(), seen);
         }
     }
 
-    pub(super) fn losses(&mut self, w: &World) {
+    pub(super) fn check_losses(&mut self, w: &World) {
         if w.plan.clients.is_empty() {
             return;
         }
         let all = ledger(w, &self.book, None);
         if let Some(n) = all.lost_by_cause.get(&Cause::Unexplained) {
-            self.broke(InvariantId::LossesExplained, w.now(), violation::UNEXPLAINED.of(&[&n]));
+            self.record_violation(
+                InvariantId::LossesExplained,
+                w.now(),
+                violation::UNEXPLAINED.fill(&[&n]),
+            );
         }
     }
 }
@@ -184,7 +199,7 @@ fn election_time(bus: &Bus) -> Dur {
 }
 
 /// Checks that all nodes that formed the cluster are running.
-pub(super) fn all_run(w: &World) -> Result<(), &'static str> {
+pub(super) fn require_all_running(w: &World) -> Result<(), &'static str> {
     let formed =
         |n: &&NodeSpec| n.conf.cluster_enabled && n.sentinel.is_none() && n.start.is_by_itself();
     let runs =

@@ -15,12 +15,12 @@ const REPORT_SLACK: Dur = Dur::secs(5);
 
 impl Monitor {
     /// Records the time until which `host` suspects `node`.
-    pub(super) fn suspect(&mut self, host: HostId, node: NodeId, until: SimTime) {
+    pub(super) fn record_suspicion(&mut self, host: HostId, node: NodeId, until: SimTime) {
         self.suspicions.entry(node).or_default().insert(host, until);
     }
 
     /// Clears the suspicions held by a process that has stopped.
-    pub(super) fn silence(&mut self, host: HostId, at: SimTime) {
+    pub(super) fn end_suspicions(&mut self, host: HostId, at: SimTime) {
         let own = self.suspicions.values_mut().filter_map(|by| by.get_mut(&host));
         for until in own.filter(|until| **until == SimTime::MAX) {
             *until = at;
@@ -28,18 +28,18 @@ impl Monitor {
     }
 
     /// Records which nodes a starting process suspects according to its nodes.conf.
-    pub(super) fn suspicions_of(&mut self, w: &World, host: HostId) {
+    pub(super) fn load_suspicions(&mut self, w: &World, host: HostId) {
         let Some(bus) = w.bus(host) else { return };
         for row in bus.in_order().filter(|r| r.is(Flags::FAILING)) {
-            self.suspect(host, row.id, SimTime::MAX);
+            self.record_suspicion(host, row.id, SimTime::MAX);
         }
     }
 
-    pub(super) fn fail(&mut self, w: &World, e: &Event, node: NodeId, needed: u32) {
-        self.suspect(e.host, node, SimTime::MAX);
+    pub(super) fn check_fail_quorum(&mut self, w: &World, e: &Event, node: NodeId, needed: u32) {
+        self.record_suspicion(e.host, node, SimTime::MAX);
         let Some(bus) = w.bus(e.host) else { return };
         if bus.me().is_replica() {
-            self.met.insert(InvariantId::FailByReplica);
+            self.rare_events.insert(InvariantId::FailByReplica);
         }
         let window = Dur::ms(bus.conf.cluster_node_timeout * REPORT_VALIDITY) + REPORT_SLACK;
         let since = e.at.since(SimTime::ZERO + window);
@@ -51,8 +51,8 @@ impl Monitor {
         if masters < needed {
             let who = w.names.host_name(e.host);
             let about = w.names.nick(node);
-            let seen = violation::FEW_REPORTS.of(&[&who, &about, &masters, &needed]);
-            self.broke(InvariantId::FailMajority, e.at, seen);
+            let seen = violation::FEW_REPORTS.fill(&[&who, &about, &masters, &needed]);
+            self.record_violation(InvariantId::FailMajority, e.at, seen);
         }
     }
 }

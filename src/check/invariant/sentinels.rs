@@ -12,7 +12,7 @@ use crate::trace::{Event, HostId};
 use crate::world::{World, plan::NodeSpec};
 
 impl Monitor {
-    pub(super) fn sentinel(&mut self, w: &World, e: &Event, event: &SentinelEvent) {
+    pub(super) fn check_sentinel_event(&mut self, w: &World, e: &Event, event: &SentinelEvent) {
         let (Some(observer), Some(about)) = (w.sentinel(e.host), &event.about) else { return };
         match event.event {
             sentinel::Kind::Elected => {
@@ -22,10 +22,10 @@ impl Monitor {
                 if let Some(other) = other.filter(|&other| other != e.host) {
                     let a = w.names.host_name(other);
                     let b = w.names.host_name(e.host);
-                    self.broke(
+                    self.record_violation(
                         InvariantId::OneLeader,
                         e.at,
-                        violation::TWO_LEADERS.of(&[&a, &b, &epoch]),
+                        violation::TWO_LEADERS.fill(&[&a, &b, &epoch]),
                     );
                 }
             }
@@ -35,8 +35,8 @@ impl Monitor {
                 if let Some(chosen) = chosen.filter(|h| self.unsynced.contains(h)) {
                     let who = w.names.host_name(e.host);
                     let whom = w.names.host_name(chosen);
-                    let seen = violation::UNSYNCED_CHOSEN.of(&[&who, &whom]);
-                    self.broke(InvariantId::ChosenHasData, e.at, seen);
+                    let seen = violation::UNSYNCED_CHOSEN.fill(&[&who, &whom]);
+                    self.record_violation(InvariantId::ChosenHasData, e.at, seen);
                 }
             }
             _ => {}
@@ -45,7 +45,7 @@ impl Monitor {
 
     /// Checks that a Sentinel failover has had enough time to finish and propagate to every
     /// sentinel.
-    pub(super) fn sentinels_settled(&self, w: &World) -> Result<(), &'static str> {
+    pub(super) fn require_settled_sentinels(&self, w: &World) -> Result<(), &'static str> {
         let sentinels = w.node_hosts().filter_map(|h| w.sentinel(h));
         let long = sentinels.flat_map(|s| {
             s.order.iter().map(|&g| {
@@ -65,7 +65,7 @@ impl Monitor {
         }
     }
 
-    pub(super) fn sentinels_at_rest(&mut self, w: &World) {
+    pub(super) fn check_settled_sentinels(&mut self, w: &World) {
         let mut named: BTreeMap<Arc<str>, (HostId, Addr)> = BTreeMap::new();
         for (host, observer) in w.node_hosts().filter_map(|h| Some((h, w.sentinel(h)?))) {
             if w.hosts[host].paused {
@@ -77,8 +77,8 @@ impl Monitor {
                     w.last_host_at(at).is_some() || w.plan.nodes.iter().any(|n| n.listens_at(at))
                 };
                 if let Some(phantom) = known.find(|r| !exists(r.addr)) {
-                    let seen = violation::PHANTOM.of(&[&w.names.host_name(host), &phantom.name]);
-                    self.broke(InvariantId::NoPhantoms, w.now(), seen);
+                    let seen = violation::PHANTOM.fill(&[&w.names.host_name(host), &phantom.name]);
+                    self.record_violation(InvariantId::NoPhantoms, w.now(), seen);
                 }
                 let name = observer.groups[g].name.clone();
                 let addr = observer.current_address(g);
@@ -86,8 +86,8 @@ impl Monitor {
                 if other != addr {
                     let a = w.names.host_name(first);
                     let b = w.names.host_name(host);
-                    let seen = violation::TWO_MASTERS.of(&[&a, &other, &name, &b, &addr]);
-                    self.broke(InvariantId::SentinelsAgree, w.now(), seen);
+                    let seen = violation::TWO_MASTERS.fill(&[&a, &other, &name, &b, &addr]);
+                    self.record_violation(InvariantId::SentinelsAgree, w.now(), seen);
                 }
             }
         }
@@ -95,8 +95,8 @@ impl Monitor {
             let node = w.plan.nodes.iter().find(|n| n.addr() == addr).and_then(|n| w.host(&n.name));
             let Some(server) = node.and_then(|h| w.server(h)) else { continue };
             if server.repl.is_replica() {
-                let seen = violation::MASTER_IS_REPLICA.of(&[&addr, &name]);
-                self.broke(InvariantId::SentinelsAgree, w.now(), seen);
+                let seen = violation::MASTER_IS_REPLICA.fill(&[&addr, &name]);
+                self.record_violation(InvariantId::SentinelsAgree, w.now(), seen);
             }
         }
     }

@@ -1,6 +1,6 @@
 //! Checks of how slots change their owner.
 
-use super::{InvariantId, Monitor, claim};
+use super::{InvariantId, Monitor, own_claim};
 use crate::base::SimTime;
 use crate::check::violation;
 use crate::redis::{bus::Bus, registry::ClaimId};
@@ -9,37 +9,37 @@ use crate::world::World;
 
 impl Monitor {
     /// Checks the invariants that a replica can violate by taking over the slots of `from`.
-    pub(super) fn promoted(&mut self, w: &World, e: &Event, from: NodeId, has_data: bool) {
-        let how = self.won.take().unwrap_or(FailoverKind::Takeover);
+    pub(super) fn check_promotion(&mut self, w: &World, e: &Event, from: NodeId, has_data: bool) {
+        let how = self.won_kind.take().unwrap_or(FailoverKind::Takeover);
         let who = w.names.host_name(e.host);
         let old = w.names.nick(from);
         if !has_data && matches!(how, FailoverKind::Automatic | FailoverKind::Manual) {
-            let seen = violation::WITHOUT_DATA.of(&[&who, &old]);
-            self.broke(InvariantId::PromotedHasData, e.at, seen);
+            let seen = violation::WITHOUT_DATA.fill(&[&who, &old]);
+            self.record_violation(InvariantId::PromotedHasData, e.at, seen);
         }
         let successor = self.successors.insert(from, (e.host, e.at));
         if how == FailoverKind::Automatic
             && let Some((other, at)) = successor.filter(|&(other, _)| other != e.host)
             && self.is_healthy_since(w, other, at)
-            && claim(w, other).is_some()
+            && own_claim(w, other).is_some()
         {
-            let seen = violation::REPLACED_TWICE.of(&[&who, &old, &w.names.host_name(other)]);
-            self.broke(InvariantId::OneSuccessor, e.at, seen);
+            let seen = violation::REPLACED_TWICE.fill(&[&who, &old, &w.names.host_name(other)]);
+            self.record_violation(InvariantId::OneSuccessor, e.at, seen);
         }
         if let Some(bus) = w.bus(e.host) {
             self.successors.remove(&bus.me().id);
             let old_epoch = bus.find(from).map_or(0, |r| bus.row(r).config_epoch);
-            let shard = self.shards.of(from);
+            let shard = self.shards.shard_of(from);
             let moved = |bus: &Bus| {
-                self.shards.of(bus.me().id) != shard && bus.me().config_epoch > old_epoch
+                self.shards.shard_of(bus.me().id) != shard && bus.me().config_epoch > old_epoch
             };
             if how != FailoverKind::Takeover
-                && let Some((epoch, slots)) = claim(w, e.host)
+                && let Some((epoch, slots)) = own_claim(w, e.host)
                 && let Some((other, _)) = rivals(w, e.host, &[slots])
                     .find(|(_, bus)| moved(bus) && bus.me().config_epoch <= epoch)
             {
-                let seen = violation::MOVED_SLOTS.of(&[&who, &w.names.host_name(other)]);
-                self.broke(InvariantId::MovedSlotsStay, e.at, seen);
+                let seen = violation::MOVED_SLOTS.fill(&[&who, &w.names.host_name(other)]);
+                self.record_violation(InvariantId::MovedSlotsStay, e.at, seen);
             }
         }
     }
@@ -52,7 +52,13 @@ impl Monitor {
 
     /// Checks that a master did not reclaim slots from its successor by raising its epoch from
     /// `before` to `now` without an election. CLUSTER BUMPEPOCH is exempt.
-    fn returned(&mut self, w: &World, e: &Event, (before, slots): (u64, ClaimId), now: u64) {
+    fn check_reclaimed_slots(
+        &mut self,
+        w: &World,
+        e: &Event,
+        (before, slots): (u64, ClaimId),
+        now: u64,
+    ) {
         let is_bump =
             |e: &Event| matches!(&e.fact, Fact::Command { text, .. } if text.contains("BUMPEPOCH"));
         let newer = |(_, bus): &(HostId, &Bus)| (before + 1..=now).contains(&bus.me().config_epoch);
@@ -64,29 +70,29 @@ impl Monitor {
         {
             let who = w.names.host_name(e.host);
             let other = w.names.host_name(other);
-            let seen = violation::WITHOUT_VOTE.of(&[&who, &other, &now]);
-            self.broke(InvariantId::ReturnsByVote, e.at, seen);
+            let seen = violation::WITHOUT_VOTE.fill(&[&who, &other, &now]);
+            self.record_violation(InvariantId::ReturnsByVote, e.at, seen);
         }
     }
 
     /// Checks that a node gives up slots only to a node that has a higher configEpoch in its node
     /// table.
-    pub(super) fn surrendered(&mut self, w: &World, e: &Event, to: NodeId, from: NodeId) {
+    pub(super) fn check_lost_slots(&mut self, w: &World, e: &Event, to: NodeId, from: NodeId) {
         let Some(bus) = w.bus(e.host).filter(|bus| bus.me().id == from) else { return };
         let Some(theirs) = bus.find(to).map(|r| bus.row(r).config_epoch) else { return };
         let mine = bus.me().config_epoch;
         if theirs <= mine {
             let me = w.names.host_name(e.host);
             let to = w.names.nick(to);
-            let seen = violation::OLDER_WON.of(&[&me, &mine, &to, &theirs]);
-            self.broke(InvariantId::NewerWins, e.at, seen);
+            let seen = violation::OLDER_WON.fill(&[&me, &mine, &to, &theirs]);
+            self.record_violation(InvariantId::NewerWins, e.at, seen);
         }
     }
 
     /// Checks that masters with the same configEpoch do not claim the same slot. Only a claim that
     /// changed can cause a new conflict.
-    pub(super) fn owners(&mut self, w: &World, e: &Event) {
-        let mine = claim(w, e.host);
+    pub(super) fn check_claims(&mut self, w: &World, e: &Event) {
+        let mine = own_claim(w, e.host);
         let before = self.claims.insert(e.host, mine);
         if before == Some(mine) {
             return;
@@ -94,14 +100,18 @@ impl Monitor {
         let Some((epoch, slots)) = mine else { return };
         self.first_slots.entry((e.host, epoch)).or_insert(slots);
         if let Some(before) = before.flatten() {
-            self.returned(w, e, before, epoch);
+            self.check_reclaimed_slots(w, e, before, epoch);
         }
         if let Some((other, _)) =
             rivals(w, e.host, &[slots]).find(|(_, bus)| bus.me().config_epoch == epoch)
         {
             let a = w.names.host_name(e.host);
             let b = w.names.host_name(other);
-            self.broke(InvariantId::OneOwner, e.at, violation::SHARED_SLOTS.of(&[&a, &b, &epoch]));
+            self.record_violation(
+                InvariantId::OneOwner,
+                e.at,
+                violation::SHARED_SLOTS.fill(&[&a, &b, &epoch]),
+            );
         }
     }
 }

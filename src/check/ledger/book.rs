@@ -54,9 +54,9 @@ enum Fault {
 /// Tracks the outcome of all writes during a run. Call [`Book::watch`] after every event.
 #[derive(Clone, Debug, Default)]
 pub struct Book {
-    seen: usize,
+    events_seen: usize,
     owners: Owners,
-    begun: bool,
+    has_begun: bool,
     faults: BTreeMap<HostId, Fault>,
     /// Nodes that received CLUSTER FAILOVER with FORCE or TAKEOVER, and have not taken over any
     /// slots since.
@@ -66,20 +66,20 @@ pub struct Book {
     /// before it moves the keys, so until it ends, keys on any master count.
     fixing: BTreeSet<HostId>,
     /// Promoted replicas that did not have their shard's data.
-    strangers: Vec<HostId>,
+    promoted_without_data: Vec<HostId>,
     shards: Shards,
-    pages: BTreeMap<HostId, WriteRecord>,
-    pub(super) cuts: Vec<OwnerChange>,
+    records: BTreeMap<HostId, WriteRecord>,
+    pub(super) owner_changes: Vec<OwnerChange>,
     /// Nodes that have not synchronised with a master since their last restart.
     restarted: BTreeSet<HostId>,
     /// The largest number of replicas that a master has had.
-    pub(super) most_replicas: usize,
+    pub(super) max_replicas: usize,
     /// For each write by a client without a [`History`], the number of leading entries in `cuts`
     /// that it is known to have survived.
     survived: BTreeMap<HostId, Vec<usize>>,
     /// The dispatched and recorded event counts at the time [`Book::close`] last settled all
     /// writes.
-    closed: Option<(u64, usize)>,
+    closed_at: Option<(u64, usize)>,
     /// Number of application writes lost to [`Cause::DiedFirst`] that had reached a replica other
     /// than the promoted one.
     pub(crate) on_other_replica: u64,
@@ -89,7 +89,7 @@ impl Book {
     /// Processes the events since the last call.
     pub fn watch(&mut self, w: &World) {
         let events = &w.trace.events;
-        if self.seen >= events.len() {
+        if self.events_seen >= events.len() {
             return;
         }
         let mut deleted = false;
@@ -98,9 +98,9 @@ impl Book {
         let mut synced = false;
         let mut fixes_started = Vec::new();
         let mut fixes_ended = Vec::new();
-        for e in &events[self.seen..] {
-            if !self.shards.see(w, e) {
-                self.strangers.push(e.host);
+        for e in &events[self.events_seen..] {
+            if !self.shards.observe(w, e) {
+                self.promoted_without_data.push(e.host);
             }
             match &e.fact {
                 Fact::Killed | Fact::Crashed | Fact::Exited { .. } => {
@@ -132,36 +132,36 @@ impl Book {
                 _ => {}
             }
         }
-        self.seen = events.len();
+        self.events_seen = events.len();
         if moved {
             // A node has moved to another address. Process the clients' histories now, because they
             // identify nodes by address, and another node may soon get the old one.
             for (host, app) in apps(w) {
-                self.pages.entry(host).or_default().read(w, app);
+                self.records.entry(host).or_default().read_history(w, app);
             }
         }
         let moves = self.owners.update(w);
-        if w.formed_at.is_some() && (synced || !self.begun) {
-            self.most_replicas = self.most_replicas.max(most_replicas(w));
+        if w.formed_at.is_some() && (synced || !self.has_begun) {
+            self.max_replicas = self.max_replicas.max(max_replicas_per_master(w));
         }
-        if !self.begun {
-            self.begun = w.formed_at.is_some();
+        if !self.has_begun {
+            self.has_begun = w.formed_at.is_some();
         } else if !moves.is_empty() {
-            self.cut(w, &moves);
+            self.apply_moves(w, &moves);
         }
         // Writes are settled before `fix` closes a slot, and again before the owner has to have
         // all keys.
         let has_fixed = fixes_ended.iter().any(|host| self.fixing.contains(host));
-        if self.begun && (has_fixed || !fixes_started.is_empty()) {
+        if self.has_begun && (has_fixed || !fixes_started.is_empty()) {
             self.verify(w, Cause::LeftBehind);
         }
         self.fixing.extend(fixes_started);
         self.fixing.retain(|host| !fixes_ended.contains(host));
         given_up |= has_fixed;
-        if deleted && self.begun {
+        if deleted && self.has_begun {
             self.verify(w, Cause::Deleted);
         }
-        if given_up && self.begun {
+        if given_up && self.has_begun {
             // If two nodes each believe that the other one owns a slot, no node claims it. Then
             // `moves` does not contain the slot, although its keys are gone.
             self.verify(w, Cause::LeftBehind);
@@ -170,11 +170,11 @@ impl Book {
 
     /// Returns whether `close` has been called and nothing has happened in the world since.
     pub(super) fn is_closed(&self, w: &World) -> bool {
-        self.closed == Some((w.dispatched(), w.trace.events.len()))
+        self.closed_at == Some((w.dispatched(), w.trace.events.len()))
     }
 
     /// Returns a copy in which all writes so far are settled, for several counts of one moment.
-    pub(crate) fn closed(&self, w: &World) -> Book {
+    pub(crate) fn closed_copy(&self, w: &World) -> Book {
         let mut book = self.clone();
         book.close(w);
         book
@@ -183,16 +183,16 @@ impl Book {
     /// Settles the remaining writes at the end of the run.
     pub(in crate::check) fn close(&mut self, w: &World) {
         self.watch(w);
-        if !self.begun {
+        if !self.has_begun {
             self.owners.update(w);
         }
         self.verify(w, Cause::Unexplained);
-        self.lose_erased(w);
-        self.closed = Some((w.dispatched(), w.trace.events.len()));
+        self.mark_erased_as_lost(w);
+        self.closed_at = Some((w.dispatched(), w.trace.events.len()));
     }
 
     /// Handles slots that changed owner. Writes that the new owner does not have are lost.
-    fn cut(&mut self, w: &World, moves: &[Move]) {
+    fn apply_moves(&mut self, w: &World, moves: &[Move]) {
         let mut groups: Vec<OwnerChange> = Vec::new();
         for moved in moves {
             match groups
@@ -221,8 +221,8 @@ impl Book {
             }
         }
         for (host, app) in apps(w) {
-            let mut record = self.pages.remove(&host).unwrap_or_default();
-            record.read(w, app);
+            let mut record = self.records.remove(&host).unwrap_or_default();
+            record.read_history(w, app);
             for (key, register) in app.history.registers.iter() {
                 let of = |change: &&OwnerChange| change.slots.binary_search(&register.slot).is_ok();
                 if register.issued > 0
@@ -237,8 +237,8 @@ impl Book {
                         Some(change.to.host),
                     );
                     record.recover(&app.history, key, version_on(w, change.to.host, app, key));
-                    record.keys.entry(key).era += 1;
-                    let has = self.holds(w, change.to, app, key);
+                    record.keys.entry(key).owner_changes += 1;
+                    let has = self.last_write_on_owner(w, change.to, app, key);
                     if change.cause == Cause::DiedFirst && has < register.acked {
                         let is_other = |host| change.from.is_none_or(|from| from.host != host);
                         let replicas =
@@ -247,7 +247,7 @@ impl Book {
                             .map(|(host, _)| version_on(w, host, app, key))
                             .max()
                             .unwrap_or(0);
-                        self.on_other_replica += record.lose(
+                        self.on_other_replica += record.mark_lost(
                             &app.history,
                             key,
                             has,
@@ -255,21 +255,21 @@ impl Book {
                             change.cause,
                         );
                     }
-                    record.cut(
+                    record.apply_owner_change(
                         &app.history,
                         key,
                         has,
                         change,
-                        self.comes_back(change, register.slot),
+                        self.is_return_of_former_owner(change, register.slot),
                     );
                 }
             }
-            self.pages.insert(host, record);
+            self.records.insert(host, record);
         }
-        self.cuts.append(&mut groups);
+        self.owner_changes.append(&mut groups);
         self.note_survivors(w);
         self.promoted.clear();
-        self.strangers.clear();
+        self.promoted_without_data.clear();
         let taken: Vec<HostId> = moves.iter().map(|m| m.to.host).collect();
         self.forced.retain(|h| !taken.contains(h));
     }
@@ -277,9 +277,9 @@ impl Book {
     /// Records which writes survived this ownership change, so that a later loss is not blamed on
     /// it.
     fn note_survivors(&mut self, w: &World) {
-        let upto = self.cuts.len();
+        let upto = self.owner_changes.len();
         for (host, h) in w.hosts.enumerate() {
-            let owner = |slot: u16| self.owners.of(slot);
+            let owner = |slot: u16| self.owners.owner_of(slot);
             let has: Vec<bool> = match &h.program {
                 Some(Program::Client(client)) => {
                     let ClientSpec::Writer { key, .. } = &client.spec else { continue };
@@ -313,7 +313,7 @@ impl Book {
     }
 
     /// Returns whether a former owner got the slot back without an orderly handover.
-    fn comes_back(&self, change: &OwnerChange, slot: u16) -> bool {
+    fn is_return_of_former_owner(&self, change: &OwnerChange, slot: u16) -> bool {
         let was = |before: &OwnerChange| {
             before.from.is_some_and(|f| f.host == change.to.host)
                 && before.slots.binary_search(&slot).is_ok()
@@ -321,7 +321,7 @@ impl Book {
         let other = change.from.is_some_and(|f| f.host != change.to.host);
         other
             && !matches!(change.cause, Cause::LeftBehind | Cause::Superseded | Cause::Resynced)
-            && self.cuts.iter().any(was)
+            && self.owner_changes.iter().any(was)
     }
 
     /// Returns why writes are lost when `to` replaces `from` as the owner.
@@ -332,24 +332,24 @@ impl Book {
                 if empty { Cause::EmptyRestart } else { Cause::OldFile }
             }
             _ if self.forced.contains(&to.host) => Cause::Forced,
-            _ if self.strangers.contains(&to.host) => Cause::Unexplained,
-            Some(from) if !self.promoted.contains(&to.host) && self.owners.serves(w, from) => {
+            _ if self.promoted_without_data.contains(&to.host) => Cause::Unexplained,
+            Some(from) if !self.promoted.contains(&to.host) && self.owners.is_running(w, from) => {
                 match w.server(from.host) {
                     // Only cluster nodes can give slots away.
                     Some(s) if s.bus.is_some() => Cause::LeftBehind,
                     // The sentinels have replaced a master that is still running.
                     Some(s) if !s.repl.is_replica() && w.plan.has_sentinels() => {
-                        self.fault(from.host)
+                        self.cause_from_fault(from.host)
                     }
                     _ => Cause::Resynced,
                 }
             }
-            Some(from) => self.fault(from.host),
+            Some(from) => self.cause_from_fault(from.host),
             None => Cause::Unexplained,
         }
     }
 
-    fn fault(&self, host: HostId) -> Cause {
+    fn cause_from_fault(&self, host: HostId) -> Cause {
         match self.faults.get(&host) {
             Some(Fault::Died) => Cause::DiedFirst,
             Some(Fault::Frozen) => Cause::Frozen,
@@ -375,14 +375,14 @@ impl Book {
         if acked <= settled.upto {
             return;
         }
-        for (from, to, by) in record.runs(key, settled.upto, acked) {
+        for (from, to, by) in record.writes_by_node(key, settled.upto, acked) {
             let is_owner = |o: Process| o.host == by || self.is_being_merged(w, by, o.host);
             let stale = !owner.is_some_and(is_owner) && next != Some(by);
             // Writes up to `base` are safe, because the current owner already had them when it
             // became the owner.
             let from = from.max(settled.base);
             if stale && from < to {
-                record.lose(history, key, from, to, self.fault(by));
+                record.mark_lost(history, key, from, to, self.cause_from_fault(by));
             }
         }
         record.keys.entry(key).upto = acked;
@@ -398,7 +398,7 @@ impl Book {
 
     /// Returns the number of the last write to a key that its owner has, or zero if there is none.
     /// Keys that are being moved to or from the owner count as well.
-    fn holds(&self, w: &World, owner: Process, app: &App, key: u32) -> u32 {
+    fn last_write_on_owner(&self, w: &World, owner: Process, app: &App, key: u32) -> u32 {
         let at = |host| version_on(w, host, app, key);
         let slot = app.history.register(key).slot;
         let has = at(owner.host).max(importer(w, owner, slot).map_or(0, at));
@@ -413,46 +413,46 @@ impl Book {
     /// `cause`, or due to [`Cause::Overtaken`] if an older write replaced them.
     fn verify(&mut self, w: &World, cause: Cause) {
         for (host, app) in apps(w) {
-            let mut record = self.pages.remove(&host).unwrap_or_default();
-            record.read(w, app);
+            let mut record = self.records.remove(&host).unwrap_or_default();
+            record.read_history(w, app);
             record.unserved = 0;
             for (key, register) in app.history.registers.iter() {
                 if register.acked == 0 {
                     continue;
                 }
-                let owner = self.owners.of(register.slot);
+                let owner = self.owners.owner_of(register.slot);
                 let importer = owner.and_then(|owner| importer(w, owner, register.slot));
                 self.settle(w, &mut record, &app.history, key, owner, importer);
-                match owner.filter(|&process| self.owners.serves(w, process)) {
+                match owner.filter(|&process| self.owners.is_running(w, process)) {
                     Some(process) => {
                         record.recover(&app.history, key, version_on(w, process.host, app, key));
-                        let has = self.holds(w, process, app, key);
+                        let has = self.last_write_on_owner(w, process, app, key);
                         // An unacknowledged write can arrive after newer, acknowledged ones and
                         // replace them.
                         let late = has > 0 && app.history.acked_between(key, has - 1, has) == 0;
                         let cause = if late { Cause::Overtaken } else { cause };
-                        record.lose(&app.history, key, has, register.acked, cause);
+                        record.mark_lost(&app.history, key, has, register.acked, cause);
                     }
-                    None => record.unserved += record.held(&app.history, key),
+                    None => record.unserved += record.count_kept(&app.history, key),
                 }
             }
-            self.pages.insert(host, record);
+            self.records.insert(host, record);
         }
     }
 
     /// Returns whether the owner of a slot was restarted without data, and no node has served the
     /// slot since.
     fn is_erased(&self, w: &World, slot: u16) -> bool {
-        self.owners.of(slot).is_some_and(|owner| {
+        self.owners.owner_of(slot).is_some_and(|owner| {
             let is_empty = w.server(owner.host).is_some_and(|s| !s.loading && !s.db.has_keys());
-            is_empty && !self.owners.serves(w, owner)
+            is_empty && !self.owners.is_running(w, owner)
         })
     }
 
     /// Marks the unserved writes of erased slots as lost if no other node has them.
-    fn lose_erased(&mut self, w: &World) {
+    fn mark_erased_as_lost(&mut self, w: &World) {
         for (host, app) in apps(w) {
-            let mut record = self.pages.remove(&host).unwrap_or_default();
+            let mut record = self.records.remove(&host).unwrap_or_default();
             for (key, register) in app.history.registers.iter() {
                 if register.acked == 0 || !self.is_erased(w, register.slot) {
                     continue;
@@ -461,9 +461,9 @@ impl Book {
                 let newest = copies(w, &name).map(|value| write_number(Some(value))).max();
                 let has = newest.unwrap_or(0);
                 record.unserved -=
-                    record.lose(&app.history, key, has, register.acked, Cause::EmptyRestart);
+                    record.mark_lost(&app.history, key, has, register.acked, Cause::EmptyRestart);
             }
-            self.pages.insert(host, record);
+            self.records.insert(host, record);
         }
     }
 
@@ -471,9 +471,9 @@ impl Book {
     pub(super) fn count(&self, w: &World, host: HostId, client: &Client, out: &mut Ledger) {
         if let Some(app) = client.app() {
             out.add(&app.history.counts);
-            if let Some(record) = self.pages.get(&host) {
+            if let Some(record) = self.records.get(&host) {
                 for (&cause, &n) in &record.lost_by_cause {
-                    out.lose(cause, n);
+                    out.add_lost(cause, n);
                 }
                 out.unserved += record.unserved;
             }
@@ -498,20 +498,20 @@ impl Book {
             return Fate::Kept;
         };
         let has_copy = || copies(w, key.as_bytes()).any(|set| is_member(set, i));
-        match self.owners.of(write.slot).filter(|&o| self.owners.serves(w, o)) {
+        match self.owners.owner_of(write.slot).filter(|&o| self.owners.is_running(w, o)) {
             None if self.is_erased(w, write.slot) && !has_copy() => Fate::Lost(Cause::EmptyRestart),
             None => Fate::Unserved,
             Some(o) if has_member(w, o, key, i) => Fate::Kept,
             Some(_) => {
                 let at = SimTime(at.0.saturating_sub(w.plan.epoch_us));
                 let by = w.last_host_at(*node);
-                Fate::Lost(self.killer(by, write.slot, at, self.survived(host, i)))
+                Fate::Lost(self.cause_of_loss(by, write.slot, at, self.changes_survived(host, i)))
             }
         }
     }
 
     /// Adds a Sentinel client's write counts to `out`.
-    pub(super) fn count_sentinels(
+    pub(super) fn count_sentinel_client(
         &self,
         w: &World,
         host: HostId,
@@ -539,13 +539,13 @@ impl Book {
         let (n, at, addr) = client.acks[i];
         let key = format!("{}:{n}", client.spec.prefix);
         let slot = key_slot(key.as_bytes());
-        match self.owners.of(slot).filter(|&o| self.owners.serves(w, o)) {
+        match self.owners.owner_of(slot).filter(|&o| self.owners.is_running(w, o)) {
             None => Fate::Unserved,
             Some(o) if has_key(w, o, &key) => Fate::Kept,
             Some(_) => {
                 let at = SimTime(at.0.saturating_sub(w.plan.epoch_us));
                 let by = w.last_host_at(client.addrs[addr]);
-                Fate::Lost(self.killer(by, slot, at, self.survived(host, i)))
+                Fate::Lost(self.cause_of_loss(by, slot, at, self.changes_survived(host, i)))
             }
         }
     }
@@ -554,7 +554,7 @@ impl Book {
     pub(crate) fn lost_writes(&self, w: &World) -> WriteSet {
         let mut set = WriteSet::default();
         for (host, client) in clients(w) {
-            if let (Some(app), Some(record)) = (client.app(), self.pages.get(&host)) {
+            if let (Some(app), Some(record)) = (client.app(), self.records.get(&host)) {
                 for (&key, losses) in &record.lost {
                     for loss in losses {
                         let acked = app.history.acked_between(key, loss.from, loss.to);
@@ -583,41 +583,41 @@ impl Book {
     /// replica.
     pub(super) fn has_demoted(&self, w: &World) -> bool {
         let is_replica = |p: Process| w.server(p.host).is_some_and(|s| s.repl.is_replica());
-        let mut replaced = self.cuts.iter().filter(|cut| cut.cause == Cause::Superseded);
+        let mut replaced = self.owner_changes.iter().filter(|cut| cut.cause == Cause::Superseded);
         w.plan.has_sentinels() && replaced.any(|cut| cut.from.is_some_and(is_replica))
     }
 
     /// Returns whether an application has lost writes for this reason.
     pub(super) fn has_lost(&self, client: HostId, cause: Cause) -> bool {
-        self.pages.get(&client).is_some_and(|record| record.lost_by_cause.contains_key(&cause))
+        self.records.get(&client).is_some_and(|record| record.lost_by_cause.contains_key(&cause))
     }
 
-    fn survived(&self, client: HostId, write: usize) -> usize {
+    fn changes_survived(&self, client: HostId, write: usize) -> usize {
         self.survived.get(&client).and_then(|all| all.get(write)).copied().unwrap_or(0)
     }
 
     /// Returns why a write that `by` acknowledged at time `at` was lost. The write is known to have
     /// survived the first `survived` ownership changes in `cuts`.
-    fn killer(&self, by: Option<HostId>, slot: u16, at: SimTime, survived: usize) -> Cause {
+    fn cause_of_loss(&self, by: Option<HostId>, slot: u16, at: SimTime, survived: usize) -> Cause {
         let of_slot = |change: &&OwnerChange| change.slots.binary_search(&slot).is_ok();
-        let (by, at) = match self.cuts[..survived].iter().rfind(of_slot) {
+        let (by, at) = match self.owner_changes[..survived].iter().rfind(of_slot) {
             // The write survived this ownership change, so the new owner had it.
             Some(change) => (Some(change.to.host), SimTime(change.at.0 + 1)),
             None => (by, at),
         };
-        let after = self.cuts.iter().filter(of_slot).find(|change| change.at >= at);
-        let before = self.cuts.iter().filter(of_slot).rfind(|change| change.at < at);
+        let after = self.owner_changes.iter().filter(of_slot).find(|change| change.at >= at);
+        let before = self.owner_changes.iter().filter(of_slot).rfind(|change| change.at < at);
         match (by, before, after) {
-            (Some(by), Some(before), _) if before.to.host != by => self.fault(by),
+            (Some(by), Some(before), _) if before.to.host != by => self.cause_from_fault(by),
             (_, _, Some(after)) => after.cause,
-            (Some(by), None, None) if self.faults.contains_key(&by) => self.fault(by),
+            (Some(by), None, None) if self.faults.contains_key(&by) => self.cause_from_fault(by),
             _ => Cause::Unexplained,
         }
     }
 }
 
 /// Returns the largest number of running replicas that follow the same master.
-fn most_replicas(w: &World) -> usize {
+fn max_replicas_per_master(w: &World) -> usize {
     let mut counts = BTreeMap::new();
     for master in w.servers().filter_map(|(_, s)| s.repl.masterhost) {
         *counts.entry(master).or_insert(0) += 1;

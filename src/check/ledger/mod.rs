@@ -267,10 +267,10 @@ impl Ledger {
         match fate {
             Fate::Kept => {}
             Fate::Unserved => self.unserved += 1,
-            Fate::Lost(cause) => self.lose(cause, 1),
+            Fate::Lost(cause) => self.add_lost(cause, 1),
         }
     }
-    fn lose(&mut self, cause: Cause, n: u64) {
+    fn add_lost(&mut self, cause: Cause, n: u64) {
         if n > 0 {
             self.lost += n;
             *self.lost_by_cause.entry(cause).or_default() += n;
@@ -281,7 +281,9 @@ impl Ledger {
 /// Returns the ledger of a client or of a group of clients, or of all clients if `client` is
 /// `None`. [`Book::watch`] must have been called throughout the run.
 pub fn ledger(w: &World, book: &Book, client: Option<&str>) -> Ledger {
-    ledger_of(w, book, &|host| client.is_none_or(|name| is_called(w.names.host_name(host), name)))
+    ledger_of(w, book, &|host| {
+        client.is_none_or(|name| has_name_or_group(w.names.host_name(host), name))
+    })
 }
 
 /// Returns the ledger of the clients on some hosts.
@@ -298,7 +300,7 @@ pub(crate) fn ledger_of(w: &World, book: &Book, is_meant: &dyn Fn(HostId) -> boo
         if let Some(client) = w.sentinel_client(host)
             && is_meant(host)
         {
-            book.count_sentinels(w, host, client, &mut out);
+            book.count_sentinel_client(w, host, client, &mut out);
         }
     }
     if book.has_demoted(w)
@@ -312,7 +314,7 @@ pub(crate) fn ledger_of(w: &World, book: &Book, is_meant: &dyn Fn(HostId) -> boo
 
 /// Returns whether the client has this name or belongs to the group with this name, as `app-3`
 /// belongs to `app`.
-fn is_called(client: &str, name: &str) -> bool {
+fn has_name_or_group(client: &str, name: &str) -> bool {
     client == name || client.rsplit_once('-').is_some_and(|(of, _)| of == name)
 }
 

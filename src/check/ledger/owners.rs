@@ -34,11 +34,11 @@ pub struct Owners {
     claims: Vec<Claim>,
     of_slot: Vec<Option<Process>>,
     /// The slots that each running master owned after the last update.
-    won: Vec<(Process, SlotSet)>,
+    slots_by_process: Vec<(Process, SlotSet)>,
     /// The replica outside a cluster that was last made a master.
     last_promoted: Option<Process>,
     /// The nodes that an operator has promoted since the last failover by sentinels.
-    promoted_by_hand: BTreeSet<HostId>,
+    promoted_by_operator: BTreeSet<HostId>,
     /// The master that an operator promoted while clients could not reach the owner.
     successor: Option<HostId>,
 }
@@ -52,12 +52,12 @@ pub struct Move {
 }
 
 impl Owners {
-    pub fn of(&self, slot: u16) -> Option<Process> {
+    pub fn owner_of(&self, slot: u16) -> Option<Process> {
         self.of_slot.get(usize::from(slot)).copied().flatten()
     }
 
     /// Returns whether the process is still running.
-    pub fn serves(&self, w: &World, process: Process) -> bool {
+    pub fn is_running(&self, w: &World, process: Process) -> bool {
         w.server(process.host).is_some() && w.hosts[process.host].boots == process.boots
     }
 
@@ -65,12 +65,14 @@ impl Owners {
     pub fn note_promotion(&mut self, w: &World, host: HostId) {
         self.last_promoted = Some(Process { host, boots: w.hosts[host].boots });
         if is_being_promoted(w, host) {
-            self.promoted_by_hand.clear();
+            self.promoted_by_operator.clear();
             self.successor = None;
             return;
         }
-        self.promoted_by_hand.insert(host);
-        if self.of(0).is_some_and(|owner| !self.serves(w, owner) || is_out_of_reach(w, owner.host))
+        self.promoted_by_operator.insert(host);
+        if self
+            .owner_of(0)
+            .is_some_and(|owner| !self.is_running(w, owner) || is_out_of_reach(w, owner.host))
         {
             self.successor = Some(host);
         }
@@ -78,9 +80,10 @@ impl Owners {
 
     /// Returns the claim of a master that an operator has put in the place of another. It counts
     /// even if the old master returns, unless the sentinels send clients only to that one.
-    fn claim_by_hand(&self, w: &World, claims: &[Claim]) -> Option<Claim> {
-        let owner = self.of(0).map(|owner| owner.host);
-        let host = self.successor.or(owner.filter(|host| self.promoted_by_hand.contains(host)))?;
+    fn claim_by_operator(&self, w: &World, claims: &[Claim]) -> Option<Claim> {
+        let owner = self.owner_of(0).map(|owner| owner.host);
+        let host =
+            self.successor.or(owner.filter(|host| self.promoted_by_operator.contains(host)))?;
         let claim = claims.iter().find(|c| c.process.host == host)?;
         let mut named = Vec::new();
         for sentinel in w.node_hosts().filter(|&h| w.hosts[h].is_active()) {
@@ -94,8 +97,8 @@ impl Owners {
     /// Returns the claim of the master that counts in a deployment with sentinels. A replaced
     /// master that is paused, cut off or restarted still regards itself as a master, but it does
     /// not count, even while its successor is down.
-    fn watched_claim(&self, w: &World, claims: &[Claim]) -> Option<Claim> {
-        let Some(owner) = self.of(0) else { return claims.first().copied() };
+    fn claim_by_sentinels(&self, w: &World, claims: &[Claim]) -> Option<Claim> {
+        let Some(owner) = self.owner_of(0) else { return claims.first().copied() };
         let current = claims.iter().find(|c| c.process.host == owner.host);
         if current.is_some() && (claims.len() == 1 || is_being_promoted(w, owner.host)) {
             return current.copied();
@@ -121,10 +124,10 @@ impl Owners {
             w.servers().filter(|(_, s)| !s.loading).filter_map(claim).collect();
         if claims.iter().all(|c| c.slots.is_none()) {
             self.successor.take_if(|host| claims.iter().all(|c| c.process.host != *host));
-            if let Some(claim) = self.claim_by_hand(w, &claims) {
+            if let Some(claim) = self.claim_by_operator(w, &claims) {
                 claims = vec![claim];
             } else if w.plan.has_sentinels() {
-                claims = self.watched_claim(w, &claims).into_iter().collect();
+                claims = self.claim_by_sentinels(w, &claims).into_iter().collect();
             }
         }
         if claims == self.claims {
@@ -137,7 +140,7 @@ impl Owners {
         let mut free = SlotSet::from_range(0..=SLOTS - 1);
         let mut moves = Vec::new();
         self.of_slot.resize(SLOTS.into(), None);
-        let before = std::mem::take(&mut self.won);
+        let before = std::mem::take(&mut self.slots_by_process);
         for claimant in &claims {
             let mut won = free.clone();
             if let Some(id) = claimant.slots {
@@ -176,7 +179,7 @@ impl Owners {
                 }
                 slots.fill(Some(claimant.process));
             }
-            self.won.push((claimant.process, won));
+            self.slots_by_process.push((claimant.process, won));
         }
         moves.sort_unstable_by_key(|m| *m.slots.start());
         moves

@@ -25,26 +25,28 @@ impl Book {
     pub(crate) fn prevention(&self, w: &World, cause: Cause) -> Localized {
         match cause {
             Cause::DiedFirst | Cause::Frozen | Cause::Partitioned | Cause::Superseded => {
-                self.by_waiting(w, cause)
+                self.replication_advice(w, cause)
             }
             // An orderly handover needs a master that answers.
-            Cause::Forced | Cause::Resynced if self.cuts_by(cause).any(|c| !c.was_reachable) => {
-                self.by_waiting(w, cause)
+            Cause::Forced | Cause::Resynced
+                if self.owner_changes_by(cause).any(|c| !c.was_reachable) =>
+            {
+                self.replication_advice(w, cause)
             }
             // Sentinels send REPLICAOF themselves.
-            Cause::Resynced if w.plan.has_sentinels() => self.by_waiting(w, cause),
-            Cause::EmptyRestart | Cause::OldFile => self.by_persisting(w, cause),
+            Cause::Resynced if w.plan.has_sentinels() => self.replication_advice(w, cause),
+            Cause::EmptyRestart | Cause::OldFile => self.persistence_advice(w, cause),
             _ => cause.advice(),
         }
     }
 
-    fn cuts_by(&self, cause: Cause) -> impl Iterator<Item = &OwnerChange> {
-        self.cuts.iter().filter(move |cut| cut.cause == cause)
+    fn owner_changes_by(&self, cause: Cause) -> impl Iterator<Item = &OwnerChange> {
+        self.owner_changes.iter().filter(move |cut| cut.cause == cause)
     }
 
     /// Returns advice for writes that the new master did not have.
-    fn by_waiting(&self, w: &World, cause: Cause) -> Localized {
-        if self.cuts_by(cause).any(|cut| cut.was_restarted) {
+    fn replication_advice(&self, w: &World, cause: Cause) -> Localized {
+        if self.owner_changes_by(cause).any(|cut| cut.was_restarted) {
             return localized(
                 "keep a restarted replica from being promoted until it has synchronised again. \
                  WAIT does not help if the replica loses what it confirmed",
@@ -54,13 +56,13 @@ impl Book {
         }
         let waits_for_all = clients(w).any(|(host, client)| {
             let wait = client.app().and_then(|app| app.spec().wait);
-            let is_enough = wait.is_some_and(|(count, _)| count as usize >= self.most_replicas);
+            let is_enough = wait.is_some_and(|(count, _)| count as usize >= self.max_replicas);
             is_enough && self.has_lost(host, cause)
         });
         if waits_for_all {
             return Cause::Unexplained.advice();
         }
-        if self.most_replicas > 1 {
+        if self.max_replicas > 1 {
             return WAIT_FOR_ALL;
         }
         let needs_replicas = w.servers().any(|(_, s)| s.conf.min_replicas_to_write > 0);
@@ -76,18 +78,18 @@ impl Book {
     }
 
     /// Returns advice for writes that a restarted master did not load.
-    fn by_persisting(&self, w: &World, cause: Cause) -> Localized {
+    fn persistence_advice(&self, w: &World, cause: Cause) -> Localized {
         let mut has_aof = true;
         let mut syncs_always = true;
         let mut was_wiped = false;
-        for cut in self.cuts_by(cause) {
+        for cut in self.owner_changes_by(cause) {
             let node = &w.plan.nodes[cut.to.host.index()];
             let conf = w.hosts[cut.to.host].disk.conf.as_ref().unwrap_or(&node.conf);
             has_aof &= conf.appendonly;
             syncs_always &= conf.appendfsync == AppendFsync::Always;
-            was_wiped |= w.plan.steps.iter().any(|step| wipes(&step.action, &node.name));
+            was_wiped |= w.plan.steps.iter().any(|step| wipes_disk(&step.action, &node.name));
         }
-        let has_replicas = self.most_replicas > 0;
+        let has_replicas = self.max_replicas > 0;
         if was_wiped || has_aof && syncs_always {
             let add_replica = localized(
                 "add a replica, and have it replace the master before its process is back",
@@ -112,7 +114,7 @@ impl Book {
 }
 
 /// Returns whether the action erases the disk of the named node.
-fn wipes(action: &Action, name: &str) -> bool {
+fn wipes_disk(action: &Action, name: &str) -> bool {
     match action {
         Action::Start { node, wipe }
         | Action::Restart { node, wipe }

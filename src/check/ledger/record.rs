@@ -19,7 +19,7 @@ pub(super) struct Settled {
     /// The number of the last write that the current owner had when it took over the slot.
     pub base: u32,
     /// How often the key has changed owner.
-    pub era: u32,
+    pub owner_changes: u32,
 }
 
 /// Lost writes to a key: those after number `from`, up to and including `to`.
@@ -28,7 +28,7 @@ pub(super) struct Loss {
     pub from: u32,
     pub to: u32,
     cause: Cause,
-    /// The key's [`Settled::era`] at the time of the loss.
+    /// The key's [`Settled::owner_changes`] at the time of the loss.
     era: u32,
 }
 
@@ -48,7 +48,7 @@ pub(super) struct WriteRecord {
 
 impl WriteRecord {
     /// Reads the new entries of the client's history.
-    pub fn read(&mut self, w: &World, app: &App) {
+    pub fn read_history(&mut self, w: &World, app: &App) {
         for change in &app.history.changes[self.changes_read..] {
             let addr = app.topology.nodes[usize::from(change.node)];
             let host = w.last_host_at(addr).unwrap_or(HostId(u32::MAX));
@@ -59,7 +59,12 @@ impl WriteRecord {
 
     /// Groups the writes after `from`, up to and including `to`, by the node that acknowledged
     /// them.
-    pub fn runs(&self, key: u32, from: u32, to: u32) -> SmallVec<[(u32, u32, HostId); 1]> {
+    pub fn writes_by_node(
+        &self,
+        key: u32,
+        from: u32,
+        to: u32,
+    ) -> SmallVec<[(u32, u32, HostId); 1]> {
         let changes = self.changes.get(key).map_or(&[][..], SmallVec::as_slice);
         let mut out = SmallVec::new();
         for (i, &(version, by)) in changes.iter().enumerate() {
@@ -76,20 +81,27 @@ impl WriteRecord {
     /// Marks the key's acknowledged writes as lost if they do not survive an ownership change. The
     /// new owner has all writes up to number `has`. `back` is set if a former owner regained the
     /// slot without an orderly handover.
-    pub fn cut(&mut self, history: &History, key: u32, has: u32, change: &OwnerChange, back: bool) {
+    pub fn apply_owner_change(
+        &mut self,
+        history: &History,
+        key: u32,
+        has: u32,
+        change: &OwnerChange,
+        back: bool,
+    ) {
         let acked = history.register(key).acked;
-        let by = self.runs(key, 0, u32::MAX).iter().rfind(|r| r.0 < has).map(|r| r.2);
+        let by = self.writes_by_node(key, 0, u32::MAX).iter().rfind(|r| r.0 < has).map(|r| r.2);
         if back && by == Some(change.to.host) {
             // The returning owner has the writes that it accepted itself, but none that others
             // accepted in the meantime.
             let base = self.keys.entry(key).base;
-            for (from, to, by) in self.runs(key, base, has.min(acked)) {
+            for (from, to, by) in self.writes_by_node(key, base, has.min(acked)) {
                 if by != change.to.host {
-                    self.lose(history, key, from, to, change.cause);
+                    self.mark_lost(history, key, from, to, change.cause);
                 }
             }
         }
-        self.lose(history, key, has, acked, change.cause);
+        self.mark_lost(history, key, has, acked, change.cause);
         let settled = self.keys.entry(key);
         settled.upto = acked;
         settled.base = has;
@@ -97,7 +109,14 @@ impl WriteRecord {
 
     /// Marks the writes in the range `(from, to]` as lost. Returns the number of newly marked
     /// writes.
-    pub fn lose(&mut self, history: &History, key: u32, from: u32, to: u32, cause: Cause) -> u64 {
+    pub fn mark_lost(
+        &mut self,
+        history: &History,
+        key: u32,
+        from: u32,
+        to: u32,
+        cause: Cause,
+    ) -> u64 {
         if from >= to {
             return 0;
         }
@@ -112,7 +131,7 @@ impl WriteRecord {
         if gaps.is_empty() {
             return 0;
         }
-        let era = self.keys.entry(key).era;
+        let era = self.keys.entry(key).owner_changes;
         let list = self.lost.entry(key).or_default();
         list.extend(gaps.iter().map(|&(from, to)| Loss { from, to, cause, era }));
         list.sort_unstable_by_key(|loss| loss.from);
@@ -144,7 +163,7 @@ impl WriteRecord {
     }
 
     /// Returns the number of acknowledged writes to the key that are not lost.
-    pub fn held(&self, history: &History, key: u32) -> u64 {
+    pub fn count_kept(&self, history: &History, key: u32) -> u64 {
         let losses = self.lost.get(&key).into_iter().flatten();
         let lost = losses.map(|loss| history.acked_between(key, loss.from, loss.to));
         history.acked_between(key, 0, u32::MAX) - lost.sum::<u64>()

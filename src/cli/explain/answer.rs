@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use crate::base::{Dur, SimTime, tr};
 use crate::cli::ending::Ending;
 use crate::explain::recap::Recap;
-use crate::explain::summary::{Summary, some_names};
+use crate::explain::summary::{Summary, abbreviated_names};
 use crate::report::{Column, Report, Table, Tone, counted, percent};
 use crate::trace::phase::{Phase, PhaseTime};
 use crate::world::World;
@@ -269,7 +269,7 @@ fn add_restarts(report: &mut Report, summary: &Summary) {
              and any replicas copy that.",
             "{} 没有被接替就重启了。这样的主节点只剩下已保存的数据，如果它有从节点，\
              从节点也会照搬这些数据。",
-            some_names(&Vec::from_iter(masters))
+            abbreviated_names(&Vec::from_iter(masters))
         ));
     }
 }

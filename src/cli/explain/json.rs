@@ -8,7 +8,7 @@ use crate::base::{Dur, SimTime};
 use crate::cli::ending::Ending;
 use crate::explain::recap::Recap;
 use crate::explain::sentinel::{self, Attempt, Placement, placements_now};
-use crate::explain::summary::{Lost, unexplained};
+use crate::explain::summary::{Lost, other_lost_masters};
 use crate::explain::{self, Failover, Phase};
 use crate::scenario::Scenario;
 use crate::trace::HostId;
@@ -39,7 +39,7 @@ pub(super) fn of(
         let hindrances = [&lost.causes[..], &outlook].concat();
         json!({ "masters": lost.masters, "hindrances": hindrances })
     };
-    all["unserved"] = unexplained(w, &failovers, &away).into_iter().map(describe).collect();
+    all["unserved"] = other_lost_masters(w, &failovers, &away).into_iter().map(describe).collect();
     all
 }
 

@@ -15,7 +15,7 @@ use std::{process::ExitCode, sync::Arc, sync::atomic::Ordering};
 use super::{Format, ending::Ending, finish, output, overrides::Overrides, stop_on_ctrl_c};
 use crate::base::{Lang, tr};
 use crate::explain::recap::Recap;
-use crate::explain::summary::{Summary, some_names};
+use crate::explain::summary::{Summary, abbreviated_names};
 use crate::fidelity::real::{folder, servers::Program};
 use crate::lab::hunt::{self, report::Cost};
 use crate::redis::bus::node::ME;
@@ -185,7 +185,7 @@ fn add_notes(report: &mut Report, scenario: &Scenario) {
     super::run::add_notes(report, scenario);
     if scenario.plan.has_random_pairs() {
         let pairs = replica_assignments(&scenario.plan, scenario.seed);
-        report.aside(tr!("With this seed, {}.", "用这个种子时，{}。", some_names(&pairs)));
+        report.aside(tr!("With this seed, {}.", "用这个种子时，{}。", abbreviated_names(&pairs)));
     }
 }
 
@@ -205,7 +205,7 @@ fn replica_assignments(plan: &Arc<Plan>, seed: u64) -> Vec<String> {
 fn add_reasons(report: &mut Report, recap: &Recap) {
     let mut table = Table::new([Column::left(""), Column::right(""), Column::left("")]);
     for time in recap.milestones.phases() {
-        let reason = recap.reasons.get(&time.phase).cloned().or_else(|| recap.note(time));
+        let reason = recap.reasons.get(&time.phase).cloned().or_else(|| recap.phase_note(time));
         table.row([
             time.phase.name().to_string(),
             time.length().rounded(),

@@ -6,7 +6,7 @@ use super::{checks, story::Story, timeline, writes::Writes};
 use crate::base::{Lang, tr};
 use crate::check::Outcome;
 use crate::cli::{ending::Ending, output};
-use crate::explain::summary::{Summary, some_names};
+use crate::explain::summary::{Summary, abbreviated_names};
 use crate::report::{DEFAULT_WIDTH, Report, Screen, Tone, counted, wrap};
 use crate::scenario::Scenario;
 use crate::trace::MODEL;
@@ -84,7 +84,7 @@ pub(in crate::cli) fn version_names(plan: &Plan) -> String {
             names.push(name);
         }
     }
-    some_names(&names)
+    abbreviated_names(&names)
 }
 
 impl RunReport<'_> {
@@ -223,6 +223,6 @@ fn add_health(report: &mut Report, w: &World) {
         report.heading(tr!("Health at the end", "运行结束时的健康状况"));
     }
     for (health, names) in nodes {
-        report.item(tr!("{}: {health}", "{}：{health}", some_names(&names)));
+        report.item(tr!("{}: {health}", "{}：{health}", abbreviated_names(&names)));
     }
 }

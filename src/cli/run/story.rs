@@ -5,7 +5,7 @@ use std::mem::discriminant;
 
 use crate::base::{Dur, Id as _, Lang, Localized, localized, tr};
 use crate::explain::recap::{KeyMoment, Recap};
-use crate::explain::summary::{Summary, some_names};
+use crate::explain::summary::{Summary, abbreviated_names};
 use crate::report::{Cell, Column, Table, Tone, counted};
 use crate::trace::text::{Topic, headline_in};
 use crate::trace::{Event, Fact, HostId, Names as _};
@@ -197,7 +197,7 @@ pub(in crate::cli) fn delays(w: &World) -> Vec<KeyMoment> {
         } else {
             localized("links of {0} get a delay of {1}", "{0} 的链路增加 {1} 的延迟")
         };
-        let text = text.with(Lang::current(), &[&some_names(from), &extra.rounded()]);
+        let text = text.with(Lang::current(), &[&abbreviated_names(from), &extra.rounded()]);
         moments.push(KeyMoment { at, text });
     }
     moments
@@ -277,5 +277,5 @@ fn sentence(w: &World, event: &Event) -> String {
 }
 
 fn host_names(w: &World, hosts: impl IntoIterator<Item = HostId>) -> String {
-    some_names(&hosts.into_iter().map(|host| w.names.host_name(host)).collect::<Vec<_>>())
+    abbreviated_names(&hosts.into_iter().map(|host| w.names.host_name(host)).collect::<Vec<_>>())
 }

@@ -11,7 +11,7 @@ use serde_json::{Value, json};
 
 use super::{Format, Job, finish, join_errors, output, parse_milliseconds, read_paste};
 use crate::base::tr;
-use crate::explain::summary::some_names;
+use crate::explain::summary::abbreviated_names;
 use crate::files::check_writable;
 use crate::lab::stats::quantile;
 use crate::production::evidence::{Address, Evidence};
@@ -278,7 +278,7 @@ fn already_down_note(names: &[&str]) -> Option<String> {
     if names.is_empty() {
         return None;
     }
-    let names = some_names(names);
+    let names = abbreviated_names(names);
     Some(tr!("already down, and treated as lost: {names}", "已经下线，按故障计算：{names}"))
 }
 

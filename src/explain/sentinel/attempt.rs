@@ -3,9 +3,9 @@
 use super::{
     Attempt, Outcome, Vote,
     clocks::clocks,
-    mechanism::{harmful, mechanisms},
+    mechanism::{harmful_mechanisms, mechanisms},
     steps,
-    votes::ledger,
+    votes::collect_votes,
 };
 use crate::base::{SimTime, tr};
 use crate::explain::recap::{KeyMoment, Recap};
@@ -27,7 +27,8 @@ pub fn attempts(trace: &Trace, names: &Registry, plan: &Plan) -> Vec<Attempt> {
 pub(crate) fn analyse(trace: &Trace, names: &Registry, plan: &Plan) -> Vec<(Attempt, Recap)> {
     let index = Index::new(trace, names, plan);
     let story = Story::new(trace, names, plan, &index);
-    let is_try = |(_, e): &(FactId, &Event)| event(e).is_some_and(|x| x.event == Kind::TryFailover);
+    let is_try =
+        |(_, e): &(FactId, &Event)| sentinel_event(e).is_some_and(|x| x.event == Kind::TryFailover);
     story
         .between(SimTime::ZERO, story.end())
         .filter(is_try)
@@ -36,7 +37,7 @@ pub(crate) fn analyse(trace: &Trace, names: &Registry, plan: &Plan) -> Vec<(Atte
 }
 
 /// Extracts the sentinel event from a trace event, if it is one.
-pub(super) fn event(e: &Event) -> Option<&SentinelEvent> {
+pub(super) fn sentinel_event(e: &Event) -> Option<&SentinelEvent> {
     if let Fact::Sentinel(event) = &e.fact { Some(event) } else { None }
 }
 
@@ -50,7 +51,7 @@ pub(super) fn epoch_of(logged: &SentinelEvent) -> Option<u64> {
     if let Detail::Epoch(epoch) = logged.detail { Some(epoch) } else { None }
 }
 
-pub(super) fn watches(node: &NodeSpec, group: &str) -> bool {
+pub(super) fn monitors_group(node: &NodeSpec, group: &str) -> bool {
     node.sentinel.iter().flat_map(|s| &s.masters).any(|m| m.name == group)
 }
 
@@ -62,7 +63,7 @@ pub(super) fn node_at(story: Story<'_>, at: Place) -> Option<HostId> {
 }
 
 /// Returns the name of the node at an address, or the address if there is none.
-pub(super) fn called(story: Story<'_>, at: Place) -> String {
+pub(super) fn name_at(story: Story<'_>, at: Place) -> String {
     let name = node_at(story, at).map(|h| story.names.host_name(h).to_string());
     name.unwrap_or_else(|| format!("{}:{}", at.address(), at.port))
 }
@@ -78,7 +79,7 @@ pub(super) struct AttemptContext<'a> {
     pub steps: BTreeMap<Kind, SimTime>,
     /// For each sentinel, when it marked the master as down and how long the master had been silent
     /// by then, in ms.
-    pub seen_down: Vec<(HostId, SimTime, i64)>,
+    pub sdown_times: Vec<(HostId, SimTime, i64)>,
     pub injected_at: SimTime,
     pub began: SimTime,
     pub ended: SimTime,
@@ -86,7 +87,7 @@ pub(super) struct AttemptContext<'a> {
 }
 
 impl AttemptContext<'_> {
-    pub fn step(&self, kind: Kind) -> Option<SimTime> {
+    pub fn time_of(&self, kind: Kind) -> Option<SimTime> {
         self.steps.get(&kind).copied()
     }
     pub fn name(&self, host: HostId) -> String {
@@ -95,12 +96,12 @@ impl AttemptContext<'_> {
     /// Extracts the sentinel event from `e` if it is of kind `kind` and concerns this attempt's
     /// group.
     pub fn event<'e>(&self, e: &'e Event, kind: Kind) -> Option<&'e SentinelEvent> {
-        event(e).filter(|x| x.event == kind && x.group() == Some(self.group))
+        sentinel_event(e).filter(|x| x.event == kind && x.group() == Some(self.group))
     }
 }
 
 fn attempt(story: Story<'_>, id: FactId, e: &Event) -> Option<(Attempt, Recap)> {
-    let tried = event(e)?;
+    let tried = sentinel_event(e)?;
     let subject = tried.about.as_ref()?;
     let group = subject.group.clone();
     let by = e.host;
@@ -112,19 +113,20 @@ fn attempt(story: Story<'_>, id: FactId, e: &Event) -> Option<(Attempt, Recap)> 
             .filter(|(i, x)| *i < id && x.host == by)
             .map(|(_, x)| x)
     };
-    let epoch = earlier().find_map(|x| epoch_of(event(x)?))?;
-    let (outcome, ended, steps, promoted) = course(story, id, by, &group);
+    let epoch = earlier().find_map(|x| epoch_of(sentinel_event(x)?))?;
+    let (outcome, ended, steps, promoted) = follow_attempt(story, id, by, &group);
     let is_manual = |x: &Event| matches!(x.fact, Fact::SentinelNote(SentinelNote::Manual { .. }));
     let manual = earlier().take_while(|x| x.at == e.at).any(is_manual);
-    let seen_down = seen_down(story, &group, master, e.at, ended);
+    let seen_down = sdown_times(story, &group, master, e.at, ended);
     let host = node_at(story, master);
     let first = seen_down.first().map_or(e.at, |d| d.1);
     let injected = if manual {
-        story.cause(id, |fact| matches!(fact, Fact::Command { .. }))
+        story.find_cause(id, |fact| matches!(fact, Fact::Command { .. }))
     } else {
         // Use the master's last fault before the first suspicion, provided the master was still
         // unreachable at that point.
-        host.filter(|&host| is_down(story, host, first)).and_then(|host| story.fault(host, first))
+        host.filter(|&host| is_down(story, host, first))
+            .and_then(|host| story.last_fault(host, first))
     };
     let began = e.at;
     let delayed = || {
@@ -140,21 +142,21 @@ fn attempt(story: Story<'_>, id: FactId, e: &Event) -> Option<(Attempt, Recap)> 
         master,
         epoch,
         steps,
-        seen_down,
+        sdown_times: seen_down,
         injected_at,
         began,
         ended,
         promoted,
     };
-    let mut votes = ledger(&context);
+    let mut votes = collect_votes(&context);
     if manual && !votes.iter().any(|v| v.granted && v.of != by) {
         // Without COORDINATED, SENTINEL FAILOVER skips the election, so there are no votes to show.
         votes.clear();
     }
     let mut recap = steps::recap(&context, &votes, manual);
-    recap.trigger = injected.and_then(|id| story.trigger(id));
+    recap.trigger = injected.and_then(|id| story.describe_trigger(id));
     let mechanisms = mechanisms(&context, &votes, host);
-    recap.remarks = harmful(&context, &mechanisms);
+    recap.remarks = harmful_mechanisms(&context, &mechanisms);
     if recap.successor.is_none() && outcome != Outcome::Unfinished {
         let text = tr!("attempt of {}: {}", "{} 的尝试：{}", context.name(by), outcome.text());
         recap.ending = Some(KeyMoment { at: ended, text });
@@ -163,16 +165,16 @@ fn attempt(story: Story<'_>, id: FactId, e: &Event) -> Option<(Attempt, Recap)> 
         by,
         epoch,
         manual,
-        master: called(story, master),
+        master: name_at(story, master),
         injected,
         injected_at,
         began,
         ended,
         phases: steps::described_phases(&context, &recap),
-        choice: choice(&context),
+        choice: replica_candidates(&context),
         clocks: clocks(&context),
         mechanisms,
-        known: known(&context, &votes),
+        known: known_sentinels(&context, &votes),
         votes,
         outcome,
         group: group.to_string(),
@@ -206,7 +208,7 @@ pub(super) fn is_down(story: Story<'_>, host: HostId, at: SimTime) -> bool {
 type Course = (Outcome, SimTime, BTreeMap<Kind, SimTime>, Option<Place>);
 
 /// Returns how and when the attempt ended, the time of each step, and the selected replica.
-fn course(story: Story<'_>, id: FactId, by: HostId, group: &str) -> Course {
+fn follow_attempt(story: Story<'_>, id: FactId, by: HostId, group: &str) -> Course {
     use Kind::*;
     let mut steps: BTreeMap<Kind, SimTime> = BTreeMap::new();
     let mut chosen: Option<Place> = None;
@@ -215,7 +217,8 @@ fn course(story: Story<'_>, id: FactId, by: HostId, group: &str) -> Course {
         if matches!(e.fact, Fact::Killed | Fact::Crashed | Fact::Exited { .. }) {
             return (Outcome::Died, e.at, steps, chosen);
         }
-        let Some(logged) = event(e).filter(|logged| logged.group().is_none_or(|g| g == group))
+        let Some(logged) =
+            sentinel_event(e).filter(|logged| logged.group().is_none_or(|g| g == group))
         else {
             continue;
         };
@@ -227,7 +230,7 @@ fn course(story: Story<'_>, id: FactId, by: HostId, group: &str) -> Course {
                 story.sentinel_name(logged.about.as_ref().map_or("", |a| &a.name)),
             )),
             Switch => {
-                Some(Outcome::Promoted(chosen.map_or_else(String::new, |at| called(story, at))))
+                Some(Outcome::Promoted(chosen.map_or_else(String::new, |at| name_at(story, at))))
             }
             Selected => {
                 chosen = logged.about.as_ref().map(|a| a.at);
@@ -245,7 +248,7 @@ fn course(story: Story<'_>, id: FactId, by: HostId, group: &str) -> Course {
 
 /// Returns when each sentinel marked the master at this address as down, and how long the master
 /// had been silent by then, in ms. Ignores down states that were cleared before the attempt began.
-fn seen_down(
+fn sdown_times(
     story: Story<'_>,
     group: &str,
     master: Place,
@@ -261,7 +264,7 @@ fn seen_down(
         {
             silent.insert(e.host, *for_ms);
         }
-        let Some(logged) = event(e).filter(|logged| logged.group() == Some(group)) else {
+        let Some(logged) = sentinel_event(e).filter(|logged| logged.group() == Some(group)) else {
             continue;
         };
         let about = logged.about_master() && logged.about.as_ref().is_some_and(|a| a.at == master);
@@ -285,7 +288,7 @@ fn seen_down(
     out
 }
 
-fn choice(cx: &AttemptContext<'_>) -> Vec<Eligible> {
+fn replica_candidates(cx: &AttemptContext<'_>) -> Vec<Eligible> {
     let of = |e: &Event| {
         let SentinelThought::Choice { group, replicas } = thought(e)? else { return None };
         (e.host == cx.by && **group == *cx.group).then(|| replicas.clone())
@@ -297,7 +300,7 @@ fn choice(cx: &AttemptContext<'_>) -> Vec<Eligible> {
 
 /// Returns the number of sentinels that the candidate knows, including itself, and the number of
 /// votes that it needs.
-pub(super) fn candidate(cx: &AttemptContext<'_>) -> Option<(u32, u32)> {
+pub(super) fn voters_and_needed(cx: &AttemptContext<'_>) -> Option<(u32, u32)> {
     cx.story.events(cx.began, cx.began).find_map(|e| {
         let SentinelThought::Candidate { epoch, voters, needed, .. } = thought(e)? else {
             return None;
@@ -307,13 +310,13 @@ pub(super) fn candidate(cx: &AttemptContext<'_>) -> Option<(u32, u32)> {
 }
 
 /// Returns the number of sentinels that the candidate knows, including itself.
-pub(super) fn known(cx: &AttemptContext<'_>, votes: &[Vote]) -> usize {
-    candidate(cx).map_or(votes.len(), |(voters, _)| voters as usize)
+pub(super) fn known_sentinels(cx: &AttemptContext<'_>, votes: &[Vote]) -> usize {
+    voters_and_needed(cx).map_or(votes.len(), |(voters, _)| voters as usize)
 }
 
 /// Returns how long the master had reported itself as a replica, in ms. `None` if the sentinel
 /// considered the master down for another reason.
-pub(super) fn says_replica(cx: &AttemptContext<'_>, by: HostId) -> Option<i64> {
+pub(super) fn ms_reported_as_replica(cx: &AttemptContext<'_>, by: HostId) -> Option<i64> {
     let of = |e: &Event| {
         let SentinelThought::Down { about, for_ms, why, .. } = thought(e)? else { return None };
         let is_it = e.host == by && about.kind == Watched::Master && about.at == cx.master;

@@ -1,7 +1,7 @@
 //! The timers that run during an attempt, with their start, end and effect.
 
 use super::Clock;
-use super::attempt::{AttemptContext, called, event, thought};
+use super::attempt::{AttemptContext, name_at, sentinel_event, thought};
 use crate::base::{Dur, SimTime, tr};
 use crate::trace::sentinel::{Kind, Place, Watched};
 use crate::trace::thought::{DownWhy, SentinelThought};
@@ -32,10 +32,10 @@ fn clock(host: HostId, name: &'static str, [from, due, ended]: [SimTime; 3], wha
 /// Returns all timers, ordered by start time.
 pub(super) fn clocks(cx: &AttemptContext<'_>) -> Vec<Clock> {
     let mut out = Vec::new();
-    silences(cx, &mut out);
-    elections(cx, &mut out);
-    own_steps(cx, &mut out);
-    others(cx, &mut out);
+    add_down_after_timers(cx, &mut out);
+    add_election_timers(cx, &mut out);
+    add_leader_timers(cx, &mut out);
+    add_other_timers(cx, &mut out);
     out.sort_by_key(|k| (k.from, k.host, k.name));
     out
 }
@@ -46,7 +46,7 @@ fn window<'a>(cx: &AttemptContext<'a>) -> impl Iterator<Item = (FactId, &'a Even
 }
 
 /// Adds the `down-after-milliseconds` timers of the master and of other silent instances.
-fn silences(cx: &AttemptContext<'_>, out: &mut Vec<Clock>) {
+fn add_down_after_timers(cx: &AttemptContext<'_>, out: &mut Vec<Clock>) {
     for (_, e) in window(cx) {
         let Some(SentinelThought::Down { about, for_ms, limit_ms, why: DownWhy::Silent }) =
             thought(e)
@@ -58,7 +58,7 @@ fn silences(cx: &AttemptContext<'_>, out: &mut Vec<Clock>) {
         }
         let who = match about.kind {
             Watched::Sentinel => tr!("another sentinel", "另一个哨兵"),
-            _ => called(cx.story, about.at),
+            _ => name_at(cx.story, about.at),
         };
         let from = before(e.at, ms(*for_ms));
         let what = tr!(
@@ -75,14 +75,14 @@ fn silences(cx: &AttemptContext<'_>, out: &mut Vec<Clock>) {
 }
 
 /// Adds the election timeout and the delay before the next attempt.
-fn elections(cx: &AttemptContext<'_>, out: &mut Vec<Clock>) {
+fn add_election_timers(cx: &AttemptContext<'_>, out: &mut Vec<Clock>) {
     for (_, e) in window(cx) {
         match thought(e) {
             Some(SentinelThought::Candidate { group, start_in_ms, election_ms, epoch, .. })
                 if **group == *cx.group =>
             {
                 let from = e.at + ms(*start_in_ms);
-                let over = first(
+                let over = first_event_of(
                     cx,
                     e.host,
                     e.at,
@@ -103,8 +103,8 @@ fn elections(cx: &AttemptContext<'_>, out: &mut Vec<Clock>) {
                     &what,
                 ));
                 let due = from + ms(2 * failover_timeout(cx, e.host));
-                let ended =
-                    first(cx, e.host, e.at, &[Kind::Switch]).unwrap_or(due.min(cx.ended.max(from)));
+                let ended = first_event_of(cx, e.host, e.at, &[Kind::Switch])
+                    .unwrap_or(due.min(cx.ended.max(from)));
                 let what = tr!(
                     "blocks the next attempt, and is cleared when the master changes",
                     "阻止下一次尝试，主节点变更后清除"
@@ -113,7 +113,8 @@ fn elections(cx: &AttemptContext<'_>, out: &mut Vec<Clock>) {
             }
             Some(SentinelThought::HoldsBack { group, ms: wait }) if **group == *cx.group => {
                 let due = e.at + ms(*wait);
-                let ended = first(cx, e.host, e.at, &[Kind::Switch]).unwrap_or(due.min(cx.ended));
+                let ended =
+                    first_event_of(cx, e.host, e.at, &[Kind::Switch]).unwrap_or(due.min(cx.ended));
                 let what = tr!(
                     "having voted, a sentinel cannot start a failover until this timer expires",
                     "投过票的哨兵要等它到期才能发起故障转移"
@@ -126,7 +127,7 @@ fn elections(cx: &AttemptContext<'_>, out: &mut Vec<Clock>) {
 }
 
 /// Adds the timeouts that the leader applies to each step of its failover.
-fn own_steps(cx: &AttemptContext<'_>, out: &mut Vec<Clock>) {
+fn add_leader_timers(cx: &AttemptContext<'_>, out: &mut Vec<Clock>) {
     let limit = ms(failover_timeout(cx, cx.by));
     let mut put = |from: Option<SimTime>, ended: Option<SimTime>, what: &str| {
         if let Some(from) = from {
@@ -134,32 +135,38 @@ fn own_steps(cx: &AttemptContext<'_>, out: &mut Vec<Clock>) {
             out.push(clock(cx.by, "failover-timeout", times, what));
         }
     };
-    let promoted = cx.step(Kind::Promoted);
-    let over = promoted.or(cx.step(Kind::AbortSlaveTimeout));
+    let promoted = cx.time_of(Kind::Promoted);
+    let over = promoted.or(cx.time_of(Kind::AbortSlaveTimeout));
     put(
-        cx.step(Kind::WaitPromotion),
+        cx.time_of(Kind::WaitPromotion),
         over,
         &tr!("the promotion must show in INFO by then", "在此之前，INFO 必须表明提升已完成"),
     );
     put(
         promoted,
-        cx.step(Kind::End),
+        cx.time_of(Kind::End),
         &tr!(
             "after it the other replicas are told without waiting",
             "到期后不再等待，直接通知其余从节点"
         ),
     );
     for (_, e) in cx.story.between(cx.began, cx.ended).filter(|(_, e)| e.host == cx.by) {
-        let Some(logged) = event(e).filter(|logged| logged.event == Kind::ReconfSent) else {
+        let Some(logged) = sentinel_event(e).filter(|logged| logged.event == Kind::ReconfSent)
+        else {
             continue;
         };
         let Some(at) = logged.about.as_ref().map(|a| a.at) else { continue };
-        let ended =
-            next(cx, cx.by, e.at, at, &[Kind::ReconfInprog, Kind::ReconfDone, Kind::ReconfTimeout]);
+        let ended = next_event_about(
+            cx,
+            cx.by,
+            e.at,
+            at,
+            &[Kind::ReconfInprog, Kind::ReconfDone, Kind::ReconfTimeout],
+        );
         let what = tr!(
             "{} must say that it follows the new master",
             "{} 必须表明自己已跟随新的主节点",
-            called(cx.story, at)
+            name_at(cx.story, at)
         );
         out.push(clock(cx.by, "slave-reconf-timeout", [e.at, e.at + RECONF_TIMEOUT, ended], &what));
     }
@@ -167,12 +174,12 @@ fn own_steps(cx: &AttemptContext<'_>, out: &mut Vec<Clock>) {
 
 /// Adds the TILT timer, and the delay before a sentinel reconfigures a replica that claims to be a
 /// master.
-fn others(cx: &AttemptContext<'_>, out: &mut Vec<Clock>) {
+fn add_other_timers(cx: &AttemptContext<'_>, out: &mut Vec<Clock>) {
     let from = before(cx.injected_at, TILT_PERIOD);
     for (_, e) in cx.story.between(from, cx.ended) {
-        let Some(logged) = event(e) else { continue };
+        let Some(logged) = sentinel_event(e) else { continue };
         if logged.event == Kind::Tilt {
-            let ended = first(cx, e.host, e.at, &[Kind::TiltOver]).unwrap_or(cx.ended);
+            let ended = first_event_of(cx, e.host, e.at, &[Kind::TiltOver]).unwrap_or(cx.ended);
             out.push(clock(
                 e.host,
                 "tilt-period",
@@ -189,9 +196,14 @@ fn others(cx: &AttemptContext<'_>, out: &mut Vec<Clock>) {
             && Some(about.at) != cx.promoted
             && e.at >= cx.injected_at
         {
-            let ended =
-                next(cx, e.host, e.at, about.at, &[Kind::ConvertToSlave, Kind::RoleAsExpected]);
-            let who = called(cx.story, about.at);
+            let ended = next_event_about(
+                cx,
+                e.host,
+                e.at,
+                about.at,
+                &[Kind::ConvertToSlave, Kind::RoleAsExpected],
+            );
+            let who = name_at(cx.story, about.at);
             let what = tr!(
                 "{who} says it is a master: it is made a replica at the first INFO after this time",
                 "{who} 自称主节点：到期后的第一次 INFO 会让它被改为从节点"
@@ -208,14 +220,16 @@ fn others(cx: &AttemptContext<'_>, out: &mut Vec<Clock>) {
 
 /// Returns when the sentinel next recorded an event of one of these kinds about the node at `at`,
 /// or else the end of the attempt.
-fn next(
+fn next_event_about(
     cx: &AttemptContext<'_>,
     host: HostId,
     from: SimTime,
     at: Place,
     kinds: &[Kind],
 ) -> SimTime {
-    let about = |e: &Event| Some(event(e).filter(|x| kinds.contains(&x.event))?.about.as_ref()?.at);
+    let about = |e: &Event| {
+        Some(sentinel_event(e).filter(|x| kinds.contains(&x.event))?.about.as_ref()?.at)
+    };
     cx.story
         .events(from, cx.ended)
         .find(|e| e.host == host && about(e) == Some(at))
@@ -224,10 +238,16 @@ fn next(
 
 /// Returns when the sentinel first recorded an event of one of these kinds, at `from` or later.
 /// Events about other groups are ignored.
-fn first(cx: &AttemptContext<'_>, host: HostId, from: SimTime, kinds: &[Kind]) -> Option<SimTime> {
+fn first_event_of(
+    cx: &AttemptContext<'_>,
+    host: HostId,
+    from: SimTime,
+    kinds: &[Kind],
+) -> Option<SimTime> {
     let is = |e: &Event| {
         let of = |g: Option<&str>| g.is_none_or(|g| g == cx.group);
-        e.host == host && event(e).is_some_and(|x| kinds.contains(&x.event) && of(x.group()))
+        e.host == host
+            && sentinel_event(e).is_some_and(|x| kinds.contains(&x.event) && of(x.group()))
     };
     cx.story.between(from, cx.story.end()).find(|(_, e)| is(e)).map(|(_, e)| e.at)
 }

@@ -1,6 +1,6 @@
 //! Extracts the sentinels' view of each master from a simulated world.
 
-use super::attempt::event;
+use super::attempt::sentinel_event;
 use crate::base::{Address, Id as _, Lang, localized};
 use crate::explain::summary::{Lost, stopped_at};
 use crate::explain::watch::{KnownReplica, MonitoredMaster, Peer, Sentinel, UnresolvedName};
@@ -22,7 +22,7 @@ pub(super) enum Horizon {
 
 /// Returns what the sentinels know about each master that they monitor or initially monitored. If a
 /// sentinel is down, its configuration file is used instead.
-pub(super) fn watches(w: &World, when: Horizon) -> Vec<MonitoredMaster> {
+pub(super) fn monitored_masters(w: &World, when: Horizon) -> Vec<MonitoredMaster> {
     let mut out: Vec<MonitoredMaster> = Vec::new();
     for host in w.node_hosts() {
         let Some(given) = &w.plan.nodes[host.index()].sentinel else { continue };
@@ -43,11 +43,11 @@ pub(super) fn watches(w: &World, when: Horizon) -> Vec<MonitoredMaster> {
             if at == out.len() {
                 out.push(MonitoredMaster::new(
                     &monitor.name,
-                    &called(w, &monitor.host, monitor.port),
+                    &name_at(w, &monitor.host, monitor.port),
                 ));
             }
             if is_known {
-                out[at].sentinels.push(sentinel(w, host, &conf, monitor, when));
+                out[at].sentinels.push(sentinel_view(w, host, &conf, monitor, when));
             }
         }
     }
@@ -62,7 +62,7 @@ pub(super) fn watches(w: &World, when: Horizon) -> Vec<MonitoredMaster> {
         let seems_down =
             !runs || watch.sentinels.iter().any(|s| s.sees_down && s.master == watch.master);
         watch.is_down = seems_down && !(runs && is_replica);
-        watch.lost_name = w.node_hosts().find_map(|h| {
+        watch.unresolved_name = w.node_hosts().find_map(|h| {
             let s = w.sentinel(h)?;
             let name = s.master(s.group(&watch.group)?).host.host_name()?;
             let lookup = w.names.lost_lookup(name)?;
@@ -74,7 +74,7 @@ pub(super) fn watches(w: &World, when: Horizon) -> Vec<MonitoredMaster> {
     out
 }
 
-fn sentinel(
+fn sentinel_view(
     w: &World,
     sentinel_host: HostId,
     conf: &SentinelConf,
@@ -104,7 +104,7 @@ fn sentinel(
             Some(0) => Some(Unfit::PriorityZero.text()),
             Some(_) => None,
         };
-        KnownReplica { name: called(w, host, *port), why_not }
+        KnownReplica { name: name_at(w, host, *port), unfit_reason: why_not }
     };
     let is_reset = |x: &SentinelEvent| x.event == Kind::Reset && x.group() == Some(&*monitor.name);
     let reset = w
@@ -112,7 +112,7 @@ fn sentinel(
         .events
         .iter()
         .rev()
-        .find(|e| e.host == sentinel_host && event(e).is_some_and(is_reset));
+        .find(|e| e.host == sentinel_host && sentinel_event(e).is_some_and(is_reset));
     let other = |(host, port, id): &(String, u16, String)| Peer {
         id: id.clone(),
         at: format!("{host}:{port}"),
@@ -126,10 +126,10 @@ fn sentinel(
     Sentinel {
         myid: conf.myid.clone().unwrap_or_else(|| name.clone()),
         name,
-        master: called(w, &monitor.host, monitor.port),
+        master: name_at(w, &monitor.host, monitor.port),
         config_epoch: monitor.config_epoch,
         quorum: usize::try_from(monitor.quorum).unwrap_or(usize::MAX),
-        others: monitor.sentinels.iter().map(other).collect(),
+        peers: monitor.sentinels.iter().map(other).collect(),
         replicas: monitor.replicas.iter().map(heir).collect(),
         sees_down: has_flag(InstanceFlags::S_DOWN),
         is_forcing: has_flag(InstanceFlags::FORCE_FAILOVER),
@@ -139,7 +139,7 @@ fn sentinel(
 }
 
 /// Returns the name of the node at an address, falling back to the address itself.
-fn called(w: &World, host: &str, port: u16) -> String {
+fn name_at(w: &World, host: &str, port: u16) -> String {
     let node = w.host_at(Addr { ip: Address::parse(host), port });
     node.map_or_else(|| format!("{host}:{port}"), |h| w.names.host_name(h).to_string())
 }
@@ -150,16 +150,16 @@ fn is_cut(w: &World, a: HostId, b: HostId) -> bool {
 
 /// Returns whether two nodes are running and can reach each other. If `a` and `b` are the same
 /// node, returns whether it is running.
-pub(super) fn reaches(w: &World, a: &str, b: &str) -> bool {
+pub(super) fn can_reach(w: &World, a: &str, b: &str) -> bool {
     let (Some(a), Some(b)) = (w.host(a), w.host(b)) else { return false };
     w.hosts[a].is_active() && w.hosts[b].is_active() && !is_cut(w, a, b)
 }
 
 /// Returns the monitored masters that are down and have not been replaced.
 pub(crate) fn lost_masters(w: &World) -> Vec<Lost> {
-    let reaches = |a: &str, b: &str| reaches(w, a, b);
+    let reaches = |a: &str, b: &str| can_reach(w, a, b);
     let mut all = Vec::new();
-    for watch in watches(w, Horizon::Now).iter().filter(|watch| watch.is_down) {
+    for watch in monitored_masters(w, Horizon::Now).iter().filter(|watch| watch.is_down) {
         let is_forced = watch.sentinels.iter().any(|s| s.is_forcing && reaches(&s.name, &s.name));
         let causes = if is_forced { Vec::new() } else { watch.obstacles(&reaches) };
         let since = w.host(&watch.master).and_then(|host| stopped_at(w, host));

@@ -5,11 +5,11 @@ use std::collections::BTreeSet;
 
 use super::Vote;
 use super::attempt::{
-    AttemptContext, called, candidate, epoch_of, event, is_down, known, node_at, says_replica,
-    thought,
+    AttemptContext, epoch_of, is_down, known_sentinels, ms_reported_as_replica, name_at, node_at,
+    sentinel_event, thought, voters_and_needed,
 };
 use crate::base::{Dur, SimTime, listed, tr};
-use crate::explain::story::stops;
+use crate::explain::story::stops_process;
 use crate::trace::sentinel::{Kind, Place};
 use crate::trace::{Event, Fact, HostId, thought::SentinelThought};
 
@@ -26,16 +26,22 @@ pub(super) fn mechanisms(
     votes: &[Vote],
     master: Option<HostId>,
 ) -> Vec<String> {
-    let all =
-        [needless(cx, master), rivals(cx), too_few(cx, votes), tilted(cx), hangs(cx), loading(cx)];
+    let all = [
+        describe_needless_failover(cx, master),
+        describe_rivals(cx),
+        describe_missing_majority(cx, votes),
+        describe_tilt(cx),
+        describe_stuck_failover(cx),
+        describe_loading_replica(cx),
+    ];
     all.into_iter().flatten().collect()
 }
 
 /// Returns the sentences about what did harm. Rivals do none if one of them is elected.
-pub(super) fn harmful(cx: &AttemptContext<'_>, mechanisms: &[String]) -> Vec<String> {
-    let harmless = leader(cx).and_then(|_| rivals(cx));
+pub(super) fn harmful_mechanisms(cx: &AttemptContext<'_>, mechanisms: &[String]) -> Vec<String> {
+    let harmless = leader(cx).and_then(|_| describe_rivals(cx));
     let others = mechanisms.iter().filter(|sentence| Some(*sentence) != harmless.as_ref());
-    others.cloned().chain(left_tilt(cx)).collect()
+    others.cloned().chain(describe_end_of_tilt(cx)).collect()
 }
 
 /// Returns the sentinel that was elected while the attempt or one of its rivals was under way.
@@ -45,9 +51,9 @@ fn leader(cx: &AttemptContext<'_>) -> Option<HostId> {
 }
 
 /// Names the sentinels that left TILT mode between the first suspicion and the attempt.
-fn left_tilt(cx: &AttemptContext<'_>) -> Option<String> {
-    let &(_, suspected, _) = cx.seen_down.first()?;
-    let leaves = |e: &&Event| event(e).is_some_and(|x| x.event == Kind::TiltOver);
+fn describe_end_of_tilt(cx: &AttemptContext<'_>) -> Option<String> {
+    let &(_, suspected, _) = cx.sdown_times.first()?;
+    let leaves = |e: &&Event| sentinel_event(e).is_some_and(|x| x.event == Kind::TiltOver);
     let names: BTreeSet<String> =
         cx.story.events(suspected, cx.began).filter(leaves).map(|e| cx.name(e.host)).collect();
     let names = listed(&Vec::from_iter(names));
@@ -61,21 +67,21 @@ fn left_tilt(cx: &AttemptContext<'_>) -> Option<String> {
 
 /// Explains why sentinels replaced a master that was running and reachable. Returns `None` if the
 /// master was down or unreachable.
-fn needless(cx: &AttemptContext<'_>, master: Option<HostId>) -> Option<String> {
+fn describe_needless_failover(cx: &AttemptContext<'_>, master: Option<HostId>) -> Option<String> {
     let host = master?;
     let by = cx.name(cx.by);
-    let &(_, at, silent) = cx.seen_down.iter().find(|d| d.0 == cx.by)?;
+    let &(_, at, silent) = cx.sdown_times.iter().find(|d| d.0 == cx.by)?;
     if is_down(cx.story, host, at) {
         return None;
     }
-    let name = called(cx.story, cx.master);
-    if says_replica(cx, cx.by).is_some() {
+    let name = name_at(cx.story, cx.master);
+    if ms_reported_as_replica(cx, cx.by).is_some() {
         return Some(tr!(
             "{name} is running, but it is a replica. A master that reports to be a replica for \
              longer than down-after-milliseconds + 2 x 10 s is seen as down. {}",
             "{name} 在运行，但它是从节点。\
              主节点自称从节点的时间超过 down-after-milliseconds + 2 × 10 s，就会被判定下线。{}",
-            demoted(cx, host, at)
+            describe_demotion(cx, host, at)
         ));
     }
     let silent = Dur::ms(silent.max(0) as u64);
@@ -123,7 +129,7 @@ fn needless(cx: &AttemptContext<'_>, master: Option<HostId>) -> Option<String> {
 }
 
 /// Explains which sentinel or command demoted a monitored master to a replica.
-fn demoted(cx: &AttemptContext<'_>, host: HostId, until: SimTime) -> String {
+fn describe_demotion(cx: &AttemptContext<'_>, host: HostId, until: SimTime) -> String {
     let name = cx.name(host);
     let before = |t: SimTime| cx.story.events(SimTime::ZERO, t).rev();
     let told = before(until).find_map(|e| match e.fact {
@@ -138,13 +144,14 @@ fn demoted(cx: &AttemptContext<'_>, host: HostId, until: SimTime) -> String {
             "{name} 从一开始就是从节点：`sentinel monitor` 应当指向它的主节点。"
         );
     };
-    let new = called(cx.story, to);
+    let new = name_at(cx.story, to);
     let when = told_at.since(cx.story.trace.time_zero()).rounded();
     // A sentinel that turns a node into a replica records one of these events at the same time.
     let kinds =
         [Kind::ConvertToSlave, Kind::FixSlaveConfig, Kind::ReconfSent, Kind::ReconfSentBestEffort];
     let of_node = |e: &&Event| {
-        let of = event(e).filter(|x| kinds.contains(&x.event)).and_then(|x| x.about.as_ref());
+        let of =
+            sentinel_event(e).filter(|x| kinds.contains(&x.event)).and_then(|x| x.about.as_ref());
         of.is_some_and(|about| node_at(cx.story, about.at) == Some(host))
     };
     let by = before(told_at).take_while(|e| told_at.since(e.at) < SIMULTANEOUS).find(of_node);
@@ -155,7 +162,7 @@ fn demoted(cx: &AttemptContext<'_>, host: HostId, until: SimTime) -> String {
         ),
         Some(e) => {
             let by = cx.name(e.host);
-            let why = match led(cx, e.host, told_at, to) {
+            let why = match epoch_of_own_failover(cx, e.host, told_at, to) {
                 Some(epoch) => {
                     tr!(
                         "its own failover, in epoch {epoch}, had made {new} the master",
@@ -195,9 +202,18 @@ fn demoted(cx: &AttemptContext<'_>, host: HostId, until: SimTime) -> String {
 
 /// Returns the epoch of the sentinel's last failover before `until`, provided that failover
 /// promoted the node at `to`.
-fn led(cx: &AttemptContext<'_>, by: HostId, until: SimTime, to: Place) -> Option<u64> {
-    let mut own =
-        cx.story.events(SimTime::ZERO, until).rev().filter(|e| e.host == by).filter_map(event);
+fn epoch_of_own_failover(
+    cx: &AttemptContext<'_>,
+    by: HostId,
+    until: SimTime,
+    to: Place,
+) -> Option<u64> {
+    let mut own = cx
+        .story
+        .events(SimTime::ZERO, until)
+        .rev()
+        .filter(|e| e.host == by)
+        .filter_map(sentinel_event);
     let promoted = own.find(|x| x.event == Kind::Promoted)?.about.as_ref()?.at;
     if promoted != to {
         return None;
@@ -207,11 +223,11 @@ fn led(cx: &AttemptContext<'_>, by: HostId, until: SimTime, to: Place) -> Option
 
 /// Explains a failed promotion of a replica that was still loading its data. Returns `None` if that
 /// did not happen.
-fn loading(cx: &AttemptContext<'_>) -> Option<String> {
-    if cx.step(Kind::Promoted).is_some() {
+fn describe_loading_replica(cx: &AttemptContext<'_>) -> Option<String> {
+    if cx.time_of(Kind::Promoted).is_some() {
         return None;
     }
-    let sent = cx.step(Kind::WaitPromotion)?;
+    let sent = cx.time_of(Kind::WaitPromotion)?;
     let host = node_at(cx.story, cx.promoted?)?;
     let starts =
         |e: &&Event| e.host == host && matches!(e.fact, Fact::Started { .. } | Fact::Ready { .. });
@@ -228,7 +244,7 @@ fn loading(cx: &AttemptContext<'_>) -> Option<String> {
 
 /// Describes any other sentinels that attempted a failover of the same master at almost the same
 /// time.
-fn rivals(cx: &AttemptContext<'_>) -> Option<String> {
+fn describe_rivals(cx: &AttemptContext<'_>) -> Option<String> {
     let from = SimTime(cx.began.0.saturating_sub(SIMULTANEOUS.0));
     let is_attempt = |e: &&Event| cx.event(e, Kind::TryFailover).is_some();
     let attempts: Vec<&Event> =
@@ -253,18 +269,18 @@ fn rivals(cx: &AttemptContext<'_>) -> Option<String> {
 
 /// Explains an election that failed because too few sentinels were running. Returns `None` if that
 /// is not the reason.
-fn too_few(cx: &AttemptContext<'_>, votes: &[Vote]) -> Option<String> {
-    cx.step(Kind::AbortNotElected)?;
+fn describe_missing_majority(cx: &AttemptContext<'_>, votes: &[Vote]) -> Option<String> {
+    cx.time_of(Kind::AbortNotElected)?;
     let running = cx.story.running(cx.began);
     let up = votes.iter().filter(|v| running.contains(&v.of)).count();
-    let needed = candidate(cx)?.1 as usize;
+    let needed = voters_and_needed(cx)?.1 as usize;
     (up < needed).then(|| {
         tr!(
             "No majority: {needed} votes are needed, but {1} knows {0} sentinels, and only {up} \
              can vote. Those that are gone count until SENTINEL RESET.",
             "达不到多数：需要 {needed} 票，但 {1} 知道的 {0} 个哨兵中只有 {up} 个能投票。\
              已经不在的哨兵在 SENTINEL RESET 之前仍计入总数。",
-            known(cx, votes),
+            known_sentinels(cx, votes),
             cx.name(cx.by)
         )
     })
@@ -272,10 +288,10 @@ fn too_few(cx: &AttemptContext<'_>, votes: &[Vote]) -> Option<String> {
 
 /// Names the sentinels that were in TILT mode when the attempt began. Returns `None` if there were
 /// none.
-fn tilted(cx: &AttemptContext<'_>) -> Option<String> {
+fn describe_tilt(cx: &AttemptContext<'_>) -> Option<String> {
     let mut tilt: Vec<HostId> = Vec::new();
     for (_, e) in cx.story.between(SimTime::ZERO, cx.began) {
-        match event(e).map(|x| x.event) {
+        match sentinel_event(e).map(|x| x.event) {
             Some(Kind::Tilt) if !tilt.contains(&e.host) => tilt.push(e.host),
             Some(Kind::TiltOver) => tilt.retain(|h| *h != e.host),
             _ => {}
@@ -294,13 +310,14 @@ fn tilted(cx: &AttemptContext<'_>) -> Option<String> {
 
 /// Explains a failover that hangs because its promoted replica went down. Returns `None` for any
 /// other failover.
-fn hangs(cx: &AttemptContext<'_>) -> Option<String> {
-    if cx.step(Kind::End).is_some() {
+fn describe_stuck_failover(cx: &AttemptContext<'_>) -> Option<String> {
+    if cx.time_of(Kind::End).is_some() {
         return None;
     }
-    let promoted = cx.step(Kind::Promoted)?;
+    let promoted = cx.time_of(Kind::Promoted)?;
     let host = node_at(cx.story, cx.promoted?)?;
-    let died = cx.story.events(promoted, cx.ended).find(|e| e.host == host && stops(&e.fact))?;
+    let died =
+        cx.story.events(promoted, cx.ended).find(|e| e.host == host && stops_process(&e.fact))?;
     Some(tr!(
         "The new master went down {} after its promotion: while it is down the failover does not \
          end, not even by failover-timeout. Sentinels that already know it as the master start \

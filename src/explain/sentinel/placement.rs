@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use serde::Serialize;
 
-use super::known::{Horizon, reaches, watches};
+use super::known::{Horizon, can_reach, monitored_masters};
 use crate::base::{Address, Lang, localized};
 use crate::explain::watch::{MonitoredMaster, Peer, Prospect, Sentinel};
 use crate::redis::Addr;
@@ -95,7 +95,7 @@ pub fn placements(plan: &Plan) -> Vec<Placement> {
 /// Like [`placements`], but based on the sentinels' current knowledge in a running world. Nodes
 /// that are down, paused or cut off stay so in every row.
 pub(crate) fn placements_now(w: &World) -> Vec<Placement> {
-    watches(w, Horizon::Later).iter().map(|watch| placement(w, watch)).collect()
+    monitored_masters(w, Horizon::Later).iter().map(|watch| placement(w, watch)).collect()
 }
 
 fn host_of(node: &NodeSpec) -> &str {
@@ -139,22 +139,25 @@ fn placement(w: &World, watch: &MonitoredMaster) -> Placement {
     }
     let row = |lost: Vec<&str>| {
         let is_left = |name: &str| {
-            reaches(w, name, name) && node(name).is_some_and(|n| !lost.contains(&host_of(n)))
+            can_reach(w, name, name) && node(name).is_some_and(|n| !lost.contains(&host_of(n)))
         };
-        let best = watch.best(&|a, b| is_left(a) && is_left(b) && reaches(w, a, b));
+        let best = watch.best_prospect(&|a, b| is_left(a) && is_left(b) && can_reach(w, a, b));
         let is_unreachable = best
             .as_ref()
-            .is_some_and(|best| best.detects() && !reaches(w, &best.by.name, &watch.master));
+            .is_some_and(|best| best.has_quorum() && !can_reach(w, &best.by.name, &watch.master));
         let heirs = |s: &Sentinel| {
-            s.replicas.iter().filter(|r| r.why_not.is_none() && is_left(&r.name)).count()
+            s.replicas.iter().filter(|r| r.unfit_reason.is_none() && is_left(&r.name)).count()
         };
         Row {
             sentinels_left: watch.sentinels.iter().filter(|s| is_left(&s.name)).count(),
-            detects: best.as_ref().is_some_and(Prospect::detects),
-            authorises: best.as_ref().is_some_and(Prospect::authorises),
+            detects: best.as_ref().is_some_and(Prospect::has_quorum),
+            authorises: best.as_ref().is_some_and(Prospect::has_majority),
             master_lost: !is_left(&watch.master) || is_unreachable,
             replicas_left: best
-                .map_or_else(|| watch.sentinels.iter().map(heirs).max(), |b| Some(b.heirs))
+                .map_or_else(
+                    || watch.sentinels.iter().map(heirs).max(),
+                    |b| Some(b.eligible_replicas),
+                )
                 .unwrap_or(0),
             lost: lost.iter().map(|h| h.to_string()).collect(),
         }
@@ -162,20 +165,20 @@ fn placement(w: &World, watch: &MonitoredMaster) -> Placement {
     let names: Vec<&str> = hosts.iter().map(|(h, _)| h.as_str()).collect();
     let most = if names.len() <= MAX_HOSTS_FOR_ALL_FAILURES { names.len() } else { 2 };
     let rows = (0..=most).flat_map(|count| subsets(&names, count)).map(row).collect();
-    let best = watch.best(&|_, _| true);
+    let best = watch.best_prospect(&|_, _| true);
     let by = best.as_ref().map(|best| best.by);
     let is_gone = |other: &&Peer| watch.sentinels.iter().all(|s| s.myid != other.id);
     Placement {
         group: watch.group.clone(),
-        sentinels: by.map_or(0, Sentinel::known),
+        sentinels: by.map_or(0, Sentinel::known_sentinels),
         gone: by
             .iter()
-            .flat_map(|s| &s.others)
+            .flat_map(|s| &s.peers)
             .filter(is_gone)
             .map(|other| other.at.clone())
             .collect(),
         quorum: by.map_or(0, |s| s.quorum),
-        needed: by.map_or(0, Sentinel::needed),
+        needed: by.map_or(0, Sentinel::votes_needed),
         hosts,
         rows,
     }

@@ -1,7 +1,10 @@
 //! The milestones of a sentinel's attempt, and what determined the length of each phase.
 
 use super::Vote;
-use super::attempt::{AttemptContext, called, candidate, event, known, node_at, says_replica};
+use super::attempt::{
+    AttemptContext, known_sentinels, ms_reported_as_replica, name_at, node_at, sentinel_event,
+    voters_and_needed,
+};
 use crate::base::{SimTime, tr};
 use crate::explain::{self, is_trouble, recap::Recap};
 use crate::trace::phase::{Milestones, Phase};
@@ -13,20 +16,20 @@ pub(super) fn recap(cx: &AttemptContext<'_>, votes: &[Vote], is_manual: bool) ->
     let master = node_at(cx.story, cx.master);
     let mut recap = Recap {
         milestones,
-        master: called(cx.story, cx.master),
+        master: name_at(cx.story, cx.master),
         has_first_write: milestones.writable.is_some(),
         leader: Some(cx.name(cx.by)),
         ..Recap::default()
     };
     if let Some((place, at)) = cx.promoted.zip(milestones.promoted) {
         let write = node_at(cx.story, place).zip(milestones.writable);
-        recap.successor = Some(called(cx.story, place));
+        recap.successor = Some(name_at(cx.story, place));
         recap.client = write.and_then(|(server, at)| cx.story.client_of_write(server, at));
-        recap.rejoined = master.and_then(|master| cx.story.demotion(master, at));
+        recap.rejoined = master.and_then(|master| cx.story.demoted_at(master, at));
     }
     if !votes.is_empty() {
         recap.votes = Some(votes.iter().filter(|vote| vote.granted).count() as u32);
-        recap.votes_needed = candidate(cx).map(|(_, needed)| needed);
+        recap.votes_needed = voters_and_needed(cx).map(|(_, needed)| needed);
     }
     if is_manual {
         recap.milestones.down_since =
@@ -34,22 +37,22 @@ pub(super) fn recap(cx: &AttemptContext<'_>, votes: &[Vote], is_manual: bool) ->
         let reason = tr!("SENTINEL FAILOVER needs no quorum", "SENTINEL FAILOVER 不需要 quorum");
         recap.reasons.insert(Phase::Start, reason);
     } else {
-        detection(cx, &mut recap);
+        describe_detection(cx, &mut recap);
     }
-    promotion(cx, votes, &mut recap);
+    describe_promotion(cx, votes, &mut recap);
     recap
 }
 
 fn milestones(cx: &AttemptContext<'_>, is_manual: bool) -> Milestones {
-    let elected = cx.step(Kind::Elected);
-    let instructed = cx.step(Kind::WaitPromotion);
+    let elected = cx.time_of(Kind::Elected);
+    let instructed = cx.time_of(Kind::WaitPromotion);
     let given_up = match elected {
         None => Some(cx.ended),
-        Some(_) => {
-            cx.step(Kind::AbortNoGoodSlave).or(instructed.and(cx.step(Kind::AbortSlaveTimeout)))
-        }
+        Some(_) => cx
+            .time_of(Kind::AbortNoGoodSlave)
+            .or(instructed.and(cx.time_of(Kind::AbortSlaveTimeout))),
     };
-    let promoted = cx.step(Kind::Promoted);
+    let promoted = cx.time_of(Kind::Promoted);
     // A write that follows the next fault says nothing about this failover.
     let is_undisturbed = |write: &SimTime| {
         !cx.story.events(promoted.unwrap_or(*write), *write).any(|e| is_trouble(&e.fact))
@@ -60,28 +63,28 @@ fn milestones(cx: &AttemptContext<'_>, is_manual: bool) -> Milestones {
         began: Some(cx.injected_at),
         asked: Some(cx.began),
         elected,
-        selected: cx.step(Kind::Selected),
+        selected: cx.time_of(Kind::Selected),
         instructed,
         promoted,
         writable: first_write(cx).map(|(_, write)| write).filter(is_undisturbed),
-        reconfigured: cx.step(Kind::End),
-        propagated: switches(cx).1.map(|(_, at)| at),
+        reconfigured: cx.time_of(Kind::End),
+        propagated: first_and_last_switch(cx).1.map(|(_, at)| at),
         given_up,
         ..Milestones::default()
     };
     if !is_manual {
-        milestones.suspected = cx.seen_down.first().map(|(_, at, _)| *at);
+        milestones.suspected = cx.sdown_times.first().map(|(_, at, _)| *at);
         milestones.failed = last_odown(cx).map(|(at, _)| at);
     }
     milestones
 }
 
 /// Describes the phases up to the election of an automatic failover.
-fn detection(cx: &AttemptContext<'_>, recap: &mut Recap) {
-    if let Some(&(host, _, silent_ms)) = cx.seen_down.first() {
+fn describe_detection(cx: &AttemptContext<'_>, recap: &mut Recap) {
+    if let Some(&(host, _, silent_ms)) = cx.sdown_times.first() {
         let first = cx.name(host);
         let master = &recap.master;
-        let reason = match says_replica(cx, host) {
+        let reason = match ms_reported_as_replica(cx, host) {
             Some(ms) => tr!(
                 "{master} has reported to {first} for {ms} ms that it is a replica: SDOWN",
                 "{master} 连续 {ms} ms 向 {first} 报告自己是从节点：SDOWN"
@@ -111,10 +114,10 @@ fn detection(cx: &AttemptContext<'_>, recap: &mut Recap) {
 }
 
 /// Describes the phases from the election on.
-fn promotion(cx: &AttemptContext<'_>, votes: &[Vote], recap: &mut Recap) {
+fn describe_promotion(cx: &AttemptContext<'_>, votes: &[Vote], recap: &mut Recap) {
     let granted = recap.votes.unwrap_or(0);
     let needed = recap.votes_needed.unwrap_or(0);
-    let voters = known(cx, votes);
+    let voters = known_sentinels(cx, votes);
     let election = if recap.milestones.is_manual && votes.is_empty() {
         tr!("needs no votes", "不需要投票")
     } else if recap.milestones.elected.is_some() {
@@ -128,7 +131,7 @@ fn promotion(cx: &AttemptContext<'_>, votes: &[Vote], recap: &mut Recap) {
             "{voters} 票中得到 {granted} 票，需要 {needed} 票"
         )
     };
-    let chosen = chosen(cx);
+    let chosen = selected_replica_name(cx);
     let instruction = if recap.milestones.is_manual && !votes.is_empty() {
         tr!("the master is told to hand over to {chosen}", "通知主节点把角色交给 {chosen}")
     } else {
@@ -138,7 +141,7 @@ fn promotion(cx: &AttemptContext<'_>, votes: &[Vote], recap: &mut Recap) {
         "until the next INFO of {chosen} shows that it is a master",
         "直到 {chosen} 的下一次 INFO 表明它是主节点"
     );
-    let propagation = match switches(cx) {
+    let propagation = match first_and_last_switch(cx) {
         (Some(first), Some(last)) if first.1 != last.1 => tr!(
             "{} announces the new address first, {} last",
             "{} 最先公布新地址，{} 最后",
@@ -157,8 +160,8 @@ fn promotion(cx: &AttemptContext<'_>, votes: &[Vote], recap: &mut Recap) {
     ]);
 }
 
-fn chosen(cx: &AttemptContext<'_>) -> String {
-    cx.promoted.map_or_else(|| tr!("a replica", "从节点"), |place| called(cx.story, place))
+fn selected_replica_name(cx: &AttemptContext<'_>) -> String {
+    cx.promoted.map_or_else(|| tr!("a replica", "从节点"), |place| name_at(cx.story, place))
 }
 
 /// Returns the phases in the form that the library and JSON have. There, the first write counts
@@ -166,7 +169,7 @@ fn chosen(cx: &AttemptContext<'_>) -> String {
 pub(super) fn described_phases(cx: &AttemptContext<'_>, recap: &Recap) -> Vec<explain::Phase> {
     let mut phases = recap.described_phases();
     if let Some((from, to)) = first_write(cx) {
-        let what = tr!("a client writes to {}", "客户端写入 {}", chosen(cx));
+        let what = tr!("a client writes to {}", "客户端写入 {}", selected_replica_name(cx));
         phases.push(explain::Phase { name: Phase::FirstWrite.name().en, from, to, what });
     }
     phases
@@ -184,15 +187,15 @@ fn last_odown<'a>(cx: &AttemptContext<'a>) -> Option<(SimTime, &'a Detail)> {
 type SwitchTime = Option<(HostId, SimTime)>;
 
 /// Returns when the first and the last sentinel switched to the new address.
-fn switches(cx: &AttemptContext<'_>) -> (SwitchTime, SwitchTime) {
-    let Some(promoted) = cx.step(Kind::Promoted) else { return (None, None) };
+fn first_and_last_switch(cx: &AttemptContext<'_>) -> (SwitchTime, SwitchTime) {
+    let Some(promoted) = cx.time_of(Kind::Promoted) else { return (None, None) };
     let is_new = |e: &&Event| {
-        let detail = event(e).filter(|x| x.group() == Some(cx.group)).map(|x| &x.detail);
+        let detail = sentinel_event(e).filter(|x| x.group() == Some(cx.group)).map(|x| &x.detail);
         matches!(detail, Some(Detail::Switch { to, .. }) if Some(*to) == cx.promoted)
     };
     // Sentinels that are down during the failover learn of the new address later. Exclude those
     // late switches.
-    let until = cx.step(Kind::End).map_or(cx.ended, |end| end.max(cx.ended));
+    let until = cx.time_of(Kind::End).map_or(cx.ended, |end| end.max(cx.ended));
     let all = || cx.story.events(promoted, until).filter(is_new).map(|e| (e.host, e.at));
     (all().next(), all().next_back())
 }
@@ -202,7 +205,7 @@ fn first_write(cx: &AttemptContext<'_>) -> Option<(SimTime, SimTime)> {
     let host = node_at(cx.story, cx.promoted?)?;
     // If this attempt did not promote the replica, don't credit it with a promotion by a later
     // attempt.
-    let sent = cx.step(Kind::Promoted).and(cx.step(Kind::WaitPromotion))?;
+    let sent = cx.time_of(Kind::Promoted).and(cx.time_of(Kind::WaitPromotion))?;
     let mut became_master = None;
     for e in cx.story.events(sent, cx.story.end()).filter(|e| e.host == host) {
         match (&e.fact, became_master) {

@@ -1,22 +1,23 @@
 //! Collects the sentinels' votes in a failover attempt.
 
-use super::{Vote, attempt::AttemptContext, attempt::watches};
+use super::{Vote, attempt::AttemptContext, attempt::monitors_group};
 use crate::base::{SimTime, tr};
 use crate::explain::story::Story;
 use crate::trace::sentinel::{Detail, Kind, SentinelNote};
 use crate::trace::{Fact, HostId, Names, thought::SentinelThought};
 
 /// Returns the votes of all sentinels that monitor the group, starting with the candidate.
-pub(super) fn ledger(cx: &AttemptContext<'_>) -> Vec<Vote> {
-    let voters = cx.story.plan.nodes.iter().enumerate().filter(|(_, n)| watches(n, cx.group));
-    let mut out: Vec<Vote> = voters.map(|(i, _)| vote(cx, HostId(i as u32))).collect();
+pub(super) fn collect_votes(cx: &AttemptContext<'_>) -> Vec<Vote> {
+    let voters =
+        cx.story.plan.nodes.iter().enumerate().filter(|(_, n)| monitors_group(n, cx.group));
+    let mut out: Vec<Vote> = voters.map(|(i, _)| vote_of(cx, HostId(i as u32))).collect();
     out.sort_by_key(|v| (v.of != cx.by, v.at.is_none(), v.at, v.of));
     out
 }
 
-fn vote(cx: &AttemptContext<'_>, of: HostId) -> Vote {
+fn vote_of(cx: &AttemptContext<'_>, of: HostId) -> Vote {
     let AttemptContext { story, group, by, epoch, began: from, .. } = *cx;
-    let to = cx.step(Kind::Elected).unwrap_or(cx.ended);
+    let to = cx.time_of(Kind::Elected).unwrap_or(cx.ended);
     let is = |id: &str, host: HostId| {
         story.names.called_by(id).is_some_and(|name| name == story.names.host_name(host))
     };
@@ -78,13 +79,19 @@ fn vote(cx: &AttemptContext<'_>, of: HostId) -> Vote {
         }
     }
     if vote.at.is_none() {
-        vote.why = silent(story, by, of, from, to);
+        vote.why = describe_missing_vote(story, by, of, from, to);
     }
     vote
 }
 
 /// Explains why a sentinel did not vote.
-fn silent(story: Story<'_>, by: HostId, of: HostId, from: SimTime, to: SimTime) -> String {
+fn describe_missing_vote(
+    story: Story<'_>,
+    by: HostId,
+    of: HostId,
+    from: SimTime,
+    to: SimTime,
+) -> String {
     if !story.running(from).contains(&of) {
         return tr!("it is not running", "它没有运行");
     }

@@ -21,10 +21,11 @@ impl Lookalike {
         if found.is_ascii() {
             return None;
         }
-        if let Some(name) = invisible(found) {
+        if let Some(name) = invisible_name(found) {
             return Some(Lookalike { found, ascii: None, name });
         }
-        let (ascii, name) = space(found).or_else(|| punctuation(found)).or_else(|| wide(found))?;
+        let (ascii, name) =
+            space(found).or_else(|| punctuation(found)).or_else(|| full_width(found))?;
         Some(Lookalike { found, ascii: Some(ascii), name })
     }
 
@@ -54,7 +55,7 @@ impl fmt::Display for Lookalike {
 }
 
 /// Covers Unicode's `Default_Ignorable_Code_Point`, and other characters without a glyph.
-fn invisible(c: char) -> Option<Localized> {
+fn invisible_name(c: char) -> Option<Localized> {
     Some(match u32::from(c) {
         0xad => localized("soft hyphen", "软连字符"),
         0x34f => localized("combining grapheme joiner", "组合字形连接符"),
@@ -115,7 +116,7 @@ fn punctuation(c: char) -> Option<(char, Localized)> {
     })
 }
 
-fn wide(c: char) -> Option<(char, Localized)> {
+fn full_width(c: char) -> Option<(char, Localized)> {
     let ascii = char::from_u32(u32::from(c).checked_sub(FULL_WIDTH_OFFSET)?)?;
     let name = match ascii {
         'a'..='z' | 'A'..='Z' => localized("full-width letter", "全角字母"),

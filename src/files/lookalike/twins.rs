@@ -11,10 +11,10 @@ use crate::base::tr;
 /// Two names that differ, although a reader cannot tell them apart.
 pub(crate) struct Twins<'a> {
     /// The name that contains the unusual character.
-    pub odd: &'a str,
+    pub unusual: &'a str,
     other: &'a str,
     /// The first characters in which they differ. `None` if they differ only in spaces.
-    culprit: Option<(char, char)>,
+    differing_chars: Option<(char, char)>,
 }
 
 /// Returns the first two names that look the same. Names that differ in ASCII characters, such as
@@ -35,14 +35,14 @@ impl<'a> Twins<'a> {
     /// Compares two names that have the same skeleton.
     fn of(name: &'a str, other: &'a str) -> Option<Twins<'a>> {
         if name.split_whitespace().eq(other.split_whitespace()) {
-            return Some(Twins { odd: name, other, culprit: None });
+            return Some(Twins { unusual: name, other, differing_chars: None });
         }
         for (a, b) in name.chars().zip(other.chars()) {
             if a > b && !a.is_ascii() {
-                return Some(Twins { odd: name, other, culprit: Some((a, b)) });
+                return Some(Twins { unusual: name, other, differing_chars: Some((a, b)) });
             }
             if b > a && !b.is_ascii() {
-                return Some(Twins { odd: other, other: name, culprit: Some((b, a)) });
+                return Some(Twins { unusual: other, other: name, differing_chars: Some((b, a)) });
             }
         }
         None
@@ -51,7 +51,7 @@ impl<'a> Twins<'a> {
 
 impl fmt::Display for Twins<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Twins { odd, other, culprit } = self;
+        let Twins { unusual: odd, other, differing_chars: culprit } = self;
         f.write_str(&match culprit.map(|(one, another)| [describe(one), describe(another)]) {
             Some([one, another]) => tr!(
                 "`{odd}` and `{other}` look the same, but have {one} and {another}",

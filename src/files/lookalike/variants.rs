@@ -14,11 +14,12 @@ pub(crate) struct Variants<'a>(&'a str, &'a str);
 
 /// Returns the first two names that are probably the same. All must be of one kind, such as hosts.
 pub(crate) fn variants<'a>(names: impl IntoIterator<Item = &'a str>) -> Option<Variants<'a>> {
-    let is_name = |name: &&str| name.parse::<IpAddr>().is_err() && !core(name).is_empty();
+    let is_name =
+        |name: &&str| name.parse::<IpAddr>().is_err() && !letters_and_digits(name).is_empty();
     let names: BTreeSet<&str> = names.into_iter().filter(is_name).collect();
     let mut by_core = BTreeMap::new();
     for &name in &names {
-        if let Some(other) = by_core.insert(core(name), name) {
+        if let Some(other) = by_core.insert(letters_and_digits(name), name) {
             return Some(Variants(name, other));
         }
     }
@@ -26,7 +27,7 @@ pub(crate) fn variants<'a>(names: impl IntoIterator<Item = &'a str>) -> Option<V
         let plain = normalized(name);
         let before_remark = plain.split(['(', '[', '#', '&']).next().unwrap_or_default();
         for shorter in [before_remark, plain.trim_matches(may_be_misdecoded)] {
-            match by_core.get(&core(shorter)) {
+            match by_core.get(&letters_and_digits(shorter)) {
                 Some(&other) if other != name => return Some(Variants(name, other)),
                 _ => {}
             }
@@ -36,7 +37,7 @@ pub(crate) fn variants<'a>(names: impl IntoIterator<Item = &'a str>) -> Option<V
 }
 
 /// Returns the letters and digits of a name. Numbers stay apart, so that `1-11` is not `11-1`.
-fn core(name: &str) -> String {
+fn letters_and_digits(name: &str) -> String {
     let mut core = String::new();
     let mut is_after_gap = false;
     for c in normalized(name).nfkc() {

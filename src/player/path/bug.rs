@@ -5,7 +5,7 @@ use super::exercise::goal_line;
 use super::{Clock, Path, Run, with_section, words};
 use crate::base::Lang;
 use crate::player::panels::Ink;
-use crate::scenario::lesson::goal::{GoalResult, are_met};
+use crate::scenario::lesson::goal::{GoalResult, all_met};
 use crate::scenario::lesson::staging::{Bug, Variant};
 
 #[derive(Default)]
@@ -48,7 +48,7 @@ impl Path {
         match self.hunt.step {
             BugStep::Read => self.run_script(i, 0),
             BugStep::Pick => self.run_script(i, order[self.highlighted]),
-            BugStep::Ran(version) if version > 0 && are_met(&self.hunt.results) => {
+            BugStep::Ran(version) if version > 0 && all_met(&self.hunt.results) => {
                 self.hunt.step = BugStep::Fixed(version);
             }
             BugStep::Ran(version) => {
@@ -110,7 +110,7 @@ impl Path {
         for met in &self.hunt.results {
             card.verdict(met.ok, &goal_line(met, None, lang));
         }
-        if version > 0 && are_met(&self.hunt.results) {
+        if version > 0 && all_met(&self.hunt.results) {
             return;
         }
         if let Some(why) = &variant.why {

@@ -31,7 +31,7 @@ impl Path {
         if notch >= dial.notches.len() {
             return;
         }
-        let run = || self.staging.turned(notch, &self.plan, self.seed);
+        let run = || self.staging.run_notch(notch, &self.plan, self.seed);
         let result = self.turns.results.entry(notch).or_insert_with(run);
         let is_varied = notch != dial.start && result.is_ok();
         self.clock = Clock::at(if is_varied { Run::Dial(notch) } else { Run::Lesson }, dial.at);

@@ -8,7 +8,7 @@ use crate::player::answers::{PAIR, with_unit};
 use crate::player::panels::Ink;
 use crate::player::{steps, text::seconds};
 use crate::scenario::lesson::exam::{Change, replay};
-use crate::scenario::lesson::goal::{GoalResult, are_met, check_all};
+use crate::scenario::lesson::goal::{GoalResult, all_met, check_all};
 use crate::scenario::lesson::staging::Mistake;
 use crate::world::plan::{Action, Step};
 
@@ -137,7 +137,7 @@ impl Path {
 
     pub(super) fn work_on(&mut self, input: &Input, attempt: Attempt<'_>) {
         if let Some(outcome) = &self.work.outcome {
-            if are_met(&outcome.results) {
+            if all_met(&outcome.results) {
                 if *input == Input::Enter {
                     self.forward();
                 }
@@ -183,7 +183,7 @@ impl Path {
             is_repeated: earlier > 0,
             left_at: attempt.now,
         };
-        if are_met(&outcome.results) {
+        if all_met(&outcome.results) {
             outcome.without = run(&[]);
             self.work.has_passed = true;
         } else {
@@ -236,7 +236,7 @@ impl Path {
         for (i, met) in outcome.results.iter().enumerate() {
             card.verdict(met.ok, &goal_line(met, outcome.without.get(i), lang));
         }
-        if are_met(&outcome.results) {
+        if all_met(&outcome.results) {
             card.heading = words::SOLVED.get(lang).into();
             card.cue.blind = false;
             return;

@@ -8,7 +8,7 @@ use super::process::{Process, name_words, processes};
 use super::reasons::nothing_found;
 use super::server::{Address, Server};
 use crate::base::tr;
-use crate::explain::summary::some_names;
+use crate::explain::summary::abbreviated_names;
 use crate::report::counted;
 use crate::scenario::draft::Remarks;
 
@@ -59,7 +59,7 @@ pub(super) fn choose<'a>(
     others.retain(|name| !used.contains(name));
     others.dedup();
     if !others.is_empty() {
-        let others = some_names(&others);
+        let others = abbreviated_names(&others);
         remarks.leave_out(if has_choice {
             tr!(
                 "The servers of {others}. --service selects another deployment.",
@@ -73,7 +73,7 @@ pub(super) fn choose<'a>(
     let mut puzzling: Vec<&str> = puzzling.map(|container| &*container.service.name).collect();
     puzzling.retain(|name| !used.contains(name));
     if !puzzling.is_empty() {
-        let services = some_names(&puzzling);
+        let services = abbreviated_names(&puzzling);
         remarks.leave_out(tr!(
             "What {services} would do. No server was found there.",
             "{services} 会做的事，其中没有找到服务器。"

@@ -7,7 +7,7 @@ use super::container::Container;
 use super::process::Process;
 use super::server::Address;
 use crate::base::tr;
-use crate::explain::summary::some_names;
+use crate::explain::summary::abbreviated_names;
 use crate::params::{did_you_mean, nearest};
 use crate::report::with_help;
 
@@ -24,7 +24,7 @@ pub(super) fn nothing_found(
     {
         let help = match nearest(service, names()) {
             Some(near) => did_you_mean(near),
-            None => tr!("it has {}", "其中有 {}", some_names(&names().collect::<Vec<_>>())),
+            None => tr!("it has {}", "其中有 {}", abbreviated_names(&names().collect::<Vec<_>>())),
         };
         return with_help(
             tr!("{file} has no service `{service}`", "{file} 中没有服务 `{service}`"),
@@ -37,7 +37,7 @@ pub(super) fn nothing_found(
     );
     let missing = missing_files(all.iter().map(|process| process.container));
     if !missing.is_empty() {
-        let missing = some_names(&missing);
+        let missing = abbreviated_names(&missing);
         return with_help(
             tr!(
                 "the roles of the servers in {file} are unknown without {missing}",
@@ -68,7 +68,7 @@ pub(super) fn nothing_found(
     let guessed = all.iter().map(|process| process.container);
     let known = containers.iter().filter(|container| container.image.is_known());
     let unknown = guessed.chain(known).find(|c| c.servers.is_empty() || c.is_uncertain);
-    let hosts = some_names(&hosts);
+    let hosts = abbreviated_names(&hosts);
     let message = if let Some(service) = input.service {
         tr!(
             "`{service}` belongs to no cluster, and to no master with replicas",

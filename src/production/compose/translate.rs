@@ -8,7 +8,7 @@ use super::reasons::missing_files;
 use super::server::Server;
 use super::variables::{is_unknown, shown};
 use crate::base::{Address, tr};
-use crate::explain::summary::some_names;
+use crate::explain::summary::abbreviated_names;
 use crate::params::{
     Config, DIRECTIVES, Directive, Kind, MonitorConf, Source, directive, ignored_setting, later,
     nearest,
@@ -35,14 +35,14 @@ pub(super) fn draft(
     };
     let missing = missing_files(containers());
     if !missing.is_empty() {
-        let missing = some_names(&missing);
+        let missing = abbreviated_names(&missing);
         remarks.leave_out(tr!("Not found: {missing}.", "未找到：{missing}。"));
     }
     let mut uncertain: Vec<&str> =
         containers().filter(|c| c.is_uncertain).map(|c| c.service.name.as_str()).collect();
     uncertain.dedup();
     if !uncertain.is_empty() {
-        let services = some_names(&uncertain);
+        let services = abbreviated_names(&uncertain);
         remarks.leave_out(tr!(
             "Parts of the scripts of {services}, which may change roles or settings.",
             "{services} 的脚本中的部分内容，它们可能会改变角色或设置。"
@@ -68,7 +68,7 @@ pub(super) fn draft(
 
     if !without_effect.is_empty() {
         let names: Vec<String> = without_effect.iter().map(|name| format!("`{name}`")).collect();
-        let names = some_names(&names);
+        let names = abbreviated_names(&names);
         remarks.leave_out(tr!(
             "No effect in the simulator: {names}.",
             "在模拟器中不起作用：{names}。"

@@ -7,7 +7,7 @@ use super::{Address, Complaint, Evidence, Fields, Silence, Witness};
 use crate::base::tr;
 use crate::files::lookalike;
 use crate::text::paste::{Exchange, Kind, LeftOut, Pasted, Question, Transcript, Views};
-use crate::text::paste::{has_nodes, kind, kind_of_line, mistaken, not_nodes};
+use crate::text::paste::{errors_without_nodes, has_nodes, kind, kind_of_line, mistaken};
 use crate::text::{check_limits, parse_info};
 
 /// A line with its number.
@@ -63,7 +63,7 @@ fn read(name: &str, transcript: &Transcript<'_>) -> Result<Reading, Vec<String>>
         if is_sentinel_conf(&pasted.text) {
             return Err(vec![missing_replies_error(name, &pasted.text)]);
         }
-        return Err(not_nodes(name, &pasted.text));
+        return Err(errors_without_nodes(name, &pasted.text));
     }
     unused.sort_unstable();
     for (line, text) in pasted.lines() {
@@ -79,7 +79,7 @@ fn read(name: &str, transcript: &Transcript<'_>) -> Result<Reading, Vec<String>>
     } else {
         pasted.left_out_with(&unused)
     };
-    let evidence = Evidence { witnesses, complaints, words: views.words.clone() };
+    let evidence = Evidence { witnesses, complaints, words: views.aliases.clone() };
     Ok(Reading { evidence, views, left_out })
 }
 
@@ -109,7 +109,7 @@ pub(crate) fn is_about_sentinels(text: &str) -> bool {
         let mut lines = exchange.output.clone();
         lines.retain(|(_, line)| trouble(line).is_none());
         let info = take_info(&exchange.question, &mut lines);
-        exchange.question.is("sentinel") && !has_nodes(&lines)
+        exchange.question.starts_with("sentinel") && !has_nodes(&lines)
             || info.iter().any(|fields| fields.contains_key("sentinel_masters"))
             || has_records(&lines)
     };
@@ -132,8 +132,8 @@ impl Reader<'_> {
     fn exchange(&mut self, exchange: &Exchange<'_>) -> Result<(), Vec<String>> {
         let question = &exchange.question;
         let source = Source::of(question);
-        let expects_reply = ALWAYS_ANSWERED.iter().any(|command| question.is(command));
-        let is_list = LISTS.iter().any(|command| question.is(command));
+        let expects_reply = ALWAYS_ANSWERED.iter().any(|command| question.starts_with(command));
+        let is_list = LISTS.iter().any(|command| question.starts_with(command));
         let mut lines = exchange.output.clone();
         let had_trouble = self.take_trouble(exchange, expects_reply || is_list, &mut lines);
         let info = take_info(question, &mut lines);
@@ -142,12 +142,12 @@ impl Reader<'_> {
             self.roll.add_silence(&source, exchange.line, Silence::TimedOut);
         }
         if !is_empty {
-            let has_list = is_list || question.is("sentinel master");
+            let has_list = is_list || question.starts_with("sentinel master");
             self.reply(question, has_list && !question.is_filtered, &lines)?;
         }
         for (index, fields) in info.into_iter().enumerate() {
             // INFO without a prompt of its own may be from any process.
-            let is_own = question.is("info") || fields.contains_key("cluster_state");
+            let is_own = question.starts_with("info") || fields.contains_key("cluster_state");
             if index == 0 && is_own {
                 self.roll.add_fields(&source, fields);
             } else {
@@ -184,10 +184,10 @@ impl Reader<'_> {
                 Trouble::NoConnection(address, silence) => {
                     self.roll.add_silence(&source.at(address), line, silence);
                 }
-                Trouble::NoReply(Silence::Error(error)) if question.is("config get") => {
+                Trouble::NoReply(Silence::Error(error)) if question.starts_with("config get") => {
                     self.roll.add_settings_error(&source, error);
                 }
-                Trouble::NoReply(silence) if is_question || question.is("config get") => {
+                Trouble::NoReply(silence) if is_question || question.starts_with("config get") => {
                     self.roll.add_silence(&source, line, silence);
                 }
                 Trouble::NoReply(silence) if question.command.is_empty() => {
@@ -265,7 +265,7 @@ fn checked_node(lines: &[Line<'_>]) -> Option<Address> {
 
 /// Removes the replies to INFO and CLUSTER INFO from `lines`, and returns the fields of each.
 fn take_info(question: &Question, lines: &mut Vec<Line<'_>>) -> Vec<Fields> {
-    let is_asked = question.is("info") || question.is("cluster info");
+    let is_asked = question.starts_with("info") || question.starts_with("cluster info");
     let mut replies: Vec<Fields> = Vec::new();
     let mut is_inside = false;
     for (number, text) in std::mem::take(lines) {
@@ -296,7 +296,7 @@ fn take_info(question: &Question, lines: &mut Vec<Line<'_>>) -> Vec<Fields> {
             }
         }
     }
-    if replies.is_empty() && question.is("info keyspace") && is_inside {
+    if replies.is_empty() && question.starts_with("info keyspace") && is_inside {
         replies.push(Fields::from([("db0".into(), "keys=0".into())]));
     }
     replies
@@ -304,7 +304,7 @@ fn take_info(question: &Question, lines: &mut Vec<Line<'_>>) -> Vec<Fields> {
 
 /// Reads the reply to CONFIG GET, DBSIZE, ROLE or PING as the fields that INFO would have.
 fn short_reply(question: &Question, lines: &[Line<'_>]) -> Option<Fields> {
-    if question.is("config get") {
+    if question.starts_with("config get") {
         let mut settings = records::settings(lines).ok()?;
         settings.retain(|name, _| !name.contains("pass") && !name.ends_with("auth"));
         return Some(settings);

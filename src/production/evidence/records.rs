@@ -12,7 +12,7 @@ use super::Fields;
 use crate::base::tr;
 use crate::files::lookalike::plain;
 use crate::resp::split_words;
-use crate::text::paste::{Kind, joined, kind};
+use crate::text::paste::{Kind, join_lines, kind};
 use std::collections::BTreeMap;
 
 /// The line number on which a process's record starts, and its fields keyed by name.
@@ -41,7 +41,7 @@ enum Token {
 /// Returns whether the lines look like the reply of a sentinel.
 pub(super) fn has_records(lines: &[(usize, &str)]) -> bool {
     let has_flags = |all: Vec<Record>| all.first().is_some_and(|(_, r)| r.contains_key("flags"));
-    kind(&joined(lines)).is_some_and(|kind| ANSWERS.contains(&kind))
+    kind(&join_lines(lines)).is_some_and(|kind| ANSWERS.contains(&kind))
         || records(lines).is_ok_and(has_flags)
 }
 
@@ -68,7 +68,7 @@ pub(super) fn records(lines: &[(usize, &str)]) -> Result<Vec<Record>, String> {
 }
 
 fn parse(lines: &[(usize, &str)], mut found: Records) -> Result<Vec<Record>, String> {
-    let text = joined(lines);
+    let text = join_lines(lines);
     if text.trim_start().starts_with(['[', '{']) {
         found.json(&text, lines)?;
         return Ok(found.0);

@@ -12,7 +12,7 @@ use super::views::{View, Views, address, switched_to};
 use super::{causes::node_of, incident::Incident};
 use crate::base::{Dur, Lang, SimTime, listed, tr};
 use crate::explain::gate::Gate;
-use crate::explain::watch::{in_tilt, slow_lookups, votes_needed};
+use crate::explain::watch::{describe_slow_lookups, describe_tilt, votes_needed};
 use crate::redis::registry::Registry;
 use crate::report::counted;
 use crate::trace::phase::Milestones;
@@ -725,7 +725,7 @@ impl Reader<'_> {
         if names.is_empty() {
             return Vec::new();
         }
-        let lookups = self.unresolved.iter().map(|name| slow_lookups(name, None));
-        [in_tilt(&names)].into_iter().chain(lookups).collect()
+        let lookups = self.unresolved.iter().map(|name| describe_slow_lookups(name, None));
+        [describe_tilt(&names)].into_iter().chain(lookups).collect()
     }
 }

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use crate::base::{listed, tr};
 use crate::files::lookalike::{self, ascii, is_wide_separator};
-use crate::files::table::{Row, Shape, plain_name, whole_number};
+use crate::files::table::{Row, Shape, normalized_name, whole_number};
 use crate::text::{NodeName, check_limits};
 
 /// Accepted header names for the node, host, rack, zone and port columns.
@@ -131,7 +131,7 @@ fn ignored(unused: &BTreeSet<usize>, names: &[String]) -> Option<String> {
     let mut shown = Vec::new();
     for &column in unused {
         let name = names.get(column).map_or("", String::as_str);
-        let plain = plain_name(name);
+        let plain = normalized_name(name);
         if name.is_empty() {
             shown.push((column + 1).to_string());
         } else if !REMARKS.contains(&plain.as_str()) && !COLUMNS[0].contains(&plain.as_str()) {

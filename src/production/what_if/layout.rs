@@ -78,7 +78,7 @@ impl Layout {
         if views.is_empty() {
             return Err(match evidence.first_trouble(name) {
                 Some(trouble) => vec![trouble],
-                None => paste::not_nodes(name, &paste::clean(text).text),
+                None => paste::errors_without_nodes(name, &paste::clean(text).text),
             });
         }
         let believed = most_credible(&views);

@@ -29,7 +29,7 @@ pub(crate) struct Draft {
     /// The number of replicas that every master has.
     pub replicas: usize,
     /// The master of each further replica. These come last.
-    extra: Vec<usize>,
+    extra_replicas: Vec<usize>,
     /// The slots of each master. Empty if they are divided evenly.
     pub slots: Vec<SlotSet>,
     pub sentinels: Option<Sentinels>,
@@ -102,7 +102,8 @@ impl Draft {
 
         let replicas = counts.into_iter().min().unwrap_or(0);
         let mut draft = Draft::regular(is_cluster.then_some(masters), replicas);
-        draft.extra = nodes.iter().skip(draft.node_count()).filter_map(|n| n.master).collect();
+        draft.extra_replicas =
+            nodes.iter().skip(draft.node_count()).filter_map(|n| n.master).collect();
         if let Some(first) = nodes.first() {
             draft.version = first.version;
             draft.config = first.config.clone();
@@ -129,13 +130,13 @@ impl Draft {
     }
 
     fn node_count(&self) -> usize {
-        self.regular_count() + self.extra.len()
+        self.regular_count() + self.extra_replicas.len()
     }
 
     /// Returns the index of a node's master, if it is a replica.
     fn master_of(&self, node: usize) -> Option<usize> {
         if let Some(extra) = node.checked_sub(self.regular_count()) {
-            return self.extra.get(extra).copied();
+            return self.extra_replicas.get(extra).copied();
         }
         (node >= self.master_count()).then(|| node % self.master_count())
     }
@@ -178,9 +179,9 @@ impl Draft {
     pub fn spread(&mut self, hosts: &[String], zones: &[String]) {
         let masters = self.master_count();
         let nodes = (0..self.node_count()).map(|node| node % masters + node / masters);
-        self.places = Places::in_turns(nodes, hosts, zones);
+        self.places = Places::round_robin(nodes, hosts, zones);
         if let Some(sentinels) = &mut self.sentinels {
-            sentinels.places = Places::in_turns(0..sentinels.count, hosts, zones);
+            sentinels.places = Places::round_robin(0..sentinels.count, hosts, zones);
         }
     }
 
@@ -218,7 +219,7 @@ impl Draft {
 
     /// Says why n1 will not be replaced, if its deployment is the reason.
     pub fn obstacle(&self) -> Option<String> {
-        if self.replicas == 0 && !self.extra.contains(&0) {
+        if self.replicas == 0 && !self.extra_replicas.contains(&0) {
             return Some(tr!(
                 "n1 has no replica, so nothing can replace it",
                 "n1 没有从节点，无法被接替"
@@ -259,7 +260,11 @@ impl Draft {
 
 impl Places {
     /// Gives each turn a host and a zone. A host is always in the same zone.
-    fn in_turns(turns: impl Iterator<Item = usize>, hosts: &[String], zones: &[String]) -> Places {
+    fn round_robin(
+        turns: impl Iterator<Item = usize>,
+        hosts: &[String],
+        zones: &[String],
+    ) -> Places {
         let mut places = Places::default();
         for mut turn in turns {
             if !hosts.is_empty() {

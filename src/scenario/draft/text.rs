@@ -50,7 +50,7 @@ fn cluster(out: &mut Toml, draft: &Draft, masters: usize) {
     out.table("[cluster]", "");
     out.key("version", quoted(&draft.version.name()), "");
     let mut form = tr!("starts as an existing cluster", "以已建好的集群启动");
-    if draft.extra.is_empty() {
+    if draft.extra_replicas.is_empty() {
         let first = masters + 1;
         out.key("masters", masters, &range('n', 1, masters));
         out.key("replicas-per-master", draft.replicas, &range('n', first, draft.node_count()));
@@ -86,7 +86,7 @@ fn sentinel(out: &mut Toml, sentinels: &Sentinels, of_nodes: Version) {
     out.key("sentinels", sentinels.count, &range('s', 1, sentinels.count));
     let quorum = tr!("how many must see the master down", "需要几个哨兵认为主节点下线");
     out.key("quorum", monitor.quorum, &quorum);
-    out.key("down-after-milliseconds", monitor.down_after_ms, &about_timeout());
+    out.key("down-after-milliseconds", monitor.down_after_ms, &timeout_comment());
     out.key("failover-timeout", monitor.failover_timeout_ms, &tr!("milliseconds", "毫秒"));
     if monitor.parallel_syncs != 1 {
         out.key("parallel-syncs", monitor.parallel_syncs, "");
@@ -96,7 +96,7 @@ fn sentinel(out: &mut Toml, sentinels: &Sentinels, of_nodes: Version) {
 
 /// Writes the table of a node, if it needs one.
 fn node(out: &mut Toml, draft: &Draft, index: usize) {
-    let master = if draft.extra.is_empty() { None } else { draft.master_of(index) };
+    let master = if draft.extra_replicas.is_empty() { None } else { draft.master_of(index) };
     let slots = draft.slots.get(index);
     let version = draft.own_versions.get(&index);
     let config = draft.own_configs.get(&index).cloned().unwrap_or_default();
@@ -119,7 +119,7 @@ fn node(out: &mut Toml, draft: &Draft, index: usize) {
     }
 }
 
-fn about_timeout() -> String {
+fn timeout_comment() -> String {
     tr!("silence until a master is suspected, in ms", "沉默多少毫秒后怀疑主节点")
 }
 
@@ -134,7 +134,7 @@ fn places(out: &mut Toml, places: &Places, count: usize) {
 fn directives(out: &mut Toml, table: &str, config: &Directives) {
     out.table(table, &tr!("any directive of redis.conf", "可以写 redis.conf 的任何配置项"));
     for (name, value) in config {
-        let comment = if name == NODE_TIMEOUT { about_timeout() } else { String::new() };
+        let comment = if name == NODE_TIMEOUT { timeout_comment() } else { String::new() };
         out.key(name, setting(value), &comment);
     }
 }

@@ -1,7 +1,7 @@
 //! Verifies that a lesson's run bears out what its file says.
 
 use super::exam::replay;
-use super::goal::{GoalResult, are_met};
+use super::goal::{GoalResult, all_met};
 use super::page::answer;
 use super::staging::{Dial, Staging};
 use super::{Lang, Lesson};
@@ -58,10 +58,10 @@ pub(crate) fn verify(
         let results: Vec<_> =
             (0..bug.variants.len()).map(|v| bug.run(v, &scenario.plan, scenario.seed)).collect();
         checks.add(
-            !are_met(&results[0]),
+            !all_met(&results[0]),
             tr!("bug {}: {}", "缺陷 {}：{}", i + 1, failures(&results[0])),
         );
-        let passing: Vec<usize> = (1..results.len()).filter(|v| are_met(&results[*v])).collect();
+        let passing: Vec<usize> = (1..results.len()).filter(|v| all_met(&results[*v])).collect();
         let text = tr!(
             "bug {}: exactly one fix must pass, and these do: {passing:?}",
             "缺陷 {}：应当恰好有一种修复能通过，实际通过的是 {passing:?}",
@@ -72,13 +72,13 @@ pub(crate) fn verify(
     let task = &staging.exercise;
     let unsolved = task.run(&lesson.exercise, &[], &scenario.plan, scenario.seed);
     checks.add(
-        !are_met(&unsolved),
+        !all_met(&unsolved),
         tr!("exercise unsolved: {}", "不做练习时：{}", failures(&unsolved)),
     );
     for (i, mistake) in task.mistakes.iter().enumerate() {
         let results = task.run(&lesson.exercise, &mistake.steps, &scenario.plan, scenario.seed);
         checks.add(
-            !are_met(&results),
+            !all_met(&results),
             tr!("exercise mistake {}: {}", "练习的错误做法 {}：{}", i + 1, failures(&results)),
         );
     }
@@ -102,7 +102,7 @@ fn failures(results: &[GoalResult]) -> String {
 fn verify_dial(checks: &mut Checks, scenario: &Scenario, staging: &Staging, dial: &Dial) {
     let mut runs = Vec::new();
     for notch in 0..dial.notches.len() {
-        match staging.turned(notch, &scenario.plan, scenario.seed) {
+        match staging.run_notch(notch, &scenario.plan, scenario.seed) {
             Ok(turned) => runs.push(turned.numbers),
             Err(why) => {
                 checks.add(false, tr!("dial: {why}", "旋钮：{why}"));
@@ -128,7 +128,7 @@ fn verify_dial(checks: &mut Checks, scenario: &Scenario, staging: &Staging, dial
     }
     // A start such as "off" is no valid setting, and one with `also` describes another run.
     let start = &dial.notches[dial.start];
-    if let ([setting], Ok(plan)) = (&start.settings[..], staging.varied(start)) {
+    if let ([setting], Ok(plan)) = (&start.settings[..], staging.plan_of_notch(start)) {
         let (w, book) = replay(&plan, scenario.seed, &[], dial.until);
         if dial.readings.iter().map(|r| r.measure.value(&w, &book)).ne(runs[dial.start].clone()) {
             checks.add(
@@ -150,7 +150,7 @@ pub(crate) fn verify_completeness(checks: &mut Checks, lesson: &Lesson, staging:
         }
     };
     need(
-        staging.pointing_says == lesson.says.len(),
+        staging.texts_with_pointers == lesson.says.len(),
         tr!("every text needs `points`", "每段文字都需要 `points`"),
     );
     need(

@@ -115,7 +115,7 @@ impl Prediction {
             return Vec::new();
         };
         let expected = choices.get(i).map_or(&[][..], |c| &c.expect);
-        expected.iter().map(|e| find(w, book, self.until, e, lang)).collect()
+        expected.iter().map(|e| check_with_evidence(w, book, self.until, e, lang)).collect()
     }
 
     /// Returns whether a wrong numeric answer is a near miss. Always false when the answer is a
@@ -206,19 +206,22 @@ impl Exercise {
         lang: Lang,
     ) -> Vec<Found> {
         let (w, book) = replay(plan, seed, actions, self.end.max(now));
-        self.find(&w, &book, lang)
+        self.check_expectations(&w, &book, lang)
     }
 
     /// Checks the exercise's expectations. The world must have been run to the end of the exercise.
-    pub(crate) fn find(&self, w: &World, book: &Book, lang: Lang) -> Vec<Found> {
+    pub(crate) fn check_expectations(&self, w: &World, book: &Book, lang: Lang) -> Vec<Found> {
         let at = w.now().since(w.formed_at.unwrap_or_default());
-        self.check.iter().map(|e| find(w, book, at, e, lang)).collect()
+        self.check.iter().map(|e| check_with_evidence(w, book, at, e, lang)).collect()
     }
 
     /// Runs [`Exercise::plan`] with the model solution's actions and checks the result.
     pub fn solved(&self, plan: &Arc<Plan>, seed: u64) -> Vec<Verdict> {
         let (w, book) = replay_steps(plan, seed, &self.solution, self.end);
-        self.find(&w, &book, Lang::En).into_iter().map(|found| found.verdict).collect()
+        self.check_expectations(&w, &book, Lang::En)
+            .into_iter()
+            .map(|found| found.verdict)
+            .collect()
     }
 }
 
@@ -256,7 +259,7 @@ pub(super) fn yes_or_no(ok: bool, lang: Lang) -> String {
     if ok { localized("yes", "是") } else { localized("no", "否") }.get(lang).into()
 }
 
-fn find(w: &World, book: &Book, at: Dur, expect: &Expect, lang: Lang) -> Found {
+fn check_with_evidence(w: &World, book: &Book, at: Dur, expect: &Expect, lang: Lang) -> Found {
     let numbers = Measure::of(expect).into_iter().filter_map(|m| m.value(w, book).map(|n| (m, n)));
     let verdict = holds(w, book, at, expect, lang);
     let evidence = match expect {
@@ -301,8 +304,8 @@ impl Measure {
                 record.iter().filter(|e| e.at >= from && what.matches(w, e)).collect()
             }
             Measure::Between { from: begin, to, .. } => {
-                let Some(begin) = first(w, record, begin, from) else { return Vec::new() };
-                first(w, record, to, begin.at).map_or(Vec::new(), |end| vec![begin, end])
+                let Some(begin) = first_event(w, record, begin, from) else { return Vec::new() };
+                first_event(w, record, to, begin.at).map_or(Vec::new(), |end| vec![begin, end])
             }
             _ => Vec::new(),
         }
@@ -321,8 +324,8 @@ impl Measure {
             }
             Measure::Between { from, to, unit } => {
                 let formed = w.formed_at?;
-                let begin = first(w, &w.trace.events, from, formed)?;
-                let end = first(w, &w.trace.events, to, begin.at)?;
+                let begin = first_event(w, &w.trace.events, from, formed)?;
+                let end = first_event(w, &w.trace.events, to, begin.at)?;
                 let us = end.at.since(begin.at).0;
                 Some(match unit {
                     TimeUnit::Seconds => (us + 500_000) / 1_000_000,
@@ -347,7 +350,12 @@ fn bus<'a>(w: &'a World, node: &str) -> Option<&'a Bus> {
     w.bus(w.host(node)?)
 }
 
-fn first<'a>(w: &World, record: &'a [Event], what: &Pattern, from: SimTime) -> Option<&'a Event> {
+fn first_event<'a>(
+    w: &World,
+    record: &'a [Event],
+    what: &Pattern,
+    from: SimTime,
+) -> Option<&'a Event> {
     let i = record.partition_point(|e| e.at < from);
     record[i..].iter().find(|e| what.matches(w, e))
 }

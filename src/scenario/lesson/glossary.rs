@@ -135,7 +135,7 @@ pub const GLOSSARY: &[Term] = glossary! {
 impl Term {
     /// Returns whether an English text contains the term or its plural. Terms with capitals are
     /// matched case-sensitively, because FAIL is not "fail".
-    fn is_in(&self, text: &str) -> bool {
+    fn occurs_in(&self, text: &str) -> bool {
         let word = self.word.en;
         let text =
             if word.chars().any(char::is_uppercase) { text } else { &text.to_ascii_lowercase() };
@@ -173,7 +173,7 @@ impl Lesson {
         let asked = self.predictions.iter().flat_map(|p| [&p.question, &p.because]);
         let told = self.says.iter().map(|s| &s.text).chain(asked);
         let mut all = told.chain([&self.goal, &self.exercise.task, &self.summary]);
-        all.any(|text| term.is_in(&text.en))
+        all.any(|text| term.occurs_in(&text.en))
     }
 }
 

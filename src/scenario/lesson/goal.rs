@@ -55,7 +55,7 @@ pub(crate) fn check_all(
     goals.iter().map(|goal| goal.check(w, book, printed)).collect()
 }
 
-pub(crate) fn are_met(results: &[GoalResult]) -> bool {
+pub(crate) fn all_met(results: &[GoalResult]) -> bool {
     results.iter().all(|met| met.ok)
 }
 
@@ -90,7 +90,7 @@ impl Goal {
         let was_printed = |part: &String| printed.iter().any(|line| line.contains(part));
         let ok = self.expect.iter().all(|expect| holds(w, book, at, expect, Lang::En).ok)
             && self.is.is_none_or(|is| number.as_ref().is_some_and(|(_, n)| is.holds(*n)))
-            && self.sent.as_ref().is_none_or(|sent| sent.is_in(w))
+            && self.sent.as_ref().is_none_or(|sent| sent.was_sent(w))
             && self.prints.as_ref().is_none_or(was_printed);
         let mut met = GoalResult { ok, at, number, ..GoalResult::default() };
         if let Some(text) = &self.text {
@@ -116,7 +116,7 @@ impl Goal {
 }
 
 impl Sent {
-    fn is_in(&self, w: &World) -> bool {
+    fn was_sent(&self, w: &World) -> bool {
         let formed = w.formed_at.unwrap_or_default();
         w.trace.events.iter().any(|e| match &e.fact {
             Fact::Command { text, reply } => e.at >= formed && self.matches(text, reply),

@@ -4,7 +4,7 @@ use std::fmt::Write as _;
 
 use std::path::Path;
 
-use super::goal::are_met;
+use super::goal::all_met;
 use super::staging::{Bug, Dial, Staging};
 use super::text::code_parts;
 use super::{Answer, Lang, Lesson, Prediction, exam::Truth, glossary::Term, with_section};
@@ -63,10 +63,10 @@ pub fn markdown(
     let _ = writeln!(out, "{}\n", PLAY.with(lang, &[&lesson.order]));
     let (new, old) = lesson.terms();
     if !new.is_empty() {
-        let _ = writeln!(out, "## {}\n\n{}", WORDS.get(lang), defined(&new, lang));
+        let _ = writeln!(out, "## {}\n\n{}", WORDS.get(lang), definitions(&new, lang));
     }
     if !old.is_empty() {
-        folded(&mut out, OLD_WORDS.get(lang), &defined(&old, lang));
+        add_collapsed(&mut out, OLD_WORDS.get(lang), &definitions(&old, lang));
     }
     let _ = writeln!(out, "## {}\n", NARRATION.get(lang));
     out.push_str(&story(&format!("{images}/{name}.svg"), lesson, truths, seed, lang));
@@ -98,8 +98,12 @@ pub fn markdown(
     );
     let hints: String =
         exercise.hints.iter().map(|hint| format!("1. {}\n", escape(hint.get(lang)))).collect();
-    folded(&mut out, HINTS.get(lang), &hints);
-    folded(&mut out, SOLUTION.get(lang), &format!("```text\n{}\n```\n", solution.trim_end()));
+    add_collapsed(&mut out, HINTS.get(lang), &hints);
+    add_collapsed(
+        &mut out,
+        SOLUTION.get(lang),
+        &format!("```text\n{}\n```\n", solution.trim_end()),
+    );
     let _ = writeln!(out, "## {}\n\n{}\n", SUMMARY.get(lang), escape(lesson.summary.get(lang)));
     if let Some(versions) = &lesson.versions {
         let _ = writeln!(out, "{}\n", escape(versions.get(lang)));
@@ -129,7 +133,7 @@ fn dial_section(scenario: &Scenario, staging: &Staging, dial: &Dial, lang: Lang)
     row(labels.map(|label| escape(label.get(lang))).collect());
     row(vec!["---".into(); 1 + dial.readings.len()]);
     for (i, notch) in dial.notches.iter().enumerate() {
-        let Ok(turned) = staging.turned(i, &scenario.plan, scenario.seed) else { continue };
+        let Ok(turned) = staging.run_notch(i, &scenario.plan, scenario.seed) else { continue };
         let mut cells = vec![escape(notch.label.get(lang))];
         for (reading, number) in dial.readings.iter().zip(turned.numbers) {
             cells.push(escape(&reading.text(number, lang)));
@@ -159,19 +163,19 @@ fn bug_section(scenario: &Scenario, bug: &Bug, lang: Lang) -> String {
         let fix = &bug.variants[version];
         let name = FIX.with(lang, &[&(position + 1)]);
         out += &format!("**{name}**\n\n{}", block("python", fix.snippet()));
-        let passes = are_met(&bug.run(version, &scenario.plan, scenario.seed));
+        let passes = all_met(&bug.run(version, &scenario.plan, scenario.seed));
         let (sign, why) =
             if passes { ('✓', Some(&bug.because)) } else { ('✗', fix.why.as_ref()) };
         let why = why.map_or(String::new(), |why| escape(why.get(lang)));
         answers += format!("- {sign} **{name}** {why}").trim_end();
         answers.push('\n');
     }
-    folded(&mut out, ANSWER.get(lang), &answers);
+    add_collapsed(&mut out, ANSWER.get(lang), &answers);
     out
 }
 
 /// Formats terms with their definitions as a list.
-fn defined(terms: &[&Term], lang: Lang) -> String {
+fn definitions(terms: &[&Term], lang: Lang) -> String {
     let row = |t: &&Term| {
         TERM.with(lang, &[&escape(t.word.get(lang)), &escape(t.meaning.get(lang))]) + "\n"
     };
@@ -180,7 +184,8 @@ fn defined(terms: &[&Term], lang: Lang) -> String {
 
 /// Formats the explanations, the screenshot and the questions in chronological order.
 fn story(image: &str, lesson: &Lesson, truths: &[Option<Truth>], seed: u64, lang: Lang) -> String {
-    let says = lesson.says.iter().map(|s| (s.at, 0, told(s.at, &escape(s.text.get(lang)), lang)));
+    let says =
+        lesson.says.iter().map(|s| (s.at, 0, timed_text(s.at, &escape(s.text.get(lang)), lang)));
     let picture = lesson.picture.iter().map(|p| {
         let caption = escape(p.caption.get(lang));
         (p.at, 1, format!("![{caption}]({image})\n\n*{caption}*\n\n"))
@@ -196,7 +201,7 @@ fn story(image: &str, lesson: &Lesson, truths: &[Option<Truth>], seed: u64, lang
 }
 
 /// Formats an explanation with its timestamp, which is relative to when the deployment was formed.
-fn told(at: Dur, text: &str, lang: Lang) -> String {
+fn timed_text(at: Dur, text: &str, lang: Lang) -> String {
     let ms = at.0 / 1000;
     let seconds = format!("{}.{:03}", ms / 1000, ms % 1000);
     AT.with(lang, &[&seconds.trim_end_matches('0').trim_end_matches('.'), &text]) + "\n\n"
@@ -213,14 +218,14 @@ fn question(prediction: &Prediction, truth: Option<Truth>, seed: u64, lang: Lang
     }
     let answer = escape(&answer(prediction, truth, lang));
     let because = escape(prediction.because.get(lang));
-    folded(&mut out, ANSWER.get(lang), &format!("**{answer}**\n\n{because}\n"));
+    add_collapsed(&mut out, ANSWER.get(lang), &format!("**{answer}**\n\n{because}\n"));
     let quoted =
         out.trim_end().lines().map(|line| format!("> {line}").trim_end().to_string() + "\n");
     quoted.collect::<String>() + "\n"
 }
 
 /// Adds a collapsed section that opens when its title is clicked.
-fn folded(out: &mut String, title: &str, text: &str) {
+fn add_collapsed(out: &mut String, title: &str, text: &str) {
     let _ = writeln!(out, "<details><summary>{title}</summary>\n\n{text}\n</details>\n");
 }
 

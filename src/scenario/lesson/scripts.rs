@@ -6,7 +6,7 @@ use serde_json::{Value as Json, json};
 use super::exam::replay;
 use super::staging::Staging;
 use crate::base::SimTime;
-use crate::check::running;
+use crate::check::running_nodes;
 use crate::resp::Value;
 use crate::scenario::Scenario;
 use crate::slot::SlotSet;
@@ -41,7 +41,7 @@ pub(crate) fn with_replies(scenario: &Scenario, staging: &Staging) -> Vec<Json> 
 /// Returns the first slot, the last slot and the name of each range that a running master claims.
 fn owners(w: &World) -> Vec<Json> {
     let mut all = Vec::new();
-    for (host, _) in running(w).filter(|(_, bus)| bus.me().is_master()) {
+    for (host, _) in running_nodes(w).filter(|(_, bus)| bus.me().is_master()) {
         for range in w.claimed(host).map(SlotSet::ranges).unwrap_or_default() {
             all.push(json!([range.start(), range.end(), w.names.host_name(host)]));
         }

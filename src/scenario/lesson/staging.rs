@@ -29,7 +29,7 @@ pub(crate) struct Staging {
     /// [`Lesson::commands`] with their translations.
     pub commands: Vec<Text>,
     /// The number of texts that have `points` in the file.
-    pub pointing_says: usize,
+    pub texts_with_pointers: usize,
     /// The lesson's file, which the dial varies.
     pub source: Option<Source>,
 }
@@ -164,7 +164,7 @@ impl Staging {
         let nodes: Vec<&str> = plan.nodes.iter().map(|node| node.name.as_str()).collect();
         let goals = lesson.exercise.check.iter().cloned().map(Goal::plain).collect();
         Staging {
-            says: lesson.says.iter().map(|say| implied(say.shown, &nodes)).collect(),
+            says: lesson.says.iter().map(|say| implied_pointers(say.shown, &nodes)).collect(),
             questions: vec![QuestionPointers::default(); lesson.predictions.len()],
             exercise: Task { goals, ..Task::default() },
             commands: lesson.commands.iter().map(|command| Text::same(command)).collect(),
@@ -173,7 +173,7 @@ impl Staging {
     }
 
     /// Returns the lesson's plan with the settings of a notch.
-    pub(super) fn varied(&self, notch: &Notch) -> Result<Arc<Plan>, String> {
+    pub(super) fn plan_of_notch(&self, notch: &Notch) -> Result<Arc<Plan>, String> {
         let source = self.source.as_ref().ok_or("the dial needs the file of the lesson")?;
         Ok(vary(&source.shown, &source.text, &source.dir, &notch.settings)?.plan)
     }
@@ -182,10 +182,13 @@ impl Staging {
     ///
     /// # Errors
     /// Says why the settings of the notch are invalid.
-    pub fn turned(&self, notch: usize, own: &Arc<Plan>, seed: u64) -> Result<NotchRun, String> {
+    pub fn run_notch(&self, notch: usize, own: &Arc<Plan>, seed: u64) -> Result<NotchRun, String> {
         let dial = self.dial.as_ref().ok_or("there is no dial")?;
-        let plan =
-            if notch == dial.start { own.clone() } else { self.varied(&dial.notches[notch])? };
+        let plan = if notch == dial.start {
+            own.clone()
+        } else {
+            self.plan_of_notch(&dial.notches[notch])?
+        };
         let (w, book) = replay(&plan, seed, &[], dial.until);
         let numbers = dial.readings.iter().map(|r| r.measure.value(&w, &book)).collect();
         Ok(NotchRun { plan, numbers })
@@ -207,7 +210,7 @@ impl Task {
 }
 
 /// Returns the pointers that a text's `panel` and `node` represent.
-pub(crate) fn implied(shown: Shown, nodes: &[&str]) -> Vec<Pointer> {
+pub(crate) fn implied_pointers(shown: Shown, nodes: &[&str]) -> Vec<Pointer> {
     let node = shown.node.map(|i| nodes[i].to_string());
     let pointer = match (shown.panel, node) {
         (Some(Panel::Writes), _) => Pointer::Writes,

@@ -35,7 +35,7 @@ impl Lower {
 }
 
 /// Returns whether a key of a `config` table is one for [`set`].
-pub(super) fn has_lines(key: &str) -> bool {
+pub(super) fn is_access_directive(key: &str) -> bool {
     key.eq_ignore_ascii_case(USER) || key.eq_ignore_ascii_case(RENAME_COMMAND)
 }
 

@@ -47,10 +47,10 @@ impl Lower {
             at: table.at.map_or(Dur::ZERO, |at| at.0),
             end: self.time(&table.end, &place, "end"),
         };
-        setup.steps.extend(self.apart(|l| l.steps(&table.step, true)).0);
+        setup.steps.extend(self.capture_steps(|l| l.steps(&table.step, true)).0);
         let goals = self.goals(&table.check, setup.end);
         if table.check.is_empty() {
-            self.missing(
+            self.report_missing(
                 place.clone(),
                 tr!("the bug has no check", "这个找错题没有检查项"),
                 tr!("add [[lesson.bug.check]]", "请添加 [[lesson.bug.check]]"),
@@ -94,7 +94,7 @@ impl Lower {
         place: &Range<usize>,
         key: &str,
     ) -> Option<Vec<String>> {
-        let code = self.need(code, place.clone(), &format!("{key} = '''...'''"))?;
+        let code = self.require(code, place.clone(), &format!("{key} = '''...'''"))?;
         let lines = code.get_ref().trim_end().lines().map(|line| line.trim_end().to_string());
         let lines: Vec<String> = lines.skip_while(String::is_empty).collect();
         if !(1..=MAX_LINES).contains(&lines.len()) {
@@ -132,7 +132,7 @@ impl Lower {
                             "请写一个秒数，且不超过脚本的 `end`（{}）",
                             setup.end
                         );
-                        self.wrong(
+                        self.report(
                             line.span(),
                             tr!("a script cannot sleep `{seconds}`", "脚本无法等待 `{seconds}` 秒"),
                             help,
@@ -144,7 +144,7 @@ impl Lower {
                 let actions = self.action(&action, line.span()).unwrap_or_default();
                 variant.steps.extend(actions.into_iter().map(|action| Step { at, action }));
             } else {
-                self.wrong(
+                self.report(
                     line.span(),
                     tr!("a script cannot do `{text}`", "脚本无法执行 `{text}`"),
                     choices(&FORMS),
@@ -157,7 +157,7 @@ impl Lower {
                 "set `end` to {at} or later; each action takes {ACTION_INTERVAL}",
                 "请把 `end` 设为 {at} 或更晚；每个动作耗时 {ACTION_INTERVAL}"
             );
-            self.wrong(
+            self.report(
                 place,
                 tr!("the script is checked before it ends", "脚本还没执行完就到了检查的时间"),
                 help,

@@ -37,7 +37,7 @@ impl Lower {
     pub(super) fn clients(&mut self, list: &[Spanned<schema::Client>]) {
         for (i, client) in list.iter().enumerate() {
             if self.clients.len() >= MAX_CLIENTS {
-                self.wrong(client.span(), too_many(CLIENTS, MAX_CLIENTS), "");
+                self.report(client.span(), too_many(CLIENTS, MAX_CLIENTS), "");
                 return;
             }
             self.client(i, client);
@@ -60,20 +60,20 @@ impl Lower {
                 || self.clients.iter().any(|o| o.name == *name);
             if taken || name == "all" || name.starts_with("redis-cli") {
                 let place = client.name.as_ref().map_or(table.span(), Spanned::span);
-                self.wrong(
+                self.report(
                     place,
                     tr!("the name `{name}` is already in use", "名字 `{name}` 已被占用"),
                     "",
                 );
             }
         }
-        let kind = self.need(&client.kind, table.span(), "kind = \"app\"");
+        let kind = self.require(&client.kind, table.span(), "kind = \"app\"");
         let Some(kind) = kind else { return };
         let spec = match kind.get_ref().as_str() {
             kind @ ("app" | "cluster-writer") => self.app(client, kind == "app"),
-            kind @ ("writer" | "prober") => self.probe(client, kind, table.span()),
+            kind @ ("writer" | "prober") => self.single_node_client(client, kind, table.span()),
             "sentinel-writer" => self.sentinel_writer(client, table.span()),
-            "outside" => self.outside(client, table.span()),
+            "outside" => self.recorded_client(client, table.span()),
             _ => {
                 let what = localized("kind of client", "客户端类型");
                 self.reject(kind.span(), unknown(what, kind.get_ref(), &CLIENT_KINDS), "")
@@ -107,7 +107,7 @@ impl Lower {
         refuse_keys!(self, client: arrivals workers think reads read_from keys spread tag);
         refuse_keys!(self, client: value_size connect_timeout retries wait node key);
         let preset = match &client.library {
-            Some(name) => self.pick(name, LIBRARY, Preset::ASKING)?,
+            Some(name) => self.look_up(name, LIBRARY, Preset::ASKING)?,
             None => Preset::RedisPy,
         };
         let watching = self.nodes.iter().filter(|n| n.sentinel.is_some());
@@ -134,7 +134,7 @@ impl Lower {
             sentinels,
             addr: None,
             prefix: String::new(),
-            interval: self.every(client, 100),
+            interval: self.interval(client, 100),
             window: window.unwrap_or(1) as usize,
             timeout: client
                 .timeout
@@ -144,9 +144,13 @@ impl Lower {
     }
 
     /// Converts a client that replays the recorded requests of external programs.
-    fn outside(&mut self, client: &schema::Client, place: Range<usize>) -> Option<ClientSpec> {
+    fn recorded_client(
+        &mut self,
+        client: &schema::Client,
+        place: Range<usize>,
+    ) -> Option<ClientSpec> {
         refuse_keys!(self, client: rate count);
-        let file = self.need(&client.session, place, "session = \"FILE\"")?;
+        let file = self.require(&client.session, place, "session = \"FILE\"")?;
         let read = files::read_text(&self.dir.join(file.get_ref()), MAX_SESSION_BYTES);
         let read = read.and_then(|read| {
             Session::read(&read.text).map_err(|(line, wrong)| {
@@ -163,12 +167,12 @@ impl Lower {
         }
     }
 
-    fn every(&mut self, client: &schema::Client, default: u64) -> Dur {
+    fn interval(&mut self, client: &schema::Client, default: u64) -> Dur {
         let rate = self.number(&client.rate, 1..=100_000, "rate");
         Dur(1_000_000 / rate.map_or(default, |r| r as u64))
     }
 
-    fn probe(
+    fn single_node_client(
         &mut self,
         client: &schema::Client,
         kind: &str,
@@ -176,8 +180,8 @@ impl Lower {
     ) -> Option<ClientSpec> {
         refuse_keys!(self, client: library arrivals in_flight workers think reads read_from keys);
         refuse_keys!(self, client: spread tag value_size timeout connect_timeout retries wait);
-        let interval = self.every(client, if kind == "writer" { 100 } else { 500 });
-        let node = self.need(&client.node, place, NODE_EXAMPLE)?;
+        let interval = self.interval(client, if kind == "writer" { 100 } else { 500 });
+        let node = self.require(&client.node, place, NODE_EXAMPLE)?;
         let index = self.node_index(node)?;
         if self.nodes[index].sentinel.is_some() {
             let name = &self.nodes[index].name;
@@ -188,8 +192,10 @@ impl Lower {
                  的客户端才会向哨兵询问主节点"
             ));
         }
-        let key =
-            client.key.as_ref().map_or_else(|| self.key_of(index), |key| key.get_ref().clone());
+        let key = client
+            .key
+            .as_ref()
+            .map_or_else(|| self.key_owned_by(index), |key| key.get_ref().clone());
         let node = self.nodes[index].addr();
         Some(match kind {
             "writer" => ClientSpec::Writer { node, key, interval, reconnects: true },
@@ -220,7 +226,7 @@ impl Lower {
             .as_ref()
             .filter(|t| t.get_ref().is_empty() || t.get_ref().contains(['{', '}']))
         {
-            self.wrong(
+            self.report(
                 given.span(),
                 tr!(
                     "`tag` must not be empty or contain braces",
@@ -234,10 +240,10 @@ impl Lower {
         }
         if let Some(node) = &client.node {
             if let Some(tag) = &client.tag {
-                self.conflict(tag.span(), "tag", "node");
+                self.report_conflict(tag.span(), "tag", "node");
             }
             let index = self.node_index(node)?;
-            tag = Some(self.key_of(index));
+            tag = Some(self.key_owned_by(index));
         }
         let size = self.number(&client.value_size, 1..=1_000_000, "value-size");
         let from_replica = client
@@ -246,7 +252,7 @@ impl Lower {
             .is_some_and(|from| matches!(from.get_ref(), ReadFromWord::Replica));
         let read_from = if from_replica { ReadFrom::Replica } else { ReadFrom::Master };
         if let (Some(from), None | Some(0)) = (&client.read_from, reads) {
-            self.wrong(
+            self.report(
                 from.span(),
                 tr!(
                     "`read-from` has no effect, because this client does not read",
@@ -280,7 +286,7 @@ impl Lower {
     fn rules(&mut self, client: &schema::Client) -> Option<LibraryRules> {
         let mut rules = match &client.library {
             Some(name) => {
-                self.pick(name, LIBRARY, LibraryRules::ALL.map(|rules| (rules.name, rules)))?
+                self.look_up(name, LIBRARY, LibraryRules::ALL.map(|rules| (rules.name, rules)))?
             }
             None => LibraryRules::PLAIN,
         };
@@ -310,7 +316,7 @@ impl Lower {
                 ("arrivals", span(&client.arrivals)),
             ] {
                 if let Some(span) = span {
-                    self.conflict(span, key, "workers");
+                    self.report_conflict(span, key, "workers");
                 }
             }
             let workers = self.number(&client.workers, 1..=10_000, "workers")?;
@@ -318,7 +324,7 @@ impl Lower {
             return Some(Load::Closed { workers: workers as u32, think });
         }
         if let Some(think) = &client.think {
-            self.wrong(
+            self.report(
                 think.span(),
                 tr!("`think` needs `workers`", "`think` 需要与 `workers` 一起使用"),
                 tr!("add it, for example `workers = 8`", "请补上，例如 `workers = 8`"),
@@ -327,12 +333,12 @@ impl Lower {
         let in_flight = self.number(&client.in_flight, 1..=10_000, "in-flight");
         let poisson = client.arrivals.as_ref().is_some_and(|a| *a.get_ref() == Arrivals::Poisson);
         let in_flight = in_flight.unwrap_or(if many { 64 } else { 1 }) as u32;
-        Some(Load::Open { interval: self.every(client, 100), poisson, in_flight })
+        Some(Load::Open { interval: self.interval(client, 100), poisson, in_flight })
     }
 
     fn wait(&mut self, wait: &Spanned<schema::Wait>) -> Option<(u32, Dur)> {
         let table = wait.get_ref();
-        let replicas = self.need(&table.replicas, wait.span(), "replicas = 1")?;
+        let replicas = self.require(&table.replicas, wait.span(), "replicas = 1")?;
         let range = 1..=1000;
         if !range.contains(replicas.get_ref()) {
             let help = tr!("to turn WAIT off, remove `wait`", "要关闭 WAIT，请删除 `wait`");
@@ -351,7 +357,7 @@ impl Lower {
                 "`{}` 类型的客户端不支持 `{key}`",
                 kind.get_ref()
             );
-            self.wrong(
+            self.report(
                 place,
                 message,
                 tr!("remove the key, or change `kind`", "请删除这个键，或修改 `kind`"),
@@ -361,7 +367,7 @@ impl Lower {
 
     /// Returns a key in a slot that the node owns when the cluster is formed, or any key if it owns
     /// none.
-    fn key_of(&self, node: usize) -> String {
+    fn key_owned_by(&self, node: usize) -> String {
         let key = |i: u32| format!("k{i}");
         let Some(own) = self.layout.get(node).filter(|own| !own.slots.is_empty()) else {
             return key(0);

@@ -19,7 +19,7 @@ use crate::params::{
 use crate::redis::Addr;
 use crate::redis::access::{Access, RENAME_COMMAND, is_loopback_only};
 use crate::report::counted;
-use crate::scenario::lookalikes::kept;
+use crate::scenario::lookalikes::kept_note;
 use crate::world::net::NetModel;
 use crate::world::plan::{Formation, NodeSpec, Place, Start};
 use crate::world::probe::even_layout;
@@ -34,7 +34,7 @@ pub(super) type NodeConfig = (Config, Access);
 const NODES: Localized = localized("nodes", "节点");
 
 /// Returns the message for a `conf-files` list of the wrong length.
-pub(super) fn files_for_nodes(files: usize, nodes: usize) -> String {
+pub(super) fn file_count_mismatch(files: usize, nodes: usize) -> String {
     tr!(
         "`conf-files` has {} for {}",
         "`conf-files` 中有 {}，但共有 {}",
@@ -74,7 +74,7 @@ impl Lower {
                 "`masters` and `replicas-per-master` give {total} nodes",
                 "按 `masters` 和 `replicas-per-master` 计算，共有 {total} 个节点"
             );
-            self.wrong(place.clone(), too_many(NODES, MAX_NODES), help);
+            self.report(place.clone(), too_many(NODES, MAX_NODES), help);
         }
         if let (Some(files), Some(list)) = (&confs, &cluster.conf_files)
             && files.len() != total
@@ -84,14 +84,14 @@ impl Lower {
                 "list one file per node, or change `masters` or `replicas-per-master`",
                 "请为每个节点列出一个文件，或修改 `masters`、`replicas-per-master`"
             );
-            self.wrong(list.span(), files_for_nodes(files.len(), total), help);
+            self.report(list.span(), file_count_mismatch(files.len(), total), help);
         }
         if form == Form::RedisCli && masters < 3 {
             let help = tr!(
                 "for a smaller cluster, add `form = \"nodes.conf\"`",
                 "要建立更小的集群，请加上 `form = \"nodes.conf\"`"
             );
-            self.wrong(
+            self.report(
                 place,
                 tr!(
                     "redis-cli needs at least 3 masters to create a cluster, not {masters}",
@@ -104,7 +104,7 @@ impl Lower {
             self.layout = even_layout(masters as u32, total.min(MAX_NODES) as u32);
         }
         self.make_nodes(cluster, confs, total.min(MAX_NODES));
-        self.overrides(overrides);
+        self.apply_overrides(overrides);
         self.check_nodes(cluster);
         if let Some((_, place)) = custom {
             self.custom_layout(overrides, place);
@@ -124,11 +124,11 @@ impl Lower {
             [("masters", &cluster.masters), ("replicas-per-master", &cluster.replicas_per_master)]
         {
             if cluster.nodes.is_some() && value.is_some() {
-                self.conflict(place.clone(), "nodes", other);
+                self.report_conflict(place.clone(), "nodes", other);
             }
         }
         if cluster.form.is_some_and(|form| form != Form::NodesConf) {
-            self.wrong(
+            self.report(
                 place,
                 tr!(
                     "`{key}` needs `form = \"nodes.conf\"`",
@@ -147,7 +147,7 @@ impl Lower {
     ) -> Option<Vec<Option<NodeConfig>>> {
         let list = cluster.conf_files.as_ref()?;
         if list.get_ref().is_empty() {
-            self.wrong(
+            self.report(
                 list.span(),
                 tr!("`conf-files` is empty", "`conf-files` 是空的"),
                 tr!(
@@ -157,7 +157,7 @@ impl Lower {
             );
         }
         if let Some(port) = &cluster.base_port {
-            self.conflict(port.span(), "base-port", "conf-files");
+            self.report_conflict(port.span(), "base-port", "conf-files");
         }
         let mut noted: Vec<String> = Vec::new();
         // If the scenario sets `cluster-enabled`, it overrides the value in every file.
@@ -168,7 +168,7 @@ impl Lower {
         let mut read = |file: &Spanned<String>| {
             let conf = self.conf_file(file, &mut noted)?;
             if !decided {
-                self.check_enabled(file, &conf.0);
+                self.check_cluster_enabled(file, &conf.0);
             }
             Some(conf)
         };
@@ -176,19 +176,19 @@ impl Lower {
     }
 
     fn conf_file(&mut self, name: &Spanned<String>, noted: &mut Vec<String>) -> Option<NodeConfig> {
-        self.files += 1;
-        let node = format!("n{}", self.files);
+        self.conf_files_read += 1;
+        let node = format!("n{}", self.conf_files_read);
         let (shown, read) = self.read_conf(name, |file, text| parse_conf(file, text))?;
-        self.file_asks(&shown, &read, &node);
+        self.record_versioned_directives_of_file(&shown, &read, &node);
         let access = self.file_access(name, &shown, &read, noted)?;
         Some((read.config, access))
     }
 
     /// Checks that the file enables cluster mode if and only if the deployment is a cluster.
-    fn check_enabled(&mut self, name: &Spanned<String>, conf: &Config) {
-        if conf.cluster_enabled == self.standalone {
+    fn check_cluster_enabled(&mut self, name: &Spanned<String>, conf: &Config) {
+        if conf.cluster_enabled == self.is_standalone {
             let file = name.get_ref();
-            let (message, want) = if self.standalone {
+            let (message, want) = if self.is_standalone {
                 (
                     tr!(
                         "{file} enables cluster mode, but the scenario has [replication]",
@@ -205,7 +205,7 @@ impl Lower {
                 "请在文件中写上 `cluster-enabled {want}`，或在场景中加上 `config = {{ \
                  cluster-enabled = \"{want}\" }}`"
             );
-            self.wrong(name.span(), message, help);
+            self.report(name.span(), message, help);
         }
     }
 
@@ -224,7 +224,7 @@ impl Lower {
             }
         };
         let shown = path.display().to_string();
-        self.notes.extend(encoding.map(|e| super::super::read_as(&shown, e)));
+        self.notes.extend(encoding.map(|e| super::super::encoding_note(&shown, e)));
         let whole = follow_includes(&path, text, &mut |path| Ok(read_conf_text(path)?.text));
         self.notes.extend(whole.notes.iter().cloned());
         let read = parse(&shown, &whole.text);
@@ -266,7 +266,7 @@ impl Lower {
             let Some((_, found)) = setting.words.iter().flat_map(|word| strays(word)).next() else {
                 continue;
             };
-            let note = format!("{file}: {}: {}", setting.name, kept(found));
+            let note = format!("{file}: {}: {}", setting.name, kept_note(found));
             if !self.notes.contains(&note) {
                 self.notes.push(note);
             }
@@ -286,31 +286,31 @@ impl Lower {
                 "{total} nodes need ports beyond 65535 if the first is {base}",
                 "从端口 {base} 开始排 {total} 个节点，会超过 65535"
             );
-            self.wrong(place, message, tr!("lower `base-port`", "请调低 `base-port`"));
+            self.report(place, message, tr!("lower `base-port`", "请调低 `base-port`"));
         }
         let ips = self.ips(cluster.ips.as_ref(), total);
         let pick = |list: &[String], i: usize| list.get(i % list.len().max(1)).cloned();
         let rules = self.server_rules(&Arc::default(), cluster.version.as_ref(), &cluster.rules);
         self.rules = rules.clone();
-        self.asks(&cluster.config, None);
+        self.record_versioned_directives(&cluster.config, None);
         let together = matches!(cluster.start, Some(StartWord::Together));
         for i in 0..total {
             let (mut conf, mut access) = match &confs {
                 Some(files) => {
                     let read = files.get(i).cloned().flatten();
                     if read.is_none() {
-                        self.unread.push(format!("n{}", i + 1));
+                        self.unreadable_nodes.push(format!("n{}", i + 1));
                     }
                     read.unwrap_or_default()
                 }
                 None => {
                     let mut conf = Config::default();
                     conf.port = (base + i as i64).clamp(0, 65_535) as u16;
-                    conf.cluster_enabled = !self.standalone;
+                    conf.cluster_enabled = !self.is_standalone;
                     (conf, Access::default())
                 }
             };
-            self.settings(&mut conf, &mut access, &cluster.config, i == 0);
+            self.apply_settings(&mut conf, &mut access, &cluster.config, i == 0);
             self.nodes.push(NodeSpec {
                 ip: ips.get(i).copied().unwrap_or(Address::LOCALHOST).into(),
                 place: Place {
@@ -354,7 +354,7 @@ impl Lower {
                 counted(list.len(), "address", "个地址"),
                 counted(total, "node", "个节点")
             );
-            self.wrong(
+            self.report(
                 ips.span(),
                 message,
                 tr!(
@@ -386,7 +386,7 @@ impl Lower {
 
     /// Applies `settings` to `conf`. Errors are reported only if `report` is set, to avoid
     /// duplicates.
-    fn settings(
+    fn apply_settings(
         &mut self,
         conf: &mut Config,
         access: &mut Access,
@@ -395,10 +395,10 @@ impl Lower {
     ) {
         for (name, value) in settings {
             access.protected |= name.get_ref().eq_ignore_ascii_case("protected-mode");
-            let outcome = if access::has_lines(name.get_ref()) {
+            let outcome = if access::is_access_directive(name.get_ref()) {
                 access::set(access, conf, name.get_ref(), value)
             } else {
-                set(conf, name, value)
+                set_directive(conf, name, value)
             };
             match outcome {
                 Ok(ignored) if report => self.ignored.extend(ignored),
@@ -408,15 +408,15 @@ impl Lower {
         }
     }
 
-    pub(super) fn overrides(&mut self, overrides: &[Spanned<schema::Node>]) {
+    pub(super) fn apply_overrides(&mut self, overrides: &[Spanned<schema::Node>]) {
         let mut seen: Vec<String> = Vec::new();
         for table in overrides {
             let node = table.get_ref();
 
-            let Some(name) = self.need(&node.name, table.span(), "name = \"n1\"") else {
+            let Some(name) = self.require(&node.name, table.span(), "name = \"n1\"") else {
                 continue;
             };
-            self.describes(name, &mut seen);
+            self.check_unique_table(name, &mut seen);
             let index = match self.nodes.iter().position(|n| n.name == *name.get_ref()) {
                 Some(_) if node.extra => {
                     let message = tr!(
@@ -424,7 +424,7 @@ impl Lower {
                         "已经有名为 `{}` 的节点",
                         name.get_ref()
                     );
-                    self.wrong(
+                    self.report(
                         name.span(),
                         message,
                         tr!(
@@ -455,9 +455,9 @@ impl Lower {
     }
 
     /// Reports an error if the scenario has two tables for the same node.
-    pub(super) fn describes(&mut self, name: &Spanned<String>, seen: &mut Vec<String>) {
+    pub(super) fn check_unique_table(&mut self, name: &Spanned<String>, seen: &mut Vec<String>) {
         if seen.contains(name.get_ref()) {
-            self.wrong(
+            self.report(
                 name.span(),
                 tr!(
                     "there are two [[node]] tables for `{}`",
@@ -475,7 +475,7 @@ impl Lower {
     fn extra_node(&mut self, name: &Spanned<String>) -> usize {
         let own_name = self.new_name(name);
         if self.nodes.len() >= MAX_NODES {
-            self.wrong(name.span(), too_many(NODES, MAX_NODES), "");
+            self.report(name.span(), too_many(NODES, MAX_NODES), "");
         }
         let mut conf = self.nodes.first().map_or_else(Config::default, |n| (*n.conf).clone());
         conf.port = self.nodes.iter().map(|n| n.conf.port).max().unwrap_or(6999).wrapping_add(1);
@@ -506,7 +506,7 @@ impl Lower {
                 "use up to 64 letters, digits, `-` and `_`; `all` is reserved",
                 "名字由字母、数字、`-` 和 `_` 组成，最长 64 个字符，且不能是 `all`"
             );
-            self.wrong(
+            self.report(
                 name.span(),
                 tr!("`{text}` is not a valid name", "`{text}` 不能用作名字"),
                 help,
@@ -517,21 +517,24 @@ impl Lower {
 
     pub(super) fn change_node(&mut self, index: usize, node: &schema::Node) {
         if let Some((key, place)) = role_key(node)
-            && self.standalone
+            && self.is_standalone
         {
             let help = tr!(
                 "in [replication], set a node's master with `config.replicaof`",
                 "在 [replication] 中，请用 `config.replicaof` 设置节点的主节点"
             );
-            self.wrong(place, tr!("`{key}` needs [cluster]", "`{key}` 只能用于 [cluster]"), help);
+            self.report(place, tr!("`{key}` needs [cluster]", "`{key}` 只能用于 [cluster]"), help);
         }
         for line in &node.conf_lines {
-            self.sentinel_line(index, line);
+            self.apply_sentinel_line(index, line);
         }
         let mut conf = (*self.nodes[index].conf).clone();
         let mut access = self.nodes[index].access.clone();
-        self.settings(&mut conf, &mut access, &node.config, true);
-        self.asks(&node.config, node.name.as_ref().map(|name| name.get_ref().as_str()));
+        self.apply_settings(&mut conf, &mut access, &node.config, true);
+        self.record_versioned_directives(
+            &node.config,
+            node.name.as_ref().map(|name| name.get_ref().as_str()),
+        );
         let ip = node.ip.as_ref().and_then(|ip| self.ip(ip));
         let rules = self.nodes[index].rules.clone();
         let rules = self.server_rules(&rules, node.version.as_ref(), &node.rules);
@@ -560,8 +563,8 @@ impl Lower {
     }
 
     /// Returns false if the node's configuration file has errors.
-    pub(super) fn is_read(&self, node: &NodeSpec) -> bool {
-        !self.unread.contains(&node.name)
+    pub(super) fn has_valid_conf(&self, node: &NodeSpec) -> bool {
+        !self.unreadable_nodes.contains(&node.name)
     }
 
     /// Checks that ports are unique and that each node could start with its configuration. Call
@@ -575,20 +578,20 @@ impl Lower {
         for i in 0..self.nodes.len() {
             if let Err(why) = self.nodes[i].conf.check_start()
                 && !failed.contains(&why)
-                && self.is_read(&self.nodes[i])
+                && self.has_valid_conf(&self.nodes[i])
             {
                 failed.push(why);
                 let message =
                     tr!("{} would not start: `{why}`", "{} 无法启动：`{why}`", self.nodes[i].name);
-                self.wrong(place.clone(), message, "");
+                self.report(place.clone(), message, "");
             }
         }
         if cluster.conf_files.is_some() {
-            self.unlike_there();
+            self.note_differences_from_real_servers();
         }
         let mut taken: BTreeMap<Addr, (String, Localized)> = Default::default();
         let mut conflicts = Vec::new();
-        for n in self.nodes.iter().filter(|n| self.is_read(n)) {
+        for n in self.nodes.iter().filter(|n| self.has_valid_conf(n)) {
             let ports = [
                 (n.conf.port, localized("port", "端口")),
                 (n.cport(), localized("bus port", "总线端口")),
@@ -618,12 +621,12 @@ impl Lower {
                 "give each node its own port or address; the bus port is the port plus 10000",
                 "请给每个节点不同的端口或地址；总线端口等于端口加 10000"
             );
-            self.wrong(place, format!("{first}{more}"), help);
+            self.report(place, format!("{first}{more}"), help);
         }
     }
 
     /// Adds notes about settings that would behave differently on real servers.
-    fn unlike_there(&mut self) {
+    fn note_differences_from_real_servers(&mut self) {
         let Some(first) = self.nodes.first() else { return };
         let several = self.nodes.iter().any(|n| n.ip != first.ip);
         let is_open =
@@ -667,7 +670,7 @@ impl Lower {
         let preset = network
             .preset
             .as_ref()
-            .and_then(|name| self.pick(name, localized("preset", "网络预设"), presets));
+            .and_then(|name| self.look_up(name, localized("preset", "网络预设"), presets));
         let mut model = preset.unwrap_or(NetModel::LAN);
         if let Some(latency) = &network.latency {
             model.latency = self.latency(latency);
@@ -679,14 +682,15 @@ impl Lower {
             model.latency_zones = self.latency(latency);
         }
         model.lost_names = network.lost_names.map(|time| time.0);
-        model.loss_ppm = self.parsed(&network.loss, units::loss_ppm).unwrap_or(model.loss_ppm);
+        model.loss_ppm =
+            self.parse_optional(&network.loss, units::loss_ppm).unwrap_or(model.loss_ppm);
         model.bandwidth =
-            self.parsed(&network.bandwidth, units::bandwidth).unwrap_or(model.bandwidth);
+            self.parse_optional(&network.bandwidth, units::bandwidth).unwrap_or(model.bandwidth);
         model
     }
 
     /// Parses an optional value, reporting any parse error.
-    fn parsed<T>(
+    fn parse_optional<T>(
         &mut self,
         text: &Option<Spanned<String>>,
         parse: fn(&str) -> Result<T, String>,
@@ -699,7 +703,7 @@ impl Lower {
         let quantiles = match latency.get_ref() {
             Latency::Constant(d) => Quantiles::constant(*d),
             Latency::Quantiles(quantiles) => {
-                let p50 = self.need(&quantiles.p50, latency.span(), "p50 = \"1ms\"");
+                let p50 = self.require(&quantiles.p50, latency.span(), "p50 = \"1ms\"");
                 let Some(&schema::Time(p50)) = p50 else { return Quantiles::default() };
                 let p90 = quantiles.p90.map_or(p50, |t| t.0);
                 let p99 = quantiles.p99.map_or(p90, |t| t.0);
@@ -708,7 +712,7 @@ impl Lower {
             }
         };
         if !quantiles.is_ordered() {
-            self.wrong(
+            self.report(
                 latency.span(),
                 tr!(
                     "the latencies must be in order: min <= p50 <= p90 <= p99 <= max",
@@ -718,14 +722,14 @@ impl Lower {
             );
         }
         if quantiles.max() > Dur::secs(60) {
-            self.wrong(latency.span(), tr!("a latency must be at most 60s", "延迟最长为 60s"), "");
+            self.report(latency.span(), tr!("a latency must be at most 60s", "延迟最长为 60s"), "");
         }
         quantiles
     }
 }
 
 /// Sets a directive of a `config` table. Returns it if it has no effect.
-fn set(
+fn set_directive(
     conf: &mut Config,
     key: &Spanned<String>,
     value: &Spanned<Setting>,

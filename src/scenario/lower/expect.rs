@@ -48,19 +48,19 @@ impl Lower {
         if let Some(m) = &wanted.migrated {
             let table = m.get_ref();
             let to = table.to.as_ref().map(|to| self.node(to));
-            let node = self.needed_node(&table.node, m.span());
+            let node = self.required_node(&table.node, m.span());
             found.extend(node.map(|node| Expect::Migrated { node, to }));
         }
-        self.known(&wanted.known, true, &mut found);
-        self.known(&wanted.forgotten, false, &mut found);
+        self.add_knows(&wanted.known, true, &mut found);
+        self.add_knows(&wanted.forgotten, false, &mut found);
         found.extend(wanted.writes.as_ref().and_then(|w| self.writes(w)));
         for (node, link) in &wanted.link {
             found.push(Expect::Link { node: self.node(node), up: *link.get_ref() == LinkWord::Up });
         }
         if let Some(k) = &wanted.key {
             let table = k.get_ref();
-            let node = self.needed_node(&table.node, k.span());
-            self.need(&table.name, k.span(), "name = \"user:1\"");
+            let node = self.required_node(&table.node, k.span());
+            self.require(&table.name, k.span(), "name = \"user:1\"");
             let node = node.unwrap_or_default();
             let key = table.name.clone().unwrap_or_default();
             found.push(Expect::Key { node, key, value: table.value.clone() });
@@ -73,7 +73,7 @@ impl Lower {
             let table = c.get_ref();
             let exit = self.number(&table.exit, 0..=255, "exit");
             if table.exit.is_none() && table.prints.is_none() {
-                self.missing(
+                self.report_missing(
                     c.span(),
                     tr!(
                         "`expect.redis-cli` needs `exit` or `prints`",
@@ -100,7 +100,7 @@ impl Lower {
             found.push(Expect::Agreement);
             if !agreement.get_ref() {
                 let message = tr!("`agreement` can only be `true`", "`agreement` 只能是 `true`");
-                self.wrong(agreement.span(), message, tr!("remove the key", "请删除这个键"));
+                self.report(agreement.span(), message, tr!("remove the key", "请删除这个键"));
             }
         }
         if found.is_empty() && self.problems.len() == problems_before {
@@ -108,7 +108,7 @@ impl Lower {
                 "add an expectation, such as `expect.cluster-state = {{ all = \"ok\" }}`",
                 "请写出一项预期，例如 `expect.cluster-state = {{ all = \"ok\" }}`"
             );
-            self.missing(place, tr!("`expect` is empty", "`expect` 是空的"), help);
+            self.report_missing(place, tr!("`expect` is empty", "`expect` 是空的"), help);
         }
         self.expectations.extend(found.into_iter().map(|expect| Expectation { at, line, expect }));
     }
@@ -117,17 +117,17 @@ impl Lower {
         if who.get_ref() == "all" { None } else { Some(self.node(who)) }
     }
 
-    pub(super) fn needed_node(
+    pub(super) fn required_node(
         &mut self,
         node: &Option<Spanned<String>>,
         place: Range<usize>,
     ) -> Option<String> {
-        let node = self.need(node, place, NODE_EXAMPLE)?;
+        let node = self.require(node, place, NODE_EXAMPLE)?;
         Some(self.node(node))
     }
 
     fn health(&mut self, word: &Spanned<String>) -> Option<Overall> {
-        self.pick(
+        self.look_up(
             word,
             localized("health", "健康状态"),
             Overall::ALL.map(|health| (health.name(), health)),
@@ -178,19 +178,19 @@ impl Lower {
     fn failover(&mut self, spanned: &Spanned<schema::Failover>) -> Option<Expect> {
         let table = spanned.get_ref();
         let by: Vec<String> = table.by.iter().flat_map(|w| &w.0).map(|n| self.node(n)).collect();
-        let of = self.need(&table.of, spanned.span(), "of = \"n1\"")?;
+        let of = self.require(&table.of, spanned.span(), "of = \"n1\"")?;
         Some(Expect::Failover { of: self.node(of), by, within: table.within.map(|t| t.0) })
     }
 
     fn refused(&mut self, spanned: &Spanned<schema::Refused>) -> Option<Expect> {
         let table = spanned.get_ref();
-        let node = self.needed_node(&table.node, spanned.span());
-        let why = self.need(&table.why, spanned.span(), "why = \"data-age\"")?;
-        let found = self.pick(why, localized("reason", "原因"), REFUSALS)?;
+        let node = self.required_node(&table.node, spanned.span());
+        let why = self.require(&table.why, spanned.span(), "why = \"data-age\"")?;
+        let found = self.look_up(why, localized("reason", "原因"), REFUSALS)?;
         Some(Expect::Refused { node: node?, why: found })
     }
 
-    fn known(&mut self, table: &Named<Words>, knows: bool, found: &mut Vec<Expect>) {
+    fn add_knows(&mut self, table: &Named<Words>, knows: bool, found: &mut Vec<Expect>) {
         for (who, names) in table {
             let who = self.node_or_all(who);
             for name in &names.get_ref().0 {
@@ -207,7 +207,7 @@ impl Lower {
                 .iter()
                 .any(|k| k.rsplit_once('-').is_some_and(|(name, _)| name == c.get_ref()));
             if !known.contains(c.get_ref()) && !many {
-                self.unknown_name(c, localized("client", "客户端"), &known);
+                self.report_unknown_name(c, localized("client", "客户端"), &known);
             }
         }
         let counts = [
@@ -221,7 +221,7 @@ impl Lower {
         ];
         let mut lost_by = Vec::new();
         for (name, count) in &table.lost_by {
-            let cause = self.pick(
+            let cause = self.look_up(
                 name,
                 localized("cause of lost writes", "写入丢失原因"),
                 Cause::ALL.map(|cause| (cause.name(), cause)),
@@ -231,7 +231,7 @@ impl Lower {
         let client = table.client.as_ref().map(|c| c.get_ref().clone());
         let want = WritesWanted { client, counts: counts.map(|n| n.map(|n| n.0)), lost_by };
         if counts.iter().all(Option::is_none) && table.lost_by.is_empty() {
-            self.missing(
+            self.report_missing(
                 spanned.span(),
                 tr!("`expect.writes` has no count to check", "`expect.writes` 没有要检查的数量"),
                 tr!("add one, for example `lost = 0`", "请补上一个，例如 `lost = 0`"),
@@ -243,12 +243,12 @@ impl Lower {
 
     fn reply(&mut self, spanned: &Spanned<schema::Reply>) -> Option<Expect> {
         let table = spanned.get_ref();
-        let node = self.needed_node(&table.node, spanned.span());
+        let node = self.required_node(&table.node, spanned.span());
         let is = table.is.clone().map(ReplyWanted::Is).into_iter();
         let starts = table.starts.clone().map(ReplyWanted::StartsWith);
         let mut wants = is.chain(starts).chain(table.contains.clone().map(ReplyWanted::Contains));
         let (Some(want), None) = (wants.next(), wants.next()) else {
-            self.missing(
+            self.report_missing(
                 spanned.span(),
                 tr!(
                     "`expect.reply` needs exactly one of `is`, `starts` and `contains`",
@@ -263,9 +263,10 @@ impl Lower {
 
     fn order(&mut self, list: &Spanned<Vec<Spanned<schema::What>>>) -> Option<Expect> {
         let items = list.get_ref().iter();
-        let patterns = items.filter_map(|item| self.what(item.get_ref(), item.span())).collect();
+        let patterns =
+            items.filter_map(|item| self.event_pattern(item.get_ref(), item.span())).collect();
         if list.get_ref().len() < 2 {
-            self.missing(
+            self.report_missing(
                 list.span(),
                 tr!("`order` needs at least two events", "`order` 至少需要两个事件"),
                 "",
@@ -284,11 +285,11 @@ impl Lower {
     ) -> Option<Pattern> {
         let on = on.as_ref().map(|n| self.node_or_client(n));
         let about = about.as_ref().map(|n| self.node_or_client(n));
-        let what = self.need(what, place, "what = \"promoted\"")?;
+        let what = self.require(what, place, "what = \"promoted\"")?;
         let known = happening(what.get_ref());
         if known.is_none() {
             let names: Vec<&str> = HAPPENINGS.iter().map(|h| h.name).collect();
-            self.wrong(
+            self.report(
                 what.span(),
                 unknown(localized("event", "事件"), what.get_ref(), &names),
                 "",
@@ -300,7 +301,7 @@ impl Lower {
     pub(super) fn node_or_client(&mut self, name: &Spanned<String>) -> String {
         let known = self.names();
         if !known.contains(name.get_ref()) {
-            self.unknown_name(name, NODE_OR_CLIENT, &known);
+            self.report_unknown_name(name, NODE_OR_CLIENT, &known);
         }
         name.get_ref().clone()
     }

@@ -31,12 +31,12 @@ impl Lower {
                 continue;
             };
             if index >= self.layout.len() {
-                self.conflict(at, key, "extra");
+                self.report_conflict(at, key, "extra");
                 continue;
             }
             places[index] = at.clone();
             match (&node.slots, &node.replica_of) {
-                (Some(_), Some(_)) => self.conflict(at, "slots", "replica-of"),
+                (Some(_), Some(_)) => self.report_conflict(at, "slots", "replica-of"),
                 (Some(text), None) => {
                     let slots = self.own_slots(text, &mut free);
                     self.layout[index] = NodeLayout { slots, master: None };
@@ -67,7 +67,7 @@ impl Lower {
             );
             let message =
                 tr!("no master has these slots: {free}", "这些槽不属于任何主节点：{free}");
-            self.wrong(place, message, help);
+            self.report(place, message, help);
         }
     }
 
@@ -78,12 +78,12 @@ impl Lower {
                 "write slots from 0 to 16383, such as \"0-5460 9000\", or \"\" for none",
                 "请写 0 到 16383 之间的槽，例如 \"0-5460 9000\"；没有槽则写 \"\""
             );
-            self.wrong(text.span(), tr!("this is not a list of slots", "这不是槽的列表"), help);
+            self.report(text.span(), tr!("this is not a list of slots", "这不是槽的列表"), help);
             return SlotSet::EMPTY;
         };
         let taken = slots.without(free);
         if !taken.is_empty() {
-            self.wrong(
+            self.report(
                 text.span(),
                 tr!(
                     "another master has these slots too: {taken}",
@@ -112,7 +112,7 @@ impl Lower {
             "name a master in `replica-of` of {name}",
             "请在 {name} 的 `replica-of` 中写一个主节点"
         );
-        self.wrong(place, message, help);
+        self.report(place, message, help);
     }
 }
 

@@ -19,12 +19,13 @@ impl Lower {
         let lines: Vec<(String, String, u16)> =
             lines.map(|m| (m.name.clone(), m.host.clone(), m.port)).collect();
         let is_known =
-            |(_, host, port): &&(String, String, u16)| self.known_at(host, *port).is_some();
+            |(_, host, port): &&(String, String, u16)| self.server_index(host, *port).is_some();
         let mut kept: Vec<String> = lines.iter().filter(is_known).map(|m| m.0.clone()).collect();
         if kept.is_empty() {
             // Fall back to matching an unknown host name by port, if exactly one master uses that
             // port.
-            let found = lines.iter().find(|(_, host, port)| self.server_at(host, *port).is_some());
+            let found =
+                lines.iter().find(|(_, host, port)| self.guess_server_index(host, *port).is_some());
             kept.extend(found.map(|m| m.0.clone()));
         }
         let mut left_out: Vec<&str> = Vec::new();
@@ -82,7 +83,7 @@ impl Lower {
                 for (host, port) in monitor
                     .replicas
                     .iter()
-                    .filter(|(host, port)| self.known_at(host, *port).is_none())
+                    .filter(|(host, port)| self.server_index(host, *port).is_none())
                 {
                     let note = tr!(
                         "remember {host}:{port} as a replica of {}, but {}. It counts as down and \
@@ -90,7 +91,7 @@ impl Lower {
                         "记得 {host}:{port} 是 {} 的从节点，但{}。它会被视为已下线，\
                          永远不会被提升。`SENTINEL RESET {0}` 可以清除这条记录",
                         monitor.name,
-                        self.absence(host, *port)
+                        self.describe_missing_server(host, *port)
                     );
                     add(note, &node.name);
                 }
@@ -121,7 +122,7 @@ impl Lower {
 
     /// Adds a note if sentinels resolve host names and `lost-names` is not set, because names then
     /// resolve even while their node is down.
-    pub(super) fn note_names(&mut self, network: &NetModel) {
+    pub(super) fn note_lost_names(&mut self, network: &NetModel) {
         let mut sentinels = self.nodes.iter().filter_map(|n| n.sentinel.as_ref());
         if network.lost_names.is_none() && sentinels.any(|conf| conf.resolve_hostnames) {
             let note = tr!(
@@ -137,12 +138,12 @@ impl Lower {
     }
 
     /// Returns a message explaining why no server was found at an address.
-    fn absence(&self, host: &str, port: u16) -> String {
+    fn describe_missing_server(&self, host: &str, port: u16) -> String {
         let ip = Address::parse(host);
         let is_there =
             |n: &&NodeSpec| n.sentinel.is_none() && (n.address() == ip || n.is_called(host));
         match self.nodes.iter().find(is_there) {
-            Some(n) if self.files == 0 => tr!(
+            Some(n) if self.conf_files_read == 0 => tr!(
                 "{} listens on port {} there, because ports count up unless `config = {{ port = \
                  {port} }}` sets them",
                 "那里的 {} 监听的是端口 {}（端口默认依次递增，可以用 `config = {{ port = {port} \

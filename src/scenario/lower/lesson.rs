@@ -4,7 +4,7 @@ use std::ops::Range;
 
 use serde_spanned::Spanned;
 
-use super::super::lesson::staging::{QuestionPointers, implied};
+use super::super::lesson::staging::{QuestionPointers, implied_pointers};
 use super::super::lesson::{
     Answer, Choice, Exercise, Lesson, Measure, Note, Picture, Prediction, Say, Shown, Text,
     TimeUnit, panel::Panel, shown, text::unfold,
@@ -25,7 +25,7 @@ impl Lower {
     ) -> Option<Lesson> {
         let table = spanned.get_ref();
         let place = spanned.span();
-        self.need(&table.order, place.clone(), "order = 1");
+        self.require(&table.order, place.clone(), "order = 1");
         let order = self.number(&table.order, 1..=999, "order").unwrap_or(1) as u32;
         self.staging.keys = table.keys.as_ref().map(|keys| self.keys(keys));
         self.staging.dial = table.dial.as_ref().and_then(|dial| self.dial(dial));
@@ -67,7 +67,7 @@ impl Lower {
     ) -> String {
         let section = section.as_ref().map_or("", |s| s.get_ref().trim());
         if section.is_empty() {
-            self.missing_key(place, "section = \"5.6.1\"");
+            self.report_missing_key(place, "section = \"5.6.1\"");
         }
         section.to_string()
     }
@@ -78,7 +78,7 @@ impl Lower {
             let at = self.time(&say.get_ref().at, &say.span(), "at");
             let text = self.text(say.get_ref().text.as_ref(), &say.span(), "text");
             if says.last().is_some_and(|before| at < before.at) {
-                self.wrong(
+                self.report(
                     say.span(),
                     tr!("this text is earlier than the one before it", "这段文字比上一段还早"),
                     tr!("list the texts in order of time", "请按时间顺序排列"),
@@ -94,9 +94,9 @@ impl Lower {
             let mut pointers = self.pointers(&say.get_ref().points);
             if pointers.is_empty() {
                 let nodes: Vec<&str> = self.nodes.iter().map(|n| n.name.as_str()).collect();
-                pointers = implied(shown, &nodes);
+                pointers = implied_pointers(shown, &nodes);
             } else {
-                self.staging.pointing_says += 1;
+                self.staging.texts_with_pointers += 1;
             }
             self.staging.says.push(pointers);
             says.push(Say { at, text, shown });
@@ -107,7 +107,7 @@ impl Lower {
     fn shown(&mut self, say: &schema::Say) -> Shown {
         let panel = say.panel.as_ref().and_then(|name| {
             Panel::named(name.get_ref()).or_else(|| {
-                self.pick(name, localized("panel", "面板"), Panel::ALL.map(|p| (p.name(), p)))
+                self.look_up(name, localized("panel", "面板"), Panel::ALL.map(|p| (p.name(), p)))
             })
         });
         let node = say.node.as_ref().and_then(|name| self.node_index(name));
@@ -132,7 +132,7 @@ impl Lower {
         let at = self.time(&table.at, &place, "at");
         let until = self.time(&table.until, &place, "until");
         if until < at {
-            self.wrong(
+            self.report(
                 place.clone(),
                 tr!("`until` must not be earlier than `at`", "`until` 不能早于 `at`"),
                 "",
@@ -157,7 +157,11 @@ impl Lower {
                     "give it either `number` or at least two `choices`",
                     "请写上 `number` 或至少两个 `choices`，二者取其一"
                 );
-                self.missing(place, tr!("the question cannot be answered", "这道题无法作答"), help);
+                self.report_missing(
+                    place,
+                    tr!("the question cannot be answered", "这道题无法作答"),
+                    help,
+                );
                 return None;
             }
         };
@@ -167,9 +171,9 @@ impl Lower {
     fn choice(&mut self, spanned: &Spanned<schema::Choice>, at: Dur) -> Choice {
         let text = self.text(spanned.get_ref().text.as_ref(), &spanned.span(), "text");
         let expect = match &spanned.get_ref().expect {
-            Some(e) => self.apart(|l| l.expect(e.get_ref(), e.span(), at, 0)).1,
+            Some(e) => self.capture_steps(|l| l.expect(e.get_ref(), e.span(), at, 0)).1,
             None => {
-                self.missing_key(spanned.span(), "expect.role.n4 = \"master\"");
+                self.report_missing_key(spanned.span(), "expect.role.n4 = \"master\"");
                 Vec::new()
             }
         };
@@ -182,21 +186,21 @@ impl Lower {
             schema::Measure::Slot(key) => Measure::Slot(key.clone()),
             schema::Measure::Slots(node) => Measure::Slots(self.node(node)),
             schema::Measure::Epoch(node) => Measure::Epoch(self.node(node)),
-            schema::Measure::Times(what) => Measure::Times(self.what(what, place)?),
+            schema::Measure::Times(what) => Measure::Times(self.event_pattern(what, place)?),
             schema::Measure::Seconds(b) => self.between(b, place, TimeUnit::Seconds)?,
             schema::Measure::Milliseconds(b) => self.between(b, place, TimeUnit::Milliseconds)?,
             schema::Measure::Gap(client) => Measure::Gap(self.node_or_client(client)),
             schema::Measure::Writes(w) => {
                 let client = w.client.as_ref().map(|c| self.node_or_client(c));
-                let count = self.need(&w.count, place, "count = \"lost\"")?;
+                let count = self.require(&w.count, place, "count = \"lost\"")?;
                 let counts = WRITE_COUNTS.into_iter().zip(0..);
                 Measure::Writes {
                     client,
-                    count: self.pick(count, localized("count of writes", "写入计数"), counts)?,
+                    count: self.look_up(count, localized("count of writes", "写入计数"), counts)?,
                 }
             }
             schema::Measure::Reply(r) => {
-                Measure::Reply { node: self.needed_node(&r.node, place)?, field: r.field.clone() }
+                Measure::Reply { node: self.required_node(&r.node, place)?, field: r.field.clone() }
             }
         })
     }
@@ -207,14 +211,18 @@ impl Lower {
         place: Range<usize>,
         unit: TimeUnit,
     ) -> Option<Measure> {
-        let from = self.need(&b.from, place.clone(), "from = { what = \"killed\" }")?;
-        let to = self.need(&b.to, place, "to = { what = \"promoted\" }")?;
-        let from = self.what(from.get_ref(), from.span())?;
-        let to = self.what(to.get_ref(), to.span())?;
+        let from = self.require(&b.from, place.clone(), "from = { what = \"killed\" }")?;
+        let to = self.require(&b.to, place, "to = { what = \"promoted\" }")?;
+        let from = self.event_pattern(from.get_ref(), from.span())?;
+        let to = self.event_pattern(to.get_ref(), to.span())?;
         Some(Measure::Between { from, to, unit })
     }
 
-    pub(super) fn what(&mut self, table: &schema::What, place: Range<usize>) -> Option<Pattern> {
+    pub(super) fn event_pattern(
+        &mut self,
+        table: &schema::What,
+        place: Range<usize>,
+    ) -> Option<Pattern> {
         self.pattern(&table.what, &table.on, &table.about, place)
     }
 
@@ -226,7 +234,11 @@ impl Lower {
     ) -> Option<Exercise> {
         let Some(spanned) = spanned else {
             let help = tr!("add [lesson.exercise]", "请添加 [lesson.exercise]");
-            self.missing(lesson.clone(), tr!("the lesson has no exercise", "课程没有练习"), help);
+            self.report_missing(
+                lesson.clone(),
+                tr!("the lesson has no exercise", "课程没有练习"),
+                help,
+            );
             return None;
         };
         let table = spanned.get_ref();
@@ -234,22 +246,22 @@ impl Lower {
         let task = self.text(table.task.as_ref(), &place, "task");
         let hints = table.hints.iter().map(|h| self.text(Some(h), &place, "hints")).collect();
         let end = self.time(&table.end, &place, "end");
-        steps.extend(self.apart(|l| l.steps(&table.step, true)).0);
-        let (solution, _) = self.apart(|l| l.steps(&table.solution, true));
+        steps.extend(self.capture_steps(|l| l.steps(&table.step, true)).0);
+        let (solution, _) = self.capture_steps(|l| l.steps(&table.solution, true));
         self.staging.exercise = self.task(table, end);
         if table.check.is_empty() || solution.is_empty() {
             let help = tr!(
                 "add [[lesson.exercise.check]] and [[lesson.exercise.solution]]",
                 "请添加 [[lesson.exercise.check]] 和 [[lesson.exercise.solution]]"
             );
-            self.missing(
+            self.report_missing(
                 place.clone(),
                 tr!("the exercise needs a check and a solution", "练习需要有检查项和解答"),
                 help,
             );
         }
         if steps.iter().chain(&solution).any(|s| s.at > end) {
-            self.wrong(
+            self.report(
                 place,
                 tr!("the exercise ends before its last step", "练习在最后一个步骤之前就结束了"),
                 "",
@@ -260,7 +272,7 @@ impl Lower {
     }
 
     /// Returns the steps and expectations that `convert` adds, and keeps them out of the main run.
-    pub(super) fn apart(
+    pub(super) fn capture_steps(
         &mut self,
         convert: impl FnOnce(&mut Lower),
     ) -> (Vec<Step>, Vec<Expectation>) {
@@ -279,13 +291,17 @@ impl Lower {
         place: &Range<usize>,
         key: &str,
     ) -> Dur {
-        let time = self.need(time, place.clone(), &format!("{key} = \"10s\""));
+        let time = self.require(time, place.clone(), &format!("{key} = \"10s\""));
         time.map_or(Dur::ZERO, |time| time.get_ref().0)
     }
 
     /// Converts a user-visible string. If it is given in several languages, returns the English
     /// text and stores the translation.
-    pub(super) fn told(&mut self, told: &Spanned<schema::Translatable>, what: &str) -> String {
+    pub(super) fn translatable(
+        &mut self,
+        told: &Spanned<schema::Translatable>,
+        what: &str,
+    ) -> String {
         match told.get_ref() {
             schema::Translatable::Each(each) => {
                 let text = self.text(Some(each), &told.span(), what);
@@ -293,7 +309,7 @@ impl Lower {
             }
             schema::Translatable::One(one) => {
                 if one.trim().is_empty() {
-                    self.wrong(told.span(), tr!("`{what}` is empty", "`{what}` 是空的"), "");
+                    self.report(told.span(), tr!("`{what}` is empty", "`{what}` 是空的"), "");
                 }
                 one.trim().to_string()
             }
@@ -322,13 +338,16 @@ impl Lower {
         what: &str,
     ) -> Text {
         let Some(t) = text else {
-            self.missing_key(place.clone(), &format!("{what} = {{ en = \"...\", zh = \"...\" }}"));
+            self.report_missing_key(
+                place.clone(),
+                &format!("{what} = {{ en = \"...\", zh = \"...\" }}"),
+            );
             return Text::default();
         };
         let mut one = |text: &Option<String>, lang: &str| {
             let text = text.as_deref().map(unfold).unwrap_or_default();
             if text.is_empty() {
-                self.missing(
+                self.report_missing(
                     t.span(),
                     tr!("`{what}` has no `{lang}`", "`{what}` 缺少 `{lang}`"),
                     tr!(

@@ -33,9 +33,9 @@ impl Lower {
             ));
         }
         let Some(found) = twins(names) else { return };
-        let span = self.text.find(found.odd).map_or(0..0, |at| at..at + found.odd.len());
+        let span = self.text.find(found.unusual).map_or(0..0, |at| at..at + found.unusual.len());
         let message = found.to_string();
-        self.wrong(
+        self.report(
             span,
             message,
             tr!(
@@ -46,16 +46,16 @@ impl Lower {
     }
 
     /// Returns the index of the server with this host and port.
-    pub(super) fn known_at(&self, host: &str, port: u16) -> Option<usize> {
+    pub(super) fn server_index(&self, host: &str, port: u16) -> Option<usize> {
         let ip = if host == "localhost" { Address::LOCALHOST } else { Address::parse(host) };
         self.nodes.iter().position(|n| n.sentinel.is_none() && n.listens_at(Addr { ip, port }))
     }
 
-    /// Like [`Lower::known_at`], but an unknown host name matches a master if that is the only
+    /// Like [`Lower::server_index`], but an unknown host name matches a master if that is the only
     /// master with this port. Configuration files often name hosts that the scenario does not
     /// define.
-    pub(super) fn server_at(&mut self, host: &str, port: u16) -> Option<usize> {
-        if let Some(found) = self.known_at(host, port) {
+    pub(super) fn guess_server_index(&mut self, host: &str, port: u16) -> Option<usize> {
+        if let Some(found) = self.server_index(host, port) {
             return Some(found);
         }
         Address::parse(host).host_name()?;

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use serde_spanned::Spanned;
 
 use super::super::schema::{self, Follow};
-use super::{Lower, MAX_NODES, deploy::files_for_nodes};
+use super::{Lower, MAX_NODES, deploy::file_count_mismatch};
 use crate::base::{Address, tr};
 use crate::params::ReplicaOf;
 use crate::world::plan::Formation;
@@ -18,7 +18,7 @@ impl Lower {
         table: &schema::Replication,
         overrides: &[Spanned<schema::Node>],
     ) -> Formation {
-        self.standalone = true;
+        self.is_standalone = true;
         let nodes = schema::Cluster {
             base_port: table.base_port.clone(),
             config: table.config.clone(),
@@ -41,8 +41,8 @@ impl Lower {
         if let (Some(files), Some(list)) = (&confs, &table.conf_files)
             && files.len() != total
         {
-            let message = files_for_nodes(files.len(), total);
-            self.wrong(
+            let message = file_count_mismatch(files.len(), total);
+            self.report(
                 list.span(),
                 message,
                 tr!(
@@ -62,15 +62,15 @@ impl Lower {
                 Arc::make_mut(&mut self.nodes[i].conf).replicaof = Some(of);
             }
         }
-        self.overrides(overrides);
-        self.masters_resolve(overrides);
+        self.apply_overrides(overrides);
+        self.resolve_masters(overrides);
         self.check_nodes(&nodes);
         if follow { Formation::Replicas } else { Formation::None }
     }
 
     /// Replaces node names in `replicaof` with addresses. Host names are left for the servers to
     /// resolve.
-    fn masters_resolve(&mut self, overrides: &[Spanned<schema::Node>]) {
+    fn resolve_masters(&mut self, overrides: &[Spanned<schema::Node>]) {
         for i in 0..self.nodes.len() {
             let Some(of) = self.nodes[i].conf.replicaof.clone() else { continue };
             if Address::parse_ip(&of.host).is_some() {
@@ -83,7 +83,7 @@ impl Lower {
             if let Some(ip) = found {
                 let of = ReplicaOf { host: ip.to_string(), ..of };
                 Arc::make_mut(&mut self.nodes[i].conf).replicaof = Some(of);
-            } else if self.server_at(&of.host, of.port).is_none() {
+            } else if self.guess_server_index(&of.host, of.port).is_none() {
                 let name = self.nodes[i].name.clone();
                 let mine = |o: &&Spanned<schema::Node>| {
                     o.get_ref().name.as_ref().is_some_and(|n| *n.get_ref() == name)
@@ -94,7 +94,7 @@ impl Lower {
                      and then the port",
                     "`replicaof` 中应写 IP 地址、节点名或 `hosts` 中的主机名，再写端口"
                 );
-                self.wrong(
+                self.report(
                     place,
                     tr!(
                         "{name} is a replica of `{}`, but there is no such host",

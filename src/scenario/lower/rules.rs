@@ -27,7 +27,7 @@ impl Lower {
         }
         for (key, value) in own {
             if let Err(why) = rules.set(key.get_ref(), &value.get_ref().0) {
-                self.wrong(key.span(), why, "");
+                self.report(key.span(), why, "");
             }
         }
         Arc::new(rules)

@@ -28,13 +28,13 @@ impl Lower {
         formation: Formation,
     ) -> Formation {
         let settings = table.get_ref();
-        let first = if self.standalone { self.nodes.first() } else { None };
+        let first = if self.is_standalone { self.nodes.first() } else { None };
         let Some(master) = first.map(NodeSpec::addr) else {
             let help = tr!(
                 "sentinels monitor a master with replicas: use [replication] instead of [cluster]",
                 "哨兵监控的是主从复制，请使用 [replication]，而不是 [cluster]"
             );
-            self.wrong(
+            self.report(
                 table.span(),
                 tr!(
                     "[sentinel] needs a [replication] table",
@@ -62,11 +62,11 @@ impl Lower {
             if files.is_some()
                 && let Some(place) = place
             {
-                self.conflict(place, key, "conf-files");
+                self.report_conflict(place, key, "conf-files");
             }
         }
         let ips = self.ips(settings.ips.as_ref(), count);
-        let watched = self.watched(settings, master, count);
+        let watched = self.sentinel_conf(settings, master, count);
         let base = self
             .number(&settings.base_port, 1..=65_000, "base-port")
             .unwrap_or(SENTINEL_PORT.into()) as u16;
@@ -105,8 +105,8 @@ impl Lower {
                 ..NodeSpec::new(format!("s{}", i + 1), conf)
             });
         }
-        self.single_sentinels(overrides);
-        self.check_watched(table);
+        self.apply_sentinel_overrides(overrides);
+        self.check_sentinels(table);
         match (formation, settings.form) {
             (Formation::Replicas, None | Some(schema::Watch::Sentinels)) => Formation::Sentinel,
             (formation, _) => formation,
@@ -114,18 +114,18 @@ impl Lower {
     }
 
     /// Applies the `[[node]]` tables of individual sentinels.
-    fn single_sentinels(&mut self, overrides: &[Spanned<schema::Node>]) {
+    fn apply_sentinel_overrides(&mut self, overrides: &[Spanned<schema::Node>]) {
         let mut seen = Vec::new();
         for table in overrides {
             let node = table.get_ref();
             let Some(name) = &node.name else { continue };
-            self.describes(name, &mut seen);
+            self.check_unique_table(name, &mut seen);
             let Some(index) = self.nodes.iter().position(|n| n.name == *name.get_ref()) else {
                 self.node(name);
                 continue;
             };
             if node.extra {
-                self.wrong(
+                self.report(
                     table.span(),
                     tr!("a sentinel cannot be an extra node", "哨兵不能是额外的节点"),
                     tr!("remove `extra`", "请删除 `extra`"),
@@ -136,7 +136,7 @@ impl Lower {
     }
 
     /// Applies one of a node's `conf-lines`.
-    pub(super) fn sentinel_line(&mut self, index: usize, line: &Spanned<String>) {
+    pub(super) fn apply_sentinel_line(&mut self, index: usize, line: &Spanned<String>) {
         let words = split_args(line.get_ref()).unwrap_or_default();
         let words: Vec<String> = words.iter().map(|w| String::from_utf8_lossy(w).into()).collect();
         let is_for_sentinel = words.first().is_some_and(|w| w.eq_ignore_ascii_case("sentinel"));
@@ -144,10 +144,10 @@ impl Lower {
             Some(conf) if is_for_sentinel => match Arc::make_mut(conf).amend(&words[1..]) {
                 Ok(()) => self.ignored.extend(ignored_sentinel_option(&words[1])),
                 Err((why, help)) => {
-                    self.wrong(line.span(), reported_by("Redis", why), help.unwrap_or_default());
+                    self.report(line.span(), reported_by("Redis", why), help.unwrap_or_default());
                 }
             },
-            _ => self.wrong(
+            _ => self.report(
                 line.span(),
                 tr!(
                     "`conf-lines` takes only the `sentinel` lines of a sentinel",
@@ -163,7 +163,7 @@ impl Lower {
 
     /// Builds a sentinel configuration that monitors a single master, using the keys in the
     /// `[sentinel]` table.
-    fn watched(
+    fn sentinel_conf(
         &mut self,
         settings: &schema::Sentinel,
         master: crate::redis::Addr,
@@ -202,15 +202,15 @@ impl Lower {
     }
 
     /// Checks that sentinels have unique addresses and that their masters exist.
-    fn check_watched(&mut self, table: &Spanned<schema::Sentinel>) {
+    fn check_sentinels(&mut self, table: &Spanned<schema::Sentinel>) {
         let mut wrong = Vec::new();
-        if self.unread.is_empty() {
+        if self.unreadable_nodes.is_empty() {
             self.leave_out_masters();
         }
         for i in 0..self.nodes.len() {
             let node = &self.nodes[i];
             let Some(conf) = node.sentinel.clone() else { continue };
-            let known = self.nodes[..i].iter().filter(|o| self.is_read(o));
+            let known = self.nodes[..i].iter().filter(|o| self.has_valid_conf(o));
             if let Some(other) = known.into_iter().find(|o| o.addr() == node.addr()) {
                 let message = tr!(
                     "{} and {} have the same address, {}",
@@ -226,7 +226,9 @@ impl Lower {
                 wrong.push(with_help(message, help));
             }
             for monitor in &conf.masters {
-                if self.unread.is_empty() && self.server_at(&monitor.host, monitor.port).is_none() {
+                if self.unreadable_nodes.is_empty()
+                    && self.guess_server_index(&monitor.host, monitor.port).is_none()
+                {
                     let name = &self.nodes[i].name;
                     let message = tr!(
                         "{name} monitors {}:{}, but the scenario has no server there",
@@ -255,11 +257,11 @@ impl Lower {
                 "{s} 监控的 {watched} 是 {of} 的从节点。哨兵应监控主节点 {of}（{at}）"
             ));
         }
-        if wrong.is_empty() && self.unread.is_empty() {
+        if wrong.is_empty() && self.unreadable_nodes.is_empty() {
             self.note_leftovers();
         }
         if let Some(first) = wrong.first() {
-            self.wrong(table.span(), first, "");
+            self.report(table.span(), first, "");
         }
     }
 }

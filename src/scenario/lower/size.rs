@@ -30,14 +30,14 @@ impl Lower {
             bytes = bytes.saturating_add(populated_bytes(&step.action).unwrap_or(0));
         }
         if self.clients.len() > MAX_CLIENTS && self.problems.is_empty() {
-            self.wrong(place.clone(), too_many(CLIENTS, MAX_CLIENTS), "");
+            self.report(place.clone(), too_many(CLIENTS, MAX_CLIENTS), "");
         }
         if workers > MAX_WORKERS {
             let message = tr!(
                 "the clients have {workers} workers, more than {MAX_WORKERS}",
                 "客户端共有 {workers} 个 worker，超过了上限 {MAX_WORKERS}"
             );
-            self.wrong(
+            self.report(
                 place.clone(),
                 message,
                 tr!("lower `workers` or `count`", "请调低 `workers` 或 `count`"),
@@ -53,7 +53,7 @@ impl Lower {
                 "lower `keys`, `value-size` or `count`, or the numbers of DEBUG POPULATE",
                 "请调低 `keys`、`value-size`、`count` 或 DEBUG POPULATE 的参数"
             );
-            self.wrong(place, message, help);
+            self.report(place, message, help);
         }
     }
 }

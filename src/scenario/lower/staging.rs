@@ -25,8 +25,8 @@ impl Lower {
             let clients: Vec<&str> = self.clients.iter().map(|c| c.name.as_str()).collect();
             match Pointer::parse(text.get_ref(), &nodes, &clients) {
                 Ok(pointer) => pointers.push(pointer),
-                Err(_) if self.names_unsure => {}
-                Err(why) => self.wrong(text.span(), why, ""),
+                Err(_) if self.may_lack_names => {}
+                Err(why) => self.report(text.span(), why, ""),
             }
         }
         pointers
@@ -34,14 +34,14 @@ impl Lower {
 
     pub(super) fn keys(&mut self, spanned: &Spanned<schema::Keys>) -> Keys {
         let table = spanned.get_ref();
-        if self.standalone {
-            self.wrong(
+        if self.is_standalone {
+            self.report(
                 spanned.span(),
                 tr!("keys have slots only in a cluster", "只有在集群中，键才有槽"),
                 tr!("remove [lesson.keys]", "请删除 [lesson.keys]"),
             );
         }
-        let first = self.need(&table.first, spanned.span(), "first = \"user:1001\"");
+        let first = self.require(&table.first, spanned.span(), "first = \"user:1001\"");
         Keys {
             at: table.at.map(|at| at.0),
             text: self.text(table.text.as_ref(), &spanned.span(), "text"),
@@ -58,26 +58,27 @@ impl Lower {
         let readings = table.measure.iter().filter_map(|m| self.reading(m)).collect();
         self.check_count(place.clone(), "measure", table.measure.len(), 1..=MAX_READINGS);
         self.check_count(place.clone(), "values", table.values.len(), 2..=MAX_NOTCHES);
-        let key = self.need(&table.setting, place.clone(), "setting = \"cluster-node-timeout\"")?;
+        let key =
+            self.require(&table.setting, place.clone(), "setting = \"cluster-node-timeout\"")?;
         self.setting_key(key.get_ref(), key.span());
         let also: Vec<Setting> = table.also.iter().filter_map(|text| self.setting(text)).collect();
         let mut notches = Vec::new();
         let mut values = Vec::new();
         for notch in &table.values {
             let n = &notch.get_ref().0;
-            let value = &self.need(&n.value, notch.span(), "value = 5000")?.0;
+            let value = &self.require(&n.value, notch.span(), "value = 5000")?.0;
             let mut settings = also.clone();
             settings.push(Setting { key: key.get_ref().clone(), value: value.clone() });
             notches.push(Notch { label: self.label(&n.label, value), settings });
             values.push(value.as_str());
         }
-        let start = self.need(&table.start, place, "start = 5000")?;
+        let start = self.require(&table.start, place, "start = 5000")?;
         let start = Spanned::new(start.span(), start.get_ref().0.clone());
         Some(Dial {
             text,
             label: self.label(&table.label, key.get_ref()),
             notches,
-            start: self.pick(&start, localized("value", "取值"), values.into_iter().zip(0..))?,
+            start: self.look_up(&start, localized("value", "取值"), values.into_iter().zip(0..))?,
             at,
             until: table.until.map_or(at, |until| until.0),
             pointers,
@@ -109,8 +110,8 @@ impl Lower {
 
     fn setting_key(&mut self, key: &str, place: Range<usize>) {
         let has_sentinels = self.nodes.iter().any(|node| node.sentinel.is_some());
-        if let Err(why) = check_key(key, self.standalone, has_sentinels) {
-            self.wrong(place, why, "");
+        if let Err(why) = check_key(key, self.is_standalone, has_sentinels) {
+            self.report(place, why, "");
         }
     }
 
@@ -119,14 +120,14 @@ impl Lower {
         let label = self.text(table.label.as_ref(), &spanned.span(), "label");
         let none = self.optional_text(&table.none, "none");
         let number =
-            self.need(&table.number, spanned.span(), "number.writes = { count = \"lost\" }")?;
+            self.require(&table.number, spanned.span(), "number.writes = { count = \"lost\" }")?;
         Some(Reading { label, measure: self.measure(number)?, none })
     }
 
     pub(super) fn task(&mut self, exercise: &schema::Exercise, end: Dur) -> Task {
         let pause = exercise.pause.as_ref().map_or(Dur::ZERO, |pause| pause.get_ref().0);
         if let Some(pause) = exercise.pause.as_ref().filter(|pause| pause.get_ref().0 > end) {
-            self.wrong(
+            self.report(
                 pause.span(),
                 tr!("the exercise ends before it pauses", "练习在暂停之前就结束了"),
                 "",
@@ -136,7 +137,7 @@ impl Lower {
         {
             let help =
                 tr!("use `sent`, `reply` or `redis-cli`", "请改用 `sent`、`reply` 或 `redis-cli`");
-            self.wrong(
+            self.report(
                 prints.span(),
                 tr!(
                     "`prints` checks a script, and an exercise has none",
@@ -152,7 +153,7 @@ impl Lower {
             if at.get_ref().0 < pause {
                 let help =
                     tr!("the learner takes over at {pause}", "学习者从 {pause} 起才开始操作");
-                self.wrong(
+                self.report(
                     at.span(),
                     tr!("this step is earlier than the pause", "这个步骤早于暂停的时间"),
                     help,
@@ -171,20 +172,20 @@ impl Lower {
 
     fn mistake(&mut self, spanned: &Spanned<schema::Mistake>, end: Dur) -> Mistake {
         let table = spanned.get_ref();
-        let (steps, _) = self.apart(|l| l.steps(&table.step, true));
+        let (steps, _) = self.capture_steps(|l| l.steps(&table.step, true));
         if table.step.is_empty() {
             let help = tr!(
                 "add [[lesson.exercise.mistake.step]]",
                 "请添加 [[lesson.exercise.mistake.step]]"
             );
-            self.missing(
+            self.report_missing(
                 spanned.span(),
                 tr!("the mistake has no steps", "这个错误做法没有步骤"),
                 help,
             );
         }
         if steps.iter().any(|step| step.at > end) {
-            self.wrong(
+            self.report(
                 spanned.span(),
                 tr!(
                     "the exercise ends before the last step of this mistake",
@@ -213,7 +214,7 @@ impl Lower {
                 prints: own.prints.as_ref().map(|prints| prints.get_ref().clone()),
             };
             if own.is.is_some() && own.number.is_none() {
-                self.missing_key(check.span(), "number.slots = \"n1\"");
+                self.report_missing_key(check.span(), "number.slots = \"n1\"");
             }
             let has_condition = own.is.is_some() || own.sent.is_some() || own.prints.is_some();
             if has_condition && own.goal.is_none() {
@@ -221,7 +222,7 @@ impl Lower {
             }
             if expect.is_some() || !has_condition {
                 let expect = expect.clone().unwrap_or_default();
-                let (_, found) = self.apart(|l| l.expect(&expect, check.span(), at, 0));
+                let (_, found) = self.capture_steps(|l| l.expect(&expect, check.span(), at, 0));
                 goal.expect = found.into_iter().map(|e| e.expect).collect();
             }
             if goal.text.is_some() {
@@ -235,7 +236,7 @@ impl Lower {
 
     fn sent(&mut self, spanned: &Spanned<schema::Sent>) -> Option<Sent> {
         let table = spanned.get_ref();
-        let command = self.need(&table.command, spanned.span(), "command = \"MSET\"")?.clone();
+        let command = self.require(&table.command, spanned.span(), "command = \"MSET\"")?.clone();
         Some(Sent { command, keys: table.keys.map(|keys| keys.0), reply: table.reply.clone() })
     }
 }

@@ -19,7 +19,7 @@ use crate::world::{DUMP, NODES_CONF, files::AOF_DIR, trigger::Trigger};
 impl Lower {
     pub(super) fn steps(&mut self, list: &[Spanned<schema::Step>], is_lesson: bool) {
         if let Some(first) = list.get(MAX_STEPS) {
-            self.wrong(first.span(), too_many(localized("steps", "步骤"), MAX_STEPS), "");
+            self.report(first.span(), too_many(localized("steps", "步骤"), MAX_STEPS), "");
         }
         self.note_moves(list);
         let mut last = Dur::ZERO;
@@ -29,7 +29,7 @@ impl Lower {
         for step in list.iter().take(MAX_STEPS) {
             let table = step.get_ref();
             if table.at.is_none() && table.after.is_none() {
-                self.missing_key(step.span(), "at = \"10s\"");
+                self.report_missing_key(step.span(), "at = \"10s\"");
             }
             let time = table.at.as_ref().map_or(last, |at| at.get_ref().0);
             if let Some(at) = &table.at
@@ -39,7 +39,7 @@ impl Lower {
                     "list the steps in order of time; the previous one is at {last}",
                     "请按时间顺序排列步骤；上一个步骤在 {last}"
                 );
-                self.wrong(
+                self.report(
                     at.span(),
                     tr!("this step is earlier than the one before it", "这个步骤比上一个步骤还早"),
                     help,
@@ -72,8 +72,8 @@ impl Lower {
             if let Some(Do::Restart(restart)) = step.get_ref().r#do.as_ref().map(Spanned::get_ref)
                 && let (Some(nodes), Some(_)) = (&restart.node, &restart.ip)
             {
-                let nodes = self.group(nodes, false);
-                self.moving.extend(nodes);
+                let nodes = self.expand_group(nodes, false);
+                self.moving_nodes.extend(nodes);
             }
         }
         self.problems.truncate(problems);
@@ -87,7 +87,7 @@ impl Lower {
                 "a lesson's texts and pictures have fixed times, so use `at` alone",
                 "课程的文字和插图都有固定的时间，请只用 `at`"
             );
-            self.wrong(
+            self.report(
                 place.clone(),
                 tr!("a step of a lesson cannot wait for an event", "课程中的步骤不能等待事件"),
                 help,
@@ -100,7 +100,7 @@ impl Lower {
                 "move it to a step without `after`; expect.order checks the order of events",
                 "请把它移到没有 `after` 的步骤中；事件的先后顺序可以用 `expect.order` 检查"
             );
-            self.wrong(
+            self.report(
                 fixed,
                 tr!("only `say` and `do` can wait for an event", "只有 `say` 和 `do` 可以等待事件"),
                 help,
@@ -112,7 +112,7 @@ impl Lower {
         {
             let help =
                 tr!("write `on = \"{}\"` instead", "请改写成 `on = \"{}\"`", about.get_ref());
-            self.wrong(
+            self.report(
                 about.span(),
                 tr!("the event `{}` takes no `about`", "事件 `{}` 不能带 `about`", event.name()),
                 help,
@@ -122,7 +122,7 @@ impl Lower {
             && after.delay.is_some()
         {
             let message = tr!("`by` is another name for `delay`", "`by` 是 `delay` 的另一个名字");
-            self.wrong(by.span(), message, tr!("remove `by`", "请删除 `by`"));
+            self.report(by.span(), message, tr!("remove `by`", "请删除 `by`"));
         }
         let delay = after.delay.or(after.by.as_ref().map(|by| *by.get_ref()));
         Some(Trigger { event, by: delay.map_or(Dur::ZERO, |delay| delay.0) })
@@ -134,14 +134,14 @@ impl Lower {
             && table.expect.is_none()
             && table.ask.is_none()
         {
-            self.missing(
+            self.report_missing(
                 place.clone(),
                 tr!("the step does nothing", "这个步骤没有任何内容"),
                 tr!("add `do`, `expect`, `say` or `ask`", "请加上 `do`、`expect`、`say` 或 `ask`"),
             );
         }
         if let Some(text) = &table.say {
-            let text = self.told(text, "say");
+            let text = self.translatable(text, "say");
             self.steps.push(Step { at, action: Action::Say { text } });
         }
         if let Some(action) = &table.r#do {
@@ -159,8 +159,8 @@ impl Lower {
 
     fn ask(&mut self, ask: &Spanned<schema::Ask>, at: Dur) {
         let table = ask.get_ref();
-        let question = self.need(&table.question, ask.span(), "question = \"...\"").cloned();
-        let answer = self.need(&table.answer, ask.span(), "answer = \"...\"").cloned();
+        let question = self.require(&table.question, ask.span(), "question = \"...\"").cloned();
+        let answer = self.require(&table.answer, ask.span(), "answer = \"...\"").cloned();
         if let (Some(question), Some(answer)) = (question, answer) {
             self.questions.push(Question { at, question, choices: table.choices.clone(), answer });
         }
@@ -170,7 +170,7 @@ impl Lower {
     /// `None` if a required key is missing or invalid.
     pub(super) fn action(&mut self, action: &Do, place: Range<usize>) -> Option<Vec<Action>> {
         let each = |l: &mut Lower, words: &Words, make: fn(String) -> Action| -> Vec<Action> {
-            l.group(words, false).into_iter().map(make).collect()
+            l.expand_group(words, false).into_iter().map(make).collect()
         };
         Some(match action {
             Do::Kill(targets) => each(self, targets, |node| Action::Kill { node }),
@@ -189,15 +189,15 @@ impl Lower {
                 each(self, targets, |node| Action::DiskFull { node, full: false })
             }
             Do::Restart(restart) => {
-                let node = self.need(&restart.node, place, NODE_EXAMPLE)?;
+                let node = self.require(&restart.node, place, NODE_EXAMPLE)?;
                 let wipe = restart.disk == Some(schema::DiskWord::Empty);
                 let ip = restart.ip.as_ref().and_then(|ip| self.ip(ip));
-                let nodes = self.group(node, false);
+                let nodes = self.expand_group(node, false);
                 if let Some(ip) = &restart.ip
                     && nodes.len() > 1
                 {
                     let help = tr!("use one step per node", "请为每个节点单独写一个步骤");
-                    self.wrong(
+                    self.report(
                         ip.span(),
                         tr!(
                             "{} nodes cannot restart with the same `ip`",
@@ -211,7 +211,7 @@ impl Lower {
                 if let Some(version) = &restart.version
                     && restart.ip.is_some()
                 {
-                    self.conflict(version.span(), "version", "ip");
+                    self.report_conflict(version.span(), "version", "ip");
                 }
                 let action = |node| match (ip, version) {
                     (Some(ip), _) => Action::Move { node, ip: ip.into(), wipe },
@@ -221,16 +221,16 @@ impl Lower {
                 nodes.into_iter().map(action).collect()
             }
             Do::SlowDisk(slow) => {
-                let node = self.need(&slow.node, place.clone(), NODE_EXAMPLE)?;
-                let extra = self.need(&slow.extra, place, "extra = \"3s\"")?;
+                let node = self.require(&slow.node, place.clone(), NODE_EXAMPLE)?;
+                let extra = self.require(&slow.extra, place, "extra = \"3s\"")?;
                 let slow = |node| Action::SlowDisk { node, extra: extra.0 };
-                self.group(node, false).into_iter().map(slow).collect()
+                self.expand_group(node, false).into_iter().map(slow).collect()
             }
             Do::Error(e) => {
-                let node = self.need(&e.node, place.clone(), NODE_EXAMPLE)?;
-                let command = self.need(&e.command, place, "command = \"GET\"")?;
+                let node = self.require(&e.node, place.clone(), NODE_EXAMPLE)?;
+                let command = self.require(&e.command, place, "command = \"GET\"")?;
                 if command::lookup(command.get_ref().as_bytes()).is_none() {
-                    self.wrong(
+                    self.report(
                         command.span(),
                         tr!("Redis has no command `{}`", "Redis 没有 `{}` 命令", command.get_ref()),
                         "",
@@ -240,7 +240,7 @@ impl Lower {
                 let error = e.with.clone();
                 let one =
                     |node| Action::Error { node, command: command.clone(), error: error.clone() };
-                self.group(node, false).into_iter().map(one).collect()
+                self.expand_group(node, false).into_iter().map(one).collect()
             }
             Do::Pause(targets) => each(self, targets, |node| Action::Pause { node }),
             Do::Resume(targets) => each(self, targets, |node| Action::Resume { node }),
@@ -249,12 +249,12 @@ impl Lower {
             Do::Slow(slow) => vec![self.slow(slow, place)?],
             Do::ClockJump(jump) => {
                 let node = self.one_node(jump.node.as_ref(), &place, "clock-jump");
-                let by = self.need(&jump.by, place, "by = \"-5s\"")?;
+                let by = self.require(&jump.by, place, "by = \"-5s\"")?;
                 vec![Action::ClockJump { node: node?, by_us: by.0 }]
             }
             Do::Busy(busy) => {
                 let node = self.one_node(busy.node.as_ref(), &place, "busy");
-                let time = self.need(&busy.time, place, "time = \"3s\"")?;
+                let time = self.require(&busy.time, place, "time = \"3s\"")?;
                 vec![Action::Busy { node: node?, time: time.0 }]
             }
             Do::Command(c) => vec![self.command(c, place)?],
@@ -275,10 +275,10 @@ impl Lower {
         to: &Option<Words>,
         place: Range<usize>,
     ) -> Option<(Vec<String>, Vec<String>)> {
-        let from = self.need(from, place, "from = [\"n1\"]")?;
-        let from = self.group(from, true);
+        let from = self.require(from, place, "from = [\"n1\"]")?;
+        let from = self.expand_group(from, true);
         let to = match to {
-            Some(to) => self.group(to, true),
+            Some(to) => self.expand_group(to, true),
             None => self.names().into_iter().filter(|name| !from.contains(name)).collect(),
         };
         Some((from, to))
@@ -295,17 +295,17 @@ impl Lower {
         if names.0.iter().any(|word| word.get_ref() == "all") {
             return vec![Action::Heal { from: Vec::new(), to: Vec::new() }];
         }
-        vec![Action::Heal { from: self.group(names, true), to: self.names() }]
+        vec![Action::Heal { from: self.expand_group(names, true), to: self.names() }]
     }
 
     pub(super) fn slow(&mut self, table: &schema::Slow, place: Range<usize>) -> Option<Action> {
         let (from, to) = self.two_groups(&table.from, &table.to, place.clone())?;
-        let extra = self.need(&table.extra, place, "extra = \"50ms\"")?;
+        let extra = self.require(&table.extra, place, "extra = \"50ms\"")?;
         Some(Action::Slow { from, to, extra: extra.0 })
     }
 
     fn redis_cli(&mut self, table: &schema::RedisCli, place: Range<usize>) -> Option<Action> {
-        let run = self.need(&table.run, place, "run = \"--cluster check {n1}\"")?;
+        let run = self.require(&table.run, place, "run = \"--cluster check {n1}\"")?;
         let line = typed::without_comment(run.get_ref()).to_string();
         let mut words = self.split(&Spanned::new(run.span(), line.clone()))?;
         // In a Redis command, braces may be a key's hash tag.
@@ -313,7 +313,7 @@ impl Lower {
         if !has_subcommand(&words) {
             options = typed::count_options(&words);
             if let Some(pipe) = typed::pipe(&line) {
-                self.wrong(
+                self.report(
                     run.span(),
                     tr!(
                         "a step has no shell, so it cannot use a pipe",
@@ -325,8 +325,11 @@ impl Lower {
         }
         for (i, word) in words.iter_mut().enumerate() {
             let text = std::mem::take(word);
-            *word =
-                if i < options { self.addresses(text, run) } else { self.placeholder(text, run) };
+            *word = if i < options {
+                self.expand_addresses(text, run)
+            } else {
+                self.expand_placeholder(text, run)
+            };
         }
         let mut words = typed::redis_cli_with_nodes(&words, &self.nodes);
         if table.atomic && !words.iter().any(|w| w == ATOMIC) {
@@ -334,29 +337,29 @@ impl Lower {
         }
         // Any address will do to check the syntax.
         let mut checked = words.clone();
-        for name in &self.moving {
+        for name in &self.moving_nodes {
             for word in &mut checked {
                 *word = word.replace(&format!("{{{name}.ip}}"), "127.0.0.1");
             }
         }
         if let Err(why) = CommandLine::parse(&checked) {
-            self.wrong(run.span(), why, "");
+            self.report(run.span(), why, "");
         }
         Some(Action::RedisCli { words, answers: table.answers.clone() })
     }
 
     fn copy(&mut self, table: &schema::CopyFile, place: Range<usize>) -> Option<Action> {
-        let from = self.need(&table.from, place.clone(), "from = \"n1:dump.rdb\"")?;
-        let to = self.need(&table.to, place, "to = \"/backup/n1.rdb\"")?;
+        let from = self.require(&table.from, place.clone(), "from = \"n1:dump.rdb\"")?;
+        let to = self.require(&table.to, place, "to = \"/backup/n1.rdb\"")?;
         let a = self.file_name(from, false);
         let b = self.file_name(to, false);
         if b.is_empty() {
-            self.wrong(to.span(), tr!("`to` is empty", "`to` 是空的"), "");
+            self.report(to.span(), tr!("`to` is empty", "`to` 是空的"), "");
         }
         if let (Some((_, a)), Some((_, b))) = (a.split_once(':'), b.split_once(':'))
             && a != b
         {
-            self.wrong(
+            self.report(
                 to.span(),
                 tr!(
                     "cannot copy {a} to {b}, which is another kind of file",
@@ -371,7 +374,7 @@ impl Lower {
     /// Expands the placeholders in the name of a file. Reports an error for a `NODE:FILE` that
     /// does not exist.
     fn file_name(&mut self, name: &Spanned<String>, is_removed: bool) -> String {
-        let text = self.addresses(name.get_ref().clone(), name);
+        let text = self.expand_addresses(name.get_ref().clone(), name);
         if let Some((node, file)) = text.split_once(':') {
             let known = self.node_index(&Spanned::new(name.span(), node.to_string())).is_some();
             if !known || file == DUMP || file == NODES_CONF {
@@ -379,14 +382,14 @@ impl Lower {
             }
             if is_removed && file != AOF_DIR {
                 let help = choices(&[DUMP, NODES_CONF, AOF_DIR]);
-                self.wrong(
+                self.report(
                     name.span(),
                     tr!("a node has no file `{file}` to remove", "节点上没有可删除的文件 `{file}`"),
                     help,
                 );
             } else if !is_removed {
                 let help = choices(&[DUMP, NODES_CONF]);
-                self.wrong(
+                self.report(
                     name.span(),
                     tr!("a node has no file `{file}` to copy", "节点上没有可复制的文件 `{file}`"),
                     help,
@@ -414,7 +417,7 @@ impl Lower {
 
     /// Expands each `{n3}` to the address of n3. Dotted forms such as `{n3.port}` are delegated to
     /// `placeholder`.
-    fn addresses(&mut self, word: String, run: &Spanned<String>) -> String {
+    fn expand_addresses(&mut self, word: String, run: &Spanned<String>) -> String {
         let mut out = String::new();
         for part in word.split_inclusive('}') {
             let at = match part.find('{') {
@@ -428,11 +431,11 @@ impl Lower {
             out += before;
             let inner = &name[1..name.len() - 1];
             if inner.contains('.') {
-                out += &self.placeholder(name.to_string(), run);
+                out += &self.expand_placeholder(name.to_string(), run);
             } else if let Some(node) = self.node_index(&Spanned::new(run.span(), inner.to_string()))
             {
                 let node = &self.nodes[node];
-                if self.moving.contains(&node.name) {
+                if self.moving_nodes.contains(&node.name) {
                     out += &format!("{{{}.ip}}:{}", node.name, node.conf.port);
                 } else {
                     out += &node.addr().to_string();
@@ -444,22 +447,22 @@ impl Lower {
 
     fn command(&mut self, table: &schema::Command, place: Range<usize>) -> Option<Action> {
         let node = self.one_node(table.node.as_ref(), &place, "command");
-        let run = self.need(&table.run, place, "run = \"CLUSTER INFO\"")?;
+        let run = self.require(&table.run, place, "run = \"CLUSTER INFO\"")?;
         let words = self.split(run)?;
-        let words = words.into_iter().map(|w| self.placeholder(w, run)).collect();
+        let words = words.into_iter().map(|w| self.expand_placeholder(w, run)).collect();
         Some(Action::Command { node: node?, words })
     }
 
     /// Expands `{n3.ip}`, `{n3.port}` and `{n3.bus-port}`. `{n3.id}` is left until the command is
     /// sent, and so is the address of a node that moves.
-    fn placeholder(&mut self, word: String, run: &Spanned<String>) -> String {
+    fn expand_placeholder(&mut self, word: String, run: &Spanned<String>) -> String {
         let inner = word.strip_prefix('{').and_then(|w| w.strip_suffix('}'));
         let Some((name, what)) = inner.and_then(|w| w.split_once('.')) else { return word };
         let node = self.node_index(&Spanned::new(run.span(), name.to_string()));
         let Some(node) = node.map(|i| &self.nodes[i]) else { return word };
         match what {
             "id" => word,
-            "ip" if self.moving.contains(&node.name) => word,
+            "ip" if self.moving_nodes.contains(&node.name) => word,
             "ip" => node.address().to_string(),
             "port" => node.conf.port.to_string(),
             "bus-port" => node.cport().to_string(),
@@ -469,7 +472,7 @@ impl Lower {
                      {{{name}.bus-port}}",
                     "可选的有 {{{name}.id}}、{{{name}.ip}}、{{{name}.port}}、{{{name}.bus-port}}"
                 );
-                self.wrong(
+                self.report(
                     run.span(),
                     tr!("unknown placeholder `{word}`", "未知的占位符 `{word}`"),
                     help,

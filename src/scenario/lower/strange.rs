@@ -22,11 +22,15 @@ pub(super) struct VersionedDirective {
 
 impl Lower {
     /// Records version-specific directives that the scenario sets, for one node or for all.
-    pub(super) fn asks(&mut self, settings: &Named<Setting>, node: Option<&str>) {
+    pub(super) fn record_versioned_directives(
+        &mut self,
+        settings: &Named<Setting>,
+        node: Option<&str>,
+    ) {
         for (name, _) in settings.iter().filter(|(name, _)| is_of_versions(name.get_ref())) {
             let at = format!("{}:{}", self.sources[0].0, line_of(&self.text, name.span().start));
             let nodes = node.map(str::to_string).into_iter().collect();
-            self.asked.push(VersionedDirective {
+            self.versioned_directives.push(VersionedDirective {
                 name: name.get_ref().to_ascii_lowercase(),
                 at,
                 nodes,
@@ -36,17 +40,22 @@ impl Lower {
 
     /// Records version-specific directives from a node's configuration file. Each is reported once,
     /// even if several files set it.
-    pub(super) fn file_asks(&mut self, file: &str, read: &ConfFile, node: &str) {
+    pub(super) fn record_versioned_directives_of_file(
+        &mut self,
+        file: &str,
+        read: &ConfFile,
+        node: &str,
+    ) {
         // If the file includes others, line numbers refer to the combined text and would be
         // misleading.
         let is_whole = read.settings.iter().all(|s| s.name != "include");
         for s in read.settings.iter().filter(|s| is_of_versions(&s.name)) {
-            if let Some(known) = self.asked.iter_mut().find(|a| a.name == s.name) {
+            if let Some(known) = self.versioned_directives.iter_mut().find(|a| a.name == s.name) {
                 known.nodes.push(node.to_string());
                 continue;
             }
             let at = if is_whole { format!("{file}:{}", s.place.line) } else { file.to_string() };
-            self.asked.push(VersionedDirective {
+            self.versioned_directives.push(VersionedDirective {
                 name: s.name.clone(),
                 at,
                 nodes: vec![node.to_string()],
@@ -54,13 +63,13 @@ impl Lower {
         }
     }
 
-    pub(super) fn note_strange_directives(&mut self) {
+    pub(super) fn note_unsupported_directives(&mut self) {
         let servers = || self.nodes.iter().filter(|n| n.sentinel.is_none());
         let versions =
             Version::ALL.into_iter().filter(|v| servers().any(|n| n.rules.version == *v));
         let versions: Vec<Version> = versions.collect();
         let mut notes = Vec::new();
-        for VersionedDirective { name, at, nodes } in &self.asked {
+        for VersionedDirective { name, at, nodes } in &self.versioned_directives {
             for &version in &versions {
                 let Some(why) = strange_to(version.release(), name) else { continue };
                 let asked = |node: &str| nodes.is_empty() || nodes.iter().any(|n| n == node);

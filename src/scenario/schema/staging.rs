@@ -123,7 +123,9 @@ impl FromValue for Check {
     const SHAPE: Shape = Shape::Joined(&[Goal::TABLE.name, Expect::TABLE.name]);
 
     fn from_value(value: &Value<'_>, reader: &mut Reader) -> Option<Self> {
-        let Some(table) = value.get_ref().as_table() else { return reader.unwanted(value, TABLE) };
+        let Some(table) = value.get_ref().as_table() else {
+            return reader.report_wrong_type(value, TABLE);
+        };
         let mut own = DeTable::new();
         let mut expect = DeTable::new();
         let keys = Goal::TABLE.keys.iter().chain(Expect::TABLE.keys);
@@ -136,7 +138,7 @@ impl FromValue for Check {
                 Some(_) => {
                     expect.insert(key.clone(), entry.clone());
                 }
-                None => reader.unknown_key(key, &known),
+                None => reader.report_unknown_key(key, &known),
             }
         }
         let part = |table| Spanned::new(value.span(), DeValue::Table(table));

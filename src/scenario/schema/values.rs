@@ -63,11 +63,11 @@ pub enum Latency {
 impl Reader {
     /// Unwraps the result of a conversion. On failure, reports the error at the value's position
     /// and returns `None`.
-    fn made<T>(&mut self, value: &Value<'_>, made: Result<T, String>) -> Option<T> {
+    fn ok_or_report<T>(&mut self, value: &Value<'_>, made: Result<T, String>) -> Option<T> {
         match made {
             Ok(made) => Some(made),
             Err(why) => {
-                self.wrong(value.span(), why, None);
+                self.report(value.span(), why, None);
                 None
             }
         }
@@ -82,10 +82,10 @@ fn time<'a>(value: &'a Value<'_>, reader: &mut Reader, example: &str) -> Option<
         DeValue::Integer(n) => {
             let message = tr!("`{n}` has no unit", "`{n}` 缺少单位");
             let help = tr!("write `\"{n}ms\"` or `\"{n}s\"`", "请写成 `\"{n}ms\"` 或 `\"{n}s\"`");
-            reader.wrong(value.span(), message, Some(help));
+            reader.report(value.span(), message, Some(help));
             None
         }
-        _ => reader.unwanted(value, wanted),
+        _ => reader.report_wrong_type(value, wanted),
     }
 }
 
@@ -101,7 +101,7 @@ impl FromValue for Time {
             )),
             found => Ok(Time(found)),
         });
-        reader.made(value, found)
+        reader.ok_or_report(value, found)
     }
 }
 
@@ -111,10 +111,12 @@ impl FromValue for SignedTime {
     fn from_value(value: &Value<'_>, reader: &mut Reader) -> Option<Self> {
         let text = time(value, reader, "\"-250ms\"")?;
         let negative = text.trim().strip_prefix('-');
-        let time = reader
-            .made(value, Dur::parse(negative.unwrap_or(text.trim().trim_start_matches('+'))))?;
+        let time = reader.ok_or_report(
+            value,
+            Dur::parse(negative.unwrap_or(text.trim().trim_start_matches('+'))),
+        )?;
         if time > Dur::secs(100 * 366 * 86_400) {
-            return reader.made(
+            return reader.ok_or_report(
                 value,
                 Err(tr!(
                     "`{text}` is too long: the maximum is 100 years",
@@ -134,7 +136,7 @@ impl FromValue for Milliseconds {
             return i64::from_value(value, reader).map(Milliseconds);
         }
         let Time(time) = Time::from_value(value, reader)?;
-        reader.made(value, time.whole_ms()).map(|ms| Milliseconds(ms as i64))
+        reader.ok_or_report(value, time.whole_ms()).map(|ms| Milliseconds(ms as i64))
     }
 }
 
@@ -149,9 +151,11 @@ impl FromValue for Number {
 
     fn from_value(value: &Value<'_>, reader: &mut Reader) -> Option<Self> {
         match (value.get_ref(), count(value)) {
-            (DeValue::String(text), _) => reader.made(value, Count::parse(text).map(Number)),
+            (DeValue::String(text), _) => {
+                reader.ok_or_report(value, Count::parse(text).map(Number))
+            }
             (_, Some(n)) => Some(Number(n)),
-            _ => reader.unwanted(
+            _ => reader.report_wrong_type(
                 value,
                 tr!(
                     "a non-negative number, or a condition such as \">= 5\"",
@@ -168,11 +172,11 @@ impl FromValue for SlotsWord {
     fn from_value(value: &Value<'_>, reader: &mut Reader) -> Option<Self> {
         match (value.get_ref(), count(value)) {
             (DeValue::String(text), _) if text.trim_start().starts_with(['<', '>', '=']) => {
-                reader.made(value, Count::parse(text).map(SlotsWord::Number))
+                reader.ok_or_report(value, Count::parse(text).map(SlotsWord::Number))
             }
             (DeValue::String(text), _) => Some(SlotsWord::Text(text.to_string())),
             (_, Some(n)) => Some(SlotsWord::Number(n)),
-            _ => reader.unwanted(
+            _ => reader.report_wrong_type(
                 value,
                 tr!(
                     "a number of slots, or slots such as \"0-5460\"",
@@ -203,7 +207,7 @@ impl FromValue for Setting {
             DeValue::Boolean(yes) => if *yes { "yes" } else { "no" }.to_string(),
             DeValue::String(text) => text.to_string(),
             _ => {
-                return reader.unwanted(
+                return reader.report_wrong_type(
                     value,
                     tr!("a string, a whole number or a boolean", "字符串、整数或布尔值"),
                 );
@@ -219,7 +223,8 @@ impl FromValue for Words {
         match value.get_ref() {
             DeValue::String(one) => Some(Words(vec![Spanned::new(value.span(), one.to_string())])),
             DeValue::Array(_) => FromValue::from_value(value, reader).map(Words),
-            _ => reader.unwanted(value, tr!("a name or a list of names", "一个名字或名字的列表")),
+            _ => reader
+                .report_wrong_type(value, tr!("a name or a list of names", "一个名字或名字的列表")),
         }
     }
 }
@@ -241,9 +246,11 @@ impl FromValue for Latency {
 
     fn from_value(value: &Value<'_>, reader: &mut Reader) -> Option<Self> {
         match value.get_ref() {
-            DeValue::String(text) => reader.made(value, Dur::parse(text).map(Latency::Constant)),
+            DeValue::String(text) => {
+                reader.ok_or_report(value, Dur::parse(text).map(Latency::Constant))
+            }
             DeValue::Table(_) => FromValue::from_value(value, reader).map(Latency::Quantiles),
-            _ => reader.unwanted(
+            _ => reader.report_wrong_type(
                 value,
                 tr!(
                     "a duration, or a table with min, p50, p90, p99 and max",

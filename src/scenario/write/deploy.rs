@@ -38,7 +38,7 @@ pub(super) fn write(out: &mut String, plan: &Plan) -> Result<(), String> {
         ));
     };
     let standalone = !first.conf.cluster_enabled;
-    let common = common(&deployed);
+    let common = common_directives(&deployed);
     let head = DeploymentTable { plan, deployed: &deployed, common: &common };
     if standalone {
         head.replication(out)
@@ -49,10 +49,10 @@ pub(super) fn write(out: &mut String, plan: &Plan) -> Result<(), String> {
     network(out, &plan.network);
     for (i, n) in deployed.iter().enumerate() {
         let base = Inherited {
-            conf: head.given(i),
+            conf: head.inherited_config(i),
             rules: first.rules.clone(),
             ip: n.address(),
-            place: given_place(&deployed, n),
+            place: inherited_place(&deployed, n),
             access_lines: 0,
         };
         let role = match &plan.formation {
@@ -83,7 +83,7 @@ pub(super) fn write(out: &mut String, plan: &Plan) -> Result<(), String> {
             conf,
             rules: sentinels[0].rules.clone(),
             ip: n.address(),
-            place: given_place(&sentinels, n),
+            place: inherited_place(&sentinels, n),
             access_lines: 0,
         };
         let lines = n.sentinel.as_ref().map_or(Vec::new(), |own| own.amendments(&watched));
@@ -194,16 +194,16 @@ impl DeploymentTable<'_> {
     fn replication(&self, out: &mut String) {
         out.push_str("\n[replication]\n");
         put(out, "replicas", self.deployed.len() - 1);
-        put_if(out, self.chain(), "chain", true);
+        put_if(out, self.is_chain(), "chain", true);
         put_if(out, self.plan.formation == Formation::None, "form", quoted("none"));
         self.nodes(out);
     }
 
     /// Returns whether the nodes form a replication chain: two or more replicas, each replicating
     /// the node before it.
-    fn chain(&self) -> bool {
+    fn is_chain(&self) -> bool {
         let mut pairs = self.deployed.windows(2);
-        self.deployed.len() > 2 && pairs.all(|pair| follows(pair[1]) == Some(pair[0].addr()))
+        self.deployed.len() > 2 && pairs.all(|pair| master_address(pair[1]) == Some(pair[0].addr()))
     }
 
     /// Writes the keys that `[cluster]` and `[replication]` share.
@@ -217,7 +217,7 @@ impl DeploymentTable<'_> {
     }
 
     /// Returns the settings that the node with index `i` inherits from the deployment's table.
-    fn given(&self, i: usize) -> Config {
+    fn inherited_config(&self, i: usize) -> Config {
         let mut conf = Config::default();
         conf.port = self.deployed[0].conf.port.saturating_add(i as u16);
         conf.cluster_enabled = self.deployed[0].conf.cluster_enabled;
@@ -225,7 +225,7 @@ impl DeploymentTable<'_> {
             let _ = conf.set(name, &[value], crate::params::Source::File);
         }
         if !conf.cluster_enabled && i > 0 && self.plan.formation != Formation::None {
-            let master = if self.chain() { i - 1 } else { 0 };
+            let master = if self.is_chain() { i - 1 } else { 0 };
             let host = self.deployed[master].address().to_string();
             let port = self.deployed[0].conf.port.saturating_add(master as u16);
             conf.replicaof = Some(ReplicaOf { host, port });
@@ -234,14 +234,14 @@ impl DeploymentTable<'_> {
     }
 }
 
-fn follows(node: &NodeSpec) -> Option<Addr> {
+fn master_address(node: &NodeSpec) -> Option<Addr> {
     let of = node.conf.replicaof.as_ref()?;
     Some(Addr { ip: Address::parse_ip(&of.host)?, port: of.port })
 }
 
 /// Returns the directives that all nodes set to the same value, except `port`, `cluster-enabled`
 /// and `replicaof`.
-fn common(nodes: &[&NodeSpec]) -> Vec<(&'static str, String)> {
+fn common_directives(nodes: &[&NodeSpec]) -> Vec<(&'static str, String)> {
     let own = ["port", "cluster-enabled", "replicaof"];
     let mut all = nodes.first().map_or_else(Vec::new, |n| n.conf.changed());
     all.retain(|(name, value)| {
@@ -290,14 +290,14 @@ fn addresses(nodes: &[&NodeSpec]) -> String {
 }
 
 /// Returns the host, rack or zone of every node, or `None` if any node lacks one.
-fn all_have(nodes: &[&NodeSpec], part: fn(&Place) -> &Option<String>) -> Option<Vec<String>> {
+fn place_of_each(nodes: &[&NodeSpec], part: fn(&Place) -> &Option<String>) -> Option<Vec<String>> {
     nodes.iter().map(|n| part(&n.place).clone()).collect()
 }
 
 /// Returns the parts of a node's location that it inherits from the deployment's table.
-fn given_place(nodes: &[&NodeSpec], node: &NodeSpec) -> Place {
+fn inherited_place(nodes: &[&NodeSpec], node: &NodeSpec) -> Place {
     let given = |part: fn(&Place) -> &Option<String>| {
-        all_have(nodes, part).and_then(|_| part(&node.place).clone())
+        place_of_each(nodes, part).and_then(|_| part(&node.place).clone())
     };
     Place { host: given(|p| &p.host), rack: given(|p| &p.rack), zone: given(|p| &p.zone) }
 }
@@ -309,7 +309,7 @@ fn places(out: &mut String, nodes: &[&NodeSpec]) {
     let of: [(&str, Part); 3] =
         [("hosts", |p| &p.host), ("racks", |p| &p.rack), ("zones", |p| &p.zone)];
     for (key, part) in of {
-        if let Some(mut all) = all_have(nodes, part) {
+        if let Some(mut all) = place_of_each(nodes, part) {
             // If the list repeats a pattern, write the pattern only once.
             let period = (1..all.len()).find(|&k| (0..all.len()).all(|i| all[i] == all[i % k]));
             all.truncate(period.unwrap_or(all.len()));

@@ -26,7 +26,7 @@ use crate::world::plan::{NodeSpec, Plan};
 /// recorded session.
 pub fn write(scenario: &Scenario) -> Result<String, String> {
     let mut out = String::new();
-    put(&mut out, "title", told(&scenario.plan, &scenario.title));
+    put(&mut out, "title", translatable(&scenario.plan, &scenario.title));
     put_if(&mut out, !scenario.teaches.is_empty(), "teaches", list(&scenario.teaches));
     put(&mut out, "seed", scenario.seed);
     put_some(&mut out, "model", scenario.model);
@@ -49,7 +49,7 @@ pub fn write(scenario: &Scenario) -> Result<String, String> {
     steps::write(&mut out, scenario)?;
     let again = parse(&scenario.name, &out, Path::new(""))
         .map_err(|e| tr!("cannot be written: {e}", "无法写成场景文件：{e}"))?;
-    match differs(scenario, &again) {
+    match first_difference(scenario, &again) {
         None => Ok(out),
         Some(what) => Err(tr!(
             "cannot be written: a scenario file cannot express {what}",
@@ -60,7 +60,7 @@ pub fn write(scenario: &Scenario) -> Result<String, String> {
 
 /// Describes the first difference between two scenarios. The patterns are exhaustive, so a new
 /// field causes a compile error until it is compared here.
-fn differs(a: &Scenario, b: &Scenario) -> Option<String> {
+fn first_difference(a: &Scenario, b: &Scenario) -> Option<String> {
     let Scenario {
         name: _,
         title,
@@ -87,7 +87,7 @@ fn differs(a: &Scenario, b: &Scenario) -> Option<String> {
         epoch_us,
     } = &**plan;
     let other = &b.plan;
-    let differing = nodes.iter().zip(&other.nodes).find_map(|(x, y)| node_differs(x, y));
+    let differing = nodes.iter().zip(&other.nodes).find_map(|(x, y)| first_node_difference(x, y));
     let shown = |x: &dyn std::fmt::Debug| format!("{x:?}");
     let steps = |p: &Plan| {
         p.scheduled().map(|(_, step, trigger)| shown(&(step, trigger))).collect::<Vec<_>>()
@@ -114,7 +114,7 @@ fn differs(a: &Scenario, b: &Scenario) -> Option<String> {
 }
 
 /// Describes the first difference between two nodes, such as `the address of n1`.
-fn node_differs(a: &NodeSpec, b: &NodeSpec) -> Option<String> {
+fn first_node_difference(a: &NodeSpec, b: &NodeSpec) -> Option<String> {
     let NodeSpec {
         name,
         ip,
@@ -178,7 +178,7 @@ pub(super) fn quoted(text: &str) -> String {
 }
 
 /// Formats one of the plan's strings, with its translation if there is one.
-fn told(plan: &Plan, text: &str) -> String {
+fn translatable(plan: &Plan, text: &str) -> String {
     match plan.text_in(text, Lang::Zh) {
         zh if zh == text => quoted(text),
         zh => table(&[("en", Some(quoted(text))), ("zh", Some(quoted(zh)))]),

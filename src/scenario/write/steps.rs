@@ -1,7 +1,7 @@
 //! Writes the steps in chronological order: actions, captions, questions and expectations.
 
 use super::super::Scenario;
-use super::{list, put, put_if, put_some, quoted, signed, table, time, told, words};
+use super::{list, put, put_if, put_some, quoted, signed, table, time, translatable, words};
 use crate::base::{Address, Dur};
 use crate::check::expect::{REFUSALS, ReplyWanted, SlotsWanted};
 use crate::check::{Count, Expect, Pattern, Role};
@@ -54,7 +54,7 @@ pub(super) fn write(out: &mut String, scenario: &Scenario) -> Result<(), String>
 pub fn action_text(plan: &Plan, action: &Action) -> String {
     match Trigger::of(action) {
         Some(trigger) => format!("after = {}", after(&trigger)),
-        None => format!("{} = {}", word(action), value(plan, action)),
+        None => format!("{} = {}", action_key(action), action_value(plan, action)),
     }
 }
 
@@ -75,7 +75,7 @@ pub(super) fn expectations(scenario: &Scenario) -> String {
 }
 
 /// Returns the TOML key for an action.
-fn word(action: &Action) -> &'static str {
+fn action_key(action: &Action) -> &'static str {
     match action {
         Action::Kill { .. } => "kill",
         Action::Start { wipe: false, .. } => "start",
@@ -103,11 +103,11 @@ fn word(action: &Action) -> &'static str {
 }
 
 /// Formats an inline table whose first key is `node`.
-fn of_node(node: &str, rest: &[(&str, Option<String>)]) -> String {
+fn node_table(node: &str, rest: &[(&str, Option<String>)]) -> String {
     table(&[&[("node", Some(quoted(node)))], rest].concat())
 }
 
-fn value(plan: &Plan, action: &Action) -> String {
+fn action_value(plan: &Plan, action: &Action) -> String {
     let disk = |wipe: bool| ("disk", wipe.then(|| quoted("empty")));
     let between = |from: &[String], to: &[String], last| {
         table(&[("from", Some(words(from))), ("to", other_group(plan, from, to)), last])
@@ -127,33 +127,33 @@ fn value(plan: &Plan, action: &Action) -> String {
         Action::Heal { from, .. } => words(from),
         Action::Slow { from, to, extra } => between(from, to, ("extra", Some(time(*extra)))),
         Action::ClockJump { node, by_us } => {
-            of_node(node, &[("by", Some(quoted(&signed(*by_us))))])
+            node_table(node, &[("by", Some(quoted(&signed(*by_us))))])
         }
         Action::Command { node, words } => {
-            of_node(node, &[("run", Some(quoted(&command_line(words))))])
+            node_table(node, &[("run", Some(quoted(&command_line(words))))])
         }
         Action::RedisCli { words, answers } => table(&[
             ("run", Some(quoted(&command_line(words)))),
             ("answers", (!answers.is_empty()).then(|| list(answers))),
         ]),
-        Action::Busy { node, time: t } => of_node(node, &[("time", Some(time(*t)))]),
-        Action::SlowDisk { node, extra } => of_node(node, &[("extra", Some(time(*extra)))]),
-        Action::Error { node, command, error } => of_node(
+        Action::Busy { node, time: t } => node_table(node, &[("time", Some(time(*t)))]),
+        Action::SlowDisk { node, extra } => node_table(node, &[("extra", Some(time(*extra)))]),
+        Action::Error { node, command, error } => node_table(
             node,
             &[("command", Some(quoted(command))), ("with", error.as_deref().map(quoted))],
         ),
-        Action::Restart { node, wipe } => of_node(node, &[disk(*wipe)]),
+        Action::Restart { node, wipe } => node_table(node, &[disk(*wipe)]),
         Action::Move { node, ip, wipe } => {
-            of_node(node, &[("ip", Some(quoted(&Address::from(*ip).to_string()))), disk(*wipe)])
+            node_table(node, &[("ip", Some(quoted(&Address::from(*ip).to_string()))), disk(*wipe)])
         }
         Action::Upgrade { node, version, wipe } => {
-            of_node(node, &[("version", Some(quoted(&version.name()))), disk(*wipe)])
+            node_table(node, &[("version", Some(quoted(&version.name()))), disk(*wipe)])
         }
         Action::Copy { from, to } if to.is_empty() => quoted(from),
         Action::Copy { from, to } => {
             table(&[("from", Some(quoted(from))), ("to", Some(quoted(to)))])
         }
-        Action::Say { text } => told(plan, text),
+        Action::Say { text } => translatable(plan, text),
     }
 }
 
@@ -228,9 +228,9 @@ pub(in crate::scenario) fn expectation(e: &Expect) -> (&'static str, String) {
         Expect::NoFailover { of } => ("no-failover", quoted(of.as_deref().unwrap_or("any"))),
         Expect::Refused { node, why } => {
             let why = REFUSALS.iter().find(|(_, w)| w == why).map_or("", |(name, _)| name);
-            ("refused", of_node(node, &[("why", Some(quoted(why)))]))
+            ("refused", node_table(node, &[("why", Some(quoted(why)))]))
         }
-        Expect::Migrated { node, to } => ("migrated", of_node(node, &[("to", text(to))])),
+        Expect::Migrated { node, to } => ("migrated", node_table(node, &[("to", text(to))])),
         Expect::Knows { who, node, knows } => {
             (if *knows { "known" } else { "forgotten" }, one(who, quoted(node)))
         }
@@ -252,7 +252,7 @@ pub(in crate::scenario) fn expectation(e: &Expect) -> (&'static str, String) {
             ("link", format!("{{ {node} = {} }}", quoted(if *up { "up" } else { "down" })))
         }
         Expect::Key { node, key, value } => {
-            ("key", of_node(node, &[("name", Some(quoted(key))), ("value", text(value))]))
+            ("key", node_table(node, &[("name", Some(quoted(key))), ("value", text(value))]))
         }
         Expect::Health { node, overall } => ("health", one(node, quoted(overall.name()))),
         Expect::RedisCli { exit, prints } => {
@@ -264,7 +264,7 @@ pub(in crate::scenario) fn expectation(e: &Expect) -> (&'static str, String) {
                 ReplyWanted::StartsWith(t) => ("starts", Some(quoted(t))),
                 ReplyWanted::Contains(t) => ("contains", Some(quoted(t))),
             };
-            ("reply", of_node(node, &[want]))
+            ("reply", node_table(node, &[want]))
         }
         Expect::Happened { what, times, since } => {
             let mut pairs = pattern(what).to_vec();

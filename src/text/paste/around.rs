@@ -19,16 +19,16 @@ const TOOL_MESSAGES: [&str; 7] = [
 ];
 
 /// Removes all lines that do not belong to a reply.
-pub(super) fn leave_out(lines: &mut [Line<'_>]) {
+pub(super) fn leave_out_shell_noise(lines: &mut [Line<'_>]) {
     let mut goes_on = false;
     let mut asked = false;
-    for line in lines.iter_mut().filter(|l| !l.out) {
+    for line in lines.iter_mut().filter(|l| !l.is_removed) {
         let text = line.text.trim();
         // If the newline after a command was lost, the first row of the reply is on the same line.
         // Keep such lines.
         let out = goes_on || (asked && text == "OK") || is_around(text) && find_row(text).is_none();
         goes_on = out && text.ends_with('\\');
-        asked = out && prompt(text).is_some();
+        asked = out && strip_prompt(text).is_some();
         if out {
             line.leave_out();
         }
@@ -44,7 +44,7 @@ pub fn is_around(line: &str) -> bool {
     TOOL_MESSAGES.iter().any(|said| line.starts_with(said))
         || is_duration(line)
         || runs_cli(line)
-        || prompt(line).is_some()
+        || strip_prompt(line).is_some()
 }
 
 /// Returns whether the line is a duration such as `(1.53s)`, which redis-cli prints after a slow
@@ -55,14 +55,14 @@ fn is_duration(line: &str) -> bool {
 }
 
 /// If the line starts with a prompt, returns the (possibly empty) command after it.
-pub(super) fn prompt(line: &str) -> Option<&str> {
-    prompt_of_cli(line).map(|(_, command)| command).or_else(|| prompt_of_shell(line))
+pub(super) fn strip_prompt(line: &str) -> Option<&str> {
+    split_cli_prompt(line).map(|(_, command)| command).or_else(|| strip_shell_prompt(line))
 }
 
 /// Returns the place in a redis-cli prompt, and the command after it. Such prompts are
 /// `127.0.0.1:7000> `, `[::1]:7000[2]> `, `10.0.0.1:7000(TX)> `,
 /// `not connected> `, `redis /run/redis.sock> `. redis: redis-cli.c cliRefreshPrompt @7.0.15
-pub(super) fn prompt_of_cli(line: &str) -> Option<(&str, &str)> {
+pub(super) fn split_cli_prompt(line: &str) -> Option<(&str, &str)> {
     let (head, command) = line.split_once('>')?;
     if !command.is_empty() && !command.starts_with(' ') {
         return None;
@@ -83,7 +83,7 @@ pub(super) fn prompt_of_cli(line: &str) -> Option<(&str, &str)> {
 /// Strips a shell prompt: `$ `, `root@host:/data# `, `[ops@db1 ~]$ `, `bash-5.1$ `, `/data # `,
 /// `PS C:\> `, `C:\redis>`. A bare `#` or `%` is a prompt only if redis-cli follows, because
 /// comments and INFO section titles also start with `#`.
-pub(super) fn prompt_of_shell(line: &str) -> Option<&str> {
+pub(super) fn strip_shell_prompt(line: &str) -> Option<&str> {
     if line.starts_with("PS ") || line.as_bytes().get(1..3) == Some(b":\\") {
         return line.split_once('>').map(|(_, command)| command.trim_start());
     }

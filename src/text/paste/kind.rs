@@ -168,13 +168,13 @@ pub(crate) fn kind_of_line(line: &str) -> Option<Kind> {
         _ if second.starts_with('(') && line.contains(" keys | ") && line.contains(" slots | ") => {
             Kind::ClusterTotals
         }
-        _ if is_logged(line) => Kind::Log,
-        _ if is_monitored(first, second) => Kind::Monitor,
+        _ if is_log_line(line) => Kind::Log,
+        _ if is_monitor_line(first, second) => Kind::Monitor,
         _ if is_field(first, CLUSTER_FIELDS) => Kind::ClusterInfo,
         "#" if is_in(INFO_SECTIONS, second) && words.next().is_none() => Kind::Info,
         _ if is_field(first, INFO_FIELDS) => Kind::Info,
-        _ if first.starts_with('[') && is_table(line) => Kind::Scenario,
-        _ if second == "=" && is_bare(first) => Kind::Scenario,
+        _ if first.starts_with('[') && is_table_header(line) => Kind::Scenario,
+        _ if second == "=" && is_bare_key(first) => Kind::Scenario,
         "sentinel" | "SENTINEL" if !second.is_empty() => Kind::SentinelConf,
         _ if !second.is_empty() && !second.starts_with("=>") && directive(first).is_some() => {
             Kind::RedisConf
@@ -242,7 +242,7 @@ pub(super) fn is_id(word: &str) -> bool {
 
 /// Detects log lines: `12:M 20 Dec 2026 10:00:00.000 * ...` with any prefix,
 /// `[12] 20 Dec 10:00:00.000 * ...`, or `pid=12 role=primary ...`.
-fn is_logged(line: &str) -> bool {
+fn is_log_line(line: &str) -> bool {
     let is_role = |at: usize| {
         let before = &line.as_bytes()[..at];
         let after = &line.as_bytes()[at + 1..];
@@ -258,7 +258,7 @@ fn is_logged(line: &str) -> bool {
 }
 
 /// Detects the output of MONITOR: `1797871864.123456 [0 10.0.0.1:50412] "get" "user:1"`.
-fn is_monitored(first: &str, second: &str) -> bool {
+fn is_monitor_line(first: &str, second: &str) -> bool {
     let is_time =
         first.split_once('.').is_some_and(|(s, us)| is_number(s) && us.len() == 6 && is_number(us));
     is_time && second.strip_prefix('[').is_some_and(is_number)
@@ -273,7 +273,7 @@ fn is_field(word: &str, names: &str) -> bool {
 
 /// Returns whether the line is a TOML table header such as `[cluster]` or `[[step]]`, with an
 /// optional comment.
-fn is_table(line: &str) -> bool {
+fn is_table_header(line: &str) -> bool {
     let name = line
         .split('#')
         .next()
@@ -283,12 +283,12 @@ fn is_table(line: &str) -> bool {
         .trim_end_matches(']');
     line.contains(']')
         && !name.is_empty()
-        && name.split('.').all(is_bare)
+        && name.split('.').all(is_bare_key)
         && name.parse::<u64>().is_err()
 }
 
 /// Returns whether the word is a bare TOML key.
-fn is_bare(word: &str) -> bool {
+fn is_bare_key(word: &str) -> bool {
     !word.is_empty()
         && word.bytes().all(|b| b.is_ascii_alphanumeric() || matches!(b, b'_' | b'-' | b'.'))
 }

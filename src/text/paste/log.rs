@@ -41,11 +41,11 @@ pub struct Unwrapper {
     line: String,
     from: String,
     /// The file named by the last `==> FILE <==`.
-    section: Option<String>,
+    tail_file: Option<String>,
     /// Whether a line has been seen with both a syslog header and the server's own header. If so,
     /// the server is not logging to syslog directly, so lines with only a syslog header are not
     /// server log lines.
-    headed: bool,
+    has_seen_both_headers: bool,
 }
 
 /// Maximum number of wrappers to remove from a log line, such as JSON and syslog headers.
@@ -70,31 +70,31 @@ impl Unwrapper {
     /// include the line terminator.
     pub fn line<'a>(&'a mut self, line: &'a str) -> Unwrapped<'a> {
         let has_colours = memchr(0x1b, line.as_bytes()).is_some();
-        let is_plain = own(line.as_bytes()) && line.is_ascii() && !has_colours;
+        let is_plain = is_server_line(line.as_bytes()) && line.is_ascii() && !has_colours;
         if is_plain {
-            return Unwrapped { from: self.section.as_deref(), text: line };
+            return Unwrapped { from: self.tail_file.as_deref(), text: line };
         }
         let mut text = std::mem::take(&mut self.line);
         text.clear();
         text.push_str(&plain_sentences(&without_colours(line)));
         self.from.clear();
-        let start = self.unwrap(&mut text);
+        let start = self.strip_wrappers(&mut text);
         self.line = text;
         if !self.from.is_ascii() || self.from.trim().len() < self.from.len() {
             self.from = plain_sentences(&self.from).trim().into();
         }
         let from =
-            if self.from.is_empty() { self.section.as_deref() } else { Some(self.from.as_str()) };
+            if self.from.is_empty() { self.tail_file.as_deref() } else { Some(self.from.as_str()) };
         Unwrapped { from, text: &self.line[start..] }
     }
 
     /// Returns the offset at which the server's own log line starts. If the line is in another
     /// format, such as JSON, `text` is first converted to the standard Redis log format.
-    fn unwrap(&mut self, text: &mut String) -> usize {
+    fn strip_wrappers(&mut self, text: &mut String) -> usize {
         if let Some(file) =
             text.strip_prefix("==> ").and_then(|t| t.trim_end().strip_suffix(" <=="))
         {
-            self.section = Some(file_name(file).trim().into());
+            self.tail_file = Some(file_name(file).trim().into());
             text.clear();
             return 0;
         }
@@ -104,19 +104,19 @@ impl Unwrapper {
         let mut noted: Option<(Range<usize>, String)> = None;
         for _ in 0..MAX_WRAPPERS {
             let rest = &text[start..];
-            if own(rest.as_bytes()) {
-                self.headed |= noted.is_some();
+            if is_server_line(rest.as_bytes()) {
+                self.has_seen_both_headers |= noted.is_some();
                 return start;
             }
             if rest.starts_with('{') {
-                let Some(inner) = self.json(rest) else { break };
+                let Some(inner) = self.unwrap_json(rest) else { break };
                 *text = plain_sentences(&inner).into_owned();
                 start = 0;
                 noted = None;
-            } else if let Some(line) = logfmt(rest) {
+            } else if let Some(line) = convert_logfmt(rest) {
                 *text = line;
                 return 0;
-            } else if let Some(stamp) = stamp(rest) {
+            } else if let Some(stamp) = timestamp_len(rest) {
                 let from = start;
                 let to = start + stamp;
                 start = to + text[to..].len()
@@ -126,7 +126,7 @@ impl Unwrapper {
                     noted = log.is_server().then(|| (from..to, log.pid.to_string()));
                     start += log.len;
                 }
-            } else if let Some((name, len)) = label(rest) {
+            } else if let Some((name, len)) = parse_label(rest) {
                 if !name.is_empty() {
                     name.clone_into(&mut self.from);
                 }
@@ -136,7 +136,7 @@ impl Unwrapper {
             }
         }
         let rest = &text[start..];
-        let is_text = !rest.is_empty() && !rest.starts_with(' ') && !self.headed;
+        let is_text = !rest.is_empty() && !rest.starts_with(' ') && !self.has_seen_both_headers;
         if is_text && let Some((stamp, pid)) = noted {
             // With `syslog-enabled`, the server logs only the message, without its own header.
             let is_event = rest.starts_with(['+', '-']) || rest.starts_with("Sentinel ");
@@ -144,13 +144,13 @@ impl Unwrapper {
             *text = format!("{pid}:{role} {} * {rest}", &text[stamp]);
             return 0;
         }
-        match inside(text.as_bytes()) {
+        match find_server_line(text.as_bytes()) {
             Some(at) => {
                 if self.from.is_empty() {
-                    self.from = before(&text[..at]);
+                    self.from = name_in_prefix(&text[..at]);
                 }
                 if text[..at].ends_with('"') {
-                    *text = cell(&text[at..]);
+                    *text = unquote_cell(&text[at..]);
                     return 0;
                 }
                 at
@@ -161,18 +161,24 @@ impl Unwrapper {
 
     /// Extracts the log line from a docker, journald or collector JSON object, or converts a line
     /// in Valkey's JSON format.
-    fn json(&mut self, text: &str) -> Option<String> {
+    fn unwrap_json(&mut self, text: &str) -> Option<String> {
         let object: Value = serde_json::from_str(text.trim_end().trim_end_matches(',')).ok()?;
         let word = |key: &str| object.get(key).and_then(Value::as_str);
         if let (Some(pid), Some(role), Some(said)) =
             (object.get("pid"), word("role"), word("message"))
         {
-            return Some(plain(&pid.to_string(), role, word("timestamp")?, word("level")?, said));
+            return Some(standard_line(
+                &pid.to_string(),
+                role,
+                word("timestamp")?,
+                word("level")?,
+                said,
+            ));
         }
         const MESSAGE_FIELDS: [&str; 8] =
             ["log", "MESSAGE", "message", "msg", "line", "textPayload", "@message", "_raw"];
         let said = MESSAGE_FIELDS.iter().find_map(|key| word(key))?.trim_end().to_string();
-        if let Some(name) = NAME_FIELDS.iter().find_map(|key| found(&object, key, 3)) {
+        if let Some(name) = NAME_FIELDS.iter().find_map(|key| find_name(&object, key, 3)) {
             let program = word("SYSLOG_IDENTIFIER").map_or_else(String::new, |p| format!("/{p}"));
             self.from = format!("{}{program}", name.trim_start_matches('/'));
         }
@@ -182,18 +188,18 @@ impl Unwrapper {
 
 /// Searches up to `depth` levels deep for `key`. Returns its string value or, if it is an object,
 /// its `name` field.
-fn found<'a>(value: &'a Value, key: &str, depth: usize) -> Option<&'a str> {
+fn find_name<'a>(value: &'a Value, key: &str, depth: usize) -> Option<&'a str> {
     let object = value.as_object()?;
     let here = object.get(key).and_then(|v| v.as_str().or_else(|| v.get("name")?.as_str()));
     if here.is_some() || depth == 0 {
         return here;
     }
-    object.values().find_map(|inner| found(inner, key, depth - 1))
+    object.values().find_map(|inner| find_name(inner, key, depth - 1))
 }
 
 /// Builds a standard Redis log line from the fields of a line in Valkey's logfmt or JSON format.
 /// valkey: server.c serverLogRaw @9.1
-fn plain(pid: &str, role: &str, time: &str, level: &str, text: &str) -> String {
+fn standard_line(pid: &str, role: &str, time: &str, level: &str, text: &str) -> String {
     let role = match role {
         "sentinel" => 'X',
         "replica" => 'S',
@@ -211,17 +217,17 @@ fn plain(pid: &str, role: &str, time: &str, level: &str, text: &str) -> String {
 
 /// Converts a line in Valkey's logfmt format to the standard Redis log format. The input looks like
 /// `pid=1 role=primary timestamp="..." level=notice message="..."`.
-fn logfmt(text: &str) -> Option<String> {
+fn convert_logfmt(text: &str) -> Option<String> {
     let (pid, rest) = text.strip_prefix("pid=")?.split_once(" role=")?;
     let (role, rest) = rest.split_once(" timestamp=\"")?;
     let (time, rest) = rest.split_once("\" level=")?;
     let (level, rest) = rest.split_once(" message=\"")?;
-    Some(plain(pid, role, time, level, rest.trim_end().strip_suffix('"').unwrap_or(rest)))
+    Some(standard_line(pid, role, time, level, rest.trim_end().strip_suffix('"').unwrap_or(rest)))
 }
 
 /// Returns whether `line` starts like a line in Redis's own log format, such as `12:M 2`, or
 /// `[12] 20 D` up to Redis 2.8.
-fn own(line: &[u8]) -> bool {
+fn is_server_line(line: &[u8]) -> bool {
     let bracket = usize::from(line.first() == Some(&b'['));
     let digits = line[bracket..].iter().take_while(|b| b.is_ascii_digit()).count();
     let rest = &line[bracket + digits..];
@@ -236,7 +242,7 @@ fn own(line: &[u8]) -> bool {
 }
 
 /// Returns the offset at which the server's own log line begins after an unknown prefix.
-fn inside(line: &[u8]) -> Option<usize> {
+fn find_server_line(line: &[u8]) -> Option<usize> {
     const MAX_PREFIX_BYTES: usize = 1000;
     let line = &line[..line.len().min(MAX_PREFIX_BYTES)];
     let colon = memchr_iter(b':', line).find_map(|at| {
@@ -244,13 +250,13 @@ fn inside(line: &[u8]) -> Option<usize> {
         let begins = at - digits;
         let is_word =
             begins > 0 && (line[begins - 1].is_ascii_alphanumeric() || line[begins - 1] == b'.');
-        (!is_word && own(&line[begins..])).then_some(begins)
+        (!is_word && is_server_line(&line[begins..])).then_some(begins)
     });
-    colon.or_else(|| memchr_iter(b'[', line).find(|&at| own(&line[at..])))
+    colon.or_else(|| memchr_iter(b'[', line).find(|&at| is_server_line(&line[at..])))
 }
 
 /// Parses a quoted CSV cell, in which a literal quote is escaped by doubling it.
-fn cell(text: &str) -> String {
+fn unquote_cell(text: &str) -> String {
     let mut out = String::with_capacity(text.len());
     let mut chars = text.chars();
     while let Some(c) = chars.next() {
@@ -263,7 +269,7 @@ fn cell(text: &str) -> String {
 }
 
 /// Returns the process name from labels such as `{container="redis", pod="redis-0"}`.
-fn labelled(text: &str) -> Option<&str> {
+fn name_in_labels(text: &str) -> Option<&str> {
     let (labels, _) = text.split_once('{')?.1.rsplit_once('}')?;
     let pairs = || labels.split(',').filter_map(|pair| pair.split_once('='));
     let of = |key: &&str| {
@@ -274,8 +280,8 @@ fn labelled(text: &str) -> Option<&str> {
 
 /// Extracts the process name from a prefix of unknown format. Tries a label, then a syslog header,
 /// then the first word that looks like a name.
-fn before(text: &str) -> String {
-    if let Some(name) = labelled(text) {
+fn name_in_prefix(text: &str) -> String {
+    if let Some(name) = name_in_labels(text) {
         return name.into();
     }
     let words = || {
@@ -288,7 +294,7 @@ fn before(text: &str) -> String {
     {
         return log.name();
     }
-    let is_name = |w: &&str| w.contains(|c: char| c.is_alphabetic()) && stamp(w).is_none();
+    let is_name = |w: &&str| w.contains(|c: char| c.is_alphabetic()) && timestamp_len(w).is_none();
     let word = words().map(|w| w.trim_end_matches([':', '-', '>'])).find(is_name).unwrap_or("");
     // Strip the line number from grep's `FILE:12:` prefix.
     let numbered =
@@ -304,7 +310,7 @@ fn file_name(path: &str) -> &str {
 
 /// Returns the length of the timestamp at the start of a line: `2026-12-20T10:55:28.421Z`,
 /// `Dec 20 10:55:28`.
-fn stamp(text: &str) -> Option<usize> {
+fn timestamp_len(text: &str) -> Option<usize> {
     let fits = |form: &str| {
         let fits = |(form, b): (u8, u8)| match form {
             b'0' => b.is_ascii_digit(),
@@ -358,7 +364,7 @@ impl<'a> Syslog<'a> {
 
 /// Parses a prefix such as `redis-1 | `, `[pod/redis-0/redis] `, `stdout F ` or `> `. Returns the
 /// process name in it (empty if there is none) and the length of the prefix.
-fn label(text: &str) -> Option<(&str, usize)> {
+fn parse_label(text: &str) -> Option<(&str, usize)> {
     const PREFIXES: [&str; 6] = ["stdout F ", "stderr F ", "stdout P ", "stderr P ", "> ", ">"];
     if let Some(word) = PREFIXES.iter().find(|word| text.starts_with(**word)) {
         return Some(("", word.len()));

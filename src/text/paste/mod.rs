@@ -32,7 +32,7 @@ pub use around::is_around;
 pub(crate) use kind::kind_of_line;
 pub use kind::{Kind, kind, mistaken};
 pub use nodes::nodes;
-pub(crate) use nodes::{Views, has_nodes, joined, not_nodes};
+pub(crate) use nodes::{Views, errors_without_nodes, has_nodes, join_lines};
 pub(crate) use transcript::{Exchange, Question, Transcript, address_in_url, host_and_port};
 
 use crate::base::tr;
@@ -127,12 +127,12 @@ fn plain(line: Cow<'_, str>) -> Cow<'_, str> {
 }
 
 fn without_clutter<'a>(lines: impl Iterator<Item = Cow<'a, str>>) -> Vec<Line<'a>> {
-    let mut lines: Vec<Line<'_>> = lines.map(|text| Line { text, out: false }).collect();
+    let mut lines: Vec<Line<'_>> = lines.map(|text| Line { text, is_removed: false }).collect();
     // Unquote twice, because the `>` prefixes can be outside or inside a code fence.
     unquote(&mut lines);
     unfence(&mut lines);
     unquote(&mut lines);
-    around::leave_out(&mut lines);
+    around::leave_out_shell_noise(&mut lines);
     lines
 }
 
@@ -161,7 +161,7 @@ fn leave_out_line_numbers(lines: &mut [Line<'_>]) {
 
 /// Removes line numbers that each stand above their line, as copied from an HTML table.
 fn leave_out_alternating_numbers(lines: &mut [Line<'_>]) {
-    let is_kept = |line: &&mut Line<'_>| !line.out && !line.text.trim().is_empty();
+    let is_kept = |line: &&mut Line<'_>| !line.is_removed && !line.text.trim().is_empty();
     let numbers: Vec<_> = lines.iter_mut().filter(is_kept).step_by(2).collect();
     let counts_on = numbers.iter().zip(1_usize..).all(|(l, n)| l.text.trim().parse() == Ok(n));
     if counts_on && numbers.len() > 2 {
@@ -186,7 +186,7 @@ pub(crate) fn are_line_numbers<'a>(labels: impl Iterator<Item = &'a str>) -> boo
 /// Puts the cleaned lines of `text` together again.
 fn join<'a>(text: &'a str, lines: &[Line<'_>]) -> Pasted<'a> {
     let numbers: Vec<usize> =
-        (1..).zip(lines).filter(|(_, l)| l.out).map(|(number, _)| number).collect();
+        (1..).zip(lines).filter(|(_, l)| l.is_removed).map(|(number, _)| number).collect();
     let first = numbers.first().map_or("", |n| &lines[n - 1].text).to_string();
     let left_out = (!numbers.is_empty()).then_some(LeftOut { lines: numbers, first });
     let as_it_was = !text.contains('\r')
@@ -196,7 +196,7 @@ fn join<'a>(text: &'a str, lines: &[Line<'_>]) -> Pasted<'a> {
         return Pasted { text: Cow::Borrowed(text), left_out };
     }
     let kept: Vec<&str> =
-        lines.iter().map(|line| if line.out { "" } else { &*line.text }).collect();
+        lines.iter().map(|line| if line.is_removed { "" } else { &*line.text }).collect();
     Pasted { text: Cow::Owned(kept.join("\n")), left_out }
 }
 
@@ -204,16 +204,16 @@ fn join<'a>(text: &'a str, lines: &[Line<'_>]) -> Pasted<'a> {
 struct Line<'a> {
     text: Cow<'a, str>,
     /// Whether the line was removed.
-    out: bool,
+    is_removed: bool,
 }
 
 impl Line<'_> {
     /// Marks the line as removed, unless it is empty.
     fn leave_out(&mut self) {
-        self.out |= !self.text.trim().is_empty();
+        self.is_removed |= !self.text.trim().is_empty();
     }
 
-    fn keep_from(&mut self, from: usize) {
+    fn remove_prefix(&mut self, from: usize) {
         match &mut self.text {
             Cow::Borrowed(text) => *text = &text[from..],
             Cow::Owned(text) => text.replace_range(..from, ""),
@@ -238,7 +238,7 @@ pub(crate) fn without_colours(line: &str) -> Cow<'_, str> {
     while let Some(c) = rest.chars().next() {
         let spelled = || rest.strip_prefix("^[").filter(|r| r.starts_with('['));
         if let Some(after) = rest.strip_prefix('\x1b').or_else(spelled) {
-            rest = &after[command_len(after)..];
+            rest = &after[escape_sequence_len(after)..];
             continue;
         }
         out.push(c);
@@ -249,7 +249,7 @@ pub(crate) fn without_colours(line: &str) -> Cow<'_, str> {
 
 /// Returns the length of a terminal escape sequence, excluding the ESC. Examples: `[1;31m`,
 /// `]0;title BEL`, `(B`, `=`.
-fn command_len(text: &str) -> usize {
+fn escape_sequence_len(text: &str) -> usize {
     let end = |from: usize, is_last: &dyn Fn(char) -> bool| {
         let last = text[from..].char_indices().find(|(_, c)| is_last(*c));
         last.map_or(text.len(), |(at, c)| from + at + c.len_utf8())
@@ -276,14 +276,15 @@ fn unquote(lines: &mut [Line<'_>]) {
     // Lines that start with `>>> ` are redis-cli headings, not quotes.
     let is_quoted = |text: &str| text.starts_with('>') && !text.starts_with(">>> ");
     loop {
-        let mut kept = lines.iter().filter(|l| !l.out && !l.text.trim().is_empty()).peekable();
+        let mut kept =
+            lines.iter().filter(|l| !l.is_removed && !l.text.trim().is_empty()).peekable();
         if kept.peek().is_none() || !kept.all(|l| is_quoted(l.text.trim_start())) {
             return;
         }
-        for line in lines.iter_mut().filter(|l| !l.out) {
+        for line in lines.iter_mut().filter(|l| !l.is_removed) {
             if let Some(mark) = line.text.find('>') {
                 let space = usize::from(line.text[mark + 1..].starts_with(' '));
-                line.keep_from(mark + 1 + space);
+                line.remove_prefix(mark + 1 + space);
             }
         }
     }

@@ -56,12 +56,14 @@ pub(crate) fn has_nodes(lines: &[(usize, &str)]) -> bool {
         let is_listed = line.starts_with("M: ") || line.starts_with("S: ");
         is_listed || is_id(first) && line.contains(':') || find_row(line).is_some()
     };
-    lines.iter().any(|(_, line)| is_node(line) || host(line).is_some_and(|(_, rest)| is_node(rest)))
+    lines.iter().any(|(_, line)| {
+        is_node(line) || split_host_prefix(line).is_some_and(|(_, rest)| is_node(rest))
+    })
 }
 
 /// Returns the errors for a cleaned text in which no table of nodes was found.
-pub(crate) fn not_nodes(name: &str, text: &str) -> Vec<String> {
-    let errors = messages(name, text, &parse_nodes(text).err().unwrap_or_default());
+pub(crate) fn errors_without_nodes(name: &str, text: &str) -> Vec<String> {
+    let errors = error_messages(name, text, &parse_nodes(text).err().unwrap_or_default());
     if errors.is_empty() || text.trim().is_empty() {
         return vec![tr!(
             "{name}: no node; expected the output of CLUSTER NODES, or a nodes.conf",
@@ -93,7 +95,7 @@ fn foreign_format(text: &str) -> Option<&'static str> {
 }
 
 /// Words the errors of a text. If it is not a table of nodes at all, one error says so.
-fn messages(name: &str, text: &str, errors: &[TextError]) -> Vec<String> {
+fn error_messages(name: &str, text: &str, errors: &[TextError]) -> Vec<String> {
     if let Some(format) = foreign_format(text) {
         let command = Kind::ClusterNodes.command().unwrap_or_default();
         let message = tr!(
@@ -144,15 +146,15 @@ pub(crate) struct Views {
     /// Line numbers of the text outside all tables.
     pub left_out: Vec<usize>,
     /// The words that the text has in place of node ids.
-    pub words: IdAliases,
+    pub aliases: IdAliases,
 }
 
 impl Views {
     /// Adds the tables in some numbered lines of the file `name`.
     pub fn add(&mut self, name: &str, lines: &[(usize, &str)]) -> Result<(), Vec<String>> {
-        let mut text = joined(lines);
+        let mut text = join_lines(lines);
         let mut numbered: Vec<(usize, &str)> = Vec::new();
-        if let Some(unquoted) = in_quotes(&text) {
+        if let Some(unquoted) = unquote_reply(&text) {
             text = unquoted;
             numbered.extend((lines.first().map_or(1, |first| first.0)..).zip(text.lines()));
         } else {
@@ -164,8 +166,8 @@ impl Views {
                 numbered.push((number, line));
             }
         }
-        for lines in by_host(&numbered) {
-            self.add_host(&lines).map_err(|errors| messages(name, &text, &errors))?;
+        for lines in group_by_host(&numbered) {
+            self.add_host(&lines).map_err(|errors| error_messages(name, &text, &errors))?;
         }
         Ok(())
     }
@@ -174,18 +176,22 @@ impl Views {
         let numbers = || lines.iter().map(|(number, _)| *number).collect::<Vec<_>>();
         if lines.iter().any(|(_, line)| is_check(line)) {
             let rows: Vec<String> = lines.iter().map(|(_, line)| self.with_long_id(line)).collect();
-            let table = parse_check(rows.join("\n")).map_err(|e| at_lines(e, &numbers()))?;
+            let table =
+                parse_check(rows.join("\n")).map_err(|e| restore_line_numbers(e, &numbers()))?;
             self.all.push(View { table, is_check: true });
             return Ok(());
         }
         let Some(found) = tables(lines) else {
-            let table = parse_nodes(joined(lines)).map_err(|e| at_lines(e, &numbers()))?;
+            let table =
+                parse_nodes(join_lines(lines)).map_err(|e| restore_line_numbers(e, &numbers()))?;
             self.all.push(View { table, is_check: false });
             return Ok(());
         };
         self.left_out.extend(found.left_out);
-        self.words.extend(found.words);
-        let parse = |t: &Table| parse_nodes(t.rows.join("\n")).map_err(|e| at_lines(e, &t.lines));
+        self.aliases.extend(found.aliases);
+        let parse = |t: &Table| {
+            parse_nodes(t.rows.join("\n")).map_err(|e| restore_line_numbers(e, &t.lines))
+        };
         let last = found.tables.len() - 1;
         for (i, table) in found.tables.iter().enumerate() {
             match parse(table) {
@@ -201,10 +207,10 @@ impl Views {
     fn with_long_id(&mut self, line: &str) -> String {
         match line.split_ascii_whitespace().collect::<Vec<_>>()[..] {
             [role @ ("M:" | "S:"), id, address] if !is_id(id) => {
-                format!("{role} {} {address}", long_id(id, &mut self.words))
+                format!("{role} {} {address}", long_id(id, &mut self.aliases))
             }
             ["replicates", id] if !is_id(id) => {
-                format!("   replicates {}", long_id(id, &mut self.words))
+                format!("   replicates {}", long_id(id, &mut self.aliases))
             }
             _ => line.into(),
         }
@@ -229,7 +235,7 @@ impl Views {
                 "有 {count} 张节点表，只采用最后一张"
             ));
         }
-        if !self.words.is_empty() {
+        if !self.aliases.is_empty() {
             notes.push(tr!(
                 "node ids are shortened: complete those that contain `xxx` before you use them",
                 "节点 id 不完整：含有 `xxx` 的 id 要先补全再使用"
@@ -241,13 +247,13 @@ impl Views {
 }
 
 /// Returns the text of numbered lines.
-pub(crate) fn joined(lines: &[(usize, &str)]) -> String {
+pub(crate) fn join_lines(lines: &[(usize, &str)]) -> String {
     lines.iter().map(|(_, line)| *line).collect::<Vec<_>>().join("\n")
 }
 
 /// Maps the errors' line numbers back to the original input. `lines` holds the original number of
 /// each line.
-fn at_lines(mut errors: Vec<TextError>, lines: &[usize]) -> Vec<TextError> {
+fn restore_line_numbers(mut errors: Vec<TextError>, lines: &[usize]) -> Vec<TextError> {
     for error in &mut errors {
         error.line = lines.get(error.line - 1).copied().unwrap_or(error.line);
     }
@@ -256,10 +262,10 @@ fn at_lines(mut errors: Vec<TextError>, lines: &[usize]) -> Vec<TextError> {
 
 /// If a tool such as pdsh prefixed every line with a host name, groups the lines by host and strips
 /// the prefixes.
-fn by_host<'a>(lines: &[(usize, &'a str)]) -> Vec<Vec<(usize, &'a str)>> {
+fn group_by_host<'a>(lines: &[(usize, &'a str)]) -> Vec<Vec<(usize, &'a str)>> {
     let mut labelled = Vec::new();
     for &(number, line) in lines.iter().filter(|(_, line)| !line.trim().is_empty()) {
-        let Some((host, rest)) = host(line) else { return vec![lines.to_vec()] };
+        let Some((host, rest)) = split_host_prefix(line) else { return vec![lines.to_vec()] };
         labelled.push((host, number, rest));
     }
     if are_line_numbers(labelled.iter().map(|(label, ..)| *label)) {
@@ -279,7 +285,7 @@ fn by_host<'a>(lines: &[(usize, &'a str)]) -> Vec<Vec<(usize, &'a str)>> {
 
 /// Splits `db1: text` or `db1 | text` into host and text. `M: ` and `S: ` are excluded, because
 /// they are role prefixes from `redis-cli --cluster check`.
-fn host(line: &str) -> Option<(&str, &str)> {
+fn split_host_prefix(line: &str) -> Option<(&str, &str)> {
     let (host, rest) = line.split_once(' ')?;
     if host.is_empty() || matches!(host, "M:" | "S:") {
         return None;
@@ -293,7 +299,7 @@ fn host(line: &str) -> Option<(&str, &str)> {
 
 /// Unquotes a reply that redis-cli printed as a single quoted string, as it does with `--no-raw` or
 /// `--json`.
-fn in_quotes(text: &str) -> Option<String> {
+fn unquote_reply(text: &str) -> Option<String> {
     let text = text.trim();
     if !text.starts_with('"') {
         return None;

@@ -26,7 +26,7 @@ pub(super) struct Tables {
     /// Line numbers of the text outside all tables.
     pub left_out: Vec<usize>,
     /// The shortened ids and other words that stand for node ids, by their ids in `tables`.
-    pub words: IdAliases,
+    pub aliases: IdAliases,
 }
 
 pub(crate) type IdAliases = BTreeMap<NodeName, String>;
@@ -51,20 +51,21 @@ pub(super) fn tables(lines: &[(usize, &str)]) -> Option<Tables> {
     // Whether the previous line was part of the most recent row.
     let mut open = false;
     for (i, &(number, full)) in lines.iter().enumerate() {
-        let start = if id(full).is_some() { 0 } else { find_row(full).unwrap_or(0) };
+        let start = if leading_id(full).is_some() { 0 } else { find_row(full).unwrap_or(0) };
         let (prefix, line) = full.split_at(start);
-        let whole = id(line).is_some();
+        let whole = leading_id(line).is_some();
         let is_short = !whole && is_row(line);
         let last = if open { rows.last_mut() } else { None };
         let begins = is_short
-            || whole && (line.contains(':') || last.as_ref().is_none_or(|r| is_whole(&r.text)));
+            || whole
+                && (line.contains(':') || last.as_ref().is_none_or(|r| has_all_fields(&r.text)));
         if begins {
             let text = if is_short { with_long_ids(line, &mut words) } else { line.to_string() };
             block += usize::from(!open || prefix != before);
-            rows.push(PastedRow { line: number, id: id(&text), text, block });
+            rows.push(PastedRow { line: number, id: leading_id(&text), text, block });
             open = true;
             before = prefix;
-        } else if let Some(row) = last.filter(|row| goes_on(&row.text, line)) {
+        } else if let Some(row) = last.filter(|row| is_continuation(&row.text, line)) {
             // If the previous line is shorter than the terminal width, its trailing space was
             // trimmed, so restore it.
             let is_full = lines[i - 1].1.chars().count() == width;
@@ -79,14 +80,18 @@ pub(super) fn tables(lines: &[(usize, &str)]) -> Option<Tables> {
             }
         }
     }
-    rows.iter().any(|row| row.id.is_some()).then(|| Tables { tables: split(rows), left_out, words })
+    rows.iter().any(|row| row.id.is_some()).then(|| Tables {
+        tables: split_into_tables(rows),
+        left_out,
+        aliases: words,
+    })
 }
 
 /// Splits rows into tables. If a node reappears in a later block of consecutive rows, that block
 /// starts a new table. If it reappears within the same block, the repeated row starts a new table,
 /// but only if both tables then have a `myself` row. Otherwise, the duplicate stays in the table
 /// and the parser reports an error.
-fn split(rows: Vec<PastedRow>) -> Vec<Table> {
+fn split_into_tables(rows: Vec<PastedRow>) -> Vec<Table> {
     let is_me = |row: &PastedRow| {
         row.text.split_ascii_whitespace().nth(2).is_some_and(|f| f.starts_with("myself"))
     };
@@ -123,7 +128,7 @@ fn split(rows: Vec<PastedRow>) -> Vec<Table> {
 }
 
 /// Returns the node id at the start of a line.
-fn id(line: &str) -> Option<NodeName> {
+fn leading_id(line: &str) -> Option<NodeName> {
     NodeName::new(line.split_ascii_whitespace().next()?)
 }
 
@@ -147,7 +152,8 @@ fn is_row(line: &str) -> bool {
     let (Some(id), Some(addr), Some(flags)) = (words.next(), words.next(), words.next()) else {
         return false;
     };
-    let is_named = || id.len() >= ID_LEN || short(id).is_some() || is_alias(id) && is_whole(line);
+    let is_named =
+        || id.len() >= ID_LEN || as_short_id(id).is_some() || is_alias(id) && has_all_fields(line);
     addr.contains(':') && is_flags(flags) && is_named()
 }
 
@@ -161,7 +167,7 @@ fn is_alias(word: &str) -> bool {
 
 /// If the word is a shortened node id, such as `07c37dfe` or `07c37dfe...`, returns it without the
 /// dots.
-fn short(word: &str) -> Option<&str> {
+fn as_short_id(word: &str) -> Option<&str> {
     let start = word.trim_end_matches(['.', '…']);
     ((4..=MAX_SHORT_ID_LEN).contains(&start.len())
         && start.bytes().all(|b| matches!(b, b'0'..=b'9' | b'a'..=b'f')))
@@ -189,7 +195,7 @@ fn with_long_ids(line: &str, words: &mut IdAliases) -> String {
 /// Returns the id that a word stands for, and records it in `words`. The id is padded with `x`,
 /// which never occurs in a real one.
 pub(super) fn long_id(word: &str, words: &mut IdAliases) -> String {
-    let id = match short(word) {
+    let id = match as_short_id(word) {
         Some(start) => format!("{start:x<ID_LEN$}"),
         None if is_alias(word) => {
             let letters = word.chars().filter(char::is_ascii_alphanumeric).take(MAX_SHORT_ID_LEN);
@@ -205,7 +211,7 @@ pub(super) fn long_id(word: &str, words: &mut IdAliases) -> String {
 }
 
 /// Returns whether a row has all the fields that precede the slots.
-fn is_whole(row: &str) -> bool {
+fn has_all_fields(row: &str) -> bool {
     row.split_ascii_whitespace().nth(7).is_some_and(is_link_state)
 }
 
@@ -214,7 +220,7 @@ fn is_link_state(word: &str) -> bool {
 }
 
 /// Returns whether `line` is a continuation of `row`, wrapped by the terminal.
-fn goes_on(row: &str, line: &str) -> bool {
+fn is_continuation(row: &str, line: &str) -> bool {
     let is_slots = |word: &str| {
         word.bytes().all(|b| b.is_ascii_digit() || b == b'-')
             || word.starts_with('[')
@@ -222,7 +228,7 @@ fn goes_on(row: &str, line: &str) -> bool {
     };
     let is_replica = row.split_ascii_whitespace().nth(3).is_some_and(|master| master != "-");
     let has_slots = !is_replica && line.split_ascii_whitespace().all(is_slots);
-    !line.trim().is_empty() && (!is_whole(row) || has_slots)
+    !line.trim().is_empty() && (!has_all_fields(row) || has_slots)
 }
 
 /// Returns whether a line looks like a node row despite lacking a valid id. Such lines must be
@@ -304,7 +310,7 @@ mod tests {
             nodes().replace(&"a".repeat(40), "aaaaaaaa").replace(&"b".repeat(40), "bbbbbbbb...");
         let found = read(&short);
         assert!(
-            !found.words.is_empty() && found.tables[0].rows[1].contains(" slave aaaaaaaaxxxx"),
+            !found.aliases.is_empty() && found.tables[0].rows[1].contains(" slave aaaaaaaaxxxx"),
             "{short}"
         );
     }

@@ -1,6 +1,6 @@
 //! Splits the text of a terminal into commands and what they printed.
 
-use super::around::{is_cli, prompt_of_cli, prompt_of_shell, runs_cli};
+use super::around::{is_cli, runs_cli, split_cli_prompt, strip_shell_prompt};
 use super::{Line, Pasted, cleaned_lines, join};
 use crate::resp::split_words;
 
@@ -35,7 +35,7 @@ pub(crate) struct Question {
 
 impl Question {
     /// Returns whether the command begins with `words`.
-    pub fn is(&self, words: &str) -> bool {
+    pub fn starts_with(&self, words: &str) -> bool {
         let mut command = self.command.iter();
         words.split(' ').all(|word| command.next().is_some_and(|own| own == word))
     }
@@ -69,7 +69,7 @@ impl<'a> Transcript<'a> {
 
 fn questions(lines: &[Line<'_>]) -> Vec<(usize, Question)> {
     let mut found = Vec::new();
-    let mut removed = (1..).zip(lines).filter(|(_, line)| line.out);
+    let mut removed = (1..).zip(lines).filter(|(_, line)| line.is_removed);
     while let Some((number, line)) = removed.next() {
         let mut text = line.text.trim().to_string();
         while text.ends_with('\\')
@@ -78,14 +78,14 @@ fn questions(lines: &[Line<'_>]) -> Vec<(usize, Question)> {
             text.pop();
             text += next.text.trim().trim_start_matches("> ");
         }
-        found.extend(question(&text).map(|question| (number, question)));
+        found.extend(parse_question(&text).map(|question| (number, question)));
     }
     found
 }
 
 /// Parses a line with a prompt or a call of redis-cli.
-fn question(line: &str) -> Option<Question> {
-    if let Some((place, command)) = prompt_of_cli(line) {
+fn parse_question(line: &str) -> Option<Question> {
+    if let Some((place, command)) = split_cli_prompt(line) {
         return Some(Question {
             address: host_and_port(place),
             route: place.into(),
@@ -96,7 +96,7 @@ fn question(line: &str) -> Option<Question> {
     if runs_cli(line) {
         return Some(shell_question("", line));
     }
-    let command = prompt_of_shell(line)?;
+    let command = strip_shell_prompt(line)?;
     let prompt = &line[..line.len() - command.len()];
     let after_user = prompt.split_once('@').map_or("", |(_, rest)| rest);
     let machine = after_user.split([':', ' ', ']']).next().unwrap_or_default();
@@ -111,7 +111,7 @@ fn shell_question(machine: &str, line: &str) -> Question {
     let mut calls = Vec::new();
     for (at, word) in words.iter().enumerate() {
         if is_cli(word) {
-            calls.push(call(&words[at + 1..]));
+            calls.push(parse_cli_arguments(&words[at + 1..]));
         }
     }
     let Some(mut first) = calls.first().cloned() else { return Question::default() };
@@ -129,7 +129,7 @@ fn shell_question(machine: &str, line: &str) -> Question {
 }
 
 /// Parses the arguments of redis-cli.
-fn call(arguments: &[String]) -> Question {
+fn parse_cli_arguments(arguments: &[String]) -> Question {
     let mut question = Question::default();
     let mut host = String::new();
     let mut port = DEFAULT_PORT.to_string();

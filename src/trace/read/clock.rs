@@ -16,7 +16,7 @@ const NO_YEAR: u64 = 2000;
 /// since the epoch (Valkey), `Sun Mar 1 10:07:00 2026`, and `Mar 1 10:07:00` (syslog). Time zones
 /// are ignored, since logs are only compared with each other.
 pub fn clock(text: &str) -> Option<u64> {
-    if let Some(clock) = usual(text.as_bytes()) {
+    if let Some(clock) = parse_usual_format(text.as_bytes()) {
         return Some(clock);
     }
     let mut words = [""; 6];
@@ -26,30 +26,34 @@ pub fn clock(text: &str) -> Option<u64> {
         count += 1;
     }
     match words[..count] {
-        [ms] if ms.len() >= 12 && ms.bytes().all(|b| b.is_ascii_digit()) => {
-            ms.parse::<u64>().ok()?.checked_mul(1000).filter(|&us| us < days(10_000, 1, 1) * DAY)
-        }
+        [ms] if ms.len() >= 12 && ms.bytes().all(|b| b.is_ascii_digit()) => ms
+            .parse::<u64>()
+            .ok()?
+            .checked_mul(1000)
+            .filter(|&us| us < days_since_epoch(10_000, 1, 1) * DAY),
         [iso] => {
             let (date, time) = iso.split_once('T')?;
             iso_date(date)?.checked_add(time_of_day(time)?)
         }
         [date, time] => iso_date(date)?.checked_add(time_of_day(time)?),
         [day, month, time] if day.starts_with(|c: char| c.is_ascii_digit()) => {
-            date(NO_YEAR, month, day)?.checked_add(time_of_day(time)?)
+            named_month_date(NO_YEAR, month, day)?.checked_add(time_of_day(time)?)
         }
-        [month, day, time] => date(NO_YEAR, month, day)?.checked_add(time_of_day(time)?),
+        [month, day, time] => {
+            named_month_date(NO_YEAR, month, day)?.checked_add(time_of_day(time)?)
+        }
         [day, month, year, time] => {
-            date(year.parse().ok()?, month, day)?.checked_add(time_of_day(time)?)
+            named_month_date(year.parse().ok()?, month, day)?.checked_add(time_of_day(time)?)
         }
         [_, month, day, time, year] => {
-            date(year.parse().ok()?, month, day)?.checked_add(time_of_day(time)?)
+            named_month_date(year.parse().ok()?, month, day)?.checked_add(time_of_day(time)?)
         }
         _ => None,
     }
 }
 
 /// Parses `23 Nov 2026 09:48:33.119`, by far the most common format.
-fn usual(text: &[u8]) -> Option<u64> {
+fn parse_usual_format(text: &[u8]) -> Option<u64> {
     const SEPARATORS: [(usize, u8); 6] =
         [(2, b' '), (6, b' '), (11, b' '), (14, b':'), (17, b':'), (20, b'.')];
     if text.len() != 24 || SEPARATORS.iter().any(|&(at, b)| text[at] != b) {
@@ -70,7 +74,7 @@ fn usual(text: &[u8]) -> Option<u64> {
     Some(day + of_day * SECOND + number(21..24)? * 1000)
 }
 
-fn date(year: u64, month: &str, day: &str) -> Option<u64> {
+fn named_month_date(year: u64, month: &str, day: &str) -> Option<u64> {
     let month = MONTHS.iter().position(|m| *m == month)? as u64 + 1;
     since_epoch(year, month, day.parse().ok()?)
 }
@@ -86,12 +90,12 @@ fn iso_date(text: &str) -> Option<u64> {
 fn since_epoch(year: u64, month: u64, day: u64) -> Option<u64> {
     let is_date =
         (1970..=9999).contains(&year) && (1..=12).contains(&month) && (1..=31).contains(&day);
-    is_date.then(|| days(year, month, day) * DAY)
+    is_date.then(|| days_since_epoch(year, month, day) * DAY)
 }
 
 /// Returns the number of days since 1 January 1970. Counts years from March, so that a leap day is
 /// the last day of its year.
-fn days(year: u64, month: u64, day: u64) -> u64 {
+fn days_since_epoch(year: u64, month: u64, day: u64) -> u64 {
     let (year, from_march) = if month > 2 { (year, month - 3) } else { (year - 1, month + 9) };
     year * 365 + year / 4 - year / 100 + year / 400 + (153 * from_march + 2) / 5 + day - 1 - 719_468
 }
@@ -117,14 +121,15 @@ fn time_of_day(text: &str) -> Option<u64> {
 
 /// Returns whether the timestamp was logged without a year.
 pub fn is_without_year(clock: u64) -> bool {
-    (days(NO_YEAR, 1, 1) * DAY..days(NO_YEAR + 9, 1, 1) * DAY).contains(&clock)
+    (days_since_epoch(NO_YEAR, 1, 1) * DAY..days_since_epoch(NO_YEAR + 9, 1, 1) * DAY)
+        .contains(&clock)
 }
 
 /// Returns the year, if the timestamp had one.
 pub fn year(clock: u64) -> Option<u64> {
     let about = 1970 + clock / DAY * 400 / 146_097;
-    let year = if clock < days(about, 1, 1) * DAY { about - 1 } else { about };
-    (!is_without_year(clock)).then_some(if clock < days(year + 1, 1, 1) * DAY {
+    let year = if clock < days_since_epoch(about, 1, 1) * DAY { about - 1 } else { about };
+    (!is_without_year(clock)).then_some(if clock < days_since_epoch(year + 1, 1, 1) * DAY {
         year
     } else {
         year + 1
@@ -150,7 +155,7 @@ impl Years {
         if !is_without_year(clock) {
             return clock;
         }
-        let of_year = clock - days(NO_YEAR, 1, 1) * DAY;
+        let of_year = clock - days_since_epoch(NO_YEAR, 1, 1) * DAY;
         let full = in_year(of_year, self.year);
         if full + 180 * DAY < self.last {
             self.year += 1;
@@ -164,8 +169,8 @@ impl Years {
 /// leap year, in microseconds.
 fn in_year(of_year: u64, year: u64) -> u64 {
     const FEBRUARY: u64 = 31 + 29;
-    let begins = days(year, 1, 1);
-    let is_leap = days(year + 1, 1, 1) - begins == 366;
+    let begins = days_since_epoch(year, 1, 1);
+    let is_leap = days_since_epoch(year + 1, 1, 1) - begins == 366;
     let late = u64::from(!is_leap && of_year / DAY >= FEBRUARY);
     (begins - late) * DAY + of_year
 }

@@ -7,13 +7,13 @@ use crate::base::Address;
 use crate::trace::sentinel::{Detail, Kind, Place, SentinelEvent, SentinelNote, Subject, Watched};
 
 /// Returns whether the text starts with the name of a sentinel event, such as `+sdown`.
-pub(super) fn is_known(text: &str) -> bool {
+pub(super) fn starts_with_event(text: &str) -> bool {
     text.starts_with(['+', '-']) && Kind::named(text.split(' ').next().unwrap_or(text)).is_some()
 }
 
 /// Parses a host and port. If the host is not an IPv4 address, it is also returned as it was
 /// written.
-fn place(host: &str, port: &str) -> Option<(Place, Option<Arc<str>>)> {
+fn parse_place(host: &str, port: &str) -> Option<(Place, Option<Arc<str>>)> {
     let port = port.parse().ok()?;
     let is_host = |c: char| c.is_alphanumeric() || matches!(c, '.' | '-' | '_' | ':' | '%');
     match host.parse::<Ipv4Addr>() {
@@ -27,14 +27,14 @@ fn place(host: &str, port: &str) -> Option<(Place, Option<Arc<str>>)> {
 
 /// Parses an event: its name, `TYPE NAME IP PORT`, then `@ MASTER IP PORT` for replicas and
 /// sentinels, then details.
-pub(super) fn event(text: &str) -> Option<SentinelEvent> {
+pub(super) fn parse_event(text: &str) -> Option<SentinelEvent> {
     let (name, payload) = text.split_once(' ').unwrap_or((text, ""));
     let event = Kind::named(name)?;
     let words: Vec<&str> = payload.split(' ').filter(|w| !w.is_empty()).collect();
     if event == Kind::Switch {
         let [group, ip, port, new_ip, new_port] = words[..] else { return None };
-        let (from, host) = place(ip, port)?;
-        let (to, new_host) = place(new_ip, new_port)?;
+        let (from, host) = parse_place(ip, port)?;
+        let (to, new_host) = parse_place(new_ip, new_port)?;
         let detail = match (&host, &new_host) {
             (None, None) => Detail::Switch { from, to },
             _ => Detail::Words(format!("from {ip}:{port} to {new_ip}:{new_port}").into()),
@@ -58,9 +58,9 @@ pub(super) fn event(text: &str) -> Option<SentinelEvent> {
     };
     let (about, rest) = match (kind, &words[..]) {
         (Some(kind), [_, name, ip, port, rest @ ..]) => {
-            let (at, host) = place(ip, port)?;
+            let (at, host) = parse_place(ip, port)?;
             let (group, master, rest) = match rest {
-                ["@", group, ip, port, rest @ ..] => (*group, place(ip, port)?.0, rest),
+                ["@", group, ip, port, rest @ ..] => (*group, parse_place(ip, port)?.0, rest),
                 rest => (*name, at, rest),
             };
             (
@@ -96,7 +96,7 @@ pub(super) fn event(text: &str) -> Option<SentinelEvent> {
 }
 
 /// Parses a sentinel log line that is not an event.
-pub(super) fn note(text: &str) -> Option<SentinelNote> {
+pub(super) fn parse_note(text: &str) -> Option<SentinelNote> {
     if let Some(until) =
         text.strip_prefix("Next failover delay: I will not start a failover before ")
     {

@@ -46,19 +46,19 @@ pub fn line(text: &str) -> Option<Line<'_>> {
             (pid, Some(role).filter(|r| matches!(*r, "M" | "S" | "X" | "C"))?.chars().next())
         }
     };
-    let (time, mark, text) = parts(rest)?;
+    let (time, mark, text) = split_at_level(rest)?;
     let level = match mark {
         b'.' => LogLevel::Debug,
         b'-' => LogLevel::Verbose,
         b'*' => LogLevel::Notice,
         _ => LogLevel::Warning,
     };
-    let role = role.unwrap_or_else(|| old_role(text));
+    let role = role.unwrap_or_else(|| guess_role(text));
     Some(Line { pid: pid.parse().ok()?, role, clock: clock(time)?, level, text })
 }
 
 /// Splits a log line into its timestamp, level character (such as `*` or `#`) and message.
-fn parts(rest: &str) -> Option<(&str, u8, &str)> {
+fn split_at_level(rest: &str) -> Option<(&str, u8, &str)> {
     /// Maximum length of a timestamp, in bytes.
     const MAX_TIMESTAMP_LEN: usize = 40;
     let bytes = rest.as_bytes();
@@ -78,12 +78,12 @@ fn parts(rest: &str) -> Option<(&str, u8, &str)> {
 }
 
 /// Guesses the process's role from the message, for old log formats that do not include it.
-fn old_role(text: &str) -> char {
+fn guess_role(text: &str) -> char {
     const CHILD_MESSAGES: [&str; 4] =
         ["DB saved on disk", "RDB: ", "AOF rewrite: ", "SYNC append only file"];
     match text {
         _ if CHILD_MESSAGES.iter().any(|begin| text.starts_with(begin)) => 'C',
-        _ if text.starts_with("Sentinel ") || events::is_known(text) => 'X',
+        _ if text.starts_with("Sentinel ") || events::starts_with_event(text) => 'X',
         _ => 'M',
     }
 }
@@ -92,14 +92,14 @@ fn old_role(text: &str) -> char {
 /// hex digits) in the message.
 pub fn fact(text: &str, node: &mut dyn FnMut(&str) -> Option<NodeId>) -> Option<Fact> {
     if text.starts_with(['+', '-']) {
-        return events::event(text).map(|e| Fact::Sentinel(Box::new(e)));
+        return events::parse_event(text).map(|e| Fact::Sentinel(Box::new(e)));
     }
-    phrases::fact(text, node).or_else(|| events::note(text).map(Fact::SentinelNote))
+    phrases::fact(text, node).or_else(|| events::parse_note(text).map(Fact::SentinelNote))
 }
 
 /// Returns whether the text starts like a sentinel event but fails to parse as one.
 pub fn is_broken(text: &str) -> bool {
-    events::is_known(text) && events::event(text).is_none()
+    events::starts_with_event(text) && events::parse_event(text).is_none()
 }
 
 #[cfg(test)]

@@ -114,10 +114,10 @@ phrases! { t;
     "Failover auth denied to @~it is not safe to vote" => denied(t, DenyReason::JustStarted);
     "Failover auth denied to @~I don't know its master" => denied(t, DenyReason::UnknownMaster);
     "Failover auth denied to @~its master is up" => denied(t, DenyReason::MasterIsUp);
-    "Currently unable to failover: Disconnected" => cannot(CantFailover::DataAge);
-    "Currently unable to failover: Waiting for votes" => cannot(CantFailover::WaitingVotes);
-    "Currently unable to failover: Waiting" => cannot(CantFailover::WaitingDelay);
-    "Currently unable to failover: " => cannot(CantFailover::Expired);
+    "Currently unable to failover: Disconnected" => cant_failover(CantFailover::DataAge);
+    "Currently unable to failover: Waiting for votes" => cant_failover(CantFailover::WaitingVotes);
+    "Currently unable to failover: Waiting" => cant_failover(CantFailover::WaitingDelay);
+    "Currently unable to failover: " => cant_failover(CantFailover::Expired);
     // ---- failovers by command
     "Forced failover user request accepted" => Fact::ManualAccepted { forced: true };
     "Forced failover primary request accepted" => Fact::ManualAccepted { forced: true };
@@ -147,8 +147,8 @@ phrases! { t;
     "Node @ is no longer master of shard" => Fact::RoleSeen { node: t.nodes[0], master: false };
     "Node @ is now a replica of node @" => Fact::RoleSeen { node: t.nodes[0], master: false };
     "Reconfiguring node @ as master for shard" => Fact::RoleSeen { node: t.nodes[0], master: true };
-    "REPLICAOF ~:% enabled" => follows(t)?;
-    "SLAVE OF ~:% enabled" => follows(t)?;
+    "REPLICAOF ~:% enabled" => replicaof_enabled(t)?;
+    "SLAVE OF ~:% enabled" => replicaof_enabled(t)?;
     "MASTER MODE enabled (failover" => Fact::MasterModeEnabled { request: "failover", by: "".into() };
     "MASTER MODE enabled (" => Fact::MasterModeEnabled { request: "user", by: "".into() };
     "Stop replication and turning myself into empty master" =>
@@ -184,7 +184,7 @@ fn denied(fields: &Fields<'_>, why: DenyReason) -> Fact {
     Fact::VoteDenied { to: fields.nodes[0], why }
 }
 
-fn cannot(why: CantFailover) -> Fact {
+fn cant_failover(why: CantFailover) -> Fact {
     Fact::CantFailover { why }
 }
 
@@ -192,7 +192,7 @@ fn epoch_set(fields: &Fields<'_>, cause: EpochCause) -> Fact {
     Fact::EpochSet { epoch: fields.number(0), cause }
 }
 
-fn follows(fields: &Fields<'_>) -> Option<Fact> {
+fn replicaof_enabled(fields: &Fields<'_>) -> Option<Fact> {
     let ip = Address::from_reply(fields.words[0])?;
     let port = fields.number(0) as u16;
     Some(Fact::ReplicaofEnabled { ip: ip.into(), port, by: "".into() })
@@ -214,7 +214,7 @@ pub(super) fn fact(text: &str, node: &mut dyn FnMut(&str) -> Option<NodeId>) -> 
     };
     for (phrase, make) in PHRASES.iter().filter(|(phrase, _)| may_fit(phrase)) {
         let mut captured = Captures::default();
-        if !fits(phrase.as_bytes(), text, &mut captured) {
+        if !matches_phrase(phrase.as_bytes(), text, &mut captured) {
             continue;
         }
         let mut nodes = [NodeId::NONE; 2];
@@ -229,14 +229,14 @@ pub(super) fn fact(text: &str, node: &mut dyn FnMut(&str) -> Option<NodeId>) -> 
 /// Matches a text against one pattern, for lines that are not facts of a trace.
 pub(crate) fn captures<'a>(phrase: &str, text: &'a str) -> Option<Captures<'a>> {
     let mut captured = Captures::default();
-    fits(phrase.as_bytes(), text, &mut captured).then_some(captured)
+    matches_phrase(phrase.as_bytes(), text, &mut captured).then_some(captured)
 }
 
 /// Synonyms. If a pattern contains the first word of a pair, the second word also matches.
 const SYNONYMS: [(&[u8], &[u8]); 3] =
     [(b"master", b"primary"), (b"replica", b"slave"), (b"redis", b"valkey")];
 
-fn fits<'a>(mut phrase: &[u8], mut text: &'a str, captured: &mut Captures<'a>) -> bool {
+fn matches_phrase<'a>(mut phrase: &[u8], mut text: &'a str, captured: &mut Captures<'a>) -> bool {
     loop {
         let Some((&first, rest)) = phrase.split_first() else { return true };
         match first {
@@ -265,7 +265,7 @@ fn fits<'a>(mut phrase: &[u8], mut text: &'a str, captured: &mut Captures<'a>) -
                 let mut ends = text.char_indices().map(|(i, _)| i).chain([text.len()]);
                 let found = ends.find(|&i| {
                     captured.count = [count[0], count[1] + 1, count[2]];
-                    fits(rest, &text[i..], captured)
+                    matches_phrase(rest, &text[i..], captured)
                 });
                 if let (Some(end), Some(word)) = (found, captured.words.get_mut(at)) {
                     *word = &text[..end];

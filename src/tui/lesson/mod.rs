@@ -29,7 +29,7 @@ use crate::base::{Dur, Lang, SimTime, localized};
 use crate::check::Verdict;
 use crate::player::path::{Attempt, Card, Clock, Input, Path, Run, Stop};
 use crate::scenario::lesson::exam::Change;
-use crate::scenario::lesson::goal::are_met;
+use crate::scenario::lesson::goal::all_met;
 use crate::scenario::{Lesson, Scenario, Source};
 use crate::world::plan::Plan;
 
@@ -400,7 +400,7 @@ impl LessonPlayer {
 fn stage_of(path: &Path) -> Stage {
     match path.stop() {
         Stop::Exercise if path.results().is_empty() => Stage::Exercise,
-        Stop::Exercise if are_met(path.results()) => Stage::Proof,
+        Stop::Exercise if all_met(path.results()) => Stage::Proof,
         Stop::Exercise => Stage::Advice,
         Stop::Dial | Stop::Bug(_) => Stage::Free,
         _ if path.clock().is_playing() => Stage::Watch,

@@ -12,7 +12,7 @@ use crate::base::tr;
 use crate::base::{Dur, Lang};
 use crate::player::path::{Block, Input, Stop, solution_lines};
 use crate::scenario::Scenario;
-use crate::scenario::lesson::goal::are_met;
+use crate::scenario::lesson::goal::all_met;
 use crate::tui::library::Library;
 use crate::tui::session::{AnyScreen, Session};
 use crate::tui::theme::Theme;
@@ -273,7 +273,7 @@ impl Walker<'_> {
                 if !self.player().card.blocks.iter().any(has_choices) {
                     self.choose(Input::Enter);
                 }
-                if !are_met(&bug.run(version, &scenario.plan, scenario.seed)) {
+                if !all_met(&bug.run(version, &scenario.plan, scenario.seed)) {
                     self.choose(Input::Choose(position));
                     self.look(&tr!(", fix {version} of the file", "，文件的第 {version} 种修复"));
                 }

@@ -55,11 +55,11 @@ impl Entries {
         self.all.push(entry(name, value));
     }
     /// Adds an entry that is marked with a health level.
-    fn judged(&mut self, level: HealthLevel, name: &str, value: impl Display) {
+    fn add_with_level(&mut self, level: HealthLevel, name: &str, value: impl Display) {
         self.all.push(Entry { level: Some(level), ..entry(name, value) });
     }
     fn warn(&mut self, name: Localized, value: impl Display) {
-        self.judged(HealthLevel::Degraded, name.get(self.lang), value);
+        self.add_with_level(HealthLevel::Degraded, name.get(self.lang), value);
     }
 }
 
@@ -90,8 +90,8 @@ impl World {
             }
             let a = x.min(y);
             let b = x.max(y);
-            let view =
-                out[a.index() * count + b.index()].get_or_insert_with(|| self.bare_link(a, b));
+            let view = out[a.index() * count + b.index()]
+                .get_or_insert_with(|| self.link_without_connections(a, b));
             let up = conn.state() == ConnState::Established && conn.open(0) && conn.open(1);
             view.bus += u8::from(conn.is_bus() && up);
             for (side, &from) in conn.hosts.iter().enumerate() {
@@ -103,13 +103,14 @@ impl World {
             let a = x.min(y);
             let b = x.max(y);
             if b.index() < count {
-                out[a.index() * count + b.index()].get_or_insert_with(|| self.bare_link(a, b));
+                out[a.index() * count + b.index()]
+                    .get_or_insert_with(|| self.link_without_connections(a, b));
             }
         }
         out.into_iter().flatten().collect()
     }
 
-    fn bare_link(&self, a: HostId, b: HostId) -> LinkView {
+    fn link_without_connections(&self, a: HostId, b: HostId) -> LinkView {
         let slow = |x, y| self.net.slow.get(&(x, y)).copied().unwrap_or(Dur::ZERO);
         let cut = [(a, b), (b, a)].map(|link| self.net.cuts.contains_key(&link));
         LinkView { a, b, bus: 0, moving: [false; 2], cut, slow: slow(a, b).max(slow(b, a)) }
@@ -124,7 +125,7 @@ impl World {
         let process = self.process(host);
         let level =
             if process == Process::Up { HealthLevel::Healthy } else { HealthLevel::Unhealthy };
-        out.judged(level, localized("state", "状态").get(lang), process.text().get(lang));
+        out.add_with_level(level, localized("state", "状态").get(lang), process.text().get(lang));
         out.add(localized("address", "地址"), spec.addr());
         if spec.conf.cluster_enabled {
             out.add(localized("bus port", "总线端口"), spec.cport());
@@ -151,7 +152,7 @@ impl World {
         }
         if h.disk_full {
             let full = localized("full", "已满").get(lang);
-            out.judged(HealthLevel::Unhealthy, localized("disk", "磁盘").get(lang), full);
+            out.add_with_level(HealthLevel::Unhealthy, localized("disk", "磁盘").get(lang), full);
         }
         if h.slow_disk > Dur::ZERO {
             let more = localized("{0} longer", "多用 {0}").with(lang, &[&h.slow_disk]);
@@ -198,7 +199,7 @@ impl World {
             out.add(localized("master", "主节点"), master);
             let is_up = server.repl.state == LinkState::Connected;
             let level = if is_up { HealthLevel::Healthy } else { HealthLevel::Unhealthy };
-            out.judged(
+            out.add_with_level(
                 level,
                 localized("link", "链路").get(lang),
                 link_state(server.repl.state).get(lang),
@@ -227,9 +228,9 @@ impl World {
         };
         out.add(localized("role", "角色"), role.get(lang));
         if bus.state_ok {
-            out.judged(HealthLevel::Healthy, "cluster_state", "ok");
+            out.add_with_level(HealthLevel::Healthy, "cluster_state", "ok");
         } else {
-            out.judged(HealthLevel::Unhealthy, "cluster_state", "fail");
+            out.add_with_level(HealthLevel::Unhealthy, "cluster_state", "fail");
         }
         out.add(localized("slots", "槽"), me.numslots);
         out.field("configEpoch", bus.shown_epoch(me));

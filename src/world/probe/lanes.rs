@@ -131,12 +131,12 @@ pub struct Lanes {
     addresses: Vec<Addr>,
     /// For each node, true if it has no cluster state because it is a sentinel or has cluster mode
     /// disabled.
-    bare: Vec<bool>,
+    lacks_cluster_state: Vec<bool>,
     /// Events that started a disagreement between nodes about a failure, the owner of slots, or the
     /// cluster state.
     pub disagreements: Vec<FactId>,
     /// Nodes about which the others currently disagree.
-    split: BTreeSet<HostId>,
+    disputed: BTreeSet<HostId>,
     states_differ: bool,
     /// Number of facts processed so far.
     done: usize,
@@ -163,7 +163,7 @@ impl Lanes {
         Lanes {
             lanes: vec![lane; nodes],
             addresses: plan.nodes.iter().map(NodeSpec::addr).collect(),
-            bare: plan
+            lacks_cluster_state: plan
                 .nodes
                 .iter()
                 .map(|n| !n.conf.cluster_enabled || n.sentinel.is_some())
@@ -249,19 +249,19 @@ impl Lanes {
 
     /// Sets a node's role from time `at` onwards.
     pub fn set_role(&mut self, node: usize, at: SimTime, role: Role) {
-        self.change(HostId::new(node), at, |state| state.role = role);
+        self.update_state(HostId::new(node), at, |state| state.role = role);
     }
 
     /// Processes the facts added since the last call. `events` is the run's complete trace.
     pub fn read(&mut self, events: &[Event], names: &Registry) {
         for (i, e) in events.iter().enumerate().skip(self.done) {
             self.read_fact(FactId::new(i), e, names);
-            self.compare(FactId::new(i), &e.fact, names);
+            self.note_disagreement(FactId::new(i), &e.fact, names);
         }
         self.done = self.done.max(events.len());
     }
 
-    fn change(&mut self, host: HostId, at: SimTime, update: impl Fn(&mut LaneState)) {
+    fn update_state(&mut self, host: HostId, at: SimTime, update: impl Fn(&mut LaneState)) {
         let Some(lane) = self.lanes.get_mut(host.index()) else { return };
         // The end of a slow command is recorded in advance, so there may already be later states.
         // Apply the change to those too.
@@ -279,7 +279,7 @@ impl Lanes {
         }
     }
 
-    fn mark(&mut self, host: HostId, at: SimTime, kind: MarkKind, fact: FactId) {
+    fn add_mark(&mut self, host: HostId, at: SimTime, kind: MarkKind, fact: FactId) {
         if let Some(lane) = self.lanes.get_mut(host.index()) {
             lane.marks.push(Mark { at, kind, fact });
         }
@@ -293,11 +293,11 @@ impl Lanes {
             Some(failed) => self.opinions.insert((about, holder), failed),
             None => self.opinions.remove(&(about, holder)),
         };
-        self.recount(about, at);
+        self.recount_opinions(about, at);
     }
 
     /// Records that `holder` no longer suspects `about`.
-    fn trust(&mut self, about: HostId, holder: HostId, at: SimTime) {
+    fn clear_opinion(&mut self, about: HostId, holder: HostId, at: SimTime) {
         self.set_opinion(about, holder, at, None);
         if !self.opinions.keys().any(|(a, _)| *a == about) {
             // Nobody suspects the node any more. If no node considered it FAIL, this was a false
@@ -306,26 +306,26 @@ impl Lanes {
         }
     }
 
-    fn recount(&mut self, about: HostId, at: SimTime) {
-        let runs = |h: HostId| h.index() < self.lanes.len() && self.now(h).process.runs();
+    fn recount_opinions(&mut self, about: HostId, at: SimTime) {
+        let runs = |h: HostId| h.index() < self.lanes.len() && self.current_state(h).process.runs();
         let held = self.opinions.range((about, HostId(0))..=(about, HostId(u32::MAX)));
         let count = |fail: bool| {
             held.clone().filter(|((_, by), f)| **f == fail && runs(*by)).count() as u16
         };
         let suspected_by = count(false);
         let failed_by = count(true);
-        self.change(about, at, |state| {
+        self.update_state(about, at, |state| {
             state.suspected_by = suspected_by;
             state.failed_by = failed_by;
         });
     }
 
-    fn now(&self, host: HostId) -> LaneState {
+    fn current_state(&self, host: HostId) -> LaneState {
         self.lanes[host.index()].states.last().expect("a lane has a first state").1
     }
 
-    fn process(&mut self, host: HostId, at: SimTime, process: Process) {
-        self.change(host, at, |state| state.process = process);
+    fn set_process(&mut self, host: HostId, at: SimTime, process: Process) {
+        self.update_state(host, at, |state| state.process = process);
         // A node's opinions only count while it is running.
         let about: Vec<HostId> = self
             .opinions
@@ -334,14 +334,14 @@ impl Lanes {
             .map(|(about, _)| *about)
             .collect();
         for a in about {
-            self.recount(a, at);
+            self.recount_opinions(a, at);
         }
     }
 
-    fn down(&mut self, host: HostId, at: SimTime, fact: FactId, process: Process) {
-        self.process(host, at, process);
+    fn record_down(&mut self, host: HostId, at: SimTime, fact: FactId, process: Process) {
+        self.set_process(host, at, process);
         self.faults.insert(host, at);
-        self.mark(host, at, MarkKind::Down, fact);
+        self.add_mark(host, at, MarkKind::Down, fact);
     }
 
     fn read_fact(&mut self, id: FactId, e: &Event, names: &Registry) {
@@ -349,36 +349,36 @@ impl Lanes {
         let at = e.at;
         let who = |node: NodeId| names.owner(node).unwrap_or(HostId(u32::MAX));
         match &e.fact {
-            Fact::Killed | Fact::Exited { .. } => self.down(host, at, id, Process::Stopped),
-            Fact::Crashed => self.down(host, at, id, Process::Off),
+            Fact::Killed | Fact::Exited { .. } => self.record_down(host, at, id, Process::Stopped),
+            Fact::Crashed => self.record_down(host, at, id, Process::Off),
             Fact::Started { .. } => {
                 // Redis saves nodes.conf when it marks a node as FAIL, but not when it marks a node
                 // as PFAIL. So normally, only FAIL survives a restart.
                 self.opinions.retain(|(_, holder), failed| *holder != host || *failed);
-                self.process(host, at, Process::Starting);
-                self.change(host, at, |state| {
+                self.set_process(host, at, Process::Starting);
+                self.update_state(host, at, |state| {
                     state.state_ok = false;
                     state.syncing = false;
                 });
-                self.mark(host, at, MarkKind::Started, id);
+                self.add_mark(host, at, MarkKind::Started, id);
             }
             Fact::Ready { .. } | Fact::SentinelNote(SentinelNote::Running { .. }) => {
-                self.process(host, at, Process::Up);
-                if self.bare.get(host.index()).copied().unwrap_or(false) {
+                self.set_process(host, at, Process::Up);
+                if self.lacks_cluster_state.get(host.index()).copied().unwrap_or(false) {
                     // A node without cluster mode has no cluster state, so it counts as ok.
-                    self.change(host, at, |state| state.state_ok = true);
+                    self.update_state(host, at, |state| state.state_ok = true);
                 }
             }
-            Fact::Sentinel(event) => self.sentinel(host, at, id, event),
+            Fact::Sentinel(event) => self.read_sentinel_event(host, at, id, event),
             Fact::Paused => {
-                self.process(host, at, Process::Paused);
+                self.set_process(host, at, Process::Paused);
                 self.faults.insert(host, at);
-                self.mark(host, at, MarkKind::Paused, id);
+                self.add_mark(host, at, MarkKind::Paused, id);
             }
             Fact::Resumed => {
-                self.process(host, at, Process::Up);
+                self.set_process(host, at, Process::Up);
                 self.faults.remove(&host);
-                self.mark(host, at, MarkKind::Resumed, id);
+                self.add_mark(host, at, MarkKind::Resumed, id);
             }
             Fact::LinkCut { from, to } if from.index().max(to.index()) < self.lanes.len() => {
                 self.cuts.insert((*from, *to), at);
@@ -387,70 +387,72 @@ impl Lanes {
                 self.cuts.remove(&(*from, *to));
             }
             Fact::Busy { time, .. } => {
-                self.change(host, at, |state| state.process = Process::Busy);
-                self.change(host, at + *time, |state| state.process = Process::Up);
+                self.update_state(host, at, |state| state.process = Process::Busy);
+                self.update_state(host, at + *time, |state| state.process = Process::Up);
                 self.faults.insert(host, at);
             }
-            Fact::Command { .. } => self.mark(host, at, MarkKind::Command, id),
+            Fact::Command { .. } => self.add_mark(host, at, MarkKind::Command, id),
             Fact::StateChanged { ok } => {
-                self.change(host, at, |state| state.state_ok = *ok);
+                self.update_state(host, at, |state| state.state_ok = *ok);
                 if *ok {
-                    self.spread(at);
+                    self.extend_spread(at);
                 }
             }
             Fact::Pfail { node } => {
                 self.set_opinion(who(*node), host, at, Some(false));
                 if self.is_master(who(*node)) {
-                    self.failover(who(*node), Lanes::fault).suspected.get_or_insert(at);
+                    self.open_failover(who(*node), Lanes::last_fault).suspected.get_or_insert(at);
                 }
             }
             Fact::PfailCleared { node } | Fact::FailCleared { node, .. } => {
-                self.trust(who(*node), host, at)
+                self.clear_opinion(who(*node), host, at)
             }
             Fact::FailQuorum { node, .. } | Fact::FailMessage { node, .. } => {
                 self.set_opinion(who(*node), host, at, Some(true));
                 if self.is_master(who(*node)) {
-                    self.failover(who(*node), Lanes::fault).failed.get_or_insert(at);
+                    self.open_failover(who(*node), Lanes::last_fault).failed.get_or_insert(at);
                 }
             }
             Fact::ElectionStarted { .. } => {
                 self.elections.insert(host, at);
-                self.mark(host, at, MarkKind::ElectionStarted, id);
+                self.add_mark(host, at, MarkKind::ElectionStarted, id);
             }
             Fact::TakingOver => {
                 self.elections.insert(host, at);
             }
-            Fact::VoteGranted { .. } => self.mark(host, at, MarkKind::Voted, id),
-            Fact::ElectionWon { .. } => self.mark(host, at, MarkKind::Won, id),
+            Fact::VoteGranted { .. } => self.add_mark(host, at, MarkKind::Voted, id),
+            Fact::ElectionWon { .. } => self.add_mark(host, at, MarkKind::Won, id),
             Fact::Promoted { from } => {
-                self.change(host, at, |state| state.role = Role::Master);
+                self.update_state(host, at, |state| state.role = Role::Master);
                 if who(*from) == host {
                     return;
                 }
                 let election = self.elections.get(&host).copied();
-                let failover = self.failover(who(*from), |_, _| None);
+                let failover = self.open_failover(who(*from), |_, _| None);
                 failover.winner = Some(host);
                 failover.election = election;
                 failover.won = Some(at);
                 self.faults.remove(&who(*from));
             }
-            Fact::FullResync { .. } => self.change(host, at, |state| state.syncing = true),
+            Fact::FullResync { .. } => self.update_state(host, at, |state| state.syncing = true),
             Fact::SyncDone
             | Fact::MasterLinkLost
             | Fact::SyncTimedOut { .. }
             | Fact::SyncBroken { .. } => {
-                self.change(host, at, |state| state.syncing = false);
+                self.update_state(host, at, |state| state.syncing = false);
             }
             Fact::MasterModeEnabled { .. } => {
-                self.change(host, at, |state| state.role = Role::Master)
+                self.update_state(host, at, |state| state.role = Role::Master)
             }
             Fact::Reconfigured { .. }
             | Fact::MigratingTo { .. }
             | Fact::ReplicaofEnabled { .. } => {
-                if self.lanes.get(host.index()).is_some() && self.now(host).role == Role::Master {
-                    self.mark(host, at, MarkKind::Demoted, id);
+                if self.lanes.get(host.index()).is_some()
+                    && self.current_state(host).role == Role::Master
+                {
+                    self.add_mark(host, at, MarkKind::Demoted, id);
                 }
-                self.change(host, at, |state| state.role = Role::Replica);
+                self.update_state(host, at, |state| state.role = Role::Replica);
             }
             Fact::SlotsMoved { to, from, .. } => {
                 let to = who(*to);
@@ -472,7 +474,7 @@ impl Lanes {
 
     /// Returns when the node last stopped responding, or when its messages stopped reaching most
     /// other nodes, whichever is later.
-    fn fault(&self, host: HostId) -> Option<SimTime> {
+    fn last_fault(&self, host: HostId) -> Option<SimTime> {
         let links = || self.cuts.range((host, HostId(0))..=(host, HostId(u32::MAX)));
         let is_cut_off = links().count() * 2 > self.lanes.len() - 1;
         let cut = if is_cut_off { links().map(|(_, at)| *at).max() } else { None };
@@ -482,7 +484,7 @@ impl Lanes {
     /// Returns whether the node is a master that has not been replaced.
     fn is_master(&self, host: HostId) -> bool {
         host.index() < self.lanes.len()
-            && self.now(host).role == Role::Master
+            && self.current_state(host).role == Role::Master
             && !self.is_replaced(host)
     }
 
@@ -499,44 +501,44 @@ impl Lanes {
     }
 
     /// Processes a sentinel event, treating S_DOWN as PFAIL and O_DOWN as FAIL.
-    fn sentinel(&mut self, host: HostId, at: SimTime, id: FactId, e: &SentinelEvent) {
+    fn read_sentinel_event(&mut self, host: HostId, at: SimTime, id: FactId, e: &SentinelEvent) {
         let about =
             e.about.as_ref().and_then(|s| Some((self.host_at(s.at)?, s.kind == Watched::Master)));
         match (e.event, about) {
             (Kind::Sdown, Some((about, master))) => {
                 self.set_opinion(about, host, at, Some(false));
                 if master && !self.is_replaced(about) {
-                    self.failover(about, Lanes::fault).suspected.get_or_insert(at);
+                    self.open_failover(about, Lanes::last_fault).suspected.get_or_insert(at);
                 }
             }
             (Kind::Odown, Some((about, _))) => {
                 self.set_opinion(about, host, at, Some(true));
                 if !self.is_replaced(about) {
-                    self.failover(about, |_, _| None).failed.get_or_insert(at);
+                    self.open_failover(about, |_, _| None).failed.get_or_insert(at);
                 }
             }
             (Kind::OdownCleared, Some((about, _))) => {
                 self.set_opinion(about, host, at, Some(false))
             }
-            (Kind::SdownCleared, Some((about, _))) => self.trust(about, host, at),
+            (Kind::SdownCleared, Some((about, _))) => self.clear_opinion(about, host, at),
             (Kind::TryFailover, Some((about, _))) => {
-                self.mark(host, at, MarkKind::ElectionStarted, id);
+                self.add_mark(host, at, MarkKind::ElectionStarted, id);
                 if !self.is_replaced(about) {
-                    self.failover(about, |_, _| None).election = Some(at);
+                    self.open_failover(about, |_, _| None).election = Some(at);
                 }
             }
-            (Kind::Vote, _) => self.mark(host, at, MarkKind::Voted, id),
-            (Kind::Elected, _) => self.mark(host, at, MarkKind::Won, id),
+            (Kind::Vote, _) => self.add_mark(host, at, MarkKind::Voted, id),
+            (Kind::Elected, _) => self.add_mark(host, at, MarkKind::Won, id),
             (Kind::Promoted, Some((winner, _))) => {
                 let master = e.about.as_ref().and_then(|s| self.host_at(s.master));
                 if let Some(victim) = master {
-                    let failover = self.failover(victim, |_, _| None);
+                    let failover = self.open_failover(victim, |_, _| None);
                     failover.winner = Some(winner);
                     failover.won = Some(at);
                     self.faults.remove(&victim);
                 }
-                self.mark(winner, at, MarkKind::Won, id);
-                self.change(winner, at, |s| s.role = Role::Master);
+                self.add_mark(winner, at, MarkKind::Won, id);
+                self.update_state(winner, at, |s| s.role = Role::Master);
             }
             (Kind::Switch, _) => {
                 if let Detail::Switch { from, to } = e.detail {
@@ -555,13 +557,13 @@ impl Lanes {
     }
 
     /// Adds the fact to `disagreements` if it makes the nodes' views diverge.
-    fn compare(&mut self, id: FactId, fact: &Fact, names: &Registry) {
+    fn note_disagreement(&mut self, id: FactId, fact: &Fact, names: &Registry) {
         let begins = match fact {
             Fact::Sentinel(e) if e.event == Kind::Sdown => {
                 // Sentinels detect failures independently, so the first one to do so disagrees with
                 // the rest.
                 let about = e.about.as_ref().and_then(|s| self.host_at(s.at));
-                about.is_some_and(|h| self.now(h).suspected_by == 1)
+                about.is_some_and(|h| self.current_state(h).suspected_by == 1)
             }
             Fact::Pfail { node }
             | Fact::PfailCleared { node }
@@ -572,20 +574,21 @@ impl Lanes {
                 else {
                     return;
                 };
-                let state = self.now(about);
+                let state = self.current_state(about);
                 let others = self.running().filter(|&h| h != about).count();
                 let suspected = usize::from(state.suspected_by);
                 let failed = usize::from(state.failed_by);
                 let differ = [suspected, failed, others.saturating_sub(suspected + failed)];
                 if differ.iter().filter(|n| **n > 0).count() > 1 {
-                    self.split.insert(about)
+                    self.disputed.insert(about)
                 } else {
-                    self.split.remove(&about);
+                    self.disputed.remove(&about);
                     false
                 }
             }
             Fact::StateChanged { .. } => {
-                let reports = |ok: bool| self.running().any(|h| self.now(h).state_ok == ok);
+                let reports =
+                    |ok: bool| self.running().any(|h| self.current_state(h).state_ok == ok);
                 let differ = reports(true) && reports(false);
                 let differed = self.states_differ;
                 self.states_differ = differ;
@@ -601,14 +604,16 @@ impl Lanes {
     }
 
     fn running(&self) -> impl Iterator<Item = HostId> + '_ {
-        (0..self.lanes.len()).map(HostId::new).filter(|&h| self.now(h).process == Process::Up)
+        (0..self.lanes.len())
+            .map(HostId::new)
+            .filter(|&h| self.current_state(h).process == Process::Up)
     }
 
     /// Called when a node's cluster state returns to ok at `at`. If all running nodes now report
     /// ok, extends recent failovers to that time.
-    fn spread(&mut self, at: SimTime) {
+    fn extend_spread(&mut self, at: SimTime) {
         let all = (0..self.lanes.len())
-            .map(|i| self.now(HostId::new(i)))
+            .map(|i| self.current_state(HostId::new(i)))
             .all(|state| state.state_ok || !state.process.runs());
         for failover in self.failovers.iter_mut().rev() {
             if failover.won.is_some_and(|won| at.since(won) < crate::base::Dur::secs(2)) && all {
@@ -619,7 +624,7 @@ impl Lanes {
 
     /// Returns the unfinished failover of `victim`, or adds a new one. `fault` determines when the
     /// victim failed.
-    fn failover(
+    fn open_failover(
         &mut self,
         victim: HostId,
         fault: impl FnOnce(&Lanes, HostId) -> Option<SimTime>,

@@ -112,16 +112,16 @@ impl World {
 /// [`Formation::Replicas`], which does not wait for them. Nodes that are started later by a step
 /// are ignored.
 pub fn is_stable(w: &World) -> bool {
-    unsettled(w, None).is_none() && sentinels_are_ready(w)
+    first_unsettled_server(w, None).is_none() && sentinels_are_ready(w)
 }
 
 pub(super) fn sentinels_are_ready(w: &World) -> bool {
-    w.plan.formation == Formation::Replicas || w.sentinels_lack().next().is_none()
+    w.plan.formation == Formation::Replicas || w.sentinel_shortfalls().next().is_none()
 }
 
 /// Returns a server that is not ready yet, if any. Checks `before` (the previous result) first,
 /// since it is often still not ready.
-pub(super) fn unsettled(w: &World, before: Option<HostId>) -> Option<HostId> {
+pub(super) fn first_unsettled_server(w: &World, before: Option<HostId>) -> Option<HostId> {
     let count = w.forming_servers().count();
     let first = w.forming_servers().next().and_then(|h| w.bus(h));
     let lags = |&h: &HostId| !w.server(h).is_some_and(|s| is_settled(s, count, first));

@@ -43,8 +43,8 @@ impl World {
         self.plan.nodes.get(host.index()).is_some_and(|n| n.sentinel.is_some())
     }
 
-    pub(super) fn watched_view(&self, observer: Observer, lang: Lang) -> ClusterView {
-        let mut nodes: Vec<NodeView> = self.node_hosts().map(|h| self.blank(h)).collect();
+    pub(super) fn non_cluster_view(&self, observer: Observer, lang: Lang) -> ClusterView {
+        let mut nodes: Vec<NodeView> = self.node_hosts().map(|h| self.blank_node_view(h)).collect();
         let mut runs = true;
         match observer {
             Observer::Truth => {
@@ -73,7 +73,7 @@ impl World {
                 }
             }
         }
-        let health = self.watched_health(observer, runs, &nodes, lang);
+        let health = self.non_cluster_health(observer, runs, &nodes, lang);
         ClusterView {
             at: self.now(),
             observer,
@@ -154,7 +154,7 @@ impl World {
     }
 
     /// Assesses the health of the deployment, which should have exactly one running master.
-    fn watched_health(
+    fn non_cluster_health(
         &self,
         observer: Observer,
         runs: bool,

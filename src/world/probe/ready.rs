@@ -40,19 +40,19 @@ impl World {
     }
 
     /// Returns the reasons why sentinels are not ready yet. Empty if all of them are ready.
-    pub(crate) fn sentinels_lack(&self) -> impl Iterator<Item = (HostId, Shortfall)> {
+    pub(crate) fn sentinel_shortfalls(&self) -> impl Iterator<Item = (HostId, Shortfall)> {
         let all: Vec<HostId> =
             self.node_hosts().filter(|&h| self.is_sentinel(h) && self.takes_part(h)).collect();
         all.clone().into_iter().flat_map(move |h| match self.sentinel(h) {
             None => vec![(h, Shortfall::Process)],
             Some(s) => {
-                let lacks = s.order.iter().flat_map(|&g| self.group_lacks(s, g, &all));
+                let lacks = s.order.iter().flat_map(|&g| self.group_shortfalls(s, g, &all));
                 lacks.map(|lack| (h, lack)).collect()
             }
         })
     }
 
-    fn group_lacks(&self, sentinel: &Sentinel, g: GroupId, all: &[HostId]) -> Vec<Shortfall> {
+    fn group_shortfalls(&self, sentinel: &Sentinel, g: GroupId, all: &[HostId]) -> Vec<Shortfall> {
         let group = &sentinel.groups[g];
         let name = || group.name.clone();
         let others: Vec<(HostId, &Sentinel, GroupId)> = all
@@ -68,14 +68,15 @@ impl World {
         let sentinels = group.sentinels.iter().copied();
         let sentinels =
             sentinels.filter(|&instance| match with_id(&sentinel.instances[instance].runid) {
-                0 => self.exists(sentinel, instance),
+                0 => self.is_deployed(sentinel, instance),
                 1 => true,
                 // Sentinels that share an id keep replacing each other, so connections to them are
                 // unstable.
                 _ => false,
             });
-        let replicas =
-            || group.replicas.iter().copied().filter(|&instance| self.exists(sentinel, instance));
+        let replicas = || {
+            group.replicas.iter().copied().filter(|&instance| self.is_deployed(sentinel, instance))
+        };
         for instance in [group.me].into_iter().chain(replicas()).chain(sentinels) {
             if sentinel.instances[instance].is(InstanceFlags::S_DOWN | InstanceFlags::O_DOWN)
                 || sentinel.link(instance).disconnected
@@ -112,7 +113,8 @@ impl World {
         let agrees = |(_, peer, g): &&(HostId, &Sentinel, GroupId)| {
             let theirs = &peer.groups[*g].replicas;
             peer.master(*g).addr == at
-                && theirs.iter().filter(|&&instance| self.exists(peer, instance)).count() == known
+                && theirs.iter().filter(|&&instance| self.is_deployed(peer, instance)).count()
+                    == known
         };
         let other = others.iter().find(|other| !agrees(other));
         out.extend(other.map(|&(with, ..)| Shortfall::Agreement { group: name(), with }));
@@ -120,7 +122,7 @@ impl World {
     }
 
     /// Returns whether an instance known to a sentinel is part of the running deployment.
-    fn exists(&self, sentinel: &Sentinel, instance: InstanceId) -> bool {
+    fn is_deployed(&self, sentinel: &Sentinel, instance: InstanceId) -> bool {
         self.host_at(sentinel.instances[instance].addr).is_some_and(|h| self.takes_part(h))
     }
 }

@@ -101,7 +101,7 @@ impl World {
         found.map_or_else(|| id.chars().take(8).collect(), |(h, _)| self.hosts[h].name.clone())
     }
 
-    fn watched(&self, sentinel: &Sentinel, id: InstanceId, now: i64) -> WatchedView {
+    fn instance_view(&self, sentinel: &Sentinel, id: InstanceId, now: i64) -> WatchedView {
         let instance = &sentinel.instances[id];
         // How long the instance has been silent, which sentinels compare with
         // down-after-milliseconds.
@@ -122,9 +122,9 @@ impl World {
     fn group_view(&self, sentinel: &Sentinel, group: &Group, now: i64) -> GroupView {
         let me = &sentinel.instances[group.me];
         let all = |ids: &[InstanceId]| -> Vec<WatchedView> {
-            ids.iter().map(|&i| self.watched(sentinel, i, now)).collect()
+            ids.iter().map(|&i| self.instance_view(sentinel, i, now)).collect()
         };
-        let master = self.watched(sentinel, group.me, now);
+        let master = self.instance_view(sentinel, group.me, now);
         let replicas = all(&group.replicas);
         let sentinels = all(&group.sentinels);
         let agreeing = usize::from(master.s_down) + sentinels.iter().filter(|p| p.agrees).count();

@@ -259,18 +259,18 @@ impl World {
     /// Like [`World::view`], with issues in the given language.
     pub(crate) fn view_in(&self, observer: Observer, lang: Lang) -> ClusterView {
         if !self.is_cluster() {
-            return self.watched_view(observer, lang);
+            return self.non_cluster_view(observer, lang);
         }
         match observer {
             Observer::Truth => self.true_view(lang),
             Observer::Node(host) => match self.bus(host) {
                 Some(bus) => self.view_of(host, bus, lang),
-                None => self.no_view(host, lang),
+                None => self.view_of_stopped_node(host, lang),
             },
         }
     }
 
-    pub(super) fn blank(&self, host: HostId) -> NodeView {
+    pub(super) fn blank_node_view(&self, host: HostId) -> NodeView {
         NodeView {
             host: Some(host),
             name: self.hosts[host].name.clone(),
@@ -291,14 +291,14 @@ impl World {
         }
     }
 
-    fn no_view(&self, host: HostId, lang: Lang) -> ClusterView {
+    fn view_of_stopped_node(&self, host: HostId, lang: Lang) -> ClusterView {
         let issue = localized("{0} is not running and cannot be asked", "{0} 没有运行，无法询问");
         let issues = vec![issue.with(lang, &[&self.hosts[host].name])];
         ClusterView {
             at: self.now(),
             observer: Observer::Node(host),
             observer_runs: false,
-            nodes: self.node_hosts().map(|h| self.blank(h)).collect(),
+            nodes: self.node_hosts().map(|h| self.blank_node_view(h)).collect(),
             slots: vec![SlotRun {
                 first: 0,
                 last: SLOTS - 1,
@@ -310,12 +310,12 @@ impl World {
     }
 
     fn view_of(&self, me: HostId, bus: &Bus, lang: Lang) -> ClusterView {
-        let mut nodes: Vec<NodeView> = self.node_hosts().map(|h| self.blank(h)).collect();
+        let mut nodes: Vec<NodeView> = self.node_hosts().map(|h| self.blank_node_view(h)).collect();
         let now_ms = self.hosts[me].clock.read(self.now()).ms();
         let mut index = BTreeMap::new();
         for &r in bus.nodes.order() {
             let id = bus.row(r).id;
-            let seen = self.seen(bus, r, now_ms);
+            let seen = self.row_view(bus, r, now_ms);
             // A node's old id gets a row of its own.
             let i = self.node_with_id(id).map_or(nodes.len(), HostId::index);
             match nodes.get_mut(i) {
@@ -346,7 +346,7 @@ impl World {
     }
 
     /// Builds the view of the node in row `r` of the observer's node table.
-    fn seen(&self, bus: &Bus, r: Node, now_ms: u64) -> NodeView {
+    fn row_view(&self, bus: &Bus, r: Node, now_ms: u64) -> NodeView {
         let row = bus.row(r);
         let pong_received = Mstime::or_zero(bus.nodes.heartbeat(r).pong_received);
         let myself = row.is(Flags::MYSELF);
@@ -384,7 +384,7 @@ impl World {
         let mut nodes: Vec<NodeView> = self.node_hosts().map(|h| self.true_node(h)).collect();
         fill_lags(&mut nodes);
         let owners = self.true_owners();
-        let slots = runs(|slot| {
+        let slots = slot_runs(|slot| {
             let owner = owners[usize::from(slot)].map(|h| h.index()).filter(|&i| i < nodes.len());
             let state = match owner.map(|i| nodes[i].process) {
                 None => SlotState::Unassigned,
@@ -426,7 +426,7 @@ impl World {
     }
 
     fn true_node(&self, host: HostId) -> NodeView {
-        let mut node = self.blank(host);
+        let mut node = self.blank_node_view(host);
         let my_id = self.node_id(host);
         let others = self.servers().filter(|(h, _)| *h != host).filter_map(|(_, s)| s.bus.as_ref());
         let opinions = others.filter_map(|bus| Some(opinion(bus.row(bus.find(my_id?)?))));
@@ -510,7 +510,7 @@ pub(super) fn role(flags: Flags) -> Role {
     }
 }
 
-fn runs(owner_of: impl Fn(u16) -> (Option<usize>, SlotState)) -> Vec<SlotRun> {
+fn slot_runs(owner_of: impl Fn(u16) -> (Option<usize>, SlotState)) -> Vec<SlotRun> {
     let mut out: Vec<SlotRun> = Vec::new();
     for slot in 0..SLOTS {
         let (owner, state) = owner_of(slot);
