@@ -4,10 +4,10 @@ use std::cmp::Reverse;
 
 use super::diagnosis::{Diagnosis, ProblemKind, Standing};
 use super::operator::{Intent, approaches, propose};
-use super::rehearsal::{MANY_NODES, Outcome, patience, rehearse};
+use super::rehearsal::{MANY_NODES, Outcome, recovery_limit, rehearse};
 use super::remedy::{Remedy, Step};
 use super::script::is_alike;
-use super::{Advice, Answer, Case, Plan, Warning, Workers, each};
+use super::{Advice, Answer, Case, Plan, Warning, Workers, map_with};
 use crate::base::Dur;
 use crate::trace::HostId;
 
@@ -22,7 +22,7 @@ const IDLE: usize = 0;
 /// `None` if the work was cancelled.
 pub(crate) fn advise(cases: &[Case], workers: &dyn Workers) -> Option<Advice> {
     let mut trials = Trials::new(cases, workers)?;
-    trials.add(&[Intent::Wait, Intent::Restore, Intent::Replace], workers)?;
+    trials.add_remedies(&[Intent::Wait, Intent::Restore, Intent::Replace], workers)?;
     let mut has_fallbacks = false;
     loop {
         let (advice, mut printed) = trials.advice();
@@ -30,7 +30,7 @@ pub(crate) fn advise(cases: &[Case], workers: &dyn Workers) -> Option<Advice> {
             && matches!(advice.answer, Answer::Plan(_))
             && trials.needs_fallback(printed[0])
         {
-            trials.add(&[Intent::Fallback], workers)?;
+            trials.add_remedies(&[Intent::Fallback], workers)?;
             has_fallbacks = true;
             continue;
         }
@@ -70,7 +70,7 @@ impl<'a> Trials<'a> {
     /// Rehearses doing nothing.
     fn new(cases: &'a [Case], workers: &dyn Workers) -> Option<Trials<'a>> {
         let remedy = Remedy::default();
-        let outcomes = each(workers, cases, |case| rehearse(case, &remedy, 0))?;
+        let outcomes = map_with(workers, cases, |case| rehearse(case, &remedy, 0))?;
         // Only a forecast of recovery has to hold with other seeds.
         let is_confirmed = outcomes.iter().any(|outcome| outcome.writable_after.is_none());
         let candidates = vec![Candidate { intent: Intent::Wait, remedy, outcomes, is_confirmed }];
@@ -79,7 +79,7 @@ impl<'a> Trials<'a> {
     }
 
     /// Collects the remedies with these intents from all cases, and rehearses each in every case.
-    fn add(&mut self, intents: &[Intent], workers: &dyn Workers) -> Option<()> {
+    fn add_remedies(&mut self, intents: &[Intent], workers: &dyn Workers) -> Option<()> {
         let cases = self.cases;
         let mut attempts = Vec::new();
         for &approach in approaches(&cases.first()?.world) {
@@ -91,7 +91,7 @@ impl<'a> Trials<'a> {
                 }
             }
         }
-        let proposed = each(workers, &attempts, |&(approach, case)| propose(case, approach))?;
+        let proposed = map_with(workers, &attempts, |&(approach, case)| propose(case, approach))?;
         let first = self.candidates.len();
         for (((intent, _), _), remedies) in attempts.into_iter().zip(proposed) {
             for remedy in remedies {
@@ -111,7 +111,7 @@ impl<'a> Trials<'a> {
             jobs.extend(cases.iter().map(|case| (remedy, case)));
         }
         let outcomes =
-            each(workers, &jobs, |&(i, case)| rehearse(case, &self.candidates[i].remedy, 0))?;
+            map_with(workers, &jobs, |&(i, case)| rehearse(case, &self.candidates[i].remedy, 0))?;
         for ((remedy, _), outcome) in jobs.into_iter().zip(outcomes) {
             self.candidates[remedy].outcomes.push(outcome);
         }
@@ -127,7 +127,7 @@ impl<'a> Trials<'a> {
                 jobs.extend((1..seeds).map(|seed| (remedy, case, seed)));
             }
         }
-        let outcomes = each(workers, &jobs, |&(remedy, case, seed)| {
+        let outcomes = map_with(workers, &jobs, |&(remedy, case, seed)| {
             rehearse(&self.cases[case], &self.candidates[remedy].remedy, seed)
         })?;
         for ((remedy, case, _), outcome) in jobs.into_iter().zip(outcomes) {
@@ -151,12 +151,12 @@ impl<'a> Trials<'a> {
                 }
                 Answer::Plan(Box::new(self.plan(chosen, &all, "")))
             }
-            None if self.complete().next().is_none() => Answer::NoRemedy,
+            None if self.helpful_remedies().next().is_none() => Answer::NoRemedy,
             None => {
                 let mut plans = Vec::new();
                 for (finding, cases) in self.findings() {
                     if let Some(chosen) = self.choose(&cases)
-                        && self.worst(chosen, &cases).standing.is_writable()
+                        && self.worst_outcome(chosen, &cases).standing.is_writable()
                     {
                         printed.push(chosen);
                         plans.push(self.plan(chosen, &cases, finding));
@@ -167,9 +167,9 @@ impl<'a> Trials<'a> {
         };
         let idle = &self.candidates[IDLE].outcomes;
         let advice = Advice {
-            idle: self.worst(IDLE, &all),
+            idle: self.worst_outcome(IDLE, &all),
             may_recover: idle.iter().any(|outcome| outcome.standing.is_writable()),
-            patience: patience(&self.cases[0].world),
+            time_tried: recovery_limit(&self.cases[0].world),
             warnings: self.warnings(&answer, &printed),
             answer,
             fallback,
@@ -205,12 +205,12 @@ impl<'a> Trials<'a> {
         Plan {
             finding: finding.into(),
             remedy: self.candidates[remedy].remedy.clone(),
-            outcome: self.worst(remedy, cases),
+            outcome: self.worst_outcome(remedy, cases),
             case: cases[0],
         }
     }
 
-    fn worst(&self, remedy: usize, cases: &[usize]) -> Outcome {
+    fn worst_outcome(&self, remedy: usize, cases: &[usize]) -> Outcome {
         let outcomes = &self.candidates[remedy].outcomes;
         let mut worst = outcomes[cases[0]].clone();
         for &case in &cases[1..] {
@@ -220,14 +220,15 @@ impl<'a> Trials<'a> {
     }
 
     /// Returns the remedies that help, except those for when nothing can be repaired.
-    fn complete(&self) -> impl Iterator<Item = usize> {
+    fn helpful_remedies(&self) -> impl Iterator<Item = usize> {
         (0..self.candidates.len())
             .filter(|&i| self.candidates[i].intent != Intent::Fallback && self.improves(i))
     }
 
     /// Returns the outcome of the best remedy for one case.
-    fn best(&self, case: usize) -> &Outcome {
-        let outcomes = self.complete().map(|remedy| &self.candidates[remedy].outcomes[case]);
+    fn best_outcome(&self, case: usize) -> &Outcome {
+        let outcomes =
+            self.helpful_remedies().map(|remedy| &self.candidates[remedy].outcomes[case]);
         outcomes
             .min_by_key(|outcome| rank(outcome))
             .unwrap_or(&self.candidates[IDLE].outcomes[case])
@@ -238,13 +239,14 @@ impl<'a> Trials<'a> {
     fn choose(&self, cases: &[usize]) -> Option<usize> {
         let suits = |remedy: usize, case: usize| {
             let outcome = &self.candidates[remedy].outcomes[case];
-            let best = self.best(case);
+            let best = self.best_outcome(case);
             outcome.is_finished
                 && outcome.standing >= best.standing
                 && outcome.lost <= best.lost
                 && self.victims(remedy, case).is_empty()
         };
-        let suitable = self.complete().filter(|&r| cases.iter().all(|&case| suits(r, case)));
+        let suitable =
+            self.helpful_remedies().filter(|&r| cases.iter().all(|&case| suits(r, case)));
         // Of equal remedies, prefer the one that does least to a master that may be running.
         let boldness = |remedy: usize| -> usize {
             let masters = &self.cases[cases[0]].masters;
@@ -255,20 +257,22 @@ impl<'a> Trials<'a> {
             };
             self.candidates[remedy].remedy.steps.iter().map(of_step).sum()
         };
-        suitable.min_by_key(|&remedy| (rank(&self.worst(remedy, cases)), boldness(remedy)))
+        suitable.min_by_key(|&remedy| (rank(&self.worst_outcome(remedy, cases)), boldness(remedy)))
     }
 
     /// Returns the nodes whose data a remedy destroys, although both the best remedy and doing
     /// nothing would keep it.
     fn victims(&self, remedy: usize, case: usize) -> Vec<HostId> {
         let destroys = |outcome: &Outcome, node: &HostId| {
-            outcome.discards.get(node).is_some_and(|discard| discard.is_grave)
+            outcome.discards.get(node).is_some_and(|discard| discard.is_serious)
         };
         let outcome = &self.candidates[remedy].outcomes[case];
         let idle = &self.candidates[IDLE].outcomes[case];
         let mut victims: Vec<HostId> = outcome.discards.keys().copied().collect();
         victims.retain(|node| {
-            destroys(outcome, node) && !destroys(self.best(case), node) && !destroys(idle, node)
+            destroys(outcome, node)
+                && !destroys(self.best_outcome(case), node)
+                && !destroys(idle, node)
         });
         victims
     }
@@ -288,11 +292,13 @@ impl<'a> Trials<'a> {
             return None;
         }
         let works = |&remedy: &usize| {
-            let worst = self.worst(remedy, cases);
+            let worst = self.worst_outcome(remedy, cases);
             let is_fallback = self.candidates[remedy].intent == Intent::Fallback;
             is_fallback && worst.is_finished && worst.standing.is_writable()
         };
-        (0..self.candidates.len()).filter(works).min_by_key(|&r| rank(&self.worst(r, cases)))
+        (0..self.candidates.len())
+            .filter(works)
+            .min_by_key(|&r| rank(&self.worst_outcome(r, cases)))
     }
 
     /// Returns a warning for each obvious remedy that does more harm than the best one.
@@ -316,7 +322,7 @@ impl<'a> Trials<'a> {
         let lost = outcomes[case].lost;
         let victims = self.victims(remedy, case);
         let is_harmful = match lost {
-            Some(_) => lost > self.best(case).lost,
+            Some(_) => lost > self.best_outcome(case).lost,
             None => !victims.is_empty(),
         };
         let steps = obvious_steps(*intent, steps, &self.cases[case], &self.diagnoses[case]);
@@ -328,7 +334,8 @@ impl<'a> Trials<'a> {
 
 /// Returns the steps that give a remedy its intent: the promotions, or the start of the masters.
 fn obvious_steps(intent: Intent, remedy: &Remedy, case: &Case, diagnosis: &Diagnosis) -> Vec<Step> {
-    let mut steps: Vec<Step> = remedy.steps.iter().map(|step| step.plain().clone()).collect();
+    let mut steps: Vec<Step> =
+        remedy.steps.iter().map(|step| step.without_retry().clone()).collect();
     if intent == Intent::Replace {
         steps.retain(Step::is_promotion);
         return steps;
@@ -345,7 +352,7 @@ fn obvious_steps(intent: Intent, remedy: &Remedy, case: &Case, diagnosis: &Diagn
 /// Orders outcomes, the best first.
 fn rank(outcome: &Outcome) -> impl Ord + use<> {
     let keys = |is_grave: bool| -> u64 {
-        let discards = outcome.discards.values().filter(|discard| discard.is_grave == is_grave);
+        let discards = outcome.discards.values().filter(|discard| discard.is_serious == is_grave);
         discards.map(|discard| discard.keys).sum()
     };
     let works = outcome.is_finished && outcome.standing.is_writable();

@@ -129,7 +129,7 @@ impl Diagnosis {
     }
 
     /// Like [`Diagnosis::of`], but stops at the first problems. They determine the standing.
-    pub(super) fn brief(w: &World) -> Diagnosis {
+    pub(super) fn first_problems(w: &World) -> Diagnosis {
         let mut diagnosis = Diagnosis::default();
         for check in checks(w) {
             if diagnosis.standing() == Standing::Healthy {
@@ -375,7 +375,7 @@ pub(super) fn check_machines(w: &World, diagnosis: &mut Diagnosis) {
     };
     diagnosis.add(ProblemKind::Stopped, with(|host| !host.is_up()));
     diagnosis.add(ProblemKind::Frozen, with(|host| host.paused));
-    diagnosis.add(ProblemKind::CutOff, cut_off(w));
+    diagnosis.add(ProblemKind::CutOff, cut_off_nodes(w));
     diagnosis.add(ProblemKind::DiskFull, with(|host| host.disk_full));
 }
 
@@ -387,7 +387,7 @@ pub(super) fn broken_links(w: &World) -> Vec<(HostId, HostId)> {
 }
 
 /// Returns few nodes such that every broken link has one of them at an end.
-fn cut_off(w: &World) -> Vec<HostId> {
+fn cut_off_nodes(w: &World) -> Vec<HostId> {
     let is_node = |host: HostId| host.index() < w.plan.nodes.len();
     let mut links = broken_links(w);
     links.retain(|&(from, to)| is_node(from) || is_node(to));

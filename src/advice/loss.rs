@@ -16,7 +16,7 @@ use crate::world::dataset::Dataset;
 pub(super) struct Discard {
     /// Whether a running node had the data, or it was everything that the node had. Otherwise it is
     /// the tail of a stopped node's files, which every failover gives up.
-    pub is_grave: bool,
+    pub is_serious: bool,
     pub keys: u64,
 }
 
@@ -34,20 +34,20 @@ pub(super) fn discards(
     let mut discards = BTreeMap::new();
     for (&node, holders) in &case.unchecked {
         if !holders.iter().any(|holder| keepers.contains(holder)) {
-            discards.insert(node, Discard { is_grave: false, keys: 0 });
+            discards.insert(node, Discard { is_serious: false, keys: 0 });
         }
     }
     for node in before.node_hosts() {
         let had = before.dataset(node);
         let Some(data) = had.data.filter(|data| data.has_keys()) else { continue };
-        let is_continued = keepers.iter().any(|&keeper| continues(after, keeper, had));
+        let is_continued = keepers.iter().any(|&keeper| continues_stream(after, keeper, had));
         if is_continued || kept.iter().any(|&kept| covers(kept, had)) {
             continue;
         }
         let keys = missing_keys(data, &kept);
         if keys > 0 {
             let is_grave = before.hosts[node].is_up() || keys == had.keys();
-            discards.insert(node, Discard { is_grave, keys });
+            discards.insert(node, Discard { is_serious: is_grave, keys });
         }
     }
     discards
@@ -73,7 +73,7 @@ fn missing_keys(data: &Databases, kept: &[Dataset<'_>]) -> u64 {
 }
 
 /// Returns whether the replication stream of a running node has passed through a dataset.
-fn continues(w: &World, node: HostId, earlier: Dataset<'_>) -> bool {
+fn continues_stream(w: &World, node: HostId, earlier: Dataset<'_>) -> bool {
     let (Some(server), Some((id, offset))) = (w.server(node), earlier.position) else {
         return false;
     };
@@ -89,9 +89,9 @@ fn continues(w: &World, node: HostId, earlier: Dataset<'_>) -> bool {
 }
 
 /// Counts the servers that ran `before`, and whose replication stream no writer has continued.
-pub(super) fn resets(before: &World, after: &World, writers: &[HostId]) -> usize {
+pub(super) fn count_resets(before: &World, after: &World, writers: &[HostId]) -> usize {
     let is_reset = |node: HostId| {
-        !writers.iter().any(|&writer| continues(after, writer, before.dataset(node)))
+        !writers.iter().any(|&writer| continues_stream(after, writer, before.dataset(node)))
     };
     before.servers().filter(|(node, server)| server.repl.offset > 0 && is_reset(*node)).count()
 }

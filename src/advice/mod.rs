@@ -68,10 +68,10 @@ pub(crate) struct Case {
 impl Case {
     /// Returns the only case of a run.
     pub fn of_run(world: &World, book: &Book) -> Case {
-        Case { book: Some(book.clone()), ..Case::certain(world.clone()) }
+        Case { book: Some(book.clone()), ..Case::of_world(world.clone()) }
     }
 
-    pub fn certain(world: World) -> Case {
+    pub fn of_world(world: World) -> Case {
         Case {
             world,
             book: None,
@@ -92,7 +92,7 @@ pub(crate) struct Advice {
     /// Whether doing nothing lets clients write in at least one case.
     pub may_recover: bool,
     /// For how long doing nothing was tried.
-    pub patience: Dur,
+    pub time_tried: Dur,
     pub answer: Answer,
     /// What restores the service if no node and no link can be repaired. Only set if the plan
     /// depends on such a repair.
@@ -162,7 +162,7 @@ impl Workers for OneByOne {
 }
 
 /// Returns the result of `work` for each item, or `None` if the work was cancelled.
-pub(crate) fn each<I: Sync, T: Send + Sync>(
+pub(crate) fn map_with<I: Sync, T: Send + Sync>(
     workers: &dyn Workers,
     items: &[I],
     work: impl Fn(&I) -> T + Sync,

@@ -1,7 +1,7 @@
 //! An operator who sees everything, tries an approach, and writes down each step.
 
 use super::diagnosis::{Diagnosis, ProblemKind};
-use super::rehearsal::{Rehearsal, calm, patience};
+use super::rehearsal::{Rehearsal, reaction_time, recovery_limit};
 use super::remedy::{Condition, Remedy, Step, Word, is_cut, password};
 use super::{Case, cluster, replication};
 use crate::base::Dur;
@@ -36,11 +36,13 @@ pub(super) fn approaches(w: &World) -> &'static [Approach] {
 /// Returns the remedies to which an approach leads in a case.
 pub(super) fn propose(case: &Case, (_, approach): Approach) -> Vec<Remedy> {
     let rehearsal = Rehearsal::new(case, 0);
-    let mut operator = Operator { case, rehearsal, brisk: Vec::new(), patient: Vec::new() };
+    let mut operator =
+        Operator { case, rehearsal, steps: Vec::new(), steps_with_pauses: Vec::new() };
     if approach(&mut operator).is_none() {
         return Vec::new();
     }
-    let mut remedies = vec![Remedy { steps: operator.brisk }, Remedy { steps: operator.patient }];
+    let mut remedies =
+        vec![Remedy { steps: operator.steps }, Remedy { steps: operator.steps_with_pauses }];
     remedies.dedup();
     remedies
 }
@@ -49,9 +51,9 @@ pub(super) struct Operator<'a> {
     case: &'a Case,
     rehearsal: Rehearsal,
     /// The steps so far.
-    brisk: Vec<Step>,
+    steps: Vec<Step>,
     /// The same, with the pauses in which the operator watched the deployment.
-    patient: Vec<Step>,
+    steps_with_pauses: Vec<Step>,
 }
 
 impl Operator<'_> {
@@ -64,9 +66,9 @@ impl Operator<'_> {
     }
 
     /// Returns `None` if the step is a wait that does not end.
-    pub fn take(&mut self, step: Step) -> Option<()> {
-        let is_over = self.rehearsal.take(&step);
-        self.write_down(step);
+    pub fn take_step(&mut self, step: Step) -> Option<()> {
+        let is_over = self.rehearsal.take_step(&step);
+        self.record(step);
         is_over.then_some(())
     }
 
@@ -76,53 +78,53 @@ impl Operator<'_> {
 
     /// Returns the steps so far.
     pub fn steps(&self) -> &[Step] {
-        &self.brisk
+        &self.steps
     }
 
-    fn write_down(&mut self, step: Step) {
-        self.brisk.push(step.clone());
-        self.patient.push(step);
+    fn record(&mut self, step: Step) {
+        self.steps.push(step.clone());
+        self.steps_with_pauses.push(step);
     }
 
     pub fn command(&mut self, node: HostId, name: &'static str, arguments: impl Into<Vec<Word>>) {
-        self.take(Step::Command { node, name, arguments: arguments.into() });
+        self.take_step(Step::Command { node, name, arguments: arguments.into() });
     }
 
     /// Waits for as long as the deployment may need.
     pub fn wait(&mut self, condition: Condition) -> Option<()> {
-        self.wait_within(condition, patience(self.world()))
+        self.wait_within(condition, recovery_limit(self.world()))
     }
 
     /// Waits for the direct effect of a command.
-    pub fn expect(&mut self, condition: Condition) -> Option<()> {
-        self.wait_within(condition, calm(self.world()))
+    pub fn wait_briefly(&mut self, condition: Condition) -> Option<()> {
+        self.wait_within(condition, reaction_time(self.world()))
     }
 
     fn wait_within(&mut self, condition: Condition, limit: Dur) -> Option<()> {
         if matches!(condition, Condition::Knows { .. })
-            && self.brisk.contains(&Step::Wait(condition.clone()))
+            && self.steps.contains(&Step::Wait(condition.clone()))
         {
             return Some(());
         }
         let is_over = self.rehearsal.wait(&condition, limit);
-        self.write_down(Step::Wait(condition));
+        self.record(Step::Wait(condition));
         is_over.then_some(())
     }
 
     /// Lets the deployment come to rest, and calls `mend` for what is still wrong, until it is
     /// healthy, or `mend` takes no step or gets stuck.
-    pub fn tidy(&mut self, mend: fn(&mut Operator<'_>) -> Option<()>) {
+    pub fn fix_remaining(&mut self, mend: fn(&mut Operator<'_>) -> Option<()>) {
         for _ in 0..ROUNDS {
-            let calm = calm(self.world());
+            let calm = reaction_time(self.world());
             if self.rehearsal.settle(calm) {
                 break;
             }
-            let brisk = self.brisk.len();
-            let patient = self.patient.len();
-            self.patient.push(Step::Sleep(calm));
-            if mend(self).is_none() || self.brisk.len() == brisk {
-                self.brisk.truncate(brisk);
-                self.patient.truncate(patient);
+            let brisk = self.steps.len();
+            let patient = self.steps_with_pauses.len();
+            self.steps_with_pauses.push(Step::Sleep(calm));
+            if mend(self).is_none() || self.steps.len() == brisk {
+                self.steps.truncate(brisk);
+                self.steps_with_pauses.truncate(patient);
                 break;
             }
         }
@@ -136,13 +138,13 @@ impl Operator<'_> {
             let step = if self.is_dispensable(node) {
                 Step::Restart(node)
             } else if self.case.silent.contains(&node) {
-                self.revival(node)
+                self.recovery_step(node)
             } else if self.world().hosts[node].is_up() {
                 Step::Resume(node)
             } else {
                 Step::Start(node)
             };
-            self.take(step);
+            self.take_step(step);
         }
         for node in absent {
             self.wait(Condition::Replies(node))?;
@@ -161,7 +163,7 @@ impl Operator<'_> {
     }
 
     /// Returns the step for a silent node. It does not start a master that is thought to run.
-    fn revival(&self, node: HostId) -> Step {
+    fn recovery_step(&self, node: HostId) -> Step {
         if self.case.dispensable.contains(&node) {
             return Step::Restart(node);
         }
@@ -174,7 +176,7 @@ impl Operator<'_> {
     pub fn repair_running_nodes(&mut self) -> Option<()> {
         let diagnosis = self.diagnosis();
         for node in diagnosis.nodes(ProblemKind::DiskFull) {
-            self.take(Step::FreeDisk(node));
+            self.take_step(Step::FreeDisk(node));
             // After a failed dump, a server rejects writes until it has written one.
             if self.world().server(node).is_some_and(|server| !server.persist.bgsave_ok) {
                 self.command(node, "BGSAVE", []);
@@ -183,11 +185,11 @@ impl Operator<'_> {
         let mut isolated = self.case.silent.clone();
         isolated.retain(|&node| self.world().hosts[node].is_active() && is_cut(self.world(), node));
         for &node in &isolated {
-            self.take(self.revival(node));
+            self.take_step(self.recovery_step(node));
         }
         let cut_off = self.diagnosis().nodes(ProblemKind::CutOff);
         if !cut_off.is_empty() {
-            self.take(Step::RepairNetwork(cut_off));
+            self.take_step(Step::RepairNetwork(cut_off));
         }
         for node in isolated {
             self.wait(Condition::Replies(node))?;
@@ -205,7 +207,7 @@ impl Operator<'_> {
     }
 
     /// Lets the masters that lack replicas accept writes without them.
-    pub fn waive_replicas(&mut self) {
+    pub fn disable_min_replicas(&mut self) {
         let refusing = ProblemKind::Refusing(crate::redis::server::dispatch::NOREPLICAS);
         for master in self.diagnosis().nodes(refusing) {
             self.command(master, "CONFIG SET min-replicas-to-write", [Word::of(0)]);
@@ -214,7 +216,7 @@ impl Operator<'_> {
 }
 
 /// Returns the groups of running nodes that reach each other, the largest first.
-pub(super) fn sides(w: &World, nodes: &[HostId]) -> Vec<Vec<HostId>> {
+pub(super) fn partitions(w: &World, nodes: &[HostId]) -> Vec<Vec<HostId>> {
     let mut sides: Vec<Vec<HostId>> = Vec::new();
     for &node in nodes.iter().filter(|&&node| w.hosts[node].is_active()) {
         let reaches = |side: &&mut Vec<HostId>| side.iter().all(|&n| !w.is_cut_between(n, node));

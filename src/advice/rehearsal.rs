@@ -91,9 +91,9 @@ pub(crate) struct Rehearsal {
     pub world: World,
     book: Option<Book>,
     began: SimTime,
-    next_look: SimTime,
+    next_check: SimTime,
     /// The result of the latest look.
-    seen: Diagnosis,
+    last_diagnosis: Diagnosis,
     writable_since: Option<SimTime>,
     healthy_since: Option<SimTime>,
     /// Whether the latest step has ordered a promotion.
@@ -111,15 +111,15 @@ impl Rehearsal {
         let mut rehearsal = Rehearsal {
             book: case.book.clone(),
             began: world.now(),
-            next_look: world.now(),
-            seen: Diagnosis::default(),
+            next_check: world.now(),
+            last_diagnosis: Diagnosis::default(),
             writable_since: None,
             healthy_since: None,
             is_promoting: false,
             actions: Vec::new(),
             world,
         };
-        rehearsal.look();
+        rehearsal.diagnose();
         rehearsal
     }
 
@@ -127,47 +127,47 @@ impl Rehearsal {
     /// ended.
     pub fn follow(&mut self, remedy: &Remedy) -> bool {
         for step in &remedy.steps {
-            if !self.take(step) {
+            if !self.take_step(step) {
                 return false;
             }
         }
-        self.settle(patience(&self.world));
+        self.settle(recovery_limit(&self.world));
         true
     }
 
     /// Carries out one step. Returns false if it is a wait that does not end.
-    pub fn take(&mut self, step: &Step) -> bool {
+    pub fn take_step(&mut self, step: &Step) -> bool {
         for action in step.actions(&self.world) {
-            self.pass(COMMAND_TIME);
+            self.run_for(COMMAND_TIME);
             self.world.act(&action);
             self.actions.push((self.world.now(), action));
         }
         if !matches!(step, Step::Wait(_)) {
             self.is_promoting = step.is_promotion();
         }
-        let limit = patience(&self.world);
+        let limit = recovery_limit(&self.world);
         match step {
             Step::Wait(condition) => return self.wait(condition, limit),
             Step::Tool { .. } => return self.wait_until(limit, |w| w.tools().all(|t| t.is_done())),
-            Step::Retry(command, heirs) => return self.insist(command, heirs),
-            Step::Sleep(time) => self.pass(*time),
+            Step::Retry(command, heirs) => return self.retry(command, heirs),
+            Step::Sleep(time) => self.run_for(*time),
             _ => {}
         }
         true
     }
 
-    fn insist(&mut self, command: &Step, heirs: &[HostId]) -> bool {
-        let end = self.world.now() + calm(&self.world);
+    fn retry(&mut self, command: &Step, heirs: &[HostId]) -> bool {
+        let end = self.world.now() + reaction_time(&self.world);
         let is_promoted = Condition::IsMaster(heirs.to_vec());
-        while !is_promoted.shows(&self.world) && self.world.now() < end {
-            self.take(command);
-            self.pass(RETRY);
+        while !is_promoted.holds_in(&self.world) && self.world.now() < end {
+            self.take_step(command);
+            self.run_for(RETRY);
         }
-        is_promoted.shows(&self.world)
+        is_promoted.holds_in(&self.world)
     }
 
     pub fn wait(&mut self, condition: &Condition, limit: Dur) -> bool {
-        self.pass(COMMAND_TIME);
+        self.run_for(COMMAND_TIME);
         let is_absent = |node: &HostId| {
             let host = &self.world.hosts[*node];
             host.paused || matches!(host.power, Power::Off | Power::Stopped)
@@ -179,7 +179,7 @@ impl Rehearsal {
             _ => false,
         };
         self.wait_until(if is_brief { limit.min(MANUAL_FAILOVER_TIME) } else { limit }, |w| {
-            condition.shows(w)
+            condition.holds_in(w)
         })
     }
 
@@ -189,7 +189,7 @@ impl Rehearsal {
             if self.world.now() >= end {
                 return false;
             }
-            self.pass(RETRY);
+            self.run_for(RETRY);
         }
         true
     }
@@ -198,13 +198,13 @@ impl Rehearsal {
     /// deployment is healthy.
     pub fn settle(&mut self, limit: Dur) -> bool {
         let from = self.world.now();
-        let calm = calm(&self.world);
+        let calm = reaction_time(&self.world);
         while self.world.now() < from + limit {
-            self.pass(CHECK_INTERVAL);
+            self.run_for(CHECK_INTERVAL);
             let lasts = |since: Option<SimTime>, time: Dur| {
                 since.is_some_and(|since| self.world.now() >= since.max(from) + time)
             };
-            let needs_repair = self.seen.problems.iter().any(|p| p.kind.needs_repair());
+            let needs_repair = self.last_diagnosis.problems.iter().any(|p| p.kind.needs_repair());
             if lasts(self.healthy_since, MIN_HEALTHY_TIME)
                 || needs_repair && lasts(self.writable_since, calm)
             {
@@ -214,11 +214,11 @@ impl Rehearsal {
         self.healthy_since.is_some()
     }
 
-    pub fn pass(&mut self, time: Dur) {
+    pub fn run_for(&mut self, time: Dur) {
         let end = self.world.now() + time;
-        while self.next_look <= end {
-            self.run_until(self.next_look);
-            self.look();
+        while self.next_check <= end {
+            self.run_until(self.next_check);
+            self.diagnose();
         }
         self.run_until(end);
     }
@@ -233,24 +233,25 @@ impl Rehearsal {
         self.world.run_until(end);
     }
 
-    fn look(&mut self) {
+    fn diagnose(&mut self) {
         let now = self.world.now();
-        self.next_look = now + CHECK_INTERVAL;
-        self.seen = Diagnosis::brief(&self.world);
-        let standing = self.seen.standing();
+        self.next_check = now + CHECK_INTERVAL;
+        self.last_diagnosis = Diagnosis::first_problems(&self.world);
+        let standing = self.last_diagnosis.standing();
         let since = |holds: bool, since: Option<SimTime>| holds.then(|| since.unwrap_or(now));
         self.writable_since = since(standing.is_writable(), self.writable_since);
         self.healthy_since = since(standing == Standing::Healthy, self.healthy_since);
     }
 
     fn outcome(mut self, case: &Case, is_finished: bool) -> Outcome {
-        self.look();
+        self.diagnose();
         let diagnosis = Diagnosis::of(&self.world);
         let lost = |w: &World, book: &Book| ledger(w, book, None).lost;
         let has_clients = !case.world.plan.clients.is_empty();
         let books = if has_clients { case.book.as_ref().zip(self.book.as_ref()) } else { None };
         let was_down = |master: &HostId| !case.world.hosts[*master].is_up();
-        let rivals = Diagnosis::brief(&case.world).nodes(ProblemKind::TwoMasters).into_iter();
+        let rivals =
+            Diagnosis::first_problems(&case.world).nodes(ProblemKind::TwoMasters).into_iter();
         Outcome {
             demoted: rivals.filter(|master| !diagnosis.writers.contains(master)).collect(),
             standing: diagnosis.standing(),
@@ -263,21 +264,21 @@ impl Rehearsal {
             }),
             discards: loss::discards(case, &self.world, &diagnosis),
             restarted: diagnosis.writers.iter().copied().filter(was_down).collect(),
-            resets: loss::resets(&case.world, &self.world, &diagnosis.writers),
+            resets: loss::count_resets(&case.world, &self.world, &diagnosis.writers),
             problems: diagnosis.problems,
         }
     }
 }
 
 /// Returns how long a deployment may take to recover by itself.
-pub(super) fn patience(w: &World) -> Dur {
+pub(super) fn recovery_limit(w: &World) -> Dur {
     if w.plan.nodes.len() >= MANY_NODES && w.is_cluster() {
-        return calm(w);
+        return reaction_time(w);
     }
     w.plan.recovery_time() + LONGEST_TIMER
 }
 
 /// Returns the time within which a deployment reacts to a change, or forgives a failure.
-pub(super) fn calm(w: &World) -> Dur {
+pub(super) fn reaction_time(w: &World) -> Dur {
     w.plan.detection_time() * 2 + Dur::secs(15)
 }

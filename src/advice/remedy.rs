@@ -215,19 +215,19 @@ impl Step {
     }
 
     /// Returns the step without its repetitions.
-    pub fn plain(&self) -> &Step {
+    pub fn without_retry(&self) -> &Step {
         if let Step::Retry(command, _) = self { command } else { self }
     }
 
     pub fn is_promotion(&self) -> bool {
         let promotes = |name: &str| name.contains("FAILOVER") || name.ends_with("NO ONE");
-        matches!(self.plain(), Step::Command { name, .. } if promotes(name))
+        matches!(self.without_retry(), Step::Command { name, .. } if promotes(name))
     }
 
     /// Returns whether the step is done on a machine or in the network, not with redis-cli.
     pub fn is_repair(&self) -> bool {
         !matches!(
-            self.plain(),
+            self.without_retry(),
             Step::Command { .. } | Step::Tool { .. } | Step::Wait(_) | Step::Sleep(_)
         )
     }
@@ -239,7 +239,7 @@ pub(super) fn is_cut(w: &World, node: HostId) -> bool {
 }
 
 impl Condition {
-    pub fn shows(&self, w: &World) -> bool {
+    pub fn holds_in(&self, w: &World) -> bool {
         let server = |node: HostId| if is_responsive(w, node) { w.server(node) } else { None };
         let bus = |node: HostId| server(node)?.bus.as_ref();
         let row = |node: HostId, of: HostId| {

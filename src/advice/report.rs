@@ -22,7 +22,7 @@ impl Diagnosis {
     /// Describes the problems that do not follow from more severe ones.
     pub fn findings(&self, directory: &Directory, all: bool) -> Vec<String> {
         let most = if all { usize::MAX } else { MAX_PROBLEMS };
-        causes(&self.problems).into_iter().take(most).map(|p| p.describe(directory)).collect()
+        root_causes(&self.problems).into_iter().take(most).map(|p| p.describe(directory)).collect()
     }
 
     /// Names the first closed gate, and cites the line that shows it.
@@ -33,7 +33,7 @@ impl Diagnosis {
 }
 
 /// Leaves out the problems that are to be expected with the others.
-fn causes(problems: &[Problem]) -> Vec<&Problem> {
+fn root_causes(problems: &[Problem]) -> Vec<&Problem> {
     let any = |test: fn(ProblemKind) -> bool| problems.iter().any(|problem| test(problem.kind));
     let is_lost = |node: &HostId| {
         problems.iter().any(|p| p.kind == ProblemKind::LostMaster && p.nodes.contains(node))
@@ -56,11 +56,11 @@ fn causes(problems: &[Problem]) -> Vec<&Problem> {
 impl Advice {
     /// Says what happens if nobody does anything. `None` if clients can write, and that stays so.
     pub fn forecast(&self) -> Option<String> {
-        let patience = self.patience.rounded();
+        let patience = self.time_tried.rounded();
         Some(match self.idle.writable_after {
             Some(Dur::ZERO) => return None,
             Some(time) => {
-                let time = seconds(time);
+                let time = whole_seconds(time);
                 tr!(
                     "Left alone, it accepts writes again within {time}.",
                     "即使不干预，它也会在 {time} 内恢复写入。"
@@ -154,9 +154,9 @@ impl Plan {
             return tr!("Nothing needs to be done.", "什么都不用做。");
         }
         if finding.is_empty() {
-            return spaced(&tr!("Plan: {summary}.", "方案：{summary}。"));
+            return space_latin_words(&tr!("Plan: {summary}.", "方案：{summary}。"));
         }
-        spaced(&tr!("If {finding}: {summary}.", "如果{finding}：{summary}。"))
+        space_latin_words(&tr!("If {finding}: {summary}.", "如果{finding}：{summary}。"))
     }
 
     fn summary(&self, directory: &Directory) -> String {
@@ -173,22 +173,23 @@ impl Plan {
 
     /// Says what the rehearsals have shown: the time to recover, and the cost.
     pub fn effect(&self, directory: &Directory) -> String {
-        let mut sentences = vec![recovery(&self.outcome)];
+        let mut sentences = vec![describe_recovery(&self.outcome)];
         let has_failed_repair = self.outcome.standing != Standing::Healthy
             && self.remedy.steps.iter().any(Step::is_repair);
         let needs_repair = self.outcome.problems.iter().any(|problem| problem.kind.needs_repair());
         if has_failed_repair || !needs_repair {
-            let left = causes(&self.outcome.problems).first().map(|p| p.describe(directory));
-            sentences.extend(left.map(|left| spaced(&tr!("Still, {left}.", "但{left}。"))));
+            let left = root_causes(&self.outcome.problems).first().map(|p| p.describe(directory));
+            sentences
+                .extend(left.map(|left| space_latin_words(&tr!("Still, {left}.", "但{left}。"))));
         }
-        sentences.extend(cost(&self.outcome, directory));
+        sentences.extend(describe_cost(&self.outcome, directory));
         sentences.join(&tr!(" ", ""))
     }
 }
 
 /// Puts a space before each Latin word or number that follows a Chinese character, as happens where
 /// a clause that begins with a name is inserted into a sentence.
-fn spaced(text: &str) -> String {
+fn space_latin_words(text: &str) -> String {
     let mut spaced = String::new();
     for letter in text.chars() {
         let follows_chinese =
@@ -201,9 +202,9 @@ fn spaced(text: &str) -> String {
     spaced
 }
 
-fn recovery(outcome: &Outcome) -> String {
+fn describe_recovery(outcome: &Outcome) -> String {
     let is_outage = outcome.writable_after > Some(Dur::ZERO);
-    match (outcome.writable_after.map(seconds), outcome.healthy_after.map(seconds)) {
+    match (outcome.writable_after.map(whole_seconds), outcome.healthy_after.map(whole_seconds)) {
         (None, _) => {
             tr!("In rehearsal, that does not end the outage.", "演练中，这样做不能恢复服务。")
         }
@@ -228,11 +229,11 @@ fn recovery(outcome: &Outcome) -> String {
 }
 
 /// Rounds a time up to whole seconds.
-fn seconds(time: Dur) -> String {
+fn whole_seconds(time: Dur) -> String {
     format!("{} s", time.as_ms().div_ceil(1000).max(1))
 }
 
-fn cost(outcome: &Outcome, directory: &Directory) -> Vec<String> {
+fn describe_cost(outcome: &Outcome, directory: &Directory) -> Vec<String> {
     let losers: Vec<HostId> = outcome.discards.keys().copied().collect();
     let names = directory.names(&losers);
     let mut sentences = Vec::new();
@@ -291,6 +292,6 @@ impl Warning {
         } else {
             tr!("If {supposition}, {harm}.", "如果{supposition}，{harm}。")
         };
-        Some(spaced(&tr!("Do not {step} now. {reason}", "现在不要{step}。{reason}")))
+        Some(space_latin_words(&tr!("Do not {step} now. {reason}", "现在不要{step}。{reason}")))
     }
 }

@@ -17,14 +17,15 @@ const READ: &str = "read -r _ </dev/tty";
 /// Returns the lines of a script. What redis-cli cannot do is a comment, and the wait after it
 /// holds the script up until it has been done.
 pub(crate) fn lines(remedy: &Remedy, directory: &Directory) -> Vec<String> {
-    let mut script = Script { directory, variables: BTreeMap::new(), waits: false };
+    let mut script = Script { directory, variables: BTreeMap::new(), uses_wait_for: false };
     let mut body = Vec::new();
     for (i, step) in remedy.steps.iter().enumerate() {
         body.extend(script.lines(step));
         // No reply shows whether these repairs have been done, so the operator has to say it.
         let is_unseen = matches!(step, Step::RepairNetwork(_) | Step::FreeDisk(_));
-        let changes =
-            |later: &Step| matches!(later.plain(), Step::Command { .. } | Step::Tool { .. });
+        let changes = |later: &Step| {
+            matches!(later.without_retry(), Step::Command { .. } | Step::Tool { .. })
+        };
         if let Some(clause) = clause(std::slice::from_ref(step), directory)
             && is_unseen
             && remedy.steps[i..].iter().any(changes)
@@ -35,7 +36,7 @@ pub(crate) fn lines(remedy: &Remedy, directory: &Directory) -> Vec<String> {
     }
     let mut lines: Vec<String> = script.variables.into_values().collect();
     let comments = lines.iter().take_while(|line| line.starts_with('#')).count();
-    if script.waits {
+    if script.uses_wait_for {
         lines.push(WAIT_FOR.into());
     }
     lines.extend(body);
@@ -81,7 +82,8 @@ pub(crate) fn sentence(clause: &str) -> String {
 /// Returns what a remedy does, as one clause for each group of similar steps.
 pub(crate) fn clauses(remedy: &Remedy, directory: &Directory) -> Vec<String> {
     let mut clauses = Vec::new();
-    let mut steps: Vec<Step> = remedy.steps.iter().map(|step| step.plain().clone()).collect();
+    let mut steps: Vec<Step> =
+        remedy.steps.iter().map(|step| step.without_retry().clone()).collect();
     // A wait for a master that no step has promoted is a wait for the deployment's own failover.
     let is_own = !steps.iter().any(Step::is_promotion);
     steps.retain(|step| {
@@ -141,7 +143,7 @@ struct Script<'a> {
     /// The environment variables that the lines so far use, each with a comment that explains it.
     variables: BTreeMap<String, String>,
     /// Whether a line so far uses [`WAIT_FOR`].
-    waits: bool,
+    uses_wait_for: bool,
 }
 
 impl Script<'_> {
@@ -205,11 +207,11 @@ impl Script<'_> {
             },
             Word::Host(node) => match &directory.entry(*node).address {
                 Some((host, _)) => shell_quote(host).to_string(),
-                None => self.unknown(*node, "HOST"),
+                None => self.address_variable(*node, "HOST"),
             },
             Word::Port(node) => match &directory.entry(*node).address {
                 Some((_, port)) => port.to_string(),
-                None => self.unknown(*node, "PORT"),
+                None => self.address_variable(*node, "PORT"),
             },
             Word::Address(node) => {
                 format!("{}:{}", self.word(&Word::Host(*node)), self.word(&Word::Port(*node)))
@@ -235,7 +237,7 @@ impl Script<'_> {
     }
 
     /// Returns the variable that stands for a part of an unknown address.
-    fn unknown(&mut self, node: HostId, part: &str) -> String {
+    fn address_variable(&mut self, node: HostId, part: &str) -> String {
         let earlier = self.directory.entries[..node.index()].iter();
         let number = 1 + earlier.filter(|entry| entry.address.is_none()).count();
         let comment = tr!(
@@ -287,13 +289,13 @@ impl Script<'_> {
                 (text, *sentinel, "info")
             }
         };
-        self.waits = true;
+        self.uses_wait_for = true;
         format!("wait_for {text} {} {question}", self.cli(node))
     }
 
     /// Returns a wait for a text in the reply to a question with an argument.
     fn wait_for(&mut self, text: &Word, node: HostId, question: &str, about: Word) -> String {
-        self.waits = true;
+        self.uses_wait_for = true;
         format!(
             "wait_for {} {} {}",
             self.word(text),

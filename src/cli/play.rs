@@ -253,7 +253,7 @@ pub(super) fn parse_size(text: &str) -> Result<(u16, u16), String> {
 
 pub(super) fn new_model(scenario: &Scenario, seed: u64, theme: Theme, size: (u16, u16)) -> Model {
     Model::new(Arc::clone(&scenario.plan), seed, Some(scenario.script.end), theme, size)
-        .with_picture()
+        .with_stage()
 }
 
 fn is_terminal() -> bool {

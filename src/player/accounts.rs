@@ -36,13 +36,13 @@ pub struct Takeover {
 /// The write counts, outages and takeovers over the course of a run.
 #[derive(Clone, Debug)]
 pub struct Accounts {
-    run: Option<(World, Book)>,
+    counting_run: Option<(World, Book)>,
     plan: Arc<Plan>,
     seed: u64,
     /// Number of user actions that the counts reflect.
     actions: usize,
     /// Timestamped snapshots of the write counts. Each is valid until the next one.
-    pages: Vec<(SimTime, Ledger)>,
+    snapshots: Vec<(SimTime, Ledger)>,
     /// Like `snapshots`, but separately for each client. Recorded only if there are 2 to
     /// [`MAX_SEPARATE_CLIENTS`] clients.
     by_client: Vec<(SimTime, Vec<Ledger>)>,
@@ -52,27 +52,27 @@ pub struct Accounts {
     outages: Vec<(SimTime, Dur)>,
     takeovers: Vec<Takeover>,
     /// The length of the trace when it was last searched for takeovers.
-    explained: usize,
+    searched_events: usize,
     /// When the last write count snapshot was taken, and when the next one is due.
-    last: SimTime,
-    next: SimTime,
+    last_snapshot: SimTime,
+    next_snapshot: SimTime,
 }
 
 impl Accounts {
     pub fn new(timeline: &Timeline) -> Accounts {
         Accounts {
-            run: None,
+            counting_run: None,
             plan: timeline.plan(),
             seed: timeline.world().seed,
             actions: timeline.actions().len(),
-            pages: Vec::new(),
+            snapshots: Vec::new(),
             by_client: Vec::new(),
             lost: Vec::new(),
             outages: Vec::new(),
             takeovers: Vec::new(),
-            explained: 0,
-            last: SimTime::ZERO,
-            next: SimTime::ZERO,
+            searched_events: 0,
+            last_snapshot: SimTime::ZERO,
+            next_snapshot: SimTime::ZERO,
         }
     }
 
@@ -82,7 +82,7 @@ impl Accounts {
 
     /// Returns the simulation time up to which writes have been counted.
     pub fn counted_to(&self) -> SimTime {
-        self.run.as_ref().map_or(SimTime::ZERO, |(w, _)| w.now())
+        self.counting_run.as_ref().map_or(SimTime::ZERO, |(w, _)| w.now())
     }
 
     /// Returns whether counting has caught up with the simulation.
@@ -96,7 +96,7 @@ impl Accounts {
     }
 
     pub fn at(&self, t: SimTime) -> Option<&Ledger> {
-        last_before(&self.pages, t)
+        last_before(&self.snapshots, t)
     }
 
     /// Returns the writes that have been lost by time `t`, if there are any.
@@ -122,7 +122,7 @@ impl Accounts {
 
     /// Returns what would have prevented the writes that were lost for this reason.
     pub(crate) fn prevention(&self, cause: Cause) -> Localized {
-        match &self.run {
+        match &self.counting_run {
             Some((world, book)) => book.prevention(world, cause),
             None => cause.advice(),
         }
@@ -130,7 +130,7 @@ impl Accounts {
 
     /// Returns all write count snapshots with their timestamps.
     pub fn pages(&self) -> &[(SimTime, Ledger)] {
-        &self.pages
+        &self.snapshots
     }
 
     /// Processes up to `events` more events of the run, and updates the counts.
@@ -144,48 +144,48 @@ impl Accounts {
             *self = Accounts::new(timeline);
         }
         let (mut world, mut book) = self
-            .run
+            .counting_run
             .take()
             .unwrap_or_else(|| (counting_world(&self.plan, self.seed), Book::default()));
         for _ in 0..events {
             if world.next_time().is_none_or(|next| next > to) {
                 world.run_until(to);
-                self.page(&world, &book);
-                self.explain(&world);
+                self.take_snapshot(&world, &book);
+                self.update_takeovers(&world);
                 break;
             }
             let before = world.trace.events.len();
             world.step();
             book.watch(&world);
             if world.trace.events[before..].iter().any(may_change_counts) {
-                self.next = self.next.min(self.last + MIN_INTERVAL);
+                self.next_snapshot = self.next_snapshot.min(self.last_snapshot + MIN_INTERVAL);
             }
-            if world.formed_at.is_some() && world.now() >= self.next {
-                self.last = world.now();
-                self.next = world.now() + PERIOD;
-                self.page(&world, &book);
+            if world.formed_at.is_some() && world.now() >= self.next_snapshot {
+                self.last_snapshot = world.now();
+                self.next_snapshot = world.now() + PERIOD;
+                self.take_snapshot(&world, &book);
             }
         }
-        self.run = Some((world, book));
+        self.counting_run = Some((world, book));
     }
 
-    fn page(&mut self, world: &World, book: &Book) {
+    fn take_snapshot(&mut self, world: &World, book: &Book) {
         let book = &book.closed_copy(world);
         let counts = ledger(world, book, None);
-        if counts.lost != self.pages.last().map_or(0, |(_, before)| before.lost) {
+        if counts.lost != self.snapshots.last().map_or(0, |(_, before)| before.lost) {
             self.lost.push((world.now(), book.lost_writes(world)));
         }
-        put(&mut self.pages, world.now(), counts);
+        push_if_changed(&mut self.snapshots, world.now(), counts);
         if (2..=MAX_SEPARATE_CLIENTS).contains(&self.clients()) {
             let each = self.plan.clients.iter().map(|c| ledger(world, book, Some(&c.name)));
-            put(&mut self.by_client, world.now(), each.collect());
+            push_if_changed(&mut self.by_client, world.now(), each.collect());
         }
         if let Some(longest) = longest_gaps(world).filter_map(|(_, gap)| gap).max() {
-            put(&mut self.outages, world.now(), longest);
+            push_if_changed(&mut self.outages, world.now(), longest);
         }
     }
 
-    fn explain(&mut self, world: &World) {
+    fn update_takeovers(&mut self, world: &World) {
         let events = &world.trace.events;
         let may_change_takeovers = |e: &Event| match &e.fact {
             Fact::Promoted { .. } => true,
@@ -194,17 +194,17 @@ impl Accounts {
             Fact::WriteAccepted { by, .. } => *by != e.host,
             _ => false,
         };
-        if events[self.explained..].iter().any(may_change_takeovers) {
+        if events[self.searched_events..].iter().any(may_change_takeovers) {
             self.takeovers = takeovers(world);
         }
-        self.explained = events.len();
+        self.searched_events = events.len();
     }
 
     /// Returns the times at which acknowledged writes were lost, with the number of lost writes.
     pub fn losses(&self) -> impl DoubleEndedIterator<Item = (SimTime, u64)> + '_ {
-        (0..self.pages.len()).filter_map(|i| {
-            let (at, counts) = &self.pages[i];
-            let before = if i == 0 { 0 } else { self.pages[i - 1].1.lost };
+        (0..self.snapshots.len()).filter_map(|i| {
+            let (at, counts) = &self.snapshots[i];
+            let before = if i == 0 { 0 } else { self.snapshots[i - 1].1.lost };
             (counts.lost > before).then(|| (*at, counts.lost - before))
         })
     }
@@ -240,7 +240,7 @@ fn last_before<T>(all: &[(SimTime, T)], t: SimTime) -> Option<&T> {
 }
 
 /// Appends a value, unless it equals the previous one.
-fn put<T: PartialEq>(all: &mut Vec<(SimTime, T)>, now: SimTime, value: T) {
+fn push_if_changed<T: PartialEq>(all: &mut Vec<(SimTime, T)>, now: SimTime, value: T) {
     if all.last().is_none_or(|(_, last)| *last != value) {
         all.push((now, value));
     }

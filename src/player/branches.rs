@@ -11,7 +11,7 @@ const MAX_BRANCHES: usize = 9;
 /// Returns whether applying `actions` at `now` requires a new branch. This is the case if they are
 /// the first to change the run, if the run has already been simulated past `now`, or if later
 /// actions would be lost.
-pub(crate) fn is_needed(timeline: &Timeline, now: SimTime, actions: &[Action]) -> bool {
+pub(crate) fn needs_new_branch(timeline: &Timeline, now: SimTime, actions: &[Action]) -> bool {
     let before = timeline.actions();
     let is_first = !before.iter().any(|(_, action)| steps::changes(action));
     let changes = actions.iter().any(steps::changes) && (is_first || timeline.known_to() > now);

@@ -19,7 +19,7 @@ const MISSPELT: Localized =
 ///
 /// # Errors
 /// Names the unknown command, and suggests a similar one of Redis or from `verbs`.
-pub(crate) fn spelling(words: &[String], verbs: &[&str], lang: Lang) -> Result<(), String> {
+pub(crate) fn check_spelling(words: &[String], verbs: &[&str], lang: Lang) -> Result<(), String> {
     let name = words[0].to_lowercase();
     let Some(spec) = command::lookup(name.as_bytes()) else {
         if name == "sentinel" || is_absent(&name) {
@@ -55,14 +55,18 @@ pub(crate) struct Checked {
 ///
 /// # Errors
 /// If a fault cannot have its result, such as pausing a dead node. No action should run then.
-pub(crate) fn faults(world: &World, actions: Vec<Action>, lang: Lang) -> Result<Checked, String> {
+pub(crate) fn check_faults(
+    world: &World,
+    actions: Vec<Action>,
+    lang: Lang,
+) -> Result<Checked, String> {
     let mut checked = Checked::default();
     for action in actions {
         if let Action::Copy { from, to } = &action {
-            super::files::check(world, from, to, lang)?;
+            super::files::check_copy(world, from, to, lang)?;
         }
         let name = action.node().unwrap_or_default();
-        match obstacle(world, &action) {
+        match why_no_effect(world, &action) {
             None => checked.actions.push(action),
             Some(NoEffect::Needless(why)) => checked.needless.push(why.with(lang, &[&name])),
             Some(NoEffect::Impossible(why)) => return Err(why.with(lang, &[&name])),
@@ -77,7 +81,7 @@ enum NoEffect {
     Impossible(Localized),
 }
 
-fn obstacle(world: &World, action: &Action) -> Option<NoEffect> {
+fn why_no_effect(world: &World, action: &Action) -> Option<NoEffect> {
     let hosts = |names: &[String]| -> Vec<HostId> {
         names.iter().filter_map(|name| world.host(name)).collect()
     };
@@ -97,7 +101,7 @@ fn obstacle(world: &World, action: &Action) -> Option<NoEffect> {
             let why = localized("There is no cut to heal.", "没有需要恢复的网络。");
             (!is_cut).then_some(NoEffect::Needless(why))
         }
-        _ => obstacle_at(world, world.host(action.node()?)?, action),
+        _ => why_no_effect_on(world, world.host(action.node()?)?, action),
     }
 }
 
@@ -107,7 +111,7 @@ pub(crate) const NOT_RUNNING: Localized = localized("{0} is not running.", "{0} 
 pub(crate) const PAUSED: Localized =
     localized("{0} is paused. Resume it first.", "{0} 已暂停，请先用 resume 让它继续。");
 
-fn obstacle_at(world: &World, host: HostId, action: &Action) -> Option<NoEffect> {
+fn why_no_effect_on(world: &World, host: HostId, action: &Action) -> Option<NoEffect> {
     use NoEffect::{Impossible, Needless};
 
     let process = world.process(host);

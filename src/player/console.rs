@@ -235,7 +235,7 @@ pub(crate) fn read_among(
         }
     }
     let (node, rest) = match named(line) {
-        Some((name, rest)) => (find(plan, lookalike::plain(name).trim(), lang)?, rest.trim()),
+        Some((name, rest)) => (find_node(plan, lookalike::plain(name).trim(), lang)?, rest.trim()),
         None => (selected, line),
     };
     let named = !std::ptr::eq(rest, line);
@@ -250,9 +250,9 @@ pub(crate) fn read_among(
     );
     let first = words.first().ok_or(empty.get(lang))?;
     if !named && is_verb(first) {
-        return verb_line(first, &words[1..], rest, plan, lang);
+        return parse_verb_line(first, &words[1..], rest, plan, lang);
     }
-    super::checks::spelling(&words, if named { &[] } else { verbs }, lang)?;
+    super::checks::check_spelling(&words, if named { &[] } else { verbs }, lang)?;
     let node = plan.nodes[node].name.clone();
     let words: Vec<String> = words.iter().map(|w| with_ip_and_port(w, plan)).collect();
     let words = typed::command_with_nodes(&words, &plan.nodes);
@@ -260,7 +260,7 @@ pub(crate) fn read_among(
 }
 
 /// Finds a node by its name or its port.
-pub(super) fn find(plan: &Plan, word: &str, lang: Lang) -> Result<usize, String> {
+pub(super) fn find_node(plan: &Plan, word: &str, lang: Lang) -> Result<usize, String> {
     plan.nodes.iter().position(|n| n.is_called_by(word)).ok_or_else(|| {
         let names: Vec<&str> =
             plan.nodes.iter().map(|n| n.name.as_str()).filter(|n| !n.is_empty()).take(12).collect();
@@ -270,10 +270,10 @@ pub(super) fn find(plan: &Plan, word: &str, lang: Lang) -> Result<usize, String>
 }
 
 /// Finds nodes and clients by their names.
-fn hosts(plan: &Plan, words: &[String], lang: Lang) -> Result<Vec<String>, String> {
+fn find_hosts(plan: &Plan, words: &[String], lang: Lang) -> Result<Vec<String>, String> {
     let one = |w: &String| match plan.clients.iter().find(|c| c.name == *w) {
         Some(c) => Ok(c.name.clone()),
-        None => find(plan, w, lang).map(|i| plan.nodes[i].name.clone()),
+        None => find_node(plan, w, lang).map(|i| plan.nodes[i].name.clone()),
     };
     words.iter().map(one).collect()
 }
@@ -283,7 +283,7 @@ fn all_hosts(plan: &Plan) -> Vec<String> {
     nodes.chain(plan.clients.iter().map(|c| c.name.clone())).collect()
 }
 
-fn verb_line(
+fn parse_verb_line(
     verb: &str,
     words: &[String],
     rest: &str,
@@ -301,12 +301,13 @@ fn verb_line(
         if words.is_empty() {
             return Err(usage());
         }
-        let nodes = words.iter().map(|w| find(plan, w, lang)).collect::<Result<Vec<_>, _>>()?;
+        let nodes =
+            words.iter().map(|w| find_node(plan, w, lang)).collect::<Result<Vec<_>, _>>()?;
         Ok(Request::Do(nodes.into_iter().map(|i| make(plan.nodes[i].name.clone())).collect()))
     };
     let node_and_time = || -> Result<(String, i64), String> {
         let [node, time] = words else { return Err(usage()) };
-        Ok((plan.nodes[find(plan, node, lang)?].name.clone(), time_of(time)?))
+        Ok((plan.nodes[find_node(plan, node, lang)?].name.clone(), time_of(time)?))
     };
     let length = || -> Result<(String, Dur), String> {
         let (node, us) = node_and_time()?;
@@ -326,21 +327,21 @@ fn verb_line(
         "free-disk" => each(|node| Action::DiskFull { node, full: false }),
         "cut" => {
             let mut parts = words.splitn(2, |w| w == "from");
-            let from = hosts(plan, parts.next().unwrap_or_default(), lang)?;
+            let from = find_hosts(plan, parts.next().unwrap_or_default(), lang)?;
             if from.is_empty() {
                 return Err(usage());
             }
             let to = match parts.next() {
-                Some(to) => hosts(plan, to, lang)?,
+                Some(to) => find_hosts(plan, to, lang)?,
                 None => all_hosts(plan).into_iter().filter(|n| !from.contains(n)).collect(),
             };
             act(Action::Cut { from, to, both: true })
         }
         "heal" if words.is_empty() => act(Action::Heal { from: vec![], to: vec![] }),
-        "heal" => act(Action::Heal { from: hosts(plan, words, lang)?, to: all_hosts(plan) }),
+        "heal" => act(Action::Heal { from: find_hosts(plan, words, lang)?, to: all_hosts(plan) }),
         "slow" => {
             let [node, time] = words else { return Err(usage()) };
-            let from = hosts(plan, std::slice::from_ref(node), lang)?;
+            let from = find_hosts(plan, std::slice::from_ref(node), lang)?;
             let extra = Dur(u64::try_from(time_of(time)?).map_err(|_| negative())?);
             let to = all_hosts(plan).into_iter().filter(|n| !from.contains(n)).collect();
             act(Action::Slow { from, to, extra })
@@ -359,7 +360,7 @@ fn verb_line(
         }
         "error" => {
             let [node, command, text @ ..] = words else { return Err(usage()) };
-            let node = plan.nodes[find(plan, node, lang)?].name.clone();
+            let node = plan.nodes[find_node(plan, node, lang)?].name.clone();
             if command::lookup(command.as_bytes()).is_none() {
                 return Err(
                     localized("Unknown command `{0}`", "没有命令 `{0}`").with(lang, &[command])
@@ -368,17 +369,17 @@ fn verb_line(
             let error = (!text.is_empty()).then(|| text.join(" "));
             act(Action::Error { node, command: command.clone(), error })
         }
-        "redis-cli" => act(redis_cli(words, plan)?),
+        "redis-cli" => act(parse_redis_cli(words, plan)?),
         "cp" => {
             let [from, to] = words else { return Err(usage()) };
-            let from = files::name(&with_ip_and_port(from, plan), plan, lang)?;
-            let to = files::name(&with_ip_and_port(to, plan), plan, lang)?;
+            let from = files::parse_name(&with_ip_and_port(from, plan), plan, lang)?;
+            let to = files::parse_name(&with_ip_and_port(to, plan), plan, lang)?;
             act(Action::Copy { from, to })
         }
         "rm" => {
             let mut actions = Vec::new();
             for word in words.iter().filter(|word| !word.starts_with('-')) {
-                let from = files::name(&with_ip_and_port(word, plan), plan, lang)?;
+                let from = files::parse_name(&with_ip_and_port(word, plan), plan, lang)?;
                 actions.push(Action::Copy { from, to: String::new() });
             }
             if actions.is_empty() { Err(usage()) } else { Ok(Request::Do(actions)) }
@@ -398,8 +399,8 @@ fn verb_line(
                 all.find(|o| o.word().eq_ignore_ascii_case(word)).ok_or(unknown.get(lang))
             };
             let opinion = words.get(2).map(parse).transpose()?;
-            let believer = find(plan, believer, lang)?;
-            let about = find(plan, about, lang)?;
+            let believer = find_node(plan, believer, lang)?;
+            let about = find_node(plan, about, lang)?;
             Ok(Request::When { believer, about, opinion })
         }
         _ => Err(usage()),
@@ -426,7 +427,7 @@ fn with_addresses(word: &str, plan: &Plan) -> String {
     out
 }
 
-fn redis_cli(words: &[String], plan: &Plan) -> Result<Action, String> {
+fn parse_redis_cli(words: &[String], plan: &Plan) -> Result<Action, String> {
     let mut words: Vec<String> = words.iter().map(|w| with_ip_and_port(w, plan)).collect();
     // In a Redis command, braces may be a key's hash tag.
     if has_subcommand(&words) {
@@ -524,7 +525,7 @@ pub const ACTS: &[(char, Localized, &str)] = &[
 ];
 
 /// Returns the entries of [`ACTS`] that apply to this kind of deployment.
-pub(crate) fn acts(
+pub(crate) fn menu_actions(
     is_cluster: bool,
 ) -> impl Iterator<Item = &'static (char, Localized, &'static str)> {
     ACTS.iter().filter(move |(_, _, line)| is_cluster || !line.contains("CLUSTER"))

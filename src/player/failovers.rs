@@ -15,7 +15,7 @@ use crate::world::timeline::Timeline;
 const MAX_NODES: usize = 200;
 
 /// Feeds the new events of a run into its lanes.
-pub(crate) fn read(lanes: &mut Lanes, timeline: &Timeline) {
+pub(crate) fn update_lanes(lanes: &mut Lanes, timeline: &Timeline) {
     let record = timeline.record();
     let news = record.get(lanes.done()..).unwrap_or_default();
     lanes.read(record, timeline.names());

@@ -1,6 +1,6 @@
 //! The console's file commands: checks the arguments of `cp` and `rm`, and runs `ls`.
 
-use super::console::find;
+use super::console::find_node;
 use crate::base::{Id, Lang, localized};
 use crate::redis::File;
 use crate::trace::HostId;
@@ -10,12 +10,12 @@ use crate::world::{DUMP, NODES_CONF, World, plan::Plan};
 const NODE_FILES: [&str; 3] = [AOF_DIR, DUMP, NODES_CONF];
 
 /// Checks a file name, and returns it in the form that actions use.
-pub(super) fn name(word: &str, plan: &Plan, lang: Lang) -> Result<String, String> {
+pub(super) fn parse_name(word: &str, plan: &Plan, lang: Lang) -> Result<String, String> {
     if word.is_empty() {
         return Err(localized("The file name is empty.", "文件名不能为空。").get(lang).into());
     }
     let Some((node, file)) = word.split_once(':') else { return Ok(word.to_string()) };
-    let node = &plan.nodes[find(plan, node, lang)?].name;
+    let node = &plan.nodes[find_node(plan, node, lang)?].name;
     let file = file.trim_end_matches('/');
     if NODE_FILES.contains(&file) {
         return Ok(format!("{node}:{file}"));
@@ -27,7 +27,7 @@ pub(super) fn name(word: &str, plan: &Plan, lang: Lang) -> Result<String, String
 }
 
 /// Checks that a file can be copied to `to`, or removed if `to` is empty.
-pub(super) fn check(world: &World, from: &str, to: &str, lang: Lang) -> Result<(), String> {
+pub(super) fn check_copy(world: &World, from: &str, to: &str, lang: Lang) -> Result<(), String> {
     let from = world.fill_ids(from);
     if !world.has_file(&from) {
         let missing = localized(
@@ -68,7 +68,7 @@ pub(crate) fn list(line: &str, world: &World, lang: Lang) -> Option<Result<Vec<S
             }
         }
     } else {
-        let node = match find(&world.plan, place.trim_end_matches(':'), lang) {
+        let node = match find_node(&world.plan, place.trim_end_matches(':'), lang) {
             Ok(node) => world.names.host_name(HostId::new(node)),
             Err(why) => return Some(Err(why)),
         };

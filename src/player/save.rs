@@ -96,7 +96,7 @@ pub fn text_of(run: &Run<'_>, text: String, dir: &Path, lang: Lang) -> Result<St
 /// text, updated to refer to the copies.
 fn with_copied_files(run: &Run<'_>, file: &Path, created: &mut Created) -> Result<String, String> {
     let names: Vec<String> =
-        run.named.iter().map(|named| copy(named, file, created)).collect::<Result<_, _>>()?;
+        run.named.iter().map(|named| copy_file(named, file, created)).collect::<Result<_, _>>()?;
     let mut text = run.source.text.clone();
     for (named, name) in
         run.named.iter().zip(names).rev().filter(|(named, name)| named.name != *name)
@@ -108,7 +108,7 @@ fn with_copied_files(run: &Run<'_>, file: &Path, created: &mut Created) -> Resul
 
 /// Copies a file next to the scenario and returns its new name. Reuses an existing file if its
 /// contents are identical.
-fn copy(named: &Named, file: &Path, created: &mut Created) -> Result<String, String> {
+fn copy_file(named: &Named, file: &Path, created: &mut Created) -> Result<String, String> {
     let dir = file.parent().unwrap_or(Path::new(""));
     let own = Path::new(&named.name);
     let last = own.file_name().unwrap_or_default().to_string_lossy();
@@ -120,7 +120,8 @@ fn copy(named: &Named, file: &Path, created: &mut Created) -> Result<String, Str
         (1..).map(|i| if i == 1 { format!("{stem}-{last}") } else { format!("{stem}-{i}-{last}") });
     for name in std::iter::once(first).chain(others) {
         let path = dir.join(&name);
-        if path.parent().is_some_and(|folder| created.folder(folder).is_err()) && name == named.name
+        if path.parent().is_some_and(|folder| created.create_folder(folder).is_err())
+            && name == named.name
         {
             // The folder cannot be created, for example because a file has the same name.
             continue;
@@ -143,7 +144,7 @@ struct Created(Vec<PathBuf>);
 
 impl Created {
     /// Creates a folder and its parents.
-    fn folder(&mut self, dir: &Path) -> io::Result<()> {
+    fn create_folder(&mut self, dir: &Path) -> io::Result<()> {
         let missing = dir.ancestors().take_while(|d| !d.as_os_str().is_empty() && !d.is_dir());
         for d in missing.collect::<Vec<_>>().into_iter().rev() {
             fs::create_dir(d)?;

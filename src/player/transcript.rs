@@ -103,7 +103,7 @@ struct Reader<'a> {
     /// The events that belong to earlier steps.
     claimed: BTreeSet<usize>,
     /// The nodes whose machines have lost power.
-    off: BTreeSet<&'a str>,
+    powered_off: BTreeSet<&'a str>,
 }
 
 impl<'a> Reader<'a> {
@@ -112,19 +112,19 @@ impl<'a> Reader<'a> {
         for (command, at, value) in world.answers() {
             answers.entry(command).or_insert((at, value));
         }
-        Reader { world, lang, answers, claimed: BTreeSet::new(), off: BTreeSet::new() }
+        Reader { world, lang, answers, claimed: BTreeSet::new(), powered_off: BTreeSet::new() }
     }
 
     fn track_power(&mut self, action: &'a Action) {
         match action {
             Action::Crash { node } => {
-                self.off.insert(node);
+                self.powered_off.insert(node);
             }
             Action::Start { node, .. }
             | Action::Restart { node, .. }
             | Action::Move { node, .. }
             | Action::Upgrade { node, .. } => {
-                self.off.remove(node.as_str());
+                self.powered_off.remove(node.as_str());
             }
             _ => {}
         }
@@ -141,9 +141,9 @@ impl<'a> Reader<'a> {
             outcome: Outcome::Done,
         };
         match action {
-            Action::Command { node, .. } => self.command(node, &mut exchange),
-            Action::RedisCli { .. } => self.redis_cli(&mut exchange),
-            Action::Copy { from, to } => self.copy(from, to, &mut exchange),
+            Action::Command { node, .. } => self.read_command(node, &mut exchange),
+            Action::RedisCli { .. } => self.read_redis_cli(&mut exchange),
+            Action::Copy { from, to } => self.read_copy(from, to, &mut exchange),
             _ => {}
         }
         if let Some((command, ignored)) = action.request().and_then(ignored_in_command) {
@@ -163,12 +163,12 @@ impl<'a> Reader<'a> {
         Some((FactId::new(found), &events[found]))
     }
 
-    fn command(&mut self, node: &str, exchange: &mut Exchange) {
+    fn read_command(&mut self, node: &str, exchange: &mut Exchange) {
         let Some(host) = exchange.host else { return };
         let is_command = |e: &Event| e.host == host && matches!(e.fact, Fact::Command { .. });
         let Some((command, _)) = self.claim(exchange.at, is_command) else {
             exchange.outcome = Outcome::Refused;
-            if self.off.contains(node) {
+            if self.powered_off.contains(node) {
                 exchange.notes.push(UNREACHABLE.with(self.lang, &[&node]));
             } else if let Some(spec) = self.world.plan.nodes.get(host.index()) {
                 exchange.reply.push(connect_error(spec.addr(), "Connection refused").into());
@@ -201,7 +201,7 @@ impl<'a> Reader<'a> {
         }
     }
 
-    fn redis_cli(&mut self, exchange: &mut Exchange) {
+    fn read_redis_cli(&mut self, exchange: &mut Exchange) {
         let started = self.claim(exchange.at, |e| matches!(e.fact, Fact::ToolStarted { .. }));
         exchange.host = started.map(|(_, event)| event.host);
         let Some(tool) = exchange.host.and_then(|host| self.world.tool(host)) else { return };
@@ -230,7 +230,7 @@ impl<'a> Reader<'a> {
         }
     }
 
-    fn copy(&mut self, from: &str, to: &str, exchange: &mut Exchange) {
+    fn read_copy(&mut self, from: &str, to: &str, exchange: &mut Exchange) {
         let copied = self.claim(exchange.at, |e| matches!(e.fact, Fact::FileCopied { .. }));
         if copied.is_some_and(|(_, e)| matches!(e.fact, Fact::FileCopied { found: false, .. })) {
             exchange.reply.push(files::not_found(from, to).into());

@@ -81,20 +81,20 @@ impl Clock {
         self.pace
     }
     /// Restarts the clock at `now`, at a new pace if one is given.
-    pub fn set(&mut self, pace: Option<Pace>, now: SimTime) {
+    pub fn restart(&mut self, pace: Option<Pace>, now: SimTime) {
         *self = Clock::new(pace.unwrap_or(self.pace), now);
     }
 
     /// Returns the simulated time that corresponds to the current real time. `now` is the time that
     /// the simulation has reached. If the simulation is too far behind, the clock restarts at
     /// `now`.
-    pub fn due(&mut self, now: SimTime) -> SimTime {
+    pub fn target_time(&mut self, now: SimTime) -> SimTime {
         let passed = self.real.elapsed().as_micros() as u64;
         let due = self.simulated
             + Dur((u128::from(passed) * u128::from(self.pace.thousandths()) / 1000) as u64);
         let suspended = Dur(MAX_LAG.0 * self.pace.thousandths().max(1000) / 1000);
         if due.since(now) > suspended {
-            self.set(None, now);
+            self.restart(None, now);
             return now;
         }
         due
@@ -102,7 +102,7 @@ impl Clock {
 
     /// Returns the real time remaining until simulated time reaches `until`, or `None` if the clock
     /// is stopped.
-    pub fn left(&self, until: SimTime) -> Option<Duration> {
+    pub fn real_time_until(&self, until: SimTime) -> Option<Duration> {
         let thousandths = self.pace.thousandths();
         let whole =
             (u128::from(until.since(self.simulated).0) * 1000).checked_div(thousandths.into())?;

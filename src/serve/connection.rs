@@ -50,24 +50,24 @@ pub struct Connection {
     unanswered_bytes: usize,
     pub deferred: Option<Deferred>,
     /// Whether a `step` command of this client is in progress.
-    pub stepping: bool,
+    pub is_stepping: bool,
     pub output: Output,
     /// Whether the socket may have more to read.
-    pub readable: bool,
+    pub is_readable: bool,
     /// Whether the reader may contain another complete request.
-    unread: bool,
+    has_buffered_input: bool,
     /// Whether the client has closed its side of the connection.
-    ended: bool,
+    is_read_closed: bool,
     /// Whether the client has subscribed to a channel or a pattern.
     has_channels: bool,
     has_shard_channels: bool,
-    monitors: bool,
+    is_monitor: bool,
     /// Whether the client has sent CLIENT REPLY OFF.
-    silent: bool,
+    is_reply_off: bool,
     /// Whether the client has sent CLIENT REPLY SKIP, so the next request gets no reply.
-    skips: bool,
+    skips_next_reply: bool,
     /// Whether to close the connection once all replies have been sent.
-    closing: bool,
+    is_closing: bool,
     /// Whether the client can use CLIENT MAINT_NOTIFICATIONS.
     has_notifications: bool,
     /// The `moving-endpoint-type` passed to CLIENT MAINT_NOTIFICATIONS ON, or an empty string if it
@@ -85,17 +85,17 @@ impl Connection {
             unanswered: VecDeque::new(),
             unanswered_bytes: 0,
             deferred: None,
-            stepping: false,
+            is_stepping: false,
             output: Output::default(),
-            readable: true,
-            unread: false,
-            ended: false,
+            is_readable: true,
+            has_buffered_input: false,
+            is_read_closed: false,
             has_channels: false,
             has_shard_channels: false,
-            monitors: false,
-            silent: false,
-            skips: false,
-            closing: false,
+            is_monitor: false,
+            is_reply_off: false,
+            skips_next_reply: false,
+            is_closing: false,
             has_notifications,
             moving_endpoint: None,
         }
@@ -103,7 +103,7 @@ impl Connection {
 
     /// Returns whether the client is waiting for a reply or a pushed message.
     pub fn is_waiting(&self) -> bool {
-        !self.unanswered.is_empty() || self.is_subscriber() || self.monitors
+        !self.unanswered.is_empty() || self.is_subscriber() || self.is_monitor
     }
     pub fn is_subscriber(&self) -> bool {
         self.has_channels || self.has_shard_channels
@@ -113,12 +113,13 @@ impl Connection {
     }
     /// Returns whether there is something to read from the socket, or a request to pass on.
     pub fn has_input(&self) -> bool {
-        (self.readable && !self.ended) || (self.unread && self.accepts_request())
+        (self.is_readable && !self.is_read_closed)
+            || (self.has_buffered_input && self.accepts_request())
     }
     fn accepts_request(&self) -> bool {
         self.deferred.is_none()
-            && !self.stepping
-            && !self.closing
+            && !self.is_stepping
+            && !self.is_closing
             && self.unanswered.len() < MAX_UNANSWERED
             && self.unanswered_bytes < MAX_UNANSWERED_BYTES
     }
@@ -126,22 +127,22 @@ impl Connection {
     /// Reads from the socket into the shared `buffer`. Returns false if the connection is broken,
     /// or must be closed because the client exceeded the input limit.
     pub fn read(&mut self, buffer: &mut [u8]) -> bool {
-        if !self.readable || self.ended {
+        if !self.is_readable || self.is_read_closed {
             return true;
         }
         match self.stream.read(buffer) {
             Ok(0) => {
-                self.ended = true;
+                self.is_read_closed = true;
                 true
             }
             Ok(n) => {
-                self.readable = n == buffer.len();
-                self.unread = true;
+                self.is_readable = n == buffer.len();
+                self.has_buffered_input = true;
                 self.reader.feed(&buffer[..n])
             }
             Err(e) if e.kind() == io::ErrorKind::Interrupted => true,
             Err(e) => {
-                self.readable = false;
+                self.is_readable = false;
                 e.kind() == io::ErrorKind::WouldBlock
             }
         }
@@ -153,7 +154,7 @@ impl Connection {
         while self.accepts_request() {
             let words = match self.reader.next_request() {
                 Ok(None) => {
-                    self.unread = false;
+                    self.has_buffered_input = false;
                     return None;
                 }
                 Ok(Some(words)) => words,
@@ -200,15 +201,17 @@ impl Connection {
             // These commands are answered with push messages rather than regular replies.
             b"subscribe" | b"psubscribe" | b"ssubscribe" | b"unsubscribe" | b"punsubscribe"
             | b"sunsubscribe" => {}
-            b"client" if is(1, b"reply") && is(2, b"off") => self.silent = true,
-            b"client" if is(1, b"reply") && is(2, b"skip") => self.skips = !self.silent,
+            b"client" if is(1, b"reply") && is(2, b"off") => self.is_reply_off = true,
+            b"client" if is(1, b"reply") && is(2, b"skip") => {
+                self.skips_next_reply = !self.is_reply_off
+            }
             b"client" if is(1, b"reply") && is(2, b"on") => {
-                self.silent = false;
+                self.is_reply_off = false;
                 return Some(RequestKind::Plain);
             }
-            _ if self.silent || std::mem::take(&mut self.skips) => {}
+            _ if self.is_reply_off || std::mem::take(&mut self.skips_next_reply) => {}
             b"monitor" => {
-                self.monitors = true;
+                self.is_monitor = true;
                 return Some(RequestKind::Plain);
             }
             b"hello" => return Some(RequestKind::Hello),
@@ -248,7 +251,7 @@ impl Connection {
                         self.protocol = Protocol::Resp2;
                         self.has_channels = false;
                         self.has_shard_channels = false;
-                        self.monitors = false;
+                        self.is_monitor = false;
                     }
                     _ => {}
                 }
@@ -284,7 +287,7 @@ impl Connection {
 
     /// Closes the connection once all queued replies are sent.
     pub fn close_after_flush(&mut self) {
-        self.closing = true;
+        self.is_closing = true;
     }
 
     /// Writes queued replies to the socket. Returns false if the connection is closed or must be
@@ -293,15 +296,15 @@ impl Connection {
         if self.output.write_to(&mut self.stream).is_err() {
             return false;
         }
-        if self.stepping {
+        if self.is_stepping {
             // The client gets its reply even if the node has closed the connection in the meantime.
             // If the client has left, the step is cancelled.
-            return !self.ended;
+            return !self.is_read_closed;
         }
-        if self.closing {
+        if self.is_closing {
             return !self.output.is_empty();
         }
         // Requests that arrived before the client closed its side are still executed.
-        !self.ended || self.unread || self.deferred.is_some()
+        !self.is_read_closed || self.has_buffered_input || self.deferred.is_some()
     }
 }

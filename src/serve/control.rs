@@ -66,7 +66,7 @@ impl Server {
         let rest = &lines[1..];
         let done = match (verb.as_str(), rest) {
             // Client libraries send these when they connect.
-            ("hello", _) if node.is_none() => Ok(self.greet(connection, rest)),
+            ("hello", _) if node.is_none() => Ok(self.hello(connection, rest)),
             ("client" | "command" | "select", _) if node.is_none() => handshake(&verb, rest),
             ("ping", []) if node.is_none() => Ok(Value::status("PONG")),
             // `redis-cli --pipe` ends with ECHO and random bytes.
@@ -82,18 +82,18 @@ impl Server {
             ("terminate", []) if self.terminate(connection) => return None,
             ("help", _) => Ok(self.help()),
             ("nodes", []) => Ok(Value::Array(
-                self.nodes()
+                self.node_rows()
                     .iter()
                     .map(|row| Value::bulks(row.each_ref().map(String::as_str)))
                     .collect(),
             )),
             ("nodes", [form]) if form.eq_ignore_ascii_case("table") => Ok(self.node_table()),
             ("digest", []) => Ok(text(&self.world.trace.digest.to_string())),
-            ("time", []) => Ok(text(&seconds(self.world.now().since(self.formed)))),
-            ("step", [time]) => match duration(time) {
+            ("time", []) => Ok(text(&format_seconds(self.world.now().since(self.formed_at)))),
+            ("step", [time]) => match parse_duration(time) {
                 Ok(time) => {
                     self.steps.push(PendingStep { connection, until: self.world.now() + time });
-                    self.connections.get_mut(&connection)?.stepping = true;
+                    self.connections.get_mut(&connection)?.is_stepping = true;
                     return None;
                 }
                 Err(wrong) => Err(wrong),
@@ -101,18 +101,18 @@ impl Server {
             ("maint_notifications", _) if node.is_some() && self.maintenance.is_some() => {
                 self.set_notifications(connection, rest)
             }
-            ("push", [node, name, fields @ ..]) => self.push(node, name, fields),
-            ("speed", []) => Ok(text(&pace(self.clock.pace()))),
+            ("push", [node, name, fields @ ..]) => self.push_notification(node, name, fields),
+            ("speed", []) => Ok(text(&format_pace(self.clock.pace()))),
             ("speed", [word]) => self.set_speed(word),
-            ("events", []) => Ok(self.events(20)),
+            ("events", []) => Ok(self.last_events(20)),
             ("events", [n]) => {
-                n.parse().map(|n| self.events(n)).map_err(|_| format!("`{n}` is not a number"))
+                n.parse().map(|n| self.last_events(n)).map_err(|_| format!("`{n}` is not a number"))
             }
             ("save", _) if self.programs.is_some() => {
                 Err("sessions of simulated programs cannot be saved".into())
             }
             ("save", [file]) => {
-                let end = self.world.now().since(self.formed);
+                let end = self.world.now().since(self.formed_at);
                 self.record
                     .save(&self.source, self.seed, end, Path::new(file))
                     .map(|()| Value::ok())
@@ -127,19 +127,19 @@ impl Server {
                          go ahead, start redis-server again"
                         .into())
                 }
-                None => self.line(node, words, &verb),
+                None => self.run_console_line(node, words, &verb),
             },
         };
         Some(done.unwrap_or_else(|wrong| Value::error(format!("ERR {wrong}"))))
     }
 
     fn set_speed(&mut self, word: &str) -> Result<Value, String> {
-        self.clock.set(Some(Pace::read(word)?), self.world.now());
+        self.clock.restart(Some(Pace::read(word)?), self.world.now());
         Ok(Value::ok())
     }
 
     /// Answers HELLO, which client libraries send when they connect.
-    fn greet(&mut self, connection: u32, rest: &[String]) -> Value {
+    fn hello(&mut self, connection: u32, rest: &[String]) -> Value {
         let protocol = match rest.first().map(String::as_str) {
             None | Some("2") => Protocol::Resp2,
             Some("3") => Protocol::Resp3,
@@ -153,7 +153,7 @@ impl Server {
     }
 
     /// Runs a player console command, which either injects a fault or sends a request to a node.
-    fn line(
+    fn run_console_line(
         &mut self,
         receiver: Option<usize>,
         words: &[Vec<u8>],
@@ -186,7 +186,7 @@ impl Server {
         let verbs: Vec<&str> =
             SERVE_COMMANDS.iter().map(|(word, ..)| *word).chain(faults).collect();
         match console::read_among(&line, &verbs, &self.world.plan, node, Lang::En)? {
-            Request::Do(actions) => self.carry_out(actions),
+            Request::Do(actions) => self.run_actions(actions),
             _ => Err(format!(
                 "`{verb}` only works in the player: save the session and open it with `slotscope \
                  play`"
@@ -195,7 +195,7 @@ impl Server {
     }
 
     /// Runs the actions of one line. The reply is OK only if all of them were done.
-    fn carry_out(&mut self, actions: Vec<Action>) -> Result<Value, String> {
+    fn run_actions(&mut self, actions: Vec<Action>) -> Result<Value, String> {
         for name in actions.iter().filter_map(Action::node) {
             if name.is_empty() {
                 return Err("no such node has started yet; `nodes` lists the nodes".into());
@@ -204,14 +204,14 @@ impl Server {
                 self.run_briefly(|world| world.process(host) != Process::Starting);
             }
         }
-        let checked = checks::faults(&self.world, actions, Lang::En)?;
+        let checked = checks::check_faults(&self.world, actions, Lang::En)?;
         for action in checked.actions {
             if let Some(request) = action.request() {
                 let node = action.node().and_then(|name| self.world.host(name));
                 self.note_ignored(node.map(HostId::index), request);
             }
             match &action {
-                Action::Command { node, .. } => return self.ask(&node.clone(), action),
+                Action::Command { node, .. } => return self.send_to_node(&node.clone(), action),
                 Action::RedisCli { .. } => {
                     self.act(action);
                     return Ok(Value::status("redis-cli has started. `events` shows how it ends."));
@@ -226,7 +226,7 @@ impl Server {
     }
 
     /// Sends a Redis command to a node, and returns the node's reply.
-    fn ask(&mut self, name: &str, command: Action) -> Result<Value, String> {
+    fn send_to_node(&mut self, name: &str, command: Action) -> Result<Value, String> {
         let not_running = || NOT_RUNNING.with(Lang::En, &[&name]);
         let host = self.world.host(name).ok_or_else(not_running)?;
         match self.world.process(host) {
@@ -258,19 +258,19 @@ impl Server {
         }
         if self.world.now() > begin {
             // Otherwise, time would stand still until the real clock has caught up.
-            self.clock.set(None, self.world.now());
+            self.clock.restart(None, self.world.now());
         }
     }
 
     /// Applies a fault or another action to the deployment, and records it in the session.
     pub(super) fn act(&mut self, action: Action) {
-        let at = self.next_moment();
-        self.record.actions.push((at.since(self.formed), action.clone()));
+        let at = self.next_input_time();
+        self.record.actions.push((at.since(self.formed_at), action.clone()));
         self.world.replies.clear();
         self.world.add_step(at, action);
         self.world.run_until(at);
         // The action may have opened or closed ports, so force a listener update.
-        self.seen = 0;
+        self.events_at_listener_update = 0;
         self.update_listeners();
     }
 
@@ -279,7 +279,7 @@ impl Server {
         let now = self.world.now();
         for step in self.steps.extract_if(.., |step| step.until <= now) {
             if let Some(connection) = self.connections.get_mut(&step.connection) {
-                connection.stepping = false;
+                connection.is_stepping = false;
                 connection.send(&Value::ok());
                 self.pending.insert(step.connection);
             }
@@ -298,7 +298,7 @@ impl Server {
     /// Returns a line for each node, for people. Programs read the fields from plain `nodes`.
     fn node_table(&self) -> Value {
         let mut table = Table::new([""; 4].map(Column::left));
-        for row in self.nodes() {
+        for row in self.node_rows() {
             table.row(row);
         }
         let mut report = Report::default();
@@ -308,7 +308,7 @@ impl Server {
     }
 
     /// Returns the name, address, role and state of each node.
-    fn nodes(&self) -> Vec<[String; 4]> {
+    fn node_rows(&self) -> Vec<[String; 4]> {
         let one = |(i, node): (usize, &crate::world::plan::NodeSpec)| {
             let host = HostId::new(i);
             let role = match (self.world.server(host), self.world.sentinel(host)) {
@@ -324,11 +324,11 @@ impl Server {
         nodes.filter(|(_, node)| !node.name.is_empty()).map(one).collect()
     }
 
-    fn events(&self, count: usize) -> Value {
+    fn last_events(&self, count: usize) -> Value {
         let all = &self.world.trace.events;
         let last = &all[all.len().saturating_sub(count)..];
         let line = |event: &crate::trace::Event| {
-            let at = seconds(event.at.since(self.formed));
+            let at = format_seconds(event.at.since(self.formed_at));
             let host = self.world.names.host_name(event.host);
             text(&format!(
                 "{at} {host} {}",
@@ -352,16 +352,16 @@ fn handshake(verb: &str, rest: &[String]) -> Result<Value, String> {
     }
 }
 
-fn seconds(time: Dur) -> String {
+fn format_seconds(time: Dur) -> String {
     format!("{}.{:06}", time.0 / 1_000_000, time.0 % 1_000_000)
 }
 
-fn duration(word: &str) -> Result<Dur, String> {
+fn parse_duration(word: &str) -> Result<Dur, String> {
     let time = parse_time(word).ok().and_then(|us| u64::try_from(us).ok());
     time.map(Dur).ok_or_else(|| format!("`{word}` is not a duration such as 30s, 250ms or 2m"))
 }
 
-fn pace(pace: Pace) -> String {
+fn format_pace(pace: Pace) -> String {
     match pace {
         Pace::Leap => "leap".into(),
         Pace::Thousandths(0) => "stop".into(),

@@ -21,7 +21,7 @@ pub struct Folder {
     /// The node's current configuration, which determines the names of its other files.
     pub conf: Arc<Config>,
     /// The incremental append-only file that is being written.
-    commands: Option<File>,
+    incremental_aof: Option<File>,
     manifest: Manifest,
 }
 
@@ -35,11 +35,12 @@ impl Folder {
         conf: Arc<Config>,
         names: &mut Registry,
     ) -> Result<(Folder, Disk), String> {
-        let mut folder = Folder { conf_file, conf, commands: None, manifest: Manifest::default() };
+        let mut folder =
+            Folder { conf_file, conf, incremental_aof: None, manifest: Manifest::default() };
         let mut disk = Disk::default();
         let conf = folder.conf.clone();
         if conf.cluster_enabled {
-            let path = folder.at(&conf.cluster_config_file);
+            let path = folder.path_of(&conf.cluster_config_file);
             if let Some(text) = read(&path)?.filter(|text| !text.is_empty()) {
                 let image = NodesImage::read(&text, names)
                     .map_err(|e| format!("{}: {e}", path.display()))?;
@@ -49,7 +50,7 @@ impl Folder {
         if conf.appendonly {
             disk.aof = folder.read_aof()?;
         } else {
-            let path = folder.at(&conf.dbfilename);
+            let path = folder.path_of(&conf.dbfilename);
             if let Some(file) = read(&path)? {
                 let dump = RdbFile::read(&file).map_err(|e| format!("{}: {e}", path.display()))?;
                 disk.rdb = Some(Arc::new(dump.rdb));
@@ -59,7 +60,7 @@ impl Folder {
     }
 
     /// Returns which file writes would fail under this configuration.
-    pub fn refused(&self, conf: &Config) -> Refused {
+    pub fn refused_writes(&self, conf: &Config) -> Refused {
         let dump = Path::new(&conf.dir).join(&conf.dbfilename);
         let has_folder = Path::new(&conf.dir).is_dir();
         Refused {
@@ -77,16 +78,17 @@ impl Folder {
             is(&pair[0], "notification-script") || is(&pair[0], "client-reconfig-script")
         };
         let lacks = |pair: &[Bytes]| {
-            names_script(pair) && !can_be_executed(&self.at(&String::from_utf8_lossy(&pair[1])))
+            names_script(pair)
+                && !can_be_executed(&self.path_of(&String::from_utf8_lossy(&pair[1])))
         };
         words.first().is_some_and(|word| is(word, "sentinel")) && words.windows(2).any(lacks)
     }
 
-    fn at(&self, name: &str) -> PathBuf {
+    fn path_of(&self, name: &str) -> PathBuf {
         Path::new(&self.conf.dir).join(name)
     }
     fn aof_folder(&self) -> PathBuf {
-        self.at(&self.conf.appenddirname)
+        self.path_of(&self.conf.appenddirname)
     }
 
     /// redis: aof.c aofLoadManifestFromDisk, aofUpgradePrepare, loadAppendOnlyFiles @7.0.15
@@ -95,7 +97,7 @@ impl Folder {
         let name = self.conf.appendfilename.clone();
         let list = dir.join(file_name(&name));
         let wrong = |e: &dyn std::fmt::Display| format!("{}: {e}", list.display());
-        match (read(&list)?, self.at(&name)) {
+        match (read(&list)?, self.path_of(&name)) {
             (Some(text), _) => self.manifest = Manifest::read(&text).map_err(|e| wrong(&e))?,
             (None, old) if old.is_file() => {
                 // A single-file AOF from before Redis 7 becomes the base file.
@@ -116,7 +118,7 @@ impl Folder {
         if let Some(last) = self.manifest.incremental.last() {
             let file =
                 File::options().append(true).open(dir.join(&last.file)).map_err(|e| wrong(&e))?;
-            self.commands = Some(file);
+            self.incremental_aof = Some(file);
         }
         Ok(Some(Box::new(image)))
     }
@@ -126,30 +128,35 @@ impl Folder {
     ///
     /// # Errors
     /// Fails if the file cannot be written.
-    pub fn keep(&mut self, write: DiskWrite, names: &Registry, now: u64) -> Result<(), String> {
+    pub fn apply_write(
+        &mut self,
+        write: DiskWrite,
+        names: &Registry,
+        now: u64,
+    ) -> Result<(), String> {
         match write {
             DiskWrite::NodesConf { file, .. } => write_soon(
-                &self.at(&self.conf.cluster_config_file),
+                &self.path_of(&self.conf.cluster_config_file),
                 file.image().text(names).as_bytes(),
             ),
             DiskWrite::Rdb(None) => {
-                let _ = fs::remove_file(self.at(&self.conf.dbfilename));
+                let _ = fs::remove_file(self.path_of(&self.conf.dbfilename));
                 Ok(())
             }
             DiskWrite::Rdb(Some(rdb)) => {
                 let used = rdb.data.keys_and_bytes().1;
                 write_soon(
-                    &self.at(&self.conf.dbfilename),
+                    &self.path_of(&self.conf.dbfilename),
                     &RdbFile::new((*rdb).clone(), now, used).write(),
                 )
             }
             DiskWrite::Aof(image) => self.begin_aof(&image, now),
-            DiskWrite::AofCommands(bytes) => match &mut self.commands {
+            DiskWrite::AofCommands(bytes) => match &mut self.incremental_aof {
                 Some(file) => file.write_all(&bytes).map_err(|e| format!("append-only file: {e}")),
                 None => Ok(()),
             },
-            DiskWrite::Conf(conf) => self.rewrite(&conf, None),
-            DiskWrite::Sentinel(watched) => self.rewrite(&self.conf.clone(), Some(&watched)),
+            DiskWrite::Conf(conf) => self.rewrite_conf(&conf, None),
+            DiskWrite::Sentinel(watched) => self.rewrite_conf(&self.conf.clone(), Some(&watched)),
             DiskWrite::AofWritten(..) | DiskWrite::AofSynced(..) | DiskWrite::File(..) => Ok(()),
         }
     }
@@ -176,9 +183,9 @@ impl Folder {
             let dump = RdbFile { is_base: true, ..RdbFile::new(rdb, now, data.keys_and_bytes().1) };
             write_soon(&dir.join(&base.file), &dump.write())?;
         }
-        self.commands = None;
+        self.incremental_aof = None;
         if let Some(last) = list.incremental.last() {
-            self.commands = Some(File::create(dir.join(&last.file)).map_err(wrong)?);
+            self.incremental_aof = Some(File::create(dir.join(&last.file)).map_err(wrong)?);
         }
         write_soon(&dir.join(file_name(&name)), list.text().as_bytes())?;
         let old = std::mem::replace(&mut self.manifest, list);
@@ -191,7 +198,7 @@ impl Folder {
         Ok(())
     }
 
-    fn rewrite(&self, conf: &Config, watched: Option<&SentinelConf>) -> Result<(), String> {
+    fn rewrite_conf(&self, conf: &Config, watched: Option<&SentinelConf>) -> Result<(), String> {
         let Some(path) = &self.conf_file else { return Ok(()) };
         let old = read(path)?.unwrap_or_default();
         write_soon(path, rewrite(&String::from_utf8_lossy(&old), conf, watched).as_bytes())
@@ -229,10 +236,10 @@ mod tests {
         let (folder, _) =
             Folder::open(Some(file.clone()), Arc::new(conf.clone()), &mut Registry::default())
                 .expect("no files");
-        assert_eq!(folder.refused(&conf), Refused::default());
+        assert_eq!(folder.refused_writes(&conf), Refused::default());
         fs::create_dir(&file).expect("a folder");
         conf.dbfilename = "redis.conf".into();
-        assert_eq!(folder.refused(&conf), Refused { dump: true, conf: true, script: false });
+        assert_eq!(folder.refused_writes(&conf), Refused { dump: true, conf: true, script: false });
         let set = |script: &str| request(&["sentinel", "SET", "m", "notification-script", script]);
         assert!(folder.lacks_script(&set("nothing")) && !folder.lacks_script(&set("/bin/sh")));
     }

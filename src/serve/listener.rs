@@ -39,7 +39,7 @@ impl Listener {
     ///
     /// # Errors
     /// The address is in use or not available.
-    pub fn free(at: SocketAddr, token: Token) -> io::Result<Listener> {
+    pub fn closed_if_free(at: SocketAddr, token: Token) -> io::Result<Listener> {
         let family =
             if at.is_ipv4() { net::AddressFamily::INET } else { net::AddressFamily::INET6 };
         let socket = net::socket(family, net::SocketType::STREAM, None)?;
@@ -54,7 +54,7 @@ impl Listener {
     /// The address is in use or not available.
     pub fn open(at: SocketAddr, token: Token, registry: &Registry) -> io::Result<Listener> {
         let mut listener = Listener::closed(at, token);
-        listener.set(Reachability::Accepts, registry)?;
+        listener.set_reachability(Reachability::Accepts, registry)?;
         Ok(listener)
     }
 
@@ -68,7 +68,7 @@ impl Listener {
     ///
     /// # Errors
     /// Fails if another program has bound the address in the meantime.
-    pub fn set(&mut self, state: Reachability, registry: &Registry) -> io::Result<()> {
+    pub fn set_reachability(&mut self, state: Reachability, registry: &Registry) -> io::Result<()> {
         if self.state == state {
             return Ok(());
         }
@@ -117,11 +117,11 @@ mod tests {
         let other = std::net::TcpListener::bind("127.0.0.1:0").expect("a port");
         let at = other.local_addr().expect("its address");
         assert_eq!(
-            Listener::free(at, Token(0)).expect_err("it is used").kind(),
+            Listener::closed_if_free(at, Token(0)).expect_err("it is used").kind(),
             io::ErrorKind::AddrInUse
         );
         drop(other);
-        let listener = Listener::free(at, Token(0)).expect("it is free");
+        let listener = Listener::closed_if_free(at, Token(0)).expect("it is free");
         assert_eq!(listener.state, Reachability::Refuses);
         assert!(std::net::TcpStream::connect(at).is_err());
     }

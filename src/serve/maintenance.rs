@@ -19,13 +19,13 @@ pub struct Maintenance {
     /// keeps its entry.
     slots: BTreeMap<HostId, (SlotSet, SlotSet)>,
     /// Number of trace events processed so far.
-    read: usize,
+    events_read: usize,
 }
 
 impl Server {
     /// Lets clients use CLIENT MAINT_NOTIFICATIONS to subscribe to messages about planned
     /// maintenance.
-    pub(crate) fn announce_maintenance(&mut self) {
+    pub(crate) fn enable_maintenance_notifications(&mut self) {
         self.maintenance = Some(Maintenance::default());
     }
 
@@ -53,7 +53,7 @@ impl Server {
 
     /// Implements `push NODE MESSAGE [FIELD...]`, which sends a maintenance notification to a
     /// node's clients. Returns the number of recipients.
-    pub(super) fn push(
+    pub(super) fn push_notification(
         &mut self,
         node: &str,
         name: &str,
@@ -118,12 +118,12 @@ impl Server {
     pub(super) fn announce_moves(&mut self) {
         let Some(known) = &mut self.maintenance else { return };
         let mut leaving = Vec::new();
-        for event in &self.world.trace.events[known.read..] {
+        for event in &self.world.trace.events[known.events_read..] {
             if let Fact::SlotMoveBegun { slots, .. } = &event.fact {
                 leaving.push((event.host, slots.to_string()));
             }
         }
-        known.read = self.world.trace.events.len();
+        known.events_read = self.world.trace.events.len();
         let before = known.slots.clone();
         for host in self.world.node_hosts() {
             let Some(bus) = self.world.bus(host) else { continue };

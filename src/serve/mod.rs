@@ -91,7 +91,7 @@ pub struct Summary {
 /// A simulated deployment with its sockets.
 pub struct Server {
     world: World,
-    formed: SimTime,
+    formed_at: SimTime,
     /// The simulated client that represents all real clients.
     outside: HostId,
     clock: Clock,
@@ -105,16 +105,16 @@ pub struct Server {
     /// Connections with replies that their sockets have not accepted yet.
     backlogged: BTreeSet<u32>,
     /// The id to assign to the next connection.
-    next: u32,
+    next_connection: u32,
     buffer: Vec<u8>,
     /// Input from the connections that has not been passed to the simulation yet.
     inputs: Vec<(u32, ClientAction)>,
     /// `step` commands that are still in progress.
     steps: Vec<PendingStep>,
     /// Time of the last input.
-    active: Instant,
+    last_input_at: Instant,
     /// Length of the trace when the listeners were last updated. Reset it to 0 to force an update.
-    seen: usize,
+    events_at_listener_update: usize,
     record: Record,
     source: Source,
     seed: u64,
@@ -180,7 +180,7 @@ impl Server {
         })?);
         let now = world.now();
         Ok(Server {
-            formed: world.formed_at.unwrap_or_default(),
+            formed_at: world.formed_at.unwrap_or_default(),
             outside,
             clock: Clock::new(options.pace, now),
             poll,
@@ -190,11 +190,11 @@ impl Server {
             waiting: BTreeSet::new(),
             backlogged: BTreeSet::new(),
             buffer: vec![0; READ_SIZE],
-            next: 1,
+            next_connection: 1,
             inputs: Vec::new(),
             steps: Vec::new(),
-            active: Instant::now(),
-            seen: 0,
+            last_input_at: Instant::now(),
+            events_at_listener_update: 0,
             record: Record::new(&world.plan.clients[world.plan.clients.len() - 1].name),
             source,
             seed: options.seed,
@@ -239,7 +239,7 @@ impl Server {
     ) -> Result<(Summary, World), String> {
         let mut events = Events::with_capacity(1024);
         while !stop.load(Ordering::Relaxed) && !self.is_unused() {
-            Lang::En.scope(|| self.round(&mut events))?;
+            Lang::En.scope(|| self.run_iteration(&mut events))?;
             watch(&self.world);
         }
         Ok((self.summary, self.world))
@@ -247,7 +247,7 @@ impl Server {
 
     /// Runs one event loop iteration. Waits for socket activity or the next simulated event, then
     /// processes input and sends replies.
-    fn round(&mut self, events: &mut Events) -> Result<(), String> {
+    fn run_iteration(&mut self, events: &mut Events) -> Result<(), String> {
         let timeout = self.poll_timeout();
         match self.poll.poll(events, Some(timeout)) {
             Err(e) if e.kind() != io::ErrorKind::Interrupted => {
@@ -263,14 +263,14 @@ impl Server {
             };
             let number = number as u32;
             if let Some(connection) = self.connections.get_mut(&number) {
-                connection.readable |= event.is_readable();
+                connection.is_readable |= event.is_readable();
                 self.pending.insert(number);
                 ready.push(number);
             }
         }
         self.read(&ready);
         if !self.inputs.is_empty() {
-            self.deliver();
+            self.deliver_inputs();
         }
         self.advance();
         self.collect_replies();
@@ -278,7 +278,7 @@ impl Server {
         self.announce_moves();
         // By the time a client sees the reply to `kill n1`, n1's port must already be closed.
         self.update_listeners();
-        self.send();
+        self.send_replies();
         Ok(())
     }
 
@@ -288,10 +288,13 @@ impl Server {
             return Duration::ZERO;
         }
         if self.may_leap() {
-            return QUIET.saturating_sub(self.active.elapsed());
+            return QUIET.saturating_sub(self.last_input_at.elapsed());
         }
-        let next =
-            self.world.next_time().and_then(|next| self.clock.left(next)).unwrap_or(CHECK_INTERVAL);
+        let next = self
+            .world
+            .next_time()
+            .and_then(|next| self.clock.real_time_until(next))
+            .unwrap_or(CHECK_INTERVAL);
         if self.waiting.is_empty() {
             next.clamp(IDLE, CHECK_INTERVAL)
         } else {
@@ -314,7 +317,7 @@ impl Server {
         let is_control_port = listener + 1 >= self.listeners.len();
         let node = if is_control_port { None } else { Some(listener) };
         while let Some(mut stream) = self.listeners[listener].accept() {
-            let number = self.next;
+            let number = self.next_connection;
             let token = Token(self.listeners.len() + number as usize);
             let wants = Interest::READABLE | Interest::WRITABLE;
             if self.connections.len() >= MAX_CONNECTIONS
@@ -322,7 +325,7 @@ impl Server {
             {
                 continue;
             }
-            self.next += 1;
+            self.next_connection += 1;
             let connection = Connection::new(stream, node, self.maintenance.is_some());
             self.connections.insert(number, connection);
             self.pending.insert(number);
@@ -359,7 +362,7 @@ impl Server {
         for words in requests {
             self.summary.requests += 1;
             if !by_sentinel && command::lookup(&words[0]).is_none() {
-                count(&mut self.summary.unknown, &words[0]);
+                count_command(&mut self.summary.unknown, &words[0]);
             }
             self.note_ignored(node, &words);
             let request = words.into_iter().map(Into::into).collect();
@@ -383,8 +386,8 @@ impl Server {
 
     /// Advances the simulation to just before the next time at which input can be injected, and
     /// returns that time.
-    fn next_moment(&mut self) -> SimTime {
-        let due = self.clock.due(self.world.now());
+    fn next_input_time(&mut self) -> SimTime {
+        let due = self.clock.target_time(self.world.now());
         self.world.free_moment(due)
     }
 
@@ -392,7 +395,7 @@ impl Server {
     /// write call, so a client that writes to a master and then reads from a replica cannot
     /// overtake it. Slow links keep their delay.
     fn await_loopback(&mut self) {
-        let limit = self.clock.due(self.world.now()) + MAX_LEAD;
+        let limit = self.clock.target_time(self.world.now()) + MAX_LEAD;
         let links = self.world.net.conns.iter().filter(|conn| !conn.is_bus() && !conn.is_real());
         let last = links.flat_map(|conn| conn.last_arrival).filter(|&at| at <= limit).max();
         if let Some(last) = last
@@ -404,15 +407,15 @@ impl Server {
     }
 
     /// Injects the clients' input, then runs the simulation briefly so that the nodes can reply.
-    fn deliver(&mut self) {
-        self.active = Instant::now();
+    fn deliver_inputs(&mut self) {
+        self.last_input_at = Instant::now();
         let inputs = std::mem::take(&mut self.inputs);
         self.check_files(&inputs);
         self.await_loopback();
-        let at = self.next_moment();
+        let at = self.next_input_time();
         // Don't record sessions with attached programs, because they cannot be saved.
         if self.programs.is_none() {
-            self.record.add(at.since(self.formed), &inputs);
+            self.record.add(at.since(self.formed_at), &inputs);
         }
         let asked = inputs.iter().filter(|(_, what)| matches!(what, ClientAction::Send(_))).count();
         self.world.schedule_input(self.outside, at, inputs);
@@ -456,12 +459,12 @@ impl Server {
     fn advance(&mut self) {
         let begin = Instant::now();
         let wanted = self.steps.iter().map(|step| step.until).min();
-        let is_quiet = self.pending.is_empty() && self.active.elapsed() >= QUIET;
+        let is_quiet = self.pending.is_empty() && self.last_input_at.elapsed() >= QUIET;
         let leaps = wanted.is_none() && is_quiet && self.may_leap();
         let due = match wanted {
             Some(until) => until,
             None if leaps => SimTime::MAX,
-            None => self.clock.due(self.world.now()),
+            None => self.clock.target_time(self.world.now()),
         };
         while let Some(next) = self.world.next_time().filter(|&next| next <= due) {
             let until = due.min(next + Dur::ms(1));
@@ -475,7 +478,7 @@ impl Server {
             self.world.run_until(due);
         }
         if leaps || wanted.is_some() {
-            self.clock.set(None, self.world.now());
+            self.clock.restart(None, self.world.now());
         }
         self.end_steps();
     }
@@ -500,7 +503,7 @@ impl Server {
     }
 
     /// Writes the queued replies to the sockets.
-    fn send(&mut self) {
+    fn send_replies(&mut self) {
         // A limit can also be reached without new replies, as time passes or after CONFIG SET.
         let with_output: Vec<u32> = self.pending.union(&self.backlogged).copied().collect();
         for number in with_output {
@@ -609,11 +612,11 @@ impl Server {
     /// Opens or closes node ports to reflect nodes that have started, stopped or been cut off from
     /// the network.
     fn update_listeners(&mut self) {
-        if self.world.trace.events.len() == self.seen {
+        if self.world.trace.events.len() == self.events_at_listener_update {
             return;
         }
-        self.seen = self.world.trace.events.len();
-        if self.seen > MAX_DETAILED_EVENTS {
+        self.events_at_listener_update = self.world.trace.events.len();
+        if self.events_at_listener_update > MAX_DETAILED_EVENTS {
             self.world.trace.level = Level::Headline;
         }
         for (i, listener) in self.listeners.iter_mut().enumerate().take(self.world.plan.nodes.len())
@@ -627,9 +630,9 @@ impl Server {
                 Power::Up => Reachability::Accepts,
                 Power::Stopped | Power::Starting => Reachability::Refuses,
             };
-            if listener.set(state, self.poll.registry()).is_err() {
+            if listener.set_reachability(state, self.poll.registry()).is_err() {
                 // The port is in use by another program. Retry in the next round.
-                self.seen = 0;
+                self.events_at_listener_update = 0;
             }
         }
     }
@@ -725,7 +728,7 @@ fn bind_error(who: &str, at: SocketAddr, why: &io::Error) -> String {
     tr!("{who} cannot listen on {at}: {why}", "{who} 无法监听 {at}：{why}")
 }
 
-fn count(names: &mut BTreeMap<String, u64>, name: &[u8]) {
+fn count_command(names: &mut BTreeMap<String, u64>, name: &[u8]) {
     let name = String::from_utf8_lossy(&name[..name.len().min(64)]).to_uppercase();
     if names.len() < MAX_UNKNOWN_COMMANDS || names.contains_key(&name) {
         *names.entry(name).or_default() += 1;

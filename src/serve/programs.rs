@@ -39,16 +39,16 @@ pub struct Programs {
     /// Running programs, keyed by connection id.
     running: BTreeMap<u32, Program>,
     /// Ids of closed program connections whose nodes have not been killed yet.
-    gone: Vec<u32>,
+    disconnected: Vec<u32>,
     logger: Logger,
     /// Number of trace events that have been written to the logs.
-    logged: usize,
+    events_logged: usize,
     /// Time of the last check for stopped processes.
-    checked: Instant,
+    last_check: Instant,
     /// The last time any program was running.
-    used: Instant,
+    last_used: Instant,
     /// Whether the deployment shuts down once no program has used it for a while.
-    while_used: bool,
+    stops_when_unused: bool,
     _claim: Claim,
 }
 
@@ -57,7 +57,7 @@ struct Program {
     host: HostId,
     pid: u32,
     folder: Folder,
-    stopped: bool,
+    is_stopped: bool,
     /// The notes that have been written to its log.
     notes: BTreeSet<String>,
 }
@@ -66,7 +66,7 @@ struct Program {
 struct JoinRequest<'a> {
     pid: u32,
     folder: &'a str,
-    sentinel: bool,
+    is_sentinel: bool,
     /// Path to the configuration file. Empty if there is none.
     file: &'a str,
     text: &'a str,
@@ -107,12 +107,12 @@ impl Server {
         server.programs = Some(Programs {
             secret,
             running: BTreeMap::new(),
-            gone: Vec::new(),
+            disconnected: Vec::new(),
             logger: Logger::default(),
-            logged: 0,
-            checked: begin,
-            used: begin,
-            while_used,
+            events_logged: 0,
+            last_check: begin,
+            last_used: begin,
+            stops_when_unused: while_used,
             _claim: claim,
         });
         Ok(server)
@@ -120,7 +120,9 @@ impl Server {
 
     /// Returns whether the deployment has been idle long enough to shut down.
     pub(super) fn is_unused(&self) -> bool {
-        let left = |p: &Programs| p.while_used && p.running.is_empty() && p.used.elapsed() > LINGER;
+        let left = |p: &Programs| {
+            p.stops_when_unused && p.running.is_empty() && p.last_used.elapsed() > LINGER
+        };
         self.programs.as_ref().is_some_and(left)
     }
 
@@ -132,13 +134,13 @@ impl Server {
             {
                 let pid = pid.parse().map_err(|_| format!("`{pid}` is not a process id"))?;
                 let version = Version::read(version)?;
-                JoinRequest { pid, folder, sentinel: kind == "sentinel", file, text, version }
+                JoinRequest { pid, folder, is_sentinel: kind == "sentinel", file, text, version }
             }
             _ => return Err("only programs of `slotscope serve --install-shims` can join".into()),
         };
-        let (node, folder) = self.node_of(&request)?;
+        let (node, folder) = self.create_node(&request)?;
         let place = self.find_host(&node)?;
-        let listener = Listener::free((node.ip, node.conf.port).into(), Token(place));
+        let listener = Listener::closed_if_free((node.ip, node.conf.port).into(), Token(place));
         self.listeners[place] = listener.map_err(|e| {
             let port = node.conf.port;
             format!(
@@ -146,31 +148,31 @@ impl Server {
                 node.ip
             )
         })?;
-        let at = self.next_moment();
+        let at = self.next_input_time();
         self.world.run_until(at);
         let host = HostId::new(place);
         // Set the release now, because the startup event is logged before the simulated process can
         // set it.
         self.world.names.set_release(host, request.pid, request.version.release());
         self.world.join(host, node, request.pid);
-        self.seen = 0;
+        self.events_at_listener_update = 0;
         if let Some(programs) = &mut self.programs {
             let notes = BTreeSet::new();
-            let program = Program { host, pid: request.pid, folder, stopped: false, notes };
+            let program = Program { host, pid: request.pid, folder, is_stopped: false, notes };
             programs.running.insert(connection, program);
         }
         Ok(Value::ok())
     }
 
     /// Creates the node from its configuration and the files in its folder.
-    fn node_of(&mut self, request: &JoinRequest<'_>) -> Result<(NodeSpec, Folder), String> {
+    fn create_node(&mut self, request: &JoinRequest<'_>) -> Result<(NodeSpec, Folder), String> {
         let name = if request.file.is_empty() { "the command line" } else { request.file };
-        let read = read_conf(request.sentinel, name, request.text)?;
+        let read = read_conf(request.is_sentinel, name, request.text)?;
         let mut conf = read.config;
         conf.dir = request.folder.into();
         let mut own = conf.bind.iter().filter_map(|at| at.trim_start_matches('-').parse().ok());
         let ip = own.find(Ipv4Addr::is_loopback).unwrap_or(Ipv4Addr::LOCALHOST);
-        let letter = if request.sentinel { 's' } else { 'n' };
+        let letter = if request.is_sentinel { 's' } else { 'n' };
         let conf = Arc::new(conf);
         let file = Some(PathBuf::from(request.file)).filter(|file| !file.as_os_str().is_empty());
         let mut access = Access::of(&read.settings).map_err(|(_, why)| why)?;
@@ -180,7 +182,7 @@ impl Server {
         let (folder, disk) = Folder::open(file, conf.clone(), &mut self.world.names)?;
         let node = NodeSpec {
             ip,
-            sentinel: request.sentinel.then(|| Arc::new(read.sentinel.unwrap_or_default())),
+            sentinel: request.is_sentinel.then(|| Arc::new(read.sentinel.unwrap_or_default())),
             disk,
             access: Access { has_unknown_users: false, ..access },
             rules: Arc::new(Rules::of(request.version)),
@@ -214,7 +216,7 @@ impl Server {
         if let Some(programs) = &mut self.programs
             && programs.running.contains_key(&connection)
         {
-            programs.gone.push(connection);
+            programs.disconnected.push(connection);
         }
     }
 
@@ -232,12 +234,12 @@ impl Server {
     /// nodes' files and logs, and tells the processes of dead nodes to exit.
     pub(super) fn sync_programs(&mut self) {
         let Some(mut programs) = self.programs.take() else { return };
-        if programs.checked.elapsed() >= CHECK_INTERVAL {
-            programs.checked = Instant::now();
+        if programs.last_check.elapsed() >= CHECK_INTERVAL {
+            programs.last_check = Instant::now();
             for program in programs.running.values_mut() {
                 let stopped = is_stopped(program.pid);
-                if program.stopped != stopped {
-                    program.stopped = stopped;
+                if program.is_stopped != stopped {
+                    program.is_stopped = stopped;
                     let node = self.world.names.host_name(program.host).into();
                     self.act(if stopped {
                         Action::Pause { node }
@@ -248,7 +250,7 @@ impl Server {
             }
         }
         programs.write_files(self);
-        for connection in std::mem::take(&mut programs.gone) {
+        for connection in std::mem::take(&mut programs.disconnected) {
             if let Some(program) = programs.running.get(&connection) {
                 let node = self.world.names.host_name(program.host).into();
                 self.act(Action::Kill { node });
@@ -258,7 +260,7 @@ impl Server {
         }
         programs.write_logs(self);
         if !programs.running.is_empty() {
-            programs.used = Instant::now();
+            programs.last_used = Instant::now();
         }
         self.programs = Some(programs);
     }
@@ -273,7 +275,8 @@ impl Server {
             .collect();
         for program in programs.running.values().filter(|p| asked.contains(&p.host.index())) {
             let conf = self.world.server(program.host).map(|server| server.conf.clone());
-            let mut refused = program.folder.refused(conf.as_ref().unwrap_or(&program.folder.conf));
+            let mut refused =
+                program.folder.refused_writes(conf.as_ref().unwrap_or(&program.folder.conf));
             let lacks = |what: &ClientAction| match what {
                 ClientAction::Send(words) => program.folder.lacks_script(words),
                 _ => false,
@@ -314,7 +317,7 @@ impl Programs {
                 program.folder.conf = node.conf.clone();
             }
             let now = server.world.hosts[host].clock.read(server.world.now()).unix();
-            if let Err(wrong) = program.folder.keep(write, &server.world.names, now) {
+            if let Err(wrong) = program.folder.apply_write(write, &server.world.names, now) {
                 server.send_to_program(connection, &Value::bulk(format!("# {wrong}")));
             }
         }
@@ -323,7 +326,7 @@ impl Programs {
     fn write_logs(&mut self, server: &mut Server) {
         let mut told = Vec::new();
         let events = &server.world.trace.events;
-        for i in self.logged..events.len() {
+        for i in self.events_logged..events.len() {
             let mut lines = Vec::new();
             self.logger.lines(events, i, &server.world.names, &mut lines);
             let host = events[i].host;
@@ -343,7 +346,7 @@ impl Programs {
             told.push((connection, Value::Int(end)));
             self.running.remove(&connection);
         }
-        self.logged = events.len();
+        self.events_logged = events.len();
         for (connection, value) in told {
             server.send_to_program(connection, &value);
         }

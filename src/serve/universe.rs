@@ -44,8 +44,8 @@ impl Claim {
     /// Fails if another deployment is using the directory, or if the directory is not writable.
     pub fn new(dir: &Path) -> Result<Claim, String> {
         let fail = |e: io::Error| path_error(dir, &e);
-        make_private(dir).map_err(fail)?;
-        let file = private(&dir.join(ADDRESS)).map_err(fail)?;
+        create_private_dir(dir).map_err(fail)?;
+        let file = open_private(&dir.join(ADDRESS)).map_err(fail)?;
         if !lock_within(&file, Duration::from_secs(1)) {
             return Err(tr!(
                 "{}: another deployment uses this folder",
@@ -79,8 +79,8 @@ impl Drop for Claim {
 /// The deployment does not start.
 pub fn find(dir: &Path, start: &mut dyn FnMut() -> io::Result<()>) -> Result<Address, String> {
     let fail = |e: io::Error| path_error(dir, &e);
-    make_private(dir).map_err(fail)?;
-    let start_lock = private(&dir.join(START)).map_err(fail)?;
+    create_private_dir(dir).map_err(fail)?;
+    let start_lock = open_private(&dir.join(START)).map_err(fail)?;
     let begin = Instant::now();
     if !lock_within(&start_lock, TIMEOUT) {
         return Err(format!(
@@ -90,7 +90,7 @@ pub fn find(dir: &Path, start: &mut dyn FnMut() -> io::Result<()>) -> Result<Add
     }
     let mut started = false;
     while begin.elapsed() < TIMEOUT {
-        let mut file = private(&dir.join(ADDRESS)).map_err(fail)?;
+        let mut file = open_private(&dir.join(ADDRESS)).map_err(fail)?;
         let runs = matches!(file.try_lock_shared(), Err(fs::TryLockError::WouldBlock));
         if runs {
             let mut text = String::new();
@@ -112,7 +112,7 @@ pub fn find(dir: &Path, start: &mut dyn FnMut() -> io::Result<()>) -> Result<Add
     Err(format!("{}: {why}", dir.display()))
 }
 
-fn private(path: &Path) -> io::Result<File> {
+fn open_private(path: &Path) -> io::Result<File> {
     let mut options = File::options();
     options.read(true).write(true).create(true).truncate(false);
     #[cfg(unix)]
@@ -120,7 +120,7 @@ fn private(path: &Path) -> io::Result<File> {
     options.open(path)
 }
 
-fn make_private(dir: &Path) -> io::Result<()> {
+fn create_private_dir(dir: &Path) -> io::Result<()> {
     let mut make = fs::DirBuilder::new();
     make.recursive(true);
     #[cfg(unix)]

@@ -73,7 +73,7 @@ pub fn record(m: &mut Model, recording: Recording, out: &mut impl Write) -> io::
         settle(m);
         terminal.draw(|frame| view(m, frame)).expect("a terminal in memory");
         let next = terminal.backend().buffer().clone();
-        let text = std::mem::take(&mut lead) + &changes(&last, &next);
+        let text = std::mem::take(&mut lead) + &escape_sequences(&last, &next);
         last = next;
         if text.is_empty() {
             continue;
@@ -94,7 +94,7 @@ pub fn settle(m: &mut Model) {
 }
 
 /// Returns the escape sequences that turn one frame into the next.
-fn changes(last: &Buffer, next: &Buffer) -> String {
+fn escape_sequences(last: &Buffer, next: &Buffer) -> String {
     let diff = last.diff(next);
     if diff.is_empty() {
         return String::new();

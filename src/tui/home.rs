@@ -24,10 +24,10 @@ pub(crate) struct Offers {
     /// The learner's next lesson.
     next: Option<Offer>,
     /// The lesson about automatic failover.
-    explains: Option<Offer>,
-    explains_sentinel: Option<Offer>,
+    failover: Option<Offer>,
+    sentinel: Option<Offer>,
     /// Whether the learner has started any lesson.
-    pub begun: bool,
+    pub has_begun: bool,
     /// Lesson counts, as (finished, total).
     pub finished: (usize, usize),
 }
@@ -40,11 +40,11 @@ impl Offers {
         };
         let lessons = || entries.iter().filter(|e| e.number.is_some());
         Offers {
-            finished: (lessons().filter(|e| !e.is_open()).count(), lessons().count()),
-            next: offer(&Entry::is_open),
-            explains: offer(&|e| e.name == FAILOVER_LESSON),
-            explains_sentinel: offer(&|e| e.name == SENTINEL_LESSON),
-            begun: entries.iter().any(|e| e.mark.is_some()),
+            finished: (lessons().filter(|e| !e.is_unfinished()).count(), lessons().count()),
+            next: offer(&Entry::is_unfinished),
+            failover: offer(&|e| e.name == FAILOVER_LESSON),
+            sentinel: offer(&|e| e.name == SENTINEL_LESSON),
+            has_begun: entries.iter().any(|e| e.mark.is_some()),
         }
     }
 }
@@ -56,7 +56,7 @@ impl Model {
         let explains = match self.situation() {
             Situation::Recovered { .. } | Situation::Returned { .. } => {
                 let has_sentinels = self.timeline().world().plan.has_sentinels();
-                if has_sentinels { &offers.explains_sentinel } else { &offers.explains }
+                if has_sentinels { &offers.sentinel } else { &offers.failover }
             }
             _ => &None,
         };
@@ -71,7 +71,7 @@ pub struct Home {
 impl Home {
     /// Creates the home screen for a cluster. Lessons are suggested from `entries`.
     pub fn new(model: Model, entries: &[Entry]) -> Home {
-        let mut model = model.with_picture();
+        let mut model = model.with_stage();
         model.navigation.offers = Offers::new(entries);
         Home { model }
     }

@@ -24,12 +24,12 @@ pub type Fetch = Box<dyn FnMut() -> Result<Model, String>>;
 pub struct Live {
     shown: Model,
     /// A newly fetched run, which replaces `shown` once its simulation has caught up.
-    coming: Option<Box<Model>>,
+    fetched: Option<Box<Model>>,
     fetch: Fetch,
     /// How long `shown` has been on the screen.
     shown_for: Dur,
-    took: Dur,
-    ended: bool,
+    simulation_time: Dur,
+    has_ended: bool,
 }
 
 impl Live {
@@ -38,23 +38,34 @@ impl Live {
     pub fn new(mut fetch: Fetch) -> Result<Live, String> {
         let mut shown = fetch()?;
         shown.go_to_end();
-        Ok(Live { shown, coming: None, fetch, shown_for: Dur::ZERO, took: Dur::ZERO, ended: false })
+        Ok(Live {
+            shown,
+            fetched: None,
+            fetch,
+            shown_for: Dur::ZERO,
+            simulation_time: Dur::ZERO,
+            has_ended: false,
+        })
     }
 
     fn fetch_if_due(&mut self, passed: Dur) {
         self.shown_for += passed;
-        let due = INTERVAL.max(Dur(self.took.0 * RATIO));
-        if self.ended || self.coming.is_some() || self.shown_for < due || !self.shown.is_at_end() {
+        let due = INTERVAL.max(Dur(self.simulation_time.0 * RATIO));
+        if self.has_ended
+            || self.fetched.is_some()
+            || self.shown_for < due
+            || !self.shown.is_at_end()
+        {
             return;
         }
         match (self.fetch)() {
             Ok(mut next) => {
                 next.go_to_end();
-                self.took = Dur::ZERO;
-                self.coming = Some(Box::new(next));
+                self.simulation_time = Dur::ZERO;
+                self.fetched = Some(Box::new(next));
             }
             Err(why) => {
-                self.ended = true;
+                self.has_ended = true;
                 self.shown.note = Some(ENDED.with(self.shown.lang, &[&why]));
             }
         }
@@ -62,9 +73,9 @@ impl Live {
 
     /// Swaps in the fetched run once it is ready, keeping the view settings. Discards it instead if
     /// the user has since gone back in time or changed the run.
-    fn swap(&mut self) {
+    fn show_fetched(&mut self) {
         let is_ready = |next: &mut Box<Model>| !next.is_waiting();
-        if let Some(mut next) = self.coming.take_if(is_ready)
+        if let Some(mut next) = self.fetched.take_if(is_ready)
             && self.shown.is_at_end()
         {
             next.copy_view_from(&self.shown);
@@ -78,15 +89,15 @@ impl Screen for Live {
     fn update(&mut self, msg: Msg) {
         match &msg {
             Msg::Tick(passed) => {
-                if self.coming.is_some() {
-                    self.took += *passed;
+                if self.fetched.is_some() {
+                    self.simulation_time += *passed;
                 }
                 self.fetch_if_due(*passed);
             }
             Msg::Work(events) if !self.shown.is_waiting() => {
-                if let Some(next) = &mut self.coming {
+                if let Some(next) = &mut self.fetched {
                     update(next, Msg::Work(*events));
-                    self.swap();
+                    self.show_fetched();
                     return;
                 }
             }
@@ -98,10 +109,10 @@ impl Screen for Live {
         view(&self.shown, frame);
     }
     fn is_moving(&self) -> bool {
-        !self.ended
+        !self.has_ended
     }
     fn is_working(&self) -> bool {
-        self.shown.is_working() || self.coming.is_some()
+        self.shown.is_working() || self.fetched.is_some()
     }
     fn has_quit(&self) -> bool {
         self.shown.quit

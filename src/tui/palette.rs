@@ -3,7 +3,7 @@
 
 use ratatui::crossterm::event::{KeyCode, KeyEvent, KeyModifiers};
 
-use super::console::{VERBS, acts};
+use super::console::{VERBS, menu_actions};
 use super::keys::{Action, Group, KEYMAP, Key};
 use super::words::{Localized, localized};
 use super::{model::Model, panel::Panel, picker::Entry};
@@ -29,15 +29,21 @@ pub(super) struct Item {
     /// The item's keyboard shortcut or, if it has none, a label for its kind.
     pub key: String,
     pub name: String,
-    pub what: String,
+    pub description: String,
     /// Extra keywords to match when searching.
-    also: String,
-    does: Command,
+    keywords: String,
+    command: Command,
 }
 
 impl Item {
     fn new(key: &str, name: &str, what: &str, also: &str, does: Command) -> Item {
-        Item { key: key.into(), name: name.into(), what: what.into(), also: also.into(), does }
+        Item {
+            key: key.into(),
+            name: name.into(),
+            description: what.into(),
+            keywords: also.into(),
+            command: does,
+        }
     }
 }
 
@@ -57,7 +63,7 @@ pub(super) struct Palette {
     /// Matching items, best first.
     pub found: Vec<usize>,
     /// Whether a console is available to run the query as a command.
-    console: bool,
+    has_console: bool,
     pub lang: Lang,
 }
 
@@ -76,9 +82,9 @@ impl Palette {
     pub fn new(player: Option<&Model>, entries: &[Entry], lang: Lang) -> Palette {
         let mut items = Vec::new();
         if let Some(m) = player {
-            keys(m, lang, &mut items);
-            nodes(m, lang, &mut items);
-            verbs(lang, &mut items);
+            add_keys(m, lang, &mut items);
+            add_nodes(m, lang, &mut items);
+            add_verbs(lang, &mut items);
         }
         if !entries.is_empty() {
             let name = localized("all lessons and scenarios", "全部课程和场景").get(lang);
@@ -99,7 +105,14 @@ impl Palette {
             ));
         }
         let found = (0..items.len()).collect();
-        Palette { query: String::new(), chosen: 0, items, found, console: player.is_some(), lang }
+        Palette {
+            query: String::new(),
+            chosen: 0,
+            items,
+            found,
+            has_console: player.is_some(),
+            lang,
+        }
     }
 
     /// Returns the matching items, best first.
@@ -114,11 +127,11 @@ impl Palette {
         self.chosen = 0;
         // Remove the item that would run the previous query as a console line.
         self.items
-            .retain(|item| !matches!(&item.does, Command::Type(line) if !line.ends_with(' ')));
+            .retain(|item| !matches!(&item.command, Command::Type(line) if !line.ends_with(' ')));
         let mut found = Vec::new();
         for (i, item) in self.items.iter().enumerate() {
-            let by_name = rank(&self.query, &item.name, &item.what);
-            let by_keyword = rank(&self.query, &item.also, &item.key).map(|rank| rank + 4);
+            let by_name = rank(&self.query, &item.name, &item.description);
+            let by_keyword = rank(&self.query, &item.keywords, &item.key).map(|rank| rank + 4);
             if let Some(best) = by_name.into_iter().chain(by_keyword).min() {
                 found.push((best, i));
             }
@@ -126,7 +139,7 @@ impl Palette {
         self.found = best_first(found);
         // The console may understand the query even if no item matches.
         let query = self.query.trim();
-        if self.console && !query.is_empty() {
+        if self.has_console && !query.is_empty() {
             // Redis commands are upper case or have a node prefix such as `n3> `.
             let first = query.split(' ').next().unwrap_or(query);
             let command = query.contains('>')
@@ -138,14 +151,14 @@ impl Palette {
         }
     }
 
-    pub fn key(&mut self, key: KeyEvent) -> KeyResult {
+    pub fn handle_key(&mut self, key: KeyEvent) -> KeyResult {
         let control = key.modifiers.contains(KeyModifiers::CONTROL);
         let last = self.found.len().saturating_sub(1);
         match key.code {
             KeyCode::Esc => return KeyResult::Close,
             KeyCode::Char('p') if control => return KeyResult::Close,
             KeyCode::Enter if let Some(item) = self.shown().nth(self.chosen) => {
-                return KeyResult::Do(item.does.clone());
+                return KeyResult::Do(item.command.clone());
             }
             KeyCode::Up => self.chosen = self.chosen.saturating_sub(1),
             KeyCode::Down | KeyCode::Tab => self.chosen = (self.chosen + 1).min(last),
@@ -170,7 +183,7 @@ impl Palette {
 }
 
 /// Adds the keyboard commands that apply to this run, and the panels.
-fn keys(m: &Model, lang: Lang, items: &mut Vec<Item>) {
+fn add_keys(m: &Model, lang: Lang, items: &mut Vec<Item>) {
     // List the most useful keys first.
     let mut all: Vec<_> = KEYMAP.iter().collect();
     all.sort_by_key(|binding| binding.footer.map_or(u8::MAX, |(rank, _)| rank));
@@ -200,13 +213,15 @@ fn keys(m: &Model, lang: Lang, items: &mut Vec<Item>) {
 }
 
 /// Adds palette items for the nodes and their actions.
-fn nodes(m: &Model, lang: Lang, items: &mut Vec<Item>) {
+fn add_nodes(m: &Model, lang: Lang, items: &mut Vec<Item>) {
     for i in 0..m.nodes() {
         let what = localized("select this node", "选择这个节点").get(lang);
         items.push(Item::new(NODE.get(lang), m.node_name(i), what, "", Command::Select(i)));
     }
     for i in (0..m.nodes()).filter(|&i| m.nodes() <= MAX_NODES_WITH_ACTIONS || i == m.node) {
-        for (_, what, line) in acts(m.is_cluster()).filter(|(_, _, line)| line.contains("{}")) {
+        for (_, what, line) in
+            menu_actions(m.is_cluster()).filter(|(_, _, line)| line.contains("{}"))
+        {
             let line = line.replace("{}", m.node_name(i));
             let command = Command::Line(line.clone());
             items.push(Item::new(NODE.get(lang), &line, what.get(lang), what.en, command));
@@ -215,7 +230,7 @@ fn nodes(m: &Model, lang: Lang, items: &mut Vec<Item>) {
 }
 
 /// Adds the console commands. Commands that need no arguments run immediately.
-fn verbs(lang: Lang, items: &mut Vec<Item>) {
+fn add_verbs(lang: Lang, items: &mut Vec<Item>) {
     for verb in VERBS {
         let command = if verb.form.is_empty() || verb.form.starts_with('[') {
             Command::Line(verb.word.into())
@@ -262,14 +277,14 @@ pub(super) fn rank(query: &str, name: &str, what: &str) -> Option<usize> {
         };
         inside(&name)
             .or_else(|| Some(6 + inside(&what)?))
-            .or_else(|| Some(FUZZY_RANK + scattered(word, &name)?))
+            .or_else(|| Some(FUZZY_RANK + fuzzy_distance(word, &name)?))
     };
     query.to_lowercase().split_whitespace().map(one).sum()
 }
 
 /// Matches `word` as a subsequence of `text`, starting at a word boundary. Returns the number of
 /// characters skipped.
-fn scattered(word: &str, text: &str) -> Option<usize> {
+fn fuzzy_distance(word: &str, text: &str) -> Option<usize> {
     if word.chars().count() < 2 {
         return None;
     }

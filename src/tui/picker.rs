@@ -32,7 +32,7 @@ impl Entry {
     }
 
     /// Whether this is a lesson that the learner hasn't completed.
-    pub(super) fn is_open(&self) -> bool {
+    pub(super) fn is_unfinished(&self) -> bool {
         self.number.is_some() && !self.mark.is_some_and(|m| m.passed)
     }
 
@@ -84,7 +84,7 @@ pub struct List {
     pub(super) banner: Option<String>,
     /// The folder that the user has expanded, identified by its first entry. The top folder is
     /// always expanded as well.
-    open: Option<usize>,
+    open_folder: Option<usize>,
     pub(super) rows: Vec<ListRow>,
     /// The selected row, as an index into `rows`.
     pub(super) chosen: usize,
@@ -92,7 +92,7 @@ pub struct List {
     pub(super) query: Option<String>,
     /// The lesson number typed so far.
     digits: u32,
-    pub(super) help: bool,
+    pub(super) shows_help: bool,
     size: (u16, u16),
     request: Option<Request>,
     quit: bool,
@@ -101,18 +101,18 @@ pub struct List {
 impl List {
     /// Creates the list and selects the first unfinished lesson.
     pub fn new(entries: Vec<Entry>, theme: Theme, lang: Lang) -> List {
-        let first = entries.iter().position(Entry::is_open).unwrap_or(0);
+        let first = entries.iter().position(Entry::is_unfinished).unwrap_or(0);
         let mut list = List {
             theme,
             lang,
             entries,
             banner: None,
-            open: None,
+            open_folder: None,
             rows: Vec::new(),
             chosen: 0,
             query: None,
             digits: 0,
-            help: false,
+            shows_help: false,
             size: super::layout::SMALLEST,
             request: None,
             quit: false,
@@ -143,7 +143,7 @@ impl List {
             self.update_rows();
             return;
         };
-        self.open = self.entries.iter().position(|e| e.folder() == folder);
+        self.open_folder = self.entries.iter().position(|e| e.folder() == folder);
         self.query = None;
         self.update_rows();
         self.chosen = self.rows.iter().position(|r| *r == ListRow::Entry(entry)).unwrap_or(0);
@@ -172,7 +172,7 @@ impl List {
                     || (0..self.entries.len()).filter(|&i| self.entries[i].folder() == folder);
                 let first = all().next().unwrap_or(0);
                 self.rows.push(if n == 0 { ListRow::Head(first) } else { ListRow::Folder(first) });
-                if n == 0 || self.open == Some(first) {
+                if n == 0 || self.open_folder == Some(first) {
                     self.rows.extend(all().map(ListRow::Entry));
                 }
             }
@@ -185,11 +185,11 @@ impl List {
     }
 
     /// Returns the number of entries in the folder whose first entry is `first`.
-    pub(super) fn count(&self, first: usize) -> usize {
+    pub(super) fn folder_size(&self, first: usize) -> usize {
         self.entries.iter().filter(|e| e.folder() == self.entries[first].folder()).count()
     }
     pub(super) fn is_unfolded(&self, first: usize) -> bool {
-        self.open == Some(first)
+        self.open_folder == Some(first)
     }
     /// Returns the selected entry.
     pub(super) fn entry(&self) -> Option<&Entry> {
@@ -232,7 +232,7 @@ impl List {
     }
 
     /// Moves the selection down by `by` rows, or up if `by` is negative.
-    pub(super) fn go(&mut self, by: i64) {
+    pub(super) fn move_selection(&mut self, by: i64) {
         let last = self.rows.len().saturating_sub(1) as i64;
         let to = (self.chosen as i64 + by).clamp(0, last) as usize;
         // Headings can't be selected.
@@ -243,21 +243,21 @@ impl List {
     fn enter(&mut self) {
         match self.rows.get(self.chosen) {
             Some(ListRow::Entry(i)) => self.request = Some(Request::Open(*i)),
-            Some(ListRow::Folder(first)) => self.unfold(*first),
+            Some(ListRow::Folder(first)) => self.toggle_folder(*first),
             _ => {}
         }
     }
 
     /// Toggles a folder open or closed.
-    fn unfold(&mut self, first: usize) {
-        self.open = if self.open == Some(first) { None } else { Some(first) };
+    fn toggle_folder(&mut self, first: usize) {
+        self.open_folder = if self.open_folder == Some(first) { None } else { Some(first) };
         self.update_rows();
         self.chosen = self.rows.iter().position(|r| *r == ListRow::Folder(first)).unwrap_or(0);
     }
 
     /// Selects a lesson by number. Appends the digit to the number typed so far if such a lesson
     /// exists, and otherwise starts a new number.
-    fn digit(&mut self, digit: u32) {
+    fn type_digit(&mut self, digit: u32) {
         let of = |n: u32| self.entries.iter().position(|e| e.number == Some(n));
         let longer = self.digits.saturating_mul(10).saturating_add(digit);
         let found = [longer, digit].into_iter().find_map(|n| Some((n, of(n)?)));
@@ -267,10 +267,10 @@ impl List {
         }
     }
 
-    fn key(&mut self, key: KeyEvent) {
+    fn handle_key(&mut self, key: KeyEvent) {
         let typed = std::mem::take(&mut self.digits);
         let control = key.modifiers.contains(KeyModifiers::CONTROL);
-        if std::mem::take(&mut self.help) {
+        if std::mem::take(&mut self.shows_help) {
             return;
         }
         if let Some(query) = &mut self.query {
@@ -290,7 +290,7 @@ impl List {
                 KeyCode::Char('u') if control => query.clear(),
                 KeyCode::Char(c) if !control && query.len() < 80 => query.push(c),
                 _ => {
-                    self.move_to(key.code);
+                    self.navigate(key.code);
                     return;
                 }
             }
@@ -306,31 +306,31 @@ impl List {
                 self.chosen = 0;
                 self.update_rows();
             }
-            KeyCode::Char('?' | 'h') => self.help = true,
+            KeyCode::Char('?' | 'h') => self.shows_help = true,
             KeyCode::Char(c @ '0'..='9') => {
                 self.digits = typed;
-                self.digit(u32::from(c) - u32::from('0'));
+                self.type_digit(u32::from(c) - u32::from('0'));
             }
-            KeyCode::Char('k') => self.go(-1),
-            KeyCode::Char('j') => self.go(1),
-            code => self.move_to(code),
+            KeyCode::Char('k') => self.move_selection(-1),
+            KeyCode::Char('j') => self.move_selection(1),
+            code => self.navigate(code),
         }
     }
 
-    fn move_to(&mut self, code: KeyCode) {
+    fn navigate(&mut self, code: KeyCode) {
         match (code, self.rows.get(self.chosen)) {
             (KeyCode::Enter, _) => self.enter(),
-            (KeyCode::Up, _) => self.go(-1),
-            (KeyCode::Down, _) => self.go(1),
-            (KeyCode::PageUp, _) => self.go(-10),
-            (KeyCode::PageDown, _) => self.go(10),
-            (KeyCode::Home, _) => self.go(i64::from(i32::MIN)),
-            (KeyCode::End, _) => self.go(i64::from(i32::MAX)),
-            (KeyCode::Right, Some(&ListRow::Folder(first))) if self.open != Some(first) => {
-                self.unfold(first)
+            (KeyCode::Up, _) => self.move_selection(-1),
+            (KeyCode::Down, _) => self.move_selection(1),
+            (KeyCode::PageUp, _) => self.move_selection(-10),
+            (KeyCode::PageDown, _) => self.move_selection(10),
+            (KeyCode::Home, _) => self.move_selection(i64::from(i32::MIN)),
+            (KeyCode::End, _) => self.move_selection(i64::from(i32::MAX)),
+            (KeyCode::Right, Some(&ListRow::Folder(first))) if self.open_folder != Some(first) => {
+                self.toggle_folder(first)
             }
-            (KeyCode::Left, Some(&ListRow::Folder(first))) if self.open == Some(first) => {
-                self.unfold(first)
+            (KeyCode::Left, Some(&ListRow::Folder(first))) if self.open_folder == Some(first) => {
+                self.toggle_folder(first)
             }
             _ => {}
         }
@@ -338,10 +338,10 @@ impl List {
 
     /// The wheel moves the selection. A click opens or closes a folder, or selects an entry. A
     /// second click opens the entry.
-    fn mouse(&mut self, mouse: MouseEvent) {
+    fn handle_mouse(&mut self, mouse: MouseEvent) {
         match mouse.kind {
-            MouseEventKind::ScrollUp => self.go(-1),
-            MouseEventKind::ScrollDown => self.go(1),
+            MouseEventKind::ScrollUp => self.move_selection(-1),
+            MouseEventKind::ScrollDown => self.move_selection(1),
             MouseEventKind::Down(MouseButton::Left) => {
                 let height = self.size.1;
                 let Some(row) = usize::from(mouse.row).checked_sub(2) else { return };
@@ -363,8 +363,8 @@ impl List {
 impl Screen for List {
     fn update(&mut self, msg: Msg) {
         match msg {
-            Msg::Term(Event::Key(key)) if key.kind != KeyEventKind::Release => self.key(key),
-            Msg::Term(Event::Mouse(mouse)) => self.mouse(mouse),
+            Msg::Term(Event::Key(key)) if key.kind != KeyEventKind::Release => self.handle_key(key),
+            Msg::Term(Event::Mouse(mouse)) => self.handle_mouse(mouse),
             Msg::Term(Event::Resize(w, h)) => self.size = (w, h),
             _ => {}
         }

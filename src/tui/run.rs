@@ -66,7 +66,7 @@ pub fn show(session: &mut Session) -> io::Result<()> {
         hook(info);
     }));
     execute!(io::stdout(), EnableMouseCapture)?;
-    let result = play(session, &mut terminal);
+    let result = event_loop(session, &mut terminal);
     execute!(io::stdout(), DisableMouseCapture)?;
     ratatui::try_restore()?;
     result
@@ -82,7 +82,7 @@ fn poll(wait: Duration) -> io::Result<bool> {
 
 /// Returns a flag that is set on SIGTERM or SIGINT, so that the program can restore the terminal
 /// before exiting.
-fn end_flag() -> &'static AtomicBool {
+fn quit_flag() -> &'static AtomicBool {
     static FLAG: OnceLock<Arc<AtomicBool>> = OnceLock::new();
     FLAG.get_or_init(|| {
         let flag = Arc::new(AtomicBool::new(false));
@@ -91,14 +91,14 @@ fn end_flag() -> &'static AtomicBool {
             // If registration fails, the signal just terminates the process as usual.
             let _ = signal_hook::flag::register(signal, Arc::clone(&flag));
         }
-        std::thread::spawn(end_with_terminal);
+        std::thread::spawn(exit_on_hangup);
         flag
     })
 }
 
 /// Exits the process once its terminal is gone, even if SIGHUP is ignored. Otherwise crossterm
 /// would keep reading forever.
-fn end_with_terminal() {
+fn exit_on_hangup() {
     use rustix::event::{PollFd, PollFlags, poll};
     let stdin = io::stdin();
     loop {
@@ -112,11 +112,11 @@ fn end_with_terminal() {
     }
 }
 
-fn play(session: &mut Session, terminal: &mut ratatui::DefaultTerminal) -> io::Result<()> {
+fn event_loop(session: &mut Session, terminal: &mut ratatui::DefaultTerminal) -> io::Result<()> {
     let size = terminal.size()?;
     session.update(Msg::Term(Event::Resize(size.width, size.height)));
     let mut last = Instant::now();
-    while !session.has_quit() && !end_flag().load(Ordering::Relaxed) {
+    while !session.has_quit() && !quit_flag().load(Ordering::Relaxed) {
         let start = Instant::now();
         let passed = start - last;
         last = start;
@@ -133,7 +133,7 @@ fn play(session: &mut Session, terminal: &mut ratatui::DefaultTerminal) -> io::R
             let event = event::read()?;
             // In raw mode, Ctrl-C arrives as a key rather than a signal. It quits the whole
             // program, not just the current screen.
-            end_flag().fetch_or(is_ctrl_c(&event), Ordering::Relaxed);
+            quit_flag().fetch_or(is_ctrl_c(&event), Ordering::Relaxed);
             let received = Instant::now();
             session.update(Msg::Term(event));
             wait = Duration::ZERO;

@@ -228,14 +228,14 @@ impl Session {
     fn handle_request(&mut self) {
         match self.top_mut().take_request() {
             Some(Request::Open(entry)) => self.open(entry),
-            Some(Request::List) => self.list(),
+            Some(Request::List) => self.open_list(),
             Some(Request::Lesson(number)) => {
                 match self.catalog.entries().iter().position(|e| e.number == Some(number)) {
                     Some(entry) => self.open(entry),
                     None => self.leave(),
                 }
             }
-            Some(Request::Finished) => self.finish(),
+            Some(Request::Finished) => self.finish_lessons(),
             Some(Request::Quit) => self.quit = true,
             None if self.top().has_quit() => self.leave(),
             None => {}
@@ -260,7 +260,7 @@ impl Session {
             Some(AnyScreen::List(list)) => {
                 list.refresh(self.catalog.entries());
                 if matches!(left, Some(AnyScreen::Lesson(player)) if player.passed) {
-                    list.go(1);
+                    list.move_selection(1);
                 }
             }
             // The first screen is a lesson that the learner has finished.
@@ -271,13 +271,13 @@ impl Session {
     }
 
     /// Closes a lesson that has no successor, and shows the list.
-    fn finish(&mut self) {
+    fn finish_lessons(&mut self) {
         if self.screens.len() > 1 || self.catalog.entries().is_empty() {
             self.leave();
             return;
         }
         self.close_lesson();
-        self.list();
+        self.open_list();
     }
 
     /// Saves the learner's progress if the current screen is a lesson.
@@ -313,7 +313,7 @@ impl Session {
         };
         self.close_lesson();
         self.screens.truncate(1);
-        self.list();
+        self.open_list();
         if let Some(AnyScreen::List(list)) = self.screens.last_mut() {
             list.choose(entry);
         }
@@ -321,7 +321,7 @@ impl Session {
         self.resize();
     }
 
-    fn list(&mut self) {
+    fn open_list(&mut self) {
         let entries = self.catalog.entries();
         if entries.is_empty() {
             return;
@@ -342,7 +342,7 @@ impl Session {
 
     fn palette_key(&mut self, key: KeyEvent) {
         let Some(palette) = &mut self.palette else { return };
-        match palette.key(key) {
+        match palette.handle_key(key) {
             KeyResult::Stay => return,
             KeyResult::Close => self.palette = None,
             KeyResult::Do(command) => {
@@ -374,7 +374,7 @@ impl Session {
                 }
             }
             Command::Open(entry) => self.open(entry),
-            Command::List => self.list(),
+            Command::List => self.open_list(),
         }
     }
 }

@@ -10,7 +10,7 @@ use crate::explain;
 use crate::player::adviser::{Consultation, needs_time};
 use crate::player::failovers;
 use crate::player::panels::{self, Details};
-use crate::player::stage::{self, first_vote};
+use crate::player::stage::{self, rewind_to_vote};
 use crate::player::{accounts::Accounts, steps, transcript::transcript};
 use crate::scenario::lesson::panel::Panel;
 use crate::trace::Level;
@@ -31,13 +31,13 @@ pub struct Branch {
     /// The name that the user has given the branch.
     pub name: Option<String>,
     /// When the branch diverged from its parent.
-    pub parted: Option<SimTime>,
+    pub forked_at: Option<SimTime>,
     /// The index of the parent branch.
     pub parent: Option<usize>,
     /// The timeline that simulates the run to its end. Once finished, it also handles seeks.
     ahead: Timeline,
     /// A second timeline that handles seeks while `ahead` is still simulating.
-    near: Option<Timeline>,
+    seek_timeline: Option<Timeline>,
     lanes: Lanes,
     /// The roles of the nodes when the deployment was formed.
     roles: Vec<Role>,
@@ -54,9 +54,9 @@ impl Branch {
     fn of(ahead: Timeline) -> Branch {
         Branch {
             name: None,
-            parted: None,
+            forked_at: None,
             parent: None,
-            near: None,
+            seek_timeline: None,
             lanes: Lanes::new(&ahead.world().plan),
             roles: Vec::new(),
             accounts: Accounts::new(&ahead),
@@ -66,13 +66,17 @@ impl Branch {
 
     /// Returns a copy that diverges from this branch at `t`.
     pub fn fork(&self, t: SimTime) -> Branch {
-        Branch { parted: Some(t), roles: self.roles.clone(), ..Branch::of(self.present().clone()) }
+        Branch {
+            forked_at: Some(t),
+            roles: self.roles.clone(),
+            ..Branch::of(self.present().clone())
+        }
     }
 
     /// Returns the name of the branch, which is empty for the original run.
     pub fn name(&self, lang: Lang) -> String {
         let from_action = || {
-            let parted = self.parted?;
+            let parted = self.forked_at?;
             let (_, action) = self.actions().iter().find(|(at, _)| *at > parted)?;
             Some(steps::branch_name(action, self.relative(parted), lang))
         };
@@ -81,7 +85,7 @@ impl Branch {
 
     /// Returns the timeline that is at the time of the last seek.
     pub fn present(&self) -> &Timeline {
-        self.near.as_ref().unwrap_or(&self.ahead)
+        self.seek_timeline.as_ref().unwrap_or(&self.ahead)
     }
     pub fn timeline(&self) -> &Timeline {
         &self.ahead
@@ -98,22 +102,22 @@ impl Branch {
     pub fn is_formed(&self) -> bool {
         self.ahead.formed_at().is_some()
     }
-    pub fn formed(&self) -> SimTime {
+    pub fn formed_at(&self) -> SimTime {
         self.ahead.formed_at().unwrap_or_default()
     }
     /// Converts a time to microseconds since the deployment was formed.
     pub fn relative(&self, t: SimTime) -> i64 {
-        t.0 as i64 - self.formed().0 as i64
+        t.0 as i64 - self.formed_at().0 as i64
     }
-    pub fn at(&self, relative: i64) -> SimTime {
-        SimTime(self.formed().0.saturating_add_signed(relative))
+    pub fn absolute(&self, relative: i64) -> SimTime {
+        SimTime(self.formed_at().0.saturating_add_signed(relative))
     }
     /// Returns the time up to which the run has been simulated.
-    pub fn reached(&self) -> SimTime {
+    pub fn simulated_to(&self) -> SimTime {
         self.ahead.known_to()
     }
-    pub fn is_known(&self, end: SimTime) -> bool {
-        self.is_formed() && self.reached() >= end
+    pub fn is_simulated_to(&self, end: SimTime) -> bool {
+        self.is_formed() && self.simulated_to() >= end
     }
 
     /// Simulates about `events` more events, up to `end`. Once the run has reached `end`, spends
@@ -122,18 +126,18 @@ impl Branch {
         if !self.is_formed() {
             return self.form(events);
         }
-        if !self.is_known(end) {
-            if self.near.is_none() {
-                self.near = Some(self.ahead.clone());
+        if !self.is_simulated_to(end) {
+            if self.seek_timeline.is_none() {
+                self.seek_timeline = Some(self.ahead.clone());
             }
             self.ahead.approach(end, events);
         } else {
-            self.near = None;
+            self.seek_timeline = None;
             if !self.is_counted() {
                 self.accounts.go_on(&self.ahead, events);
             }
         }
-        failovers::read(&mut self.lanes, &self.ahead);
+        failovers::update_lanes(&mut self.lanes, &self.ahead);
         Ok(())
     }
 
@@ -162,29 +166,29 @@ impl Branch {
     }
 
     pub fn seek(&mut self, t: SimTime) -> &Timeline {
-        let timeline = self.near.as_mut().unwrap_or(&mut self.ahead);
+        let timeline = self.seek_timeline.as_mut().unwrap_or(&mut self.ahead);
         timeline.seek(t);
         timeline
     }
 
     /// Plays from `from` to `to`, or only until a vote begins. Returns the time that it reaches.
     pub fn play(&mut self, from: SimTime, to: SimTime) -> SimTime {
-        let timeline = self.near.as_mut().unwrap_or(&mut self.ahead);
+        let timeline = self.seek_timeline.as_mut().unwrap_or(&mut self.ahead);
         timeline.seek(to);
-        first_vote(timeline, from);
+        rewind_to_vote(timeline, from);
         timeline.now()
     }
 
     /// Seeks to `t`, and brings everything that the stage reads up to that time.
     pub fn prepare(&mut self, t: SimTime) {
         // The stage draws a message only if the record has its arrival.
-        if let Some(near) = &mut self.near
+        if let Some(near) = &mut self.seek_timeline
             && near.known_to() < t + LOOK_AHEAD
         {
             near.seek(t + LOOK_AHEAD + LOOK_AHEAD);
         }
         self.seek(t);
-        failovers::read(&mut self.lanes, &self.ahead);
+        failovers::update_lanes(&mut self.lanes, &self.ahead);
         if self.accounts.clients() > 0 {
             self.count_to(t);
         }
@@ -200,7 +204,13 @@ impl Branch {
     /// Returns the moment for which the branch has been prepared.
     pub fn moment(&self, lang: Lang, on_screen: Dur) -> stage::Moment<'_> {
         let timeline = self.present();
-        stage::Moment { timeline, lanes: &self.lanes, accounts: &self.accounts, lang, on_screen }
+        stage::Moment {
+            timeline,
+            lanes: &self.lanes,
+            accounts: &self.accounts,
+            lang,
+            message_time: on_screen,
+        }
     }
 
     /// Returns a panel's lines at time `t`. Each line is a list of texts with their inks.
@@ -232,7 +242,7 @@ impl Branch {
 
     /// Applies actions at time `t` and discards everything simulated after that time.
     pub fn act(&mut self, t: SimTime, actions: Vec<Action>) {
-        if let Some(near) = self.near.take() {
+        if let Some(near) = self.seek_timeline.take() {
             self.ahead = near;
         }
         self.ahead.seek(t);

@@ -14,7 +14,7 @@ const MAX_EVENTS: usize = 60_000;
 
 /// Returns the chart up to `end`. A blind chart says only how far the run is known.
 pub fn chart(branch: &Branch, end: SimTime, is_blind: bool, lang: Lang) -> Value {
-    let known = branch.relative(branch.reached().min(end));
+    let known = branch.relative(branch.simulated_to().min(end));
     if is_blind {
         return json!({"known": known, "lanes": [], "events": []});
     }
@@ -33,7 +33,7 @@ fn events(branch: &Branch, lang: Lang) -> Vec<Value> {
     let level = if notices < MAX_EVENTS { Level::Notice } else { Level::Headline };
     let is_listed = |event: &Event| {
         let is_narration = matches!(event.fact, Fact::Say { .. });
-        event.fact.level() <= level && event.at >= branch.formed() && !is_narration
+        event.fact.level() <= level && event.at >= branch.formed_at() && !is_narration
     };
     let entry = |(i, event): (usize, &Event)| {
         json!({

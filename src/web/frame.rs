@@ -6,7 +6,7 @@ use super::Session;
 use crate::base::{Id, Lang, Localized, SimTime, localized};
 use crate::player::panels::Ink;
 use crate::player::speed::Speed;
-use crate::player::stage::{Scene, Situation, Span, on_screen};
+use crate::player::stage::{Scene, Situation, Span, visible_time};
 use crate::scenario::lesson::pointer::Pointer;
 use crate::trace::{Fact, HostId};
 use crate::world::probe::view::{Observer, Opinion, Process, Role};
@@ -33,14 +33,14 @@ impl Session {
         let card = self.card(t);
         let mut cue = card.as_ref().map(|card| card.cue.clone()).unwrap_or_default();
         if let Some(node) = options.observer
-            && !cue.blind
+            && !cue.is_blind
         {
             cue.pointers.push(Pointer::View(self.plan.nodes[node].name.clone()));
         }
         let branch = self.branch();
-        let scene_at = |speed: Speed| Scene::new(branch.moment(lang, on_screen(speed)));
+        let scene_at = |speed: Speed| Scene::new(branch.moment(lang, visible_time(speed)));
         let mut scene = scene_at(options.speed.unwrap_or(Speed::REAL_TIME));
-        let speed = if cue.blind { None } else { scene.speed() };
+        let speed = if cue.is_blind { None } else { scene.speed() };
         if let Some(speed) = speed
             && speed.is_slow_motion()
             && options.speed.is_none()
@@ -48,12 +48,12 @@ impl Session {
             scene = scene_at(speed);
         }
         let actions = match options.selected {
-            Some(node) if !cue.blind => actions(branch.present().world(), node, lang),
+            Some(node) if !cue.is_blind => actions(branch.present().world(), node, lang),
             _ => Vec::new(),
         };
         let (guide, situation) = match card {
             Some(_) => (Vec::new(), ""),
-            None => (self.narration().unwrap_or_else(|| scene.guide()), word(&scene)),
+            None => (self.narration().unwrap_or_else(|| scene.guide()), situation_name(&scene)),
         };
         json!({
             "t": branch.relative(t),
@@ -72,7 +72,7 @@ impl Session {
     /// Returns the scenario's latest text, unless the reader has changed the run.
     fn narration(&self) -> Option<Vec<Span>> {
         let narrates = self.plan.steps.iter().any(|step| matches!(step.action, Action::Say { .. }));
-        if !narrates || self.branch().parted.is_some() {
+        if !narrates || self.branch().forked_at.is_some() {
             return None;
         }
         let events = &self.branch().present().world().trace.events;
@@ -86,7 +86,7 @@ impl Session {
 }
 
 /// Names the situations in which the page offers something.
-fn word(scene: &Scene<'_>) -> &'static str {
+fn situation_name(scene: &Scene<'_>) -> &'static str {
     match scene.situation {
         _ if scene.is_stuck() => "stuck",
         Situation::Healthy => "calm",

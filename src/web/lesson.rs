@@ -51,7 +51,7 @@ impl Session {
 
     /// Returns whether the page may show only what the learner has asked a node.
     pub(super) fn is_blind(&self) -> bool {
-        self.card(self.branch().formed()).is_some_and(|card| card.cue.blind)
+        self.card(self.branch().formed_at()).is_some_and(|card| card.cue.is_blind)
     }
 
     pub(super) fn is_exercise(&self) -> bool {
@@ -60,7 +60,7 @@ impl Session {
 
     /// Starts the lesson at the place that a link names: the exercise, the key moment, a stop by
     /// its number, or a time.
-    pub(super) fn teach(&mut self, request: &Value) -> Reply {
+    pub(super) fn start_lesson(&mut self, request: &Value) -> Reply {
         let path = Path::new(&self.scenario, Some(&self.source), self.seed);
         let mut path = path.ok_or_else(|| misuse("this scenario is not a lesson"))?;
         self.consultation = None;
@@ -80,7 +80,7 @@ impl Session {
             path.go_to_text_at(Dur(t));
         }
         self.path = Some(path);
-        let mut reply = self.follow(None)?;
+        let mut reply = self.follow_path(None)?;
         if let Some(at) = key_moment {
             reply["from"] = at.0.into();
             reply["to"] = at.0.into();
@@ -99,11 +99,11 @@ impl Session {
             let input = Input::deserialize(input).map_err(|error| error.to_string())?;
             path.press(input, attempt(&self.branches[self.current], t));
         }
-        self.follow(Some(before))
+        self.follow_path(Some(before))
     }
 
     /// Opens the run that the path shows, and tells the page where in it to be.
-    fn follow(&mut self, before: Option<Clock>) -> Reply {
+    fn follow_path(&mut self, before: Option<Clock>) -> Reply {
         self.is_key_moment = false;
         let path = self.path.as_ref().ok_or_else(|| misuse("no lesson has been started"))?;
         let clock = path.clock();
@@ -125,8 +125,8 @@ impl Session {
             "hasMoved": has_moved,
             "from": clock.from.0,
             "to": clock.to.0,
-            "leastSpeed": clock.least_speed(),
-            "speed": path.authored_speed().map(|index| SPEEDS[index]),
+            "leastSpeed": clock.min_speed(),
+            "speed": path.lesson_speed().map(|index| SPEEDS[index]),
             "hasPassed": path.has_passed(),
             "isFinished": path.is_finished(),
             "next": next,

@@ -119,7 +119,7 @@ impl Session {
         let number = |key: &str| request[key].as_u64();
         let index = |key: &str| number(key).unwrap_or(0) as usize;
         let line = || request["line"].as_str().unwrap_or_default();
-        let t = self.branch().at(request["t"].as_i64().unwrap_or(0));
+        let t = self.branch().absolute(request["t"].as_i64().unwrap_or(0));
         let node = |key: &str| match number(key) {
             Some(node) if node >= self.plan.nodes.len() as u64 => Err(misuse("no such node")),
             node => Ok(node.map(|node| node as usize)),
@@ -132,7 +132,7 @@ impl Session {
             "work" => self.work(number("events").unwrap_or(10_000)),
             "chart" => Ok(chart::chart(self.branch(), self.end_time(), self.is_blind(), lang)),
             "see" => {
-                let since = request["since"].as_i64().map(|since| self.branch().at(since));
+                let since = request["since"].as_i64().map(|since| self.branch().absolute(since));
                 let t = match since {
                     Some(since) => self.branch_mut().play(since, t),
                     None => t,
@@ -152,7 +152,7 @@ impl Session {
                 let outage = branch.totals(t, lang)["outage"].take();
                 Ok(json!({"outage": outage, "isOver": branch.is_available(t)}))
             }
-            "line" => self.line(t, line(), selected),
+            "line" => self.run_line(t, line(), selected),
             "complete" => {
                 let all = console::completions(line(), &self.plan);
                 Ok(json!({"line": console::complete(line(), &self.plan), "all": all}))
@@ -168,7 +168,7 @@ impl Session {
                 Ok(self.info())
             }
             "save" => self.save(),
-            "teach" => self.teach(request),
+            "teach" => self.start_lesson(request),
             "press" => self.press(&request["input"], t),
             "digest" => Ok(self.digest()),
             other => Err(misuse("unknown request") + ": " + other),
@@ -182,13 +182,13 @@ impl Session {
         &mut self.branches[self.current]
     }
     fn end_time(&self) -> SimTime {
-        self.branch().formed() + self.end
+        self.branch().formed_at() + self.end
     }
 
     /// Returns general information about the run, such as its title, nodes and branches.
     fn info(&self) -> Value {
         let branch =
-            |b: &Branch| json!({"parted": b.parted.map(|t| b.relative(t)), "parent": b.parent});
+            |b: &Branch| json!({"parted": b.forked_at.map(|t| b.relative(t)), "parent": b.parent});
         let lesson = self.scenario.lesson.as_deref();
         json!({
             "name": scenario::library::inside(&self.source.shown),
@@ -230,9 +230,9 @@ impl Session {
         let branch = self.branch_mut();
         branch.work(end, events)?;
         let formed = branch.is_formed();
-        let known = branch.relative(branch.reached());
-        let done = branch.is_known(end);
-        let is_ready = |branch: &Branch| branch.is_known(end) && branch.is_counted();
+        let known = branch.relative(branch.simulated_to());
+        let done = branch.is_simulated_to(end);
+        let is_ready = |branch: &Branch| branch.is_simulated_to(end) && branch.is_counted();
         if is_ready(branch)
             && let Some(other) = self.branches.iter_mut().find(|branch| !is_ready(branch))
         {
@@ -243,7 +243,7 @@ impl Session {
     }
 
     /// Runs a console line at time `t` of the run.
-    fn line(&mut self, t: SimTime, line: &str, selected: usize) -> Reply {
+    fn run_line(&mut self, t: SimTime, line: &str, selected: usize) -> Reply {
         let lang = self.lang;
         if adviser::is_request(line) {
             return self.advise(t);
@@ -253,7 +253,8 @@ impl Session {
         }
         match console::read(line, &self.plan, selected, lang)? {
             Request::Do(actions) => {
-                let checked = checks::faults(self.branch_mut().seek(t).world(), actions, lang)?;
+                let checked =
+                    checks::check_faults(self.branch_mut().seek(t).world(), actions, lang)?;
                 if checked.actions.is_empty() {
                     return Err(checked.needless.join(" "));
                 }
@@ -281,7 +282,7 @@ impl Session {
             Request::Steps => {
                 let branch = self.branch();
                 let toml = |(at, action): &(SimTime, Action)| {
-                    steps::toml(&self.plan, at.since(branch.formed()), action)
+                    steps::toml(&self.plan, at.since(branch.formed_at()), action)
                 };
                 Ok(json!({"print": branch.actions().iter().map(toml).collect::<String>().trim()}))
             }
@@ -313,14 +314,14 @@ impl Session {
         adviser::follow(&mut self.consultation, self.branches[self.current].present());
     }
 
-    /// Applies actions at time `t`, in a new branch if one is needed. See [`branches::is_needed`].
+    /// Applies actions at time `t`, in a new branch if one is needed. See [`branches::needs_new_branch`].
     fn act(&mut self, t: SimTime, actions: Vec<Action>) -> Result<(), String> {
         let branch = self.branch();
         if !branch.is_formed() {
             let wait = localized("Wait until the cluster is formed.", "请等集群组建完成。");
             return Err(wait.get(self.lang).into());
         }
-        if branches::is_needed(branch.timeline(), t, &actions) {
+        if branches::needs_new_branch(branch.timeline(), t, &actions) {
             let new = branch.fork(t);
             let parent = self.current;
             let dropped = branches::add(&mut self.branches, &mut self.current, new);
@@ -334,7 +335,7 @@ impl Session {
         }
         let branch = self.branch_mut();
         branch.act(t, actions);
-        let end = branch.reached().since(branch.formed()) + AFTER_ACTION;
+        let end = branch.simulated_to().since(branch.formed_at()) + AFTER_ACTION;
         let timeout =
             settings(&self.plan).as_object().and_then(|all| all.values().find_map(Value::as_u64));
         self.end = self.end.max(end + Dur::ms(2 * timeout.unwrap_or(0)));
@@ -344,8 +345,11 @@ impl Session {
     /// Serialises the current branch as a scenario file.
     fn save(&self) -> Reply {
         let branch = self.branch();
-        let mut actions: Vec<(Dur, Action)> =
-            branch.actions().iter().map(|(at, a)| (at.since(branch.formed()), a.clone())).collect();
+        let mut actions: Vec<(Dur, Action)> = branch
+            .actions()
+            .iter()
+            .map(|(at, a)| (at.since(branch.formed_at()), a.clone()))
+            .collect();
         actions.sort_by_key(|(at, _)| *at);
         let run = Run {
             source: &self.source,
@@ -400,7 +404,9 @@ pub fn source(request: &Value) -> Result<Source, String> {
         Some(text) => {
             Source { name: name.into(), shown: name.into(), text: text.into(), dir: "".into() }
         }
-        None if scenario::library::find(name).is_none() => return Err(unknown(name, request)),
+        None if scenario::library::find(name).is_none() => {
+            return Err(unknown_scenario(name, request));
+        }
         None => scenario::source(name.as_ref()).map_err(|mistakes| mistakes.to_string())?,
     };
     if let Some(model) = request["model"].as_u64() {
@@ -414,7 +420,7 @@ pub fn source(request: &Value) -> Result<Source, String> {
     Ok(source)
 }
 
-fn unknown(name: &str, request: &Value) -> String {
+fn unknown_scenario(name: &str, request: &Value) -> String {
     let lang = request["lang"].as_str().and_then(Lang::of).unwrap_or_default();
     match scenario::library::nearest(name) {
         Some(near) => localized(

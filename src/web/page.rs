@@ -60,7 +60,7 @@ pub fn page(mut session: Session, can_run: bool, most: usize) -> Result<Option<S
     let mut data = json!({
         "info": session.ask(&json!({"do": "info"}))?,
         "chart": session.ask(&json!({"do": "chart"}))?,
-        "text": if can_run { text(&session) } else { None },
+        "text": if can_run { source_text(&session) } else { None },
     });
     // Panels need a running simulator.
     data["info"]["panels"] = json!([]);
@@ -89,7 +89,7 @@ pub fn page(mut session: Session, can_run: bool, most: usize) -> Result<Option<S
 pub(crate) fn site(session: &mut Session) -> Result<Option<[(&'static str, String); 2]>, String> {
     let Some(engine) = ENGINE else { return Ok(None) };
     // Escape each `<`, so that no text in the scenario can close the script element.
-    let first = first(session)?.replace('<', "\\u003c");
+    let first = first_frame_script(session)?.replace('<', "\\u003c");
     Ok(Some([
         ("engine.js", engine.into()),
         ("index.html", with_scripts(&format!("<script>{first}</script>\n"))),
@@ -98,21 +98,21 @@ pub(crate) fn site(session: &mut Session) -> Result<Option<[(&'static str, Strin
 
 /// Returns a script containing the run's first frame in every language. The page shows it until
 /// the engine has started.
-fn first(session: &mut Session) -> Result<String, String> {
+fn first_frame_script(session: &mut Session) -> Result<String, String> {
     while session.ask(&json!({"do": "work", "events": 1000}))?["formed"] != true {}
     let one = |lang: Lang| {
         let mut info = session.ask(&json!({"do": "info", "lang": lang.name()}))?;
         info["model"] = Value::Null;
         info["panels"] = json!([]);
         let frame = session.ask(&json!({"do": "see", "t": 0}))?;
-        Ok(json!({"info": info, "frames": [frame], "text": text(session)}))
+        Ok(json!({"info": info, "frames": [frame], "text": source_text(session)}))
     };
     let all: Vec<Value> = Lang::ALL.into_iter().map(one).collect::<Result<_, String>>()?;
     Ok(format!("window.SLOTSCOPE_FIRST ??= {};\n", Value::from(all)))
 }
 
 /// Returns the scenario's source text, or `None` if the scenario is built into the engine.
-fn text(session: &Session) -> Option<String> {
+fn source_text(session: &Session) -> Option<String> {
     (!library::has(&session.source.shown)).then(|| session.source.text.clone())
 }
 
@@ -151,7 +151,7 @@ mod tests {
         let source =
             super::super::source(&json!({"name": "cluster/sandbox"})).expect("a built-in scenario");
         let mut session = Session::open(source, None, Lang::En).expect("it opens");
-        let text = first(&mut session).expect("it forms");
+        let text = first_frame_script(&mut session).expect("it forms");
         if std::env::var_os("SLOTSCOPE_BLESS").is_some_and(|v| v == "1") {
             std::fs::write("src/web/page/first.js", &text).expect("written");
         }

@@ -21,7 +21,7 @@ const MAX_PERIODS: u64 = 240;
 /// A frame has only the parts of the stage that differ from the frame before.
 pub(super) fn frames(session: &mut Session, most: usize) -> Option<String> {
     let end = session.end_time();
-    let mut t = session.branch().formed();
+    let mut t = session.branch().formed_at();
     let period = PERIOD.max(Dur(end.since(t).0 / MAX_PERIODS));
     let record = session.branch().timeline().record().iter();
     let headlines: Vec<SimTime> =
@@ -31,7 +31,7 @@ pub(super) fn frames(session: &mut Session, most: usize) -> Option<String> {
     let mut busy_frames = 0;
     loop {
         let mut frame = session.frame(t, ViewOptions::default());
-        frame["stage"] = changes(&mut stage, frame["stage"].take());
+        frame["stage"] = changed_parts(&mut stage, frame["stage"].take());
         text.push_str(&frame.to_string());
         if text.len() > most {
             return None;
@@ -58,7 +58,7 @@ pub(super) fn frames(session: &mut Session, most: usize) -> Option<String> {
 }
 
 /// Returns the parts of `stage` that differ from `shown`, and updates `shown`.
-fn changes(shown: &mut Map<String, Value>, mut stage: Value) -> Value {
+fn changed_parts(shown: &mut Map<String, Value>, mut stage: Value) -> Value {
     // Frames are too far apart for the dots that keep flowing along links.
     if let Some(arrows) = stage["arrows"].as_array_mut() {
         for arrow in arrows {

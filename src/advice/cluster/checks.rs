@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::{bearer, has_slots, master_of, views};
+use super::{has_slots, master_of, node_with_id, views};
 use crate::advice::diagnosis::{
     Check, Diagnosis, ProblemKind, check_machines, has_run, is_out_of_reach, is_responsive,
     write_error,
@@ -26,7 +26,8 @@ fn find_members(w: &World, diagnosis: &mut Diagnosis) {
     let is_member = |&node: &HostId| {
         // A running node that is listed under an earlier id is expected back.
         let is_it = |id: NodeId| {
-            w.names.owner(id) == Some(node) && (w.hosts[node].is_up() || bearer(w, id).is_some())
+            w.names.owner(id) == Some(node)
+                && (w.hosts[node].is_up() || node_with_id(w, id).is_some())
         };
         let lists = |bus: &Bus| bus.in_order().any(|row| is_it(row.id));
         let is_listed = || views(w, &nodes).any(|(other, bus)| other != node && lists(bus));
@@ -160,7 +161,7 @@ fn check_views(w: &World, diagnosis: &mut Diagnosis) {
         for (other, own) in views(w, &members).filter(|(other, _)| *other != node) {
             if !knows(w, bus, other) {
                 strangers.push(other);
-            } else if !agrees(bus, own) {
+            } else if !agrees_with(bus, own) {
                 outdated.push(node);
             }
         }
@@ -178,7 +179,7 @@ fn check_views(w: &World, diagnosis: &mut Diagnosis) {
     if !open.is_empty() {
         diagnosis.add_slots(ProblemKind::OpenSlots, migrating, open);
     }
-    let ghosts = views(w, &members).flat_map(|(_, bus)| ghosts(w, bus));
+    let ghosts = views(w, &members).flat_map(|(_, bus)| stale_ids(w, bus));
     diagnosis.add(ProblemKind::Ghosts, ghosts.filter_map(|id| w.names.owner(id)));
 }
 
@@ -198,7 +199,7 @@ fn is_announced(w: &World, node: HostId) -> bool {
 }
 
 /// Returns whether a table says of a running node what the node says of itself.
-fn agrees(bus: &Bus, own: &Bus) -> bool {
+fn agrees_with(bus: &Bus, own: &Bus) -> bool {
     let me = own.me();
     bus.find(me.id).map(|row| bus.row(row)).is_some_and(|row| {
         !row.is(Flags::FAILING) && row.slots == me.slots && bus.master_of(row) == own.master_of(me)
@@ -206,7 +207,7 @@ fn agrees(bus: &Bus, own: &Bus) -> bool {
 }
 
 /// Returns the ids in a table that no node has any more.
-pub(super) fn ghosts<'a>(w: &'a World, bus: &'a Bus) -> impl Iterator<Item = NodeId> {
+pub(super) fn stale_ids<'a>(w: &'a World, bus: &'a Bus) -> impl Iterator<Item = NodeId> {
     let ids = bus.in_order().filter(|row| !row.in_handshake()).map(|row| row.id);
-    ids.filter(|&id| bearer(w, id).is_none())
+    ids.filter(|&id| node_with_id(w, id).is_none())
 }

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::checks::{ghosts, knows, replica_counts};
+use super::checks::{knows, replica_counts, stale_ids};
 use super::{has_slots, master_of, views};
 use crate::advice::SMALLEST_CLUSTER;
 use crate::advice::diagnosis::{Diagnosis, ProblemKind};
@@ -23,19 +23,19 @@ pub(super) fn mend(operator: &mut Operator<'_>) -> Option<()> {
     let members = &diagnosis.members;
     let w = operator.world();
     if views(w, members).all(|(_, bus)| bus.owners.unowned() == SLOTS) {
-        return create(operator, members);
+        return create_cluster(operator, members);
     }
     if !diagnosis.nodes(ProblemKind::Strangers).is_empty() {
         // What the nodes then tell each other may mend the rest.
-        return introduce(operator, members);
+        return meet_all(operator, members);
     }
     assign_slots(operator, members);
     attach_replicas(operator, &diagnosis)?;
-    forget_ghosts(operator, members);
+    forget_stale_ids(operator, members);
     close_slots(operator, members)
 }
 
-fn create(operator: &mut Operator<'_>, nodes: &[HostId]) -> Option<()> {
+fn create_cluster(operator: &mut Operator<'_>, nodes: &[HostId]) -> Option<()> {
     if nodes.len() < SMALLEST_CLUSTER {
         return Some(());
     }
@@ -43,11 +43,11 @@ fn create(operator: &mut Operator<'_>, nodes: &[HostId]) -> Option<()> {
     let mut arguments: Vec<Word> = nodes.iter().map(|&node| Word::Address(node)).collect();
     arguments.extend([Word::of("--cluster-replicas"), Word::of(replicas)]);
     arguments.push(Word::of("--cluster-yes"));
-    operator.take(Step::Tool { name: "create", arguments })
+    operator.take_step(Step::Tool { name: "create", arguments })
 }
 
 /// Makes all nodes know each other. One node meets the others, and gossip does the rest.
-fn introduce(operator: &mut Operator<'_>, members: &[HostId]) -> Option<()> {
+fn meet_all(operator: &mut Operator<'_>, members: &[HostId]) -> Option<()> {
     let w = operator.world();
     let (hub, table) =
         views(w, members).min_by_key(|(_, bus)| std::cmp::Reverse(bus.nodes.len()))?;
@@ -65,7 +65,8 @@ fn introduce(operator: &mut Operator<'_>, members: &[HostId]) -> Option<()> {
         }
         let now = w.hosts[node].clock.read(w.now()).ms();
         for &(id, until) in bus.blacklist.iter().filter(|(_, until)| *until > now) {
-            let Some(other) = super::bearer(w, id).filter(|other| members.contains(other)) else {
+            let Some(other) = super::node_with_id(w, id).filter(|other| members.contains(other))
+            else {
                 continue;
             };
             if w.hosts[node].rules.cluster.forget_gossiped {
@@ -80,9 +81,9 @@ fn introduce(operator: &mut Operator<'_>, members: &[HostId]) -> Option<()> {
     meetings.retain(|&(node, other)| node != hub || !all.contains(&(other, hub)));
 
     let mut strangers = meetings.clone();
-    strangers.retain(|&(node, other)| !Condition::Knows { node, other }.shows(w));
+    strangers.retain(|&(node, other)| !Condition::Knows { node, other }.holds_in(w));
     if longest_ban > 0 {
-        operator.take(Step::Sleep(Dur::secs(longest_ban.div_ceil(1000) + 2)));
+        operator.take_step(Step::Sleep(Dur::secs(longest_ban.div_ceil(1000) + 2)));
     }
     for &(node, other) in &meetings {
         operator.command(node, "CLUSTER MEET", meet_arguments(operator.world(), other));
@@ -124,7 +125,7 @@ fn assign_slots(operator: &mut Operator<'_>, members: &[HostId]) {
     }
     let mut assignments: BTreeMap<HostId, SlotSet> = BTreeMap::new();
     for slot in free.iter() {
-        if let Some(master) = heir_of_slot(w, members, slot) {
+        if let Some(master) = new_owner_of(w, members, slot) {
             assignments.entry(master).or_default().insert(slot);
         }
     }
@@ -147,7 +148,7 @@ fn assign_slots(operator: &mut Operator<'_>, members: &[HostId]) {
 
 /// Returns the master that has keys of a slot, or else the one that is thought to own it, or else
 /// the owner of the nearest slot.
-fn heir_of_slot(w: &World, members: &[HostId], slot: u16) -> Option<HostId> {
+fn new_owner_of(w: &World, members: &[HostId], slot: u16) -> Option<HostId> {
     let masters =
         || views(w, members).filter(|(_, bus)| bus.me().is_master()).map(|(node, _)| node);
     let has_keys =
@@ -210,11 +211,11 @@ fn attach_replicas(operator: &mut Operator<'_>, diagnosis: &Diagnosis) -> Option
     Some(())
 }
 
-fn forget_ghosts(operator: &mut Operator<'_>, members: &[HostId]) {
+fn forget_stale_ids(operator: &mut Operator<'_>, members: &[HostId]) {
     let w = operator.world();
     let mut entries = Vec::new();
     for (node, bus) in views(w, members) {
-        for id in ghosts(w, bus) {
+        for id in stale_ids(w, bus) {
             let name = w.names.node_name(id).to_string();
             entries.extend(w.names.owner(id).map(|owner| (node, Word::FormerId(owner, name))));
         }
@@ -241,7 +242,8 @@ fn close_slots(operator: &mut Operator<'_>, members: &[HostId]) -> Option<()> {
     };
     if let Some(&(_, node)) = open.iter().find(has_stray_keys) {
         operator.wait(Condition::ClusterOk(node))?;
-        return operator.take(Step::Tool { name: "fix", arguments: vec![Word::Address(node)] });
+        return operator
+            .take_step(Step::Tool { name: "fix", arguments: vec![Word::Address(node)] });
     }
     for (slot, node) in open {
         operator.command(node, "CLUSTER SETSLOT", [Word::of(slot), Word::of("stable")]);

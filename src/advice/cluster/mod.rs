@@ -20,7 +20,7 @@ fn views<'a>(w: &'a World, nodes: &'a [HostId]) -> impl Iterator<Item = (HostId,
 }
 
 /// Returns the node that has this id now.
-fn bearer(w: &World, id: NodeId) -> Option<HostId> {
+fn node_with_id(w: &World, id: NodeId) -> Option<HostId> {
     w.names.owner(id).filter(|&node| w.node_id(node) == Some(id))
 }
 
@@ -31,5 +31,5 @@ fn has_slots(w: &World, node: HostId) -> bool {
 /// Returns the master that a running replica has in its own table.
 fn master_of(w: &World, node: HostId) -> Option<HostId> {
     let bus = w.bus(node)?;
-    bearer(w, bus.master_row(bus.me())?.id)
+    node_with_id(w, bus.master_row(bus.me())?.id)
 }

@@ -4,7 +4,7 @@ use super::checks::saved_masters;
 use super::mend::mend;
 use super::views;
 use crate::advice::diagnosis::ProblemKind;
-use crate::advice::operator::{Approach, Intent, Operator, sides};
+use crate::advice::operator::{Approach, Intent, Operator, partitions};
 use crate::advice::remedy::Condition;
 use crate::explain::copies::{cluster_holders, has_all_of};
 use crate::explain::last_owners;
@@ -41,7 +41,7 @@ impl Shard {
     }
 
     /// Returns the other nodes that may have the shard's data. The one with the most comes first.
-    fn heirs(&self, w: &World) -> Vec<HostId> {
+    fn candidates(&self, w: &World) -> Vec<HostId> {
         let mut buses = w.node_hosts().filter_map(|node| w.bus(node));
         let observer = buses.find(|bus| bus.find(self.id).is_some_and(|r| bus.row(r).may_vote()));
         let holders = cluster_holders(w, self.master, self.id, observer);
@@ -54,9 +54,9 @@ fn wait_for_failovers(operator: &mut Operator<'_>) -> Option<()> {
     let lost = operator.diagnosis().nodes(ProblemKind::LostMaster);
     let mut shards = Shard::all(w);
     shards.retain(|shard| lost.contains(&shard.master));
-    let mut heirs: Vec<Vec<HostId>> = shards.iter().map(|shard| shard.heirs(w)).collect();
+    let mut heirs: Vec<Vec<HostId>> = shards.iter().map(|shard| shard.candidates(w)).collect();
     for nodes in &mut heirs {
-        nodes.retain(|&node| Condition::IsReplica(node).shows(w));
+        nodes.retain(|&node| Condition::IsReplica(node).holds_in(w));
     }
     if heirs.is_empty() || heirs.iter().any(Vec::is_empty) {
         return None;
@@ -71,7 +71,7 @@ fn wait_for_failovers(operator: &mut Operator<'_>) -> Option<()> {
 fn restore_the_masters(operator: &mut Operator<'_>) -> Option<()> {
     let w = operator.world();
     let is_emptied = |shard: &Shard| w.hosts[shard.master].is_up() && shard.is_gone(w);
-    if Shard::all(w).iter().any(|shard| is_emptied(shard) && !shard.heirs(w).is_empty()) {
+    if Shard::all(w).iter().any(|shard| is_emptied(shard) && !shard.candidates(w).is_empty()) {
         return None;
     }
     restore(operator)
@@ -84,7 +84,7 @@ fn restore(operator: &mut Operator<'_>) -> Option<()> {
     operator.bring_back(&diagnosis.nodes(ProblemKind::LostMaster))?;
     operator.bring_back(&saved_masters(operator.world(), &diagnosis.members))?;
     operator.bring_back(&diagnosis.members)?;
-    operator.tidy(mend);
+    operator.fix_remaining(mend);
     Some(())
 }
 
@@ -96,7 +96,8 @@ fn replace_stopped_masters(operator: &mut Operator<'_>, command: &'static str) -
     operator.repair_running_nodes()?;
     let w = operator.world();
     let gone = Shard::all(w).into_iter().filter(|shard| shard.is_gone(w));
-    let heirs: Vec<HostId> = gone.filter_map(|shard| shard.heirs(w).first().copied()).collect();
+    let heirs: Vec<HostId> =
+        gone.filter_map(|shard| shard.candidates(w).first().copied()).collect();
     promote(operator, &heirs, command)?;
     restore(operator)
 }
@@ -107,7 +108,7 @@ fn replace_masters_that_lack_data(operator: &mut Operator<'_>) -> Option<()> {
     let w = operator.world();
     let mut heirs = Vec::new();
     for shard in Shard::all(w) {
-        let best = shard.heirs(w).first().copied();
+        let best = shard.candidates(w).first().copied();
         let is_new_node = w.node_id(shard.master) != Some(shard.id);
         heirs.extend(best.filter(|&heir| is_new_node || !has_all_of(w, shard.master, heir)));
     }
@@ -118,18 +119,18 @@ fn replace_masters_that_lack_data(operator: &mut Operator<'_>) -> Option<()> {
 /// Gives every shard a master among the nodes that reach each other.
 fn serve_on_one_side(operator: &mut Operator<'_>, number: usize) -> Option<()> {
     let w = operator.world();
-    let side = sides(w, &operator.diagnosis().members).into_iter().nth(number)?;
+    let side = partitions(w, &operator.diagnosis().members).into_iter().nth(number)?;
     let mut heirs = Vec::new();
     for shard in Shard::all(w) {
         if shard.is_gone(w) || !side.contains(&shard.master) {
-            heirs.push(shard.heirs(w).into_iter().find(|heir| side.contains(heir))?);
+            heirs.push(shard.candidates(w).into_iter().find(|heir| side.contains(heir))?);
         }
     }
     if !heirs.is_empty() {
         promote(operator, &heirs, TAKEOVER)?;
-        operator.expect(Condition::ClusterOk(heirs[0]))?;
+        operator.wait_briefly(Condition::ClusterOk(heirs[0]))?;
     }
-    operator.waive_replicas();
+    operator.disable_min_replicas();
     Some(())
 }
 
@@ -153,13 +154,13 @@ fn promote(operator: &mut Operator<'_>, heirs: &[HostId], command: &'static str)
     operator.bring_back(heirs)?;
     // A former master first has to learn that it was replaced.
     for &heir in heirs {
-        if !Condition::IsReplica(heir).shows(operator.world()) {
-            operator.expect(Condition::IsReplica(heir))?;
+        if !Condition::IsReplica(heir).holds_in(operator.world()) {
+            operator.wait_briefly(Condition::IsReplica(heir))?;
         }
     }
     for &heir in heirs {
         operator.command(heir, command, []);
-        operator.expect(Condition::IsMaster(vec![heir]))?;
+        operator.wait_briefly(Condition::IsMaster(vec![heir]))?;
     }
     Some(())
 }

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use super::set::{ReplicationSet, active, master_of, node_at};
+use super::set::{ReplicationSet, active_nodes, master_of, node_at};
 use crate::advice::diagnosis::{
     Check, Diagnosis, ProblemKind, check_machines, has_run, is_out_of_reach, is_responsive,
     write_error,
@@ -30,14 +30,14 @@ pub(super) const SENTINEL_PERMISSIONS: [(&str, &[&str], &[&str]); 2] = [
 fn check_service(w: &World, diagnosis: &mut Diagnosis) {
     diagnosis.members = w.node_hosts().filter(|&node| has_run(w, node)).collect();
     for set in ReplicationSet::all(w) {
-        let head = set.head(w);
+        let head = set.expected_master(w);
         let masters: Vec<HostId> = set.masters(w).filter(|&m| is_responsive(w, m)).collect();
         let mut writers = masters.clone();
         writers.retain(|&master| write_error(w, master).is_none());
         // Clients only know of a master that a sentinel names, or has named before a partition.
-        let is_watched = set.watchers(w).next().is_some();
+        let is_watched = set.monitoring_sentinels(w).next().is_some();
         let is_named = |master: HostId| {
-            set.watchers(w).any(|(_, sentinel, group)| {
+            set.monitoring_sentinels(w).any(|(_, sentinel, group)| {
                 w.host_at(sentinel.current_address(group)) == Some(master)
             })
         };
@@ -67,7 +67,7 @@ fn check_service(w: &World, diagnosis: &mut Diagnosis) {
 fn check_links(w: &World, diagnosis: &mut Diagnosis) {
     let mut found: BTreeMap<ProblemKind, Vec<HostId>> = BTreeMap::new();
     for set in ReplicationSet::all(w) {
-        let head = set.head(w);
+        let head = set.expected_master(w);
         let mut add = |kind: ProblemKind, node: HostId| found.entry(kind).or_default().push(node);
         for master in set.masters(w).filter(|&master| master != head) {
             if !diagnosis.writers.contains(&master) && !set.group.is_empty() {
@@ -82,11 +82,11 @@ fn check_links(w: &World, diagnosis: &mut Diagnosis) {
                 add(ProblemKind::Moved, moved);
             }
         }
-        for host in active(w, &set.sentinels) {
+        for host in active_nodes(w, &set.sentinels) {
             if let Some(sentinel) = w.sentinel(host)
                 && let Some(group) = sentinel.group(&set.group)
             {
-                for (kind, node) in troubles_of(w, &set, host, sentinel, group) {
+                for (kind, node) in sentinel_problems(w, &set, host, sentinel, group) {
                     add(kind, node);
                 }
             } else {
@@ -118,7 +118,7 @@ pub(super) fn is_in_sync(w: &World, replica: HostId, hops: usize) -> bool {
 }
 
 /// Returns what is wrong with one sentinel's view, and the node that each problem is about.
-fn troubles_of(
+fn sentinel_problems(
     w: &World,
     set: &ReplicationSet,
     host: HostId,
@@ -126,7 +126,7 @@ fn troubles_of(
     id: GroupId,
 ) -> Vec<(ProblemKind, HostId)> {
     let group = &sentinel.groups[id];
-    let head = set.head(w);
+    let head = set.expected_master(w);
     let mut troubles = Vec::new();
     if sentinel.is_in_tilt() {
         troubles.push((ProblemKind::Tilt, host));
@@ -136,7 +136,7 @@ fn troubles_of(
         troubles.push((ProblemKind::Outdated, host));
     }
     let known = || [&group.me].into_iter().chain(&group.replicas).chain(&group.sentinels);
-    for node in active(w, &set.servers).chain(active(w, &set.sentinels)) {
+    for node in active_nodes(w, &set.servers).chain(active_nodes(w, &set.sentinels)) {
         let address = |instance: &&_| sentinel.instances[**instance].addr;
         let instance = known().find(|instance| w.host_at(address(instance)) == Some(node));
         let is_connected = instance.is_some_and(|&instance| {
@@ -148,7 +148,7 @@ fn troubles_of(
         if instance.is_none() && known().any(|old| moved_from(w, address(&old)) == Some(node)) {
             troubles.push((ProblemKind::Moved, node));
         } else if !is_connected && node != host && !is_chained {
-            troubles.push((ProblemKind::Unwatched(rejection(w, set, host, node)), node));
+            troubles.push((ProblemKind::Unwatched(ping_error(w, set, host, node)), node));
         }
         for (need, example, _) in SENTINEL_PERMISSIONS {
             if denies(w, node, group.auth_user.as_deref(), example) {
@@ -165,7 +165,7 @@ fn troubles_of(
 }
 
 /// Returns the error with which a process answers the PING of a sentinel.
-fn rejection(
+fn ping_error(
     w: &World,
     set: &ReplicationSet,
     sentinel: HostId,

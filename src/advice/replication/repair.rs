@@ -1,9 +1,9 @@
 //! The approaches to masters with replicas, and to their sentinels.
 
 use super::checks::{SENTINEL_PERMISSIONS, denies, is_in_sync};
-use super::set::{ReplicationSet, active, master_of};
+use super::set::{ReplicationSet, active_nodes, master_of};
 use crate::advice::diagnosis::{ProblemKind, Standing};
-use crate::advice::operator::{Approach, Intent, Operator, sides};
+use crate::advice::operator::{Approach, Intent, Operator, partitions};
 use crate::advice::remedy::{Condition, Step, Word, password};
 
 use crate::explain::copies::{has_all_of, replication_holders};
@@ -16,28 +16,28 @@ pub(in crate::advice) const APPROACHES: &[Approach] = &[
     (Intent::Wait, wait_for_failovers),
     (Intent::Restore, restore_the_masters),
     (Intent::Replace, fail_over_and_restore),
-    (Intent::Replace, |operator| promote_by_hand(operator, richest)),
-    (Intent::Replace, |operator| promote_by_hand(operator, rival)),
+    (Intent::Replace, |operator| promote_by_hand(operator, best_candidate)),
+    (Intent::Replace, |operator| promote_by_hand(operator, second_master)),
     (Intent::Fallback, fail_over_without_repairs),
     (Intent::Fallback, |operator| serve_on_one_side(operator, 0)),
     (Intent::Fallback, |operator| serve_on_one_side(operator, 1)),
 ];
 
 /// Returns the replication sets whose master is lost, or has become a replica.
-fn headless(operator: &Operator<'_>) -> Vec<ReplicationSet> {
+fn sets_without_master(operator: &Operator<'_>) -> Vec<ReplicationSet> {
     let w = operator.world();
     let mut sets = ReplicationSet::all(w);
-    sets.retain(|set| !Condition::IsMaster(vec![set.head(w)]).shows(w));
+    sets.retain(|set| !Condition::IsMaster(vec![set.expected_master(w)]).holds_in(w));
     sets
 }
 
 fn wait_for_failovers(operator: &mut Operator<'_>) -> Option<()> {
-    let sets = headless(operator);
+    let sets = sets_without_master(operator);
     if sets.is_empty() {
         return None;
     }
     for set in sets {
-        set.watchers(operator.world()).next()?;
+        set.monitoring_sentinels(operator.world()).next()?;
         let heirs = set.replicas(operator.world());
         if heirs.is_empty() {
             return None;
@@ -52,10 +52,10 @@ fn wait_for_failovers(operator: &mut Operator<'_>) -> Option<()> {
 fn wait_for_the_switch(operator: &mut Operator<'_>, set: &ReplicationSet) -> Option<()> {
     let w = operator.world();
     let master = set.masters(w).next()?;
-    let watchers = set.watchers(w).map(|(sentinel, ..)| sentinel);
+    let watchers = set.monitoring_sentinels(w).map(|(sentinel, ..)| sentinel);
     for sentinel in Vec::from_iter(watchers.filter(|&sentinel| !w.is_cut_between(sentinel, master)))
     {
-        operator.expect(Condition::Monitors {
+        operator.wait_briefly(Condition::Monitors {
             sentinel,
             group: set.group.clone(),
             master: None,
@@ -79,35 +79,36 @@ fn restore(operator: &mut Operator<'_>) -> Option<()> {
         |step: &Step| matches!(step, Step::Wait(Condition::IsMaster(_)) | Step::Retry(..));
     if !operator.steps().iter().any(is_promoted) {
         let w = operator.world();
-        let heads: Vec<HostId> = ReplicationSet::all(w).iter().map(|set| set.head(w)).collect();
+        let heads: Vec<HostId> =
+            ReplicationSet::all(w).iter().map(|set| set.expected_master(w)).collect();
         operator.bring_back(&heads)?;
     }
     operator.bring_back(&operator.diagnosis().members)?;
     for set in ReplicationSet::all(operator.world()) {
-        admit_sentinels(operator, &set);
+        authorize_sentinels(operator, &set);
     }
-    operator.tidy(mend);
+    operator.fix_remaining(mend);
     Some(())
 }
 
 fn fail_over_and_restore(operator: &mut Operator<'_>) -> Option<()> {
-    order_failovers(operator)?;
+    request_failovers(operator)?;
     restore(operator)
 }
 
 fn fail_over_without_repairs(operator: &mut Operator<'_>) -> Option<()> {
-    order_failovers(operator)?;
-    operator.waive_replicas();
+    request_failovers(operator)?;
+    operator.disable_min_replicas();
     Some(())
 }
 
-fn order_failovers(operator: &mut Operator<'_>) -> Option<()> {
-    let sets = headless(operator);
+fn request_failovers(operator: &mut Operator<'_>) -> Option<()> {
+    let sets = sets_without_master(operator);
     if sets.is_empty() {
         return None;
     }
     for set in sets {
-        admit_sentinels(operator, &set);
+        authorize_sentinels(operator, &set);
         let w = operator.world();
         let heirs = set.replicas(w);
         if heirs.is_empty() {
@@ -116,12 +117,12 @@ fn order_failovers(operator: &mut Operator<'_>) -> Option<()> {
         let reached = |sentinel: HostId| {
             heirs.iter().filter(|&&heir| !w.is_cut_between(sentinel, heir)).count()
         };
-        let watchers = set.watchers(w).map(|(sentinel, ..)| sentinel);
+        let watchers = set.monitoring_sentinels(w).map(|(sentinel, ..)| sentinel);
         let sentinel = watchers.min_by_key(|&sentinel| std::cmp::Reverse(reached(sentinel)))?;
         // A sentinel refuses while its last INFO from the replicas is more than 5 s old.
         let arguments = vec![Word::of(&set.group)];
         let command = Step::Command { node: sentinel, name: "SENTINEL FAILOVER", arguments };
-        operator.take(Step::Retry(Box::new(command), heirs))?;
+        operator.take_step(Step::Retry(Box::new(command), heirs))?;
         wait_for_the_switch(operator, &set)?;
     }
     Some(())
@@ -136,15 +137,15 @@ fn promote_by_hand(
     for set in ReplicationSet::all(operator.world()) {
         let w = operator.world();
         let Some(heir) = choose(w, &set, &set.servers) else { continue };
-        if heir == set.head(w) && set.masters(w).eq([heir]) {
+        if heir == set.expected_master(w) && set.masters(w).eq([heir]) {
             continue;
         }
         // A sentinel that comes back later would undo the promotion.
         operator.bring_back(&set.sentinels)?;
-        admit_sentinels(operator, &set);
-        let settings = dismiss_sentinels(operator, &set, &set.sentinels);
+        authorize_sentinels(operator, &set);
+        let settings = stop_monitoring(operator, &set, &set.sentinels);
         operator.bring_back(&[heir])?;
-        lead(operator, heir)?;
+        make_master(operator, heir)?;
         repoint(operator, &set.servers, heir);
         promoted.push((set, heir, settings));
     }
@@ -154,7 +155,7 @@ fn promote_by_hand(
     operator.repair_running_nodes()?;
     for (set, heir, settings) in promoted {
         repoint(operator, &set.servers, heir);
-        monitor(operator, heir, &settings)?;
+        start_monitoring(operator, heir, &settings)?;
         operator.bring_back(&set.servers)?;
         repoint(operator, &set.servers, heir);
     }
@@ -163,20 +164,21 @@ fn promote_by_hand(
 
 /// Gives every replication set a master among the nodes that reach each other.
 fn serve_on_one_side(operator: &mut Operator<'_>, number: usize) -> Option<()> {
-    let side = sides(operator.world(), &operator.diagnosis().members).into_iter().nth(number)?;
+    let side =
+        partitions(operator.world(), &operator.diagnosis().members).into_iter().nth(number)?;
     let here = |nodes: &[HostId]| -> Vec<HostId> {
         nodes.iter().copied().filter(|node| side.contains(node)).collect()
     };
-    for set in headless(operator) {
+    for set in sets_without_master(operator) {
         let servers = here(&set.servers);
-        let heir = richest(operator.world(), &set, &servers)?;
-        admit_sentinels(operator, &set);
-        let settings = dismiss_sentinels(operator, &set, &here(&set.sentinels));
-        lead(operator, heir)?;
+        let heir = best_candidate(operator.world(), &set, &servers)?;
+        authorize_sentinels(operator, &set);
+        let settings = stop_monitoring(operator, &set, &here(&set.sentinels));
+        make_master(operator, heir)?;
         repoint(operator, &servers, heir);
-        monitor(operator, heir, &settings)?;
+        start_monitoring(operator, heir, &settings)?;
     }
-    operator.waive_replicas();
+    operator.disable_min_replicas();
     Some(())
 }
 
@@ -193,25 +195,25 @@ fn mend(operator: &mut Operator<'_>) -> Option<()> {
     let outdated = operator.diagnosis().nodes(ProblemKind::Outdated);
     for set in ReplicationSet::all(operator.world()) {
         let w = operator.world();
-        let head = set.head(w);
+        let head = set.expected_master(w);
         let masters: Vec<HostId> = set.masters(w).collect();
         let master = if masters.contains(&head) {
             head
         } else {
-            richest(w, &set, if masters.is_empty() { &set.servers } else { &masters })?
+            best_candidate(w, &set, if masters.is_empty() { &set.servers } else { &masters })?
         };
         let mut settings = Vec::new();
         if master != head || set.sentinels.iter().any(|sentinel| outdated.contains(sentinel)) {
-            settings = dismiss_sentinels(operator, &set, &set.sentinels);
+            settings = stop_monitoring(operator, &set, &set.sentinels);
         }
-        lead(operator, master)?;
+        make_master(operator, master)?;
         let mut servers = set.servers.clone();
         servers.retain(|&server| !follows(operator.world(), server, master, set.servers.len()));
         for &server in servers.iter().filter(|&&server| server != master) {
             operator.share_password(server, master);
         }
         repoint(operator, &servers, master);
-        monitor(operator, master, &settings)?;
+        start_monitoring(operator, master, &settings)?;
     }
     Some(())
 }
@@ -224,8 +226,8 @@ fn follows(w: &World, replica: HostId, master: HostId, hops: usize) -> bool {
 }
 
 /// Returns the candidate with the most data. A stopped master is not one.
-fn richest(w: &World, set: &ReplicationSet, candidates: &[HostId]) -> Option<HostId> {
-    let head = set.head(w);
+fn best_candidate(w: &World, set: &ReplicationSet, candidates: &[HostId]) -> Option<HostId> {
+    let head = set.expected_master(w);
     let others = replication_holders(w, head).into_iter().map(|holder| holder.host);
     let best = others
         .chain(set.servers.clone())
@@ -237,21 +239,23 @@ fn richest(w: &World, set: &ReplicationSet, candidates: &[HostId]) -> Option<Hos
     best
 }
 
-/// Returns a second master, other than the [`richest`] server.
-fn rival(w: &World, set: &ReplicationSet, candidates: &[HostId]) -> Option<HostId> {
+/// Returns a second master, other than the [`best_candidate`] server.
+fn second_master(w: &World, set: &ReplicationSet, candidates: &[HostId]) -> Option<HostId> {
     let mut masters: Vec<HostId> = set.masters(w).collect();
     if masters.len() <= 1 {
         return None;
     }
-    masters.retain(|&master| Some(master) != richest(w, set, candidates));
+    masters.retain(|&master| Some(master) != best_candidate(w, set, candidates));
     masters.first().copied()
 }
 
 /// Gives the sentinels the password and the permissions that they need on the servers.
-fn admit_sentinels(operator: &mut Operator<'_>, set: &ReplicationSet) {
-    let head = set.head(operator.world());
+fn authorize_sentinels(operator: &mut Operator<'_>, set: &ReplicationSet) {
+    let head = set.expected_master(operator.world());
     let mut user = None;
-    for sentinel in Vec::from_iter(set.watchers(operator.world()).map(|(host, ..)| host)) {
+    for sentinel in
+        Vec::from_iter(set.monitoring_sentinels(operator.world()).map(|(host, ..)| host))
+    {
         let Some(settings) = set.settings(operator.world(), sentinel) else { continue };
         let wanted = password(operator.world(), head);
         let is_wrong = !wanted.is_empty() && settings.auth_pass.as_deref() != Some(wanted);
@@ -273,14 +277,14 @@ fn admit_sentinels(operator: &mut Operator<'_>, set: &ReplicationSet) {
 }
 
 /// Makes sentinels forget the master. Returns the settings that each of them forgets with it.
-fn dismiss_sentinels(
+fn stop_monitoring(
     operator: &mut Operator<'_>,
     set: &ReplicationSet,
     sentinels: &[HostId],
 ) -> Vec<(HostId, MonitorConf)> {
     let w = operator.world();
     let with_settings = |sentinel: HostId| Some((sentinel, set.settings(w, sentinel)?));
-    let settings: Vec<_> = active(w, sentinels).filter_map(with_settings).collect();
+    let settings: Vec<_> = active_nodes(w, sentinels).filter_map(with_settings).collect();
     for (sentinel, _) in &settings {
         operator.command(*sentinel, "SENTINEL REMOVE", [Word::of(&set.group)]);
     }
@@ -288,7 +292,7 @@ fn dismiss_sentinels(
 }
 
 /// Makes sentinels monitor a master with the settings that they had before.
-fn monitor(
+fn start_monitoring(
     operator: &mut Operator<'_>,
     master: HostId,
     settings: &[(HostId, MonitorConf)],
@@ -309,7 +313,7 @@ fn monitor(
         }
     }
     match settings.last() {
-        Some((sentinel, old)) => operator.expect(Condition::Monitors {
+        Some((sentinel, old)) => operator.wait_briefly(Condition::Monitors {
             sentinel: *sentinel,
             group: old.name.clone(),
             master: Some(master),
@@ -345,22 +349,22 @@ fn forgotten_settings(w: &World, old: &MonitorConf, master: HostId) -> Vec<Word>
 }
 
 /// Makes a server a master, unless it is one.
-fn lead(operator: &mut Operator<'_>, server: HostId) -> Option<()> {
+fn make_master(operator: &mut Operator<'_>, server: HostId) -> Option<()> {
     if master_of(operator.world(), server).is_none() {
         return Some(());
     }
     operator.command(server, "REPLICAOF NO ONE", []);
     operator.command(server, "CONFIG REWRITE", []);
-    operator.expect(Condition::IsMaster(vec![server]))
+    operator.wait_briefly(Condition::IsMaster(vec![server]))
 }
 
 /// Points the running servers to a master, unless they follow it already.
 fn repoint(operator: &mut Operator<'_>, servers: &[HostId], master: HostId) {
     let w = operator.world();
     let follows = |server| master_of(w, server).and_then(|at| w.host_at(at)) == Some(master);
-    for server in
-        Vec::from_iter(active(w, servers).filter(|&server| server != master && !follows(server)))
-    {
+    for server in Vec::from_iter(
+        active_nodes(w, servers).filter(|&server| server != master && !follows(server)),
+    ) {
         operator.share_password(server, master);
         operator.command(server, "REPLICAOF", [Word::Host(master), Word::Port(master)]);
         operator.command(server, "CONFIG REWRITE", []);

@@ -38,7 +38,7 @@ impl ReplicationSet {
         }
         links.extend(groups.values().map(|(masters, _)| masters.clone()));
         let mut sets = Vec::new();
-        for mut members in joined(links) {
+        for mut members in merge_overlapping(links) {
             members.retain(|member| servers.contains(member));
             let group = groups.iter().find(|(_, (masters, _))| !masters.is_disjoint(&members));
             sets.push(ReplicationSet {
@@ -53,11 +53,11 @@ impl ReplicationSet {
     }
 
     /// Returns the running sentinels that monitor the master, each with its record of it.
-    pub fn watchers<'a>(
+    pub fn monitoring_sentinels<'a>(
         &'a self,
         w: &'a World,
     ) -> impl Iterator<Item = (HostId, &'a Sentinel, GroupId)> {
-        active(w, &self.sentinels).filter_map(move |host| {
+        active_nodes(w, &self.sentinels).filter_map(move |host| {
             let sentinel = w.sentinel(host)?;
             Some((host, sentinel, sentinel.group(&self.group)?))
         })
@@ -65,19 +65,19 @@ impl ReplicationSet {
 
     /// Returns the running servers that are not replicas.
     pub fn masters<'a>(&'a self, w: &'a World) -> impl Iterator<Item = HostId> {
-        active(w, &self.servers)
+        active_nodes(w, &self.servers)
             .filter(|&host| w.server(host).is_some_and(|server| !server.repl.is_replica()))
     }
 
     pub fn replicas(&self, w: &World) -> Vec<HostId> {
-        active(w, &self.servers).filter(|&server| master_of(w, server).is_some()).collect()
+        active_nodes(w, &self.servers).filter(|&server| master_of(w, server).is_some()).collect()
     }
 
     /// Returns the server that ought to be the master: the one that the best-informed sentinel
     /// names, or else the one that most others follow.
-    pub fn head(&self, w: &World) -> HostId {
+    pub fn expected_master(&self, w: &World) -> HostId {
         let newest = self
-            .watchers(w)
+            .monitoring_sentinels(w)
             .max_by_key(|(_, sentinel, group)| sentinel.groups[*group].config_epoch);
         let named =
             newest.and_then(|(_, sentinel, group)| node_at(w, sentinel.current_address(group)));
@@ -101,7 +101,7 @@ impl ReplicationSet {
     }
 }
 
-pub(super) fn active<'a>(w: &'a World, nodes: &'a [HostId]) -> impl Iterator<Item = HostId> {
+pub(super) fn active_nodes<'a>(w: &'a World, nodes: &'a [HostId]) -> impl Iterator<Item = HostId> {
     nodes.iter().copied().filter(|&node| w.hosts[node].is_active())
 }
 
@@ -151,7 +151,7 @@ fn monitored(w: &World, sentinel: HostId) -> Vec<(String, Addr)> {
 }
 
 /// Merges the sets that overlap.
-fn joined(sets: Vec<BTreeSet<HostId>>) -> Vec<BTreeSet<HostId>> {
+fn merge_overlapping(sets: Vec<BTreeSet<HostId>>) -> Vec<BTreeSet<HostId>> {
     let mut disjoint: Vec<BTreeSet<HostId>> = Vec::new();
     for mut set in sets {
         let (apart, touching): (Vec<_>, Vec<_>) =

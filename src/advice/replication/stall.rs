@@ -14,10 +14,10 @@ pub(in crate::advice) fn stall(w: &World, diagnosis: &Diagnosis) -> Option<Stall
     };
     for set in ReplicationSet::all(w) {
         if has(&set, ProblemKind::LostMaster) || has(&set, ProblemKind::NoMaster) {
-            return last_abort(w, &set).or_else(|| opinion(w, &set));
+            return last_abort(w, &set).or_else(|| stall_from_flags(w, &set));
         }
         if has(&set, ProblemKind::OutOfReach) {
-            let (witness, sentinel, group) = set.watchers(w).next()?;
+            let (witness, sentinel, group) = set.monitoring_sentinels(w).next()?;
             let at = sentinel.current_address(group);
             let line = format!("address={}:{}", at.ip, at.port);
             return Some(Stall { gate: Gate::Clients, witness, line });
@@ -49,8 +49,8 @@ fn last_abort(w: &World, set: &ReplicationSet) -> Option<Stall> {
     stall
 }
 
-fn opinion(w: &World, set: &ReplicationSet) -> Option<Stall> {
-    let stalls = set.watchers(w).map(|(witness, sentinel, group)| {
+fn stall_from_flags(w: &World, set: &ReplicationSet) -> Option<Stall> {
+    let stalls = set.monitoring_sentinels(w).map(|(witness, sentinel, group)| {
         let master = sentinel.master(group);
         let state = sentinel.groups[group].state;
         let gate = if state >= FailoverState::SendSlaveofNoOne {

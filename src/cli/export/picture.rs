@@ -304,7 +304,7 @@ impl PictureArgs {
                 Observer::Node(HostId::new(find_node(m, name).map_err(|e| format!("--as: {e}"))?));
         }
         if let Some(view) = &self.view {
-            m.show_picture(false);
+            m.show_stage(false);
             m.show_panel(Panel::named(view).ok_or_else(|| {
                 let names: Vec<_> = Panel::ALL.iter().map(|p| p.name().to_lowercase()).collect();
                 tr!(

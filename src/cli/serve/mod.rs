@@ -142,7 +142,7 @@ fn serve(args: &ServeArgs) -> Result<(), String> {
     let stop = stop_on_ctrl_c();
     let mut server = Server::open(&scenario, source, options)?;
     if args.maintenance {
-        server.announce_maintenance();
+        server.enable_maintenance_notifications();
     }
     live::run(server, &stop)
 }

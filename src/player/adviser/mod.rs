@@ -42,7 +42,7 @@ pub(crate) fn is_request(line: &str) -> bool {
 }
 
 /// Returns the times of the steps that change the run, including the user's actions so far.
-fn changes(world: &World) -> impl Iterator<Item = SimTime> {
+fn change_times(world: &World) -> impl Iterator<Item = SimTime> {
     let formed = world.formed_at.unwrap_or_default();
     let is_change = |action| steps::changes(action) && !matches!(action, &Action::Say { .. });
     let all = world.plan.steps.iter().filter(move |step| is_change(&step.action));
@@ -51,13 +51,13 @@ fn changes(world: &World) -> impl Iterator<Item = SimTime> {
 
 /// Returns when advice is due without a request, if there is an outage then: once nobody has done
 /// anything for longer than a failover usually takes.
-pub(crate) fn due(timeline: &Timeline) -> Option<SimTime> {
+pub(crate) fn due_time(timeline: &Timeline) -> Option<SimTime> {
     let world = timeline.world();
     if world.plan.nodes.len() > MAX_NODES_UNASKED {
         return None;
     }
     let last_action = timeline.actions().iter().rfind(|(_, action)| steps::changes(action));
-    let last_change = changes(world).chain(last_action.map(|(at, _)| *at)).max()?;
+    let last_change = change_times(world).chain(last_action.map(|(at, _)| *at)).max()?;
     Some(last_change + world.plan.detection_time() * 2 + ELECTION)
 }
 
@@ -106,17 +106,17 @@ impl Question {
         let plan = advice.as_ref().and_then(|advice| advice.plans().first());
         Some(Consultation {
             at: self.at.since(world.formed_at.unwrap_or_default()),
-            has_later_steps: changes(world).any(|at| at > self.at),
+            has_later_steps: change_times(world).any(|at| at > self.at),
             stall: diagnosis.stall(world),
-            tasks: plan.map_or(Vec::new(), |plan| task::all(&plan.remedy, world)),
+            tasks: plan.map_or(Vec::new(), |plan| task::tasks_of(&plan.remedy, world)),
             diagnosis,
             directory,
             advice,
-            done: 0,
+            tasks_done: 0,
             done_at: self.at,
             seen_at: self.at,
             seen_actions: self.actions,
-            next_look: self.at + CHECK_INTERVAL,
+            next_check: self.at + CHECK_INTERVAL,
         })
     }
 
@@ -151,12 +151,12 @@ pub(crate) struct Consultation {
     advice: Option<Advice>,
     tasks: Vec<Task>,
     /// The number of tasks that are done, and when the last of them was.
-    done: usize,
+    tasks_done: usize,
     done_at: SimTime,
     /// How far the run has been followed.
     seen_at: SimTime,
     seen_actions: usize,
-    next_look: SimTime,
+    next_check: SimTime,
 }
 
 impl Consultation {
@@ -170,22 +170,22 @@ impl Consultation {
         self.seen_at = world.now();
         for (at, action) in past_actions(timeline).iter().skip(self.seen_actions) {
             self.seen_actions += 1;
-            if self.next().is_some_and(|task| task.is_done_by(action)) {
-                self.tick(*at);
+            if self.next_task().is_some_and(|task| task.is_done_by(action)) {
+                self.finish_task(*at);
             } else if steps::changes(action) {
                 return false;
             }
         }
-        while self.next().is_some_and(|task| task.is_over(world, self.done_at)) {
-            self.tick(world.now());
+        while self.next_task().is_some_and(|task| task.is_over(world, self.done_at)) {
+            self.finish_task(world.now());
         }
-        if self.next().is_some_and(|task| task.was_refused(world, self.done_at)) {
-            self.done -= 1;
+        if self.next_task().is_some_and(|task| task.was_refused(world, self.done_at)) {
+            self.tasks_done -= 1;
         }
-        if world.now() < self.next_look {
+        if world.now() < self.next_check {
             return true;
         }
-        self.next_look = world.now() + CHECK_INTERVAL;
+        self.next_check = world.now() + CHECK_INTERVAL;
         self.still_applies(world)
     }
 
@@ -193,18 +193,18 @@ impl Consultation {
         let standing = || Diagnosis::of(world).standing();
         match self.advice.as_ref().and_then(|advice| advice.plans().first()) {
             Some(plan) if self.has_begun() => {
-                self.next().is_some() || standing() < plan.outcome.standing
+                self.next_task().is_some() || standing() < plan.outcome.standing
             }
             _ => standing() == self.diagnosis.standing(),
         }
     }
 
-    fn next(&self) -> Option<&Task> {
-        self.tasks.get(self.done)
+    fn next_task(&self) -> Option<&Task> {
+        self.tasks.get(self.tasks_done)
     }
 
-    fn tick(&mut self, at: SimTime) {
-        self.done += 1;
+    fn finish_task(&mut self, at: SimTime) {
+        self.tasks_done += 1;
         self.done_at = at;
     }
 
@@ -214,17 +214,17 @@ impl Consultation {
     }
 
     pub fn has_begun(&self) -> bool {
-        self.done > 0
+        self.tasks_done > 0
     }
 
     /// Returns whether the next step only needs time to run.
     pub fn is_waiting(&self) -> bool {
-        self.next().is_some_and(|task| task.line().is_none())
+        self.next_task().is_some_and(|task| task.line().is_none())
     }
 
     /// Returns the line of the next step, if it is one to type.
     pub fn next_line(&self) -> Option<&str> {
-        self.next()?.line()
+        self.next_task()?.line()
     }
 }
 

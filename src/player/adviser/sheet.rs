@@ -6,7 +6,7 @@ use super::Consultation;
 use crate::advice::Advice;
 use crate::advice::diagnosis::Standing;
 use crate::base::{Lang, tr};
-use crate::player::{panels::Ink, stage::clock};
+use crate::player::{panels::Ink, stage::format_clock};
 
 #[derive(Clone, Debug, Serialize)]
 pub(crate) struct SheetEntry {
@@ -53,7 +53,7 @@ impl Consultation {
     }
 
     fn time(&self) -> String {
-        clock(self.at.0 as i64)
+        format_clock(self.at.0 as i64)
     }
 
     fn verdict(&self) -> Vec<SheetEntry> {
@@ -98,9 +98,9 @@ impl Consultation {
         for (index, task) in self.tasks.iter().enumerate() {
             let text = task.describe(&self.directory);
             let ink = if task.line().is_some() { Ink::Accent } else { Ink::Text };
-            sheet.push(if index < self.done {
+            sheet.push(if index < self.tasks_done {
                 SheetEntry::new(Part::Done, text, Ink::Faint)
-            } else if index == self.done {
+            } else if index == self.tasks_done {
                 let line = task.complete_line().map(String::from);
                 SheetEntry { part: Part::Next, text, ink, line }
             } else {

@@ -26,14 +26,14 @@ pub(super) enum Task {
 }
 
 /// Returns the tasks of a remedy that begins in this world.
-pub(super) fn all(remedy: &Remedy, world: &World) -> Vec<Task> {
+pub(super) fn tasks_of(remedy: &Remedy, world: &World) -> Vec<Task> {
     let mut tasks = Vec::new();
     for step in &remedy.steps {
         match step {
             Step::Wait(condition) => tasks.push(Task::Wait(condition.clone())),
             Step::Sleep(time) => tasks.push(Task::Sleep(*time)),
             Step::Retry(command, heirs) => {
-                tasks.extend(all(&Remedy { steps: vec![Step::clone(command)] }, world));
+                tasks.extend(tasks_of(&Remedy { steps: vec![Step::clone(command)] }, world));
                 tasks.push(Task::Repeat(Condition::IsMaster(heirs.clone())));
             }
             _ => {
@@ -114,7 +114,7 @@ impl Task {
     pub fn is_over(&self, world: &World, since: SimTime) -> bool {
         match self {
             Task::Type { .. } => false,
-            Task::Wait(condition) | Task::Repeat(condition) => condition.shows(world),
+            Task::Wait(condition) | Task::Repeat(condition) => condition.holds_in(world),
             Task::Sleep(time) => world.now() >= since + *time,
         }
     }
@@ -131,9 +131,9 @@ impl Task {
     pub fn describe(&self, directory: &Directory) -> String {
         match self {
             Task::Type { shown, .. } => shown.clone(),
-            Task::Wait(condition) => wait_for(condition, directory),
+            Task::Wait(condition) => describe_wait(condition, directory),
             Task::Repeat(condition) => {
-                let wait = wait_for(condition, directory);
+                let wait = describe_wait(condition, directory);
                 tr!("repeat that if it is refused, and {wait}", "如果被拒绝就再试，并{wait}")
             }
             Task::Sleep(time) => tr!("wait for {}", "等待 {}", time.rounded()),
@@ -141,7 +141,7 @@ impl Task {
     }
 }
 
-fn wait_for(condition: &Condition, directory: &Directory) -> String {
+fn describe_wait(condition: &Condition, directory: &Directory) -> String {
     let name = |node: &HostId| &directory.entry(*node).name;
     match condition {
         Condition::Replies(node) => tr!("wait until {} replies", "等到 {} 有响应", name(node)),

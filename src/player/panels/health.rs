@@ -41,15 +41,15 @@ pub(super) fn lines(cx: &PanelContext<'_>) -> Vec<Line> {
         cx.lang,
         &[&health.slots_assigned, &health.slots_pfail, &health.slots_fail, &health.current_epoch],
     );
-    let level = cx.say(crate::player::words::health(health.level));
+    let level = cx.localize(crate::player::words::health(health.level));
     let mut out = vec![vec![(format!(" {level} "), ink), (numbers, Ink::Text)]];
     out.extend(health.issues.iter().map(|issue| vec![(format!("   {issue}"), ink)]));
     let what =
         localized("what a monitor reports if it asks this node", "监控询问这个节点时会得到什么");
-    out.push(cx.heading(&cx.say(localized("node", "节点")), &cx.say(what)));
+    out.push(cx.heading(&cx.localize(localized("node", "节点")), &cx.localize(what)));
     for (i, verdict) in cx.details.health.iter().enumerate() {
         let (text, ink) = match verdict {
-            None => (cx.say(localized("does not answer", "没有响应")), Ink::Faint),
+            None => (cx.localize(localized("does not answer", "没有响应")), Ink::Faint),
             Some(v) if v.hides_a_failure => (v.text(cx.lang), Ink::Bad),
             Some(v) => match v.overall {
                 Overall::Healthy => (v.text(cx.lang), Ink::Good),

@@ -12,7 +12,7 @@ pub(super) fn lines(cx: &PanelContext<'_>) -> Vec<Line> {
     if let Some(node) = cx.view.nodes.get(cx.node) {
         out.push(cx.heading(
             &node.name,
-            &cx.say(localized("↑ ↓ select another node", "↑ ↓ 选择其他节点")),
+            &cx.localize(localized("↑ ↓ select another node", "↑ ↓ 选择其他节点")),
         ));
     }
     for entry in &cx.details.node {

@@ -94,7 +94,7 @@ impl<'a> PanelContext<'a> {
     fn name(&self, host: HostId) -> &'a str {
         self.timeline.names().host_name(host)
     }
-    fn say(&self, text: Localized) -> String {
+    fn localize(&self, text: Localized) -> String {
         text.get(self.lang).to_string()
     }
     /// Returns a heading with an explanation.

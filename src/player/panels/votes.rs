@@ -28,7 +28,7 @@ pub(super) fn lines(cx: &PanelContext<'_>) -> Vec<Line> {
             " no failover so far; press f to jump to the next one",
             " 还没有故障转移：按 f 跳到下一次",
         );
-        out.push(vec![(cx.say(none), Ink::Faint)]);
+        out.push(vec![(cx.localize(none), Ink::Faint)]);
     }
     out
 }
@@ -45,18 +45,18 @@ fn push_failover(cx: &PanelContext<'_>, failover: &Failover, out: &mut Vec<Line>
         Some(d) => {
             localized("served again after {0}", "{0} 后恢复服务").with(cx.lang, &[&about(d)])
         }
-        None => cx.say(localized("not served yet", "还没有恢复服务")),
+        None => cx.localize(localized("not served yet", "还没有恢复服务")),
     };
     let title = localized(" {0} {1}: {2} → {3} ", " {0} {1}：{2} → {3} ").with(
         cx.lang,
-        &[&cx.time(failover.injected_at), &cx.say(kind), &cx.name(failover.victim), &winner],
+        &[&cx.time(failover.injected_at), &cx.localize(kind), &cx.name(failover.victim), &winner],
     );
     out.push(vec![
         (title, if failover.injected_at > cx.now() { Ink::Faint } else { Ink::Accent }),
         (outage, if failover.winner.is_some() { Ink::Good } else { Ink::Bad }),
     ]);
     let phase =
-        |p: &explain::Phase| format!("{} {}", cx.say(words::phase(p.name)), about(p.length()));
+        |p: &explain::Phase| format!("{} {}", cx.localize(words::phase(p.name)), about(p.length()));
     let phases: Vec<String> = failover.phases.iter().map(phase).collect();
     out.push(vec![(format!("   {}", phases.join(" · ")), Ink::Text)]);
     let is_open = failover.winner.is_none();

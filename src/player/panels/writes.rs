@@ -16,22 +16,22 @@ const BAR: usize = 16;
 pub(super) fn lines(cx: &PanelContext<'_>) -> Vec<Line> {
     if cx.accounts.clients() == 0 {
         let none = localized("This deployment has no clients that write.", "这里没有客户端写入。");
-        return vec![cx.heading(&cx.say(none), "")];
+        return vec![cx.heading(&cx.localize(none), "")];
     }
     let Some(ledger) = cx.accounts.at(cx.now()) else {
         let none = localized("no writes yet, or not counted yet", "还没有，或还没有统计完");
-        return vec![cx.heading(&cx.say(localized("Writes", "写入")), &cx.say(none))];
+        return vec![cx.heading(&cx.localize(localized("Writes", "写入")), &cx.localize(none))];
     };
     let is_behind = cx.accounts.counted_to() < cx.now();
     let behind = if is_behind {
-        cx.say(localized("   counting…", "   正在统计…"))
+        cx.localize(localized("   counting…", "   正在统计…"))
     } else {
         String::new()
     };
     let sent = localized(" {0} writes sent so far", " 到现在共发出 {0} 次写入")
         .with(cx.lang, &[&ledger.sent]);
     let mut out = vec![vec![(sent, Ink::Strong), (behind, Ink::Warn)]];
-    out.extend(clients(cx));
+    out.extend(client_rows(cx));
     let unserved =
         localized("acknowledged, but its master is down", "已确认，但它的主节点现在不可用");
     let unknown =
@@ -52,10 +52,10 @@ pub(super) fn lines(cx: &PanelContext<'_>) -> Vec<Line> {
     ];
     for (name, n, ink, what) in rows {
         let ink = if n == 0 { Ink::Faint } else { ink };
-        let mut line = vec![(format!("   {}{n:>8} ", padded(&cx.say(name), 11)), ink)];
+        let mut line = vec![(format!("   {}{n:>8} ", padded(&cx.localize(name), 11)), ink)];
         let full = (n * BAR as u64).div_ceil(ledger.sent.max(1)).min(BAR as u64) as usize;
         line.extend([("█".repeat(full), ink), ("░".repeat(BAR - full), Ink::Faint)]);
-        line.push((format!(" {}", cx.say(what)), Ink::Faint));
+        line.push((format!(" {}", cx.localize(what)), Ink::Faint));
         out.push(line);
     }
     if ledger.reads > 0 {
@@ -86,10 +86,10 @@ pub(super) fn lines(cx: &PanelContext<'_>) -> Vec<Line> {
     if losses.is_empty() {
         let none =
             localized(" no acknowledged write lost so far", " 到目前为止没有丢失已确认的写入");
-        out.push(vec![(cx.say(none), Ink::Good)]);
+        out.push(vec![(cx.localize(none), Ink::Good)]);
     } else {
         let next = localized("press u to jump to the next one", "按 u 跳到下一次");
-        out.push(cx.heading(&cx.say(localized("losses", "丢失")), &cx.say(next)));
+        out.push(cx.heading(&cx.localize(localized("losses", "丢失")), &cx.localize(next)));
         out.push(vec![(format!("   {}", losses.join(", ")), Ink::Text)]);
     }
     out
@@ -97,7 +97,7 @@ pub(super) fn lines(cx: &PanelContext<'_>) -> Vec<Line> {
 
 /// Returns a row with the write counts of each client. Empty if there is only one client, or if
 /// there are too many.
-fn clients(cx: &PanelContext<'_>) -> Vec<Line> {
+fn client_rows(cx: &PanelContext<'_>) -> Vec<Line> {
     let plan = &cx.timeline.world().plan;
     let wide = plan.clients.iter().map(|c| c.name.len()).max().unwrap_or(0);
     let row = |(client, ledger): (&ClientPlan, &Ledger)| {
@@ -109,7 +109,10 @@ fn clients(cx: &PanelContext<'_>) -> Vec<Line> {
         ];
         let mut line = vec![(format!("   {:<wide$}", client.name), Ink::Strong)];
         line.extend(counts.map(|(name, n, ink)| {
-            (padded(&format!("  {} {n}", cx.say(name)), 16), if n == 0 { Ink::Faint } else { ink })
+            (
+                padded(&format!("  {} {n}", cx.localize(name)), 16),
+                if n == 0 { Ink::Faint } else { ink },
+            )
         }));
         line
     };

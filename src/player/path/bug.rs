@@ -29,32 +29,32 @@ enum BugStep {
 }
 
 impl Path {
-    pub(super) fn begin_hunt(&mut self, i: usize) {
-        self.hunt = BugState::default();
+    pub(super) fn begin_bug(&mut self, i: usize) {
+        self.bug = BugState::default();
         self.clock = Clock::at(Run::Script(i, 0), self.staging.bugs[i].at);
     }
 
     /// Returns whether the card of a bug shows the script, rather than its output.
     pub fn shows_script(&self) -> bool {
-        !matches!(self.hunt.step, BugStep::Ran(_))
+        !matches!(self.bug.step, BugStep::Ran(_))
     }
 
-    pub(super) fn fixes_on_offer(&self, i: usize) -> usize {
-        if self.hunt.step == BugStep::Pick { self.staging.bugs[i].variants.len() - 1 } else { 0 }
+    pub(super) fn fix_count(&self, i: usize) -> usize {
+        if self.bug.step == BugStep::Pick { self.staging.bugs[i].variants.len() - 1 } else { 0 }
     }
 
-    pub(super) fn continue_hunt(&mut self, i: usize) {
+    pub(super) fn continue_bug(&mut self, i: usize) {
         let order = self.staging.bugs[i].order(self.seed);
-        match self.hunt.step {
+        match self.bug.step {
             BugStep::Read => self.run_script(i, 0),
             BugStep::Pick => self.run_script(i, order[self.highlighted]),
-            BugStep::Ran(version) if version > 0 && all_met(&self.hunt.results) => {
-                self.hunt.step = BugStep::Fixed(version);
+            BugStep::Ran(version) if version > 0 && all_met(&self.bug.results) => {
+                self.bug.step = BugStep::Fixed(version);
             }
             BugStep::Ran(version) => {
-                self.hunt.failed.push(version);
-                self.hunt.step = BugStep::Pick;
-                match order.iter().position(|version| !self.hunt.failed.contains(version)) {
+                self.bug.failed.push(version);
+                self.bug.step = BugStep::Pick;
+                match order.iter().position(|version| !self.bug.failed.contains(version)) {
                     Some(untried) => self.highlighted = untried,
                     // With another seed, no fix may pass.
                     None => self.forward(),
@@ -66,15 +66,15 @@ impl Path {
 
     fn run_script(&mut self, i: usize, version: usize) {
         let bug = &self.staging.bugs[i];
-        self.hunt.results = bug.run(version, &self.plan, self.seed);
-        self.hunt.step = BugStep::Ran(version);
+        self.bug.results = bug.run(version, &self.plan, self.seed);
+        self.bug.step = BugStep::Ran(version);
         self.clock = Clock { run: Run::Script(i, version), from: bug.at, to: bug.end };
     }
 
     pub(super) fn bug_card(&self, card: &mut Card, i: usize, lang: Lang) {
         let bug = &self.staging.bugs[i];
         card.heading = with_section(words::BUG.get(lang), &bug.section, lang);
-        match self.hunt.step {
+        match self.bug.step {
             BugStep::Read => {
                 card.text(bug.text.get(lang), Ink::Voice);
                 card.blocks.push(listing(bug, &bug.variants[0], Ink::Text));
@@ -87,7 +87,7 @@ impl Path {
                 card.text(words::PICK.get(lang), Ink::Strong);
                 let choice = |version: usize| Choice {
                     pieces: vec![Piece { text: bug.variants[version].snippet(), is_code: true }],
-                    has_failed: self.hunt.failed.contains(&version),
+                    has_failed: self.bug.failed.contains(&version),
                 };
                 let choices = bug.order(self.seed).into_iter().map(choice).collect();
                 card.blocks.push(Block::Choices { choices, highlighted: self.highlighted });
@@ -107,10 +107,10 @@ impl Path {
             let label = words::PRINTS.get(lang);
             card.code(variant.prints.iter().map(|line| format!("{label}{line}")), Ink::Text);
         }
-        for met in &self.hunt.results {
+        for met in &self.bug.results {
             card.verdict(met.ok, &goal_line(met, None, lang));
         }
-        if version > 0 && all_met(&self.hunt.results) {
+        if version > 0 && all_met(&self.bug.results) {
             return;
         }
         if let Some(why) = &variant.why {

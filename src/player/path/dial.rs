@@ -22,37 +22,37 @@ pub(super) struct DialState {
 
 impl Path {
     pub(super) fn begin_dial(&mut self) {
-        self.turn(self.staging.dial.as_ref().map_or(0, |dial| dial.start));
-        self.turns.has_turned = false;
+        self.turn_dial(self.staging.dial.as_ref().map_or(0, |dial| dial.start));
+        self.dial.has_turned = false;
     }
 
-    pub(super) fn turn(&mut self, notch: usize) {
+    pub(super) fn turn_dial(&mut self, notch: usize) {
         let Some(dial) = &self.staging.dial else { return };
         if notch >= dial.notches.len() {
             return;
         }
         let run = || self.staging.run_notch(notch, &self.plan, self.seed);
-        let result = self.turns.results.entry(notch).or_insert_with(run);
+        let result = self.dial.results.entry(notch).or_insert_with(run);
         let is_varied = notch != dial.start && result.is_ok();
         self.clock = Clock::at(if is_varied { Run::Dial(notch) } else { Run::Lesson }, dial.at);
-        self.turns.has_turned |= notch != dial.start;
-        self.turns.notch = notch;
+        self.dial.has_turned |= notch != dial.start;
+        self.dial.notch = notch;
     }
 
     /// Goes on, but not before the dial has been turned once.
     pub(super) fn leave_dial(&mut self) {
         let Some(dial) = &self.staging.dial else { return };
-        if self.turns.has_turned {
+        if self.dial.has_turned {
             self.forward();
         } else if dial.start + 1 < dial.notches.len() {
-            self.turn(dial.start + 1);
+            self.turn_dial(dial.start + 1);
         } else {
-            self.turn(dial.start - 1);
+            self.turn_dial(dial.start - 1);
         }
     }
 
     pub(super) fn turned_plan(&self, notch: usize) -> Arc<Plan> {
-        match self.turns.results.get(&notch) {
+        match self.dial.results.get(&notch) {
             Some(Ok(turned)) => turned.plan.clone(),
             _ => self.plan.clone(),
         }
@@ -64,15 +64,15 @@ impl Path {
         card.text(dial.text.get(lang), Ink::Voice);
         let values = dial.notches.iter().map(|notch| notch.label.get(lang).into()).collect();
         let label = dial.label.get(lang).into();
-        card.blocks.push(Block::Dial { label, values, chosen: self.turns.notch });
-        if !self.turns.has_turned {
+        card.blocks.push(Block::Dial { label, values, chosen: self.dial.notch });
+        if !self.dial.has_turned {
             card.button(Input::Enter, words::TURN.get(lang));
         }
-        let mut compared = vec![dial.start, self.turns.notch];
+        let mut compared = vec![dial.start, self.dial.notch];
         compared.dedup();
         let mut runs = Vec::new();
         for notch in compared {
-            match &self.turns.results[&notch] {
+            match &self.dial.results[&notch] {
                 Ok(turned) => runs.push((notch, turned)),
                 Err(why) => card.code(why.lines().map(String::from), Ink::Bad),
             }

@@ -37,7 +37,7 @@ pub(super) struct ExerciseState {
 struct CheckResult {
     results: Vec<GoalResult>,
     /// The goals without the learner's actions, if the learner has met them.
-    without: Vec<GoalResult>,
+    baseline: Vec<GoalResult>,
     /// The index of the mistake that the learner has made.
     mistake: Option<usize>,
     /// Whether commands from before an earlier check are part of this one.
@@ -62,11 +62,11 @@ pub(crate) fn solution_lines(steps: &[Step], mut now: Dur) -> Vec<String> {
 
 /// Returns a goal's line with its number. `without` is the goal without the learner's actions.
 pub(super) fn goal_line(met: &GoalResult, without: Option<&GoalResult>, lang: Lang) -> String {
-    let line = measured(met, without, lang);
+    let line = goal_text(met, without, lang);
     if met.ok { line } else { words::NOT_MET.with(lang, &[&line]) }
 }
 
-fn measured(met: &GoalResult, without: Option<&GoalResult>, lang: Lang) -> String {
+fn goal_text(met: &GoalResult, without: Option<&GoalResult>, lang: Lang) -> String {
     let text = met.text.get(lang);
     let Some((measure, n)) = &met.number else {
         let seen = met.seen.get(lang).lines().next().unwrap_or_default();
@@ -87,56 +87,56 @@ fn measured(met: &GoalResult, without: Option<&GoalResult>, lang: Lang) -> Strin
 
 impl Path {
     pub fn has_passed(&self) -> bool {
-        self.work.has_passed
+        self.exercise.has_passed
     }
 
     pub fn hints(&self) -> usize {
-        self.work.hints
+        self.exercise.hints
     }
 
     pub fn shows_solution(&self) -> bool {
-        self.work.shows_solution
+        self.exercise.shows_solution
     }
 
     /// Returns the index of the mistake that the card explains.
     pub fn mistake(&self) -> Option<usize> {
-        self.work.outcome.as_ref()?.mistake
+        self.exercise.outcome.as_ref()?.mistake
     }
 
     /// Returns the result of the check that the card shows. Empty while the learner works.
     pub fn results(&self) -> &[GoalResult] {
-        self.work.outcome.as_ref().map_or(&[], |outcome| &outcome.results)
+        self.exercise.outcome.as_ref().map_or(&[], |outcome| &outcome.results)
     }
 
     /// Returns what the learner's solution has changed.
     pub fn changes(&self, lang: Lang) -> Vec<Change> {
-        let Some(outcome) = &self.work.outcome else { return Vec::new() };
-        let both = outcome.without.iter().zip(&outcome.results);
+        let Some(outcome) = &self.exercise.outcome else { return Vec::new() };
+        let both = outcome.baseline.iter().zip(&outcome.results);
         both.filter_map(|(before, after)| after.change_from(before, lang)).collect()
     }
 
     pub(super) fn begin_exercise(&mut self) {
-        self.work.starts += 1;
-        self.work.checked = None;
-        self.work.outcome = None;
-        self.clock = Clock::at(Run::Exercise(self.work.starts), self.staging.exercise.pause);
+        self.exercise.starts += 1;
+        self.exercise.checked = None;
+        self.exercise.outcome = None;
+        self.clock = Clock::at(Run::Exercise(self.exercise.starts), self.staging.exercise.pause);
     }
 
     /// Returns what Enter does while the learner works. `Skip` means going on unsolved.
     fn next_help(&self, attempt: Attempt<'_>) -> Input {
-        if self.work.checked.as_deref() != Some(attempt.actions) {
+        if self.exercise.checked.as_deref() != Some(attempt.actions) {
             Input::Check
-        } else if self.work.hints < self.lesson.exercise.hints.len() {
+        } else if self.exercise.hints < self.lesson.exercise.hints.len() {
             Input::Hint
-        } else if !self.work.shows_solution {
+        } else if !self.exercise.shows_solution {
             Input::Solution
         } else {
             Input::Skip
         }
     }
 
-    pub(super) fn work_on(&mut self, input: &Input, attempt: Attempt<'_>) {
-        if let Some(outcome) = &self.work.outcome {
+    pub(super) fn handle_exercise_input(&mut self, input: &Input, attempt: Attempt<'_>) {
+        if let Some(outcome) = &self.exercise.outcome {
             if all_met(&outcome.results) {
                 if *input == Input::Enter {
                     self.forward();
@@ -144,29 +144,29 @@ impl Path {
                 return;
             }
             self.clock = Clock::at(self.clock.run, outcome.left_at);
-            self.work.outcome = None;
+            self.exercise.outcome = None;
             if matches!(input, Input::Enter | Input::Check) {
                 return;
             }
         }
         let hints = self.lesson.exercise.hints.len();
         match input {
-            Input::Enter => self.work_on(&self.next_help(attempt), attempt),
-            Input::Check => self.check(attempt),
-            Input::Hint => self.work.hints = hints.min(self.work.hints + 1),
+            Input::Enter => self.handle_exercise_input(&self.next_help(attempt), attempt),
+            Input::Check => self.check_exercise(attempt),
+            Input::Hint => self.exercise.hints = hints.min(self.exercise.hints + 1),
             Input::Solution => {
                 // The solution is written for a run in which nothing else has been done.
                 self.begin_exercise();
-                self.work.checked = Some(Vec::new());
-                self.work.hints = hints;
-                self.work.shows_solution = true;
+                self.exercise.checked = Some(Vec::new());
+                self.exercise.hints = hints;
+                self.exercise.shows_solution = true;
             }
             Input::Skip => self.forward(),
             _ => {}
         }
     }
 
-    fn check(&mut self, attempt: Attempt<'_>) {
+    fn check_exercise(&mut self, attempt: Attempt<'_>) {
         let plan = self.lesson.exercise.plan(&self.plan);
         let end = self.lesson.exercise.end.max(attempt.now);
         let goals = &self.staging.exercise.goals;
@@ -175,17 +175,17 @@ impl Path {
             check_all(goals, &w, &book, &[])
         };
         let results = run(attempt.actions);
-        let earlier = self.work.checked.as_ref().map_or(0, Vec::len);
+        let earlier = self.exercise.checked.as_ref().map_or(0, Vec::len);
         let mut outcome = CheckResult {
             results,
-            without: Vec::new(),
+            baseline: Vec::new(),
             mistake: None,
             is_repeated: earlier > 0,
             left_at: attempt.now,
         };
         if all_met(&outcome.results) {
-            outcome.without = run(&[]);
-            self.work.has_passed = true;
+            outcome.baseline = run(&[]);
+            self.exercise.has_passed = true;
         } else {
             // The latest commands explain the result better than those of an earlier try.
             let latest =
@@ -196,11 +196,11 @@ impl Path {
             };
             outcome.mistake = made_in(latest).or_else(|| made_in(attempt));
             if outcome.mistake.is_none() && !attempt.actions.is_empty() {
-                self.work.hints = self.lesson.exercise.hints.len().min(self.work.hints + 1);
+                self.exercise.hints = self.lesson.exercise.hints.len().min(self.exercise.hints + 1);
             }
         }
-        self.work.checked = Some(attempt.actions.to_vec());
-        self.work.outcome = Some(outcome);
+        self.exercise.checked = Some(attempt.actions.to_vec());
+        self.exercise.outcome = Some(outcome);
         self.clock = Clock { run: self.clock.run, from: attempt.now, to: end };
     }
 
@@ -223,9 +223,9 @@ impl Path {
     pub(super) fn exercise_card(&self, card: &mut Card, attempt: Attempt<'_>, lang: Lang) {
         let task = &self.staging.exercise;
         card.heading = words::EXERCISE.get(lang).into();
-        card.cue.blind = task.blind;
+        card.cue.is_blind = task.blind;
         card.cue.pointers.clone_from(&task.pointers);
-        let Some(outcome) = &self.work.outcome else {
+        let Some(outcome) = &self.exercise.outcome else {
             self.task_card(card, attempt, lang);
             return;
         };
@@ -234,11 +234,11 @@ impl Path {
             return;
         }
         for (i, met) in outcome.results.iter().enumerate() {
-            card.verdict(met.ok, &goal_line(met, outcome.without.get(i), lang));
+            card.verdict(met.ok, &goal_line(met, outcome.baseline.get(i), lang));
         }
         if all_met(&outcome.results) {
             card.heading = words::SOLVED.get(lang).into();
-            card.cue.blind = false;
+            card.cue.is_blind = false;
             return;
         }
         card.heading = words::NOT_YET.get(lang).into();
@@ -247,7 +247,7 @@ impl Path {
             card.text(task.mistakes[i].why.get(lang), Ink::Voice);
         } else if attempt.actions.is_empty() {
             card.text(words::NOTHING_DONE.get(lang), Ink::Voice);
-        } else if let Some(hint) = self.lesson.exercise.hints[..self.work.hints].last() {
+        } else if let Some(hint) = self.lesson.exercise.hints[..self.exercise.hints].last() {
             card.text(hint.get(lang), Ink::Voice);
         }
         if attempt.actions.is_empty() {
@@ -264,11 +264,11 @@ impl Path {
     fn task_card(&self, card: &mut Card, attempt: Attempt<'_>, lang: Lang) {
         let exercise = &self.lesson.exercise;
         card.has_console = true;
-        if self.work.shows_solution {
+        if self.exercise.shows_solution {
             card.heading = words::SOLUTION.get(lang).into();
             card.aside(exercise.task.get(lang));
             card.code(solution_lines(&exercise.solution, self.staging.exercise.pause), Ink::Text);
-        } else if let Some(i) = self.work.hints.checked_sub(1) {
+        } else if let Some(i) = self.exercise.hints.checked_sub(1) {
             card.text(exercise.task.get(lang), Ink::Voice);
             let hint = exercise.hints[i].get(lang);
             card.text(

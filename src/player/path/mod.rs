@@ -92,7 +92,7 @@ impl Clock {
 
     /// Returns the lowest speed at which to play, as a multiple of real time, unless the stage asks
     /// for slow motion.
-    pub fn least_speed(self) -> u64 {
+    pub fn min_speed(self) -> u64 {
         (self.to.0 - self.from.0).div_ceil(TIME_BETWEEN_STOPS.0).max(1)
     }
 }
@@ -115,9 +115,9 @@ pub(crate) struct Path {
     /// The position of the highlighted choice.
     highlighted: usize,
     replies: Vec<Reply>,
-    turns: DialState,
-    hunt: BugState,
-    work: ExerciseState,
+    dial: DialState,
+    bug: BugState,
+    exercise: ExerciseState,
     is_finished: bool,
 }
 
@@ -193,9 +193,9 @@ impl Path {
             typed: String::new(),
             highlighted: 0,
             replies: vec![Reply::default(); lesson.predictions.len()],
-            turns: DialState::default(),
-            hunt: BugState::default(),
-            work: ExerciseState::default(),
+            dial: DialState::default(),
+            bug: BugState::default(),
+            exercise: ExerciseState::default(),
             is_finished: false,
             lesson,
             staging,
@@ -230,7 +230,7 @@ impl Path {
 
     /// Returns the speed that the lesson sets for the way to the current stop, as an index into
     /// [`crate::scenario::lesson::shown::SPEEDS`].
-    pub fn authored_speed(&self) -> Option<usize> {
+    pub fn lesson_speed(&self) -> Option<usize> {
         if self.clock.run != Run::Lesson || !self.clock.is_playing() {
             return None;
         }
@@ -269,17 +269,17 @@ impl Path {
             (Input::Type(text), Stop::Ask(_)) => {
                 self.typed = text.chars().filter(char::is_ascii_digit).take(MAX_DIGITS).collect();
             }
-            (Input::Highlight(i), _) if i < self.choices() => self.highlighted = i,
-            (Input::Choose(i), _) if i < self.choices() => {
+            (Input::Highlight(i), _) if i < self.choice_count() => self.highlighted = i,
+            (Input::Choose(i), _) if i < self.choice_count() => {
                 self.highlighted = i;
                 self.press(Input::Enter, attempt);
             }
             (Input::Enter, Stop::Ask(i)) => self.give_answer(i),
             (Input::Skip, Stop::Ask(_)) => self.forward(),
-            (Input::Turn(notch), Stop::Dial) => self.turn(notch),
+            (Input::Turn(notch), Stop::Dial) => self.turn_dial(notch),
             (Input::Enter, Stop::Dial) => self.leave_dial(),
-            (Input::Enter, Stop::Bug(i)) => self.continue_hunt(i),
-            (input, Stop::Exercise) => self.work_on(&input, attempt),
+            (Input::Enter, Stop::Bug(i)) => self.continue_bug(i),
+            (input, Stop::Exercise) => self.handle_exercise_input(&input, attempt),
             (Input::Enter, _) => self.forward(),
             _ => {}
         }
@@ -296,10 +296,10 @@ impl Path {
     }
 
     /// Returns the number of choices on the card.
-    fn choices(&self) -> usize {
+    fn choice_count(&self) -> usize {
         match self.stop() {
             Stop::Ask(i) => self.lesson.predictions[i].order(self.seed).len(),
-            Stop::Bug(i) => self.fixes_on_offer(i),
+            Stop::Bug(i) => self.fix_count(i),
             _ => 0,
         }
     }
@@ -371,7 +371,7 @@ impl Path {
                 }
             }
             Stop::Dial => self.begin_dial(),
-            Stop::Bug(i) => self.begin_hunt(i),
+            Stop::Bug(i) => self.begin_bug(i),
             Stop::Exercise => self.begin_exercise(),
             _ => {}
         }
@@ -386,7 +386,7 @@ impl Path {
         match self.stop() {
             Stop::Bug(i) => self.bug_card(&mut card, i, lang),
             Stop::Exercise => self.exercise_card(&mut card, attempt, lang),
-            _ if self.clock.is_playing() => self.way_card(&mut card, lang),
+            _ if self.clock.is_playing() => self.transition_card(&mut card, lang),
             Stop::Goal => {
                 card.heading = words::GOAL.get(lang).into();
                 card.text(self.lesson.goal.get(lang), Ink::Voice);
@@ -431,7 +431,7 @@ impl Path {
 
     /// Fills the card for the way between two stops. The stage keeps the figures of the stop
     /// before, because those of the next one might give it away.
-    fn way_card(&self, card: &mut Card, lang: Lang) {
+    fn transition_card(&self, card: &mut Card, lang: Lang) {
         match self.stops[self.index - 1].0 {
             Stop::Say(i) => {
                 card.aside(self.lesson.says[i].text.get(lang));

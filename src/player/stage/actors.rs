@@ -1,7 +1,7 @@
 //! What each node, sentinel and client is doing, in a few words.
 
 use super::{
-    Actor, AtRisk, Cue, Phrase, Scene, bytes,
+    Actor, AtRisk, Cue, Phrase, Scene, format_bytes,
     writes::{only_reads, waits_for_replicas},
 };
 use crate::base::{Dur, Id, Localized, SimTime, localized};
@@ -51,26 +51,26 @@ impl Scene<'_> {
         let role =
             if process.is_down() { localized("down", "宕机") } else { words::process(process) };
         Actor {
-            role: self.say(role, &[]),
+            role: self.localize(role, &[]),
             ink: if process == Process::Paused { Ink::Paused } else { Ink::Bad },
-            lines: self.reputation(node).into_iter().collect(),
+            lines: self.opinion_line(node).into_iter().collect(),
             ..self.bare_actor(node, '✗', cue)
         }
     }
 
     pub(super) fn server_actor(&self, node: usize, at_risk: &AtRisk, cue: &Cue) -> Actor {
-        let mut actor = if !self.answers(node) {
+        let mut actor = if !self.is_responsive(node) {
             self.silent_actor(node, cue)
         } else if self.is_master(node) {
             Actor {
-                role: self.say(localized("master", "主节点"), &[]),
+                role: self.localize(localized("master", "主节点"), &[]),
                 ink: self.colour(node),
                 lines: self.master_lines(node),
                 ..self.bare_actor(node, '●', cue)
             }
         } else {
             Actor {
-                role: self.say(localized("replica", "从节点"), &[]),
+                role: self.localize(localized("replica", "从节点"), &[]),
                 ink: Ink::Faint,
                 lines: self.replica_lines(node),
                 ..self.bare_actor(node, '○', cue)
@@ -82,7 +82,7 @@ impl Scene<'_> {
                 localized("{0} at risk", "{0} 可能丢失"),
             ];
             let forms = if at_risk.on(node) == 1 { &forms[1..] } else { &forms };
-            let place = if self.answers(node) { 0 } else { actor.lines.len() };
+            let place = if self.is_responsive(node) { 0 } else { actor.lines.len() };
             actor.lines.insert(place, self.phrase(forms, &[&at_risk.on(node)], Ink::Warn));
         }
         if self.node(node).process == Process::Busy {
@@ -94,7 +94,7 @@ impl Scene<'_> {
     }
 
     /// Says what the others make of a node that is silent or cut off.
-    fn reputation(&self, node: usize) -> Option<Phrase> {
+    fn opinion_line(&self, node: usize) -> Option<Phrase> {
         let view = self.node(node);
         if let Some(successor) = self.successor(node) {
             let forms =
@@ -106,7 +106,8 @@ impl Scene<'_> {
             Opinion::Failed => {
                 let cluster = localized("{0}: masters agree", "{0}：主节点已认定");
                 let sentinel = localized("{0}: quorum agrees", "{0}：达到法定人数");
-                self.phrase(&[self.by_kind(cluster, sentinel)], &[&failed], Ink::Bad).or(failed)
+                self.phrase(&[self.cluster_or_sentinel(cluster, sentinel)], &[&failed], Ink::Bad)
+                    .or(failed)
             }
             Opinion::Suspected => {
                 let forms = [localized("{0}: suspected", "{0}：疑似下线")];
@@ -115,7 +116,7 @@ impl Scene<'_> {
             _ if view.process == Process::Starting => {
                 self.phrase(&[localized("loading", "加载中")], &[], Ink::Warn)
             }
-            _ if self.answers(node) => return None,
+            _ if self.is_responsive(node) => return None,
             _ if !self.is_cluster() && self.world.plan.has_sentinels() => {
                 self.phrase(&[localized("not yet SDOWN", "尚未判定下线")], &[], Ink::Warn)
             }
@@ -139,15 +140,15 @@ impl Scene<'_> {
             lines.push(self.vote_line(self.name(candidate)));
         }
         lines.extend(self.redirection_line(node));
-        lines.extend(self.acquaintances(node));
-        if self.refuses(node) {
+        lines.extend(self.known_nodes_line(node));
+        if self.is_refusing(node) {
             let forms = [localized("refuses commands", "拒绝命令"), localized("refuses", "拒绝")];
             lines.push(self.phrase(&forms, &[], Ink::Bad));
         }
         if self.successor(node).is_some() {
-            lines.extend(self.reputation(node));
+            lines.extend(self.opinion_line(node));
         }
-        lines.extend(self.suspicion(node));
+        lines.extend(self.suspicion_line(node));
         let slots = self.node(node).slots;
         let keys = self.keys_line(node);
         if slots > 0 {
@@ -188,14 +189,14 @@ impl Scene<'_> {
     }
 
     /// Says how many others a cluster node knows, unless it is part of a shard and knows them all.
-    fn acquaintances(&self, node: usize) -> Option<Phrase> {
+    fn known_nodes_line(&self, node: usize) -> Option<Phrase> {
         let bus = self.world.bus(HostId::new(node))?;
         let known = bus.nodes.order().len() - 1;
         let largest =
             self.world.servers().filter_map(|(_, s)| Some(s.bus.as_ref()?.nodes.order().len()));
         let knows_all = known > 0 && largest.max() == Some(known + 1);
         // A node that is joining takes a moment to become known.
-        let is_working = self.node(node).slots > 0 && !self.refuses(node) && known > 0;
+        let is_working = self.node(node).slots > 0 && !self.is_refusing(node) && known > 0;
         if is_working || knows_all && self.shard_of(node).is_some() {
             return None;
         }
@@ -224,7 +225,7 @@ impl Scene<'_> {
     }
 
     /// Says which nodes this one suspects, or else has declared failed but not replaced.
-    fn suspicion(&self, node: usize) -> Option<Phrase> {
+    fn suspicion_line(&self, node: usize) -> Option<Phrase> {
         if self.view.nodes.iter().all(|other| other.doubts == 0) {
             return None;
         }
@@ -261,7 +262,7 @@ impl Scene<'_> {
     }
 
     fn replica_lines(&self, node: usize) -> Vec<Phrase> {
-        let mut lines: Vec<Phrase> = self.candidacy(node).into_iter().collect();
+        let mut lines: Vec<Phrase> = self.election_line(node).into_iter().collect();
         lines.extend(self.redirection_line(node));
         let view = self.node(node);
         let master = self.master_of(node);
@@ -270,15 +271,15 @@ impl Scene<'_> {
             let forms =
                 [localized("loading a full copy", "正在全量同步"), localized("syncing", "同步中")];
             lines.push(self.phrase(&forms, &[], Ink::Accent));
-        } else if behind > 0 && master.is_some_and(|master| self.is_held_back(node, master)) {
+        } else if behind > 0 && master.is_some_and(|master| self.is_lagging(node, master)) {
             let forms = [localized("{0} behind", "落后 {0}"), localized("behind", "落后")];
-            lines.push(self.phrase(&forms, &[&bytes(behind)], Ink::Warn));
+            lines.push(self.phrase(&forms, &[&format_bytes(behind)], Ink::Warn));
         }
-        lines.extend(self.suspicion(node));
+        lines.extend(self.suspicion_line(node));
         let name = view.master.clone().unwrap_or_default();
         let forms = if view.link == Some(true) {
             [localized("copy of {0}", "{0} 的副本"), localized("of {0}", "复制 {0}")]
-        } else if master.is_some_and(|master| !self.is_held_back(node, master)) {
+        } else if master.is_some_and(|master| !self.is_lagging(node, master)) {
             [localized("connecting to {0}", "正在连接 {0}"), localized("connecting", "连接中")]
         } else {
             [localized("no link to {0}", "与 {0} 断开"), localized("no link", "断开")]
@@ -289,9 +290,9 @@ impl Scene<'_> {
     }
 
     /// Describes a replica's election, if it has one scheduled or open.
-    fn candidacy(&self, node: usize) -> Option<Phrase> {
+    fn election_line(&self, node: usize) -> Option<Phrase> {
         self.failover.as_ref()?;
-        let events = self.since(self.ago(ELECTION_SHOWN)).iter().rev();
+        let events = self.events_since(self.ago(ELECTION_SHOWN)).iter().rev();
         for event in events.filter(|event| event.host.index() == node) {
             let phrase = match event.fact {
                 Fact::VoteReceived { votes, needed, .. } => {
@@ -327,7 +328,7 @@ impl Scene<'_> {
     /// Returns the candidate that a master has just voted for.
     fn voted_for(&self, node: usize) -> Option<usize> {
         self.failover.as_ref()?;
-        let mut events = self.since(self.ago(VOTE_SHOWN)).iter().rev();
+        let mut events = self.events_since(self.ago(VOTE_SHOWN)).iter().rev();
         events.find_map(|event| match event.fact {
             Fact::VoteGranted { to, .. } if event.host.index() == node => {
                 self.world.names.owner(to).map(HostId::index)
@@ -337,7 +338,7 @@ impl Scene<'_> {
     }
 
     fn redirection_line(&self, node: usize) -> Option<Phrase> {
-        let bounces = self.bounces();
+        let bounces = self.redirections();
         if let Some(bounce) = bounces.iter().find(|bounce| bounce.from == node) {
             let forms = [localized("{0}: go to {1}", "{0}：去找 {1}")];
             let phrase = self.phrase(&forms, &[&bounce.word, &self.name(bounce.to)], Ink::Warn);
@@ -358,7 +359,7 @@ impl Scene<'_> {
 
     fn sentinel_actor(&self, view: &SentinelView, cue: &Cue) -> Actor {
         let node = view.host.index();
-        if !self.answers(node) {
+        if !self.is_responsive(node) {
             let mut actor = self.silent_actor(node, cue);
             actor.lines = vec![self.phrase(
                 &[localized("cannot vote", "无法投票"), NO_VOTE],
@@ -371,7 +372,7 @@ impl Scene<'_> {
             Some(group) => vec![self.sentinel_opinion(group), self.sentinel_vote(view, group)],
             None => vec![self.phrase(&[localized("no master", "未监控")], &[], Ink::Faint)],
         };
-        let role = self.say(localized("sentinel", "哨兵"), &[]);
+        let role = self.localize(localized("sentinel", "哨兵"), &[]);
         Actor { role, ink: Ink::Paused, lines, ..self.bare_actor(node, '◇', cue) }
     }
 
@@ -389,7 +390,7 @@ impl Scene<'_> {
                 localized("{0} silent for {1}", "{0} 已 {1} 无响应"),
                 localized("{0} silent", "{0} 无响应"),
             ];
-            self.phrase(&forms, &[name, &super::clock(master.silent.0 as i64)], Ink::Warn)
+            self.phrase(&forms, &[name, &super::format_clock(master.silent.0 as i64)], Ink::Warn)
         } else {
             let forms = [
                 localized("master {0} is up", "主节点 {0} 正常"),
@@ -457,7 +458,7 @@ impl Scene<'_> {
             return vec![self.phrase(&[localized("only reads", "只读")], &[], Ink::Text)];
         }
         let rate = [localized("{0} writes/s", "每秒写入 {0} 次"), localized("{0}/s", "每秒 {0}")];
-        let is_beginning = self.now() < self.formed() + Dur::secs(1);
+        let is_beginning = self.now() < self.formed_at() + Dur::secs(1);
         let line = match (succeeded, failed) {
             (_, 0) if is_beginning => {
                 self.phrase(&[localized("writing", "写入中")], &[], Ink::Text)

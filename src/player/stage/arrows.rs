@@ -35,17 +35,17 @@ fn message(from: usize, to: usize, label: impl Into<String>, ink: Ink) -> Arrow 
 
 impl Scene<'_> {
     pub(super) fn arrows(&self, cue: &Cue) -> Vec<Arrow> {
-        let mut arrows = self.replication();
-        for cut in self.cuts() {
+        let mut arrows = self.replication_arrows();
+        for cut in self.cut_arrows() {
             let ends = [cut.from, cut.to];
             arrows.retain(|link| !ends.contains(&link.from) || !ends.contains(&link.to));
             arrows.push(cut);
         }
         if self.vote_in_progress().is_none() {
-            arrows.extend(self.commands());
+            arrows.extend(self.command_arrows());
         }
         for (from, to, slot) in self.moving_slots() {
-            let label = self.say(localized("slot {0}", "槽 {0}"), &[&slot]);
+            let label = self.localize(localized("slot {0}", "槽 {0}"), &[&slot]);
             arrows.push(message(from, to, label, Ink::Accent));
         }
         arrows.extend(self.bus_messages());
@@ -53,7 +53,7 @@ impl Scene<'_> {
         if arrows.iter().all(|arrow| arrow.from != self.operator()) {
             arrows.extend(self.unanswered_pings());
         }
-        for traffic in self.traffic() {
+        for traffic in self.traffic_arrows() {
             if !arrows.iter().any(|other| (other.from, other.to) == (traffic.from, traffic.to)) {
                 arrows.push(traffic);
             }
@@ -71,27 +71,27 @@ impl Scene<'_> {
     }
 
     /// Returns the position of a dot that keeps flowing along a link.
-    fn flow(&self) -> u32 {
+    fn dot_position(&self) -> u32 {
         (self.now().0 % DOT_TRAVEL_TIME.0 * u64::from(FULL_LENGTH) / DOT_TRAVEL_TIME.0) as u32
     }
 
     fn link(&self, from: usize, to: usize, kind: ArrowKind, works: bool, ink: Ink) -> Arrow {
         if works && !self.is_cut(from, to) {
-            Arrow { way: Some(self.flow()), ..arrow(from, to, kind, ink) }
+            Arrow { way: Some(self.dot_position()), ..arrow(from, to, kind, ink) }
         } else {
             Arrow { broken: true, ..arrow(from, to, kind, Ink::Bad) }
         }
     }
 
-    fn traffic(&self) -> Vec<Arrow> {
+    fn traffic_arrows(&self) -> Vec<Arrow> {
         let mut arrows = Vec::new();
         for client in self.client_hosts() {
-            for node in self.targets(client) {
+            for node in self.write_targets(client) {
                 arrows.push(self.link(
                     client,
                     node,
                     ArrowKind::Traffic,
-                    self.answers(node),
+                    self.is_responsive(node),
                     Ink::Faint,
                 ));
             }
@@ -99,14 +99,14 @@ impl Scene<'_> {
         arrows
     }
 
-    fn replication(&self) -> Vec<Arrow> {
+    fn replication_arrows(&self) -> Vec<Arrow> {
         let mut arrows = Vec::new();
         for replica in 0..self.node_count() {
-            if self.successor(replica).is_some() && !self.answers(replica) {
+            if self.successor(replica).is_some() && !self.is_responsive(replica) {
                 continue;
             }
             let Some(master) = self.master_of(replica) else { continue };
-            let works = self.answers(master) && self.answers(replica);
+            let works = self.is_responsive(master) && self.is_responsive(replica);
             let mut link =
                 self.link(master, replica, ArrowKind::Replication, works, self.colour(master));
             if self.world.plan.clients.is_empty() || self.node(replica).link != Some(true) {
@@ -118,7 +118,7 @@ impl Scene<'_> {
     }
 
     /// Returns the cut links between nodes that are on the same side of any wall.
-    fn cuts(&self) -> Vec<Arrow> {
+    fn cut_arrows(&self) -> Vec<Arrow> {
         let mut arrows: Vec<Arrow> = Vec::new();
         for (from, to) in self.world.net.cuts.keys().map(|(from, to)| (from.index(), to.index())) {
             let is_same_side =
@@ -126,7 +126,7 @@ impl Scene<'_> {
             let is_drawn = arrows.iter().any(|arrow| (arrow.to, arrow.from) == (from, to));
             let runs = |node: usize| node < self.node_count() && self.node(node).process.runs();
             if runs(from) && runs(to) && is_same_side && !is_drawn {
-                let label = self.say(localized("cut", "断开"), &[]);
+                let label = self.localize(localized("cut", "断开"), &[]);
                 arrows.push(Arrow {
                     label,
                     broken: true,
@@ -142,7 +142,7 @@ impl Scene<'_> {
     /// Returns the operator's recent commands, the latest first, as the node, the command, the
     /// reply and the time.
     fn recent_commands(&self) -> impl Iterator<Item = (usize, &str, &str, SimTime)> {
-        let events = self.since(self.ago(COMMAND_SHOWN)).iter().rev();
+        let events = self.events_since(self.ago(COMMAND_SHOWN)).iter().rev();
         events.filter_map(|event| match &event.fact {
             Fact::Command { text, reply } if event.host.index() < self.node_count() => {
                 Some((event.host.index(), &**text, &**reply, event.at))
@@ -152,15 +152,15 @@ impl Scene<'_> {
     }
 
     /// Returns the latest redirection of the operator and of each client, if it is recent.
-    pub(super) fn bounces(&self) -> Vec<Redirection> {
-        let mut bounces: Vec<Redirection> = self.operators_bounce().into_iter().collect();
+    pub(super) fn redirections(&self) -> Vec<Redirection> {
+        let mut bounces: Vec<Redirection> = self.operator_redirection().into_iter().collect();
         for client in self.client_hosts() {
-            bounces.extend(self.clients_bounce(client));
+            bounces.extend(self.client_redirection(client));
         }
         bounces
     }
 
-    fn operators_bounce(&self) -> Option<Redirection> {
+    fn operator_redirection(&self) -> Option<Redirection> {
         let mut commands =
             self.recent_commands().filter(|(_, text, ..)| !text.eq_ignore_ascii_case("ASKING"));
         let last = commands.next()?;
@@ -183,7 +183,7 @@ impl Scene<'_> {
         bounce(last).or_else(|| bounce(before?))
     }
 
-    fn clients_bounce(&self, client: usize) -> Option<Redirection> {
+    fn client_redirection(&self, client: usize) -> Option<Redirection> {
         let app = self.world.client(HostId::new(client))?.app()?;
         let redirect = app.last_redirect?;
         let passed =
@@ -202,8 +202,8 @@ impl Scene<'_> {
     }
 
     /// Draws each bounce as two numbered arrows, along which a dot goes there, back and on.
-    fn commands(&self) -> Vec<Arrow> {
-        let bounces = self.bounces();
+    fn command_arrows(&self) -> Vec<Arrow> {
+        let bounces = self.redirections();
         let mut arrows = Vec::new();
         for bounce in &bounces {
             let mut first = message(bounce.client, bounce.from, bounce.word, Ink::Warn);
@@ -235,7 +235,8 @@ impl Scene<'_> {
     /// Returns the vote requests, votes and FAIL messages that are on their way.
     fn bus_messages(&self) -> Vec<Arrow> {
         let record = self.timeline.record();
-        let first = record.partition_point(|e| e.at < self.ago(self.on_screen.max(LONGEST_FLIGHT)));
+        let first =
+            record.partition_point(|e| e.at < self.ago(self.message_time.max(LONGEST_FLIGHT)));
         let mut arrows = Vec::new();
         for (index, sent) in record.iter().enumerate().skip(first) {
             if sent.at > self.now() {
@@ -243,15 +244,17 @@ impl Scene<'_> {
             }
             let (label, ink) = match sent.fact {
                 Fact::ElectionStarted { .. } => {
-                    (self.say(localized("vote?", "投我？"), &[]), Ink::Accent)
+                    (self.localize(localized("vote?", "投我？"), &[]), Ink::Accent)
                 }
-                Fact::VoteGranted { .. } => (self.say(localized("yes", "同意"), &[]), Ink::Good),
+                Fact::VoteGranted { .. } => {
+                    (self.localize(localized("yes", "同意"), &[]), Ink::Good)
+                }
                 Fact::FailQuorum { .. } => ("FAIL".into(), Ink::Bad),
                 _ => continue,
             };
             // In slow motion, a vote is seen for as long as it really takes.
             let is_vote = !matches!(sent.fact, Fact::FailQuorum { .. });
-            let least = if is_vote { Dur::ZERO } else { self.on_screen };
+            let least = if is_vote { Dur::ZERO } else { self.message_time };
             let later = record[index + 1..].iter().take_while(|e| e.at <= sent.at + LONGEST_FLIGHT);
             for read in later.filter(|read| self.is_receipt(sent, read)) {
                 let flight_time = read.at.since(sent.at).max(least);
@@ -304,7 +307,7 @@ impl Scene<'_> {
             if leader.host != voter.host
                 && main_group(leader).is_some_and(|group| group.in_failover)
             {
-                let label = self.say(localized("vote", "投票"), &[]);
+                let label = self.localize(localized("vote", "投票"), &[]);
                 arrows.push(message(voter.host.index(), leader.host.index(), label, Ink::Good));
             }
         }
@@ -327,7 +330,7 @@ impl Scene<'_> {
             if is_overdue
                 && wait.of.index() == failover.victim
                 && self.is_master(by)
-                && self.answers(by)
+                && self.is_responsive(by)
             {
                 arrows.push(Arrow {
                     broken: true,

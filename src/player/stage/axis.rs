@@ -35,7 +35,7 @@ impl Scene<'_> {
 
     fn failover_axis(&self, failover: &Failover, cue: &Cue) -> Axis {
         let span = |phase: Phase, length: Dur, is_over: bool| PhaseSpan {
-            name: self.say(self.phase_name(phase, is_over), &[]),
+            name: self.localize(self.phase_name(phase, is_over), &[]),
             length: length.0,
             took: if is_over { about(length) } else { about(length) + "…" },
             is_over,
@@ -49,7 +49,7 @@ impl Scene<'_> {
                 phases.push(span(time.phase, time.length(), true));
             }
         }
-        let mut end = failover.reached();
+        let mut end = failover.last_phase_end();
         if let Some(phase) = failover.current {
             phases.push(span(phase, self.now().since(end), false));
             end = self.now().max(
@@ -88,7 +88,7 @@ impl Scene<'_> {
     /// Returns a mark for each fault or repair that the scenario or the user has caused so far.
     fn faults_and_repairs(&self) -> Vec<TimeMark> {
         let steps = self.world.plan.steps.iter();
-        let past = steps.filter(|step| self.formed() + step.at <= self.now());
+        let past = steps.filter(|step| self.formed_at() + step.at <= self.now());
         time_marks(past.map(|step| (step.at, &step.action)))
     }
 }

@@ -1,8 +1,8 @@
 //! A stage that shows only what the learner has found out by asking the nodes.
 
 use super::axis::time_marks;
-use super::map::whole;
-use super::{Actor, Axis, Cue, Fill, Phrase, Scene, SlotMap, SlotRange, Stage, clock};
+use super::map::all_slots;
+use super::{Actor, Axis, Cue, Fill, Phrase, Scene, SlotMap, SlotRange, Stage, format_clock};
 use crate::base::{Id, SimTime, localized};
 use crate::player::panels::Ink;
 use crate::player::transcript::{Exchange, Outcome, exchanges};
@@ -21,14 +21,14 @@ impl Scene<'_> {
     pub(super) fn blind_stage(&self, cue: &Cue) -> Stage {
         let mut asked = exchanges(self.timeline, self.lang);
         asked.retain(|exchange| exchange.by_user);
-        let report = asked.iter().rev().find_map(|exchange| self.report(exchange));
+        let report = asked.iter().rev().find_map(|exchange| self.nodes_reply(exchange));
         let actor = |node: usize| self.blind_actor(node, &asked, report.as_ref(), cue);
         let (sentinels, servers): (Vec<usize>, Vec<usize>) =
             (0..self.node_count()).partition(|&node| self.is_sentinel(node));
         let width = servers.len().div_ceil(2);
         let column = |first| servers.iter().skip(first).step_by(width).map(|&n| actor(n)).collect();
         let own_faults = self.timeline.actions().iter().filter(|(at, _)| *at <= self.now());
-        let marks = time_marks(own_faults.map(|(at, action)| (at.since(self.formed()), action)));
+        let marks = time_marks(own_faults.map(|(at, action)| (at.since(self.formed_at()), action)));
         let map = self.is_cluster().then(|| self.reported_map(report.as_ref(), cue));
         Stage {
             status: vec![self.span(localized("state unknown", "状态未知"), &[], Ink::Faint)],
@@ -44,7 +44,7 @@ impl Scene<'_> {
     }
 
     /// Returns the node that a command went to, directly or through `redis-cli -p`.
-    fn addressee(&self, exchange: &Exchange) -> Option<usize> {
+    fn target_node(&self, exchange: &Exchange) -> Option<usize> {
         let host = exchange.host.map(|host| host.index()).filter(|&host| host < self.node_count());
         host.or_else(|| {
             let mut words = exchange.command.split(' ').skip_while(|word| *word != "-p");
@@ -53,12 +53,12 @@ impl Scene<'_> {
         })
     }
 
-    fn report(&self, exchange: &Exchange) -> Option<NodesReply> {
+    fn nodes_reply(&self, exchange: &Exchange) -> Option<NodesReply> {
         if !exchange.command.to_uppercase().ends_with("CLUSTER NODES") {
             return None;
         }
         let lines = parse_nodes(exchange.reply.join("\n")).ok()?.nodes;
-        let by = self.addressee(exchange)?;
+        let by = self.target_node(exchange)?;
         (!lines.is_empty()).then_some(NodesReply { by, at: exchange.at, lines })
     }
 
@@ -79,7 +79,7 @@ impl Scene<'_> {
         let is_question = |exchange: &&Exchange| {
             exchange.command.contains("> ") || exchange.command.starts_with("redis-cli")
         };
-        let last = asked.iter().filter(is_question).rfind(|e| self.addressee(e) == Some(node));
+        let last = asked.iter().filter(is_question).rfind(|e| self.target_node(e) == Some(node));
         if let Some(exchange) = last {
             let (forms, ink) = match exchange.outcome {
                 Outcome::Pending => (
@@ -101,7 +101,11 @@ impl Scene<'_> {
                     Ink::Good,
                 ),
             };
-            actor.lines.push(self.phrase(&forms, &[&clock(self.relative(exchange.at))], ink));
+            actor.lines.push(self.phrase(
+                &forms,
+                &[&format_clock(self.relative(exchange.at))],
+                ink,
+            ));
         }
         if let Some(report) = report
             && let Some(line) = report.lines.iter().find(|l| self.reported_node(l) == Some(node))
@@ -123,7 +127,7 @@ impl Scene<'_> {
             localized("replica", "从节点")
         };
         actor.sign = if is_master { '●' } else { '○' };
-        actor.role = self.say(role, &[]);
+        actor.role = self.localize(role, &[]);
         actor.ink = Ink::Text;
         let master = report.lines.iter().find(|other| Some(other.name) == line.master);
         if let Some(master) = master.and_then(|master| self.reported_node(master)) {
@@ -141,7 +145,7 @@ impl Scene<'_> {
                     localized("{0} said {1} at {2}", "{2} 时 {0} 认为 {1}"),
                     localized("{0} said {1}", "{0} 曾认为 {1}"),
                 ];
-                let when = clock(self.relative(report.at));
+                let when = format_clock(self.relative(report.at));
                 let phrase = self.phrase(&said, &[&self.name(report.by), &word, &when], Ink::Bad);
                 actor.lines.insert(0, phrase.or(word));
             }
@@ -156,7 +160,7 @@ impl Scene<'_> {
                 "unknown until a node answers CLUSTER NODES",
                 "未知：向某个节点发 CLUSTER NODES 才能看到",
             )];
-            let ranges = vec![whole(Fill::Unknown, self.phrase(&forms, &[], Ink::Faint))];
+            let ranges = vec![all_slots(Fill::Unknown, self.phrase(&forms, &[], Ink::Faint))];
             return SlotMap { title: String::new(), ranges, marks, lit };
         };
         let mut owned: Vec<SlotRange> = Vec::new();
@@ -184,8 +188,9 @@ impl Scene<'_> {
         if next < SLOTS {
             ranges.push(self.believed_range(next, SLOTS - 1, None));
         }
-        let when = clock(self.relative(report.at));
-        let title = self.say(localized("{0} at {1}", "{0}，{1}"), &[&self.name(report.by), &when]);
+        let when = format_clock(self.relative(report.at));
+        let title =
+            self.localize(localized("{0} at {1}", "{0}，{1}"), &[&self.name(report.by), &when]);
         SlotMap { title, ranges, marks, lit }
     }
 }

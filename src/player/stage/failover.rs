@@ -33,7 +33,7 @@ impl Failover {
     }
 
     /// Returns when the last finished phase ended.
-    pub fn reached(&self) -> SimTime {
+    pub fn last_phase_end(&self) -> SimTime {
         self.done.last().map_or(self.began, |time| time.to)
     }
 }
@@ -58,14 +58,15 @@ impl Scene<'_> {
     /// Whether a master is down, cut off, or has been declared failed.
     pub(super) fn needs_replacing(&self, master: usize) -> bool {
         let is_failed = self.lanes.at(master, self.now()).failed_by > 0;
-        self.was_started(master) && (!self.answers(master) || self.is_cut_off(master) || is_failed)
+        self.was_started(master)
+            && (!self.is_responsive(master) || self.is_cut_off(master) || is_failed)
     }
 
     /// Returns when a node last went down, was paused, or was cut off by a wall that still stands.
-    pub(super) fn fault(&self, node: usize) -> Option<SimTime> {
+    pub(super) fn fault_time(&self, node: usize) -> Option<SimTime> {
         let marks = self.lanes.lanes[node].marks.iter().filter(|mark| mark.at <= self.now());
         let mut faults = marks.filter(|m| matches!(m.kind, MarkKind::Down | MarkKind::Paused));
-        if !self.answers(node) {
+        if !self.is_responsive(node) {
             return faults.next_back().map(|mark| mark.at);
         }
         if !self.is_cut_off(node) {
@@ -78,17 +79,17 @@ impl Scene<'_> {
 
     fn open_failover(&self, victim: usize) -> Option<Failover> {
         let shard = self.shard_of(victim)?;
-        if !shard.nodes.iter().any(|&node| node != victim && self.answers(node)) {
+        if !shard.nodes.iter().any(|&node| node != victim && self.is_responsive(node)) {
             return None;
         }
-        let fault = self.fault(victim);
+        let fault = self.fault_time(victim);
         let is_open = |f: &&FailoverPhases| {
             f.victim.index() == victim && f.won.is_none_or(|won| won > self.now())
         };
         let known = self.lanes.failovers.iter().find(is_open);
         let suspected = known.and_then(|f| f.suspected).filter(|at| *at <= self.now());
         let began = fault.or(known.and_then(|f| f.fault)).or(suspected)?.min(self.now());
-        let asked = self.first_request(victim, began);
+        let asked = self.first_vote_request(victim, began);
         let done = drawn_phases(&Milestones {
             began: Some(began),
             suspected,
@@ -106,7 +107,7 @@ impl Scene<'_> {
 
     /// Returns a manual failover whose votes are being collected.
     fn open_handover(&self, last_won: Option<SimTime>) -> Option<Failover> {
-        let (candidate, began) = self.latest_request()?;
+        let (candidate, began) = self.latest_vote_request()?;
         let is_recent = began > self.ago(Dur::secs(2)) && last_won.is_none_or(|won| won < began);
         if !is_recent || self.is_sentinel(candidate) {
             return None;
@@ -141,22 +142,22 @@ impl Scene<'_> {
     }
 
     /// Returns each request for votes so far, as the candidate and the time.
-    pub(super) fn requests(&self) -> impl Iterator<Item = (usize, SimTime)> {
+    pub(super) fn vote_requests(&self) -> impl Iterator<Item = (usize, SimTime)> {
         self.lanes.lanes.iter().enumerate().flat_map(|(node, lane)| {
             let marks = lane.marks.iter().filter(|mark| mark.kind == MarkKind::ElectionStarted);
             marks.filter(|mark| mark.at <= self.now()).map(move |mark| (node, mark.at))
         })
     }
 
-    pub(super) fn latest_request(&self) -> Option<(usize, SimTime)> {
-        self.requests().max_by_key(|(_, at)| *at)
+    pub(super) fn latest_vote_request(&self) -> Option<(usize, SimTime)> {
+        self.vote_requests().max_by_key(|(_, at)| *at)
     }
 
     /// Returns the requests of sentinels and of the victim's shard. Other shards may be holding
     /// elections of their own.
     fn requests_about(&self, victim: usize) -> impl Iterator<Item = (usize, SimTime)> {
         let shard = self.shard_of(victim);
-        self.requests().filter(move |(node, _)| {
+        self.vote_requests().filter(move |(node, _)| {
             self.is_sentinel(*node) || shard.is_some_and(|shard| shard.nodes.contains(node))
         })
     }
@@ -165,7 +166,7 @@ impl Scene<'_> {
         self.requests_about(victim).max_by_key(|(_, at)| *at)
     }
 
-    fn first_request(&self, victim: usize, from: SimTime) -> Option<SimTime> {
+    fn first_vote_request(&self, victim: usize, from: SimTime) -> Option<SimTime> {
         self.requests_about(victim).map(|(_, at)| at).filter(|at| *at >= from).min()
     }
 
@@ -184,7 +185,7 @@ impl Scene<'_> {
             }
             _ => false,
         };
-        let events = self.since(won).iter();
+        let events = self.events_since(won).iter();
         let mut soon = events.take_while(|event| event.at < won + LAST_FIRST_WRITE);
         soon.any(succeeds)
     }
@@ -196,6 +197,6 @@ impl Scene<'_> {
             Fact::WriteRefused { by, .. } => by == event.host && !self.is_cluster(),
             _ => false,
         };
-        self.now() < from + LAST_FIRST_WRITE && self.since(from).iter().any(fails)
+        self.now() < from + LAST_FIRST_WRITE && self.events_since(from).iter().any(fails)
     }
 }

@@ -1,7 +1,7 @@
 //! The small pictures of single ideas, which a lesson brings on stage by pointing at them.
 
 use super::{
-    AtRisk, Cue, FULL_LENGTH, Figure, FigureRow, Gauge, Scene, Segment, Span, Texture, bytes,
+    AtRisk, Cue, FULL_LENGTH, Figure, FigureRow, Gauge, Scene, Segment, Span, Texture, format_bytes,
 };
 use crate::base::{Id, Localized, localized};
 use crate::player::panels::Ink;
@@ -59,7 +59,7 @@ impl Scene<'_> {
             let lags =
                 |&node: &usize| self.master_of(node).is_some_and(|master| at_risk.on(master) > 0);
             if let Some(node) = (0..self.node_count()).find(lags)
-                && let Some(rows) = self.lag(node)
+                && let Some(rows) = self.lag_rows(node)
             {
                 figures.push(Figure { rows, lit: false });
             }
@@ -69,21 +69,23 @@ impl Scene<'_> {
 
     fn rows_for(&self, pointer: &Pointer) -> Option<Vec<FigureRow>> {
         match pointer {
-            Pointer::Key(key) if self.is_cluster() => Some(self.hashing(key)),
+            Pointer::Key(key) if self.is_cluster() => Some(self.hashing_rows(key)),
             Pointer::Keys => self.keys_per_master(),
-            Pointer::Lag(node) => self.lag(self.host_named(node)?),
+            Pointer::Lag(node) => self.lag_rows(self.host_named(node)?),
             Pointer::View(node) => Some(self.view_of(self.host_named(node)?)),
             Pointer::Opinions(node) => self.opinions_of(self.host_named(node)?),
-            Pointer::Health(node) if self.is_cluster() => Some(self.health(self.host_named(node)?)),
-            Pointer::Memory(node) => Some(self.memory(self.host_named(node)?)),
-            Pointer::Queue(node) => Some(self.queue(self.host_named(node)?)),
-            Pointer::Disk(node) => Some(self.disk(self.host_named(node)?)),
+            Pointer::Health(node) if self.is_cluster() => {
+                Some(self.health_rows(self.host_named(node)?))
+            }
+            Pointer::Memory(node) => Some(self.memory_rows(self.host_named(node)?)),
+            Pointer::Queue(node) => Some(self.queue_rows(self.host_named(node)?)),
+            Pointer::Disk(node) => Some(self.disk_rows(self.host_named(node)?)),
             _ => None,
         }
     }
 
     /// Shows how a key leads to its slot.
-    fn hashing(&self, key: &str) -> Vec<FigureRow> {
+    fn hashing_rows(&self, key: &str) -> Vec<FigureRow> {
         let tag = String::from_utf8_lossy(hash_tag(key.as_bytes()));
         let has_tag = tag.len() < key.len();
         let parts = if has_tag { key.split_once(&format!("{{{tag}}}")) } else { None };
@@ -128,8 +130,8 @@ impl Scene<'_> {
             ));
         }
         vec![
-            row(self.say(localized("key", "键"), &[]), shown),
-            row(self.say(localized("slot", "槽"), &[]), sum),
+            row(self.localize(localized("key", "键"), &[]), shown),
+            row(self.localize(localized("slot", "槽"), &[]), sum),
         ]
     }
 
@@ -147,7 +149,7 @@ impl Scene<'_> {
     }
 
     /// Shows the replication stream of a master, and how much of it a replica has.
-    fn lag(&self, replica: usize) -> Option<Vec<FigureRow>> {
+    fn lag_rows(&self, replica: usize) -> Option<Vec<FigureRow>> {
         let master = self.master_of(replica)?;
         let gap = self.node(replica).lag? as u64;
         let written = self.node(master).offset.max(0) as u64;
@@ -157,10 +159,15 @@ impl Scene<'_> {
             Segment { length: FULL_LENGTH - missing.length, texture: Texture::Solid, ink };
         let behind = match gap {
             0 => self.span(localized("has all of it", "已全部收到"), &[], Ink::Good),
-            _ => self.span(localized("is {0} behind", "落后 {0}"), &[&bytes(gap)], Ink::Warn),
+            _ => {
+                self.span(localized("is {0} behind", "落后 {0}"), &[&format_bytes(gap)], Ink::Warn)
+            }
         };
-        let sent =
-            self.span(localized("has written {0}", "已写入 {0}"), &[&bytes(written)], Ink::Text);
+        let sent = self.span(
+            localized("has written {0}", "已写入 {0}"),
+            &[&format_bytes(written)],
+            Ink::Text,
+        );
         Some(vec![
             bar(self.name(master), vec![segment(1, 1, Texture::Solid, ink)], sent),
             bar(self.name(replica), vec![received, missing], behind),
@@ -187,24 +194,24 @@ impl Scene<'_> {
             };
             let nodes =
                 view.nodes.iter().filter(|node| role_of(node) == role && node.host.is_some());
-            let entries: Vec<Span> = nodes.map(|node| self.entry(node)).collect();
+            let entries: Vec<Span> = nodes.map(|node| self.node_span(node)).collect();
             if !entries.is_empty() {
                 let heading = if rows.is_empty() {
-                    self.say(localized("{0} sees", "{0} 的视图"), &[&name])
+                    self.localize(localized("{0} sees", "{0} 的视图"), &[&name])
                 } else {
                     String::new()
                 };
-                let label = crate::player::text::padded(&self.say(label, &[]), 11);
+                let label = crate::player::text::padded(&self.localize(label, &[]), 11);
                 rows.push(row(heading, [vec![Span::new(label, Ink::Faint)], entries].concat()));
             }
         }
         rows
     }
 
-    fn entry(&self, node: &NodeView) -> Span {
+    fn node_span(&self, node: &NodeView) -> Span {
         let mut text = node.name.clone();
         if let Some(master) = &node.master {
-            text += &self.say(localized(" of {0}", "（复制 {0}）"), &[master]);
+            text += &self.localize(localized(" of {0}", "（复制 {0}）"), &[master]);
         }
         let (verdict, ink) = self.verdict(node.opinion);
         if matches!(node.opinion, Opinion::Suspected | Opinion::Failed | Opinion::Stranger) {
@@ -216,18 +223,20 @@ impl Scene<'_> {
     fn verdict(&self, opinion: Opinion) -> (String, Ink) {
         let (suspected, failed) = self.verdict_words();
         match opinion {
-            Opinion::Fine => (self.say(localized("fine", "正常"), &[]), Ink::Good),
+            Opinion::Fine => (self.localize(localized("fine", "正常"), &[]), Ink::Good),
             Opinion::Suspected => (suspected.into(), Ink::Warn),
             Opinion::Failed => (failed.into(), Ink::Bad),
-            Opinion::Stranger => (self.say(localized("handshake", "握手中"), &[]), Ink::Warn),
-            Opinion::Unknown => (self.say(localized("unknown", "不认识"), &[]), Ink::Faint),
+            Opinion::Stranger => (self.localize(localized("handshake", "握手中"), &[]), Ink::Warn),
+            Opinion::Unknown => (self.localize(localized("unknown", "不认识"), &[]), Ink::Faint),
         }
     }
 
     /// Groups the other nodes, or the sentinels, by what they think of one node.
     fn opinions_of(&self, node: usize) -> Option<Vec<FigureRow>> {
         let mut holders = std::collections::BTreeMap::<Opinion, Vec<usize>>::new();
-        for other in (0..self.node_count()).filter(|&other| other != node && self.answers(other)) {
+        for other in
+            (0..self.node_count()).filter(|&other| other != node && self.is_responsive(other))
+        {
             if self.is_cluster() || self.is_sentinel(other) {
                 let view = self.world.view(Observer::Node(HostId::new(other)));
                 holders.entry(view.nodes[node].opinion).or_default().push(other);
@@ -236,14 +245,15 @@ impl Scene<'_> {
         let mut rows = Vec::new();
         for (opinion, holders) in holders {
             let (verdict, ink) = self.verdict(opinion);
-            let label = self.say(localized("{0} is {1}", "{0} {1}"), &[&self.name(node), &verdict]);
+            let label =
+                self.localize(localized("{0} is {1}", "{0} {1}"), &[&self.name(node), &verdict]);
             let text = localized("in the view of {0}", "{0} 这样认为");
             rows.push(row(label, vec![self.span(text, &[&self.names(&holders)], ink)]));
         }
         (!rows.is_empty()).then_some(rows)
     }
 
-    fn health(&self, node: usize) -> Vec<FigureRow> {
+    fn health_rows(&self, node: usize) -> Vec<FigureRow> {
         let report = match self.world.health_in(HostId::new(node), self.lang) {
             None => self.span(NO_REPLY, &[], Ink::Bad),
             Some(health) => {
@@ -255,12 +265,13 @@ impl Scene<'_> {
                 Span::new(health.text(self.lang), ink)
             }
         };
-        let label = self.say(localized("a monitor asks {0}", "监控询问 {0}"), &[&self.name(node)]);
+        let label =
+            self.localize(localized("a monitor asks {0}", "监控询问 {0}"), &[&self.name(node)]);
         vec![row(label, vec![report])]
     }
 
-    fn memory(&self, node: usize) -> Vec<FigureRow> {
-        let label = self.say(localized("memory of {0}", "{0} 的内存"), &[&self.name(node)]);
+    fn memory_rows(&self, node: usize) -> Vec<FigureRow> {
+        let label = self.localize(localized("memory of {0}", "{0} 的内存"), &[&self.name(node)]);
         let Some(server) = self.world.server(HostId::new(node)) else {
             let gone = self.span(localized("gone with the process", "随进程消失"), &[], Ink::Bad);
             return vec![bar(label, Vec::new(), gone)];
@@ -268,41 +279,43 @@ impl Scene<'_> {
         let used = server.used_memory();
         let limit = server.conf.maxmemory;
         if limit == 0 {
-            return vec![row(label, vec![Span::new(bytes(used), Ink::Text)])];
+            return vec![row(label, vec![Span::new(format_bytes(used), Ink::Text)])];
         }
         let (text, ink) = if used >= limit {
             (localized("full: {1}", "已满：{1}"), Ink::Bad)
         } else {
             (localized("{0} of {1}", "已用 {0}，上限 {1}"), Ink::Accent)
         };
-        let text = self.span(text, &[&bytes(used), &bytes(limit)], ink);
+        let text = self.span(text, &[&format_bytes(used), &format_bytes(limit)], ink);
         vec![bar(label, vec![segment(used, limit, Texture::Solid, ink)], text)]
     }
 
-    fn queue(&self, node: usize) -> Vec<FigureRow> {
-        let waiting = self.client_hosts().map(|client| self.waiting(client, node) as u64).sum();
+    fn queue_rows(&self, node: usize) -> Vec<FigureRow> {
+        let waiting =
+            self.client_hosts().map(|client| self.pending_commands(client, node) as u64).sum();
         let (text, ink) = match waiting {
             0 => (localized("empty", "空"), Ink::Faint),
             1 => (localized("1 command waits", "1 条命令在等待"), Ink::Text),
             _ => (localized("{0} commands wait", "{0} 条命令在等待"), Ink::Warn),
         };
-        let label = self.say(localized("queue of {0}", "{0} 的队列"), &[&self.name(node)]);
+        let label = self.localize(localized("queue of {0}", "{0} 的队列"), &[&self.name(node)]);
         let filled = segment(waiting, LONG_QUEUE, Texture::Hatched, Ink::Warn);
         vec![bar(label, vec![filled], self.span(text, &[&waiting], ink))]
     }
 
     /// Shows the keys in a node's memory and in its files, and which file it would load.
-    fn disk(&self, node: usize) -> Vec<FigureRow> {
+    fn disk_rows(&self, node: usize) -> Vec<FigureRow> {
         let host = HostId::new(node);
         let disk = &self.world.hosts[host].disk;
         let none = || self.span(localized("no file", "没有文件"), &[], Ink::Faint);
         let memory = match self.world.server(host) {
-            Some(server) => self.contents(&server.db),
+            Some(server) => self.describe_keys(&server.db),
             None => self.span(localized("gone with the process", "随进程消失"), &[], Ink::Bad),
         };
-        let mut dump = vec![disk.rdb.as_ref().map_or_else(none, |rdb| self.contents(&rdb.data))];
+        let mut dump =
+            vec![disk.rdb.as_ref().map_or_else(none, |rdb| self.describe_keys(&rdb.data))];
         let mut log = vec![match disk.aof.as_ref().map(|aof| &aof.written) {
-            Some(crate::redis::StoredData::Data(data)) => self.contents(data),
+            Some(crate::redis::StoredData::Data(data)) => self.describe_keys(data),
             Some(crate::redis::StoredData::AsOf(_)) if self.world.dataset(host).keys() == 0 => {
                 self.span(localized("{0} keys", "{0} 个键"), &[&0], Ink::Warn)
             }
@@ -315,7 +328,7 @@ impl Scene<'_> {
             None => none(),
         }];
         let (loaded, has_file) = if self.world.saved_config(host).appendonly {
-            (&mut log, disk.aof.is_some() || self.answers(node))
+            (&mut log, disk.aof.is_some() || self.is_responsive(node))
         } else {
             (&mut dump, disk.rdb.is_some())
         };
@@ -325,19 +338,19 @@ impl Scene<'_> {
             localized("   ← so it would start empty", "   ← 所以下次启动时没有数据")
         };
         loaded.push(self.span(next_start, &[], Ink::Accent));
-        let label = self.say(localized("memory of {0}", "{0} 的内存"), &[&self.name(node)]);
+        let label = self.localize(localized("memory of {0}", "{0} 的内存"), &[&self.name(node)]);
         vec![row(label, vec![memory]), row("dump.rdb", dump), row("AOF", log)]
     }
 
     /// Counts the keys of a dataset, and names them if there are few.
-    fn contents(&self, data: &Databases) -> Span {
+    fn describe_keys(&self, data: &Databases) -> Span {
         let count = data.keys_and_bytes().0;
         let mut text = self.key_count(count).forms.swap_remove(0);
         if (1..=NAMED_KEYS).contains(&count) {
             let keys = data.non_empty().flat_map(|(_, keyspace)| keyspace.iter());
             let mut names: Vec<_> = keys.map(|(key, _)| String::from_utf8_lossy(key)).collect();
             names.sort();
-            text = self.say(localized("{0}: {1}", "{0}：{1}"), &[&text, &names.join("  ")]);
+            text = self.localize(localized("{0}: {1}", "{0}：{1}"), &[&text, &names.join("  ")]);
         }
         Span::new(text, if count == 0 { Ink::Warn } else { Ink::Text })
     }

@@ -1,7 +1,7 @@
 //! Explains the situation in words, where no lesson or scenario does.
 
 use super::failover::USUAL_PHASES;
-use super::{Figure, FigureRow, Scene, Situation, Span, clock};
+use super::{Figure, FigureRow, Scene, Situation, Span, format_clock};
 use crate::advice::diagnosis::write_error;
 use crate::base::{Dur, Id, Localized, localized};
 use crate::player::{panels::Ink, text::about};
@@ -14,7 +14,7 @@ impl Scene<'_> {
     /// Neither names a key or a button.
     pub fn guide(&self) -> Vec<Span> {
         let mut sentences = vec![Span::new(self.explanation(), Ink::Text)];
-        sentences.extend(self.outlook().map(|text| Span::new(text, Ink::Voice)));
+        sentences.extend(self.what_to_watch().map(|text| Span::new(text, Ink::Voice)));
         sentences
     }
 
@@ -39,21 +39,21 @@ impl Scene<'_> {
     }
 
     /// Picks the text for a cluster, or the one for Sentinel.
-    pub(super) fn by_kind(&self, cluster: Localized, sentinel: Localized) -> Localized {
+    pub(super) fn cluster_or_sentinel(&self, cluster: Localized, sentinel: Localized) -> Localized {
         if self.is_cluster() { cluster } else { sentinel }
     }
 
     fn explanation(&self) -> String {
-        let about_one = |text: Localized, node: usize| self.say(text, &[&self.name(node)]);
+        let about_one = |text: Localized, node: usize| self.localize(text, &[&self.name(node)]);
         let about_two = |text: Localized, victim: usize, other: usize| {
-            self.say(text, &[&self.name(victim), &self.name(other)])
+            self.localize(text, &[&self.name(victim), &self.name(other)])
         };
         match self.situation {
             Situation::Forming => {
-                self.say(localized("The nodes are starting…", "节点正在启动……"), &[])
+                self.localize(localized("The nodes are starting…", "节点正在启动……"), &[])
             }
             Situation::Healthy => self.introduction(),
-            Situation::CutOff(node) if self.refuses(node) => about_one(
+            Situation::CutOff(node) if self.is_refusing(node) => about_one(
                 localized(
                     "{0} is cut off from most nodes. It has noticed, and refuses writes.",
                     "{0} 与多数节点断开了。它已经发现，于是拒绝写入。",
@@ -83,9 +83,9 @@ impl Scene<'_> {
                     "{0} has been silent for too long, so a sentinel finds it down (SDOWN).",
                     "{0} 太久没有响应，有哨兵认为它主观下线（SDOWN）。",
                 );
-                about_one(self.by_kind(cluster, sentinel), node)
+                about_one(self.cluster_or_sentinel(cluster, sentinel), node)
             }
-            Situation::Failed(node) => self.failure(node),
+            Situation::Failed(node) => self.explain_failure(node),
             Situation::Voting { victim, candidate } => {
                 let cluster = localized(
                     "{1} asks the masters to vote for it in place of {0}.",
@@ -95,14 +95,14 @@ impl Scene<'_> {
                     "{1} asks the other sentinels to let it lead the failover of {0}.",
                     "{1} 请求其他哨兵投票，由它主持 {0} 的故障转移。",
                 );
-                about_two(self.by_kind(cluster, sentinel), victim, candidate)
+                about_two(self.cluster_or_sentinel(cluster, sentinel), victim, candidate)
             }
             Situation::Won { victim, winner } => about_two(
                 localized("{1} is now the master in place of {0}.", "{1} 接替 {0}，成为主节点。"),
                 victim,
                 winner,
             ),
-            Situation::Recovered { victim, winner } => self.recovery(victim, winner),
+            Situation::Recovered { victim, winner } => self.explain_recovery(victim, winner),
             Situation::Returned { victim, winner } => about_two(
                 localized(
                     "{0} is back as a replica. {1} remains the master.",
@@ -142,7 +142,7 @@ impl Scene<'_> {
                      get {0}.",
                     "故障转移无法开始：领头哨兵需要 {1} 票，现在最多能得到 {0} 票。",
                 );
-                self.say(self.by_kind(cluster, sentinel), &[&left, &needed])
+                self.localize(self.cluster_or_sentinel(cluster, sentinel), &[&left, &needed])
             }
         }
     }
@@ -161,17 +161,17 @@ impl Scene<'_> {
         } else {
             localized("Simulated Redis servers.", "模拟的 Redis 服务器。")
         };
-        self.say(text, &[])
+        self.localize(text, &[])
     }
 
-    fn failure(&self, master: usize) -> String {
+    fn explain_failure(&self, master: usize) -> String {
         let name = self.name(master);
         if let Some(replica) = self.stale_replica(master) {
             let text = localized(
                 "{0} has failed. {1} does not take over, because its data is too old.",
                 "{0} 已下线。{1} 不会接管，因为它的数据太旧。",
             );
-            return self.say(text, &[&name, &replica]);
+            return self.localize(text, &[&name, &replica]);
         }
         let cluster = localized(
             "A majority of the masters agrees that {0} has failed (FAIL).",
@@ -181,13 +181,13 @@ impl Scene<'_> {
             "Enough sentinels agree that {0} is down (ODOWN).",
             "足够多的哨兵达成一致：{0} 客观下线（ODOWN）。",
         );
-        self.say(self.by_kind(cluster, sentinel), &[&name])
+        self.localize(self.cluster_or_sentinel(cluster, sentinel), &[&name])
     }
 
     /// Returns the running replicas of a cluster's master, each with the state of its election.
     fn elections(&self, master: usize) -> impl Iterator<Item = (usize, &Election)> {
         let nodes = self.shard_of(master).into_iter().flat_map(|shard| shard.nodes.iter().copied());
-        let replicas = nodes.filter(move |&node| node != master && self.answers(node));
+        let replicas = nodes.filter(move |&node| node != master && self.is_responsive(node));
         replicas.filter_map(|node| Some((node, &self.world.bus(HostId::new(node))?.election)))
     }
 
@@ -203,19 +203,21 @@ impl Scene<'_> {
     }
 
     fn all_masters_refuse(&self) -> bool {
-        self.electorate().into_iter().all(|node| !self.answers(node) || self.refuses(node))
+        self.voting_nodes()
+            .into_iter()
+            .all(|node| !self.is_responsive(node) || self.is_refusing(node))
     }
 
     fn any_master_rejects_writes(&self) -> bool {
         self.shards.iter().any(|shard| {
             let master = HostId::new(shard.master);
-            self.refuses(shard.master) || write_error(self.world, master).is_some()
+            self.is_refusing(shard.master) || write_error(self.world, master).is_some()
         })
     }
 
-    fn recovery(&self, victim: usize, winner: usize) -> String {
+    fn explain_recovery(&self, victim: usize, winner: usize) -> String {
         let Some(failover) = &self.failover else { return String::new() };
-        let took = about(failover.reached().since(failover.began));
+        let took = about(failover.last_phase_end().since(failover.began));
         let text = if failover.end_of(Phase::FirstWrite).is_some() && !failover.is_manual {
             localized(
                 "{1} took over from {0}. Writes succeeded again after {2}.",
@@ -224,10 +226,10 @@ impl Scene<'_> {
         } else {
             localized("{1} took over from {0} in {2}.", "{1} 接替了 {0}，用时 {2}。")
         };
-        self.say(text, &[&self.name(victim), &self.name(winner), &took])
+        self.localize(text, &[&self.name(victim), &self.name(winner), &took])
     }
 
-    fn outlook(&self) -> Option<String> {
+    fn what_to_watch(&self) -> Option<String> {
         let text = match self.situation {
             _ if self.is_stuck() => return None,
             Situation::Silent(victim) if self.is_cluster() => {
@@ -236,13 +238,13 @@ impl Scene<'_> {
                     "Watch: the others wait {0} for a reply to their PING (cluster-node-timeout).",
                     "注意看：其他节点发出 PING，等满 {0} 才会怀疑它（cluster-node-timeout）。",
                 );
-                return Some(self.say(text, &[&about(timeout)]));
+                return Some(self.localize(text, &[&about(timeout)]));
             }
             Situation::Silent(_) => localized(
                 "Watch: each sentinel waits for a reply to its PING (down-after-milliseconds).",
                 "注意看：每个哨兵都在等 PING 的响应（down-after-milliseconds）。",
             ),
-            Situation::Suspected(_) => self.by_kind(
+            Situation::Suspected(_) => self.cluster_or_sentinel(
                 localized(
                     "Watch: a majority of the masters must agree.",
                     "注意看：多数主节点要达成一致。",
@@ -271,7 +273,7 @@ impl Scene<'_> {
             ),
             _ => return None,
         };
-        Some(self.say(text, &[]))
+        Some(self.localize(text, &[]))
     }
 
     /// Returns the steps of an automatic failover, with a tick for those that are done.
@@ -287,7 +289,7 @@ impl Scene<'_> {
         let victim = self.name(failover.victim);
         let step = |at: Option<_>, text: Localized| {
             let (label, ink) = match at {
-                Some(at) => (format!("✓ {:>7}", clock(self.relative(at))), Ink::Text),
+                Some(at) => (format!("✓ {:>7}", format_clock(self.relative(at))), Ink::Text),
                 None => (format!("· {:>7}", ""), Ink::Faint),
             };
             FigureRow { label, gauge: None, text: vec![self.span(text, &[&victim], ink)] }
@@ -305,7 +307,7 @@ impl Scene<'_> {
 
     fn end_of_phase(&self, phase: Phase) -> Localized {
         match phase {
-            Phase::Silence => self.by_kind(
+            Phase::Silence => self.cluster_or_sentinel(
                 localized(
                     "no reply, so others suspect {0} (PFAIL)",
                     "没有响应，其他节点怀疑 {0}（PFAIL）",
@@ -315,14 +317,14 @@ impl Scene<'_> {
                     "没有响应，一个哨兵认为 {0} 主观下线（SDOWN）",
                 ),
             ),
-            Phase::Agreement => self.by_kind(
+            Phase::Agreement => self.cluster_or_sentinel(
                 localized("most masters agree (FAIL)", "多数主节点认定下线（FAIL）"),
                 localized(
                     "a quorum of sentinels agrees (ODOWN)",
                     "达到 quorum，判定客观下线（ODOWN）",
                 ),
             ),
-            Phase::ElectionDelay => self.by_kind(
+            Phase::ElectionDelay => self.cluster_or_sentinel(
                 localized(
                     "after a delay, a replica asks for votes",
                     "等待片刻后，一个从节点请求投票",
@@ -332,7 +334,7 @@ impl Scene<'_> {
                     "一个哨兵请求投票，竞选领头哨兵",
                 ),
             ),
-            Phase::Votes => self.by_kind(
+            Phase::Votes => self.cluster_or_sentinel(
                 localized("the other masters elect it", "其他主节点选它当主节点"),
                 localized("the leader promotes a replica", "领头哨兵把一个从节点升为主节点"),
             ),

@@ -32,7 +32,7 @@ impl Scene<'_> {
             self.view.slots.iter().map(|run| self.actual_range(run)).collect()
         } else {
             let down = localized("no node is running", "没有节点在运行");
-            vec![whole(Fill::Unserved, self.phrase(&[down], &[], Ink::Bad))]
+            vec![all_slots(Fill::Unserved, self.phrase(&[down], &[], Ink::Bad))]
         };
         let lit = cue.has(&Pointer::Slots);
         let mut maps = vec![SlotMap { title: String::new(), ranges, marks, lit }];
@@ -44,7 +44,7 @@ impl Scene<'_> {
             });
         }
         if maps.len() > 1 {
-            maps[0].title = self.say(localized("actual", "实际"), &[]);
+            maps[0].title = self.localize(localized("actual", "实际"), &[]);
         }
         maps
     }
@@ -82,9 +82,9 @@ impl Scene<'_> {
             } else {
                 words::process(process)
             };
-            let label = Phrase::new(format!("{name} {}", self.say(state, &[])), Ink::Bad);
+            let label = Phrase::new(format!("{name} {}", self.localize(state, &[])), Ink::Bad);
             (Fill::Unserved, label.or(format!("✗ {name}")))
-        } else if self.refuses(owner) {
+        } else if self.is_refusing(owner) {
             let label = self.phrase(
                 &[
                     localized("{0} not serving", "{0} 不提供服务"),
@@ -94,7 +94,7 @@ impl Scene<'_> {
                 Ink::Bad,
             );
             (Fill::Unserved, label.or(name))
-        } else if let Some(rival) = self.rival(owner, run.first) {
+        } else if let Some(rival) = self.other_claimant(owner, run.first) {
             let forms = [
                 localized("{0}, but {1} claims them too", "归 {0}，{1} 仍自认为主"),
                 localized("{0} or {1}?", "{0} 还是 {1}？"),
@@ -108,7 +108,7 @@ impl Scene<'_> {
     }
 
     /// Returns another running master that also claims the slot.
-    fn rival(&self, owner: usize, slot: u16) -> Option<usize> {
+    fn other_claimant(&self, owner: usize, slot: u16) -> Option<usize> {
         let claims = |node: usize| {
             self.world.claimed(HostId::new(node)).is_some_and(|slots| slots.contains(slot))
         };
@@ -158,12 +158,12 @@ impl Scene<'_> {
     }
 
     fn map_of(&self, host: &str, ranges: Vec<SlotRange>, lit: bool) -> SlotMap {
-        let title = self.say(localized("{0}'s map", "{0} 的映射表"), &[&host]);
+        let title = self.localize(localized("{0}'s map", "{0} 的映射表"), &[&host]);
         SlotMap { title, ranges, marks: Vec::new(), lit }
     }
 }
 
 /// Returns one range of all slots.
-pub(super) fn whole(fill: Fill, label: Phrase) -> SlotRange {
+pub(super) fn all_slots(fill: Fill, label: Phrase) -> SlotRange {
     SlotRange { first: 0, last: SLOTS - 1, fill, label }
 }

@@ -52,12 +52,12 @@ impl Scene<'_> {
             text.text.push_str(" ✓");
         }
         let gauge = Some(Gauge::Meter { count, needed, voters, ink });
-        FigureRow { label: self.say(label, &[]), gauge, text: vec![text] }
+        FigureRow { label: self.localize(label, &[]), gauge, text: vec![text] }
     }
 
     fn sentinel_meters(&self, cue: &Cue) -> Option<Vec<Figure>> {
         let views = self.world.sentinel_views();
-        let running = views.iter().filter(|view| self.answers(view.host.index()));
+        let running = views.iter().filter(|view| self.is_responsive(view.host.index()));
         let groups: Vec<&GroupView> = running.filter_map(main_group).collect();
         // A sentinel remembers what the others said about the old master for a few seconds.
         let agreeing = |group: &GroupView| if group.master.s_down { group.agreeing } else { 0 };
@@ -93,13 +93,13 @@ impl Scene<'_> {
     }
 
     fn cluster_meters(&self) -> Vec<FigureRow> {
-        let electorate = self.electorate();
+        let electorate = self.voting_nodes();
         let voters = electorate.len();
         let needed = voters / 2 + 1;
         let winner = self.failover.as_ref().and_then(|failover| failover.winner);
         let doubters = |node: usize| {
             let doubts = |voter: &&usize| {
-                self.answers(**voter)
+                self.is_responsive(**voter)
                     && Some(**voter) != winner
                     && matches!(self.opinion(**voter, node), Opinion::Suspected | Opinion::Failed)
             };
@@ -138,7 +138,8 @@ impl Scene<'_> {
         let request = self.latest_request_about(failover.victim);
         let (candidate, asked) = request.filter(|(_, asked)| *asked >= failover.began)?;
         let mut count = 0;
-        for event in self.since(asked).iter().filter(|event| event.host.index() == candidate) {
+        for event in self.events_since(asked).iter().filter(|event| event.host.index() == candidate)
+        {
             match event.fact {
                 Fact::VoteReceived { votes, .. } => count = votes as usize,
                 Fact::ElectionWon { .. } => break,

@@ -23,7 +23,7 @@ mod writes;
 
 use std::fmt::Display;
 
-pub(crate) use pace::{first_vote, look_ahead, on_screen};
+pub(crate) use pace::{look_ahead, rewind_to_vote, visible_time};
 pub(crate) use parts::*;
 pub(crate) use shards::successor;
 pub(crate) use situation::Situation;
@@ -49,7 +49,7 @@ pub(crate) struct Cue {
     /// Figures of the lesson itself, such as the results of its dial.
     pub figures: Vec<Figure>,
     /// Whether the stage shows only what the learner has asked a node.
-    pub blind: bool,
+    pub is_blind: bool,
     /// Whether the transcript leaves out the commands of the lesson itself.
     pub only_typed: bool,
 }
@@ -72,8 +72,8 @@ pub(crate) struct Moment<'a> {
     /// Lost writes are shown as far as they have been counted.
     pub accounts: &'a Accounts,
     pub lang: Lang,
-    /// The simulated time for which a message stays visible: see [`on_screen`].
-    pub on_screen: Dur,
+    /// The simulated time for which a message stays visible: see [`message_time`].
+    pub message_time: Dur,
 }
 
 /// What is going on at a moment.
@@ -83,7 +83,7 @@ pub(crate) struct Scene<'a> {
     lanes: &'a Lanes,
     accounts: &'a Accounts,
     lang: Lang,
-    on_screen: Dur,
+    message_time: Dur,
     view: ClusterView,
     shards: Vec<Shard>,
     /// The groups of hosts that can reach each other, the one with the most nodes first.
@@ -101,7 +101,7 @@ impl<'a> Scene<'a> {
             lanes: moment.lanes,
             accounts: moment.accounts,
             lang: moment.lang,
-            on_screen: moment.on_screen,
+            message_time: moment.message_time,
             view: world.view_in(Observer::Truth, moment.lang),
             shards: Vec::new(),
             sides: Vec::new(),
@@ -119,7 +119,7 @@ impl<'a> Scene<'a> {
 
     /// Returns the picture of this moment, with the figures and highlights that the cue asks for.
     pub fn stage(&self, cue: &Cue) -> Stage {
-        if cue.blind {
+        if cue.is_blind {
             return self.blind_stage(cue);
         }
         let at_risk = self.writes_at_risk(cue);
@@ -145,11 +145,12 @@ impl<'a> Scene<'a> {
     fn status(&self) -> Vec<Span> {
         // A node that has not joined yet reports a failure, although the cluster works.
         let is_served = |run: &SlotRun| {
-            run.state == SlotState::Served && run.owner.is_some_and(|owner| !self.refuses(owner))
+            run.state == SlotState::Served
+                && run.owner.is_some_and(|owner| !self.is_refusing(owner))
         };
         let is_working = self.is_cluster() && self.view.slots.iter().all(is_served);
         let level = if is_working { HealthLevel::Healthy } else { self.view.health.level };
-        let is_missing = |node: &usize| !self.answers(*node) && self.was_started(*node);
+        let is_missing = |node: &usize| !self.is_responsive(*node) && self.was_started(*node);
         let missing = (0..self.node_count()).filter(is_missing).count();
         let state = if self.sides.len() > 1 {
             self.span(localized("partitioned", "网络分区"), &[], Ink::Warn)
@@ -180,17 +181,17 @@ impl<'a> Scene<'a> {
         self.world.now()
     }
 
-    fn formed(&self) -> SimTime {
+    fn formed_at(&self) -> SimTime {
         self.timeline.formed_at().unwrap_or_default()
     }
 
     /// Converts a time to microseconds since the deployment was formed.
     fn relative(&self, time: SimTime) -> i64 {
-        time.0 as i64 - self.formed().0 as i64
+        time.0 as i64 - self.formed_at().0 as i64
     }
 
     /// Returns the events from `from` until now.
-    fn since(&self, from: SimTime) -> &'a [Event] {
+    fn events_since(&self, from: SimTime) -> &'a [Event] {
         let record = self.timeline.record();
         let past = &record[..record.partition_point(|event| event.at <= self.now())];
         &past[past.partition_point(|event| event.at < from)..]
@@ -251,7 +252,7 @@ impl<'a> Scene<'a> {
     }
 
     /// Whether the node replies to commands, if only after a slow one.
-    fn answers(&self, node: usize) -> bool {
+    fn is_responsive(&self, node: usize) -> bool {
         matches!(self.node(node).process, Process::Up | Process::Busy)
     }
 
@@ -260,29 +261,29 @@ impl<'a> Scene<'a> {
     }
 
     /// Whether a master rejects commands for its own slots.
-    fn refuses(&self, node: usize) -> bool {
+    fn is_refusing(&self, node: usize) -> bool {
         let view = self.node(node);
         view.role == Role::Master && view.state_ok == Some(false) && view.slots > 0
     }
 
     // ---- words ----------------------------------------------------------------------------------
 
-    fn say(&self, text: Localized, parts: &[&dyn Display]) -> String {
+    fn localize(&self, text: Localized, parts: &[&dyn Display]) -> String {
         text.with(self.lang, parts)
     }
 
     fn span(&self, text: Localized, parts: &[&dyn Display], ink: Ink) -> Span {
-        Span::new(self.say(text, parts), ink)
+        Span::new(self.localize(text, parts), ink)
     }
 
     /// Fills the same parts into each form, from the longest to the shortest.
     fn phrase(&self, forms: &[Localized], parts: &[&dyn Display], ink: Ink) -> Phrase {
-        Phrase { forms: forms.iter().map(|form| self.say(*form, parts)).collect(), ink }
+        Phrase { forms: forms.iter().map(|form| self.localize(*form, parts)).collect(), ink }
     }
 }
 
 /// Formats a number of bytes: `512 B`, `3.2 kB`, `1.0 MB`.
-fn bytes(count: u64) -> String {
+fn format_bytes(count: u64) -> String {
     for (unit, size) in [("GB", 1_000_000_000), ("MB", 1_000_000), ("kB", 1000)] {
         if count >= size {
             return format!("{}.{} {unit}", count / size, count % size * 10 / size);
@@ -292,7 +293,7 @@ fn bytes(count: u64) -> String {
 }
 
 /// Formats microseconds as seconds with one decimal: `9.4 s`.
-pub(crate) fn clock(us: i64) -> String {
+pub(crate) fn format_clock(us: i64) -> String {
     let seconds = super::text::seconds(us, 1);
     format!("{} s", seconds.trim_start_matches('+'))
 }

@@ -19,13 +19,13 @@ const SLOW_VOTE: Dur = Dur::secs(10);
 const SLOWEST: [(u64, u64); 3] = [(1, 10_000), (2, 10_000), (5, 10_000)];
 
 /// Returns the simulated time for which a message stays visible at this speed.
-pub(crate) fn on_screen(speed: Speed) -> Dur {
+pub(crate) fn visible_time(speed: Speed) -> Dur {
     speed.simulated_in(VISIBLE).min(VISIBLE)
 }
 
 /// If a replica has asked for votes after `before`, goes back to that moment so that the vote can
 /// be watched, and returns true.
-pub(crate) fn first_vote(timeline: &mut Timeline, before: SimTime) -> bool {
+pub(crate) fn rewind_to_vote(timeline: &mut Timeline, before: SimTime) -> bool {
     let record = timeline.record();
     let since = &record[record.partition_point(|event| event.at <= before)..];
     let mut passed = since.iter().take_while(|event| event.at <= timeline.now());
@@ -76,7 +76,7 @@ impl Scene<'_> {
 
     /// If the masters of a cluster are voting, returns how long the whole vote takes.
     pub(super) fn vote_in_progress(&self) -> Option<Dur> {
-        let (candidate, asked) = self.latest_request()?;
+        let (candidate, asked) = self.latest_vote_request()?;
         if self.is_sentinel(candidate) {
             return None;
         }

@@ -30,7 +30,7 @@ impl Scene<'_> {
     pub(super) fn successor(&self, node: usize) -> Option<usize> {
         let successor = successor(self.lanes, node, self.now())?;
         let owns_slots = self.view.slots.iter().any(|run| run.owner == Some(node));
-        if owns_slots && self.answers(node) { None } else { Some(successor) }
+        if owns_slots && self.is_responsive(node) { None } else { Some(successor) }
     }
 
     /// Returns the master of a replica. If the replica is down, it is the master that the other
@@ -51,7 +51,7 @@ impl Scene<'_> {
     }
 
     /// Follows replicas to their master, and replaced masters to their successor.
-    fn leader(&self, node: usize) -> usize {
+    fn root_master(&self, node: usize) -> usize {
         let mut leader = node;
         // Nodes may follow each other in a circle for a moment.
         for _ in 0..self.node_count() {
@@ -78,7 +78,7 @@ impl Scene<'_> {
     pub(super) fn find_shards(&self) -> Vec<Shard> {
         let mut shards: Vec<Shard> = Vec::new();
         for node in (0..self.node_count()).filter(|&node| !self.is_sentinel(node)) {
-            let master = self.leader(node);
+            let master = self.root_master(node);
             match shards.iter_mut().find(|shard| shard.master == master) {
                 Some(shard) => shard.nodes.push(node),
                 None => shards.push(Shard { master, nodes: vec![node] }),

@@ -52,13 +52,15 @@ impl Scene<'_> {
     pub(super) fn find_situation(&self) -> Situation {
         let is_troubled = |shard: &&Shard| self.needs_replacing(shard.master);
         if let Some(shard) = self.shards.iter().find(is_troubled) {
-            return self.trouble(shard);
+            return self.shard_situation(shard);
         }
         let gone = (0..self.node_count()).filter(|&node| {
-            !self.answers(node) && self.successor(node).is_none() && self.shard_of(node).is_some()
+            !self.is_responsive(node)
+                && self.successor(node).is_none()
+                && self.shard_of(node).is_some()
         });
-        let last_gone = gone.filter_map(|node| Some((self.fault(node)?, node))).max();
-        let reached = self.failover.as_ref().map(|failover| failover.reached());
+        let last_gone = gone.filter_map(|node| Some((self.fault_time(node)?, node))).max();
+        let reached = self.failover.as_ref().map(|failover| failover.last_phase_end());
         if let Some((_, node)) = last_gone.filter(|(at, _)| Some(*at) > reached) {
             return Situation::ReplicaDown(node);
         }
@@ -68,7 +70,7 @@ impl Scene<'_> {
             None => self.voting(victim),
             Some(winner) if failover.current.is_some() => Situation::Won { victim, winner },
             Some(winner)
-                if !failover.is_manual && self.answers(victim) && !self.is_master(victim) =>
+                if !failover.is_manual && self.is_responsive(victim) && !self.is_master(victim) =>
             {
                 Situation::Returned { victim, winner }
             }
@@ -76,14 +78,15 @@ impl Scene<'_> {
         }
     }
 
-    fn trouble(&self, shard: &Shard) -> Situation {
-        let (left, voters) = self.voters();
+    fn shard_situation(&self, shard: &Shard) -> Situation {
+        let (left, voters) = self.voter_counts();
         if left * 2 <= voters && voters > 1 {
             return Situation::NoMajority { left, needed: voters / 2 + 1 };
         }
         let Some(failover) = &self.failover else {
             let master = shard.master;
-            let is_back = self.answers(master) || self.node(master).process == Process::Starting;
+            let is_back =
+                self.is_responsive(master) || self.node(master).process == Process::Starting;
             return match (self.is_cut_off(master), is_back) {
                 (true, true) => Situation::CutOff(master),
                 (false, true) => Situation::Healthy,
@@ -92,7 +95,7 @@ impl Scene<'_> {
         };
         let victim = failover.victim;
         match failover.current {
-            Some(Phase::Silence) if self.answers(victim) => Situation::CutOff(victim),
+            Some(Phase::Silence) if self.is_responsive(victim) => Situation::CutOff(victim),
             Some(Phase::Silence) => Situation::Silent(victim),
             Some(Phase::Agreement) => Situation::Suspected(victim),
             Some(Phase::ElectionDelay) => Situation::Failed(victim),
@@ -107,7 +110,7 @@ impl Scene<'_> {
     }
 
     /// Returns the nodes that have a vote: the sentinels, or the masters that own slots.
-    pub(super) fn electorate(&self) -> Vec<usize> {
+    pub(super) fn voting_nodes(&self) -> Vec<usize> {
         let has_vote = |node: &usize| {
             self.is_sentinel(*node) || self.view.slots.iter().any(|run| run.owner == Some(*node))
         };
@@ -115,10 +118,13 @@ impl Scene<'_> {
     }
 
     /// Returns how many voters can take part in an election, and how many there are.
-    fn voters(&self) -> (usize, usize) {
-        let electorate = self.electorate();
+    fn voter_counts(&self) -> (usize, usize) {
+        let electorate = self.voting_nodes();
         let present = |side: &Vec<usize>| {
-            electorate.iter().filter(|node| side.contains(node) && self.answers(**node)).count()
+            electorate
+                .iter()
+                .filter(|node| side.contains(node) && self.is_responsive(**node))
+                .count()
         };
         (self.sides.iter().map(present).max().unwrap_or(0), electorate.len())
     }

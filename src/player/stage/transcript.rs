@@ -15,14 +15,14 @@ const FRESH: Dur = Dur::secs(2);
 impl Scene<'_> {
     pub(super) fn transcript(&self, cue: &Cue) -> Vec<Exchange> {
         let mut all = exchanges(self.timeline, self.lang);
-        all.retain(|exchange| exchange.by_user || !(cue.blind || cue.only_typed));
+        all.retain(|exchange| exchange.by_user || !(cue.is_blind || cue.only_typed));
         let first = all.len().saturating_sub(MAX_EXCHANGES);
         let mut shown: Vec<Exchange> =
             all[first..].iter().map(|e| exchange(e, self.ago(FRESH))).collect();
         if let Some(latest) = shown.last_mut() {
             for pointer in &cue.pointers {
                 if let Pointer::Reply(text) = pointer {
-                    light(latest, text);
+                    highlight(latest, text);
                 }
             }
         }
@@ -48,7 +48,7 @@ fn exchange(exchange: &transcript::Exchange, fresh_from: SimTime) -> Exchange {
 }
 
 /// Highlights the lines that contain `text`, and their command.
-fn light(exchange: &mut Exchange, text: &str) {
+fn highlight(exchange: &mut Exchange, text: &str) {
     exchange.lit |= text.is_empty();
     for line in exchange.reply.iter_mut().filter(|line| line.text.contains(text)) {
         line.lit = true;

@@ -62,7 +62,7 @@ struct Strip {
     label: String,
     ink: Ink,
     /// Whether the client uses WAIT.
-    waits: bool,
+    uses_wait: bool,
     cells: Vec<Texture>,
     counts: BTreeMap<Texture, u64>,
 }
@@ -81,7 +81,7 @@ impl Scene<'_> {
     /// Returns the writes of all clients that have ended since `from`.
     pub(super) fn writes_since(&self, from: SimTime) -> Vec<Write> {
         let mut writes = Vec::new();
-        for event in self.since(from) {
+        for event in self.events_since(from) {
             let (slot, acked) = match event.fact {
                 Fact::WriteAcked { key, version, slot, .. } => (slot, Some((key, version))),
                 Fact::WriteFailed { slot, .. } => (slot, None),
@@ -125,7 +125,7 @@ impl Scene<'_> {
     }
 
     /// Returns the nodes that a client sends its writes to.
-    pub(super) fn targets(&self, client: usize) -> Vec<usize> {
+    pub(super) fn write_targets(&self, client: usize) -> Vec<usize> {
         /// Enough keys to meet every master of a deployment whose arrows can be drawn.
         const SAMPLE: usize = 300;
         let host = HostId::new(client);
@@ -147,7 +147,7 @@ impl Scene<'_> {
             targets.extend(masters.into_iter().filter_map(|node| self.host_in_map(app, node)));
         }
         // Before its first write, a client without a slot map has only one choice.
-        let has_begun = self.now() > self.formed() + Dur::ms(100);
+        let has_begun = self.now() > self.formed_at() + Dur::ms(100);
         if targets.is_empty() && !has_begun && !self.is_cluster() {
             targets.extend(self.shards.first().map(|shard| shard.master));
         }
@@ -156,7 +156,7 @@ impl Scene<'_> {
     }
 
     /// Returns how many commands of a client wait for a reply from the node.
-    pub(super) fn waiting(&self, client: usize, node: usize) -> usize {
+    pub(super) fn pending_commands(&self, client: usize, node: usize) -> usize {
         let Some(program) = self.world.client(HostId::new(client)) else { return 0 };
         if let Some(app) = program.app() {
             return app
@@ -164,14 +164,14 @@ impl Scene<'_> {
                 .filter(|&to| self.host_in_map(app, to) == Some(node))
                 .count();
         }
-        if !self.targets(client).contains(&node) {
+        if !self.write_targets(client).contains(&node) {
             return 0;
         }
         program.writes.iter().rev().take_while(|write| write.done.is_none()).count()
     }
 
     /// Whether something keeps a replica from following its master closely.
-    pub(super) fn is_held_back(&self, replica: usize, master: usize) -> bool {
+    pub(super) fn is_lagging(&self, replica: usize, master: usize) -> bool {
         let link = (HostId::new(master), HostId::new(replica));
         self.is_cut(master, replica)
             || self.world.net.slow.contains_key(&link)
@@ -194,7 +194,7 @@ impl Scene<'_> {
                 replicas.retain(|&replica| !self.is_cut_off(replica));
             }
             let lags = |&replica: &usize| {
-                self.is_held_back(replica, master)
+                self.is_lagging(replica, master)
                     || cue.has(&Pointer::Lag(self.name(replica).into()))
             };
             if !replicas.is_empty() && replicas.iter().all(lags) {
@@ -209,11 +209,11 @@ impl Scene<'_> {
 
     /// Returns a strip of time for each client or, if there is only one, for each shard.
     pub(super) fn writes_figure(&self, at_risk: &AtRisk, lit: bool) -> Option<Figure> {
-        let elapsed = self.now().since(self.formed()).0;
+        let elapsed = self.now().since(self.formed_at()).0;
         let needed = elapsed.div_ceil(CELLS * SHORTEST_CELL.0).next_power_of_two();
         let cell = (SHORTEST_CELL.0 * needed).min(LONGEST_CELL.0);
         let scrolled = elapsed.div_ceil(cell).saturating_sub(CELLS);
-        let from = self.formed() + Dur(scrolled * cell);
+        let from = self.formed_at() + Dur(scrolled * cell);
         let by_shard =
             self.client_hosts().len() == 1 && (2..=MAX_STRIPS).contains(&self.shards.len());
         let mut strips = self.empty_strips(by_shard);
@@ -249,10 +249,10 @@ impl Scene<'_> {
     fn empty_strips(&self, by_shard: bool) -> Vec<Strip> {
         let clients = &self.world.plan.clients;
         let strip = |text, host: usize, ink| Strip {
-            waits: clients
+            uses_wait: clients
                 .get(host.saturating_sub(self.node_count()))
                 .is_some_and(|client| waits_for_replicas(&client.spec)),
-            label: self.say(text, &[&self.name(host)]),
+            label: self.localize(text, &[&self.name(host)]),
             ink,
             cells: vec![Texture::Empty; CELLS as usize],
             counts: BTreeMap::new(),
@@ -281,13 +281,13 @@ impl Scene<'_> {
         let names = [
             (Texture::Lost, localized("{0} lost", "丢失 {0} 条")),
             (Texture::Hatched, localized("{0} at risk", "{0} 条可能丢失")),
-            (Texture::Failed, if strip.waits { UNCONFIRMED } else { FAILED }),
+            (Texture::Failed, if strip.uses_wait { UNCONFIRMED } else { FAILED }),
         ];
         let mut text: Vec<Span> = Vec::new();
         for (texture, name) in names {
             if let Some(count) = strip.counts.get(&texture) {
                 let gap = if text.is_empty() { "" } else { "  " };
-                let count = self.say(name, &[count]);
+                let count = self.localize(name, &[count]);
                 text.push(Span::new(format!("{gap}{} {count}", texture.sign()), ink(texture)));
             }
         }

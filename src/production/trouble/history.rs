@@ -84,7 +84,7 @@ impl<'a> HealthyDeployment<'a> {
             unchecked: unchecked(picture),
             supposition: guess.supposition(picture),
             finding: guess.finding(picture),
-            ..Case::certain(world)
+            ..Case::of_world(world)
         };
         Reconstruction { guess: *guess, case, history: scenario(plan, history.now), fits }
     }

@@ -14,7 +14,7 @@ mod report;
 mod sentinel;
 
 use crate::advice::diagnosis::Diagnosis;
-use crate::advice::{Advice, Case, Workers, advise, each, saved};
+use crate::advice::{Advice, Case, Workers, advise, map_with, saved};
 use crate::production::evidence::Evidence;
 use crate::redis::rules::Version;
 use crate::scenario::Scenario;
@@ -73,7 +73,7 @@ impl Trouble {
             return None;
         }
         let stage = HealthyDeployment::new(picture)?;
-        let mut worlds = each(workers, &Guess::all(picture), |guess| stage.reconstruct(guess))?;
+        let mut worlds = map_with(workers, &Guess::all(picture), |guess| stage.reconstruct(guess))?;
         if worlds.iter().any(|world| world.fits) {
             worlds.retain(|world| world.fits);
         }

@@ -12,7 +12,7 @@ use crate::tui::keys::{self, Action, Group, KEYMAP};
 use crate::tui::model::{Msg, Overlay, update};
 
 impl LessonPlayer {
-    pub(super) fn key(&mut self, key: KeyEvent) {
+    pub(super) fn handle_key(&mut self, key: KeyEvent) {
         let is_ctrl = key.modifiers.contains(KeyModifiers::CONTROL);
         if is_ctrl && key.code == KeyCode::Char('r') && self.path.stop() == Stop::Exercise {
             self.press(Input::Exercise);
@@ -25,14 +25,14 @@ impl LessonPlayer {
                 self.enter();
                 return;
             }
-            if self.card.cue.blind && self.reveals_state(line) {
+            if self.card.cue.is_blind && self.reveals_state(line) {
                 let text = localized("Here you have to ask the nodes.", "这里只能向节点查询。");
                 self.model.note = Some(text.get(self.lang).into());
                 return;
             }
         }
         if self.model.overlay != Overlay::None {
-            self.pass_on(key);
+            self.send_to_model(key);
             return;
         }
         self.model.note = None;
@@ -58,7 +58,7 @@ impl LessonPlayer {
             (KeyCode::Enter, _) => self.enter(),
             (KeyCode::Char(' '), _) if self.is_at_stop() => self.enter(),
             (KeyCode::Esc, _)
-                if matches!(self.stage, Stage::Ask(_)) && self.model.has_picture() =>
+                if matches!(self.stage, Stage::Ask(_)) && self.model.shows_stage() =>
             {
                 self.press(Input::Skip);
             }
@@ -70,12 +70,12 @@ impl LessonPlayer {
             (_, Some(Action::LessonCheck)) => self.press(Input::Check),
             (_, Some(Action::LessonHint)) => self.press(Input::Hint),
             (_, Some(Action::LessonShow)) => self.press(Input::Solution),
-            (_, Some(action)) if self.allows(action) => self.pass_on(key),
+            (_, Some(action)) if self.allows(action) => self.send_to_model(key),
             _ => {}
         }
     }
 
-    fn pass_on(&mut self, key: KeyEvent) {
+    fn send_to_model(&mut self, key: KeyEvent) {
         update(&mut self.model, Msg::Term(TermEvent::Key(key)));
     }
 
@@ -101,12 +101,13 @@ impl LessonPlayer {
     /// Returns whether the run waits where the path has stopped it, unchanged.
     fn is_at_stop(&self) -> bool {
         let clock = self.path.clock();
-        let is_unchanged =
-            self.model.timeline().actions().is_empty() && self.model.now() <= self.time(clock.to);
-        let is_rewound = !self.model.is_waiting() && self.model.now() < self.time(clock.to);
+        let is_unchanged = self.model.timeline().actions().is_empty()
+            && self.model.now() <= self.absolute_time(clock.to);
+        let is_rewound =
+            !self.model.is_waiting() && self.model.now() < self.absolute_time(clock.to);
         !clock.is_playing()
             && !self.card.has_console
-            && (self.is_only_looked_at() || is_unchanged && !is_rewound)
+            && (self.is_view_only() || is_unchanged && !is_rewound)
     }
 
     /// Returns the input for a key that works the card's choices, field or dial.
@@ -138,22 +139,22 @@ impl LessonPlayer {
     fn allows(&self, action: Action) -> bool {
         match action {
             Action::Quit | Action::Help | Action::LessonWords | Action::Lessons => true,
-            Action::PlayPause => !self.is_only_looked_at() || self.path.clock().is_playing(),
+            Action::PlayPause => !self.is_view_only() || self.path.clock().is_playing(),
             Action::Console | Action::GoTo | Action::Faster | Action::Slower => {
-                !self.is_only_looked_at()
+                !self.is_view_only()
             }
-            _ if self.card.cue.blind => false,
-            _ if self.is_only_looked_at() => {
+            _ if self.card.cue.is_blind => false,
+            _ if self.is_view_only() => {
                 KEYMAP.iter().any(|b| b.action == action && Group::looks(b.group))
             }
             _ => true,
         }
     }
 
-    pub(super) fn mouse(&mut self, mouse: MouseEvent) {
+    pub(super) fn handle_mouse(&mut self, mouse: MouseEvent) {
         let top = self.size.1.saturating_sub(self.layout.height);
         let Some(row) = mouse.row.checked_sub(top) else {
-            if !self.is_only_looked_at() && !self.card.cue.blind {
+            if !self.is_view_only() && !self.card.cue.is_blind {
                 update(&mut self.model, Msg::Term(TermEvent::Mouse(mouse)));
             }
             return;

@@ -98,14 +98,14 @@ pub struct LessonPlayer {
     /// The run that the model has.
     run: Run,
     /// When that run's nodes first accept commands. `None` while it forms.
-    ready: Option<SimTime>,
+    ready_at: Option<SimTime>,
     motion: Motion,
     /// Key presses that wait for the model to reach the exercise's moment.
     queued_keys: VecDeque<KeyEvent>,
     /// Time left until Enter counts. See [`LOCK_TIME`].
     locked_for: Dur,
     /// The progress that was saved last.
-    kept: Option<Mark>,
+    saved_mark: Option<Mark>,
     quit: bool,
 }
 
@@ -119,7 +119,7 @@ enum Motion {
 }
 
 fn lesson_model(plan: Arc<Plan>, end: Dur, seed: u64, theme: Theme, size: (u16, u16)) -> Model {
-    let mut model = Model::new(plan, seed, Some(end), theme, size).with_picture();
+    let mut model = Model::new(plan, seed, Some(end), theme, size).with_stage();
     model.muted = true;
     model
 }
@@ -176,11 +176,11 @@ impl LessonPlayer {
             card: Card::default(),
             layout: Layout::default(),
             run: Run::Lesson,
-            ready: None,
+            ready_at: None,
             motion: Motion::Due,
             queued_keys: VecDeque::new(),
             locked_for: Dur::ZERO,
-            kept: None,
+            saved_mark: None,
             quit: false,
         };
         player.refresh();
@@ -199,7 +199,7 @@ impl LessonPlayer {
     /// Saves the learner's progress in this lesson.
     pub fn keep(&mut self) {
         let mark = self.mark();
-        self.kept = Some(mark);
+        self.saved_mark = Some(mark);
         self.unkept = self.keeper.as_ref().and_then(|keeper| keeper(&self.name, mark).err());
     }
 
@@ -236,7 +236,7 @@ impl LessonPlayer {
             Msg::Term(TermEvent::Key(key)) if key.kind != KeyEventKind::Release => {
                 self.queued_keys.push_back(key);
             }
-            Msg::Term(TermEvent::Mouse(mouse)) => self.mouse(mouse),
+            Msg::Term(TermEvent::Mouse(mouse)) => self.handle_mouse(mouse),
             Msg::Tick(passed) => {
                 self.locked_for = Dur(self.locked_for.0.saturating_sub(passed.0));
                 update(&mut self.model, msg);
@@ -247,7 +247,7 @@ impl LessonPlayer {
         while !self.must_wait()
             && let Some(key) = self.queued_keys.pop_front()
         {
-            self.key(key);
+            self.handle_key(key);
             self.follow_clock();
             self.refresh();
         }
@@ -282,7 +282,7 @@ impl LessonPlayer {
         if !stays {
             self.scroll = 0;
             self.model.note = None;
-            self.model.show_picture(true);
+            self.model.show_stage(true);
             // Outside the exercise, the learner may have left the stop's moment or changed the run.
             if self.path.clock() != before || self.path.stop() != Stop::Exercise {
                 self.restart_motion();
@@ -322,38 +322,38 @@ impl LessonPlayer {
         }
         self.model = model;
         self.run = run;
-        self.ready = None;
+        self.ready_at = None;
     }
 
     /// Converts a time of the path's clock.
-    fn time(&self, since_formed: Dur) -> SimTime {
+    fn absolute_time(&self, since_formed: Dur) -> SimTime {
         let formed = self.model.timeline().formed_at().unwrap_or_default();
-        (formed + since_formed).max(self.ready.unwrap_or_default())
+        (formed + since_formed).max(self.ready_at.unwrap_or_default())
     }
 
     fn follow_clock(&mut self) {
         if self.model.is_forming() {
             return;
         }
-        self.ready.get_or_insert(self.model.now());
+        self.ready_at.get_or_insert(self.model.now());
         let clock: Clock = self.path.clock();
         match self.motion {
             Motion::Due => {
                 self.model.hold = None;
                 self.model.set_lesson_speed(None);
                 self.model.speed = REAL_TIME;
-                self.model.seek(self.time(clock.from));
+                self.model.seek(self.absolute_time(clock.from));
                 self.motion = Motion::Seeking;
             }
             _ if self.model.is_waiting() => {}
             Motion::Seeking if clock.is_playing() => {
-                self.model.hold = Some(self.time(clock.to));
-                self.model.set_lesson_speed(Some(clock.least_speed()));
-                self.model.speed = self.path.authored_speed().unwrap_or(REAL_TIME);
+                self.model.hold = Some(self.absolute_time(clock.to));
+                self.model.set_lesson_speed(Some(clock.min_speed()));
+                self.model.speed = self.path.lesson_speed().unwrap_or(REAL_TIME);
                 self.model.play();
                 self.motion = Motion::Playing;
             }
-            Motion::Playing if self.model.now() >= self.time(clock.to) => {
+            Motion::Playing if self.model.now() >= self.absolute_time(clock.to) => {
                 self.path.arrive();
                 self.locked_for = LOCK_TIME;
                 self.restart_motion();
@@ -374,7 +374,7 @@ impl LessonPlayer {
         self.verdicts = self.path.results().iter().map(|met| met.verdict(self.lang)).collect();
         self.changes = self.path.changes(self.lang);
         self.passed = self.path.has_passed();
-        if self.stage != Stage::Goal && self.kept != Some(self.mark()) {
+        if self.stage != Stage::Goal && self.saved_mark != Some(self.mark()) {
             self.keep();
         }
         self.card = self.path.card(self.attempt(), self.lang);
@@ -386,13 +386,13 @@ impl LessonPlayer {
         }
         self.model.cue = self.card.cue.clone();
         self.layout = Layout::of(self);
-        self.model.only_looked_at = self.is_only_looked_at();
+        self.model.only_looked_at = self.is_view_only();
         self.model.reserved = (0, self.layout.height);
         update(&mut self.model, Msg::Term(TermEvent::Resize(self.size.0, self.size.1)));
     }
 
     /// Returns whether the learner may change the view, but not the time or the run.
-    fn is_only_looked_at(&self) -> bool {
+    fn is_view_only(&self) -> bool {
         !matches!(self.stage, Stage::Watch | Stage::Exercise)
     }
 }
@@ -441,7 +441,7 @@ impl Screen for LessonPlayer {
         LessonPlayer::has_quit(self)
     }
     fn player(&mut self) -> Option<&mut Model> {
-        let is_open = !self.is_only_looked_at() && !self.card.cue.blind;
+        let is_open = !self.is_view_only() && !self.card.cue.is_blind;
         is_open.then_some(&mut self.model)
     }
     fn look(&self) -> (Theme, Lang) {

@@ -44,7 +44,7 @@ impl Layout {
     pub fn of(player: &LessonPlayer) -> Layout {
         let (columns, height) = player.size;
         let room = usize::from(columns).saturating_sub(2).clamp(20, WIDEST);
-        let stage = if player.model.has_picture() { STAGE_ROWS } else { LEAST_ROWS };
+        let stage = if player.model.shows_stage() { STAGE_ROWS } else { LEAST_ROWS };
         let most = usize::from(height.saturating_sub(stage)).saturating_sub(FRAME_ROWS).max(1);
         // The panel keeps its height from one text to the next.
         let texts =
@@ -61,7 +61,7 @@ impl Layout {
         let may_grow = height >= TALL && length(&blocks) > steady;
         let has_gaps =
             player.stage == Stage::Summary || with_gaps <= steady || may_grow && with_gaps <= most;
-        let pages = paged(blocks, has_gaps, most);
+        let pages = paginate(blocks, has_gaps, most);
         let longest = pages.iter().map(Vec::len).max().unwrap_or(0);
         let is_too_wide = |block: &Block| match block {
             Block::Code { lines } => lines.iter().any(|line| width(&line.text) + 2 > room),
@@ -95,7 +95,7 @@ fn groups<'a>(blocks: impl Iterator<Item = &'a Block>, room: usize) -> Vec<Vec<C
 }
 
 /// Distributes blocks over pages of at most `most` rows. Splits only a block that is longer.
-fn paged(blocks: Vec<Vec<CardRow>>, has_gaps: bool, most: usize) -> Vec<Vec<CardRow>> {
+fn paginate(blocks: Vec<Vec<CardRow>>, has_gaps: bool, most: usize) -> Vec<Vec<CardRow>> {
     let mut pages: Vec<Vec<CardRow>> = Vec::new();
     for part in blocks.iter().flat_map(|block| block.chunks(most)) {
         match pages.last_mut() {
@@ -179,7 +179,7 @@ fn choice_rows(
     let mut rows = match &choice.pieces[..] {
         [Piece { text, is_code: true }] => {
             let lines = text.lines().flat_map(|line| fold(line, room - width(&label)));
-            hanging((&label, label_ink), lines.map(|line| vec![(line, ink)]))
+            hanging_indent((&label, label_ink), lines.map(|line| vec![(line, ink)]))
         }
         pieces => paragraph((&label, label_ink), pieces, ink, room),
     };
@@ -209,11 +209,14 @@ fn paragraph(label: (&str, Ink), pieces: &[Piece], ink: Ink, room: usize) -> Vec
         }
         spans
     });
-    hanging(label, lines)
+    hanging_indent(label, lines)
 }
 
 /// Puts a label before the first line, and indents the others by its width.
-fn hanging(label: (&str, Ink), lines: impl Iterator<Item = Vec<(String, Ink)>>) -> Vec<CardRow> {
+fn hanging_indent(
+    label: (&str, Ink),
+    lines: impl Iterator<Item = Vec<(String, Ink)>>,
+) -> Vec<CardRow> {
     let mut rows = Vec::new();
     for mut spans in lines {
         let start = if rows.is_empty() { label.0.into() } else { " ".repeat(width(label.0)) };
@@ -267,7 +270,7 @@ fn keys(player: &LessonPlayer) -> Vec<(&'static str, String)> {
     } else if card.has_console || player.path.clock().is_playing() {
         keys.insert(1, ("space", say(localized("play", "播放"))));
     }
-    if !card.cue.blind {
+    if !card.cue.is_blind {
         keys.push(("tab", say(localized("details", "详情"))));
     }
     keys.push(("?", say(localized("help", "帮助"))));

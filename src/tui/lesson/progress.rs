@@ -54,7 +54,7 @@ pub fn keep(path: &Path, lesson: &str, now: Mark) -> Result<(), String> {
         return Ok(());
     }
     // Preserve unrecognised lines, which may have been written by a newer version.
-    let others = text.lines().filter(|l| line(l).is_none()).map(|l| format!("{l}\n"));
+    let others = text.lines().filter(|l| parse_line(l).is_none()).map(|l| format!("{l}\n"));
     write_whole(path, others.chain([all.text()]).collect::<String>().as_bytes())
 }
 
@@ -72,7 +72,7 @@ impl Progress {
     }
 
     fn read(text: &str) -> Progress {
-        Progress(text.lines().filter_map(line).collect())
+        Progress(text.lines().filter_map(parse_line).collect())
     }
 
     /// Replaces the file atomically. To update a single lesson in the file, use [`keep`].
@@ -110,7 +110,7 @@ impl Progress {
 
 /// Parses a line of the form `NAME passed RIGHT QUESTIONS` or `NAME begun RIGHT QUESTIONS`. The
 /// name may contain spaces.
-fn line(text: &str) -> Option<(String, Mark)> {
+fn parse_line(text: &str) -> Option<(String, Mark)> {
     let mut words = text.rsplitn(4, ' ');
     let questions = words.next()?.parse().ok()?;
     let right = words.next()?.parse().ok()?;

@@ -61,9 +61,9 @@ impl Tour<'_> {
     pub fn walk(self) -> Walk {
         let walk = Walk { shots: Vec::new(), obstacles: Vec::new() };
         let mut walker = Walker { tour: self, session: self.session(), walk };
-        walker.main_path();
+        walker.walk_main_path();
         walker.session = self.session();
-        walker.detours();
+        walker.walk_side_paths();
         walker.walk.shots.extend(self.key_moment());
         walker.walk
     }
@@ -103,7 +103,7 @@ impl Tour<'_> {
         }
         settle(&mut player.model);
         player.follow_clock();
-        let at = player.time(picture.at);
+        let at = player.absolute_time(picture.at);
         let model = &mut player.model;
         model.cue.pointers = pointers;
         // A reserved row keeps the player from drawing its own keys.
@@ -121,7 +121,7 @@ impl Tour<'_> {
             update(model, Msg::Term(Event::Resize(size.0, size.1)));
             settle(model);
             buffer = render(size, |frame| view(model, frame));
-            flaws.extend(missing(model, &buffer).map(|flaw| located(&flaw, lang, size)));
+            flaws.extend(missing(model, &buffer).map(|flaw| with_location(&flaw, lang, size)));
         }
         let mut area = buffer.area;
         area.height = lines(&buffer).iter().rposition(|line| !line.is_empty())? as u16 + 1;
@@ -136,7 +136,7 @@ fn missing(model: &Model, screen: &Buffer) -> impl Iterator<Item = String> {
         .map(|what| tr!("missing or cut off: {what}", "缺失或被截断：{what}"))
 }
 
-fn located(flaw: &str, lang: Lang, (w, h): (u16, u16)) -> String {
+fn with_location(flaw: &str, lang: Lang, (w, h): (u16, u16)) -> String {
     format!("{w}x{h} {}: {flaw}", lang.name())
 }
 
@@ -186,7 +186,7 @@ impl Walker<'_> {
         }
     }
 
-    fn main_path(&mut self) {
+    fn walk_main_path(&mut self) {
         let order = self.player().lesson.order;
         let has_next = self.player().path.has_next();
         for _ in 0..MAX_PRESSES {
@@ -200,7 +200,7 @@ impl Walker<'_> {
                     return;
                 }
             }
-            self.look("");
+            self.check_screen("");
             if self.player().path.shows_solution() && self.player().card.has_console {
                 let solution = self.player().lesson.exercise.solution.clone();
                 self.try_steps(&solution, &tr!("the solution", "参考答案"));
@@ -232,11 +232,11 @@ impl Walker<'_> {
                 self.settle();
             }
         }
-        self.look(&tr!(", after typing {what}", "，输入{what}之后"));
+        self.check_screen(&tr!(", after typing {what}", "，输入{what}之后"));
         while self.player().card.has_console {
             self.enter();
         }
-        self.look(&tr!(", the result of {what}", "，{what}的结果"));
+        self.check_screen(&tr!(", the result of {what}", "，{what}的结果"));
     }
 
     fn skip_to(&mut self, stop: Stop) {
@@ -255,14 +255,14 @@ impl Walker<'_> {
         player.follow_clock();
     }
 
-    fn detours(&mut self) {
+    fn walk_side_paths(&mut self) {
         let staging = self.player().path.staging().clone();
         let scenario = self.tour.scenario;
         if let Some(dial) = &staging.dial {
             self.skip_to(Stop::Dial);
             for notch in (0..dial.notches.len()).filter(|notch| *notch != dial.start) {
                 self.choose(Input::Turn(notch));
-                self.look(&tr!(", value {}", "，第 {} 个值", notch + 1));
+                self.check_screen(&tr!(", value {}", "，第 {} 个值", notch + 1));
             }
         }
         for (i, bug) in staging.bugs.iter().enumerate() {
@@ -275,7 +275,10 @@ impl Walker<'_> {
                 }
                 if !all_met(&bug.run(version, &scenario.plan, scenario.seed)) {
                     self.choose(Input::Choose(position));
-                    self.look(&tr!(", fix {version} of the file", "，文件的第 {version} 种修复"));
+                    self.check_screen(&tr!(
+                        ", fix {version} of the file",
+                        "，文件的第 {version} 种修复"
+                    ));
                 }
             }
         }
@@ -298,7 +301,7 @@ impl Walker<'_> {
     }
 
     /// Checks the screen in all languages and sizes, and records it.
-    fn look(&mut self, detail: &str) {
+    fn check_screen(&mut self, detail: &str) {
         let mut flaws = Vec::new();
         let mut buffer = Buffer::default();
         for (lang, (w, h)) in self.tour.views() {
@@ -315,7 +318,7 @@ impl Walker<'_> {
             if player.layout.has_folded_code {
                 found.push(tr!("a line of the script is too long", "脚本中有一行太长"));
             }
-            flaws.extend(found.iter().map(|flaw| located(flaw, lang, (w, h))));
+            flaws.extend(found.iter().map(|flaw| with_location(flaw, lang, (w, h))));
         }
         let player = self.player();
         let name = match player.path.stop() {

@@ -53,7 +53,9 @@ pub fn merged(a: &[Event], b: &[Event], shown: impl Fn(&Event) -> bool) -> Vec<R
         let x = left.get(i).map(|&i| &a[i]);
         let y = right.get(j).map(|&j| &b[j]);
         match (x, y) {
-            (Some(x), Some(y)) if x.at == y.at && x.host == y.host && same(&x.fact, &y.fact) => {
+            (Some(x), Some(y))
+                if x.at == y.at && x.host == y.host && is_same_fact(&x.fact, &y.fact) =>
+            {
                 out.push(Row::Both(left[i], right[j]));
                 i += 1;
                 j += 1;
@@ -73,7 +75,7 @@ pub fn merged(a: &[Event], b: &[Event], shown: impl Fn(&Event) -> bool) -> Vec<R
 
 /// Returns whether two facts are equal. Commands are compared without their replies, because one of
 /// the traces may not have the reply yet.
-fn same(a: &Fact, b: &Fact) -> bool {
+fn is_same_fact(a: &Fact, b: &Fact) -> bool {
     match (a, b) {
         (Fact::Command { text: a, .. }, Fact::Command { text: b, .. }) => a == b,
         _ => a == b,
@@ -83,15 +85,15 @@ fn same(a: &Fact, b: &Fact) -> bool {
 impl Model {
     /// Applies an action at the current time.
     pub fn action(&mut self, action: Action) {
-        self.do_all(vec![action]);
+        self.apply_actions(vec![action]);
         self.derived.invalidate();
     }
 
     /// Runs a console line.
-    pub(super) fn do_line(&mut self, line: &str) {
+    pub(super) fn run_line(&mut self, line: &str) {
         self.history.add(line);
         self.derived.invalidate();
-        if self.panel == Panel::Console || self.has_picture() {
+        if self.panel == Panel::Console || self.shows_stage() {
             self.scroll = 0;
         }
         if adviser::is_request(line) {
@@ -113,10 +115,12 @@ impl Model {
         match asked {
             Ok(Request::Do(actions)) => {
                 self.follow_command(&actions);
-                self.do_checked(actions);
+                self.apply_checked(actions);
             }
             Ok(Request::GoTo(time)) => self.go_to(&time),
-            Ok(Request::When { believer, about, opinion }) => self.when(believer, about, opinion),
+            Ok(Request::When { believer, about, opinion }) => {
+                self.jump_to_opinion(believer, about, opinion)
+            }
             Ok(Request::Slot(slot)) => self.choose_slot(&slot),
             Ok(Request::Save(file)) => self.save(&file),
             Ok(Request::Name(name)) => self.futures[self.future].name = name,
@@ -146,14 +150,14 @@ impl Model {
         let now = self.now();
         self.printed.retain(|(at, _)| *at != now);
         self.printed.extend(lines.into_iter().map(|line| (now, line)));
-        if self.has_picture() {
+        if self.shows_stage() {
             self.scroll = crate::tui::stage::overflow(self);
         }
     }
 
     /// Applies the actions of a console line, and says why if some of them would do nothing.
-    fn do_checked(&mut self, actions: Vec<Action>) {
-        let checked = match checks::faults(self.timeline.world(), actions, self.lang) {
+    fn apply_checked(&mut self, actions: Vec<Action>) {
+        let checked = match checks::check_faults(self.timeline.world(), actions, self.lang) {
             Ok(checked) => checked,
             Err(why) => {
                 self.note = Some(why);
@@ -161,8 +165,8 @@ impl Model {
             }
         };
         if !checked.actions.is_empty() {
-            self.do_all(checked.actions);
-            self.wait_for_answer();
+            self.apply_actions(checked.actions);
+            self.wait_for_reply();
         }
         if !checked.needless.is_empty() {
             self.note = Some(checked.needless.join(" "));
@@ -170,8 +174,8 @@ impl Model {
     }
 
     /// Applies actions at the current time, starting a new branch if needed. See
-    /// [`branches::is_needed`].
-    pub(super) fn do_all(&mut self, actions: Vec<Action>) {
+    /// [`branches::needs_new_branch`].
+    pub(super) fn apply_actions(&mut self, actions: Vec<Action>) {
         let Some(formed) = self.timeline.formed_at().filter(|t| *t <= self.now()) else {
             self.notify(checks::NOT_FORMED, &[]);
             return;
@@ -181,7 +185,7 @@ impl Model {
         self.events.cursor = None;
         self.stop_rehearsing();
         let now = self.now();
-        if branches::is_needed(&self.timeline, now, &actions) {
+        if branches::needs_new_branch(&self.timeline, now, &actions) {
             self.fork(steps::branch_name(first, self.relative(now), self.lang));
         }
         for action in actions {
@@ -205,7 +209,7 @@ impl Model {
     fn fork(&mut self, name: String) {
         // Skip the notification while the cluster picture is visible, because it would hide the key
         // hints.
-        if !self.has_picture() {
+        if !self.shows_stage() {
             let new = localized(
                 "New branch (X switches, | compares): {0}",
                 "新的分支（X 切换，| 并排比较）：{0}",
@@ -299,14 +303,14 @@ impl Model {
         let running = !self.process().is_down();
         let action =
             if running { Action::Kill { node } } else { Action::Start { node, wipe: false } };
-        self.do_all(vec![action]);
+        self.apply_actions(vec![action]);
     }
 
     pub(super) fn pause_or_resume(&mut self) {
         let node = self.node_name(self.node).to_string();
         match self.process() {
-            Process::Paused => self.do_all(vec![Action::Resume { node }]),
-            Process::Up | Process::Busy => self.do_all(vec![Action::Pause { node }]),
+            Process::Paused => self.apply_actions(vec![Action::Resume { node }]),
+            Process::Up | Process::Busy => self.apply_actions(vec![Action::Pause { node }]),
             _ => self.notify(checks::NOT_RUNNING, &[&node]),
         }
     }

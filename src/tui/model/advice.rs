@@ -71,7 +71,7 @@ impl Model {
             }
         };
         self.seek(self.now());
-        if !self.has_picture() {
+        if !self.shows_stage() {
             self.show_panel(Panel::Console);
         }
         let is_known = self.consultation().is_some_and(|known| known.is_for(&self.timeline));
@@ -87,10 +87,10 @@ impl Model {
         let now = self.now();
         self.advice.job.take_if(|job| now < job.at);
         adviser::follow(&mut self.advice.consultation, &self.timeline);
-        if !self.playing || !self.has_picture() {
+        if !self.playing || !self.shows_stage() {
             return;
         }
-        let due = adviser::due(&self.timeline).filter(|due| *due <= now);
+        let due = adviser::due_time(&self.timeline).filter(|due| *due <= now);
         let is_new = due.is_some() && due != self.advice.offered;
         self.advice.offered = due;
         if is_new

@@ -19,7 +19,7 @@ const RECOUNT: Dur = Dur::ms(200);
 pub(super) struct Derived {
     pub(super) packets: Packets,
     /// The number of trace events that `details.failovers` was computed from.
-    analysed: Option<usize>,
+    analysed_events: Option<usize>,
     /// Whether the lanes have been given the nodes' initial roles.
     roles_known: bool,
     /// Each node's role when the deployment was formed. This is the same in all branches.
@@ -61,7 +61,7 @@ impl Model {
         let is_due = !self.playing || self.accounts.counted_to() + RECOUNT < self.now();
         self.panel == Panel::Writes
             || matches!(self.playback.goal, Goal::Find { what: JumpTarget::Loss, .. })
-            || self.has_picture() && is_due
+            || self.shows_stage() && is_due
     }
 
     /// Returns the branch that the current one is being compared with, if any.
@@ -70,7 +70,7 @@ impl Model {
         self.futures.get(other)?.timeline.as_ref()
     }
 
-    pub(super) fn background(&mut self, events: u64) {
+    pub(super) fn work_in_background(&mut self, events: u64) {
         let now = self.now();
         if self.compared().is_some()
             && let Some(timeline) = self.other.and_then(|i| self.futures[i].timeline.as_mut())
@@ -80,7 +80,7 @@ impl Model {
         } else if self.panel == Panel::Packets && !self.has_packets() {
             self.look_for_packets(events);
         } else if let Some(branch) = self.branch_to_count() {
-            self.count(branch, events);
+            self.count_writes(branch, events);
         } else {
             self.collect_advice();
         }
@@ -104,7 +104,7 @@ impl Model {
             self.derived.roles_known = true;
         }
         if self.derived.roles_known {
-            player::failovers::read(&mut self.lanes, &self.timeline);
+            player::failovers::update_lanes(&mut self.lanes, &self.timeline);
         }
     }
 
@@ -123,7 +123,7 @@ impl Model {
         self.derived.is_current = true;
         self.read_trace();
         if self.playback.goal == Goal::Nothing {
-            self.window.reach(self.now());
+            self.window.mark_reached(self.now());
         }
         self.shot = self.timeline.world().view_in(self.observer, self.lang);
         self.update_narration();
@@ -135,13 +135,13 @@ impl Model {
                 (0..self.nodes()).map(|i| self.lanes.as_seen(i, by.index())).collect()
             }
         };
-        self.list();
+        self.update_list();
         self.load_details();
     }
 
     /// Loads the data that the current panel displays.
     fn load_details(&mut self) {
-        if self.has_picture() {
+        if self.shows_stage() {
             return;
         }
         let areas = areas(self);
@@ -171,9 +171,9 @@ impl Model {
             }
             Panel::Votes => {
                 let known = self.past().len();
-                if self.derived.analysed != Some(known) {
+                if self.derived.analysed_events != Some(known) {
                     self.details.failovers = failovers(&self.timeline, self.lang);
-                    self.derived.analysed = Some(known);
+                    self.derived.analysed_events = Some(known);
                 }
             }
             panel => self.details.load(panel, w, self.node, self.lang),

@@ -48,7 +48,7 @@ impl Model {
     }
 
     /// Brings the event list up to date with the trace.
-    pub(super) fn list(&mut self) {
+    pub(super) fn update_list(&mut self) {
         if self.events.checked > self.record().len() || self.events.observer != self.observer {
             self.events.observer = self.observer;
             self.rebuild_list();
@@ -69,7 +69,7 @@ impl Model {
 
     /// Returns whether an event is visible to the observer. A node sees only its own events.
     /// Narration is always visible.
-    fn is_noticed(&self, event: &Event) -> bool {
+    fn is_visible(&self, event: &Event) -> bool {
         match self.observer {
             Observer::Truth => true,
             Observer::Node(h) => event.host == h || matches!(event.fact, Fact::Say { .. }),
@@ -89,12 +89,12 @@ impl Model {
     pub(super) fn is_listed(&self, event: &Event) -> bool {
         let filter = &self.filter;
         let is_muted = self.muted && matches!(event.fact, Fact::Say { .. });
-        if is_muted || !self.has_listed_level(event) || !self.is_noticed(event) {
+        if is_muted || !self.has_listed_level(event) || !self.is_visible(event) {
             return false;
         }
         if let Some(node) = filter.node
             && event.host != HostId::new(node)
-            && !names(&text::words(self.timeline.names(), event), self.node_name(node))
+            && !mentions_node(&text::words(self.timeline.names(), event), self.node_name(node))
         {
             return false;
         }
@@ -108,7 +108,7 @@ impl Model {
 }
 
 /// Whether `text` contains the name of a node as a whole word.
-fn names(text: &str, node: &str) -> bool {
+fn mentions_node(text: &str, node: &str) -> bool {
     text.split(|c: char| !c.is_alphanumeric() && c != '-' && c != '_').any(|w| w == node)
 }
 
@@ -118,8 +118,8 @@ mod tests {
 
     #[test]
     fn finds_node_names_only_as_whole_words() {
-        assert!(names("n1 is suspected (PFAIL)", "n1"));
-        assert!(names("votes for n1.", "n1"));
-        assert!(!names("n10 and n-1", "n1"));
+        assert!(mentions_node("n1 is suspected (PFAIL)", "n1"));
+        assert!(mentions_node("votes for n1.", "n1"));
+        assert!(!mentions_node("n10 and n-1", "n1"));
     }
 }

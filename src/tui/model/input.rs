@@ -22,7 +22,7 @@ const ONLY_IN_CLUSTER: Localized =
     localized("That key only works in a Redis Cluster.", "这个按键只能用于 Redis Cluster。");
 
 impl Model {
-    pub(super) fn key(&mut self, key: KeyEvent) {
+    pub(super) fn handle_key(&mut self, key: KeyEvent) {
         self.note = None;
         if self.interrupt_wait(key) {
             return;
@@ -35,9 +35,9 @@ impl Model {
         self.derived.invalidate();
         match std::mem::replace(&mut self.overlay, Overlay::None) {
             Overlay::Asking(Ask::Console, line) => self.console_key(key, line),
-            Overlay::Asking(ask, line) => self.typed(key, ask, line),
+            Overlay::Asking(ask, line) => self.prompt_key(key, ask, line),
             Overlay::Panels => self.choose_panel(key),
-            Overlay::Acts => self.choose_act(key),
+            Overlay::Acts => self.choose_action(key),
             overlay => match action {
                 Some(action) => self.act(action, key, overlay),
                 None => self.overlay = overlay,
@@ -71,11 +71,11 @@ impl Model {
             && !key.modifiers.contains(KeyModifiers::CONTROL)
     }
 
-    fn typed(&mut self, key: KeyEvent, ask: Ask, mut line: String) {
+    fn prompt_key(&mut self, key: KeyEvent, ask: Ask, mut line: String) {
         match key.code {
             KeyCode::Esc => return,
             KeyCode::Enter => {
-                self.answered(ask, line);
+                self.submit_prompt(ask, line);
                 return;
             }
             KeyCode::Backspace => {
@@ -87,7 +87,7 @@ impl Model {
         self.overlay = Overlay::Asking(ask, line);
     }
 
-    fn answered(&mut self, ask: Ask, line: String) {
+    fn submit_prompt(&mut self, ask: Ask, line: String) {
         match ask {
             Ask::GoTo => self.go_to(&line),
             Ask::Search => {
@@ -109,7 +109,7 @@ impl Model {
             KeyCode::Enter => {
                 self.overlay = Overlay::Asking(Ask::Console, String::new());
                 if !line.trim().is_empty() {
-                    self.do_line(&line);
+                    self.run_line(&line);
                 }
                 return;
             }
@@ -144,12 +144,12 @@ impl Model {
         }
     }
 
-    fn choose_act(&mut self, key: KeyEvent) {
+    fn choose_action(&mut self, key: KeyEvent) {
         if let Some((_, _, line)) =
-            console::acts(self.is_cluster()).find(|(k, ..)| key.code.is_char(*k))
+            console::menu_actions(self.is_cluster()).find(|(k, ..)| key.code.is_char(*k))
         {
             let line = line.replace("{}", self.node_name(self.node));
-            self.do_line(&line);
+            self.run_line(&line);
         }
     }
 
@@ -200,7 +200,7 @@ impl Model {
     }
 
     fn act_on_run(&mut self, action: Action, key: KeyEvent) {
-        if self.has_picture()
+        if self.shows_stage()
             && let Some((dx, dy)) = keys::direction(keys::Key::of(key))
         {
             self.select(stage::neighbour(self, (dx as i32, dy as i32)).unwrap_or(self.node));
@@ -216,37 +216,37 @@ impl Model {
             Action::Faster => self.speed = (self.speed + 1).min(SPEEDS.len() - 1),
             Action::Slower => self.speed = self.speed.saturating_sub(1),
             Action::RealTime => self.speed = REAL_TIME,
-            Action::NextEvent => self.next(JumpTarget::Listed),
-            Action::PrevEvent => self.prev(JumpTarget::Listed),
+            Action::NextEvent => self.jump_to_next(JumpTarget::Listed),
+            Action::PrevEvent => self.jump_to_previous(JumpTarget::Listed),
             Action::Skip(ms) => self.skip(ms),
-            Action::NextLandmark => self.next(JumpTarget::Landmark),
-            Action::PrevLandmark => self.prev(JumpTarget::Landmark),
-            Action::NextFailure => self.next(JumpTarget::Failure),
-            Action::PrevFailure => self.prev(JumpTarget::Failure),
-            Action::NextElection => self.next(JumpTarget::Election),
-            Action::PrevElection => self.prev(JumpTarget::Election),
-            Action::NextDisagreement => self.next(JumpTarget::Disagreement),
-            Action::PrevDisagreement => self.prev(JumpTarget::Disagreement),
-            Action::NextLoss => self.next(JumpTarget::Loss),
-            Action::PrevLoss => self.prev(JumpTarget::Loss),
+            Action::NextLandmark => self.jump_to_next(JumpTarget::Landmark),
+            Action::PrevLandmark => self.jump_to_previous(JumpTarget::Landmark),
+            Action::NextFailure => self.jump_to_next(JumpTarget::Failure),
+            Action::PrevFailure => self.jump_to_previous(JumpTarget::Failure),
+            Action::NextElection => self.jump_to_next(JumpTarget::Election),
+            Action::PrevElection => self.jump_to_previous(JumpTarget::Election),
+            Action::NextDisagreement => self.jump_to_next(JumpTarget::Disagreement),
+            Action::PrevDisagreement => self.jump_to_previous(JumpTarget::Disagreement),
+            Action::NextLoss => self.jump_to_next(JumpTarget::Loss),
+            Action::PrevLoss => self.jump_to_previous(JumpTarget::Loss),
             Action::NextPacket => self.jump_to_untraced(Untraced::Packet, true),
             Action::PrevPacket => self.jump_to_untraced(Untraced::Packet, false),
             Action::NextCron => self.jump_to_untraced(Untraced::Cron, true),
             Action::PrevCron => self.jump_to_untraced(Untraced::Cron, false),
-            Action::Believed => self.believed(),
+            Action::Believed => self.jump_to_opinion_change(),
             Action::Bookmark => self.toggle_bookmark(),
             Action::NextBookmark => self.go_to_bookmark(true),
             Action::PrevBookmark => self.go_to_bookmark(false),
-            Action::GoTo => self.ask(Ask::GoTo, String::new()),
+            Action::GoTo => self.open_prompt(Ask::GoTo, String::new()),
             Action::Home => self.seek(self.timeline.formed_at().unwrap_or_default()),
             Action::End => self.seek(self.end()),
             // There is no chart to zoom while the cluster picture is shown.
-            Action::ZoomIn | Action::ZoomOut | Action::ZoomAll if self.has_picture() => {}
+            Action::ZoomIn | Action::ZoomOut | Action::ZoomAll if self.shows_stage() => {}
             Action::ZoomIn => self.window.zoom_in(),
             Action::ZoomOut => self.window.zoom_out(),
             Action::ZoomAll => self.window.show_all(),
-            Action::NextObserver => self.observe(1),
-            Action::PrevObserver => self.observe(-1),
+            Action::NextObserver => self.step_observer(1),
+            Action::PrevObserver => self.step_observer(-1),
             Action::ObserveNode => self.observer = Observer::Node(HostId::new(self.node)),
             Action::ObserveTruth => self.observer = Observer::Truth,
             Action::NodeUp => self.select(self.node.saturating_sub(1)),
@@ -259,13 +259,13 @@ impl Model {
                     self.select(i);
                 }
             }
-            Action::Slot => self.ask(Ask::Slot, String::new()),
+            Action::Slot => self.open_prompt(Ask::Slot, String::new()),
             Action::NextPanel => self.step_panel(1),
             Action::PrevPanel => self.step_panel(-1),
             Action::PanelMenu => self.overlay = Overlay::Panels,
             Action::ZoomPanel => self.expanded = !self.expanded,
-            Action::LogUp => self.page(-1),
-            Action::LogDown => self.page(1),
+            Action::LogUp => self.scroll_page(-1),
+            Action::LogDown => self.scroll_page(1),
             Action::LogLevel => {
                 self.filter.level = match self.filter.level {
                     Level::Headline => Level::Notice,
@@ -279,7 +279,7 @@ impl Model {
                     if self.filter.node == Some(self.node) { None } else { Some(self.node) };
                 self.rebuild_list();
             }
-            Action::Search => self.ask(Ask::Search, self.filter.search.clone()),
+            Action::Search => self.open_prompt(Ask::Search, self.filter.search.clone()),
             Action::KillOrStart => self.kill_or_start(),
             Action::PauseOrResume => self.pause_or_resume(),
             Action::Acts => self.overlay = Overlay::Acts,
@@ -292,9 +292,11 @@ impl Model {
             Action::NextFuture => self.next_future(),
             Action::Compare if self.panel == Panel::Futures => self.show_panel(Panel::Events),
             Action::Compare => self.show_panel(Panel::Futures),
-            Action::Rename => self.ask(Ask::Name, self.future_name(self.future).to_string()),
+            Action::Rename => {
+                self.open_prompt(Ask::Name, self.future_name(self.future).to_string())
+            }
             Action::Steps => self.overlay = Overlay::Steps,
-            Action::Save => self.ask(Ask::Save, String::new()),
+            Action::Save => self.open_prompt(Ask::Save, String::new()),
             // A lesson takes this key for its own hints.
             Action::LessonHint => self.ask_for_advice(),
             Action::LessonOn
@@ -303,7 +305,7 @@ impl Model {
             | Action::LessonUp
             | Action::LessonDown => {}
             Action::LessonWords => self.overlay = Overlay::Glossary(0),
-            Action::Picture => self.show_picture(!self.has_picture()),
+            Action::Picture => self.show_stage(!self.shows_stage()),
             Action::Lessons => self.navigation.request = Some(Request::List),
             Action::Proceed => {
                 self.navigation.request = self.offer().map(|o| Request::Open(o.entry))
@@ -316,7 +318,7 @@ impl Model {
         }
     }
 
-    fn ask(&mut self, ask: Ask, line: String) {
+    fn open_prompt(&mut self, ask: Ask, line: String) {
         self.overlay = Overlay::Asking(ask, line);
     }
 
@@ -354,11 +356,11 @@ impl Model {
             self.rebuild_list();
         } else {
             self.events.cursor = None;
-            self.show_picture(true);
+            self.show_stage(true);
         }
     }
 
-    fn observe(&mut self, by: i64) {
+    fn step_observer(&mut self, by: i64) {
         let n = self.nodes() as i64 + 1;
         let at = match self.observer {
             Observer::Truth => 0,
@@ -379,7 +381,7 @@ impl Model {
     }
 
     /// Scrolls the panel or the list of events by a page.
-    fn page(&mut self, by: i64) {
+    fn scroll_page(&mut self, by: i64) {
         let areas = areas(self);
         if self.panel == Panel::Events {
             self.move_cursor(by * (i64::from(areas.log_rows.height.max(2)) - 1));
@@ -397,18 +399,18 @@ impl Model {
             return;
         }
         let at = (self.current_row() as i64 + by).clamp(0, self.listed.len() as i64 - 1);
-        self.show(self.listed[at as usize]);
+        self.go_to_event(self.listed[at as usize]);
     }
 
     // ---- mouse ----------------------------------------------------------------------------------
 
-    pub(super) fn mouse(&mut self, mouse: MouseEvent) {
+    pub(super) fn handle_mouse(&mut self, mouse: MouseEvent) {
         let areas = areas(self);
         let at = Position { x: mouse.column, y: mouse.row };
         self.derived.invalidate();
         match mouse.kind {
             MouseEventKind::Down(MouseButton::Left) => self.click(&areas, at),
-            _ if self.has_picture() => {}
+            _ if self.shows_stage() => {}
             MouseEventKind::Drag(MouseButton::Left) if areas.chart.contains(at) => {
                 self.scrub(&areas, at)
             }
@@ -429,7 +431,7 @@ impl Model {
             self.overlay = Overlay::None;
             return;
         }
-        if self.has_picture() {
+        if self.shows_stage() {
             self.select(stage::node_at(self, at).unwrap_or(self.node));
             return;
         }
@@ -453,7 +455,7 @@ impl Model {
         if areas.is_log(self, at) {
             let row = areas.first_event + usize::from(at.y - areas.log_rows.y);
             if let Some(&i) = self.listed.get(row) {
-                self.show(i);
+                self.go_to_event(i);
             }
         }
     }

@@ -25,17 +25,17 @@ pub fn update(m: &mut Model, msg: Msg) {
         Msg::Tick(passed) => m.tick(passed),
         Msg::Work(events) => m.work(events),
         Msg::Present => m.present(),
-        Msg::Line(line) => m.do_line(&line),
+        Msg::Line(line) => m.run_line(&line),
         Msg::Term(TermEvent::Key(key)) if key.kind != KeyEventKind::Release => {
             if m.must_wait(key) {
                 m.playback.queue_key(key);
                 return;
             }
-            m.key(key);
+            m.handle_key(key);
             m.hold_for_overlay();
         }
         Msg::Term(TermEvent::Mouse(mouse)) => {
-            m.mouse(mouse);
+            m.handle_mouse(mouse);
             m.hold_for_overlay();
         }
         Msg::Term(TermEvent::Resize(w, h)) => {

@@ -46,7 +46,7 @@ impl Model {
     }
 
     /// Returns the reading time that is left for the narration.
-    pub(super) fn unread(&self) -> Dur {
+    pub(super) fn reading_time_left(&self) -> Dur {
         self.narration().map_or(Dur::ZERO, reading_time).saturating_sub(self.narration.shown_for)
     }
 }

@@ -15,8 +15,8 @@ const FAR: Dur = Dur::secs(3);
 /// so it is done in the background, one interval at a time.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Packets {
-    of: Option<Interval>,
-    all: Vec<Flight>,
+    interval: Option<Interval>,
+    flights: Vec<Flight>,
     search: Option<(Interval, Search)>,
 }
 
@@ -32,7 +32,7 @@ impl Model {
 
     /// Returns whether the packets around the current time have been computed.
     pub fn has_packets(&self) -> bool {
-        self.derived.packets.of == Some(self.interval())
+        self.derived.packets.interval == Some(self.interval())
     }
 
     /// Continues the packet search, simulating at most `events` events.
@@ -46,7 +46,7 @@ impl Model {
         }
         let Some((_, search)) = &mut self.derived.packets.search else { return };
         if let Some(all) = search.go_on(events) {
-            self.derived.packets = Packets { of: Some(of), all, search: None };
+            self.derived.packets = Packets { interval: Some(of), flights: all, search: None };
         }
     }
 
@@ -56,8 +56,8 @@ impl Model {
     pub(super) fn packets_around(&self, rows: usize) -> Vec<Flight> {
         let (branch, actions, number) = self.interval();
         let reach = |of: &Interval| (of.0, of.1) == (branch, actions) && of.2.abs_diff(number) <= 1;
-        let all: &[Flight] = if self.derived.packets.of.as_ref().is_some_and(reach) {
-            &self.derived.packets.all
+        let all: &[Flight] = if self.derived.packets.interval.as_ref().is_some_and(reach) {
+            &self.derived.packets.flights
         } else {
             &[]
         };

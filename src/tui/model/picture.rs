@@ -23,7 +23,7 @@ pub(super) struct Picture {
 
 impl Model {
     /// Starts the player with the stage shown.
-    pub(crate) fn with_picture(mut self) -> Model {
+    pub(crate) fn with_stage(mut self) -> Model {
         let speed = Speed::REAL_TIME;
         self.picture = Some(Picture { is_wanted: true, situation: Situation::Forming, speed });
         self
@@ -35,18 +35,19 @@ impl Model {
     }
 
     /// Whether the stage is on screen. Any choice that only the details can show hides it.
-    pub(crate) fn has_picture(&self) -> bool {
+    pub(crate) fn shows_stage(&self) -> bool {
         let Some(picture) = &self.picture else { return false };
         let needs_details = self.observer != Observer::Truth
             || !matches!(self.panel, Panel::Events | Panel::Console)
             || self.expanded
             || !self.filter.search.is_empty()
             || self.filter.node.is_some();
-        self.nodes() <= stage::MAX_NODES && (self.cue.blind || picture.is_wanted && !needs_details)
+        self.nodes() <= stage::MAX_NODES
+            && (self.cue.is_blind || picture.is_wanted && !needs_details)
     }
 
     /// Switches to the stage or to the details.
-    pub(crate) fn show_picture(&mut self, is_wanted: bool) {
+    pub(crate) fn show_stage(&mut self, is_wanted: bool) {
         let Some(picture) = &mut self.picture else { return };
         picture.is_wanted = is_wanted;
         if is_wanted {
@@ -65,7 +66,11 @@ impl Model {
             lanes: &self.lanes,
             accounts: &self.accounts,
             lang: self.lang,
-            on_screen: if self.playing { stage::on_screen(self.pace()) } else { Dur::ZERO },
+            message_time: if self.playing {
+                stage::visible_time(self.current_speed())
+            } else {
+                Dur::ZERO
+            },
         })
     }
 
@@ -129,7 +134,7 @@ impl Model {
         let ordinary = if self.is_quiet() { IDLE_SPEED } else { Speed::REAL_TIME };
         // The speed would give away what a blind stage hides.
         let mut speed =
-            if self.cue.blind { Speed::REAL_TIME } else { scene.speed().unwrap_or(ordinary) };
+            if self.cue.is_blind { Speed::REAL_TIME } else { scene.speed().unwrap_or(ordinary) };
         if let Some(factor) = self.playback.lesson_speed
             && !speed.is_slow_motion()
         {
@@ -160,7 +165,7 @@ impl Model {
         let next = self.next_step(|_| true).unwrap_or(self.end());
         !self.is_sandbox()
             && next > self.now() + Dur::ms(1500)
-            && self.unread() == Dur::ZERO
+            && self.reading_time_left() == Dur::ZERO
             && !self.recent(Dur::secs(3)).any(|event| is_landmark(&event.fact))
     }
 }

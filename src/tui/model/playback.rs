@@ -16,11 +16,11 @@ pub(super) struct Playback {
     /// The multiple of real time at which a lesson plays to its next stop, apart from slow motion.
     pub(super) lesson_speed: Option<u64>,
     /// Whether playback resumes when the popup closes.
-    pub(super) held: bool,
+    pub(super) is_suspended: bool,
     /// The rounding remainder from converting wall-clock time to simulated time.
-    carry: u64,
+    remainder: u64,
     /// How long the run has been playing while the note was visible.
-    noted: Dur,
+    note_shown_for: Dur,
     /// Key presses that wait for the current seek to complete.
     queued_keys: VecDeque<KeyEvent>,
 }
@@ -28,19 +28,19 @@ pub(super) struct Playback {
 impl Playback {
     /// Converts wall-clock time to simulated time at this speed. Rounding errors do not accumulate.
     pub(super) fn simulated(&mut self, passed: Dur, speed: Speed) -> Dur {
-        let us = passed.0 * speed.simulated + self.carry;
-        self.carry = us % speed.real;
+        let us = passed.0 * speed.simulated + self.remainder;
+        self.remainder = us % speed.real;
         Dur(us / speed.real)
     }
 
     pub(super) fn restart_note(&mut self) {
-        self.noted = Dur::ZERO;
+        self.note_shown_for = Dur::ZERO;
     }
 
     /// Adds to the time for which the note has been visible, and returns the total.
     pub(super) fn show_note_for(&mut self, passed: Dur) -> Dur {
-        self.noted += passed;
-        self.noted
+        self.note_shown_for += passed;
+        self.note_shown_for
     }
 
     pub(super) fn queue_key(&mut self, key: KeyEvent) {
@@ -72,9 +72,9 @@ impl Model {
     /// Pauses playback while a popup needs the user's attention, and resumes it afterwards.
     pub(in crate::tui) fn hold_for_overlay(&mut self) {
         if !self.overlay.pauses_run() {
-            self.playing |= std::mem::take(&mut self.playback.held);
+            self.playing |= std::mem::take(&mut self.playback.is_suspended);
         } else if self.playback.awaited.is_none() {
-            self.playback.held |= std::mem::take(&mut self.playing);
+            self.playback.is_suspended |= std::mem::take(&mut self.playing);
         }
     }
 }

@@ -60,6 +60,6 @@ impl Model {
     }
 
     pub fn speed_text(&self) -> String {
-        text::speed(self.pace().into())
+        text::speed(self.current_speed().into())
     }
 }

@@ -3,7 +3,7 @@
 
 use super::{Model, narration::MIN_READING_TIME};
 use crate::base::{Dur, Id, SimTime};
-use crate::player::stage::{first_vote, look_ahead};
+use crate::player::stage::{look_ahead, rewind_to_vote};
 use crate::player::text::parse_time;
 use crate::trace::sentinel::Kind as Sentinel;
 use crate::trace::{Event, Fact, FactId, HostId};
@@ -91,8 +91,8 @@ impl Model {
         }
         self.count_waiting(passed);
         self.narration.shown_for += passed;
-        let to = self.now() + self.playback.simulated(passed, self.pace());
-        let mut hold = self.hold.into_iter().chain(self.story_hold()).min();
+        let to = self.now() + self.playback.simulated(passed, self.current_speed());
+        let mut hold = self.hold.into_iter().chain(self.scenario_stop()).min();
         if self.playback.awaited.is_some() {
             // A command that was typed where playback had stopped must still finish.
             hold = self.hold.filter(|hold| *hold > self.now());
@@ -102,11 +102,11 @@ impl Model {
 
     /// Returns the time at which playback of a scenario must stop: just before the next narration
     /// if the current one is still unread, otherwise at the end.
-    fn story_hold(&self) -> Option<SimTime> {
-        if !self.is_story() {
+    fn scenario_stop(&self) -> Option<SimTime> {
+        if !self.is_scripted() {
             return None;
         }
-        if self.unread() > Dur::ZERO
+        if self.reading_time_left() > Dur::ZERO
             && let Some(at) = self.next_step(|action| matches!(action, Action::Say { .. }))
         {
             return Some(SimTime(at.0 - 1));
@@ -124,13 +124,13 @@ impl Model {
     }
 
     /// Returns whether this is a scripted scenario, meant to be watched from start to finish.
-    fn is_story(&self) -> bool {
+    fn is_scripted(&self) -> bool {
         self.has_stage() && self.lesson.is_none() && !self.is_sandbox()
     }
 
     /// Pauses a scenario that has played to its end, and suggests what to do next.
-    fn end_story(&mut self) {
-        if self.playing && self.is_story() && self.now() == self.end() {
+    fn pause_at_end(&mut self) {
+        if self.playing && self.is_scripted() && self.now() == self.end() {
             self.playing = false;
             let end = localized(
                 "The end. Press 0 to watch it again, l for other scenarios, or go back and change \
@@ -152,52 +152,53 @@ impl Model {
     }
 
     pub(super) fn work(&mut self, events: u64) {
-        self.go_on(events);
+        self.advance(events);
         while !self.is_seeking()
             && !self.is_finishing_command()
             && let Some(key) = self.playback.next_key()
         {
-            self.key(key);
+            self.handle_key(key);
             self.hold_for_overlay();
         }
     }
 
-    fn go_on(&mut self, events: u64) {
+    fn advance(&mut self, events: u64) {
         let known = self.timeline.record().len();
         match self.playback.goal {
             Goal::Nothing if self.has_background() => {
-                self.background(events);
+                self.work_in_background(events);
                 return;
             }
             Goal::Nothing => return,
             Goal::Formed => self.form(events),
-            Goal::At(t) if self.playback.awaited.is_some() => self.go_to_answer(t, events),
+            Goal::At(t) if self.playback.awaited.is_some() => self.run_until_reply(t, events),
             Goal::At(t) => {
                 let before = self.now();
                 if self.timeline.approach(t, events) {
                     self.playback.goal = Goal::Nothing;
                 }
                 let is_automatic = self.playing && self.automatic_speed().is_some();
-                if is_automatic && !self.cue.blind && first_vote(&mut self.timeline, before) {
+                if is_automatic && !self.cue.is_blind && rewind_to_vote(&mut self.timeline, before)
+                {
                     self.playback.goal = Goal::Nothing;
                 }
                 if self.playback.goal == Goal::Nothing && self.has_stage() {
                     look_ahead(&mut self.timeline);
-                    self.end_story();
+                    self.pause_at_end();
                 }
             }
             Goal::Find { what: JumpTarget::Loss, .. }
                 if !self.accounts.are_ready(&self.timeline) =>
             {
                 self.accounts.go_on(&self.timeline, events);
-                self.look(JumpTarget::Loss, 0, false);
+                self.search_record(JumpTarget::Loss, 0, false);
             }
             Goal::Find { what, from, until, .. } => {
                 // Search in small steps, so that the simulation doesn't run far past the event.
                 let step = (self.timeline.known_to() + Dur::secs(1)).min(until);
                 let arrived = self.timeline.approach(step, events) && step == until;
                 self.read_trace();
-                self.look(what, from, arrived);
+                self.search_record(what, from, arrived);
             }
         }
         self.derived.invalidate();
@@ -244,7 +245,7 @@ impl Model {
     /// simulation.
     pub fn seek(&mut self, t: SimTime) {
         self.playing = false;
-        self.playback.held = false;
+        self.playback.is_suspended = false;
         self.playback.awaited = None;
         self.events.cursor = None;
         self.playback.goal = Goal::At(t);
@@ -256,7 +257,7 @@ impl Model {
     }
 
     /// Seeks to event `i` and selects it.
-    pub(super) fn show(&mut self, i: usize) {
+    pub(super) fn go_to_event(&mut self, i: usize) {
         self.seek(self.record()[i].at);
         self.events.cursor = Some(i);
     }
@@ -275,7 +276,7 @@ impl Model {
         }
     }
 
-    pub(super) fn next(&mut self, what: JumpTarget) {
+    pub(super) fn jump_to_next(&mut self, what: JumpTarget) {
         let from = self.events.cursor.map_or(self.past().len(), |i| i + 1);
         let until = self.timeline.known_to().max(self.now()) + SEARCH_LIMIT;
         if what == JumpTarget::Loss && self.accounts.clients() == 0 {
@@ -287,7 +288,7 @@ impl Model {
             return;
         }
         let plays = std::mem::take(&mut self.playing);
-        self.look(what, from, false);
+        self.search_record(what, from, false);
         if self.playback.goal == Goal::Nothing {
             let from = self.record().len().max(from);
             self.playback.goal = Goal::Find { what, from, after: self.now(), until, plays };
@@ -296,7 +297,7 @@ impl Model {
 
     /// Jumps to the next event of kind `what` among those already simulated. If there is none and
     /// `not_found` is set, ends the search.
-    fn look(&mut self, what: JumpTarget, from: usize, not_found: bool) {
+    fn search_record(&mut self, what: JumpTarget, from: usize, not_found: bool) {
         if what == JumpTarget::Loss {
             let ready = self.accounts.are_ready(&self.timeline);
             let after = match self.playback.goal {
@@ -306,21 +307,21 @@ impl Model {
             if let Some(t) = self.accounts.next_loss(after) {
                 self.seek(t);
             } else if not_found && ready {
-                self.not_found(what);
+                self.give_up_search(what);
             }
             return;
         }
         if let Some(i) = (from..self.record().len()).find(|&i| self.is_kind(i, what)) {
-            self.show(i);
+            self.go_to_event(i);
         } else if not_found {
-            self.not_found(what);
+            self.give_up_search(what);
         } else if let Goal::Find { from: place, .. } = &mut self.playback.goal {
             *place = self.timeline.record().len().max(from);
         }
     }
 
     /// Ends an unsuccessful search, returns to where it started, and notifies the user.
-    fn not_found(&mut self, what: JumpTarget) {
+    fn give_up_search(&mut self, what: JumpTarget) {
         if let Goal::Find { after, plays, .. } = self.playback.goal {
             self.playback.goal = Goal::At(after);
             self.playing = plays;
@@ -329,7 +330,7 @@ impl Model {
         self.notify(none, &[&self.say(what.name())]);
     }
 
-    pub(super) fn prev(&mut self, what: JumpTarget) {
+    pub(super) fn jump_to_previous(&mut self, what: JumpTarget) {
         if what == JumpTarget::Loss {
             let none = localized(
                 "No lost write was found before this moment.",
@@ -346,7 +347,7 @@ impl Model {
             .cursor
             .unwrap_or_else(|| self.record().partition_point(|e| e.at < self.now()));
         match (0..before).rev().find(|&i| self.is_kind(i, what)) {
-            Some(i) => self.show(i),
+            Some(i) => self.go_to_event(i),
             None => self.notify(
                 localized("There is no earlier {0}.", "之前没有{0}。"),
                 &[&self.say(what.name())],
@@ -405,14 +406,19 @@ impl Model {
 
     /// Jumps to the last time that `believer` held `opinion` of `about` or, if `opinion` is `None`,
     /// the last time it changed its opinion of `about`.
-    pub(super) fn when(&mut self, believer: usize, about: usize, opinion: Option<Opinion>) {
+    pub(super) fn jump_to_opinion(
+        &mut self,
+        believer: usize,
+        about: usize,
+        opinion: Option<Opinion>,
+    ) {
         let all = self.opinions(believer, about);
         let who = self.node_name(believer).to_string();
         let whom = self.node_name(about).to_string();
         let last_change = all.iter().skip(1).rfind(|(at, ..)| *at < self.now());
         let (text, opinion) = match (opinion, last_change) {
             (None, Some(&(_, opinion, i))) => {
-                self.show(i);
+                self.go_to_event(i);
                 (
                     localized(
                         "From here on, {0} sees {1} as {2}.",
@@ -452,9 +458,9 @@ impl Model {
 
     /// Jumps to the last time the observing node changed its opinion of the selected node. With
     /// [`Observer::Truth`], a change by any node counts.
-    pub(super) fn believed(&mut self) {
+    pub(super) fn jump_to_opinion_change(&mut self) {
         if let Observer::Node(host) = self.observer {
-            self.when(host.index(), self.node, None);
+            self.jump_to_opinion(host.index(), self.node, None);
             return;
         }
         let names = &self.timeline.world().names;
@@ -467,7 +473,7 @@ impl Model {
             changed_opinion(event).is_some_and(|(node, _)| names.owner(node) == about)
         };
         match (0..before).rev().find(|&i| is(&self.record()[i])) {
-            Some(i) => self.show(i),
+            Some(i) => self.go_to_event(i),
             None => {
                 let whom = self.node_name(self.node).to_string();
                 let nobody = localized(

@@ -77,7 +77,7 @@ impl Model {
     }
 
     /// Processes up to `events` more events of a branch, and updates its counts.
-    pub(super) fn count(&mut self, branch: usize, events: u64) {
+    pub(super) fn count_writes(&mut self, branch: usize, events: u64) {
         let now = self.now();
         if branch == self.future {
             let to = if self.panel == Panel::Futures { now } else { self.timeline.known_to() };

@@ -35,24 +35,24 @@ const NOT_DONE: Localized =
 pub(super) struct AwaitedCommand {
     at: SimTime,
     /// Wall-clock time that the user has spent waiting for the command.
-    watched: Dur,
+    waited: Dur,
 }
 
 impl Model {
     /// Advances time until the last command finishes, unless the run is already playing.
-    pub(super) fn wait_for_answer(&mut self) {
+    pub(super) fn wait_for_reply(&mut self) {
         let Some(&(at, _)) = self.timeline.actions().last() else { return };
         // If the run was only paused by a menu, it resumes by itself.
-        let runs = self.playing || self.playback.held && !self.overlay.pauses_run();
+        let runs = self.playing || self.playback.is_suspended && !self.overlay.pauses_run();
         if at == self.now() && !runs && self.needs_time() {
-            self.playback.awaited = Some(AwaitedCommand { at, watched: Dur::ZERO });
+            self.playback.awaited = Some(AwaitedCommand { at, waited: Dur::ZERO });
             self.playback.goal = Goal::At(at + QUICK_COMMAND);
         }
     }
 
     /// Runs the simulation until the awaited command finishes or `t` is reached, processing at most
     /// about `events` events.
-    pub(super) fn go_to_answer(&mut self, t: SimTime, events: u64) {
+    pub(super) fn run_until_reply(&mut self, t: SimTime, events: u64) {
         let begun = self.timeline.world().dispatched();
         let mut seen = self.progress();
         while self.timeline.world().dispatched() - begun < events {
@@ -142,13 +142,13 @@ impl Model {
     /// Adds wall-clock time to the time spent waiting.
     pub(super) fn count_waiting(&mut self, passed: Dur) {
         if let Some(awaited) = &mut self.playback.awaited {
-            awaited.watched += passed;
+            awaited.waited += passed;
         }
     }
 
     /// Returns the current speed. While the user is waiting for a command, it starts at real time
     /// or faster and ramps up, except in a lesson.
-    pub(super) fn pace(&self) -> Speed {
+    pub(super) fn current_speed(&self) -> Speed {
         let Some(awaited) = &self.playback.awaited else {
             return self.automatic_speed().unwrap_or(Speed::from(SPEEDS[self.speed]));
         };
@@ -156,7 +156,7 @@ impl Model {
             return Speed::REAL_TIME;
         }
         let doublings =
-            awaited.watched.0.saturating_sub(NORMAL_SPEED_FOR.0).div_ceil(1_000_000).min(6);
+            awaited.waited.0.saturating_sub(NORMAL_SPEED_FOR.0).div_ceil(1_000_000).min(6);
         let chosen = Speed::from(SPEEDS[self.speed.max(REAL_TIME)]);
         let limit = chosen.simulated.max(FASTEST);
         Speed { simulated: (chosen.simulated << doublings).min(limit), ..chosen }

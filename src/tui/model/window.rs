@@ -30,7 +30,7 @@ impl Window {
     }
 
     /// Records that time `t` has been shown.
-    pub(super) fn reach(&mut self, t: SimTime) {
+    pub(super) fn mark_reached(&mut self, t: SimTime) {
         self.reached = self.reached.max(t);
     }
 

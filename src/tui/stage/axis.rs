@@ -15,8 +15,8 @@ pub(super) fn draw(axis: &Axis, canvas: &mut Canvas<'_>, area: Rect) {
         None => whole_run(axis, canvas, area),
     }
     if axis.lit {
-        canvas.point(area, area.y);
-        canvas.point(area, area.y + 1);
+        canvas.mark_margin(area, area.y);
+        canvas.mark_margin(area, area.y + 1);
     }
 }
 

@@ -70,11 +70,13 @@ impl Cast {
     pub fn place(stage: &Stage, room: Rect, wanted: u16) -> Cast {
         for (index, size) in SIZES.iter().enumerate().rev() {
             let most = if index <= GUARANTEED_SIZE { room.height } else { wanted.min(room.height) };
-            if let Some(cast) = Cast::boxes(stage, room, *size).filter(|c| c.area.height <= most) {
+            if let Some(cast) =
+                Cast::with_boxes(stage, room, *size).filter(|c| c.area.height <= most)
+            {
                 return cast;
             }
         }
-        Cast::crowd(stage, Rect { height: wanted.max(2).min(room.height), ..room })
+        Cast::compact(stage, Rect { height: wanted.max(2).min(room.height), ..room })
     }
 
     pub fn area_of(&self, host: usize) -> Option<Rect> {
@@ -82,7 +84,7 @@ impl Cast {
     }
 
     /// Returns `None` if the boxes would be too narrow.
-    fn boxes(stage: &Stage, room: Rect, size: RowHeights) -> Option<Cast> {
+    fn with_boxes(stage: &Stage, room: Rect, size: RowHeights) -> Option<Cast> {
         let mut places = Vec::new();
         let has_boxes = stage.clients.iter().any(|client| !client.lines.is_empty());
         let size = RowHeights { client: if has_boxes { size.client } else { 1 }, ..size };
@@ -99,7 +101,7 @@ impl Cast {
             }
             shards => {
                 for (nodes, cell) in shards.iter().zip(cells(top, shards.len())) {
-                    places.extend(column(nodes, cell, size)?);
+                    places.extend(place_shard(nodes, cell, size)?);
                 }
             }
         }
@@ -113,7 +115,7 @@ impl Cast {
         } else if bottom == top.bottom() && heads.len() > 1 {
             bottom += size.lane;
         }
-        let clients = clients(stage, &heads, Rect { height: size.client, ..room });
+        let clients = place_clients(stage, &heads, Rect { height: size.client, ..room });
         let left_out = stage.clients.len() - clients.len();
         places.extend(clients);
         let area = Rect { height: bottom - room.y, ..room };
@@ -121,7 +123,7 @@ impl Cast {
     }
 
     /// Lists the nodes without boxes. If they do not all fit, shards in trouble come first.
-    fn crowd(stage: &Stage, room: Rect) -> Cast {
+    fn compact(stage: &Stage, room: Rect) -> Cast {
         let mut groups: Vec<&Vec<Actor>> = stage.shards.iter().chain([&stage.sentinels]).collect();
         let count: usize = groups.iter().map(|group| group.len()).sum();
         let in_a_row = |wide: u16| usize::from((room.width / wide).max(1));
@@ -228,7 +230,7 @@ fn in_a_row(actors: &[&Actor], row: Rect, gutter: u16) -> Option<Vec<HostArea>> 
 }
 
 /// Places the first node of a shard in `cell`, and the others below it.
-fn column(nodes: &[Actor], cell: Rect, size: RowHeights) -> Option<Vec<HostArea>> {
+fn place_shard(nodes: &[Actor], cell: Rect, size: RowHeights) -> Option<Vec<HostArea>> {
     let (first, others) = nodes.split_first()?;
     let head = boxed(first, cell)?;
     let mut places = vec![head];
@@ -248,7 +250,7 @@ fn column(nodes: &[Actor], cell: Rect, size: RowHeights) -> Option<Vec<HostArea>
 }
 
 /// Places each client above the node that it writes to, and on its own side of any wall.
-fn clients(stage: &Stage, heads: &[HostArea], row: Rect) -> Vec<HostArea> {
+fn place_clients(stage: &Stage, heads: &[HostArea], row: Rect) -> Vec<HostArea> {
     let side = |host: usize| {
         let wall = stage.wall.as_ref()?;
         wall.sides.iter().position(|side| side.contains(&host))
@@ -257,7 +259,7 @@ fn clients(stage: &Stage, heads: &[HostArea], row: Rect) -> Vec<HostArea> {
     let spots = cells(row, if heads.len() < 2 { 3 } else { heads.len() });
     let head_at = |spot: usize| heads.get(if heads.len() < 2 { 0 } else { spot });
     let mut guests: Vec<Vec<&Actor>> = vec![Vec::new(); spots.len()];
-    let homes = stage.clients.iter().map(|client| (home(stage, heads, client), client));
+    let homes = stage.clients.iter().map(|client| (home_column(stage, heads, client), client));
     let mut homes: Vec<(Option<usize>, &Actor)> = homes.collect();
     homes.sort_by_key(|(home, client)| (!client.lit, home.is_none()));
     // The order of the first few must not depend on what the lesson points at.
@@ -289,7 +291,7 @@ fn clients(stage: &Stage, heads: &[HostArea], row: Rect) -> Vec<HostArea> {
 }
 
 /// Returns the index of the head above the only shard that a client writes to.
-fn home(stage: &Stage, heads: &[HostArea], client: &Actor) -> Option<usize> {
+fn home_column(stage: &Stage, heads: &[HostArea], client: &Actor) -> Option<usize> {
     let is_traffic = |kind| kind == ArrowKind::Traffic;
     let mut arrows = stage.arrows.iter().filter(|a| a.from == client.host && is_traffic(a.kind));
     let target = arrows.next()?.to;

@@ -10,7 +10,7 @@ use crate::tui::{lesson::wrap::width, model::Model};
 /// Returns what is absent from the screen or cut off: the slot map, the timeline, and each thing
 /// that the model's cue points at.
 pub(crate) fn missing(m: &Model, screen: &Buffer) -> Vec<String> {
-    if !m.has_picture() {
+    if !m.shows_stage() {
         return vec!["stage".into()];
     }
     let stage = m.stage();
@@ -32,7 +32,8 @@ pub(crate) fn missing(m: &Model, screen: &Buffer) -> Vec<String> {
     let everything = rows(1, m.area().bottom());
     for pointer in &m.cue.pointers {
         // On a stage with only this pointer, everything that is lit belongs to it.
-        let cue = Cue { pointers: vec![pointer.clone()], blind: m.cue.blind, ..Cue::default() };
+        let cue =
+            Cue { pointers: vec![pointer.clone()], is_blind: m.cue.is_blind, ..Cue::default() };
         let parts = lit_parts(&scene.stage(&cue), &stage, &layout, screen, &everything);
         if parts.is_empty() || parts.contains(&false) {
             missing.push(pointer.to_string());
@@ -76,7 +77,7 @@ fn lit_parts(
     for arrow in alone.arrows.iter().filter(|arrow| arrow.lit) {
         let key = (arrow.from, arrow.to, arrow.kind);
         let index = stage.arrows.iter().position(|same| (same.from, same.to, same.kind) == key);
-        parts.push(index.is_some_and(|index| board.has_way(index)) && cast.has(&arrow.label));
+        parts.push(index.is_some_and(|index| board.has_route(index)) && cast.has(&arrow.label));
     }
     for row in alone.figures.iter().filter(|figure| figure.lit).flat_map(|figure| &figure.rows) {
         parts.push(text.has(&row.label) && row.text.iter().all(|span| text.has(&span.text)));
@@ -104,7 +105,7 @@ fn has_actor(actor: &Actor, layout: &Layout, screen: &Buffer) -> bool {
 /// A part of the screen without blanks and margin marks, so that wrapped lines join up.
 struct ScreenText(String);
 
-fn squeezed(text: &str) -> String {
+fn without_blanks(text: &str) -> String {
     text.chars().filter(|c| !c.is_whitespace() && *c != '▌').collect()
 }
 
@@ -126,11 +127,11 @@ impl ScreenText {
             text.push_str(screen[at].symbol());
             covered = width(screen[at].symbol()).saturating_sub(1);
         }
-        ScreenText(squeezed(&text))
+        ScreenText(without_blanks(&text))
     }
 
     fn has(&self, text: &str) -> bool {
-        self.0.contains(&squeezed(text))
+        self.0.contains(&without_blanks(text))
     }
 
     fn has_phrase(&self, phrase: &Phrase) -> bool {

@@ -4,7 +4,7 @@ use ratatui::layout::Rect;
 
 use super::{Canvas, columns};
 use crate::base::localized;
-use crate::player::stage::{Scene, Situation, Span, Stage, clock};
+use crate::player::stage::{Scene, Situation, Span, Stage, format_clock};
 use crate::tui::lesson::wrap::wrap;
 use crate::tui::model::{Model, Overlay};
 use crate::tui::{theme::Ink, view::advice, view::shorten};
@@ -42,7 +42,7 @@ pub(super) fn header(m: &Model, stage: &Stage, canvas: &mut Canvas<'_>, area: Re
         right.push(Span::new(format!("{speed} "), Ink::Accent));
     }
     right.push(Span::new(if m.playing { "▶ " } else { "‖ " }, Ink::Accent));
-    right.push(Span::new(clock(stage.timeline.now), Ink::Strong));
+    right.push(Span::new(format_clock(stage.timeline.now), Ink::Strong));
     let wide: u16 = right.iter().map(|span| columns(&span.text)).sum();
     canvas.spans(area.right().saturating_sub(wide), area.y, &right);
 
@@ -124,10 +124,12 @@ fn offer(m: &Model, situation: Situation) -> Option<String> {
             "Press Enter to see why in lesson {0}, or l to begin with lesson 1.",
             "按 Enter 到第 {0} 课看看为什么，或者按 l 从第 1 课学起。",
         ),
-        Situation::Healthy | Situation::ReplicaDown(_) if m.navigation.offers.begun => localized(
-            "Or press Enter to continue with lesson {0}, “{1}”.",
-            "或者按 Enter 继续学习第 {0} 课《{1}》。",
-        ),
+        Situation::Healthy | Situation::ReplicaDown(_) if m.navigation.offers.has_begun => {
+            localized(
+                "Or press Enter to continue with lesson {0}, “{1}”.",
+                "或者按 Enter 继续学习第 {0} 课《{1}》。",
+            )
+        }
         Situation::Healthy | Situation::ReplicaDown(_) => localized(
             "Or press Enter to start lesson {0}, “{1}”.",
             "或者按 Enter 从头学起，第 {0} 课《{1}》。",

@@ -55,7 +55,7 @@ impl Layout {
         let is_console = is_console(m);
         let is_tight = air == 0;
         let lit_figures = figure::lines(stage.figures.iter().filter(|f| f.lit), width, !is_tight);
-        let lit_reply = transcript::least_rows(&stage.transcript, width, is_tight);
+        let lit_reply = transcript::min_rows(&stage.transcript, width, is_tight);
         let gap = usize::from(!is_tight && !lit_figures.is_empty() && lit_reply > 0);
         let mut needed = (lit_figures.len() + gap + lit_reply) as u16;
         let mut wanted = needed.max((spare * 2 / 5).min(MOST_RESERVED));
@@ -104,8 +104,7 @@ fn note_lines(m: &Model, stage: &Stage, area: Rect, is_tight: bool) -> Vec<Line>
     let is_fresh = exchanges.last().is_some_and(|exchange| exchange.is_fresh);
     let ordinary = if is_fresh { latest.min(LATEST_COMMAND) } else { 0 };
     let for_transcript = if is_console { latest } else { ordinary };
-    let for_transcript =
-        for_transcript.max(transcript::least_rows(exchanges, area.width, is_tight));
+    let for_transcript = for_transcript.max(transcript::min_rows(exchanges, area.width, is_tight));
     let gap = usize::from(!is_tight && for_transcript > 0);
 
     let mut shown: Vec<bool> = stage.figures.iter().map(|figure| figure.lit).collect();

@@ -24,7 +24,7 @@ pub(super) fn draw(maps: &[SlotMap], canvas: &mut Canvas<'_>, area: Rect) {
         canvas.label(area.x, y, &map.title, Ink::Strong, map.lit);
         bar(map, canvas, Rect { y, height: 1, ..bars });
         if map.lit {
-            canvas.point(area, y);
+            canvas.mark_margin(area, y);
         }
     }
 }

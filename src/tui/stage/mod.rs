@@ -123,7 +123,7 @@ impl Canvas<'_> {
     }
 
     /// Marks a row that the lesson points at, in the margin to the left of `area`.
-    fn point(&mut self, area: Rect, y: u16) {
+    fn mark_margin(&mut self, area: Rect, y: u16) {
         self.sign(area.x.saturating_sub(1), y, '▌', Ink::Voice);
     }
 
@@ -131,7 +131,7 @@ impl Canvas<'_> {
         for (y, line) in (area.y..area.bottom()).zip(lines) {
             self.spans(area.x, y, &line.spans);
             if line.lit {
-                self.point(area, y);
+                self.mark_margin(area, y);
             }
         }
     }

@@ -82,12 +82,12 @@ struct Route {
 pub(super) struct Board {
     area: Rect,
     cells: Vec<BoardCell>,
-    ways: Vec<Route>,
+    routes: Vec<Route>,
 }
 
 /// Whether two arrows may share their cells: the links of one host, or the same message from or to
 /// one host.
-fn are_kin(a: &Arrow, b: &Arrow) -> bool {
+fn may_share_cells(a: &Arrow, b: &Arrow) -> bool {
     let is_message = a.kind == ArrowKind::Message;
     a.kind == b.kind && a.label == b.label && (a.from == b.from || is_message && a.to == b.to)
 }
@@ -99,7 +99,7 @@ fn ink(arrow: &Arrow) -> Ink {
 impl Board {
     pub fn new(area: Rect, places: &[HostArea]) -> Board {
         let cells = vec![BoardCell::default(); area.area() as usize];
-        let mut board = Board { area, cells, ways: Vec::new() };
+        let mut board = Board { area, cells, routes: Vec::new() };
         for at in places.iter().flat_map(|place| place.area.intersection(area).positions()) {
             board.cell_mut(at).is_box = true;
         }
@@ -146,8 +146,8 @@ impl Board {
         self.area.positions().filter(|at| self.is_wall(*at))
     }
 
-    pub fn has_way(&self, arrow: usize) -> bool {
-        self.ways.iter().any(|way| way.arrow == arrow)
+    pub fn has_route(&self, arrow: usize) -> bool {
+        self.routes.iter().any(|way| way.arrow == arrow)
     }
 
     // ---- finding a way --------------------------------------------------------------------------
@@ -188,7 +188,10 @@ impl Board {
                 continue;
             };
             let is_foreign = |at: Position| {
-                self.cell(at).arrows.iter().any(|(other, _)| !are_kin(arrow, &arrows[*other]))
+                self.cell(at)
+                    .arrows
+                    .iter()
+                    .any(|(other, _)| !may_share_cells(arrow, &arrows[*other]))
             };
             let beside = [Heading::Left, Heading::Right].map(|side| self.step(at, side));
             let crowding = beside.into_iter().flatten().filter(|at| is_foreign(*at)).count() as u32;
@@ -202,7 +205,7 @@ impl Board {
         let cell = self.cell(at);
         let mut cost = if heading.is_vertical() { DOWN } else { ACROSS };
         for &(other, arms) in &cell.arrows {
-            if are_kin(arrow, &arrows[other]) {
+            if may_share_cells(arrow, &arrows[other]) {
                 return cost * 3 / 4;
             }
             let is_parallel = arms & (heading.bit() | heading.opposite().bit()) != 0;
@@ -268,11 +271,11 @@ impl Board {
             std::iter::successors(Some((at, heading)), earlier).collect();
         // A broken arrow ends at the wall.
         let wall = steps.iter().rposition(|(at, _)| arrow.broken && self.is_wall(*at));
-        self.lay(index, &steps[wall.unwrap_or(0)..], head);
+        self.add_route(index, &steps[wall.unwrap_or(0)..], head);
     }
 
     /// Records a way. `steps` lead from its end back to its beginning.
-    fn lay(&mut self, arrow: usize, steps: &[(Position, Heading)], head: Heading) {
+    fn add_route(&mut self, arrow: usize, steps: &[(Position, Heading)], head: Heading) {
         self.cell_mut(steps[0].0).has_head = true;
         let mut leaving = head;
         for &(at, entering) in steps {
@@ -280,19 +283,19 @@ impl Board {
             leaving = entering;
         }
         let cells = steps.iter().rev().map(|(at, _)| *at).collect();
-        self.ways.push(Route { arrow, cells, head });
+        self.routes.push(Route { arrow, cells, head });
     }
 
     // ---- drawing --------------------------------------------------------------------------------
 
     pub fn draw(&self, arrows: &[Arrow], canvas: &mut Canvas<'_>) {
-        let mut ways: Vec<&Route> = self.ways.iter().collect();
+        let mut ways: Vec<&Route> = self.routes.iter().collect();
         ways.sort_by_key(|way| {
             let arrow = &arrows[way.arrow];
             (arrow.lit, arrow.kind, &arrow.label, arrow.from, !arrow.broken)
         });
         // Each arrow covers those before it, except for the heads of its kin.
-        for kin in ways.chunk_by(|a, b| are_kin(&arrows[a.arrow], &arrows[b.arrow])) {
+        for kin in ways.chunk_by(|a, b| may_share_cells(&arrows[a.arrow], &arrows[b.arrow])) {
             for way in kin {
                 self.draw_line(arrows, way, canvas);
             }
@@ -307,7 +310,7 @@ impl Board {
         for way in ways.iter().rev() {
             let arrow = &arrows[way.arrow];
             let is_joined = |other: &Route| {
-                are_kin(arrow, &arrows[other.arrow])
+                may_share_cells(arrow, &arrows[other.arrow])
                     && other.cells.iter().any(|at| way.cells.contains(at))
             };
             if arrow.label.is_empty() || labels.iter().any(|(_, other)| is_joined(other)) {
@@ -329,7 +332,7 @@ impl Board {
         let dot = arrow.way.map(|done| done as usize * way.cells.len() / FULL_LENGTH as usize);
         for (index, &at) in way.cells.iter().enumerate() {
             let passing = self.cell(at).arrows.iter();
-            let kin = passing.filter(|(other, _)| are_kin(arrow, &arrows[*other]));
+            let kin = passing.filter(|(other, _)| may_share_cells(arrow, &arrows[*other]));
             let arms = kin.fold(0, |all, (_, arms)| all | arms);
             let line = junction(arms, if arrow.broken { DASHED } else { LIGHT });
             let sign = match line {
@@ -369,7 +372,7 @@ impl Board {
             let is_usable = |at: Position| {
                 let cell = self.cell(at);
                 let is_free = *index < on_the_way || cell.arrows.is_empty();
-                let is_end = self.ways.iter().any(|other| {
+                let is_end = self.routes.iter().any(|other| {
                     let is_over_it = arrows[other.arrow].kind >= arrows[way.arrow].kind;
                     is_over_it && [other.cells.first(), other.cells.last()].contains(&Some(&at))
                 });

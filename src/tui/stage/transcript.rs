@@ -15,7 +15,7 @@ pub(super) struct Viewport {
 }
 
 /// Returns the rows that the part which the lesson points at needs.
-pub(super) fn least_rows(exchanges: &[Exchange], width: u16, is_tight: bool) -> usize {
+pub(super) fn min_rows(exchanges: &[Exchange], width: u16, is_tight: bool) -> usize {
     let Some(lit) = exchanges.last().filter(|exchange| exchange.lit) else { return 0 };
     let view = Viewport { width, rows: 0, is_tight, can_scroll: false, lang: Lang::En };
     view.whole(lit).len().min(view.lit_part(lit).len())

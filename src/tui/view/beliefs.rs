@@ -32,7 +32,7 @@ pub fn draw(m: &Model, frame: &mut Frame<'_>, area: Rect) {
     // tens.
     let ruled = cell == 1;
     let top = if ruled { 3 } else { 2 };
-    let key = wrap(&key(m, cell), usize::from(area.width).saturating_sub(2));
+    let key = wrap(&legend(m, cell), usize::from(area.width).saturating_sub(2));
     let rows =
         usize::from(area.height.saturating_sub(top)).saturating_sub(key.len()).clamp(1, count);
     let first_row = (m.node + 1).saturating_sub(rows).min(count - rows);
@@ -45,7 +45,7 @@ pub fn draw(m: &Model, frame: &mut Frame<'_>, area: Rect) {
 
     if ruled {
         let names = (first_column..first_column + columns).map(|i| m.node_name(i));
-        let line = " ".repeat(usize::from(name) + 2) + &tens(names);
+        let line = " ".repeat(usize::from(name) + 2) + &ruler(names);
         put_line(frame, area, 1, theme.line(line, Ink::Faint));
     }
     let mut heads = vec![Span::raw(" ".repeat(usize::from(name) + 2))];
@@ -114,7 +114,7 @@ fn verdict(m: &Model, differ: &[usize]) -> (String, Ink) {
     let have_met = m.details.beliefs.rows.iter().flatten().any(knows_others);
     let states: BTreeSet<bool> = (0..m.nodes()).filter_map(|node| is_ok(m, node)).collect();
     let names: Vec<&str> = differ.iter().map(|&node| m.node_name(node)).collect();
-    let text = if m.details.owners.iter().any(|(_, all)| !agree(all)) {
+    let text = if m.details.owners.iter().any(|(_, all)| !have_same_owner(all)) {
         m.say(localized("they disagree about the owners of slots", "槽映射表不一致")).into()
     } else if !have_met {
         String::new()
@@ -134,7 +134,7 @@ fn verdict(m: &Model, differ: &[usize]) -> (String, Ink) {
 }
 
 /// Explains the symbols of cells that are this wide.
-fn key(m: &Model, cell: u16) -> String {
+fn legend(m: &Model, cell: u16) -> String {
     const ALWAYS: Localized =
         localized("◉ itself   - unknown   ~ handshake", "◉ 自己   - 不认识   ~ 握手中");
     let signs = match cell {
@@ -152,7 +152,7 @@ fn key(m: &Model, cell: u16) -> String {
 }
 
 /// Returns the ruler above narrow columns, which shows only the first name and names that end in 0.
-fn tens<'a>(names: impl Iterator<Item = &'a str>) -> String {
+fn ruler<'a>(names: impl Iterator<Item = &'a str>) -> String {
     let mut line = String::new();
     for (i, name) in names.enumerate() {
         if line.is_empty() || (name.ends_with('0') && line.len() < i) {
@@ -207,7 +207,7 @@ fn content(belief: Option<Belief>, runs: bool, cell: u16) -> (String, Ink) {
 }
 
 /// Returns whether all nodes agree on a slot's owner.
-fn agree(beliefs: &[SlotBelief]) -> bool {
+fn have_same_owner(beliefs: &[SlotBelief]) -> bool {
     beliefs.windows(2).all(|pair| pair[0].owner == pair[1].owner)
 }
 
@@ -241,13 +241,13 @@ fn owners(m: &Model, frame: &mut Frame<'_>, area: Rect) {
 
 #[cfg(test)]
 mod tests {
-    use super::tens;
+    use super::ruler;
 
     #[test]
     fn labels_narrow_columns_in_tens() {
         let names: Vec<String> = (1..=31).map(|i| format!("n{i}")).collect();
-        assert_eq!(tens(names.iter().map(String::as_str)), "n1       n10       n20       n30");
-        assert_eq!(tens(names[14..].iter().map(String::as_str)), "n15  n20       n30");
-        assert_eq!(tens(["n9", "n10"].into_iter()), "n9");
+        assert_eq!(ruler(names.iter().map(String::as_str)), "n1       n10       n20       n30");
+        assert_eq!(ruler(names[14..].iter().map(String::as_str)), "n15  n20       n30");
+        assert_eq!(ruler(["n9", "n10"].into_iter()), "n9");
     }
 }

@@ -109,7 +109,7 @@ pub fn inspector(m: &Model, frame: &mut Frame<'_>, area: Rect, current: Option<u
     let Some(i) = current else { return };
     let event = &m.record()[i];
     let width = usize::from(area.width).saturating_sub(2);
-    let causes = because(m, i);
+    let causes = cause_texts(m, i);
     let why =
         if causes.is_empty() { String::new() } else { format!("  ⟵ {}", causes.join("  ⟵ ")) };
     let what = format!("{} {}", m.who(event), m.words(event));
@@ -141,7 +141,7 @@ pub fn origin(m: &Model, event: &Event) -> &'static str {
 }
 
 /// Returns the causes of an event as text, the latest first.
-fn because(m: &Model, i: usize) -> Vec<String> {
+fn cause_texts(m: &Model, i: usize) -> Vec<String> {
     let at = m.record()[i].at;
     let describe = |c: usize| {
         let event = &m.record()[c];

@@ -42,7 +42,7 @@ pub fn draw(list: &List, frame: &mut Frame<'_>) {
         (None, Some(banner)) => vec![theme.span(banner.clone(), Ink::Text)],
         (None, None) => {
             let lessons = || list.entries.iter().filter(|entry| entry.number.is_some());
-            let done = lessons().filter(|entry| !entry.is_open()).count();
+            let done = lessons().filter(|entry| !entry.is_unfinished()).count();
             vec![theme.span(banner(done, lessons().count(), list.lang), Ink::Text)]
         }
     };
@@ -93,9 +93,9 @@ pub fn draw(list: &List, frame: &mut Frame<'_>) {
         frame,
         all,
         all.height.saturating_sub(1),
-        foot(list, list.rows.len().saturating_sub(first + room)),
+        footer(list, list.rows.len().saturating_sub(first + room)),
     );
-    if list.help {
+    if list.shows_help {
         help(list, frame);
     }
     sanitize(frame.buffer_mut());
@@ -117,7 +117,7 @@ fn spans(list: &List, row: ListRow, chosen: bool, room: usize) -> Vec<Span<'stat
                 sign,
                 theme.span(open, Ink::Accent),
                 theme.span(name_of(first), ink),
-                theme.span(format!("  {}", list.count(first)), Ink::Faint),
+                theme.span(format!("  {}", list.folder_size(first)), Ink::Faint),
             ]
         }
         ListRow::Entry(i) => {
@@ -184,7 +184,7 @@ const CHOOSING: [(&str, Localized); 6] = [
     ("q", words::PICK_QUIT),
 ];
 
-fn foot(list: &List, below: usize) -> Line<'static> {
+fn footer(list: &List, below: usize) -> Line<'static> {
     let theme = list.theme;
     let all = if list.query.is_some() { &SEARCHING[..] } else { &CHOOSING[..] };
     let mut spans = vec![Span::raw(" ")];

@@ -61,7 +61,7 @@ fn screen(m: &Model, frame: &mut Frame<'_>) {
     let all = m.area().intersection(frame.area());
     let rows = match m.reserved.1 {
         0 => SMALLEST.1,
-        _ if m.has_picture() => stage::LEAST_ROWS,
+        _ if m.shows_stage() => stage::LEAST_ROWS,
         _ => LEAST_ROWS,
     };
     if all.width < SMALLEST.0 || all.height < rows {
@@ -69,7 +69,7 @@ fn screen(m: &Model, frame: &mut Frame<'_>) {
         return;
     }
     let areas = areas(m);
-    if m.has_picture() {
+    if m.shows_stage() {
         stage::draw(m, frame.buffer_mut());
     } else {
         details(m, frame, &areas);
@@ -77,7 +77,7 @@ fn screen(m: &Model, frame: &mut Frame<'_>) {
     let last_row = Rect { y: all.bottom() - 1, height: 1, ..all };
     let has_prompt = matches!(m.overlay, Overlay::Asking(..));
     // Below the stage, a lesson has its own row of keys.
-    if !m.has_picture() || m.reserved.1 == 0 || has_prompt || m.note.is_some() {
+    if !m.shows_stage() || m.reserved.1 == 0 || has_prompt || m.note.is_some() {
         footer(m, frame, last_row);
     }
     match &m.overlay {
@@ -95,7 +95,7 @@ fn screen(m: &Model, frame: &mut Frame<'_>) {
 fn details(m: &Model, frame: &mut Frame<'_>, areas: &Areas) {
     header(m, frame, areas.header);
     if let Some(said) = m.narration() {
-        voice(m, frame, areas.voice, said);
+        draw_narration(m, frame, areas.voice, said);
     }
     if areas.slots_title.height > 0 {
         slots::draw(m, frame, areas);
@@ -104,11 +104,11 @@ fn details(m: &Model, frame: &mut Frame<'_>, areas: &Areas) {
         nodes::draw(m, frame, areas);
         chart::draw(m, frame, areas);
     }
-    lower(m, frame, areas);
+    draw_lower_half(m, frame, areas);
 }
 
 /// Draws the current panel, with the list of events beside it if the screen is wide enough.
-fn lower(m: &Model, frame: &mut Frame<'_>, areas: &Areas) {
+fn draw_lower_half(m: &Model, frame: &mut Frame<'_>, areas: &Areas) {
     let panel = areas.panel();
     if m.panel == Panel::Events {
         tabs(m, frame, areas, areas.log_title, vec![events::count(m)]);
@@ -118,7 +118,7 @@ fn lower(m: &Model, frame: &mut Frame<'_>, areas: &Areas) {
         let filter = events::filter_text(m);
         title(m, frame, areas.log_title, name, &filter, vec![events::count(m)]);
         events::list(m, frame, areas);
-        tabs(m, frame, areas, title_row, view_of(m));
+        tabs(m, frame, areas, title_row, observer_label(m));
         for y in panel.y..panel.bottom() {
             put(
                 frame,
@@ -129,7 +129,7 @@ fn lower(m: &Model, frame: &mut Frame<'_>, areas: &Areas) {
             );
         }
     } else {
-        tabs(m, frame, areas, areas.log_title, view_of(m));
+        tabs(m, frame, areas, areas.log_title, observer_label(m));
     }
     events::inspector(m, frame, areas.inspector, m.current());
     if panel.width < 8 {
@@ -150,7 +150,7 @@ fn lower(m: &Model, frame: &mut Frame<'_>, areas: &Areas) {
 
 /// Returns a label that names the observing node. Empty if the screen shows the true state instead
 /// of a node's view.
-fn view_of(m: &Model) -> Vec<Span<'static>> {
+fn observer_label(m: &Model) -> Vec<Span<'static>> {
     match m.observer {
         Observer::Truth => vec![],
         Observer::Node(_) => vec![m.theme.span(m.observer_text(), Ink::Warn)],
@@ -376,7 +376,7 @@ fn header(m: &Model, frame: &mut Frame<'_>, area: Rect) {
     put_line(frame, Rect { x: area.right().saturating_sub(width), width, ..area }, 0, right);
 }
 
-fn voice(m: &Model, frame: &mut Frame<'_>, area: Rect, said: &str) {
+fn draw_narration(m: &Model, frame: &mut Frame<'_>, area: Rect, said: &str) {
     let style = m.theme.style(Ink::Voice);
     let room = usize::from(area.width.saturating_sub(4)).max(20);
     let lines = wrap(said, room);
@@ -442,7 +442,7 @@ fn note(m: &Model, frame: &mut Frame<'_>, area: Rect) {
 /// Returns as many of the footer's keyboard shortcuts as fit in `room` cells, most important first.
 fn footer_keys(m: &Model, room: usize) -> Vec<Span<'static>> {
     let theme = m.theme;
-    let has_picture = m.has_picture();
+    let has_picture = m.shows_stage();
     let rank = |binding: &Binding| {
         if has_picture {
             PICTURE_KEYS.iter().position(|action| *action == binding.action).map(|i| i as u8)

@@ -113,10 +113,15 @@ fn first_page(m: &Model, frame: &mut Frame<'_>, all: Rect) {
     let mut lines = Vec::new();
     for binding in FIRST_KEYS.iter().filter_map(|a| KEYMAP.iter().find(|b| b.action == *a)) {
         if binding.action == Action::NodeDown {
-            let arrows = if m.has_picture() { "← ↑ ↓ →" } else { "↑ ↓" };
-            lines.extend(pair(m, arrows, m.say(localized("select a node", "选择节点")), column));
+            let arrows = if m.shows_stage() { "← ↑ ↓ →" } else { "↑ ↓" };
+            lines.extend(key_entry(
+                m,
+                arrows,
+                m.say(localized("select a node", "选择节点")),
+                column,
+            ));
         } else {
-            lines.extend(pair(m, &binding.keys[0].name(m.lang), m.say(binding.help), column));
+            lines.extend(key_entry(m, &binding.keys[0].name(m.lang), m.say(binding.help), column));
         }
     }
     let more = localized("  Press ↓ for all keys and symbols.", "  按 ↓ 查看全部按键与符号。");
@@ -133,7 +138,7 @@ fn key_lines(m: &Model, column: usize) -> Vec<Line<'static>> {
         lines.push(m.theme.line(format!(" {}", m.say(group.title())), Ink::Accent));
         for binding in KEYMAP.iter().filter(|b| b.group == group) {
             if m.is_cluster() || !binding.action.needs_cluster() {
-                lines.extend(pair(m, &binding.keys_in(m.lang), m.say(binding.help), column));
+                lines.extend(key_entry(m, &binding.keys_in(m.lang), m.say(binding.help), column));
             }
         }
     }
@@ -142,7 +147,7 @@ fn key_lines(m: &Model, column: usize) -> Vec<Line<'static>> {
 
 fn sign_lines(m: &Model, column: usize) -> Vec<Line<'static>> {
     let title = |name: Localized| m.theme.line(m.say(name), Ink::Accent);
-    let explain = |(sign, means): (&str, Localized)| pair(m, sign, m.say(means), column);
+    let explain = |(sign, means): (&str, Localized)| key_entry(m, sign, m.say(means), column);
     let mut lines = vec![title(words::SIGNS_CHART)];
     lines.extend(LANE_SIGNS.into_iter().flat_map(explain));
     if m.is_cluster() {
@@ -225,7 +230,7 @@ const SLOT_SIGNS: [(&str, Localized); 4] = [
 ];
 
 /// Formats a key or symbol next to its meaning, wrapped to `width`.
-fn pair(m: &Model, key: &str, means: &str, width: usize) -> Vec<Line<'static>> {
+fn key_entry(m: &Model, key: &str, means: &str, width: usize) -> Vec<Line<'static>> {
     let pad = 15usize.saturating_sub(columns(key));
     let mut out = Vec::new();
     for (i, text) in wrap(means, width.saturating_sub(18)).into_iter().enumerate() {
@@ -253,7 +258,7 @@ pub fn panels(m: &Model, frame: &mut Frame<'_>, all: Rect) {
 /// Draws the menu of actions on the selected node, in two columns if there is space.
 pub fn acts(m: &Model, frame: &mut Frame<'_>, all: Rect) {
     let two = all.width >= 76;
-    let acts: Vec<_> = console::acts(m.is_cluster()).collect();
+    let acts: Vec<_> = console::menu_actions(m.is_cluster()).collect();
     let rows = if two { acts.len().div_ceil(2) } else { acts.len() };
     let width = if two { 74 } else { 40 };
     let name = words::ACTS.with(m.lang, &[&m.node_name(m.node)]);

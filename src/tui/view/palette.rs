@@ -33,7 +33,7 @@ pub fn draw(palette: &Palette, theme: Theme, frame: &mut Frame<'_>) {
         // The description gets whatever space is left after the name.
         let name = shorten(&item.name, room.saturating_sub(KEY + 4));
         let left = room.saturating_sub(KEY + 6 + width(&name));
-        let what = if left > 8 { shorten(&item.what, left) } else { String::new() };
+        let what = if left > 8 { shorten(&item.description, left) } else { String::new() };
         let line = Line::from(vec![
             theme.span(if chosen { " ▶ " } else { "   " }, Ink::Accent),
             theme.span(key, Ink::Accent),

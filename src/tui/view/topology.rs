@@ -51,7 +51,7 @@ fn shards(m: &Model) -> Vec<Line<'static>> {
                 && nodes.iter().any(|r| r.master.as_ref() == Some(&node.name)))
     };
     for (i, master) in
-        nodes.iter().enumerate().filter(|(i, node)| leads(node) && replaced(m, *i).is_none())
+        nodes.iter().enumerate().filter(|(i, node)| leads(node) && replaced_by(m, *i).is_none())
     {
         shown[i] = true;
         out.push(row(m, i, master, "┏ "));
@@ -59,7 +59,7 @@ fn shards(m: &Model) -> Vec<Line<'static>> {
             nodes[j].role == Role::Replica && nodes[j].master.as_ref() == Some(&master.name)
         };
         let replicas: Vec<usize> =
-            (0..nodes.len()).filter(|&j| follows(j) || replaced(m, j) == Some(i)).collect();
+            (0..nodes.len()).filter(|&j| follows(j) || replaced_by(m, j) == Some(i)).collect();
         for (k, &j) in replicas.iter().enumerate() {
             shown[j] = true;
             out.push(row(m, j, &nodes[j], if k + 1 == replicas.len() { "┗━ " } else { "┣━ " }));
@@ -85,7 +85,7 @@ fn shards(m: &Model) -> Vec<Line<'static>> {
 }
 
 /// Returns the node that replaced master `i`, provided that `i` is down.
-fn replaced(m: &Model, i: usize) -> Option<usize> {
+fn replaced_by(m: &Model, i: usize) -> Option<usize> {
     let successor = m.successor(i)?;
     m.shot.nodes[i].process.is_down().then_some(successor)
 }
@@ -109,7 +109,7 @@ fn row(m: &Model, i: usize, node: &NodeView, tree: &str) -> Line<'static> {
         theme.span(format!("{sign} "), ink),
         theme.span(format!("{glyph} {:<8}", node.name), name_ink),
     ];
-    if let Some(by) = replaced(m, i) {
+    if let Some(by) = replaced_by(m, i) {
         let text = localized("down, replaced by {0}", "已宕机，由 {0} 接替")
             .with(m.lang, &[&m.node_name(by)]);
         spans.push(theme.span(text, Ink::Faint));
@@ -120,7 +120,7 @@ fn row(m: &Model, i: usize, node: &NodeView, tree: &str) -> Line<'static> {
             spans.push(theme.span(m.say(localized("not running", "没有运行")), Ink::Faint));
         }
         Role::Unknown if !node.process.runs() => {
-            let slots = format!("{:>5}", owned(m, i));
+            let slots = format!("{:>5}", slot_count(m, i));
             let ranges = format!("{:<13}", ranges(m, i));
             let text = localized("{0} slots {1} not running", "{0} 个槽 {1} 没有运行")
                 .with(m.lang, &[&slots, &ranges]);
@@ -175,7 +175,7 @@ fn row(m: &Model, i: usize, node: &NodeView, tree: &str) -> Line<'static> {
 }
 
 /// Returns how many slots a node owns, according to the observer.
-fn owned(m: &Model, i: usize) -> u32 {
+fn slot_count(m: &Model, i: usize) -> u32 {
     let mine = m.shot.slots.iter().filter(|r| r.owner == Some(i));
     mine.map(|r| u32::from(r.last - r.first) + 1).sum()
 }

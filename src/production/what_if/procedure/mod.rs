@@ -175,7 +175,7 @@ impl Procedure {
         }
         let formed = world.formed_at?;
         let keys = some_keys(&world);
-        let mut rehearsal = Rehearsal::new(&Case::certain(world), 0);
+        let mut rehearsal = Rehearsal::new(&Case::of_world(world), 0);
         let write = |(key, &master): (&String, &HostId)| {
             let words = vec!["SET".into(), key.clone(), "1".into()];
             (Action::Command { node: self.name(master), words }, Dur::ms(1))
@@ -183,10 +183,10 @@ impl Procedure {
         let caption = (Action::Say { text: CAPTION.en.into() }, Dur::ZERO);
         let prologue = keys.iter().map(write).chain(self.prologue.iter().cloned());
         for (action, time) in prologue.chain([caption]) {
-            rehearsal.pass(Dur::ms(1));
+            rehearsal.run_for(Dur::ms(1));
             rehearsal.world.act(&action);
             rehearsal.actions.push((rehearsal.world.now(), action));
-            rehearsal.pass(time);
+            rehearsal.run_for(time);
         }
         let began = rehearsal.world.now();
         for step in &self.steps {
@@ -195,7 +195,7 @@ impl Procedure {
             }
         }
         let time = rehearsal.world.now().since(began);
-        rehearsal.pass(AFTERMATH);
+        rehearsal.run_for(AFTERMATH);
         let keys = keys.into_keys().map(String::into_bytes).collect();
         if !self.goal.is_reached(&rehearsal.world, &keys) {
             return None;
@@ -218,9 +218,9 @@ fn is_wait(step: &Step) -> bool {
     matches!(step, Step::Wait(_) | Step::Sleep(_))
 }
 
-/// Like [`Rehearsal::take`], with more patience for redis-cli.
+/// Like [`Rehearsal::take_step`], with more patience for redis-cli.
 fn take(rehearsal: &mut Rehearsal, step: &Step) -> bool {
-    if rehearsal.take(step) {
+    if rehearsal.take_step(step) {
         return true;
     }
     matches!(step, Step::Tool { .. })
@@ -267,7 +267,7 @@ impl Goal {
             && kept == *written
             && self.replicas.iter().all(follows)
             && self.sentinels.iter().all(is_set)
-            && self.signs.iter().all(|sign| sign.shows(w))
+            && self.signs.iter().all(|sign| sign.holds_in(w))
     }
 }
 
