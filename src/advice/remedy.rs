@@ -256,7 +256,7 @@ impl Condition {
         match self {
             Condition::Replies(node) => {
                 let rejects = w.server(*node).is_some_and(|server| {
-                    server.loading || server.is_cut_off() || server.disk_error().is_some()
+                    server.loading || server.refuses_stale_reads() || server.disk_error().is_some()
                 });
                 is_responsive(w, *node) && !rejects
             }
@@ -297,7 +297,7 @@ impl Condition {
                 let others = group
                     .sentinels
                     .iter()
-                    .filter(|&&i| !sentinel.instances[i].is(InstanceFlags::S_DOWN));
+                    .filter(|&&i| !sentinel.instances[i].has_any(InstanceFlags::S_DOWN));
                 others.count() + 1 == *count
             }
             Condition::Monitors { sentinel, group, master } => {
@@ -305,7 +305,7 @@ impl Condition {
                 let Some(group) = state.group(group) else { return false };
                 let named = state.master(group);
                 is_responsive(w, *sentinel)
-                    && !named.is(InstanceFlags::S_DOWN)
+                    && !named.has_any(InstanceFlags::S_DOWN)
                     && master.is_none_or(|master| w.host_at(named.addr) == Some(master))
             }
         }

@@ -265,7 +265,7 @@ fn sentinels(w: &World) -> Recovery {
         w.node_hosts().filter_map(|host| Some((host, live_sentinel(w, host)?))).collect();
     let mut names = BTreeSet::new();
     for (_, sentinel) in &live {
-        names.extend(sentinel.order.iter().map(|&group| &sentinel.groups[group].name));
+        names.extend(sentinel.group_order.iter().map(|&group| &sentinel.groups[group].name));
     }
     let mut states = Vec::new();
     for name in names {
@@ -305,11 +305,11 @@ fn monitored_master(w: &World, watchers: &[Watcher<'_>]) -> Recovery {
     let is_calm = |watcher: &Watcher<'_>| {
         let theirs = &watcher.sentinel.groups[watcher.group];
         let seen = watcher.sentinel.master(watcher.group);
-        let ping_sent = watcher.sentinel.link(theirs.me).act_ping.unwrap_or(0);
+        let ping_sent = watcher.sentinel.link(theirs.master).pending_ping_since.unwrap_or(0);
         let is_late = is_ping_delayed(w, watcher.host, ping_sent as u64, seen.down_after as u64);
         seen.addr == address
             && theirs.state == FailoverState::None
-            && !seen.is(InstanceFlags::S_DOWN)
+            && !seen.has_any(InstanceFlags::S_DOWN)
             && !is_late
     };
     let is_master =

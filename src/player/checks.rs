@@ -4,7 +4,7 @@
 use crate::base::{Lang, Localized, localized};
 use crate::params::nearest;
 use crate::redis::server::command::{self, COMMANDS};
-use crate::redis::server::commands::absent::is_absent;
+use crate::redis::server::commands::absent::is_unsupported;
 use crate::trace::HostId;
 use crate::world::{World, plan::Action, probe::view::Process};
 
@@ -22,7 +22,7 @@ const MISSPELT: Localized =
 pub(crate) fn check_spelling(words: &[String], verbs: &[&str], lang: Lang) -> Result<(), String> {
     let name = words[0].to_lowercase();
     let Some(spec) = command::lookup(name.as_bytes()) else {
-        if name == "sentinel" || is_absent(&name) {
+        if name == "sentinel" || is_unsupported(&name) {
             return Ok(());
         }
         let of_redis = COMMANDS.iter().map(|spec| spec.name).chain(["sentinel"]);
@@ -36,7 +36,7 @@ pub(crate) fn check_spelling(words: &[String], verbs: &[&str], lang: Lang) -> Re
     if let Some(sub) = words.get(1)
         && let Some(near) = nearest(sub, spec.subs.iter().map(|sub| sub.name))
         && !near.eq_ignore_ascii_case(sub)
-        && !is_absent(&format!("{name}|{}", sub.to_lowercase()))
+        && !is_unsupported(&format!("{name}|{}", sub.to_lowercase()))
     {
         let meant = format!("{name} {near}").to_uppercase();
         return Err(MISSPELT.with(lang, &[&words[..2].join(" "), &meant]));

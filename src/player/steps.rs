@@ -118,7 +118,7 @@ pub fn changes(action: &Action) -> bool {
     let Action::Command { words, .. } = action else { return true };
     let words: Vec<&str> = words.iter().map(String::as_str).collect();
     command::find(&request(&words))
-        .is_none_or(|c| c.spec.is(CommandFlags::WRITE | CommandFlags::ADMIN))
+        .is_none_or(|c| c.spec.has_any(CommandFlags::WRITE | CommandFlags::ADMIN))
 }
 
 /// Formats an action as a TOML scenario step, preceded by a blank line.

@@ -106,9 +106,9 @@ impl Access {
         if !self.users.names().any(|name| name == user) {
             return self.has_unknown_users;
         }
-        let is_complete = found.takes(words.len(), Release::default());
-        let keys = if is_complete { found.spec.key_flags(&words) } else { Vec::new() };
-        found.spec.is(CommandFlags::NO_AUTH)
+        let is_complete = found.accepts_arity(words.len(), Release::default());
+        let keys = if is_complete { found.spec.keys_with_flags(&words) } else { Vec::new() };
+        found.spec.has_any(CommandFlags::NO_AUTH)
             || self.users.denial(user, &found.full_name(), &words, &keys).is_none()
     }
 

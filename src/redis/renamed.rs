@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use super::request::Command;
 use super::sentinel::commands::CATALOG as SENTINEL_CATALOG;
 use super::server::command::lookup;
-use super::server::commands::absent::is_absent;
+use super::server::commands::absent::is_unsupported;
 use crate::base::Bytes;
 
 /// The new name of each renamed command, by its original name in lower case. An empty name means
@@ -61,7 +61,7 @@ impl Renamed {
         let command = self.original_name(name)?.to_ascii_lowercase();
         let exists = lookup(command.as_bytes()).is_some()
             || (SENTINEL_CATALOG.find)(command.as_bytes()).is_some()
-            || is_absent(&command);
+            || is_unsupported(&command);
         (exists && !command.contains('|')).then_some(command)
     }
 }

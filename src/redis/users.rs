@@ -6,7 +6,7 @@ use std::sync::Arc;
 use super::catalog::Entry;
 use super::pubsub::{PubSub, Table};
 use super::sentinel::commands::CATALOG as SENTINEL_CATALOG;
-use super::server::commands::{absent::is_absent, catalog::CATALOG, shown};
+use super::server::commands::{absent::is_unsupported, arg_text, catalog::CATALOG};
 use crate::base::{Bytes, Release};
 use crate::params::Config;
 use crate::resp::{Value, glob_match};
@@ -111,7 +111,7 @@ impl Users {
     ///
     /// redis: acl.c ACLCheckUserCredentials @7.0.15
     pub fn check_credentials(&self, conf: &Config, name: &[u8], password: &[u8]) -> Option<bool> {
-        let user = self.all.get(&*shown(name))?;
+        let user = self.all.get(&*arg_text(name))?;
         let required = conf.requirepass.as_bytes();
         let is_required = name == DEFAULT.as_bytes() && !required.is_empty();
         let any = user.nopass && !is_required;
@@ -225,7 +225,7 @@ impl Users {
 
     /// Implements ACL DELUSER. Returns the names of the users that existed, or the error reply.
     pub fn remove(&mut self, names: &[Bytes]) -> Result<Vec<String>, Value> {
-        let names = names.iter().map(|name| shown(name));
+        let names = names.iter().map(|name| arg_text(name));
         if names.clone().any(|name| name == DEFAULT) {
             return Err(Value::error("ERR The 'default' user cannot be removed"));
         }
@@ -429,8 +429,8 @@ impl Permissions {
         let none =
             self.rules.first().is_none_or(|rule| rule != "+@all").then(|| "-@all".to_string());
         let keys = self.keys.iter().map(|(access, pattern)| match access.len() {
-            1 => format!("%{access}~{}", shown(pattern)),
-            _ => format!("~{}", shown(pattern)),
+            1 => format!("%{access}~{}", arg_text(pattern)),
+            _ => format!("~{}", arg_text(pattern)),
         });
         let line = |words: Vec<String>| Value::bulk(words.join(" "));
         [
@@ -438,7 +438,9 @@ impl Permissions {
             ("keys", line(keys.collect())),
             (
                 "channels",
-                line(self.channels.iter().map(|pattern| format!("&{}", shown(pattern))).collect()),
+                line(
+                    self.channels.iter().map(|pattern| format!("&{}", arg_text(pattern))).collect(),
+                ),
             ),
         ]
     }
@@ -486,7 +488,7 @@ impl Denial {
 /// ACLMergeSelectorArguments @7.0.15
 fn merge_selectors(rules: &[Bytes]) -> Result<Vec<String>, String> {
     let mut all: Vec<String> = Vec::new();
-    for rule in rules.iter().map(|rule| shown(rule)) {
+    for rule in rules.iter().map(|rule| arg_text(rule)) {
         match all.last_mut().filter(|last| last.starts_with('(') && !last.ends_with(')')) {
             Some(open) => *open = format!("{open} {rule}"),
             None => all.push(rule),
@@ -512,8 +514,9 @@ fn expand_command_rule(rule: &str) -> Option<BTreeSet<String>> {
         let with_subs = std::iter::once(&entry).chain(&entry.subs);
         names.extend(with_subs.filter(|e| is_meant(e)).map(|e| e.name.clone()));
     }
-    let is_known =
-        !names.is_empty() || is_absent(rule) || ["@geo", "@hyperloglog", "@stream"].contains(&rule);
+    let is_known = !names.is_empty()
+        || is_unsupported(rule)
+        || ["@geo", "@hyperloglog", "@stream"].contains(&rule);
     is_known.then_some(names)
 }
 

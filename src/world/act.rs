@@ -163,7 +163,7 @@ impl World {
             Action::Error { node, command, error } => {
                 let Some(h) = self.running(node) else { return };
                 if let Some(Program::Server(s)) = &mut self.hosts[h].program {
-                    s.answer_with(command, error.as_deref());
+                    s.force_error(command, error.as_deref());
                     let command = command.to_uppercase().into();
                     let fact = match error {
                         Some(error) => Fact::ErrorSet { command, error: error.as_str().into() },

@@ -45,7 +45,7 @@ impl Program {
     /// caller ignores it unless several inputs are waiting.
     pub(super) fn work_of(&self, machine: &Machine, input: &Input) -> u64 {
         match self {
-            Program::Server(server) => server.work_of(machine, input),
+            Program::Server(server) => server.input_cpu_ns(machine, input),
             _ => 0,
         }
     }
@@ -69,7 +69,7 @@ impl Program {
     /// the blocking call returns.
     pub(super) fn waits_for(&self) -> Option<ConnId> {
         match self {
-            Program::Server(server) => server.waits_for(),
+            Program::Server(server) => server.migrate_conn(),
             _ => None,
         }
     }

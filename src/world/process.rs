@@ -105,7 +105,7 @@ impl World {
         let h = &mut self.hosts[host];
         h.power = power;
         if let (Some(Program::Server(s)), Some(aof)) = (&h.program, &mut h.disk.aof) {
-            s.persist.aof.complete(aof);
+            s.persist.aof.update_image(aof);
             aof.settle(&s.db);
         }
         h.program = None;
@@ -177,8 +177,8 @@ impl World {
             && let Some(aof) = &mut h.disk.aof
         {
             if let Some(Program::Server(server)) = &mut h.program {
-                server.persist.aof.complete(aof);
-                server.persist.aof.written_back();
+                server.persist.aof.update_image(aof);
+                server.persist.aof.mark_written_back();
             }
             aof.synced = aof.written.clone();
             aof.synced_bytes = aof.bytes;

@@ -135,12 +135,12 @@ fn sentinel_problems(
     if w.host_at(sentinel.master(id).addr) != Some(head) || names_replica {
         troubles.push((ProblemKind::Outdated, host));
     }
-    let known = || [&group.me].into_iter().chain(&group.replicas).chain(&group.sentinels);
+    let known = || [&group.master].into_iter().chain(&group.replicas).chain(&group.sentinels);
     for node in active_nodes(w, &set.servers).chain(active_nodes(w, &set.sentinels)) {
         let address = |instance: &&_| sentinel.instances[**instance].addr;
         let instance = known().find(|instance| w.host_at(address(instance)) == Some(node));
         let is_connected = instance.is_some_and(|&instance| {
-            !sentinel.instances[instance].is(InstanceFlags::S_DOWN)
+            !sentinel.instances[instance].has_any(InstanceFlags::S_DOWN)
                 && !sentinel.link(instance).disconnected
         });
         // Sentinels only find the replicas that follow the master directly.
@@ -171,7 +171,7 @@ fn ping_error(
     sentinel: HostId,
     node: HostId,
 ) -> Option<&'static str> {
-    let settings = w.sentinel(sentinel)?.saved();
+    let settings = w.sentinel(sentinel)?.current_config();
     let sent = match w.server(node) {
         Some(_) => set.settings(w, sentinel)?.auth_pass,
         None => settings.sentinel_pass.or(Some(password(w, sentinel).into())),

@@ -95,7 +95,7 @@ impl ReplicationSet {
 
     /// Returns the settings with which a sentinel monitors the master, or did so at first.
     pub fn settings(&self, w: &World, sentinel: HostId) -> Option<MonitorConf> {
-        let current = w.sentinel(sentinel).map(|s| s.saved().masters).unwrap_or_default();
+        let current = w.sentinel(sentinel).map(|s| s.current_config().masters).unwrap_or_default();
         let first = w.plan.nodes[sentinel.index()].sentinel.iter().flat_map(|conf| &conf.masters);
         current.iter().chain(first).find(|monitor| monitor.name == self.group).cloned()
     }
@@ -143,7 +143,7 @@ fn monitored(w: &World, sentinel: HostId) -> Vec<(String, Addr)> {
         masters.push((monitor.name.clone(), at));
     }
     if let Some(running) = w.sentinel(sentinel) {
-        for &group in &running.order {
+        for &group in &running.group_order {
             masters.push((running.groups[group].name.to_string(), running.master(group).addr));
         }
     }

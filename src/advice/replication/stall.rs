@@ -57,14 +57,14 @@ fn stall_from_flags(w: &World, set: &ReplicationSet) -> Option<Stall> {
             Gate::Promotion
         } else if state == FailoverState::SelectSlave {
             Gate::Candidate
-        } else if master.is(InstanceFlags::O_DOWN) {
+        } else if master.has_any(InstanceFlags::O_DOWN) {
             Gate::Votes
-        } else if master.is(InstanceFlags::S_DOWN) {
+        } else if master.has_any(InstanceFlags::S_DOWN) {
             Gate::Agreement
         } else {
             Gate::Suspicion
         };
-        let line = format!("flags {}", sentinel.flags_text(sentinel.groups[group].me));
+        let line = format!("flags {}", sentinel.flags_text(sentinel.groups[group].master));
         Stall { gate, witness, line }
     });
     stalls.min_by_key(|stall| std::cmp::Reverse(stall.gate))

@@ -48,7 +48,7 @@ impl Monitor {
     pub(super) fn require_settled_sentinels(&self, w: &World) -> Result<(), &'static str> {
         let sentinels = w.node_hosts().filter_map(|h| w.sentinel(h));
         let long = sentinels.flat_map(|s| {
-            s.order.iter().map(|&g| {
+            s.group_order.iter().map(|&g| {
                 let group = &s.groups[g];
                 let master = s.master(g);
                 2 * group.failover_timeout + master.down_after
@@ -71,7 +71,7 @@ impl Monitor {
             if w.hosts[host].paused {
                 continue;
             }
-            for &g in &observer.order {
+            for &g in &observer.group_order {
                 let mut known = observer.groups[g].replicas.iter().map(|&r| &observer.instances[r]);
                 let exists = |at: Addr| {
                     w.last_host_at(at).is_some() || w.plan.nodes.iter().any(|n| n.listens_at(at))

@@ -88,7 +88,7 @@ impl Owners {
         let mut named = Vec::new();
         for sentinel in w.node_hosts().filter(|&h| w.hosts[h].is_active()) {
             let Some(s) = w.sentinel(sentinel) else { continue };
-            named.extend(s.order.iter().filter_map(|&group| w.host_at(s.master(group).addr)));
+            named.extend(s.group_order.iter().filter_map(|&group| w.host_at(s.master(group).addr)));
         }
         let has_rival = claims.iter().any(|c| named.contains(&c.process.host));
         (named.contains(&host) || !has_rival).then_some(*claim)
@@ -199,7 +199,7 @@ fn named_masters(w: &World) -> Vec<HostId> {
     let mut newest: BTreeMap<String, ((u64, bool), Addr)> = BTreeMap::new();
     for host in w.node_hosts() {
         let Some(given) = &w.plan.nodes[host.index()].sentinel else { continue };
-        let running = w.sentinel(host).map(|s| s.saved());
+        let running = w.sentinel(host).map(|s| s.current_config());
         let file = w.hosts[host].disk.sentinel_conf.as_ref().unwrap_or(given);
         for master in &running.as_ref().unwrap_or(file).masters {
             let rank = (master.config_epoch, running.is_some());
@@ -215,7 +215,7 @@ fn named_masters(w: &World) -> Vec<HostId> {
 /// Returns whether a sentinel has selected this node in a failover that is still in progress.
 fn is_being_promoted(w: &World, node: HostId) -> bool {
     w.node_hosts().filter_map(|host| w.sentinel(host)).any(|s| {
-        let mut selected = s.order.iter().filter_map(|&group| s.groups[group].promoted);
-        selected.any(|replica| w.host_at(s.announced(replica)) == Some(node))
+        let mut selected = s.group_order.iter().filter_map(|&group| s.groups[group].promoted);
+        selected.any(|replica| w.host_at(s.announced_addr(replica)) == Some(node))
     })
 }

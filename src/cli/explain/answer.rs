@@ -196,7 +196,7 @@ fn add_causes(report: &mut Report, summary: &Summary, slowest: &Recap) {
 fn add_remedy(report: &mut Report, w: &World, recap: &Recap, scenario: &str) {
     let Some((share, _)) = largest_share(recap) else { return };
     let Some(host) = recap.first_to_suspect.as_ref().and_then(|name| w.host(name)) else { return };
-    let monitor = w.sentinel(host).map(|sentinel| sentinel.saved().masters);
+    let monitor = w.sentinel(host).map(|sentinel| sentinel.current_config().masters);
     let (setting, ms) = match (share, monitor.as_deref(), w.server(host)) {
         (Share::Detection, Some([only]), _) => {
             ("down-after-milliseconds", only.down_after_ms as u64)

@@ -28,7 +28,7 @@ pub(super) fn monitored_masters(w: &World, when: Horizon) -> Vec<MonitoredMaster
         let Some(given) = &w.plan.nodes[host.index()].sentinel else { continue };
         let disk = &w.hosts[host].disk;
         let conf = match w.sentinel(host) {
-            Some(s) => s.saved(),
+            Some(s) => s.current_config(),
             None => (**disk.sentinel_conf.as_ref().unwrap_or(given)).clone(),
         };
         let known = conf.masters.iter().map(|monitor| (monitor, true));
@@ -90,11 +90,12 @@ fn sentinel_view(
         // While a replica is cut off from its master, its data only gets older.
         let is_cut_off = node.zip(master).is_some_and(|(a, b)| is_cut(w, a, b));
         let known = running.and_then(|(s, g)| {
-            let is = |x: &&_| s.announced(**x) == Addr { ip: Address::parse(host), port: *port };
+            let is =
+                |x: &&_| s.announced_addr(**x) == Addr { ip: Address::parse(host), port: *port };
             Some((s, g, *s.groups[g].replicas.iter().find(is)?))
         });
         let judge = if when == Horizon::Now || is_cut_off { known } else { None };
-        let unfit = judge.and_then(|(s, g, replica)| s.unfit(g, replica, now));
+        let unfit = judge.and_then(|(s, g, replica)| s.why_ineligible(g, replica, now));
         let priority = node.map(|h| {
             w.server(h).map_or(&w.plan.nodes[h.index()].conf, |s| &s.conf).replica_priority
         });
@@ -121,7 +122,9 @@ fn sentinel_view(
     // of the old master.
     let has_flag = |flag: InstanceFlags| {
         let at = Addr { ip: Address::parse(&monitor.host), port: monitor.port };
-        running.is_some_and(|(s, g)| s.master(g).is(flag) && s.announced(s.groups[g].me) == at)
+        running.is_some_and(|(s, g)| {
+            s.master(g).has_any(flag) && s.announced_addr(s.groups[g].master) == at
+        })
     };
     Sentinel {
         myid: conf.myid.clone().unwrap_or_else(|| name.clone()),

@@ -173,7 +173,7 @@ impl<'a> Recorder<'a> {
         let Some(s) = self.w.sentinel(s) else { return false };
         let Some(g) = s.group(GROUP) else { return false };
         let group = &s.groups[g];
-        s.flags_text(group.me) == "master"
+        s.flags_text(group.master) == "master"
             && group.sentinels.len() + 1 == self.sentinels.len()
             && group.replicas.len() == self.replicas.len()
             && group.sentinels.iter().all(|&x| s.flags_text(x) == Watched::Sentinel.name())

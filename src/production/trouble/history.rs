@@ -112,9 +112,9 @@ fn is_agreed(w: &World, opinion: &Opinion) -> Option<bool> {
     let witness = HostId::new(opinion.witness);
     let master = HostId::new(opinion.master);
     if let Some(sentinel) = w.sentinel(witness) {
-        let group = *sentinel.order.first()?;
+        let group = *sentinel.group_order.first()?;
         let is_named = w.last_host_at(sentinel.current_address(group)) == Some(master);
-        return is_named.then(|| sentinel.master(group).is(InstanceFlags::O_DOWN));
+        return is_named.then(|| sentinel.master(group).has_any(InstanceFlags::O_DOWN));
     }
     let rows = w.bus(witness)?.in_order();
     let mut owning = rows.filter(|row| row.may_vote() && w.names.owner(row.id) == Some(master));

@@ -30,7 +30,7 @@ impl Server {
         if self.db.expires_len() == 0 || !self.has_expired(key, cx.now.ms()) {
             return false;
         }
-        if caller.master && (self.db.is_hidden(key) || self.repl.is_replica()) {
+        if caller.is_master && (self.db.is_hidden(key) || self.repl.is_replica()) {
             return false;
         }
         if self.repl.is_replica() && (!write || self.conf.replica_read_only) {
@@ -46,7 +46,7 @@ impl Server {
     fn delete_expired(&mut self, key: &[u8]) {
         self.db.remove(key);
         self.stats.expired_keys += 1;
-        self.touched(key);
+        self.signal_modified_key(key);
         self.propagate([Bytes::from(b"DEL"), Bytes::from(key)].into());
     }
 
@@ -115,7 +115,10 @@ impl Server {
     /// hash.
     pub(crate) fn active_expire_cycle(&mut self, cx: &Cx<'_>) {
         let now = cx.now.ms();
-        if self.expire_due() > now || !self.is_master() || self.is_paused(now) || self.keeps_expired
+        if self.expire_due() > now
+            || !self.is_master()
+            || self.is_paused(now)
+            || self.active_expire_disabled
         {
             return;
         }

@@ -141,7 +141,7 @@ impl Repl {
         let may_join = !link.is_rdb_channel();
         self.replicas.push(link);
         match child {
-            Some(Job::Disk) if may_join => self.join(cx),
+            Some(Job::Disk) if may_join => self.join_running_dump(cx),
             Some(Job::Disk | Job::Sockets) => {
                 cx.emit(Fact::ReplicaWaits);
             }
@@ -158,7 +158,7 @@ impl Repl {
 
     /// Lets the newest replica share a dump that is already being written for another replica, if
     /// possible.
-    fn join(&mut self, cx: &mut Cx<'_>) {
+    fn join_running_dump(&mut self, cx: &mut Cx<'_>) {
         let (newest, others) = self.replicas.split_last_mut().expect("just pushed");
         let can_share = |replica: &&ReplicaLink| {
             replica.state == ReplicaState::WaitBgsaveEnd
@@ -170,7 +170,7 @@ impl Repl {
         };
         newest.state = ReplicaState::WaitBgsaveEnd;
         newest.next_offset = from;
-        announce(cx, newest, &full_text(&self.replid, from - 1));
+        announce_full_resync(cx, newest, &fullresync_reply(&self.replid, from - 1));
         cx.emit(Fact::ReplicaJoins);
     }
 
@@ -182,7 +182,7 @@ impl Repl {
     }
 
     /// Returns whether the waiting replicas should be synchronised with a diskless transfer.
-    pub fn wants_sockets(&self, conf: &Config) -> bool {
+    pub fn wants_diskless_sync(&self, conf: &Config) -> bool {
         let mut waiting =
             self.replicas.iter().filter(|replica| replica.state == ReplicaState::WaitBgsaveStart);
         waiting.clone().any(ReplicaLink::is_rdb_channel)
@@ -191,7 +191,7 @@ impl Repl {
 
     /// Returns the replicas listed in INFO. An RDB channel is included only if its main connection
     /// has closed.
-    pub fn listed(&self) -> impl Iterator<Item = &ReplicaLink> {
+    pub fn listed_replicas(&self) -> impl Iterator<Item = &ReplicaLink> {
         let is_open = |main: ConnId| self.replicas.iter().any(|replica| replica.conn == main);
         self.replicas.iter().filter(
             move |replica| !matches!(replica.channel, Channel::Rdb { main } if is_open(main)),
@@ -205,7 +205,7 @@ impl Repl {
     /// deviates: replicas with and without an RDB channel share a dump; Redis 8 forks once for each
     /// kind.
     pub fn begin_full_sync(&mut self, cx: &mut Cx<'_>) {
-        let text = full_text(&self.replid, self.offset);
+        let text = fullresync_reply(&self.replid, self.offset);
         let next = self.offset + 1;
         let mut channels = Vec::new();
         for replica in self
@@ -215,7 +215,7 @@ impl Repl {
         {
             replica.state = ReplicaState::WaitBgsaveEnd;
             replica.next_offset = next;
-            announce(cx, replica, &text);
+            announce_full_resync(cx, replica, &text);
             channels.push(replica.channel);
         }
         for replica in self
@@ -231,7 +231,7 @@ impl Repl {
 
     /// Disconnects the replicas in `state` after a failed dump. redis:
     /// startBgsaveForReplication @7.0.15
-    pub fn sync_failed(&mut self, cx: &mut Cx<'_>, state: ReplicaState) {
+    pub fn abort_full_sync(&mut self, cx: &mut Cx<'_>, state: ReplicaState) {
         let (gone, kept): (Vec<_>, Vec<_>) = std::mem::take(&mut self.replicas)
             .into_iter()
             .partition(|replica| replica.state == state);
@@ -246,7 +246,7 @@ impl Repl {
     }
 
     /// Returns the connections of the replicas waiting for the current dump to finish.
-    pub fn served(&self) -> Vec<ConnId> {
+    pub fn replicas_awaiting_dump(&self) -> Vec<ConnId> {
         let served = |replica: &&ReplicaLink| replica.state == ReplicaState::WaitBgsaveEnd;
         self.replicas.iter().filter(served).map(|replica| replica.conn).collect()
     }
@@ -256,7 +256,7 @@ impl Repl {
     /// redis: rdbPipeReadHandler @7.0.15
     pub fn relay(&mut self, cx: &mut Cx<'_>, len: u64, file: Option<Arc<Rdb>>) {
         let part = Arc::new(BulkPart { len: len as u32, total: None, file });
-        for conn in self.served() {
+        for conn in self.replicas_awaiting_dump() {
             cx.send(conn, Message::Bulk(part.clone()));
         }
     }
@@ -264,7 +264,7 @@ impl Repl {
     /// Ends a diskless transfer.
     ///
     /// redis: updateSlavesWaitingBgsave @7.0.15
-    pub fn relayed(&mut self, cx: &mut Cx<'_>) {
+    pub fn finish_diskless_transfer(&mut self, cx: &mut Cx<'_>) {
         let now = cx.now.unix();
         let is_done = |replica: &mut ReplicaLink| {
             replica.state == ReplicaState::WaitBgsaveEnd && replica.is_rdb_channel()
@@ -286,7 +286,7 @@ impl Repl {
     /// Starts sending a finished dump file to the replicas waiting for it.
     ///
     /// redis: updateSlavesWaitingBgsave @7.0.15
-    pub fn file_ready(&mut self, cx: &mut Cx<'_>, file: &Arc<Rdb>) {
+    pub fn start_sending_file(&mut self, cx: &mut Cx<'_>, file: &Arc<Rdb>) {
         let mut any = false;
         for replica in
             self.replicas.iter_mut().filter(|replica| replica.state == ReplicaState::WaitBgsaveEnd)
@@ -511,14 +511,14 @@ impl Repl {
     /// redis: closeClientOnOutputBufferLimitReached, checkClientOutputBufferLimits @7.0.15
     /// deviates: counts only the stream buffered during a full synchronisation, not unread data in
     /// the replica's socket.
-    pub fn drop_overfull(&mut self, cx: &mut Cx<'_>, conf: &Config) {
+    pub fn enforce_output_limits(&mut self, cx: &mut Cx<'_>, conf: &Config) {
         let limit = conf.client_output_buffer_limit.replica;
         let hard =
             if limit.hard_bytes > 0 { limit.hard_bytes.max(conf.repl_backlog_size) } else { 0 };
         let now = cx.now.unix();
         let offset = self.offset;
         let mut gone = Vec::new();
-        for replica in self.replicas.iter_mut().filter(|replica| replica.is_fed()) {
+        for replica in self.replicas.iter_mut().filter(|replica| replica.needs_stream()) {
             let buffered = (offset + 1 - replica.next_offset).max(0) as u64;
             let soft = limit.soft_bytes > 0 && buffered >= limit.soft_bytes;
             let since = *replica.soft_since.get_or_insert(now);
@@ -543,7 +543,7 @@ impl Repl {
     }
 
     /// Handles a closed connection. Returns false if it did not belong to a replica.
-    pub fn replica_gone(&mut self, cx: &mut Cx<'_>, conn: ConnId) -> bool {
+    pub fn remove_replica(&mut self, cx: &mut Cx<'_>, conn: ConnId) -> bool {
         let Some(i) = self.replicas.iter().position(|replica| replica.conn == conn) else {
             return false;
         };
@@ -589,13 +589,13 @@ fn ping() -> Command {
 
 /// Announces the offset of a full synchronisation, unless the replica used SYNC. redis:
 /// replicationSetupSlaveForFullResync @7.0.15
-fn announce(cx: &mut Cx<'_>, replica: &ReplicaLink, text: &str) {
+fn announce_full_resync(cx: &mut Cx<'_>, replica: &ReplicaLink, text: &str) {
     if !replica.pre_psync {
         cx.write_now(replica.conn, Message::Reply(Value::status(text.to_string())));
     }
 }
 
-fn full_text(replid: &[u8; 20], offset: i64) -> String {
+fn fullresync_reply(replid: &[u8; 20], offset: i64) -> String {
     format!("FULLRESYNC {} {offset}", replid_text(replid))
 }
 

@@ -111,7 +111,7 @@ impl ReplicaLink {
     }
     /// Whether the backlog must keep all data that this replica has not received yet. redis:
     /// canFeedReplicaReplBuffer @7.0.15
-    fn is_fed(&self) -> bool {
+    fn needs_stream(&self) -> bool {
         !matches!(self.state, ReplicaState::WaitBgsaveStart | ReplicaState::WaitRdbChannel)
             && !self.is_rdb_channel()
     }
@@ -199,19 +199,19 @@ pub struct Repl {
     pub down_since: Option<u64>,
     /// The latest REPLCONF ACK command and its offset, cached for reuse while the offset is
     /// unchanged.
-    ack: Option<(i64, Command)>,
-    pub cached: Option<History>,
+    cached_ack: Option<(i64, Command)>,
+    pub cached_master: Option<History>,
     /// The replication id and offset of the dataset that is being transferred.
-    pub expected: Option<History>,
+    pub incoming_history: Option<History>,
     pub transfer: Transfer,
     /// While an RDB channel is open, the main connection (`ConnId::NONE` if lost) and its client id
     /// on the master.
-    main: Option<(ConnId, u64)>,
+    main_channel: Option<(ConnId, u64)>,
     /// A snapshot that a background thread has written to disk and that the server has not started
     /// loading yet.
-    download: Option<Arc<Databases>>,
+    downloaded_snapshot: Option<Arc<Databases>>,
     /// The part of the stream that arrived before the snapshot was loaded.
-    early: Vec<(i64, Command)>,
+    buffered_stream: Vec<(i64, Command)>,
 
     // ---- state as a master ----
     pub offset: i64,
@@ -257,7 +257,7 @@ pub struct Transfer {
     pub total: Option<u64>,
     pub read: u64,
     /// Whether the data is loaded directly from the socket (diskless load).
-    pub to_parser: bool,
+    pub is_diskless_load: bool,
     /// Whether the old data is kept and served during the transfer.
     pub swap: bool,
 }
@@ -286,17 +286,17 @@ impl Repl {
             masterhost: None,
             state: LinkState::None,
             conn: ConnId::NONE,
-            cached: None,
+            cached_master: None,
             reploff: 0,
-            ack: None,
+            cached_ack: None,
             last_io: 0,
             transfer_last_io: 0,
             down_since: None,
-            expected: None,
+            incoming_history: None,
             transfer: Transfer::default(),
-            main: None,
-            download: None,
-            early: Vec::new(),
+            main_channel: None,
+            downloaded_snapshot: None,
+            buffered_stream: Vec::new(),
             failover: None,
             in_cluster: false,
             node_id: None,
@@ -327,7 +327,7 @@ impl Repl {
         }
         match self.state {
             LinkState::Connected => self.reploff,
-            _ => self.cached.map_or(0, |cached| cached.offset),
+            _ => self.cached_master.map_or(0, |cached| cached.offset),
         }
     }
 
@@ -359,7 +359,7 @@ impl Repl {
 
     fn append(&mut self, command: Command) {
         self.offset += command.wire_len() as i64;
-        self.keep(command);
+        self.append_to_backlog(command);
     }
 
     /// redis: resizeReplicationBacklog @7.0.15
@@ -372,7 +372,7 @@ impl Repl {
         let wanted = self
             .replicas
             .iter()
-            .filter(|replica| replica.is_fed())
+            .filter(|replica| replica.needs_stream())
             .map(|replica| replica.next_offset)
             .min();
         if let Some(backlog) = &mut self.backlog {
@@ -382,7 +382,7 @@ impl Repl {
 
     /// Appends a command to the backlog. The offset must already have been advanced past the
     /// command.
-    fn keep(&mut self, command: Command) {
+    fn append_to_backlog(&mut self, command: Command) {
         let end = self.offset;
         let size = self.backlog_size;
         let Some(backlog) = &mut self.backlog else { return };
@@ -417,7 +417,7 @@ pub fn replid_text(id: &ReplId) -> String {
     Hex(id).to_string()
 }
 
-pub(crate) fn replid_from(text: &[u8]) -> Option<ReplId> {
+pub(crate) fn parse_replid(text: &[u8]) -> Option<ReplId> {
     let text = std::str::from_utf8(text).ok()?;
     super::registry::NodeName::from_hex(&text.to_ascii_lowercase()).map(|n| n.0)
 }

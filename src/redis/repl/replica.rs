@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use super::stream::{Backlog, StreamChunk};
 use super::{
-    BulkPart, History, LinkState, Repl, Transfer, has_rdb_channel, random_replid, replid_from,
+    BulkPart, History, LinkState, Repl, Transfer, has_rdb_channel, parse_replid, random_replid,
     replid_text,
 };
 use crate::base::Bytes;
@@ -36,13 +36,13 @@ pub const MAIN_ID: &[u8] = b"main-ch-client-id";
 #[derive(Debug)]
 pub enum Apply {
     Nothing,
-    /// Run the commands that end after `Repl::reploff`, without replies, and call `Repl::applied`
+    /// Run the commands that end after `Repl::reploff`, without replies, and call `Repl::mark_applied`
     /// after each.
     Commands(StreamChunk),
     /// Start loading from the socket: drop the old data if necessary, and answer clients with
     /// LOADING.
     BeginParsing,
-    /// Replace the dataset, then call `Repl::loaded`.
+    /// Replace the dataset, then call `Repl::finish_full_sync`.
     Load {
         data: Arc<Databases>,
         /// Whether the data was loaded directly from the socket (diskless load).
@@ -69,7 +69,7 @@ impl Repl {
         if was_master {
             // The new master's history may extend this server's, so try a partial
             // resynchronisation.
-            self.cached = Some(History { replid: self.replid, offset: self.offset });
+            self.cached_master = Some(History { replid: self.replid, offset: self.offset });
             cx.emit(Fact::CachedMasterMade);
         }
         self.state = LinkState::Connect;
@@ -85,7 +85,7 @@ impl Repl {
             return;
         }
         self.leave_master(cx);
-        if self.cached.take().is_some() {
+        if self.cached_master.take().is_some() {
             cx.emit(Fact::CachedMasterDropped);
         }
         self.state = LinkState::None;
@@ -112,28 +112,28 @@ impl Repl {
             if self.state == LinkState::Connected {
                 cx.emit(Fact::MasterLinkLost);
                 cx.emit(Fact::MasterCached);
-                self.cached = Some(History { replid: self.replid, offset: self.reploff });
+                self.cached_master = Some(History { replid: self.replid, offset: self.reploff });
                 self.down_since = Some(cx.now.unix());
             }
         }
-        self.forget_transfer(cx);
+        self.discard_transfer(cx);
     }
 
     /// Discards the partial data of a full synchronisation. If an RDB channel was in use, also
     /// closes the main connection.
-    fn forget_transfer(&mut self, cx: &mut Cx<'_>) {
-        if let Some((main, _)) = self.main.take().filter(|(main, _)| main.is_some()) {
+    fn discard_transfer(&mut self, cx: &mut Cx<'_>) {
+        if let Some((main, _)) = self.main_channel.take().filter(|(main, _)| main.is_some()) {
             cx.close(main);
         }
         self.transfer = Transfer::default();
-        self.download = None;
-        self.early.clear();
-        self.expected = None;
+        self.downloaded_snapshot = None;
+        self.buffered_stream.clear();
+        self.incoming_history = None;
     }
 
     /// Returns whether `conn` is one of this replica's connections to its master.
-    pub fn uses(&self, conn: ConnId) -> bool {
-        conn == self.conn || self.main.is_some_and(|(main, _)| main == conn)
+    pub fn is_master_conn(&self, conn: ConnId) -> bool {
+        conn == self.conn || self.main_channel.is_some_and(|(main, _)| main == conn)
     }
 
     /// redis: connectWithMaster @7.0.15
@@ -170,7 +170,7 @@ impl Repl {
             LinkState::Connected if now.saturating_sub(self.last_io) > timeout => {
                 cx.emit(Fact::MasterTimedOut);
                 cx.close(self.conn);
-                self.lost(cx);
+                self.handle_master_disconnection(cx);
             }
             _ => {}
         }
@@ -181,7 +181,7 @@ impl Repl {
         if self.state == LinkState::Connected {
             self.send_ack(cx);
         }
-        let Some(data) = self.download.take() else { return Apply::Nothing };
+        let Some(data) = self.downloaded_snapshot.take() else { return Apply::Nothing };
         self.discard_history(cx);
         Apply::Load { data, parsed: false, first: false }
     }
@@ -193,13 +193,13 @@ impl Repl {
 
     /// Returns the REPLCONF ACK command for the current offset.
     pub fn ack_command(&mut self) -> Command {
-        match &self.ack {
+        match &self.cached_ack {
             Some((offset, command)) if *offset == self.reploff => command.clone(),
             _ => {
                 let text = self.reploff.to_string();
                 let words: [&[u8]; 3] = [b"REPLCONF", b"ACK", text.as_bytes()];
                 let command: Command = words.iter().map(|&word| Bytes::from(word)).collect();
-                self.ack = Some((self.reploff, command.clone()));
+                self.cached_ack = Some((self.reploff, command.clone()));
                 command
             }
         }
@@ -215,7 +215,7 @@ impl Repl {
         }
         self.conn = ConnId::NONE;
         self.state = LinkState::Connect;
-        self.forget_transfer(cx);
+        self.discard_transfer(cx);
         if again && let Some(addr) = self.masterhost {
             cx.emit(Fact::ReconnectingToMaster { ip: addr.ip.into(), port: addr.port });
             self.connect(cx);
@@ -223,10 +223,10 @@ impl Repl {
     }
 
     /// redis: syncWithMaster, first call @7.0.15
-    pub fn connected(&mut self, cx: &mut Cx<'_>, conf: &Config) {
+    pub fn on_connected(&mut self, cx: &mut Cx<'_>, conf: &Config) {
         self.transfer_last_io = cx.now.unix();
-        if self.main.is_some() {
-            self.introduce(cx, conf);
+        if self.main_channel.is_some() {
+            self.send_handshake(cx, conf);
             return;
         }
         cx.emit(Fact::SyncConnected);
@@ -234,7 +234,7 @@ impl Repl {
         cx.send(self.conn, request(&[b"PING"]));
     }
 
-    pub fn connect_failed(&mut self, cx: &mut Cx<'_>, error: &'static str) {
+    pub fn on_connect_failed(&mut self, cx: &mut Cx<'_>, error: &'static str) {
         cx.emit(Fact::SyncConnectFailed { error });
         self.last_error = Some(error.into());
         self.conn = ConnId::NONE;
@@ -244,8 +244,8 @@ impl Repl {
     /// Called when the master closes a connection.
     ///
     /// redis: syncWithMaster, readSyncBulkPayload, the errors @7.0.15
-    pub fn closed(&mut self, cx: &mut Cx<'_>, conn: ConnId) -> Apply {
-        if let Some((main, _)) = self.main.as_mut().filter(|(main, _)| *main == conn) {
+    pub fn on_closed(&mut self, cx: &mut Cx<'_>, conn: ConnId) -> Apply {
+        if let Some((main, _)) = self.main_channel.as_mut().filter(|(main, _)| *main == conn) {
             *main = ConnId::NONE;
             // The main connection is not read until the snapshot is announced, so its loss is
             // noticed only then.
@@ -253,9 +253,9 @@ impl Repl {
                 return Apply::Nothing;
             }
         }
-        let parsing = self.transfer.begun && self.transfer.to_parser;
+        let parsing = self.transfer.begun && self.transfer.is_diskless_load;
         match self.state {
-            LinkState::Connected => self.lost(cx),
+            LinkState::Connected => self.handle_master_disconnection(cx),
             LinkState::Transfer => {
                 let error =
                     if parsing || !self.transfer.begun { "connection lost" } else { "Success" };
@@ -275,10 +275,10 @@ impl Repl {
     }
 
     /// redis: freeClient of the master, replicationHandleMasterDisconnection @7.0.15
-    fn lost(&mut self, cx: &mut Cx<'_>) {
+    fn handle_master_disconnection(&mut self, cx: &mut Cx<'_>) {
         cx.emit(Fact::MasterLinkLost);
         cx.emit(Fact::MasterCached);
-        self.cached = Some(History { replid: self.replid, offset: self.reploff });
+        self.cached_master = Some(History { replid: self.replid, offset: self.reploff });
         self.conn = ConnId::NONE;
         self.down_since = Some(cx.now.unix());
         self.state = LinkState::Connect;
@@ -332,22 +332,23 @@ impl Repl {
             };
             let swap = to_parser && conf.repl_diskless_load == DisklessLoad::SwapDb;
             let total = Some(part.total.unwrap_or(0));
-            self.transfer = Transfer { begun: true, total, read: 0, to_parser, swap };
+            self.transfer =
+                Transfer { begun: true, total, read: 0, is_diskless_load: to_parser, swap };
             let eof = part.total.is_none();
             let bytes = part.total.unwrap_or(0);
             cx.emit(Fact::SyncTransfer { eof, bytes, to_parser });
         }
         self.transfer.read += u64::from(part.len);
-        let parsed = self.transfer.to_parser;
+        let parsed = self.transfer.is_diskless_load;
         if part.file.is_some()
-            && let Some((main, _)) = self.main.take()
+            && let Some((main, _)) = self.main_channel.take()
         {
             cx.close(std::mem::replace(&mut self.conn, main));
         }
         match &part.file {
             Some(file) if !parsed && cx.rules.replication.background_download => {
                 self.master_db = file.repl.map_or(0, |(.., db)| db);
-                self.download = Some(file.data.clone());
+                self.downloaded_snapshot = Some(file.data.clone());
                 Apply::Nothing
             }
             Some(file) => {
@@ -368,7 +369,7 @@ impl Repl {
     /// Disconnects sub-replicas and discards the replication history, because the dataset is about
     /// to be replaced.
     fn discard_history(&mut self, cx: &mut Cx<'_>) {
-        if self.cached.take().is_some() {
+        if self.cached_master.take().is_some() {
             cx.emit(Fact::CachedMasterDropped);
         }
         self.disconnect_replicas(cx);
@@ -384,23 +385,23 @@ impl Repl {
                     || text.starts_with("NOPERM")
                     || text.starts_with("ERR operation not permitted");
                 if !is_acceptable {
-                    let error = self.keep_error(text);
+                    let error = self.record_error(text);
                     cx.emit(Fact::MasterPingError { error });
                     self.abort_handshake(cx, false);
                     return;
                 }
                 cx.emit(Fact::MasterPonged);
-                self.introduce(cx, conf);
+                self.send_handshake(cx, conf);
             }
             LinkState::ReceiveAuth if reply.is_error() => {
-                let error = self.keep_error(text);
+                let error = self.record_error(text);
                 cx.emit(Fact::MasterAuthError { error });
                 self.abort_handshake(cx, false);
             }
             LinkState::ReceiveAuth => {
                 self.state = LinkState::Replconf(self.replconf_count(cx, conf))
             }
-            LinkState::Replconf(_) if reply.is_error() && self.main.is_some() => {
+            LinkState::Replconf(_) if reply.is_error() && self.main_channel.is_some() => {
                 self.abort_handshake(cx, true)
             }
             LinkState::Replconf(n) if n > 1 => self.state = LinkState::Replconf(n - 1),
@@ -411,7 +412,7 @@ impl Repl {
     }
 
     /// Sends AUTH and REPLCONF on the main connection or the RDB channel.
-    fn introduce(&mut self, cx: &mut Cx<'_>, conf: &Config) {
+    fn send_handshake(&mut self, cx: &mut Cx<'_>, conf: &Config) {
         let port =
             if conf.replica_announce_port != 0 { conf.replica_announce_port } else { conf.port };
         let port = port.to_string();
@@ -429,7 +430,7 @@ impl Repl {
         if self.in_cluster && cx.rules.cluster.setslot_replicated {
             words.extend([VERSION, version.as_bytes()]);
         }
-        let main_id = self.main.map(|(_, id)| id.to_string());
+        let main_id = self.main_channel.map(|(_, id)| id.to_string());
         if let Some(id) = &main_id {
             words.extend([&b"rdb-only"[..], b"1", b"rdb-channel", b"1", MAIN_ID, id.as_bytes()]);
         } else if has_rdb_channel(cx, conf) {
@@ -449,7 +450,7 @@ impl Repl {
     /// Returns whether the handshake on the current connection includes `replica-announce-ip`.
     fn announces_ip(&self, cx: &Cx<'_>, conf: &Config) -> bool {
         !conf.replica_announce_ip.is_empty()
-            && (self.main.is_none() || cx.rules.replication.rdb_channel_announces)
+            && (self.main_channel.is_none() || cx.rules.replication.rdb_channel_announces)
     }
 
     /// The number of REPLCONF commands in the handshake.
@@ -459,15 +460,15 @@ impl Repl {
 
     /// Records an error reply from the master as the reason this replica is out of sync, and
     /// returns it.
-    fn keep_error(&mut self, error: String) -> Arc<str> {
+    fn record_error(&mut self, error: String) -> Arc<str> {
         let error: Arc<str> = error.into();
         self.last_error = Some(error.clone());
         error
     }
 
     fn send_psync(&mut self, cx: &mut Cx<'_>) {
-        let (id, offset) = match self.cached {
-            _ if self.main.is_some() => ("?".to_string(), -1),
+        let (id, offset) = match self.cached_master {
+            _ if self.main_channel.is_some() => ("?".to_string(), -1),
             Some(history) => {
                 cx.emit(Fact::PsyncTry { replid: history.replid, offset: history.offset + 1 });
                 (replid_text(&history.replid), history.offset + 1)
@@ -493,17 +494,17 @@ impl Repl {
         let mut words = text.split(' ');
         match (reply.is_error(), words.next()) {
             (false, Some("FULLRESYNC")) => {
-                let replid = words.next().and_then(|word| replid_from(word.as_bytes()));
+                let replid = words.next().and_then(|word| parse_replid(word.as_bytes()));
                 let offset = words.next().and_then(|word| word.parse().ok());
                 let (Some(replid), Some(offset)) = (replid, offset) else {
                     self.abort_handshake(cx, false);
                     return;
                 };
                 cx.emit(Fact::FullResync { replid, offset });
-                self.expected = Some(History { replid, offset });
+                self.incoming_history = Some(History { replid, offset });
                 self.transfer = Transfer::default();
                 self.state = LinkState::Transfer;
-                if self.main.is_some_and(|(main, _)| !main.is_some()) {
+                if self.main_channel.is_some_and(|(main, _)| !main.is_some()) {
                     cx.emit(Fact::SyncBroken { error: "connection lost" });
                     self.abort_handshake(cx, true);
                 }
@@ -515,13 +516,13 @@ impl Repl {
                     self.abort_handshake(cx, false);
                     return;
                 };
-                self.main = Some((self.conn, id));
+                self.main_channel = Some((self.conn, id));
                 self.conn = cx.connect(addr, MASTER_TAG);
                 self.state = LinkState::Connecting;
             }
             (false, Some("CONTINUE")) => {
-                let new = words.next().and_then(|word| replid_from(word.as_bytes()));
-                let Some(cached) = self.cached.take() else {
+                let new = words.next().and_then(|word| parse_replid(word.as_bytes()));
+                let Some(cached) = self.cached_master.take() else {
                     self.abort_handshake(cx, false);
                     return;
                 };
@@ -540,10 +541,10 @@ impl Repl {
                 if self.backlog.is_none() {
                     self.backlog = Some(Backlog::new(self.offset));
                 }
-                self.online(cx);
+                self.mark_connected(cx);
             }
             _ => {
-                let error = self.keep_error(text.to_string());
+                let error = self.record_error(text.to_string());
                 cx.emit(Fact::MasterRefused { error });
                 self.abort_handshake(cx, false);
             }
@@ -559,7 +560,7 @@ impl Repl {
     /// during loading. The channel's log lines are missing.
     fn receive_stream(&mut self, commands: StreamChunk, now: u64) -> Apply {
         if self.state != LinkState::Connected {
-            self.early.extend(commands);
+            self.buffered_stream.extend(commands);
             return Apply::Nothing;
         }
         self.note_stream(now);
@@ -577,17 +578,17 @@ impl Repl {
     /// cover the GETACK itself.
     ///
     /// redis: networking.c commandProcessed @7.0.15
-    pub fn applied(&mut self, end: i64, command: Command) {
+    pub fn mark_applied(&mut self, end: i64, command: Command) {
         self.reploff = end;
         self.offset = end;
-        self.keep(command);
+        self.append_to_backlog(command);
     }
 
     /// Ends a full synchronisation, once the data is loaded.
     ///
     /// redis: readSyncBulkPayload, the end; replicationCreateMasterClient @7.0.15
-    pub fn loaded(&mut self, cx: &mut Cx<'_>) {
-        let Some(history) = self.expected.take() else { return };
+    pub fn finish_full_sync(&mut self, cx: &mut Cx<'_>) {
+        let Some(history) = self.incoming_history.take() else { return };
         self.replid = history.replid;
         self.replid2 = [0; 20];
         self.second_offset = None;
@@ -597,7 +598,7 @@ impl Repl {
         cx.emit(Fact::SyncDone);
         let streamed = self.transfer.total == Some(0);
         self.transfer = Transfer::default();
-        self.online(cx);
+        self.mark_connected(cx);
         if streamed {
             self.send_ack(cx);
         }
@@ -605,11 +606,11 @@ impl Repl {
 
     /// Returns the commands that arrived before the snapshot was loaded. They have not been run
     /// yet.
-    pub fn take_downloaded_stream(&mut self) -> Apply {
-        Apply::Commands(std::mem::take(&mut self.early).into())
+    pub fn take_buffered_stream(&mut self) -> Apply {
+        Apply::Commands(std::mem::take(&mut self.buffered_stream).into())
     }
 
-    fn online(&mut self, cx: &mut Cx<'_>) {
+    fn mark_connected(&mut self, cx: &mut Cx<'_>) {
         self.state = LinkState::Connected;
         self.last_error = None;
         self.last_io = cx.now.unix();

@@ -17,7 +17,7 @@ const HEADER: u64 = 40;
 
 /// The size that jemalloc allocates for a request of `bytes`. It has four size classes per power of
 /// two. jemalloc: sz_size2index
-pub fn usable(bytes: u64) -> u64 {
+pub fn jemalloc_size(bytes: u64) -> u64 {
     match bytes {
         0..=8 => 8,
         9..=128 => bytes.next_multiple_of(16),
@@ -34,24 +34,29 @@ pub fn usable(bytes: u64) -> u64 {
 #[derive(Clone, Debug)]
 pub struct Backlog {
     /// Offset of the first byte.
-    pub first: i64,
+    pub first_offset: i64,
     items: VecDeque<(i64, Command)>,
     /// The size of each block in bytes. All but the last are full. redis: replBufBlock @7.0.15
     blocks: VecDeque<u64>,
     /// Free bytes in the last block.
-    room: u64,
+    free_bytes: u64,
 }
 
 impl Backlog {
     /// Creates an empty backlog that starts just after `offset`.
     pub fn new(offset: i64) -> Backlog {
-        Backlog { first: offset + 1, items: VecDeque::new(), blocks: VecDeque::new(), room: 0 }
+        Backlog {
+            first_offset: offset + 1,
+            items: VecDeque::new(),
+            blocks: VecDeque::new(),
+            free_bytes: 0,
+        }
     }
 
     /// Returns the length of the backlog in bytes. `offset` is the offset of the stream's last
     /// byte.
     pub fn histlen(&self, offset: i64) -> i64 {
-        offset - self.first + 1
+        offset - self.first_offset + 1
     }
 
     /// Size of the allocated blocks in bytes.
@@ -64,9 +69,9 @@ impl Backlog {
     pub fn push(&mut self, end: i64, command: Command, size: u64) {
         let len = command.wire_len();
         self.items.push_back((end, command));
-        match self.room.checked_sub(len) {
-            Some(room) => self.room = room,
-            None => self.grow(len - self.room, size),
+        match self.free_bytes.checked_sub(len) {
+            Some(room) => self.free_bytes = room,
+            None => self.grow(len - self.free_bytes, size),
         }
     }
 
@@ -75,9 +80,9 @@ impl Backlog {
         while left > 0 {
             let most = (size / 16).max(BLOCK);
             let asked = left.max(BLOCK).min(most);
-            let block = usable(asked + HEADER) - HEADER;
+            let block = jemalloc_size(asked + HEADER) - HEADER;
             self.blocks.push_back(block);
-            self.room = block.saturating_sub(left);
+            self.free_bytes = block.saturating_sub(left);
             left = left.saturating_sub(block);
         }
     }
@@ -90,10 +95,11 @@ impl Backlog {
     /// Frees the oldest blocks as long as more than `size` bytes remain. Never frees data from
     /// offset `wanted` onwards, because a replica still needs it.
     pub fn trim(&mut self, offset: i64, size: u64, wanted: i64) {
-        while self.is_overfull(offset, size) && self.first + self.blocks[0] as i64 <= wanted {
-            self.first += self.blocks.pop_front().unwrap_or_default() as i64;
+        while self.is_overfull(offset, size) && self.first_offset + self.blocks[0] as i64 <= wanted
+        {
+            self.first_offset += self.blocks.pop_front().unwrap_or_default() as i64;
         }
-        while self.items.front().is_some_and(|(end, _)| *end < self.first) {
+        while self.items.front().is_some_and(|(end, _)| *end < self.first_offset) {
             self.items.pop_front();
         }
     }
@@ -101,7 +107,7 @@ impl Backlog {
     /// Returns the stream starting at offset `from`, or `None` if that offset has been trimmed or
     /// not yet written.
     pub fn since(&self, from: i64, offset: i64) -> Option<StreamChunk> {
-        if from < self.first || from > offset + 1 {
+        if from < self.first_offset || from > offset + 1 {
             return None;
         }
         let mut at = self.items.len();
@@ -150,7 +156,7 @@ mod tests {
             (65_576, 81_920),
         ];
         for (asked, given) in cases {
-            assert_eq!(usable(asked), given);
+            assert_eq!(jemalloc_size(asked), given);
         }
     }
 
@@ -166,13 +172,13 @@ mod tests {
             assert!(backlog.histlen(end) <= (size + 20_440) as i64);
         }
         assert!(backlog.histlen(end) > size as i64, "at most one block longer than requested");
-        let from = backlog.first;
+        let from = backlog.first_offset;
         for _ in 0..10_000 {
             end += 14;
             backlog.push(end, ping(), size);
             backlog.trim(end, size, from);
         }
-        assert_eq!(backlog.first, from, "a replica needs it");
+        assert_eq!(backlog.first_offset, from, "a replica needs it");
         backlog.push(end + 14, ping(), size);
         backlog.trim(end + 14, size, end);
         assert!(backlog.histlen(end + 14) <= (size + 20_440) as i64);

@@ -12,7 +12,7 @@ pub struct Client {
     pub name: String,
     pub protocol: Protocol,
     /// When the client connected, in unix seconds.
-    pub since: u64,
+    pub connected_at: u64,
     /// When the client connected or last sent a command, in unix seconds.
     pub last_io: u64,
     pub last_command: Option<Cow<'static, str>>,
@@ -22,14 +22,26 @@ pub struct Client {
 }
 
 impl Sentinel {
-    pub(super) fn accepted(&mut self, cx: &mut Cx<'_>, conn: ConnId, peer: Addr, trusted: bool) {
-        let id = self.next_client;
+    pub(super) fn accept_client(
+        &mut self,
+        cx: &mut Cx<'_>,
+        conn: ConnId,
+        peer: Addr,
+        trusted: bool,
+    ) {
+        let id = self.next_client_id;
         let now = cx.now.unix();
         let authenticated = self.access.is_authenticated(&self.conf, self.ip, peer.ip, trusted);
-        let client =
-            Client { id, peer, since: now, last_io: now, authenticated, ..Client::default() };
-        self.next_client += 1;
-        self.connections += 1;
+        let client = Client {
+            id,
+            peer,
+            connected_at: now,
+            last_io: now,
+            authenticated,
+            ..Client::default()
+        };
+        self.next_client_id += 1;
+        self.total_connections += 1;
         cx.tag(conn, 0);
         self.clients.insert(conn, client);
     }
@@ -49,12 +61,12 @@ impl Sentinel {
         }
         for &conn in gone {
             cx.close(conn);
-            self.client_gone(conn);
+            self.remove_client(conn);
         }
         (!leaves).then_some(answer)
     }
 
-    pub(super) fn client_gone(&mut self, conn: ConnId) {
+    pub(super) fn remove_client(&mut self, conn: ConnId) {
         self.clients.remove(&conn);
         self.pubsub.remove_client(conn);
     }

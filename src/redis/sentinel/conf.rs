@@ -12,7 +12,7 @@ impl Sentinel {
     /// invalid lines.
     ///
     /// redis: loadSentinelConfigFromQueue @7.0.15
-    pub(super) fn load(&mut self, cx: &mut Cx<'_>, given: &SentinelConf) {
+    pub(super) fn load_config(&mut self, cx: &mut Cx<'_>, given: &SentinelConf) {
         for monitor in &given.masters {
             let Ok(group_id) = self.add_master(
                 cx,
@@ -23,7 +23,7 @@ impl Sentinel {
             ) else {
                 continue;
             };
-            let me = self.groups[group_id].me;
+            let me = self.groups[group_id].master;
             self.instances[me].down_after = monitor.down_after_ms;
             let group = &mut self.groups[group_id];
             group.failover_timeout = monitor.failover_timeout_ms;
@@ -52,13 +52,13 @@ impl Sentinel {
     /// file cannot be written.
     ///
     /// redis: sentinelFlushConfig, config.c rewriteConfigOverwriteFile @7.0.15
-    pub(super) fn flush(&mut self, cx: &mut Cx<'_>) -> bool {
-        let conf = self.saved();
-        cx.wait_for_rewrite(&mut self.disk);
+    pub(super) fn flush_config(&mut self, cx: &mut Cx<'_>) -> bool {
+        let conf = self.current_config();
+        cx.wait_for_rewrite(&mut self.disk_rng);
         cx.persist(DiskWrite::Sentinel(Arc::new(conf)));
         if !cx.refused.conf {
             let cause = cx.cause;
-            self.note(cx, SentinelNote::Saved);
+            self.emit_note(cx, SentinelNote::Saved);
             cx.cause = cause;
         }
         !cx.refused.conf
@@ -66,20 +66,24 @@ impl Sentinel {
 
     /// Builds the content of the configuration file from the current state. redis:
     /// rewriteConfigSentinelOption @7.0.15
-    pub fn saved(&self) -> SentinelConf {
+    pub fn current_config(&self) -> SentinelConf {
         SentinelConf {
             myid: Some(self.myid.to_string()),
             current_epoch: self.current_epoch,
-            masters: self.order.iter().map(|&group_id| self.saved_master(group_id)).collect(),
+            masters: self
+                .group_order
+                .iter()
+                .map(|&group_id| self.monitor_config(group_id))
+                .collect(),
             ..self.settings.clone()
         }
     }
 
-    fn saved_master(&self, group_id: GroupId) -> MonitorConf {
+    fn monitor_config(&self, group_id: GroupId) -> MonitorConf {
         let group = &self.groups[group_id];
         let master = self.master(group_id);
         let current = self.current_master(group_id);
-        let at = self.announced(current);
+        let at = self.announced_addr(current);
         let mut conf = MonitorConf::new(&*group.name, at.ip.to_string(), at.port, group.quorum);
         conf.down_after_ms = master.down_after;
         conf.failover_timeout_ms = group.failover_timeout;
@@ -95,11 +99,12 @@ impl Sentinel {
         for &replica_id in &group.replicas {
             // The promoted replica was saved as the master, so list the old master as a replica
             // instead.
-            let addr = self.announced(if replica_id == current { group.me } else { replica_id });
+            let addr =
+                self.announced_addr(if replica_id == current { group.master } else { replica_id });
             conf.replicas.push((addr.ip.to_string(), addr.port));
         }
         for &peer_id in &group.sentinels {
-            let at = self.announced(peer_id);
+            let at = self.announced_addr(peer_id);
             if let Some(id) = &self.instances[peer_id].runid {
                 conf.sentinels.push((at.ip.to_string(), at.port, id.to_string()));
             }

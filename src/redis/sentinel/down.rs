@@ -12,9 +12,9 @@ impl Sentinel {
     /// the time since the last valid reply if the link is disconnected, and 0 otherwise.
     pub fn silent_for(&self, instance_id: InstanceId, now: Ms) -> Ms {
         let link = self.link(instance_id);
-        match link.act_ping {
+        match link.pending_ping_since {
             Some(sent) => now - sent,
-            None if link.disconnected => now - link.last_avail,
+            None if link.disconnected => now - link.last_valid_reply,
             None => 0,
         }
     }
@@ -32,19 +32,19 @@ impl Sentinel {
         let link = &self.links[id];
         let elapsed = self.silent_for(instance_id, now);
         // Replace a connection that is open but gets no replies.
-        if link.cc.is_some()
-            && now - link.cc_conn_time > self.periods.min_link_reconnect
-            && link.act_ping.is_some_and(|sent| now - sent > down_after / 2)
+        if link.command_conn.is_some()
+            && now - link.command_conn_time > self.periods.min_link_reconnect
+            && link.pending_ping_since.is_some_and(|sent| now - sent > down_after / 2)
             && now - link.last_pong > down_after / 2
         {
-            self.close_commands(cx, id);
+            self.close_command_conn(cx, id);
         }
         let link = &self.links[id];
-        if link.pc.is_some()
-            && now - link.pc_conn_time > self.periods.min_link_reconnect
-            && time_since(link.pc_last_activity, now) > self.periods.publish * 3
+        if link.pubsub_conn.is_some()
+            && now - link.pubsub_conn_time > self.periods.min_link_reconnect
+            && time_since(link.pubsub_last_activity, now) > self.periods.publish * 3
         {
-            self.close_pubsub(cx, id);
+            self.close_pubsub_conn(cx, id);
         }
         let instance = &self.instances[instance_id];
         let role_for = now - instance.role_since;
@@ -55,32 +55,33 @@ impl Sentinel {
             Some((DownWhy::Silent, elapsed, down_after))
         } else if instance.is_master() && instance.role == Role::Slave && role_for > role_limit {
             Some((DownWhy::SaysReplica, role_for, role_limit))
-        } else if instance.is(InstanceFlags::MASTER_REBOOT) && reboot_for > reboot_limit {
+        } else if instance.has_any(InstanceFlags::MASTER_REBOOT) && reboot_for > reboot_limit {
             Some((DownWhy::Rebooted, reboot_for, reboot_limit))
         } else {
             None
         };
-        if reason.is_some() == instance.is(InstanceFlags::S_DOWN) {
+        if reason.is_some() == instance.has_any(InstanceFlags::S_DOWN) {
             return;
         }
         if let Some((why, for_ms, limit_ms)) = reason {
-            self.think(cx, || SentinelThought::Down {
+            self.trace_reason(cx, || SentinelThought::Down {
                 about: self.subject(instance_id),
                 for_ms,
                 limit_ms,
                 why,
             });
-            let cause = self.instances[instance_id].because;
-            let fact = self.event_because(cx, Kind::Sdown, Some(instance_id), Detail::None, cause);
+            let cause = self.instances[instance_id].cause;
+            let fact =
+                self.emit_event_with_cause(cx, Kind::Sdown, Some(instance_id), Detail::None, cause);
             let instance = &mut self.instances[instance_id];
             instance.s_down_since = Some(now);
             instance.flags.insert(InstanceFlags::S_DOWN);
-            instance.because = fact;
+            instance.cause = fact;
         } else {
-            self.event(cx, Kind::SdownCleared, Some(instance_id), Detail::None);
+            self.emit_event(cx, Kind::SdownCleared, Some(instance_id), Detail::None);
             let instance = &mut self.instances[instance_id];
             instance.flags.remove(InstanceFlags::S_DOWN | InstanceFlags::SCRIPT_KILL_SENT);
-            instance.because = crate::trace::FactId::NONE;
+            instance.cause = crate::trace::FactId::NONE;
         }
     }
 
@@ -90,17 +91,20 @@ impl Sentinel {
     /// redis: sentinelCheckObjectivelyDown @7.0.15
     pub(super) fn check_objectively_down(&mut self, cx: &mut Cx<'_>, group_id: GroupId, now: Ms) {
         let group = &self.groups[group_id];
-        let me = group.me;
+        let me = group.master;
         let quorum = group.quorum;
         let master = &self.instances[me];
-        let was = master.is(InstanceFlags::O_DOWN);
+        let was = master.has_any(InstanceFlags::O_DOWN);
         let agreeing = group
             .sentinels
             .iter()
             .map(|&peer_id| &self.instances[peer_id])
-            .filter(|peer| peer.is(InstanceFlags::MASTER_DOWN));
-        let count =
-            if master.is(InstanceFlags::S_DOWN) { 1 + agreeing.clone().count() as u32 } else { 0 };
+            .filter(|peer| peer.has_any(InstanceFlags::MASTER_DOWN));
+        let count = if master.has_any(InstanceFlags::S_DOWN) {
+            1 + agreeing.clone().count() as u32
+        } else {
+            0
+        };
         let down = count > 0 && i64::from(count) >= quorum;
         if down == was {
             return;
@@ -109,24 +113,24 @@ impl Sentinel {
             let cause = agreeing
                 .map(|other| other.peer.down_reply)
                 .rfind(|reply| reply.is_some())
-                .unwrap_or(master.because);
-            self.note_opinions(cx, group_id, now);
+                .unwrap_or(master.cause);
+            self.trace_opinions(cx, group_id, now);
             let detail = Detail::Agree { count, quorum };
-            let fact = self.event_because(cx, Kind::Odown, Some(me), detail, cause);
+            let fact = self.emit_event_with_cause(cx, Kind::Odown, Some(me), detail, cause);
             let master = &mut self.instances[me];
             master.flags.insert(InstanceFlags::O_DOWN);
             master.o_down_since = Some(now);
-            self.groups[group_id].because = fact;
+            self.groups[group_id].cause = fact;
         } else {
-            self.event(cx, Kind::OdownCleared, Some(me), Detail::None);
+            self.emit_event(cx, Kind::OdownCleared, Some(me), Detail::None);
             self.instances[me].flags.remove(InstanceFlags::O_DOWN);
         }
     }
 
     /// Traces which other sentinels consider the master down, how old each opinion is, and which
     /// master address it refers to.
-    fn note_opinions(&self, cx: &mut Cx<'_>, group_id: GroupId, now: Ms) {
-        self.think(cx, || {
+    fn trace_opinions(&self, cx: &mut Cx<'_>, group_id: GroupId, now: Ms) {
+        self.trace_reason(cx, || {
             let group = &self.groups[group_id];
             let sentinels = group.sentinels.iter().map(|&peer_id| &self.instances[peer_id]);
             let opinion = |other: &Instance| Opinion {
@@ -134,8 +138,10 @@ impl Sentinel {
                 age_ms: now - other.peer.last_down_reply,
                 about: other.peer.answered_about.unwrap_or(place(self.master(group_id).addr)),
             };
-            let yes =
-                sentinels.filter(|peer| peer.is(InstanceFlags::MASTER_DOWN)).map(opinion).collect();
+            let yes = sentinels
+                .filter(|peer| peer.has_any(InstanceFlags::MASTER_DOWN))
+                .map(opinion)
+                .collect();
             SentinelThought::Opinions { group: group.name.clone(), yes }
         });
     }
@@ -145,13 +151,19 @@ impl Sentinel {
     /// period ago.
     ///
     /// redis: sentinelAskMasterStateToOtherSentinels @7.0.15
-    pub(super) fn ask_others(&mut self, cx: &mut Cx<'_>, group_id: GroupId, now: Ms, forced: bool) {
+    pub(super) fn ask_other_sentinels(
+        &mut self,
+        cx: &mut Cx<'_>,
+        group_id: GroupId,
+        now: Ms,
+        forced: bool,
+    ) {
         let group = &self.groups[group_id];
-        let master = &self.instances[group.me];
-        let down = master.is(InstanceFlags::S_DOWN);
+        let master = &self.instances[group.master];
+        let down = master.has_any(InstanceFlags::S_DOWN);
         let addr = master.addr;
-        let because = master.because;
-        let announced = self.announced(group.me);
+        let because = master.cause;
+        let announced = self.announced_addr(group.master);
         let seeks_vote = group.state > FailoverState::None;
         if !down && cx.rules.sentinel.opinions_kept {
             return;
@@ -173,7 +185,7 @@ impl Sentinel {
             let epoch = self.current_epoch.to_string();
             let words = ["SENTINEL", "is-master-down-by-addr", &ip, &port, &epoch, &id];
             let before = cx.cause;
-            cx.cause = if seeks_vote { self.groups[group_id].because } else { because };
+            cx.cause = if seeks_vote { self.groups[group_id].cause } else { because };
             self.instances[peer_id].peer.asked_about = Some(place(addr));
             self.send(cx, peer_id, Pending::MasterDown(peer_id), &words);
             cx.cause = before;
@@ -183,7 +195,7 @@ impl Sentinel {
     /// Processes another sentinel's reply: whether it considers the master down, and its vote.
     ///
     /// redis: sentinelReceiveIsMasterDownReply @7.0.15
-    pub(super) fn master_down_reply(
+    pub(super) fn receive_master_down_reply(
         &mut self,
         cx: &mut Cx<'_>,
         peer_id: InstanceId,
@@ -207,9 +219,9 @@ impl Sentinel {
         let leader: std::sync::Arc<str> = String::from_utf8_lossy(leader).into();
         if peer.peer.leader_epoch != epoch {
             let by = peer.name.clone();
-            self.note(cx, SentinelNote::VoteHeard { by, leader: leader.clone(), epoch });
+            self.emit_note(cx, SentinelNote::VoteHeard { by, leader: leader.clone(), epoch });
             let group_id = self.instances[peer_id].group;
-            self.groups[group_id].because = cx.cause;
+            self.groups[group_id].cause = cx.cause;
         }
         let peer = &mut self.instances[peer_id].peer;
         peer.leader = Some(leader);
@@ -220,7 +232,7 @@ impl Sentinel {
     /// names a candidate.
     ///
     /// redis: sentinelCommand (is-master-down-by-addr) @7.0.15
-    pub(super) fn is_master_down(
+    pub(super) fn answer_is_master_down(
         &mut self,
         cx: &mut Cx<'_>,
         ip: &str,
@@ -230,12 +242,12 @@ impl Sentinel {
     ) -> Value {
         let addr = self.resolve(cx, ip, port, true).ok();
         let found = self
-            .order
+            .group_order
             .iter()
             .copied()
             .find(|&group_id| addr.is_some_and(|addr| self.master(group_id).is_at(addr)));
         let down = !self.is_in_tilt()
-            && found.is_some_and(|group_id| self.master(group_id).is(InstanceFlags::S_DOWN));
+            && found.is_some_and(|group_id| self.master(group_id).has_any(InstanceFlags::S_DOWN));
         let mut leader = None;
         let mut leader_epoch = 0;
         if let Some(group_id) = found
@@ -244,7 +256,7 @@ impl Sentinel {
             let before = self.groups[group_id].leader_epoch;
             (leader, leader_epoch) = self.vote(cx, group_id, epoch, candidate);
             if leader_epoch == before {
-                self.think(cx, || SentinelThought::VoteKept {
+                self.trace_reason(cx, || SentinelThought::VoteKept {
                     group: self.groups[group_id].name.clone(),
                     by: candidate.into(),
                     epoch,

@@ -13,8 +13,8 @@ impl Sentinel {
     pub(super) fn subject(&self, instance_id: InstanceId) -> Subject {
         let instance = &self.instances[instance_id];
         let group = &self.groups[instance.group];
-        let at = place(self.announced(instance_id));
-        let master = place(self.announced(group.me));
+        let at = place(self.announced_addr(instance_id));
+        let master = place(self.announced_addr(group.master));
         Subject {
             kind: instance.kind,
             name: instance.name.clone(),
@@ -27,18 +27,18 @@ impl Sentinel {
 
     /// Logs and publishes an event, which becomes the cause of further events in this turn. redis:
     /// sentinelEvent @7.0.15
-    pub(super) fn event(
+    pub(super) fn emit_event(
         &mut self,
         cx: &mut Cx<'_>,
         event: Kind,
         about: Option<InstanceId>,
         detail: Detail,
     ) -> FactId {
-        self.event_because(cx, event, about, detail, cx.cause)
+        self.emit_event_with_cause(cx, event, about, detail, cx.cause)
     }
 
-    /// Like [`Sentinel::event`], but with an explicit cause.
-    pub(super) fn event_because(
+    /// Like [`Sentinel::emit_event`], but with an explicit cause.
+    pub(super) fn emit_event_with_cause(
         &mut self,
         cx: &mut Cx<'_>,
         event: Kind,
@@ -70,7 +70,7 @@ impl Sentinel {
         cx.spent += EVENT_TIME;
         cx.cause = fact;
         if let Some(call) = call {
-            self.script(cx, call);
+            self.run_script(cx, call);
         }
         fact
     }
@@ -80,7 +80,7 @@ impl Sentinel {
     /// redis: sentinelScheduleScriptExecution, sentinelCallClientReconfScript @7.0.15
     /// deviates: scripts are only recorded in the trace; there is no queue, no retry and no time
     /// limit.
-    pub(super) fn script(&mut self, cx: &mut Cx<'_>, call: String) {
+    pub(super) fn run_script(&mut self, cx: &mut Cx<'_>, call: String) {
         let event = SentinelEvent {
             event: Kind::ScriptStarted,
             about: None,
@@ -91,7 +91,7 @@ impl Sentinel {
 
     /// Runs `client-reconfig-script` when the master has changed. redis:
     /// sentinelCallClientReconfScript @7.0.15
-    pub(super) fn reconfig_script(
+    pub(super) fn run_reconfig_script(
         &mut self,
         cx: &mut Cx<'_>,
         group_id: GroupId,
@@ -101,18 +101,18 @@ impl Sentinel {
     ) {
         let group = &self.groups[group_id];
         let Some(path) = &group.client_reconfig_script else { return };
-        self.script(
+        self.run_script(
             cx,
             format!("{path} {} {role} start {} {}", group.name, place(from), place(to)),
         );
     }
 
     /// Records the reason for a decision, if the trace level includes it.
-    pub(super) fn think(&self, cx: &mut Cx<'_>, thought: impl FnOnce() -> SentinelThought) {
+    pub(super) fn trace_reason(&self, cx: &mut Cx<'_>, thought: impl FnOnce() -> SentinelThought) {
         cx.note(Level::Notice, || Fact::SentinelThought(Box::new(thought())));
     }
 
-    pub(super) fn note(&mut self, cx: &mut Cx<'_>, note: SentinelNote) {
+    pub(super) fn emit_note(&mut self, cx: &mut Cx<'_>, note: SentinelNote) {
         cx.emit(Fact::SentinelNote(note));
     }
 }

@@ -21,22 +21,22 @@ impl Sentinel {
         }
         let group_id = self.instances[instance_id].group;
         let group = &self.groups[group_id];
-        let master = self.announced(self.current_master(group_id));
+        let master = self.announced_addr(self.current_master(group_id));
         let key = (self.current_epoch, master, group.config_epoch, self.hello_version);
         let words = match &group.hello {
             Some(hello) if hello.key == key => hello.words.clone(),
             _ => {
-                let words = self.hello(instance_id, master);
+                let words = self.hello_command(instance_id, master);
                 self.groups[group_id].hello = Some(Hello { key, words: words.clone() });
                 words
             }
         };
-        self.send_words(cx, instance_id, Pending::Publish(instance_id), words);
+        self.send_command(cx, instance_id, Pending::Publish(instance_id), words);
     }
 
     /// Builds the PUBLISH command with this sentinel's hello message. It is the same for all
     /// instances of a group.
-    fn hello(&self, instance_id: InstanceId, master: Addr) -> Command {
+    fn hello_command(&self, instance_id: InstanceId, master: Addr) -> Command {
         let group = self.group_of(instance_id);
         // In Redis, this is the local address of the connection.
         let ip = self.settings.announce_ip.clone().unwrap_or_else(|| self.ip.to_string());
@@ -46,7 +46,7 @@ impl Sentinel {
         let me = format!("{ip},{port},{},{}", self.myid, self.current_epoch);
         let at = format!("{},{}", master.ip, master.port);
         let payload = format!("{me},{},{at},{}", group.name, group.config_epoch);
-        request(&[self.mapped(instance_id, "PUBLISH"), HELLO_CHANNEL, &payload])
+        request(&[self.map_command(instance_id, "PUBLISH"), HELLO_CHANNEL, &payload])
     }
 
     /// Processes a message from the hello channel of a master or replica. redis:
@@ -65,7 +65,7 @@ impl Sentinel {
     /// redis: sentinelProcessHelloMessage @7.0.15
     pub(super) fn process_hello(&mut self, cx: &mut Cx<'_>, hello: &Bytes) {
         let now = cx.now.ms() as Ms;
-        if let Some(sender) = self.repeated_hello(hello) {
+        if let Some(sender) = self.sender_of_repeated_hello(hello) {
             // Processing an identical message again would change nothing, because epochs never
             // decrease.
             self.instances[sender].peer.last_hello = now;
@@ -82,7 +82,7 @@ impl Sentinel {
         let current_epoch = strtoull(current_epoch);
         let config_epoch = strtoull(config_epoch);
         let addr = self.resolve(cx, ip, port, true).ok();
-        let known = addr.and_then(|addr| self.peer(group_id, Some(id), Some(addr)));
+        let known = addr.and_then(|addr| self.find_peer(group_id, Some(id), Some(addr)));
         let sender = known.or_else(|| self.add_sender(cx, group_id, ip, port, id));
         self.adopt_epoch(cx, group_id, current_epoch);
         let Some(sender) = sender else { return };
@@ -97,8 +97,8 @@ impl Sentinel {
     }
 
     /// Finds the sentinel whose previous hello message was identical to this one.
-    fn repeated_hello(&self, text: &Bytes) -> Option<InstanceId> {
-        let group_id = match self.order[..] {
+    fn sender_of_repeated_hello(&self, text: &Bytes) -> Option<InstanceId> {
+        let group_id = match self.group_order[..] {
             [only] => only,
             _ => {
                 let mut commas = memchr::memchr_iter(b',', text).skip(3);
@@ -122,16 +122,16 @@ impl Sentinel {
         port: i64,
         id: &str,
     ) -> Option<InstanceId> {
-        let me = self.groups[group_id].me;
+        let me = self.groups[group_id].master;
         let moved = self.remove_peer(cx, group_id, id);
         if moved {
             let detail = Detail::Moved { ip: ip.into(), port, id: id.into() };
-            self.event(cx, Kind::AddressSwitch, Some(me), detail);
+            self.emit_event(cx, Kind::AddressSwitch, Some(me), detail);
         } else {
             let addr = self.resolve(cx, ip, port, true).ok();
-            if let Some(other) = addr.and_then(|addr| self.peer(group_id, None, Some(addr))) {
+            if let Some(other) = addr.and_then(|addr| self.find_peer(group_id, None, Some(addr))) {
                 // The older entry with the same address is outdated.
-                self.event(cx, Kind::InvalidAddress, Some(other), Detail::None);
+                self.emit_event(cx, Kind::InvalidAddress, Some(other), Detail::None);
                 if !cx.rules.sentinel.invalid_forgotten {
                     // The older entry's address is invalidated, but the entry still counts as a
                     // voter.
@@ -140,7 +140,7 @@ impl Sentinel {
                     peer.peer.last_hello_text = None;
                     self.update_address_everywhere(cx, other);
                 } else if let Some(obsolete) = self.instances[other].runid.clone() {
-                    for group in self.order.clone() {
+                    for group in self.group_order.clone() {
                         self.remove_peer(cx, group, &obsolete);
                     }
                 }
@@ -148,14 +148,14 @@ impl Sentinel {
         }
         let sender = self.add_sentinel(cx, group_id, id, ip, port).ok()?;
         if !moved {
-            self.event(cx, Kind::Sentinel, Some(sender), Detail::None);
+            self.emit_event(cx, Kind::Sentinel, Some(sender), Detail::None);
         }
         self.instances[sender].runid = Some(Arc::from(id));
         self.share_link(cx, sender);
         if moved {
             self.update_address_everywhere(cx, sender);
         }
-        self.flush(cx);
+        self.flush_config(cx);
         Some(sender)
     }
 
@@ -168,18 +168,18 @@ impl Sentinel {
         ip: &str,
         port: i64,
     ) {
-        let me = self.groups[group_id].me;
-        let old = self.announced(me);
+        let me = self.groups[group_id].master;
+        let old = self.announced_addr(me);
         let Ok(new) = self.resolve(cx, ip, port, false) else { return };
         if new == self.instances[me].addr {
             return;
         }
-        self.event(cx, Kind::ConfigUpdate, Some(sender), Detail::None);
+        self.emit_event(cx, Kind::ConfigUpdate, Some(sender), Detail::None);
         let host = Address::parse(ip);
         let to = place(Addr { ip: host, port: new.port });
-        self.event(cx, Kind::Switch, Some(me), Detail::Switch { from: place(old), to });
+        self.emit_event(cx, Kind::Switch, Some(me), Detail::Switch { from: place(old), to });
         self.change_address(cx, group_id, new, host);
-        self.reconfig_script(cx, group_id, "observer", old, self.announced(me));
+        self.run_reconfig_script(cx, group_id, "observer", old, self.announced_addr(me));
     }
 
     /// Forces a hello message to every instance in the group on the next timer tick.
@@ -188,8 +188,8 @@ impl Sentinel {
     pub(super) fn force_hello(&mut self, group_id: GroupId) {
         let back = self.periods.publish + 1;
         let group = &self.groups[group_id];
-        for &instance_id in [group.me].iter().chain(&group.sentinels).chain(&group.replicas) {
-            let last = &mut self.instances[instance_id].last_pub;
+        for &instance_id in [group.master].iter().chain(&group.sentinels).chain(&group.replicas) {
+            let last = &mut self.instances[instance_id].last_hello_sent;
             if *last >= back {
                 *last -= back;
             }

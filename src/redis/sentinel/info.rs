@@ -35,22 +35,27 @@ impl Sentinel {
             instance.role = role;
             instance.role_since = now;
             if role == Role::Slave {
-                instance.slave.conf_change = now;
+                instance.slave.conf_changed_at = now;
             }
             let expected = if instance.is_master() { Role::Master } else { Role::Slave };
             let kind = if role == expected { Kind::RoleAsExpected } else { Kind::RoleUnexpected };
-            self.event(cx, kind, Some(instance_id), Detail::Role { master: role == Role::Master });
+            self.emit_event(
+                cx,
+                kind,
+                Some(instance_id),
+                Detail::Role { master: role == Role::Master },
+            );
         }
         if self.is_in_tilt() || self.instances[instance_id].kind != Watched::Slave {
             return;
         }
         let group_id = self.instances[instance_id].group;
         match role {
-            Role::Master => self.replica_says_master(cx, group_id, instance_id, now),
-            Role::Slave => self.replica_says_slave(cx, group_id, instance_id, now),
+            Role::Master => self.handle_replica_reporting_master(cx, group_id, instance_id, now),
+            Role::Slave => self.fix_replica_config(cx, group_id, instance_id, now),
             Role::Unknown => {}
         }
-        self.reconf_progress(cx, group_id, instance_id, role);
+        self.update_reconf_progress(cx, group_id, instance_id, role);
     }
 
     /// Parses an INFO reply and returns the reported role.
@@ -58,7 +63,7 @@ impl Sentinel {
     /// redis: sentinelRefreshInstanceInfo @7.0.15
     /// deviates: only the run id and the replication section are read.
     fn read_info(&mut self, cx: &mut Cx<'_>, instance_id: InstanceId, text: &str, now: Ms) -> Role {
-        self.instances[instance_id].slave.master_link_down = 0;
+        self.instances[instance_id].slave.master_link_down_ms = 0;
         let mut role = Role::Unknown;
         for line in relevant_lines(text) {
             let Some(colon) = memchr::memchr(b':', line.as_bytes()) else { continue };
@@ -68,9 +73,11 @@ impl Sentinel {
             let is_slave = role == Role::Slave;
             match name {
                 "run_id" if value.len() >= 40 => {
-                    self.saw_run_id(cx, instance_id, &value[..40], now)
+                    self.update_run_id(cx, instance_id, &value[..40], now)
                 }
-                "master_link_down_since_seconds" => slave.master_link_down = number(value) * 1000,
+                "master_link_down_since_seconds" => {
+                    slave.master_link_down_ms = parse_signed(value) * 1000
+                }
                 "role" if value.starts_with("master") => role = Role::Master,
                 "role" if value.starts_with("slave") => role = Role::Slave,
                 "master_host" if is_slave => {
@@ -80,14 +87,14 @@ impl Sentinel {
                         .is_none_or(|host| !host.eq_ignore_ascii_case(value))
                     {
                         slave.master_host = Some(value.into());
-                        slave.conf_change = now;
+                        slave.conf_changed_at = now;
                     }
                 }
                 "master_port" if is_slave => {
                     let port = atoi(value);
                     if slave.master_port != port {
                         slave.master_port = port;
-                        slave.conf_change = now;
+                        slave.conf_changed_at = now;
                     }
                 }
                 "master_link_status" if is_slave => {
@@ -96,18 +103,18 @@ impl Sentinel {
                 "slave_priority" if is_slave => slave.priority = atoi(value),
                 "slave_repl_offset" if is_slave => slave.repl_offset = strtoull(value),
                 "replica_announced" if is_slave => slave.announced = atoi(value),
-                _ => self.saw_replica_line(cx, instance_id, name, value),
+                _ => self.discover_replica(cx, instance_id, name, value),
             }
         }
         role
     }
 
-    fn saw_run_id(&mut self, cx: &mut Cx<'_>, instance_id: InstanceId, id: &str, now: Ms) {
+    fn update_run_id(&mut self, cx: &mut Cx<'_>, instance_id: InstanceId, id: &str, now: Ms) {
         if self.instances[instance_id].runid.as_deref() == Some(id) {
             return;
         }
         if self.instances[instance_id].runid.replace(Arc::from(id)).is_some() {
-            self.event(cx, Kind::Reboot, Some(instance_id), Detail::None);
+            self.emit_event(cx, Kind::Reboot, Some(instance_id), Detail::None);
             let watched = cx.rules.sentinel.reboot_down_after
                 && self.group_of(instance_id).reboot_down_after != 0;
             let instance = &mut self.instances[instance_id];
@@ -120,7 +127,7 @@ impl Sentinel {
 
     /// Adds a replica that a master's INFO lists (`slave0:ip=...,port=...`), unless it is already
     /// known.
-    fn saw_replica_line(
+    fn discover_replica(
         &mut self,
         cx: &mut Cx<'_>,
         instance_id: InstanceId,
@@ -136,8 +143,8 @@ impl Sentinel {
         let (Some(ip), Some(port)) = (field("ip="), field("port=")) else { return };
         let group_id = self.instances[instance_id].group;
         if let Ok(replica) = self.add_replica(cx, group_id, ip, atoi(port)) {
-            self.event(cx, Kind::Slave, Some(replica), Detail::None);
-            self.flush(cx);
+            self.emit_event(cx, Kind::Slave, Some(replica), Detail::None);
+            self.flush_config(cx);
         }
     }
 
@@ -145,7 +152,7 @@ impl Sentinel {
     fn master_looks_sane(&self, group_id: GroupId, now: Ms) -> bool {
         let master = self.master(group_id);
         master.role == Role::Master
-            && !master.is(InstanceFlags::S_DOWN | InstanceFlags::O_DOWN)
+            && !master.has_any(InstanceFlags::S_DOWN | InstanceFlags::O_DOWN)
             && time_since(master.info_refresh, now) < self.periods.info * 2
     }
 
@@ -153,35 +160,39 @@ impl Sentinel {
     /// must be reconfigured.
     ///
     /// redis: sentinelRefreshInstanceInfo @7.0.15
-    fn replica_says_master(
+    fn handle_replica_reporting_master(
         &mut self,
         cx: &mut Cx<'_>,
         group_id: GroupId,
         instance_id: InstanceId,
         now: Ms,
     ) {
-        let promoted = self.instances[instance_id].is(InstanceFlags::PROMOTED);
+        let promoted = self.instances[instance_id].has_any(InstanceFlags::PROMOTED);
         let waiting = self.groups[group_id].state == FailoverState::WaitPromotion
-            && self.master(group_id).is(InstanceFlags::FAILOVER_IN_PROGRESS);
+            && self.master(group_id).has_any(InstanceFlags::FAILOVER_IN_PROGRESS);
         if promoted && waiting {
-            self.become_promoted(cx, group_id, instance_id, now);
+            self.confirm_promotion(cx, group_id, instance_id, now);
             return;
         }
         // Wait for a while, because a newer configuration may still arrive.
         let wait = self.periods.publish * 4;
         if !promoted
             && self.master_looks_sane(group_id, now)
-            && self.no_down_for(instance_id, wait, now)
+            && self.has_been_up_for(instance_id, wait, now)
             && now - self.instances[instance_id].role_since > wait
         {
-            self.send_slaveof(cx, instance_id, Some(self.announced(self.groups[group_id].me)));
-            self.event(cx, Kind::ConvertToSlave, Some(instance_id), Detail::None);
+            self.send_slaveof(
+                cx,
+                instance_id,
+                Some(self.announced_addr(self.groups[group_id].master)),
+            );
+            self.emit_event(cx, Kind::ConvertToSlave, Some(instance_id), Detail::None);
         }
     }
 
     /// Advances the failover to the reconfiguration step once the selected replica reports itself
     /// as a master.
-    fn become_promoted(
+    fn confirm_promotion(
         &mut self,
         cx: &mut Cx<'_>,
         group_id: GroupId,
@@ -191,34 +202,34 @@ impl Sentinel {
         let group = &mut self.groups[group_id];
         group.config_epoch = group.failover_epoch;
         group.state = FailoverState::ReconfSlaves;
-        group.state_change = Some(now);
-        let me = group.me;
-        let cause = group.because;
-        self.flush(cx);
-        self.groups[group_id].because =
-            self.event_because(cx, Kind::Promoted, Some(instance_id), Detail::None, cause);
+        group.state_changed_at = Some(now);
+        let me = group.master;
+        let cause = group.cause;
+        self.flush_config(cx);
+        self.groups[group_id].cause =
+            self.emit_event_with_cause(cx, Kind::Promoted, Some(instance_id), Detail::None, cause);
         if self.crash_after_promotion {
             self.crash(cx);
             return;
         }
-        if self.instances[me].is(InstanceFlags::COORDINATED) {
+        if self.instances[me].has_any(InstanceFlags::COORDINATED) {
             self.end_pause(cx, me);
             self.end_pause(cx, instance_id);
         }
-        self.event(cx, Kind::ReconfSlaves, Some(me), Detail::None);
-        self.reconfig_script(
+        self.emit_event(cx, Kind::ReconfSlaves, Some(me), Detail::None);
+        self.run_reconfig_script(
             cx,
             group_id,
             "leader",
-            self.announced(me),
-            self.announced(instance_id),
+            self.announced_addr(me),
+            self.announced_addr(instance_id),
         );
         self.force_hello(group_id);
     }
 
     /// Sends SLAVEOF to a replica that follows the wrong master or is stuck in a FAILOVER, once
     /// this has lasted longer than `failover-timeout`.
-    fn replica_says_slave(
+    fn fix_replica_config(
         &mut self,
         cx: &mut Cx<'_>,
         group_id: GroupId,
@@ -226,23 +237,27 @@ impl Sentinel {
         now: Ms,
     ) {
         let since = match self.instances[instance_id].failover_since {
-            None if self.follows(cx, instance_id, self.groups[group_id].me) => return,
-            None => self.instances[instance_id].slave.conf_change,
+            None if self.is_replica_of(cx, instance_id, self.groups[group_id].master) => return,
+            None => self.instances[instance_id].slave.conf_changed_at,
             Some(since) => since,
         };
         let wait = self.groups[group_id].failover_timeout;
         if self.master_looks_sane(group_id, now)
-            && self.no_down_for(instance_id, wait, now)
+            && self.has_been_up_for(instance_id, wait, now)
             && now - since > wait
         {
-            self.send_slaveof(cx, instance_id, Some(self.announced(self.groups[group_id].me)));
-            self.event(cx, Kind::FixSlaveConfig, Some(instance_id), Detail::None);
+            self.send_slaveof(
+                cx,
+                instance_id,
+                Some(self.announced_addr(self.groups[group_id].master)),
+            );
+            self.emit_event(cx, Kind::FixSlaveConfig, Some(instance_id), Detail::None);
         }
     }
 
     /// Returns whether the replica reports the address of `master` as its master. redis:
     /// sentinelAddrEqualsHostname @7.0.15
-    fn follows(&self, cx: &mut Cx<'_>, instance_id: InstanceId, master: InstanceId) -> bool {
+    fn is_replica_of(&self, cx: &mut Cx<'_>, instance_id: InstanceId, master: InstanceId) -> bool {
         let slave = &self.instances[instance_id].slave;
         let at = slave
             .master_host
@@ -253,7 +268,7 @@ impl Sentinel {
 
     /// Updates the progress of a replica that was told to follow the new master. redis:
     /// sentinelRefreshInstanceInfo @7.0.15
-    fn reconf_progress(
+    fn update_reconf_progress(
         &mut self,
         cx: &mut Cx<'_>,
         group_id: GroupId,
@@ -262,26 +277,26 @@ impl Sentinel {
     ) {
         if role != Role::Slave
             || !self.instances[instance_id]
-                .is(InstanceFlags::RECONF_SENT | InstanceFlags::RECONF_INPROG)
+                .has_any(InstanceFlags::RECONF_SENT | InstanceFlags::RECONF_INPROG)
         {
             return;
         }
         let promoted = self.groups[group_id].promoted;
-        if self.instances[instance_id].is(InstanceFlags::RECONF_SENT)
-            && promoted.is_some_and(|promoted_id| self.follows(cx, instance_id, promoted_id))
+        if self.instances[instance_id].has_any(InstanceFlags::RECONF_SENT)
+            && promoted.is_some_and(|promoted_id| self.is_replica_of(cx, instance_id, promoted_id))
         {
             let flags = &mut self.instances[instance_id].flags;
             flags.remove(InstanceFlags::RECONF_SENT);
             flags.insert(InstanceFlags::RECONF_INPROG);
-            self.event(cx, Kind::ReconfInprog, Some(instance_id), Detail::None);
+            self.emit_event(cx, Kind::ReconfInprog, Some(instance_id), Detail::None);
         }
-        if self.instances[instance_id].is(InstanceFlags::RECONF_INPROG)
+        if self.instances[instance_id].has_any(InstanceFlags::RECONF_INPROG)
             && self.instances[instance_id].slave.link_up
         {
             let flags = &mut self.instances[instance_id].flags;
             flags.remove(InstanceFlags::RECONF_INPROG);
             flags.insert(InstanceFlags::RECONF_DONE);
-            self.event(cx, Kind::ReconfDone, Some(instance_id), Detail::None);
+            self.emit_event(cx, Kind::ReconfDone, Some(instance_id), Detail::None);
         }
     }
 }
@@ -324,7 +339,7 @@ fn lines(text: &str) -> impl Iterator<Item = &str> {
 }
 
 /// Parses a number in INFO like C's `strtoll`.
-fn number(text: &str) -> i64 {
+fn parse_signed(text: &str) -> i64 {
     text.strip_prefix('-').map_or(strtoull(text) as i64, |rest| -(strtoull(rest) as i64))
 }
 

@@ -50,7 +50,7 @@ impl Sentinel {
     /// Returns the address that this sentinel announces for an instance, which may be a host name.
     ///
     /// redis: announceSentinelAddr @7.0.15
-    pub fn announced(&self, instance_id: InstanceId) -> Addr {
+    pub fn announced_addr(&self, instance_id: InstanceId) -> Addr {
         let instance = &self.instances[instance_id];
         if self.settings.announce_hostnames {
             Addr { ip: instance.host, ..instance.addr }
@@ -60,7 +60,7 @@ impl Sentinel {
     }
 
     /// redis: createSentinelRedisInstance @7.0.15
-    fn instance(
+    fn create_instance(
         &mut self,
         kind: Watched,
         group: GroupId,
@@ -76,7 +76,7 @@ impl Sentinel {
         };
         let link = self.links.insert(Link::new(now));
         let slave = SlaveInfo {
-            conf_change: now,
+            conf_changed_at: now,
             priority: SLAVE_PRIORITY,
             announced: 1,
             ..Default::default()
@@ -96,7 +96,7 @@ impl Sentinel {
             addr,
             host,
             link,
-            last_pub: now,
+            last_hello_sent: now,
             down_after,
             s_down_since: None,
             o_down_since: None,
@@ -112,7 +112,7 @@ impl Sentinel {
             failover_since: None,
             slave,
             peer,
-            because: FactId::NONE,
+            cause: FactId::NONE,
         })
     }
 
@@ -131,16 +131,17 @@ impl Sentinel {
         let name: Arc<str> = name.into();
         let group_id = self.groups.insert(Group {
             name: name.clone(),
-            me: InstanceId(u32::MAX),
+            master: InstanceId(u32::MAX),
             quorum,
             parallel_syncs: 1,
             failover_timeout: self.periods.default_failover_timeout,
-            because: FactId::NONE,
+            cause: FactId::NONE,
             ..Group::default()
         });
-        let me = self.instance(Watched::Master, group_id, name, addr, host, cx.now.ms() as Ms);
-        self.groups[group_id].me = me;
-        self.order.push(group_id);
+        let me =
+            self.create_instance(Watched::Master, group_id, name, addr, host, cx.now.ms() as Ms);
+        self.groups[group_id].master = me;
+        self.group_order.push(group_id);
         self.by_name.insert(self.groups[group_id].name.clone(), group_id);
         Ok(group_id)
     }
@@ -161,7 +162,7 @@ impl Sentinel {
         } else {
             addr
         };
-        let instance_id = self.instance(
+        let instance_id = self.create_instance(
             Watched::Slave,
             group_id,
             shown.bracketed().into(),
@@ -190,8 +191,14 @@ impl Sentinel {
         {
             return Err(DUPLICATE_SENTINEL);
         }
-        let instance_id =
-            self.instance(Watched::Sentinel, group_id, id.into(), addr, host, cx.now.ms() as Ms);
+        let instance_id = self.create_instance(
+            Watched::Sentinel,
+            group_id,
+            id.into(),
+            addr,
+            host,
+            cx.now.ms() as Ms,
+        );
         self.groups[group_id].sentinels.push(instance_id);
         Ok(instance_id)
     }
@@ -207,7 +214,7 @@ impl Sentinel {
 
     /// Finds a sentinel of a group by its id, its address or both. redis:
     /// getSentinelRedisInstanceByAddrAndRunID @7.0.15
-    pub(super) fn peer(
+    pub(super) fn find_peer(
         &self,
         group_id: GroupId,
         id: Option<&str>,
@@ -222,16 +229,16 @@ impl Sentinel {
 
     /// redis: removeMatchingSentinelFromMaster @7.0.15
     pub(super) fn remove_peer(&mut self, cx: &mut Cx<'_>, group_id: GroupId, id: &str) -> bool {
-        let Some(peer_id) = self.peer(group_id, Some(id), None) else { return false };
+        let Some(peer_id) = self.find_peer(group_id, Some(id), None) else { return false };
         self.groups[group_id].sentinels.retain(|&other| other != peer_id);
-        self.release(cx, peer_id);
+        self.release_instance(cx, peer_id);
         true
     }
 
     /// Removes an instance, and closes the connections to it if no other group uses them.
     ///
     /// redis: releaseSentinelRedisInstance @7.0.15
-    pub(super) fn release(&mut self, cx: &mut Cx<'_>, instance_id: InstanceId) {
+    pub(super) fn release_instance(&mut self, cx: &mut Cx<'_>, instance_id: InstanceId) {
         let link = self.instances[instance_id].link;
         self.release_link(cx, link, Some(instance_id));
         let group_id = self.instances[instance_id].group;
@@ -243,11 +250,11 @@ impl Sentinel {
 
     /// Stops monitoring a master, along with its replicas and sentinels.
     pub(super) fn remove_master(&mut self, cx: &mut Cx<'_>, group_id: GroupId) {
-        self.order.retain(|&other| other != group_id);
+        self.group_order.retain(|&other| other != group_id);
         let Some(group) = self.groups.remove(group_id) else { return };
         self.by_name.remove(&group.name);
-        for instance_id in group.replicas.into_iter().chain(group.sentinels).chain([group.me]) {
-            self.release(cx, instance_id);
+        for instance_id in group.replicas.into_iter().chain(group.sentinels).chain([group.master]) {
+            self.release_instance(cx, instance_id);
         }
     }
 
@@ -262,11 +269,11 @@ impl Sentinel {
     /// Returns the group's master, or the promoted replica once its promotion is confirmed.
     pub(super) fn current_master(&self, group_id: GroupId) -> InstanceId {
         let group = &self.groups[group_id];
-        let is_confirmed = self.master(group_id).is(InstanceFlags::FAILOVER_IN_PROGRESS)
+        let is_confirmed = self.master(group_id).has_any(InstanceFlags::FAILOVER_IN_PROGRESS)
             && group.state >= FailoverState::ReconfSlaves;
         match group.promoted {
             Some(promoted) if is_confirmed => promoted,
-            _ => group.me,
+            _ => group.master,
         }
     }
 
@@ -274,7 +281,7 @@ impl Sentinel {
     /// other sentinels.
     ///
     /// redis: sentinelResetMaster @7.0.15
-    pub(super) fn reset(&mut self, cx: &mut Cx<'_>, group_id: GroupId, by_command: bool) {
+    pub(super) fn reset_master(&mut self, cx: &mut Cx<'_>, group_id: GroupId, by_command: bool) {
         let now = cx.now.ms() as Ms;
         let group = &mut self.groups[group_id];
         let mut gone = std::mem::take(&mut group.replicas);
@@ -282,16 +289,16 @@ impl Sentinel {
             gone.extend(std::mem::take(&mut group.sentinels));
         }
         for instance_id in gone {
-            self.release(cx, instance_id);
+            self.release_instance(cx, instance_id);
         }
         let group = &mut self.groups[group_id];
-        let me = group.me;
+        let me = group.master;
         group.leader = None;
         group.state = FailoverState::None;
-        group.state_change = None;
+        group.state_changed_at = None;
         group.failover_start = None;
         group.promoted = None;
-        group.because = FactId::NONE;
+        group.cause = FactId::NONE;
         let link = self.instances[me].link;
         self.close_link(cx, link);
         let master = &mut self.instances[me];
@@ -301,14 +308,14 @@ impl Sentinel {
         master.slave.master_host = None;
         master.role = Role::Master;
         master.role_since = now;
-        master.because = FactId::NONE;
+        master.cause = FactId::NONE;
         let link = &mut self.links[link];
-        link.act_ping = Some(now);
+        link.pending_ping_since = Some(now);
         link.last_ping = None;
-        link.last_avail = now;
+        link.last_valid_reply = now;
         link.last_pong = now;
         if by_command {
-            self.event(cx, Kind::Reset, Some(me), Detail::None);
+            self.emit_event(cx, Kind::Reset, Some(me), Detail::None);
         }
     }
 
@@ -322,7 +329,7 @@ impl Sentinel {
         to: Addr,
         host: Address,
     ) {
-        let me = self.groups[group_id].me;
+        let me = self.groups[group_id].master;
         let all = self.groups[group_id]
             .replicas
             .iter()
@@ -333,7 +340,7 @@ impl Sentinel {
             .filter(|other| other.addr != to)
             .map(|other| (other.host, other.addr.port))
             .collect();
-        self.reset(cx, group_id, false);
+        self.reset_master(cx, group_id, false);
         let master = &mut self.instances[me];
         master.addr = to;
         master.host = host;
@@ -343,10 +350,10 @@ impl Sentinel {
             if let Ok(replica_id) =
                 self.add_replica(cx, group_id, &host.to_string(), i64::from(port))
             {
-                self.event(cx, Kind::Slave, Some(replica_id), Detail::None);
+                self.emit_event(cx, Kind::Slave, Some(replica_id), Detail::None);
             }
         }
-        self.flush(cx);
+        self.flush_config(cx);
     }
 
     /// Propagates the master's `down-after-milliseconds` to its replicas and sentinels.
@@ -362,7 +369,7 @@ impl Sentinel {
 
     /// Returns whether the instance has not been marked down in the last `time` ms. redis:
     /// sentinelRedisInstanceNoDownFor @7.0.15
-    pub(super) fn no_down_for(&self, instance_id: InstanceId, time: Ms, now: Ms) -> bool {
+    pub(super) fn has_been_up_for(&self, instance_id: InstanceId, time: Ms, now: Ms) -> bool {
         let instance = &self.instances[instance_id];
         let latest = instance.s_down_since.max(instance.o_down_since);
         latest.is_none_or(|since| now - since > time)

@@ -11,7 +11,7 @@ use crate::redis::request::{Command, request};
 /// The tag bit that marks connections opened by this process.
 const OUTBOUND_TAG: u32 = 0x4000_0000;
 
-fn pack(link: LinkId, pubsub: bool) -> u32 {
+fn link_tag(link: LinkId, pubsub: bool) -> u32 {
     OUTBOUND_TAG | link.0 << 1 | u32::from(pubsub)
 }
 
@@ -34,12 +34,12 @@ impl Sentinel {
         let link = &mut self.links[id];
         if !link.disconnected
             || instance.addr.port == 0
-            || time_since(link.last_reconn, now) < self.periods.ping
+            || time_since(link.last_reconnect, now) < self.periods.ping
         {
             return;
         }
-        link.last_reconn = Some(now);
-        let is_closed = link.cc.is_none();
+        link.last_reconnect = Some(now);
+        let is_closed = link.command_conn.is_none();
         let host = instance.host;
         let port = i64::from(instance.addr.port);
         if is_closed && self.settings.resolve_hostnames && cx.rules.sentinel.names_again {
@@ -50,23 +50,23 @@ impl Sentinel {
         }
         let addr = self.instances[instance_id].addr;
         let link = &mut self.links[id];
-        if link.cc.is_none() {
-            link.cc = Some(cx.connect(addr, pack(id, false)));
+        if link.command_conn.is_none() {
+            link.command_conn = Some(cx.connect(addr, link_tag(id, false)));
             link.pending = 0;
             link.replies.clear();
-            link.cc_conn_time = now;
+            link.command_conn_time = now;
             self.authenticate(cx, instance_id, false);
-            self.set_name(cx, instance_id, false);
+            self.set_client_name(cx, instance_id, false);
             self.send_ping(cx, instance_id, now);
         }
         let link = &mut self.links[id];
-        if kind != Watched::Sentinel && link.pc.is_none() {
-            link.pc = Some(cx.connect(addr, pack(id, true)));
-            link.pc_replies = 0;
-            link.pc_conn_time = now;
+        if kind != Watched::Sentinel && link.pubsub_conn.is_none() {
+            link.pubsub_conn = Some(cx.connect(addr, link_tag(id, true)));
+            link.pubsub_replies = 0;
+            link.pubsub_conn_time = now;
             self.authenticate(cx, instance_id, true);
-            self.set_name(cx, instance_id, true);
-            if let Some(pc) = self.links[id].pc {
+            self.set_client_name(cx, instance_id, true);
+            if let Some(pc) = self.links[id].pubsub_conn {
                 cx.send(
                     pc,
                     Message::Request(
@@ -76,7 +76,8 @@ impl Sentinel {
             }
         }
         let link = &mut self.links[id];
-        if link.cc.is_some() && (kind == Watched::Sentinel || link.pc.is_some()) {
+        if link.command_conn.is_some() && (kind == Watched::Sentinel || link.pubsub_conn.is_some())
+        {
             link.disconnected = false;
         }
     }
@@ -85,7 +86,7 @@ impl Sentinel {
     /// `rename-command` settings.
     ///
     /// redis: sentinelInstanceMapCommand @7.0.15
-    pub(super) fn mapped<'a>(&'a self, instance_id: InstanceId, command: &'a str) -> &'a str {
+    pub(super) fn map_command<'a>(&'a self, instance_id: InstanceId, command: &'a str) -> &'a str {
         let renamed = &self.group_of(instance_id).renamed;
         renamed
             .iter()
@@ -94,7 +95,7 @@ impl Sentinel {
     }
 
     fn mapped_request(&self, instance_id: InstanceId, words: &[&str]) -> Command {
-        request(&[&[self.mapped(instance_id, words[0])], &words[1..]].concat())
+        request(&[&[self.map_command(instance_id, words[0])], &words[1..]].concat())
     }
 
     /// Sends a command. `asked` says how to process the reply.
@@ -105,10 +106,10 @@ impl Sentinel {
         asked: Pending,
         words: &[&str],
     ) {
-        self.send_words(cx, instance_id, asked, self.mapped_request(instance_id, words));
+        self.send_command(cx, instance_id, asked, self.mapped_request(instance_id, words));
     }
 
-    pub(super) fn send_words(
+    pub(super) fn send_command(
         &mut self,
         cx: &mut Cx<'_>,
         instance_id: InstanceId,
@@ -116,7 +117,7 @@ impl Sentinel {
         words: Command,
     ) {
         let link = self.link_mut(instance_id);
-        let Some(cc) = link.cc else { return };
+        let Some(cc) = link.command_conn else { return };
         link.replies.push_back(asked);
         link.pending += 1;
         cx.send(cc, Message::Request(words));
@@ -125,8 +126,8 @@ impl Sentinel {
     fn send_on_pubsub(&mut self, cx: &mut Cx<'_>, instance_id: InstanceId, words: &[&str]) {
         let words = self.mapped_request(instance_id, words);
         let link = self.link_mut(instance_id);
-        let Some(pc) = link.pc else { return };
-        link.pc_replies += 1;
+        let Some(pc) = link.pubsub_conn else { return };
+        link.pubsub_replies += 1;
         link.pending += 1;
         cx.send(pc, Message::Request(words));
     }
@@ -152,7 +153,7 @@ impl Sentinel {
     }
 
     /// redis: sentinelSetClientName @7.0.15
-    fn set_name(&mut self, cx: &mut Cx<'_>, instance_id: InstanceId, pubsub: bool) {
+    fn set_client_name(&mut self, cx: &mut Cx<'_>, instance_id: InstanceId, pubsub: bool) {
         let id: String = self.myid.chars().take(8).collect();
         let name = format!("sentinel-{id}-{}", if pubsub { "pubsub" } else { "cmd" });
         let words = ["CLIENT", "SETNAME", &name];
@@ -171,19 +172,20 @@ impl Sentinel {
         conn: ConnId,
         input: Result<&Command, &Value>,
     ) {
-        let Some(link) = self.links.get_mut(link_id).filter(|link| link.pc == Some(conn)) else {
+        let Some(link) = self.links.get_mut(link_id).filter(|link| link.pubsub_conn == Some(conn))
+        else {
             return;
         };
-        if link.pc_replies > 0 {
-            link.pc_replies -= 1;
+        if link.pubsub_replies > 0 {
+            link.pubsub_replies -= 1;
             link.pending -= 1;
             return;
         }
-        link.pc_last_activity = Some(cx.now.ms() as Ms);
+        link.pubsub_last_activity = Some(cx.now.ms() as Ms);
         match input.map(|message| &**message) {
             Ok([kind, _, hello]) if kind == b"message" => self.receive_hello(cx, hello),
             // SUBSCRIBE failed. hiredis closes a connection after an unexpected error.
-            Err(reply) if reply.is_error() => self.close_pubsub(cx, link_id),
+            Err(reply) if reply.is_error() => self.close_pubsub_conn(cx, link_id),
             _ => {}
         }
     }
@@ -197,35 +199,38 @@ impl Sentinel {
         value: &Value,
     ) {
         let now = cx.now.ms() as Ms;
-        let Some(link) = self.links.get_mut(link_id).filter(|link| link.cc == Some(conn)) else {
+        let Some(link) = self.links.get_mut(link_id).filter(|link| link.command_conn == Some(conn))
+        else {
             return;
         };
         let Some(asked) = link.replies.pop_front() else { return };
         link.pending -= 1;
         match asked {
             Pending::Publish(instance_id) if !value.is_error() => {
-                self.instances[instance_id].last_pub = now
+                self.instances[instance_id].last_hello_sent = now
             }
-            Pending::Ping(instance_id) => self.ping_reply(cx, instance_id, value, now),
+            Pending::Ping(instance_id) => self.receive_ping_reply(cx, instance_id, value, now),
             Pending::Info(instance_id) if !value.is_error() => {
                 if let Some(text) = value.as_str() {
                     self.refresh_info(cx, instance_id, text, now);
                 }
             }
-            Pending::MasterDown(instance_id) => self.master_down_reply(cx, instance_id, value, now),
+            Pending::MasterDown(instance_id) => {
+                self.receive_master_down_reply(cx, instance_id, value, now)
+            }
             Pending::Discard | Pending::Publish(_) | Pending::Info(_) => {}
         }
     }
 
     /// Handles a connection that failed to open or was closed. redis:
     /// instanceLinkConnectionError @7.0.15
-    pub(super) fn link_lost(&mut self, cx: &mut Cx<'_>, link_id: LinkId, conn: ConnId) {
+    pub(super) fn handle_link_error(&mut self, cx: &mut Cx<'_>, link_id: LinkId, conn: ConnId) {
         let Some(link) = self.links.get_mut(link_id) else { return };
-        if link.cc == Some(conn) {
-            link.cc = None;
+        if link.command_conn == Some(conn) {
+            link.command_conn = None;
             link.replies.clear();
-        } else if link.pc == Some(conn) {
-            link.pc = None;
+        } else if link.pubsub_conn == Some(conn) {
+            link.pubsub_conn = None;
         } else {
             return;
         }
@@ -233,12 +238,13 @@ impl Sentinel {
         if cx.cause.is_some() {
             // If the instance is later marked down, the trace cites this lost connection as the
             // cause.
-            for &group_id in &self.order {
+            for &group_id in &self.group_order {
                 let group = &self.groups[group_id];
-                for &instance_id in [group.me].iter().chain(&group.replicas).chain(&group.sentinels)
+                for &instance_id in
+                    [group.master].iter().chain(&group.replicas).chain(&group.sentinels)
                 {
                     if self.instances[instance_id].link == link_id {
-                        self.instances[instance_id].because = cx.cause;
+                        self.instances[instance_id].cause = cx.cause;
                     }
                 }
             }
@@ -246,9 +252,9 @@ impl Sentinel {
     }
 
     /// redis: instanceLinkCloseConnection @7.0.15
-    pub(super) fn close_commands(&mut self, cx: &mut Cx<'_>, link_id: LinkId) {
+    pub(super) fn close_command_conn(&mut self, cx: &mut Cx<'_>, link_id: LinkId) {
         let link = &mut self.links[link_id];
-        if let Some(cc) = link.cc.take() {
+        if let Some(cc) = link.command_conn.take() {
             link.pending = 0;
             link.replies.clear();
             link.disconnected = true;
@@ -257,17 +263,17 @@ impl Sentinel {
     }
 
     /// redis: instanceLinkCloseConnection @7.0.15
-    pub(super) fn close_pubsub(&mut self, cx: &mut Cx<'_>, link_id: LinkId) {
+    pub(super) fn close_pubsub_conn(&mut self, cx: &mut Cx<'_>, link_id: LinkId) {
         let link = &mut self.links[link_id];
-        if let Some(pc) = link.pc.take() {
+        if let Some(pc) = link.pubsub_conn.take() {
             link.disconnected = true;
             cx.close(pc);
         }
     }
 
     pub(super) fn close_link(&mut self, cx: &mut Cx<'_>, link: LinkId) {
-        self.close_commands(cx, link);
-        self.close_pubsub(cx, link);
+        self.close_command_conn(cx, link);
+        self.close_pubsub_conn(cx, link);
     }
 
     /// Releases a link, and closes its connections if no other group uses it. Otherwise,
@@ -281,8 +287,8 @@ impl Sentinel {
         instance_id: Option<InstanceId>,
     ) {
         let link = &mut self.links[link_id];
-        link.users -= 1;
-        if link.users == 0 {
+        link.refcount -= 1;
+        if link.refcount == 0 {
             self.close_link(cx, link_id);
             self.links.remove(link_id);
             return;
@@ -300,19 +306,20 @@ impl Sentinel {
     /// sentinelTryConnectionSharing @7.0.15
     pub(super) fn share_link(&mut self, cx: &mut Cx<'_>, instance_id: InstanceId) {
         let group = self.instances[instance_id].group;
-        if self.link(instance_id).users > 1 {
+        if self.link(instance_id).refcount > 1 {
             return;
         }
         let Some(id) = self.instances[instance_id].runid.clone() else {
             return;
         };
-        let mut others = self.order.iter().filter(|&&group_id| group_id != group);
-        let Some(found) = others.find_map(|&group_id| self.peer(group_id, Some(&id), None)) else {
+        let mut others = self.group_order.iter().filter(|&&group_id| group_id != group);
+        let Some(found) = others.find_map(|&group_id| self.find_peer(group_id, Some(&id), None))
+        else {
             return;
         };
         let shared = self.instances[found].link;
         self.release_link(cx, self.instances[instance_id].link, None);
-        self.links[shared].users += 1;
+        self.links[shared].refcount += 1;
         self.instances[instance_id].link = shared;
     }
 
@@ -325,8 +332,8 @@ impl Sentinel {
         let host = self.instances[instance_id].host;
         let id = self.instances[instance_id].runid.clone();
         let mut updated = 0;
-        for group_id in self.order.clone() {
-            let Some(found) = self.peer(group_id, id.as_deref(), None) else { continue };
+        for group_id in self.group_order.clone() {
+            let Some(found) = self.find_peer(group_id, id.as_deref(), None) else { continue };
             self.close_link(cx, self.instances[found].link);
             if found != instance_id {
                 self.instances[found].addr = addr;
@@ -336,7 +343,7 @@ impl Sentinel {
             }
         }
         if updated > 0 {
-            self.event(cx, Kind::AddressUpdate, Some(instance_id), Detail::Matching(updated));
+            self.emit_event(cx, Kind::AddressUpdate, Some(instance_id), Detail::Matching(updated));
         }
     }
 
@@ -344,7 +351,7 @@ impl Sentinel {
     /// dropInstanceConnections @7.0.15
     pub(super) fn drop_connections(&mut self, cx: &mut Cx<'_>, group_id: super::state::GroupId) {
         for instance_id in
-            [self.groups[group_id].me].into_iter().chain(self.groups[group_id].replicas.clone())
+            [self.groups[group_id].master].into_iter().chain(self.groups[group_id].replicas.clone())
         {
             self.close_link(cx, self.instances[instance_id].link);
         }
@@ -352,12 +359,12 @@ impl Sentinel {
 
     /// redis: sentinelDropConnections @7.0.15
     pub(super) fn drop_peer_connections(&mut self, cx: &mut Cx<'_>) {
-        for group_id in self.order.clone() {
+        for group_id in self.group_order.clone() {
             for instance_id in self.groups[group_id].sentinels.clone() {
                 let link = self.instances[instance_id].link;
                 if !self.links[link].disconnected {
-                    self.close_pubsub(cx, link);
-                    self.close_commands(cx, link);
+                    self.close_pubsub_conn(cx, link);
+                    self.close_command_conn(cx, link);
                 }
             }
         }

@@ -1,4 +1,4 @@
-//! Redis Sentinel: `sentinel.c`. Start with [`Sentinel::handle`] and `Sentinel::timer`.
+//! Redis Sentinel: `sentinel.c`. Start with [`Sentinel::handle`] and `Sentinel::run_timer`.
 //!
 //! - [`state`], `instances`: monitored masters, replicas and sentinels; adding, removing and
 //!   resetting them
@@ -7,7 +7,7 @@
 //! - `down`, `vote`: SDOWN, ODOWN and the votes for a leader
 //! - `failover`, `select`: the failover state machine, and the choice of a replica
 //! - `conf`, `events`: the configuration file; the log, Pub/Sub messages and scripts
-//! - [`commands`], `clients`: the commands of clients, and their connections
+//! - [`total_commands`], `clients`: the commands of clients, and their connections
 
 mod clients;
 pub mod commands;
@@ -97,7 +97,7 @@ pub struct Sentinel {
     pub myid: Arc<str>,
     pub current_epoch: u64,
     /// The monitored masters, oldest first.
-    pub order: Vec<GroupId>,
+    pub group_order: Vec<GroupId>,
     by_name: BTreeMap<Arc<str>, GroupId>,
     pub groups: Slab<GroupId, Group>,
     pub instances: Slab<InstanceId, Instance>,
@@ -112,25 +112,25 @@ pub struct Sentinel {
     crash_after_promotion: bool,
     clients: BTreeMap<ConnId, Client>,
     pubsub: PubSub,
-    next_client: u64,
+    next_client_id: u64,
     /// The current frequency of the timer.
     pub hz: u32,
     random: Rng,
-    disk: Rng,
+    disk_rng: Rng,
     pub pid: u32,
     pub run_id: [u8; 20],
     started_unix: u64,
-    connections: u64,
-    commands: u64,
+    total_connections: u64,
+    total_commands: u64,
     ip: Address,
     pub access: Access,
     /// Incremented whenever a setting that affects hello messages changes.
     hello_version: u32,
     /// Whether the process has exited. It then ignores all input.
-    crashed: bool,
+    has_exited: bool,
     /// PING and INFO, built once because they are sent often.
-    ping: Command,
-    info: Command,
+    ping_request: Command,
+    info_request: Command,
 }
 
 impl Sentinel {
@@ -152,7 +152,7 @@ impl Sentinel {
             conf,
             myid: "".into(),
             current_epoch: given.current_epoch,
-            order: Vec::new(),
+            group_order: Vec::new(),
             by_name: BTreeMap::new(),
             groups: Slab::default(),
             instances: Slab::default(),
@@ -165,30 +165,30 @@ impl Sentinel {
             crash_after_promotion: false,
             clients: BTreeMap::new(),
             pubsub: PubSub::default(),
-            next_client: 1,
+            next_client_id: 1,
             hz: HZ,
             random: cx.stream("sentinel"),
-            disk: cx.stream("disk"),
+            disk_rng: cx.stream("disk"),
             pid,
             run_id: super::repl::random_replid(&mut ids),
             started_unix: cx.now.unix(),
-            connections: 0,
-            commands: 0,
+            total_connections: 0,
+            total_commands: 0,
             ip: cx.ip,
             access: Access::default(),
             hello_version: 0,
-            crashed: false,
-            ping: request(&["PING"]),
-            info: request(&["INFO"]),
+            has_exited: false,
+            ping_request: request(&["PING"]),
+            info_request: request(&["INFO"]),
         };
-        sentinel.load(cx, given);
+        sentinel.load_config(cx, given);
         cx.emit(Fact::SentinelNote(SentinelNote::Running { port: sentinel.conf.port }));
         match &given.myid {
             Some(id) => sentinel.myid = id.as_str().into(),
             None => {
                 sentinel.myid =
                     super::repl::replid_text(&super::repl::random_replid(&mut ids)).into();
-                sentinel.flush(cx);
+                sentinel.flush_config(cx);
             }
         }
         // Register the sentinel's id, so that logs and the UI can show the host's name in its
@@ -198,9 +198,9 @@ impl Sentinel {
             cx.names.set_owner(node, cx.host);
         }
         cx.emit(Fact::SentinelNote(SentinelNote::Id(sentinel.myid.clone())));
-        for group_id in sentinel.order.clone() {
+        for group_id in sentinel.group_order.clone() {
             let quorum = Detail::Quorum(sentinel.groups[group_id].quorum);
-            sentinel.event(cx, Kind::Monitor, Some(sentinel.groups[group_id].me), quorum);
+            sentinel.emit_event(cx, Kind::Monitor, Some(sentinel.groups[group_id].master), quorum);
         }
         cx.arm(Timer::Cron, FIRST_TIMER);
         sentinel
@@ -209,17 +209,19 @@ impl Sentinel {
     /// Reseeds the random generators so that a cloned run can diverge from the original.
     pub fn branch(&mut self, salt: u64) {
         self.random.branch(salt);
-        self.disk.branch(salt);
+        self.disk_rng.branch(salt);
     }
 
     pub fn handle(&mut self, cx: &mut Cx<'_>, input: Input) {
-        if self.crashed {
+        if self.has_exited {
             return;
         }
         match input {
-            Input::Timer(Timer::Cron) => self.timer(cx),
+            Input::Timer(Timer::Cron) => self.run_timer(cx),
             Input::Timer(_) | Input::Boot(_) | Input::Connected { .. } => {}
-            Input::Accepted { conn, peer, trusted, .. } => self.accepted(cx, conn, peer, trusted),
+            Input::Accepted { conn, peer, trusted, .. } => {
+                self.accept_client(cx, conn, peer, trusted)
+            }
             Input::Message { conn, tag, message } => match (links::unpack(tag), message) {
                 (Some((link, false)), Message::Reply(value)) => {
                     self.receive_reply(cx, link, conn, &value)
@@ -230,13 +232,13 @@ impl Sentinel {
                 (Some((link, true)), Message::Published(message)) => {
                     self.receive_on_pubsub(cx, link, conn, Ok(&message));
                 }
-                (None, Message::Request(words)) => self.request(cx, conn, &words),
+                (None, Message::Request(words)) => self.handle_request(cx, conn, &words),
                 _ => {}
             },
             Input::ConnectFailed { conn, tag, .. } | Input::Closed { conn, tag } => {
                 match links::unpack(tag) {
-                    Some((link, _)) => self.link_lost(cx, link, conn),
-                    None => self.client_gone(conn),
+                    Some((link, _)) => self.handle_link_error(cx, link, conn),
+                    None => self.remove_client(conn),
                 }
             }
             Input::Terminate => self.shutdown(cx),
@@ -247,36 +249,36 @@ impl Sentinel {
     fn shutdown(&mut self, cx: &mut Cx<'_>) {
         cx.emit(Fact::ShutdownRequested);
         cx.emit(Fact::ByeBye);
-        self.crashed = true;
+        self.has_exited = true;
         cx.out.push(Effect::Exit(0));
     }
 
     /// Ends the process for SENTINEL SIMULATE-FAILURE. redis: sentinelSimFailureCrash @7.0.15
     fn crash(&mut self, cx: &mut Cx<'_>) {
         cx.emit(Fact::SentinelNote(SentinelNote::Crash));
-        self.crashed = true;
+        self.has_exited = true;
         cx.out.push(Effect::Exit(99));
     }
 
     // ---- the timer ------------------------------------------------------------------------------
 
     /// redis: serverCron, sentinelTimer, sentinelHandleDictOfRedisInstances @7.0.15
-    fn timer(&mut self, cx: &mut Cx<'_>) {
+    fn run_timer(&mut self, cx: &mut Cx<'_>) {
         let now = cx.now.ms() as Ms;
         self.check_tilt(cx, now);
         // Older versions switch at most one group to its new master per timer tick. If several are
         // ready, the last one is switched and the others wait for the next tick.
         let mut switch = None;
-        for i in 0..self.order.len() {
-            let group_id = self.order[i];
-            self.handle_instance(cx, self.groups[group_id].me, now);
+        for i in 0..self.group_order.len() {
+            let group_id = self.group_order[i];
+            self.handle_instance(cx, self.groups[group_id].master, now);
             for j in 0..self.groups[group_id].replicas.len() {
                 self.handle_instance(cx, self.groups[group_id].replicas[j], now);
             }
             for j in 0..self.groups[group_id].sentinels.len() {
                 self.handle_instance(cx, self.groups[group_id].sentinels[j], now);
             }
-            if self.crashed {
+            if self.has_exited {
                 return;
             }
             if self.groups[group_id].state == FailoverState::UpdateConfig {
@@ -303,7 +305,7 @@ impl Sentinel {
         let delta = now - self.previous_time;
         if delta < 0 || delta > self.periods.tilt_trigger {
             self.tilt_start = Some(now);
-            self.event(cx, Kind::Tilt, None, Detail::Words("#tilt mode entered".into()));
+            self.emit_event(cx, Kind::Tilt, None, Detail::Words("#tilt mode entered".into()));
         }
         self.previous_time = now;
     }
@@ -317,17 +319,17 @@ impl Sentinel {
                 return;
             }
             self.tilt_start = None;
-            self.event(cx, Kind::TiltOver, None, Detail::Words("#tilt mode exited".into()));
+            self.emit_event(cx, Kind::TiltOver, None, Detail::Words("#tilt mode exited".into()));
         }
         self.check_subjectively_down(cx, instance_id, now);
         if self.instances[instance_id].is_master() {
             let group_id = self.instances[instance_id].group;
             self.check_objectively_down(cx, group_id, now);
             if self.start_failover_if_needed(cx, group_id, now) {
-                self.ask_others(cx, group_id, now, true);
+                self.ask_other_sentinels(cx, group_id, now, true);
             }
             self.failover_step(cx, group_id, now);
-            self.ask_others(cx, group_id, now, false);
+            self.ask_other_sentinels(cx, group_id, now, false);
         }
     }
 
@@ -352,6 +354,6 @@ impl Sentinel {
     }
     /// Returns the master of a group.
     pub fn master(&self, group_id: GroupId) -> &Instance {
-        &self.instances[self.groups[group_id].me]
+        &self.instances[self.groups[group_id].master]
     }
 }

@@ -19,29 +19,29 @@ impl Sentinel {
     pub(super) fn send_periodic(&mut self, cx: &mut Cx<'_>, instance_id: InstanceId, now: Ms) {
         let instance = &self.instances[instance_id];
         let link = &self.links[instance.link];
-        if link.disconnected || link.pending >= MAX_PENDING * i64::from(link.users) {
+        if link.disconnected || link.pending >= MAX_PENDING * i64::from(link.refcount) {
             return;
         }
         let kind = instance.kind;
-        let last_pub = instance.last_pub;
+        let last_pub = instance.last_hello_sent;
         let ping_period = instance.down_after.min(self.periods.ping);
         let wants_ping =
             now - link.last_pong > ping_period && time_since(link.last_ping, now) > ping_period / 2;
         let wants_info = kind != Watched::Sentinel && {
             let urgent = kind == Watched::Slave
-                && (instance.slave.master_link_down != 0
+                && (instance.slave.master_link_down_ms != 0
                     || self
                         .master(instance.group)
-                        .is(InstanceFlags::O_DOWN | InstanceFlags::FAILOVER_IN_PROGRESS));
+                        .has_any(InstanceFlags::O_DOWN | InstanceFlags::FAILOVER_IN_PROGRESS));
             let period = if urgent { FAST_INFO_PERIOD } else { self.periods.info };
             instance.info_refresh.is_none_or(|at| now - at > period)
         };
         if wants_info {
-            self.send_words(
+            self.send_command(
                 cx,
                 instance_id,
                 Pending::Info(instance_id),
-                self.renamed_or(instance_id, "INFO", &self.info),
+                self.prebuilt_request(instance_id, "INFO", &self.info_request),
             );
         }
         if wants_ping {
@@ -54,8 +54,8 @@ impl Sentinel {
 
     /// Returns the prebuilt request for a command without arguments, or builds a new one if the
     /// command has been renamed.
-    fn renamed_or(&self, instance_id: InstanceId, name: &str, prepared: &Command) -> Command {
-        let mapped = self.mapped(instance_id, name);
+    fn prebuilt_request(&self, instance_id: InstanceId, name: &str, prepared: &Command) -> Command {
+        let mapped = self.map_command(instance_id, name);
         if mapped == name { prepared.clone() } else { request(&[mapped]) }
     }
 
@@ -63,7 +63,7 @@ impl Sentinel {
     /// PUBLISH, and with it all later commands on the connection.
     fn is_failing_over(&self, instance_id: InstanceId) -> bool {
         let instance = &self.instances[instance_id];
-        let takes_part = instance.is(InstanceFlags::COORDINATED)
+        let takes_part = instance.has_any(InstanceFlags::COORDINATED)
             && self.group_of(instance_id).state <= FailoverState::WaitPromotion;
         takes_part || instance.failover_since.is_some()
     }
@@ -71,16 +71,16 @@ impl Sentinel {
     /// Sends PING, and sets `act_ping` unless an earlier PING is still pending. redis:
     /// sentinelSendPing @7.0.15
     pub(super) fn send_ping(&mut self, cx: &mut Cx<'_>, instance_id: InstanceId, now: Ms) {
-        self.send_words(
+        self.send_command(
             cx,
             instance_id,
             Pending::Ping(instance_id),
-            self.renamed_or(instance_id, "PING", &self.ping),
+            self.prebuilt_request(instance_id, "PING", &self.ping_request),
         );
         let link = self.link_mut(instance_id);
         link.last_ping = Some(now);
-        if link.act_ping.is_none() {
-            link.act_ping = Some(now);
+        if link.pending_ping_since.is_none() {
+            link.pending_ping_since = Some(now);
         }
     }
 
@@ -88,7 +88,7 @@ impl Sentinel {
     /// alive.
     ///
     /// redis: sentinelPingReplyCallback @7.0.15
-    pub(super) fn ping_reply(
+    pub(super) fn receive_ping_reply(
         &mut self,
         cx: &mut Cx<'_>,
         instance_id: InstanceId,
@@ -102,14 +102,16 @@ impl Sentinel {
         };
         if ["PONG", "LOADING", "MASTERDOWN"].iter().any(|good| text.starts_with(good)) {
             let link = self.link_mut(instance_id);
-            link.last_avail = now;
-            link.act_ping = None;
+            link.last_valid_reply = now;
+            link.pending_ping_since = None;
             if text.starts_with("PONG") {
                 self.instances[instance_id].flags.remove(InstanceFlags::MASTER_REBOOT);
             }
         } else if text.starts_with("BUSY") {
             let instance = &self.instances[instance_id];
-            if instance.is(InstanceFlags::S_DOWN) && !instance.is(InstanceFlags::SCRIPT_KILL_SENT) {
+            if instance.has_any(InstanceFlags::S_DOWN)
+                && !instance.has_any(InstanceFlags::SCRIPT_KILL_SENT)
+            {
                 self.send(cx, instance_id, Pending::Discard, &["SCRIPT", "KILL"]);
                 self.instances[instance_id].flags.insert(InstanceFlags::SCRIPT_KILL_SENT);
             }

@@ -10,23 +10,28 @@ use crate::trace::thought::{Eligible, SentinelThought, Unfit};
 impl Sentinel {
     /// Returns why a replica is ineligible for promotion, or `None` if it is eligible. redis:
     /// sentinelSelectSlave @7.0.15
-    pub fn unfit(&self, group_id: GroupId, replica_id: InstanceId, now: Ms) -> Option<Unfit> {
+    pub fn why_ineligible(
+        &self,
+        group_id: GroupId,
+        replica_id: InstanceId,
+        now: Ms,
+    ) -> Option<Unfit> {
         let master = self.master(group_id);
         let mut max_link_down = master.down_after * 10;
         let mut info_validity = self.periods.info * 3;
-        if master.is(InstanceFlags::S_DOWN) {
+        if master.has_any(InstanceFlags::S_DOWN) {
             max_link_down += time_since(master.s_down_since, now);
             info_validity = self.periods.ping * 5;
         }
         let replica = &self.instances[replica_id];
         let link = self.link(replica_id);
         let reasons = [
-            (replica.is(InstanceFlags::S_DOWN | InstanceFlags::O_DOWN), Unfit::Down),
+            (replica.has_any(InstanceFlags::S_DOWN | InstanceFlags::O_DOWN), Unfit::Down),
             (link.disconnected, Unfit::Disconnected),
-            (now - link.last_avail > self.periods.ping * 5, Unfit::Silent),
+            (now - link.last_valid_reply > self.periods.ping * 5, Unfit::Silent),
             (replica.slave.priority == 0, Unfit::PriorityZero),
             (time_since(replica.info_refresh, now) > info_validity, Unfit::OldInfo),
-            (replica.slave.master_link_down > max_link_down, Unfit::LinkDownTooLong),
+            (replica.slave.master_link_down_ms > max_link_down, Unfit::LinkDownTooLong),
         ];
         reasons.into_iter().find_map(|(applies, reason)| applies.then_some(reason))
     }
@@ -39,13 +44,13 @@ impl Sentinel {
             .replicas
             .iter()
             .copied()
-            .filter(|&replica_id| self.unfit(group_id, replica_id, now).is_none());
+            .filter(|&replica_id| self.why_ineligible(group_id, replica_id, now).is_none());
         fit.min_by_key(|&replica_id| rank(&self.instances[replica_id]))
     }
 
     /// Records the candidates in the trace.
-    pub(super) fn note_choice(&self, cx: &mut Cx<'_>, group_id: GroupId, now: Ms) {
-        self.think(cx, || {
+    pub(super) fn trace_candidates(&self, cx: &mut Cx<'_>, group_id: GroupId, now: Ms) {
+        self.trace_reason(cx, || {
             let eligible = |&replica_id: &InstanceId| {
                 let replica = &self.instances[replica_id];
                 let runid: String =
@@ -55,7 +60,7 @@ impl Sentinel {
                     priority: replica.slave.priority,
                     offset: replica.slave.repl_offset,
                     runid: runid.into(),
-                    unfit: self.unfit(group_id, replica_id, now),
+                    unfit: self.why_ineligible(group_id, replica_id, now),
                 }
             };
             let group = &self.groups[group_id];

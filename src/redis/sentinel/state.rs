@@ -79,7 +79,7 @@ pub struct Instance {
     pub host: Address,
     pub link: LinkId,
     /// When the instance last accepted a hello message that this sentinel published.
-    pub last_pub: Ms,
+    pub last_hello_sent: Ms,
     pub down_after: Ms,
     pub s_down_since: Option<Ms>,
     pub o_down_since: Option<Ms>,
@@ -97,15 +97,15 @@ pub struct Instance {
     /// Details of the other sentinel. Only used if this instance is a sentinel.
     pub peer: PeerInfo,
     /// The trace event that marked this instance as down or closed the link to it.
-    pub because: FactId,
+    pub cause: FactId,
 }
 
 /// The state of a replica, mostly from its last INFO reply.
 #[derive(Clone, Debug, Default)]
 pub struct SlaveInfo {
-    pub conf_change: Ms,
-    pub reconf_sent: Ms,
-    pub master_link_down: Ms,
+    pub conf_changed_at: Ms,
+    pub reconf_sent_at: Ms,
+    pub master_link_down_ms: Ms,
     pub priority: i64,
     pub announced: i64,
     pub master_host: Option<Arc<str>>,
@@ -164,7 +164,7 @@ impl FailoverState {
 pub struct Group {
     pub name: Arc<str>,
     /// The master itself.
-    pub me: InstanceId,
+    pub master: InstanceId,
     pub replicas: Vec<InstanceId>,
     pub sentinels: Vec<InstanceId>,
     pub quorum: i64,
@@ -178,7 +178,7 @@ pub struct Group {
     pub state: FailoverState,
     pub failover_epoch: u64,
     pub failover_start: Option<Ms>,
-    pub state_change: Option<Ms>,
+    pub state_changed_at: Option<Ms>,
     pub delay_logged: Option<Ms>,
     pub promoted: Option<InstanceId>,
     pub notification_script: Option<String>,
@@ -188,7 +188,7 @@ pub struct Group {
     /// Renamed commands, as (original name, new name) pairs.
     pub renamed: Vec<(String, String)>,
     /// The most recent trace event of the running failover, used as the cause of the next one.
-    pub because: FactId,
+    pub cause: FactId,
     /// The last hello message, cached for reuse.
     pub hello: Option<Hello>,
 }
@@ -228,37 +228,37 @@ impl Pending {
 /// The connections to one process. A link to another sentinel is shared between groups.
 #[derive(Clone, Debug, Default)]
 pub struct Link {
-    pub users: u32,
+    pub refcount: u32,
     pub disconnected: bool,
     /// The number of commands awaiting a reply.
     pub pending: i64,
     /// The command connection.
-    pub cc: Option<ConnId>,
+    pub command_conn: Option<ConnId>,
     /// The Pub/Sub connection.
-    pub pc: Option<ConnId>,
+    pub pubsub_conn: Option<ConnId>,
     /// One entry for each reply still expected on `cc`, saying how to process it.
     pub replies: VecDeque<Pending>,
     /// The number of replies still expected on `pc` before the reply to SUBSCRIBE.
-    pub pc_replies: u8,
-    pub cc_conn_time: Ms,
-    pub pc_conn_time: Ms,
-    pub pc_last_activity: Option<Ms>,
-    pub last_avail: Ms,
+    pub pubsub_replies: u8,
+    pub command_conn_time: Ms,
+    pub pubsub_conn_time: Ms,
+    pub pubsub_last_activity: Option<Ms>,
+    pub last_valid_reply: Ms,
     /// When the oldest unanswered PING was sent.
-    pub act_ping: Option<Ms>,
+    pub pending_ping_since: Option<Ms>,
     pub last_ping: Option<Ms>,
     pub last_pong: Ms,
-    pub last_reconn: Option<Ms>,
+    pub last_reconnect: Option<Ms>,
 }
 
 impl Link {
     /// redis: createInstanceLink @7.0.15
     pub fn new(now: Ms) -> Link {
         Link {
-            users: 1,
+            refcount: 1,
             disconnected: true,
-            last_avail: now,
-            act_ping: Some(now),
+            last_valid_reply: now,
+            pending_ping_since: Some(now),
             last_pong: now,
             ..Link::default()
         }
@@ -267,7 +267,7 @@ impl Link {
 
 impl Instance {
     /// Returns whether any of these flags is set.
-    pub fn is(&self, flags: InstanceFlags) -> bool {
+    pub fn has_any(&self, flags: InstanceFlags) -> bool {
         self.flags.intersects(flags)
     }
     pub fn is_master(&self) -> bool {

@@ -41,8 +41,8 @@ struct Process {
     silent: bool,
     obeys: bool,
     /// The master's address, for replicas.
-    of: Option<(String, String)>,
-    lags: u64,
+    master: Option<(String, String)>,
+    lag: u64,
     priority: u64,
     agrees: bool,
     vote: Option<(String, u64)>,
@@ -72,7 +72,7 @@ fn id(of: &str) -> String {
 }
 
 impl Steps {
-    fn at(&self, name: &str) -> usize {
+    fn index_of(&self, name: &str) -> usize {
         self.processes
             .iter()
             .position(|p| p.name == name)
@@ -80,12 +80,12 @@ impl Steps {
     }
 
     /// Returns the new log lines, with names instead of addresses and ids.
-    fn news(&mut self) -> Vec<String> {
+    fn new_log_lines(&mut self) -> Vec<String> {
         let lines = self.rig.new_events(|event, names| Some(text::log_line(&event.fact, names)?.1));
-        lines.into_iter().map(|line| self.named(line)).collect()
+        lines.into_iter().map(|line| self.with_names(line)).collect()
     }
 
-    fn named(&self, mut line: String) -> String {
+    fn with_names(&self, mut line: String) -> String {
         for (i, process) in self.processes.iter().enumerate() {
             let port = if process.name.starts_with('s') { SENTINEL_PORT } else { DATA_PORT };
             line = line.replace(&id(&process.name), &process.name);
@@ -107,8 +107,8 @@ impl Steps {
             name: name.clone(),
             silent: false,
             obeys: true,
-            of: name.starts_with('r').then(|| master.clone()),
-            lags: 0,
+            master: name.starts_with('r').then(|| master.clone()),
+            lag: 0,
             priority: 100,
             agrees: false,
             vote: None,
@@ -141,7 +141,7 @@ impl Steps {
         self.run(Dur::secs(12)).into_iter().filter(|line| !line.contains("s +sentinel ")).collect()
     }
 
-    fn give(&mut self, input: Input) {
+    fn deliver(&mut self, input: Input) {
         let sentinel = self.sentinel.as_mut().expect("a script begins with what is watched");
         sentinel.handle(&mut self.rig.cx(), input);
     }
@@ -153,24 +153,24 @@ impl Steps {
             let mut seen = Vec::new();
             while !self.rig.out.is_empty() {
                 for effect in std::mem::take(&mut self.rig.out) {
-                    seen.extend(self.carry_out(effect));
+                    seen.extend(self.apply_effect(effect));
                 }
             }
             let after = self.rig.since(from);
-            let news = self.news().into_iter().chain(seen);
+            let news = self.new_log_lines().into_iter().chain(seen);
             lines.extend(news.map(|line| format!("{after} {line}")));
             if self.timer > from + time {
                 self.rig.now = from + time;
                 return lines;
             }
             self.rig.now = self.timer;
-            self.give(Input::Timer(Timer::Cron));
+            self.deliver(Input::Timer(Timer::Cron));
         }
     }
 
     /// Applies one of the sentinel's effects. Connections succeed immediately. Requests to a silent
     /// process are queued until it starts answering again.
-    fn carry_out(&mut self, effect: Effect) -> Option<String> {
+    fn apply_effect(&mut self, effect: Effect) -> Option<String> {
         match effect {
             Effect::Arm(Timer::Cron, after) => self.timer = self.rig.now + after,
             Effect::Connect(conn, addr, tag) => {
@@ -182,7 +182,7 @@ impl Steps {
             Effect::Close(conn) => self.links.retain(|(c, ..)| *c != conn),
             Effect::Send(CLIENT, Message::Reply(value), _) => {
                 return Some(
-                    self.named(format!("answers {}", value.to_string().replace('\n', ", "))),
+                    self.with_names(format!("answers {}", value.to_string().replace('\n', ", "))),
                 );
             }
             Effect::Send(conn, Message::Request(words), _) => {
@@ -200,7 +200,7 @@ impl Steps {
 
     fn reply(&mut self, conn: ConnId, tag: u32, whom: usize, words: &Command) -> Option<String> {
         let (reply, told) = self.answer(whom, words);
-        self.give(Input::Message { conn, tag, message: Message::Reply(reply) });
+        self.deliver(Input::Message { conn, tag, message: Message::Reply(reply) });
         if unpack(tag).is_some_and(|(_, pubsub)| !pubsub) && words[0] == b"PUBLISH" {
             self.echo(whom, words);
         }
@@ -208,7 +208,7 @@ impl Steps {
     }
 
     /// Lets a process answer the commands that it received while it was silent.
-    fn speak(&mut self, who: usize) -> Vec<String> {
+    fn resume_answering(&mut self, who: usize) -> Vec<String> {
         self.processes[who].silent = false;
         let (mine, others): (Vec<_>, Vec<_>) =
             std::mem::take(&mut self.unanswered).into_iter().partition(|(_, whom, _)| *whom == who);
@@ -230,7 +230,7 @@ impl Steps {
         if let Some(&(conn, tag, _)) = self.links.iter().find(pubsub) {
             let text = |i: usize| std::str::from_utf8(&words[i]).expect("text");
             let message = Message::Published(request(&["message", text(1), text(2)]));
-            self.give(Input::Message { conn, tag, message });
+            self.deliver(Input::Message { conn, tag, message });
         }
     }
 
@@ -242,7 +242,7 @@ impl Steps {
         let name = self.processes[whom].name.clone();
         if words[0] == "FAILOVER" {
             self.hand_over(whom, &words);
-            return (Value::ok(), Some(self.named(format!("{} -> {name}", words.join(" ")))));
+            return (Value::ok(), Some(self.with_names(format!("{} -> {name}", words.join(" ")))));
         }
         let process = &mut self.processes[whom];
         match words[0].as_str() {
@@ -254,9 +254,10 @@ impl Steps {
             "PUBLISH" => (Value::Int(1), None),
             "SLAVEOF" => {
                 if process.obeys {
-                    process.of = (words[1] != "NO").then(|| (words[1].clone(), words[2].clone()));
+                    process.master =
+                        (words[1] != "NO").then(|| (words[1].clone(), words[2].clone()));
                 }
-                let told = self.named(format!("SLAVEOF {} {} -> {name}", words[1], words[2]));
+                let told = self.with_names(format!("SLAVEOF {} {} -> {name}", words[1], words[2]));
                 (Value::ok(), Some(told))
             }
             "SENTINEL" => {
@@ -281,8 +282,8 @@ impl Steps {
             let to = (0..self.processes.len())
                 .find(|&i| address(i).to_string() == *host)
                 .expect("it is known");
-            self.processes[to].of = None;
-            self.processes[whom].of = Some((host.clone(), port.clone()));
+            self.processes[to].master = None;
+            self.processes[whom].master = Some((host.clone(), port.clone()));
         }
     }
 
@@ -291,10 +292,10 @@ impl Steps {
         let life = (whom + 5 * process.restarts) % 10;
         let mut text =
             format!("run_id:{}\r\n\r\n# Replication\r\n", id(&format!("{}{life}", process.name)));
-        match &process.of {
+        match &process.master {
             None => text += "role:master\r\n",
             Some((host, port)) => {
-                let offset = OFFSET - process.lags;
+                let offset = OFFSET - process.lag;
                 let priority = process.priority;
                 text += &format!(
                     "role:slave\r\nmaster_host:{host}\r\nmaster_port:{port}\r\nmaster_link_status:\
@@ -318,14 +319,14 @@ impl Steps {
             ["state"] => {
                 let sentinel =
                     self.sentinel.as_ref().expect("a script begins with what is watched");
-                let group = &sentinel.groups[sentinel.order[0]];
-                let master = sentinel.current_address(sentinel.order[0]).to_string();
+                let group = &sentinel.groups[sentinel.group_order[0]];
+                let master = sentinel.current_address(sentinel.group_order[0]).to_string();
                 let line = format!(
                     "{} in epoch {}, the master is {master}",
                     group.state.name(),
                     sentinel.current_epoch
                 );
-                return vec![self.named(line)];
+                return vec![self.with_names(line)];
             }
             [who, "asks", "in", epoch] => {
                 let candidate = id(who);
@@ -334,32 +335,38 @@ impl Steps {
                 let epoch = epoch.parse().expect("an epoch");
                 let ip = address(1).to_string();
                 let mut cx = self.rig.cx();
-                let reply =
-                    sentinel.is_master_down(&mut cx, &ip, DATA_PORT.into(), epoch, &candidate);
-                let mut lines = self.news();
-                lines
-                    .push(self.named(format!("answers {}", reply.to_string().replace('\n', ", "))));
+                let reply = sentinel.answer_is_master_down(
+                    &mut cx,
+                    &ip,
+                    DATA_PORT.into(),
+                    epoch,
+                    &candidate,
+                );
+                let mut lines = self.new_log_lines();
+                lines.push(
+                    self.with_names(format!("answers {}", reply.to_string().replace('\n', ", "))),
+                );
                 return lines;
             }
             ["rule", key, value] => self.rules.set(key, value).expect("a rule and its value"),
             ["voters"] => {
                 let sentinel =
                     self.sentinel.as_ref().expect("a script begins with what is watched");
-                return vec![sentinel.groups[sentinel.order[0]].voters().to_string()];
+                return vec![sentinel.groups[sentinel.group_order[0]].voters().to_string()];
             }
             ["hello", "of", who, "at", place] => {
-                let ip = address(self.at(place));
+                let ip = address(self.index_of(place));
                 let master = address(1);
                 let hello = format!("{ip},{SENTINEL_PORT},{},0,m,{master},{DATA_PORT},0", id(who));
                 let sentinel =
                     self.sentinel.as_mut().expect("a script begins with what is watched");
                 sentinel.process_hello(&mut self.rig.cx(), &Bytes::from(hello));
-                return self.news();
+                return self.new_log_lines();
             }
             ["s1>", ref words @ ..] => {
                 let peer = Addr { ip: address(0), port: 50_000 };
-                self.give(Input::Accepted { conn: CLIENT, bus: false, peer, trusted: true });
-                self.give(Input::Message {
+                self.deliver(Input::Accepted { conn: CLIENT, bus: false, peer, trusted: true });
+                self.deliver(Input::Message {
                     conn: CLIENT,
                     tag: 0,
                     message: Message::Request(request(words)),
@@ -367,15 +374,15 @@ impl Steps {
                 return self.run(Dur::ZERO);
             }
             ["silent", who] => {
-                let who = self.at(who);
+                let who = self.index_of(who);
                 self.processes[who].silent = true;
             }
             ["speaks", who] => {
-                let who = self.at(who);
-                return self.speak(who);
+                let who = self.index_of(who);
+                return self.resume_answering(who);
             }
             [who, ref what @ ..] => {
-                let who = self.at(who);
+                let who = self.index_of(who);
                 let process = &mut self.processes[who];
                 match *what {
                     ["agrees"] => process.agrees = true,
@@ -386,7 +393,7 @@ impl Steps {
                     ["obeys"] => process.obeys = true,
                     ["ignores"] => process.obeys = false,
                     ["votes", whom] => process.vote = Some((whom.to_string(), 0)),
-                    ["lags", bytes] => process.lags = bytes.parse().expect("bytes"),
+                    ["lags", bytes] => process.lag = bytes.parse().expect("bytes"),
                     ["priority", n] => process.priority = n.parse().expect("a priority"),
                     _ => panic!("no such step: {input}"),
                 }
@@ -443,11 +450,11 @@ fn switches_masters_together_or_one_by_one() {
         sentinel
             .add_master(&mut steps.rig.cx(), "other", &ip, DATA_PORT.into(), 1)
             .expect("a master");
-        for group_id in sentinel.order.clone() {
+        for group_id in sentinel.group_order.clone() {
             sentinel.groups[group_id].state = FailoverState::UpdateConfig;
         }
-        sentinel.timer(&mut steps.rig.cx());
-        let news = steps.news();
+        sentinel.run_timer(&mut steps.rig.cx());
+        let news = steps.new_log_lines();
         assert_eq!(
             news.iter().filter(|line| line.contains("+switch-master")).count(),
             switched,

@@ -10,8 +10,13 @@ impl Sentinel {
     pub(super) fn adopt_epoch(&mut self, cx: &mut Cx<'_>, group_id: GroupId, epoch: u64) {
         if epoch > self.current_epoch {
             self.current_epoch = epoch;
-            self.flush(cx);
-            self.event(cx, Kind::NewEpoch, Some(self.groups[group_id].me), Detail::Epoch(epoch));
+            self.flush_config(cx);
+            self.emit_event(
+                cx,
+                Kind::NewEpoch,
+                Some(self.groups[group_id].master),
+                Detail::Epoch(epoch),
+            );
         }
     }
 
@@ -26,7 +31,7 @@ impl Sentinel {
         candidate: &str,
     ) -> (Option<Arc<str>>, u64) {
         let now = cx.now.ms() as Ms;
-        let me = self.groups[group_id].me;
+        let me = self.groups[group_id].master;
         self.adopt_epoch(cx, group_id, epoch);
         if self.groups[group_id].leader_epoch < epoch && self.current_epoch <= epoch {
             let leader: Arc<str> = candidate.into();
@@ -34,14 +39,19 @@ impl Sentinel {
             let group = &mut self.groups[group_id];
             group.leader = Some(leader.clone());
             group.leader_epoch = epoch;
-            self.flush(cx);
-            self.event(cx, Kind::Vote, Some(me), Detail::Vote { leader: leader.clone(), epoch });
+            self.flush_config(cx);
+            self.emit_event(
+                cx,
+                Kind::Vote,
+                Some(me),
+                Detail::Vote { leader: leader.clone(), epoch },
+            );
             if !leader.eq_ignore_ascii_case(&self.myid) {
                 // After voting for another sentinel, hold off on starting a failover of our own.
                 let wait = Ms::from(self.random.below(MAX_DESYNC));
                 self.groups[group_id].failover_start = Some(now + wait);
                 let group = &self.groups[group_id];
-                self.think(cx, || SentinelThought::HoldsBack {
+                self.trace_reason(cx, || SentinelThought::HoldsBack {
                     group: group.name.clone(),
                     ms: wait + 2 * group.failover_timeout,
                 });
@@ -55,7 +65,7 @@ impl Sentinel {
     /// The sentinel counts the votes of the current epoch but votes in the epoch of its own
     /// failover. The two epochs differ if another sentinel started a failover in between. redis:
     /// sentinelGetLeader @7.0.15
-    pub(super) fn leader(
+    pub(super) fn elect_leader(
         &mut self,
         cx: &mut Cx<'_>,
         group_id: GroupId,

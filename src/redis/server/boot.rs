@@ -65,7 +65,7 @@ impl Server {
             force_propagation: false,
             in_exec: false,
             began_out_of_memory: false,
-            keeps_expired: false,
+            active_expire_disabled: false,
             expire_cursors: BTreeMap::new(),
             random: cx.stream("commands"),
             migration: None,
@@ -73,7 +73,7 @@ impl Server {
             shutdown: None,
             stats: Stats::default(),
             keys_loaded: 0,
-            accepts: None,
+            last_write_accepted: None,
             cluster_enabled: conf.cluster_enabled,
             good_replicas: 0,
             slot_migrations: Default::default(),
@@ -93,7 +93,7 @@ impl Server {
             });
         }
         if let Some(of) = &server.conf.replicaof {
-            server.repl.masterhost = server.address(cx, &of.host, of.port);
+            server.repl.masterhost = server.resolve_address(cx, &of.host, of.port);
             if server.repl.is_replica() {
                 server.repl.state = LinkState::Connect;
             }
@@ -109,7 +109,7 @@ impl Server {
     /// redis: anetResolve @7.0.15
     /// deviates: the name of a simulated host is resolved once, here. Any other host name is kept,
     /// and resolved at each connection attempt.
-    pub(super) fn address(&self, cx: &Cx<'_>, host: &str, port: u16) -> Option<Addr> {
+    pub(super) fn resolve_address(&self, cx: &Cx<'_>, host: &str, port: u16) -> Option<Addr> {
         let found = cx.names.resolve(host)?;
         let by_name = host != "localhost" && cx.names.find_host(host).is_none();
         Some(Addr { ip: if by_name { Address::parse(host) } else { found }, port })

@@ -85,7 +85,7 @@ pub struct Caller {
     pub conn: ConnId,
     /// Whether the command comes from the replication stream, in which case it skips all checks and
     /// gets no reply.
-    pub master: bool,
+    pub is_master: bool,
 }
 
 /// The reply to a command, or `None` if there is no reply or it is deferred.
@@ -181,13 +181,13 @@ impl Spec {
         self.name == "exec"
     }
     /// Returns whether any of these flags is set.
-    pub fn is(&self, flags: CommandFlags) -> bool {
+    pub fn has_any(&self, flags: CommandFlags) -> bool {
         self.flags.intersects(flags)
     }
     pub(super) fn subs_in(&'static self, version: Version) -> impl Iterator<Item = &'static Spec> {
         self.subs
             .iter()
-            .filter(move |spec| ResolvedCommand { container: Some(self), spec }.is_in(version))
+            .filter(move |spec| ResolvedCommand { container: Some(self), spec }.exists_in(version))
     }
 }
 
@@ -207,7 +207,7 @@ impl ResolvedCommand {
             |container| format!("{}|{}", container.name, self.spec.name),
         )
     }
-    pub fn is_in(&self, version: Version) -> bool {
+    pub fn exists_in(&self, version: Version) -> bool {
         match Version::ALL.iter().position(|known| *known == version) {
             Some(known) => !missing_in(known).contains(&std::ptr::from_ref(self.spec).addr()),
             None => version.release().has(self.spec.metadata().since),
@@ -215,7 +215,7 @@ impl ResolvedCommand {
     }
     /// Returns whether `words` (the argument count, including the name) satisfies the command's
     /// arity in this release.
-    pub(crate) fn takes(&self, words: usize, release: Release) -> bool {
+    pub(crate) fn accepts_arity(&self, words: usize, release: Release) -> bool {
         let other = || self.spec.metadata().arity(release);
         arity_ok(self.spec.arity, words) || other().is_some_and(|arity| arity_ok(arity, words))
     }
@@ -243,8 +243,8 @@ pub(super) fn full_name(spec: &'static Spec) -> String {
 
 /// Finds a command by name, ignoring case.
 pub fn lookup(name: &[u8]) -> Option<&'static Spec> {
-    let head = head(name);
-    let mut at = place(head);
+    let head = name_prefix(name);
+    let mut at = first_probe(head);
     while let Some((its_head, row)) = INDEX[at] {
         let spec = &COMMANDS[usize::from(row)];
         if its_head == head
@@ -269,8 +269,8 @@ static INDEX: [Option<(u64, u16)>; 512] = {
     let mut index = [None; 512];
     let mut next = 0;
     while next < COMMANDS.len() {
-        let head = head(COMMANDS[next].name.as_bytes());
-        let mut at = place(head);
+        let head = name_prefix(COMMANDS[next].name.as_bytes());
+        let mut at = first_probe(head);
         while index[at].is_some() {
             at = (at + 1) % index.len();
         }
@@ -281,7 +281,7 @@ static INDEX: [Option<(u64, u16)>; 512] = {
 };
 
 /// Returns the first eight letters of a name, in lower case, packed into an integer.
-const fn head(name: &[u8]) -> u64 {
+const fn name_prefix(name: &[u8]) -> u64 {
     let mut head = 0;
     let mut next = 0;
     while next < name.len() && next < 8 {
@@ -293,7 +293,7 @@ const fn head(name: &[u8]) -> u64 {
 }
 
 /// Returns the hash table index at which probing for this name starts.
-const fn place(head: u64) -> usize {
+const fn first_probe(head: u64) -> usize {
     (head.wrapping_mul(0xd6e8_feb8_6659_fd93) >> 55) as usize
 }
 

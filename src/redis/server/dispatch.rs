@@ -2,8 +2,8 @@
 //! propagation.
 
 use super::command::{Caller, CommandFlags, Reply, ResolvedCommand, Spec, clip, find, lookup};
-use super::commands::observe::shown_words;
-use super::commands::{absent::absent, error, refuse};
+use super::commands::observe::redacted_args;
+use super::commands::{absent::unsupported_command, error, refuse};
 use super::sessions::Transaction;
 use super::{
     Bytes, Command, ConnId, Cx, Effect, Fact, LinkState, Message, Server, Value, key_slot,
@@ -31,7 +31,7 @@ pub(crate) const NOREPLICAS: &str = "NOREPLICAS Not enough good replicas to writ
 impl Server {
     /// Returns the CPU time needed to process an input, in ns, excluding any that its handler adds
     /// with [`Cx::busy`].
-    pub fn work_of(&self, machine: &Machine, input: &Input) -> u64 {
+    pub fn input_cpu_ns(&self, machine: &Machine, input: &Input) -> u64 {
         let line = |level| if self.conf.loglevel <= level { machine.line_ns } else { 0 };
         match input {
             Input::Accepted { .. } => machine.accept_ns + line(LogLevel::Verbose),
@@ -41,17 +41,17 @@ impl Server {
                 machine.packet_ns + (2 + packet.gossip().len() as u64) * line(LogLevel::Debug)
             }
             Input::Message { message: Message::Request(words), .. } => {
-                self.work_of_command(machine, words.first().and_then(|name| lookup(name)))
+                self.command_cpu_ns(machine, words.first().and_then(|name| lookup(name)))
             }
             _ => 0,
         }
     }
 
     /// Returns the CPU time that a command takes, in ns.
-    pub(super) fn work_of_command(&self, machine: &Machine, spec: Option<&Spec>) -> u64 {
+    pub(super) fn command_cpu_ns(&self, machine: &Machine, spec: Option<&Spec>) -> u64 {
         match spec {
             Some(spec) if spec.name == "info" => machine.info_ns,
-            Some(spec) if spec.is(CommandFlags::WRITE) => {
+            Some(spec) if spec.has_any(CommandFlags::WRITE) => {
                 machine.request_ns + machine.feed_ns * self.repl.replicas.len() as u64
             }
             _ => machine.request_ns,
@@ -61,7 +61,7 @@ impl Server {
     /// Executes a client's request, or queues it if the client is blocked.
     ///
     /// redis: readQueryFromClient, processInputBuffer @7.0.15
-    pub(super) fn request(&mut self, cx: &mut Cx<'_>, conn: ConnId, args: &Command) {
+    pub(super) fn handle_request(&mut self, cx: &mut Cx<'_>, conn: ConnId, args: &Command) {
         match self.client_mut(conn) {
             Some(client) if client.blocked || !client.pending.is_empty() => {
                 client.pending.push_back(args.clone())
@@ -88,9 +88,10 @@ impl Server {
         let args = known.unwrap_or(sent);
         let name = &args[0];
         if cx.trace.keeps(Level::Packet) {
-            self.note_request(cx, conn, args);
+            self.trace_request(cx, conn, args);
         }
-        let found = known.and_then(|args| find(args)).filter(|found| found.is_in(cx.rules.version));
+        let found =
+            known.and_then(|args| find(args)).filter(|found| found.exists_in(cx.rules.version));
         let effects = cx.out.len();
         let outcome = self.process(cx, conn, found, args, sent);
         let offset = self.repl.offset;
@@ -122,12 +123,12 @@ impl Server {
         self.db.select(0);
     }
 
-    fn note_request(&self, cx: &mut Cx<'_>, conn: ConnId, args: &Command) {
+    fn trace_request(&self, cx: &mut Cx<'_>, conn: ConnId, args: &Command) {
         if let Some(client) = self.client(conn) {
             let from = client.peer.ip;
             cx.note(Level::Packet, || {
                 let words: Vec<String> =
-                    shown_words(args).iter().map(|w| quote_if_odd(w)).collect();
+                    redacted_args(args).iter().map(|w| quote_if_odd(w)).collect();
                 Fact::CommandRead { from: from.into(), text: words.join(" ").into() }
             });
         }
@@ -136,14 +137,14 @@ impl Server {
     /// redis: addReply, afterErrorReply @7.0.15
     pub(super) fn reply(&mut self, cx: &mut Cx<'_>, conn: ConnId, value: Value) {
         self.count_errors(&value);
-        if self.sessions.mutes.is_empty() || !self.is_mute(conn) {
+        if self.sessions.mutes.is_empty() || !self.is_reply_suppressed(conn) {
             cx.send(conn, Message::Reply(value));
         }
     }
 
     fn count_errors(&mut self, value: &Value) {
         match value {
-            Value::Error(text) => self.stats.error(text),
+            Value::Error(text) => self.stats.count_error(text),
             // A transaction replies with an array, which can contain errors.
             Value::Array(items) if items.iter().any(Value::is_error) => {
                 for item in items {
@@ -187,23 +188,24 @@ impl Server {
             return self.reject(conn, None, error);
         };
         let spec = found.spec;
-        let refusal = if !found.takes(args.len(), cx.release()) {
+        let refusal = if !found.accepts_arity(args.len(), cx.release()) {
             Some(wrong_arity(cx, &found, args))
-        } else if spec.is(CommandFlags::PROTECTED) && !self.allows_debug(conn) {
+        } else if spec.has_any(CommandFlags::PROTECTED) && !self.allows_debug(conn) {
             Some(Value::error(
                 "ERR DEBUG command not allowed. If the enable-debug-command option is set to \
                  \"local\", you can run it from a local connection, otherwise you need to set \
                  this option in the configuration file, and then restart the server.",
             ))
-        } else if !authenticated && let Some(refusal) = self.turn_away(cx, conn, spec) {
+        } else if !authenticated && let Some(refusal) = self.reject_unauthenticated(cx, conn, spec)
+        {
             Some(refusal)
-        } else if let Some(why) = self.denial(cx, conn, &found, args, Denial::text) {
+        } else if let Some(why) = self.acl_error(cx, conn, &found, args, Denial::text) {
             Some(Value::error(format!("NOPERM {why}")))
         } else if !self.sessions.forced_errors.is_empty()
             && let Some(error) = self.sessions.forced_errors.get(spec.name)
         {
             Some(Value::error(error.as_str()))
-        } else if in_multi && spec.is(CommandFlags::NO_MULTI) {
+        } else if in_multi && spec.has_any(CommandFlags::NO_MULTI) {
             Some(Value::error("ERR Command not allowed inside a transaction"))
         } else {
             None
@@ -216,7 +218,7 @@ impl Server {
         } else {
             None
         };
-        let own = if spec.is(CommandFlags::SCRIPT) {
+        let own = if spec.has_any(CommandFlags::SCRIPT) {
             self.scripts.props_of(spec, args)
         } else {
             spec.flags
@@ -224,16 +226,16 @@ impl Server {
         let is_allowed_while_loading =
             self.loading && cx.rules.texts.answers_while_loading.contains(&&*found.full_name());
         let own = if is_allowed_while_loading { own | CommandFlags::LOADING } else { own };
-        let flags = CombinedFlags::own(own).with(transaction);
-        if (!spec.keys.is_empty() || transaction.is_some()) && !self.serves(spec, args) {
+        let flags = CombinedFlags::single(own).with_queued(transaction);
+        if (!spec.keys.is_empty() || transaction.is_some()) && !self.can_skip_redirect(spec, args) {
             let alone = transaction.is_none().then_some((spec, &**args));
             let queue = transaction.map_or(&[][..], |transaction| &transaction.queue);
             let commands = queue.iter().map(|(found, args)| (found.spec, &**args)).chain(alone);
             if let Some(redirect) = self.redirect(cx, spec, commands, flags, asking, readonly) {
-                if spec.is(CommandFlags::WRITE) {
-                    self.note_write(cx, &redirect, || first_slot(spec, args));
+                if spec.has_any(CommandFlags::WRITE) {
+                    self.trace_write(cx, &redirect, || first_slot(spec, args));
                 }
-                self.stats.calls(spec).rejected += 1;
+                self.stats.calls_mut(spec).rejected += 1;
                 if spec.is_exec() {
                     self.discard_transaction(conn);
                 } else {
@@ -250,7 +252,7 @@ impl Server {
         {
             return self.reject(conn, Some(spec), Value::error(error));
         }
-        if let Some(refusal) = self.refusal(&cx.rules.texts, conn, flags) {
+        if let Some(refusal) = self.state_error(&cx.rules.texts, conn, flags) {
             return self.reject(conn, Some(spec), Value::error(refusal));
         }
         if self.is_resp2_subscriber(conn)
@@ -258,31 +260,31 @@ impl Server {
         {
             return self.reject(conn, Some(spec), refusal);
         }
-        if self.is_paused(cx.now.ms()) && self.has_to_wait(cx.now.ms(), conn, flags) {
+        if self.is_paused(cx.now.ms()) && self.must_postpone(cx.now.ms(), conn, flags) {
             self.postpone(conn, sent);
             return Outcome::Postponed;
         }
         if in_multi
             && !matches!(spec.name, "exec" | "discard" | "multi" | "watch" | "quit" | "reset")
         {
-            self.queue(conn, found, args, own);
+            self.queue_command(conn, found, args, own);
             return Outcome::Answer(Value::status("QUEUED"));
         }
-        let reply = self.call(cx, Caller { conn, master: false }, spec, args);
+        let reply = self.call(cx, Caller { conn, is_master: false }, spec, args);
         if self.migration.is_none() {
-            self.propagate_pending(!spec.is(CommandFlags::ARBITRARY));
+            self.propagate_pending(!spec.has_any(CommandFlags::ARBITRARY));
         }
-        if spec.is(CommandFlags::WRITE)
+        if spec.has_any(CommandFlags::WRITE)
             && let Some(reply) = &reply
         {
-            self.note_write(cx, reply, || first_slot(spec, args));
+            self.trace_write(cx, reply, || first_slot(spec, args));
         }
         Outcome::Ran(reply)
     }
 
     /// Returns an error, formatted by `text`, if the ACL does not allow the client's user to run
     /// the command.
-    pub(crate) fn denial(
+    pub(crate) fn acl_error(
         &self,
         cx: &Cx<'_>,
         conn: ConnId,
@@ -291,17 +293,17 @@ impl Server {
         text: fn(Denial, &str, &str, Release) -> String,
     ) -> Option<String> {
         let users = &self.sessions.access.users;
-        if !users.has_restricted_user || found.spec.is(CommandFlags::NO_AUTH) {
+        if !users.has_restricted_user || found.spec.has_any(CommandFlags::NO_AUTH) {
             return None;
         }
         let user = self.client(conn)?.user.as_deref().unwrap_or(DEFAULT);
         let command = found.full_name();
-        let denial = users.denial(user, &command, args, &found.spec.key_flags(args))?;
+        let denial = users.denial(user, &command, args, &found.spec.keys_with_flags(args))?;
         Some(text(denial, user, &command, cx.release()))
     }
 
     /// Forces `command` to fail with `error` from now on. `None` restores its normal behaviour.
-    pub fn answer_with(&mut self, command: &str, error: Option<&str>) {
+    pub fn force_error(&mut self, command: &str, error: Option<&str>) {
         let command = command.to_ascii_lowercase();
         match error {
             Some(error) => self.sessions.forced_errors.insert(command, error.to_string()),
@@ -313,7 +315,7 @@ impl Server {
     ///
     /// redis: processCommand @7.0.15
     /// deviates: PUBLISH is delayed by CLIENT PAUSE, but not by a failover or a shutdown.
-    fn has_to_wait(&self, now_ms: u64, conn: ConnId, flags: CombinedFlags) -> bool {
+    fn must_postpone(&self, now_ms: u64, conn: ConnId, flags: CombinedFlags) -> bool {
         let asked = self.sessions.client_pause.until_ms.is_some_and(|until| now_ms < until);
         let held = if asked {
             CommandFlags::WRITE | CommandFlags::MAY_REPLICATE
@@ -329,7 +331,7 @@ impl Server {
 
     /// Returns the error if the server, in its current state, must refuse a command with these
     /// flags.
-    pub(crate) fn refusal(
+    pub(crate) fn state_error(
         &self,
         texts: &Texts,
         conn: ConnId,
@@ -343,7 +345,7 @@ impl Server {
         if write && replica && self.conf.replica_read_only {
             return Some("READONLY You can't write against a read only replica.");
         }
-        if self.is_cut_off() && flags.lacks(CommandFlags::STALE) {
+        if self.refuses_stale_reads() && flags.lacks(CommandFlags::STALE) {
             return Some(
                 "MASTERDOWN Link with MASTER is down and replica-serve-stale-data is set to 'no'.",
             );
@@ -384,7 +386,7 @@ impl Server {
 
     /// Returns whether this replica has lost its link to the master and is configured not to serve
     /// stale data.
-    pub(crate) fn is_cut_off(&self) -> bool {
+    pub(crate) fn refuses_stale_reads(&self) -> bool {
         let connected = self.repl.state == LinkState::Connected;
         self.repl.is_replica() && !connected && !self.conf.replica_serve_stale_data
     }
@@ -394,7 +396,7 @@ impl Server {
     /// execCommandAbort @7.0.15
     fn reject(&mut self, conn: ConnId, spec: Option<&'static Spec>, error: Value) -> Outcome {
         if let Some(spec) = spec {
-            self.stats.calls(spec).rejected += 1;
+            self.stats.calls_mut(spec).rejected += 1;
         }
         if !spec.is_some_and(Spec::is_exec) {
             self.flag_transaction(conn);
@@ -414,13 +416,13 @@ impl Server {
         spec: &'static Spec,
         args: &Command,
     ) -> Reply {
-        let needs_cluster = spec.is(CommandFlags::CLUSTER)
+        let needs_cluster = spec.has_any(CommandFlags::CLUSTER)
             && !(cx.rules.texts.readonly_anywhere
                 && ["readonly", "readwrite"].contains(&spec.name));
         if needs_cluster && !self.cluster_enabled {
             self.stats.commands += 1;
-            let calls = self.stats.calls(spec);
-            calls.done += 1;
+            let calls = self.stats.calls_mut(spec);
+            calls.executed += 1;
             calls.failed += 1;
             return refuse("This instance has cluster support disabled");
         }
@@ -434,14 +436,14 @@ impl Server {
             self.observe(cx, caller, spec, args, effects);
         }
         self.stats.commands += 1;
-        let calls = self.stats.calls(spec);
-        calls.done += 1;
+        let calls = self.stats.calls_mut(spec);
+        calls.executed += 1;
         calls.failed += u64::from(reply.as_ref().is_some_and(Value::is_error));
         // A replica relays its master's stream unchanged, so only its AOF needs these commands.
-        let wanted = !caller.master || self.persist.aof.on;
+        let wanted = !caller.is_master || self.persist.aof.enabled;
         // Commands inside a transaction or script are propagated individually, so EXEC and EVAL
         // themselves are not.
-        let alone = !spec.is_exec() && !spec.is(CommandFlags::SCRIPT);
+        let alone = !spec.is_exec() && !spec.has_any(CommandFlags::SCRIPT);
         if wanted && (self.dirty > before || self.force_propagation) && alone {
             let command = self.rewritten.take().unwrap_or_else(|| args.clone());
             self.propagate(command);
@@ -485,7 +487,7 @@ impl Server {
 
     pub(super) fn propagate_now(&mut self, db: u32, command: Command) {
         self.feed_aof(db, &command);
-        if self.slot_migrations.under_way {
+        if self.slot_migrations.in_progress {
             self.feed_slot_migrations(db, &command);
         }
         // A replica only relays its master's stream and adds no commands of its own.
@@ -497,15 +499,15 @@ impl Server {
     /// Executes a command from the replication stream.
     pub(crate) fn apply_replicated(&mut self, cx: &mut Cx<'_>, args: &Command) {
         let Some(spec) = args.first().and_then(|n| lookup(n)) else { return };
-        if spec.is(CommandFlags::WRITE | CommandFlags::MAY_REPLICATE) {
-            if spec.is(CommandFlags::WRITE)
+        if spec.has_any(CommandFlags::WRITE | CommandFlags::MAY_REPLICATE) {
+            if spec.has_any(CommandFlags::WRITE)
                 && self.disk_error().is_some()
-                && self.replica_disk_error(cx)
+                && self.handle_replica_disk_error(cx)
             {
                 return;
             }
             self.db.select(self.repl.master_db);
-            self.call(cx, Caller { conn: ConnId::NONE, master: true }, spec, args);
+            self.call(cx, Caller { conn: ConnId::NONE, is_master: true }, spec, args);
             self.propagate_pending(true);
             self.db.select(0);
         } else if spec.name == "select"
@@ -518,11 +520,11 @@ impl Server {
             slot_migration::commands::syncslots(
                 self,
                 cx,
-                Caller { conn: ConnId::NONE, master: true },
+                Caller { conn: ConnId::NONE, is_master: true },
                 args,
             );
         } else if spec.name == "cluster" {
-            self.hear_of_cluster(cx, args);
+            self.apply_masters_cluster_command(cx, args);
         }
     }
 
@@ -534,7 +536,12 @@ impl Server {
 
     /// Returns the error for a client that is not authenticated, or `None` if it may run the
     /// command. Disconnects the client if protected mode rejects it.
-    fn turn_away(&mut self, cx: &mut Cx<'_>, conn: ConnId, spec: &Spec) -> Option<Value> {
+    fn reject_unauthenticated(
+        &mut self,
+        cx: &mut Cx<'_>,
+        conn: ConnId,
+        spec: &Spec,
+    ) -> Option<Value> {
         let from = self.client(conn)?.peer.ip;
         let (refusal, ends) =
             self.sessions.access.rejection(&self.conf, self.ip, from, spec.name)?;
@@ -578,10 +585,10 @@ pub(crate) struct CombinedFlags {
 
 impl CombinedFlags {
     /// Returns the flags of a single command, without queued commands.
-    pub(crate) fn own(flags: CommandFlags) -> CombinedFlags {
+    pub(crate) fn single(flags: CommandFlags) -> CombinedFlags {
         CombinedFlags { any: flags, all: flags }
     }
-    fn with(self, transaction: Option<&Transaction>) -> CombinedFlags {
+    fn with_queued(self, transaction: Option<&Transaction>) -> CombinedFlags {
         transaction.map_or(self, |transaction| CombinedFlags {
             any: self.any | transaction.any_flags,
             all: self.all & transaction.all_flags,
@@ -599,22 +606,22 @@ impl CombinedFlags {
 
 /// redis: commandCheckExistence @7.0.15
 fn unknown_command(cx: &Cx<'_>, renamed: &Renamed, args: &Command) -> Value {
-    let Some(resolved) = renamed.resolve(args) else { return error(&unknown(args)) };
+    let Some(resolved) = renamed.resolve(args) else { return error(&unknown_command_text(args)) };
     let is_container = lookup(&resolved[0]).is_some_and(|spec| !spec.subs.is_empty());
-    let text = if let Some(name) = absent(&resolved, cx.release()) {
+    let text = if let Some(name) = unsupported_command(&resolved, cx.release()) {
         format!("{} has the command '{name}', this simulator does not", cx.release().title())
     } else if is_container && let Some(name) = args.get(1) {
         let container = clip(&args[0], 128).to_uppercase();
         let text = format!("unknown subcommand '{}'. Try {container} HELP.", clip(name, 128));
         if cx.rules.texts.one_error_for_words { old_subcommand_error(args) } else { text }
     } else {
-        unknown(args)
+        unknown_command_text(args)
     };
     refuse(text).expect("a refusal")
 }
 
 /// The error for a command that does not exist. redis: commandCheckExistence @7.0.15
-pub(crate) fn unknown(args: &[Bytes]) -> String {
+pub(crate) fn unknown_command_text(args: &[Bytes]) -> String {
     let mut beginning = String::new();
     for word in &args[1..] {
         if beginning.len() >= 128 {

@@ -6,15 +6,15 @@ use super::{Addr, Cx, Fact, LinkState, Message, Server};
 use crate::redis::repl::{Failover, ReplicaLink};
 
 /// Formats the target of the failover for the log.
-fn shown(to: Option<Addr>) -> Option<Arc<str>> {
+fn target_text(to: Option<Addr>) -> Option<Arc<str>> {
     to.map(|to| to.to_string().into())
 }
 
 impl Server {
     /// Becomes a replica of another server. redis: replicationSetMaster @7.0.15
-    pub(super) fn follow(&mut self, cx: &mut Cx<'_>, addr: Addr) {
+    pub(super) fn set_master(&mut self, cx: &mut Cx<'_>, addr: Addr) {
         self.disconnect_blocked(cx);
-        self.accepts = None;
+        self.last_write_accepted = None;
         self.repl.node_id = match &self.bus {
             Some(bus) if cx.rules.replication.hands_over => Some(bus.me().id),
             _ => None,
@@ -24,7 +24,7 @@ impl Server {
 
     /// redis: failoverCommand @7.0.15
     pub(super) fn begin_failover(&mut self, cx: &mut Cx<'_>, failover: Failover) {
-        cx.emit(Fact::FailoverRequested { to: shown(failover.to) });
+        cx.emit(Fact::FailoverRequested { to: target_text(failover.to) });
         self.repl.failover = Some(failover);
         self.sessions.paused_until = Some(u64::MAX);
     }
@@ -64,13 +64,13 @@ impl Server {
                 to
             }
         };
-        self.follow(cx, to);
+        self.set_master(cx, to);
     }
 
     /// redis: abortFailover @7.0.15
     pub(super) fn abort_failover(&mut self, cx: &mut Cx<'_>, why: &'static str) {
         let Some(failover) = self.repl.failover.clone() else { return };
-        cx.emit(Fact::FailoverAborted { to: shown(failover.to), why });
+        cx.emit(Fact::FailoverAborted { to: target_text(failover.to), why });
         if failover.in_progress {
             self.repl.unset_master(cx);
         }
@@ -85,7 +85,7 @@ impl Server {
 
     /// Handles a message from the master. Its reply to PSYNC FAILOVER ends the failover. redis:
     /// syncWithMaster @7.0.15
-    pub(super) fn hear_master(&mut self, cx: &mut Cx<'_>, message: Message) {
+    pub(super) fn receive_from_master(&mut self, cx: &mut Cx<'_>, message: Message) {
         let empty = self.db.keys_and_bytes().0 == 0;
         let asked = self.repl.state == LinkState::ReceivePsync && self.repl.failover.is_some();
         let apply = self.repl.receive(cx, &self.conf, message, empty);
@@ -99,6 +99,6 @@ impl Server {
             _ if asked => self.abort_failover(cx, "Failover target rejected psync request"),
             _ => {}
         }
-        self.obey_master(cx, apply);
+        self.apply_from_master(cx, apply);
     }
 }

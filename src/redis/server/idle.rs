@@ -56,7 +56,7 @@ impl Server {
             return Duty::EveryRun;
         }
         let mut run = self.cron_loops.next_multiple_of(HZ);
-        let mut ms = self.sessions.due().min(self.expire_due()).min(persist_due);
+        let mut ms = self.sessions.next_due_ms().min(self.expire_due()).min(persist_due);
         if self.good_replicas == self.repl.replicas.len() && self.migrate_sockets.0.is_empty() {
             let (seconds, until_second) = self.repl.idle_runs(rules, &self.conf);
             if seconds > 0 {
@@ -70,7 +70,7 @@ impl Server {
     fn is_in_the_middle_of_a_job(&self) -> bool {
         self.shutdown.is_some()
             || self.migration.is_some()
-            || self.slot_migrations.under_way
+            || self.slot_migrations.in_progress
             || !self.slot_migrations.is_idle()
             || self.ask_for_acks
             || self.repl.failover.is_some()

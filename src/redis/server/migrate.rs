@@ -46,12 +46,12 @@ pub(super) struct Sockets(pub(super) BTreeMap<Vec<u8>, Socket>);
 
 impl Sockets {
     /// Evicts a connection that the target has closed.
-    pub fn closed(&mut self, conn: ConnId) {
+    pub fn evict(&mut self, conn: ConnId) {
         self.0.retain(|_, socket| socket.conn != conn);
     }
 
     /// Records which database the connection to a target has selected, if that is known.
-    fn selected(&mut self, request: &MigrateRequest, db: Option<i64>) {
+    fn set_selected_db(&mut self, request: &MigrateRequest, db: Option<i64>) {
         if let Some(socket) = self.0.get_mut(&socket_name(request)) {
             socket.db = db;
         }
@@ -90,7 +90,7 @@ pub(crate) struct Migration {
 impl Server {
     /// Returns the connection to the target if a MIGRATE is in progress. All other input is held
     /// back until it finishes.
-    pub fn waits_for(&self) -> Option<ConnId> {
+    pub fn migrate_conn(&self) -> Option<ConnId> {
         self.migration.as_ref().map(|migration| migration.conn)
     }
 
@@ -198,7 +198,7 @@ impl Server {
     }
 
     /// Handles an event on the connection to the target.
-    pub(super) fn hear_target(&mut self, cx: &mut Cx<'_>, input: Input) {
+    pub(super) fn handle_migrate_input(&mut self, cx: &mut Cx<'_>, input: Input) {
         let Some(migration) = self.migration.as_mut() else { return };
         let db = self.sessions.clients.get(&migration.request.caller.conn).map_or(0, |c| c.db);
         self.db.select(db);
@@ -208,22 +208,22 @@ impl Server {
                 self.migrate_sockets.0.insert(socket_name(&migration.request), socket);
                 self.send_keys(cx);
             }
-            Input::ConnectFailed { .. } => self.target_refused(cx),
+            Input::ConnectFailed { .. } => self.handle_migrate_refused(cx),
             Input::Timer(_) if migration.expect == Expect::Connection => {
                 cx.close(migration.conn);
                 self.end_migration(cx, no_connection());
             }
-            Input::Timer(_) => self.migration_broke(cx, true),
-            Input::Closed { .. } => self.migration_broke(cx, false),
+            Input::Timer(_) => self.handle_migrate_io_error(cx, true),
+            Input::Closed { .. } => self.handle_migrate_io_error(cx, false),
             Input::Message { message: Message::Reply(value), .. } => {
-                self.target_replied(cx, &value)
+                self.receive_migrate_reply(cx, &value)
             }
             _ => {}
         }
         self.db.select(0);
     }
 
-    fn target_replied(&mut self, cx: &mut Cx<'_>, value: &Value) {
+    fn receive_migrate_reply(&mut self, cx: &mut Cx<'_>, value: &Value) {
         let Some(migration) = self.migration.as_mut() else { return };
         cx.arm(Timer::SyncIo, migration.request.timeout);
         let error = value.is_error().then(|| value.as_str().unwrap_or_default().to_string());
@@ -247,7 +247,7 @@ impl Server {
                     Some(_) if migration.error.is_some() => {}
                     Some(why) => {
                         migration.error = Some(why);
-                        self.migrate_sockets.selected(&migration.request, None);
+                        self.migrate_sockets.set_selected_db(&migration.request, None);
                     }
                     None if migration.request.copy => {}
                     None => {
@@ -255,7 +255,7 @@ impl Server {
                         migration.moved.push(key.clone());
                         self.db.remove(&key);
                         self.dirty += 1;
-                        self.touched(&key);
+                        self.signal_modified_key(&key);
                     }
                 }
             }
@@ -265,7 +265,8 @@ impl Server {
             let answer = match migration.error.take() {
                 Some(why) => target_error(&why),
                 None => {
-                    self.migrate_sockets.selected(&migration.request, Some(migration.request.db));
+                    self.migrate_sockets
+                        .set_selected_db(&migration.request, Some(migration.request.db));
                     Value::ok()
                 }
             };
@@ -277,7 +278,7 @@ impl Server {
     /// retries once.
     ///
     /// redis: connSocketBlockingConnect, migrateCommand @7.0.15
-    fn target_refused(&mut self, cx: &mut Cx<'_>) {
+    fn handle_migrate_refused(&mut self, cx: &mut Cx<'_>) {
         self.retry_migration(
             cx,
             true,
@@ -304,7 +305,7 @@ impl Server {
     ///
     /// redis: migrateCommand, migrateCloseSocket @7.0.15
     /// deviates: writing never fails, so a closed connection is only noticed when reading.
-    fn migration_broke(&mut self, cx: &mut Cx<'_>, timed_out: bool) {
+    fn handle_migrate_io_error(&mut self, cx: &mut Cx<'_>, timed_out: bool) {
         let Some(migration) = self.migration.as_mut() else { return };
         if self.migrate_sockets.0.remove(&socket_name(&migration.request)).is_some() {
             cx.close(migration.conn);
@@ -339,7 +340,7 @@ impl Server {
 
     /// Closes cached connections that have been idle for too long. redis:
     /// migrateCloseTimedoutSockets @7.0.15
-    pub(super) fn close_unused_targets(&mut self, cx: &mut Cx<'_>) {
+    pub(super) fn close_idle_migrate_sockets(&mut self, cx: &mut Cx<'_>) {
         let is_unused =
             |socket: &Socket| self.unixtime.saturating_sub(socket.last_use) > CACHE_TTL_S;
         for (_, socket) in self.migrate_sockets.0.extract_if(.., |_, socket| is_unused(socket)) {

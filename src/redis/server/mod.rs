@@ -90,7 +90,7 @@ pub struct Server {
     pub(crate) began_out_of_memory: bool,
     /// Whether DEBUG SET-ACTIVE-EXPIRE has turned off active expiry, so that expired keys are only
     /// deleted on access.
-    pub(crate) keeps_expired: bool,
+    pub(crate) active_expire_disabled: bool,
     /// The active expire cycle's cursor in each database.
     pub(crate) expire_cursors: BTreeMap<u32, u64>,
     /// The random number generator for RANDOMKEY, SPOP and similar commands.
@@ -103,7 +103,7 @@ pub struct Server {
     pub keys_loaded: u64,
     /// Whether the last write was accepted. `None` after a start or role change, until the first
     /// write is accepted.
-    accepts: Option<bool>,
+    last_write_accepted: Option<bool>,
     pub cluster_enabled: bool,
     pub good_replicas: usize,
     slot_migrations: SlotMigrations,
@@ -123,14 +123,14 @@ impl Server {
     }
 
     /// Passes a changed configuration to the cluster bus.
-    pub fn reconfigured(&mut self, cx: &mut Cx<'_>) {
+    pub fn reconfigure_bus(&mut self, cx: &mut Cx<'_>) {
         if let Some(bus) = &mut self.bus {
             bus.reconfigure(cx, self.conf.clone());
         }
     }
 
     /// The parts of the server's state that the cluster bus needs.
-    fn host(&self) -> Host {
+    fn bus_host(&self) -> Host {
         Host {
             repl_offset: self.repl.announced_offset(),
             has_masterhost: self.repl.is_replica(),
@@ -149,33 +149,33 @@ impl Server {
         cx: &mut Cx<'_>,
         f: impl FnOnce(&mut Bus, &mut Cx<'_>, &Host) -> T,
     ) -> Option<T> {
-        let host = self.host();
+        let host = self.bus_host();
         let bus = self.bus.as_mut()?;
         let out = f(bus, cx, &host);
         if !bus.orders.is_empty() {
             let orders = std::mem::take(&mut bus.orders);
-            self.obey_all(cx, orders);
+            self.execute_orders(cx, orders);
         }
         Some(out)
     }
 
-    fn obey_all(&mut self, cx: &mut Cx<'_>, orders: Vec<Order>) {
+    fn execute_orders(&mut self, cx: &mut Cx<'_>, orders: Vec<Order>) {
         self.duty = None;
         for order in orders {
-            self.obey(cx, order);
+            self.execute_order(cx, order);
         }
     }
 
-    fn obey(&mut self, cx: &mut Cx<'_>, order: Order) {
+    fn execute_order(&mut self, cx: &mut Cx<'_>, order: Order) {
         match order {
             Order::Follow { ip, port } => {
-                self.follow(cx, Addr { ip, port });
+                self.set_master(cx, Addr { ip, port });
                 if cx.rules.cluster.unpauses {
                     self.unpause();
                 }
             }
             Order::Lead => {
-                self.accepts = None;
+                self.last_write_accepted = None;
                 self.repl.unset_master(cx);
                 self.slot_migrations_after_promotion(cx);
             }
@@ -200,7 +200,7 @@ impl Server {
                 }
             }
             Order::FlushAll => {
-                self.all_replaced(None, cx.now.ms());
+                self.signal_replaced_data(None, cx.now.ms());
                 self.db.clear_all();
             }
             Order::Publish { words, shard } => {
@@ -254,10 +254,10 @@ impl Server {
 
     pub fn handle(&mut self, cx: &mut Cx<'_>, input: Input) {
         if self.migration.is_some() {
-            self.hear_target(cx, input);
+            self.handle_migrate_input(cx, input);
             return;
         }
-        if !self.is_idle() && self.slot_migrations.under_way {
+        if !self.is_idle() && self.slot_migrations.in_progress {
             self.announce_taken_slots();
         }
         match input {
@@ -279,11 +279,11 @@ impl Server {
     fn handle_other(&mut self, cx: &mut Cx<'_>, input: Input) {
         self.duty = None;
         match input {
-            Input::Message { conn, tag, message } => self.message(cx, conn, tag, message),
+            Input::Message { conn, tag, message } => self.receive_message(cx, conn, tag, message),
             Input::Timer(Timer::Child) => self.child_step(cx),
             Input::Timer(Timer::Bulk) => {
                 self.repl.send_file(cx);
-                self.count_good_replicas(cx.now.unix());
+                self.refresh_good_replicas(cx.now.unix());
             }
             Input::Timer(Timer::Load) => self.load_step(cx),
             Input::Timer(Timer::FsyncDone) => self.fsync_done(cx),
@@ -295,7 +295,9 @@ impl Server {
                     port: peer.port,
                 });
             }
-            Input::Accepted { conn, peer, trusted, .. } => self.accepted(cx, conn, peer, trusted),
+            Input::Accepted { conn, peer, trusted, .. } => {
+                self.accept_client(cx, conn, peer, trusted)
+            }
             Input::Connected { conn, tag: SLOTS_TAG } => self.migration_connected(cx, conn, None),
             Input::ConnectFailed { conn, tag: SLOTS_TAG, error } => {
                 self.migration_connected(cx, conn, Some(error))
@@ -309,26 +311,26 @@ impl Server {
                         }
                     });
                 }
-                _ if conn == self.repl.conn => self.repl.connected(cx, &self.conf),
+                _ if conn == self.repl.conn => self.repl.on_connected(cx, &self.conf),
                 _ => {}
             },
             Input::ConnectFailed { conn, error, .. } if conn == self.repl.conn => {
-                self.repl.connect_failed(cx, error)
+                self.repl.on_connect_failed(cx, error)
             }
             Input::ConnectFailed { .. } => {}
-            Input::Closed { conn, tag } => self.closed(cx, conn, tag),
+            Input::Closed { conn, tag } => self.handle_closed(cx, conn, tag),
             Input::Terminate => self.terminate(cx),
         }
     }
 
     /// Iterates over all clients and their connection ids.
-    pub fn each_client(&self) -> impl Iterator<Item = (&ConnId, &Client)> {
+    pub fn clients(&self) -> impl Iterator<Item = (&ConnId, &Client)> {
         self.sessions.clients.iter()
     }
 
     /// Returns the connection of the client with this CLIENT ID.
     fn client_with_id(&self, id: u64) -> Option<ConnId> {
-        self.each_client().find(|(_, c)| c.id == id).map(|(&conn, _)| conn)
+        self.clients().find(|(_, c)| c.id == id).map(|(&conn, _)| conn)
     }
 
     fn receive_packet(&mut self, cx: &mut Cx<'_>, conn: ConnId, tag: u32, packet: &Packet) {
@@ -337,48 +339,50 @@ impl Server {
         }
     }
 
-    fn message(&mut self, cx: &mut Cx<'_>, conn: ConnId, tag: u32, message: Message) {
+    fn receive_message(&mut self, cx: &mut Cx<'_>, conn: ConnId, tag: u32, message: Message) {
         match message {
             message if tag == SLOTS_TAG => self.migration_received(cx, conn, message),
-            Message::Request(args) => self.request(cx, conn, &args),
-            other if tag == MASTER_TAG && self.repl.uses(conn) => self.hear_master(cx, other),
+            Message::Request(args) => self.handle_request(cx, conn, &args),
+            other if tag == MASTER_TAG && self.repl.is_master_conn(conn) => {
+                self.receive_from_master(cx, other)
+            }
             Message::Newline => self.repl.note_newline(conn, cx.now.unix()),
             _ => {}
         }
     }
 
-    fn obey_master(&mut self, cx: &mut Cx<'_>, apply: Apply) {
+    fn apply_from_master(&mut self, cx: &mut Cx<'_>, apply: Apply) {
         match apply {
             Apply::Nothing => {}
             Apply::Commands(commands) => {
                 for (end, command) in commands {
                     if end > self.repl.reploff {
-                        self.apply(cx, &command);
-                        self.repl.applied(end, command);
+                        self.apply_stream_command(cx, &command);
+                        self.repl.mark_applied(end, command);
                     }
                 }
             }
-            Apply::BeginParsing => self.begin_parsing(cx),
+            Apply::BeginParsing => self.begin_diskless_load(cx),
             Apply::Load { data, parsed, first } => {
                 if parsed && first {
-                    self.begin_parsing(cx);
+                    self.begin_diskless_load(cx);
                 }
                 self.load_from_master(cx, data, parsed);
             }
-            Apply::Broken => self.parsing_broke(cx),
+            Apply::Broken => self.abort_diskless_load(cx),
         }
     }
 
-    fn closed(&mut self, cx: &mut Cx<'_>, conn: ConnId, tag: u32) {
+    fn handle_closed(&mut self, cx: &mut Cx<'_>, conn: ConnId, tag: u32) {
         if let Some(link) = LinkTag::unpack(tag) {
             self.with_bus(cx, |bus, cx, _| bus.link_closed(cx, link));
         } else if tag == MASTER_TAG {
-            if self.repl.uses(conn) {
-                let apply = self.repl.closed(cx, conn);
-                self.obey_master(cx, apply);
+            if self.repl.is_master_conn(conn) {
+                let apply = self.repl.on_closed(cx, conn);
+                self.apply_from_master(cx, apply);
             }
         } else if tag == MIGRATE_TAG {
-            self.migrate_sockets.closed(conn);
+            self.migrate_sockets.evict(conn);
         } else {
             self.client_closed(cx, conn);
         }
@@ -386,12 +390,12 @@ impl Server {
 
     /// Cleans up after a client connection has closed. redis: freeClient @7.0.15
     pub(super) fn client_closed(&mut self, cx: &mut Cx<'_>, conn: ConnId) {
-        self.forget_client(conn);
+        self.free_client(conn);
         self.migration_closed(cx, conn);
         if let Some(s) = &mut self.shutdown {
             s.waiting.retain(|&c| c != conn);
         }
-        self.repl.replica_gone(cx, conn);
+        self.repl.remove_replica(cx, conn);
     }
 
     // ---- the loop -------------------------------------------------------------------------------
@@ -406,12 +410,12 @@ impl Server {
         }
         cx.arm(Timer::Cron, Dur::us((1_000_000 / self.conf.hz.clamp(1, 500)).into()));
         if self.is_before_duty(now) {
-            self.repl.cron_loops += u64::from(self.cron_runs(1));
+            self.repl.cron_loops += u64::from(self.is_cron_due(1));
         } else {
             self.duty = None;
             self.cron_before_bus(cx, now);
         }
-        if self.cron_runs(10) {
+        if self.is_cron_due(10) {
             self.with_bus(cx, Bus::cron);
         }
         if self.duty.is_none() {
@@ -434,44 +438,44 @@ impl Server {
             self.resume_postponed();
         }
         // Replication tasks run once a second, and ten times a second during a FAILOVER.
-        if self.cron_runs(if self.repl.failover.is_some() { 10 } else { 1 }) {
+        if self.is_cron_due(if self.repl.failover.is_some() { 10 } else { 1 }) {
             let conf = self.conf.clone();
             self.update_failover(cx);
             let apply = self.repl.replica_cron(cx, &conf);
-            self.obey_master(cx, apply);
+            self.apply_from_master(cx, apply);
             let manual = self.bus.as_ref().is_some_and(|bus| bus.manual.is_running())
                 || self.repl.failover.as_ref().is_some_and(|f| f.deadline_ms.is_some());
             let paused = manual && self.is_paused(now);
             let job = self.persist.job();
-            let stalled = self.transfer_stalls(self.unixtime);
+            let stalled = self.is_transfer_stalled(self.unixtime);
             if self.repl.master_cron(cx, &conf, job, paused, stalled) {
                 self.fork_for_replicas(cx);
             }
-            self.child_without_replicas();
-            self.repl.drop_overfull(cx, &conf);
-            self.count_good_replicas(self.unixtime);
+            self.kill_unneeded_child();
+            self.repl.enforce_output_limits(cx, &conf);
+            self.refresh_good_replicas(self.unixtime);
         }
     }
 
     fn cron_after_bus(&mut self, cx: &mut Cx<'_>) {
-        if !self.slot_migrations.is_idle() && self.cron_runs(10) {
+        if !self.slot_migrations.is_idle() && self.is_cron_due(10) {
             self.jobs_cron(cx);
             self.task_cron(cx);
         }
-        if self.cron_runs(1) {
-            self.close_unused_targets(cx);
+        if self.is_cron_due(1) {
+            self.close_idle_migrate_sockets(cx);
         }
         // Redis checks at least five clients in each cron run. With more clients, it takes about a
         // second to check them all.
         if !self.sessions.key_waits.is_empty()
-            && self.cron_runs(if self.sessions.clients.len() > 5 { 1 } else { 10 })
+            && self.is_cron_due(if self.sessions.clients.len() > 5 { 1 } else { 10 })
         {
             self.redirect_key_waits(cx);
         }
     }
 
     /// Returns whether a task that runs `per_second` times a second is due in this cron run.
-    fn cron_runs(&self, per_second: u64) -> bool {
+    fn is_cron_due(&self, per_second: u64) -> bool {
         let period = u64::from(self.conf.hz.clamp(1, 500)) / per_second;
         self.cron_loops.is_multiple_of(period.max(1))
     }
@@ -489,7 +493,7 @@ impl Server {
     }
 
     fn end_turn(&mut self, cx: &mut Cx<'_>) {
-        if self.slot_migrations.under_way {
+        if self.slot_migrations.in_progress {
             self.end_task_turn(cx);
         }
         // If a bus packet is queued, its socket is writable, so the event loop wakes up again
@@ -508,7 +512,7 @@ impl Server {
             }
             written = queued;
         }
-        if self.slot_migrations.under_way {
+        if self.slot_migrations.in_progress {
             self.end_jobs_turn(cx);
         }
         self.end_session_turn(cx);
@@ -522,11 +526,11 @@ impl Server {
         if self.repl.failover.is_some() {
             self.update_failover(cx);
         }
-        if self.persist.aof.on {
+        if self.persist.aof.enabled {
             self.flush_aof(cx, false);
         }
         self.repl.flush(|replica, missed| cx.send(replica, missed));
-        if self.slot_migrations.under_way {
+        if self.slot_migrations.in_progress {
             self.flush_slot_migrations(cx);
         }
     }
@@ -534,7 +538,7 @@ impl Server {
     // ---- writes ---------------------------------------------------------------------------------
 
     /// Handles a command from the replication stream.
-    fn apply(&mut self, cx: &mut Cx<'_>, command: &Command) {
+    fn apply_stream_command(&mut self, cx: &mut Cx<'_>, command: &Command) {
         if command.len() >= 2
             && command[0] == b"REPLCONF"
             && command[1].eq_ignore_ascii_case(GETACK)
@@ -547,35 +551,38 @@ impl Server {
 
     /// Returns whether a shutdown, a FAILOVER or an atomic slot migration is in progress.
     pub fn is_handing_over(&self) -> bool {
-        self.shutdown.is_some() || self.repl.failover.is_some() || self.slot_migrations.under_way
+        self.shutdown.is_some() || self.repl.failover.is_some() || self.slot_migrations.in_progress
     }
 
     /// Returns whether this node has accepted a write in its current role, and refused none since.
     pub fn accepts_writes(&self) -> bool {
-        self.accepts == Some(true)
+        self.last_write_accepted == Some(true)
     }
 
     /// Records in the trace when this node starts or stops accepting writes. Redirections are
     /// ignored.
-    pub(crate) fn note_write(
+    pub(crate) fn trace_write(
         &mut self,
         cx: &mut Cx<'_>,
         reply: &Value,
         slot: impl FnOnce() -> u16,
     ) {
         let ok = !reply.is_error();
-        if self.accepts == Some(ok) {
+        if self.last_write_accepted == Some(ok) {
             return;
         }
         let by = HostId(u32::MAX);
         if ok {
-            self.accepts = Some(true);
+            self.last_write_accepted = Some(true);
             cx.note(Level::Headline, || Fact::WriteAccepted { by, slot: slot() });
             return;
         }
         let text = reply.as_str().unwrap_or("");
-        if self.accepts.is_some() && !text.starts_with("MOVED ") && !text.starts_with("ASK ") {
-            self.accepts = Some(false);
+        if self.last_write_accepted.is_some()
+            && !text.starts_with("MOVED ")
+            && !text.starts_with("ASK ")
+        {
+            self.last_write_accepted = Some(false);
             cx.note(Level::Headline, || Fact::WriteRefused {
                 by,
                 slot: slot(),

@@ -30,8 +30,8 @@ struct Steps {
     servers: Vec<Option<Server>>,
     /// For each connection, the hosts at its two ends and the tag that each host assigned to it.
     conns: BTreeMap<ConnId, ([usize; 2], [u32; 2])>,
-    due: Vec<Due>,
-    said: Vec<String>,
+    in_flight: Vec<Due>,
+    output: Vec<String>,
 }
 
 const OPERATOR: usize = usize::MAX;
@@ -57,15 +57,15 @@ impl Steps {
             rig,
             servers: Vec::new(),
             conns: BTreeMap::new(),
-            due: Vec::new(),
-            said: Vec::new(),
+            in_flight: Vec::new(),
+            output: Vec::new(),
         };
         for host in 0..3 {
             steps.rig.host = host;
             let server =
                 Server::boot(&mut steps.rig.cx(), conf.clone(), &Disk::default(), host as u32 + 1);
             steps.servers.push(Some(server));
-            steps.carry(host);
+            steps.apply_effects(host);
         }
         for (host, slots) in [(0, 0..=8191), (1, 8192..=16383)] {
             steps.rig.host = host;
@@ -129,16 +129,20 @@ impl Steps {
                 Input::Message { conn, tag: CLIENT_TAG, message: Message::Request(words) },
             );
         }
-        std::mem::take(&mut self.said)
+        std::mem::take(&mut self.output)
     }
 
     fn pass(&mut self, time: Dur) {
         let end = self.rig.now + time;
         loop {
-            let next =
-                self.due.iter().enumerate().min_by_key(|(i, (at, ..))| (*at, *i)).map(|(i, _)| i);
-            let Some(i) = next.filter(|&i| self.due[i].0 <= end) else { break };
-            let (at, host, input) = self.due.remove(i);
+            let next = self
+                .in_flight
+                .iter()
+                .enumerate()
+                .min_by_key(|(i, (at, ..))| (*at, *i))
+                .map(|(i, _)| i);
+            let Some(i) = next.filter(|&i| self.in_flight[i].0 <= end) else { break };
+            let (at, host, input) = self.in_flight.remove(i);
             self.rig.now = self.rig.now.max(at);
             self.turn(host, input);
         }
@@ -156,7 +160,7 @@ impl Steps {
         let Some(server) = &mut self.servers[host] else { return };
         server.handle(&mut self.rig.cx(), input);
         server.before_sleep(&mut self.rig.cx());
-        self.carry(host);
+        self.apply_effects(host);
         let told = self.rig.new_events(|event, names| match &event.fact {
             Fact::SlotMoveLog { .. } => None,
             fact if format!("{fact:?}").starts_with("SlotMove")
@@ -167,11 +171,11 @@ impl Steps {
             }
             _ => None,
         });
-        self.said.extend(told.into_iter().map(|line| line.replace(" ms", " MS")));
+        self.output.extend(told.into_iter().map(|line| line.replace(" ms", " MS")));
     }
 
     /// Carries out the effects that a server requested, such as sending a message.
-    fn carry(&mut self, host: usize) {
+    fn apply_effects(&mut self, host: usize) {
         let now = self.rig.now;
         for effect in std::mem::take(&mut self.rig.out) {
             match effect {
@@ -183,7 +187,7 @@ impl Steps {
                     let bus = addr.port > BUS;
                     if self.servers.get(to).is_none_or(Option::is_none) {
                         let error = "Connection refused";
-                        self.due.push((
+                        self.in_flight.push((
                             now + LATENCY,
                             host,
                             Input::ConnectFailed { conn, tag, error },
@@ -192,12 +196,12 @@ impl Steps {
                     }
                     self.conns.insert(conn, ([host, to], [tag, 0]));
                     let peer = Addr { ip: address(host), port: 40_000 };
-                    self.due.push((
+                    self.in_flight.push((
                         now + LATENCY,
                         to,
                         Input::Accepted { conn, bus, peer, trusted: false },
                     ));
-                    self.due.push((now + LATENCY, host, Input::Connected { conn, tag }));
+                    self.in_flight.push((now + LATENCY, host, Input::Connected { conn, tag }));
                 }
                 Effect::Close(conn) => self.close(conn, Some(host)),
                 Effect::Tag(conn, tag) => {
@@ -208,8 +212,8 @@ impl Steps {
                 Effect::Arm(timer, after) | Effect::ArmWhenSent(timer, after, _) => {
                     let same =
                         |due: &Due| due.1 == host && matches!(due.2, Input::Timer(t) if t == timer);
-                    self.due.retain(|due| !same(due));
-                    self.due.push((now + after.max(Dur::us(1)), host, Input::Timer(timer)));
+                    self.in_flight.retain(|due| !same(due));
+                    self.in_flight.push((now + after.max(Dur::us(1)), host, Input::Timer(timer)));
                 }
                 _ => {}
             }
@@ -222,7 +226,7 @@ impl Steps {
         if to == OPERATOR {
             if let Message::Reply(value) = message {
                 let text = value.to_string().split_whitespace().collect::<Vec<_>>().join(" ");
-                self.said.push(format!("n{}: {}", host + 1, self.plain(&text)));
+                self.output.push(format!("n{}: {}", host + 1, self.with_placeholders(&text)));
             }
             return;
         }
@@ -240,24 +244,24 @@ impl Steps {
                 _ => "data".into(),
             };
             if !text.contains("SYNCSLOTS ACK") {
-                let text = self.plain(&text);
-                self.said.push(format!("    n{} to n{}: {text}", host + 1, to + 1));
+                let text = self.with_placeholders(&text);
+                self.output.push(format!("    n{} to n{}: {text}", host + 1, to + 1));
             }
         }
         let input = Input::Message { conn, tag: 0, message };
-        self.due.push((self.rig.now + LATENCY, to, input));
+        self.in_flight.push((self.rig.now + LATENCY, to, input));
     }
 
     /// Closes a connection and notifies both ends, except for the host `by` that closed it.
     fn close(&mut self, conn: ConnId, by: Option<usize>) {
         let Some((ends, _)) = self.conns.get(&conn).copied() else { return };
         for host in ends.into_iter().filter(|&host| host != OPERATOR && Some(host) != by) {
-            self.due.push((self.rig.now + LATENCY, host, Input::Closed { conn, tag: 0 }));
+            self.in_flight.push((self.rig.now + LATENCY, host, Input::Closed { conn, tag: 0 }));
         }
     }
 
     /// Replaces IDs and times with placeholders, because they differ between runs.
-    fn plain(&self, text: &str) -> String {
+    fn with_placeholders(&self, text: &str) -> String {
         let mut text = text.to_string();
         for host in (0..3).filter(|&host| self.servers[host].is_some()) {
             text = text.replace(&self.id(host), &format!("n{}", host + 1));

@@ -14,7 +14,7 @@ impl Server {
     /// A fast-path check that the request needs no redirection. Returns true if cluster mode is
     /// off, or if the cluster state is ok, no slots are migrating or importing, and the request has
     /// a single key that this node owns. Otherwise [`Server::redirect`] decides.
-    pub(super) fn serves(&self, spec: &Spec, args: &[Bytes]) -> bool {
+    pub(super) fn can_skip_redirect(&self, spec: &Spec, args: &[Bytes]) -> bool {
         let key = spec.only_key.and_then(|at| args.get(at));
         self.bus.is_none() || key.is_some_and(|key| self.serves_slot(key_slot(key)))
     }
@@ -80,7 +80,7 @@ impl Server {
                 return error(TRY_AGAIN);
             }
             if open && !channel {
-                let here = self.holds(db, key, now);
+                let here = self.has_live_key(db, key, now);
                 missing |= !here;
                 present |= here;
             }
@@ -113,7 +113,7 @@ impl Server {
                 Some(self.redirection(cx, "ASK", slot, target))
             };
         }
-        if importing && (asking || spec.is(CommandFlags::ASKING)) {
+        if importing && (asking || spec.has_any(CommandFlags::ASKING)) {
             return if several && missing { error(TRY_AGAIN) } else { None };
         }
 
@@ -123,7 +123,7 @@ impl Server {
     }
 
     /// Returns whether `key` exists in database `db` and has not expired.
-    fn holds(&self, db: u32, key: &[u8], now_ms: u64) -> bool {
+    fn has_live_key(&self, db: u32, key: &[u8], now_ms: u64) -> bool {
         let is_over =
             |db: &Keyspace| !self.loading && db.expire_at(key).is_some_and(|at| now_ms > at);
         self.db.database(db).is_some_and(|db| db.contains(key) && !is_over(db))
@@ -132,7 +132,7 @@ impl Server {
     /// Returns the redirection or error for a blocked client if this node no longer serves `slot`.
     ///
     /// redis: clusterRedirectBlockedClientIfNeeded @7.0.15
-    pub(super) fn served_elsewhere(&self, cx: &Cx<'_>, slot: u16) -> Option<Value> {
+    pub(super) fn redirect_for_blocked(&self, cx: &Cx<'_>, slot: u16) -> Option<Value> {
         let bus = self.bus.as_ref()?;
         if !bus.state_ok {
             return Some(Value::error("CLUSTERDOWN The cluster is down"));

@@ -55,7 +55,7 @@ impl Server {
         let deadline_ms = cx.now.ms() + timeout;
         self.shutdown =
             Some(Shutdown { deadline_ms, options, waiting: client.into_iter().collect() });
-        if waits && !self.repl.is_replica() && !self.replicas_in_sync() {
+        if waits && !self.repl.is_replica() && !self.are_replicas_in_sync() {
             self.sessions.paused_until = Some(u64::MAX);
             cx.emit(Fact::ShutdownWaiting);
             self.repl.feed_without_db(get_ack());
@@ -80,7 +80,7 @@ impl Server {
 
     /// Returns how much longer the shutdown can wait for replicas, in ms, or `None` if no shutdown
     /// is pending.
-    pub fn shutdown_in(&self, now_ms: u64) -> Option<u64> {
+    pub fn shutdown_ms_left(&self, now_ms: u64) -> Option<u64> {
         self.shutdown.as_ref().map(|shutdown| shutdown.deadline_ms.saturating_sub(now_ms))
     }
 
@@ -94,13 +94,13 @@ impl Server {
             + sessions.key_waits.len()
     }
 
-    fn replicas_in_sync(&self) -> bool {
+    fn are_replicas_in_sync(&self) -> bool {
         self.repl.replicas.iter().all(|replica| replica.ack_offset == self.repl.offset)
     }
 
     pub(super) fn check_shutdown(&mut self, cx: &mut Cx<'_>) {
         let Some(shutdown) = self.shutdown.clone() else { return };
-        if self.replicas_in_sync() || cx.now.ms() >= shutdown.deadline_ms {
+        if self.are_replicas_in_sync() || cx.now.ms() >= shutdown.deadline_ms {
             self.finish_shutdown(cx, shutdown.options);
         }
     }
@@ -127,7 +127,7 @@ impl Server {
             }
         }
         if options.failover && cx.rules.replication.hands_over {
-            self.name_successor(cx);
+            self.appoint_successor(cx);
         }
         if let Some(bus) = self.bus.as_mut().filter(|bus| !bus.todo.is_empty()) {
             bus.save(cx, true);
@@ -141,7 +141,7 @@ impl Server {
 
     /// Picks a fully caught-up replica as the successor, and tells it to take over through the
     /// replication stream. Does nothing unless every replica has announced its node id.
-    fn name_successor(&mut self, cx: &mut Cx<'_>) {
+    fn appoint_successor(&mut self, cx: &mut Cx<'_>) {
         if !self.bus.as_ref().is_some_and(|bus| bus.me().is_master()) {
             return;
         }
@@ -165,10 +165,10 @@ impl Server {
 
     /// Handles CLUSTER SETSLOT from the master, or the CLUSTER FAILOVER that the master sends
     /// before it shuts down.
-    pub(super) fn hear_of_cluster(&mut self, cx: &mut Cx<'_>, command: &Command) {
+    pub(super) fn apply_masters_cluster_command(&mut self, cx: &mut Cx<'_>, command: &Command) {
         let is_setslot = command.len() > 3 && command[1].eq_ignore_ascii_case(b"setslot");
         if is_setslot && self.bus.is_some() {
-            setslot::finish(self, cx, Caller { conn: ConnId::NONE, master: true }, command);
+            setslot::finish(self, cx, Caller { conn: ConnId::NONE, is_master: true }, command);
             return;
         }
         let Some(id) = command.get(4) else { return };

@@ -19,27 +19,28 @@ pub struct Stats {
     /// Per-command counters, in order of first use.
     by_command: Vec<(&'static Spec, Calls)>,
     /// The index in `by_command` of the most recently used command.
-    latest: usize,
+    last_used: usize,
 }
 
 /// Call counters for one command. redis: redisCommand @7.0.15
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Calls {
-    pub done: u64,
+    pub executed: u64,
     pub rejected: u64,
     pub failed: u64,
 }
 
 impl Stats {
-    pub fn calls(&mut self, spec: &'static Spec) -> &mut Calls {
+    pub fn calls_mut(&mut self, spec: &'static Spec) -> &mut Calls {
         let is_it = |(known, _): &(&Spec, Calls)| std::ptr::eq(*known, spec);
-        if !self.by_command.get(self.latest).is_some_and(is_it) {
-            self.latest = self.by_command.iter().position(is_it).unwrap_or(self.by_command.len());
-            if self.latest == self.by_command.len() {
+        if !self.by_command.get(self.last_used).is_some_and(is_it) {
+            self.last_used =
+                self.by_command.iter().position(is_it).unwrap_or(self.by_command.len());
+            if self.last_used == self.by_command.len() {
                 self.by_command.push((spec, Calls::default()));
             }
         }
-        &mut self.by_command[self.latest].1
+        &mut self.by_command[self.last_used].1
     }
     /// Returns all commands that have been called, with their counters.
     pub fn by_command(&self) -> &[(&'static Spec, Calls)] {
@@ -47,7 +48,7 @@ impl Stats {
     }
 
     /// Counts an error reply. redis: afterErrorReply @7.0.15
-    pub fn error(&mut self, text: &str) {
+    pub fn count_error(&mut self, text: &str) {
         self.error_replies += 1;
         let code = text
             .split_once(' ')
@@ -64,7 +65,7 @@ mod tests {
     fn counts_errors_by_code() {
         let mut stats = Stats::default();
         for text in ["MOVED 1 127.0.0.1:7000", "ERR syntax error", "MOVED 2 127.0.0.1:7000"] {
-            stats.error(text);
+            stats.count_error(text);
         }
         assert_eq!(
             (

@@ -26,7 +26,7 @@ struct Steps {
     /// A replica of `server`, with the offset up to which it has applied the replication stream.
     replica: Option<(Server, i64)>,
     /// Clients that have connected and were not disconnected by `gone`.
-    seen: Vec<ConnId>,
+    connected: Vec<ConnId>,
 }
 
 impl Steps {
@@ -44,9 +44,9 @@ impl Steps {
             conf.set(name, &[value], Source::File).expect("a directive");
         }
         let mut server = Server::boot(&mut rig.cx(), Arc::new(conf), &Disk::default(), 1);
-        server.sessions.accepted = FIRST_ID - 1;
+        server.sessions.accepted_count = FIRST_ID - 1;
         rig.out.clear();
-        Steps { rig, server, replica: None, seen: Vec::new() }
+        Steps { rig, server, replica: None, connected: Vec::new() }
     }
 
     fn with_replica() -> Steps {
@@ -93,18 +93,18 @@ impl Steps {
                 self.rig.now += Dur::ms(100);
                 self.turn(Input::Timer(Timer::Cron));
             }
-            return self.said();
+            return self.take_output();
         }
         if let Some(client) = input.strip_prefix("gone ") {
             let conn = ConnId(client.parse().expect("a number"));
-            self.seen.retain(|&seen| seen != conn);
+            self.connected.retain(|&seen| seen != conn);
             self.turn(Input::Closed { conn, tag: CLIENT_TAG });
-            return self.said();
+            return self.take_output();
         }
         let (client, line) = input.split_once("> ").expect("a client and its request");
         let conn = ConnId(client.parse().expect("a number"));
-        if !self.seen.contains(&conn) {
-            self.seen.push(conn);
+        if !self.connected.contains(&conn) {
+            self.connected.push(conn);
             let peer = Addr { ip: address(1), port: 40_000 + conn.0 as u16 };
             self.turn(Input::Accepted { conn, bus: false, peer, trusted: true });
         }
@@ -115,7 +115,7 @@ impl Steps {
         let words =
             split_args(&line).expect("quotes are closed").into_iter().map(Bytes::from).collect();
         self.turn(Input::Message { conn, tag: CLIENT_TAG, message: Message::Request(words) });
-        self.said()
+        self.take_output()
     }
 
     fn turn(&mut self, input: Input) {
@@ -126,13 +126,15 @@ impl Steps {
 
     /// Returns the messages sent to clients and the commands added to the replication stream since
     /// the last call.
-    fn said(&mut self) -> Vec<String> {
+    fn take_output(&mut self) -> Vec<String> {
         let mut lines = Vec::new();
         for effect in std::mem::take(&mut self.rig.out) {
             let (conn, text) = match effect {
-                Effect::Send(conn, Message::Reply(value), _) => (conn, self.shown(conn, value)),
+                Effect::Send(conn, Message::Reply(value), _) => {
+                    (conn, self.format_reply(conn, value))
+                }
                 Effect::Send(conn, Message::Published(words), _) => {
-                    (conn, self.shown(conn, message_reply(&words)))
+                    (conn, self.format_reply(conn, message_reply(&words)))
                 }
                 Effect::Close(conn) => (conn, "is closed".to_string()),
                 _ => continue,
@@ -140,12 +142,12 @@ impl Steps {
             lines.push((conn, format!("{}: {text}", conn.0)));
         }
         lines.sort_by_key(|(conn, _)| *conn);
-        lines.into_iter().map(|(_, line)| line).chain(self.stream()).collect()
+        lines.into_iter().map(|(_, line)| line).chain(self.apply_stream()).collect()
     }
 
     /// Applies the new part of the replication stream to the replica, and returns its commands.
     /// Panics if the two servers' datasets then differ.
-    fn stream(&mut self) -> Vec<String> {
+    fn apply_stream(&mut self) -> Vec<String> {
         let Some((replica, applied)) = &mut self.replica else { return Vec::new() };
         let backlog = self.server.repl.backlog.as_ref().expect("a backlog");
         let new = backlog.since(*applied + 1, self.server.repl.offset).expect("it is held");
@@ -172,7 +174,7 @@ impl Steps {
 
     /// Formats a reply like redis-cli, but on one line. IDs, times and addresses become
     /// placeholders, and null arrays are marked.
-    fn shown(&self, conn: ConnId, value: Value) -> String {
+    fn format_reply(&self, conn: ConnId, value: Value) -> String {
         if value == Value::NilArray {
             return "(nil array)".into();
         }

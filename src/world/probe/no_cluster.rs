@@ -110,9 +110,9 @@ impl World {
 
     /// Fills in `nodes` with what a sentinel has learned from INFO and PING replies.
     fn fill_from_sentinel(&self, sentinel: &Sentinel, nodes: &mut [NodeView]) {
-        for group in sentinel.order.iter().map(|&g| &sentinel.groups[g]) {
-            let master = self.name_of(sentinel.instances[group.me].addr);
-            for &i in [&group.me].into_iter().chain(&group.replicas).chain(&group.sentinels) {
+        for group in sentinel.group_order.iter().map(|&g| &sentinel.groups[g]) {
+            let master = self.name_of(sentinel.instances[group.master].addr);
+            for &i in [&group.master].into_iter().chain(&group.replicas).chain(&group.sentinels) {
                 let instance = &sentinel.instances[i];
                 let Some(node) = self.host_at(instance.addr).map(|h| &mut nodes[h.index()]) else {
                     continue;
@@ -121,7 +121,7 @@ impl World {
                 node.link = Some(!sentinel.link(i).disconnected);
                 if group.sentinels.contains(&i) {
                     node.role = Role::Sentinel;
-                } else if i == group.me {
+                } else if i == group.master {
                     node.role = Role::Master;
                     node.epoch = group.config_epoch;
                 } else {
@@ -196,16 +196,16 @@ impl World {
 
 /// Returns the masters, replicas and other sentinels that a sentinel knows.
 pub(super) fn instances(sentinel: &Sentinel) -> impl Iterator<Item = InstanceId> {
-    let groups = sentinel.order.iter().map(|&g| &sentinel.groups[g]);
-    groups.flat_map(|g| [&g.me].into_iter().chain(&g.replicas).chain(&g.sentinels)).copied()
+    let groups = sentinel.group_order.iter().map(|&g| &sentinel.groups[g]);
+    groups.flat_map(|g| [&g.master].into_iter().chain(&g.replicas).chain(&g.sentinels)).copied()
 }
 
 /// Maps S_DOWN (the opinion of one sentinel) to PFAIL, and O_DOWN (the opinion of a quorum) to
 /// FAIL.
 fn opinion(instance: &Instance) -> Opinion {
-    if instance.is(InstanceFlags::O_DOWN) {
+    if instance.has_any(InstanceFlags::O_DOWN) {
         Opinion::Failed
-    } else if instance.is(InstanceFlags::S_DOWN) {
+    } else if instance.has_any(InstanceFlags::S_DOWN) {
         Opinion::Suspected
     } else {
         Opinion::Fine

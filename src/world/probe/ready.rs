@@ -46,7 +46,7 @@ impl World {
         all.clone().into_iter().flat_map(move |h| match self.sentinel(h) {
             None => vec![(h, Shortfall::Process)],
             Some(s) => {
-                let lacks = s.order.iter().flat_map(|&g| self.group_shortfalls(s, g, &all));
+                let lacks = s.group_order.iter().flat_map(|&g| self.group_shortfalls(s, g, &all));
                 lacks.map(|lack| (h, lack)).collect()
             }
         })
@@ -77,8 +77,8 @@ impl World {
         let replicas = || {
             group.replicas.iter().copied().filter(|&instance| self.is_deployed(sentinel, instance))
         };
-        for instance in [group.me].into_iter().chain(replicas()).chain(sentinels) {
-            if sentinel.instances[instance].is(InstanceFlags::S_DOWN | InstanceFlags::O_DOWN)
+        for instance in [group.master].into_iter().chain(replicas()).chain(sentinels) {
+            if sentinel.instances[instance].has_any(InstanceFlags::S_DOWN | InstanceFlags::O_DOWN)
                 || sentinel.link(instance).disconnected
             {
                 out.push(Shortfall::Connection {

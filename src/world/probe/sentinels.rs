@@ -77,7 +77,7 @@ impl World {
             let now = self.hosts[host].clock.read(self.now()).ms() as i64;
             let groups = |sentinel: &Sentinel| {
                 sentinel
-                    .order
+                    .group_order
                     .iter()
                     .map(|&g| self.group_view(sentinel, &sentinel.groups[g], now))
                     .collect()
@@ -108,9 +108,9 @@ impl World {
         let silent = sentinel.silent_for(id, now);
         WatchedView {
             name: self.name_of(instance.addr),
-            s_down: instance.is(InstanceFlags::S_DOWN),
-            o_down: instance.is(InstanceFlags::O_DOWN),
-            agrees: instance.is(InstanceFlags::MASTER_DOWN),
+            s_down: instance.has_any(InstanceFlags::S_DOWN),
+            o_down: instance.has_any(InstanceFlags::O_DOWN),
+            agrees: instance.has_any(InstanceFlags::MASTER_DOWN),
             voted_for: instance.peer.leader.as_deref().map(|id| self.sentinel_name(id)),
             silent: Dur::ms(silent.max(0) as u64),
             offset: instance.slave.repl_offset,
@@ -120,11 +120,11 @@ impl World {
     }
 
     fn group_view(&self, sentinel: &Sentinel, group: &Group, now: i64) -> GroupView {
-        let me = &sentinel.instances[group.me];
+        let me = &sentinel.instances[group.master];
         let all = |ids: &[InstanceId]| -> Vec<WatchedView> {
             ids.iter().map(|&i| self.instance_view(sentinel, i, now)).collect()
         };
-        let master = self.instance_view(sentinel, group.me, now);
+        let master = self.instance_view(sentinel, group.master, now);
         let replicas = all(&group.replicas);
         let sentinels = all(&group.sentinels);
         let agreeing = usize::from(master.s_down) + sentinels.iter().filter(|p| p.agrees).count();
@@ -143,7 +143,7 @@ impl World {
         } else if group.state != FailoverState::None {
             waits.push(wait(
                 "failover-timeout",
-                group.state_change.unwrap_or(0),
+                group.state_changed_at.unwrap_or(0),
                 group.failover_timeout,
             ));
         } else if let Some(start) = group.failover_start

@@ -40,7 +40,7 @@ impl World {
                     let instance = &sentinel.instances[id];
                     let silent = sentinel.silent_for(id, now as _);
                     if silent > 0
-                        && !instance.is(InstanceFlags::S_DOWN)
+                        && !instance.has_any(InstanceFlags::S_DOWN)
                         && let Some(of) = self.host_at(instance.addr)
                     {
                         out.push(Wait {

@@ -259,7 +259,7 @@ impl Goal {
             }) && keys(replica) == keys(master)
         };
         let is_set = |&(sentinel, quorum, most): &(HostId, usize, usize)| {
-            let group = w.sentinel(sentinel).and_then(|s| Some(&s.groups[*s.order.first()?]));
+            let group = w.sentinel(sentinel).and_then(|s| Some(&s.groups[*s.group_order.first()?]));
             group.is_some_and(|group| group.quorum == quorum as i64 && group.sentinels.len() < most)
         };
         let kept: BTreeSet<Vec<u8>> = self.masters.iter().flat_map(|&node| keys(node)).collect();

@@ -115,7 +115,12 @@ fn pop_or_block(
     }
     match deadline_ms {
         Some(deadline_ms) if !server.in_exec => {
-            server.wait_for(caller.conn, keys, (deadline_ms != 0).then_some(deadline_ms), wanted);
+            server.block_on_keys(
+                caller.conn,
+                keys,
+                (deadline_ms != 0).then_some(deadline_ms),
+                wanted,
+            );
             None
         }
         _ if matches!(wanted.target, Target::Move(..) | Target::RPopLPush(_)) => Some(Value::Nil),

@@ -122,7 +122,7 @@ pub fn move_key(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Com
     let moved = copy_to(server, cx, caller, (key, found), (db, key), false);
     if moved {
         server.db.remove(key);
-        server.touched(key);
+        server.signal_modified_key(key);
     }
     Some(Value::Int(moved.into()))
 }
@@ -141,14 +141,14 @@ pub fn swapdb(server: &mut Server, cx: &mut Cx<'_>, _: Caller, args: &Command) -
         for (number, other) in [(first, second), (second, first)] {
             let incoming = server.db.database(other).map(Keyspace::snapshot);
             server.db.select(number);
-            server.all_touched(incoming.as_ref(), cx.now.ms());
+            server.touch_all_watched_keys(incoming.as_ref(), cx.now.ms());
         }
         server.db.swap(first);
         // Clients may be blocked on keys that the swap has brought into their database.
         for number in [first, second] {
             server.db.select(number);
             for key in server.sessions.key_waits.keys_of(number) {
-                server.signal(&key);
+                server.signal_key_ready(&key);
             }
         }
     }
@@ -171,7 +171,7 @@ fn check_flush_options(args: &Command) -> Result<(), Value> {
 /// FLUSHDB \[ASYNC | SYNC\]. redis: flushdbCommand @7.0.15
 pub fn flushdb(server: &mut Server, cx: &mut Cx<'_>, _: Caller, args: &Command) -> Reply {
     granted!(check_flush_options(args));
-    server.flushed(cx.now.ms());
+    server.signal_flushed_db(cx.now.ms());
     server.dirty += server.db.len();
     server.db.clear();
     server.cancel_slot_migrations(cx, &args[0]);
@@ -182,7 +182,7 @@ pub fn flushdb(server: &mut Server, cx: &mut Cx<'_>, _: Caller, args: &Command) 
 /// FLUSHALL \[ASYNC | SYNC\]. redis: flushallCommand, flushAllDataAndResetRDB @7.0.15
 pub fn flushall(server: &mut Server, cx: &mut Cx<'_>, _: Caller, args: &Command) -> Reply {
     granted!(check_flush_options(args));
-    server.all_replaced(None, cx.now.ms());
+    server.signal_replaced_data(None, cx.now.ms());
     server.dirty += server.db.keys_and_bytes().0;
     server.db.clear_all();
     server.cancel_slot_migrations(cx, &args[0]);

@@ -65,7 +65,7 @@ pub fn restore(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Comm
     let deleted = replace && db.remove(key).is_some();
     let at = if ttl != 0 && !absolute { ttl.saturating_add(now) } else { ttl };
     // redis: checkAlreadyExpired: a replica keeps the key until its master deletes it.
-    if at != 0 && at <= now && !caller.master && !server.repl.is_replica() {
+    if at != 0 && at <= now && !caller.is_master && !server.repl.is_replica() {
         if deleted {
             server.rewritten = Some([Bytes::from(b"DEL"), key.clone()].into());
             signal_modified(server, key, 1);

@@ -7,7 +7,7 @@ use crate::redis::data::keyspace::rdb::{append_footer, verify};
 use crate::redis::request::Command;
 use crate::redis::server::Server;
 use crate::redis::server::command::{Caller, Reply, Spec, flags, sub};
-use crate::redis::server::commands::{help_sub, refuse, shown, too_many_words};
+use crate::redis::server::commands::{arg_text, help_sub, refuse, subcommand_syntax_error};
 use crate::resp::Value;
 
 /// The subcommands of FUNCTION. DELETE, KILL, LOAD and STATS are not supported.
@@ -37,7 +37,7 @@ fn dump(_: &mut Server, _: &mut Cx<'_>, _: Caller, _: &Command) -> Reply {
 /// redis: functionFlushCommand @7.0.15
 fn flush(server: &mut Server, _: &mut Cx<'_>, _: Caller, args: &Command) -> Reply {
     if args.len() > 3 {
-        return too_many_words(args);
+        return subcommand_syntax_error(args);
     }
     let word = args.get(2).map(|w| w.to_ascii_lowercase());
     if word.is_some_and(|w| w != b"async" && w != b"sync") {
@@ -62,7 +62,7 @@ fn list(_: &mut Server, _: &mut Cx<'_>, _: Caller, args: &Command) -> Reply {
                 pattern = true;
                 rest = more;
             }
-            _ => return refuse(format!("Unknown argument {}", shown(word))),
+            _ => return refuse(format!("Unknown argument {}", arg_text(word))),
         }
     }
     Some(Value::Array(Vec::new()))
@@ -74,7 +74,7 @@ fn restore(server: &mut Server, _: &mut Cx<'_>, _: Caller, args: &Command) -> Re
     let is_policy =
         |w: &Bytes| matches!(&*w.to_ascii_lowercase(), b"append" | b"replace" | b"flush");
     if args.len() > 4 {
-        return too_many_words(args);
+        return subcommand_syntax_error(args);
     }
     if args.get(3).is_some_and(|w| !is_policy(w)) {
         return refuse(

@@ -11,7 +11,7 @@ use crate::redis::data::keyspace::{Hash, Kind, LongDouble, Object};
 use crate::redis::request::Command;
 use crate::redis::server::Server;
 use crate::redis::server::command::{Caller, Reply};
-use crate::redis::server::commands::{error, granted, int, refuse, shown, wrong_arity};
+use crate::redis::server::commands::{arg_text, error, granted, int, refuse, wrong_arity};
 use crate::resp::{Value, integer};
 
 const HASH: CollectionType<Hash> = (Kind::Hash, Object::hash_mut);
@@ -23,7 +23,7 @@ fn bulk(value: Option<&Bytes>) -> Value {
 /// HSET and HMSET key field value [field value...]. redis: hsetCommand @7.0.15
 pub fn hset(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
     if !args.len().is_multiple_of(2) {
-        return wrong_arity(&shown(&args[0]));
+        return wrong_arity(&arg_text(&args[0]));
     }
     let pairs = &args[2..];
     let created = granted!(modify_or_create(server, cx, caller, &args[1], HASH, |hash| {

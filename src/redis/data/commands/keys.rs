@@ -10,7 +10,7 @@ use crate::redis::server::Server;
 use crate::redis::server::command::flags;
 use crate::redis::server::command::keys::key;
 use crate::redis::server::command::{Caller, Reply, Spec, sub};
-use crate::redis::server::commands::{granted, help_sub, int, refuse, shown};
+use crate::redis::server::commands::{arg_text, granted, help_sub, int, refuse};
 use crate::resp::{Value, glob_match};
 
 /// The subcommands, in the order of OBJECT HELP. redis: objectCommand @7.0.15
@@ -135,7 +135,7 @@ fn expire_generic(
             b"xx" => &mut xx,
             b"gt" => &mut gt,
             b"lt" => &mut lt,
-            _ => return refuse(format!("Unsupported option {}", shown(option))),
+            _ => return refuse(format!("Unsupported option {}", arg_text(option))),
         };
         *flag = true;
     }
@@ -276,7 +276,7 @@ pub(super) fn add_key(
     if let Some(at) = expiry {
         server.db.set_expire(key, at);
     }
-    server.touched(key);
+    server.signal_modified_key(key);
 }
 
 /// redis: renameGenericCommand @7.0.15
@@ -305,7 +305,7 @@ fn rename_generic(
         server.db.remove(to);
     }
     server.db.remove(from);
-    server.touched(from);
+    server.signal_modified_key(from);
     add_key(server, to, object, encoding, expiry);
     server.dirty += 1;
     done(true)

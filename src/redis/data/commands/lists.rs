@@ -11,7 +11,7 @@ use crate::redis::request::Command;
 use crate::redis::server::Server;
 use crate::redis::server::command::{Caller, Reply};
 use crate::redis::server::commands::{
-    NOT_POSITIVE, SYNTAX, error, granted, int, not_negative, refuse, shown, wrong_arity,
+    NOT_POSITIVE, SYNTAX, arg_text, error, granted, int, parse_non_negative, refuse, wrong_arity,
 };
 use crate::resp::Value;
 
@@ -68,9 +68,10 @@ pub(super) fn pop_elements(
 /// redis: popGenericCommand @7.0.15
 fn pop(server: &mut Server, cx: &Cx<'_>, caller: Caller, args: &Command, front: bool) -> Reply {
     if args.len() > 3 {
-        return wrong_arity(&shown(&args[0]));
+        return wrong_arity(&arg_text(&args[0]));
     }
-    let count = granted!(args.get(2).map(|word| not_negative(word, NOT_POSITIVE)).transpose());
+    let count =
+        granted!(args.get(2).map(|word| parse_non_negative(word, NOT_POSITIVE)).transpose());
     let found = granted!(check_type(server.lookup_write(cx, caller, &args[1]), Object::list));
     if found.is_none() {
         return Some(if count.is_some() { Value::NilArray } else { Value::Nil });
@@ -148,7 +149,7 @@ pub fn ltrim(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Comman
         (front + back) as u64
     }));
     if let Some(removed) = removed {
-        server.touched(&args[1]);
+        server.signal_modified_key(&args[1]);
         server.dirty += removed;
     }
     Some(Value::ok())
@@ -232,8 +233,8 @@ pub(super) fn move_element(
         }
         Some(item)
     };
-    server.touched(to);
-    server.touched(from);
+    server.signal_modified_key(to);
+    server.signal_modified_key(from);
     server.dirty += 1;
     Ok(item.flatten().map_or(Value::Nil, Value::bulk))
 }
@@ -264,8 +265,10 @@ pub fn lpos(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command
                     );
                 }
             }
-            b"count" => count = Some(granted!(not_negative(value, "COUNT can't be negative"))),
-            b"maxlen" => max_len = granted!(not_negative(value, "MAXLEN can't be negative")),
+            b"count" => {
+                count = Some(granted!(parse_non_negative(value, "COUNT can't be negative")))
+            }
+            b"maxlen" => max_len = granted!(parse_non_negative(value, "MAXLEN can't be negative")),
             _ => return refuse(SYNTAX),
         }
     }

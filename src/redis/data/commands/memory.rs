@@ -3,7 +3,7 @@
 use crate::redis::Cx;
 use crate::redis::data::keyspace::rdb::{Listpack, intset_width};
 use crate::redis::data::keyspace::{Object, StringEncoding};
-use crate::redis::repl::stream::usable;
+use crate::redis::repl::stream::jemalloc_size;
 use crate::redis::request::Command;
 use crate::redis::server::Server;
 use crate::redis::server::command::flags;
@@ -60,7 +60,7 @@ pub fn doctor(server: &mut Server, _: &mut Cx<'_>, _: Caller, _: &Command) -> Re
 pub fn stats(server: &mut Server, _: &mut Cx<'_>, _: Caller, _: &Command) -> Reply {
     let (keys, data) = server.db.keys_and_bytes();
     let backlog = server.backlog_memory();
-    let aof = server.persist.aof.buffer;
+    let aof = server.persist.aof.buffered_bytes;
     let total = data + backlog + aof;
     let numbers = [
         ("peak.allocated", total),
@@ -149,7 +149,7 @@ fn sds_size(text: &[u8]) -> u64 {
         256..65_536 => 5,
         _ => 9,
     };
-    usable(header + text.len() as u64 + 1)
+    jemalloc_size(header + text.len() as u64 + 1)
 }
 
 fn dict_size(entries: usize) -> u64 {
@@ -157,7 +157,7 @@ fn dict_size(entries: usize) -> u64 {
 }
 
 fn listpack_size<'a>(words: impl Iterator<Item = &'a [u8]>) -> u64 {
-    usable(Listpack::of(words).len() as u64)
+    jemalloc_size(Listpack::of(words).len() as u64)
 }
 
 /// redis: objectComputeSize @7.0.15
@@ -167,14 +167,14 @@ fn object_size(object: &Object, encoding: StringEncoding) -> u64 {
         + match object {
             Object::String(string) => match object.encoding(encoding) {
                 "int" => 0,
-                "embstr" => usable(OBJECT + 3 + string.len() as u64 + 1) - OBJECT,
+                "embstr" => jemalloc_size(OBJECT + 3 + string.len() as u64 + 1) - OBJECT,
                 _ => sds_size(string),
             },
             Object::List(list) => {
                 let bytes = Listpack::of(list.iter().map(|item| &**item)).len() as u64;
                 let full = bytes / LIST_NODE_BYTES;
                 let last = bytes % LIST_NODE_BYTES;
-                LIST + full * (LIST_NODE + LIST_NODE_BYTES) + LIST_NODE + usable(last)
+                LIST + full * (LIST_NODE + LIST_NODE_BYTES) + LIST_NODE + jemalloc_size(last)
             }
             Object::Hash(hash) if hash.is_listpack() => {
                 listpack_size(hash.iter().flat_map(|(field, value)| [&**field, &**value]))
@@ -188,7 +188,7 @@ fn object_size(object: &Object, encoding: StringEncoding) -> u64 {
             }
             Object::Set(set) => match set.integers() {
                 Some(numbers) => {
-                    usable(8 + u64::from(intset_width(numbers)) * numbers.len() as u64)
+                    jemalloc_size(8 + u64::from(intset_width(numbers)) * numbers.len() as u64)
                 }
                 None => {
                     dict_size(set.len()) + set.iter().map(|member| sds_size(&member)).sum::<u64>()

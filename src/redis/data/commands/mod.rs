@@ -26,7 +26,7 @@ use crate::redis::Cx;
 use crate::redis::data::keyspace::{Kind, Object};
 use crate::redis::server::Server;
 use crate::redis::server::command::{Caller, Reply};
-use crate::redis::server::commands::{SYNTAX, error, granted, int, not_negative};
+use crate::redis::server::commands::{SYNTAX, error, granted, int, parse_non_negative};
 use crate::resp::{Protocol, Value};
 
 /// Defines commands that share one function and differ only in the trailing arguments passed to it.
@@ -70,7 +70,7 @@ pub(super) fn wrong_type() -> Value {
 
 /// Parses a positive integer, or fails with the message `why`.
 pub(super) fn parse_positive(word: &[u8], why: &str) -> Result<usize, Value> {
-    not_negative(word, why).and_then(|n| if n == 0 { Err(error(why)) } else { Ok(n) })
+    parse_non_negative(word, why).and_then(|n| if n == 0 { Err(error(why)) } else { Ok(n) })
 }
 
 /// Parses the count of random elements to return. A negative count allows duplicates.
@@ -199,7 +199,7 @@ pub(super) fn modify_existing<T, R>(
 /// Records that `elements` elements of the key were modified. redis: signalModifiedKey @7.0.15
 pub(super) fn signal_modified(server: &mut Server, key: &[u8], elements: u64) {
     if elements > 0 {
-        server.touched(key);
+        server.signal_modified_key(key);
         server.dirty += elements;
     }
 }

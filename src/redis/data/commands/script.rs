@@ -60,7 +60,7 @@ fn run(
 ) -> Reply {
     // MONITOR clients must see EVAL before the commands that the script calls.
     if !server.sessions.monitors.is_empty() {
-        server.show_monitors(cx, caller.conn, args);
+        server.feed_monitors(cx, caller.conn, args);
     }
     if server.client(caller.conn).is_some_and(|client| client.debugs_scripts) {
         return refuse("This simulator has no debugger for scripts");

@@ -9,7 +9,7 @@ use crate::redis::data::keyspace::{Object, Set};
 use crate::redis::request::Command;
 use crate::redis::server::Server;
 use crate::redis::server::command::{Caller, Reply};
-use crate::redis::server::commands::{SYNTAX, granted, not_negative, refuse};
+use crate::redis::server::commands::{SYNTAX, granted, parse_non_negative, refuse};
 use crate::resp::Value;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -112,7 +112,7 @@ pub fn sintercard(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &C
         if !option.eq_ignore_ascii_case(b"limit") {
             return refuse(SYNTAX);
         }
-        limit = granted!(not_negative(value, "LIMIT can't be negative"));
+        limit = granted!(parse_non_negative(value, "LIMIT can't be negative"));
     }
     let sets = granted!(lookup_sets(server, cx, caller, keys));
     let len = combine(keys, &sets, Op::Inter).len();

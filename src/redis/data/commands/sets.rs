@@ -10,7 +10,7 @@ use crate::redis::data::keyspace::{Kind, Object, Set};
 use crate::redis::request::Command;
 use crate::redis::server::Server;
 use crate::redis::server::command::{Caller, Reply};
-use crate::redis::server::commands::{NOT_POSITIVE, SYNTAX, granted, not_negative, refuse};
+use crate::redis::server::commands::{NOT_POSITIVE, SYNTAX, granted, parse_non_negative, refuse};
 use crate::resp::Value;
 
 const SET: CollectionType<Set> = (Kind::Set, Object::set_mut);
@@ -77,7 +77,7 @@ pub fn spop(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command
     let key = &args[1];
     let count = match &args[2..] {
         [] => None,
-        [word] => Some(granted!(not_negative(word, NOT_POSITIVE))),
+        [word] => Some(granted!(parse_non_negative(word, NOT_POSITIVE))),
         _ => return refuse(SYNTAX),
     };
     let set = granted!(check_type(server.lookup_write(cx, caller, key), Object::set));

@@ -7,7 +7,7 @@ use crate::redis::data::keyspace::{LongDouble, Object, StringEncoding};
 use crate::redis::request::Command;
 use crate::redis::server::Server;
 use crate::redis::server::command::{Caller, Reply};
-use crate::redis::server::commands::{SYNTAX, error, granted, int, refuse, shown, wrong_arity};
+use crate::redis::server::commands::{SYNTAX, arg_text, error, granted, int, refuse, wrong_arity};
 use crate::resp::Value;
 
 /// The maximum length of a string, in bytes. redis: proto_max_bulk_len @7.0.15
@@ -37,7 +37,7 @@ impl ExpiryUnit {
 }
 
 pub(super) fn invalid_expiry_error(args: &Command) -> Value {
-    error(&format!("invalid expire time in '{}' command", shown(&args[0]).to_ascii_lowercase()))
+    error(&format!("invalid expire time in '{}' command", arg_text(&args[0]).to_ascii_lowercase()))
 }
 
 /// Converts an expiry argument to a Unix time in ms. redis: getExpireMillisecondsOrReply @7.0.15
@@ -98,7 +98,7 @@ fn set_key(server: &mut Server, key: &[u8], value: Bytes, keep_ttl: bool) {
     if !keep_ttl {
         server.db.persist(key);
     }
-    server.touched(key);
+    server.signal_modified_key(key);
 }
 
 fn get_generic(
@@ -256,7 +256,7 @@ fn mset_generic(
     nx: bool,
 ) -> Reply {
     if args.len().is_multiple_of(2) {
-        return wrong_arity(&shown(&args[0]));
+        return wrong_arity(&arg_text(&args[0]));
     }
     if nx && args[1..].iter().step_by(2).any(|key| server.lookup_write(cx, caller, key).is_some()) {
         return Some(Value::Int(0));

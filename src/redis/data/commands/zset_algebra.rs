@@ -12,7 +12,7 @@ use crate::redis::data::keyspace::{Object, Score, ZSet};
 use crate::redis::request::Command;
 use crate::redis::server::Server;
 use crate::redis::server::command::{Caller, Reply, lookup};
-use crate::redis::server::commands::{SYNTAX, error, granted, int, not_negative};
+use crate::redis::server::commands::{SYNTAX, error, granted, int, parse_non_negative};
 use crate::resp::Value;
 
 /// redis: REDIS_AGGR_* @7.0.15
@@ -130,7 +130,7 @@ fn parse(
             }
             (b"withscores", _) if purpose == Purpose::Reply => request.with_scores = true,
             (b"limit", [limit, more @ ..]) if purpose == Purpose::Count => {
-                let limit = not_negative(limit, "LIMIT can't be negative")?;
+                let limit = parse_non_negative(limit, "LIMIT can't be negative")?;
                 request.limit = (limit > 0).then_some(limit);
                 rest = more;
             }

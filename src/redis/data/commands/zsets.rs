@@ -11,7 +11,7 @@ use crate::redis::request::Command;
 use crate::redis::server::Server;
 use crate::redis::server::command::{Caller, Reply};
 use crate::redis::server::commands::{
-    NOT_POSITIVE, SYNTAX, error, granted, not_negative, refuse, shown, wrong_arity,
+    NOT_POSITIVE, SYNTAX, arg_text, error, granted, parse_non_negative, refuse, wrong_arity,
 };
 use crate::resp::Value;
 
@@ -193,7 +193,7 @@ fn rank(
         [] => false,
         [word] if word.eq_ignore_ascii_case(b"withscore") => true,
         [_] => return refuse(SYNTAX),
-        _ => return wrong_arity(&shown(&args[0])),
+        _ => return wrong_arity(&arg_text(&args[0])),
     };
     let set = granted!(check_type(server.lookup_read(cx, caller, &args[1]), Object::zset));
     let found = set.and_then(|set| Some((position(set, &args[2])?, set.score(&args[2])?)));
@@ -237,7 +237,8 @@ fn pop(server: &mut Server, cx: &Cx<'_>, caller: Caller, args: &Command, lowest:
     if args.len() > 3 {
         return refuse(SYNTAX);
     }
-    let count = granted!(args.get(2).map(|word| not_negative(word, NOT_POSITIVE)).transpose());
+    let count =
+        granted!(args.get(2).map(|word| parse_non_negative(word, NOT_POSITIVE)).transpose());
     let popped = granted!(pop_members(server, cx, caller, &args[1], lowest, count.unwrap_or(1)));
     let nested = count.is_some() && server.uses_resp3(caller);
     Some(members_reply(popped.iter().map(|(score, member)| (*score, &**member)), true, nested))

@@ -9,7 +9,7 @@ use super::state::{charge_instructions, with};
 use crate::base::Bytes;
 use crate::redis::server::command::{Caller, CommandFlags, ResolvedCommand, Spec, find};
 use crate::redis::server::{
-    Server, commands::absent::absent, dispatch::CombinedFlags, memory::OOM,
+    Server, commands::absent::unsupported_command, dispatch::CombinedFlags, memory::OOM,
 };
 use crate::redis::{Cx, request::Command, users::Denial};
 use crate::resp::{self, Protocol};
@@ -57,8 +57,9 @@ impl RunCtx<'_, '_> {
         let Some(words) = words else {
             return refuse(&format!("Unknown{whose} command called from script"));
         };
-        let Some(found) = find(&words).filter(|found| found.is_in(self.cx.rules.version)) else {
-            return match absent(&words, release) {
+        let Some(found) = find(&words).filter(|found| found.exists_in(self.cx.rules.version))
+        else {
+            return match unsupported_command(&words, release) {
                 Some(_) => refuse(&format!(
                     "{} has this command, this simulator does not",
                     release.title()
@@ -67,30 +68,31 @@ impl RunCtx<'_, '_> {
             };
         };
         let spec = found.spec;
-        let verdict = if !found.takes(words.len(), release) {
+        let verdict = if !found.accepts_arity(words.len(), release) {
             refuse(&format!("Wrong number of args calling{whose} command from script"))
-        } else if spec.is(CommandFlags::NOSCRIPT) {
+        } else if spec.has_any(CommandFlags::NOSCRIPT) {
             refuse("This Redis command is not allowed from script")
         } else if spec.name == "migrate" {
             refuse("In this simulator MIGRATE is not allowed from script")
-        } else if self.server.is_cut_off() && !spec.is(CommandFlags::STALE) {
+        } else if self.server.refuses_stale_reads() && !spec.has_any(CommandFlags::STALE) {
             refuse("Can not execute the command on a stale replica")
         } else if let Some(why) = self.acl_error(&found, &words) {
             refuse(&why)
-        } else if self.read_only && spec.is(CommandFlags::WRITE | CommandFlags::MAY_REPLICATE) {
+        } else if self.read_only && spec.has_any(CommandFlags::WRITE | CommandFlags::MAY_REPLICATE)
+        {
             refuse("Write commands are not allowed from read-only scripts.")
-        } else if spec.is(CommandFlags::WRITE) && !self.has_written {
+        } else if spec.has_any(CommandFlags::WRITE) && !self.has_written {
             self.check_write()
         } else {
             Ok(())
         };
         let verdict = verdict.and_then(|()| {
             self.check_memory(spec)?;
-            self.has_written |= spec.is(CommandFlags::WRITE);
+            self.has_written |= spec.has_any(CommandFlags::WRITE);
             self.check_slots(spec, &words)
         });
         if let Err(why) = verdict {
-            self.server.stats.calls(spec).rejected += 1;
+            self.server.stats.calls_mut(spec).rejected += 1;
             return Err(why);
         }
         let reply = self.server.call(self.cx, self.caller, spec, &words);
@@ -100,15 +102,16 @@ impl RunCtx<'_, '_> {
     /// Returns the error if ACL rules forbid the script's user to run this command. redis:
     /// scriptVerifyACL @7.0.15
     fn acl_error(&self, found: &ResolvedCommand, words: &Command) -> Option<String> {
-        self.server.denial(self.cx, self.caller.conn, found, words, Denial::text_in_script)
+        self.server.acl_error(self.cx, self.caller.conn, found, words, Denial::text_in_script)
     }
 
     /// redis: scriptVerifyWriteCommandAllow @7.0.15
     fn check_write(&self) -> std::result::Result<(), String> {
         let server = &self.server;
-        let props =
-            CombinedFlags::own(CommandFlags::WRITE | CommandFlags::STALE | CommandFlags::LOADING);
-        let state = server.refusal(&self.cx.rules.texts, self.caller.conn, props);
+        let props = CombinedFlags::single(
+            CommandFlags::WRITE | CommandFlags::STALE | CommandFlags::LOADING,
+        );
+        let state = server.state_error(&self.cx.rules.texts, self.caller.conn, props);
         let why = if server.repl.is_replica() {
             state.or(server.disk_error())
         } else {
@@ -120,7 +123,7 @@ impl RunCtx<'_, '_> {
     /// redis: scriptVerifyOOM @7.0.15
     fn check_memory(&self, spec: &Spec) -> std::result::Result<(), String> {
         let is_full = self.server.conf.maxmemory != 0 && self.server.began_out_of_memory;
-        if is_full && spec.is(CommandFlags::DENYOOM) && !self.allows_oom && !self.has_written {
+        if is_full && spec.has_any(CommandFlags::DENYOOM) && !self.allows_oom && !self.has_written {
             return Err(OOM.to_string());
         }
         Ok(())
@@ -141,7 +144,7 @@ impl RunCtx<'_, '_> {
             self.cx,
             spec,
             one,
-            CombinedFlags::own(spec.flags),
+            CombinedFlags::single(spec.flags),
             asking,
             readonly,
         );
@@ -221,7 +224,7 @@ impl RunCtx<'_, '_> {
     /// instead of returning it.
     pub fn count_last_error(&mut self) {
         if let Some(error) = self.last_error.take() {
-            self.server.stats.error(&error);
+            self.server.stats.count_error(&error);
         }
     }
 }

@@ -51,7 +51,7 @@ impl Server {
         if flags.contains(ScriptFlags::NO_SHEBANG) {
             let why =
                 "MASTERDOWN Link with MASTER is down and replica-serve-stale-data is set to 'no'.";
-            return self.is_cut_off().then_some(why);
+            return self.refuses_stale_reads().then_some(why);
         }
         if flags.contains(ScriptFlags::NO_CLUSTER) && self.cluster_enabled {
             return Some("ERR Can not run script on cluster, 'no-cluster' flag is set.");

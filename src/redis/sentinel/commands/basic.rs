@@ -5,9 +5,11 @@ use super::{
     Addr, ConnId, Cx, Protocol, Reply, Sentinel, Spec, Value, Words, cmd, granted, refuse, text,
     wrong_arity,
 };
-use crate::redis::server::commands::client::{asked_protocol, greeting, hello_options};
+use crate::redis::server::commands::client::{
+    apply_hello_options, hello_reply, requested_protocol,
+};
 use crate::redis::{access::HELLO_NOAUTH, users::DEFAULT};
-use crate::redis::{pubsub::pong, sentinel::clients::Client, server::commands::help_of};
+use crate::redis::{pubsub::pong, sentinel::clients::Client, server::commands::help_reply};
 
 /// redis: clientCommand @7.0.15
 /// deviates: CLIENT KILL has no LADDR; CLIENT PAUSE and the key-related subcommands are not
@@ -19,10 +21,15 @@ pub const CLIENT: &[Spec] = &[
         Some(if client.name.is_empty() { Value::Nil } else { Value::bulk(&client.name) })
     }),
     cmd("getredir", 2, |_, _, _, _| Some(Value::Int(-1))),
-    cmd("help", 2, |_, cx, _, words| help_of(&words[0], cx.rules.version)),
+    cmd("help", 2, |_, cx, _, words| help_reply(&words[0], cx.rules.version)),
     cmd("id", 2, |sentinel, _, conn, _| Some(Value::Int(sentinel.clients.get(&conn)?.id as i64))),
     cmd("info", 2, |sentinel, cx, conn, _| {
-        Some(Value::bulk(line(sentinel, cx.now.unix(), conn, sentinel.clients.get(&conn)?)))
+        Some(Value::bulk(client_info_line(
+            sentinel,
+            cx.now.unix(),
+            conn,
+            sentinel.clients.get(&conn)?,
+        )))
     }),
     cmd("kill", -3, kill),
     cmd("list", -2, |sentinel, cx, _, _| {
@@ -30,7 +37,7 @@ pub const CLIENT: &[Spec] = &[
         let lines: String = sentinel
             .clients
             .iter()
-            .map(|(&conn, client)| line(sentinel, now, conn, client))
+            .map(|(&conn, client)| client_info_line(sentinel, now, conn, client))
             .collect();
         Some(Value::text(lines))
     }),
@@ -52,7 +59,7 @@ pub const CLIENT: &[Spec] = &[
 
 /// redis: catClientInfoString @7.0.15
 /// deviates: buffers are not modelled, so their sizes are zero.
-fn line(sentinel: &Sentinel, now: u64, conn: ConnId, client: &Client) -> String {
+fn client_info_line(sentinel: &Sentinel, now: u64, conn: ConnId, client: &Client) -> String {
     let [sub, psub, _] = sentinel.pubsub.counts(conn);
     let flags = if sentinel.pubsub.is_subscribed(conn) { "P" } else { "N" };
     let resp = if client.protocol == Protocol::Resp3 { 3 } else { 2 };
@@ -62,7 +69,7 @@ fn line(sentinel: &Sentinel, now: u64, conn: ConnId, client: &Client) -> String 
     let here = here.bracketed();
     let fd = conn.0;
     let name = &client.name;
-    let age = now.saturating_sub(client.since);
+    let age = now.saturating_sub(client.connected_at);
     let idle = now.saturating_sub(client.last_io);
     let cmd = client.last_command.as_deref().unwrap_or("NULL");
     let user = client.user.as_deref().unwrap_or(DEFAULT);
@@ -104,7 +111,7 @@ fn kill(sentinel: &mut Sentinel, cx: &mut Cx<'_>, conn: ConnId, words: &Words) -
     for (&other, client) in &sentinel.clients {
         let mut fits = true;
         for (what, value) in &wanted {
-            let Some(is_match) = matches(sentinel, other, client, what, value) else {
+            let Some(is_match) = matches_filter(sentinel, other, client, what, value) else {
                 return refuse("syntax error");
             };
             fits &= is_match;
@@ -122,7 +129,7 @@ fn kill(sentinel: &mut Sentinel, cx: &mut Cx<'_>, conn: ConnId, words: &Words) -
 }
 
 /// Returns whether the client matches a filter of CLIENT KILL, or `None` if the filter is unknown.
-fn matches(
+fn matches_filter(
     sentinel: &Sentinel,
     conn: ConnId,
     client: &Client,
@@ -232,8 +239,8 @@ fn log_in(sentinel: &mut Sentinel, conn: ConnId, words: &Words) -> Reply {
 
 /// HELLO [2|3 [AUTH user password] [SETNAME name]]. redis: helloCommand @7.0.15
 pub fn hello(sentinel: &mut Sentinel, cx: &mut Cx<'_>, conn: ConnId, words: &Words) -> Reply {
-    let protocol = granted!(asked_protocol(words.get(1)));
-    let refusal = hello_options(words, |values| match values {
+    let protocol = granted!(requested_protocol(words.get(1)));
+    let refusal = apply_hello_options(words, |values| match values {
         [name] => {
             sentinel.clients.get_mut(&conn)?.name = text(name);
             None
@@ -248,5 +255,5 @@ pub fn hello(sentinel: &mut Sentinel, cx: &mut Cx<'_>, conn: ConnId, words: &Wor
         return Some(Value::error(HELLO_NOAUTH));
     }
     client.protocol = protocol.unwrap_or(client.protocol);
-    greeting(cx, client.protocol, client.id, "sentinel", None)
+    hello_reply(cx, client.protocol, client.id, "sentinel", None)
 }

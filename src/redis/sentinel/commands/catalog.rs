@@ -7,7 +7,7 @@ use super::{
 use crate::base::Release;
 use crate::redis::catalog::{Catalog, Entry, Metadata};
 use crate::redis::server::command::{CommandFlags, flags};
-use crate::redis::server::commands::{catalog, help_of};
+use crate::redis::server::commands::{catalog, help_reply};
 use crate::redis::{sentinel::clients::Client, users::DEFAULT};
 
 /// redis: commandCommand @7.0.15
@@ -16,7 +16,7 @@ pub const SUBS: &[Spec] = &[
     cmd("docs", -2, |_, cx, _, words| CATALOG.docs(&words[2..], cx.release())),
     cmd("getkeys", -4, |_, cx, _, words| CATALOG.keys(&words[2..], false, cx.release())),
     cmd("getkeysandflags", -4, |_, cx, _, words| CATALOG.keys(&words[2..], true, cx.release())),
-    cmd("help", 2, |_, cx, _, words| help_of(&words[0], cx.rules.version)),
+    cmd("help", 2, |_, cx, _, words| help_reply(&words[0], cx.rules.version)),
     cmd("info", -2, |_, cx, _, words| CATALOG.info(&words[2..], cx.release())),
     cmd("list", -2, |_, cx, _, words| CATALOG.list(&words[2..], cx.release())),
 ];

@@ -57,8 +57,8 @@ fn section(sentinel: &Sentinel, cx: &Cx<'_>, name: &str, out: &mut InfoText) {
             &ClientCounts::default(),
         ),
         "stats" => {
-            out.put("total_connections_received", sentinel.connections);
-            out.put("total_commands_processed", sentinel.commands);
+            out.put("total_connections_received", sentinel.total_connections);
+            out.put("total_commands_processed", sentinel.total_commands);
             out.put("pubsub_channels", sentinel.pubsub.subscribed_name_count(Table::Channels));
             out.put("pubsub_patterns", sentinel.pubsub.subscribed_name_count(Table::Patterns));
         }
@@ -82,18 +82,18 @@ fn sentinel_section(sentinel: &Sentinel, cx: &Cx<'_>, out: &mut InfoText) {
     let since = sentinel.tilt_start.map_or(-1, |start| (cx.now.ms() as Ms - start) / 1000);
     let failures =
         u8::from(sentinel.crash_after_election) + 2 * u8::from(sentinel.crash_after_promotion);
-    out.put("sentinel_masters", sentinel.order.len());
+    out.put("sentinel_masters", sentinel.group_order.len());
     out.put("sentinel_tilt", u8::from(sentinel.is_in_tilt()));
     out.put("sentinel_tilt_since_seconds", since);
     out.put("sentinel_running_scripts", 0);
     out.put("sentinel_scripts_queue_length", 0);
     out.put("sentinel_simulate_failure_flags", failures);
-    for (i, &group_id) in sentinel.order.iter().enumerate() {
+    for (i, &group_id) in sentinel.group_order.iter().enumerate() {
         let group = &sentinel.groups[group_id];
         let master = sentinel.master(group_id);
-        let status = if master.is(InstanceFlags::O_DOWN) {
+        let status = if master.has_any(InstanceFlags::O_DOWN) {
             "odown"
-        } else if master.is(InstanceFlags::S_DOWN) {
+        } else if master.has_any(InstanceFlags::S_DOWN) {
             "sdown"
         } else {
             "ok"
@@ -111,6 +111,7 @@ fn sentinel_section(sentinel: &Sentinel, cx: &Cx<'_>, out: &mut InfoText) {
 
 /// redis: sentinelRoleCommand @7.0.15
 pub fn role(sentinel: &mut Sentinel, _: &mut Cx<'_>, _: ConnId, _: &Words) -> Reply {
-    let names = sentinel.order.iter().map(|&group_id| sentinel.groups[group_id].name.to_string());
+    let names =
+        sentinel.group_order.iter().map(|&group_id| sentinel.groups[group_id].name.to_string());
     Some(Value::Array(vec![Value::bulk("sentinel"), Value::bulks(names)]))
 }

@@ -10,41 +10,55 @@ pub const NO_SUCH_MASTER: &str = "No such master with that name";
 ///
 /// # Errors
 /// The error reply if there is no such master. redis: sentinelGetMasterByNameOrReplyError @7.0.15
-pub fn named(sentinel: &Sentinel, words: &Words) -> Result<GroupId, Value> {
+pub fn named_group(sentinel: &Sentinel, words: &Words) -> Result<GroupId, Value> {
     sentinel.group(&text(&words[2])).ok_or_else(|| error(NO_SUCH_MASTER))
 }
 
-fn list(sentinel: &Sentinel, cx: &Cx<'_>, all: impl Iterator<Item = InstanceId>) -> Reply {
+fn list_instances(
+    sentinel: &Sentinel,
+    cx: &Cx<'_>,
+    all: impl Iterator<Item = InstanceId>,
+) -> Reply {
     let now = cx.now.ms() as Ms;
-    Some(Value::Array(all.map(|instance_id| sentinel.view(instance_id, now)).collect()))
+    Some(Value::Array(
+        all.map(|instance_id| sentinel.describe_instance(instance_id, now)).collect(),
+    ))
 }
 
 pub fn masters(sentinel: &mut Sentinel, cx: &mut Cx<'_>, _: ConnId, _: &Words) -> Reply {
-    list(sentinel, cx, sentinel.order.iter().map(|&group_id| sentinel.groups[group_id].me))
+    list_instances(
+        sentinel,
+        cx,
+        sentinel.group_order.iter().map(|&group_id| sentinel.groups[group_id].master),
+    )
 }
 
 pub fn master(sentinel: &mut Sentinel, cx: &mut Cx<'_>, _: ConnId, words: &Words) -> Reply {
-    let group_id = granted!(named(sentinel, words));
-    Some(sentinel.view(sentinel.groups[group_id].me, cx.now.ms() as Ms))
+    let group_id = granted!(named_group(sentinel, words));
+    Some(sentinel.describe_instance(sentinel.groups[group_id].master, cx.now.ms() as Ms))
 }
 
 /// SENTINEL REPLICAS name. Omits replicas with `replica-announced no`. redis:
 /// addReplyDictOfRedisInstances @7.0.15
 pub fn replicas(sentinel: &mut Sentinel, cx: &mut Cx<'_>, _: ConnId, words: &Words) -> Reply {
-    let group_id = granted!(named(sentinel, words));
+    let group_id = granted!(named_group(sentinel, words));
     let announced = |replica_id: &InstanceId| sentinel.instances[*replica_id].slave.announced != 0;
-    list(sentinel, cx, sentinel.groups[group_id].replicas.iter().copied().filter(announced))
+    list_instances(
+        sentinel,
+        cx,
+        sentinel.groups[group_id].replicas.iter().copied().filter(announced),
+    )
 }
 
 pub fn sentinels(sentinel: &mut Sentinel, cx: &mut Cx<'_>, _: ConnId, words: &Words) -> Reply {
-    let group_id = granted!(named(sentinel, words));
-    list(sentinel, cx, sentinel.groups[group_id].sentinels.iter().copied())
+    let group_id = granted!(named_group(sentinel, words));
+    list_instances(sentinel, cx, sentinel.groups[group_id].sentinels.iter().copied())
 }
 
 /// SENTINEL GET-MASTER-ADDR-BY-NAME name
-pub fn address(sentinel: &mut Sentinel, _: &mut Cx<'_>, _: ConnId, words: &Words) -> Reply {
+pub fn get_master_addr(sentinel: &mut Sentinel, _: &mut Cx<'_>, _: ConnId, words: &Words) -> Reply {
     let Some(group_id) = sentinel.group(&text(&words[2])) else { return Some(Value::NilArray) };
-    let addr = sentinel.announced(sentinel.current_master(group_id));
+    let addr = sentinel.announced_addr(sentinel.current_master(group_id));
     Some(Value::bulks([addr.ip.to_string(), addr.port.to_string()]))
 }
 
@@ -53,7 +67,7 @@ pub fn is_master_down(sentinel: &mut Sentinel, cx: &mut Cx<'_>, _: ConnId, words
     let (Some(port), Some(epoch)) = (integer(&words[3]), integer(&words[4])) else {
         return refuse(NOT_AN_INTEGER);
     };
-    Some(sentinel.is_master_down(cx, &text(&words[2]), port, epoch as u64, &text(&words[5])))
+    Some(sentinel.answer_is_master_down(cx, &text(&words[2]), port, epoch as u64, &text(&words[5])))
 }
 
 /// SENTINEL INFO-CACHE name... redis: sentinelCommand @7.0.15
@@ -62,7 +76,7 @@ pub fn info_cache(sentinel: &mut Sentinel, cx: &mut Cx<'_>, _: ConnId, words: &W
     let wanted: Vec<String> = words[2..].iter().map(|w| text(w)).collect();
     let mut out = Vec::new();
     for &group_id in sentinel
-        .order
+        .group_order
         .iter()
         .filter(|&&group_id| wanted.iter().any(|w| **w == *sentinel.groups[group_id].name))
     {
@@ -78,7 +92,7 @@ pub fn info_cache(sentinel: &mut Sentinel, cx: &mut Cx<'_>, _: ConnId, words: &W
                 instance.info.as_ref().map_or(Value::Nil, |info| Value::bulk(&**info)),
             ])
         };
-        let all = [group.me].into_iter().chain(group.replicas.iter().copied());
+        let all = [group.master].into_iter().chain(group.replicas.iter().copied());
         out.push(Value::Array(all.map(entry).collect()));
     }
     Some(Value::Array(out))

@@ -16,8 +16,8 @@ use super::{HELLO_CHANNEL, Sentinel};
 use crate::base::Bytes;
 use crate::redis::pubsub::{Table, subscriber_error};
 use crate::redis::server::command::{arity_ok, clip};
-pub(super) use crate::redis::server::commands::{refuse, shown as text, wrong_arity};
-use crate::redis::server::{commands::granted, dispatch::unknown};
+pub(super) use crate::redis::server::commands::{arg_text as text, refuse, wrong_arity};
+use crate::redis::server::{commands::granted, dispatch::unknown_command_text};
 use crate::redis::{Addr, Cx, Message, users::DEFAULT};
 pub(super) use crate::resp::integer;
 use crate::resp::{Protocol, Value};
@@ -99,7 +99,7 @@ const SENTINEL: &[Spec] = &[
     cmd("failover", 3, monitor::failover).metadata("sentinel 2.8.4 | master-name"),
     cmd("flushconfig", 2, |sentinel, cx, _, _| monitor::flush_and_reply(sentinel, cx))
         .metadata("sentinel 2.8.4 O(1)"),
-    cmd("get-master-addr-by-name", 3, instances::address)
+    cmd("get-master-addr-by-name", 3, instances::get_master_addr)
         .metadata("sentinel 2.8.4 O(1) | master-name"),
     cmd("help", 2, |_, _, _, _| {
         Some(Value::Array(basic::HELP.iter().map(|line| Value::status(*line)).collect()))
@@ -128,21 +128,23 @@ const SENTINEL: &[Spec] = &[
 
 impl Sentinel {
     /// Executes a command and sends the reply. redis: processCommand @7.0.15
-    pub(super) fn request(&mut self, cx: &mut Cx<'_>, conn: ConnId, words: &Words) {
+    pub(super) fn handle_request(&mut self, cx: &mut Cx<'_>, conn: ConnId, words: &Words) {
         let reply = if self.access.renamed.is_empty() || words.is_empty() {
-            self.answer(cx, conn, words)
+            self.process_command(cx, conn, words)
         } else if let Some(words) = self.access.renamed.resolve(words) {
-            self.answer(cx, conn, &words)
+            self.process_command(cx, conn, &words)
         } else {
-            refuse(unknown(words))
+            refuse(unknown_command_text(words))
         };
         if let Some(reply) = reply {
             cx.send(conn, Message::Reply(reply));
         }
     }
 
-    fn answer(&mut self, cx: &mut Cx<'_>, conn: ConnId, words: &Words) -> Reply {
-        let Some(command) = find(COMMANDS, words.first()?) else { return refuse(unknown(words)) };
+    fn process_command(&mut self, cx: &mut Cx<'_>, conn: ConnId, words: &Words) -> Reply {
+        let Some(command) = find(COMMANDS, words.first()?) else {
+            return refuse(unknown_command_text(words));
+        };
         let (spec, full_name) = if command.subs.is_empty() || words.len() < 2 {
             (command, Cow::from(command.name))
         } else if let Some(sub) = find(command.subs, &words[1]) {
@@ -188,7 +190,7 @@ impl Sentinel {
             return Some(refusal);
         }
         client.last_command = Some(full_name);
-        self.commands += 1;
+        self.total_commands += 1;
         (spec.run)(self, cx, conn, words)
     }
 }

@@ -1,7 +1,8 @@
 //! SENTINEL CKQUORUM, FAILOVER, FLUSHCONFIG, MONITOR, REMOVE, RESET and SIMULATE-FAILURE.
 
 use super::{
-    ConnId, Cx, Reply, Sentinel, Value, Words, granted, instances::named, integer, refuse, text,
+    ConnId, Cx, Reply, Sentinel, Value, Words, granted, instances::named_group, integer, refuse,
+    text,
 };
 use crate::redis::sentinel::state::{GroupId, InstanceFlags, Ms};
 use crate::resp::glob_match;
@@ -14,7 +15,7 @@ impl Sentinel {
     pub fn quorum_reachable(&self, group_id: GroupId) -> (usize, bool, bool) {
         let group = &self.groups[group_id];
         let up = group.sentinels.iter().filter(|&&peer_id| {
-            !self.instances[peer_id].is(InstanceFlags::S_DOWN | InstanceFlags::O_DOWN)
+            !self.instances[peer_id].has_any(InstanceFlags::S_DOWN | InstanceFlags::O_DOWN)
         });
         let usable = 1 + up.count();
         (usable, usable as i64 >= group.quorum, usable > group.voters() / 2)
@@ -22,7 +23,7 @@ impl Sentinel {
 }
 
 pub fn ckquorum(sentinel: &mut Sentinel, _: &mut Cx<'_>, _: ConnId, words: &Words) -> Reply {
-    let group_id = granted!(named(sentinel, words));
+    let group_id = granted!(named_group(sentinel, words));
     let (usable, quorum, majority) = sentinel.quorum_reachable(group_id);
     if quorum && majority {
         return Some(Value::status(format!(
@@ -43,13 +44,13 @@ pub fn ckquorum(sentinel: &mut Sentinel, _: &mut Cx<'_>, _: ConnId, words: &Word
 /// COORDINATED, the sentinels first elect a leader, which makes the master hand over to a replica.
 /// redis: sentinelCommand @7.0.15
 pub fn failover(sentinel: &mut Sentinel, cx: &mut Cx<'_>, _: ConnId, words: &Words) -> Reply {
-    let group_id = granted!(named(sentinel, words));
+    let group_id = granted!(named_group(sentinel, words));
     let coordinated = words.get(3).is_some();
     if words.get(3).is_some_and(|option| !option.eq_ignore_ascii_case(b"coordinated")) {
         return refuse("Unknown failover option specified");
     }
-    let me = sentinel.groups[group_id].me;
-    if sentinel.instances[me].is(InstanceFlags::FAILOVER_IN_PROGRESS) {
+    let me = sentinel.groups[group_id].master;
+    if sentinel.instances[me].has_any(InstanceFlags::FAILOVER_IN_PROGRESS) {
         return Some(Value::error("INPROG Failover already in progress"));
     }
     let now = cx.now.ms() as Ms;
@@ -57,8 +58,8 @@ pub fn failover(sentinel: &mut Sentinel, cx: &mut Cx<'_>, _: ConnId, words: &Wor
         return Some(Value::error("NOGOODSLAVE No suitable replica to promote"));
     }
     let group = sentinel.groups[group_id].name.clone();
-    sentinel.note(cx, SentinelNote::Manual { group });
-    sentinel.groups[group_id].because = cx.cause;
+    sentinel.emit_note(cx, SentinelNote::Manual { group });
+    sentinel.groups[group_id].cause = cx.cause;
     // Mark the master SDOWN, because votes are only requested for a master that is down.
     if coordinated || cx.rules.sentinel.marks_sdown {
         sentinel.instances[me].flags.insert(InstanceFlags::S_DOWN);
@@ -68,7 +69,7 @@ pub fn failover(sentinel: &mut Sentinel, cx: &mut Cx<'_>, _: ConnId, words: &Wor
     let mode = if coordinated { InstanceFlags::COORDINATED } else { InstanceFlags::FORCE_FAILOVER };
     sentinel.instances[me].flags.insert(mode);
     if coordinated {
-        sentinel.ask_others(cx, group_id, now, true);
+        sentinel.ask_other_sentinels(cx, group_id, now, true);
     }
     Some(Value::ok())
 }
@@ -76,7 +77,7 @@ pub fn failover(sentinel: &mut Sentinel, cx: &mut Cx<'_>, _: ConnId, words: &Wor
 /// Saves the configuration and replies with OK or an error. redis:
 /// sentinelFlushConfigAndReply @7.0.15
 pub fn flush_and_reply(sentinel: &mut Sentinel, cx: &mut Cx<'_>) -> Reply {
-    if sentinel.flush(cx) {
+    if sentinel.flush_config(cx) {
         Some(Value::ok())
     } else {
         refuse("Failed to save config file. Check server logs.")
@@ -99,13 +100,23 @@ pub fn monitor(sentinel: &mut Sentinel, cx: &mut Cx<'_>, _: ConnId, words: &Word
         Err(why) => return refuse(why),
     };
     let reply = flush_and_reply(sentinel, cx);
-    sentinel.event(cx, Kind::Monitor, Some(sentinel.groups[group_id].me), Detail::Quorum(quorum));
+    sentinel.emit_event(
+        cx,
+        Kind::Monitor,
+        Some(sentinel.groups[group_id].master),
+        Detail::Quorum(quorum),
+    );
     reply
 }
 
 pub fn remove(sentinel: &mut Sentinel, cx: &mut Cx<'_>, _: ConnId, words: &Words) -> Reply {
-    let group_id = granted!(named(sentinel, words));
-    sentinel.event(cx, Kind::MonitorRemoved, Some(sentinel.groups[group_id].me), Detail::None);
+    let group_id = granted!(named_group(sentinel, words));
+    sentinel.emit_event(
+        cx,
+        Kind::MonitorRemoved,
+        Some(sentinel.groups[group_id].master),
+        Detail::None,
+    );
     sentinel.remove_master(cx, group_id);
     flush_and_reply(sentinel, cx)
 }
@@ -115,9 +126,9 @@ pub fn reset(sentinel: &mut Sentinel, cx: &mut Cx<'_>, _: ConnId, words: &Words)
     let matching = |group_id: &GroupId| {
         glob_match(&words[2], sentinel.groups[*group_id].name.as_bytes(), false)
     };
-    let chosen: Vec<GroupId> = sentinel.order.iter().copied().filter(matching).collect();
+    let chosen: Vec<GroupId> = sentinel.group_order.iter().copied().filter(matching).collect();
     for &group_id in &chosen {
-        sentinel.reset(cx, group_id, true);
+        sentinel.reset_master(cx, group_id, true);
     }
     Some(Value::Int(chosen.len() as i64))
 }
@@ -136,11 +147,11 @@ pub fn simulate_failure(
         match text(word).to_ascii_lowercase().as_str() {
             "crash-after-election" => {
                 sentinel.crash_after_election = true;
-                sentinel.note(cx, SentinelNote::WillCrash { after_promotion: false });
+                sentinel.emit_note(cx, SentinelNote::WillCrash { after_promotion: false });
             }
             "crash-after-promotion" => {
                 sentinel.crash_after_promotion = true;
-                sentinel.note(cx, SentinelNote::WillCrash { after_promotion: true });
+                sentinel.emit_note(cx, SentinelNote::WillCrash { after_promotion: true });
             }
             "help" => return Some(Value::bulks(["crash-after-election", "crash-after-promotion"])),
             _ => return refuse("Unknown failure simulation specified"),

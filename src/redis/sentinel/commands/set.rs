@@ -1,6 +1,6 @@
 //! Changing settings at runtime: SENTINEL SET, SENTINEL CONFIG and SENTINEL DEBUG.
 
-use super::instances::named;
+use super::instances::named_group;
 use super::monitor::flush_and_reply;
 use super::{Bytes, ConnId, Cx, Reply, Sentinel, Value, Words, granted, integer, refuse, text};
 use crate::params::sentinel::yes_no;
@@ -18,17 +18,17 @@ const SCRIPTS_DENIED: &str = "Reconfiguration of scripts path is denied for secu
 ///
 /// redis: sentinelSetCommand @7.0.15
 pub fn set(sentinel: &mut Sentinel, cx: &mut Cx<'_>, _: ConnId, words: &Words) -> Reply {
-    let group_id = granted!(named(sentinel, words));
-    let me = sentinel.groups[group_id].me;
+    let group_id = granted!(named_group(sentinel, words));
+    let me = sentinel.groups[group_id].master;
     let mut rest = &words[3..];
     let mut changes = 0;
     while let Some((option, more)) = rest.split_first() {
         let name = text(option);
-        let taken = match set_one(sentinel, cx, group_id, &name, more) {
+        let taken = match set_option(sentinel, cx, group_id, &name, more) {
             Ok(taken) => taken,
             Err(why) => {
                 if changes > 0 {
-                    sentinel.flush(cx);
+                    sentinel.flush_config(cx);
                 }
                 return refuse(why);
             }
@@ -37,14 +37,19 @@ pub fn set(sentinel: &mut Sentinel, cx: &mut Cx<'_>, _: ConnId, words: &Words) -
         let values: Vec<String> = more[..taken].iter().map(|w| text(w)).collect();
         let shown =
             if name.eq_ignore_ascii_case("auth-pass") { "******".into() } else { values.join(" ") };
-        sentinel.event(cx, Kind::Set, Some(me), Detail::Words(format!("{name} {shown}").into()));
+        sentinel.emit_event(
+            cx,
+            Kind::Set,
+            Some(me),
+            Detail::Words(format!("{name} {shown}").into()),
+        );
         rest = &more[taken..];
     }
     flush_and_reply(sentinel, cx)
 }
 
 /// Sets one option. Returns the number of arguments consumed as its value.
-fn set_one(
+fn set_option(
     sentinel: &mut Sentinel,
     cx: &mut Cx<'_>,
     group_id: GroupId,
@@ -57,7 +62,7 @@ fn set_one(
         |word: &[u8]| format!("Invalid argument '{}' for SENTINEL SET '{option}'", text(word));
     let number = |least: i64| integer(value).filter(|&n| n >= least).ok_or_else(|| bad(value));
     let non_empty = || Some(text(value)).filter(|t| !t.is_empty());
-    let me = sentinel.groups[group_id].me;
+    let me = sentinel.groups[group_id].master;
     match option.to_ascii_lowercase().as_str() {
         "down-after-milliseconds" => {
             sentinel.instances[me].down_after = number(1)?;
@@ -148,7 +153,7 @@ fn config_set(sentinel: &mut Sentinel, cx: &mut Cx<'_>, option: &str, value: &[u
         _ => return refuse(format!("Invalid argument '{option}' to SENTINEL CONFIG SET")),
     }
     sentinel.hello_version += 1;
-    sentinel.flush(cx);
+    sentinel.flush_config(cx);
     if reconnect {
         sentinel.drop_peer_connections(cx);
     }

@@ -23,7 +23,7 @@ impl Sentinel {
     /// Returns the `flags` field of an instance. redis: addReplySentinelRedisInstance @7.0.15
     pub fn flags_text(&self, instance_id: InstanceId) -> String {
         let instance = &self.instances[instance_id];
-        let set = |flag| instance.is(flag);
+        let set = |flag| instance.has_any(flag);
         let words = [
             (set(InstanceFlags::S_DOWN), "s_down"),
             (set(InstanceFlags::O_DOWN), "o_down"),
@@ -44,32 +44,32 @@ impl Sentinel {
     }
 
     /// redis: addReplySentinelRedisInstance @7.0.15
-    pub(super) fn view(&self, instance_id: InstanceId, now: Ms) -> Value {
+    pub(super) fn describe_instance(&self, instance_id: InstanceId, now: Ms) -> Value {
         let instance = &self.instances[instance_id];
         let group = &self.groups[instance.group];
         let link = self.link(instance_id);
         let mut fields = InstanceFields::default();
         fields.put("name", &instance.name);
-        fields.put("ip", self.announced(instance_id).ip.to_string());
+        fields.put("ip", self.announced_addr(instance_id).ip.to_string());
         fields.put("port", instance.addr.port);
         fields.put("runid", instance.runid.as_deref().unwrap_or(""));
         fields.put("flags", self.flags_text(instance_id));
         fields.put("link-pending-commands", link.pending);
-        fields.put("link-refcount", link.users);
+        fields.put("link-refcount", link.refcount);
         fields.put_some(
             "failover-state",
-            instance.is(InstanceFlags::FAILOVER_IN_PROGRESS).then(|| group.state.name()),
+            instance.has_any(InstanceFlags::FAILOVER_IN_PROGRESS).then(|| group.state.name()),
         );
-        fields.put("last-ping-sent", link.act_ping.map_or(0, |sent| now - sent));
-        fields.put("last-ok-ping-reply", now - link.last_avail);
+        fields.put("last-ping-sent", link.pending_ping_since.map_or(0, |sent| now - sent));
+        fields.put("last-ok-ping-reply", now - link.last_valid_reply);
         fields.put("last-ping-reply", now - link.last_pong);
         fields.put_some(
             "s-down-time",
-            instance.is(InstanceFlags::S_DOWN).then(|| time_since(instance.s_down_since, now)),
+            instance.has_any(InstanceFlags::S_DOWN).then(|| time_since(instance.s_down_since, now)),
         );
         fields.put_some(
             "o-down-time",
-            instance.is(InstanceFlags::O_DOWN).then(|| time_since(instance.o_down_since, now)),
+            instance.has_any(InstanceFlags::O_DOWN).then(|| time_since(instance.o_down_since, now)),
         );
         fields.put("down-after-milliseconds", instance.down_after);
         if instance.kind != Watched::Sentinel {
@@ -93,7 +93,7 @@ impl Sentinel {
             }
             Watched::Slave => {
                 let slave = &instance.slave;
-                fields.put("master-link-down-time", slave.master_link_down);
+                fields.put("master-link-down-time", slave.master_link_down_ms);
                 fields.put("master-link-status", if slave.link_up { "ok" } else { "err" });
                 fields.put("master-host", slave.master_host.as_deref().unwrap_or("?"));
                 fields.put("master-port", slave.master_port);

@@ -133,7 +133,7 @@ pub fn key_positions(specs: &[KeySpec], words: &[Bytes]) -> Vec<(usize, &'static
 
 impl Spec {
     /// Returns the positions and flags of all keys, for ACL checks.
-    pub fn key_flags(&self, words: &[Bytes]) -> Vec<(usize, &'static str)> {
+    pub fn keys_with_flags(&self, words: &[Bytes]) -> Vec<(usize, &'static str)> {
         let mut keys = key_positions(self.keys, words);
         for at in self.find_keys.map_or(Vec::new(), |find| find(words)) {
             if !keys.iter().any(|&(known, _)| known == at) {

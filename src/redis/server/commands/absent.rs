@@ -37,7 +37,7 @@ const NAMES: [(&str, &str); 15] = [
 ];
 
 /// Returns the name of the requested command if it exists in this release but is not simulated.
-pub fn absent(words: &[Bytes], release: Release) -> Option<&'static str> {
+pub fn unsupported_command(words: &[Bytes], release: Release) -> Option<&'static str> {
     let is_named = |name: &str| {
         let mut parts = name.split('|').zip(words);
         words.len() > name.matches('|').count()
@@ -50,7 +50,7 @@ pub fn absent(words: &[Bytes], release: Release) -> Option<&'static str> {
 
 /// Returns whether a command or subcommand with this name exists in some release but is not
 /// simulated.
-pub fn is_absent(name: &str) -> bool {
+pub fn is_unsupported(name: &str) -> bool {
     let container = |name: &str| name.split('|').next().map(str::to_string);
     let is_meant = |known: &str| {
         known == name
@@ -73,7 +73,9 @@ mod tests {
             let words = request(&name.split('|').collect::<Vec<_>>());
             assert!(find(&words).is_none(), "`{name}` is supported now: remove it from the list");
         }
-        let absent = |words: &[&str], version: Version| absent(&request(words), version.release());
+        let absent = |words: &[&str], version: Version| {
+            unsupported_command(&request(words), version.release())
+        };
         assert_eq!(absent(&["XADD"], Version::REDIS_70), Some("xadd"));
         assert_eq!(absent(&["latency", "DOCTOR"], Version::REDIS_62), Some("latency|doctor"));
         assert_eq!(

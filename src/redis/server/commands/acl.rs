@@ -1,9 +1,9 @@
 //! ACL: users, their passwords and permissions.
 
 use super::super::command::{CommandFlags, find, flags};
-use super::client::control::part_with;
+use super::client::control::close_clients;
 use super::{
-    Caller, Command, Cx, Reply, Server, Spec, Value, granted, help_sub, refuse, shown, sub,
+    Caller, Command, Cx, Reply, Server, Spec, Value, arg_text, granted, help_sub, refuse, sub,
     wrong_arity,
 };
 use crate::redis::users::{DEFAULT, Denial};
@@ -22,7 +22,7 @@ pub const SUBS: &[Spec] = &[
         "Returns whether the user can execute the given command without executing the command.",
         "server 7.0.0 O(1) | username command [arg...]"),
     sub("getuser", 3, flags!(ADMIN | ANYTIME | NOSCRIPT),
-        |server, cx, _, args| Some(server.sessions.access.users.describe(&shown(&args[2]), &server.conf, cx.release())),
+        |server, cx, _, args| Some(server.sessions.access.users.describe(&arg_text(&args[2]), &server.conf, cx.release())),
         "GETUSER <username>",
         "Get the user's details.",
         "server 6.0.0 O(N) | username"),
@@ -44,46 +44,48 @@ pub const SUBS: &[Spec] = &[
 /// ACL SETUSER name \[rule...\] Also disconnects subscribers that lose a channel.
 fn setuser(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
     let all_channels = server.conf.grants_all_channels(cx.release());
-    if let Err(why) = server.sessions.access.users.set(&shown(&args[2]), &args[3..], all_channels) {
+    if let Err(why) =
+        server.sessions.access.users.set(&arg_text(&args[2]), &args[3..], all_channels)
+    {
         return refuse(why);
     }
     let mut gone = Vec::new();
-    for (&conn, client) in server.each_client() {
+    for (&conn, client) in server.clients() {
         let users = &server.sessions.access.users;
         if users.forbids_subscriptions(client.user.as_deref(), &server.sessions.pubsub, conn) {
             gone.push(conn);
         }
     }
-    part_with(server, cx, caller, gone);
+    close_clients(server, cx, caller, gone);
     Some(Value::ok())
 }
 
 /// ACL DRYRUN name command \[argument...\]
 fn dryrun(server: &mut Server, cx: &mut Cx<'_>, _: Caller, args: &Command) -> Reply {
     let users = &server.sessions.access.users;
-    let user = shown(&args[2]);
+    let user = arg_text(&args[2]);
     let words = &args[3..];
     if users.names().all(|name| name != user) {
         return refuse(format!("User '{user}' not found"));
     }
     let resolved = server.sessions.access.renamed.resolve(words);
     let found = resolved.and_then(|words| find(&words));
-    let Some(found) = found.filter(|found| found.is_in(cx.rules.version)) else {
-        return refuse(format!("Command '{}' not found", shown(&words[0])));
+    let Some(found) = found.filter(|found| found.exists_in(cx.rules.version)) else {
+        return refuse(format!("Command '{}' not found", arg_text(&words[0])));
     };
     let command = found.full_name();
-    if !found.takes(words.len(), cx.release()) {
+    if !found.accepts_arity(words.len(), cx.release()) {
         return wrong_arity(&command);
     }
-    if found.spec.is(CommandFlags::NO_AUTH) {
+    if found.spec.has_any(CommandFlags::NO_AUTH) {
         return Some(Value::ok());
     }
-    let denial = users.denial(&user, &command, words, &found.spec.key_flags(words));
+    let denial = users.denial(&user, &command, words, &found.spec.keys_with_flags(words));
     let what = match denial {
         None => return Some(Value::ok()),
         Some(Denial::Command) => format!("run the '{command}' command"),
-        Some(Denial::Key(at)) => format!("access the '{}' key", shown(&words[at])),
-        Some(Denial::Channel(at)) => format!("access the '{}' channel", shown(&words[at])),
+        Some(Denial::Key(at)) => format!("access the '{}' key", arg_text(&words[at])),
+        Some(Denial::Channel(at)) => format!("access the '{}' channel", arg_text(&words[at])),
     };
     let who =
         if cx.release().has("Redis 7.2") { format!("User {user}") } else { "This user".into() };
@@ -96,10 +98,10 @@ fn deluser(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command)
     let removed = granted!(server.sessions.access.users.remove(&args[2..]));
     let is_of = |user: &str| removed.iter().any(|name| name == user);
     let gone = server
-        .each_client()
+        .clients()
         .filter(|(_, c)| c.user.as_deref().is_some_and(is_of))
         .map(|(&conn, _)| conn)
         .collect();
-    part_with(server, cx, caller, gone);
+    close_clients(server, cx, caller, gone);
     Some(Value::Int(removed.len() as i64))
 }

@@ -29,7 +29,7 @@ pub fn readwrite(server: &mut Server, _: &mut Cx<'_>, caller: Caller, _: &Comman
 
 /// Closes the connection after the reply. redis: quitCommand @7.0.15
 pub fn quit(server: &mut Server, _: &mut Cx<'_>, caller: Caller, _: &Command) -> Reply {
-    server.sessions.closing = Some(caller.conn);
+    server.sessions.close_after_reply = Some(caller.conn);
     Some(Value::ok())
 }
 
@@ -42,7 +42,7 @@ pub fn reset(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, _: &Command) 
     select(server, cx, caller, &[Bytes::from(b"SELECT"), Bytes::from(b"0")].into());
     server.discard_transaction(caller.conn);
     server.sessions.pubsub.remove_client(caller.conn);
-    server.sessions.tracking.forget(caller.conn);
+    server.sessions.tracking.disable(caller.conn);
     server.sessions.monitors.retain(|&conn| conn != caller.conn);
     server.sessions.mutes.retain(|(conn, _)| *conn != caller.conn);
     let client = server.sessions.clients.get_mut(&caller.conn)?;

@@ -5,8 +5,8 @@ pub mod tracking;
 
 use super::super::command::flags;
 use super::{
-    super::Client, Bytes, Caller, Command, ConnId, Cx, Reply, SYNTAX, Server, Spec, Value, granted,
-    help_sub, integer, refuse, shown, sub,
+    super::Client, Bytes, Caller, Command, ConnId, Cx, Reply, SYNTAX, Server, Spec, Value,
+    arg_text, granted, help_sub, integer, refuse, sub,
 };
 use crate::redis::Addr;
 use crate::redis::{access::HELLO_NOAUTH, users::DEFAULT};
@@ -98,14 +98,14 @@ fn set_name(server: &mut Server, caller: Caller, name: &[u8]) -> Reply {
         return refuse("Client names cannot contain spaces, newlines or special characters.");
     }
     if let Some(client) = server.client_mut(caller.conn) {
-        client.name = shown(name);
+        client.name = arg_text(name);
     }
     None
 }
 
 /// CLIENT SETINFO LIB-NAME name | LIB-VER version
 pub fn setinfo(server: &mut Server, _: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
-    let option = shown(&args[2]);
+    let option = arg_text(&args[2]);
     let names = ["lib-name", "lib-ver"];
     let Some(place) = names.iter().position(|name| option.eq_ignore_ascii_case(name)) else {
         return refuse(format!("Unrecognized option '{option}'"));
@@ -113,7 +113,7 @@ pub fn setinfo(server: &mut Server, _: &mut Cx<'_>, caller: Caller, args: &Comma
     if !args[3].iter().all(u8::is_ascii_graphic) {
         return refuse(format!("{option} cannot contain spaces, newlines or special characters."));
     }
-    server.client_mut(caller.conn)?.library[place] = shown(&args[3]);
+    server.client_mut(caller.conn)?.library[place] = arg_text(&args[3]);
     Some(Value::ok())
 }
 
@@ -139,28 +139,27 @@ pub fn no_evict(server: &mut Server, _: &mut Cx<'_>, caller: Caller, args: &Comm
 
 pub fn info(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, _: &Command) -> Reply {
     let client = server.client(caller.conn)?;
-    Some(Value::text(line(server, cx, caller.conn, client)))
+    Some(Value::text(client_info_line(server, cx, caller.conn, client)))
 }
 
 /// CLIENT LIST [TYPE type | ID id...]
 pub fn list(server: &mut Server, cx: &mut Cx<'_>, _: Caller, args: &Command) -> Reply {
     let option = args.get(2).map(|w| w.to_ascii_lowercase());
     let chosen: Vec<(&ConnId, &Client)> = match (option.as_deref(), args.len()) {
-        (None, _) => server.each_client().collect(),
+        (None, _) => server.clients().collect(),
         (Some(b"type"), 4) => {
             let Some(kind) = type_named(&args[3]) else {
-                return refuse(format!("Unknown client type '{}'", shown(&args[3])));
+                return refuse(format!("Unknown client type '{}'", arg_text(&args[3])));
             };
-            server.each_client().filter(|&(&conn, _)| type_of(server, conn) == kind).collect()
+            server.clients().filter(|&(&conn, _)| type_of(server, conn) == kind).collect()
         }
         (Some(b"id"), 4..) => {
             let Some(ids) = args[3..].iter().map(|w| integer(w)).collect::<Option<Vec<i64>>>()
             else {
                 return refuse("Invalid client ID");
             };
-            let by_id = |id: &i64| {
-                server.each_client().find(|(_, client)| i64::try_from(client.id) == Ok(*id))
-            };
+            let by_id =
+                |id: &i64| server.clients().find(|(_, client)| i64::try_from(client.id) == Ok(*id));
             ids.iter().filter_map(by_id).collect()
         }
         _ => return refuse(SYNTAX),
@@ -168,7 +167,7 @@ pub fn list(server: &mut Server, cx: &mut Cx<'_>, _: Caller, args: &Command) -> 
     Some(Value::text(
         chosen
             .into_iter()
-            .map(|(&conn, client)| line(server, cx, conn, client))
+            .map(|(&conn, client)| client_info_line(server, cx, conn, client))
             .collect::<String>(),
     ))
 }
@@ -211,11 +210,11 @@ fn is_replica(server: &Server, conn: ConnId) -> bool {
 ///
 /// redis: catClientInfoString @7.0.15
 /// deviates: the link to a master is not listed, and buffer sizes are zero.
-fn line(server: &Server, cx: &Cx<'_>, conn: ConnId, client: &Client) -> String {
+fn client_info_line(server: &Server, cx: &Cx<'_>, conn: ConnId, client: &Client) -> String {
     let now = cx.now.unix();
     let texts = &cx.rules.texts;
     let [sub, psub, ssub] = server.sessions.pubsub.counts(conn);
-    let tracked = server.sessions.tracking.of(conn);
+    let tracked = server.sessions.tracking.tracker(conn);
     let marks = [
         (server.sessions.monitors.contains(&conn), 'O'),
         (is_replica(server, conn), 'S'),
@@ -225,12 +224,12 @@ fn line(server: &Server, cx: &Cx<'_>, conn: ConnId, client: &Client) -> String {
         (tracked.is_some(), 't'),
         (tracked.is_some_and(|tracker| tracker.redirect_broken), 'R'),
         (tracked.is_some_and(|tracker| tracker.is_broadcast()), 'B'),
-        (client.touched, 'd'),
+        (client.watched_key_changed, 'd'),
         (client.readonly, 'r'),
         (client.no_evict, 'e'),
     ];
     let on = marks.into_iter().filter_map(|(on, mark)| on.then_some(mark));
-    let flags: String = on.chain(server.slot_migrations.mark(conn)).collect();
+    let flags: String = on.chain(server.slot_migrations.client_flag(conn)).collect();
     let flags = if flags.is_empty() { "N" } else { &flags };
     let resp = if client.protocol == Protocol::Resp3 { 3 } else { 2 };
     let here = Addr { ip: server.ip, port: server.conf.port };
@@ -240,7 +239,7 @@ fn line(server: &Server, cx: &Cx<'_>, conn: ConnId, client: &Client) -> String {
     let fd = conn.0;
     let name = &client.name;
     let db = client.db;
-    let age = now.saturating_sub(client.since);
+    let age = now.saturating_sub(client.connected_at);
     let idle = now.saturating_sub(client.last_io);
     let multi = client.multi.as_ref().map_or(-1, |multi| multi.queue.len() as i64);
     let watch = if texts.counts_watchers {
@@ -263,8 +262,9 @@ fn line(server: &Server, cx: &Cx<'_>, conn: ConnId, client: &Client) -> String {
 }
 
 /// Describes a client for a log message. redis: catClientInfoString @7.0.15
-pub(crate) fn described(server: &Server, cx: &Cx<'_>, caller: Caller) -> std::sync::Arc<str> {
-    let line = server.client(caller.conn).map(|client| line(server, cx, caller.conn, client));
+pub(crate) fn describe_client(server: &Server, cx: &Cx<'_>, caller: Caller) -> std::sync::Arc<str> {
+    let line =
+        server.client(caller.conn).map(|client| client_info_line(server, cx, caller.conn, client));
     line.unwrap_or_default().trim_end().into()
 }
 
@@ -294,8 +294,8 @@ fn log_in(server: &mut Server, caller: Caller, words: &[Bytes]) -> Option<Value>
 
 /// HELLO [2|3 [AUTH user password] [SETNAME name]]. redis: helloCommand @7.0.15
 pub fn hello(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
-    let protocol = granted!(asked_protocol(args.get(1)));
-    let refusal = hello_options(args, |values| match values {
+    let protocol = granted!(requested_protocol(args.get(1)));
+    let refusal = apply_hello_options(args, |values| match values {
         [name] => set_name(server, caller, name),
         login => log_in(server, caller, login),
     });
@@ -310,18 +310,21 @@ pub fn hello(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Comman
         return Some(Value::error(HELLO_NOAUTH));
     }
     client.protocol = protocol.unwrap_or(client.protocol);
-    greeting(cx, client.protocol, client.id, mode, Some(role))
+    hello_reply(cx, client.protocol, client.id, mode, Some(role))
 }
 
 /// Calls `apply` with the arguments of each HELLO option: user and password for AUTH, or the name
 /// for SETNAME. Stops at the first error and returns it.
-pub(crate) fn hello_options(args: &[Bytes], mut apply: impl FnMut(&[Bytes]) -> Reply) -> Reply {
+pub(crate) fn apply_hello_options(
+    args: &[Bytes],
+    mut apply: impl FnMut(&[Bytes]) -> Reply,
+) -> Reply {
     let mut rest = args.get(2..).unwrap_or_default();
     while let Some(option) = rest.split_off_first() {
         let count = match option.to_ascii_lowercase().as_slice() {
             b"auth" if rest.len() >= 2 => 2,
             b"setname" if !rest.is_empty() => 1,
-            _ => return refuse(format!("Syntax error in HELLO option '{}'", shown(option))),
+            _ => return refuse(format!("Syntax error in HELLO option '{}'", arg_text(option))),
         };
         if let Some(refusal) = apply(rest.split_off(..count)?) {
             return Some(refusal);
@@ -331,7 +334,7 @@ pub(crate) fn hello_options(args: &[Bytes], mut apply: impl FnMut(&[Bytes]) -> R
 }
 
 /// Parses the protocol version that HELLO requests.
-pub(crate) fn asked_protocol(word: Option<&Bytes>) -> Result<Option<Protocol>, Value> {
+pub(crate) fn requested_protocol(word: Option<&Bytes>) -> Result<Option<Protocol>, Value> {
     match word.map(|w| integer(w)) {
         None => Ok(None),
         Some(Some(2)) => Ok(Some(Protocol::Resp2)),
@@ -342,7 +345,7 @@ pub(crate) fn asked_protocol(word: Option<&Bytes>) -> Result<Option<Protocol>, V
 }
 
 /// Builds the reply to HELLO. A sentinel's reply has no `role`.
-pub(crate) fn greeting(
+pub(crate) fn hello_reply(
     cx: &Cx<'_>,
     protocol: Protocol,
     id: u64,

@@ -42,10 +42,10 @@ pub fn set(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command)
         Ok(changed) => {
             server.conf = Arc::new(conf);
             if !changed.is_empty() {
-                server.reconfigured(cx);
+                server.reconfigure_bus(cx);
                 server.repl.resize_backlog(server.conf.repl_backlog_size);
-                server.switch_aof(cx);
-                server.count_good_replicas(cx.now.unix());
+                server.apply_appendonly(cx);
+                server.refresh_good_replicas(cx.now.unix());
             }
             Value::ok()
         }

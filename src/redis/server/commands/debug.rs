@@ -1,8 +1,8 @@
 //! DEBUG.
 
 use super::{
-    Bytes, Caller, Command, Cx, Fact, NOT_POSITIVE, Reply, Server, Value, cluster::lookup_node,
-    granted, int, not_negative, refuse, shown, too_many_words,
+    Bytes, Caller, Command, Cx, Fact, NOT_POSITIVE, Reply, Server, Value, arg_text,
+    cluster::lookup_node, granted, int, parse_non_negative, refuse, subcommand_syntax_error,
 };
 use crate::base::Dur;
 use crate::redis::data::commands::keys::idle_time;
@@ -32,7 +32,7 @@ pub fn debug(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Comman
         }
         (b"drop-cluster-packet-filter", [_]) => return drop_packets(server, args),
         (b"clusterlink", [word, _, _]) if word.eq_ignore_ascii_case(b"kill") => {
-            return cut_link(server, cx, args);
+            return kill_cluster_link(server, cx, args);
         }
         (b"object", [key]) => return object(server, cx, key),
         (b"reload", []) if server.save(cx) => {}
@@ -40,19 +40,25 @@ pub fn debug(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Comman
         (b"reload", _) => {
             return refuse("the simulator only supports DEBUG RELOAD without options");
         }
-        (b"set-active-expire", [on]) => server.keeps_expired = shown(on).parse().unwrap_or(0) == 0,
+        (b"set-active-expire", [on]) => {
+            server.active_expire_disabled = arg_text(on).parse().unwrap_or(0) == 0
+        }
         (b"slotmigration", [phase, on])
-            if server.hold_slot_migrations(cx, phase, shown(on).parse().unwrap_or(0) != 0) => {}
+            if server.set_migration_debug_option(
+                cx,
+                phase,
+                arg_text(on).parse().unwrap_or(0) != 0,
+            ) => {}
         (b"populate", [count, rest @ ..]) if rest.len() <= 2 => {
             granted!(populate(server, cx, caller, count, rest))
         }
         (name, _) if UNSUPPORTED.split(' ').any(|known| known.as_bytes() == name) => {
             return refuse(format!(
                 "the simulator does not support DEBUG {}",
-                shown(name).to_uppercase()
+                arg_text(name).to_uppercase()
             ));
         }
-        _ => return too_many_words(args),
+        _ => return subcommand_syntax_error(args),
     }
     Some(Value::ok())
 }
@@ -78,7 +84,7 @@ fn object(server: &Server, cx: &Cx<'_>, key: &[u8]) -> Reply {
 
 /// DEBUG SLEEP seconds. Blocks the whole process.
 fn sleep(cx: &mut Cx<'_>, seconds: &[u8]) {
-    let time = Dur::parse(&format!("{}s", shown(seconds))).unwrap_or(Dur::ZERO).min(MAX_SLEEP);
+    let time = Dur::parse(&format!("{}s", arg_text(seconds))).unwrap_or(Dur::ZERO).min(MAX_SLEEP);
     cx.emit(Fact::Busy { what: "DEBUG SLEEP", time });
     cx.out.push(Effect::Busy(time));
 }
@@ -94,18 +100,18 @@ fn drop_packets(server: &mut Server, args: &Command) -> Reply {
 }
 
 /// DEBUG CLUSTERLINK KILL to|from|all node. Closes the link to the node, from the node, or both.
-fn cut_link(server: &mut Server, cx: &mut Cx<'_>, args: &Command) -> Reply {
+fn kill_cluster_link(server: &mut Server, cx: &mut Cx<'_>, args: &Command) -> Reply {
     let Some(bus) = &server.bus else {
         return refuse("Debug option only available for cluster mode enabled setup!");
     };
     let Some(node) = lookup_node(bus, cx, &args[4]) else {
-        return refuse(format!("Unknown node {}", shown(&args[4])));
+        return refuse(format!("Unknown node {}", arg_text(&args[4])));
     };
     let (outbound, inbound) = match args[3].to_ascii_lowercase().as_slice() {
         b"to" => (true, false),
         b"from" => (false, true),
         b"all" => (true, true),
-        _ => return refuse(format!("Unknown direction {}", shown(&args[3]))),
+        _ => return refuse(format!("Unknown direction {}", arg_text(&args[3]))),
     };
     server.with_bus(cx, |bus, cx, _| {
         if outbound {
@@ -126,9 +132,9 @@ fn populate(
     count: &[u8],
     rest: &[Bytes],
 ) -> Result<(), Value> {
-    let count = not_negative(count, NOT_POSITIVE)?;
-    let size = rest.get(1).map_or(Ok(0), |word| not_negative(word, NOT_POSITIVE))?;
-    let prefix = rest.first().map_or("key".into(), |word| shown(word));
+    let count = parse_non_negative(count, NOT_POSITIVE)?;
+    let size = rest.get(1).map_or(Ok(0), |word| parse_non_negative(word, NOT_POSITIVE))?;
+    let prefix = rest.first().map_or("key".into(), |word| arg_text(word));
     for n in 0..count {
         let key = format!("{prefix}:{n}");
         if server.lookup_write(cx, caller, key.as_bytes()).is_none() {
@@ -137,7 +143,7 @@ fn populate(
                 value.resize(size, 0);
             }
             server.db.set(key.as_bytes(), Object::String(Bytes::from(value)));
-            server.touched(key.as_bytes());
+            server.signal_modified_key(key.as_bytes());
         }
     }
     Ok(())

@@ -48,11 +48,11 @@ pub(crate) fn refuse(text: impl AsRef<str>) -> Reply {
 /// minimum.
 ///
 /// redis: addReplySubcommandSyntaxError @7.0.15
-pub(crate) fn too_many_words(args: &Command) -> Reply {
+pub(crate) fn subcommand_syntax_error(args: &Command) -> Reply {
     refuse(format!(
         "unknown subcommand or wrong number of arguments for '{}'. Try {} HELP.",
         clip(&args[1], 128),
-        shown(&args[0]).to_uppercase()
+        arg_text(&args[0]).to_uppercase()
     ))
 }
 
@@ -65,7 +65,7 @@ pub(crate) fn wrong_arity(name: &str) -> Reply {
 }
 
 /// Converts an argument to a string, truncating it at the first NUL byte as C's `%s` does.
-pub(crate) fn shown(word: &[u8]) -> String {
+pub(crate) fn arg_text(word: &[u8]) -> String {
     clip(word, usize::MAX)
 }
 
@@ -92,13 +92,13 @@ pub(crate) fn int(word: &[u8]) -> Result<i64, Value> {
 /// Parses a non-negative integer, or fails with the message `why`.
 ///
 /// redis: getPositiveLongFromObjectOrReply @7.0.15
-pub(crate) fn not_negative(word: &[u8], why: &str) -> Result<usize, Value> {
+pub(crate) fn parse_non_negative(word: &[u8], why: &str) -> Result<usize, Value> {
     integer(word).and_then(|n| usize::try_from(n).ok()).ok_or_else(|| error(why))
 }
 
 /// The HELP subcommand of a container command. redis: addReplyHelp @7.0.15
 pub fn help(_: &mut Server, cx: &mut Cx<'_>, _: Caller, args: &Command) -> Reply {
-    help_of(&args[0], cx.rules.version)
+    help_reply(&args[0], cx.rules.version)
 }
 
 /// Creates the command table entry for the HELP subcommand of a container command.
@@ -108,7 +108,7 @@ pub(crate) const fn help_sub(flags: CommandFlags, metadata: &'static str) -> Spe
 
 /// Returns the reply to the HELP subcommand of a container command such as CLIENT, for servers and
 /// sentinels.
-pub(crate) fn help_of(name: &[u8], version: Version) -> Reply {
+pub(crate) fn help_reply(name: &[u8], version: Version) -> Reply {
     let container = lookup(name)?;
     let title = container.name.to_uppercase();
     let mut lines =

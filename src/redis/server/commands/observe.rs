@@ -4,8 +4,8 @@ use std::collections::{BTreeMap, VecDeque};
 
 use super::super::command::{CommandFlags, flags, full_name};
 use super::{
-    Bytes, Caller, Command, ConnId, Cx, Reply, Server, Spec, Value, help_sub, integer, refuse,
-    shown, sub, too_many_words,
+    Bytes, Caller, Command, ConnId, Cx, Reply, Server, Spec, Value, arg_text, help_sub, integer,
+    refuse, sub, subcommand_syntax_error,
 };
 use crate::params::directive;
 use crate::redis::{Effect, Message};
@@ -109,13 +109,13 @@ impl Server {
         effects: usize,
     ) {
         let blocked_us = |effect: &Effect| if let Effect::Busy(time) = effect { time.0 } else { 0 };
-        let us = self.work_of_command(cx.machine, Some(spec)) / 1000
+        let us = self.command_cpu_ns(cx.machine, Some(spec)) / 1000
             + cx.out.iter().skip(effects).map(blocked_us).sum::<u64>();
         let unix = cx.now.unix();
         let ms = us / 1000;
         let threshold = self.conf.latency_monitor_threshold;
         if threshold > 0 && ms >= threshold {
-            let event = if spec.is(CommandFlags::FAST) { "fast-command" } else { "command" };
+            let event = if spec.has_any(CommandFlags::FAST) { "fast-command" } else { "command" };
             let (samples, most) = self.sessions.latency.entry(event).or_default();
             *most = ms.max(*most);
             match samples.back_mut().filter(|(then, _)| *then == unix) {
@@ -127,21 +127,21 @@ impl Server {
             }
         }
         let limit = self.conf.slowlog_log_slower_than;
-        if limit >= 0 && us as i64 >= limit && !spec.is(CommandFlags::SKIP_SLOWLOG) {
+        if limit >= 0 && us as i64 >= limit && !spec.has_any(CommandFlags::SKIP_SLOWLOG) {
             self.log_slow(caller, args, unix, us);
         }
         if !self.sessions.monitors.is_empty()
             && !self.loading
-            && !spec.is(CommandFlags::ADMIN | CommandFlags::SKIP_MONITOR)
+            && !spec.has_any(CommandFlags::ADMIN | CommandFlags::SKIP_MONITOR)
         {
-            self.show_monitors(cx, caller.conn, args);
+            self.feed_monitors(cx, caller.conn, args);
         }
-        self.sessions.tracking.remember(caller.conn, spec, args);
+        self.sessions.tracking.record_reads(caller.conn, spec, args);
     }
 
     /// redis: slowlogPushEntryIfNeeded, slowlogCreateEntry @7.0.15
     fn log_slow(&mut self, caller: Caller, args: &Command, unix: u64, us: u64) {
-        let mut words: Vec<Bytes> = shown_words(args).into_iter().take(MAX_ARGS).collect();
+        let mut words: Vec<Bytes> = redacted_args(args).into_iter().take(MAX_ARGS).collect();
         for word in &mut words {
             if word.len() > MAX_ARG_LEN {
                 let more = format!("... ({} more bytes)", word.len() - MAX_ARG_LEN);
@@ -167,8 +167,8 @@ impl Server {
         client.or(self.repl.masterhost).map_or(String::new(), |addr| addr.bracketed())
     }
 
-    pub(crate) fn show_monitors(&mut self, cx: &mut Cx<'_>, by: ConnId, args: &Command) {
-        let words: Vec<String> = shown_words(args).iter().map(|w| quote(w)).collect();
+    pub(crate) fn feed_monitors(&mut self, cx: &mut Cx<'_>, by: ConnId, args: &Command) {
+        let words: Vec<String> = redacted_args(args).iter().map(|w| quote(w)).collect();
         let seconds = cx.now.0 / 1_000_000;
         let us = cx.now.0 % 1_000_000;
         let peer = if self.scripts.running { "lua".to_string() } else { self.peer_of(by) };
@@ -189,7 +189,7 @@ impl Server {
 ///
 /// redis: redactClientCommandArgument in authCommand, helloCommand, migrateCommand, aclCommand,
 /// configSetCommand @7.0.15
-pub(in crate::redis::server) fn shown_words(args: &Command) -> Vec<Bytes> {
+pub(in crate::redis::server) fn redacted_args(args: &Command) -> Vec<Bytes> {
     let is = |at: usize, name: &str| {
         args.get(at).is_some_and(|w| w.eq_ignore_ascii_case(name.as_bytes()))
     };
@@ -203,7 +203,7 @@ pub(in crate::redis::server) fn shown_words(args: &Command) -> Vec<Bytes> {
         } else if is(0, "acl") {
             is(1, "setuser") && at > 1
         } else if is(0, "config") {
-            directive(&shown(&args[before])).is_some_and(|d| d.is_sensitive())
+            directive(&arg_text(&args[before])).is_some_and(|d| d.is_sensitive())
         } else {
             is(0, "auth")
         }
@@ -226,7 +226,7 @@ pub fn monitor(server: &mut Server, _: &mut Cx<'_>, caller: Caller, _: &Command)
 /// SLOWLOG GET [count]. redis: slowlogCommand @7.0.15
 fn slowlog_get(server: &mut Server, _: &mut Cx<'_>, _: Caller, args: &Command) -> Reply {
     let count = match args.get(2).map(|w| integer(w)) {
-        _ if args.len() > 3 => return too_many_words(args),
+        _ if args.len() > 3 => return subcommand_syntax_error(args),
         None => 10,
         Some(Some(-1)) => usize::MAX,
         Some(Some(n @ 0..)) => n as usize,
@@ -277,20 +277,20 @@ fn latency_reset(server: &mut Server, _: &mut Cx<'_>, _: Caller, args: &Command)
 /// redis: fillCommandCDF, latencyAllCommandsFillCDF, latencySpecificCommandsFillCDF @7.0.15
 /// deviates: every call to a command is reported with that command's typical duration.
 fn latency_histogram(server: &mut Server, cx: &mut Cx<'_>, _: Caller, args: &Command) -> Reply {
-    let called = server.stats.by_command().iter().filter(|(_, calls)| calls.done > 0);
+    let called = server.stats.by_command().iter().filter(|(_, calls)| calls.executed > 0);
     let mut all = Vec::new();
     for (spec, calls) in called {
         let name = full_name(spec);
-        let count = Value::Int(calls.done as i64);
+        let count = Value::Int(calls.executed as i64);
         let is_meant = |word: &Bytes| {
-            let word = shown(word).to_ascii_lowercase();
+            let word = arg_text(word).to_ascii_lowercase();
             name == word || name.split('|').next() == Some(&*word)
         };
         if args.len() > 2 && !args[2..].iter().any(is_meant) {
             continue;
         }
         // Bucket sizes double each time, and each bucket is labelled with its upper bound.
-        let ns = server.work_of_command(cx.machine, Some(spec)).next_power_of_two().max(1024);
+        let ns = server.command_cpu_ns(cx.machine, Some(spec)).next_power_of_two().max(1024);
         let bucket = Value::Int(((ns + ns / 128 - 1) / 1000) as i64);
         let times = Value::Map(vec![(bucket, count.clone())]);
         all.push((Value::bulk(name), Value::fields([("calls", count), ("histogram_usec", times)])));

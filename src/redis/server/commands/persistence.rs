@@ -28,7 +28,7 @@ pub fn bgsave(server: &mut Server, cx: &mut Cx<'_>, _: Caller, args: &Command) -
              in order to schedule a BGSAVE whenever possible.",
         ),
         job if job.is_some() || server.in_exec => {
-            server.persist.scheduled = true;
+            server.persist.bgsave_scheduled = true;
             Some(Value::status("Background saving scheduled"))
         }
         _ => {

@@ -2,7 +2,7 @@
 
 use super::super::command::flags;
 use super::{
-    Bytes, Caller, Command, Cx, Reply, Server, Spec, Value, help_sub, sub, too_many_words,
+    Bytes, Caller, Command, Cx, Reply, Server, Spec, Value, help_sub, sub, subcommand_syntax_error,
 };
 use crate::redis::pubsub::Table;
 
@@ -19,7 +19,7 @@ pub const SUBS: &[Spec] = &[
         "Return number of subscriptions to patterns.",
         "pubsub 2.8.0 O(1)"),
     sub("numsub", -2, flags!(ANYTIME | PUBSUB),
-        |server, _, _, args| audiences(server, Table::Channels, args), "NUMSUB [<channel> ...]",
+        |server, _, _, args| subscriber_counts(server, Table::Channels, args), "NUMSUB [<channel> ...]",
         "Return the number of subscribers for the specified channels, excluding\n\
          pattern subscriptions(default: no channels).",
         "pubsub 2.8.0 O(N) | [channel...]"),
@@ -28,7 +28,7 @@ pub const SUBS: &[Spec] = &[
         "Return the currently active shard level channels matching a <pattern> (default: '*').",
         "pubsub 7.0.0 O(N) | [pattern]"),
     sub("shardnumsub", -2, flags!(ANYTIME | PUBSUB),
-        |server, _, _, args| audiences(server, Table::Shards, args),
+        |server, _, _, args| subscriber_counts(server, Table::Shards, args),
         "SHARDNUMSUB [<shardchannel> ...]",
         "Return the number of subscribers for the specified shard level channel(s)",
         "pubsub 7.0.0 O(N) | [shardchannel...]"),
@@ -73,13 +73,13 @@ pub fn publish(server: &mut Server, cx: &mut Cx<'_>, _: Caller, args: &Command) 
 /// PUBSUB CHANNELS [pattern], PUBSUB SHARDCHANNELS [pattern]
 fn names(server: &Server, which: Table, args: &Command) -> Reply {
     if args.len() > 3 {
-        return too_many_words(args);
+        return subcommand_syntax_error(args);
     }
     Some(Value::bulks(server.sessions.pubsub.names(which, args.get(2).map_or(b"*", |p| p))))
 }
 
 /// PUBSUB NUMSUB [channel...], PUBSUB SHARDNUMSUB [shardchannel...]
-fn audiences(server: &Server, which: Table, args: &Command) -> Reply {
+fn subscriber_counts(server: &Server, which: Table, args: &Command) -> Reply {
     let one = |name: &Bytes| {
         [Value::bulk(name), Value::Int(server.sessions.pubsub.subscriber_count(which, name) as i64)]
     };

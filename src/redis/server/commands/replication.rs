@@ -1,8 +1,8 @@
 //! REPLCONF, PSYNC, REPLICAOF and FAILOVER.
 
 use super::{
-    Caller, Command, Cx, Fact, NOT_AN_INTEGER, Reply, SYNTAX, Server, Value, error, granted, int,
-    integer, refuse, shown,
+    Caller, Command, Cx, Fact, NOT_AN_INTEGER, Reply, SYNTAX, Server, Value, arg_text, error,
+    granted, int, integer, refuse,
 };
 use crate::base::Address;
 use crate::redis::registry::NodeName;
@@ -61,10 +61,11 @@ pub fn replconf(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Com
                 server.client_mut(caller.conn)?.eof_capable |= pair[1].eq_ignore_ascii_case(b"eof")
             }
             b"ip-address" => {
-                server.client_mut(caller.conn)?.announced_ip = Address::from_reply(&shown(&pair[1]))
+                server.client_mut(caller.conn)?.announced_ip =
+                    Address::from_reply(&arg_text(&pair[1]))
             }
             NODE_ID if cx.rules.replication.hands_over => {
-                let node = NodeName::from_hex(&shown(&pair[1])).map(|name| cx.names.node(name));
+                let node = NodeName::from_hex(&arg_text(&pair[1])).map(|name| cx.names.node(name));
                 server.client_mut(caller.conn)?.node = node;
             }
             VERSION if cx.rules.cluster.setslot_replicated => {
@@ -121,22 +122,22 @@ pub fn sync(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command
         Psync::Fork => server.fork_for_replicas(cx),
         Psync::Accepted => {}
     }
-    server.count_good_replicas(cx.now.unix());
+    server.refresh_good_replicas(cx.now.unix());
     None
 }
 
 /// Handles PSYNC FAILOVER, which the master sends to ask this replica to take over. redis:
 /// syncCommand @7.0.15
 fn take_over(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, id: &[u8]) -> Result<(), Value> {
-    cx.emit(Fact::FailoverAsked { replid: shown(id).into() });
+    cx.emit(Fact::FailoverAsked { replid: arg_text(id).into() });
     if !server.repl.is_replica() {
         return Err(error("PSYNC FAILOVER can't be sent to a master."));
     }
-    if !shown(id).eq_ignore_ascii_case(&replid_text(&server.repl.replid)) {
+    if !arg_text(id).eq_ignore_ascii_case(&replid_text(&server.repl.replid)) {
         return Err(error("PSYNC FAILOVER replid must match my replid."));
     }
     server.repl.unset_master(cx);
-    let by = super::client::described(server, cx, caller);
+    let by = super::client::describe_client(server, cx, caller);
     cx.emit(Fact::MasterModeEnabled { request: "failover", by });
     Ok(())
 }
@@ -171,7 +172,7 @@ pub fn failover(server: &mut Server, cx: &mut Cx<'_>, _: Caller, args: &Command)
                 rest = more;
             }
             (b"to", [host, port, more @ ..]) if to.is_none() => {
-                to = Some((shown(host), granted!(int(port))));
+                to = Some((arg_text(host), granted!(int(port))));
                 rest = more;
             }
             (b"force", _) if !force => force = true,
@@ -220,7 +221,7 @@ pub fn replicaof(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Co
     if args[1].eq_ignore_ascii_case(b"no") && args[2].eq_ignore_ascii_case(b"one") {
         if server.repl.is_replica() {
             server.repl.unset_master(cx);
-            let by = super::client::described(server, cx, caller);
+            let by = super::client::describe_client(server, cx, caller);
             cx.emit(Fact::MasterModeEnabled { request: "user", by });
         }
         return Some(Value::ok());
@@ -231,16 +232,16 @@ pub fn replicaof(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Co
     let Some(port) = integer(&args[2]).and_then(|p| u16::try_from(p).ok()) else {
         return refuse("Invalid master port");
     };
-    let host = shown(&args[1]);
-    let Some(addr) = server.address(cx, &host, port) else {
+    let host = arg_text(&args[1]);
+    let Some(addr) = server.resolve_address(cx, &host, port) else {
         return refuse(format!("Unknown host '{host}'"));
     };
     if server.repl.masterhost == Some(addr) {
         cx.emit(Fact::AlreadyFollowing);
         return Some(Value::status("OK Already connected to specified master"));
     }
-    server.follow(cx, addr);
-    let by = super::client::described(server, cx, caller);
+    server.set_master(cx, addr);
+    let by = super::client::describe_client(server, cx, caller);
     cx.emit(Fact::ReplicaofEnabled { ip: addr.ip.into(), port: addr.port, by });
     Some(Value::ok())
 }

@@ -21,13 +21,13 @@ pub fn discard(server: &mut Server, _: &mut Cx<'_>, caller: Caller, _: &Command)
 
 /// redis: execCommand @7.0.15
 pub fn exec(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, _: &Command) -> Reply {
-    let expired = server.watched_key_expired(caller.conn, cx.now.ms());
-    let touched = server.client(caller.conn)?.touched || expired;
+    let expired = server.has_expired_watched_key(caller.conn, cx.now.ms());
+    let touched = server.client(caller.conn)?.watched_key_changed || expired;
     if server.client(caller.conn)?.multi.is_none() {
         return refuse("EXEC without MULTI");
     }
     let transaction = server.discard_transaction(caller.conn)?;
-    if transaction.spoiled {
+    if transaction.has_errors {
         return Some(Value::error("EXECABORT Transaction discarded because of previous errors."));
     }
     if touched {
@@ -42,7 +42,7 @@ pub fn watch(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Comman
     if client.multi.is_some() {
         return refuse("WATCH inside MULTI is not allowed");
     }
-    if !client.touched {
+    if !client.watched_key_changed {
         for key in &args[1..] {
             server.watch(caller.conn, key, cx.now.ms());
         }
@@ -52,6 +52,6 @@ pub fn watch(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Comman
 
 pub fn unwatch(server: &mut Server, _: &mut Cx<'_>, caller: Caller, _: &Command) -> Reply {
     server.unwatch(caller.conn);
-    server.client_mut(caller.conn)?.touched = false;
+    server.client_mut(caller.conn)?.watched_key_changed = false;
     Some(Value::ok())
 }

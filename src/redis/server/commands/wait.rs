@@ -7,7 +7,7 @@ use super::{
 
 /// Converts a timeout argument in ms to a deadline. A timeout of 0 means none. redis:
 /// getTimeoutFromObjectOrReply @7.0.15
-pub(super) fn deadline(cx: &Cx<'_>, word: &[u8]) -> Result<Option<u64>, Value> {
+pub(super) fn parse_deadline(cx: &Cx<'_>, word: &[u8]) -> Result<Option<u64>, Value> {
     let now = cx.now.ms();
     match integer(word) {
         None => Err(error("timeout is not an integer or out of range")),
@@ -28,14 +28,14 @@ pub fn wait(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command
         );
     }
     let Some(replicas) = integer(&args[1]) else { return refuse(NOT_AN_INTEGER) };
-    let deadline_ms = granted!(deadline(cx, &args[2]));
+    let deadline_ms = granted!(parse_deadline(cx, &args[2]));
     let offset = server.client(caller.conn)?.write_offset;
-    let acks = server.acks(offset);
+    let acks = server.count_acks(offset);
     if acks >= replicas || server.in_exec {
         return Some(Value::Int(acks));
     }
     server.client_mut(caller.conn)?.blocked = true;
-    let wait = ReplicaWait { conn: caller.conn, deadline_ms, replicas, offset, then: None };
+    let wait = ReplicaWait { conn: caller.conn, deadline_ms, replicas, offset, setslot: None };
     server.sessions.replica_waits.insert(0, wait);
     server.ask_for_acks = true;
     None

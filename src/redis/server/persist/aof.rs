@@ -43,15 +43,15 @@ impl CommandLog {
 /// State of the append-only file.
 #[derive(Clone, Debug, Default)]
 pub struct Aof {
-    pub on: bool,
+    pub enabled: bool,
     /// Size of the whole file, in bytes.
     pub bytes: u64,
     /// Size in bytes of the base file, which the last rewrite created.
     pub base_bytes: u64,
     /// Size in bytes of the buffered commands that have not been written yet.
-    pub buffer: u64,
+    pub buffered_bytes: u64,
     /// The database selected at the end of the file. `None` at the start of a file.
-    selected: Option<u32>,
+    selected_db: Option<u32>,
     /// The dataset that the file represented as of the last write.
     written: StoredData,
     /// The dataset that is known to be on disk, after an fsync or a write-back by the kernel.
@@ -59,11 +59,11 @@ pub struct Aof {
     synced_bytes: u64,
     /// Number of bytes known to be on disk because this process called fsync. The kernel may have
     /// written back more.
-    known_bytes: u64,
+    fsynced_bytes: u64,
     /// The sequence number in the name of the base file.
     pub sequence: u64,
     /// The sequence number in the name of the last incremental file.
-    pub incremental: u64,
+    pub incremental_sequence: u64,
     has_incremental: bool,
     /// See [`AofImage::offsets`].
     offsets: (i64, Option<i64>),
@@ -75,14 +75,14 @@ pub struct Aof {
     /// Time of the last fsync, in Unix seconds.
     last_fsync: u64,
     postponed_since: Option<u64>,
-    pub delayed: u64,
+    pub delayed_fsyncs: u64,
     pub write_ok: bool,
     pub rewrite_scheduled: bool,
     pub rewrite_ok: bool,
     pub rewrites: u64,
     pub failures: u64,
     pub last_rewrite_s: Option<u64>,
-    pub cow: u64,
+    pub cow_bytes: u64,
     next_try: Option<u64>,
     pause_minutes: u64,
     /// The file size at startup or after the last rewrite, used as the baseline for growth. redis:
@@ -103,22 +103,22 @@ impl Aof {
 
     /// Returns whether all commands have been written and fsynced.
     pub(super) fn is_flushed(&self) -> bool {
-        self.buffer == 0 && self.known_bytes == self.bytes
+        self.buffered_bytes == 0 && self.fsynced_bytes == self.bytes
     }
 
     /// Writes the buffer to the file.
     pub fn write(&mut self, db: &mut Databases) {
-        if self.on {
-            self.bytes += std::mem::take(&mut self.buffer);
+        if self.enabled {
+            self.bytes += std::mem::take(&mut self.buffered_bytes);
             self.mark_written(db);
         }
     }
 
     /// Resumes numbering from the existing files' sequence numbers. redis:
     /// aofLoadManifestFromDisk @7.0.15
-    pub(super) fn continue_numbers(&mut self, image: &AofImage) {
+    pub(super) fn resume_sequence_numbers(&mut self, image: &AofImage) {
         self.sequence = image.sequence;
-        self.incremental = image.incremental;
+        self.incremental_sequence = image.incremental;
         self.has_incremental = image.incremental > 0;
     }
 
@@ -128,21 +128,21 @@ impl Aof {
     }
 
     /// Records that the kernel has written the whole file to disk.
-    pub fn written_back(&mut self) {
+    pub fn mark_written_back(&mut self) {
         self.synced = self.written.clone();
         self.synced_bytes = self.bytes;
         self.dirty = false;
     }
 
     /// Brings `image` up to date with the writes that went unreported while `dirty` was set.
-    pub fn complete(&self, image: &mut AofImage) {
+    pub fn update_image(&self, image: &mut AofImage) {
         if self.dirty {
             image.written = self.written.clone();
             image.bytes = self.bytes;
         }
     }
 
-    fn held(&mut self) -> impl Iterator<Item = &mut StoredData> {
+    fn held_states(&mut self) -> impl Iterator<Item = &mut StoredData> {
         [&mut self.written, &mut self.synced]
             .into_iter()
             .chain(self.syncing.as_mut().map(|(held, _)| held))
@@ -150,14 +150,14 @@ impl Aof {
 
     /// Trims journal entries that the AOF no longer needs. If the journal has grown too long,
     /// replaces it with snapshots of the dataset.
-    fn release(&mut self, db: &mut Databases) {
+    fn trim_journal(&mut self, db: &mut Databases) {
         if db.journal_len() > db.keys_and_bytes().0.max(MAX_JOURNAL) {
             let now = Some(db.mark_moment());
-            for held in self.held().filter(|held| held.then() != now) {
+            for held in self.held_states().filter(|held| held.then() != now) {
                 held.settle(db);
             }
         }
-        match self.held().filter_map(|held| held.then()).min() {
+        match self.held_states().filter_map(|held| held.then()).min() {
             Some(first) => db.trim_journal(first),
             None if db.has_journal() => db.stop_journal(),
             None => {}
@@ -172,11 +172,11 @@ impl Aof {
             bytes: self.bytes,
             synced_bytes: self.synced_bytes,
             sequence: self.sequence,
-            incremental: if self.has_incremental { self.incremental } else { 0 },
+            incremental: if self.has_incremental { self.incremental_sequence } else { 0 },
             offsets: self.offsets,
         }))
     }
-    fn synced(&self) -> DiskWrite {
+    fn synced_write(&self) -> DiskWrite {
         DiskWrite::AofSynced(self.synced.clone(), self.synced_bytes)
     }
 }
@@ -191,20 +191,20 @@ impl Server {
         let (keys, bytes) = self.db.keys_and_bytes();
         let base = if keys == 0 { EMPTY_BASE } else { bytes };
         let aof = &mut self.persist.aof;
-        aof.on = true;
-        aof.selected = None;
+        aof.enabled = true;
+        aof.selected_db = None;
         (aof.bytes, aof.base_bytes) =
             found.map_or((base, base), |image| (image.bytes, image.base_bytes));
         match found {
-            Some(image) => aof.continue_numbers(image),
+            Some(image) => aof.resume_sequence_numbers(image),
             None => aof.sequence = 1,
         }
         // Append to the last incremental file, or create the first one.
         let begun = !aof.has_incremental;
-        aof.incremental += u64::from(begun);
+        aof.incremental_sequence += u64::from(begun);
         aof.has_incremental = true;
         aof.base_size = aof.bytes;
-        aof.known_bytes = aof.bytes;
+        aof.fsynced_bytes = aof.bytes;
         match found {
             Some(image) => {
                 aof.written = image.written.clone();
@@ -230,7 +230,7 @@ impl Server {
 
     /// Stores the replication offset with the AOF before a shutdown, in versions that support this.
     pub(crate) fn close_aof(&mut self, cx: &mut Cx<'_>) {
-        if self.persist.aof.on && cx.rules.replication.aof_keeps_offset {
+        if self.persist.aof.enabled && cx.rules.replication.aof_keeps_offset {
             self.persist.aof.offsets.1 = Some(self.repl.offset);
             cx.persist(self.persist.aof.image());
         }
@@ -239,14 +239,14 @@ impl Server {
     /// Adds a command to the AOF buffer. redis: feedAppendOnlyFile @7.0.15
     pub(crate) fn feed_aof(&mut self, db: u32, command: &Command) {
         let aof = &mut self.persist.aof;
-        if !aof.on {
+        if !aof.enabled {
             return;
         }
-        if aof.selected != Some(db) {
-            aof.selected = Some(db);
-            aof.buffer += select(db).wire_len();
+        if aof.selected_db != Some(db) {
+            aof.selected_db = Some(db);
+            aof.buffered_bytes += select(db).wire_len();
         }
-        aof.buffer += command.wire_len();
+        aof.buffered_bytes += command.wire_len();
         if let Some(log) = &mut aof.commands {
             log.waiting.push((db, command.clone()));
         }
@@ -261,17 +261,17 @@ impl Server {
         let policy = self.conf.appendfsync;
         let child = self.persist.child.is_some();
         let aof = &mut self.persist.aof;
-        if !aof.on || aof.is_flushed() {
+        if !aof.enabled || aof.is_flushed() {
             return;
         }
         let everysec = policy == AppendFsync::EverySec;
-        if aof.buffer > 0 {
+        if aof.buffered_bytes > 0 {
             if everysec && !forced && aof.syncing.is_some() {
                 let since = *aof.postponed_since.get_or_insert(now);
                 if now.saturating_sub(since) < MAX_POSTPONE_SECS {
                     return;
                 }
-                aof.delayed += 1;
+                aof.delayed_fsyncs += 1;
                 cx.emit(Fact::AofFsyncSlow);
             }
             aof.postponed_since = None;
@@ -299,9 +299,9 @@ impl Server {
                 AppendFsync::Always => {
                     aof.synced = aof.written.clone();
                     aof.synced_bytes = aof.bytes;
-                    aof.known_bytes = aof.bytes;
+                    aof.fsynced_bytes = aof.bytes;
                     aof.last_fsync = now;
-                    cx.persist(aof.synced());
+                    cx.persist(aof.synced_write());
                     cx.out.push(Effect::FsyncNow);
                 }
                 AppendFsync::EverySec if now > aof.last_fsync => {
@@ -315,7 +315,7 @@ impl Server {
             }
         }
         if !everysec || self.db.journal_len() > MAX_JOURNAL {
-            aof.release(&mut self.db);
+            aof.trim_journal(&mut self.db);
         }
         if !aof.dirty {
             cx.persist(DiskWrite::AofWritten(aof.written.clone(), aof.bytes));
@@ -327,13 +327,13 @@ impl Server {
     pub(crate) fn fsync_done(&mut self, cx: &mut Cx<'_>) {
         let aof = &mut self.persist.aof;
         if let Some((data, bytes)) = aof.syncing.take() {
-            aof.known_bytes = bytes;
+            aof.fsynced_bytes = bytes;
             if bytes >= aof.synced_bytes {
                 aof.synced = data;
                 aof.synced_bytes = bytes;
             }
-            aof.release(&mut self.db);
-            cx.persist(aof.synced());
+            aof.trim_journal(&mut self.db);
+            cx.persist(aof.synced_write());
         }
     }
 
@@ -343,7 +343,7 @@ impl Server {
         let aof = &self.persist.aof;
         let percent = u64::from(self.conf.auto_aof_rewrite_percentage);
         let is_small = aof.bytes <= self.conf.auto_aof_rewrite_min_size;
-        if !aof.on || percent == 0 || self.persist.child.is_some() || is_small {
+        if !aof.enabled || percent == 0 || self.persist.child.is_some() || is_small {
             return None;
         }
         let base = aof.base_size.max(1);
@@ -359,16 +359,16 @@ impl Server {
         self.flush_aof(cx, true);
         self.persist.aof.rewrite_scheduled = false;
         self.persist.aof.rewrites += 1;
-        self.persist.aof.selected = None;
+        self.persist.aof.selected_db = None;
         self.fork(cx, Job::Aof);
     }
 
     /// redis: backgroundRewriteDoneHandler @7.0.15
     pub(super) fn rewrite_done(&mut self, cx: &mut Cx<'_>, child: &Child, worked: bool) {
         let now = cx.now.unix();
-        let cow = self.copied(child);
+        let cow = self.cow_bytes(child);
         let aof = &mut self.persist.aof;
-        aof.cow = cow;
+        aof.cow_bytes = cow;
         aof.last_rewrite_s = Some(now.saturating_sub(child.since));
         aof.rewrite_ok = worked || child.killed;
         cx.emit(Fact::AofRewritten { ok: worked });
@@ -382,11 +382,11 @@ impl Server {
         }
         aof.failures = 0;
         aof.pause_minutes = 0;
-        if !aof.on {
+        if !aof.enabled {
             // BGREWRITEAOF creates a file even without `appendonly`, but nothing is appended to it.
-            aof.on = self.conf.appendonly;
+            aof.enabled = self.conf.appendonly;
             aof.written = StoredData::Data(child.data.clone());
-            if aof.on {
+            if aof.enabled {
                 aof.mark_written(&mut self.db);
             }
         }
@@ -400,13 +400,13 @@ impl Server {
             // Subsequent commands go to a new file.
             log.feed = AofWriter::default();
         }
-        aof.incremental += u64::from(aof.on);
-        aof.has_incremental = aof.on;
+        aof.incremental_sequence += u64::from(aof.enabled);
+        aof.has_incremental = aof.enabled;
         // Translate offsets in the old file to offsets in the new one. The new base is already on
         // disk, but later commands are on disk only if they were synced in the old file.
         let translate = |offset: u64| offset.saturating_sub(child.aof_bytes) + aof.base_bytes;
         aof.synced_bytes = translate(aof.synced_bytes);
-        aof.known_bytes = translate(aof.known_bytes);
+        aof.fsynced_bytes = translate(aof.fsynced_bytes);
         if let Some((_, bytes)) = &mut aof.syncing {
             *bytes = translate(*bytes);
         }
@@ -414,15 +414,15 @@ impl Server {
             aof.synced = StoredData::Data(child.data.clone());
             aof.synced_bytes = aof.base_bytes;
         }
-        aof.release(&mut self.db);
+        aof.trim_journal(&mut self.db);
         cx.persist(aof.image());
     }
 
     /// Starts or stops the append-only file after CONFIG SET appendonly. redis: startAppendOnly,
     /// stopAppendOnly @7.0.15
-    pub(crate) fn switch_aof(&mut self, cx: &mut Cx<'_>) {
+    pub(crate) fn apply_appendonly(&mut self, cx: &mut Cx<'_>) {
         let want = self.conf.appendonly;
-        let on = self.persist.aof.on;
+        let on = self.persist.aof.enabled;
         if want && !on {
             self.rewrite_aof_soon(cx);
         } else if !want && on {
@@ -436,12 +436,12 @@ impl Server {
     /// do not affect it.
     pub(super) fn stop_aof(&mut self, cx: &mut Cx<'_>) {
         let aof = &mut self.persist.aof;
-        aof.on = false;
+        aof.enabled = false;
         if self.db.has_journal() {
-            for held in aof.held() {
+            for held in aof.held_states() {
                 held.settle(&self.db);
             }
-            aof.release(&mut self.db);
+            aof.trim_journal(&mut self.db);
             cx.persist(aof.image());
         }
     }

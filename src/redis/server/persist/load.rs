@@ -19,7 +19,7 @@ pub struct Loading {
     data: Option<Arc<Databases>>,
     /// Whether clients can read the old data while the new data is loading.
     pub swap: bool,
-    from: LoadSource,
+    source: LoadSource,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -31,7 +31,7 @@ enum LoadSource {
 
 impl Loading {
     /// Returns the number of bytes read so far.
-    pub fn read(&self) -> u64 {
+    pub fn bytes_read(&self) -> u64 {
         let done = self.time.0 - self.left.0;
         (u128::from(self.bytes) * u128::from(done) / u128::from(self.time.0.max(1))) as u64
     }
@@ -67,16 +67,16 @@ impl Server {
                 // Redis ignores the RDB file if the AOF is enabled, even if there is no AOF yet.
                 None => {
                     self.open_aof(cx, None);
-                    self.serve(cx);
+                    self.start_serving(cx);
                 }
             }
             return;
         }
         if let Some(image) = &disk.aof {
-            self.persist.aof.continue_numbers(image);
+            self.persist.aof.resume_sequence_numbers(image);
         }
         let Some(rdb) = &disk.rdb else {
-            self.serve(cx);
+            self.start_serving(cx);
             return;
         };
         if let Some((id, offset, db)) = rdb.repl {
@@ -84,7 +84,7 @@ impl Server {
             // its replicas resume under the old replication id.
             self.repl.offset = offset;
             if !self.is_master() {
-                self.repl.cached = Some(History { replid: id, offset });
+                self.repl.cached_master = Some(History { replid: id, offset });
                 self.repl.replid = id;
                 self.repl.reploff = offset;
                 self.repl.master_db = db;
@@ -108,7 +108,7 @@ impl Server {
         let time = cx.machine.load(data.keys_and_bytes().0, bytes);
         let data = Some(data);
         let mut loading =
-            Loading { since, bytes, time, left: time, delay: 0, data, swap: false, from };
+            Loading { since, bytes, time, left: time, delay: 0, data, swap: false, source: from };
         loading.set_delay(self.conf.key_load_delay);
         let time = loading.time;
         self.persist.loading = Some(loading);
@@ -136,7 +136,7 @@ impl Server {
         loading.set_delay(self.conf.key_load_delay);
         if loading.left > Dur::ZERO {
             cx.arm(Timer::Load, loading.left.min(Dur::secs(1)));
-            if loading.from == LoadSource::Master && self.repl.conn.is_some() {
+            if loading.source == LoadSource::Master && self.repl.conn.is_some() {
                 cx.write_now(self.repl.conn, Message::Newline);
             }
             return;
@@ -152,8 +152,8 @@ impl Server {
         let keys = data.keys_and_bytes().0;
         self.keys_loaded = keys;
         let moves = !self.slot_migrations.is_idle() || !data.imports.is_empty();
-        self.all_replaced(Some(&data), cx.now.ms());
-        if loading.from == LoadSource::Master {
+        self.signal_replaced_data(Some(&data), cx.now.ms());
+        if loading.source == LoadSource::Master {
             self.stop_aof(cx);
         }
         self.db = Arc::unwrap_or_clone(data);
@@ -161,27 +161,27 @@ impl Server {
             self.slot_migrations_after_load(cx);
         }
         let ms = loading.time.as_ms();
-        match loading.from {
+        match loading.source {
             LoadSource::Master => {
-                self.repl.loaded(cx);
+                self.repl.finish_full_sync(cx);
                 self.restart_aof(cx);
-                let later = self.repl.take_downloaded_stream();
-                self.obey_master(cx, later);
+                let later = self.repl.take_buffered_stream();
+                self.apply_from_master(cx, later);
             }
             LoadSource::Rdb => {
                 cx.emit(Fact::Loaded { keys, ms, source: "RDB" });
-                self.serve(cx);
+                self.start_serving(cx);
             }
             LoadSource::Aof => {
                 cx.emit(Fact::Loaded { keys, ms, source: "AOF" });
                 self.persist.aof.mark_written(&mut self.db);
-                self.serve(cx);
+                self.start_serving(cx);
             }
         }
     }
 
     /// Starts serving clients after the dataset has been loaded.
-    fn serve(&mut self, cx: &mut Cx<'_>) {
+    fn start_serving(&mut self, cx: &mut Cx<'_>) {
         // redis: server.c main @7.0.15
         let most = if cx.rules.texts.cluster_databases { self.database_count() } else { 1 };
         if self.is_master()
@@ -204,22 +204,22 @@ impl Server {
     /// Starts parsing a diskless transfer. The old data is dropped now or, with `transfer.swap`,
     /// once the new data is complete.
     /// redis: readSyncBulkPayload @7.0.15
-    pub(crate) fn begin_parsing(&mut self, cx: &mut Cx<'_>) {
+    pub(crate) fn begin_diskless_load(&mut self, cx: &mut Cx<'_>) {
         self.stop_aof(cx);
         let swap = self.repl.transfer.swap;
         if !swap {
-            self.flush_old(cx);
+            self.flush_old_data(cx);
             self.db = Databases::default();
         }
         cx.emit(Fact::SyncLoading);
         // Only serve the old data if it has the same replication history as the incoming data.
-        let swap =
-            swap && self.repl.expected.is_some_and(|history| history.replid == self.repl.replid);
+        let swap = swap
+            && self.repl.incoming_history.is_some_and(|history| history.replid == self.repl.replid);
         let since = cx.now.unix();
         let time = Dur::ZERO;
         let from = LoadSource::Master;
         let loading =
-            Loading { since, bytes: 0, time, left: time, delay: 0, data: None, swap, from };
+            Loading { since, bytes: 0, time, left: time, delay: 0, data: None, swap, source: from };
         self.persist.loading = Some(loading);
         self.loading = !swap;
     }
@@ -250,8 +250,8 @@ impl Server {
         }
         self.stop_aof(cx);
         self.kill_child(crate::redis::repl::master::Job::Disk);
-        self.flush_old(cx);
-        if let Some(history) = self.repl.expected
+        self.flush_old_data(cx);
+        if let Some(history) = self.repl.incoming_history
             && !(self.conf.rdb_del_sync_files && self.conf.save.is_empty() && !self.conf.appendonly)
         {
             let file = Rdb {
@@ -267,7 +267,7 @@ impl Server {
     /// Discards the data of a diskless transfer that was interrupted.
     ///
     /// redis: readSyncBulkPayload, the error of rdbLoadRioWithLoadingCtx @7.0.15
-    pub(crate) fn parsing_broke(&mut self, cx: &mut Cx<'_>) {
+    pub(crate) fn abort_diskless_load(&mut self, cx: &mut Cx<'_>) {
         if self.persist.loading.take().is_some() {
             self.loading = false;
             self.restart_aof(cx);
@@ -275,7 +275,7 @@ impl Server {
         }
     }
 
-    fn flush_old(&mut self, cx: &mut Cx<'_>) {
+    fn flush_old_data(&mut self, cx: &mut Cx<'_>) {
         cx.emit(Fact::SyncFlushing);
         if !self.conf.replica_lazy_flush {
             cx.busy(cx.machine.flush(self.db.keys_and_bytes().0));

@@ -40,10 +40,10 @@ pub struct Child {
     /// Bytes written to the pipe.
     pub sent: u64,
     /// Time of the last write to the pipe, in Unix seconds.
-    pub moved: u64,
+    pub last_write: u64,
     /// Whether the child succeeded, or `None` while it is running. The parent only notices the exit
     /// later, usually in its cron.
-    pub ended: Option<bool>,
+    pub succeeded: Option<bool>,
     pub killed: bool,
 }
 
@@ -52,11 +52,11 @@ pub struct Child {
 pub struct Persist {
     pub child: Option<Child>,
     /// Whether a BGSAVE is scheduled to start once the current child exits.
-    pub scheduled: bool,
+    pub bgsave_scheduled: bool,
     /// Whether the last save succeeded.
     pub bgsave_ok: bool,
     /// Time of the last attempt to save, in Unix seconds.
-    pub last_try: Option<u64>,
+    pub last_bgsave_try: Option<u64>,
     pub last_bgsave_s: Option<u64>,
     pub forks: u64,
     pub last_fork: Dur,
@@ -88,15 +88,15 @@ impl Server {
         let now = cx.now.unix();
         let child = Child {
             job,
-            data: self.data(),
+            data: self.snapshot_data(),
             bytes,
-            history: self.history(),
+            history: self.replication_history(),
             since: now,
             dirty: self.dirty,
             aof_bytes: self.persist.aof.bytes,
             sent: 0,
-            moved: now,
-            ended: None,
+            last_write: now,
+            succeeded: None,
             killed: false,
         };
         cx.emit(Fact::ChildForked { job });
@@ -109,7 +109,7 @@ impl Server {
     }
 
     /// Returns a snapshot of all databases.
-    pub(super) fn data(&self) -> Arc<Databases> {
+    pub(super) fn snapshot_data(&self) -> Arc<Databases> {
         Arc::new(self.db.snapshot())
     }
 
@@ -118,7 +118,8 @@ impl Server {
     /// redis: rdbSaveRio, rdbPipeReadHandler @7.0.15
     pub(super) fn child_step(&mut self, cx: &mut Cx<'_>) {
         let now = cx.now.unix();
-        let Some(child) = self.persist.child.as_mut().filter(|child| child.ended.is_none()) else {
+        let Some(child) = self.persist.child.as_mut().filter(|child| child.succeeded.is_none())
+        else {
             return;
         };
         if child.job == Job::Slots {
@@ -127,14 +128,14 @@ impl Server {
         }
         if child.job != Job::Sockets {
             let fails = cx.disk_full || (child.job == Job::Disk && cx.refused.dump);
-            child.ended = Some(!fails);
+            child.succeeded = Some(!fails);
             return;
         }
-        child.moved = now;
+        child.last_write = now;
         let total = child.bytes;
         if child.sent > total || (child.sent == total && total > 0) {
-            child.ended = Some(true);
-            cx.emit(Fact::PipeDone { up: self.repl.served().len() as u32 });
+            child.succeeded = Some(true);
+            cx.emit(Fact::PipeDone { up: self.repl.replicas_awaiting_dump().len() as u32 });
             return;
         }
         let len = part_len(total).min(total - child.sent);
@@ -150,30 +151,32 @@ impl Server {
             cx.machine.dump(share(keys), len, false).saturating_sub(cx.machine.dump(0, 0, false));
         let dump_time = dump_time + key_delay(self.conf.rdb_key_save_delay, share(keys));
         let time = if last { Dur::ZERO } else { dump_time.max(cx.machine.copy(len)) };
-        cx.out.push(Effect::ArmWhenSent(Timer::Child, time, self.repl.served()));
+        cx.out.push(Effect::ArmWhenSent(Timer::Child, time, self.repl.replicas_awaiting_dump()));
     }
 
     /// Checks whether the child has exited and, if so, handles its result. redis:
     /// checkChildrenDone @7.0.15
     pub(super) fn reap_child(&mut self, cx: &mut Cx<'_>) {
-        let Some(child) = self.persist.child.take_if(|child| child.ended.is_some()) else { return };
-        let worked = child.ended == Some(true);
+        let Some(child) = self.persist.child.take_if(|child| child.succeeded.is_some()) else {
+            return;
+        };
+        let worked = child.succeeded == Some(true);
         match child.job {
             Job::Disk => self.bgsave_done(cx, &child, worked),
             Job::Sockets => {
                 cx.emit(Fact::BgsaveDone { sockets: true, ok: worked, killed: child.killed });
                 self.persist.last_bgsave_s = Some(cx.now.unix().saturating_sub(child.since));
                 if worked {
-                    self.repl.relayed(cx);
+                    self.repl.finish_diskless_transfer(cx);
                 } else {
-                    self.repl.sync_failed(cx, crate::redis::repl::ReplicaState::WaitBgsaveEnd);
+                    self.repl.abort_full_sync(cx, crate::redis::repl::ReplicaState::WaitBgsaveEnd);
                 }
             }
             Job::Aof => self.rewrite_done(cx, &child, worked),
             Job::Slots => self.slot_copy_done(cx, worked, child.killed),
         }
-        self.persist.rdb_cow = self.copied(&child);
-        self.count_good_replicas(cx.now.unix());
+        self.persist.rdb_cow = self.cow_bytes(&child);
+        self.refresh_good_replicas(cx.now.unix());
         // Replicas may have been waiting for the child to exit. redis:
         // replicationStartPendingFork @7.0.15
         if self.repl.has_waited_enough(&self.conf, cx.now.unix()) {
@@ -185,16 +188,19 @@ impl Server {
     ///
     /// redis: sendChildInfo @7.0.15
     /// deviates: assumes one page per change; Redis asks the kernel.
-    pub fn copied(&self, child: &Child) -> u64 {
+    pub fn cow_bytes(&self, child: &Child) -> u64 {
         (self.dirty.saturating_sub(child.dirty) * PAGE).min(child.bytes)
     }
 
     /// Kills the child process if it is running `job`. redis: killRDBChild @7.0.15
     pub(super) fn kill_child(&mut self, job: Job) {
-        if let Some(child) =
-            self.persist.child.as_mut().filter(|child| child.job == job && child.ended.is_none())
+        if let Some(child) = self
+            .persist
+            .child
+            .as_mut()
+            .filter(|child| child.job == job && child.succeeded.is_none())
         {
-            child.ended = Some(false);
+            child.succeeded = Some(false);
             child.killed = true;
         }
     }
@@ -216,8 +222,8 @@ impl Server {
         if self.persist.child.is_none() {
             if self.persist.aof.rewrite_scheduled {
                 self.rewrite_aof(cx);
-            } else if self.persist.scheduled {
-                self.persist.scheduled = false;
+            } else if self.persist.bgsave_scheduled {
+                self.persist.bgsave_scheduled = false;
                 self.bgsave(cx);
             }
         }
@@ -227,8 +233,8 @@ impl Server {
     /// Returns the time in ms at which [`Server::persist_cron`] is next due. 0 means on every run,
     /// and `u64::MAX` means never.
     pub(super) fn persist_due(&self) -> u64 {
-        let Persist { child, scheduled, aof, .. } = &self.persist;
-        let flushes = aof.on && !aof.is_flushed();
+        let Persist { child, bgsave_scheduled: scheduled, aof, .. } = &self.persist;
+        let flushes = aof.enabled && !aof.is_flushed();
         let is_scheduled = *scheduled || aof.rewrite_scheduled;
         if child.is_some() || is_scheduled || flushes || self.rewrite_due(u64::MAX).is_some() {
             return 0;
@@ -248,13 +254,13 @@ impl Server {
         if self.persist.child.is_some() {
             return;
         }
-        let sockets = self.repl.wants_sockets(&self.conf);
+        let sockets = self.repl.wants_diskless_sync(&self.conf);
         cx.emit(Fact::BgsaveStarted { sockets });
         if sockets {
             self.repl.begin_full_sync(cx);
             self.fork(cx, Job::Sockets);
         } else {
-            self.persist.last_try = Some(cx.now.unix());
+            self.persist.last_bgsave_try = Some(cx.now.unix());
             self.fork(cx, Job::Disk);
             self.repl.begin_full_sync(cx);
         }
@@ -263,8 +269,8 @@ impl Server {
     /// Kills the child process if it is saving only for replicas and they have all disconnected.
     ///
     /// redis: freeClient, rdbPipeWriteHandlerConnRemoved @7.0.15
-    pub(super) fn child_without_replicas(&mut self) {
-        if self.persist.child.is_none() || !self.repl.served().is_empty() {
+    pub(super) fn kill_unneeded_child(&mut self) {
+        if self.persist.child.is_none() || !self.repl.replicas_awaiting_dump().is_empty() {
             return;
         }
         match self.persist.job() {
@@ -278,31 +284,35 @@ impl Server {
     ///
     /// redis: replicationCron, repl_last_partial_write @7.0.15
     /// deviates: drops all replicas in the transfer, not only the stalled one.
-    pub(super) fn transfer_stalls(&self, now: u64) -> bool {
+    pub(super) fn is_transfer_stalled(&self, now: u64) -> bool {
         let timeout = u64::from(self.conf.repl_timeout);
         let Some(child) = &self.persist.child else { return false };
-        child.job == Job::Sockets && child.sent > 0 && now.saturating_sub(child.moved) > timeout
+        child.job == Job::Sockets
+            && child.sent > 0
+            && now.saturating_sub(child.last_write) > timeout
     }
 
     /// Returns the replication id, offset and selected database of the current dataset, or `None`
     /// if they could not be used for a partial resynchronisation.
     ///
     /// redis: rdbPopulateSaveInfo @7.0.15
-    pub(super) fn history(&self) -> Option<(ReplId, i64, u32)> {
+    pub(super) fn replication_history(&self) -> Option<(ReplId, i64, u32)> {
         use crate::redis::repl::LinkState;
         let repl = &self.repl;
         match (repl.is_replica(), repl.backlog.is_some()) {
             (true, _) if repl.state == LinkState::Connected => {
                 Some((repl.replid, repl.reploff, repl.master_db))
             }
-            (true, _) => repl.cached.map(|cached| (cached.replid, cached.offset, repl.master_db)),
+            (true, _) => {
+                repl.cached_master.map(|cached| (cached.replid, cached.offset, repl.master_db))
+            }
             (false, true) => Some((repl.replid, repl.offset, repl.selected_db.unwrap_or(0))),
             (false, false) => None,
         }
     }
 
     /// redis: refreshGoodSlavesCount @7.0.15
-    pub(super) fn count_good_replicas(&mut self, now: u64) {
+    pub(super) fn refresh_good_replicas(&mut self, now: u64) {
         let lag = u64::from(self.conf.min_replicas_max_lag);
         self.good_replicas = self.repl.good_replicas(now, lag);
     }
@@ -311,7 +321,7 @@ impl Server {
     /// process exits.
     ///
     /// redis: processCommand, serverPanic @7.0.15
-    pub(super) fn replica_disk_error(&mut self, cx: &mut Cx<'_>) -> bool {
+    pub(super) fn handle_replica_disk_error(&mut self, cx: &mut Cx<'_>) -> bool {
         if !self.conf.replica_ignore_disk_write_errors {
             cx.emit(Fact::ReplicaCannotWrite { fatal: true });
             cx.out.push(Effect::Exit(ABORTED));
@@ -343,7 +353,7 @@ impl Server {
                  details about the RDB error.",
             );
         }
-        if self.persist.aof.on && !self.persist.aof.write_ok {
+        if self.persist.aof.enabled && !self.persist.aof.write_ok {
             return Some("MISCONF Errors writing to the AOF file: No space left on device");
         }
         None

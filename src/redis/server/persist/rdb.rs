@@ -24,13 +24,14 @@ impl Server {
             .iter()
             .find(|point| self.dirty >= u64::from(point.changes) && age > point.seconds)?;
         let is_long_ago = |at| self.unixtime.saturating_sub(at) > RETRY_DELAY;
-        let may_retry = self.persist.bgsave_ok || self.persist.last_try.is_none_or(is_long_ago);
+        let may_retry =
+            self.persist.bgsave_ok || self.persist.last_bgsave_try.is_none_or(is_long_ago);
         may_retry.then_some((u64::from(due.changes), due.seconds))
     }
 
     /// redis: rdbSaveBackground @7.0.15
     pub(crate) fn bgsave(&mut self, cx: &mut Cx<'_>) {
-        self.persist.last_try = Some(cx.now.unix());
+        self.persist.last_bgsave_try = Some(cx.now.unix());
         self.stats.rdb_saves += 1;
         self.fork(cx, Job::Disk);
     }
@@ -46,10 +47,10 @@ impl Server {
             self.persist.bgsave_ok = true;
             let file = file_of(child);
             cx.persist(DiskWrite::Rdb(Some(file.clone())));
-            self.repl.file_ready(cx, &file);
+            self.repl.start_sending_file(cx, &file);
         } else {
             self.persist.bgsave_ok &= child.killed;
-            self.repl.sync_failed(cx, ReplicaState::WaitBgsaveEnd);
+            self.repl.abort_full_sync(cx, ReplicaState::WaitBgsaveEnd);
         }
     }
 
@@ -66,7 +67,7 @@ impl Server {
         self.dirty = 0;
         self.last_save = cx.now.unix();
         self.persist.bgsave_ok = true;
-        let rdb = Rdb { data: self.data(), repl: self.history() };
+        let rdb = Rdb { data: self.snapshot_data(), repl: self.replication_history() };
         cx.persist(DiskWrite::Rdb(Some(Arc::new(rdb))));
         cx.emit(Fact::Saved);
         true

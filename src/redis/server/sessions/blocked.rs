@@ -14,14 +14,14 @@ pub struct ReplicaWait {
     pub replicas: i64,
     pub offset: i64,
     /// The CLUSTER SETSLOT to execute once the replicas have acknowledged it. `None` for WAIT.
-    pub then: Option<Command>,
+    pub setslot: Option<Command>,
 }
 
 impl Server {
     // ---- BLPOP and similar commands -------------------------------------------------------------
 
     /// Blocks a client until one of `keys` has an element to pop.
-    pub(crate) fn wait_for(
+    pub(crate) fn block_on_keys(
         &mut self,
         conn: ConnId,
         keys: &[Bytes],
@@ -39,7 +39,7 @@ impl Server {
     ///
     /// redis: signalKeyAsReady @7.0.15
     /// deviates: a list that replaces a string also wakes clients.
-    pub(crate) fn signal(&mut self, key: &[u8]) {
+    pub(crate) fn signal_key_ready(&mut self, key: &[u8]) {
         if self.db.get(key).is_some_and(|object| matches!(object.kind(), Kind::List | Kind::ZSet)) {
             self.sessions.key_waits.signal(self.db.selected_number(), key);
         }
@@ -51,10 +51,12 @@ impl Server {
     pub(crate) fn serve_key_waits(&mut self, cx: &mut Cx<'_>) {
         while let Some((db, key)) = self.sessions.key_waits.next_ready() {
             self.db.select(db);
-            let nobody = Caller { conn: ConnId::NONE, master: false };
+            let nobody = Caller { conn: ConnId::NONE, is_master: false };
             while let Some(kind) = self.peek(cx, nobody, &key).map(|object| object.kind()) {
-                let Some(conn) = self.sessions.key_waits.first(db, &key, kind) else { break };
-                self.hand_over(cx, conn, &key);
+                let Some(conn) = self.sessions.key_waits.first_waiter(db, &key, kind) else {
+                    break;
+                };
+                self.serve_blocked_client(cx, conn, &key);
             }
             // `peek` may have deleted an expired key, so propagate the deletion to the replicas.
             self.propagate_pending(true);
@@ -63,12 +65,12 @@ impl Server {
     }
 
     /// redis: serveClientBlockedOnList, serveClientsBlockedOnSortedSetKey @7.0.15
-    fn hand_over(&mut self, cx: &mut Cx<'_>, conn: ConnId, key: &Bytes) {
+    fn serve_blocked_client(&mut self, cx: &mut Cx<'_>, conn: ConnId, key: &Bytes) {
         let Some(want) = self.sessions.key_waits.get(conn).map(|waiter| waiter.want.clone()) else {
             return;
         };
         let changes = self.dirty;
-        let answer = blocking::pop(self, cx, Caller { conn, master: false }, key, &want);
+        let answer = blocking::pop(self, cx, Caller { conn, is_master: false }, key, &want);
         if want.kind == Kind::List && !matches!(want.target, blocking::Target::Several(_)) {
             // The command that added the element was already counted as a change, so the pop is not
             // counted.
@@ -80,7 +82,7 @@ impl Server {
         self.propagate_pending(true);
         let answer = answer.unwrap_or_else(|refusal| {
             if let Some(found) = self.client(conn).and_then(|c| c.last_command) {
-                self.stats.calls(found.spec).failed += 1;
+                self.stats.calls_mut(found.spec).failed += 1;
             }
             refusal
         });
@@ -93,7 +95,7 @@ impl Server {
     pub(crate) fn redirect_key_waits(&mut self, cx: &mut Cx<'_>) {
         for conn in self.sessions.key_waits.conns() {
             let key = self.sessions.key_waits.get(conn).and_then(|waiter| waiter.keys.first());
-            if let Some(answer) = key.and_then(|key| self.served_elsewhere(cx, key_slot(key))) {
+            if let Some(answer) = key.and_then(|key| self.redirect_for_blocked(cx, key_slot(key))) {
                 self.end_wait(cx, conn, answer);
             }
         }
@@ -132,7 +134,7 @@ impl Server {
 
     /// Counts the online replicas that have acknowledged `offset`. redis:
     /// replicationCountAcksByOffset @7.0.15
-    pub(crate) fn acks(&self, offset: i64) -> i64 {
+    pub(crate) fn count_acks(&self, offset: i64) -> i64 {
         let replicas = self.repl.replicas.iter();
         replicas.filter(|replica| replica.state.is_online() && replica.ack_offset >= offset).count()
             as i64
@@ -141,11 +143,11 @@ impl Server {
     /// redis: processClientsWaitingReplicas @7.0.15
     pub(crate) fn serve_replica_waits(&mut self, cx: &mut Cx<'_>) {
         for wait in self.sessions.replica_waits.clone() {
-            let acks = self.acks(wait.offset);
+            let acks = self.count_acks(wait.offset);
             if acks >= wait.replicas {
-                let caller = Caller { conn: wait.conn, master: false };
+                let caller = Caller { conn: wait.conn, is_master: false };
                 let answer =
-                    wait.then.and_then(|command| setslot::finish(self, cx, caller, &command));
+                    wait.setslot.and_then(|command| setslot::finish(self, cx, caller, &command));
                 self.end_wait(cx, wait.conn, answer.unwrap_or(Value::Int(acks)));
             }
         }
@@ -164,7 +166,7 @@ impl Server {
         for conn in late.map(|wait| wait.conn).collect::<Vec<_>>() {
             self.unblock_early(cx, conn, false);
         }
-        while let Some(conn) = self.sessions.key_waits.late(now) {
+        while let Some(conn) = self.sessions.key_waits.next_timed_out(now) {
             self.unblock_early(cx, conn, false);
         }
     }
@@ -176,10 +178,10 @@ impl Server {
     pub(crate) fn unblock_early(&mut self, cx: &mut Cx<'_>, conn: ConnId, error: bool) -> bool {
         let answer = match self.sessions.replica_waits.iter().find(|wait| wait.conn == conn) {
             // Some replicas may have received CLUSTER SETSLOT despite this error.
-            Some(wait) if wait.then.is_some() => {
+            Some(wait) if wait.setslot.is_some() => {
                 Value::error("NOREPLICAS Not enough good replicas to write.")
             }
-            Some(wait) => Value::Int(self.acks(wait.offset)),
+            Some(wait) => Value::Int(self.count_acks(wait.offset)),
             None if self.sessions.key_waits.get(conn).is_some() => Value::NilArray,
             None => return false,
         };
@@ -248,19 +250,19 @@ impl Server {
         for conn in all.collect::<Vec<_>>() {
             let why = "UNBLOCKED force unblock from blocking operation, instance state changed \
                        (master -> replica?)";
-            self.stats.error(why);
+            self.stats.count_error(why);
             cx.send(conn, Message::Reply(Value::error(why)));
             cx.close(conn);
-            self.forget_client(conn);
+            self.free_client(conn);
         }
     }
 
     /// Removes a client after its connection has closed. redis: freeClient @7.0.15
-    pub(crate) fn forget_client(&mut self, conn: ConnId) {
+    pub(crate) fn free_client(&mut self, conn: ConnId) {
         self.unwatch(conn);
         self.sessions.clients.remove(&conn);
         self.sessions.pubsub.remove_client(conn);
-        self.sessions.tracking.forget(conn);
+        self.sessions.tracking.disable(conn);
         self.sessions.monitors.retain(|&c| c != conn);
         self.sessions.mutes.retain(|(c, _)| *c != conn);
         self.sessions.postponed.retain(|(c, _)| *c != conn);

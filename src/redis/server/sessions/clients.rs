@@ -25,7 +25,7 @@ pub struct Client {
     /// The protocol version, set by HELLO.
     pub protocol: Protocol,
     /// Time when the client connected, in Unix seconds.
-    pub since: u64,
+    pub connected_at: u64,
     /// Time of the last request, in Unix seconds.
     pub last_io: u64,
     /// The last command, or `None` if it was not recognised.
@@ -43,7 +43,7 @@ pub struct Client {
     pub watched: Vec<WatchedKey>,
     /// Whether a watched key has changed. EXEC then runs nothing and returns nil. redis:
     /// CLIENT_DIRTY_CAS @7.0.15
-    pub touched: bool,
+    pub watched_key_changed: bool,
     /// The replication offset after the last command, for WAIT.
     pub write_offset: i64,
     pub blocked: bool,
@@ -65,7 +65,7 @@ pub struct Clients {
     all: Vec<(ConnId, Box<Client>)>,
     /// The index of the last client looked up, cached because a command looks up its own client
     /// repeatedly.
-    latest: usize,
+    last_lookup: usize,
 }
 
 impl Clients {
@@ -74,29 +74,29 @@ impl Clients {
     }
 
     /// Returns `Ok` with the client's index, or `Err` with the insertion point.
-    fn place(&self, conn: ConnId) -> Result<usize, usize> {
-        match self.all.get(self.latest) {
-            Some((latest, _)) if *latest == conn => Ok(self.latest),
+    fn position(&self, conn: ConnId) -> Result<usize, usize> {
+        match self.all.get(self.last_lookup) {
+            Some((latest, _)) if *latest == conn => Ok(self.last_lookup),
             _ => self.all.binary_search_by_key(&conn, |(conn, _)| *conn),
         }
     }
 
     pub fn get(&self, conn: &ConnId) -> Option<&Client> {
-        Some(&self.all[self.place(*conn).ok()?].1)
+        Some(&self.all[self.position(*conn).ok()?].1)
     }
     pub fn get_mut(&mut self, conn: &ConnId) -> Option<&mut Client> {
-        self.latest = self.place(*conn).ok()?;
-        Some(&mut self.all[self.latest].1)
+        self.last_lookup = self.position(*conn).ok()?;
+        Some(&mut self.all[self.last_lookup].1)
     }
 
     pub fn insert(&mut self, conn: ConnId, client: Client) {
-        match self.place(conn) {
+        match self.position(conn) {
             Ok(at) => *self.all[at].1 = client,
             Err(at) => self.all.insert(at, (conn, Box::new(client))),
         }
     }
     pub fn remove(&mut self, conn: &ConnId) {
-        if let Ok(at) = self.place(*conn) {
+        if let Ok(at) = self.position(*conn) {
             self.all.remove(at);
         }
     }
@@ -107,15 +107,27 @@ impl Clients {
 }
 
 impl Server {
-    pub(crate) fn accepted(&mut self, cx: &mut Cx<'_>, conn: ConnId, peer: Addr, trusted: bool) {
+    pub(crate) fn accept_client(
+        &mut self,
+        cx: &mut Cx<'_>,
+        conn: ConnId,
+        peer: Addr,
+        trusted: bool,
+    ) {
         cx.tag(conn, CLIENT_TAG);
         let sessions = &self.sessions;
         let now = cx.now.unix();
-        let id = sessions.accepted + 1;
+        let id = sessions.accepted_count + 1;
         let authenticated = sessions.access.is_authenticated(&self.conf, self.ip, peer.ip, trusted);
-        let client =
-            Client { id, peer, since: now, last_io: now, authenticated, ..Client::default() };
-        self.sessions.accepted = id;
+        let client = Client {
+            id,
+            peer,
+            connected_at: now,
+            last_io: now,
+            authenticated,
+            ..Client::default()
+        };
+        self.sessions.accepted_count = id;
         self.stats.connections += 1;
         self.sessions.clients.insert(conn, client);
     }

@@ -45,7 +45,7 @@ impl KeyWaits {
         self.clients.len()
     }
     /// Returns the number of keys that clients are blocked on.
-    pub fn keys(&self) -> usize {
+    pub fn key_count(&self) -> usize {
         let keys =
             self.clients.values().flat_map(|waiter| waiter.keys.iter().map(|key| (waiter.db, key)));
         keys.collect::<BTreeSet<_>>().len()
@@ -131,7 +131,7 @@ impl KeyWaits {
 
     /// Returns the longest-waiting client that is blocked on `key` and can pop from a value of type
     /// `kind`.
-    pub fn first(&self, db: u32, key: &[u8], kind: Kind) -> Option<ConnId> {
+    pub fn first_waiter(&self, db: u32, key: &[u8], kind: Kind) -> Option<ConnId> {
         let queue = self.queues.get(&db)?.get(key)?;
         let fits =
             |conn: &ConnId| self.clients.get(conn).is_some_and(|waiter| waiter.want.kind == kind);
@@ -140,7 +140,7 @@ impl KeyWaits {
 
     /// Returns the client with the earliest deadline, if that deadline has passed. redis:
     /// handleBlockedClientsTimeout @7.0.15
-    pub fn late(&self, now_ms: u64) -> Option<ConnId> {
+    pub fn next_timed_out(&self, now_ms: u64) -> Option<ConnId> {
         self.deadlines.first().filter(|(deadline, _)| *deadline < now_ms).map(|&(_, conn)| conn)
     }
 }

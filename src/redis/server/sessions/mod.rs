@@ -2,7 +2,7 @@
 //! slow log.
 //!
 //! The event loop calls [`Server::after_command`] and [`Server::end_session_turn`]. Commands that
-//! change a key call [`Server::touched`].
+//! change a key call [`Server::signal_modified_key`].
 
 mod blocked;
 mod clients;
@@ -41,7 +41,7 @@ pub struct Sessions {
     /// Clients with CLIENT REPLY OFF or SKIP.
     pub(crate) mutes: Vec<(ConnId, Mute)>,
     /// The connection to close once the current command's reply has been sent.
-    pub(crate) closing: Option<ConnId>,
+    pub(crate) close_after_reply: Option<ConnId>,
     /// MONITOR lines for the current client, held back until its reply has been sent.
     pub(crate) after_reply: Vec<Value>,
     pub clients: Clients,
@@ -57,7 +57,7 @@ pub struct Sessions {
     pub(crate) slow_log: SlowLog,
     pub(crate) latency: Latency,
     /// The number of clients accepted so far.
-    pub(crate) accepted: u64,
+    pub(crate) accepted_count: u64,
 }
 
 impl Sessions {
@@ -71,7 +71,7 @@ impl Sessions {
 
     /// Returns the Unix time in ms at which the next pause ends, or `u64::MAX` if nothing is
     /// paused. Returns 0 if any client is blocked or using CLIENT TRACKING.
-    pub(super) fn due(&self) -> u64 {
+    pub(super) fn next_due_ms(&self) -> u64 {
         if !self.is_quiet() {
             return 0;
         }
@@ -100,15 +100,15 @@ impl Server {
             self.serve_key_waits(cx);
         }
         if !self.sessions.mutes.is_empty() {
-            self.pass_mute(conn);
+            self.advance_reply_skip(conn);
         }
         if !self.sessions.tracking.is_idle() {
             let in_multi = self.client(conn).is_some_and(|c| c.multi.is_some());
             self.sessions.tracking.end_command(conn, in_multi, name);
-            self.tell_trackers(cx, conn);
+            self.send_invalidations(cx, conn);
         }
-        if self.sessions.closing == Some(conn) {
-            self.sessions.closing = None;
+        if self.sessions.close_after_reply == Some(conn) {
+            self.sessions.close_after_reply = None;
             cx.close(conn);
             self.client_closed(cx, conn);
         }
@@ -127,7 +127,7 @@ impl Server {
         self.serve_replica_waits(cx);
         self.resume_unblocked(cx);
         if !self.sessions.tracking.is_idle() {
-            self.end_tracked_turn(cx);
+            self.broadcast_invalidations(cx);
         }
     }
 }

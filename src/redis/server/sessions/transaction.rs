@@ -12,7 +12,7 @@ pub struct Transaction {
     pub queue: Vec<(ResolvedCommand, Command)>,
     /// Whether a command was rejected instead of queued. EXEC then fails. redis:
     /// CLIENT_DIRTY_EXEC @7.0.15
-    pub spoiled: bool,
+    pub has_errors: bool,
     /// The union of the queued commands' flags.
     pub any_flags: CommandFlags,
     /// The intersection of the queued commands' flags.
@@ -23,7 +23,7 @@ impl Default for Transaction {
     fn default() -> Self {
         Transaction {
             queue: Vec::new(),
-            spoiled: false,
+            has_errors: false,
             any_flags: CommandFlags::empty(),
             all_flags: CommandFlags::all(),
         }
@@ -51,21 +51,21 @@ impl Server {
     /// redis: flagTransaction @7.0.15
     pub(crate) fn flag_transaction(&mut self, conn: ConnId) {
         if let Some(transaction) = self.client_mut(conn).and_then(|c| c.multi.as_mut()) {
-            transaction.spoiled = true;
+            transaction.has_errors = true;
         }
     }
 
     /// redis: discardTransaction @7.0.15
     pub(crate) fn discard_transaction(&mut self, conn: ConnId) -> Option<Box<Transaction>> {
         let client = self.client_mut(conn)?;
-        client.touched = false;
+        client.watched_key_changed = false;
         let transaction = client.multi.take();
         self.unwatch(conn);
         transaction
     }
 
     /// Queues a command, unless EXEC will fail anyway. redis: queueMultiCommand @7.0.15
-    pub(crate) fn queue(
+    pub(crate) fn queue_command(
         &mut self,
         conn: ConnId,
         found: ResolvedCommand,
@@ -73,8 +73,10 @@ impl Server {
         flags: CommandFlags,
     ) {
         let Some(client) = self.client_mut(conn) else { return };
-        if let Some(transaction) =
-            client.multi.as_mut().filter(|transaction| !transaction.spoiled && !client.touched)
+        if let Some(transaction) = client
+            .multi
+            .as_mut()
+            .filter(|transaction| !transaction.has_errors && !client.watched_key_changed)
         {
             transaction.queue.push((found, args.clone()));
             transaction.any_flags |= flags;
@@ -144,7 +146,7 @@ impl Server {
     }
 
     /// redis: isWatchedKeyExpired @7.0.15
-    pub(crate) fn watched_key_expired(&self, conn: ConnId, now_ms: u64) -> bool {
+    pub(crate) fn has_expired_watched_key(&self, conn: ConnId, now_ms: u64) -> bool {
         let watched = self.client(conn).map_or(&[][..], |c| &c.watched);
         let is_over = |watch: &WatchedKey| {
             let at = self.db.database(watch.db).and_then(|db| db.expire_at(&watch.key));
@@ -156,19 +158,19 @@ impl Server {
     /// Notifies WATCH, client tracking and blocked clients that a key has changed.
     ///
     /// redis: signalModifiedKey, touchWatchedKey @7.0.15
-    pub(crate) fn touched(&mut self, key: &[u8]) {
+    pub(crate) fn signal_modified_key(&mut self, key: &[u8]) {
         if !self.sessions.watchers.is_empty() {
-            self.tell_watchers(key);
+            self.touch_watched_key(key);
         }
         if !self.sessions.tracking.is_idle() {
-            self.sessions.tracking.note(Some(key));
+            self.sessions.tracking.record_change(Some(key));
         }
         if !self.sessions.key_waits.is_empty() {
-            self.signal(key);
+            self.signal_key_ready(key);
         }
     }
 
-    fn tell_watchers(&mut self, key: &[u8]) {
+    fn touch_watched_key(&mut self, key: &[u8]) {
         let db = self.db.selected_number();
         let Some(watchers) = self.sessions.watchers.get(&(db, Bytes::from(key))).cloned() else {
             return;
@@ -189,25 +191,25 @@ impl Server {
                 }
                 break;
             }
-            client.touched = true;
+            client.watched_key_changed = true;
             self.unwatch(conn);
         }
     }
 
     /// Notifies WATCH and client tracking that the selected database is about to be emptied. redis:
     /// signalFlushedDb @7.0.15
-    pub(crate) fn flushed(&mut self, now_ms: u64) {
+    pub(crate) fn signal_flushed_db(&mut self, now_ms: u64) {
         if !self.sessions.tracking.is_idle() {
-            self.sessions.tracking.note(None);
+            self.sessions.tracking.record_change(None);
         }
-        self.all_touched(None, now_ms);
+        self.touch_all_watched_keys(None, now_ms);
     }
 
     /// Invalidates WATCH on every key that exists in the selected database or in `new`. Called just
     /// before the database is emptied or replaced with `new`.
     ///
     /// redis: touchAllWatchedKeysInDb @7.0.15
-    pub(crate) fn all_touched(&mut self, new: Option<&Keyspace>, now_ms: u64) {
+    pub(crate) fn touch_all_watched_keys(&mut self, new: Option<&Keyspace>, now_ms: u64) {
         let number = self.db.selected_number();
         for ((_, key), conns) in
             self.sessions.watchers.clone().into_iter().filter(|((db, _), _)| *db == number)
@@ -232,23 +234,23 @@ impl Server {
                     // and the transaction can proceed.
                     watch.expired = comes;
                 } else {
-                    client.touched = true;
+                    client.watched_key_changed = true;
                 }
             }
         }
     }
 
     /// Notifies WATCH and client tracking that all data is about to be replaced or deleted.
-    pub(crate) fn all_replaced(&mut self, new: Option<&Databases>, now_ms: u64) {
+    pub(crate) fn signal_replaced_data(&mut self, new: Option<&Databases>, now_ms: u64) {
         if !self.sessions.tracking.is_idle() {
-            self.sessions.tracking.note(None);
+            self.sessions.tracking.record_change(None);
         }
         let here = self.db.selected_number();
         let mut numbers: Vec<u32> = self.sessions.watchers.iter().map(|((db, _), _)| *db).collect();
         numbers.dedup();
         for number in numbers {
             self.db.select(number);
-            self.all_touched(new.and_then(|new| new.database(number)), now_ms);
+            self.touch_all_watched_keys(new.and_then(|new| new.database(number)), now_ms);
         }
         self.db.select(here);
     }

@@ -9,9 +9,9 @@ pub use valkey::commands::{cancelslotmigrations, getslotmigrations, migrateslots
 impl SlotMigrations {
     /// Returns the flag that CLIENT LIST shows for a slot migration connection. valkey:
     /// catClientInfoString @9.1
-    pub fn mark(&self, conn: ConnId) -> Option<char> {
+    pub fn client_flag(&self, conn: ConnId) -> Option<char> {
         let imports = self.jobs.iter().any(|job| job.conn == conn);
-        let exports = self.task.as_ref().is_some_and(|task| task.has(conn));
+        let exports = self.task.as_ref().is_some_and(|task| task.uses_conn(conn));
         if imports { Some('i') } else { exports.then_some('g') }
     }
 }
@@ -21,10 +21,15 @@ impl Server {
     /// does not have the option.
     ///
     /// valkey: debugCommand @9.1
-    pub(crate) fn hold_slot_migrations(&mut self, cx: &Cx<'_>, phase: &[u8], on: bool) -> bool {
+    pub(crate) fn set_migration_debug_option(
+        &mut self,
+        cx: &Cx<'_>,
+        phase: &[u8],
+        on: bool,
+    ) -> bool {
         let held = match phase.to_ascii_lowercase().as_slice() {
-            b"prevent-pause" => &mut self.slot_migrations.holds_pause,
-            b"prevent-failover" => &mut self.slot_migrations.holds_takeover,
+            b"prevent-pause" => &mut self.slot_migrations.prevents_pause,
+            b"prevent-failover" => &mut self.slot_migrations.prevents_takeover,
             _ => return false,
         };
         let knows = cx.release().has("Valkey 9.0");
@@ -40,15 +45,15 @@ impl Server {
     /// redis: clusterCommandSpecial @8.4
     pub(crate) fn setslot_conflict(&self, cx: &Cx<'_>, slot: u16) -> Option<String> {
         let moves = &self.slot_migrations;
-        if !self.is_master() || !moves.under_way {
+        if !self.is_master() || !moves.in_progress {
             return None;
         }
         if cx.release().valkey {
             let only_exports = moves
                 .jobs
                 .iter()
-                .filter(|job| !job.state.is_over())
-                .map(|job| job.exports)
+                .filter(|job| !job.state.is_finished())
+                .map(|job| job.is_export)
                 .min()?;
             return Some(format!(
                 "Slot {} in progress.",
@@ -62,7 +67,7 @@ impl Server {
                  cancel the ongoing task with CLUSTER MIGRATION CANCEL"
             ));
         }
-        if moves.trims.iter().any(|ranges| ranges.slots.contains(slot)) {
+        if moves.pending_trims.iter().any(|ranges| ranges.slots.contains(slot)) {
             return Some(format!(
                 "There is a pending trim job for slot {slot}. Most probably, this is due to a \
                  failed atomic slot migration. CLUSTER SETSLOT cannot be used at this time. \

@@ -45,13 +45,13 @@ impl Server {
     pub(crate) fn slot_copy_step(&mut self, cx: &mut Cx<'_>) {
         let Some(child) = &mut self.persist.child else { return };
         let Some(copy) = &mut self.slot_migrations.copy else {
-            child.ended = Some(true);
+            child.succeeded = Some(true);
             return;
         };
         let Some(rest) = copy.commands.get(copy.next..).filter(|rest| !rest.is_empty()) else {
             cx.send(copy.conn, Message::Request(copy.end.clone()));
             self.slot_migrations.copy = None;
-            child.ended = Some(true);
+            child.succeeded = Some(true);
             return;
         };
         let most = part_len(copy.bytes);
@@ -78,7 +78,7 @@ impl Server {
         if conn.is_some() {
             self.stop_slot_copy(conn);
             cx.close(conn);
-            self.forget_client(conn);
+            self.free_client(conn);
         }
     }
 

@@ -8,8 +8,8 @@ impl SlotMigrations {
     pub fn is_idle(&self) -> bool {
         self.jobs.is_empty()
             && self.task.is_none()
-            && self.archive.is_empty()
-            && self.trims.is_empty()
+            && self.finished_tasks.is_empty()
+            && self.pending_trims.is_empty()
     }
 }
 
@@ -21,7 +21,7 @@ impl Server {
         conn: ConnId,
         error: Option<&str>,
     ) {
-        if self.slot_migrations.task.as_ref().is_some_and(|task| task.has(conn)) {
+        if self.slot_migrations.task.as_ref().is_some_and(|task| task.uses_conn(conn)) {
             self.source_connected(cx, conn, error);
         } else {
             self.target_connected(cx, conn, error);
@@ -29,16 +29,17 @@ impl Server {
     }
 
     pub(crate) fn migration_received(&mut self, cx: &mut Cx<'_>, conn: ConnId, message: Message) {
-        if self.slot_migrations.task.as_ref().is_some_and(|task| task.has(conn)) {
-            self.source_sent(cx, conn, message);
+        if self.slot_migrations.task.as_ref().is_some_and(|task| task.uses_conn(conn)) {
+            self.receive_from_source(cx, conn, message);
         } else {
-            self.job_received(cx, conn, message);
+            self.receive_for_job(cx, conn, message);
         }
     }
 
     pub(crate) fn migration_closed(&mut self, cx: &mut Cx<'_>, conn: ConnId) {
-        self.slot_migrations.nodes.retain(|(node, _)| *node != conn);
-        let Some(task) = self.slot_migrations.task.as_mut().filter(|task| task.has(conn)) else {
+        self.slot_migrations.internal_conns.retain(|(node, _)| *node != conn);
+        let Some(task) = self.slot_migrations.task.as_mut().filter(|task| task.uses_conn(conn))
+        else {
             self.job_disconnected(cx, conn);
             return;
         };
@@ -51,15 +52,15 @@ impl Server {
 
     /// Sends this turn's writes to the migration targets.
     pub(crate) fn flush_slot_migrations(&mut self, cx: &mut Cx<'_>) {
-        self.jobs_flush(cx);
+        self.flush_jobs(cx);
         let moves = &mut self.slot_migrations;
         if let Some(task) = &mut moves.task {
             task.flush(cx);
         }
-        moves.under_way = moves.task.is_some()
+        moves.in_progress = moves.task.is_some()
             || !moves.pending_todo.is_empty()
-            || !moves.trims.is_empty()
-            || moves.jobs.iter().any(|job| !job.state.is_over());
+            || !moves.pending_trims.is_empty()
+            || moves.jobs.iter().any(|job| !job.state.is_finished());
     }
 
     /// Handles the exit of the child process that sends the snapshot.
@@ -86,7 +87,7 @@ impl Server {
         if cx.rules.cluster.drops_foreign_keys {
             self.delete_unowned_keys(cx);
         }
-        self.slot_migrations.under_way |= !self.slot_migrations.is_idle();
+        self.slot_migrations.in_progress |= !self.slot_migrations.is_idle();
     }
 
     fn delete_unowned_keys(&mut self, cx: &mut Cx<'_>) {
@@ -115,13 +116,13 @@ impl Server {
         } else if self.is_master() {
             self.task_after_promotion(cx);
         }
-        self.slot_migrations.under_way |= !self.slot_migrations.is_idle();
+        self.slot_migrations.in_progress |= !self.slot_migrations.is_idle();
     }
 
     /// Handles the loss of a slot. Returns false if no migration exported the slot, in which case
     /// the caller must delete its keys.
     pub(crate) fn delete_exported_slot(&mut self, slot: u16) -> bool {
         self.delete_exported_by_job(slot)
-            || self.slot_migrations.task.as_ref().is_some_and(|task| task.exports(slot))
+            || self.slot_migrations.task.as_ref().is_some_and(|task| task.has_handed_off(slot))
     }
 }

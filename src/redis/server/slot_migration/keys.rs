@@ -21,7 +21,7 @@ pub(super) fn rewrite_commands(db: &Databases, slots: &SlotSet) -> (u64, Vec<(u3
         for key in slots.iter().flat_map(|slot| db.keys_in_slot(slot)) {
             let Some(object) = db.get(key) else { continue };
             keys += 1;
-            elements(key, object, &mut out);
+            rewrite_object(key, object, &mut out);
             if let Some(at) = db.expire_at(key) {
                 out.push(
                     [Bytes::from(b"PEXPIREAT"), key.clone(), Bytes::from(at.to_string())].into(),
@@ -35,7 +35,7 @@ pub(super) fn rewrite_commands(db: &Databases, slots: &SlotSet) -> (u64, Vec<(u3
 
 /// redis: aof.c rewriteListObject, rewriteSetObject, rewriteSortedSetObject,
 /// rewriteHashObject @7.0.15
-fn elements(key: &Bytes, object: &Object, out: &mut Vec<Command>) {
+fn rewrite_object(key: &Bytes, object: &Object, out: &mut Vec<Command>) {
     let (verb, words, width): (&[u8], Vec<Bytes>, usize) = match object {
         Object::String(value) => (b"SET", vec![value.clone()], 1),
         Object::List(list) => (b"RPUSH", list.iter().cloned().collect(), 1),

@@ -66,7 +66,7 @@ pub(super) struct SlotMigrations {
     /// When the write pause for a migration ends, in ms.
     pub paused_until: Option<u64>,
     /// Whether any migration or its cleanup is unfinished.
-    pub under_way: bool,
+    pub in_progress: bool,
     copy: Option<SlotCopy>,
     /// A Valkey server's migration jobs, newest first.
     jobs: Vec<Job>,
@@ -75,19 +75,19 @@ pub(super) struct SlotMigrations {
     /// The current migration (Redis only).
     task: Option<Box<Task>>,
     /// Finished migrations (Redis only).
-    archive: Vec<Task>,
+    finished_tasks: Vec<Task>,
     /// Slots whose keys will be deleted as soon as writes are no longer paused.
-    trims: Vec<Ranges>,
+    pending_trims: Vec<Ranges>,
     /// On a replica: the slots of its master's latest export, unless that export failed.
-    leaving: Option<Ranges>,
+    exported_by_master: Option<Ranges>,
     /// Connections from other nodes, authenticated by the cluster secret.
-    nodes: Vec<(ConnId, NodeId)>,
+    internal_conns: Vec<(ConnId, NodeId)>,
     /// Set by DEBUG SLOTMIGRATION PREVENT-PAUSE. While it is set, migrations wait instead of
     /// pausing writes.
-    holds_pause: bool,
+    prevents_pause: bool,
     /// Set by DEBUG SLOTMIGRATION PREVENT-FAILOVER: migrations stop before the target claims the
     /// slots.
-    holds_takeover: bool,
+    prevents_takeover: bool,
 }
 
 /// Writes waiting to be sent to the target. Here each command is paired with its database instead
@@ -139,7 +139,7 @@ impl Server {
         let Some(slot) = spec.keys_of(command).next().map(|key| key_slot(key)) else { return };
         let jobs = self.slot_migrations.jobs.iter_mut();
         for job in jobs.filter(|job| job.wants_writes_to(slot)) {
-            job.waiting.push(db, command.clone());
+            job.pending_writes.push(db, command.clone());
         }
         if let Some(task) =
             self.slot_migrations.task.as_mut().filter(|task| task.wants_writes_to(slot))
@@ -156,14 +156,14 @@ impl Server {
             let Some(spec) = command
                 .first()
                 .and_then(|name| lookup(name))
-                .filter(|spec| spec.is(CommandFlags::WRITE))
+                .filter(|spec| spec.has_any(CommandFlags::WRITE))
             else {
                 continue;
             };
             work += cx.machine.request_ns;
             let db = db as u32;
             self.db.select(db);
-            self.call(cx, Caller { conn: ConnId::NONE, master: true }, spec, &command);
+            self.call(cx, Caller { conn: ConnId::NONE, is_master: true }, spec, &command);
             self.also_propagate.clear();
             self.propagate_now(db, command);
         }
@@ -208,7 +208,7 @@ impl Server {
             let keys: Vec<Bytes> = self.db.keys_in_slot(slot).into_iter().cloned().collect();
             for key in &keys {
                 self.db.remove(key);
-                self.touched(key);
+                self.signal_modified_key(key);
                 self.dirty += 1;
                 self.propagate_now(number, [Bytes::from(command), key.clone()].into());
             }

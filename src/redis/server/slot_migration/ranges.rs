@@ -26,7 +26,7 @@ impl Ranges {
     }
 
     /// Converts a slot set to ranges in ascending order.
-    pub fn of(slots: &SlotSet) -> Ranges {
+    pub fn from_set(slots: &SlotSet) -> Ranges {
         Ranges::new(
             slots.ranges().into_iter().map(|range| (*range.start(), *range.end())).collect(),
         )
@@ -41,7 +41,7 @@ impl Ranges {
     }
 
     /// Whether `self` and `other` have a slot in common.
-    pub fn meets(&self, other: &Ranges) -> bool {
+    pub fn overlaps(&self, other: &Ranges) -> bool {
         let mut both = (*self.slots).clone();
         both.keep_all(&other.slots);
         !both.is_empty()
@@ -56,5 +56,8 @@ fn keeps_the_order_of_ranges() {
         ranges.words().map(|w| w.to_vec()).collect::<Vec<_>>(),
         [&b"20"[..], b"29", b"3", b"3"]
     );
-    assert!(ranges.meets(&Ranges::new(vec![(0, 3)])) && !ranges.meets(&Ranges::new(vec![(4, 19)])));
+    assert!(
+        ranges.overlaps(&Ranges::new(vec![(0, 3)]))
+            && !ranges.overlaps(&Ranges::new(vec![(4, 19)]))
+    );
 }

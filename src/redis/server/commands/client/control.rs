@@ -2,7 +2,8 @@
 
 use super::super::super::Client;
 use super::super::{
-    Caller, Command, ConnId, Cx, Reply, SYNTAX, Server, Value, granted, int, integer, refuse, shown,
+    Caller, Command, ConnId, Cx, Reply, SYNTAX, Server, Value, arg_text, granted, int, integer,
+    refuse,
 };
 use super::{ClientType, type_named, type_of};
 use crate::redis::repl::{LinkState, replica::MASTER_TAG};
@@ -26,25 +27,25 @@ impl KillFilter {
                 Some(n) => self.id = Some(n as u64),
                 None => return refuse("client-id should be greater than 0"),
             },
-            b"addr" => self.addr = Some(shown(value)),
-            b"laddr" => self.laddr = Some(shown(value)),
+            b"addr" => self.addr = Some(arg_text(value)),
+            b"laddr" => self.laddr = Some(arg_text(value)),
             b"type" => match type_named(value) {
                 Some(kind) => self.kind = Some(kind),
-                None => return refuse(format!("Unknown client type '{}'", shown(value))),
+                None => return refuse(format!("Unknown client type '{}'", arg_text(value))),
             },
             b"user"
                 if value == DEFAULT.as_bytes()
                     || server.sessions.access.users.shared_name(value).is_some() =>
             {
-                self.user = Some(shown(value));
+                self.user = Some(arg_text(value));
             }
-            b"user" => return refuse(format!("No such user '{}'", shown(value))),
+            b"user" => return refuse(format!("No such user '{}'", arg_text(value))),
             _ => return refuse(SYNTAX),
         }
         None
     }
 
-    fn fits(&self, server: &Server, conn: ConnId, client: &Client) -> bool {
+    fn matches(&self, server: &Server, conn: ConnId, client: &Client) -> bool {
         let here = Addr { ip: server.ip, port: server.conf.port };
         self.id.is_none_or(|id| client.id == id)
             && self.addr.as_ref().is_none_or(|a| *a == client.peer.bracketed())
@@ -57,7 +58,7 @@ impl KillFilter {
     }
 
     /// Whether the filter matches the link to the master, which Redis also treats as a client.
-    fn fits_master(&self, server: &Server) -> bool {
+    fn matches_master(&self, server: &Server) -> bool {
         let at = server.repl.masterhost.map(Addr::bracketed);
         server.repl.state == LinkState::Connected
             && self.id.is_none()
@@ -70,10 +71,10 @@ impl KillFilter {
 
 /// Closes the connections in `gone`. If the caller's is among them, it is closed after the reply
 /// has been sent.
-pub fn part_with(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, gone: Vec<ConnId>) {
+pub fn close_clients(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, gone: Vec<ConnId>) {
     for conn in gone {
         if conn == caller.conn {
-            server.sessions.closing = Some(conn);
+            server.sessions.close_after_reply = Some(conn);
         } else {
             cx.close(conn);
             server.client_closed(cx, conn);
@@ -89,7 +90,7 @@ pub fn kill(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command
     let mut filter = KillFilter::default();
     let mut skip_me = true;
     if let [_, _, addr] = &args[..] {
-        filter.addr = Some(shown(addr));
+        filter.addr = Some(arg_text(addr));
         skip_me = false;
     } else {
         for pair in args[2..].chunks(2) {
@@ -106,17 +107,17 @@ pub fn kill(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command
         }
     }
     let fits = |(conn, client): &(&ConnId, &Client)| {
-        filter.fits(server, **conn, client) && !(skip_me && **conn == caller.conn)
+        filter.matches(server, **conn, client) && !(skip_me && **conn == caller.conn)
     };
-    let gone: Vec<ConnId> = server.each_client().filter(fits).map(|(&conn, _)| conn).collect();
+    let gone: Vec<ConnId> = server.clients().filter(fits).map(|(&conn, _)| conn).collect();
     let mut count = gone.len();
-    if filter.fits_master(server) {
+    if filter.matches_master(server) {
         count += 1;
         let master = server.repl.conn;
         cx.close(master);
-        server.closed(cx, master, MASTER_TAG);
+        server.handle_closed(cx, master, MASTER_TAG);
     }
-    part_with(server, cx, caller, gone);
+    close_clients(server, cx, caller, gone);
     match args.len() {
         3 if count == 0 => refuse("No such client"),
         3 => Some(Value::ok()),
@@ -205,13 +206,13 @@ pub fn reply(server: &mut Server, _: &mut Cx<'_>, caller: Caller, args: &Command
 
 impl Server {
     /// Whether the reply to the current command is suppressed.
-    pub(crate) fn is_mute(&self, conn: ConnId) -> bool {
+    pub(crate) fn is_reply_suppressed(&self, conn: ConnId) -> bool {
         self.sessions.mutes.iter().any(|(other, mute)| *other == conn && *mute != Mute::Next)
     }
 
     /// Advances the CLIENT REPLY SKIP state after each command, so that only one command is
     /// skipped. redis: resetClient @7.0.15
-    pub(crate) fn pass_mute(&mut self, conn: ConnId) {
+    pub(crate) fn advance_reply_skip(&mut self, conn: ConnId) {
         self.sessions.mutes.retain(|(other, mute)| *other != conn || *mute != Mute::Now);
         if let Some((_, mute)) =
             self.sessions.mutes.iter_mut().find(|entry| **entry == (conn, Mute::Next))

@@ -2,8 +2,8 @@
 
 use super::super::super::command::CommandFlags;
 use super::super::{
-    Bytes, Caller, Command, ConnId, Cx, Reply, SYNTAX, Server, Spec, Value, error, granted, int,
-    refuse, shown,
+    Bytes, Caller, Command, ConnId, Cx, Reply, SYNTAX, Server, Spec, Value, arg_text, error,
+    granted, int, refuse,
 };
 use super::on_or_off;
 use crate::redis::{Message, data::keyspace::Trie};
@@ -25,7 +25,7 @@ pub struct Tracking {
     changed: Vec<Option<Bytes>>,
     /// For BCAST mode: the keys that changed in this turn of the event loop, each with the last
     /// client that changed it.
-    of_turn: BTreeMap<Bytes, ConnId>,
+    broadcast_keys: BTreeMap<Bytes, ConnId>,
 }
 
 /// The tracking options of a client.
@@ -37,7 +37,7 @@ pub struct Tracker {
     pub redirect_broken: bool,
     /// In BCAST mode, the prefixes of the tracked keys. Empty otherwise.
     prefixes: Vec<Bytes>,
-    choice: TrackingMode,
+    mode: TrackingMode,
     /// Whether CLIENT CACHING applies to the next command.
     caching: bool,
     /// Whether invalidation messages for the client's own writes are suppressed (NOLOOP).
@@ -68,18 +68,18 @@ impl Tracker {
 
 impl Tracking {
     /// Returns the number of clients that use CLIENT TRACKING.
-    pub fn clients(&self) -> usize {
+    pub fn client_count(&self) -> usize {
         self.clients.len()
     }
 
     pub fn is_idle(&self) -> bool {
         self.clients.is_empty()
     }
-    pub fn of(&self, conn: ConnId) -> Option<&Tracker> {
+    pub fn tracker(&self, conn: ConnId) -> Option<&Tracker> {
         self.clients.get(&conn)
     }
     /// Disables tracking for a client.
-    pub fn forget(&mut self, conn: ConnId) {
+    pub fn disable(&mut self, conn: ConnId) {
         self.clients.remove(&conn);
         if self.clients.is_empty() {
             *self = Tracking::default();
@@ -88,19 +88,19 @@ impl Tracking {
     /// Records that a key has changed. `None` means that all keys were flushed.
     ///
     /// redis: trackingInvalidateKey, trackingInvalidateKeysOnFlush @7.0.15
-    pub fn note(&mut self, key: Option<&[u8]>) {
+    pub fn record_change(&mut self, key: Option<&[u8]>) {
         self.changed.push(key.map(Bytes::from));
     }
 
     /// Records the keys that a client has read. redis: trackingRememberKeys @7.0.15
-    pub fn remember(&mut self, conn: ConnId, spec: &Spec, args: &Command) {
-        let counts = |tracker: &Tracker| match tracker.choice {
+    pub fn record_reads(&mut self, conn: ConnId, spec: &Spec, args: &Command) {
+        let counts = |tracker: &Tracker| match tracker.mode {
             _ if tracker.is_broadcast() => false,
             TrackingMode::All => true,
             TrackingMode::OptIn => tracker.caching,
             TrackingMode::OptOut => !tracker.caching,
         };
-        if !spec.is(CommandFlags::READONLY) || !self.of(conn).is_some_and(counts) {
+        if !spec.has_any(CommandFlags::READONLY) || !self.tracker(conn).is_some_and(counts) {
             return;
         }
         for key in spec.keys_of(args) {
@@ -120,12 +120,12 @@ impl Server {
     /// in BCAST mode get their messages at the end of the event loop iteration.
     ///
     /// redis: trackingInvalidateKey, trackingHandlePendingKeyInvalidations @7.0.15
-    pub(crate) fn tell_trackers(&mut self, cx: &mut Cx<'_>, by: ConnId) {
+    pub(crate) fn send_invalidations(&mut self, cx: &mut Cx<'_>, by: ConnId) {
         for key in std::mem::take(&mut self.sessions.tracking.changed) {
             let Some(key) = key else {
                 let all: Vec<ConnId> = self.sessions.tracking.clients.keys().copied().collect();
                 for conn in all {
-                    self.invalidate(cx, conn, Value::Nil);
+                    self.send_invalidation(cx, conn, Value::Nil);
                 }
                 self.sessions.tracking.readers = Trie::default();
                 continue;
@@ -134,12 +134,12 @@ impl Server {
                 let wants = |tracker: &Tracker| {
                     !(tracker.is_broadcast() || (tracker.no_loop && conn == by))
                 };
-                if self.sessions.tracking.of(conn).is_some_and(wants) {
-                    self.invalidate(cx, conn, Value::bulks([&key]));
+                if self.sessions.tracking.tracker(conn).is_some_and(wants) {
+                    self.send_invalidation(cx, conn, Value::bulks([&key]));
                 }
             }
             if self.sessions.tracking.clients.values().any(Tracker::is_broadcast) {
-                self.sessions.tracking.of_turn.insert(key, by);
+                self.sessions.tracking.broadcast_keys.insert(key, by);
             }
         }
     }
@@ -148,9 +148,9 @@ impl Server {
     /// keys in excess of `tracking-table-max-keys`.
     ///
     /// redis: trackingBroadcastInvalidationMessages, trackingLimitUsedSlots @7.0.15
-    pub(crate) fn end_tracked_turn(&mut self, cx: &mut Cx<'_>) {
-        self.tell_trackers(cx, ConnId::NONE);
-        let changed = std::mem::take(&mut self.sessions.tracking.of_turn);
+    pub(crate) fn broadcast_invalidations(&mut self, cx: &mut Cx<'_>) {
+        self.send_invalidations(cx, ConnId::NONE);
+        let changed = std::mem::take(&mut self.sessions.tracking.broadcast_keys);
         for (conn, tracker) in self.sessions.tracking.clients.clone() {
             for prefix in &tracker.prefixes {
                 let news = changed.iter().filter(|(key, by)| {
@@ -158,7 +158,7 @@ impl Server {
                 });
                 let keys: Vec<&Bytes> = news.map(|(key, _)| key).collect();
                 if !keys.is_empty() {
-                    self.invalidate(cx, conn, Value::bulks(keys));
+                    self.send_invalidation(cx, conn, Value::bulks(keys));
                 }
             }
         }
@@ -170,17 +170,18 @@ impl Server {
                 break;
             };
             for conn in self.sessions.tracking.readers.remove(&key).unwrap_or_default() {
-                self.invalidate(cx, conn, Value::bulks([&key]));
+                self.send_invalidation(cx, conn, Value::bulks([&key]));
             }
         }
     }
 
     /// redis: sendTrackingMessage @7.0.15
-    fn invalidate(&mut self, cx: &mut Cx<'_>, conn: ConnId, keys: Value) {
+    fn send_invalidation(&mut self, cx: &mut Cx<'_>, conn: ConnId, keys: Value) {
         let speaks_resp3 = |server: &Server, conn| {
             server.client(conn).is_some_and(|client| client.protocol == Protocol::Resp3)
         };
-        let Some(redirect) = self.sessions.tracking.of(conn).map(|tracker| tracker.redirect) else {
+        let Some(redirect) = self.sessions.tracking.tracker(conn).map(|tracker| tracker.redirect)
+        else {
             return;
         };
         let mut to = conn;
@@ -245,11 +246,11 @@ pub fn tracking(server: &mut Server, _: &mut Cx<'_>, caller: Caller, args: &Comm
         }
     }
     if !granted!(on_or_off(&args[2]).ok_or_else(|| error(SYNTAX))) {
-        server.sessions.tracking.forget(caller.conn);
+        server.sessions.tracking.disable(caller.conn);
         return Some(Value::ok());
     }
-    let old = server.sessions.tracking.of(caller.conn);
-    new.choice = if opt_in {
+    let old = server.sessions.tracking.tracker(caller.conn);
+    new.mode = if opt_in {
         TrackingMode::OptIn
     } else if opt_out {
         TrackingMode::OptOut
@@ -271,14 +272,14 @@ pub fn tracking(server: &mut Server, _: &mut Cx<'_>, caller: Caller, args: &Comm
         return refuse("You can't specify both OPTIN mode and OPTOUT mode");
     }
     if old.is_some_and(|tracker| {
-        (opt_in && tracker.choice == TrackingMode::OptOut)
-            || (opt_out && tracker.choice == TrackingMode::OptIn)
+        (opt_in && tracker.mode == TrackingMode::OptOut)
+            || (opt_out && tracker.mode == TrackingMode::OptIn)
     }) {
         return refuse(format!("You can't switch OPTIN/OPTOUT mode {other_mode}"));
     }
     if broadcast {
         let own = old.map_or(&[][..], |tracker| &tracker.prefixes);
-        if let Some(refusal) = collision(own, &prefixes) {
+        if let Some(refusal) = prefix_collision(own, &prefixes) {
             return refuse(refusal);
         }
         if prefixes.is_empty() {
@@ -297,7 +298,7 @@ pub fn tracking(server: &mut Server, _: &mut Cx<'_>, caller: Caller, args: &Comm
 
 /// Returns an error message if new prefixes overlap each other or existing ones. redis:
 /// checkPrefixCollisionsOrReply @7.0.15
-fn collision(own: &[Bytes], new: &[Bytes]) -> Option<String> {
+fn prefix_collision(own: &[Bytes], new: &[Bytes]) -> Option<String> {
     let overlap = |a: &[u8], b: &[u8]| a.starts_with(b) || b.starts_with(a);
     new.iter().enumerate().find_map(|(i, prefix)| {
         let known = own.iter().find(|o| overlap(o, prefix)).map(|o| ("an existing", o));
@@ -307,8 +308,8 @@ fn collision(own: &[Bytes], new: &[Bytes]) -> Option<String> {
         Some(format!(
             "Prefix '{}' overlaps with {which} prefix '{}'. Prefixes for a single client must not \
              overlap.",
-            shown(prefix),
-            shown(other)
+            arg_text(prefix),
+            arg_text(other)
         ))
     })
 }
@@ -327,7 +328,7 @@ pub fn caching(server: &mut Server, _: &mut Cx<'_>, caller: Caller, args: &Comma
         b"no" => ("NO", TrackingMode::OptOut, "OPTOUT"),
         _ => return refuse(SYNTAX),
     };
-    if tracker.choice != choice {
+    if tracker.mode != choice {
         return refuse(format!(
             "CLIENT CACHING {word} is only valid when tracking is enabled in {mode} mode."
         ));
@@ -347,23 +348,23 @@ impl Tracking {
 
 pub fn getredir(server: &mut Server, _: &mut Cx<'_>, caller: Caller, _: &Command) -> Reply {
     Some(Value::Int(
-        server.sessions.tracking.of(caller.conn).map_or(-1, |tracker| tracker.redirect_id()),
+        server.sessions.tracking.tracker(caller.conn).map_or(-1, |tracker| tracker.redirect_id()),
     ))
 }
 
 /// redis: clientCommand @7.0.15
 pub fn trackinginfo(server: &mut Server, _: &mut Cx<'_>, caller: Caller, _: &Command) -> Reply {
-    let tracker = server.sessions.tracking.of(caller.conn);
+    let tracker = server.sessions.tracking.tracker(caller.conn);
     let off = Tracker::default();
     let options = tracker.unwrap_or(&off);
     let flags = [
         (tracker.is_none(), "off"),
         (tracker.is_some(), "on"),
         (options.is_broadcast(), "bcast"),
-        (options.choice == TrackingMode::OptIn, "optin"),
-        (options.choice == TrackingMode::OptIn && options.caching, "caching-yes"),
-        (options.choice == TrackingMode::OptOut, "optout"),
-        (options.choice == TrackingMode::OptOut && options.caching, "caching-no"),
+        (options.mode == TrackingMode::OptIn, "optin"),
+        (options.mode == TrackingMode::OptIn && options.caching, "caching-yes"),
+        (options.mode == TrackingMode::OptOut, "optout"),
+        (options.mode == TrackingMode::OptOut && options.caching, "caching-no"),
         (options.no_loop, "noloop"),
         (options.redirect_broken, "broken_redirect"),
     ];

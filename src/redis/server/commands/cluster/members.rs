@@ -1,8 +1,8 @@
 //! CLUSTER MEET, FORGET, REPLICATE, FAILOVER, RESET, SAVECONFIG and the commands for config epochs.
 
 use super::super::{
-    Caller, Command, Cx, Fact, NOT_AN_INTEGER, Reply, SYNTAX, Server, Value, integer, refuse,
-    shown, too_many_words,
+    Caller, Command, Cx, Fact, NOT_AN_INTEGER, Reply, SYNTAX, Server, Value, arg_text, integer,
+    refuse, subcommand_syntax_error,
 };
 use super::{lookup_node, unknown_node};
 use crate::base::Address;
@@ -24,23 +24,23 @@ fn ok() -> Reply {
 /// deviates: IPv6 addresses are rejected.
 pub fn meet(s: &mut Server, cx: &mut Cx<'_>, _: Caller, args: &Command) -> Reply {
     if args.len() > 5 {
-        return too_many_words(args);
+        return subcommand_syntax_error(args);
     }
     let Some(port) = integer(&args[3]) else {
-        return refuse(format!("Invalid TCP base port specified: {}", shown(&args[3])));
+        return refuse(format!("Invalid TCP base port specified: {}", arg_text(&args[3])));
     };
     let Some(cport) = args.get(4).map_or(Some(port.wrapping_add(PORT_INCR)), |word| integer(word))
     else {
-        return refuse(format!("Invalid TCP bus port specified: {}", shown(&args[4])));
+        return refuse(format!("Invalid TCP bus port specified: {}", arg_text(&args[4])));
     };
     // Redis converts both ports to a C int.
     let tcp = |port: i64| u16::try_from(port as i32).ok().filter(|&p| p > 0);
-    let ip = Address::parse_ip(&shown(&args[2]));
+    let ip = Address::parse_ip(&arg_text(&args[2]));
     let (Some(ip), Some(port), Some(cport)) = (ip, tcp(port), tcp(cport)) else {
         return refuse(format!(
             "Invalid node address specified: {}:{}",
-            shown(&args[2]),
-            shown(&args[3])
+            arg_text(&args[2]),
+            arg_text(&args[3])
         ));
     };
     s.with_bus(cx, |bus, cx, _| bus.start_handshake(cx, ip, port, cport));
@@ -72,7 +72,7 @@ pub fn replicate(s: &mut Server, cx: &mut Cx<'_>, _: Caller, args: &Command) -> 
     if args.len() > 3 {
         let is = |i: usize, word: &[u8]| args[i].eq_ignore_ascii_case(word);
         if args.len() > 4 || !is(2, b"no") || !is(3, b"one") {
-            return too_many_words(args);
+            return subcommand_syntax_error(args);
         }
         s.with_bus(cx, |bus, cx, _| bus.follow_nobody(cx));
         return ok();
@@ -101,7 +101,7 @@ pub fn replicate(s: &mut Server, cx: &mut Cx<'_>, _: Caller, args: &Command) -> 
 /// CLUSTER FAILOVER [FORCE|TAKEOVER]
 pub fn failover(s: &mut Server, cx: &mut Cx<'_>, _: Caller, args: &Command) -> Reply {
     let how = match args.get(2).map(|w| w.to_ascii_lowercase()) {
-        _ if args.len() > 3 => return too_many_words(args),
+        _ if args.len() > 3 => return subcommand_syntax_error(args),
         None => FailoverOption::Plain,
         Some(w) if w == b"force" => FailoverOption::Force,
         Some(w) if w == b"takeover" => FailoverOption::Takeover,
@@ -161,7 +161,7 @@ pub fn saveconfig(s: &mut Server, cx: &mut Cx<'_>, _: Caller, _: &Command) -> Re
 /// CLUSTER RESET [HARD|SOFT]
 pub fn reset(s: &mut Server, cx: &mut Cx<'_>, _: Caller, args: &Command) -> Reply {
     let hard = match args.get(2).map(|w| w.to_ascii_lowercase()) {
-        _ if args.len() > 3 => return too_many_words(args),
+        _ if args.len() > 3 => return subcommand_syntax_error(args),
         Some(w) if w == b"hard" => true,
         Some(w) if w != b"soft" => return refuse(SYNTAX),
         _ => false,

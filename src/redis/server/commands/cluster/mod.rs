@@ -10,7 +10,7 @@ pub(crate) use slots::{BAD_SLOT, slot};
 pub use view::info_text;
 
 use super::super::command::flags;
-use super::{Cx, Reply, Spec, Value, help_sub, refuse, shown, sub};
+use super::{Cx, Reply, Spec, Value, arg_text, help_sub, refuse, sub};
 use crate::redis::bus::node::{ME, Node};
 use crate::redis::{bus::Bus, registry::NodeName, server::slot_migration::commands as moves};
 use crate::slot::key_slot;
@@ -19,11 +19,11 @@ use crate::slot::key_slot;
 #[rustfmt::skip]
 pub const SUBS: &[Spec] = &[
     sub("addslots", -3, flags!(ADMIN | STALE | CLUSTER | NO_ASYNC_LOADING),
-        |s, cx, _, args| slots::each_slot(s, cx, args, Some(ME)), "ADDSLOTS <slot> [<slot> ...]",
+        |s, cx, _, args| slots::assign_listed_slots(s, cx, args, Some(ME)), "ADDSLOTS <slot> [<slot> ...]",
         "Assign slots to current node.",
         "cluster 3.0.0 O(N) | slot#..."),
     sub("addslotsrange", -4, flags!(ADMIN | STALE | CLUSTER | NO_ASYNC_LOADING),
-        |s, cx, _, args| slots::each_range(s, cx, args, Some(ME)),
+        |s, cx, _, args| slots::assign_slot_ranges(s, cx, args, Some(ME)),
         "ADDSLOTSRANGE <start slot> <end slot> [<start slot> <end slot> ...]",
         "Assign slots which are between <start-slot> and <end-slot> to current node.",
         "cluster 7.0.0 O(N) | {start-slot# end-slot#}..."),
@@ -40,11 +40,11 @@ pub const SUBS: &[Spec] = &[
         "Return the number of keys in <slot>.",
         "cluster 3.0.0 O(1) | slot#"),
     sub("delslots", -3, flags!(ADMIN | STALE | CLUSTER | NO_ASYNC_LOADING),
-        |s, cx, _, args| slots::each_slot(s, cx, args, None), "DELSLOTS <slot> [<slot> ...]",
+        |s, cx, _, args| slots::assign_listed_slots(s, cx, args, None), "DELSLOTS <slot> [<slot> ...]",
         "Delete slots information from current node.",
         "cluster 3.0.0 O(N) | slot#..."),
     sub("delslotsrange", -4, flags!(ADMIN | STALE | CLUSTER | NO_ASYNC_LOADING),
-        |s, cx, _, args| slots::each_range(s, cx, args, None),
+        |s, cx, _, args| slots::assign_slot_ranges(s, cx, args, None),
         "DELSLOTSRANGE <start slot> <end slot> [<start slot> <end slot> ...]",
         "Delete slots information which are between <start-slot> and <end-slot> from current node.",
         "cluster 7.0.0 O(N) | {start-slot# end-slot#}..."),
@@ -156,5 +156,5 @@ pub(super) fn lookup_node(bus: &Bus, cx: &Cx<'_>, word: &[u8]) -> Option<Node> {
 }
 
 fn unknown_node(id: &[u8]) -> Reply {
-    refuse(format!("Unknown node {}", shown(id)))
+    refuse(format!("Unknown node {}", arg_text(id)))
 }

@@ -1,8 +1,8 @@
 //! CLUSTER SETSLOT.
 
 use super::super::super::sessions::ReplicaWait;
-use super::super::wait::deadline;
-use super::super::{Caller, Command, Cx, Reply, Server, Value, error, granted, shown};
+use super::super::wait::parse_deadline;
+use super::super::{Caller, Command, Cx, Reply, Server, Value, arg_text, error, granted};
 use super::{BAD_SLOT, lookup_node, slot};
 use crate::redis::bus::node::{ME, Node};
 use crate::redis::{ABORTED, Effect, bus::Todo, repl::ReplicaLink};
@@ -48,18 +48,18 @@ fn parse(
     args: &Command,
 ) -> Result<(u16, SlotState, Option<u64>), Value> {
     let bus = s.bus.as_ref().expect("CLUSTER commands need cluster mode");
-    if bus.me().is_replica() && !caller.master {
+    if bus.me().is_replica() && !caller.is_master {
         return Err(error("Please use SETSLOT only with masters."));
     }
     let slot = slot(&args[2]).ok_or_else(|| error(BAD_SLOT))?;
-    if !caller.master
+    if !caller.is_master
         && let Some(why) = s.setslot_conflict(cx, slot)
     {
         return Err(error(&why));
     }
     let mine = bus.owners.get(slot) == Some(bus.me().id);
     let node = |unknown: &str| match lookup_node(bus, cx, &args[4]) {
-        None => Err(error(&format!("{unknown} {}", shown(&args[4])))),
+        None => Err(error(&format!("{unknown} {}", arg_text(&args[4])))),
         Some(r) if bus.row(r).is_replica() => Err(error("Target node is not a master")),
         Some(r) => Ok(r),
     };
@@ -68,7 +68,7 @@ fn parse(
     let has_more = args.len() > words && !cx.rules.cluster.setslot_replicated;
     let state = match &*action {
         _ if args.len() < words || has_more => None,
-        b"migrating" if !mine && !caller.master => {
+        b"migrating" if !mine && !caller.is_master => {
             return Err(error(&format!("I'm not the owner of hash slot {slot}")));
         }
         b"migrating" => Some(SlotState::Migrating(node("I don't know about node")?)),
@@ -94,7 +94,8 @@ fn parse(
     })?;
     let mut deadline_ms = Some(cx.now.ms() + TIMEOUT);
     for i in (words..args.len()).filter(|&i| args[i].eq_ignore_ascii_case(b"timeout")) {
-        deadline_ms = deadline(cx, args.get(i + 1).ok_or_else(|| error("Missing timeout value"))?)?;
+        deadline_ms =
+            parse_deadline(cx, args.get(i + 1).ok_or_else(|| error("Missing timeout value"))?)?;
     }
     Ok((slot, state, deadline_ms))
 }
@@ -127,7 +128,7 @@ fn replicate_first(
     client.blocked = true;
     let conn = caller.conn;
     let offset = s.repl.offset + 1;
-    let wait = ReplicaWait { conn, deadline_ms, replicas, offset, then: Some(args.clone()) };
+    let wait = ReplicaWait { conn, deadline_ms, replicas, offset, setslot: Some(args.clone()) };
     s.sessions.replica_waits.insert(0, wait);
     s.repl.feed(s.db.selected_number(), args.clone());
     s.ask_for_acks = true;

@@ -1,8 +1,8 @@
 //! CLUSTER ADDSLOTS, DELSLOTS and FLUSHSLOTS, and the subcommands that inspect the keys in a slot.
 
 use super::super::{
-    Caller, Command, Cx, NOT_AN_INTEGER, Reply, SYNTAX, Server, Value, integer, refuse, shown,
-    too_many_words, wrong_arity,
+    Caller, Command, Cx, NOT_AN_INTEGER, Reply, SYNTAX, Server, Value, arg_text, integer, refuse,
+    subcommand_syntax_error, wrong_arity,
 };
 use crate::redis::bus::{Bus, Todo, node::Node};
 use crate::redis::slot_words::cached_slots;
@@ -16,7 +16,12 @@ pub(crate) fn slot(word: &[u8]) -> Option<u16> {
 }
 
 /// CLUSTER ADDSLOTS slot..., CLUSTER DELSLOTS slot...
-pub fn each_slot(s: &mut Server, cx: &mut Cx<'_>, args: &Command, to: Option<Node>) -> Reply {
+pub fn assign_listed_slots(
+    s: &mut Server,
+    cx: &mut Cx<'_>,
+    args: &Command,
+    to: Option<Node>,
+) -> Reply {
     let named = cached_slots(args);
     if let (Some(slots), Some(_)) = (&named, to) {
         let free = |bus: &Bus| {
@@ -24,7 +29,10 @@ pub fn each_slot(s: &mut Server, cx: &mut Cx<'_>, args: &Command, to: Option<Nod
             ranges.flat_map(|range| bus.owners.runs_of(range)).all(|(_, owner)| owner.is_none())
         };
         let bound =
-            s.with_bus(cx, |bus, cx, _| if free(bus) { bind(bus, cx, slots, to) } else { None })?;
+            s.with_bus(
+                cx,
+                |bus, cx, _| if free(bus) { update_slots(bus, cx, slots, to) } else { None },
+            )?;
         if bound.is_some() {
             return bound;
         }
@@ -35,18 +43,24 @@ pub fn each_slot(s: &mut Server, cx: &mut Cx<'_>, args: &Command, to: Option<Nod
     };
     s.with_bus(cx, |bus, cx, _| {
         let mut chosen = SlotSet::EMPTY;
-        if let Err(text) = slots.into_iter().try_for_each(|slot| choose(bus, &mut chosen, slot, to))
+        if let Err(text) =
+            slots.into_iter().try_for_each(|slot| check_assignment(bus, &mut chosen, slot, to))
         {
             return refuse(text);
         }
-        bind(bus, cx, &chosen, to)
+        update_slots(bus, cx, &chosen, to)
     })?
 }
 
 /// CLUSTER ADDSLOTSRANGE first last..., CLUSTER DELSLOTSRANGE first last...
-pub fn each_range(s: &mut Server, cx: &mut Cx<'_>, args: &Command, to: Option<Node>) -> Reply {
+pub fn assign_slot_ranges(
+    s: &mut Server,
+    cx: &mut Cx<'_>,
+    args: &Command,
+    to: Option<Node>,
+) -> Reply {
     if !args.len().is_multiple_of(2) {
-        return wrong_arity(&format!("cluster|{}", shown(&args[1])));
+        return wrong_arity(&format!("cluster|{}", arg_text(&args[1])));
     }
     s.with_bus(cx, |bus, cx, _| {
         let mut chosen = SlotSet::EMPTY;
@@ -60,17 +74,22 @@ pub fn each_range(s: &mut Server, cx: &mut Cx<'_>, args: &Command, to: Option<No
                 ));
             }
             if let Err(text) =
-                (first..=last).try_for_each(|slot| choose(bus, &mut chosen, slot, to))
+                (first..=last).try_for_each(|slot| check_assignment(bus, &mut chosen, slot, to))
             {
                 return refuse(text);
             }
         }
-        bind(bus, cx, &chosen, to)
+        update_slots(bus, cx, &chosen, to)
     })?
 }
 
 /// redis: checkSlotAssignmentsOrReply @7.0.15
-fn choose(bus: &Bus, chosen: &mut SlotSet, slot: u16, to: Option<Node>) -> Result<(), String> {
+fn check_assignment(
+    bus: &Bus,
+    chosen: &mut SlotSet,
+    slot: u16,
+    to: Option<Node>,
+) -> Result<(), String> {
     match (to, bus.owners.get(slot)) {
         (None, None) => Err(format!("Slot {slot} is already unassigned")),
         (Some(_), Some(_)) => Err(format!("Slot {slot} is already busy")),
@@ -80,7 +99,7 @@ fn choose(bus: &Bus, chosen: &mut SlotSet, slot: u16, to: Option<Node>) -> Resul
 }
 
 /// redis: clusterUpdateSlots @7.0.15
-fn bind(bus: &mut Bus, cx: &mut Cx<'_>, slots: &SlotSet, to: Option<Node>) -> Reply {
+fn update_slots(bus: &mut Bus, cx: &mut Cx<'_>, slots: &SlotSet, to: Option<Node>) -> Reply {
     bus.importing_from.retain(|&slot, _| !slots.contains(slot));
     bus.assign_slots(cx, slots, to);
     bus.todo |= Todo::UPDATE_STATE | Todo::SAVE_CONFIG;
@@ -153,7 +172,7 @@ pub fn slot_stats(s: &mut Server, cx: &mut Cx<'_>, _: Caller, args: &Command) ->
         return show((first..=last).filter(|&slot| mine.contains(slot)).collect());
     }
     if !is(2, b"orderby") {
-        return too_many_words(args);
+        return subcommand_syntax_error(args);
     }
     if !is(3, b"key-count") {
         return refuse("Unrecognized sort metric for ORDERBY.");

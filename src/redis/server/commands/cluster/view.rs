@@ -77,7 +77,7 @@ fn info_with(bus: &Bus, texts: &Texts) -> String {
          cluster_slots_pfail:{pfail}\r\ncluster_slots_fail:{fail}\r\n{}cluster_known_nodes:{}\r\n\
          cluster_size:{}\r\ncluster_current_epoch:{}\r\ncluster_my_epoch:{}\r\n",
         if bus.state_ok { "ok" } else { "fail" },
-        if texts.counts_lost_nodes { lost_nodes(bus) } else { String::new() },
+        if texts.counts_lost_nodes { failing_node_counts(bus) } else { String::new() },
         bus.nodes.len(),
         bus.size,
         bus.current_epoch,
@@ -116,7 +116,7 @@ fn info_with(bus: &Bus, texts: &Texts) -> String {
 
 /// Returns the CLUSTER INFO lines that count PFAIL and FAIL nodes, first overall and then among
 /// voters only.
-fn lost_nodes(bus: &Bus) -> String {
+fn failing_node_counts(bus: &Bus) -> String {
     let count = |is: fn(&Row) -> bool| bus.in_order().filter(|row| is(row)).count();
     let suspected = count(|r| !r.failed() && r.timed_out());
     let failed = count(Row::failed);
@@ -223,14 +223,14 @@ impl View<'_, '_> {
     }
 }
 
-fn look<T>(s: &mut Server, cx: &mut Cx<'_>, f: impl FnOnce(&View<'_, '_>) -> T) -> Option<T> {
+fn with_view<T>(s: &mut Server, cx: &mut Cx<'_>, f: impl FnOnce(&View<'_, '_>) -> T) -> Option<T> {
     let prefer = s.conf.cluster_preferred_endpoint_type;
     s.with_bus(cx, |bus, cx, host| f(&View { bus, cx, host, prefer }))
 }
 
 /// redis: clusterReplyMultiBulkSlots @7.0.15
 pub fn slots(s: &mut Server, cx: &mut Cx<'_>, _: Caller, _: &Command) -> Reply {
-    look(s, cx, |v| {
+    with_view(s, cx, |v| {
         let owned = v.bus.owners.runs().filter_map(|(run, owner)| Some((run, v.bus.find(owner?)?)));
         let rows = owned.map(|(run, r)| {
             let bounds = [Value::Int((*run.start()).into()), Value::Int((*run.end()).into())];
@@ -272,7 +272,7 @@ impl View<'_, '_> {
 
 /// redis: clusterReplyShards @7.0.15
 pub fn shards(s: &mut Server, cx: &mut Cx<'_>, _: Caller, _: &Command) -> Reply {
-    look(s, cx, |v| {
+    with_view(s, cx, |v| {
         let texts = &v.cx.rules.texts;
         let shards = if texts.tells_shards { v.by_shard() } else { v.by_master() };
         let shards = shards.into_iter().map(|nodes| {

@@ -8,7 +8,7 @@ pub use replication::role;
 
 use std::fmt::Write;
 
-use super::{Caller, Command, Cx, Reply, Server, Value, shown};
+use super::{Caller, Command, Cx, Reply, Server, Value, arg_text};
 use crate::base::Address;
 
 struct Section {
@@ -47,7 +47,7 @@ impl InfoText {
         value.show(&mut self.0);
         self.0.push_str("\r\n");
     }
-    fn all<const N: usize>(&mut self, fields: [(&str, u64); N]) {
+    fn put_all<const N: usize>(&mut self, fields: [(&str, u64); N]) {
         for (name, value) in fields {
             self.put(name, value);
         }
@@ -88,7 +88,7 @@ impl<T: InfoValue + ?Sized> InfoValue for &T {
 /// INFO [section...]. redis: infoCommand, genInfoSectionDict @7.0.15
 pub fn run(server: &mut Server, cx: &mut Cx<'_>, _: Caller, args: &Command) -> Reply {
     let chosen: Vec<String> =
-        args[1..].iter().map(|word| shown(word).to_ascii_lowercase()).collect();
+        args[1..].iter().map(|word| arg_text(word).to_ascii_lowercase()).collect();
     let has = |name: &str| chosen.iter().any(|word| word == name);
     let all = has("all") || has("everything");
     let default = chosen.is_empty() || has("default");

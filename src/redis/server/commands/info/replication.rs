@@ -9,14 +9,14 @@ pub fn replication(server: &Server, cx: &Cx<'_>, out: &mut InfoText) {
     let repl = &server.repl;
     out.put("role", if repl.is_replica() { "slave" } else { "master" });
     if let Some(master) = repl.masterhost {
-        of_replica(server, cx, master, out);
+        write_replica_fields(server, cx, master, out);
     }
     let two_channels = cx.rules.texts.two_channels;
-    out.put("connected_slaves", repl.listed().count());
+    out.put("connected_slaves", repl.listed_replicas().count());
     if server.conf.min_replicas_to_write > 0 && server.conf.min_replicas_max_lag > 0 {
         out.put("min_slaves_good_slaves", server.good_replicas);
     }
-    for (i, replica) in repl.listed().enumerate() {
+    for (i, replica) in repl.listed_replicas().enumerate() {
         let lag = if replica.state.is_online() {
             cx.now.unix().saturating_sub(replica.ack_time)
         } else {
@@ -42,7 +42,7 @@ pub fn replication(server: &Server, cx: &Cx<'_>, out: &mut InfoText) {
         out.put("replicas_waiting_psync", 0);
     }
     let (first, histlen) =
-        repl.backlog.as_ref().map_or((0, 0), |b| (b.first, b.histlen(repl.offset)));
+        repl.backlog.as_ref().map_or((0, 0), |b| (b.first_offset, b.histlen(repl.offset)));
     let state = match &repl.failover {
         None => "no-failover",
         Some(f) if f.in_progress => "failover-in-progress",
@@ -59,11 +59,11 @@ pub fn replication(server: &Server, cx: &Cx<'_>, out: &mut InfoText) {
     out.put("repl_backlog_histlen", histlen);
 }
 
-fn of_replica(server: &Server, cx: &Cx<'_>, master: Addr, out: &mut InfoText) {
+fn write_replica_fields(server: &Server, cx: &Cx<'_>, master: Addr, out: &mut InfoText) {
     let repl = &server.repl;
     let up = repl.state == LinkState::Connected;
     let seconds = |since: u64| server.unixtime.saturating_sub(since);
-    let offset = if up { repl.reploff } else { repl.cached.map_or(1, |c| c.offset) };
+    let offset = if up { repl.reploff } else { repl.cached_master.map_or(1, |c| c.offset) };
     out.put("master_host", master.ip);
     out.put("master_port", master.port);
     out.put("master_link_status", if up { "up" } else { "down" });
@@ -72,7 +72,7 @@ fn of_replica(server: &Server, cx: &Cx<'_>, master: Addr, out: &mut InfoText) {
     out.put("slave_read_repl_offset", offset);
     out.put("slave_repl_offset", offset);
     if cx.rules.texts.two_channels {
-        out.all([("replicas_repl_buffer_size", 0), ("replicas_repl_buffer_peak", 0)]);
+        out.put_all([("replicas_repl_buffer_size", 0), ("replicas_repl_buffer_peak", 0)]);
     }
     if repl.state == LinkState::Transfer {
         let transfer = repl.transfer;
@@ -84,7 +84,7 @@ fn of_replica(server: &Server, cx: &Cx<'_>, master: Addr, out: &mut InfoText) {
         let share = match transfer.total {
             None => "-0.00".to_string(),
             Some(0) => "0.00".to_string(),
-            Some(total) => super::storage::hundredths(transfer.read, total),
+            Some(total) => super::storage::percentage(transfer.read, total),
         };
         out.put("master_sync_perc", share);
         out.put("master_sync_last_io_seconds_ago", seconds(repl.transfer_last_io));

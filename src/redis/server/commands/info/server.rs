@@ -39,7 +39,7 @@ pub fn server(server: &Server, cx: &Cx<'_>, out: &mut InfoText) {
         config_file: "redis.conf",
     };
     process.write(cx, out);
-    if let Some(ms) = server.shutdown_in(cx.now.ms()) {
+    if let Some(ms) = server.shutdown_ms_left(cx.now.ms()) {
         out.put("shutdown_in_milliseconds", ms);
     }
     if cx.rules.texts.tells_listeners {
@@ -107,7 +107,7 @@ pub fn clients(server: &Server, cx: &Cx<'_>, out: &mut InfoText) {
     let bus_links = server.bus.as_ref().map_or(0, |b| 2 * (b.nodes.len() - 1));
     let counts = ClientCounts {
         blocked: server.blocked_clients(),
-        listening: server
+        subscribed: server
             .sessions
             .clients
             .iter()
@@ -120,8 +120,8 @@ pub fn clients(server: &Server, cx: &Cx<'_>, out: &mut InfoText) {
             .filter(|(_, client)| !client.watched.is_empty())
             .count(),
         watched_keys: server.sessions.watchers.len(),
-        blocking_keys: server.sessions.key_waits.keys(),
-        tracking: server.sessions.tracking.clients(),
+        blocking_keys: server.sessions.key_waits.key_count(),
+        tracking: server.sessions.tracking.client_count(),
         pause: server.pause_left(cx.now.ms()),
     };
     write_clients(cx, out, clients, bus_links, server.conf.maxclients, &counts);
@@ -132,7 +132,7 @@ pub fn clients(server: &Server, cx: &Cx<'_>, out: &mut InfoText) {
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct ClientCounts {
     pub blocked: usize,
-    pub listening: usize,
+    pub subscribed: usize,
     pub watching: usize,
     pub watched_keys: usize,
     pub blocking_keys: usize,
@@ -159,7 +159,7 @@ pub(crate) fn write_clients(
     out.put("blocked_clients", counts.blocked);
     out.put("tracking_clients", counts.tracking);
     if texts.counts_watchers {
-        out.put("pubsub_clients", counts.listening);
+        out.put("pubsub_clients", counts.subscribed);
         out.put("watching_clients", counts.watching);
     }
     out.put("clients_in_timeout_table", 0);
@@ -182,7 +182,7 @@ pub(crate) fn write_clients(
 /// deviates: many fields are missing.
 pub fn stats(server: &Server, _: &Cx<'_>, out: &mut InfoText) {
     let stats = &server.stats;
-    out.all([
+    out.put_all([
         ("total_connections_received", stats.connections),
         ("total_commands_processed", stats.commands),
         ("sync_full", server.repl.sync_full),
@@ -206,7 +206,7 @@ pub fn commandstats(server: &Server, _: &Cx<'_>, out: &mut InfoText) {
     for (name, calls) in lines {
         let value = format!(
             "calls={},usec=0,usec_per_call=0.00,rejected_calls={},failed_calls={}",
-            calls.done, calls.rejected, calls.failed
+            calls.executed, calls.rejected, calls.failed
         );
         out.put(&format!("cmdstat_{name}"), value);
     }

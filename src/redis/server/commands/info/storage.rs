@@ -17,13 +17,13 @@ impl InfoValue for HumanBytes {
             return;
         };
         let hundredths = ((u128::from(self.0) * 100 + (1 << (shift - 1))) >> shift) as u64;
-        decimal(hundredths, out);
+        write_hundredths(hundredths, out);
         out.push_str(letter);
     }
 }
 
 /// Writes `hundredths / 100` with two decimal places.
-fn decimal(hundredths: u64, out: &mut String) {
+fn write_hundredths(hundredths: u64, out: &mut String) {
     (hundredths / 100).show(out);
     out.push_str(if hundredths % 100 < 10 { ".0" } else { "." });
     (hundredths % 100).show(out);
@@ -59,9 +59,9 @@ pub fn persistence(server: &Server, cx: &Cx<'_>, out: &mut InfoText) {
     let running =
         |child: Option<&Child>| seconds(child.map(|child| now.saturating_sub(child.since)));
     let ok = |yes: bool| if yes { "ok" } else { "err" };
-    let cow = child.map_or(0, |child| server.copied(child));
+    let cow = child.map_or(0, |child| server.cow_bytes(child));
     let swaps = persist.loading.as_ref().is_some_and(|loading| loading.swap);
-    out.all([
+    out.put_all([
         ("loading", u64::from(server.loading)),
         ("async_loading", u64::from(swaps)),
         ("current_cow_peak", cow),
@@ -69,7 +69,7 @@ pub fn persistence(server: &Server, cx: &Cx<'_>, out: &mut InfoText) {
         ("current_cow_size_age", 0),
     ]);
     out.put("current_fork_perc", "0.00");
-    out.all([
+    out.put_all([
         ("current_save_keys_processed", 0),
         ("current_save_keys_total", child.map_or(0, |child| child.data.keys_and_bytes().0)),
         ("rdb_changes_since_last_save", server.dirty),
@@ -79,22 +79,25 @@ pub fn persistence(server: &Server, cx: &Cx<'_>, out: &mut InfoText) {
     out.put("rdb_last_bgsave_status", ok(persist.bgsave_ok));
     out.put("rdb_last_bgsave_time_sec", seconds(persist.last_bgsave_s));
     out.put("rdb_current_bgsave_time_sec", running(dump));
-    out.all([
+    out.put_all([
         ("rdb_saves", server.stats.rdb_saves),
         ("rdb_last_cow_size", persist.rdb_cow),
         ("rdb_last_load_keys_expired", 0),
         ("rdb_last_load_keys_loaded", server.keys_loaded),
-        ("aof_enabled", u64::from(aof.on)),
+        ("aof_enabled", u64::from(aof.enabled)),
         ("aof_rewrite_in_progress", u64::from(rewrite.is_some())),
         ("aof_rewrite_scheduled", u64::from(aof.rewrite_scheduled)),
     ]);
     out.put("aof_last_rewrite_time_sec", seconds(aof.last_rewrite_s));
     out.put("aof_current_rewrite_time_sec", running(rewrite));
     out.put("aof_last_bgrewrite_status", ok(aof.rewrite_ok));
-    out.all([("aof_rewrites", aof.rewrites), ("aof_rewrites_consecutive_failures", aof.failures)]);
+    out.put_all([
+        ("aof_rewrites", aof.rewrites),
+        ("aof_rewrites_consecutive_failures", aof.failures),
+    ]);
     out.put("aof_last_write_status", ok(aof.write_ok));
-    out.all([
-        ("aof_last_cow_size", aof.cow),
+    out.put_all([
+        ("aof_last_cow_size", aof.cow_bytes),
         ("module_fork_in_progress", 0),
         ("module_fork_last_cow_size", 0),
     ]);
@@ -102,26 +105,26 @@ pub fn persistence(server: &Server, cx: &Cx<'_>, out: &mut InfoText) {
         let copies = child.is_some_and(|child| child.job == Job::Slots);
         out.put("slot_migration_fork_in_progress", u8::from(copies));
     }
-    if aof.on {
-        out.all([
+    if aof.enabled {
+        out.put_all([
             ("aof_current_size", aof.bytes),
             ("aof_base_size", aof.base_size),
             ("aof_pending_rewrite", u64::from(aof.rewrite_scheduled)),
-            ("aof_buffer_length", aof.buffer),
+            ("aof_buffer_length", aof.buffered_bytes),
             ("aof_pending_bio_fsync", u64::from(aof.syncing.is_some())),
-            ("aof_delayed_fsync", aof.delayed),
+            ("aof_delayed_fsync", aof.delayed_fsyncs),
         ]);
     }
     if let Some(loading) = &persist.loading {
-        let read = loading.read();
+        let read = loading.bytes_read();
         let total = loading.bytes;
-        out.all([
+        out.put_all([
             ("loading_start_time", loading.since),
             ("loading_total_bytes", total),
             ("loading_rdb_used_mem", 0),
             ("loading_loaded_bytes", read),
         ]);
-        out.put("loading_loaded_perc", hundredths(read, total));
+        out.put("loading_loaded_perc", percentage(read, total));
         let passed = now.saturating_sub(loading.since);
         let eta = (passed * total.saturating_sub(read)).checked_div(read).unwrap_or(1);
         out.put("loading_eta_seconds", eta);
@@ -129,9 +132,12 @@ pub fn persistence(server: &Server, cx: &Cx<'_>, out: &mut InfoText) {
 }
 
 /// Formats `part / whole` as a percentage with two decimal places.
-pub(super) fn hundredths(part: u64, whole: u64) -> String {
+pub(super) fn percentage(part: u64, whole: u64) -> String {
     let mut text = String::new();
-    decimal((u128::from(part) * 20_000 / u128::from(whole.max(1))).div_ceil(2) as u64, &mut text);
+    write_hundredths(
+        (u128::from(part) * 20_000 / u128::from(whole.max(1))).div_ceil(2) as u64,
+        &mut text,
+    );
     text
 }
 

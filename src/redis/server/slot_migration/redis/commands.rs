@@ -3,7 +3,9 @@
 use std::sync::Arc;
 
 use super::destination::{INTERNAL_USER, secret};
-use super::{Bytes, Command, ConnId, Cx, Fact, NodeId, Ranges, Server, Task, TaskState, Value, ms};
+use super::{
+    Bytes, Command, ConnId, Cx, Fact, NodeId, Ranges, Server, Task, TaskState, Value, now_ms,
+};
 use crate::base::Hex;
 use crate::redis::server::command::{Caller, Reply};
 use crate::redis::server::commands::cluster::{BAD_SLOT, slot};
@@ -49,8 +51,8 @@ pub(super) fn source_of(server: &Server, ranges: &Ranges, retry: bool) -> Result
     }
     let mut source = NodeId::NONE;
     for &(first, last) in ranges.list.iter() {
-        let task = server.slot_migrations.task.as_ref().filter(|task| !retry && task.imports);
-        if task.is_some_and(|task| task.ranges.meets(&Ranges::new(vec![(first, last)]))) {
+        let task = server.slot_migrations.task.as_ref().filter(|task| !retry && task.is_import);
+        if task.is_some_and(|task| task.ranges.overlaps(&Ranges::new(vec![(first, last)]))) {
             return Err(format!("overlapping import exists for slot range: {first}-{last}"));
         }
         for slot in first..=last {
@@ -92,8 +94,12 @@ pub fn migration(server: &mut Server, cx: &mut Cx<'_>, _: Caller, args: &Command
         }
         return Some(Value::Int(cancels.into()));
     }
-    let all =
-        server.slot_migrations.task.as_deref().into_iter().chain(&server.slot_migrations.archive);
+    let all = server
+        .slot_migrations
+        .task
+        .as_deref()
+        .into_iter()
+        .chain(&server.slot_migrations.finished_tasks);
     Some(Value::Array(all.filter(|task| is_meant(task)).map(|task| task.status(cx)).collect()))
 }
 
@@ -122,8 +128,8 @@ fn import(server: &mut Server, cx: &mut Cx<'_>, args: &Command) -> Reply {
     let slots = ranges.text.clone();
     log!(cx, false, "Import task {id} created: src={from}, dest={to}, slots={slots}");
     server.slot_migrations.task =
-        Some(Box::new(Task::new(id.clone(), true, ranges, (source, me), ms(cx))));
-    server.slot_migrations.under_way = true;
+        Some(Box::new(Task::new(id.clone(), true, ranges, (source, me), now_ms(cx))));
+    server.slot_migrations.in_progress = true;
     Some(Value::bulk(&*id))
 }
 
@@ -133,7 +139,7 @@ impl Server {
     ///
     /// redis: asmCatInfoString @8.4
     pub(crate) fn slot_migration_info(&self) -> String {
-        let is_active = |task: &Task| task.imports || task.state != TaskState::Failed;
+        let is_active = |task: &Task| task.is_import || task.state != TaskState::Failed;
         let active = u8::from(self.slot_migrations.task.as_deref().is_some_and(is_active));
         let mut out = format!("cluster_slot_migration_active_tasks:{active}\r\n");
         for name in [
@@ -168,7 +174,7 @@ impl Server {
             return Some(Value::error("WRONGPASS invalid internal password"));
         }
         self.client_mut(conn)?.authenticated = true;
-        self.slot_migrations.nodes.push((conn, NodeId::NONE));
+        self.slot_migrations.internal_conns.push((conn, NodeId::NONE));
         Some(Value::ok())
     }
 }
@@ -176,15 +182,16 @@ impl Server {
 /// redis: clusterSyncSlotsCommand @8.4
 pub fn syncslots(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
     let word = args[2].to_ascii_lowercase();
-    if caller.master {
+    if caller.is_master {
         if word == b"conf" && args.len() == 5 && args[3].eq_ignore_ascii_case(b"asm-task") {
-            server.hear_master_task(&args[4]);
+            server.receive_master_task(&args[4]);
         }
         return None;
     }
-    let Some(i) = server.slot_migrations.nodes.iter().position(|(conn, _)| *conn == caller.conn)
+    let Some(i) =
+        server.slot_migrations.internal_conns.iter().position(|(conn, _)| *conn == caller.conn)
     else {
-        server.sessions.closing = Some(caller.conn);
+        server.sessions.close_after_reply = Some(caller.conn);
         return refuse("CLUSTER SYNCSLOTS subcommands are only allowed for internal clients");
     };
     match (word.as_slice(), &args[3..]) {
@@ -196,11 +203,11 @@ pub fn syncslots(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Co
             else {
                 return refuse(format!("Node {id} not found in cluster"));
             };
-            server.slot_migrations.nodes[i].1 = node;
+            server.slot_migrations.internal_conns[i].1 = node;
             Some(Value::ok())
         }
         (b"sync", [id, slots @ ..]) if slots.len() >= 2 && slots.len().is_multiple_of(2) => {
-            let dest = server.slot_migrations.nodes[i].1;
+            let dest = server.slot_migrations.internal_conns[i].1;
             sync(server, cx, caller.conn, dest, id, slots)
         }
         (b"rdbchannel", [id]) => {
@@ -210,9 +217,9 @@ pub fn syncslots(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Co
             let Some(task) = server.slot_migrations.task.as_mut().filter(fits) else {
                 return refuse("No slot migration task in progress");
             };
-            task.keys = caller.conn;
+            task.rdb_conn = caller.conn;
             task.state = TaskState::WaitBgsaveStart;
-            task.keys_state = TaskState::WaitBgsaveStart;
+            task.rdb_state = TaskState::WaitBgsaveStart;
             None
         }
         (b"ack", [_, applied]) => {
@@ -249,21 +256,21 @@ fn sync(
         Some(task) if task.state != TaskState::Failed => {
             return refuse("Another ASM task is already in progress");
         }
-        Some(task) if task.id == id && !task.imports => Some(task.retry()),
+        Some(task) if task.id == id && !task.is_import => Some(task.next_attempt()),
         _ => {
             server.cancel_task(cx, "new migration requested");
             None
         }
     };
-    let now = ms(cx);
+    let now = now_ms(cx);
     let new = || Task {
         started: Some(now),
         ..Task::new(id.clone(), false, ranges.clone(), (me, dest), now)
     };
     let task = Task {
-        main: conn,
+        main_conn: conn,
         state: TaskState::WaitRdbchannel,
-        heard: cx.now.unix(),
+        last_io: cx.now.unix(),
         ..task.unwrap_or_else(new)
     };
     let from = cx.names.node_name(me);
@@ -279,7 +286,7 @@ fn sync(
     );
     cx.emit(Fact::SlotMoveBegun { slots: ranges.text, to: dest });
     server.slot_migrations.task = Some(Box::new(task));
-    server.slot_migrations.under_way = true;
+    server.slot_migrations.in_progress = true;
     server.replicate_task(cx);
     Some(Value::status("RDBCHANNELSYNCSLOTS"))
 }

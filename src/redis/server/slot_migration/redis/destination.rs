@@ -1,7 +1,7 @@
 //! The destination side of a migration. It imports the snapshot and subsequent writes, then claims
 //! the slots.
 
-use super::{Command, ConnId, Cx, Fact, Message, Server, TaskState, Value, ms, request};
+use super::{Command, ConnId, Cx, Fact, Message, Server, TaskState, Value, now_ms, request};
 use crate::base::Hex;
 use crate::redis::repl::{random_replid, stream::StreamChunk};
 use crate::redis::server::slot_migration::connect;
@@ -18,7 +18,7 @@ impl Server {
     /// redis: asmStartImportTask @8.4
     pub(super) fn start_import(&mut self, cx: &mut Cx<'_>) {
         let Some(task) = &self.slot_migrations.task else { return };
-        if !self.slot_migrations.trims.is_empty() || self.is_paused(cx.now.ms()) {
+        if !self.slot_migrations.pending_trims.is_empty() || self.is_paused(cx.now.ms()) {
             return;
         }
         // Delete any keys left over from earlier migrations.
@@ -40,13 +40,15 @@ impl Server {
         let Some(task) = &mut self.slot_migrations.task else { return };
         task.source = source;
         task.state = TaskState::Connecting;
-        task.started = Some(ms(cx));
-        task.heard = cx.now.unix();
+        task.started = Some(now_ms(cx));
+        task.last_io = cx.now.unix();
         log!(cx, false, "Import task {id} started for slots: {slots}");
         self.set_task_hidden(true);
         self.replicate_task(cx);
         match connect(self, cx, source) {
-            Some((conn, _)) => self.slot_migrations.task.as_mut().expect("it is there").main = conn,
+            Some((conn, _)) => {
+                self.slot_migrations.task.as_mut().expect("it is there").main_conn = conn
+            }
             None => {
                 self.fail_task(cx, "Main channel - Failed to connect to source node: no address")
             }
@@ -56,7 +58,7 @@ impl Server {
     /// Handles the result of connecting the main channel or the RDB channel to the source node.
     pub(crate) fn source_connected(&mut self, cx: &mut Cx<'_>, conn: ConnId, error: Option<&str>) {
         let Some(task) = &mut self.slot_migrations.task else { return };
-        let is_main = task.main == conn;
+        let is_main = task.main_conn == conn;
         if let Some(error) = error {
             let channel = if is_main { "Main" } else { "RDB" };
             self.fail_task(
@@ -68,18 +70,18 @@ impl Server {
         if is_main {
             task.state = TaskState::AuthReply;
         } else {
-            task.keys_state = TaskState::AuthReply;
+            task.rdb_state = TaskState::AuthReply;
         }
         cx.send(conn, Message::Request(request(&["AUTH", INTERNAL_USER, &secret(cx)])));
     }
 
-    pub(crate) fn source_sent(&mut self, cx: &mut Cx<'_>, conn: ConnId, message: Message) {
+    pub(crate) fn receive_from_source(&mut self, cx: &mut Cx<'_>, conn: ConnId, message: Message) {
         let Some(task) = &mut self.slot_migrations.task else { return };
-        task.heard = cx.now.unix();
-        let is_main = task.main == conn;
+        task.last_io = cx.now.unix();
+        let is_main = task.main_conn == conn;
         match message {
-            Message::Reply(value) if is_main => self.main_replied(cx, &value),
-            Message::Reply(value) => self.keys_replied(cx, &value),
+            Message::Reply(value) if is_main => self.receive_main_channel_reply(cx, &value),
+            Message::Reply(value) => self.receive_rdb_channel_reply(cx, &value),
             Message::Stream(commands) if is_main => self.receive_writes(cx, commands),
             Message::Stream(commands) => self.apply_to_import(cx, commands),
             Message::Request(words) => match words
@@ -88,9 +90,9 @@ impl Server {
                 .as_deref()
             {
                 Some(b"SNAPSHOT-EOF") => {
-                    cx.close(task.keys);
-                    task.keys = ConnId::NONE;
-                    task.keys_state = TaskState::Completed;
+                    cx.close(task.rdb_conn);
+                    task.rdb_conn = ConnId::NONE;
+                    task.rdb_state = TaskState::Completed;
                     task.state = TaskState::ReadyToStream;
                     log!(cx, false, "RDB channel snapshot transfer completed for the import task.");
                 }
@@ -104,14 +106,14 @@ impl Server {
     }
 
     /// redis: asmSyncWithSource @8.4
-    fn main_replied(&mut self, cx: &mut Cx<'_>, value: &Value) {
+    fn receive_main_channel_reply(&mut self, cx: &mut Cx<'_>, value: &Value) {
         let me = self
             .bus
             .as_ref()
             .map(|bus| cx.names.node_name(bus.me().id).to_string())
             .unwrap_or_default();
         let Some(task) = &mut self.slot_migrations.task else { return };
-        let conn = task.main;
+        let conn = task.main_conn;
         let source = task.source;
         if value.is_error() {
             let to = match task.state {
@@ -150,9 +152,9 @@ impl Server {
             TaskState::SyncslotsReply => {
                 log!(cx, false, "Source node replied to SYNCSLOTS SYNC, syncslots can continue...");
                 task.state = TaskState::InitRdbchannel;
-                task.keys_state = TaskState::Connecting;
+                task.rdb_state = TaskState::Connecting;
                 if let Some((conn, _)) = connect(self, cx, source) {
-                    self.slot_migrations.task.as_mut().expect("it is there").keys = conn;
+                    self.slot_migrations.task.as_mut().expect("it is there").rdb_conn = conn;
                 }
             }
             _ => {}
@@ -160,7 +162,7 @@ impl Server {
     }
 
     /// redis: asmRdbChannelSyncWithSource @8.4
-    fn keys_replied(&mut self, cx: &mut Cx<'_>, value: &Value) {
+    fn receive_rdb_channel_reply(&mut self, cx: &mut Cx<'_>, value: &Value) {
         let Some(task) = &mut self.slot_migrations.task else { return };
         if value.is_error() {
             let error = value.as_str().unwrap_or_default();
@@ -171,7 +173,7 @@ impl Server {
             self.fail_task(cx, &why);
             return;
         }
-        if task.keys_state == TaskState::AuthReply {
+        if task.rdb_state == TaskState::AuthReply {
             log!(
                 cx,
                 false,
@@ -179,8 +181,8 @@ impl Server {
                  continue..."
             );
             let words = request(&["CLUSTER", "SYNCSLOTS", "RDBCHANNEL", &task.id]);
-            cx.send(task.keys, Message::Request(words));
-            task.keys_state = TaskState::RdbchannelReply;
+            cx.send(task.rdb_conn, Message::Request(words));
+            task.rdb_state = TaskState::RdbchannelReply;
         } else {
             log!(
                 cx,
@@ -188,7 +190,7 @@ impl Server {
                 "Source node replied to SLOTSSNAPSHOT, syncing slots snapshot can continue..."
             );
             task.state = TaskState::AccumulateBuf;
-            task.keys_state = TaskState::RdbchannelTransfer;
+            task.rdb_state = TaskState::RdbchannelTransfer;
         }
     }
 
@@ -198,7 +200,7 @@ impl Server {
         let Some(task) = &mut self.slot_migrations.task else { return };
         if task.state != TaskState::WaitStreamEof {
             for (db, command) in commands {
-                task.waiting.push(db as u32, command);
+                task.pending_writes.push(db as u32, command);
             }
             return;
         }
@@ -207,9 +209,9 @@ impl Server {
     }
 
     /// Applies the buffered writes after the snapshot. redis: asmSyncBufferStreamToDb @8.4
-    pub(super) fn catch_up(&mut self, cx: &mut Cx<'_>) {
+    pub(super) fn apply_buffered_writes(&mut self, cx: &mut Cx<'_>) {
         let Some(task) = &mut self.slot_migrations.task else { return };
-        let waiting = std::mem::take(&mut task.waiting);
+        let waiting = std::mem::take(&mut task.pending_writes);
         let bytes = waiting.bytes;
         task.applied = bytes;
         task.state = TaskState::WaitStreamEof;
@@ -224,22 +226,22 @@ impl Server {
             false,
             "Successfully streamed accumulated buffer for the import task, applied offset: {bytes}"
         );
-        self.acknowledge(cx);
+        self.send_import_ack(cx);
     }
 
     /// redis: asmImportSendACK @8.4
-    pub(super) fn acknowledge(&mut self, cx: &mut Cx<'_>) {
+    pub(super) fn send_import_ack(&mut self, cx: &mut Cx<'_>) {
         let Some(task) = &self.slot_migrations.task else { return };
         let words = ["CLUSTER", "SYNCSLOTS", "ACK", task.state.text(), &task.applied.to_string()];
-        cx.send(task.main, Message::Request(request(&words)));
+        cx.send(task.main_conn, Message::Request(request(&words)));
     }
 
     /// redis: asmImportTakeover, clusterAsmOnEvent @8.4
     fn take_over_from_source(&mut self, cx: &mut Cx<'_>) {
         let Some(task) = &mut self.slot_migrations.task else { return };
         log!(cx, false, "CLUSTER SYNCSLOTS STREAM-EOF received when waiting for STREAM-EOF");
-        cx.close(task.main);
-        task.main = ConnId::NONE;
+        cx.close(task.main_conn);
+        task.main_conn = ConnId::NONE;
         task.state = TaskState::Takeover;
         let id = task.id.clone();
         let ranges = task.ranges.clone();

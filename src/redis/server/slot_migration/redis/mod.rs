@@ -51,19 +51,19 @@ states! {
 pub(super) struct Task {
     id: Arc<str>,
     /// Whether this node is the destination.
-    imports: bool,
+    is_import: bool,
     ranges: Ranges,
     source: NodeId,
     dest: NodeId,
     state: TaskState,
-    keys_state: TaskState,
+    rdb_state: TaskState,
     /// The state that the destination last reported.
     dest_state: TaskState,
     /// The main channel, which carries the writes made since the snapshot began.
-    main: ConnId,
+    main_conn: ConnId,
     /// The RDB channel, which carries the snapshot.
-    keys: ConnId,
-    pub(super) waiting: PendingWrites,
+    rdb_conn: ConnId,
+    pub(super) pending_writes: PendingWrites,
     /// Total size in bytes of the writes that the destination has applied.
     applied: u64,
     /// Total size in bytes of the writes that the source has queued for the destination.
@@ -75,11 +75,11 @@ pub(super) struct Task {
     ended: Option<i64>,
     paused: Option<i64>,
     /// When the snapshot began.
-    copied_since: Option<i64>,
+    snapshot_started: Option<i64>,
     /// When the destination finished applying the writes that it buffered during the snapshot.
     caught_up: Option<i64>,
     /// Time of the last message, in Unix seconds.
-    heard: u64,
+    last_io: u64,
     error: Arc<str>,
 }
 
@@ -93,46 +93,47 @@ impl Task {
     ) -> Task {
         Task {
             id,
-            imports,
+            is_import: imports,
             ranges,
             source,
             dest,
-            main: ConnId::NONE,
-            keys: ConnId::NONE,
+            main_conn: ConnId::NONE,
+            rdb_conn: ConnId::NONE,
             created: now,
             ..Task::default()
         }
     }
 
     /// Returns a fresh copy of this task for the next attempt.
-    fn retry(&self) -> Task {
+    fn next_attempt(&self) -> Task {
         let ends = (self.source, self.dest);
-        let new = Task::new(self.id.clone(), self.imports, self.ranges.clone(), ends, self.created);
+        let new =
+            Task::new(self.id.clone(), self.is_import, self.ranges.clone(), ends, self.created);
         Task { retries: self.retries + 1, started: self.started, error: self.error.clone(), ..new }
     }
 
     pub(super) fn queue_write(&mut self, db: u32, command: crate::redis::request::Command) {
         self.sent += command.wire_len();
-        self.waiting.push(db, command);
+        self.pending_writes.push(db, command);
     }
     pub(super) fn flush(&mut self, cx: &mut Cx<'_>) {
-        if !self.imports && self.main.is_some() {
-            self.waiting.flush(cx, self.main);
+        if !self.is_import && self.main_conn.is_some() {
+            self.pending_writes.flush(cx, self.main_conn);
         }
     }
-    pub(super) fn has(&self, conn: ConnId) -> bool {
-        self.main == conn || self.keys == conn
+    pub(super) fn uses_conn(&self, conn: ConnId) -> bool {
+        self.main_conn == conn || self.rdb_conn == conn
     }
     /// Removes a closed connection from the task. Returns an error if the task cannot continue
     /// without it.
     pub(super) fn connection_lost(&mut self, conn: ConnId) -> Option<&'static str> {
-        let is_main = self.main == conn;
+        let is_main = self.main_conn == conn;
         if is_main {
-            self.main = ConnId::NONE;
+            self.main_conn = ConnId::NONE;
         } else {
-            self.keys = ConnId::NONE;
+            self.rdb_conn = ConnId::NONE;
         }
-        match (self.imports, is_main) {
+        match (self.is_import, is_main) {
             (true, true) => Some("Main channel - Connection is closed"),
             (true, false) => Some("RDB channel - Connection is closed"),
             (false, true) => Some("Main and RDB channel clients are disconnected."),
@@ -143,7 +144,7 @@ impl Task {
     }
 
     fn kind(&self) -> &'static str {
-        if self.imports { "Import" } else { "Migrate" }
+        if self.is_import { "Import" } else { "Migrate" }
     }
 
     /// Returns whether writes to `slot` must be forwarded to the destination.
@@ -151,7 +152,7 @@ impl Task {
         matches!(
             self.state,
             TaskState::SendBulkAndStream | TaskState::SendStream | TaskState::Handoff
-        ) && !self.imports
+        ) && !self.is_import
             && self.ranges.slots.contains(slot)
     }
 
@@ -160,15 +161,15 @@ impl Task {
     }
     /// Returns whether this node has forwarded all writes for `slot` and is waiting for the
     /// destination to claim it.
-    pub(super) fn exports(&self, slot: u16) -> bool {
-        !self.imports && self.state == TaskState::StreamEof && self.ranges.slots.contains(slot)
+    pub(super) fn has_handed_off(&self, slot: u16) -> bool {
+        !self.is_import && self.state == TaskState::StreamEof && self.ranges.slots.contains(slot)
     }
 
     /// Returns the task's entry in the reply to CLUSTER MIGRATION STATUS.
     fn status(&self, cx: &Cx<'_>) -> Value {
         let text = |text: &str| Value::bulk(text);
         let node = |node: NodeId| Value::bulk(cx.names.node_name(node).to_string());
-        let was_paused = !self.imports && self.state == TaskState::Completed;
+        let was_paused = !self.is_import && self.state == TaskState::Completed;
         let pause_ms = match (self.paused, self.ended) {
             (Some(paused), Some(ended)) if was_paused => ended - paused,
             _ => 0,
@@ -178,7 +179,7 @@ impl Task {
             ("slots", text(&self.ranges.text)),
             ("source", node(self.source)),
             ("dest", node(self.dest)),
-            ("operation", text(if self.imports { "import" } else { "migrate" })),
+            ("operation", text(if self.is_import { "import" } else { "migrate" })),
             ("state", text(self.state.text())),
             ("last_error", text(&self.error)),
             ("retries", Value::Int(self.retries)),
@@ -190,7 +191,7 @@ impl Task {
     }
 }
 
-fn ms(cx: &Cx<'_>) -> i64 {
+fn now_ms(cx: &Cx<'_>) -> i64 {
     cx.now.ms() as i64
 }
 
@@ -199,7 +200,7 @@ impl Server {
     pub(crate) fn fail_task(&mut self, cx: &mut Cx<'_>, why: &str) {
         let Some(task) = &mut self.slot_migrations.task else { return };
         let state = task.state;
-        let keys_state = task.keys_state;
+        let keys_state = task.rdb_state;
         task.error =
             format!("{why} (state: {}, rdb_channel_state: {})", state.text(), keys_state.text())
                 .into();
@@ -212,9 +213,9 @@ impl Server {
             return;
         }
         task.state = TaskState::Failed;
-        task.waiting = PendingWrites::default();
-        let conns =
-            [&mut task.main, &mut task.keys].map(|conn| std::mem::replace(conn, ConnId::NONE));
+        task.pending_writes = PendingWrites::default();
+        let conns = [&mut task.main_conn, &mut task.rdb_conn]
+            .map(|conn| std::mem::replace(conn, ConnId::NONE));
         for conn in conns {
             self.close_migration_conn(cx, conn);
         }
@@ -222,13 +223,13 @@ impl Server {
         cx.emit(Fact::SlotMoveFailed { slots, why: error });
         self.replicate_task(cx);
         self.unpause_after_task();
-        let Some(task) = self.slot_migrations.task.as_ref().filter(|task| task.imports) else {
+        let Some(task) = self.slot_migrations.task.as_ref().filter(|task| task.is_import) else {
             return;
         };
         let ranges = task.ranges.clone();
         self.set_task_hidden(false);
         if self.is_master() {
-            self.slot_migrations.trims.push(ranges);
+            self.slot_migrations.pending_trims.push(ranges);
         }
     }
 
@@ -240,8 +241,8 @@ impl Server {
     fn archive_task(&mut self, cx: &mut Cx<'_>, state: TaskState) {
         let Some(mut task) = self.slot_migrations.task.take() else { return };
         task.state = state;
-        task.ended = Some(ms(cx));
-        self.slot_migrations.archive.insert(0, *task);
+        task.ended = Some(now_ms(cx));
+        self.slot_migrations.finished_tasks.insert(0, *task);
     }
 
     /// Completes the task after the destination has claimed the slots.
@@ -250,10 +251,10 @@ impl Server {
         task.state = TaskState::Completed;
         task.error = "".into();
         let id = task.id.clone();
-        let imports = task.imports;
+        let imports = task.is_import;
         let ranges = task.ranges.clone();
         let to = task.dest;
-        let paused = task.paused.map_or(0, |since| ms(cx) - since);
+        let paused = task.paused.map_or(0, |since| now_ms(cx) - since);
         let keys: u64 = ranges.slots.iter().map(|slot| self.db.total_in_slot(slot)).sum();
         let (kind, did) = if imports { ("Import", "imported") } else { ("Migrate", "migrated") };
         log!(
@@ -267,7 +268,7 @@ impl Server {
         if !imports {
             cx.emit(Fact::SlotMoveDone { to, ms: paused.max(0) as u64, keys: keys as u32 });
             self.unpause_after_task();
-            self.slot_migrations.trims.push(ranges);
+            self.slot_migrations.pending_trims.push(ranges);
         }
     }
 
@@ -290,22 +291,22 @@ impl Server {
     // ---- cron and event loop --------------------------------------------------------------------
 
     pub(crate) fn task_cron(&mut self, cx: &mut Cx<'_>) {
-        let each_second = self.cron_runs(1);
+        let each_second = self.is_cron_due(1);
         let timeout = u64::from(self.conf.repl_timeout);
         let Some(task) = &mut self.slot_migrations.task else {
             self.trim_task_archive();
             return;
         };
-        let is_silent = self.unixtime.saturating_sub(task.heard) > timeout;
-        match (task.imports, task.state) {
+        let is_silent = self.unixtime.saturating_sub(task.last_io) > timeout;
+        match (task.is_import, task.state) {
             (true, TaskState::Failed) if each_second => {
-                **task = task.retry();
+                **task = task.next_attempt();
                 self.start_import(cx);
             }
             (true, TaskState::WaitStreamEof) if is_silent => {
                 self.fail_task(cx, "Main channel - Connection timeout");
             }
-            (true, TaskState::WaitStreamEof) => self.acknowledge(cx),
+            (true, TaskState::WaitStreamEof) => self.send_import_ack(cx),
             (true, TaskState::AccumulateBuf) if is_silent => {
                 self.fail_task(cx, "RDB channel - Connection timeout");
             }
@@ -317,30 +318,30 @@ impl Server {
 
     fn trim_task_archive(&mut self) {
         let most = self.conf.number_or_zero(MAX_ARCHIVED_TASKS).max(0) as usize;
-        self.slot_migrations.archive.truncate(most);
+        self.slot_migrations.finished_tasks.truncate(most);
     }
 
     /// Advances the task at the end of a turn, before the cluster bus sends its packets.
     pub(crate) fn end_task_turn(&mut self, cx: &mut Cx<'_>) {
-        self.trim(cx);
+        self.trim_slots(cx);
         if self.slot_migrations.task.is_some() && !self.is_master() {
             self.cancel_task(cx, "switching to replica");
             return;
         }
-        match self.slot_migrations.task.as_ref().map(|task| (task.imports, task.state)) {
+        match self.slot_migrations.task.as_ref().map(|task| (task.is_import, task.state)) {
             Some((true, TaskState::None)) => self.start_import(cx),
-            Some((true, TaskState::ReadyToStream)) => self.catch_up(cx),
-            Some((false, state)) if state != TaskState::Failed => self.source_turn_ends(cx),
+            Some((true, TaskState::ReadyToStream)) => self.apply_buffered_writes(cx),
+            Some((false, state)) if state != TaskState::Failed => self.end_source_turn(cx),
             _ => {}
         }
     }
 
     /// Deletes the keys of exported slots and failed imports, unless writes are paused.
-    fn trim(&mut self, cx: &mut Cx<'_>) {
-        if self.slot_migrations.trims.is_empty() || self.is_paused(cx.now.ms()) {
+    fn trim_slots(&mut self, cx: &mut Cx<'_>) {
+        if self.slot_migrations.pending_trims.is_empty() || self.is_paused(cx.now.ms()) {
             return;
         }
-        for ranges in std::mem::take(&mut self.slot_migrations.trims) {
+        for ranges in std::mem::take(&mut self.slot_migrations.pending_trims) {
             if self.is_master() {
                 let keys = self.delete_foreign_keys(&ranges.slots);
                 log!(
@@ -361,12 +362,12 @@ impl Server {
         if !self.is_master() {
             return;
         }
-        if !task.imports && !cx.rules.cluster.tells_exports {
+        if !task.is_import && !cx.rules.cluster.tells_exports {
             return;
         }
         let source = cx.names.node_name(task.source);
         let dest = cx.names.node_name(task.dest);
-        let what = if task.imports { "import" } else { "migrate" };
+        let what = if task.is_import { "import" } else { "migrate" };
         let text = format!(
             "{}:{source}:{dest}:{what}:{}:{}",
             task.id,
@@ -380,7 +381,7 @@ impl Server {
     /// keys as its master.
     ///
     /// redis: asmReplicaHandleMasterTask @8.4
-    pub(super) fn hear_master_task(&mut self, text: &Bytes) {
+    pub(super) fn receive_master_task(&mut self, text: &Bytes) {
         let text = String::from_utf8_lossy(text).into_owned();
         let parts: Vec<&str> = text.split(':').collect();
         let [id, _, _, what, state, slots] = parts[..] else { return };
@@ -389,7 +390,7 @@ impl Server {
         let list = bounds.filter_map(|(a, b)| Some((a.parse().ok()?, b.parse().ok()?))).collect();
         let ranges = Ranges::new(list);
         if what == "migrate" {
-            self.slot_migrations.leaving = (state != "failed").then_some(ranges);
+            self.slot_migrations.exported_by_master = (state != "failed").then_some(ranges);
             return;
         }
         self.db.imports.retain(|(arriving, _)| *arriving != name.0);
@@ -401,11 +402,11 @@ impl Server {
     /// After a promotion or restart, schedules the deletion of keys left over from unfinished
     /// imports and from exports. redis: asmFinalizeMasterTask @8.4
     pub(crate) fn task_after_promotion(&mut self, cx: &mut Cx<'_>) {
-        self.slot_migrations.trims.extend(self.slot_migrations.leaving.take());
+        self.slot_migrations.pending_trims.extend(self.slot_migrations.exported_by_master.take());
         for (_, slots) in std::mem::take(&mut self.db.imports) {
-            let ranges = Ranges::of(&slots);
+            let ranges = Ranges::from_set(&slots);
             log!(cx, true, "Import task from old master failed: slots={}", ranges.text);
-            self.slot_migrations.trims.push(ranges);
+            self.slot_migrations.pending_trims.push(ranges);
         }
     }
 }

@@ -1,22 +1,22 @@
 //! The source of a migration. It sends the snapshot and later writes, and pauses writes when the
 //! destination has nearly caught up.
 
-use super::{ConnId, Cx, Fact, Message, Server, TaskState, Value, ms, request};
+use super::{ConnId, Cx, Fact, Message, Server, TaskState, Value, now_ms, request};
 use crate::params::{DRAIN_TIMEOUT, HANDOFF_MAX_LAG, PAUSE_TIMEOUT};
 use crate::redis::server::slot_migration::owner_of;
 
 impl Server {
     /// Starts the snapshot, unless another child is running.
-    fn copy_for_task(&mut self, cx: &mut Cx<'_>) {
+    fn start_task_snapshot(&mut self, cx: &mut Cx<'_>) {
         if self.persist.child.is_some() {
             return;
         }
         let Some(task) = &mut self.slot_migrations.task else { return };
         task.state = TaskState::SendBulkAndStream;
-        task.keys_state = TaskState::RdbchannelTransfer;
+        task.rdb_state = TaskState::RdbchannelTransfer;
         task.dest_state = TaskState::AccumulateBuf;
-        task.copied_since = Some(ms(cx));
-        let conn = task.keys;
+        task.snapshot_started = Some(now_ms(cx));
+        let conn = task.rdb_conn;
         let slots = task.ranges.slots.clone();
         let to = task.dest;
         cx.send(conn, Message::Reply(Value::status("SLOTSSNAPSHOT")));
@@ -41,8 +41,8 @@ impl Server {
             return;
         }
         task.state = TaskState::SendStream;
-        task.keys_state = TaskState::Completed;
-        task.heard = cx.now.unix();
+        task.rdb_state = TaskState::Completed;
+        task.last_io = cx.now.unix();
         let to = task.dest;
         log!(cx, false, "Streamed slots snapshot transfer succeeded");
         cx.emit(Fact::SlotMoveStreams { to });
@@ -53,14 +53,15 @@ impl Server {
     /// redis: clusterSyncSlotsCommand, ack @8.4
     pub(super) fn handle_task_ack(&mut self, cx: &mut Cx<'_>, conn: ConnId, applied: u64) {
         let most = self.conf.number_or_zero(HANDOFF_MAX_LAG).max(0) as u64;
-        let Some(task) = self.slot_migrations.task.as_mut().filter(|task| task.main == conn) else {
+        let Some(task) = self.slot_migrations.task.as_mut().filter(|task| task.main_conn == conn)
+        else {
             return;
         };
         task.dest_state = TaskState::WaitStreamEof;
         task.applied = task.applied.max(applied);
-        task.heard = cx.now.unix();
+        task.last_io = cx.now.unix();
         if task.caught_up.is_none() {
-            task.caught_up = Some(ms(cx));
+            task.caught_up = Some(now_ms(cx));
         }
         let lag = task.sent.saturating_sub(task.applied);
         if !matches!(task.state, TaskState::SendBulkAndStream | TaskState::SendStream) || lag > most
@@ -68,7 +69,7 @@ impl Server {
             return;
         }
         task.state = TaskState::Handoff;
-        task.paused = Some(ms(cx));
+        task.paused = Some(now_ms(cx));
         let id = task.id.clone();
         let slots = task.ranges.text.clone();
         let to = task.dest;
@@ -83,10 +84,10 @@ impl Server {
         self.slot_migrations.paused_until = Some(u64::MAX);
     }
 
-    pub(super) fn source_turn_ends(&mut self, cx: &mut Cx<'_>) {
+    pub(super) fn end_source_turn(&mut self, cx: &mut Cx<'_>) {
         let Some(task) = &mut self.slot_migrations.task else { return };
         if task.state == TaskState::WaitBgsaveStart {
-            self.copy_for_task(cx);
+            self.start_task_snapshot(cx);
         } else if task.state == TaskState::Handoff {
             // Writes are paused now, so flush the remaining ones before STREAM-EOF.
             task.flush(cx);
@@ -95,9 +96,12 @@ impl Server {
                 false,
                 "Slot migration command stream drained, sending STREAM-EOF to the destination"
             );
-            cx.send(task.main, Message::Request(request(&["CLUSTER", "SYNCSLOTS", "STREAM-EOF"])));
+            cx.send(
+                task.main_conn,
+                Message::Request(request(&["CLUSTER", "SYNCSLOTS", "STREAM-EOF"])),
+            );
             // The destination will close the connection, so the source just drops its handle.
-            task.main = ConnId::NONE;
+            task.main_conn = ConnId::NONE;
             task.state = TaskState::StreamEof;
         }
         let Some(task) = &self.slot_migrations.task else { return };
@@ -112,12 +116,12 @@ impl Server {
 
     /// redis: asmCron, the migrate task @8.4
     pub(super) fn source_cron(&mut self, cx: &mut Cx<'_>, is_silent: bool) {
-        let now = ms(cx);
+        let now = now_ms(cx);
         let drain = self.conf.number_or_zero(DRAIN_TIMEOUT);
         let pause = self.conf.number_or_zero(PAUSE_TIMEOUT);
         let Some(task) = &self.slot_migrations.task else { return };
         let is_drain_late = task.caught_up.is_some_and(|caught_up| {
-            let copy_time = caught_up - task.copied_since.unwrap_or(0);
+            let copy_time = caught_up - task.snapshot_started.unwrap_or(0);
             now - caught_up > drain.max(2 * copy_time)
         });
         let is_pause_over = task.paused.is_some_and(|since| now - since >= pause);

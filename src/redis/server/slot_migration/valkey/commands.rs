@@ -5,7 +5,7 @@ use super::{Bytes, Command, Cx, Job, JobState, NodeId, Ranges, SLOTS_TAG, Server
 use crate::base::Hex;
 use crate::redis::server::command::{Caller, Reply};
 use crate::redis::server::commands::cluster::{BAD_SLOT, slot};
-use crate::redis::server::commands::{SYNTAX, client::described, error, granted, refuse};
+use crate::redis::server::commands::{SYNTAX, client::describe_client, error, granted, refuse};
 use crate::redis::{ReplId, bus::node::ME, registry::NodeName, repl::random_replid};
 use crate::resp::integer;
 
@@ -93,12 +93,14 @@ pub fn migrateslots(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: 
         }
         let exports = |slot: &u16| {
             let mut jobs = server.slot_migrations.jobs.iter();
-            jobs.any(|job| job.exports && !job.state.is_over() && job.ranges.slots.contains(*slot))
+            jobs.any(|job| {
+                job.is_export && !job.state.is_finished() && job.ranges.slots.contains(*slot)
+            })
         };
         if let Some(slot) = ranges.slots.iter().find(exports) {
             return refuse(format!("I am already migrating slot {slot}."));
         }
-        if new.iter().any(|job| job.ranges.meets(&ranges)) {
+        if new.iter().any(|job| job.ranges.overlaps(&ranges)) {
             return refuse("Slot ranges in migrations overlap");
         }
         if !is(next, b"node") || next + 1 >= args.len() {
@@ -119,13 +121,13 @@ pub fn migrateslots(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: 
         new.push(Job::new(cx, name, true, ranges, (me, target)));
         at = next + 2;
     }
-    let by = described(server, cx, caller);
+    let by = describe_client(server, cx, caller);
     // Start the migrations in reverse order, but keep the job list in request order.
     for job in new.into_iter().rev() {
         let what = "Slot migration initiated through CLUSTER MIGRATESLOTS command";
-        log!(cx, false, "{what}: {} (user request from '{by}')", job.about);
+        log!(cx, false, "{what}: {} (user request from '{by}')", job.description);
         server.slot_migrations.jobs.insert(0, job);
-        server.slot_migrations.under_way = true;
+        server.slot_migrations.in_progress = true;
         server.start_export(cx, 0);
     }
     Some(Value::ok())
@@ -142,7 +144,7 @@ pub fn cancelslotmigrations(
     caller: Caller,
     _: &Command,
 ) -> Reply {
-    let exports = |job: &Job| job.exports && job.state.is_under_way();
+    let exports = |job: &Job| job.is_export && job.state.is_in_progress();
     if !server.slot_migrations.jobs.iter().any(exports) {
         return refuse("No migrations ongoing");
     }
@@ -151,7 +153,7 @@ pub fn cancelslotmigrations(
             server.finish_job(cx, i, JobState::Cancelled, None);
         }
     }
-    let by = described(server, cx, caller);
+    let by = describe_client(server, cx, caller);
     log!(cx, false, "Canceled all in progress slot migrations (user request from '{by}')");
     Some(Value::ok())
 }
@@ -182,7 +184,7 @@ fn name_after(args: &Command, at: usize) -> Option<NodeName> {
 /// SOURCE id NAME name SLOTSRANGE first last ..., in any order. valkey:
 /// clusterCommandSyncSlotsEstablish @9.1
 fn establish(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
-    if !caller.master {
+    if !caller.is_master {
         granted!(check_start(server));
     }
     let me = server.bus.as_ref()?.me().id;
@@ -198,7 +200,7 @@ fn establish(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Comman
                     .names
                     .find_node(id)
                     .filter(|&id| server.bus.as_ref().is_some_and(|b| b.find(id).is_some()));
-                let Some(node) = node.or(caller.master.then_some(NodeId::NONE)) else {
+                let Some(node) = node.or(caller.is_master.then_some(NodeId::NONE)) else {
                     return refuse("Target node does not know the source node");
                 };
                 if node == me {
@@ -229,7 +231,7 @@ fn establish(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Comman
     let (Some(source), Some(name), Some((ranges, owner))) = (source, name, found) else {
         return refuse(SYNTAX);
     };
-    if caller.master {
+    if caller.is_master {
         server.track_import(cx, name, ranges);
         return None;
     }

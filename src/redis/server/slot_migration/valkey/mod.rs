@@ -52,11 +52,11 @@ states! {
 
 /// valkey: slotMigrationJobState, slotMigrationJobStateToString @9.1
 impl JobState {
-    pub(super) fn is_over(self) -> bool {
+    pub(super) fn is_finished(self) -> bool {
         matches!(self, JobState::Failed | JobState::Cancelled | JobState::Success)
     }
-    fn is_under_way(self) -> bool {
-        !self.is_over() && self != JobState::CleaningUp
+    fn is_in_progress(self) -> bool {
+        !self.is_finished() && self != JobState::CleaningUp
     }
 }
 
@@ -65,7 +65,7 @@ impl JobState {
 pub(super) struct Job {
     name: ReplId,
     /// Whether this node is the source.
-    pub(super) exports: bool,
+    pub(super) is_export: bool,
     ranges: Ranges,
     source: NodeId,
     target: NodeId,
@@ -76,22 +76,22 @@ pub(super) struct Job {
     created: u64,
     changed: u64,
     acked: u64,
-    heard: u64,
+    last_io: u64,
     pub(super) state: JobState,
     /// The state to enter once cleanup has finished.
-    then: JobState,
+    state_after_cleanup: JobState,
     message: Option<Arc<str>>,
     pub(super) conn: ConnId,
     /// When this job's write pause ends, in ms.
     paused_until: Option<u64>,
     paused_since: Option<u64>,
-    pub(super) waiting: PendingWrites,
+    pub(super) pending_writes: PendingWrites,
     /// Whether a CLUSTER SYNCSLOTS message was sent in this turn.
-    wrote: bool,
+    sent_this_turn: bool,
     /// The number of keys deleted after the slots changed owner.
-    deleted: u32,
+    deleted_keys: u32,
     /// The job's description, as used in log lines.
-    about: Arc<str>,
+    description: Arc<str>,
 }
 
 impl Job {
@@ -118,18 +118,18 @@ impl Job {
         let now = cx.now.unix();
         Job {
             name,
-            exports,
+            is_export: exports,
             ranges,
             source,
             target,
             created: now,
             changed: now,
             acked: now,
-            heard: now,
+            last_io: now,
             state: if exports { JobState::Connecting } else { JobState::WaitAck },
-            then: JobState::Failed,
+            state_after_cleanup: JobState::Failed,
             conn: ConnId::NONE,
-            about: about.into(),
+            description: about.into(),
             ..Job::default()
         }
     }
@@ -143,8 +143,8 @@ impl Job {
             && self.ranges.slots.contains(slot)
     }
 
-    fn set(&mut self, cx: &mut Cx<'_>, state: JobState) {
-        let about = &self.about;
+    fn set_state(&mut self, cx: &mut Cx<'_>, state: JobState) {
+        let about = &self.description;
         let from = self.state.text();
         log!(cx, false, "Slot migration {about} state transition: {from} -> {}", state.text());
         self.changed = cx.now.unix();
@@ -154,9 +154,9 @@ impl Job {
     /// Sends CLUSTER SYNCSLOTS with this subcommand, after all pending writes. valkey:
     /// sendSyncSlotsMessage @9.1
     fn send(&mut self, cx: &mut Cx<'_>, word: &str) {
-        self.waiting.flush(cx, self.conn);
+        self.pending_writes.flush(cx, self.conn);
         cx.send(self.conn, Message::Request(syncslots(word)));
-        self.wrote = true;
+        self.sent_this_turn = true;
     }
 
     /// Returns the job's entry in the GETSLOTMIGRATIONS reply. valkey:
@@ -166,7 +166,7 @@ impl Job {
         let node = |node: NodeId| Value::bulk(cx.names.node_name(node).to_string());
         let mut fields = vec![
             ("name", Value::bulk(Hex(&self.name).to_string())),
-            ("operation", text(if self.exports { "EXPORT" } else { "IMPORT" })),
+            ("operation", text(if self.is_export { "EXPORT" } else { "IMPORT" })),
             ("slot_ranges", text(&self.ranges.text)),
         ];
         if !self.tracks_master {
@@ -181,7 +181,7 @@ impl Job {
             ("cow_size", Value::Int(0)),
         ]);
         if cx.release().has("Valkey 9.1") {
-            fields.push(("remaining_repl_size", Value::Int(self.waiting.bytes as i64)));
+            fields.push(("remaining_repl_size", Value::Int(self.pending_writes.bytes as i64)));
         }
         Value::fields(fields)
     }
@@ -200,20 +200,20 @@ impl Server {
         let job = &mut self.slot_migrations.jobs[i];
         job.message = message.map(Into::into);
         job.paused_until = None;
-        let is_dirty = !job.exports && is_master && job.state != JobState::CleaningUp && !loads;
+        let is_dirty = !job.is_export && is_master && job.state != JobState::CleaningUp && !loads;
         if is_dirty && state != JobState::Success {
-            job.then = state;
-            job.set(cx, JobState::CleaningUp);
+            job.state_after_cleanup = state;
+            job.set_state(cx, JobState::CleaningUp);
             self.disconnect_job(cx, i);
             return;
         }
-        job.set(cx, state);
+        job.set_state(cx, state);
         self.disconnect_job(cx, i);
         let job = &self.slot_migrations.jobs[i];
-        let exports = job.exports;
+        let exports = job.is_export;
         let name = job.name;
         let slots = job.ranges.text.clone();
-        let about = job.about.clone();
+        let about = job.description.clone();
         let name_of_state = state.text();
         let said = job.message.clone().unwrap_or_default();
         let failed = state == JobState::Failed;
@@ -245,7 +245,7 @@ impl Server {
     /// Closes a job's connection. valkey: resetSlotMigrationJob @9.1
     fn disconnect_job(&mut self, cx: &mut Cx<'_>, i: usize) {
         let job = &mut self.slot_migrations.jobs[i];
-        job.waiting = PendingWrites::default();
+        job.pending_writes = PendingWrites::default();
         let conn = std::mem::replace(&mut job.conn, ConnId::NONE);
         self.close_migration_conn(cx, conn);
     }
@@ -256,11 +256,11 @@ impl Server {
         let Some(i) = jobs.iter().position(|job| job.conn == conn) else { return };
         let job = &mut jobs[i];
         job.conn = ConnId::NONE;
-        let about = job.about.clone();
-        let exports = job.exports;
+        let about = job.description.clone();
+        let exports = job.is_export;
         let state = job.state;
         self.stop_slot_copy(conn);
-        if !state.is_under_way() {
+        if !state.is_in_progress() {
             return;
         }
         log!(cx, false, "Slot migration {about} connection lost");
@@ -274,20 +274,20 @@ impl Server {
         }
     }
 
-    pub(crate) fn job_received(&mut self, cx: &mut Cx<'_>, conn: ConnId, message: Message) {
+    pub(crate) fn receive_for_job(&mut self, cx: &mut Cx<'_>, conn: ConnId, message: Message) {
         let jobs = &mut self.slot_migrations.jobs;
         let Some(i) = jobs.iter().position(|job| job.conn == conn) else { return };
-        jobs[i].heard = cx.now.unix();
+        jobs[i].last_io = cx.now.unix();
         match message {
-            Message::Reply(value) => self.export_target_replied(cx, i, &value),
+            Message::Reply(value) => self.receive_export_reply(cx, i, &value),
             Message::Stream(commands) => self.apply_to_import(cx, commands),
             Message::Request(words) => {
                 let word = words.get(2).map(|word| word.to_ascii_uppercase()).unwrap_or_default();
-                let exports = jobs[i].exports;
+                let exports = jobs[i].is_export;
                 match word.as_slice() {
                     b"ACK" => self.job_acked(cx, i),
-                    word if exports => self.target_requested(cx, i, word),
-                    word => self.source_requested(cx, i, word),
+                    word if exports => self.handle_target_request(cx, i, word),
+                    word => self.handle_source_request(cx, i, word),
                 }
             }
             _ => {}
@@ -299,13 +299,13 @@ impl Server {
         let job = &mut self.slot_migrations.jobs[i];
         job.acked = cx.now.unix();
         if job.state == JobState::WaitAck {
-            job.set(cx, JobState::ReceiveSnapshot);
+            job.set_state(cx, JobState::ReceiveSnapshot);
         }
     }
 
     /// Fails a job that received a message in the wrong state.
     fn reject_message(&mut self, cx: &mut Cx<'_>, i: usize, word: &str, why: &str) {
-        let about = self.slot_migrations.jobs[i].about.clone();
+        let about = self.slot_migrations.jobs[i].description.clone();
         log!(cx, true, "Received CLUSTER SYNCSLOTS {word} for slot migration {about}, {why}");
         self.fail_job(cx, i, "Unexpected state machine transition");
     }

@@ -6,14 +6,14 @@ impl Server {
     /// valkey: clusterSlotMigrationCron @9.1
     pub(crate) fn jobs_cron(&mut self, cx: &mut Cx<'_>) {
         let timeout = u64::from(self.conf.repl_timeout);
-        let each_second = self.cron_runs(1);
+        let each_second = self.is_cron_due(1);
         for i in 0..self.slot_migrations.jobs.len() {
             let job = &self.slot_migrations.jobs[i];
-            let last = if job.exports { job.acked } else { job.heard };
-            let awaits = job.state.is_under_way()
+            let last = if job.is_export { job.acked } else { job.last_io };
+            let awaits = job.state.is_in_progress()
                 && !matches!(job.state, JobState::ExportGranted | JobState::OnMaster);
             if awaits && self.unixtime.saturating_sub(last) > timeout {
-                let about = job.about.clone();
+                let about = job.description.clone();
                 log!(
                     cx,
                     true,
@@ -24,7 +24,7 @@ impl Server {
             }
             self.advance_job(cx, i);
             let job = &mut self.slot_migrations.jobs[i];
-            if each_second && job.sends_acks() && !(job.exports && job.wrote) {
+            if each_second && job.sends_acks() && !(job.is_export && job.sent_this_turn) {
                 job.send(cx, "ACK");
             }
         }
@@ -37,7 +37,7 @@ impl Server {
         let most = self.conf.number_or_zero(crate::params::MIGRATION_LOG_MAX_LEN).max(0) as usize;
         let jobs = &mut self.slot_migrations.jobs;
         while jobs.len() > most {
-            let Some(oldest) = jobs.iter().rposition(|job| job.state.is_over()) else { return };
+            let Some(oldest) = jobs.iter().rposition(|job| job.state.is_finished()) else { return };
             jobs.remove(oldest);
         }
     }
@@ -47,8 +47,8 @@ impl Server {
     pub(crate) fn end_jobs_turn(&mut self, cx: &mut Cx<'_>) {
         for i in 0..self.slot_migrations.jobs.len() {
             match self.slot_migrations.jobs[i].state {
-                state if !state.is_under_way() => {}
-                _ if self.slot_migrations.jobs[i].exports => self.check_export_ownership(cx, i),
+                state if !state.is_in_progress() => {}
+                _ if self.slot_migrations.jobs[i].is_export => self.check_export_ownership(cx, i),
                 _ => self.check_import_ownership(cx, i),
             }
             // Exports advance only in the cron, because they may fork a child, and all messages to
@@ -63,21 +63,21 @@ impl Server {
     }
 
     /// Sends the queued writes of each migration, unless a child is still sending its snapshot.
-    pub(crate) fn jobs_flush(&mut self, cx: &mut Cx<'_>) {
+    pub(crate) fn flush_jobs(&mut self, cx: &mut Cx<'_>) {
         for job in self.slot_migrations.jobs.iter_mut().filter(|job| job.conn.is_some()) {
             if job.state != JobState::Snapshotting {
-                job.waiting.flush(cx, job.conn);
+                job.pending_writes.flush(cx, job.conn);
             }
-            job.wrote = false;
+            job.sent_this_turn = false;
         }
     }
 
     fn advance_job(&mut self, cx: &mut Cx<'_>, i: usize) {
         match self.slot_migrations.jobs[i].state {
             JobState::CleaningUp => self.clean_up_import(cx, i),
-            JobState::ImportGranted if self.slot_migrations.holds_takeover => {}
-            JobState::ImportGranted => self.take_over(cx, i),
-            _ if self.slot_migrations.jobs[i].exports => self.advance_export(cx, i),
+            JobState::ImportGranted if self.slot_migrations.prevents_takeover => {}
+            JobState::ImportGranted => self.take_over_import(cx, i),
+            _ if self.slot_migrations.jobs[i].is_export => self.advance_export(cx, i),
             _ => {}
         }
     }
@@ -86,7 +86,7 @@ impl Server {
     /// clusterHandleFlushDuringSlotMigration @9.1
     pub(crate) fn cancel_jobs(&mut self, cx: &mut Cx<'_>) {
         for i in 0..self.slot_migrations.jobs.len() {
-            if self.slot_migrations.jobs[i].state.is_under_way() {
+            if self.slot_migrations.jobs[i].state.is_in_progress() {
                 self.fail_job(cx, i, "Data was flushed");
             }
         }

@@ -18,7 +18,7 @@ const PAUSE_MULT: u64 = 2;
 impl Server {
     /// Connects to the target. valkey: connectSlotExportJob @9.1
     pub(super) fn start_export(&mut self, cx: &mut Cx<'_>, i: usize) {
-        let Job { about, ranges, target, .. } = self.slot_migrations.jobs[i].clone();
+        let Job { description: about, ranges, target, .. } = self.slot_migrations.jobs[i].clone();
         cx.emit(Fact::SlotMoveBegun { slots: ranges.text, to: target });
         let Some((conn, addr)) = connect(self, cx, target) else {
             self.fail_job(cx, i, "Unable to connect to target node: target node not found");
@@ -41,32 +41,32 @@ impl Server {
         }
         let auth = master_auth(&self.conf);
         let job = &mut self.slot_migrations.jobs[i];
-        log!(cx, false, "Slot migration {} connection established.", job.about);
+        log!(cx, false, "Slot migration {} connection established.", job.description);
         let Some(words) = auth else {
             job.establish(cx);
             return;
         };
-        job.set(cx, JobState::SendAuth);
+        job.set_state(cx, JobState::SendAuth);
         cx.send(conn, Message::Request(words.iter().map(|&word| Bytes::from(word)).collect()));
-        job.set(cx, JobState::ReadAuth);
+        job.set_state(cx, JobState::ReadAuth);
     }
 
     /// Handles the reply to AUTH or ESTABLISH.
     ///
     /// valkey: slotMigrationJobReadAuthResponse, slotMigrationJobReadEstablishResponse @9.1
-    pub(super) fn export_target_replied(&mut self, cx: &mut Cx<'_>, i: usize, value: &Value) {
+    pub(super) fn receive_export_reply(&mut self, cx: &mut Cx<'_>, i: usize, value: &Value) {
         let refusal = value.is_error().then(|| value.as_str().unwrap_or_default().to_string());
         let job = &mut self.slot_migrations.jobs[i];
         match (job.state, refusal) {
             (JobState::ReadAuth, None) => {
-                log!(cx, false, "Successfully authenticated slot migration {}", job.about);
+                log!(cx, false, "Successfully authenticated slot migration {}", job.description);
                 job.establish(cx);
             }
             (JobState::ReadAuth, Some(error)) => {
                 self.fail_job(cx, i, &format!("Failed to AUTH to target node: -{error}"));
             }
             (JobState::ReadEstablish, None) => {
-                job.set(cx, JobState::WaitingToSnapshot);
+                job.set_state(cx, JobState::WaitingToSnapshot);
                 job.send(cx, "ACK");
             }
             (JobState::ReadEstablish, Some(error)) => {
@@ -84,11 +84,11 @@ impl Server {
     pub(super) fn advance_export(&mut self, cx: &mut Cx<'_>, i: usize) {
         let now = cx.now.ms();
         let job = &self.slot_migrations.jobs[i];
-        let about = job.about.clone();
+        let about = job.description.clone();
         match job.state {
             // Only one child can run at a time, and messages to the target have to be sent before
             // the fork.
-            JobState::WaitingToSnapshot if self.persist.child.is_some() || job.wrote => {}
+            JobState::WaitingToSnapshot if self.persist.child.is_some() || job.sent_this_turn => {}
             JobState::WaitingToSnapshot => {
                 log!(cx, false, "Beginning snapshot of slot migration {about}.");
                 let slots = job.ranges.slots.clone();
@@ -99,7 +99,7 @@ impl Server {
                 let child = u64::from(self.pid) + 50 + self.persist.forks % 50;
                 log!(cx, false, "Started child process {child} for slot migration {about}");
                 cx.emit(Fact::SlotMoveCopies { keys, to });
-                self.slot_migrations.jobs[i].set(cx, JobState::Snapshotting);
+                self.slot_migrations.jobs[i].set_state(cx, JobState::Snapshotting);
             }
             JobState::WaitingToPause => self.try_to_pause(cx, i),
             JobState::Paused if job.has_pause_ended(now) => {
@@ -130,18 +130,18 @@ impl Server {
             (false, true) => "terminated by signal 10",
         };
         log!(cx, !worked, "Background SLOT MIGRATION transfer {outcome}");
-        let copies = |job: &Job| job.exports && job.state == JobState::Snapshotting;
+        let copies = |job: &Job| job.is_export && job.state == JobState::Snapshotting;
         let Some(i) = self.slot_migrations.jobs.iter().position(copies) else { return };
         if worked {
             self.slot_migrations.jobs[i].start_streaming(cx);
         } else {
-            let about = self.slot_migrations.jobs[i].about.clone();
+            let about = self.slot_migrations.jobs[i].description.clone();
             log!(cx, true, "Child process failed to snapshot slot migration {about}");
             self.fail_job(cx, i, "Failed to perform snapshot");
         }
     }
 
-    pub(super) fn target_requested(&mut self, cx: &mut Cx<'_>, i: usize, word: &[u8]) {
+    pub(super) fn handle_target_request(&mut self, cx: &mut Cx<'_>, i: usize, word: &[u8]) {
         let now = cx.now.ms();
         let job = &mut self.slot_migrations.jobs[i];
         match (word, job.state) {
@@ -152,7 +152,7 @@ impl Server {
                 }
                 self.try_to_pause(cx, i);
                 if self.slot_migrations.jobs[i].state == JobState::Streaming {
-                    self.slot_migrations.jobs[i].set(cx, JobState::WaitingToPause);
+                    self.slot_migrations.jobs[i].set_state(cx, JobState::WaitingToPause);
                 }
             }
             (b"REQUEST-PAUSE", _) => {
@@ -166,7 +166,7 @@ impl Server {
                 job.paused_until = job.paused_until.max(Some(now + GRANT_TIMEOUT));
                 let until = job.paused_until;
                 job.send(cx, "FAILOVER-GRANTED");
-                job.set(cx, JobState::ExportGranted);
+                job.set_state(cx, JobState::ExportGranted);
                 self.slot_migrations.paused_until = self.slot_migrations.paused_until.max(until);
             }
             (b"REQUEST-FAILOVER", _) => {
@@ -188,19 +188,19 @@ impl Server {
             self.conf.set_number(MANUAL_TIMEOUT).unwrap_or(cx.rules.cluster.manual_timeout);
         let now = cx.now.ms();
         let job = &mut self.slot_migrations.jobs[i];
-        let left = job.waiting.buffer_memory();
+        let left = job.pending_writes.buffer_memory();
         let is_far_behind = most >= 0 && left > most as u64;
-        if self.slot_migrations.holds_pause || is_far_behind {
+        if self.slot_migrations.prevents_pause || is_far_behind {
             return;
         }
-        let why = format!("to allow slot migration {} to finalize failover", job.about);
+        let why = format!("to allow slot migration {} to finalize failover", job.description);
         log!(cx, false, "Pausing writes (remaining_repl_size is {left}) {why}.");
         job.paused_since = Some(now);
         job.paused_until = Some(now + PAUSE_MULT * u64::from(timeout));
         let to = job.target;
         let until = job.paused_until;
         job.send(cx, "PAUSED");
-        job.set(cx, JobState::Paused);
+        job.set_state(cx, JobState::Paused);
         cx.emit(Fact::SlotMovePauses { to });
         self.slot_migrations.paused_until = self.slot_migrations.paused_until.max(until);
     }
@@ -221,7 +221,7 @@ impl Server {
     pub(super) fn check_export_ownership(&mut self, cx: &mut Cx<'_>, i: usize) {
         let job = &self.slot_migrations.jobs[i];
         let owner = owner_of(self, &job.ranges);
-        let about = job.about.clone();
+        let about = job.description.clone();
         if owner == Some(job.target) {
             log!(cx, false, "Slot migration {about} slots are now owned by target node.");
             self.finish_job(cx, i, JobState::Success, None);
@@ -238,10 +238,11 @@ impl Server {
     /// Deletes the keys of a lost slot if an unfinished job is exporting it. Returns false if there
     /// is no such job.
     pub(crate) fn delete_exported_by_job(&mut self, slot: u16) -> bool {
-        let gave =
-            |job: &Job| job.exports && job.state.is_under_way() && job.ranges.slots.contains(slot);
+        let gave = |job: &Job| {
+            job.is_export && job.state.is_in_progress() && job.ranges.slots.contains(slot)
+        };
         let Some(i) = self.slot_migrations.jobs.iter().position(gave) else { return false };
-        self.slot_migrations.jobs[i].deleted += self.delete_slot_keys(slot, true);
+        self.slot_migrations.jobs[i].deleted_keys += self.delete_slot_keys(slot, true);
         true
     }
 
@@ -251,7 +252,7 @@ impl Server {
         let job = &self.slot_migrations.jobs[i];
         let slots = job.ranges.text.clone();
         let to = job.target;
-        let keys = job.deleted;
+        let keys = job.deleted_keys;
         if job.state == JobState::Success {
             cx.emit(Fact::SlotMoveDone {
                 to,
@@ -272,20 +273,25 @@ impl Job {
 
     /// valkey: generateSyncSlotsEstablishCommand @9.1
     fn establish(&mut self, cx: &mut Cx<'_>) {
-        self.set(cx, JobState::SendEstablish);
+        self.set_state(cx, JobState::SendEstablish);
         let source = cx.names.node_name(self.source).to_string();
         let name = crate::base::Hex(&self.name).to_string();
         let words =
             ["CLUSTER", "SYNCSLOTS", "ESTABLISH", "SOURCE", &source, "NAME", &name, "SLOTSRANGE"];
         let words: Command = request(&words).iter().cloned().chain(self.ranges.words()).collect();
         cx.send(self.conn, Message::Request(words));
-        self.set(cx, JobState::ReadEstablish);
+        self.set_state(cx, JobState::ReadEstablish);
     }
 
     /// valkey: slotExportBeginStreaming @9.1
     fn start_streaming(&mut self, cx: &mut Cx<'_>) {
-        self.set(cx, JobState::Streaming);
-        log!(cx, false, "Slot migration {} snapshot finished, starting streaming.", self.about);
+        self.set_state(cx, JobState::Streaming);
+        log!(
+            cx,
+            false,
+            "Slot migration {} snapshot finished, starting streaming.",
+            self.description
+        );
         cx.emit(Fact::SlotMoveStreams { to: self.target });
     }
 }

@@ -10,32 +10,32 @@ impl Server {
     /// Adds an import. Its keys are hidden until the slots are claimed. valkey:
     /// createSlotImportJob @9.1
     pub(super) fn add_import(&mut self, cx: &mut Cx<'_>, job: Job) {
-        log!(cx, false, "New slot import job created: {}.", job.about);
+        log!(cx, false, "New slot import job created: {}.", job.description);
         self.db.imports.push((job.name, job.ranges.slots.clone()));
         self.slot_migrations.jobs.insert(0, job);
-        self.slot_migrations.under_way = true;
+        self.slot_migrations.in_progress = true;
     }
 
     /// Handles a message from the source.
     ///
     /// valkey: clusterCommandSyncSlotsSnapshotEof, clusterCommandSyncSlotsPaused,
     /// clusterCommandSyncSlotsFailoverGranted @9.1
-    pub(super) fn source_requested(&mut self, cx: &mut Cx<'_>, i: usize, word: &[u8]) {
+    pub(super) fn handle_source_request(&mut self, cx: &mut Cx<'_>, i: usize, word: &[u8]) {
         let job = &mut self.slot_migrations.jobs[i];
         match (word, job.state) {
             (b"SNAPSHOT-EOF", JobState::ReceiveSnapshot) => {
                 let what = "successfully received slot snapshot. Beginning incremental stream...";
-                log!(cx, false, "Slot migration {} {what}", job.about);
+                log!(cx, false, "Slot migration {} {what}", job.description);
                 job.send(cx, "REQUEST-PAUSE");
-                job.set(cx, JobState::WaitingForPaused);
+                job.set_state(cx, JobState::WaitingForPaused);
             }
             (b"PAUSED", JobState::WaitingForPaused) => {
                 job.send(cx, "REQUEST-FAILOVER");
-                job.set(cx, JobState::FailoverRequested);
+                job.set_state(cx, JobState::FailoverRequested);
             }
             // The slots are claimed at the end of the turn.
             (b"FAILOVER-GRANTED", JobState::FailoverRequested) => {
-                job.set(cx, JobState::ImportGranted)
+                job.set_state(cx, JobState::ImportGranted)
             }
             (b"SNAPSHOT-EOF" | b"PAUSED" | b"FAILOVER-GRANTED", _) => {
                 let word = String::from_utf8_lossy(word).into_owned();
@@ -46,8 +46,8 @@ impl Server {
     }
 
     /// valkey: performSlotImportJobFailover @9.1
-    pub(super) fn take_over(&mut self, cx: &mut Cx<'_>, i: usize) {
-        let Job { about, ranges, source, .. } = self.slot_migrations.jobs[i].clone();
+    pub(super) fn take_over_import(&mut self, cx: &mut Cx<'_>, i: usize) {
+        let Job { description: about, ranges, source, .. } = self.slot_migrations.jobs[i].clone();
         cx.emit(Fact::SlotMoveTaken { slots: ranges.text, from: source });
         self.take_over_slots(cx, &ranges.slots);
         if let Some(bus) = &mut self.bus {
@@ -71,7 +71,8 @@ impl Server {
 
     /// Deletes the keys of a failed import. valkey: delKeysNotOwnedByMyself @9.1
     pub(super) fn clean_up_import(&mut self, cx: &mut Cx<'_>, i: usize) {
-        let Job { about, ranges, then, message, .. } = self.slot_migrations.jobs[i].clone();
+        let Job { description: about, ranges, state_after_cleanup: then, message, .. } =
+            self.slot_migrations.jobs[i].clone();
         log!(cx, false, "Cleaning up slot migration {about} after {}", then.text());
         self.delete_foreign_keys(&ranges.slots);
         self.finish_job(cx, i, then, message.as_deref());
@@ -90,7 +91,7 @@ impl Server {
             self.disconnect_job(cx, i);
             let job = &mut self.slot_migrations.jobs[i];
             job.tracks_master = true;
-            job.set(cx, JobState::OnMaster);
+            job.set_state(cx, JobState::OnMaster);
             return;
         }
         let owner = owner_of(self, &job.ranges);
@@ -124,7 +125,7 @@ impl Server {
     pub(crate) fn fail_imports(&mut self, cx: &mut Cx<'_>, why: &str) {
         for i in 0..self.slot_migrations.jobs.len() {
             let job = &self.slot_migrations.jobs[i];
-            if !job.exports && job.state.is_under_way() {
+            if !job.is_export && job.state.is_in_progress() {
                 self.fail_job(cx, i, why);
             }
         }
@@ -139,7 +140,7 @@ impl Server {
         let arrivals = std::mem::take(&mut self.db.imports);
         self.slot_migrations.jobs.clear();
         for (name, slots) in arrivals {
-            self.track_import(cx, name, Ranges::of(&slots));
+            self.track_import(cx, name, Ranges::from_set(&slots));
         }
         if self.is_master() {
             self.fail_imports(cx, "Process restarted");
