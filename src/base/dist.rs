@@ -7,7 +7,7 @@ use super::{rng::Rng, time::Dur};
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Default)]
 pub struct Quantiles {
     bounds: [Dur; 5],
-    /// The [`slope`] of each interval between two quantiles.
+    /// The [`interval_slope`] of each interval between two quantiles.
     slopes: [u64; 4],
     mean: Dur,
 }
@@ -24,7 +24,7 @@ const STEEP: u64 = u64::MAX;
 ///
 /// Multiplying by it is exact: the upper half of `offset * slope` equals `span * offset / width`
 /// rounded down (Granlund, Montgomery 1994).
-const fn slope(interval: usize, bounds: &[Dur; 5]) -> u64 {
+const fn interval_slope(interval: usize, bounds: &[Dur; 5]) -> u64 {
     let width = ENDS[interval + 1] - ENDS[interval];
     let span = bounds[interval + 1].0.saturating_sub(bounds[interval].0);
     if span >= width { STEEP } else { (((span as u128) << 64) / width as u128) as u64 + 1 }
@@ -43,7 +43,12 @@ impl Quantiles {
     }
 
     const fn of(bounds: [Dur; 5]) -> Quantiles {
-        let slopes = [slope(0, &bounds), slope(1, &bounds), slope(2, &bounds), slope(3, &bounds)];
+        let slopes = [
+            interval_slope(0, &bounds),
+            interval_slope(1, &bounds),
+            interval_slope(2, &bounds),
+            interval_slope(3, &bounds),
+        ];
         // The intervals contain 50%, 40%, 9% and 1% of the samples. The mean of the samples in an
         // interval is its midpoint.
         let [min, p50, p90, p99, max] = bounds;

@@ -74,7 +74,7 @@ impl Overrides {
         let mut scenario = scenario::load_with(file, &self.settings())?;
         if let Some(version) = self.version {
             // Also nodes that have a version of their own.
-            Arc::make_mut(&mut scenario.plan).follow(version);
+            Arc::make_mut(&mut scenario.plan).set_version(version);
         }
         Ok(scenario)
     }

@@ -104,7 +104,7 @@ pub(super) fn load(source: &Source, settings: &[Setting]) -> Result<Scenario, St
     }
     let mut scenario = vary(&source.shown, &source.text, &source.dir, &settings)?;
     if let Some(version) = version {
-        Arc::make_mut(&mut scenario.plan).follow(version);
+        Arc::make_mut(&mut scenario.plan).set_version(version);
     }
     Ok(scenario)
 }

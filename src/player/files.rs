@@ -28,7 +28,7 @@ pub(super) fn parse_name(word: &str, plan: &Plan, lang: Lang) -> Result<String, 
 
 /// Checks that a file can be copied to `to`, or removed if `to` is empty.
 pub(super) fn check_copy(world: &World, from: &str, to: &str, lang: Lang) -> Result<(), String> {
-    let from = world.fill_ids(from);
+    let from = world.fill_placeholders(from);
     if !world.has_file(&from) {
         let missing = localized(
             "`{0}` does not name exactly one file. `ls` lists your files, and `ls NODE` a node's.",

@@ -109,7 +109,7 @@ struct Reader<'a> {
 impl<'a> Reader<'a> {
     fn new(world: &'a World, lang: Lang) -> Reader<'a> {
         let mut answers = BTreeMap::new();
-        for (command, at, value) in world.answers() {
+        for (command, at, value) in world.take_tool_replies() {
             answers.entry(command).or_insert((at, value));
         }
         Reader { world, lang, answers, claimed: BTreeSet::new(), powered_off: BTreeSet::new() }
@@ -274,7 +274,8 @@ mod tests {
     #[test]
     fn lists_the_commands_up_to_now_with_their_results() {
         let scenario = crate::scenario::parse("steps", SCENARIO, Path::new("")).expect("valid");
-        let mut timeline = Timeline::spaced(scenario.plan, 1, Level::Headline, 20);
+        let mut timeline =
+            Timeline::with_checkpoint_interval(scenario.plan, 1, Level::Headline, 20);
         assert!(timeline.run_until_formed());
         let formed = timeline.now();
         timeline.seek(formed + Dur::secs(7));

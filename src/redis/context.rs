@@ -91,7 +91,7 @@ impl Cx<'_> {
 
     /// Returns a separate random stream for the purpose `what`, seeded from a name such as
     /// `n3 boot 2 gossip`.
-    pub fn stream(&self, what: &str) -> Rng {
+    pub fn random_stream(&self, what: &str) -> Rng {
         Rng::named(
             self.seed,
             &format!("{} boot {} {what}", self.names.host_name(self.host), self.boot),
@@ -143,15 +143,15 @@ impl Cx<'_> {
     }
 
     /// Blocks the event loop for `time`.
-    pub fn busy(&mut self, time: Dur) {
+    pub fn block_for(&mut self, time: Dur) {
         self.out.push(Effect::Busy(time));
     }
 
     /// Blocks the event loop for `time`, and advances the timestamps of subsequent log lines
     /// accordingly.
-    pub fn work(&mut self, time: Dur) {
+    pub fn spend(&mut self, time: Dur) {
         self.spent += time;
-        self.busy(time);
+        self.block_for(time);
     }
 
     pub fn connect(&mut self, addr: Addr, tag: u32) -> ConnId {
@@ -179,6 +179,6 @@ impl Cx<'_> {
     /// Blocks the event loop while a configuration file is rewritten.
     pub fn wait_for_rewrite(&mut self, rng: &mut Rng) {
         let time = self.rewrite.draw(rng);
-        self.work(time);
+        self.spend(time);
     }
 }

@@ -68,15 +68,15 @@ impl Default for StoredData {
 impl StoredData {
     /// Returns the point in the dataset's history that this refers to, or `None` if this is a copy
     /// of the data.
-    pub fn then(&self) -> Option<Moment> {
+    pub fn moment(&self) -> Option<Moment> {
         match *self {
             StoredData::Data(_) => None,
             StoredData::AsOf(moment) => Some(moment),
         }
     }
     /// Replaces a reference to an earlier state of `db` with a copy of that state.
-    pub fn settle(&mut self, db: &Databases) {
-        if let Some(moment) = self.then() {
+    pub fn materialize(&mut self, db: &Databases) {
+        if let Some(moment) = self.moment() {
             *self = StoredData::Data(Arc::new(db.as_of(moment)));
         }
     }
@@ -106,9 +106,9 @@ pub struct AofImage {
 impl AofImage {
     /// Replaces references to earlier states of `db` with copies of these states. Must be called
     /// before the process ends.
-    pub fn settle(&mut self, db: &Databases) {
-        self.written.settle(db);
-        self.synced.settle(db);
+    pub fn materialize(&mut self, db: &Databases) {
+        self.written.materialize(db);
+        self.synced.materialize(db);
     }
 }
 

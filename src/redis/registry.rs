@@ -198,25 +198,27 @@ impl Registry {
     pub fn resolve(&self, host: &str) -> Option<Address> {
         match Address::parse_ip(host) {
             None if host == "localhost" => Some(Address::LOCALHOST),
-            None => self.called(host).find(|id| !self.lost.contains(id)).map(|id| self.host_ip(id)),
+            None => {
+                self.hosts_named(host).find(|id| !self.lost.contains(id)).map(|id| self.host_ip(id))
+            }
             found => found,
         }
     }
     /// Returns the hosts with this name.
-    fn called<'a>(&'a self, name: &'a str) -> impl Iterator<Item = HostId> + 'a {
+    fn hosts_named<'a>(&'a self, name: &'a str) -> impl Iterator<Item = HostId> + 'a {
         let aliases =
             self.aliases.iter().filter(move |(alias, _)| alias.eq_ignore_ascii_case(name));
         self.find_host(name).into_iter().chain(aliases.map(|(_, id)| *id))
     }
     /// Returns how long a lookup of this name takes to fail if its host is down. `None` if it
     /// resolves or is unknown.
-    pub(crate) fn lost_lookup(&self, name: &str) -> Option<Dur> {
+    pub(crate) fn failed_lookup_time(&self, name: &str) -> Option<Dur> {
         self.lost_lookup
-            .filter(|_| self.resolve(name).is_none() && self.called(name).next().is_some())
+            .filter(|_| self.resolve(name).is_none() && self.hosts_named(name).next().is_some())
     }
     /// Records whether the host is down. While it is, its names do not resolve, unless
     /// `lost_lookup` is `None`.
-    pub(crate) fn set_lost(&mut self, host: HostId, lost: bool) {
+    pub(crate) fn set_unresolvable(&mut self, host: HostId, lost: bool) {
         if lost && self.lost_lookup.is_some() {
             self.lost.insert(host);
         } else {
@@ -224,7 +226,7 @@ impl Registry {
         }
     }
     /// Resolves a host name. An IP address, or a name that does not resolve, is returned unchanged.
-    pub fn located(&self, ip: Address) -> Address {
+    pub fn resolve_or_keep(&self, ip: Address) -> Address {
         ip.host_name().and_then(|name| self.resolve(name)).unwrap_or(ip)
     }
 

@@ -388,7 +388,7 @@ impl Server {
     /// returns that time.
     fn next_input_time(&mut self) -> SimTime {
         let due = self.clock.target_time(self.world.now());
-        self.world.free_moment(due)
+        self.world.next_free_time(due)
     }
 
     /// Delivers in-flight loopback traffic between nodes. A real kernel delivers it during the

@@ -99,7 +99,7 @@ impl Server {
         let name = String::from("programs");
         let source = Source { shown: name.clone(), name, text: String::new(), dir: PathBuf::new() };
         let mut server = Server::of(plan, source, options)?;
-        server.world.copy_disks();
+        server.world.collect_disk_writes();
         let unique = now.as_nanos() as u64 ^ u64::from(std::process::id()) << 40;
         let secret = format!("{:016x}{unique:016x}", options.seed);
         claim.publish(&Address { port: server.control(), word: secret.clone() })?;
@@ -307,7 +307,7 @@ impl Server {
 
 impl Programs {
     fn write_files(&mut self, server: &mut Server) {
-        for (host, write) in server.world.written() {
+        for (host, write) in server.world.take_disk_writes() {
             let Some((&connection, program)) =
                 self.running.iter_mut().find(|(_, p)| p.host == host)
             else {

@@ -143,7 +143,7 @@ mod tests {
         let mut record = Record::new(OUTSIDE);
         let mut heard = 0;
         for i in 0..300 {
-            let at = live.free_moment(SimTime(formed.0 + i * 20_000));
+            let at = live.next_free_time(SimTime(formed.0 + i * 20_000));
             if i == 100 {
                 let action = Action::Kill { node: "n1".into() };
                 record.actions.push((at.since(formed), action.clone()));

@@ -130,7 +130,7 @@ impl Branch {
             if self.seek_timeline.is_none() {
                 self.seek_timeline = Some(self.ahead.clone());
             }
-            self.ahead.approach(end, events);
+            self.ahead.seek_at_most(end, events);
         } else {
             self.seek_timeline = None;
             if !self.is_counted() {
@@ -142,7 +142,7 @@ impl Branch {
     }
 
     fn form(&mut self, events: u64) -> Result<(), String> {
-        match self.ahead.form(events) {
+        match self.ahead.form_at_most(events) {
             None => {}
             Some(false) => return Err(explain::waits_for(self.ahead.world()).join("\n")),
             Some(true) => {

@@ -35,10 +35,10 @@ impl World {
     /// Applies an action immediately. Does nothing if the target node does not exist.
     pub fn act(&mut self, action: &Action) {
         self.catch_up_all();
-        self.carry_out(action);
+        self.perform(action);
     }
 
-    pub(super) fn carry_out(&mut self, action: &Action) {
+    pub(super) fn perform(&mut self, action: &Action) {
         let world = HostId(u32::MAX);
         match action {
             Action::Kill { node } => {
@@ -81,7 +81,7 @@ impl World {
                     host.timers_first = true;
                     let late = self.plan.host.wake.draw(&mut host.rng);
                     self.emit(h, FactId::NONE, Fact::Resumed);
-                    self.hold(h, late);
+                    self.stall(h, late);
                 }
             }
             Action::Cut { from, to, both } => {
@@ -118,14 +118,15 @@ impl World {
             }
             Action::Command { node, words } => {
                 if let Some(h) = self.running(node) {
-                    let words: Vec<String> = words.iter().map(|w| self.with_ids(w)).collect();
+                    let words: Vec<String> =
+                        words.iter().map(|w| self.with_placeholders_filled(w)).collect();
                     let words: Vec<&str> = words.iter().map(String::as_str).collect();
                     self.leave_blocked_connection(h);
-                    self.operate(h, &words);
+                    self.send_as_operator(h, &words);
                 }
             }
             Action::RedisCli { words, answers } => {
-                let words: Vec<String> = words.iter().map(|w| self.fill_ids(w)).collect();
+                let words: Vec<String> = words.iter().map(|w| self.fill_placeholders(w)).collect();
                 self.run_redis_cli(&words, answers);
             }
             Action::Busy { node, time } => {
@@ -173,8 +174,8 @@ impl World {
                 }
             }
             Action::Copy { from, to } => {
-                let from = self.fill_ids(from);
-                let to = self.fill_ids(to);
+                let from = self.fill_placeholders(from);
+                let to = self.fill_placeholders(to);
                 let found = if to.is_empty() {
                     self.remove_file(&from)
                 } else {
@@ -230,17 +231,17 @@ impl World {
     }
 
     /// Replaces placeholders such as `{n3.id}` and `{n3.ip}` in the word.
-    pub(crate) fn fill_ids(&self, word: &str) -> String {
+    pub(crate) fn fill_placeholders(&self, word: &str) -> String {
         let fill = |part: &str| {
             let (before, name) = part.split_at(part.find('{').unwrap_or(part.len()));
-            before.to_string() + &self.with_ids(name)
+            before.to_string() + &self.with_placeholders_filled(name)
         };
         word.split_inclusive('}').map(fill).collect()
     }
 
     /// Replaces a word such as `{n3.id}` or `{n3.ip}` with the current node id or address of n3.
     /// Returns other words unchanged.
-    fn with_ids(&self, word: &str) -> String {
+    fn with_placeholders_filled(&self, word: &str) -> String {
         let name = word.strip_prefix('{').and_then(|w| w.strip_suffix(".ip}"));
         if let Some(host) = name.and_then(|name| self.host(name)) {
             return self.hosts[host].address().to_string();
@@ -274,12 +275,12 @@ impl World {
             return None;
         }
         let before = self.replies.len();
-        self.operate(host, words);
+        self.send_as_operator(host, words);
         self.replies.get(before..)?.last().map(|(_, _, _, value)| value.clone())
     }
 
     /// Sends a command to a node, as an operator on its machine would.
-    pub(super) fn operate(&mut self, host: HostId, words: &[&str]) {
+    pub(super) fn send_as_operator(&mut self, host: HostId, words: &[&str]) {
         let known =
             self.operator_conns.get(&host).copied().filter(|&conn| self.is_open(host, conn));
         let conn = known.unwrap_or_else(|| {
@@ -325,7 +326,13 @@ impl World {
     }
 
     /// Sends a command of the redis-cli on host `tool`, and records it like an operator's command.
-    pub(super) fn issue(&mut self, tool: HostId, conn: ConnId, words: Command, at: SimTime) {
+    pub(super) fn send_tool_command(
+        &mut self,
+        tool: HostId,
+        conn: ConnId,
+        words: Command,
+        at: SimTime,
+    ) {
         let server = self.net.conn(conn).hosts[net::SERVER];
         let text: Vec<_> = words.iter().map(|word| String::from_utf8_lossy(word)).collect();
         let command = Fact::Command { text: text.join(" ").into(), reply: "".into() };
@@ -336,14 +343,16 @@ impl World {
         self.send(tool, conn, Message::Request(words), fact, at);
     }
 
-    /// Records the reply to a command from [`World::issue`].
-    pub(super) fn answered(&mut self, conn: ConnId, message: Message) {
+    /// Records the reply to a command from [`World::send_tool_command`].
+    pub(super) fn record_tool_reply(&mut self, conn: ConnId, message: Message) {
         let server = self.net.conn(conn).hosts[net::SERVER];
         self.tell_operator(server, conn, message, FactId::NONE);
     }
 
     /// Returns the replies that have arrived, each with the event of its command and its time.
-    pub(crate) fn answers(&self) -> impl Iterator<Item = (FactId, SimTime, &crate::resp::Value)> {
+    pub(crate) fn take_tool_replies(
+        &self,
+    ) -> impl Iterator<Item = (FactId, SimTime, &crate::resp::Value)> {
         let replies = self.replied_to.iter().zip(&self.replies);
         replies.map(|(command, (at, _, _, value))| (*command, *at, value))
     }

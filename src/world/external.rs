@@ -17,7 +17,7 @@ impl World {
     ///
     /// Input injected at such a time gives the same run as if it had been in the plan from the
     /// beginning.
-    pub fn free_moment(&mut self, from: SimTime) -> SimTime {
+    pub fn next_free_time(&mut self, from: SimTime) -> SimTime {
         let mut at = from.max(SimTime(self.now().0 + 1));
         loop {
             self.run_until(SimTime(at.0 - 1));
@@ -87,13 +87,13 @@ impl World {
         found.map(|(.., value)| value.clone())
     }
 
-    /// Starts collecting disk writes for [`World::written`].
-    pub fn copy_disks(&mut self) {
+    /// Starts collecting disk writes for [`World::take_disk_writes`].
+    pub fn collect_disk_writes(&mut self) {
         self.copies = Some(Vec::new());
     }
 
     /// Returns the disk writes since the last call.
-    pub fn written(&mut self) -> Vec<(HostId, DiskWrite)> {
+    pub fn take_disk_writes(&mut self) -> Vec<(HostId, DiskWrite)> {
         self.copies.as_mut().map(std::mem::take).unwrap_or_default()
     }
 
@@ -107,7 +107,7 @@ impl World {
         if let (DiskWrite::Aof(image), Some(Program::Server(server))) =
             (&mut write, &self.hosts[host].program)
         {
-            image.settle(&server.db);
+            image.materialize(&server.db);
         }
         copies.push((host, write));
     }
@@ -131,6 +131,6 @@ impl World {
         }
         Arc::make_mut(&mut self.plan).nodes[host.index()] = node;
         self.machines = Arc::new(planned_addresses(&self.plan));
-        self.execute(host, pid, FactId::NONE);
+        self.launch(host, pid, FactId::NONE);
     }
 }

@@ -43,7 +43,7 @@ impl Program {
     }
     /// Returns the CPU time in ns that a server needs for an input, or 0 for other programs. The
     /// caller ignores it unless several inputs are waiting.
-    pub(super) fn work_of(&self, machine: &Machine, input: &Input) -> u64 {
+    pub(super) fn cpu_time_of(&self, machine: &Machine, input: &Input) -> u64 {
         match self {
             Program::Server(server) => server.input_cpu_ns(machine, input),
             _ => 0,
@@ -67,7 +67,7 @@ impl Program {
     }
     /// Returns the connection that the process is blocked on, if any. All other input waits until
     /// the blocking call returns.
-    pub(super) fn waits_for(&self) -> Option<ConnId> {
+    pub(super) fn blocked_on(&self) -> Option<ConnId> {
         match self {
             Program::Server(server) => server.migrate_conn(),
             _ => None,

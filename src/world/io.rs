@@ -12,13 +12,13 @@ impl World {
     // ---- opening --------------------------------------------------------------------------------
 
     pub(super) fn connect(&mut self, host: HostId, id: ConnId, addr: Addr, tag: u32, at: SimTime) {
-        let addr = Addr { ip: self.names.located(addr.ip), ..addr };
-        if let Some(time) = addr.ip.host_name().and_then(|name| self.names.lost_lookup(name))
+        let addr = Addr { ip: self.names.resolve_or_keep(addr.ip), ..addr };
+        if let Some(time) = addr.ip.host_name().and_then(|name| self.names.failed_lookup_time(name))
             && self.hosts[host].server().is_some()
         {
             // The name does not resolve, so a server blocks until the lookup fails. Sentinels have
             // already done the lookup.
-            self.hold(host, time);
+            self.stall(host, time);
         }
         // The process may be down, but its machine is still at that address.
         let found = self.listeners.get(&addr).or_else(|| self.machines.get(&addr)).copied();
@@ -67,7 +67,7 @@ impl World {
             self.queue.push(at, Ev::Retry { conn: id, generation, side: CLIENT as u8 });
             return;
         }
-        if self.hosts[to].power != Power::Up || !self.lets_in(to, from) {
+        if self.hosts[to].power != Power::Up || !self.accepts_connections(to, from) {
             self.queue.push(self.now + back, Ev::Refused { conn: id, generation });
             return;
         }
@@ -87,7 +87,7 @@ impl World {
 
     /// Returns whether `to` accepts connections from `from`. A process that is bound only to its
     /// loopback interface does not accept connections from other machines.
-    pub fn lets_in(&self, to: HostId, from: HostId) -> bool {
+    pub fn accepts_connections(&self, to: HostId, from: HostId) -> bool {
         let to = &self.hosts[to];
         let from = &self.hosts[from];
         let conf = match &to.program {
@@ -123,14 +123,14 @@ impl World {
         let host = c.hosts[CLIENT];
         let tag = c.tags[CLIENT];
         let is_awaited = c.open(CLIENT);
-        self.release(id);
+        self.release_connection(id);
         if is_awaited {
             self.input(host, Input::ConnectFailed { conn: id, tag, error }, FactId::NONE);
         }
     }
 
     /// Frees a connection's id. Any events still queued for the connection will be ignored.
-    pub(super) fn release(&mut self, id: ConnId) {
+    pub(super) fn release_connection(&mut self, id: ConnId) {
         if self.net.conn(id).state() != ConnState::Free {
             self.net.free(id);
             self.conns.free.push(id);
@@ -158,16 +158,16 @@ impl World {
             return;
         }
         let bus = c.is_bus();
-        let flows = c.flows(side, at);
+        let flows = c.can_send(side, at);
         let bytes = message.wire_len();
-        let flight = self.net.put(message, cause);
+        let flight = self.net.store_message(message, cause);
         if bus {
             self.net.count_packet(host, bytes);
         }
         if flows {
             self.transmit(id, side, flight, bytes, at);
         } else {
-            self.hold_back(id, side, flight, bytes, at);
+            self.queue_unsent(id, side, flight, bytes, at);
         }
     }
 
@@ -196,7 +196,7 @@ impl World {
     /// Queues a message that cannot be sent yet, because the connection is cut or not open, earlier
     /// messages are queued, or Nagle's algorithm is waiting for an ACK. If the same write has
     /// already sent a segment, appends the message to that segment instead.
-    fn hold_back(&mut self, id: ConnId, side: usize, flight: Flight, bytes: u32, at: SimTime) {
+    fn queue_unsent(&mut self, id: ConnId, side: usize, flight: Flight, bytes: u32, at: SimTime) {
         let c = self.net.conn(id);
         let connecting = c.state() == ConnState::Connecting;
         let generation = c.generation;
@@ -208,7 +208,7 @@ impl World {
             self.net.waiting_mut(id, side).messages.push(flight);
             return;
         }
-        if let Some(arrival) = self.net.goes_with(id, side, self.write) {
+        if let Some(arrival) = self.net.segment_to_join(id, side, self.write) {
             self.add_to_segment(id, side, flight, bytes, arrival);
             return;
         }
@@ -263,7 +263,7 @@ impl World {
         arrival: SimTime,
     ) {
         let c = self.net.conn_mut(id);
-        c.sent(side, bytes, self.write, arrival);
+        c.note_sent(side, bytes, self.write, arrival);
         let ev = Ev::Deliver { conn: id, generation: c.generation, side: side as u8, flight };
         self.queue.push(arrival, ev);
     }
@@ -274,7 +274,7 @@ impl World {
         self.begin_write();
         for flight in w.messages {
             let bytes = self.net.flight(flight).message.wire_len();
-            if let Some(arrival) = self.net.goes_with(id, side, self.write)
+            if let Some(arrival) = self.net.segment_to_join(id, side, self.write)
                 && !self.net.conn(id).stuck(side)
             {
                 self.add_to_segment(id, side, flight, bytes, arrival);
@@ -314,7 +314,7 @@ impl World {
     pub(super) fn deliver(&mut self, id: ConnId, generation: u16, side: u8, flight: Flight) {
         let side = usize::from(side);
         let Some(c) = self.net.current(id, generation) else {
-            self.net.take(flight);
+            self.net.take_message(flight);
             return;
         };
         let from = c.hosts[side];
@@ -327,13 +327,13 @@ impl World {
             return;
         }
         if !open {
-            self.net.take(flight);
+            self.net.take_message(flight);
             return;
         }
         // Acknowledgements are only tracked on bus links.
         let bus = c.is_bus();
         if bus {
-            self.net.received(id, side, self.now);
+            self.net.note_received(id, side, self.now);
         }
         let is_unread = side == CLIENT && !self.hosts[to].is_reading(self.now);
         self.receive(to, id, tag, flight);
@@ -341,7 +341,7 @@ impl World {
             return;
         }
         if is_unread {
-            self.net.not_read(id);
+            self.net.note_not_read(id);
         }
         self.flush_when_acked(id);
     }
@@ -360,7 +360,7 @@ impl World {
         self.net.conn_mut(id).set_open(side, false);
         let c = self.net.conn(id);
         if c.state() == ConnState::Connecting && side == CLIENT && !c.open(SERVER) {
-            self.release(id);
+            self.release_connection(id);
             return;
         }
         if let Some(w) = self.net.find_waiting(id, side) {
@@ -376,7 +376,7 @@ impl World {
         let to = c.hosts[1 - side];
         let generation = c.generation;
         if to == HostId(u32::MAX) || from == HostId(u32::MAX) {
-            self.release(id);
+            self.release_connection(id);
             return;
         }
         if self.net.is_cut(from, to) || self.hosts[to].power == Power::Off {
@@ -405,7 +405,7 @@ impl World {
         // id reserved until then.
         let held = self.hosts[to].inbox.iter().any(|(i, _)| refers_to(i, id));
         if self.net.current(id, generation).is_some() && !held {
-            self.release(id);
+            self.release_connection(id);
         }
     }
 
@@ -416,12 +416,12 @@ impl World {
         let from = self.net.conn(id).hosts[side];
         if self.hosts.get(from).is_some_and(|h| h.power == Power::Off) {
             if let Some(flight) = flight {
-                drop(self.net.take(flight));
+                drop(self.net.take_message(flight));
             }
             return;
         }
-        let rtt = flight.map_or(Dur::ZERO, |f| self.acknowledged_after(id, side, f, at));
-        self.net.lost(id, side);
+        let rtt = flight.map_or(Dur::ZERO, |f| self.estimate_ack_delay(id, side, f, at));
+        self.net.note_lost(id, side);
         let c = self.net.conn_mut(id);
         let generation = c.generation;
         let first = !c.stuck(side);
@@ -438,7 +438,7 @@ impl World {
     /// Estimates how long the peer delays its ACK for a message. Normally, the ACK is piggybacked
     /// on the reply. Replication stream messages get no reply, so the ACK waits for the next
     /// segment or the delayed-ACK timer. linux: tcp_cleanup_rbuf
-    fn acknowledged_after(&self, id: ConnId, side: usize, flight: Flight, at: SimTime) -> Dur {
+    fn estimate_ack_delay(&self, id: ConnId, side: usize, flight: Flight, at: SimTime) -> Dur {
         match self.net.flight(flight).message {
             Message::Stream(_) => {
                 at.since(self.net.conn(id).last_arrival[side].min(at)).min(DELAYED_ACK)
@@ -459,14 +459,14 @@ impl World {
             !self.net.is_cut(from, to) && self.hosts.get(to).is_none_or(|h| h.power != Power::Off);
         let w = self.net.waiting_mut(id, side);
         w.messages.push(flight);
-        let Some(resend) = w.resend.as_mut().filter(|r| r.sends() && !nagle) else { return };
+        let Some(resend) = w.resend.as_mut().filter(|r| r.can_send() && !nagle) else { return };
         if through {
             // The link is back up. This message arrives out of order, and the duplicate ACK
             // triggers a retransmission.
-            return self.resume(id, side);
+            return self.retransmit_queued(id, side);
         }
         let before = resend.due;
-        resend.sent(at);
+        resend.note_sent(at);
         if resend.due < before {
             self.queue.push(resend.due, Ev::Retry { conn: id, generation, side: side as u8 });
         }
@@ -496,11 +496,11 @@ impl World {
                 .queue
                 .push(resend.due, Ev::Retry { conn: id, generation, side: side as u8 });
         }
-        self.resume(id, side);
+        self.retransmit_queued(id, side);
     }
 
     /// Retransmits everything that was queued while the link was down.
-    fn resume(&mut self, id: ConnId, side: usize) {
+    fn retransmit_queued(&mut self, id: ConnId, side: usize) {
         self.net.conn_mut(id).set_stuck(side, false);
         let Some(w) = self.net.take_waiting(id, side) else { return };
         let c = self.net.conn(id);
@@ -510,19 +510,19 @@ impl World {
         if !open && self.hosts[to].power != Power::Off {
             // The peer no longer knows this connection, so its kernel replies with an RST.
             for flight in w.messages {
-                drop(self.net.take(flight));
+                drop(self.net.take_message(flight));
             }
             let d = self.net.latency(id, 1 - side, 60, self.now);
             self.queue.push(self.now + d, Ev::Fin { conn: id, generation, side: (1 - side) as u8 });
             return;
         }
-        let again = w.resend.and_then(|r| r.again());
+        let again = w.resend.and_then(|r| r.first_retransmission_len());
         let mut at = self.now;
         for (i, flight) in w.messages.into_iter().enumerate() {
             let message = &self.net.flight(flight).message;
             let bytes = message.wire_len();
             if again == Some(i) && matches!(message, Message::Stream(_)) {
-                at += self.net.late_ack(id);
+                at += self.net.late_ack_delay(id);
             }
             self.transmit(id, side, flight, bytes, at);
         }

@@ -127,7 +127,7 @@ pub struct World {
     replied_to: Vec<FactId>,
     /// The operator's files, keyed by path.
     pub files: BTreeMap<String, File>,
-    /// Disk writes that [`World::written`] has not returned yet. `None` if disk writes are not
+    /// Disk writes that [`World::take_disk_writes`] has not returned yet. `None` if disk writes are not
     /// collected.
     copies: Option<Vec<(HostId, DiskWrite)>>,
     boot_model: Quantiles,

@@ -196,7 +196,7 @@ impl Network {
     // ---- messages -------------------------------------------------------------------------------
 
     /// Stores an outgoing message and returns its id.
-    pub fn put(&mut self, message: Message, cause: FactId) -> Flight {
+    pub fn store_message(&mut self, message: Message, cause: FactId) -> Flight {
         match self.free_flights.pop() {
             Some(i) => {
                 self.flights[i as usize] = InFlight { message, cause };
@@ -219,7 +219,7 @@ impl Network {
     }
 
     /// Removes a message that was read or discarded, and frees its id.
-    pub fn take(&mut self, i: Flight) -> Message {
+    pub fn take_message(&mut self, i: Flight) -> Message {
         self.free_flights.push(i);
         std::mem::replace(&mut self.flights[i as usize].message, Message::Newline)
     }
@@ -248,7 +248,7 @@ impl Network {
     pub fn drop_waiting(&mut self, id: ConnId, side: usize) {
         let Some(waiting) = self.take_waiting(id, side) else { return };
         for flight in waiting.messages {
-            drop(self.take(flight));
+            drop(self.take_message(flight));
         }
     }
 
@@ -258,7 +258,7 @@ impl Network {
 
     /// Returns the time at which the host finishes transmitting everything it has written to the
     /// connection so far.
-    pub fn sent_by(&self, id: ConnId, host: HostId) -> SimTime {
+    pub fn all_sent_at(&self, id: ConnId, host: HostId) -> SimTime {
         let side = self.conn(id).side_of(host);
         self.conn(id).wire_busy[side]
     }
@@ -292,7 +292,7 @@ impl Network {
             d += RTO;
         }
         if model.bandwidth > 0 {
-            d += c.queueing(side, bytes, model.bandwidth, at);
+            d += c.transmission_time(side, bytes, model.bandwidth, at);
         }
         if !self.slow.is_empty() {
             d += self.slow.get(&(c.hosts[side], c.hosts[1 - side])).copied().unwrap_or_default();
@@ -314,9 +314,9 @@ impl Network {
         let d = self.latency_to(id, side, bytes, idle, at);
         let c = self.conn_mut(id);
         let arrival = (at + d).max(c.last_arrival[side]);
-        c.sent(side, bytes, write, arrival);
+        c.note_sent(side, bytes, write, arrival);
         if side == SERVER && c.is_bus() {
-            c.piggyback(at, arrival);
+            c.note_piggybacked_ack(at, arrival);
         }
         arrival
     }
@@ -331,14 +331,14 @@ impl Network {
     /// If `side` has already sent a segment in this write, returns that segment's arrival time.
     /// More messages can join it, because all messages of a turn are written together, and Nagle's
     /// algorithm treats them as one segment.
-    pub fn goes_with(&self, id: ConnId, side: usize, write: u32) -> Option<SimTime> {
+    pub fn segment_to_join(&self, id: ConnId, side: usize, write: u32) -> Option<SimTime> {
         let c = self.conn(id);
         (c.has_nagle(side) && c.acks.on_way > 0 && c.write == write)
             .then_some(c.last_arrival[CLIENT])
     }
 
     /// Records that data from `side` was lost and must be retransmitted.
-    pub fn lost(&mut self, id: ConnId, side: usize) {
+    pub fn note_lost(&mut self, id: ConnId, side: usize) {
         if side == CLIENT {
             self.conn_mut(id).acks.on_way = 0;
         }
@@ -347,7 +347,7 @@ impl Network {
     /// Records that data from `side` has reached the peer's kernel, which acknowledges it either
     /// immediately or after a delay. Anything more than one full segment is acknowledged
     /// immediately. linux: tcp_event_data_recv, __tcp_ack_snd_check
-    pub fn received(&mut self, id: ConnId, side: usize, now: SimTime) {
+    pub fn note_received(&mut self, id: ConnId, side: usize, now: SimTime) {
         let latency = self.ack_latency();
         let mss = self.model.mss;
         let c = self.conn_mut(id);
@@ -362,7 +362,7 @@ impl Network {
         let jitter = (u64::from(c.rng.u32()) * JIFFY_US) >> 32;
         let a = &mut c.acks;
         let is_long = a.on_way > mss;
-        a.measure();
+        a.update_segment_estimate();
         let paused = a.last_received == SimTime::ZERO || now.since(a.last_received) > RTO;
         a.last_received = now;
         if paused {
@@ -384,13 +384,13 @@ impl Network {
     /// immediately, unless it is in interactive mode or expects more data, in which case it waits
     /// until the server sends data or the delayed-ACK timer fires. Returns whether an immediate ACK
     /// lets the client send queued data. linux: tcp_cleanup_rbuf
-    pub fn read(&mut self, id: ConnId, reader: HostId, now: SimTime) -> bool {
+    pub fn note_read(&mut self, id: ConnId, reader: HostId, now: SimTime) -> bool {
         let latency = self.ack_latency();
         let c = self.conn_mut(id);
         if !c.is_bus() || c.hosts[SERVER] != reader {
             return false;
         }
-        let Some(delayed) = c.acks.delayed().filter(|&at| at > now) else { return false };
+        let Some(delayed) = c.acks.delayed_ack_time().filter(|&at| at > now) else { return false };
         let at_once = c.acks.is_pushed() && !c.is_interactive;
         if at_once {
             c.acks.acked_at = now + latency;
@@ -404,9 +404,9 @@ impl Network {
 
     /// Records that the server process cannot read now, so its kernel sends no ACK until the
     /// delayed-ACK timer fires.
-    pub fn not_read(&mut self, id: ConnId) {
+    pub fn note_not_read(&mut self, id: ConnId) {
         let a = &mut self.conn_mut(id).acks;
-        if let Some(delayed) = a.delayed() {
+        if let Some(delayed) = a.delayed_ack_time() {
             a.acked_at = a.acked_at.min(delayed);
         }
     }
@@ -417,7 +417,7 @@ impl Network {
     /// The reader sometimes replies, so its kernel is in interactive mode, which delays ACKs. It
     /// leaves that mode when the delayed-ACK timer fires for an earlier ACK, which happens if the
     /// number of segments is odd. linux: tcp_cleanup_rbuf, tcp_delack_timer_handler
-    pub fn late_ack(&mut self, id: ConnId) -> Dur {
+    pub fn late_ack_delay(&mut self, id: ConnId) -> Dur {
         let bits = self.conn_mut(id).rng.u32();
         if bits & 1 == 0 {
             return Dur::ZERO;
@@ -455,7 +455,7 @@ mod tests {
             Link { net, now: SimTime(1_000_000), held: 0 }
         }
         fn is_held(&self) -> bool {
-            self.net.conn(ConnId(0)).holds(CLIENT, self.now)
+            self.net.conn(ConnId(0)).nagle_holds_back(CLIENT, self.now)
         }
         /// Sends a packet from the client end, unless Nagle's algorithm holds it back.
         fn send(&mut self, bytes: u32) {
@@ -468,12 +468,12 @@ mod tests {
             let bytes = std::mem::take(&mut self.held);
             let id = ConnId(0);
             let now = self.now;
-            self.net.conn_mut(id).sent(CLIENT, bytes, 1, now);
-            self.net.received(id, CLIENT, now);
-            self.net.read(id, HostId(1), now);
+            self.net.conn_mut(id).note_sent(CLIENT, bytes, 1, now);
+            self.net.note_received(id, CLIENT, now);
+            self.net.note_read(id, HostId(1), now);
         }
         fn reply(&mut self) {
-            self.net.conn_mut(ConnId(0)).piggyback(self.now, self.now);
+            self.net.conn_mut(ConnId(0)).note_piggybacked_ack(self.now, self.now);
         }
         /// Advances the clock. Data that was held back is sent as soon as the data before it is
         /// acknowledged.
@@ -555,11 +555,11 @@ mod tests {
         let mut l = Link::new();
         let id = ConnId(0);
         let arrival = l.now + Dur::us(50);
-        l.net.conn_mut(id).sent(CLIENT, PACKET, 7, arrival);
-        assert_eq!(l.net.goes_with(id, CLIENT, 7), Some(arrival));
-        assert_eq!(l.net.goes_with(id, CLIENT, 8), None, "another write");
-        l.net.received(id, CLIENT, arrival);
-        assert_eq!(l.net.goes_with(id, CLIENT, 7), None, "the segment has arrived");
+        l.net.conn_mut(id).note_sent(CLIENT, PACKET, 7, arrival);
+        assert_eq!(l.net.segment_to_join(id, CLIENT, 7), Some(arrival));
+        assert_eq!(l.net.segment_to_join(id, CLIENT, 8), None, "another write");
+        l.net.note_received(id, CLIENT, arrival);
+        assert_eq!(l.net.segment_to_join(id, CLIENT, 7), None, "the segment has arrived");
     }
 
     #[test]
@@ -570,13 +570,13 @@ mod tests {
             l.send(PACKET);
             l.pass(Dur::ms(10));
         }
-        l.net.conn_mut(id).sent(CLIENT, PACKET, 1, l.now);
-        l.net.received(id, CLIENT, l.now);
-        l.net.not_read(id);
+        l.net.conn_mut(id).note_sent(CLIENT, PACKET, 1, l.now);
+        l.net.note_received(id, CLIENT, l.now);
+        l.net.note_not_read(id);
         assert!(l.net.conn(id).acked_at() >= l.now + DELAYED_ACK);
         l.net.waiting_mut(id, CLIENT);
         l.now += Dur::ms(1);
-        assert!(l.net.read(id, HostId(1), l.now), "waiting data can be sent");
+        assert!(l.net.note_read(id, HostId(1), l.now), "waiting data can be sent");
         assert_eq!(l.net.conn(id).acked_at(), l.now + LOCAL_ACK);
     }
 }

@@ -79,7 +79,7 @@ impl Plan {
         all.into_iter().find(|password| !password.is_empty()).cloned()
     }
     /// Switches all nodes to `version`, keeping any individually overridden rules.
-    pub fn follow(&mut self, version: Version) {
+    pub fn set_version(&mut self, version: Version) {
         for node in self.nodes.iter_mut() {
             node.rules = Arc::new(node.rules.in_version(version));
         }

@@ -16,17 +16,17 @@ impl World {
             return;
         }
         let pid = 1000 + 100 * host.0 + h.boots + 1;
-        self.execute(host, pid, cause);
+        self.launch(host, pid, cause);
     }
 
     /// Launches the host's process with the given pid.
-    pub(super) fn execute(&mut self, host: HostId, pid: u32, cause: FactId) {
+    pub(super) fn launch(&mut self, host: HostId, pid: u32, cause: FactId) {
         let h = &mut self.hosts[host];
         h.power = Power::Starting;
         h.boots += 1;
         h.life += 1;
         h.pid = pid;
-        self.names.set_lost(host, false);
+        self.names.set_unresolvable(host, false);
         let after = self.boot_model.draw(&mut h.rng);
         let life = h.life;
         let boot = h.boots;
@@ -76,7 +76,7 @@ impl World {
         h.busy_until = now;
         h.last_poll = now;
         h.fault = FactId::NONE;
-        self.apply(host);
+        self.apply_effects(host);
         self.schedule_cron(host);
     }
 
@@ -106,7 +106,7 @@ impl World {
         h.power = power;
         if let (Some(Program::Server(s)), Some(aof)) = (&h.program, &mut h.disk.aof) {
             s.persist.aof.update_image(aof);
-            aof.settle(&s.db);
+            aof.materialize(&s.db);
         }
         h.program = None;
         h.inbox.clear();
@@ -119,7 +119,7 @@ impl World {
         h.fault = fact;
         h.cron.armed = false;
         h.timers.iter_mut().for_each(TimerSlot::disarm);
-        self.names.set_lost(host, true);
+        self.names.set_unresolvable(host, true);
         self.operator_conns.remove(&host);
         self.asked.retain(|(of, ..)| *of != host);
         self.listeners.retain(|_, &mut (at, _)| at != host);

@@ -31,7 +31,7 @@ const WINDOW: u32 = 19;
 /// then 32 ms, 256 ms, 2 s and 16 s.
 ///
 /// linux: kernel/time/timer.c calc_wheel_index
-pub fn timer(now: SimTime, after: Dur) -> SimTime {
+pub fn kernel_timer_expiry(now: SimTime, after: Dur) -> SimTime {
     let wait = after.0.div_ceil(JIFFY.0);
     let shift = match wait {
         0..63 => 0,
@@ -53,7 +53,7 @@ fn rto(rtt: Dur) -> Dur {
 /// Returns the time of the next SYN, after `tries` retransmissions. linux: tcp_retransmit_timer,
 /// tcp_write_timeout
 pub fn next_syn(now: SimTime, tries: u8) -> SimTime {
-    timer(now, Dur(SYN_RTO.0 << tries.saturating_sub(SYN_LINEAR)))
+    kernel_timer_expiry(now, Dur(SYN_RTO.0 << tries.saturating_sub(SYN_LINEAR)))
 }
 
 /// Returns whether SYN retransmission number `tries` would exceed the limit, so that the connection
@@ -89,12 +89,12 @@ impl Resend {
         let rto = rto(rtt);
         // With only one segment in flight, the tail loss probe is sent when the first
         // retransmission would be due, and replaces it.
-        let due = timer(now, rto);
+        let due = kernel_timer_expiry(now, rto);
         Resend { first: now, rtt, sent: 1, probed: false, probes: true, rto, lost: false, due }
     }
 
     /// Returns whether the sender can still send new data.
-    pub fn sends(&self) -> bool {
+    pub fn can_send(&self) -> bool {
         !self.lost && self.sent < WINDOW
     }
 
@@ -102,20 +102,20 @@ impl Resend {
     /// not expired. That segment merges all messages sent before the timeout. Messages written
     /// later are sent only after it has been acknowledged. linux: tcp_enter_loss,
     /// tcp_retrans_try_collapse
-    pub fn again(&self) -> Option<usize> {
+    pub fn first_retransmission_len(&self) -> Option<usize> {
         self.lost.then_some(self.sent as usize)
     }
 
     /// Records another segment sent after the first lost one, and arms the timer for the tail loss
     /// probe. The probe is due no later than the retransmission. linux: tcp_event_new_data_sent,
     /// tcp_schedule_loss_probe
-    pub fn sent(&mut self, now: SimTime) {
+    pub fn note_sent(&mut self, now: SimTime) {
         self.sent += 1;
         self.probes = true;
         let probe = Dur(2 * self.rtt.0) + TIMEOUT_MIN;
         let left = (self.first + rto(self.rtt)).0.saturating_sub(now.0);
         let wait = if left > 0 { probe.min(Dur(left)) } else { probe };
-        self.due = timer(now, wait);
+        self.due = kernel_timer_expiry(now, wait);
     }
 
     /// Handles timer expiry and re-arms the timer. Returns true if a probe or retransmission is
@@ -124,7 +124,7 @@ impl Resend {
         if !self.probes {
             self.lost = true;
             self.rto = Dur((self.rto.0 * 2).min(RTO_MAX.0));
-            self.due = timer(now, self.rto);
+            self.due = kernel_timer_expiry(now, self.rto);
             return true;
         }
         self.probes = false;
@@ -136,7 +136,7 @@ impl Resend {
             // counts from the first lost segment.
             Dur((self.first + self.rto).0.saturating_sub(now.0)).max(JIFFY)
         };
-        self.due = timer(now, wait);
+        self.due = kernel_timer_expiry(now, wait);
         first_probe
     }
 }
@@ -154,8 +154,8 @@ mod tests {
         let mut next = START + gap;
         let mut out = Vec::new();
         while out.len() < count {
-            if r.sends() && next < r.due {
-                r.sent(next);
+            if r.can_send() && next < r.due {
+                r.note_sent(next);
                 next += gap;
                 continue;
             }
@@ -169,10 +169,10 @@ mod tests {
 
     #[test]
     fn timers_round_up() {
-        assert_eq!(timer(SimTime(0), Dur::ms(204)), SimTime(208_000));
-        assert_eq!(timer(SimTime(4_100), Dur::ms(408)), SimTime(416_000));
-        assert_eq!(timer(SimTime(0), Dur::secs(1)), SimTime(1_024_000));
-        assert_eq!(timer(SimTime(0), Dur::ms(3264)), SimTime(3_328_000));
+        assert_eq!(kernel_timer_expiry(SimTime(0), Dur::ms(204)), SimTime(208_000));
+        assert_eq!(kernel_timer_expiry(SimTime(4_100), Dur::ms(408)), SimTime(416_000));
+        assert_eq!(kernel_timer_expiry(SimTime(0), Dur::secs(1)), SimTime(1_024_000));
+        assert_eq!(kernel_timer_expiry(SimTime(0), Dur::ms(3264)), SimTime(3_328_000));
     }
 
     #[test]

@@ -68,7 +68,7 @@ impl Replay {
 
     /// Processes at most `events` events. Within the replayed period, `step` is called for each
     /// event and must dispatch it. Returns true once the end of the period is reached.
-    pub fn go_on(&mut self, events: u64, mut step: impl FnMut(&mut World)) -> bool {
+    pub fn advance(&mut self, events: u64, mut step: impl FnMut(&mut World)) -> bool {
         let mut left = events;
         if !self.has_begun {
             if !self.run(self.from, &mut left, |w| _ = w.step()) {
@@ -124,11 +124,16 @@ impl Timeline {
     }
 
     pub fn new(plan: Arc<Plan>, seed: u64, level: Level) -> Timeline {
-        Timeline::spaced(plan, seed, level, SPACING)
+        Timeline::with_checkpoint_interval(plan, seed, level, SPACING)
     }
 
     /// Like [`Timeline::new`], with `spacing` events between checkpoints.
-    pub fn spaced(plan: Arc<Plan>, seed: u64, level: Level, spacing: u64) -> Timeline {
+    pub fn with_checkpoint_interval(
+        plan: Arc<Plan>,
+        seed: u64,
+        level: Level,
+        spacing: u64,
+    ) -> Timeline {
         Timeline::of(World::new(plan, seed, level), spacing)
     }
 
@@ -179,13 +184,13 @@ impl Timeline {
 
     /// Seeks to `t`, dispatching all events up to and including that time.
     pub fn seek(&mut self, t: SimTime) {
-        while !self.approach(t, u64::MAX) {}
+        while !self.seek_at_most(t, u64::MAX) {}
     }
 
     /// Like [`Timeline::seek`], but stops after `events` events so that the screen stays
     /// responsive. Returns whether `t` was reached.
-    pub fn approach(&mut self, t: SimTime, events: u64) -> bool {
-        self.jump(t);
+    pub fn seek_at_most(&mut self, t: SimTime, events: u64) -> bool {
+        self.restore_checkpoint(t);
         let mut left = events;
         loop {
             let action = self.actions.get(self.actions_done).filter(|(at, _)| *at <= t).cloned();
@@ -272,12 +277,12 @@ impl Timeline {
     /// Runs until the deployment is formed. Returns false if that does not happen within 10
     /// simulated minutes.
     pub fn run_until_formed(&mut self) -> bool {
-        self.form(u64::MAX) == Some(true)
+        self.form_at_most(u64::MAX) == Some(true)
     }
 
     /// Like [`Timeline::run_until_formed`], but returns `None` after about `events` events so that
     /// the UI stays responsive.
-    pub fn form(&mut self, events: u64) -> Option<bool> {
+    pub fn form_at_most(&mut self, events: u64) -> Option<bool> {
         let most = self.now.dispatched().saturating_add(events);
         while self.now.formed_at.is_none() {
             if self.now.now() >= SimTime::ZERO + super::FORMATION_LIMIT {
@@ -296,7 +301,7 @@ impl Timeline {
 
     /// Restores the last checkpoint at or before `t`, unless the current world is between that
     /// checkpoint and `t`.
-    fn jump(&mut self, t: SimTime) {
+    fn restore_checkpoint(&mut self, t: SimTime) {
         let back = t < self.now.now();
         let c = Arc::clone(self.checkpoint_before(t));
         if !back && c.world.dispatched() <= self.now.dispatched() {
@@ -341,20 +346,21 @@ impl Timeline {
             unanswered,
             weight,
         }));
-        while self.checkpoints.len() > 1 && self.weight() > BUDGET {
+        while self.checkpoints.len() > 1 && self.checkpoint_bytes() > BUDGET {
             self.checkpoints = self.checkpoints.drain(..).step_by(2).collect();
             self.spacing *= 2;
         }
     }
 
     /// Returns the memory usage of all checkpoints, in bytes.
-    fn weight(&self) -> u64 {
-        let first = self.checkpoints.first().map_or(0, |c| c.weight.after(Weight::default()));
+    fn checkpoint_bytes(&self) -> u64 {
+        let first =
+            self.checkpoints.first().map_or(0, |c| c.weight.bytes_added_to(Weight::default()));
         first
             + self
                 .checkpoints
                 .windows(2)
-                .map(|pair| pair[1].weight.after(pair[0].weight))
+                .map(|pair| pair[1].weight.bytes_added_to(pair[0].weight))
                 .sum::<u64>()
     }
 
@@ -436,7 +442,7 @@ mod tests {
         let ends: Vec<Dur> =
             [7000, 2000, 2001, 500, 6500, 1000, 999].into_iter().map(Dur::ms).collect();
         for spacing in [1, 97, 5000, u64::MAX / 2] {
-            let mut t = Timeline::spaced(plan(), 1, Level::Debug, spacing);
+            let mut t = Timeline::with_checkpoint_interval(plan(), 1, Level::Debug, spacing);
             assert!(t.run_until_formed());
             for &d in &ends {
                 t.seek(formed + d);
@@ -457,7 +463,7 @@ mod tests {
         let to = after(&a, Dur::secs(5));
         a.seek(to);
         let mut slices = 0;
-        while !b.approach(to, 50) {
+        while !b.seek_at_most(to, 50) {
             slices += 1;
         }
         assert!(slices > 10);
@@ -466,7 +472,7 @@ mod tests {
 
     #[test]
     fn an_action_replaces_the_recorded_future() {
-        let mut t = Timeline::spaced(plan(), 1, Level::Headline, 500);
+        let mut t = Timeline::with_checkpoint_interval(plan(), 1, Level::Headline, 500);
         assert!(t.run_until_formed());
         let early = after(&t, Dur::ms(500));
         let late = after(&t, Dur::secs(8));
@@ -499,7 +505,7 @@ mod tests {
             w.step();
             steps += 1;
         };
-        while !copy.go_on(50, &mut step) {
+        while !copy.advance(50, &mut step) {
             slices += 1;
         }
         assert_eq!(copy.world().trace.digest, digest, "a replay gives the same run");
@@ -510,7 +516,7 @@ mod tests {
 
     #[test]
     fn records_late_replies() {
-        let mut t = Timeline::spaced(plan(), 1, Level::Debug, 500);
+        let mut t = Timeline::with_checkpoint_interval(plan(), 1, Level::Debug, 500);
         assert!(t.run_until_formed());
         let words = ["WAIT", "9", "30000"].map(String::from).into();
         t.act(Action::Command { node: "n2".into(), words });
@@ -530,7 +536,7 @@ mod tests {
     #[test]
     fn a_long_record_drops_debug_facts_consistently() {
         const MOST: usize = 60;
-        let mut t = Timeline::spaced(plan(), 1, Level::Debug, 97);
+        let mut t = Timeline::with_checkpoint_interval(plan(), 1, Level::Debug, 97);
         t.most = MOST;
         assert!(t.run_until_formed());
         let early = after(&t, Dur::ms(100));

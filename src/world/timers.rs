@@ -26,7 +26,7 @@ impl World {
         delay: Dur,
         conns: Vec<ConnId>,
     ) {
-        let sent = conns.iter().map(|&c| self.net.sent_by(c, host)).max().unwrap_or_default();
+        let sent = conns.iter().map(|&c| self.net.all_sent_at(c, host)).max().unwrap_or_default();
         self.arm(host, timer, from, delay.max(sent.since(from)));
         let gates = &mut self.hosts[host].gates;
         gates.retain(|(t, _)| *t != timer);

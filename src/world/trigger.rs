@@ -136,7 +136,7 @@ impl World {
                 Action::Cut { .. } | Action::Heal { .. } | Action::Slow { .. }
                     if due == self.now =>
                 {
-                    self.carry_out(action);
+                    self.perform(action);
                 }
                 _ => self.queue.push(due, Ev::Step(step as u32)),
             }

@@ -1,6 +1,6 @@
 //! Event loops: when a process reads its input, and when its output is sent.
 //!
-//! Start with [`World::turn`], then read [`World::apply`].
+//! Start with [`World::turn`], then read [`World::apply_effects`].
 
 use super::host::{Power, Program};
 use super::inbox::{Inbox, conn_of, next_input, sort_by_read};
@@ -54,7 +54,7 @@ pub(super) use context;
 impl World {
     /// Stalls the process for `time`, for example because another process has the CPU. Input is
     /// queued in the meantime.
-    pub fn hold(&mut self, host: HostId, time: Dur) {
+    pub fn stall(&mut self, host: HostId, time: Dur) {
         let until = self.now + time;
         let h = &mut self.hosts[host];
         if h.power == Power::Up && until > h.busy_until {
@@ -79,11 +79,11 @@ impl World {
         time: Dur,
     ) -> SimTime {
         self.neighbour_time = time;
-        self.operate(node, words);
+        self.send_as_operator(node, words);
         self.neighbour_time = Dur::ZERO;
         let answered = self.hosts[node].busy_until.max(self.now);
         if time > Dur::ZERO {
-            self.hold(node, (answered + time).since(self.now));
+            self.stall(node, (answered + time).since(self.now));
         }
         answered
     }
@@ -110,14 +110,14 @@ impl World {
             return;
         }
         let cause = self.net.flight(flight).cause;
-        let message = self.net.take(flight);
+        let message = self.net.take_message(flight);
         if h.power == Power::Up {
             h.inbox.push_back((Input::Message { conn, tag, message }, cause));
         }
     }
 
     /// Terminates the process if it has a pending exit code. Returns true if it was terminated.
-    pub(super) fn exit(&mut self, host: HostId) -> bool {
+    pub(super) fn exit_if_pending(&mut self, host: HostId) -> bool {
         let Some(code) = self.hosts[host].exiting.take() else { return false };
         let fact = self.emit(host, FactId::NONE, Fact::Exited { code });
         self.end_process(host, fact);
@@ -128,7 +128,7 @@ impl World {
     /// meantime.
     pub(super) fn wake(&mut self, host: HostId) {
         let now = self.now;
-        if self.hosts[host].is_running(now) && self.exit(host) {
+        if self.hosts[host].is_running(now) && self.exit_if_pending(host) {
             return;
         }
         if self.hosts[host].is_reading(now) {
@@ -138,7 +138,7 @@ impl World {
                 // done.
                 let handler_time = self.hosts[host].last_poll.since(now);
                 if handler_time > Dur::ZERO {
-                    self.hold(host, handler_time);
+                    self.stall(host, handler_time);
                     return;
                 }
             }
@@ -187,9 +187,11 @@ impl World {
             First::Nothing | First::OnlyTimers => {}
             First::Message { conn, tag, flight } => {
                 cx.cause = self.net.flight(flight).cause;
-                self.net.read(conn, host, now);
-                program
-                    .handle(&mut cx, Input::Message { conn, tag, message: self.net.take(flight) });
+                self.net.note_read(conn, host, now);
+                program.handle(
+                    &mut cx,
+                    Input::Message { conn, tag, message: self.net.take_message(flight) },
+                );
             }
             First::Input(input, cause) => {
                 cx.cause = cause;
@@ -201,7 +203,7 @@ impl World {
         if reads && !h.inbox.is_empty() {
             ended = read_all(program, &mut cx, &mut h.inbox, &mut self.net, &mut self.queue, now);
         }
-        if program.waits_for().is_none() {
+        if program.blocked_on().is_none() {
             for t in &mut h.timers {
                 if t.armed && t.at <= now {
                     t.disarm();
@@ -217,15 +219,15 @@ impl World {
             program.before_sleep(&mut cx);
         }
         h.last_poll = now;
-        if let Some(conn) = program.waits_for() {
+        if let Some(conn) = program.blocked_on() {
             h.waits_for = Some(conn);
             h.held.extend(self.outbox.extract_if(.., |effect| !belongs_to_call(effect, conn)));
         }
         if !self.outbox.is_empty() {
-            self.apply(host);
+            self.apply_effects(host);
         }
         for conn in ended {
-            self.release(conn);
+            self.release_connection(conn);
         }
         let cron = &self.hosts[host].cron;
         if cron.event_at > cron.wakes_at {
@@ -234,7 +236,7 @@ impl World {
     }
 
     /// Applies the effects of a turn.
-    pub(super) fn apply(&mut self, host: HostId) {
+    pub(super) fn apply_effects(&mut self, host: HostId) {
         self.begin_write();
         // Output from a round of reads is sent at the end of that round, and all other output at
         // the end of the turn.
@@ -280,8 +282,8 @@ impl World {
                 Effect::Disarm(timer) => self.hosts[host].timer_mut(timer).disarm(),
                 Effect::Persist(write) => self.persist(host, write),
                 Effect::Busy(_) | Effect::Recorded(_) | Effect::FsyncNow => {}
-                Effect::Issue(conn, words) => self.issue(host, conn, words, leave),
-                Effect::Answered(conn, message) => self.answered(conn, message),
+                Effect::Issue(conn, words) => self.send_tool_command(host, conn, words, leave),
+                Effect::Answered(conn, message) => self.record_tool_reply(conn, message),
                 Effect::Exit(code) => exit = Some(code),
             }
         }
@@ -289,7 +291,7 @@ impl World {
         if let Some(code) = exit {
             self.hosts[host].exiting = Some(code);
             if end <= self.now {
-                self.exit(host);
+                self.exit_if_pending(host);
             }
         }
     }
@@ -360,18 +362,18 @@ fn read_all(
     let host = cx.host;
     let mut rounds = sort_by_read(inbox, cx.rules.replication.reuses_buffer);
     let mut ended = Vec::new();
-    while let Some((mut input, cause)) = next_input(inbox, program.waits_for()) {
+    while let Some((mut input, cause)) = next_input(inbox, program.blocked_on()) {
         cx.cause = cause;
         if let Input::Closed { conn, .. } = input {
             ended.push(conn);
         }
-        cx.spent += rounds.add_work(program.work_of(cx.machine, &input));
+        cx.spent += rounds.add_work(program.cpu_time_of(cx.machine, &input));
         if still_open(net, cx.out, &mut input, host) {
             note_read(net, queue, &input, host, now);
             program.handle(cx, input);
         }
         if let Some(work) = rounds.finish_input()
-            && program.waits_for().is_none()
+            && program.blocked_on().is_none()
         {
             program.before_sleep(cx);
             cx.out.push(Effect::NextRound(work));
@@ -379,7 +381,7 @@ fn read_all(
     }
     let work = rounds.take_work();
     if work > Dur::ZERO {
-        cx.busy(work);
+        cx.block_for(work);
     }
     ended
 }
@@ -435,7 +437,7 @@ fn belongs_to_call(effect: &Effect, waits_for: ConnId) -> bool {
 /// arrives, schedules a flush.
 fn note_read(net: &mut Network, queue: &mut Queue, input: &Input, host: HostId, now: SimTime) {
     if let Input::Message { conn, .. } = *input
-        && net.read(conn, host, now)
+        && net.note_read(conn, host, now)
     {
         let c = net.conn(conn);
         queue.push(c.acked_at(), Ev::Flush { conn, generation: c.generation });

@@ -54,7 +54,7 @@ impl Weight {
 
     /// Returns the extra memory, in bytes, that this checkpoint needs on top of the earlier
     /// checkpoint `before`.
-    pub fn after(self, before: Weight) -> u64 {
+    pub fn bytes_added_to(self, before: Weight) -> u64 {
         self.own + self.shared.min(self.changes.saturating_sub(before.changes) * CHANGE)
     }
 }

@@ -52,7 +52,8 @@ fn settled(seed: u64) -> Scenario {
          [[step]]\nat = \"{CALM_SECS}s\"\ndo.command = {{ node = \"n1\", run = \"PING\" }}\n"
     );
     let mut base = scenario::parse("s", &text, Path::new("")).expect("a scenario");
-    Arc::make_mut(&mut base.plan).follow(Version::ALL[(seed / 6) as usize % Version::ALL.len()]);
+    Arc::make_mut(&mut base.plan)
+        .set_version(Version::ALL[(seed / 6) as usize % Version::ALL.len()]);
     let mut scenario = Hunt::new(&base, &[]).expect("faults").scenario(seed);
     let healing = Dur::secs(CALM_SECS + 1) + WINDOW;
     let steps = &mut Arc::make_mut(&mut scenario.plan).steps;

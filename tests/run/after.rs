@@ -75,7 +75,8 @@ fn the_player_can_go_back_and_act_before_the_event() {
     let straight = scenario.run(1, Level::Headline).world;
     let end = straight.now();
     let paused = times(&straight, "paused", "n6")[0];
-    let mut timeline = Timeline::spaced(scenario.plan.clone(), 1, Level::Headline, 50);
+    let mut timeline =
+        Timeline::with_checkpoint_interval(scenario.plan.clone(), 1, Level::Headline, 50);
     for back in [SimTime(paused.0 - 1000), SimTime(paused.0 - 6000)] {
         timeline.seek(end);
         assert_eq!(timeline.world().trace.digest, straight.trace.digest);

@@ -88,8 +88,12 @@ fn compare_runs(file: &Path) {
         engine::assert_same_data(&name, &w, &straight);
     }
 
-    let mut timeline =
-        Timeline::spaced(scenario.plan.clone(), scenario.seed, Level::Headline, 20_000);
+    let mut timeline = Timeline::with_checkpoint_interval(
+        scenario.plan.clone(),
+        scenario.seed,
+        Level::Headline,
+        20_000,
+    );
     for moment in [2, 0, 3] {
         timeline.seek(at(moment));
         assert_eq!(state(timeline.world()), states[moment], "{name}, after seeking");

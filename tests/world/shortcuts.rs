@@ -74,7 +74,7 @@ fn assert_same_run(scenario: &Scenario, version: Option<Version>) {
     let mut plan = Plan::clone(&scenario.plan);
     let mut name = format!("{}, seed {}", scenario.name, scenario.seed);
     if let Some(version) = version {
-        plan.follow(version);
+        plan.set_version(version);
         name += &format!(", {}", version.name());
     }
     let mut pair = Pair::new(&plan, scenario.seed, Level::Headline);
@@ -100,7 +100,7 @@ fn built_in(name: &str) -> Scenario {
 fn assert_same_with_random_faults(version: Version, seeds: std::ops::Range<u64>) {
     for base in BASES {
         let mut base = built_in(base);
-        Arc::make_mut(&mut base.plan).follow(version);
+        Arc::make_mut(&mut base.plan).set_version(version);
         let hunt = Hunt::new(&base, &[]).expect("faults fit");
         for seed in seeds.clone() {
             assert_same_run(&hunt.scenario(seed), Some(version));

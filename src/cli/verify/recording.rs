@@ -56,7 +56,7 @@ impl Replay<'_> {
                 "the recording is of {release}, so the simulator follows the rules of {version}",
                 "录制的是 {release}，因此模拟器采用 {version} 的规则"
             ));
-            Arc::make_mut(&mut scenario.plan).follow(version);
+            Arc::make_mut(&mut scenario.plan).set_version(version);
         }
         let job = Job::new(self.trials, &tr!("trials", "次试验"));
         let rows = self.run_trials(&scenario, &oracle.scenario, recording.as_ref(), &job);

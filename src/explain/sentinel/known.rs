@@ -65,7 +65,7 @@ pub(super) fn monitored_masters(w: &World, when: Horizon) -> Vec<MonitoredMaster
         watch.unresolved_name = w.node_hosts().find_map(|h| {
             let s = w.sentinel(h)?;
             let name = s.master(s.group(&watch.group)?).host.host_name()?;
-            let lookup = w.names.lost_lookup(name)?;
+            let lookup = w.names.failed_lookup_time(name)?;
             let is_recognised = w.hosts[h].rules.sentinel.names_again;
             Some(UnresolvedName { name: name.to_string(), lookup, is_recognised })
         });

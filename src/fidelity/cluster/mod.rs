@@ -214,7 +214,7 @@ impl<'a> Recorder<'a> {
         for h in self.nodes.clone() {
             let beside = self.rng.below(PROCESSORS) == 0;
             if known.filter(|k| k.0 == h).map_or(beside, |k| k.1) {
-                self.w.hold(h, time);
+                self.w.stall(h, time);
             }
         }
         self.w.run_for(time);
@@ -222,7 +222,7 @@ impl<'a> Recorder<'a> {
     /// Blocks the writer and the probers, which run in the script's own process.
     fn hold_clients(&mut self, time: Dur) {
         for h in self.probers.values().copied().chain(self.writer).collect::<Vec<_>>() {
-            self.w.hold(h, time);
+            self.w.stall(h, time);
         }
     }
     /// Sends CLUSTER NODES to `h` and returns whether `id` owns slots according to the reply.

@@ -45,7 +45,7 @@ impl Subject {
     #[must_use]
     pub fn on(mut self, server: &Path, version: Version) -> Subject {
         self.server = server.to_path_buf();
-        self.plan.follow(version);
+        self.plan.set_version(version);
         self
     }
 

@@ -239,7 +239,7 @@ impl<'a> Recorder<'a> {
         }
         let answers = heard(&self.w) - before;
         for &other in others {
-            self.w.hold(other, Dur::us(answers as u64 * 3));
+            self.w.stall(other, Dur::us(answers as u64 * 3));
         }
     }
 

@@ -200,7 +200,7 @@ pub(super) fn draw(
     }
     let FaultGenerator { mut steps, mut rng, .. } = generator;
     if let Some(version) = previous {
-        plan.follow(version);
+        plan.set_version(version);
     }
     if kinds.contains(&Kind::LostName) {
         plan.network.lost_names.get_or_insert(Dur::ms(rng.below64(5000)));

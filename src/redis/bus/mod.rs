@@ -189,7 +189,7 @@ impl Bus {
     ///
     /// redis: clusterInit @7.0.15
     pub fn new(cx: &mut Cx<'_>, conf: Arc<Config>) -> Bus {
-        let mut rng_name = cx.stream("node id");
+        let mut rng_name = cx.random_stream("node id");
         let name = NodeName::random(&mut rng_name);
         Bus::named(cx, conf, name, rng_name)
     }
@@ -199,7 +199,7 @@ impl Bus {
         cx.names.set_owner(id, cx.host);
         let meets_again = cx.rules.cluster.meet_retry == MeetRetry::Again;
         let mut nodes =
-            NodeTable::new(cx.stream("node table").u64(), meets_again, cx.machine.shortcuts);
+            NodeTable::new(cx.random_stream("node table").u64(), meets_again, cx.machine.shortcuts);
         nodes.insert(name, Row::new(id, Flags::MYSELF | Flags::MASTER, cx.now.into()));
         let mut bus = Bus {
             announced: announced(&conf),
@@ -229,9 +229,9 @@ impl Bus {
             todo: Todo::empty(),
             orders: Vec::new(),
             because: FactId::NONE,
-            rng_ping: cx.stream("random ping"),
-            rng_gossip: Counter::named(cx.stream("gossip").u64(), 0, 0, 0),
-            rng_election: cx.stream("election"),
+            rng_ping: cx.random_stream("random ping"),
+            rng_gossip: Counter::named(cx.random_stream("gossip").u64(), 0, 0, 0),
+            rng_election: cx.random_stream("election"),
             rng_name,
         };
         bus.update_myself(cx);

@@ -282,7 +282,7 @@ impl Bus {
     /// redis: clusterLoadConfig @7.0.15
     pub fn load(cx: &mut Cx<'_>, conf: Arc<Config>, image: &NodesImage) -> Bus {
         let myself = image.myself().expect("the parser checks that there is a myself line");
-        let rng_name = cx.stream("node id");
+        let rng_name = cx.random_stream("node id");
         let mut bus = Bus::named(cx, conf, cx.names.node_name(myself.id), rng_name);
         for line in &image.nodes {
             bus.load_row(cx, line);

@@ -20,7 +20,7 @@ impl Bus {
     pub fn assign_slots(&mut self, cx: &mut Cx<'_>, slots: &SlotSet, to: Option<Node>) {
         let time = self.claim_slots(cx, slots, None, to);
         if time > Dur::ZERO {
-            cx.work(time);
+            cx.spend(time);
         }
     }
 

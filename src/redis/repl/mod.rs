@@ -265,7 +265,7 @@ pub struct Transfer {
 impl Repl {
     /// redis: initServerConfig, changeReplicationId @7.0.15
     pub fn new(cx: &Cx<'_>) -> Repl {
-        let mut rng = cx.stream("replid");
+        let mut rng = cx.random_stream("replid");
         let replid = random_replid(&mut rng);
         Repl {
             replid,

@@ -34,10 +34,10 @@ impl Sentinel {
     ) -> Result<Addr, &'static str> {
         let port = u16::try_from(port).map_err(|_| BAD_PORT)?;
         let ip = match Address::parse_ip(host) {
-            None if self.settings.resolve_hostnames => match cx.names.lost_lookup(host) {
+            None if self.settings.resolve_hostnames => match cx.names.failed_lookup_time(host) {
                 Some(time) => {
                     // The lookup blocks the event loop.
-                    cx.busy(time);
+                    cx.block_for(time);
                     (keep && cx.rules.sentinel.names_again).then(|| Address::parse(host))
                 }
                 None => cx.names.resolve(host),

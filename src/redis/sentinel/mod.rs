@@ -146,7 +146,7 @@ impl Sentinel {
     ) -> Sentinel {
         cx.names.set_release(cx.host, pid, cx.release());
         let given = disk.sentinel_conf.as_deref().unwrap_or(given);
-        let mut ids = cx.stream("run id");
+        let mut ids = cx.random_stream("run id");
         let now = cx.now.ms() as Ms;
         let mut sentinel = Sentinel {
             conf,
@@ -167,8 +167,8 @@ impl Sentinel {
             pubsub: PubSub::default(),
             next_client_id: 1,
             hz: HZ,
-            random: cx.stream("sentinel"),
-            disk_rng: cx.stream("disk"),
+            random: cx.random_stream("sentinel"),
+            disk_rng: cx.random_stream("disk"),
             pid,
             run_id: super::repl::random_replid(&mut ids),
             started_unix: cx.now.unix(),

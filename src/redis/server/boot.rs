@@ -39,7 +39,7 @@ impl Server {
     pub fn boot(cx: &mut Cx<'_>, mut conf: Arc<Config>, disk: &Disk, pid: u32) -> Server {
         set_defaults(&mut conf, cx.release(), &cx.rules.replication);
         cx.names.set_release(cx.host, pid, cx.release());
-        let mut ids = cx.stream("run id");
+        let mut ids = cx.random_stream("run id");
         let run_id = random_replid(&mut ids);
         let unix = cx.now.unix();
         let mut server = Server {
@@ -67,7 +67,7 @@ impl Server {
             began_out_of_memory: false,
             active_expire_disabled: false,
             expire_cursors: BTreeMap::new(),
-            random: cx.stream("commands"),
+            random: cx.random_stream("commands"),
             migration: None,
             migrate_sockets: Sockets::default(),
             shutdown: None,

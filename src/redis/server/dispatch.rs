@@ -30,7 +30,7 @@ pub(crate) const NOREPLICAS: &str = "NOREPLICAS Not enough good replicas to writ
 
 impl Server {
     /// Returns the CPU time needed to process an input, in ns, excluding any that its handler adds
-    /// with [`Cx::busy`].
+    /// with [`Cx::block_for`].
     pub fn input_cpu_ns(&self, machine: &Machine, input: &Input) -> u64 {
         let line = |level| if self.conf.loglevel <= level { machine.line_ns } else { 0 };
         match input {

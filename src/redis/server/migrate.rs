@@ -134,7 +134,8 @@ impl Server {
         }
         let text = |bytes: &[u8]| String::from_utf8_lossy(bytes).into_owned();
         // An address that is still a host name did not resolve.
-        let ip = Address::from_reply(&text(&migration.request.host)).map(|ip| cx.names.located(ip));
+        let ip = Address::from_reply(&text(&migration.request.host))
+            .map(|ip| cx.names.resolve_or_keep(ip));
         let ip = ip.filter(|&ip| ip.host_name().is_none());
         let (Some(ip), Ok(port)) = (ip, text(&migration.request.port).parse()) else {
             self.migration = None;
@@ -188,7 +189,7 @@ impl Server {
             migration.sent.push(key.clone());
         }
         let keys = migration.sent.len() as u64;
-        cx.busy(cx.machine.serialize_payloads(keys, bytes));
+        cx.block_for(cx.machine.serialize_payloads(keys, bytes));
         migration.expect = match (&migration.request.auth, migration.select) {
             (Some(_), _) => Expect::Auth,
             (None, true) => Expect::Select,
@@ -239,7 +240,7 @@ impl Server {
                 migration.expect = Expect::Restore(0);
             }
             Expect::Restore(i) => {
-                cx.busy(cx.machine.finish_migrated_key);
+                cx.block_for(cx.machine.finish_migrated_key);
                 let refused =
                     migration.auth_error.clone().or(migration.select_error.clone()).or(error);
                 migration.expect = Expect::Restore(i + 1);

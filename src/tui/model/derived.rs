@@ -76,7 +76,7 @@ impl Model {
             && let Some(timeline) = self.other.and_then(|i| self.futures[i].timeline.as_mut())
             && timeline.now() != now
         {
-            timeline.approach(now, events);
+            timeline.seek_at_most(now, events);
         } else if self.panel == Panel::Packets && !self.has_packets() {
             self.look_for_packets(events);
         } else if let Some(branch) = self.branch_to_count() {

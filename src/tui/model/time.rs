@@ -174,7 +174,7 @@ impl Model {
             Goal::At(t) if self.playback.awaited.is_some() => self.run_until_reply(t, events),
             Goal::At(t) => {
                 let before = self.now();
-                if self.timeline.approach(t, events) {
+                if self.timeline.seek_at_most(t, events) {
                     self.playback.goal = Goal::Nothing;
                 }
                 let is_automatic = self.playing && self.automatic_speed().is_some();
@@ -196,7 +196,7 @@ impl Model {
             Goal::Find { what, from, until, .. } => {
                 // Search in small steps, so that the simulation doesn't run far past the event.
                 let step = (self.timeline.known_to() + Dur::secs(1)).min(until);
-                let arrived = self.timeline.approach(step, events) && step == until;
+                let arrived = self.timeline.seek_at_most(step, events) && step == until;
                 self.read_trace();
                 self.search_record(what, from, arrived);
             }
@@ -208,7 +208,7 @@ impl Model {
     }
 
     fn form(&mut self, events: u64) {
-        let Some(formed) = self.timeline.form(events) else { return };
+        let Some(formed) = self.timeline.form_at_most(events) else { return };
         self.playback.goal = Goal::Nothing;
         self.rebuild_list();
         if !formed {

@@ -57,7 +57,7 @@ impl Model {
         let mut seen = self.progress();
         while self.timeline.world().dispatched() - begun < events {
             let next = (self.now() + STEP).min(t);
-            if !self.timeline.approach(next, events) {
+            if !self.timeline.seek_at_most(next, events) {
                 return;
             }
             let is_quick =

@@ -51,7 +51,7 @@ impl Acks {
     /// raises it. Two consecutive shorter segments of equal length lower it to that length, and the
     /// second is then not acknowledged on read, because more data may follow. linux:
     /// tcp_measure_rcv_mss
-    pub(super) fn measure(&mut self) {
+    pub(super) fn update_segment_estimate(&mut self) {
         let len = std::mem::take(&mut self.on_way);
         if len >= self.full {
             self.full = len;
@@ -74,7 +74,7 @@ impl Acks {
     }
 
     /// Returns the time at which the delayed-ACK timer fires, if there is anything to acknowledge.
-    pub(super) fn delayed(&self) -> Option<SimTime> {
+    pub(super) fn delayed_ack_time(&self) -> Option<SimTime> {
         (self.delay > 0).then(|| self.last_received + Dur(u64::from(self.delay)))
     }
 }
@@ -183,12 +183,13 @@ impl Conn {
     }
     /// Returns whether `side` can send now: the connection is established, and neither earlier
     /// messages nor Nagle's algorithm hold data back.
-    pub fn flows(&self, side: usize, now: SimTime) -> bool {
-        let is_blocked = self.is_stuck[side] || self.has_waiting[side] || self.holds(side, now);
+    pub fn can_send(&self, side: usize, now: SimTime) -> bool {
+        let is_blocked =
+            self.is_stuck[side] || self.has_waiting[side] || self.nagle_holds_back(side, now);
         self.state == ConnState::Established && !is_blocked
     }
     /// Returns whether Nagle's algorithm would currently hold back a small segment from `side`.
-    pub fn holds(&self, side: usize, now: SimTime) -> bool {
+    pub fn nagle_holds_back(&self, side: usize, now: SimTime) -> bool {
         self.has_nagle(side) && self.acks.acked_at > now
     }
     /// Returns the time at which all the client end's data will have been acknowledged, or `MAX` if
@@ -197,7 +198,7 @@ impl Conn {
         self.acks.acked_at
     }
     /// Records that `side` has sent `bytes` bytes, which arrive at `arrival`.
-    pub fn sent(&mut self, side: usize, bytes: u32, write: u32, arrival: SimTime) {
+    pub fn note_sent(&mut self, side: usize, bytes: u32, write: u32, arrival: SimTime) {
         self.last_arrival[side] = arrival;
         if self.has_nagle(side) {
             self.acks.acked_at = SimTime::MAX;
@@ -208,7 +209,7 @@ impl Conn {
     }
     /// Records that the server end sent data, which arrives at `arrival` and piggybacks an ACK for
     /// the client's data. linux: tcp_event_data_sent
-    pub(super) fn piggyback(&mut self, now: SimTime, arrival: SimTime) {
+    pub(super) fn note_piggybacked_ack(&mut self, now: SimTime, arrival: SimTime) {
         self.see_delayed_ack(now);
         if now.since(self.acks.last_received) < DELAYED_ACK {
             self.is_interactive = true;
@@ -221,7 +222,13 @@ impl Conn {
     }
     /// Returns the time needed to transmit `bytes` bytes, including the time spent queued behind
     /// earlier data.
-    pub(super) fn queueing(&mut self, side: usize, bytes: u32, bandwidth: u64, at: SimTime) -> Dur {
+    pub(super) fn transmission_time(
+        &mut self,
+        side: usize,
+        bytes: u32,
+        bandwidth: u64,
+        at: SimTime,
+    ) -> Dur {
         let on_wire = Dur(u64::from(bytes) * 1_000_000 / bandwidth);
         let busy = &mut self.wire_busy[side];
         if on_wire == Dur::ZERO && *busy <= at {
@@ -233,7 +240,7 @@ impl Conn {
     /// Ends interactive mode if the delayed-ACK timer has fired.
     /// linux: tcp_delack_timer_handler
     pub(super) fn see_delayed_ack(&mut self, now: SimTime) {
-        if self.acks.delayed().is_some_and(|at| at <= now) {
+        if self.acks.delayed_ack_time().is_some_and(|at| at <= now) {
             self.acks.delay = 0;
             self.quick_acks = self.quick_acks.saturating_sub(1);
             self.is_interactive = false;

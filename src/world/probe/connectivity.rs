@@ -27,6 +27,6 @@ impl World {
     /// Explains why the process listening at `at` does not accept connections from the host `from`.
     pub fn closed_to(&self, at: Addr, from: HostId) -> Option<&'static str> {
         let there = self.host_at(at).filter(|&h| self.hosts[h].is_up())?;
-        (!self.lets_in(there, from)).then_some("listens only on loopback (`bind`)")
+        (!self.accepts_connections(there, from)).then_some("listens only on loopback (`bind`)")
     }
 }

@@ -53,7 +53,7 @@ impl Search {
     /// Replays at most `events` events. Once the replay is complete, returns all packets in
     /// chronological order.
     pub fn go_on(&mut self, events: u64) -> Option<Vec<Flight>> {
-        let is_complete = self.0.go_on(events, |w| {
+        let is_complete = self.0.advance(events, |w| {
             w.step();
         });
         let world = self.0.world();
@@ -106,7 +106,7 @@ pub fn ticks(timeline: &Timeline, from: SimTime, to: SimTime) -> Vec<Tick> {
     let mut out = Vec::new();
     let mut before = Vec::new();
     let count = |w: &World| -> Vec<u32> { w.node_hosts().map(|h| w.cron_generation(h)).collect() };
-    timeline.replay(from, to, Level::Headline).go_on(u64::MAX, |w| {
+    timeline.replay(from, to, Level::Headline).advance(u64::MAX, |w| {
         if before.is_empty() {
             before = count(w);
         }

@@ -59,7 +59,7 @@ pub fn restore(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Comm
         return refuse("DUMP payload version or checksum are wrong");
     };
     let Some(object) = rdb::restore(body) else { return refuse("Bad data format") };
-    cx.busy(cx.machine.restore(body.len() as u64));
+    cx.block_for(cx.machine.restore(body.len() as u64));
     let now = cx.now.ms();
     let db = &mut server.db;
     let deleted = replace && db.remove(key).is_some();

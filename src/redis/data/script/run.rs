@@ -107,7 +107,7 @@ impl Server {
             Ok(outcome) => {
                 self.scripts.random = outcome.random;
                 if outcome.time > Dur::ZERO {
-                    cx.busy(outcome.time);
+                    cx.block_for(outcome.time);
                 }
                 outcome.reply
             }

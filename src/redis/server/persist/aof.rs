@@ -153,11 +153,11 @@ impl Aof {
     fn trim_journal(&mut self, db: &mut Databases) {
         if db.journal_len() > db.keys_and_bytes().0.max(MAX_JOURNAL) {
             let now = Some(db.mark_moment());
-            for held in self.held_states().filter(|held| held.then() != now) {
-                held.settle(db);
+            for held in self.held_states().filter(|held| held.moment() != now) {
+                held.materialize(db);
             }
         }
-        match self.held_states().filter_map(|held| held.then()).min() {
+        match self.held_states().filter_map(|held| held.moment()).min() {
             Some(first) => db.trim_journal(first),
             None if db.has_journal() => db.stop_journal(),
             None => {}
@@ -439,7 +439,7 @@ impl Server {
         aof.enabled = false;
         if self.db.has_journal() {
             for held in aof.held_states() {
-                held.settle(&self.db);
+                held.materialize(&self.db);
             }
             aof.trim_journal(&mut self.db);
             cx.persist(aof.image());

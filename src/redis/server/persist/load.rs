@@ -115,7 +115,7 @@ impl Server {
         if bytes <= self.conf.loading_process_events_interval_bytes {
             // Small files are loaded in one go, without processing events, so no client sees
             // LOADING.
-            cx.work(time);
+            cx.spend(time);
             self.end_loading(cx);
         } else {
             self.loading = true;
@@ -278,7 +278,7 @@ impl Server {
     fn flush_old_data(&mut self, cx: &mut Cx<'_>) {
         cx.emit(Fact::SyncFlushing);
         if !self.conf.replica_lazy_flush {
-            cx.busy(cx.machine.flush(self.db.keys_and_bytes().0));
+            cx.block_for(cx.machine.flush(self.db.keys_and_bytes().0));
         }
     }
 }

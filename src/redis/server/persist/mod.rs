@@ -82,7 +82,7 @@ impl Server {
     pub(super) fn fork(&mut self, cx: &mut Cx<'_>, job: Job) {
         let (keys, bytes) = self.db.keys_and_bytes();
         let stall = cx.machine.fork(bytes);
-        cx.busy(stall);
+        cx.block_for(stall);
         self.persist.last_fork = stall;
         self.persist.forks += 1;
         let now = cx.now.unix();

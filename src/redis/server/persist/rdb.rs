@@ -59,7 +59,7 @@ impl Server {
         self.stats.rdb_saves += 1;
         let (keys, bytes) = self.db.keys_and_bytes();
         let time = cx.machine.dump(keys, bytes, true);
-        cx.busy(time);
+        cx.block_for(time);
         if cx.disk_full || cx.refused.dump {
             cx.emit(Fact::SaveFailed);
             return false;

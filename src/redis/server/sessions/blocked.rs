@@ -146,8 +146,9 @@ impl Server {
             let acks = self.count_acks(wait.offset);
             if acks >= wait.replicas {
                 let caller = Caller { conn: wait.conn, is_master: false };
-                let answer =
-                    wait.setslot.and_then(|command| setslot::finish(self, cx, caller, &command));
+                let answer = wait
+                    .setslot
+                    .and_then(|command| setslot::apply_setslot(self, cx, caller, &command));
                 self.end_wait(cx, wait.conn, answer.unwrap_or(Value::Int(acks)));
             }
         }

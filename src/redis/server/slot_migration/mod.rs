@@ -168,7 +168,7 @@ impl Server {
             self.propagate_now(db, command);
         }
         self.db.select(0);
-        cx.busy(crate::base::Dur(work / 1000));
+        cx.block_for(crate::base::Dur(work / 1000));
     }
 
     /// Claims slots with a new config epoch. redis: clusterBumpConfigEpochWithoutConsensus @7.0.15

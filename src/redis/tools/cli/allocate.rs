@@ -172,7 +172,7 @@ impl Layout {
             return;
         }
         tool.println(cx, ">>> Trying to optimize slaves allocation for anti-affinity");
-        let mut rng: Rng = cx.stream("anti-affinity");
+        let mut rng: Rng = cx.random_stream("anti-affinity");
         let replicas: Vec<usize> =
             (0..self.ips.len()).filter(|&i| self.master[i].is_some()).collect();
         // If all nodes are on one host, no swap can improve the score and the loop only shuffles,

@@ -249,7 +249,7 @@ impl Admin {
                         event = Event::Lost;
                         continue;
                     };
-                    cx.busy(cx.machine.tool_request);
+                    cx.block_for(cx.machine.tool_request);
                     if is_traced {
                         cx.out.push(Effect::Issue(conn, words));
                     } else {

@@ -150,7 +150,7 @@ impl FixCoverage {
                 let masters = tool.masters();
                 // redis-cli reseeds `rand()` with the time in seconds before each pick, so all
                 // picks within one second are the same.
-                let mut rng = cx.stream(&format!("random master {}", cx.now.0 / 1_000_000));
+                let mut rng = cx.random_stream(&format!("random master {}", cx.now.0 / 1_000_000));
                 masters[rng.below(masters.len() as u32) as usize]
             }
             1 => holders[0],

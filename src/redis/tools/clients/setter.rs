@@ -128,7 +128,7 @@ impl Setter {
     pub fn handle(&mut self, cx: &mut Cx<'_>, input: Input) {
         match input {
             Input::Boot(_) => {
-                self.rng = Some(cx.stream("keys"));
+                self.rng = Some(cx.random_stream("keys"));
                 self.target =
                     if self.spec.pick == Pick::All { self.spec.source } else { self.spec.seed };
                 self.send_next(cx);

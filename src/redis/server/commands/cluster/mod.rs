@@ -6,7 +6,7 @@ pub(crate) mod setslot;
 mod slots;
 mod view;
 
-pub(crate) use slots::{BAD_SLOT, slot};
+pub(crate) use slots::{BAD_SLOT, parse_slot};
 pub use view::info_text;
 
 use super::super::command::flags;

@@ -3,7 +3,7 @@
 use super::super::super::sessions::ReplicaWait;
 use super::super::wait::parse_deadline;
 use super::super::{Caller, Command, Cx, Reply, Server, Value, arg_text, error, granted};
-use super::{BAD_SLOT, lookup_node, slot};
+use super::{BAD_SLOT, lookup_node, parse_slot};
 use crate::redis::bus::node::{ME, Node};
 use crate::redis::{ABORTED, Effect, bus::Todo, repl::ReplicaLink};
 
@@ -33,7 +33,7 @@ pub fn setslot(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) 
 
 /// Applies CLUSTER SETSLOT on a replica, or on the master once its replicas have acknowledged it.
 /// Returns an error if the command is no longer valid.
-pub fn finish(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
+pub fn apply_setslot(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
     let (slot, state, _) = granted!(parse(s, cx, caller, args));
     set_state(s, cx, slot, state)
 }
@@ -51,7 +51,7 @@ fn parse(
     if bus.me().is_replica() && !caller.is_master {
         return Err(error("Please use SETSLOT only with masters."));
     }
-    let slot = slot(&args[2]).ok_or_else(|| error(BAD_SLOT))?;
+    let slot = parse_slot(&args[2]).ok_or_else(|| error(BAD_SLOT))?;
     if !caller.is_master
         && let Some(why) = s.setslot_conflict(cx, slot)
     {

@@ -11,7 +11,7 @@ use crate::slot::{SLOTS, SlotSet};
 pub(crate) const BAD_SLOT: &str = "Invalid or out of range slot";
 
 /// Parses a slot number. redis: getSlotOrReply @7.0.15
-pub(crate) fn slot(word: &[u8]) -> Option<u16> {
+pub(crate) fn parse_slot(word: &[u8]) -> Option<u16> {
     integer(word).and_then(|n| u16::try_from(n).ok()).filter(|&s| s < SLOTS)
 }
 
@@ -38,7 +38,7 @@ pub fn assign_listed_slots(
         }
     }
     // Redis parses all arguments before it checks any slot.
-    let Some(slots) = args[2..].iter().map(|w| slot(w)).collect::<Option<Vec<u16>>>() else {
+    let Some(slots) = args[2..].iter().map(|w| parse_slot(w)).collect::<Option<Vec<u16>>>() else {
         return refuse(BAD_SLOT);
     };
     s.with_bus(cx, |bus, cx, _| {
@@ -65,7 +65,7 @@ pub fn assign_slot_ranges(
     s.with_bus(cx, |bus, cx, _| {
         let mut chosen = SlotSet::EMPTY;
         for pair in args[2..].chunks_exact(2) {
-            let (Some(first), Some(last)) = (slot(&pair[0]), slot(&pair[1])) else {
+            let (Some(first), Some(last)) = (parse_slot(&pair[0]), parse_slot(&pair[1])) else {
                 return refuse(BAD_SLOT);
             };
             if first > last {
@@ -123,7 +123,7 @@ pub fn countkeysinslot(s: &mut Server, cx: &mut Cx<'_>, _: Caller, args: &Comman
     if integer(&args[2]).is_none() {
         return refuse(NOT_AN_INTEGER);
     }
-    match slot(&args[2]) {
+    match parse_slot(&args[2]) {
         Some(slot) if s.hides_slot(cx, slot) => Some(Value::Int(0)),
         Some(slot) => Some(Value::Int(s.db.count_in_slot(slot) as i64)),
         None => refuse("Invalid slot"),
@@ -135,7 +135,7 @@ pub fn getkeysinslot(s: &mut Server, cx: &mut Cx<'_>, _: Caller, args: &Command)
     let (Some(_), Some(count)) = (integer(&args[2]), integer(&args[3])) else {
         return refuse(NOT_AN_INTEGER);
     };
-    match (slot(&args[2]), usize::try_from(count)) {
+    match (parse_slot(&args[2]), usize::try_from(count)) {
         (Some(slot), Ok(_)) if s.hides_slot(cx, slot) => Some(Value::Array(Vec::new())),
         (Some(slot), Ok(count)) => {
             Some(Value::bulks(s.db.keys_in_slot(slot).into_iter().take(count)))
@@ -161,7 +161,7 @@ pub fn slot_stats(s: &mut Server, cx: &mut Cx<'_>, _: Caller, args: &Command) ->
     };
     let is = |i: usize, word: &[u8]| args[i].eq_ignore_ascii_case(word);
     if args.len() == 5 && is(2, b"slotsrange") {
-        let (Some(first), Some(last)) = (slot(&args[3]), slot(&args[4])) else {
+        let (Some(first), Some(last)) = (parse_slot(&args[3]), parse_slot(&args[4])) else {
             return refuse(BAD_SLOT);
         };
         if first > last {

@@ -8,7 +8,7 @@ use super::{
 };
 use crate::base::Hex;
 use crate::redis::server::command::{Caller, Reply};
-use crate::redis::server::commands::cluster::{BAD_SLOT, slot};
+use crate::redis::server::commands::cluster::{BAD_SLOT, parse_slot};
 use crate::redis::server::commands::{SYNTAX, error, granted, refuse, wrong_arity};
 use crate::redis::{registry::NodeName, repl::random_replid};
 use crate::resp::integer;
@@ -18,7 +18,7 @@ use crate::slot::SlotSet;
 fn parse_ranges(words: &[Bytes]) -> Result<Ranges, Value> {
     let mut list = Vec::new();
     for pair in words.chunks_exact(2) {
-        let (Some(first), Some(last)) = (slot(&pair[0]), slot(&pair[1])) else {
+        let (Some(first), Some(last)) = (parse_slot(&pair[0]), parse_slot(&pair[1])) else {
             return Err(error(BAD_SLOT));
         };
         list.push((first, last));

@@ -4,7 +4,7 @@
 use super::{Bytes, Command, Cx, Job, JobState, NodeId, Ranges, SLOTS_TAG, Server, Value};
 use crate::base::Hex;
 use crate::redis::server::command::{Caller, Reply};
-use crate::redis::server::commands::cluster::{BAD_SLOT, slot};
+use crate::redis::server::commands::cluster::{BAD_SLOT, parse_slot};
 use crate::redis::server::commands::{SYNTAX, client::describe_client, error, granted, refuse};
 use crate::redis::{ReplId, bus::node::ME, registry::NodeName, repl::random_replid};
 use crate::resp::integer;
@@ -39,11 +39,11 @@ fn parse_ranges(
     let mut owner = NodeId::NONE;
     let mut at = from;
     while args.get(at).is_some_and(|word| integer(word).is_some()) {
-        let Some(first) = slot(&args[at]) else { return invalid(BAD_SLOT.into()) };
+        let Some(first) = parse_slot(&args[at]) else { return invalid(BAD_SLOT.into()) };
         let Some(word) = args.get(at + 1) else {
             return invalid("No end slot for final slot range".into());
         };
-        let Some(last) = slot(word) else { return invalid(BAD_SLOT.into()) };
+        let Some(last) = parse_slot(word) else { return invalid(BAD_SLOT.into()) };
         if first > last {
             return invalid(format!(
                 "Start slot number {first} is greater than end slot number {last}."
