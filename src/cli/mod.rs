@@ -118,13 +118,13 @@ static VERSION: LazyLock<String> =
     "不带命令时打开播放器。各命令的说明见 `slotscope COMMAND --help`。"
 ))]
 struct GlobalOptions {
-    #[arg(long, global = true, display_order = 900, value_parser = lessons::lang)]
+    #[arg(long, global = true, display_order = 900, value_parser = lessons::parse_lang)]
     #[arg(help = tr!(
         "Language: en or zh [default: from the environment]",
         "语言：en 或 zh [默认：取自环境变量]"
     ))]
     lang: Option<Lang>,
-    #[arg(long, value_name = "NAME", global = true, display_order = 900, value_parser = play::palette)]
+    #[arg(long, value_name = "NAME", global = true, display_order = 900, value_parser = play::parse_palette)]
     #[arg(help = tr!(
         "Colours: okabe-ito, brightness (greys) or plain (none)",
         "配色：okabe-ito、brightness（灰度）或 plain（无色）"

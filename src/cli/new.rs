@@ -47,13 +47,13 @@ pub(super) struct NewArgs {
         "compose 文件中有多个部署时，指定要转换的部署中的任一服务 [默认：最大的部署]"
     ))]
     service: Option<String>,
-    #[arg(long, value_name = "N", value_parser = between(1, MAX_NODES),
+    #[arg(long, value_name = "N", value_parser = range_parser(1, MAX_NODES),
         conflicts_with_all = ["sentinel", "sentinels", "quorum"], help = tr!(
         "Number of masters of the cluster [default: 3]",
         "集群的主节点数 [默认：3]"
     ))]
     masters: Option<usize>,
-    #[arg(long, value_name = "N", value_parser = between(0, MAX_NODES - 1), help = tr!(
+    #[arg(long, value_name = "N", value_parser = range_parser(0, MAX_NODES - 1), help = tr!(
         "Number of replicas per master [default: 1, with sentinels 2]",
         "每个主节点的从节点数 [默认：1，有哨兵时为 2]"
     ))]
@@ -63,38 +63,38 @@ pub(super) struct NewArgs {
         "不用集群，而用一个主节点加从节点和哨兵"
     ))]
     sentinel: bool,
-    #[arg(long, value_name = "N", value_parser = between(1, MAX_SENTINELS), help = tr!(
+    #[arg(long, value_name = "N", value_parser = range_parser(1, MAX_SENTINELS), help = tr!(
         "Number of sentinels. Implies --sentinel [default: 3]",
         "哨兵数，隐含 --sentinel [默认：3]"
     ))]
     sentinels: Option<usize>,
-    #[arg(long, value_name = "N", value_parser = between(1, MAX_SENTINELS), help = tr!(
+    #[arg(long, value_name = "N", value_parser = range_parser(1, MAX_SENTINELS), help = tr!(
         "The sentinels' quorum. Implies --sentinel [default: a majority]",
         "哨兵的 quorum，隐含 --sentinel [默认：过半数]"
     ))]
     quorum: Option<usize>,
-    #[arg(long, value_name = "N", value_parser = between(1, MAX_NODES), help = tr!(
+    #[arg(long, value_name = "N", value_parser = range_parser(1, MAX_NODES), help = tr!(
         "Spread the nodes over this many hosts, named h1, h2, ...",
         "把节点分散到这么多台主机上，主机名为 h1、h2……"
     ))]
     hosts: Option<usize>,
-    #[arg(long, value_name = "N", value_parser = between(1, 26), help = tr!(
+    #[arg(long, value_name = "N", value_parser = range_parser(1, 26), help = tr!(
         "Spread the nodes over this many zones, named a, b, ...",
         "把节点分散到这么多个可用区，可用区名为 a、b……"
     ))]
     zones: Option<usize>,
-    #[arg(long, value_name = "TIME", value_parser = read_timeout, help = tr!(
+    #[arg(long, value_name = "TIME", value_parser = parse_timeout, help = tr!(
         "cluster-node-timeout or down-after-milliseconds, such as 5s [default: 15s, with \
          sentinels 30s]",
         "cluster-node-timeout 或 down-after-milliseconds，例如 5s [默认：15s，有哨兵时为 30s]"
     ))]
     timeout: Option<Dur>,
-    #[arg(long, value_name = "N", value_parser = between(1, 1000), help = tr!(
+    #[arg(long, value_name = "N", value_parser = range_parser(1, 1000), help = tr!(
         "Make the client WAIT for this many replicas after each write",
         "让客户端每次写入后用 WAIT 等待这么多个从节点确认"
     ))]
     wait: Option<usize>,
-    #[arg(long, value_name = "VERSION", value_parser = output::read_version, help = tr!(
+    #[arg(long, value_name = "VERSION", value_parser = output::parse_version, help = tr!(
         "Redis or Valkey version to simulate, such as valkey-9.1 [default: that of the images, \
          or redis-7.0]",
         "要模拟的 Redis 或 Valkey 版本，例如 valkey-9.1 [默认：镜像的版本，或 redis-7.0]"

@@ -15,7 +15,7 @@ pub(super) struct Overrides {
         "修改场景中的一项设置，例如 cluster-node-timeout=5s。可重复使用"
     ))]
     pub set: Vec<Setting>,
-    #[arg(long, value_name = "VERSION", value_parser = output::read_version, help = tr!(
+    #[arg(long, value_name = "VERSION", value_parser = output::parse_version, help = tr!(
         "Redis or Valkey version to simulate, such as valkey-9.1 [default: the scenario's]",
         "要模拟的 Redis 或 Valkey 版本，例如 valkey-9.1 [默认：场景中的版本]"
     ))]

@@ -1,18 +1,19 @@
 //! Deprecated aliases for items in `world`.
 
 use std::net::Ipv4Addr;
+use std::sync::Arc;
 
 use crate::base::{Dur, Id, Lang, SimTime};
-use crate::redis::Addr;
 use crate::redis::data::keyspace::Object;
 use crate::redis::tools::clients::session::{ClientAction, Received};
-use crate::trace::{ConnId, HostId};
+use crate::redis::{Addr, DiskWrite, Message, rules::Version};
+use crate::trace::{ConnId, FactId, HostId, Level};
 use crate::world::host::Host;
-use crate::world::net::{Flight, InFlight, Network};
-use crate::world::plan::{Action, NodeSpec};
+use crate::world::net::{Conn, Flight, InFlight, Network};
+use crate::world::plan::{Action, NodeSpec, Plan};
 use crate::world::probe::inspect::{Entry, entry};
 use crate::world::queue::Queue;
-use crate::world::timeline::Timeline;
+use crate::world::timeline::{Replay, Timeline};
 use crate::world::{Ev, World};
 
 pub mod packed {
@@ -55,6 +56,51 @@ impl NodeSpec {
 }
 
 impl Network {
+    #[deprecated(note = "renamed to `segment_to_join`")]
+    pub fn goes_with(&self, id: ConnId, side: usize, write: u32) -> Option<SimTime> {
+        self.segment_to_join(id, side, write)
+    }
+
+    #[deprecated(note = "renamed to `note_lost`")]
+    pub fn lost(&mut self, id: ConnId, side: usize) {
+        self.note_lost(id, side)
+    }
+
+    #[deprecated(note = "renamed to `note_received`")]
+    pub fn received(&mut self, id: ConnId, side: usize, now: SimTime) {
+        self.note_received(id, side, now)
+    }
+
+    #[deprecated(note = "renamed to `note_read`")]
+    pub fn read(&mut self, id: ConnId, reader: HostId, now: SimTime) -> bool {
+        self.note_read(id, reader, now)
+    }
+
+    #[deprecated(note = "renamed to `note_not_read`")]
+    pub fn not_read(&mut self, id: ConnId) {
+        self.note_not_read(id)
+    }
+
+    #[deprecated(note = "renamed to `late_ack_delay`")]
+    pub fn late_ack(&mut self, id: ConnId) -> Dur {
+        self.late_ack_delay(id)
+    }
+
+    #[deprecated(note = "renamed to `store_message`")]
+    pub fn put(&mut self, message: Message, cause: FactId) -> Flight {
+        self.store_message(message, cause)
+    }
+
+    #[deprecated(note = "renamed to `take_message`")]
+    pub fn take(&mut self, i: Flight) -> Message {
+        self.take_message(i)
+    }
+
+    #[deprecated(note = "renamed to `all_sent_at`")]
+    pub fn sent_by(&self, id: ConnId, host: HostId) -> SimTime {
+        self.all_sent_at(id, host)
+    }
+
     #[deprecated(note = "renamed to `transmit`")]
     pub fn carry(
         &mut self,
@@ -76,6 +122,31 @@ impl Network {
 
 /// Queries that the program no longer uses.
 impl World {
+    #[deprecated(note = "renamed to `next_free_time`")]
+    pub fn free_moment(&mut self, from: SimTime) -> SimTime {
+        self.next_free_time(from)
+    }
+
+    #[deprecated(note = "renamed to `collect_disk_writes`")]
+    pub fn copy_disks(&mut self) {
+        self.collect_disk_writes()
+    }
+
+    #[deprecated(note = "renamed to `take_disk_writes`")]
+    pub fn written(&mut self) -> Vec<(HostId, DiskWrite)> {
+        self.take_disk_writes()
+    }
+
+    #[deprecated(note = "renamed to `accepts_connections`")]
+    pub fn lets_in(&self, to: HostId, from: HostId) -> bool {
+        self.accepts_connections(to, from)
+    }
+
+    #[deprecated(note = "renamed to `stall`")]
+    pub fn hold(&mut self, host: HostId, time: Dur) {
+        self.stall(host, time)
+    }
+
     /// Returns a detailed description of a node, as name-value entries.
     #[deprecated(note = "use `inspect_node_in`")]
     pub fn inspect_node(&self, host: HostId) -> Vec<Entry> {
@@ -159,8 +230,54 @@ impl World {
 }
 
 impl Timeline {
+    #[deprecated(note = "renamed to `with_checkpoint_interval`")]
+    pub fn spaced(plan: Arc<Plan>, seed: u64, level: Level, spacing: u64) -> Timeline {
+        Self::with_checkpoint_interval(plan, seed, level, spacing)
+    }
+
+    #[deprecated(note = "renamed to `seek_at_most`")]
+    pub fn approach(&mut self, t: SimTime, events: u64) -> bool {
+        self.seek_at_most(t, events)
+    }
+
+    #[deprecated(note = "renamed to `form_at_most`")]
+    pub fn form(&mut self, events: u64) -> Option<bool> {
+        self.form_at_most(events)
+    }
+
     #[deprecated(note = "renamed to `actions`")]
     pub fn deeds(&self) -> &[(SimTime, Action)] {
         self.actions()
+    }
+}
+
+impl Conn {
+    #[deprecated(note = "renamed to `can_send`")]
+    pub fn flows(&self, side: usize, now: SimTime) -> bool {
+        self.can_send(side, now)
+    }
+
+    #[deprecated(note = "renamed to `nagle_holds_back`")]
+    pub fn holds(&self, side: usize, now: SimTime) -> bool {
+        self.nagle_holds_back(side, now)
+    }
+
+    #[deprecated(note = "renamed to `note_sent`")]
+    pub fn sent(&mut self, side: usize, bytes: u32, write: u32, arrival: SimTime) {
+        self.note_sent(side, bytes, write, arrival)
+    }
+}
+
+impl Replay {
+    #[deprecated(note = "renamed to `advance`")]
+    pub fn go_on(&mut self, events: u64, step: impl FnMut(&mut World)) -> bool {
+        self.advance(events, step)
+    }
+}
+
+impl Plan {
+    #[deprecated(note = "renamed to `set_version`")]
+    pub fn follow(&mut self, version: Version) {
+        self.set_version(version)
     }
 }

@@ -66,7 +66,7 @@ pub struct ExportArgs {
          或 sentinel.conf。脚本可以在回环地址上启动服务器、组建集群和停止服务器"
     ))]
     deploy: Option<PathBuf>,
-    #[arg(long, value_parser = super::lessons::lang, help = tr!(
+    #[arg(long, value_parser = super::lessons::parse_lang, help = tr!(
         "Language of the page or picture: en or zh [default: en]",
         "网页或图片的语言：en 或 zh [默认：en]"
     ))]

@@ -40,7 +40,7 @@ pub struct ShotArgs {
         "随机种子 [默认：场景中的种子]"
     ))]
     seed: Option<u64>,
-    #[arg(long, value_parser = lessons::lang, help = tr!(
+    #[arg(long, value_parser = lessons::parse_lang, help = tr!(
         "Language of the screen: en or zh [default: en]",
         "画面的语言：en 或 zh [默认：en]"
     ))]
@@ -127,7 +127,7 @@ pub(super) struct PictureArgs {
         "画面的列数和行数"
     ))]
     size: String,
-    #[arg(long, value_parser = palette, help = tr!(
+    #[arg(long, value_parser = parse_palette, help = tr!(
         "Colours: okabe-ito, brightness (greys) or plain (none) [default: okabe-ito]",
         "配色：okabe-ito、brightness（灰度）或 plain（无颜色）[默认：okabe-ito]"
     ))]

@@ -41,29 +41,29 @@ pub struct IngestArgs {
          节点以日志文件命名；多个节点共用一个文件时，以行首的前缀命名"
     ))]
     logs: Vec<PathBuf>,
-    #[arg(long, value_name = "NODE=TIME", value_parser = fault, help = tr!(
+    #[arg(long, value_name = "NODE=TIME", value_parser = parse_fault, help = tr!(
         "When a node failed, if the logs do not show it: n1=\"{EXAMPLE}\". A node without a log is \
          named by its address or id. Can be repeated",
         "节点故障的时间，用于日志中看不出来的情况：n1=\"{EXAMPLE}\"。没有日志的节点用地址或 ID \
          指定。可重复使用"
     ))]
     fault: Vec<Fault>,
-    #[arg(long, value_name = "NODE=ID", value_parser = node, help = tr!(
+    #[arg(long, value_name = "NODE=ID", value_parser = parse_node_id, help = tr!(
         "Id of the node that wrote a log, if the logs do not show it. Can be repeated",
         "写下某份日志的节点的 ID，用于日志中看不出来的情况。可重复使用"
     ))]
     node: Vec<(String, String)>,
-    #[arg(long, value_name = "TIME", value_parser = moment, help = tr!(
+    #[arg(long, value_name = "TIME", value_parser = parse_timestamp, help = tr!(
         "Ignore lines before this time, such as \"23 Nov 2026 09:48:00\"",
         "忽略这个时间之前的日志，例如 \"23 Nov 2026 09:48:00\""
     ))]
     from: Option<u64>,
-    #[arg(long, value_name = "TIME", value_parser = moment, help = tr!(
+    #[arg(long, value_name = "TIME", value_parser = parse_timestamp, help = tr!(
         "Ignore lines after this time",
         "忽略这个时间之后的日志"
     ))]
     to: Option<u64>,
-    #[arg(long, value_name = "TIME", default_value_t = 15_000, value_parser = milliseconds)]
+    #[arg(long, value_name = "TIME", default_value_t = 15_000, value_parser = parse_milliseconds)]
     #[arg(help = tr!(
         "The nodes' cluster-node-timeout, such as 5s or 5000. Tells which log lines belong to a \
          failure",

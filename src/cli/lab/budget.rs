@@ -43,13 +43,13 @@ pub struct BudgetArgs {
         "集群或哨兵场景。如果其中没有故障，就杀死第一个主节点"
     ))]
     file: PathBuf,
-    #[arg(long, value_name = "TIME", value_parser = time, help = tr!(
+    #[arg(long, value_name = "TIME", value_parser = parse_duration, help = tr!(
         "Find the longest timeout whose p99 outage is at most this, such as 10s. Exits with 1 if \
          there is none",
         "寻找 p99 不可用时间不超过此值（例如 10s）的最大超时时间。找不到时退出码为 1"
     ))]
     max_outage: Option<Dur>,
-    #[arg(long, value_name = "TIME,...", value_delimiter = ',', value_parser = timeout, help = tr!(
+    #[arg(long, value_name = "TIME,...", value_delimiter = ',', value_parser = parse_timeout, help = tr!(
         "Timeouts to try. --max-outage adds more [default: 1s,2s,5s,10s,15s,30s]",
         "要尝试的超时时间，--max-outage 会再补充一些 [默认：1s,2s,5s,10s,15s,30s]"
     ))]

@@ -47,7 +47,7 @@ pub struct VersionsArgs {
         long,
         value_name = "VERSION,...",
         value_delimiter = ',',
-        value_parser = output::read_version,
+        value_parser = output::parse_version,
         help = tr!(
             "Versions to compare, oldest first, such as redis-7.2,valkey-9.1 [default: all]",
             "要比较的版本，旧的在前，例如 redis-7.2,valkey-9.1 [默认：全部]"

@@ -67,7 +67,7 @@ pub struct ServeArgs {
     port: Option<u16>,
     #[command(flatten)]
     overrides: Overrides,
-    #[arg(long, value_name = "NAME=VALUE", value_parser = directive, conflicts_with = "file")]
+    #[arg(long, value_name = "NAME=VALUE", value_parser = parse_directive, conflicts_with = "file")]
     #[arg(help = tr!(
         "redis.conf directive for all nodes, such as appendonly=yes. Can be repeated",
         "用于所有节点的 redis.conf 配置项，例如 appendonly=yes。可重复使用"

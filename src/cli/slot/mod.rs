@@ -104,7 +104,7 @@ pub struct SlotArgs {
     #[arg(long, value_enum, default_value_t = By::Keys)]
     #[arg(help = tr!("What to balance between the masters", "按什么在主节点之间均衡"))]
     by: By,
-    #[arg(long, value_name = "PERCENT", default_value_t = 2.0, value_parser = percent)]
+    #[arg(long, value_name = "PERCENT", default_value_t = 2.0, value_parser = parse_percent)]
     #[arg(help = tr!(
         "Allowed deviation of a master's load from the average, in per cent",
         "主节点负载允许偏离平均值的百分比"

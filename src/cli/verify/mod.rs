@@ -73,7 +73,7 @@ pub struct VerifyArgs {
          redis-server]"
     ))]
     server: Option<PathBuf>,
-    #[arg(long, value_name = "A..B", value_parser = read_ports)]
+    #[arg(long, value_name = "A..B", value_parser = parse_ports)]
     #[arg(help = tr!(
         "Inclusive port range for the servers. Bus ports are 10000 higher [default: 12000..21999]",
         "服务器使用的端口范围（含两端）。总线端口比它大 10000 [默认：12000..21999]"
@@ -86,7 +86,7 @@ pub struct VerifyArgs {
     ))]
     set: Vec<Setting>,
     #[arg(long, visible_alias = "redis-version", value_name = "VERSION")]
-    #[arg(value_parser = output::read_version)]
+    #[arg(value_parser = output::parse_version)]
     #[arg(help = tr!(
         "Version to simulate, such as redis-7.4 or valkey-9.1 [default: the server's]",
         "要模拟的版本，例如 redis-7.4 或 valkey-9.1 [默认：与服务器相同]"

@@ -80,7 +80,7 @@ pub struct WhatIfArgs {
          被询问的哨兵写作 `asked` [默认：地址相同的节点在同一台主机上]"
     ))]
     hosts: Option<PathBuf>,
-    #[arg(long = "node-timeout", value_name = "TIME", value_parser = node_timeout, help = tr!(
+    #[arg(long = "node-timeout", value_name = "TIME", value_parser = parse_node_timeout, help = tr!(
         "The cluster's cluster-node-timeout, such as 5s or 5000 [default: the nodes' setting if \
          the input has it, or 15s]",
         "集群的 cluster-node-timeout，例如 5s 或 5000 [默认：输入中节点的设置，否则为 15s]"
@@ -118,7 +118,7 @@ pub struct WhatIfArgs {
         "把方案的演练保存为场景文件"
     ))]
     save: Option<PathBuf>,
-    #[arg(long, value_name = "VERSION", value_parser = output::read_version, help = tr!(
+    #[arg(long, value_name = "VERSION", value_parser = output::parse_version, help = tr!(
         "Redis or Valkey version to simulate, such as valkey-9.1 [default: detected from the \
          input, or redis-7.0]",
         "要模拟的 Redis 或 Valkey 版本，例如 valkey-9.1 [默认：根据输入判断，否则为 redis-7.0]"

@@ -166,7 +166,7 @@ pub(super) fn modify_or_create<T, R>(
     if new {
         db.set(key, kind.empty());
     }
-    let done = db.modify(key, |o| modify_or_create(view(o).expect("its type was tested")));
+    let done = db.modify(key, |o| change(view(o).expect("its type was tested")));
     if new && db.get(key).is_some_and(Object::is_empty) {
         db.remove(key);
     }
