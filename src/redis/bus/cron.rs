@@ -18,6 +18,7 @@ impl Bus {
     /// each loop may have work for.
     ///
     /// redis: clusterCron @7.0.15
+    /// deviates: the count of PFAIL nodes includes those without an address.
     pub fn cron(&mut self, cx: &mut Cx<'_>, host: &Host) {
         let now = Mstime::from(cx.now);
         self.iteration += 1;

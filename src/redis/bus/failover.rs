@@ -13,6 +13,7 @@ use crate::trace::{CantFailover, EpochCause, Fact, FactId, FailoverKind};
 
 /// Minimum time between two log lines with the same reason. redis:
 /// CLUSTER_CANT_FAILOVER_RELOG_PERIOD @7.0.15
+/// deviates: from Redis 7.2 on, it is 10 s.
 const RELOG_PERIOD_S: u64 = 300;
 /// The reason a failover is stalled is logged only once the master has been FAIL for the node
 /// timeout plus this long.
@@ -38,6 +39,13 @@ pub struct Election {
     logged_at_s: u64,
     /// The trace event that scheduled or started this election.
     pub(super) because: FactId,
+}
+
+impl Election {
+    /// Returns whether the election is scheduled, and its delay is not over.
+    fn is_waiting(&self, now: Mstime) -> bool {
+        self.time.is_some_and(|time| now < time)
+    }
 }
 
 /// Returns whether data that is `seconds` old is too stale for a replica with this configuration to
@@ -77,7 +85,7 @@ impl Bus {
         let mut auth_age = now.since(self.election.time);
         if auth_age > auth_retry_time {
             self.schedule_election(cx, host, master);
-            if !cx.rules.cluster.election_starts_immediately || Some(now) < self.election.time {
+            if !cx.rules.cluster.election_starts_immediately || self.election.is_waiting(now) {
                 return;
             }
             auth_age = 0;
@@ -86,7 +94,7 @@ impl Bus {
             self.update_ranks(cx, host, master);
         }
 
-        if Some(now) < self.election.time {
+        if self.election.is_waiting(now) {
             self.log_cant_failover(cx, master, CantFailover::WaitingDelay);
         } else if auth_age > auth_timeout {
             self.log_cant_failover(cx, master, CantFailover::Expired);
@@ -114,6 +122,7 @@ impl Bus {
         (self.manual.can_start || is_automatic).then_some(master)
     }
 
+    /// redis: clusterHandleSlaveFailover @7.0.15
     fn schedule_election(&mut self, cx: &mut Cx<'_>, host: &Host, master: Node) {
         let now = Mstime::from(cx.now);
         let rules = &cx.rules.cluster;
@@ -197,6 +206,7 @@ impl Bus {
         }
     }
 
+    /// redis: clusterHandleSlaveFailover @7.0.15
     fn win_election(&mut self, cx: &mut Cx<'_>, host: &Host) {
         let kind = if self.manual.can_start { self.manual.kind } else { FailoverKind::Automatic };
         cx.cause = self.election.because;
@@ -222,6 +232,7 @@ impl Bus {
         let slots = cx.names.slots(self.row(old_master).slots).clone();
         self.assign_slots(cx, &slots, Some(ME));
         self.because = cx.emit(Fact::Promoted { from: self.id(old_master) });
+        // The server carries out orders after this call, and must have become a master first.
         self.orders.push(Order::UpdateState);
         self.save(cx, true);
         self.broadcast_pong(cx, host, Receivers::All);

@@ -82,6 +82,8 @@ impl Bus {
         section
     }
 
+    /// Draws nodes one by one, as Redis does. The batches only decide which draws share a 64-bit
+    /// random number.
     fn add_random_nodes(
         &mut self,
         section: &mut Vec<Gossip>,
@@ -183,7 +185,8 @@ impl Bus {
         sender: Option<Node>,
         mut section: &[Gossip],
     ) {
-        // Most entries only advance a PONG time. The table does that for `process_entry`.
+        // A shortcut: `absorb` consumes the leading entries for which `process_entry` would only
+        // call `accept_pong_time`, and returns the rest. Without shortcuts, it consumes none.
         while let [entry, rest @ ..] = self.nodes.absorb(section, latest_pong_ms(host)) {
             self.process_entry(cx, host, sender, entry);
             section = rest;
@@ -225,7 +228,8 @@ impl Bus {
     }
 
     /// Returns whether the sender's opinion of other nodes is looked at. In some versions, a node
-    /// that may not report failures can still withdraw its reports.
+    /// that may not report failures can still withdraw its reports. In Redis 7.0, this and
+    /// [`Bus::may_report`] both mean that the sender is a master.
     fn has_a_say(&self, cx: &Cx<'_>, sender: Node) -> bool {
         self.may_report(cx, sender) || cx.rules.cluster.report_ends != ReportEnds::WhenTakenBack
     }
@@ -253,6 +257,9 @@ impl Bus {
     }
 
     /// If nobody doubts the node, takes over the sender's later PONG time, which saves a ping.
+    ///
+    /// redis: clusterProcessGossipSection @7.0.15
+    /// deviates: old failure reports expire here even while a ping is unanswered.
     fn accept_pong_time(&mut self, cx: &Cx<'_>, host: &Host, node: Node, entry: &Gossip) {
         let heartbeat = self.nodes.heartbeat(node);
         if self.count_failure_reports(cx, node) > 0 || heartbeat.ping_sent.is_some() {

@@ -93,6 +93,7 @@ impl Bus {
     /// replica.
     ///
     /// redis: the MFSTART branch of clusterProcessPacket @7.0.15
+    /// deviates: a node that has become a replica ignores the request.
     pub(super) fn receive_mfstart(
         &mut self,
         cx: &mut Cx<'_>,

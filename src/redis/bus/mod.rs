@@ -16,9 +16,18 @@
 //! | [`links`], [`members`] | `clusterLink`; CLUSTER MEET, FORGET and RESET |
 //! | [`nodes_conf`] | `clusterSaveConfig`, `clusterLoadConfig` |
 //!
-//! Three things have no counterpart there. `cx.rules` has the [differences](super::rules) between
-//! versions. `cx.emit` and `cx.note` record events, as `serverLog` would, and the fields `because`
-//! and `cx.cause` link each event to its cause. `idle` lets the world skip runs of the cron.
+//! The server calls [`Bus::cron`], [`Bus::receive`], the `link_` functions and
+//! [`Bus::before_sleep`]. A [`Node`] is a `clusterNode *`, and a [`NodeId`] its name. Its fields are
+//! a [`Row`] and a [`Heartbeat`](node::Heartbeat); a [`Summary`](table::Summary) is a copy of some,
+//! and always up to date.
+//!
+//! Three things have no counterpart in Redis:
+//!
+//! - `cx.rules` has the [differences](super::rules) between versions. To read Redis 7.0, take most
+//!   of them as off; `gossips_about_receiver` and `vote_once_per_two_timeouts` are on.
+//! - `cx.emit` and `cx.note` record events, as `serverLog` would. The fields `because` and
+//!   `cx.cause` link each event to its cause.
+//! - `idle` lets the world skip runs of the cron.
 //!
 //! The bus has no access to the keyspace or to replication. The server passes the necessary values
 //! in [`Host`], and carries out the [`Order`]s that the bus returns.
@@ -282,7 +291,7 @@ impl Bus {
     /// redis: clusterBeforeSleep @7.0.15
     pub fn before_sleep(&mut self, cx: &mut Cx<'_>, host: &Host) {
         let todo = std::mem::take(&mut self.todo);
-        // Versions with the rule `fail.starts-failover-at-once` update the cluster state before a
+        // Versions with the rule `fail_schedules_failover` update the cluster state before a
         // failover, others after it.
         let state_first = cx.rules.cluster.fail_schedules_failover;
         if todo.contains(Todo::UPDATE_STATE) && state_first {

@@ -90,6 +90,7 @@ pub struct Row {
     pub data_received: Option<Mstime>,
 
     pub config_epoch: u64,
+    /// The slot bitmap, interned: equal sets have equal ids, and `cx.names.slots` has the set.
     pub slots: ClaimId,
     pub numslots: u16,
 
@@ -100,8 +101,8 @@ pub struct Row {
     pub repl_offset: i64,
     /// The shard id that the node has announced. See `Bus::shard`.
     pub shard: Option<NodeId>,
-    /// Whether the node has marked its own master as FAIL. Stays set until the process restarts,
-    /// even if the node switches to another master.
+    /// Whether the node's latest packet says that it has marked its own master as FAIL. In the
+    /// observer's own row, it stays set until the process restarts, even with another master.
     ///
     /// valkey: cluster_legacy.h CLUSTER_NODE_MY_PRIMARY_FAIL @9.1.0
     pub master_failed: bool,

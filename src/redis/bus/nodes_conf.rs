@@ -297,7 +297,7 @@ impl Bus {
                 let slots = cx.names.slots(line.slots).clone();
                 // Ignore the returned processing time, which is already part of the measured
                 // startup time.
-                bus.claim_slots(cx, &slots, Some(line.slots), Some(node));
+                bus.move_slots(cx, &slots, Some(line.slots), Some(node));
             }
         }
         bus.migrating_to = image.migrating.iter().copied().collect();

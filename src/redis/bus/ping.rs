@@ -25,6 +25,7 @@ impl Bus {
     /// Sends a heartbeat on the given link. A PING starts the failure timer for the receiver.
     ///
     /// redis: clusterSendPing @7.0.15
+    /// deviates: the PING that answers MFSTART on an inbound link starts the timer, too.
     pub(super) fn send_ping_on(
         &mut self,
         cx: &mut Cx<'_>,

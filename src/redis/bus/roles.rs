@@ -114,11 +114,16 @@ impl Bus {
         self.follow(cx, master, RoleBroadcast::Command)
     }
 
-    /// Makes this node a replica of `master`. `reason` determines whether the new role
-    /// is broadcast. Returns false if the process crashes.
+    /// Makes this node a replica of `master`. Returns false if the process crashes. The new role is
+    /// broadcast if the version's rule `broadcasts_role` is at least `occasion`; never in Redis 7.0.
     ///
     /// redis: clusterSetMaster @7.0.15
-    pub(super) fn follow(&mut self, cx: &mut Cx<'_>, master: Node, reason: RoleBroadcast) -> bool {
+    pub(super) fn follow(
+        &mut self,
+        cx: &mut Cx<'_>,
+        master: Node,
+        occasion: RoleBroadcast,
+    ) -> bool {
         assert!(master != ME, "nobody replicates itself");
         if self.me().numslots > 0 {
             self.orders.push(Order::Exit { code: ABORTED });
@@ -127,7 +132,7 @@ impl Bus {
         let rules = &cx.rules.cluster;
         // The old master's successor continues its slot migrations.
         let keeps_open = rules.setslot_replicated
-            && reason == RoleBroadcast::NewMaster
+            && occasion == RoleBroadcast::NewMaster
             && self.same_shard(ME, master);
         if rules.moved_replica_offset == MovedOffset::Zero && !self.same_shard(ME, master) {
             self.has_foreign_data = true;
@@ -146,7 +151,7 @@ impl Bus {
         if rules.new_master_resets_election != ResetsElection::Never {
             self.election.time = None;
         }
-        if rules.broadcasts_role >= reason {
+        if rules.broadcasts_role >= occasion {
             self.todo |= Todo::BROADCAST;
         }
         true

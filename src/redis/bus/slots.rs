@@ -18,7 +18,7 @@ impl Bus {
     ///
     /// redis: clusterDelSlot, clusterAddSlot for each slot @7.0.15
     pub fn assign_slots(&mut self, cx: &mut Cx<'_>, slots: &SlotSet, to: Option<Node>) {
-        let time = self.claim_slots(cx, slots, None, to);
+        let time = self.move_slots(cx, slots, None, to);
         if time > Dur::ZERO {
             cx.spend(time);
         }
@@ -26,7 +26,7 @@ impl Bus {
 
     /// Assigns the slots and returns the processing time. `claim` is the id of `slots`, if the
     /// caller knows it.
-    pub(super) fn claim_slots(
+    pub(super) fn move_slots(
         &mut self,
         cx: &mut Cx<'_>,
         slots: &SlotSet,
@@ -93,7 +93,7 @@ impl Bus {
     /// new owner, depending on the version and on `cluster-allow-replica-migration`.
     ///
     /// redis: clusterCommand SETSLOT NODE @7.0.15
-    pub fn assign_slot(
+    pub fn setslot_node(
         &mut self,
         cx: &mut Cx<'_>,
         host: &Host,

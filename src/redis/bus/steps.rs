@@ -505,7 +505,7 @@ impl Steps {
             ["SETSLOT", slot, who] => {
                 let slot = slot.parse().expect("a slot");
                 let row = self.row(self.peer(who));
-                self.turn(|bus, cx, host| bus.assign_slot(cx, host, slot, row, false))
+                self.turn(|bus, cx, host| bus.setslot_node(cx, host, slot, row, false))
             }
             ["config", name, value] => {
                 self.turn(|bus, cx, _| {

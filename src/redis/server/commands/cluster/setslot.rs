@@ -145,7 +145,7 @@ fn set_state(s: &mut Server, cx: &mut Cx<'_>, slot: u16, state: SlotState) -> Re
                 bus.importing_from.remove(&slot);
                 bus.migrating_to.remove(&slot);
             }
-            SlotState::Node(r) => bus.assign_slot(cx, host, slot, r, has_keys),
+            SlotState::Node(r) => bus.setslot_node(cx, host, slot, r, has_keys),
         }
         bus.todo |= Todo::UPDATE_STATE | Todo::SAVE_CONFIG;
         Value::ok()
