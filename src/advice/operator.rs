@@ -141,8 +141,10 @@ impl Operator<'_> {
                 self.recovery_step(node)
             } else if self.world().hosts[node].is_up() {
                 Step::Resume(node)
-            } else {
+            } else if self.is_in_a_run() {
                 Step::Start(node)
+            } else {
+                Step::StartConnected(node)
             };
             self.take_step(step);
         }

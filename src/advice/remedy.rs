@@ -26,12 +26,14 @@ pub(crate) struct Remedy {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Step {
     Start(HostId),
+    /// Starts a node whose links nobody could see, and repairs them if they need it.
+    StartConnected(HostId),
     Resume(HostId),
     /// Starts or resumes a node, or repairs its network, whichever it needs.
     BringBack(HostId),
     /// Resumes a running node, or repairs its network, whichever it needs.
     Reconnect(HostId),
-    /// Kills a node if it runs, repairs its network, and starts it.
+    /// Kills a node if it is frozen, repairs its network, and starts it.
     Restart(HostId),
     /// Repairs the whole network. The nodes are those that suffer from it.
     RepairNetwork(Vec<HostId>),
@@ -161,6 +163,7 @@ impl Step {
         };
         match self {
             Step::Start(node) => vec![Action::Start { node: name(node), wipe: false }],
+            Step::StartConnected(node) => Step::BringBack(*node).actions(w),
             Step::Resume(node) => vec![Action::Resume { node: name(node) }],
             Step::BringBack(node) | Step::Reconnect(node) => {
                 let mut actions = Vec::new();
@@ -175,7 +178,10 @@ impl Step {
                 actions
             }
             Step::Restart(node) => {
-                let mut actions = vec![Action::Restart { node: name(node), wipe: false }];
+                let mut actions = Vec::new();
+                if !w.hosts[*node].is_active() {
+                    actions.push(Action::Restart { node: name(node), wipe: false });
+                }
                 if is_cut(w, *node) {
                     actions.push(Action::Heal { from: vec![name(node)], to: everybody() });
                 }

@@ -55,11 +55,18 @@ fn comment(step: &Step, directory: &Directory) -> Option<String> {
             let name = directory.names(&[*node]);
             tr!("start, resume or reconnect {name}", "启动、唤醒 {name} 或修复其网络")
         }
+        Step::StartConnected(node) => {
+            let name = directory.names(&[*node]);
+            tr!(
+                "start {name}, and make sure that its network works",
+                "启动 {name}，并确保其网络正常"
+            )
+        }
         Step::Restart(node) => {
             let name = directory.names(&[*node]);
             tr!(
-                "kill {name} if it runs, then start and reconnect it",
-                "如果 {name} 还在运行就杀死它，然后启动它并确保网络连通"
+                "kill {name} if it hangs, then start or reconnect it",
+                "如果 {name} 卡住了就杀死它，然后启动它或修复其网络"
             )
         }
         _ => clause(std::slice::from_ref(step), directory)?,
@@ -111,6 +118,7 @@ pub(super) fn clause(steps: &[Step], directory: &Directory) -> Option<String> {
         match step {
             Step::RepairNetwork(cut_off) => nodes.extend(cut_off),
             Step::Start(node)
+            | Step::StartConnected(node)
             | Step::Resume(node)
             | Step::Restart(node)
             | Step::BringBack(node)
@@ -122,7 +130,7 @@ pub(super) fn clause(steps: &[Step], directory: &Directory) -> Option<String> {
     }
     let names = directory.names(&Vec::from_iter(nodes));
     Some(match steps.first()? {
-        Step::Start(_) => tr!("start {names}", "启动 {names}"),
+        Step::Start(_) | Step::StartConnected(_) => tr!("start {names}", "启动 {names}"),
         Step::Restart(_) => tr!("restart {names}", "重启 {names}"),
         Step::Resume(_) => tr!("resume {names}", "让 {names} 继续运行"),
         Step::BringBack(_) => tr!("bring back {names}", "让 {names} 恢复运行"),

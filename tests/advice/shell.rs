@@ -126,7 +126,7 @@ impl Shell<'_> {
         let mut everybody: Vec<String> = w.hosts.iter().map(|host| host.name.clone()).collect();
         everybody.retain(|name| !name.starts_with("redis-cli"));
         let name = |verb: &str| {
-            let node = match comment.strip_prefix(verb)?.split(" if it runs").next()? {
+            let node = match comment.strip_prefix(verb)?.split(',').next()?.split(" if ").next()? {
                 "the sentinel that was asked" => self.asked?,
                 name => self.truth.node(name)?,
             };
@@ -149,10 +149,17 @@ impl Shell<'_> {
         } else if let Some(node) = name("Resume or reconnect ") {
             [reconnect(vec![node.clone()]), vec![Action::Resume { node }]].concat()
         } else if let Some(node) = name("Kill ") {
-            [vec![Action::Restart { node: node.clone(), wipe: false }], reconnect(vec![node])]
-                .concat()
+            let mut actions = Vec::new();
+            if !self.truth.runs(w.host(&node)?) {
+                actions.push(Action::Restart { node: node.clone(), wipe: false });
+            }
+            [actions, reconnect(vec![node])].concat()
         } else if let Some(node) = name("Start ") {
-            vec![Action::Start { node, wipe: false }]
+            let mut actions = vec![Action::Start { node: node.clone(), wipe: false }];
+            if comment.ends_with("its network works") {
+                actions.extend(reconnect(vec![node]));
+            }
+            actions
         } else if let Some(node) = name("Resume ") {
             vec![Action::Resume { node }]
         } else {

@@ -121,6 +121,21 @@ impl Truth {
         w.is_cluster() && !w.node_hosts().all(is_listed)
     }
 
+    /// Returns whether a frozen master has given up a slot, and all nodes that can reply still
+    /// list it as the owner.
+    pub fn hides_given_up_slots(&self) -> bool {
+        let w = &self.world;
+        let (running, silent): (Vec<_>, Vec<_>) = w.node_hosts().partition(|&n| self.runs(n));
+        silent.into_iter().any(|node| {
+            let Some(claimed) = w.claimed(node) else { return false };
+            let is_listed = |slot: u16| {
+                let mut tables = running.iter().filter_map(|&other| w.bus(other));
+                tables.all(|table| table.owners.get(slot) == w.node_id(node))
+            };
+            (0..SLOTS).any(|slot| !claimed.contains(slot) && is_listed(slot))
+        })
+    }
+
     /// Returns the running masters that accept a write, each with its slots if it has any.
     fn writers(&self) -> Vec<(HostId, Vec<u16>)> {
         let mut copy = self.clone();

@@ -17,6 +17,7 @@ use crate::world::World;
 
 /// Up to this number, slots are listed one by one, which all versions understand.
 const FEW_SLOTS: u16 = 8;
+const DELETE: [&str; 2] = ["CLUSTER DELSLOTS", "CLUSTER DELSLOTSRANGE"];
 
 pub(super) fn mend(operator: &mut Operator<'_>) -> Option<()> {
     let diagnosis = operator.diagnosis();
@@ -26,6 +27,9 @@ pub(super) fn mend(operator: &mut Operator<'_>) -> Option<()> {
         return create_cluster(operator, members);
     }
     if !diagnosis.nodes(ProblemKind::Strangers).is_empty() {
+        if !operator.is_in_a_run() {
+            drop_stale_claims(operator, members);
+        }
         // What the nodes then tell each other may mend the rest.
         return meet_all(operator, members);
     }
@@ -44,6 +48,23 @@ fn create_cluster(operator: &mut Operator<'_>, nodes: &[HostId]) -> Option<()> {
     arguments.extend([Word::of("--cluster-replicas"), Word::of(replicas)]);
     arguments.push(Word::of("--cluster-yes"));
     operator.take_step(Step::Tool { name: "create", arguments })
+}
+
+/// Makes each node that knows no other give up the slots that others own. With an equal epoch it
+/// might win them, and their owners would delete the keys. Only a run has the true epochs.
+fn drop_stale_claims(operator: &mut Operator<'_>, members: &[HostId]) {
+    for &node in members {
+        let w = operator.world();
+        let is_loner = |node: HostId| w.bus(node).is_some_and(|bus| bus.nodes.len() == 1);
+        let Some(claimed) = w.claimed(node) else { continue };
+        let mut own = claimed.clone();
+        for slots in members.iter().filter(|&&m| !is_loner(m)).filter_map(|&m| w.claimed(m)) {
+            own.remove_all(slots);
+        }
+        if is_loner(node) {
+            change_slots(operator, node, &claimed.without(&own), DELETE);
+        }
+    }
 }
 
 /// Makes all nodes know each other. One node meets the others, and gossip does the rest.
@@ -134,7 +155,7 @@ fn assign_slots(operator: &mut Operator<'_>, members: &[HostId]) {
         let is_owned = |bus: &Bus| slots.iter().any(|slot| bus.owners.get(slot).is_some());
         let is_contested = views(w, members).any(|(_, bus)| is_owned(bus));
         if is_contested {
-            change_slots(operator, master, &slots, ["CLUSTER DELSLOTS", "CLUSTER DELSLOTSRANGE"]);
+            change_slots(operator, master, &slots, DELETE);
         }
         change_slots(operator, master, &slots, ["CLUSTER ADDSLOTS", "CLUSTER ADDSLOTSRANGE"]);
         if is_contested {

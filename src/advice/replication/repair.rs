@@ -145,6 +145,11 @@ fn promote_by_hand(
         authorize_sentinels(operator, &set);
         let settings = stop_monitoring(operator, &set, &set.sentinels);
         operator.bring_back(&[heir])?;
+        // The sentinels may have demoted a second master since the evidence was taken.
+        if !operator.is_in_a_run() && master_of(operator.world(), heir).is_none() {
+            operator.command(heir, "REPLICAOF NO ONE", []);
+            operator.command(heir, "CONFIG REWRITE", []);
+        }
         make_master(operator, heir)?;
         repoint(operator, &set.servers, heir);
         promoted.push((set, heir, settings));

@@ -31,6 +31,8 @@ pub(super) enum Complication {
     ReplicasEmpty,
     /// Of several replicas of a lost master, the last one has the most data.
     LastReplicaAhead,
+    /// Of several masters under sentinels, another one has the most data.
+    OtherMasterAhead,
     /// The replicas of a master that is now another node have not copied its empty dataset.
     ReplicasKeptData,
     /// The errors that servers send to the sentinels are about the disk, not the password.
@@ -77,6 +79,9 @@ impl Guess {
         if heirs.iter().any(|all| all.len() > 1 && all.iter().any(|heir| heir.offset().is_none())) {
             add(Complication::LastReplicaAhead);
         }
+        if picture.rivals().iter().any(|&rival| picture.nodes[rival].keys().is_none()) {
+            add(Complication::OtherMasterAhead);
+        }
         let is_at_risk =
             |node: &Node| node.master.is_some_and(|master| picture.nodes[master].is_emptied);
         if picture.nodes.iter().any(|node| is_at_risk(node) && node.keys().is_none()) {
@@ -97,6 +102,9 @@ impl Guess {
             }
             (Some(Complication::LastReplicaAhead), _) => {
                 tr!("another replica has more data", "另一个从节点的数据更多")
+            }
+            (Some(Complication::OtherMasterAhead), _) => {
+                tr!("another master has more data", "另一个主节点的数据更多")
             }
             (Some(Complication::ReplicasKeptData), _) => {
                 tr!("a replica still has the data", "从节点仍存有数据")

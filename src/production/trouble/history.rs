@@ -128,7 +128,9 @@ fn unchecked(picture: &Picture) -> BTreeMap<HostId, Vec<HostId>> {
         let shard = [picture.replicas(master), vec![master]].concat();
         for &node in &shard {
             let mut holders = shard.clone();
-            holders.retain(|&other| picture.has_all_writes_of(other, node));
+            holders.retain(|&other| {
+                picture.has_all_writes_of(other, node) && !picture.nodes[other].is_contested
+            });
             // While a master that still runs is suspected, any replica may win an election.
             let may_win =
                 |other: &usize| picture.nodes[*other].is_running() && !holders.contains(other);
@@ -390,12 +392,11 @@ impl History<'_> {
     /// Gives each of several masters under sentinels writes of its own, and most to the largest.
     fn write_to_rivals(&mut self) {
         let picture = self.picture;
-        let mut rivals =
-            picture.indices_where(|node| node.is_running() && node.field("role") == Some("master"));
-        if picture.group.is_none() || rivals.len() < 2 {
-            return;
-        }
+        let mut rivals = picture.rivals();
         rivals.sort_by_key(|&rival| picture.nodes[rival].keys());
+        if self.guess.complication == Some(Complication::OtherMasterAhead) {
+            rivals.reverse();
+        }
         for (rank, rival) in rivals.into_iter().enumerate() {
             // Each rank outweighs the keys that only the first master has.
             for key in 0..=2 * rank {

@@ -84,6 +84,8 @@ pub(super) struct Node {
     pub has_moved: bool,
     /// Whether it answers the sentinels with an error.
     pub is_rejecting: bool,
+    /// Whether it is a master that may have to yield its keys to another one at any moment.
+    pub is_contested: bool,
 }
 
 /// What is known about a process.
@@ -154,6 +156,7 @@ impl Node {
             is_emptied: false,
             has_moved: false,
             is_rejecting: false,
+            is_contested: false,
         }
     }
 
@@ -281,6 +284,20 @@ impl Picture {
         self.indices_where(|node| node.master == Some(master))
     }
 
+    /// Returns the running masters under sentinels, if there are several.
+    pub fn rivals(&self) -> Vec<usize> {
+        let masters =
+            self.indices_where(|node| node.is_running() && node.field("role") == Some("master"));
+        if self.group.is_some() && masters.len() > 1 { masters } else { Vec::new() }
+    }
+
+    /// Returns the node that a replica names as its master.
+    fn followed(&self, replica: usize) -> Option<usize> {
+        let node = &self.nodes[replica];
+        let address = (node.field("master_host")?.into(), node.field("master_port")?.parse().ok()?);
+        self.nodes.iter().position(|master| master.entry.address.as_ref() == Some(&address))
+    }
+
     /// Returns whether anything is wrong in the shard of a master.
     pub fn is_troubled(&self, master: usize) -> bool {
         let is_troubled = |member: usize| {
@@ -288,6 +305,7 @@ impl Picture {
             !node.is_running()
                 || node.is_emptied
                 || node.has_moved
+                || node.is_contested
                 || node.is_link_down()
                 || self.is_cut(member)
         };
@@ -320,7 +338,11 @@ impl Picture {
         }
         if !has.is_running() || !had.is_running() {
             // A master that has stopped had whatever it sent to its replicas.
-            return had.is_running() && had.master == Some(holder);
+            // A replica that has had no link to it may still have the writes of an earlier master.
+            let has_others = had.field("role") == Some("master")
+                || had.has_restarted()
+                || self.followed(other).is_some_and(|master| master != holder);
+            return had.is_running() && had.master == Some(holder) && !has_others;
         }
         let (Some(history), Some(_)) = (had.field("master_replid"), has.field("master_replid"))
         else {
@@ -380,18 +402,10 @@ impl Picture {
     /// Adds the cuts and facts that do not depend on the kind of deployment.
     pub fn add_common_facts(&mut self) {
         for replica in self.indices_where(|node| node.is_running() && node.has_lost_touch()) {
-            let node = &self.nodes[replica];
-            let followed = node.field("master_host").zip(node.field("master_port"));
-            let is_followed = |&master: &usize| {
-                let master = &self.nodes[master];
-                let address = master.entry.address.as_ref();
-                let is_there =
-                    |(host, port): &(String, u16)| followed == Some((host, &port.to_string()));
-                master.is_running()
-                    && master.field("role") != Some("slave")
-                    && address.is_some_and(is_there)
-            };
-            if let Some(master) = (0..self.nodes.len()).find(is_followed) {
+            if let Some(master) = self.followed(replica)
+                && self.nodes[master].is_running()
+                && self.nodes[master].field("role") != Some("slave")
+            {
                 self.cuts.insert((replica, master));
             }
         }

@@ -22,6 +22,9 @@ const MOST_FACTS: usize = 4;
 enum Promise {
     /// The evidence does not show what led to the state, so the real one may behave differently.
     Nothing,
+    /// As `Writes`, unless a master that could not be asked has given up slots unnoticed.
+    #[serde(rename = "writes if slots are kept")]
+    WritesIfSlotsAreKept,
     /// The outage ends, but a node that could not be asked may bring other trouble with it.
     Writes,
     Health,
@@ -126,6 +129,12 @@ impl Trouble {
         !self.picture.is_complete()
     }
 
+    /// Returns the masters of a cluster whose slots are only known from the tables of others.
+    fn unseen_owners(&self) -> Vec<usize> {
+        let is_cluster = self.picture.group.is_none();
+        self.picture.indices_where(|node| is_cluster && node.tag.is_some() && !node.is_running())
+    }
+
     /// Returns how much of a rehearsal must also hold in the real deployment.
     fn promise(&self) -> Promise {
         let picture = &self.picture;
@@ -133,6 +142,8 @@ impl Trouble {
         let has_silent_nodes = !picture.nodes.iter().all(Node::is_running);
         if is_untidy || self.is_open() {
             Promise::Nothing
+        } else if !self.unseen_owners().is_empty() {
+            Promise::WritesIfSlotsAreKept
         } else if has_silent_nodes {
             Promise::Writes
         } else {
@@ -214,6 +225,13 @@ impl Trouble {
                 tr!(
                     "Not all nodes were asked, so ask them afterwards:",
                     "还有节点没有问过，所以事后请询问全部节点："
+                )
+            }
+            Promise::WritesIfSlotsAreKept => {
+                let names = self.picture.names(&self.unseen_owners());
+                tr!(
+                    "Slots may have been given up on {names} unnoticed, so ask again afterwards:",
+                    "{names} 可能已经放弃了一些槽而其他节点并不知道，所以事后请再问一次："
                 )
             }
             Promise::Writes => tr!(

@@ -48,6 +48,15 @@ fn is_rejected(record: &Fields) -> bool {
     gets_replies(record) && number(record, "last-ok-ping-reply").is_some_and(|ms| ms > 2 * FRESH_MS)
 }
 
+/// Returns whether a replica lost its link too long before the sentinel saw the master down.
+fn is_too_old(replica: &Fields, master: &Fields) -> bool {
+    let times = number(master, "s-down-time").zip(number(master, "down-after-milliseconds"));
+    times.is_some_and(|(down, down_after)| {
+        let limit = down.saturating_add(down_after.saturating_mul(10));
+        number(replica, "master-link-down-time") > Some(limit)
+    })
+}
+
 /// Returns whether the process of a record says that it is a replica.
 fn is_replica(record: &Fields, evidence: &Evidence) -> bool {
     let own =
@@ -182,6 +191,16 @@ pub(super) fn picture(evidence: &Evidence, assumed: Assumptions) -> Option<Pictu
     add_denials(&mut picture, &roster);
     add_roles(&mut picture, &roster);
     add_resets(&mut picture, &roster);
+    // A sentinel only learns of replicas from their master.
+    if roster.servers == 1 && !picture.nodes[0].is_running() {
+        picture.is_cut_short |= !picture.is_complete();
+        picture.facts.push(tr!(
+            "no replica is listed, as after SENTINEL RESET. If there is one, ask it too: it may \
+             have the only copy of the data",
+            "没有列出任何从节点，执行 SENTINEL RESET 之后就会这样。如果有从节点，请一并询问：\
+             它可能存有唯一的一份数据"
+        ));
+    }
     Some(picture)
 }
 
@@ -218,6 +237,12 @@ fn node(i: usize, roster: &Roster<'_>, assumed: Assumptions) -> Node {
     node.tag = (i == 0).then(|| "key".into());
     let priority =
         node.number("slave_priority").or(records().find_map(|r| number(r, "slave-priority")));
+    let is_stale = |view: &View<'_>| {
+        let is_own = |record: &&Fields| Address::of_record(record) == roster.addresses[i];
+        view.witness.records.iter().find(is_own).is_some_and(|own| is_too_old(own, view.master))
+    };
+    // No sentinel promotes such a replica, and waiting does not change that.
+    let priority = if roster.views.iter().any(is_stale) { Some(0) } else { priority };
     let conf = node.conf();
     conf.requirepass = PASSWORD.into();
     conf.masterauth = PASSWORD.into();
@@ -428,6 +453,14 @@ fn add_roles(picture: &mut Picture, roster: &Roster<'_>) {
             "the sentinels name different masters: {masters}",
             "各哨兵指向不同的主节点：{masters}"
         ));
+    }
+    let newest = roster.views.iter().map(epoch).max().flatten();
+    let rivals = picture.rivals();
+    for view in roster.views.iter().filter(|view| epoch(view) == newest) {
+        let master = roster.find(Address::of_record(view.master));
+        for &rival in &rivals {
+            picture.nodes[rival].is_contested |= master != Some(rival);
+        }
     }
     for server in
         picture.indices_where(|node| node.is_running() && !node.is_sentinel()).into_iter().rev()

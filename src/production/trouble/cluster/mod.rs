@@ -22,6 +22,7 @@ pub(super) fn picture(evidence: &Evidence, assumed: Assumptions) -> Picture {
         let mut node = node(i, member, &roster, evidence, assumed);
         node.master = shards.layout[i].master.map(|master| master as usize);
         node.tag = shards.tag(i);
+        node.is_contested = shards.losers.contains(&i);
         nodes.push(node);
     }
     for i in 0..nodes.len() {

@@ -132,6 +132,13 @@ impl<'a> Roster<'a> {
         self.lines(member).map(|(_, line)| line).find(|line| line.flags.has(NodeFlags::MYSELF))
     }
 
+    /// Returns whether a member knows no other node, although others know it.
+    pub fn is_loner(&self, member: usize) -> bool {
+        let is_own = |view: &View<'_>| view.owner == Some(member);
+        self.views.iter().any(|view| is_own(view) && view.table.nodes.len() == 1)
+            && self.lines(member).any(|(view, _)| !is_own(view))
+    }
+
     /// Returns a member's own line, or else the newest one that credits it with the fewest slots.
     pub fn best_line(&self, member: usize) -> Option<&'a NodeLine> {
         let lines = self.lines(member).map(|(_, line)| line);

@@ -18,6 +18,8 @@ pub(super) struct Shards {
     pub claimed: SlotSet,
     /// The replicas that have replaced a master which does not know it yet.
     pub usurpers: Vec<usize>,
+    /// The masters that claim slots which belong to others.
+    pub losers: Vec<usize>,
     /// The slots about which not all tables agree, or that are open.
     pub disputed: SlotSet,
     /// Whether a range of slots that a whole master may have had is not in any table.
@@ -40,6 +42,7 @@ impl Shards {
             layout: vec![empty; roster.members.len()],
             claimed: SlotSet::default(),
             usurpers: Vec::new(),
+            losers: Vec::new(),
             disputed: SlotSet::default(),
             has_gap: false,
         };
@@ -70,15 +73,19 @@ impl Shards {
     fn assign_claims(&mut self, roster: &Roster<'_>) {
         let line = |i: usize| Some((i, roster.best_line(i).filter(|line| !line.slots.is_empty())?));
         let mut claims: Vec<_> = (0..roster.members.len()).filter_map(line).collect();
-        claims.sort_by_key(|(_, line)| Reverse(line.epoch));
+        claims.sort_by_key(|(i, line)| (roster.is_loner(*i), Reverse(line.epoch)));
         for (i, line) in claims {
             let wanted = slots_of(line);
             let won = wanted.without(&self.claimed);
             let winner = if won.is_empty() { self.owner(line.slots[0].0) } else { None };
+            if won != wanted && roster.own_line(i).is_some() {
+                self.losers.push(i);
+            }
             self.claimed.insert_all(&won);
             self.layout[i].slots = won;
             let Some(winner) = winner else { continue };
-            if roster.own_line(i).is_some() && !self.usurpers.contains(&winner) {
+            let was_master = roster.own_line(i).is_some() && !roster.is_loner(i);
+            if was_master && !self.usurpers.contains(&winner) {
                 self.layout.swap(i, winner);
                 self.layout[winner].master = Some(i as u32);
                 self.usurpers.push(winner);

@@ -5,10 +5,11 @@ use std::collections::BTreeSet;
 use super::roster::{Roster, View};
 use super::shards::{Shards, slots_of};
 use crate::advice::diagnosis::{Problem, ProblemKind};
-use crate::base::tr;
+use crate::base::{Dur, tr};
 use crate::production::trouble::picture::{Node, Picture, hosts};
 use crate::slot::{SLOTS, SlotSet, key_slot};
 use crate::text::{NodeFlags, NodeLine, OpenSlot};
+use crate::world::plan::Action;
 
 /// The most slots of one node that are reassigned or opened one by one.
 const MOST_SLOTS: usize = 16;
@@ -154,6 +155,26 @@ fn add_unknown_masters(picture: &mut Picture, roster: &Roster<'_>) {
     }
 }
 
+/// Resets a node so that it keeps its keys and claims. `None` if its epoch is too low to matter.
+fn reset_with_claims(picture: &mut Picture, roster: &Roster<'_>, node: usize) -> Option<()> {
+    let master = picture.nodes[node].master?;
+    let line = roster.own_line(node)?;
+    if line.slots.is_empty() || line.epoch < roster.best_line(master)?.epoch {
+        return None;
+    }
+    let loaded = key_slot(picture.nodes[master].tag.as_ref()?.as_bytes());
+    // A reset leaves the files, and a node claims the slots of the keys that it loads.
+    picture.consequences.push(picture.command(node, "CLUSTER RESET"));
+    picture.consequences.push(Action::Restart { node: picture.name(node), wipe: false });
+    picture.age = picture.age.max(Dur::secs(1));
+    let slots: Vec<String> = slots_of(line).iter().map(|slot| slot.to_string()).collect();
+    picture.last_actions.push(picture.command(node, &format!("CLUSTER DELSLOTS {loaded}")));
+    picture
+        .last_actions
+        .push(picture.command(node, &format!("CLUSTER ADDSLOTS {}", slots.join(" "))));
+    Some(())
+}
+
 fn add_strangers(picture: &mut Picture, roster: &Roster<'_>) {
     let mut strangers = BTreeSet::new();
     let running = picture.indices_where(|node| node.is_running() && !node.is_emptied);
@@ -166,8 +187,11 @@ fn add_strangers(picture: &mut Picture, roster: &Roster<'_>) {
     for &node in &running {
         let unknown = Vec::from_iter((0..picture.nodes.len()).filter(|&other| lacks(node, other)));
         let is_idle = picture.nodes[node].tag.is_none() && picture.nodes[node].master.is_none();
-        if is_idle && unknown.len() > 1 {
-            picture.last_actions.push(picture.command(node, "CLUSTER RESET"));
+        let has_stale_claims = picture.nodes[node].master.is_some() && roster.is_loner(node);
+        if is_idle && unknown.len() > 1 || has_stale_claims {
+            if reset_with_claims(picture, roster, node).is_none() {
+                picture.last_actions.push(picture.command(node, "CLUSTER RESET"));
+            }
             strangers.insert(node);
             continue;
         }
