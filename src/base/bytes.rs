@@ -39,7 +39,6 @@ impl Inline {
         let last = NonZeroU64::new(u64::from_ne_bytes(c)).expect("a length plus one");
         Inline { text: [u64::from_ne_bytes(a), u64::from_ne_bytes(b)], last }
     }
-    #[inline]
     fn text(&self) -> &[u8] {
         let bytes = self.as_bytes();
         &bytes[..usize::from(bytes[MAX_INLINE]) - 1]
@@ -108,7 +107,6 @@ impl Bytes {
 
 impl Deref for Bytes {
     type Target = [u8];
-    #[inline]
     fn deref(&self) -> &[u8] {
         match &self.0 {
             Repr::Inline(inline) => inline.text(),

@@ -115,7 +115,6 @@ impl Quantiles {
                 as u64)
     }
 
-    #[inline]
     pub fn draw(&self, rng: &mut Rng) -> Dur {
         self.at(rng.u32())
     }

@@ -20,7 +20,6 @@ macro_rules! id_type {
             fn new(index: usize) -> Self {
                 Self(index as u32)
             }
-            #[inline]
             fn index(self) -> usize {
                 self.0 as usize
             }
@@ -54,7 +53,6 @@ impl<I: Id, T> IdVec<I, T> {
     pub fn is_empty(&self) -> bool {
         self.items.is_empty()
     }
-    #[inline]
     pub fn get(&self, id: I) -> Option<&T> {
         self.items.get(id.index())
     }
@@ -82,13 +80,11 @@ impl<I: Id, T> Default for IdVec<I, T> {
 }
 impl<I: Id, T> Index<I> for IdVec<I, T> {
     type Output = T;
-    #[inline]
     fn index(&self, id: I) -> &T {
         &self.items[id.index()]
     }
 }
 impl<I: Id, T> IndexMut<I> for IdVec<I, T> {
-    #[inline]
     fn index_mut(&mut self, id: I) -> &mut T {
         &mut self.items[id.index()]
     }

@@ -32,12 +32,10 @@ impl Rng {
         *self = Rng::on_stream(self.u64() ^ mix(salt), self.0.get_stream());
     }
 
-    #[inline]
     pub fn u32(&mut self) -> u32 {
         self.0.next_u32()
     }
 
-    #[inline]
     pub fn u64(&mut self) -> u64 {
         self.0.next_u64()
     }
@@ -110,7 +108,6 @@ impl Counter {
 
 /// Scales a 32-bit random number to an index below `n`. The bias is below `n / 2^32`;
 /// [`Rng::below`] has none, but may take several draws.
-#[inline]
 pub fn scale(draw: u32, n: usize) -> usize {
     ((u64::from(draw) * n as u64) >> 32) as usize
 }

@@ -21,7 +21,6 @@ impl<T> Default for SparseVec<T> {
 }
 
 impl<T> SparseVec<T> {
-    #[inline]
     pub fn get(&self, index: u32) -> Option<&T> {
         match self.dense.get(index as usize) {
             Some(entry) => entry.as_ref(),

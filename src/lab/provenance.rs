@@ -267,7 +267,8 @@ pub(super) fn settings_of(files: &[Named]) -> Files {
 
 /// Returns the settings of a configuration file, one per line.
 fn lines(text: &str) -> Vec<String> {
-    let read = parse_conf("", text).or_else(|_| parse_sentinel_conf("", text));
+    // In this order, a valid file causes no search for the directive that was meant.
+    let read = parse_sentinel_conf("", text).or_else(|_| parse_conf("", text));
     // Ignore parse errors: a scenario with an invalid file cannot run, so it has no trials.
     read.map_or(Vec::new(), |read| read.settings.iter().map(format_setting).collect())
 }

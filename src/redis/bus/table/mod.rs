@@ -144,12 +144,10 @@ impl NodeTable {
         *self.by_id.get(id.0 as usize)?
     }
 
-    #[inline]
     pub fn get(&self, node: Node) -> &Row {
         &self.rows[node.index()]
     }
 
-    #[inline]
     pub fn summary(&self, node: Node) -> Summary {
         self.outlines[node.index()].summary
     }
@@ -253,7 +251,6 @@ impl Deref for RowMut<'_> {
 }
 
 impl DerefMut for RowMut<'_> {
-    #[inline]
     fn deref_mut(&mut self) -> &mut Row {
         &mut self.table.rows[self.node.index()]
     }
@@ -268,7 +265,6 @@ impl Drop for RowMut<'_> {
 // ---- heartbeats and links -----------------------------------------------------------------------
 
 impl NodeTable {
-    #[inline]
     pub fn heartbeat(&self, node: Node) -> Heartbeat {
         self.outlines[node.index()].heartbeat
     }
@@ -355,7 +351,6 @@ impl NodeTable {
     }
 
     /// Returns the number of failure reports about the node, including expired ones.
-    #[inline]
     pub fn report_count(&self, about: Node) -> u32 {
         self.reports.count(about)
     }

@@ -36,13 +36,11 @@ struct Suspect {
 }
 
 impl Reports {
-    #[inline]
     fn column(&self, about: Node) -> Option<usize> {
         self.columns.get(about.index())?.map(usize::from)
     }
 
     /// Returns the number of reports about the node, including expired ones.
-    #[inline]
     pub fn count(&self, about: Node) -> u32 {
         self.column(about).map_or(0, |column| self.suspects[column].reports)
     }

@@ -91,7 +91,6 @@ pub(super) struct Saver {
 }
 
 impl Saver {
-    #[inline]
     pub fn row_changed(&mut self, node: Node) {
         self.changed_rows.insert(node);
     }

@@ -1,13 +1,11 @@
 //! Sets of nodes.
 
-use smallvec::SmallVec;
-
 use crate::redis::bus::node::Node;
 
 /// A set of nodes of one table, with one bit for each.
 #[derive(Clone, Debug, Default)]
 pub(in crate::redis::bus) struct NodeSet {
-    words: SmallVec<[u64; 2]>,
+    words: Vec<u64>,
 }
 
 /// Returns the index of a node's word, and its bit in that word.
@@ -26,7 +24,6 @@ impl NodeSet {
     }
 
     /// Returns true if the node was not in the set.
-    #[inline]
     pub fn insert(&mut self, node: Node) -> bool {
         let (index, bit) = place(node);
         if self.words.len() <= index {
