@@ -127,7 +127,7 @@ fn row_in_a_process_of_its_own(nodes: u32) {
 /// Simulates for about two seconds of real time and at least `at_least` simulated seconds, or for
 /// `--seconds`. Returns the simulated seconds and the CPU time in seconds.
 fn simulate(w: &mut World, at_least: u64) -> (f64, f64) {
-    let limit = numbers("--seconds").and_then(|n| n.first().copied());
+    let limit = option_numbers("--seconds").and_then(|n| n.first().copied());
     let mut step = Dur::secs(1);
     let mut done = 0u64;
     let mut spent = Duration::ZERO;
@@ -144,13 +144,13 @@ fn simulate(w: &mut World, at_least: u64) -> (f64, f64) {
 }
 
 fn row(nodes: u32, floor: Option<f64>) {
-    let before = resident();
+    let before = resident_bytes();
     let mut w = formed(nodes, TIMEOUT_MS);
     w.run_for(warm_up(nodes));
     let events_before = w.dispatched();
     let messages_before = w.net.bus_messages.iter().sum::<u64>();
     let (done, secs) = simulate(&mut w, TIMEOUT_MS / 1000);
-    let memory = resident().saturating_sub(before) as f64;
+    let memory = resident_bytes().saturating_sub(before) as f64;
     let events = (w.dispatched() - events_before) as f64;
     let messages = (w.net.bus_messages.iter().sum::<u64>() - messages_before) as f64;
     let pairs = f64::from(nodes) * f64::from(nodes - 1);
@@ -196,13 +196,13 @@ fn writes() {
     let acked = |w: &World| -> u64 {
         w.hosts.iter().filter_map(|h| h.client()?.app()).map(|a| a.history.counts.acked).sum()
     };
-    let before = resident();
+    let before = resident_bytes();
     let events_before = w.dispatched();
     let acked_before = acked(&w);
     let (simulated, spent) = simulate(&mut w, 60);
     let events = (w.dispatched() - events_before) as f64;
     let done = (acked(&w) - acked_before) as f64;
-    let grown = resident().saturating_sub(before) as f64;
+    let grown = resident_bytes().saturating_sub(before) as f64;
     println!(
         "3+3 with 10 clients at 1,000 writes/s: {:.0} sim s per s, floor {:.1} x; {:.2} us and \
          {:.1} events per write; memory grows by {:.1} bytes per write, {:.1} MiB resident",
@@ -211,7 +211,7 @@ fn writes() {
         spent * 1e6 / done,
         events / done,
         grown / done,
-        resident() as f64 / f64::from(1 << 20),
+        resident_bytes() as f64 / f64::from(1 << 20),
     );
 }
 
@@ -290,13 +290,13 @@ fn sentinels() {
         "{:>8} {:>9} {:>10} {:>14} {:>12}",
         "masters", "replicas", "sentinels", "sim s per s", "floor"
     );
-    let only = numbers("--masters");
+    let only = option_numbers("--masters");
     let wanted = |masters| only.as_ref().is_none_or(|only| only.contains(&u64::from(masters)));
     for (masters, replicas, watching, floor) in [(1u32, 2u32, 3u32, 50_000.0), (100, 0, 5, 300.0)] {
         if !wanted(masters) {
             continue;
         }
-        let mut w = World::new(watched(masters, replicas, watching), 1, Level::Headline);
+        let mut w = World::new(sentinel_plan(masters, replicas, watching), 1, Level::Headline);
         assert!(w.run_until_formed(), "the sentinels find everything");
         w.run_for(Dur::secs(5));
         let (done, secs) = simulate(&mut w, 1);
@@ -364,7 +364,7 @@ fn main() {
         w.run_for(Dur::secs(60));
         return;
     }
-    if let Some(nodes) = numbers("--row") {
+    if let Some(nodes) = option_numbers("--row") {
         for (size, floor) in CLUSTERS {
             if nodes.contains(&u64::from(size)) {
                 row(size, floor);
@@ -372,7 +372,7 @@ fn main() {
         }
         return;
     }
-    let sizes = numbers("--nodes");
+    let sizes = option_numbers("--nodes");
     table(sizes.as_deref());
     if sizes.as_deref().is_none_or(|s| s.contains(&0)) {
         sentinels();

@@ -137,7 +137,8 @@ descriptions! {
     DID_NOT_OCCUR "not in this run" => "it did not occur in this run", "本次运行中没有出现";
 }
 
-/// Turns the text in a [`Judgement`](super::Judgement) into a clause for people, in the current language.
+/// Turns the text in a [`Judgement`](super::Judgement) into a clause for people, in the current
+/// language.
 pub(crate) fn reword(stored: &str) -> String {
     for description in ALL {
         if let Some(values) = description.values_in(stored) {

@@ -178,7 +178,8 @@ impl<'a> Story<'a> {
         Story { trace, names, plan, index, focus: None }
     }
 
-    /// Limits the story to the events with these indexes, such as those from [`Story::relevant_indexes`].
+    /// Limits the story to the events with these indexes, such as those from
+    /// [`Story::relevant_indexes`].
     pub fn limited_to(self, focus: &'a [u32]) -> Story<'a> {
         Story { focus: Some(focus), ..self }
     }

@@ -304,8 +304,8 @@ fn time_fixed_work() -> f64 {
     start.elapsed().as_nanos() as f64
 }
 
-/// Spins for 100 ms to bring the processor up to full speed, and returns the shortest [`time_fixed_work`]
-/// time seen.
+/// Spins for 100 ms to bring the processor up to full speed, and returns the shortest
+/// [`time_fixed_work`] time seen.
 fn warm_up() -> f64 {
     let start = Instant::now();
     let mut calmest = f64::INFINITY;
@@ -315,8 +315,8 @@ fn warm_up() -> f64 {
     calmest
 }
 
-/// The time of one measurement, and the slower of the [`time_fixed_work`] runs before and after it. Both are
-/// in nanoseconds.
+/// The time of one measurement, and the slower of the [`time_fixed_work`] runs before and after it.
+/// Both are in nanoseconds.
 #[derive(Clone, Copy)]
 struct Sample {
     noise: f64,

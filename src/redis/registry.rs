@@ -50,7 +50,10 @@ impl NodeName {
 
     /// Parses a node id of 40 lower-case hex digits.
     pub fn from_hex(text: &str) -> Option<NodeName> {
-        Hex::parse(text).filter(|_| is_id(text)).map(NodeName)
+        if !is_id(text) {
+            return None;
+        }
+        Hex::parse(text).map(NodeName)
     }
 
     /// Converts between a shard's id and the id of its first master. Real shard ids are random, but
@@ -213,8 +216,9 @@ impl Registry {
     /// Returns how long a lookup of this name takes to fail if its host is down. `None` if it
     /// resolves or is unknown.
     pub(crate) fn failed_lookup_time(&self, name: &str) -> Option<Dur> {
-        self.lost_lookup
-            .filter(|_| self.resolve(name).is_none() && self.hosts_named(name).next().is_some())
+        let time = self.lost_lookup?;
+        let is_lost = self.resolve(name).is_none() && self.hosts_named(name).next().is_some();
+        is_lost.then_some(time)
     }
     /// Records whether the host is down. While it is, its names do not resolve, unless
     /// `lost_lookup` is `None`.

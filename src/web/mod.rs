@@ -314,7 +314,8 @@ impl Session {
         adviser::follow(&mut self.consultation, self.branches[self.current].present());
     }
 
-    /// Applies actions at time `t`, in a new branch if one is needed. See [`branches::needs_new_branch`].
+    /// Applies actions at time `t`, in a new branch if one is needed. See
+    /// [`branches::needs_new_branch`].
     fn act(&mut self, t: SimTime, actions: Vec<Action>) -> Result<(), String> {
         let branch = self.branch();
         if !branch.is_formed() {

@@ -148,7 +148,7 @@ impl CronTimer {
         self.wake = model.wake.at((random >> 32) as u32);
         self.wakes_at = self.fires(end, period);
         self.armed = true;
-        self.runs = self.runs + 1;
+        self.runs += 1;
         end
     }
     /// Returns the time at which the timer fires if the process last polled at `last_poll`. Poll

@@ -127,8 +127,8 @@ pub struct World {
     replied_to: Vec<FactId>,
     /// The operator's files, keyed by path.
     pub files: BTreeMap<String, File>,
-    /// Disk writes that [`World::take_disk_writes`] has not returned yet. `None` if disk writes are not
-    /// collected.
+    /// Disk writes that [`World::take_disk_writes`] has not returned yet. `None` if disk writes are
+    /// not collected.
     copies: Option<Vec<(HostId, DiskWrite)>>,
     boot_model: Quantiles,
     /// How long another process on the same machine occupies the CPU after the current turn.

@@ -1,6 +1,6 @@
 //! Starts and terminates processes, and simulates their disks.
 
-use super::host::{Power, Program, TimerSlot};
+use super::host::{Power, Program};
 use super::{Ev, World, turn::context};
 use crate::base::{Dur, Id, SimTime};
 use crate::redis::{Addr, Disk, DiskWrite, Input, sentinel::Sentinel, server::Server};
@@ -118,7 +118,9 @@ impl World {
         h.paused = false;
         h.fault = fact;
         h.cron.armed = false;
-        h.timers.iter_mut().for_each(TimerSlot::disarm);
+        for timer in &mut h.timers {
+            timer.disarm();
+        }
         self.names.set_unresolvable(host, true);
         self.operator_conns.remove(&host);
         self.asked.retain(|(of, ..)| *of != host);

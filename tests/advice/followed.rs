@@ -69,7 +69,10 @@ fn optimised_advice_holds_in_rare_states() {
     ];
     let ends: Vec<_> = seeds.par_iter().map(|&seed| (seed, follow_all(seed))).collect();
     for (seed, all) in ends {
-        assert!(!all.iter().any(|(_, end)| matches!(end, End::Untrue(_))), "seed {seed}: {all:?}");
+        assert!(
+            !all.iter().any(|(_, end)| matches!(end, Ending::Untrue(_))),
+            "seed {seed}: {all:?}"
+        );
     }
 }
 

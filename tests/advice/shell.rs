@@ -150,7 +150,7 @@ impl Shell<'_> {
             [reconnect(vec![node.clone()]), vec![Action::Resume { node }]].concat()
         } else if let Some(node) = name("Kill ") {
             let mut actions = Vec::new();
-            if !self.truth.runs(w.host(&node)?) {
+            if !self.truth.is_running(w.host(&node)?) {
                 actions.push(Action::Restart { node: node.clone(), wipe: false });
             }
             [actions, reconnect(vec![node])].concat()

@@ -125,7 +125,7 @@ impl Truth {
     /// list it as the owner.
     pub fn hides_given_up_slots(&self) -> bool {
         let w = &self.world;
-        let (running, silent): (Vec<_>, Vec<_>) = w.node_hosts().partition(|&n| self.runs(n));
+        let (running, silent): (Vec<_>, Vec<_>) = w.node_hosts().partition(|&n| self.is_running(n));
         silent.into_iter().any(|node| {
             let Some(claimed) = w.claimed(node) else { return false };
             let is_listed = |slot: u16| {

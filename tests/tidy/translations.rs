@@ -206,20 +206,35 @@ fn finds_missing_translations() {
 
 /// Functions of other files that make texts for the screens.
 const TEXT_FUNCTIONS: [(&str, &[&str]); 9] = [
-    ("src/world/probe/view.rs", &["health", "view_of", "true_view", "no_view"]),
-    ("src/world/probe/no_cluster.rs", &["watched_health"]),
+    ("src/world/probe/view.rs", &["health", "view_of", "true_view", "view_of_stopped_node"]),
+    ("src/world/probe/no_cluster.rs", &["non_cluster_health"]),
     ("src/world/probe/health.rs", &["described_in", "text"]),
     (
         "src/world/probe/inspect.rs",
         &["link_state", "inspect_node_in", "inspect_server", "inspect_bus"],
     ),
     ("src/trace/phase.rs", &["name"]),
-    ("src/explain/steps.rs", &["recap", "detection", "election_delay", "hand_over"]),
-    ("src/explain/sentinel/steps.rs", &["recap", "detection", "promotion", "chosen"]),
-    ("src/check/expect.rs", &["text", "worded", "happened", "clause"]),
+    (
+        "src/explain/steps.rs",
+        &["recap", "describe_detection", "describe_election_delay", "describe_handover"],
+    ),
+    (
+        "src/explain/sentinel/steps.rs",
+        &["recap", "describe_detection", "describe_promotion", "selected_replica_name"],
+    ),
+    ("src/check/expect.rs", &["describe", "text", "describe_happened", "clause"]),
     (
         "src/check/judge.rs",
-        &["answer", "writes", "each", "tool", "slots", "failover", "order", "agreement"],
+        &[
+            "evaluate",
+            "judge_writes",
+            "judge_each_node",
+            "judge_redis_cli",
+            "judge_slots",
+            "judge_failover",
+            "judge_order",
+            "judge_agreement",
+        ],
     ),
 ];
 
@@ -273,7 +288,11 @@ fn texts_about_a_run_are_translated() {
     let mut mistakes = Vec::new();
     let mut found = 0;
     for (path, functions) in TEXT_FUNCTIONS {
-        found += walk_functions(path, tokens(path, &read(path)), functions, &mut mistakes);
+        let text = read(path);
+        for function in functions {
+            assert!(text.contains(&format!("fn {function}")), "{path} has no function {function}");
+        }
+        found += walk_functions(path, tokens(path, &text), functions, &mut mistakes);
     }
     no_mistakes("Texts about a run without a valid translation:", &mistakes);
     assert!(found > 150, "found only {found} texts");

@@ -62,7 +62,7 @@ pub fn of_libraries() -> Result<String, Box<dyn Error>> {
         let name = format!("{} {}", word("name"), word("version"));
         out.push_str(&format!("{name:<28} {}\n", word("license")));
         let mut found = Vec::new();
-        texts(
+        collect_licence_texts(
             Path::new(word("manifest_path")).parent().ok_or("a package has a folder")?,
             &mut found,
         )?;

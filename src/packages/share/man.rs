@@ -52,7 +52,7 @@ fn add(
         .clone()
         .override_usage(usage.join("\n"))
         .subcommand_help_heading("COMMANDS")
-        .mut_args(short);
+        .mut_args(inline_possible_values);
     let version =
         format!("slotscope {}", slotscope::cli::command().get_version().unwrap_or_default());
     let man = Man::new(command).date(date).source(version).manual("Slotscope");

@@ -173,7 +173,7 @@ pub fn extract(events: &[Line], old_name: &str, old: &str, marks: &Marks) -> Ext
     if back.is_some() || metrics.contains_key("convert_to_slave_first") {
         old_master(&mut metrics, events, old_name, old, back.unwrap_or(0.0));
     }
-    Extract { metrics: metrics, promoted, attempts }
+    Extract { metrics, promoted, attempts }
 }
 
 /// Adds a metric if it has a value.

@@ -158,8 +158,8 @@ impl Bus {
 
     // ---- the second loop: silent nodes ----------------------------------------------------------
 
-    /// The second loop has nothing to do for a node that was pinged or heard of within half the node
-    /// timeout, except during a manual failover.
+    /// The second loop has nothing to do for a node that was pinged or heard of within half the
+    /// node timeout, except during a manual failover.
     fn nodes_to_check(&mut self, now: Mstime) -> Vec<Node> {
         if self.manual.is_running() {
             return self.nodes.order().to_vec();

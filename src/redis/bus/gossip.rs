@@ -93,7 +93,7 @@ impl Bus {
     ) {
         let mut mentioned = NodeSet::default();
         let mut draws_left = wanted * DRAWS_PER_ENTRY;
-        let mut rng = self.rng_gossip.clone();
+        let mut rng = self.rng_gossip;
         while fresh_nodes > 0 && section.len() < wanted && draws_left > 0 {
             // All three conditions of the loop hold for at least this many draws.
             let batch = fresh_nodes.min(wanted - section.len()).min(draws_left).min(MAX_BATCH);

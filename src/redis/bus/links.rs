@@ -111,8 +111,8 @@ impl Bus {
         });
     }
 
-    /// A node that refuses connections still becomes PFAIL: the cron pings it on the link while that
-    /// is connecting, which starts the timer.
+    /// A node that refuses connections still becomes PFAIL: the cron pings it on the link while
+    /// that is connecting, which starts the timer.
     ///
     /// redis: clusterLinkConnectHandler, the error branch @7.0.15: `ping_sent` is not touched.
     pub fn link_failed(&mut self, cx: &mut Cx<'_>, node: Node, conn: ConnId) {

@@ -17,9 +17,9 @@
 //! | [`nodes_conf`] | `clusterSaveConfig`, `clusterLoadConfig` |
 //!
 //! The server calls [`Bus::cron`], [`Bus::receive`], the `link_` functions and
-//! [`Bus::before_sleep`]. A [`Node`] is a `clusterNode *`, and a [`NodeId`] its name. Its fields are
-//! a [`Row`] and a [`Heartbeat`](node::Heartbeat); a [`Summary`](table::Summary) is a copy of some,
-//! and always up to date.
+//! [`Bus::before_sleep`]. A [`Node`] is a `clusterNode *`, and a [`NodeId`] its name. Its fields
+//! are a [`Row`] and a [`Heartbeat`](node::Heartbeat); a [`Summary`](table::Summary) is a copy of
+//! some, and always up to date.
 //!
 //! Three things have no counterpart in Redis:
 //!

@@ -87,7 +87,7 @@ bitflags::bitflags! {
     }
 }
 
-/// The data after the header. redis: cluster.h clusterMsgData @7.0.15
+/// The data after the header. redis: cluster.h clusterMsg, the field data @7.0.15
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Body {
     /// The gossip section of a PING, PONG or MEET.

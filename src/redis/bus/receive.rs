@@ -276,8 +276,8 @@ impl Bus {
         let claimant = if is_master { Some(sender) } else { self.row(sender).slaveof };
         let dirty_slots = claimant.is_some_and(|node| self.row(node).slots != packet.slots);
 
-        // Some versions also react to a promotion that moves no slot: the new master takes over open
-        // slots, or replaces an empty master.
+        // Some versions also react to a promotion that moves no slot: the new master takes over
+        // open slots, or replaces an empty master.
         let rules = &cx.rules.cluster;
         let was_promoted = was_replica && (rules.setslot_replicated || rules.replaces_empty_master);
         if is_master && (dirty_slots || was_promoted) {

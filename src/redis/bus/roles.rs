@@ -115,7 +115,8 @@ impl Bus {
     }
 
     /// Makes this node a replica of `master`. Returns false if the process crashes. The new role is
-    /// broadcast if the version's rule `broadcasts_role` is at least `occasion`; never in Redis 7.0.
+    /// broadcast if the version's rule `broadcasts_role` is at least `occasion`; never in Redis
+    /// 7.0.
     ///
     /// redis: clusterSetMaster @7.0.15
     pub(super) fn follow(

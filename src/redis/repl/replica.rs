@@ -36,8 +36,8 @@ pub const MAIN_ID: &[u8] = b"main-ch-client-id";
 #[derive(Debug)]
 pub enum Apply {
     Nothing,
-    /// Run the commands that end after `Repl::reploff`, without replies, and call `Repl::mark_applied`
-    /// after each.
+    /// Run the commands that end after `Repl::reploff`, without replies, and call
+    /// `Repl::mark_applied` after each.
     Commands(StreamChunk),
     /// Start loading from the socket: drop the old data if necessary, and answer clients with
     /// LOADING.

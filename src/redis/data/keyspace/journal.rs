@@ -153,8 +153,8 @@ impl Keyspace {
 }
 
 impl Databases {
-    /// Starts the journal if needed, and returns a marker from which [`as_of`](Self::at) can restore
-    /// the current state.
+    /// Starts the journal if needed, and returns a marker from which [`as_of`](Self::at) can
+    /// restore the current state.
     pub fn mark_moment(&mut self) -> Moment {
         let number = self.selected_number();
         let new =

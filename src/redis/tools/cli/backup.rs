@@ -121,7 +121,7 @@ fn node_json(node: &Node, errors: usize) -> String {
          \"replicate\": {replicate},\n    \"slots\": [{slots}],\n    \"slots_count\": {},\n    \
          \"flags\": \"{}\",\n    \"current_epoch\": {}",
         node.id,
-        node.addr.ip.to_string(),
+        node.addr.ip,
         node.addr.port,
         node.slots_count,
         node.flag_text(),

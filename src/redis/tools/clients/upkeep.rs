@@ -254,7 +254,8 @@ impl App {
         self.finish_refresh(cx, true);
     }
 
-    /// Applies a reply to [`Discovery::discovery_command`]. Returns false if another node must be asked.
+    /// Applies a reply to [`Discovery::discovery_command`]. Returns false if another node must be
+    /// asked.
     fn apply_map(&mut self, reply: &Value, from: Addr) -> bool {
         if self.discovery == Discovery::Cluster {
             return self.topology.apply_slots_reply(reply, from);
