@@ -168,7 +168,8 @@ impl Scenario {
             "Slotscope 的模型与保存这次运行时不同（现在是 {0}，当时是 {1}），\
              同一个种子可能得到不同的运行",
         );
-        self.model.filter(|saved| *saved != MODEL).map(|saved| text.with(lang, &[&MODEL, &saved]))
+        let saved = self.model.filter(|&saved| !self.plan.runs_as_in_model(saved))?;
+        Some(text.with(lang, &[&MODEL, &saved]))
     }
 
     /// Runs the scenario and checks its expectations.

@@ -56,7 +56,7 @@ fn warns_about_a_link_that_another_model_made() {
     let name = "cluster/sandbox";
     assert_eq!(warning(json!({"name": name})), Value::Null);
     assert_eq!(warning(json!({"name": name, "model": MODEL})), Value::Null);
-    let text = warning(json!({"name": name, "model": MODEL - 1}));
+    let text = warning(json!({"name": name, "model": 1}));
     assert!(text.as_str().is_some_and(|text| text.contains("may give a different run")), "{text}");
 }
 

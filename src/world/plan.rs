@@ -10,6 +10,7 @@ use crate::params::{Config, MonitorConf, SentinelConf};
 use crate::redis::rules::{Rules, Version};
 use crate::redis::server::command;
 use crate::redis::{Addr, Disk, access::Access, machine::Machine, tools::clients::ClientSpec};
+use crate::trace::MODEL;
 
 #[doc(hidden)]
 pub use crate::world::deprecated::plan::*;
@@ -47,6 +48,13 @@ impl Plan {
             Formation::RedisCli { .. } | Formation::NodesConf { .. } | Formation::Seats(_)
         );
         if is_cluster && SHARED_SIZES.contains(&self.nodes.len()) { 2 } else { 0 }
+    }
+
+    /// Returns whether an earlier version of the model gave the same runs for this plan.
+    pub(crate) fn runs_as_in_model(&self, model: u32) -> bool {
+        // Model 9 approximated gossip from 200 nodes on.
+        let is_unaffected = (model, MODEL) == (9, 10) && self.nodes.len() < 200;
+        model == MODEL || is_unaffected
     }
 
     /// Creates a plan with a loopback network, no clients and no steps.

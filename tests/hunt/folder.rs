@@ -7,7 +7,6 @@ use std::process::{Child, Command, Stdio};
 use std::time::Duration;
 
 use rustix::process::{Pid, Signal, kill_process};
-use slotscope::trace::MODEL;
 use tempfile::TempDir;
 
 use crate::support::program::{Output, output, program};
@@ -336,17 +335,11 @@ fn the_largest_seeds_are_searched_or_rejected() {
     }
 }
 
-/// The model that wrote the fixtures in format 1. Later models must refuse them.
-const FORMAT1_MODEL: u32 = 9;
-
+/// The fixtures are from model 9, whose runs of small deployments are those of today.
 #[test]
 fn a_folder_in_format_1_is_continued() {
     let old = Workdir::format1("with-known");
     let words = format!("{PAIR} --seeds 3..12 --known known.txt");
-    if MODEL != FORMAT1_MODEL {
-        old.assert_refused(&words, &["the version of the model: 9 then"]);
-        return;
-    }
     let opened = old.hunt(&format!("{words} --for 1us"));
     opened.has(&["seeds 3 to 10)", "older version, which did not save --known"]);
     let new = Workdir::new();
@@ -373,10 +366,8 @@ fn a_folder_in_format_1_is_compared() {
     );
     dir.assert_refused(&words.replace("1..", "2.."), &["the first seed: 1 then, 2 now"]);
     dir.assert_refused("pair.toml --faults kill", &["--faults: force restart then, kill now"]);
-    if MODEL == FORMAT1_MODEL {
-        dir.edit("pair.toml", "masters = 1", "masters = 3");
-        dir.assert_refused(&words, &["the scenario: `masters = 1`"]);
-    }
+    dir.edit("pair.toml", "masters = 1", "masters = 3");
+    dir.assert_refused(&words, &["the scenario: `masters = 1`"]);
     dir.edit("out/search.json", "model 9", "model 8");
     dir.assert_refused(&words, &["the version of the model: 8 then"]);
 }

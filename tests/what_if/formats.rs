@@ -136,7 +136,8 @@ fn assumes_the_worst_host_for_the_sentinel_that_was_asked() {
 fn accepts_empty_replies_and_values() {
     what_if(&["--single", "no-replicas.txt"])
         .has(&["cache: 0 replicas, 2 sentinels", "no replica can be promoted"]);
-    what_if(&["--single", "empty-runid.raw"]).has(&["no reply from 10.0.0.1"]);
+    what_if(&["--single", "empty-runid.raw"])
+        .has(&["No reply from 10.0.0.1", "no replica is listed"]);
     what_if(&["--single", "masters.json"]).has(&["cache: 0 replicas, 1 sentinel, quorum 1"]);
 }
 

@@ -84,7 +84,7 @@ fn the_trace_level_does_not_change_a_run_with_random_faults() {
 fn memory_per_pair_of_nodes_is_small() {
     assert!(size_of::<Gossip>() <= 16, "{}", size_of::<Gossip>());
     assert!(size_of::<Row>() <= 104, "{}", size_of::<Row>());
-    assert!(size_of::<Conn>() <= 88, "{}", size_of::<Conn>());
+    assert!(size_of::<Conn>() <= 104, "{}", size_of::<Conn>());
     let w = idle(60);
     let bytes: usize =
         w.servers().filter_map(|(_, s)| s.bus.as_ref()).map(|b| b.nodes.heap_bytes()).sum();

@@ -46,7 +46,7 @@ impl Saved {
         };
         // Format 1 has the faults as they were given, so an empty list means the default.
         let now = Provenance { faults: options.faults.clone(), ..now.clone() };
-        let mut found = then.differences(&now);
+        let mut found = then.differences(&now, hunt);
         // Other options would draw other faults, which would look like a change of the scenario.
         if found.sentences.is_empty() {
             let with_all_faults = Hunt::new(&hunt.base, &options.faults)?;

@@ -74,11 +74,13 @@ struct Provenance {
 
 impl Provenance {
     /// Compares the provenance of a folder with that of the search that is about to start.
-    fn differences(&self, now: &Provenance) -> Differences<'static> {
+    fn differences(&self, now: &Provenance, hunt: &Hunt) -> Differences<'static> {
         let orders =
             |p: &Provenance| if p.tries_orders { tr!("on", "开") } else { tr!("off", "关") };
         let mut found = Differences::then_and_now();
-        found.model(self.model, now.model);
+        if !hunt.base.plan.runs_as_in_model(self.model) {
+            found.model(self.model, now.model);
+        }
         found.values(&tr!("the first seed", "第一个种子"), self.first_seed, now.first_seed);
         found.words("--faults", &self.faults, &now.faults);
         found.values("--orders", orders(self), orders(now));
@@ -185,6 +187,10 @@ fn read_results(
         return old.migrate(dir, now, hunt, options).map(Some);
     }
     let saved: Saved = read_saved(&path, FORMAT)?;
-    refuse_if_different(dir, &tr!("search", "搜索"), &saved.provenance.differences(now).sentences)?;
+    refuse_if_different(
+        dir,
+        &tr!("search", "搜索"),
+        &saved.provenance.differences(now, hunt).sentences,
+    )?;
     Ok(Some((saved.results, Vec::new())))
 }
