@@ -82,8 +82,9 @@ impl Case<'_> {
 
 fn is_command(line: &str) -> bool {
     let words = line.strip_prefix("  ").unwrap_or_default().trim_start();
-    // The last four occur in the script of a plan, which must be complete and fit for pasting.
-    let starts = ["slotscope ", "redis-cli ", "valkey-cli ", "env ", "# ", "wait_for", "sleep "];
+    // The last five occur in the script of a plan, which must be complete and fit for pasting.
+    let starts =
+        ["slotscope ", "redis-cli ", "valkey-cli ", "env ", "# ", "wait_for", "until ", "sleep "];
     starts.iter().any(|start| words.starts_with(start))
 }
 

@@ -2,15 +2,27 @@
 
 /// A command, or a reply of Redis, runs from one of these words to the next Chinese character or
 /// the end of its line.
-const VERBATIM: [&str; 6] =
-    ["slotscope ", "redis-cli ", "valkey-cli ", "sentinel monitor ", "CLUSTERDOWN ", "wait_for"];
+const VERBATIM: [&str; 7] = [
+    "slotscope ",
+    "redis-cli ",
+    "valkey-cli ",
+    "sentinel monitor ",
+    "CLUSTERDOWN ",
+    "wait_for",
+    "    ask ",
+];
 
-/// Returns the lines that have two English words in a row. Commands, names and text in backticks do
-/// not count.
+/// Returns the lines that have two English words in a row. Commands, names, text in backticks and
+/// quoted log lines do not count.
 pub fn english_in(text: &str) -> Vec<String> {
     let mut found = Vec::new();
     let mut is_code = false;
+    let mut is_quote = false;
     for line in text.lines() {
+        is_quote = line.starts_with("  > ") || is_quote && line.starts_with("    ");
+        if is_quote {
+            continue;
+        }
         let mut prose = String::new();
         for c in line.chars() {
             is_code ^= c == '`';
@@ -38,6 +50,7 @@ fn has_english(text: &str) -> bool {
 #[test]
 fn finds_sentences_but_not_commands() {
     assert_eq!(english_in("n4 取代了 n1。\n注意：no failover happens\nOutage: none").len(), 2);
+    assert_eq!(english_in("  > n1 lost the\n    only link\n  no link").len(), 1);
     let chinese =
         "用 slotscope lab budget 查看\n错误：`Bad directive or\nwrong number` Redis Cluster";
     assert_eq!(english_in(chinese), [""; 0]);

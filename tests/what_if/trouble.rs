@@ -107,9 +107,16 @@ fn down(flags: &str, seconds: i64) -> String {
 #[ignore = "needs an optimised program in SLOTSCOPE_BIN to be quick"]
 fn optimised_one_view_of_a_lost_master_leads_to_the_question() {
     let watched = super::sentinels().replacen("\"master\"", "\"s_down,o_down,master\"", 1);
-    for input in [down("master", 1), down("master,fail", 2), down("master,fail", 60), watched] {
+    let cases = [
+        (down("master", 1), "Do not start"),
+        (down("master,fail", 2), "Do not start"),
+        (down("master,fail", 60), "Do not start"),
+        // These sentinels have their quorum, and replace a stopped master before it is back.
+        (watched, "Do not run SENTINEL FAILOVER"),
+    ];
+    for (input, warning) in cases {
         let output = rehearsed(&input, &[]);
-        output.has(&["no reply from 10.0.0.", "slotscope what-if redis://", "Do not start"]);
+        output.has(&["no reply from 10.0.0.", "slotscope what-if redis://", warning]);
         output.lacks(&["--cluster fix", "takeover", "single"]);
     }
 }
@@ -250,7 +257,7 @@ fn optimised_incomplete_replies_of_a_sentinel_get_a_warning() {
     rehearsed(&new, &[]).has(&["only begun to watch 10.0.0.1:6379", "Ask it again in 10 s"]);
     let lost = super::sentinels().replacen("\"master\"", "\"s_down,master\"", 1);
     let (lone, _) = lost.split_once("name\n10.0.0.2").expect("a replica");
-    rehearsed(lone, &[]).has(&["no reply from 10.0.0.1", "add the reply to `sentinel sentinels"]);
+    rehearsed(lone, &[]).has(&["No reply from 10.0.0.1", "add the reply to `sentinel sentinels"]);
 }
 
 #[test]

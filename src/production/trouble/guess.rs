@@ -69,8 +69,12 @@ impl Guess {
                 guesses.push(Guess { fate, has_files: false, complication: None });
             }
         }
-        let mut add = |twist| {
-            guesses.push(Guess { fate: Fate::Stopped, has_files: true, complication: Some(twist) })
+        let mut add = |complication| {
+            guesses.push(Guess {
+                fate: Fate::Stopped,
+                has_files: true,
+                complication: Some(complication),
+            })
         };
         let heirs: Vec<Vec<&Node>> = picture.surviving_replicas().collect();
         if heirs.iter().flatten().any(|heir| heir.keys().is_none()) {
