@@ -65,7 +65,8 @@ fn optimised_advice_holds_when_it_is_followed() {
 #[ignore = "needs an optimised program in SLOTSCOPE_BIN to be quick"]
 fn optimised_advice_holds_in_rare_states() {
     let seeds = vec![
-        67, 148, 236, 371, 598, 620, 696, 704, 800, 904, 914, 945, 1056, 1133, 1364, 1401, 1402,
+        67, 148, 236, 371, 598, 620, 696, 704, 800, 904, 914, 945, 1056, 1133, 1137, 1364, 1401,
+        1402,
     ];
     let ends: Vec<_> = seeds.par_iter().map(|&seed| (seed, follow_all(seed))).collect();
     for (seed, all) in ends {

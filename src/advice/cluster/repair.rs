@@ -5,7 +5,7 @@ use super::mend::mend;
 use super::views;
 use crate::advice::diagnosis::ProblemKind;
 use crate::advice::operator::{Approach, Intent, Operator, partitions};
-use crate::advice::remedy::Condition;
+use crate::advice::remedy::{Condition, Step};
 use crate::explain::copies::{cluster_holders, has_all_of};
 use crate::explain::last_owners;
 use crate::trace::{HostId, NodeId};
@@ -151,14 +151,20 @@ fn promote(operator: &mut Operator<'_>, heirs: &[HostId], command: &'static str)
     if heirs.is_empty() {
         return None;
     }
+    // A node that comes back may be a former master, which first has to learn that it was replaced.
+    let mut unconfirmed = heirs.to_vec();
+    unconfirmed.retain(|&heir| !Condition::IsReplica(heir).holds_in(operator.world()));
     operator.bring_back(heirs)?;
-    // A former master first has to learn that it was replaced.
-    for &heir in heirs {
-        if !Condition::IsReplica(heir).holds_in(operator.world()) {
-            operator.wait_briefly(Condition::IsReplica(heir))?;
-        }
+    for &heir in &unconfirmed {
+        operator.wait_briefly(Condition::IsReplica(heir))?;
     }
     for &heir in heirs {
+        if command == FORCE && unconfirmed.contains(&heir) {
+            // Masters deny their votes until they, too, have learned that it is a replica.
+            let attempt = Step::Command { node: heir, name: FORCE, arguments: Vec::new() };
+            operator.take_step(Step::Retry(Box::new(attempt), vec![heir]))?;
+            continue;
+        }
         operator.command(heir, command, []);
         operator.wait_briefly(Condition::IsMaster(vec![heir]))?;
     }
