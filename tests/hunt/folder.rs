@@ -7,6 +7,7 @@ use std::process::{Child, Command, Stdio};
 use std::time::Duration;
 
 use rustix::process::{Pid, Signal, kill_process};
+use slotscope::trace::MODEL;
 use tempfile::TempDir;
 
 use crate::support::program::{Output, output, program};
