@@ -23,6 +23,7 @@
 
 mod check;
 mod cli;
+mod deprecated;
 mod info;
 mod nodes;
 #[doc(hidden)]

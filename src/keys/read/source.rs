@@ -8,7 +8,7 @@ use encoding_rs::{Encoding, UTF_16BE, UTF_16LE};
 use super::delimited::Delimiter;
 use crate::base::tr;
 use crate::files::{Utf16, path_error, table::SAMPLE_BYTES};
-use crate::text::paste::{clean_verbatim, is_around};
+use crate::text::paste::{clean_verbatim, is_shell_noise};
 
 pub type Input = Box<dyn Read + Send>;
 
@@ -97,7 +97,7 @@ impl<'a> KeyList<'a> {
     pub fn is_pasted(&self) -> bool {
         let text = String::from_utf8_lossy(&self.start);
         let first = text.lines().next().unwrap_or_default();
-        first.starts_with("> ") || is_around(first) || text.lines().any(is_fence)
+        first.starts_with("> ") || is_shell_noise(first) || text.lines().any(is_fence)
     }
 
     /// Removes prompts, commands, code fences and quote marks that were pasted with the list. If
@@ -111,8 +111,9 @@ impl<'a> KeyList<'a> {
             Ok(text) => text,
         };
         if !whole {
-            let around =
-                text.lines().take_while(|l| l.trim().is_empty() || is_around(l) || is_fence(l));
+            let around = text
+                .lines()
+                .take_while(|l| l.trim().is_empty() || is_shell_noise(l) || is_fence(l));
             let lines = around.collect::<Vec<_>>();
             let Some(first) = lines.iter().find(|l| !l.trim().is_empty()) else { return };
             self.notes.push(tr!(

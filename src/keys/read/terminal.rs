@@ -9,7 +9,7 @@ use super::quoted::unquote;
 use super::{InputError, KeyCounts};
 use crate::base::tr;
 use crate::slot::Load;
-use crate::text::paste::is_around;
+use crate::text::paste::is_shell_noise;
 
 /// Maximum length of a line in bytes. Longer lines are not treated as terminal output.
 const MAX_LINE_BYTES: u64 = 16 << 20;
@@ -50,7 +50,7 @@ fn parse_line(line: &[u8]) -> TerminalLine<'_> {
         rest,
         b"(empty array)" | b"(empty list or set)" | b"(empty set)" | b"(nil)" | b"```"
     );
-    let around = || depth == 0 && std::str::from_utf8(rest).is_ok_and(is_around);
+    let around = || depth == 0 && std::str::from_utf8(rest).is_ok_and(is_shell_noise);
     if rest.is_empty() || empty || around() {
         TerminalLine::Nothing { number }
     } else {

@@ -190,7 +190,7 @@ pub trait Choice: Copy + PartialEq {
     fn read(text: &str) -> Option<Self>;
     fn text(self) -> String;
     /// Returns a description of the allowed values, for use in error messages.
-    fn takes() -> String;
+    fn allowed_values() -> String;
 }
 
 impl Choice for bool {
@@ -204,7 +204,7 @@ impl Choice for bool {
     fn text(self) -> String {
         if self { "yes".into() } else { "no".into() }
     }
-    fn takes() -> String {
+    fn allowed_values() -> String {
         tr!("`yes` or `no`", "`yes` 或 `no`")
     }
 }
@@ -216,7 +216,7 @@ impl Choice for u32 {
     fn text(self) -> String {
         self.to_string()
     }
-    fn takes() -> String {
+    fn allowed_values() -> String {
         tr!("a number", "数字")
     }
 }
@@ -238,7 +238,7 @@ macro_rules! choices {
             fn text(self) -> String {
                 match self { $($name::$variant => $word.into(),)* }
             }
-            fn takes() -> String {
+            fn allowed_values() -> String {
                 [$(concat!("`", $word, "`"),)*].join(", ")
             }
         }
@@ -254,7 +254,7 @@ pub struct Rule {
     pub source: &'static str,
     /// The releases that changed the rule's value.
     changes: &'static [&'static str],
-    takes: fn() -> String,
+    allowed_values: fn() -> String,
     text: fn(&Rules) -> String,
     set: fn(&mut Rules, &str) -> bool,
 }
@@ -262,7 +262,7 @@ pub struct Rule {
 impl Rule {
     /// Returns a description of the allowed values.
     pub fn allowed_values(&self) -> String {
-        (self.takes)()
+        (self.allowed_values)()
     }
 }
 
@@ -286,7 +286,7 @@ macro_rules! rules {
                 doc: $doc,
                 source: $source,
                 changes: &[$($since),*],
-                takes: <$type as $crate::redis::rules::Choice>::takes,
+                allowed_values: <$type as $crate::redis::rules::Choice>::allowed_values,
                 text: |rules| $crate::redis::rules::Choice::text(rules.$part.$field),
                 set: |rules, text| {
                     let Some(value) = <$type as $crate::redis::rules::Choice>::read(text) else {

@@ -26,7 +26,8 @@ pub(super) fn leave_out_shell_noise(lines: &mut [Line<'_>]) {
         let text = line.text.trim();
         // If the newline after a command was lost, the first row of the reply is on the same line.
         // Keep such lines.
-        let out = goes_on || (asked && text == "OK") || is_around(text) && find_row(text).is_none();
+        let out =
+            goes_on || (asked && text == "OK") || is_shell_noise(text) && find_row(text).is_none();
         goes_on = out && text.ends_with('\\');
         asked = out && strip_prompt(text).is_some();
         if out {
@@ -38,7 +39,7 @@ pub(super) fn leave_out_shell_noise(lines: &mut [Line<'_>]) {
 /// Returns whether a line is a prompt, a command, or a message that redis-cli, a shell or a
 /// container tool printed around a reply. Meant for streamed input; use [`clean`](super::clean) if
 /// the whole text is available.
-pub fn is_around(line: &str) -> bool {
+pub fn is_shell_noise(line: &str) -> bool {
     let line = lookalike::plain_blanks(line);
     let line = line.trim();
     TOOL_MESSAGES.iter().any(|said| line.starts_with(said))

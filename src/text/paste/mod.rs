@@ -28,7 +28,9 @@ mod transcript;
 
 use std::{borrow::Cow, fmt};
 
-pub use around::is_around;
+#[doc(hidden)]
+pub use crate::text::deprecated::paste::*;
+pub use around::is_shell_noise;
 pub(crate) use kind::kind_of_line;
 pub use kind::{Kind, kind, mistaken};
 pub use nodes::nodes;
