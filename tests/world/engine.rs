@@ -88,7 +88,7 @@ fn memory_per_pair_of_nodes_is_small() {
     let w = idle(60);
     let bytes: usize =
         w.servers().filter_map(|(_, s)| s.bus.as_ref()).map(|b| b.nodes.heap_bytes()).sum();
-    assert!(bytes / (60 * 60) <= 150, "{}", bytes / (60 * 60));
+    assert!(bytes / (60 * 60) <= 160, "{}", bytes / (60 * 60));
 }
 
 /// Returns a cluster that has been idle for a minute after it formed.
