@@ -133,9 +133,9 @@ fn walk(path: &str, tokens: TokenStream, mistakes: &mut Vec<String>) -> usize {
                 found += pairs(path, g.stream(), mistakes);
                 name.clear();
             }
-            // The compiler checks the placeholders of `tr!`. `either` has a text for JSON beside
+            // The compiler checks the placeholders of `tr!`. `fill` has a text for JSON beside
             // the translated one.
-            TokenTree::Group(g) if name == "tr" || name == "either" => {
+            TokenTree::Group(g) if name == "tr" || name == "fill" => {
                 let mut texts = Vec::new();
                 literals(g.stream(), &mut texts);
                 if texts.iter().any(|text| has_chinese(text)) {

@@ -143,6 +143,7 @@ fn shortcuts_change_no_random_faults_in_any_version() {
 #[ignore = "takes minutes without optimisation; .ci/run includes it"]
 fn shortcuts_do_not_change_a_cluster_of_300_nodes() {
     let text = r#"
+        title = "One of 150 masters dies, and another hangs"
         end = "12s"
 
         [cluster]
@@ -159,7 +160,8 @@ fn shortcuts_do_not_change_a_cluster_of_300_nodes() {
         at = "2s"
         do.pause = "n2"
     "#;
-    let scenario = scenario::parse("300 nodes", text, ".".as_ref()).expect("a valid scenario");
+    let scenario =
+        scenario::parse("300 nodes", text, ".".as_ref()).unwrap_or_else(|e| panic!("{e}"));
     let versions = [Version::REDIS_70, Version::VALKEY_91];
     versions.par_iter().for_each(|&version| assert_same_run(&scenario, Some(version)));
 }

@@ -87,7 +87,7 @@ fn keeps_the_new_address_of_a_node_that_has_moved() {
          Could not connect to Redis at 10.0.0.1:6379: Connection refused\n",
         table(1)
     );
-    assert_eq!(witnesses(&text), ["10.0.0.9:6379 table", "10.0.0.1:6379 Refused"]);
+    assert_eq!(witnesses(&text), ["10.0.0.1:6379 Refused", "10.0.0.9:6379 table"]);
 }
 
 #[test]

@@ -150,7 +150,7 @@ mod tests {
         assert!(fatal(&l) > 0);
         let (lines, after) = grow(&l).unwrap();
         assert!(
-            lines[0].ends_with("cluster reset") && lines[2].contains("--cluster-use-empty-masters"),
+            lines[1].ends_with("cluster reset") && lines[5].contains("--cluster-use-empty-masters"),
             "{lines:?}"
         );
         assert_eq!((after.voters().count(), after.members.len()), (3, 6));

@@ -361,7 +361,8 @@ mod tests {
         let (changes, after) = repair(&w, 5);
         assert_eq!(changes, [Change::Quorum(2)]);
         let told = commands(&w, &changes);
-        assert!(told.len() == 4 && told[1].ends_with("sentinel set mymaster quorum 2"), "{told:?}");
+        let sent = told.iter().filter(|line| line.ends_with("sentinel set mymaster quorum 2"));
+        assert_eq!(sent.count(), 3, "{told:?}");
         let (lost, served) = prove(&w, &after, 1);
         assert!(lost > 0 && served == lost, "{served} of {lost}");
     }
@@ -393,7 +394,8 @@ mod tests {
         assert_eq!(changes, [Change::Forget]);
         assert_eq!(after.processes.len(), 6);
         let told = commands(&w, &changes);
-        assert!(told.len() == 4 && told[1].ends_with("sentinel reset mymaster"), "{told:?}");
+        let sent = told.iter().filter(|line| line.ends_with("sentinel reset mymaster"));
+        assert_eq!(sent.count(), 3, "{told:?}");
         let (lost, served) = prove(&w, &after, 1);
         assert!(lost > 0 && served == lost, "{served} of {lost}");
     }

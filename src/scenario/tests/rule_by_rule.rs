@@ -393,7 +393,7 @@ fn saves_the_versions_of_sentinels_and_steps() {
     for (bad, says) in [
         ("name = \"s2\"", "name = \"s4\""),
         ("version = \"valkey-9.1\"", "version = \"valkey-9\""),
-        ("version = \"valkey-9.1\"", "host = \"h1\""),
+        ("version = \"valkey-9.1\"", "extra = true"),
         ("version = \"valkey-8.1\"", "version = \"valkey-8.1\", ip = \"10.0.0.9\""),
     ] {
         assert!(parse("x", &text.replace(bad, says), Path::new("")).is_err(), "{says}");
