@@ -7,7 +7,7 @@
 //! - `down`, `vote`: SDOWN, ODOWN and the votes for a leader
 //! - `failover`, `select`: the failover state machine, and the choice of a replica
 //! - `conf`, `events`: the configuration file; the log, Pub/Sub messages and scripts
-//! - [`total_commands`], `clients`: the commands of clients, and their connections
+//! - [`commands`], `clients`: the commands of clients, and their connections
 
 mod clients;
 pub mod commands;
