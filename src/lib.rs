@@ -121,6 +121,7 @@
 //! | L1 | [`params`] | the directives of redis.conf |
 //! | L1 | [`text`] | parsers for CLUSTER NODES, nodes.conf, INFO, SLOTS, SHARDS and LINKS |
 //! | L1 | [`trace`] | the events of a run, each with its time, host and cause |
+//! | L1 | `real` | the interface to real programs that run on a simulated clock |
 //! | L2 | `redis` | Redis, Sentinel, redis-cli and clients as pure state machines |
 //! | L3 | [`world`] | a deterministic world: hosts, network, plan, time travel |
 //! | L4 | [`check`] | expectations of a scenario, and invariants of every run |
@@ -131,6 +132,7 @@
 //! | L5 | [`lab`] | experiments with many runs, their statistics and reports |
 //! | L5 | `production` | logs and topology of real deployments |
 //! | L5 | `fidelity` | comparison with recordings and with real servers |
+//! | L5 | `preload` | real servers as processes under a preloaded library |
 //! | L5 | `keys` | lists of real keys, and how they spread over slots and masters |
 //! | L6 | `web` | the engine of the browser page |
 //! | L6 | [`tui`] | the terminal interface |
@@ -180,10 +182,15 @@ pub mod params;
 #[cfg(feature = "engine")]
 #[doc(hidden)]
 pub mod player;
+#[cfg(all(feature = "lab", feature = "terminal"))]
+mod preload;
 #[cfg(feature = "lab")]
 #[doc(hidden)]
 #[allow(clippy::disallowed_types)] // floats: nothing here flows back into a run
 pub mod production;
+#[cfg(feature = "engine")]
+#[deny(clippy::disallowed_types, clippy::disallowed_methods)]
+mod real;
 #[cfg(feature = "engine")]
 #[doc(hidden)]
 #[deny(clippy::disallowed_types, clippy::disallowed_methods)]

@@ -146,9 +146,9 @@ pub(super) fn evaluate(w: &World, book: &Book, expect: &Expect, wording: Wording
                 (is == *up, seen)
             }
         },
-        Expect::Key { node, key, value } => match server(w, node) {
+        Expect::Key { node, key, value } => match w.host(node).and_then(|host| w.db(host)) {
             None => (false, say(DOWN)),
-            Some(s) => match (s.db.get(key.as_bytes()), value) {
+            Some(db) => match (db.get(key.as_bytes()), value) {
                 (None, want) => {
                     (want.is_none(), say(localized("there is no such key", "没有这个键")))
                 }

@@ -36,6 +36,7 @@ pub mod invariant;
 mod judge;
 #[doc(hidden)]
 pub mod ledger;
+mod mishap;
 mod shards;
 mod violation;
 mod wording;
@@ -213,7 +214,7 @@ impl Run {
 
     /// Ends the run, checks the invariants that apply at its end, and returns all results.
     pub fn finish(mut self, script: &Script) -> Outcome {
-        if self.world.formed_at.is_none() {
+        if self.world.formed_at.is_none() && self.world.mishaps.is_empty() {
             let wording = self.wording;
             let lang = wording.lang();
             let text = localized("the deployment is formed", "部署组建完成").get(lang).into();
@@ -231,6 +232,7 @@ impl Run {
             self.verdicts.extend(script.expectations.iter().map(never));
         }
         self.verdicts.extend(trigger_verdicts(&self.world, self.wording));
+        self.verdicts.splice(..0, mishap::verdicts(&self.world, self.wording));
         let mut findings = self.monitor.finish(&self.world);
         for finding in &mut findings {
             finding.expected = script.breaks.iter().any(|i| i.name == finding.invariant.name);
@@ -290,11 +292,7 @@ pub fn form(world: &mut World, monitor: &mut Monitor) {
 }
 
 fn form_until(world: &mut World, monitor: &mut Monitor, stops: fn(&World) -> bool) {
-    while world.formed_at.is_none()
-        && !stops(world)
-        && world.now() < SimTime::ZERO + FORMATION_LIMIT
-        && world.step()
-    {
+    while world.is_forming() && !stops(world) && world.step() {
         monitor.watch(world);
     }
 }
@@ -307,4 +305,5 @@ pub fn advance(world: &mut World, monitor: &mut Monitor, t: SimTime) {
         monitor.watch(world);
     }
     world.run_until(t);
+    world.look_at_real_nodes();
 }

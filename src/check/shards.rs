@@ -31,7 +31,10 @@ impl Shards {
                 self.by_node.insert(bus.me().id, shard);
                 self.data_by_host.insert(e.host, shard);
             }
-            Fact::Ready { .. } if w.server(e.host).is_none_or(|s| !s.db.has_keys()) => {
+            Fact::Ready { .. }
+                if self.data_by_host.contains_key(&e.host)
+                    && w.db(e.host).is_none_or(|db| !db.has_keys()) =>
+            {
                 self.data_by_host.remove(&e.host);
             }
             Fact::Command { ref text, ref reply }

@@ -131,6 +131,8 @@ descriptions! {
     TOO_SOON "the last fault or command is too close to the end" =>
         "the run ends too soon after the last fault or command",
         "最后一次故障或命令之后，运行结束得太早";
+    NOT_LOGGED "real servers do not log the evidence" =>
+        "real servers do not log the evidence", "真实服务器的日志中没有所需的证据";
     NO_SENTINELS "there are no sentinels" => "there are no sentinels", "没有哨兵";
     FEW_MASTERS "too few masters run" => "too few masters are running", "运行中的主节点太少";
     NODE_DOWN "a node does not run" => "a node is not running", "有节点没有运行";

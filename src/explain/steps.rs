@@ -15,7 +15,7 @@ pub(super) fn recap(story: Story<'_>, failover: &Failover) -> Recap {
         master: name(failover.victim),
         successor: failover.winner.map(name),
         trigger: failover.injected.and_then(|id| story.describe_trigger(id)),
-        votes: won.map(|ballot| ballot.received.max(1)),
+        votes: won.map(|ballot| ballot.votes()),
         votes_needed: won.map(|ballot| ballot.needed).filter(|needed| *needed > 0),
         ..Recap::default()
     };

@@ -44,7 +44,7 @@ pub(super) struct Index {
 pub fn rules_at(trace: &Trace, plan: &Plan, host: HostId, at: SimTime) -> Arc<Rules> {
     let first = plan.nodes.get(host.index()).map(|node| node.rules.clone()).unwrap_or_default();
     // Without an upgrade in the plan, there is no need to search the trace.
-    if !plan.steps.iter().any(|step| matches!(step.action, Action::Upgrade { .. })) {
+    if !plan.has_upgrade() {
         return first;
     }
     let before = &trace.events[..trace.events.partition_point(|e| e.at <= at)];

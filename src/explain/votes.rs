@@ -24,6 +24,13 @@ pub struct Ballot {
     pub won: bool,
 }
 
+impl Ballot {
+    /// Returns the votes of a winner. Logs only show those that were cast.
+    pub(super) fn votes(&self) -> u32 {
+        if self.needed > 0 { self.received } else { (self.granted.len() as u32).max(1) }
+    }
+}
+
 /// A refused vote.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Refusal {

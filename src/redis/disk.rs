@@ -83,7 +83,7 @@ impl StoredData {
 }
 
 /// An append-only file, represented by the dataset that replaying it would produce.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Default)]
 pub struct AofImage {
     /// The content as of the last write(2), which survives a crash of the process.
     pub written: StoredData,

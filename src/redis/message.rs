@@ -23,6 +23,8 @@ pub enum Message {
     Newline,
     /// A part of a full synchronisation.
     Bulk(Arc<BulkPart>),
+    /// What one real program has written to another.
+    Bytes(Vec<u8>),
 }
 
 impl Message {
@@ -37,6 +39,7 @@ impl Message {
             }
             Message::Newline => 1,
             Message::Bulk(part) => part.len,
+            Message::Bytes(bytes) => bytes.len() as u32,
         }
     }
 }

@@ -48,6 +48,7 @@ mod lower;
 mod manual;
 mod named;
 mod read;
+pub(crate) mod real;
 mod schema;
 mod syntax;
 mod table;

@@ -7,7 +7,7 @@ use super::plan::Action;
 use super::{Ev, World, net};
 use crate::base::{Address, Dur, Id, SimTime};
 use crate::redis::request::{Command, request};
-use crate::redis::{Addr, Disk, Input, Message, tools::cli::Admin};
+use crate::redis::{Addr, Disk, Input, Message, rules::Rules, tools::cli::Admin};
 use crate::trace::{ConnId, Fact, FactId, HostId};
 
 impl World {
@@ -57,6 +57,7 @@ impl World {
                 if let Some(h) = self.host(node) {
                     if *wipe {
                         self.hosts[h].disk = Disk::default();
+                        self.wipe_real(h);
                     }
                     self.start(h, FactId::NONE);
                 }
@@ -194,8 +195,16 @@ impl World {
                 w.emit(h, FactId::NONE, Fact::Moved { ip: *ip });
             }),
             Action::Upgrade { node, version, wipe } => self.restart(node, *wipe, |w, h| {
-                w.hosts[h].rules = Arc::new(w.hosts[h].rules.in_version(*version));
-                w.emit(h, FactId::NONE, Fact::Upgraded { release: version.name().into() });
+                let old = &w.hosts[h].rules;
+                let new = match &old.real {
+                    Some(program) => {
+                        Rules::of_program(program.upgrade.as_ref().unwrap_or(program).clone())
+                    }
+                    None => old.in_version(*version),
+                };
+                let release = new.version.name().into();
+                w.hosts[h].rules = Arc::new(new);
+                w.emit(h, FactId::NONE, Fact::Upgraded { release });
             }),
             Action::Say { text } => {
                 self.emit(world, FactId::NONE, Fact::Say { text: text.as_str().into() });

@@ -48,6 +48,7 @@ impl World {
             copies: None,
             boot_model: plan.host.boot,
             neighbour_time: Dur::ZERO,
+            mishaps: Vec::new(),
             plan,
         };
         w.names.lost_lookup = w.plan.network.lost_names;
@@ -67,6 +68,7 @@ impl World {
             place: plan::Place::default(),
             power: Power::Stopped,
             program: None,
+            real: None,
             disk: Disk::default(),
             disk_full: false,
             refused: Default::default(),

@@ -22,10 +22,19 @@ impl Dataset<'_> {
 }
 
 impl World {
+    /// Returns the keys and values of a running server.
+    pub(crate) fn db(&self, host: HostId) -> Option<&Databases> {
+        let server = self.server(host)?;
+        match &self.hosts[host].real {
+            Some(real) => real.data().map(|data| &**data),
+            None => Some(&server.db),
+        }
+    }
+
     pub(crate) fn dataset(&self, host: HostId) -> Dataset<'_> {
         let disk = &self.hosts[host].disk;
         if let Some(s) = self.server(host).filter(|s| !s.loading) {
-            return Dataset { data: Some(&s.db), position: Some((s.repl.replid, s.repl.offset)) };
+            return Dataset { data: self.db(host), position: Some((s.repl.replid, s.repl.offset)) };
         }
         // With `appendonly yes`, Redis ignores the dump file.
         if self.saved_config(host).appendonly {

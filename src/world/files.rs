@@ -61,12 +61,13 @@ impl World {
             return path.is_some_and(|path| self.files.remove(&path).is_some());
         };
         let disk = &mut self.hosts[host].disk;
-        match name {
+        let existed = match name {
             DUMP => disk.rdb.take().is_some(),
             NODES_CONF => disk.nodes_conf.take().is_some(),
             AOF_DIR => disk.aof.take().is_some(),
-            _ => false,
-        }
+            _ => return false,
+        };
+        self.remove_real_file(host, name).unwrap_or(existed)
     }
 
     /// Returns the operator's only file that matches the pattern.

@@ -9,6 +9,8 @@ use crate::trace::{Fact, FactId, HostId};
 
 /// How often to check whether the deployment is formed.
 pub(super) const CHECK_PERIOD: Dur = Dur::ms(10);
+/// The same for real programs, each of which has to fork for it.
+const REAL_CHECK_PERIOD: Dur = Dur::ms(250);
 /// How long a copy of a shared cluster runs with its own seed before the steps begin, plus a random
 /// part of a ping cycle.
 ///
@@ -23,12 +25,15 @@ impl World {
     /// Runs until the deployment is formed. Returns false if it is not formed by
     /// [`FORMATION_LIMIT`].
     pub fn run_until_formed(&mut self) -> bool {
-        while self.formed_at.is_none() && self.now < SimTime::ZERO + FORMATION_LIMIT {
-            if !self.step() {
-                break;
-            }
-        }
+        while self.is_forming() && self.step() {}
         self.formed_at.is_some()
+    }
+
+    /// Returns whether the deployment is not formed yet, and still may be.
+    pub(crate) fn is_forming(&self) -> bool {
+        self.formed_at.is_none()
+            && self.now < SimTime::ZERO + FORMATION_LIMIT
+            && self.mishaps.is_empty()
     }
 
     pub(super) fn check_formation(&mut self) {
@@ -43,8 +48,9 @@ impl World {
             }
         }
         if !self.is_ready() {
-            if self.now < SimTime::ZERO + FORMATION_LIMIT {
-                self.queue.push(self.now + CHECK_PERIOD, Ev::Watch);
+            if self.is_forming() {
+                let period = if self.is_real() { REAL_CHECK_PERIOD } else { CHECK_PERIOD };
+                self.queue.push(self.now + period, Ev::Watch);
             }
             return;
         }
@@ -70,10 +76,26 @@ impl World {
         {
             return false;
         }
+        if self.is_real() && !self.look_at_forming_nodes() {
+            return false;
+        }
         if self.agreed_at.is_none() {
             self.unsettled = probe::first_unsettled_server(self, self.unsettled);
         }
         self.unsettled.is_none() && probe::sentinels_are_ready(self)
+    }
+
+    /// Updates the portraits of real nodes, unless the one that was not ready still is not. Returns
+    /// whether it has done so.
+    fn look_at_forming_nodes(&mut self) -> bool {
+        if let Some(host) = self.unsettled {
+            self.look_at_real_node(host);
+            if self.server(host).is_some_and(|server| !probe::is_in_sync(server)) {
+                return false;
+            }
+        }
+        self.look_at_real_nodes();
+        true
     }
 
     /// Returns [`DIVERGENCE`] plus this run's part of a ping cycle.

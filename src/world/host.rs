@@ -4,6 +4,7 @@ use std::{net::Ipv4Addr, sync::Arc};
 
 use super::inbox::Inbox;
 use super::plan::{ClockSpec, HostModel, Place};
+use super::real::RealHost;
 use crate::base::{Address, Dur, NodeTime, Rng, SimTime};
 use crate::redis::tools::clients::{
     Client, sentinel::SentinelClient, session::Outside, setter::Setter,
@@ -224,6 +225,8 @@ pub struct Host {
     pub cron: CronTimer,
     pub timers: Vec<TimerSlot>,
     pub program: Option<Program>,
+    /// Set if the host runs a real server. `program` is then only its portrait.
+    pub(super) real: Option<Box<RealHost>>,
     pub clock: Clock,
     /// The version-specific rules that the program follows.
     pub rules: Arc<Rules>,

@@ -4,7 +4,7 @@ use super::host::{Power, Program};
 use super::net::{Attempt, CLIENT, ConnState, DELAYED_ACK, Flight, SERVER, Waiting};
 use super::resend::{Resend, gives_up, next_syn};
 use super::{Ev, World};
-use crate::base::{Address, Dur, SimTime};
+use crate::base::{Address, Dur, Id as _, SimTime};
 use crate::redis::{Addr, Input, Message, access::is_loopback_only, pubsub::message_reply};
 use crate::trace::{ConnId, FactId, HostId};
 
@@ -67,7 +67,7 @@ impl World {
             self.queue.push(at, Ev::Retry { conn: id, generation, side: CLIENT as u8 });
             return;
         }
-        if self.hosts[to].power != Power::Up || !self.accepts_connections(to, from) {
+        if !self.is_listening(to) || !self.accepts_connections(to, from) {
             self.queue.push(self.now + back, Ev::Refused { conn: id, generation });
             return;
         }
@@ -83,6 +83,14 @@ impl World {
         };
         let trusted = !self.hosts[from].program.as_ref().is_some_and(stranger);
         self.input(to, Input::Accepted { conn: id, bus, peer, trusted }, FactId::NONE);
+    }
+
+    /// A real process may need several turns before it listens.
+    fn is_listening(&self, host: HostId) -> bool {
+        let h = &self.hosts[host];
+        h.is_up()
+            && (h.real.is_none()
+                || self.listeners.contains_key(&self.plan.nodes[host.index()].addr()))
     }
 
     /// Returns whether `to` accepts connections from `from`. A process that is bound only to its

@@ -7,7 +7,7 @@
 //! Start with `event`. Then read `turn` (one turn of an event loop), `timers`, `io` and `net`
 //! (TCP), `process` (starting and killing processes, disks) and `act` (faults and operators'
 //! commands). `build` and `formation` lead up to time zero, and `probe` answers questions about the
-//! state of a world.
+//! state of a world. `real` has the hosts that run real servers.
 //!
 //! ```
 //! use slotscope::base::Dur;
@@ -32,6 +32,7 @@
 
 mod act;
 mod build;
+mod conf_file;
 pub(crate) mod dataset;
 mod deprecated;
 mod event;
@@ -51,6 +52,7 @@ mod process;
 #[doc(hidden)]
 pub mod queue;
 
+pub(crate) mod real;
 mod resend;
 pub mod timeline;
 mod timers;
@@ -133,6 +135,8 @@ pub struct World {
     boot_model: Quantiles,
     /// How long another process on the same machine occupies the CPU after the current turn.
     neighbour_time: Dur,
+    /// What has ended real processes against the plan.
+    pub(crate) mishaps: Vec<real::Mishap>,
 }
 
 /// File names on a node's disk.

@@ -7,6 +7,7 @@ use std::{collections::BTreeSet, net::Ipv4Addr};
 use super::net::NetModel;
 use crate::base::{Address, Dur, Lang, Quantiles};
 use crate::params::{Config, MonitorConf, SentinelConf};
+use crate::real::Executable;
 use crate::redis::rules::{Rules, Version};
 use crate::redis::server::command;
 use crate::redis::{Addr, Disk, access::Access, machine::Machine, tools::clients::ClientSpec};
@@ -130,6 +131,13 @@ impl Plan {
             && disturbs(first)
             && disturbs(rest)
             && named.len() < self.nodes.len()
+    }
+    /// Returns the real program that the nodes start with. `None` if they run the model.
+    pub(crate) fn real_program(&self) -> Option<&Executable> {
+        self.nodes.first()?.rules.real.as_deref()
+    }
+    pub(crate) fn has_upgrade(&self) -> bool {
+        self.steps.iter().any(|step| matches!(step.action, Action::Upgrade { .. }))
     }
     pub fn has_sentinels(&self) -> bool {
         self.nodes.iter().any(|n| n.sentinel.is_some())

@@ -35,9 +35,12 @@ impl World {
     }
 
     pub(super) fn boot(&mut self, host: HostId, life: u32) {
-        let now = self.now;
-        if self.hosts[host].life != life {
+        let h = &self.hosts[host];
+        if h.life != life {
             return;
+        }
+        if h.program.is_none() && h.rules.real.is_some() {
+            return self.boot_real(host);
         }
         let plan = self.plan.clone();
         let h = &mut self.hosts[host];
@@ -53,31 +56,38 @@ impl World {
                     let mut sentinel = Sentinel::boot(&mut cx, conf, watched, &disk, h.pid);
                     sentinel.access = access;
                     h.program = Some(Program::Sentinel(Box::new(sentinel)));
-                    self.listeners.insert(spec.addr(), (host, false));
                 } else {
                     let mut server = Server::boot(&mut cx, conf, &disk, h.pid);
                     server.sessions.access = access;
                     if self.copies.is_some() {
                         server.persist.aof.keep_commands();
                     }
-                    self.listeners.insert(spec.addr(), (host, false));
-                    if server.cluster_enabled {
-                        self.listeners
-                            .insert(Addr { ip: spec.address(), port: spec.cport() }, (host, true));
-                    }
                     h.program = Some(Program::Server(Box::new(server)));
                 }
+                self.listen(host);
             }
         }
+        self.power_up(host);
+        self.apply_effects(host);
+        self.schedule_cron(host);
+    }
+
+    pub(super) fn listen(&mut self, host: HostId) {
+        let spec = &self.plan.nodes[host.index()];
+        self.listeners.insert(spec.addr(), (host, false));
+        if spec.sentinel.is_none() && self.saved_config(host).cluster_enabled {
+            self.listeners.insert(Addr { ip: spec.address(), port: spec.cport() }, (host, true));
+        }
+    }
+
+    pub(super) fn power_up(&mut self, host: HostId) {
         let h = &mut self.hosts[host];
         h.power = Power::Up;
         h.paused = false;
         h.timers_first = false;
-        h.busy_until = now;
-        h.last_poll = now;
+        h.busy_until = self.now;
+        h.last_poll = self.now;
         h.fault = FactId::NONE;
-        self.apply_effects(host);
-        self.schedule_cron(host);
     }
 
     /// Terminates the process. The kernel closes its connections.
@@ -102,6 +112,7 @@ impl World {
     }
 
     fn forget_process(&mut self, host: HostId, fact: FactId, power: Power) {
+        self.stop_real(host);
         let h = &mut self.hosts[host];
         h.power = power;
         if let (Some(Program::Server(s)), Some(aof)) = (&h.program, &mut h.disk.aof) {

@@ -171,6 +171,9 @@ impl World {
     ///
     /// redis: aeProcessEvents, aeMain @7.0.15
     pub(super) fn turn(&mut self, host: HostId, first: First) {
+        if self.hosts[host].real.is_some() {
+            return self.real_turn(host, first);
+        }
         let reads = !matches!(first, First::OnlyTimers);
         let now = self.now;
         self.catch_up(host);
@@ -389,7 +392,7 @@ fn read_all(
 /// Returns whether an input's connection is still open. The program may have closed it while the
 /// input was queued, even earlier in this turn. Also refreshes the input's tag, which may have
 /// changed in the meantime.
-fn still_open(net: &Network, out: &[Effect], input: &mut Input, host: HostId) -> bool {
+pub(super) fn still_open(net: &Network, out: &[Effect], input: &mut Input, host: HostId) -> bool {
     let (id, tag) = match input {
         Input::Message { conn, tag, .. }
         | Input::Closed { conn, tag }
@@ -435,7 +438,13 @@ fn belongs_to_call(effect: &Effect, waits_for: ConnId) -> bool {
 
 /// Records that the process has read a message. If the sender is holding data back until the ACK
 /// arrives, schedules a flush.
-fn note_read(net: &mut Network, queue: &mut Queue, input: &Input, host: HostId, now: SimTime) {
+pub(super) fn note_read(
+    net: &mut Network,
+    queue: &mut Queue,
+    input: &Input,
+    host: HostId,
+    now: SimTime,
+) {
     if let Input::Message { conn, .. } = *input
         && net.note_read(conn, host, now)
     {

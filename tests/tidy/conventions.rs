@@ -30,9 +30,10 @@ fn comments_are_no_wider_than_code() {
     no_mistakes(&format!("Comments wider than {max_width} columns:"), &mistakes);
 }
 
-/// Files that may use `unsafe`: the slot-hashing kernels, their test at memory boundaries, and the
-/// exports for the browser.
+/// Files that may use `unsafe`: the slot-hashing kernels, their test at memory boundaries, the
+/// library that is preloaded into real servers, and the exports for the browser.
 const UNSAFE_ALLOWED: &[&str] = &[
+    "src/preload/library/",
     "src/slot/arm/",
     "src/slot/lookup.rs",
     "src/slot/tests/edges.rs",

@@ -29,9 +29,13 @@ pub fn table() -> Vec<Layer> {
 }
 
 /// Returns the top-level module of a file. `None` for `lib.rs`, `main.rs` and the separate
-/// packages, which belong to no layer.
+/// crates, which belong to no layer.
 fn module_of(path: &str) -> Option<&str> {
-    let inside = path.strip_prefix("src/").filter(|inside| !inside.starts_with("packages/"))?;
+    let inside = path.strip_prefix("src/")?;
+    if ["build.rs", "packages/", "preload/library/"].iter().any(|other| inside.starts_with(other)) {
+        return None;
+    }
+
     match inside.split_once('/') {
         Some((folder, _)) => Some(folder),
         None => inside.strip_suffix(".rs").filter(|name| *name != "lib" && *name != "main"),

@@ -84,7 +84,7 @@ impl Monitor {
         let serving: BTreeMap<NodeId, HostId> =
             masters.map(|&(host, bus)| (self.shards.shard_of(bus.me().id), host)).collect();
         for (host, bus) in nodes {
-            let Some(server) = w.server(host) else { continue };
+            let Some(db) = w.db(host) else { continue };
             let mine = master_or_own_id(bus);
             let serves = serving.get(&self.shards.shard_of(mine)).copied();
             if let Some(owner) =
@@ -116,7 +116,7 @@ impl Monitor {
                 importer.importing_from.contains_key(&slot)
             };
             let ghosts = |slot: &u16| bus.owners.get(*slot) != Some(mine) && !open(*slot);
-            if let Some(slot) = server.db.used_slots().find(ghosts) {
+            if let Some(slot) = db.used_slots().find(ghosts) {
                 let seen = violation::GHOST_KEYS.fill(&[&w.names.host_name(host), &slot]);
                 self.record_violation(InvariantId::NoGhosts, at, seen);
             }

@@ -28,6 +28,13 @@ pub use finding::{Finding, Judgement};
 #[doc(hidden)]
 pub use crate::check::deprecated::invariant::*;
 
+impl Invariant {
+    /// Returns false if it is about a step that a real server takes without logging it.
+    pub(crate) fn shows_in_logs(&self) -> bool {
+        !matches!(self.id, InvariantId::NewerWins | InvariantId::WinMajority)
+    }
+}
+
 /// Checks the invariants during a run. Call [`Monitor::watch`] after every event.
 #[derive(Clone, Debug, Default)]
 pub struct Monitor {
@@ -120,6 +127,9 @@ impl Monitor {
             (Kind::Sometimes, _) if self.rare_events.contains(&row.id) => Judgement::Yes,
             (Kind::Sometimes, _) => {
                 Judgement::No { at: w.now(), seen: violation::DID_NOT_OCCUR.stored.into() }
+            }
+            _ if w.is_real() && !row.shows_in_logs() => {
+                Judgement::Unjudged(violation::NOT_LOGGED.stored)
             }
             (_, Some((at, seen))) => Judgement::No { at: *at, seen: seen.clone() },
             (Kind::Eventually, None) => {

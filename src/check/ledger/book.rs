@@ -328,7 +328,7 @@ impl Book {
     fn cause(&self, w: &World, from: Option<Process>, to: Process) -> Cause {
         match from {
             Some(from) if from.host == to.host => {
-                let empty = w.server(to.host).is_none_or(|s| !s.db.has_keys());
+                let empty = w.db(to.host).is_none_or(|db| !db.has_keys());
                 if empty { Cause::EmptyRestart } else { Cause::OldFile }
             }
             _ if self.forced.contains(&to.host) => Cause::Forced,
@@ -444,8 +444,9 @@ impl Book {
     /// slot since.
     fn is_erased(&self, w: &World, slot: u16) -> bool {
         self.owners.owner_of(slot).is_some_and(|owner| {
-            let is_empty = w.server(owner.host).is_some_and(|s| !s.loading && !s.db.has_keys());
-            is_empty && !self.owners.is_running(w, owner)
+            !self.owners.is_running(w, owner)
+                && w.server(owner.host).is_some_and(|server| !server.loading)
+                && w.db(owner.host).is_some_and(|db| !db.has_keys())
         })
     }
 
@@ -635,7 +636,7 @@ fn importer(w: &World, owner: Process, slot: u16) -> Option<HostId> {
 }
 
 pub(super) fn version_on(w: &World, host: HostId, app: &App, key: u32) -> u32 {
-    write_number(w.server(host).and_then(|s| s.db.get(&app.key(key))))
+    write_number(w.db(host).and_then(|db| db.get(&app.key(key))))
 }
 
 fn write_number(value: Option<&Object>) -> u32 {
@@ -665,12 +666,12 @@ fn may_delete(text: &str) -> bool {
 }
 
 fn has_key(w: &World, process: Process, key: &str) -> bool {
-    w.server(process.host).is_some_and(|s| s.db.get(key.as_bytes()).is_some())
+    w.db(process.host).is_some_and(|db| db.get(key.as_bytes()).is_some())
 }
 
 /// Returns whether a node's data contains the writer's write with index `i`.
 fn has_member(w: &World, process: Process, key: &str, i: usize) -> bool {
-    let found = w.server(process.host).and_then(|s| s.db.get(key.as_bytes()));
+    let found = w.db(process.host).and_then(|db| db.get(key.as_bytes()));
     found.is_some_and(|value| is_member(value, i))
 }
 

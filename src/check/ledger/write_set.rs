@@ -54,7 +54,7 @@ pub(crate) fn unreplicated(
     let mut set = WriteSet::default();
     let is_master = |address| w.last_host_at(address) == Some(master);
     let values = |key: &[u8]| -> Vec<_> {
-        replicas.iter().filter_map(|&replica| w.server(replica)?.db.get(key)).collect()
+        replicas.iter().filter_map(|&replica| w.db(replica)?.get(key)).collect()
     };
     for (host, client) in clients(w) {
         if let Some(app) = client.app() {

@@ -28,7 +28,9 @@ fn vote_of(cx: &AttemptContext<'_>, of: HostId) -> Vote {
         match &e.fact {
             Fact::Sentinel(event) if e.host == of && event.event == Kind::Vote => {
                 let Detail::Vote { leader, epoch: its_epoch } = &event.detail else { continue };
-                if *its_epoch != epoch || event.group() != Some(group) {
+                // A real log does not say which master a vote is about.
+                if *its_epoch != epoch || event.group().is_some_and(|its_group| its_group != group)
+                {
                     continue;
                 }
                 vote.at = Some(e.at);

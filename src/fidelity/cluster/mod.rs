@@ -623,7 +623,7 @@ impl<'a> Recorder<'a> {
     /// Records how many acknowledged writes are missing from the new master, if there is one.
     fn put_lost_writes(&mut self) {
         let Some(new) = self.promoted() else { return };
-        let value = self.w.server(new).and_then(|s| s.db.get(self.writer_key.as_bytes()));
+        let value = self.w.db(new).and_then(|db| db.get(self.writer_key.as_bytes()));
         let has = |member: &[u8]| matches!(value, Some(Object::Set(set)) if set.contains(member));
         let client = self.writer.and_then(|h| self.w.client(h));
         let acked = client.into_iter().flat_map(|c| c.acked());
@@ -683,6 +683,7 @@ impl<'a> Recorder<'a> {
         let end = self.now() + timeout;
         while self.now() < end {
             self.poll_all_nodes();
+            self.w.look_at_real_nodes();
             if probe::is_stable(&self.w) {
                 return true;
             }

@@ -188,7 +188,7 @@ impl Recorder<'_> {
             for (key, value) in &s.last_values {
                 let holds = |addr| {
                     let node = self.nodes.iter().find(|&&h| self.addr(h) == addr);
-                    let found = node.and_then(|&h| self.w.server(h)?.db.get(key.as_bytes()));
+                    let found = node.and_then(|&h| self.w.db(h)?.get(key.as_bytes()));
                     matches!(found, Some(Object::String(v)) if **v == *value.as_bytes())
                 };
                 lost +=

@@ -5,8 +5,7 @@ use std::fmt::Write as _;
 use std::sync::Arc;
 
 use crate::files::shell_quote;
-use crate::params::{SentinelConf, directive};
-use crate::resp::quote_if_needed;
+use crate::params::SentinelConf;
 use crate::trace::{HostId, Level};
 use crate::world::World;
 use crate::world::plan::{Formation, NodeSpec, Plan};
@@ -21,23 +20,6 @@ pub struct Home {
 
 /// File name of the script that starts and stops the servers.
 pub const SCRIPT: &str = "deploy.sh";
-
-/// Directives that this module controls, regardless of the scenario's settings.
-const DECIDED: [&str; 13] = [
-    "port",
-    "cluster-port",
-    "bind",
-    "dir",
-    "logfile",
-    "loglevel",
-    "pidfile",
-    "daemonize",
-    "supervised",
-    "unixsocket",
-    "protected-mode",
-    "cluster-config-file",
-    "syslog-enabled",
-];
 
 /// Returns the name of a node's configuration file.
 pub fn conf_name(node: &NodeSpec) -> &'static str {
@@ -66,27 +48,7 @@ fn conf(node: &NodeSpec) -> String {
     if node.conf.cluster_enabled {
         out += "cluster-config-file nodes.conf\n";
     }
-    out + &directives(node)
-}
-
-/// Returns a line for each directive that has a non-default value and is supported by the node's
-/// version, except those in [`DECIDED`]. For a sentinel, also includes its `sentinel` lines.
-pub(super) fn directives(node: &NodeSpec) -> String {
-    let mut out = String::new();
-    let mut known = (*node.conf).clone();
-    known.adapt(node.rules.version.release());
-    for (name, text) in node.conf.changed().into_iter().chain(node.conf.of_versions()) {
-        if DECIDED.contains(&name) || known.value(name).is_none() {
-            continue;
-        }
-        let many = directive(name).is_some_and(|d| d.kind.takes_many()) && !text.is_empty();
-        let text = if many { text.into() } else { quote_if_needed(&text) };
-        out += &format!("{name} {text}\n");
-    }
-    if let Some(s) = &node.sentinel {
-        out += &s.to_text();
-    }
-    out
+    out + &node.directives()
 }
 
 /// Returns the redis-cli arguments that create the cluster. `None` if the plan forms it some other

@@ -13,7 +13,7 @@ pub(crate) mod folder;
 pub mod loopback;
 pub mod measure;
 mod proxy;
-mod scratch;
+pub(crate) mod scratch;
 mod script;
 pub mod servers;
 pub mod trial;

@@ -23,7 +23,7 @@ const GROUPS: &str = ".process-groups";
 
 /// A folder that is removed on drop, or else by a later run.
 #[derive(Debug)]
-pub(super) struct Scratch {
+pub(crate) struct Scratch {
     // Must be dropped before the lock.
     dir: tempfile::TempDir,
     _lock: File,

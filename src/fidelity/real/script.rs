@@ -10,7 +10,6 @@ use std::{fs::File, os::unix::process::CommandExt, path::Path};
 
 use rustix::process::{Pid, Signal, kill_process_group};
 
-use super::files::directives;
 use super::loopback::{is_talk, placed};
 use super::scratch::Scratch;
 use super::servers::{Ports, sleep_until};
@@ -331,7 +330,7 @@ impl Steps<'_> {
 fn configurations(plan: &Plan) -> String {
     let mut known: BTreeMap<String, Vec<String>> = BTreeMap::new();
     for n in &plan.nodes {
-        known.entry(directives(n)).or_default().push(n.conf.port.to_string());
+        known.entry(n.directives()).or_default().push(n.conf.port.to_string());
     }
     let branch = |(text, ports): (String, Vec<String>)| {
         format!("    {}) cat <<'END' ;;\n{text}END\n", ports.join(" | "))

@@ -125,6 +125,7 @@ impl<'a> Recorder<'a> {
         let end = self.now() + limit * 1000.0;
         while self.now() < end {
             self.spend_on_commands(1);
+            self.w.look_at_real_nodes();
             if ready(self) {
                 return Some(());
             }

@@ -11,8 +11,8 @@ pub fn report(w: &World, writer: HostId, final_master: Option<HostId>, metrics: 
     let name = &client.spec.prefix;
     let gaps = client.acks.windows(2).map(|pair| pair[1].1.since(pair[0].1).0 as f64 / 1000.0);
     let gap = gaps.fold(0.0, f64::max);
-    if let Some(server) = final_master.and_then(|h| w.server(h)) {
-        let kept = |n: u64| server.db.get(format!("{name}:{n}").as_bytes()).is_some();
+    if let Some(db) = final_master.and_then(|h| w.db(h)) {
+        let kept = |n: u64| db.get(format!("{name}:{n}").as_bytes()).is_some();
         let lost = client.acks.iter().filter(|(n, _, _)| !kept(*n)).count();
         metrics.insert(format!("acked_lost:{name}"), Some(lost as f64));
     }

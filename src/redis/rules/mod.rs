@@ -14,8 +14,11 @@
 //! assert_eq!(rules.cluster.election_delay, ElectionDelay::Scaled);
 //! ```
 
+use std::sync::Arc;
+
 use crate::base::{Release, tr};
 use crate::params::{did_you_mean, nearest};
+use crate::real::Executable;
 use crate::report::with_help;
 
 /// A release of Redis or Valkey, from Redis 6.2.0 on. Its rules follow the source code of that
@@ -328,6 +331,8 @@ pub struct Rules {
     pub replication: Replication,
     pub sentinel: Sentinel,
     pub texts: Texts,
+    /// The program that runs instead of the model. The rules then only serve to explain it.
+    pub(crate) real: Option<Arc<Executable>>,
 }
 
 /// Returns all cluster, replication and Sentinel rules.
@@ -349,7 +354,13 @@ impl Rules {
             replication: Replication::of(version),
             sentinel: Sentinel::of(version),
             texts: Texts::of(version),
+            real: None,
         }
+    }
+
+    pub(crate) fn of_program(program: Arc<Executable>) -> Rules {
+        let version = program.release.version().unwrap_or_default();
+        Rules { real: Some(program), ..Rules::of(version) }
     }
 
     /// Returns the value of a rule as text.

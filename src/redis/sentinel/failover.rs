@@ -41,15 +41,20 @@ impl Sentinel {
         let start_in_ms = Ms::from(self.random.below(MAX_DESYNC));
         group.failover_start = Some(now + start_in_ms);
         group.state_changed_at = Some(now);
+        self.trace_reason(cx, || self.candidacy(group_id, start_in_ms));
+    }
+
+    /// Describes the election that has just begun.
+    pub(super) fn candidacy(&self, group_id: GroupId, start_in_ms: Ms) -> SentinelThought {
         let group = &self.groups[group_id];
-        self.trace_reason(cx, || SentinelThought::Candidate {
+        SentinelThought::Candidate {
             group: group.name.clone(),
-            epoch,
+            epoch: group.failover_epoch,
             voters: group.voters() as u32,
             needed: (group.voters() as i64 / 2 + 1).max(group.quorum) as u32,
             start_in_ms,
             election_ms: self.periods.election_timeout.min(group.failover_timeout),
-        });
+        }
     }
 
     /// redis: sentinelStartFailoverIfNeeded @7.0.15

@@ -20,6 +20,7 @@ mod info;
 mod instances;
 mod links;
 mod periodic;
+mod portrait;
 mod select;
 pub mod state;
 #[cfg(test)]

@@ -571,7 +571,7 @@ impl Server {
     }
 }
 
-fn first_slot(spec: &Spec, args: &Command) -> u16 {
+pub(super) fn first_slot(spec: &Spec, args: &Command) -> u16 {
     spec.keys_of(args).next().map_or(0, |k| key_slot(k))
 }
 

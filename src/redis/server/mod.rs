@@ -16,6 +16,7 @@ mod migrate;
 #[cfg(test)]
 mod move_steps;
 pub mod persist;
+pub(crate) mod portrait;
 mod redirect;
 mod sessions;
 mod shutdown;

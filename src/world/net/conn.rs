@@ -101,6 +101,8 @@ pub struct Conn {
     pub(super) crosses_zones: bool,
     /// Whether the client is a real program outside the simulation.
     pub(super) is_real: bool,
+    /// Whether the client has turned off Nagle's algorithm.
+    pub(super) has_no_delay: bool,
     pub(super) is_open: [bool; 2],
     /// Whether data was lost and has to be retransmitted.
     pub(super) is_stuck: [bool; 2],
@@ -128,6 +130,7 @@ pub(super) const UNUSED: Conn = Conn {
     is_bus: false,
     crosses_zones: false,
     is_real: false,
+    has_no_delay: false,
     is_open: [false; 2],
     is_stuck: [false; 2],
     has_waiting: [false; 2],
@@ -179,7 +182,11 @@ impl Conn {
     /// Returns whether Nagle's algorithm applies to `side`, which is true only for the client end
     /// of a bus link.
     pub fn has_nagle(&self, side: usize) -> bool {
-        side == CLIENT && self.is_bus()
+        side == CLIENT && self.is_bus() && !self.has_no_delay
+    }
+    /// Turns off Nagle's algorithm for the end that a host has.
+    pub(crate) fn set_no_delay(&mut self, host: HostId) {
+        self.has_no_delay |= self.hosts[CLIENT] == host;
     }
     /// Returns whether `side` can send now: the connection is established, and neither earlier
     /// messages nor Nagle's algorithm hold data back.

@@ -128,11 +128,14 @@ pub(super) fn first_unsettled_server(w: &World, before: Option<HostId>) -> Optio
     before.filter(lags).or_else(|| w.forming_servers().find(lags))
 }
 
+pub(super) fn is_in_sync(server: &Server) -> bool {
+    !server.repl.is_replica() || server.repl.state == LinkState::Connected
+}
+
 /// Returns whether a server is in sync with its master, knows `count` nodes, sees no failures, and
 /// agrees with `first` about every node's slots and master.
 fn is_settled(server: &Server, count: usize, first: Option<&Bus>) -> bool {
-    let synced = !server.repl.is_replica() || server.repl.state == LinkState::Connected;
-    if !synced {
+    if !is_in_sync(server) {
         return false;
     }
     let Some(bus) = &server.bus else { return first.is_none() };

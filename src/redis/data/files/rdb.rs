@@ -12,9 +12,13 @@ use crate::redis::{Databases, Keyspace, Rdb, ReplId, registry::NodeName};
 /// The RDB versions that can be read, as written by Redis 3.2 to 7.2.
 const SUPPORTED: std::ops::RangeInclusive<u16> = 7..=11;
 const MAGIC: &[u8] = b"REDIS";
+/// The length of the magic word and the version.
+const HEADER_LEN: usize = 9;
 
 /// redis: rdb.h RDB_OPCODE_* @7.0.15
 mod opcode {
+    /// The sizes of a slot, since Redis 7.4.
+    pub const SLOT_SIZES: u8 = 244;
     pub const LIBRARY: u8 = 245;
     /// A function library in the format used only by the Redis 7.0 release candidates.
     pub const OLD_LIBRARY: u8 = 246;
@@ -110,7 +114,19 @@ impl RdbFile {
     /// redis: rdbLoadRio, rdbLoadRioWithLoadingCtx @7.0.15
     pub fn read_preamble(file: &[u8]) -> Result<(RdbFile, usize), FileError> {
         let mut rest = file;
-        let mut reader = RdbReader::start(&mut rest)?;
+        let reader = RdbReader::start(&mut rest)?;
+        RdbFile::read_items(file, reader)
+    }
+
+    /// Like [`RdbFile::read`], also for later versions. They keep the encodings of the types that
+    /// the simulator has.
+    pub(crate) fn read_any_version(file: &[u8]) -> Result<RdbFile, FileError> {
+        let reader = RdbReader { offset: HEADER_LEN as u64, db: 0 };
+        RdbFile::read_items(file, reader).map(|(rdb, _)| rdb)
+    }
+
+    fn read_items(file: &[u8], mut reader: RdbReader) -> Result<(RdbFile, usize), FileError> {
+        let mut rest = file.get(HEADER_LEN..).unwrap_or_default();
         let mut databases = Databases::default();
         let mut found = RdbFile::new(Rdb { data: Arc::default(), repl: None }, 0, 0);
         loop {
@@ -248,7 +264,7 @@ pub struct RdbReader {
 impl RdbReader {
     /// Reads the header.
     pub fn start(rest: &mut &[u8]) -> Result<RdbReader, FileError> {
-        let Some((head, more)) = rest.split_first_chunk::<9>() else {
+        let Some((head, more)) = rest.split_first_chunk::<HEADER_LEN>() else {
             return Err(FileError::truncated(0, "the file is too short for an RDB file"));
         };
         let version =
@@ -334,6 +350,11 @@ fn next_item<'a>(input: &mut Input<'a>, db: &mut u32) -> Result<Item<'a>, Reason
             opcode::EXPIRE => expire_at = Some(input.integer(4)?.max(0) as u64 * 1000),
             opcode::IDLE => {
                 input.count()?;
+            }
+            opcode::SLOT_SIZES => {
+                for _ in 0..3 {
+                    input.count()?;
+                }
             }
             opcode::FREQUENCY => {
                 input.byte()?;

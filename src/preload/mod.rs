@@ -1,0 +1,65 @@
+//! L5: runs real servers under a preloaded library, so that a world decides their time, their
+//! randomness and their network.
+//!
+//! [`find`] checks a program. `process` is the [`Machine`](crate::real::Machine) that starts it,
+//! `folder` has its files, `processor` is where it runs, and `library` is the crate that is
+//! preloaded.
+
+#[cfg(has_preload)]
+mod folder;
+
+#[cfg(has_preload)]
+mod process;
+#[cfg(has_preload)]
+mod processor;
+
+use std::path::Path;
+use std::sync::Arc;
+
+use crate::base::tr;
+use crate::fidelity::real::servers::Program;
+use crate::files::path_error;
+use crate::real::Executable;
+use crate::report::with_help;
+
+/// The number of bytes of its SHA-256 that name a program.
+const HASH_BYTES: usize = 4;
+
+/// Returns the server at a path or, for a bare name, in `PATH`.
+///
+/// # Errors
+/// If there is none, or if it cannot run in virtual time.
+pub(crate) fn find(path: &Path) -> Result<Arc<Executable>, String> {
+    let Program { path, release, .. } = Program::find(Some(path))?;
+    let folders = std::env::var_os("PATH").unwrap_or_default();
+    let mut candidates = std::env::split_paths(&folders).map(|folder| folder.join(&path));
+    let path = candidates.find(|path| path.is_file()).unwrap_or(path);
+    let file = std::fs::read(&path).map_err(|e| path_error(&path, &e))?;
+    if file.starts_with(b"#!") {
+        return Err(with_help(
+            tr!("{} is a script", "{} 是一个脚本", path.display()),
+            tr!("name the program that it starts", "请直接指定它所启动的程序"),
+        ));
+    }
+    let hash =
+        hmac_sha256::Hash::hash(&file)[..HASH_BYTES].iter().map(|b| format!("{b:02x}")).collect();
+    let new_machine = machine_for(&path)?;
+    Ok(Arc::new(Executable { path, release, hash, upgrade: None, new_machine }))
+}
+
+#[cfg(has_preload)]
+use process::machine_for;
+
+#[cfg(not(has_preload))]
+fn machine_for(_: &Path) -> Result<crate::real::NewMachine, String> {
+    Err(with_help(
+        tr!(
+            "real servers run in virtual time only on x86-64 Linux with glibc",
+            "只有在使用 glibc 的 x86-64 Linux 上，真实服务器才能在虚拟时间中运行"
+        ),
+        tr!(
+            "`slotscope verify` runs them on the wall clock",
+            "`slotscope verify` 可以按真实时间运行它们"
+        ),
+    ))
+}

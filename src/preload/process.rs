@@ -1,0 +1,206 @@
+//! A real server as a child process.
+
+use std::fs::{self, File};
+use std::io::{self, BufReader, Write as _};
+use std::os::fd::{AsRawFd as _, OwnedFd};
+use std::os::unix::fs::FileExt as _;
+use std::os::unix::net::UnixStream;
+use std::os::unix::process::{CommandExt as _, ExitStatusExt as _};
+use std::path::{Path, PathBuf};
+use std::process::{Child, Command, Stdio};
+use std::sync::{Arc, LazyLock};
+use std::time::Duration;
+
+use rustix::fs::{MemfdFlags, memfd_create};
+use tempfile::TempDir;
+
+use super::{folder::Folder, processor::Processor};
+use crate::base::tr;
+use crate::files::path_error;
+use crate::real::wire::{COPY_FOLDER, Note};
+use crate::real::{End, Executable, Machine, NewMachine};
+use crate::report::with_help;
+
+/// A process that needs more real time than this for one turn is taken to be stuck in a loop.
+const LONGEST_TURN: Duration = Duration::from_secs(10);
+
+const LOG: &str = "log";
+const ERRORS: &str = "errors";
+
+/// The preloaded library, as a file that exists only in memory.
+static LIBRARY: LazyLock<io::Result<File>> = LazyLock::new(|| {
+    let mut file = File::from(memfd_create("slotscope", MemfdFlags::CLOEXEC)?);
+    file.write_all(include_bytes!(concat!(env!("OUT_DIR"), "/preload.so")))?;
+    Ok(file)
+});
+
+/// Returns a command that runs a program with the library, and with nothing of this environment
+/// but the way to the program's own libraries.
+fn preloaded(program: &Path) -> Result<(Command, String), String> {
+    let library = LIBRARY.as_ref().map_err(|e| format!("memfd_create: {e}"))?;
+    let library = format!("/proc/{}/fd/{}", std::process::id(), library.as_raw_fd());
+    let mut command = Command::new(program);
+    // Some builds are also other tools, and choose by their name.
+    command.arg0("redis-server").env_clear().env("TZ", "UTC").env("LD_PRELOAD", &library);
+    command.envs(std::env::vars_os().filter(|(name, _)| name == "LD_LIBRARY_PATH"));
+    Ok((command, library))
+}
+
+/// Checks that the loader preloads the library into a program. Without it, the program would open
+/// real ports.
+pub(super) fn machine_for(program: &Path) -> Result<NewMachine, String> {
+    let (mut command, library) = preloaded(program)?;
+    // With this variable, the loader only lists the libraries.
+    command.env("LD_TRACE_LOADED_OBJECTS", "1").arg("--version").stdin(Stdio::null());
+    let listed = command.output().map_err(|e| path_error(program, &e))?;
+    if String::from_utf8_lossy(&listed.stdout).contains(&library) {
+        return Ok(new_machine);
+    }
+    Err(with_help(
+        tr!(
+            "{} cannot run in virtual time, because no library can be preloaded into it",
+            "{} 无法在虚拟时间中运行，因为无法向它预加载库",
+            program.display()
+        ),
+        tr!(
+            "use a build that is linked dynamically with glibc, as `make` gives",
+            "请使用与 glibc 动态链接的版本，例如直接用 `make` 编译的"
+        ),
+    ))
+}
+
+#[derive(Debug)]
+struct ProcessMachine {
+    // In the order in which they have to go.
+    process: Option<Process>,
+    log: File,
+    home: TempDir,
+    _folder: Arc<Folder>,
+    _processor: Option<Arc<Processor>>,
+}
+
+#[derive(Debug)]
+struct Process {
+    child: Child,
+    channel: BufReader<UnixStream>,
+}
+
+impl Drop for Process {
+    fn drop(&mut self) {
+        // Both fail only if it has ended already. Its own child ends with it.
+        let _ = self.child.kill();
+        let _ = self.child.wait();
+    }
+}
+
+fn new_machine() -> Result<Box<dyn Machine>, String> {
+    let folder = Folder::shared()?;
+    let fail = |e: io::Error| path_error(folder.path(), &e);
+    let home = tempfile::tempdir_in(folder.path()).map_err(fail)?;
+    File::create(home.path().join(LOG)).map_err(fail)?;
+    let log = File::open(home.path().join(LOG)).map_err(fail)?;
+    let processor = Processor::of_this_thread();
+    Ok(Box::new(ProcessMachine {
+        process: None,
+        log,
+        home,
+        _folder: folder,
+        _processor: processor,
+    }))
+}
+
+impl ProcessMachine {
+    /// Returns the working folder of the process.
+    fn files(&self) -> PathBuf {
+        self.home.path().join("files")
+    }
+
+    fn open_log(&self) -> io::Result<File> {
+        File::options().append(true).open(self.home.path().join(LOG))
+    }
+
+    /// A server that rejects its configuration says why on its standard error.
+    fn log_errors(&self) -> io::Result<()> {
+        self.open_log()?.write_all(&fs::read(self.home.path().join(ERRORS))?)
+    }
+
+    fn spawn(&self, mut command: Command) -> io::Result<Process> {
+        let (ours, theirs) = UnixStream::pair()?;
+        ours.set_read_timeout(Some(LONGEST_TURN))?;
+        let errors = File::create(self.home.path().join(ERRORS))?;
+        command.stdin(OwnedFd::from(theirs)).stdout(self.open_log()?).stderr(errors);
+        // In a group of its own, it does not get the terminal's Ctrl-C.
+        let child = command.current_dir(self.files()).process_group(0).spawn()?;
+        Ok(Process { child, channel: BufReader::new(ours) })
+    }
+}
+
+impl Machine for ProcessMachine {
+    fn start(&mut self, program: &Executable, arguments: &[&str]) -> Result<(), String> {
+        let (mut command, _) = preloaded(&program.path)?;
+        command.args(arguments);
+        self.process = Some(self.spawn(command).map_err(|e| path_error(&program.path, &e))?);
+        Ok(())
+    }
+
+    fn turn(&mut self, notes: &[Note]) -> (Vec<Note>, Option<End>) {
+        let mut answer = Vec::new();
+        let Some(process) = &mut self.process else { return (answer, None) };
+        // If the process has ended, reading shows how.
+        let _ = process.channel.get_mut().write_all(&Note::write_turn(notes));
+        let Err(error) = Note::read_turn(&mut process.channel, &mut answer) else {
+            return (answer, None);
+        };
+        let status = match error.kind() {
+            io::ErrorKind::WouldBlock | io::ErrorKind::TimedOut => None,
+            _ => process.child.wait().ok(),
+        };
+        self.process = None;
+        let end = match status {
+            None => End::Spinning(LONGEST_TURN.as_secs()),
+            Some(status) => match status.signal() {
+                Some(signal) => End::Signalled(signal),
+                None => End::Exited(status.code().unwrap_or(1)),
+            },
+        };
+        if end == End::Exited(1) {
+            // Without the reason, the exit is still reported.
+            let _ = self.log_errors();
+        }
+        (answer, Some(end))
+    }
+
+    fn kill(&mut self) {
+        self.process = None;
+    }
+
+    fn log_from(&mut self, offset: u64) -> Vec<u8> {
+        let mut text = Vec::new();
+        let mut part = [0; 4096];
+        while let Ok(count @ 1..) = self.log.read_at(&mut part, offset + text.len() as u64) {
+            text.extend(&part[..count]);
+        }
+        text
+    }
+
+    fn read_file(&self, name: &str) -> Option<Vec<u8>> {
+        fs::read(self.files().join(name)).ok()
+    }
+
+    fn write_file(&mut self, name: &str, content: &[u8]) -> Result<(), String> {
+        let path = self.files().join(name);
+        fs::write(&path, content).map_err(|e| path_error(&path, &e))
+    }
+
+    fn remove_file(&mut self, name: &str) -> bool {
+        let path = self.files().join(name);
+        fs::remove_file(&path).or_else(|_| fs::remove_dir_all(&path)).is_ok()
+    }
+
+    fn wipe(&mut self) -> Result<(), String> {
+        // There is nothing to remove before the first start.
+        let _ = fs::remove_dir_all(self.files());
+        let copy = self.files().join(&*COPY_FOLDER.to_string_lossy());
+        fs::create_dir_all(&copy).map_err(|e| path_error(&copy, &e))
+    }
+}

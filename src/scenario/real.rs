@@ -1,0 +1,158 @@
+//! Scenarios on real programs, and what keeps them from running there.
+
+use std::collections::BTreeSet;
+use std::{net::IpAddr, sync::Arc};
+
+use crate::base::tr;
+use crate::check::Expect;
+use crate::real::Executable;
+use crate::redis::rules::Rules;
+use crate::report::with_help;
+use crate::scenario::Scenario;
+use crate::world::plan::{Action, NodeSpec, Plan};
+
+/// The recordings whose scripts look inside the model.
+const MEASURES_WORK: [&str; 6] = ["S10", "S11", "R1cut", "R1full", "R1handshake", "R1lag"];
+
+/// The events that neither the log nor the replies of a real server show.
+const UNSEEN_EVENTS: [&str; 7] = [
+    "handshake",
+    "discovered",
+    "move-copies",
+    "move-pauses",
+    "move-taken",
+    "move-done",
+    "move-failed",
+];
+
+impl Scenario {
+    /// Makes all nodes run a real program.
+    ///
+    /// # Errors
+    /// Lists the [`obstacles`].
+    pub(crate) fn install(&mut self, program: &Arc<Executable>) -> Result<(), String> {
+        let obstacles = obstacles(self, program).join(&tr!("; ", "；"));
+        if !obstacles.is_empty() {
+            let name = &self.name;
+            return Err(with_help(
+                tr!(
+                    "{name} cannot run on real servers: {obstacles}",
+                    "{name} 无法在真实服务器上运行：{obstacles}"
+                ),
+                tr!("without --server, the model runs it", "去掉 --server，就由模型来运行"),
+            ));
+        }
+        let plan = Arc::make_mut(&mut self.plan);
+        // A process cannot be copied for other trials.
+        plan.formations = 0;
+        let rules = Arc::new(Rules::of_program(program.clone()));
+        for node in &mut plan.nodes {
+            node.rules = rules.clone();
+        }
+        // They say what the model leaves out.
+        self.notes.clear();
+        Ok(())
+    }
+}
+
+/// Returns each obstacle once, as a clause.
+pub(crate) fn obstacles(scenario: &Scenario, program: &Executable) -> Vec<String> {
+    let plan = &scenario.plan;
+    let mut found: BTreeSet<String> = plan.nodes.iter().filter_map(of_node).collect();
+    let mut events = Vec::new();
+    for (_, step, trigger) in plan.scheduled() {
+        found.extend(of_action(&step.action, plan, program));
+        events.extend(trigger.map(|trigger| trigger.event.name()));
+    }
+    for expectation in &scenario.script.expectations {
+        match &expectation.expect {
+            Expect::Happened { what, .. } => events.push(what.name()),
+            Expect::Order(patterns) => events.extend(patterns.iter().map(|what| what.name())),
+            _ => {}
+        }
+    }
+    if let Some(event) = events.into_iter().find(|event| UNSEEN_EVENTS.contains(event)) {
+        found.insert(tr!(
+            "their logs do not show the event `{event}`",
+            "它们的日志不记录 `{event}` 事件"
+        ));
+    }
+    if let Some(invariant) = scenario.script.breaks.iter().find(|broken| !broken.shows_in_logs()) {
+        let name = invariant.name;
+        found.insert(tr!(
+            "their logs do not show whether `{name}` holds",
+            "从它们的日志看不出 `{name}` 是否成立"
+        ));
+    }
+    if scenario
+        .oracle
+        .as_ref()
+        .is_some_and(|oracle| MEASURES_WORK.contains(&oracle.scenario.as_str()))
+    {
+        found.insert(tr!(
+            "the recording measures work and packets, which only the model counts",
+            "这份录制测量的是处理耗时和数据包，只有模型才统计它们"
+        ));
+    }
+    found.into_iter().collect()
+}
+
+fn of_node(node: &NodeSpec) -> Option<String> {
+    let mut masters = node.sentinel.iter().flat_map(|conf| &conf.masters);
+    if let Some((rule, _)) = node.rules.overrides().first() {
+        Some(tr!("only the model has the rule `{rule}`", "只有模型才有规则 `{rule}`"))
+    } else if !matches!(node.address().ip(), Some(IpAddr::V4(_))) {
+        Some(tr!("they need IPv4 addresses", "它们需要 IPv4 地址"))
+    } else if masters.any(|m| m.notification_script.is_some() || m.client_reconfig_script.is_some())
+    {
+        Some(tr!("a sentinel's script would leave the simulation", "哨兵的脚本会脱离模拟环境"))
+    } else if node.access.has_unknown_users {
+        Some(tr!("the ACL file is not part of the scenario", "场景中没有 ACL 文件"))
+    } else {
+        None
+    }
+}
+
+fn of_action(action: &Action, plan: &Plan, program: &Executable) -> Option<String> {
+    let is_dump = |word: &String| {
+        ["--rdb", "--functions-rdb", "--replica", "backup"].contains(&word.as_str())
+    };
+    Some(match action {
+        Action::Crash { node } if loses_unsynced_writes(plan, node) => tr!(
+            "a power loss cannot take unsynced writes out of a real append-only file",
+            "断电无法从真实的 AOF 文件中去掉尚未落盘的写入"
+        ),
+        Action::DiskFull { .. } => tr!("their disk cannot be filled", "无法写满它们的磁盘"),
+        Action::Error { .. } => {
+            tr!("they cannot be made to reply with an error", "无法让它们返回指定的错误")
+        }
+        Action::Copy { to, .. } if !to.is_empty() => {
+            tr!("their files cannot be copied", "无法复制它们的文件")
+        }
+        Action::RedisCli { words, .. } if words.iter().any(is_dump) => tr!(
+            "the simulated redis-cli cannot receive a real dump",
+            "模拟的 redis-cli 无法接收真实的 RDB 文件"
+        ),
+        Action::Upgrade { .. } if program.upgrade.is_none() => tr!(
+            "an upgrade needs a second program, so give --server twice",
+            "升级需要第二个程序，请给出两次 --server"
+        ),
+        _ => return None,
+    })
+}
+
+/// Returns whether a node that loses power starts again, from a file that may not have been synced.
+fn loses_unsynced_writes(plan: &Plan, name: &str) -> bool {
+    let has_file = plan.nodes.iter().any(|node| node.name == name && node.conf.appendonly);
+    has_file
+        && plan.steps.iter().any(|step| {
+            let starts = matches!(
+                step.action,
+                Action::Start { wipe: false, .. }
+                    | Action::Restart { wipe: false, .. }
+                    | Action::Move { wipe: false, .. }
+                    | Action::Upgrade { wipe: false, .. }
+            );
+            starts && step.action.node() == Some(name)
+        })
+}

@@ -1,0 +1,219 @@
+//! The connections of a real process. Between real programs, bytes pass as they are. Simulated
+//! clients exchange whole commands and replies, which are encoded and parsed here.
+
+use std::collections::{BTreeMap, VecDeque};
+use std::net::{IpAddr, Ipv4Addr, SocketAddrV4};
+
+use super::files::TRUSTED_USER;
+use crate::base::{Address, Bytes};
+use crate::real::wire::{Note, SocketId};
+use crate::redis::request::Command;
+use crate::redis::{Addr, Cx, Effect, Input, Message};
+use crate::resp::{ReplyReader, Value, encode_command};
+use crate::trace::ConnId;
+use crate::world::plan::NodeSpec;
+
+/// The socket on which a copy of the process is asked.
+const QUESTIONS: SocketId = SocketId::MAX;
+
+#[derive(Clone, Debug)]
+pub(super) struct Bridge {
+    port: u16,
+    bus_port: u16,
+    sockets: BTreeMap<ConnId, SocketId>,
+    links: BTreeMap<SocketId, Link>,
+    accepted: u64,
+}
+
+#[derive(Clone, Debug)]
+struct Link {
+    conn: ConnId,
+    /// `None` if the peer is a real program, too.
+    client: Option<SimulatedClient>,
+}
+
+#[derive(Clone, Debug, Default)]
+struct SimulatedClient {
+    replies: ReplyReader,
+    unanswered: VecDeque<Command>,
+    is_logged_in: bool,
+    has_subscribed: bool,
+}
+
+pub(super) fn to_wire(addr: Addr) -> SocketAddrV4 {
+    match addr.ip.ip() {
+        Some(IpAddr::V4(ip)) => SocketAddrV4::new(ip, addr.port),
+        _ => SocketAddrV4::new(Ipv4Addr::UNSPECIFIED, addr.port),
+    }
+}
+
+fn data<W: AsRef<[u8]>>(socket: SocketId, words: &[W]) -> Note {
+    let mut bytes = Vec::new();
+    encode_command(words, &mut bytes);
+    Note::Data { socket, bytes }
+}
+
+/// Simulated clients know no passwords, so they log in as a user that needs none.
+fn log_in(socket: SocketId) -> Note {
+    data(socket, &["AUTH", TRUSTED_USER, "-"])
+}
+
+pub(super) fn is_shutdown(input: &Input) -> bool {
+    match input {
+        Input::Terminate => true,
+        Input::Message { message: Message::Request(words), .. } => {
+            words.first().is_some_and(|name| name.eq_ignore_ascii_case(b"SHUTDOWN"))
+        }
+        _ => false,
+    }
+}
+
+impl Bridge {
+    pub fn new(node: &NodeSpec) -> Bridge {
+        Bridge {
+            port: node.conf.port,
+            bus_port: node.cport(),
+            sockets: BTreeMap::new(),
+            links: BTreeMap::new(),
+            accepted: 0,
+        }
+    }
+
+    pub fn conn_of(&self, socket: SocketId) -> Option<ConnId> {
+        Some(self.links.get(&socket)?.conn)
+    }
+
+    fn add(&mut self, socket: SocketId, conn: ConnId, client: Option<SimulatedClient>) {
+        self.remove(conn);
+        self.sockets.insert(conn, socket);
+        self.links.insert(socket, Link { conn, client });
+    }
+
+    fn remove(&mut self, conn: ConnId) -> Option<SocketId> {
+        let socket = self.sockets.remove(&conn)?;
+        self.links.remove(&socket);
+        Some(socket)
+    }
+
+    /// Adds the notes that tell the process of an input.
+    pub fn translate(&mut self, input: Input, notes: &mut Vec<Note>) {
+        match input {
+            Input::Accepted { conn, bus, peer, trusted } => {
+                let socket = 2 * self.accepted + 1;
+                self.accepted += 1;
+                self.add(socket, conn, trusted.then(SimulatedClient::default));
+                let port = if bus { self.bus_port } else { self.port };
+                notes.push(Note::Accepted { socket, port, peer: to_wire(peer) });
+                if trusted {
+                    notes.push(log_in(socket));
+                }
+            }
+            Input::Connected { conn, .. } => {
+                notes.extend(self.sockets.get(&conn).map(|&socket| Note::Connected { socket }));
+            }
+            Input::ConnectFailed { conn, .. } => {
+                notes.extend(self.remove(conn).map(|socket| Note::Refused { socket }));
+            }
+            Input::Closed { conn, .. } => {
+                notes.extend(self.remove(conn).map(|socket| Note::Closed { socket }));
+            }
+            Input::Message { conn, message, .. } => notes.extend(self.encode(conn, message)),
+            Input::Terminate => notes.push(Note::Terminate),
+            Input::Boot(_) | Input::Timer(_) => {}
+        }
+    }
+
+    fn encode(&mut self, conn: ConnId, message: Message) -> Option<Note> {
+        let socket = *self.sockets.get(&conn)?;
+        match message {
+            Message::Bytes(bytes) => Some(Note::Data { socket, bytes }),
+            Message::Request(words) => {
+                let client = self.links.get_mut(&socket)?.client.as_mut()?;
+                client.has_subscribed |=
+                    words.first()?.to_ascii_uppercase().ends_with(b"SUBSCRIBE");
+                client.unanswered.push_back(words.clone());
+                Some(data(socket, &words))
+            }
+            _ => None,
+        }
+    }
+
+    /// Turns what the process did with a socket into effects. Calls `on_reply` with each request of
+    /// a simulated client, and its reply.
+    pub fn carry_out(
+        &mut self,
+        cx: &mut Cx<'_>,
+        note: Note,
+        mut on_reply: impl FnMut(&mut Cx<'_>, &Command, &Value),
+    ) {
+        match note {
+            Note::Connect { socket, to } => {
+                let conn = cx.connect(Addr { ip: Address::from(*to.ip()), port: to.port() }, 0);
+                self.add(socket, conn, None);
+            }
+            Note::Closed { socket } => {
+                if let Some(conn) = self.conn_of(socket) {
+                    self.remove(conn);
+                    cx.close(conn);
+                }
+            }
+            Note::Data { socket, bytes } => {
+                let Some(Link { conn, client }) = self.links.get_mut(&socket) else { return };
+                // Each call of `write` is a segment of its own.
+                cx.out.push(Effect::NextTurn);
+                let Some(client) = client else { return cx.send(*conn, Message::Bytes(bytes)) };
+                client.replies.feed(&bytes);
+                while let Ok(Some(reply)) = client.replies.next_reply() {
+                    if !std::mem::replace(&mut client.is_logged_in, true) {
+                        continue;
+                    }
+                    if client.has_subscribed
+                        && let Some(words) = published(&reply)
+                    {
+                        cx.send(*conn, Message::Published(words));
+                        continue;
+                    }
+                    if let Some(request) = client.unanswered.pop_front() {
+                        on_reply(cx, &request, &reply);
+                    }
+                    cx.send(*conn, Message::Reply(reply));
+                }
+            }
+            _ => {}
+        }
+    }
+
+    /// Returns the notes that make a copy of the process answer these commands.
+    pub fn questions(&self, commands: &[&[&str]]) -> Vec<Note> {
+        let peer = SocketAddrV4::new(Ipv4Addr::LOCALHOST, 1);
+        let mut notes = vec![Note::Accepted { socket: QUESTIONS, port: self.port, peer }];
+        notes.push(log_in(QUESTIONS));
+        notes.extend(commands.iter().map(|words| data(QUESTIONS, words)));
+        notes
+    }
+
+    /// Returns notes that close all connections, which ends any call that blocks on one.
+    pub fn hang_ups(&self) -> impl Iterator<Item = Note> {
+        self.links.keys().map(|&socket| Note::Closed { socket })
+    }
+}
+
+/// Returns the replies to [`Bridge::questions`].
+pub(super) fn answers(notes: &[Note]) -> Vec<Value> {
+    let mut reader = ReplyReader::default();
+    for note in notes {
+        if let Note::Data { socket: QUESTIONS, bytes } = note {
+            reader.feed(bytes);
+        }
+    }
+    std::iter::from_fn(|| reader.next_reply().ok().flatten()).skip(1).collect()
+}
+
+/// Returns the words of a Pub/Sub message.
+fn published(reply: &Value) -> Option<Command> {
+    let (Value::Array(items) | Value::Push(items)) = reply else { return None };
+    if !matches!(items.first()?.as_str()?, "message" | "pmessage" | "smessage") {
+        return None;
+    }
+    items.iter().map(|item| item.as_bytes().map(Bytes::from)).collect()
+}

@@ -1,0 +1,107 @@
+//! The files of a real node.
+
+use std::fmt::Write as _;
+use std::sync::Arc;
+
+use crate::params::{Config, SetContext};
+use crate::real::Machine;
+use crate::redis::registry::Registry;
+use crate::redis::request::Command;
+use crate::redis::{Disk, data::files::rdb::RdbFile};
+use crate::resp::quote_if_needed;
+use crate::trace::HostId;
+use crate::world::plan::NodeSpec;
+use crate::world::{NODES_CONF, World};
+
+pub(super) const SENTINEL_CONF: &str = "sentinel.conf";
+const REDIS_CONF: &str = "redis.conf";
+/// The user that simulated clients log in as. Like them, it needs no password.
+pub(super) const TRUSTED_USER: &str = "slotscope";
+
+/// Settings that every real node has, whatever its scenario says.
+const FIXED: &str = "\
+# The world decides who can reach the node.
+bind 0.0.0.0
+# Redis logs a suspicion only at this level.
+loglevel debug
+# These threads would wait in real time.
+io-threads 1
+jemalloc-bg-thread no
+crash-memcheck-enabled no
+";
+
+pub(super) fn arguments(node: &NodeSpec) -> &'static [&'static str] {
+    if node.sentinel.is_some() { &[SENTINEL_CONF, "--sentinel"] } else { &[REDIS_CONF] }
+}
+
+pub(super) fn is_configuration(path: &[u8]) -> bool {
+    memchr::memmem::find(path, b".conf").is_some()
+}
+
+/// Writes the files with which a node starts for the first time.
+pub(super) fn write_first(
+    machine: &mut dyn Machine,
+    node: &NodeSpec,
+    disk: &Disk,
+    names: &Registry,
+) -> Result<(), String> {
+    machine.wipe()?;
+    machine.write_file(arguments(node)[0], configuration(node).as_bytes())?;
+    if let Some(file) = &disk.nodes_conf {
+        machine.write_file(NODES_CONF, file.image().text(names).as_bytes())?;
+    }
+    if let Some(rdb) = &disk.rdb {
+        let file = RdbFile::new((**rdb).clone(), 0, 0);
+        machine.write_file(&node.conf.dbfilename, &file.write())?;
+    }
+    Ok(())
+}
+
+fn configuration(node: &NodeSpec) -> String {
+    let mut text = format!("port {}\n", node.conf.port);
+    if node.conf.cluster_port != 0 {
+        let _ = writeln!(text, "cluster-port {}", node.conf.cluster_port);
+    }
+    if !(node.access.protected && node.conf.protected_mode) {
+        text += "protected-mode no\n";
+    }
+    text += &node.directives();
+    for line in &node.access.lines {
+        let words = Vec::from_iter(line.iter().map(|word| quote_if_needed(word)));
+        let _ = writeln!(text, "{}", words.join(" "));
+    }
+    let _ = writeln!(text, "user {TRUSTED_USER} on nopass ~* &* +@all");
+    text + FIXED
+}
+
+/// Does to `conf` and `saved` what a successful request has done to the configuration of a real
+/// process, and to its file. Returns whether `conf` has changed.
+pub(super) fn follow_config(
+    conf: &mut Arc<Config>,
+    saved: &mut Option<Arc<Config>>,
+    request: &Command,
+) -> bool {
+    let [name, subcommand, pairs @ ..] = &request[..] else { return false };
+    if !name.eq_ignore_ascii_case(b"CONFIG") {
+        return false;
+    }
+    if subcommand.eq_ignore_ascii_case(b"REWRITE") {
+        *saved = Some(conf.clone());
+    }
+    let context = SetContext { loading: false, local_client: true };
+    subcommand.eq_ignore_ascii_case(b"SET")
+        && Arc::make_mut(conf).config_set(pairs, context).is_ok()
+}
+
+impl World {
+    /// Makes a real node start with new files the next time.
+    pub(in crate::world) fn wipe_real(&mut self, host: HostId) {
+        if let Some(real) = &mut self.hosts[host].real {
+            real.has_files = false;
+        }
+    }
+
+    pub(in crate::world) fn remove_real_file(&mut self, host: HostId, name: &str) -> Option<bool> {
+        Some(self.hosts[host].real.as_ref()?.shared().machine.remove_file(name))
+    }
+}

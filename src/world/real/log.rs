@@ -1,0 +1,183 @@
+//! The log of a real process becomes the events of the trace.
+
+use super::{RealHost, files};
+use crate::base::Id as _;
+use crate::real::wire::Note;
+use crate::redis::bus::Bus;
+use crate::redis::registry::{NodeName, Registry};
+use crate::trace::thought::SentinelThought;
+use crate::trace::{Fact, FactId, FailoverKind, HostId, LogLevel, read};
+use crate::world::{World, host::Program};
+
+#[derive(Clone, Debug)]
+pub(super) struct LogReader {
+    bytes_read: u64,
+    /// The latest step towards a failover, which causes the next one.
+    last_step: FactId,
+    /// The failover that the node is attempting.
+    kind: FailoverKind,
+    pub election_epoch: u64,
+}
+
+impl Default for LogReader {
+    fn default() -> LogReader {
+        let kind = FailoverKind::Automatic;
+        LogReader { bytes_read: 0, last_step: FactId::NONE, kind, election_epoch: 0 }
+    }
+}
+
+impl RealHost {
+    /// Returns the facts that were logged since the last call, and whether one of them comes with a
+    /// change of state.
+    fn new_facts(&mut self, names: &mut Registry, port: u16) -> (Vec<Fact>, bool) {
+        let text = self.shared().machine.log_from(self.log.bytes_read);
+        self.log.bytes_read += text.len() as u64;
+        let mut facts = Vec::new();
+        let mut has_changed = false;
+        let mut node = |hex: &str| NodeName::from_hex(hex).map(|name| names.node(name));
+        for line in String::from_utf8_lossy(&text).lines() {
+            let Some(line) = read::line(line).filter(|line| line.role != 'C') else { continue };
+            let is_ready = line.text.to_lowercase().contains("ready to accept connections");
+            match read::fact(line.text, &mut node) {
+                // The world sees an exit itself, and the portrait shows a promotion.
+                Some(Fact::Exited { .. } | Fact::Promoted { .. }) => {}
+                Some(fact) => {
+                    has_changed |= changes_state(&fact, line.level);
+                    facts.push(fact);
+                }
+                None if is_ready && line.role != 'X' => {
+                    has_changed = true;
+                    facts.push(Fact::Ready { port });
+                }
+                None => {}
+            }
+        }
+        (facts, has_changed)
+    }
+}
+
+fn changes_state(fact: &Fact, level: LogLevel) -> bool {
+    match fact {
+        Fact::Pfail { .. } => true,
+        Fact::Reported { .. }
+        | Fact::ReportedBack { .. }
+        | Fact::SyncStarted
+        | Fact::CantFailover { .. }
+        | Fact::VotesCounted { .. }
+        | Fact::SentinelNote(_) => false,
+        _ => level != LogLevel::Debug,
+    }
+}
+
+impl World {
+    /// Records what a real process has logged in a turn, and keeps its portrait up to date.
+    /// `cause` is that of the turn's input. Returns the cause of the turn's output.
+    pub(super) fn trace_real_turn(
+        &mut self,
+        host: HostId,
+        notes: &[Note],
+        mut cause: FactId,
+        is_alive: bool,
+    ) -> FactId {
+        let port = self.plan.nodes[host.index()].conf.port;
+        let Some(real) = &mut self.hosts[host].real else { return cause };
+        let (mut facts, has_changed) = real.new_facts(&mut self.names, port);
+        let Some(process) = &mut real.process else { return cause };
+        let saves_state = |note: &Note| match note {
+            Note::Opened { path } | Note::Sync { path } => files::is_configuration(path),
+            _ => false,
+        };
+        process.needs_portrait |= has_changed || notes.iter().any(saves_state);
+        // While the deployment forms, there is much change and nobody who looks.
+        let is_watched = self.formed_at.is_some();
+        if is_alive && (process.needs_portrait && is_watched || self.hosts[host].program.is_none())
+        {
+            let unlogged = self.repaint(host);
+            add_unlogged(&mut facts, unlogged);
+        }
+        for fact in facts {
+            let reason = self.reason_for(host, &fact);
+            if let Some(reason) = reason {
+                self.emit(host, cause, Fact::SentinelThought(Box::new(reason)));
+            }
+            cause = self.emit_real(host, fact, cause);
+        }
+        cause
+    }
+
+    fn reason_for(&self, host: HostId, fact: &Fact) -> Option<SentinelThought> {
+        let Fact::Sentinel(event) = fact else { return None };
+        let now = self.hosts[host].clock.read(self.now).ms() as i64;
+        self.sentinel(host)?.reason_for(event, now)
+    }
+
+    /// Records a fact, with what the model would know of it and the log leaves out.
+    pub(super) fn emit_real(&mut self, host: HostId, mut fact: Fact, cause: FactId) -> FactId {
+        let my_master = self.bus(host).and_then(|bus| bus.master_of(bus.me()));
+        let quorum = self.bus(host).map_or(0, |bus: &Bus| bus.size / 2 + 1);
+        let fault_of =
+            |node| self.names.owner(node).map_or(FactId::NONE, |at| self.hosts[at].fault);
+        let suspects_fault =
+            if let Fact::Pfail { node } = fact { fault_of(node) } else { FactId::NONE };
+        let Some(real) = &mut self.hosts[host].real else { return cause };
+        let log = &mut real.log;
+        // Whether the fact follows from the last step of a failover, and whether it is such a step.
+        let (follows, leads) = match &mut fact {
+            Fact::FailQuorum { node, reports, needed } => {
+                *reports = quorum;
+                *needed = quorum;
+                (false, Some(*node) == my_master && log.kind == FailoverKind::Automatic)
+            }
+            Fact::FailMessage { node, .. } => {
+                (false, Some(*node) == my_master && log.kind == FailoverKind::Automatic)
+            }
+            Fact::ManualAccepted { forced } => {
+                log.kind = if *forced { FailoverKind::Forced } else { FailoverKind::Manual };
+                (false, true)
+            }
+            Fact::ManualTimedOut | Fact::Reconfigured { .. } | Fact::Ready { .. } => {
+                log.kind = FailoverKind::Automatic;
+                (false, false)
+            }
+            Fact::ElectionStarted { epoch, .. } => {
+                log.election_epoch = *epoch;
+                (true, true)
+            }
+            Fact::ElectionWon { kind } => {
+                *kind = std::mem::replace(&mut log.kind, FailoverKind::Automatic);
+                (true, true)
+            }
+            Fact::TakingOver => (false, true),
+            Fact::ElectionScheduled { .. } | Fact::ManualReady | Fact::Promoted { .. } => {
+                (true, true)
+            }
+            Fact::CantFailover { .. } | Fact::RankUpdated { .. } => (true, false),
+            Fact::Sentinel(_) => (!cause.is_some(), true),
+            _ => (false, false),
+        };
+        let cause = if follows { log.last_step.or(cause) } else { suspects_fault.or(cause) };
+        let election_epoch = log.election_epoch;
+        if let Some(Program::Server(server)) = &mut self.hosts[host].program
+            && let Some(bus) = &mut server.bus
+        {
+            bus.election.epoch = election_epoch;
+        }
+        let id = self.emit(host, cause, fact);
+        if leads && let Some(real) = &mut self.hosts[host].real {
+            real.log.last_step = id;
+        }
+        id
+    }
+}
+
+/// Adds the facts that only a portrait shows. They come before the changes of state that they
+/// cause.
+fn add_unlogged(facts: &mut Vec<Fact>, mut unlogged: Vec<Fact>) {
+    unlogged.retain(|fact| !facts.contains(fact));
+    let is_consequence =
+        |fact: &Fact| matches!(fact, Fact::StateChanged { .. } | Fact::Reconfigured { .. });
+    let first = facts.iter().position(is_consequence).unwrap_or(facts.len());
+    let is_win = |fact: &Fact| matches!(fact, Fact::ElectionWon { .. } | Fact::TakingOver);
+    let place = facts.iter().rposition(is_win).map_or(first, |win| first.max(win + 1));
+    facts.splice(place..place, unlogged);
+}

@@ -1,0 +1,404 @@
+//! Hosts that run a real server or sentinel instead of the model.
+//!
+//! The world owns such a process's clock and network, and gives it a turn whenever the model would
+//! have one. `bridge` translates between the world's inputs and the process's notes, and `log`
+//! turns its log into the events of the trace.
+//!
+//! Checks and explanations read the state of the model. So a real host has a model program too,
+//! which never runs: its `portrait`, restored from the answers of the real one. A forked copy gives
+//! these answers, so looking at a process never changes it.
+
+mod bridge;
+mod files;
+mod log;
+mod portrait;
+
+use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
+
+use super::turn::{First, context, note_read, still_open};
+use super::{World, host::Program};
+use crate::base::{Dur, Id as _, NodeTime, Rng, SimTime};
+use crate::params::Config;
+use crate::real::wire::{NEVER, Note};
+use crate::real::{End, Machine};
+use crate::redis::{Databases, Effect, Input, Timer};
+use crate::trace::{ConnId, FactId, HostId, read};
+use bridge::Bridge;
+use log::LogReader;
+
+/// The monotonic clock of every process at the start of a run. Programs take 0 for "never".
+const UPTIME: Dur = Dur::secs(1000);
+const NEVER_SUSPECTS: NodeTime = NodeTime(u64::MAX);
+/// The number of log lines that a [`Mishap`] quotes.
+const LAST_LINES: usize = 4;
+
+/// The real part of a host.
+#[derive(Clone, Debug)]
+pub(crate) struct RealHost {
+    machine: Arc<Mutex<SharedMachine>>,
+    turns: u64,
+    /// Whether the files that the node starts with have been written.
+    has_files: bool,
+    log: LogReader,
+    /// `None` while no process runs.
+    process: Option<Process>,
+}
+
+/// The clones of a world share the machine, and only one of them can go on.
+#[derive(Debug)]
+struct SharedMachine {
+    machine: Box<dyn Machine>,
+    turns: u64,
+}
+
+#[derive(Clone, Debug)]
+struct Process {
+    bridge: Bridge,
+    /// The configuration, with the changes that operators have made.
+    conf: Arc<Config>,
+    /// Notes that wait for the next turn.
+    pending: Vec<Note>,
+    /// The times of the latest turn.
+    clocks: Note,
+    /// Whether the process has had a turn since its portrait was made.
+    is_portrait_old: bool,
+    /// Whether the portrait is known to be wrong.
+    needs_portrait: bool,
+    /// The deadline that ended the latest turn, on the monotonic clock.
+    wakes_at: u64,
+    /// From when on it may suspect a node without logging that.
+    may_suspect_from: NodeTime,
+    /// Fetched when somebody asks for it, and forgotten at the next turn.
+    data: OnceLock<Arc<Databases>>,
+    /// What `data` was the last time.
+    earlier_data: Arc<Databases>,
+}
+
+/// Something that has ended a real process against the plan.
+#[derive(Clone, Debug)]
+pub(crate) struct Mishap {
+    pub host: HostId,
+    pub at: SimTime,
+    pub kind: MishapKind,
+    /// The messages of its log that say most about it.
+    pub log: Vec<String>,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) enum MishapKind {
+    /// The system refused to start it, for this reason.
+    NotStarted(String),
+    RejectedConfiguration,
+    Crashed {
+        signal: i32,
+    },
+    Spinning {
+        seconds: u64,
+    },
+    /// It made this call, which would have left the simulation.
+    Unhandled(String),
+}
+
+impl RealHost {
+    fn shared(&self) -> MutexGuard<'_, SharedMachine> {
+        self.machine.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    fn turn(&mut self, notes: &[Note]) -> (Vec<Note>, Option<End>) {
+        self.turns += 1;
+        let mut shared = self.shared();
+        shared.turns += 1;
+        assert_eq!(shared.turns, self.turns, "a world with real programs cannot be branched");
+        shared.machine.turn(notes)
+    }
+}
+
+impl World {
+    /// Returns whether the nodes run real programs. Such a world cannot be branched or rewound.
+    pub(crate) fn is_real(&self) -> bool {
+        self.plan.real_program().is_some()
+    }
+
+    /// Returns all that a real node has logged.
+    pub(crate) fn real_log(&self, host: HostId) -> Option<Vec<u8>> {
+        Some(self.hosts[host].real.as_ref()?.shared().machine.log_from(0))
+    }
+
+    fn real_process(&mut self, host: HostId) -> Option<&mut Process> {
+        self.hosts[host].real.as_mut()?.process.as_mut()
+    }
+
+    /// Starts the real process of a node, and gives it its first turn.
+    pub(super) fn boot_real(&mut self, host: HostId) {
+        if let Err(why) = self.start_real(host) {
+            self.record_mishap(host, MishapKind::NotStarted(why));
+            self.hosts[host].exiting = Some(1);
+            self.exit_if_pending(host);
+            return;
+        }
+        self.power_up(host);
+        self.real_turn(host, First::Nothing);
+    }
+
+    fn start_real(&mut self, host: HostId) -> Result<(), String> {
+        let plan = self.plan.clone();
+        let spec = &plan.nodes[host.index()];
+        let conf = Arc::new(self.saved_config(host).clone());
+        let h = &mut self.hosts[host];
+        let Some(program) = &h.rules.real else { unreachable!("only real nodes get here") };
+        let real = match &mut h.real {
+            Some(real) => real,
+            none => {
+                let machine = SharedMachine { machine: (program.new_machine)()?, turns: 0 };
+                none.insert(Box::new(RealHost {
+                    machine: Arc::new(Mutex::new(machine)),
+                    turns: 0,
+                    has_files: false,
+                    log: LogReader::default(),
+                    process: None,
+                }))
+            }
+        };
+        if !std::mem::replace(&mut real.has_files, true) {
+            files::write_first(&mut *real.shared().machine, spec, &h.disk, &self.names)?;
+        }
+        real.shared().machine.start(program, files::arguments(spec))?;
+        let seed = Rng::named(self.key, &format!("{} boot {} entropy", h.name, h.boots)).u64();
+        let start = Note::Start { pid: h.pid.into(), seed, address: bridge::to_wire(spec.addr()) };
+        real.process = Some(Process {
+            bridge: Bridge::new(spec),
+            conf,
+            pending: vec![start],
+            clocks: Note::Run { wall_clock: 0, monotonic_clock: 0, sync_time: 0 },
+            is_portrait_old: true,
+            needs_portrait: true,
+            wakes_at: 0,
+            may_suspect_from: NEVER_SUSPECTS,
+            data: OnceLock::new(),
+            earlier_data: Arc::default(),
+        });
+        h.skips_idle_runs = false;
+        Ok(())
+    }
+
+    /// Ends the real process of a host, if it has one.
+    pub(super) fn stop_real(&mut self, host: HostId) {
+        if self.real_process(host).is_none() {
+            return;
+        }
+        self.portray_files(host);
+        let h = &mut self.hosts[host];
+        h.program = None;
+        if let Some(real) = &mut h.real {
+            real.process = None;
+            real.shared().machine.kill();
+        }
+    }
+
+    /// Gives a real process a turn, and carries out what it has done.
+    pub(super) fn real_turn(&mut self, host: HostId, first: First) {
+        let (inputs, ended) = self.take_inputs(host, first);
+        if inputs.iter().any(|(input, _)| bridge::is_shutdown(input)) {
+            // Afterwards nobody can ask what the process has left in its append-only file.
+            self.db(host);
+        }
+        let h = &mut self.hosts[host];
+        let clocks = Note::Run {
+            wall_clock: h.clock.read(self.now).0,
+            monotonic_clock: (self.now + UPTIME).0,
+            sync_time: (self.plan.host.machine.fsync + h.slow_disk).0,
+        };
+        h.last_poll = self.now;
+        h.cron.armed = false;
+        let Some(real) = &mut h.real else { return };
+        let Some(process) = &mut real.process else { return };
+        let mut notes = std::mem::take(&mut process.pending);
+        let mut cause = FactId::NONE;
+        for (input, its_cause) in inputs {
+            cause = its_cause.or(cause);
+            process.bridge.translate(input, &mut notes);
+        }
+        notes.push(clocks.clone());
+        process.clocks = clocks;
+        process.is_portrait_old = true;
+        let runs_cron = process.wakes_at <= (self.now + UPTIME).0;
+        process.needs_portrait |= runs_cron && process.may_suspect_from <= h.clock.read(self.now);
+        if let Some(data) = process.data.take() {
+            process.earlier_data = data;
+        }
+
+        let (notes, end) = real.turn(&notes);
+        let cause = self.trace_real_turn(host, &notes, cause, end.is_none());
+        let without_delay = self.add_real_effects(host, notes, cause);
+        if let Some(end) = end {
+            self.end_real(host, end);
+        }
+        self.apply_effects(host);
+        for conn in without_delay {
+            self.net.conn_mut(conn).set_no_delay(host);
+        }
+        for conn in ended {
+            self.release_connection(conn);
+        }
+        self.schedule_cron(host);
+    }
+
+    /// Returns the inputs of a turn with their causes, and the connections that they end.
+    fn take_inputs(&mut self, host: HostId, first: First) -> (Vec<(Input, FactId)>, Vec<ConnId>) {
+        let mut inputs = Vec::new();
+        let mut ended = Vec::new();
+        match first {
+            First::OnlyTimers => return (inputs, ended),
+            First::Nothing => {}
+            First::Input(input, cause) => inputs.push((input, cause)),
+            First::Message { conn, tag, flight } => {
+                let cause = self.net.flight(flight).cause;
+                let message = self.net.take_message(flight);
+                inputs.push((Input::Message { conn, tag, message }, cause));
+            }
+        }
+        while let Some((mut input, cause)) = self.hosts[host].inbox.pop_front() {
+            if let Input::Closed { conn, .. } = input {
+                ended.push(conn);
+            }
+            if still_open(&self.net, &[], &mut input, host) {
+                inputs.push((input, cause));
+            }
+        }
+        for (input, _) in &inputs {
+            note_read(&mut self.net, &mut self.queue, input, host, self.now);
+        }
+        (inputs, ended)
+    }
+
+    /// Turns the notes of a process into effects. Returns the connections on which it has turned
+    /// off Nagle's algorithm.
+    fn add_real_effects(&mut self, host: HostId, notes: Vec<Note>, cause: FactId) -> Vec<ConnId> {
+        let mut without_delay = Vec::new();
+        let mut busy_until = self.now;
+        for note in notes {
+            let mut busy = Dur::ZERO;
+            match note {
+                Note::Sync { path } => busy = self.sync_time(host, &path),
+                Note::Resolve { name } => busy = self.resolve_for(host, &name),
+                Note::Unhandled { call } => {
+                    let call = String::from_utf8_lossy(&call).into_owned();
+                    self.record_mishap(host, MishapKind::Unhandled(call));
+                }
+                Note::NoDelay { socket } => {
+                    let conn = self.real_process(host).and_then(|p| p.bridge.conn_of(socket));
+                    without_delay.extend(conn);
+                }
+                Note::Wait { until } => self.wake_real_at(host, until, busy_until),
+                Note::Listening => self.listen(host),
+                Note::Opened { .. } => {}
+                note => self.pass_to_network(host, note, cause),
+            }
+            if busy > Dur::ZERO {
+                // What the process has written so far is already on its way.
+                self.outbox.extend([Effect::NextRound(Dur::ZERO), Effect::Busy(busy)]);
+                busy_until += busy;
+            }
+        }
+        without_delay
+    }
+
+    fn pass_to_network(&mut self, host: HostId, note: Note, cause: FactId) {
+        let h = &mut self.hosts[host];
+        let Some(process) = h.real.as_mut().and_then(|real| real.process.as_mut()) else { return };
+        let mut cx = context!(self, host, h);
+        cx.cause = cause;
+        let mut has_reconfigured = false;
+        process.bridge.carry_out(&mut cx, note, |cx, request, reply| {
+            if let Some(Program::Server(server)) = &mut h.program {
+                server.note_real_reply(cx, request, reply);
+            }
+            if !reply.is_error() {
+                has_reconfigured |=
+                    files::follow_config(&mut process.conf, &mut h.disk.conf, request);
+            }
+        });
+        if has_reconfigured {
+            self.portray(host);
+        }
+    }
+
+    /// The process sleeps in the kernel as the model does between two runs of its cron.
+    fn wake_real_at(&mut self, host: HostId, until: u64, busy_until: SimTime) {
+        let Some(process) = self.real_process(host) else { return };
+        process.wakes_at = until;
+        if !process.pending.is_empty() {
+            self.outbox.push(Effect::Arm(Timer::Cron, Dur::ZERO));
+        } else if until != NEVER {
+            let time = SimTime(until).since(busy_until + UPTIME);
+            self.outbox.push(Effect::Arm(Timer::Cron, time));
+        }
+    }
+
+    /// Returns how long the main thread waits for a file or, after a rename, for its folder. These
+    /// are the times that the model has.
+    fn sync_time(&mut self, host: HostId, path: &[u8]) -> Dur {
+        let model = &self.plan.host;
+        let is_sentinel = self.plan.nodes[host.index()].sentinel.is_some();
+        let h = &mut self.hosts[host];
+        let name = path.rsplit(|&byte| byte == b'/').next().unwrap_or_default();
+        let is_folder = !name.contains(&b'.');
+        let time = match (is_sentinel, is_folder) {
+            (true, true) => model.rewrite.draw(&mut h.rng),
+            (true, false) => Dur::ZERO,
+            (false, true) => model.machine.replace_file,
+            (false, false) if files::is_configuration(name) => model.save.draw(&mut h.rng),
+            (false, false) => model.machine.fsync,
+        };
+        time + h.slow_disk
+    }
+
+    /// Looks up a host name for a process. Returns how long that takes.
+    fn resolve_for(&mut self, host: HostId, name: &[u8]) -> Dur {
+        let name = String::from_utf8_lossy(name);
+        let ip = self.names.resolve(&name).map(|ip| ip.to_string()).unwrap_or_default();
+        if let Some(process) = self.real_process(host) {
+            process.pending.push(Note::Resolved { ip: ip.into() });
+        }
+        self.names.failed_lookup_time(&name).unwrap_or_default()
+    }
+
+    fn end_real(&mut self, host: HostId, end: End) {
+        const SIGKILL: i32 = 9;
+        // Shells report death by a signal as 128 plus its number.
+        let code = match end {
+            End::Exited(code) => code,
+            End::Signalled(signal) => {
+                self.record_mishap(host, MishapKind::Crashed { signal });
+                128 + signal
+            }
+            End::Spinning(seconds) => {
+                self.record_mishap(host, MishapKind::Spinning { seconds });
+                128 + SIGKILL
+            }
+        };
+        if code == 1 && self.last_lines(host).iter().any(|line| line.contains("FATAL CONFIG")) {
+            self.record_mishap(host, MishapKind::RejectedConfiguration);
+        }
+        self.outbox.push(Effect::Exit(code));
+    }
+
+    fn record_mishap(&mut self, host: HostId, kind: MishapKind) {
+        let log = self.last_lines(host);
+        self.mishaps.push(Mishap { host, at: self.now, kind, log });
+    }
+
+    /// Returns the beginning of the latest report of a crash, or else the end of the log.
+    fn last_lines(&self, host: HostId) -> Vec<String> {
+        let log = self.real_log(host).unwrap_or_default();
+        let log = String::from_utf8_lossy(&log);
+        let message = |text| match read::line(text) {
+            Some(line) => line.is_notice().then_some(line.text),
+            None => Some(text),
+        };
+        let lines = Vec::from_iter(log.lines().filter_map(message).filter(|line| !line.is_empty()));
+        let report = lines.iter().rposition(|line| line.contains("BUG REPORT START"));
+        let first = report.map_or(lines.len().saturating_sub(LAST_LINES), |start| start + 1);
+        lines[first..].iter().take(LAST_LINES).map(|line| line.to_string()).collect()
+    }
+}
