@@ -39,6 +39,7 @@ pub mod play;
 pub mod run;
 mod scenarios;
 pub mod serve;
+mod servers;
 pub mod slot;
 mod typed;
 pub mod verify;

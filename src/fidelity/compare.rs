@@ -240,6 +240,17 @@ pub fn compare_recording(
     recording: &Recording,
     options: Options,
 ) -> Comparison {
+    compare_recording_except(file, simulated, recording, options, Exceptions::new())
+}
+
+/// Like [`compare_recording`], without some more metrics.
+pub(crate) fn compare_recording_except(
+    file: &str,
+    simulated: &Samples,
+    recording: &Recording,
+    options: Options,
+    mut except: Exceptions,
+) -> Comparison {
     let p = &recording.params;
     let name = file.rsplit(['/', '\\']).next().unwrap_or(file);
     let source = Source {
@@ -252,7 +263,7 @@ pub fn compare_recording(
         failed_trials: recording.failed.len(),
         loop_lag_ms: recording.loop_lag_ms(),
     };
-    let except = super::sentinel::machines_own(recording);
+    except.extend(super::sentinel::machines_own(recording));
     let comparison = compare_except(simulated, &recording.samples(), options, &except);
     Comparison { source: Some(source), ..comparison }
 }
@@ -262,7 +273,7 @@ pub fn compare(simulated: &Samples, recorded: &Samples, options: Options) -> Com
     compare_except(simulated, recorded, options, &Exceptions::new())
 }
 
-fn compare_except(
+pub(super) fn compare_except(
     simulated: &Samples,
     recorded: &Samples,
     options: Options,

@@ -4,6 +4,7 @@
 //! Start with [`mod@compare`] (the pass criteria and their rationale), then [`recording`] and
 //! [`report`].
 
+pub(crate) mod agreement;
 pub mod cluster;
 pub mod compare;
 pub mod real;

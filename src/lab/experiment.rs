@@ -18,6 +18,8 @@ use super::{
     samples::Samples,
 };
 use crate::base::{Lang, tr};
+use crate::check::Outcome;
+use crate::real::Executable;
 use crate::redis::rules::Version;
 use crate::report::{grouped, with_help};
 use crate::scenario::vary::{OFF, Setting, vary};
@@ -94,9 +96,14 @@ pub(crate) const SCENARIO: &str = "scenario";
 /// nodes that have a version of their own.
 pub(crate) const VERSION_OPTION: &str = "--version";
 
-/// Parses a scenario with the settings of one point.
+/// The key under which the real program of `--server` is stored. Its value has the program's
+/// version and hash.
+pub(crate) const SERVER: &str = "server";
+
+/// Parses a scenario with the settings of one point, except for [`SERVER`].
 pub(super) fn load(source: &Source, settings: &[Setting]) -> Result<Scenario, String> {
     let mut settings = settings.to_vec();
+    settings.retain(|setting| setting.key != SERVER);
     let mut version = None;
     if let Some(setting) = settings.iter_mut().find(|setting| setting.key == VERSION_OPTION) {
         version = Some(Version::read(&setting.value)?);
@@ -254,12 +261,17 @@ impl Experiment {
         let name = identity.scenario.clone();
         let text = identity.text.clone();
         let source = Source { shown: name.clone(), name, text, dir: dir.into() };
-        Experiment::of(vec![source], identity)
+        Experiment::of(vec![source], identity, &[])
     }
 
     /// Like [`Experiment::new`], with one source for each value of the sweep [`SCENARIO`]. The
-    /// identity has the name and the text of the first.
-    pub(crate) fn of(sources: Vec<Source>, identity: Identity) -> Result<Experiment, String> {
+    /// identity has the name and the text of the first. `programs` are those that it names as
+    /// [`SERVER`].
+    pub(crate) fn of(
+        sources: Vec<Source>,
+        identity: Identity,
+        programs: &[Arc<Executable>],
+    ) -> Result<Experiment, String> {
         for setting in &identity.settings {
             setting.parse::<Setting>()?;
         }
@@ -278,7 +290,19 @@ impl Experiment {
         for point in 0..grid.points.len() {
             let source = &sources[grid.scenario_of(point)];
             let settings = grid.settings(point);
-            scenarios.push(load(source, &settings)?);
+            let mut scenario = load(source, &settings)?;
+            if let Some(Setting { value, .. }) =
+                settings.iter().find(|setting| setting.key == SERVER)
+            {
+                let program = programs.iter().find(|program| program.to_string() == *value);
+                scenario.install(program.ok_or_else(|| {
+                    with_help(
+                        tr!("`{SERVER}` is not a setting", "`{SERVER}` 不是一项设置"),
+                        tr!("name a real program with --server", "请用 --server 指定真实的程序"),
+                    )
+                })?)?;
+            }
+            scenarios.push(scenario);
             lengths.push(run_length_with(&source.text, &settings));
         }
         grid.identity.title = scenarios.first().map_or_else(String::new, |s| s.title.clone());
@@ -315,10 +339,24 @@ impl Experiment {
             Provenance::from(self.grid.identity.clone()).with_files(&self.files).simulated();
         Provenance {
             formations: self.formations(),
+            programs: self.program_paths(),
             paths: self.sources.iter().map(|source| source.shown.clone()).collect(),
             other_texts: self.sources[1..].iter().map(|source| source.text.clone()).collect(),
             ..provenance
         }
+    }
+
+    /// Returns the paths of each real program and of its upgrade.
+    fn program_paths(&self) -> BTreeMap<String, Vec<String>> {
+        let mut paths = BTreeMap::new();
+        for program in self.scenarios.iter().filter_map(|scenario| scenario.plan.real_program()) {
+            let both = [Some(program), program.upgrade.as_deref()].into_iter().flatten();
+            paths.insert(
+                program.to_string(),
+                both.map(|program| program.path.display().to_string()).collect(),
+            );
+        }
+        paths
     }
 
     /// Returns the number of formed clusters that trials share. `None` if each trial forms its own.
@@ -342,23 +380,28 @@ impl Experiment {
     /// Runs trial `i` of a point. Its seed is the same at every point. If the scenario has no
     /// `end`, the trial goes on until the deployment has recovered, up to a limit.
     pub fn trial(&self, point: usize, i: u64) -> TrialRow {
+        self.trial_with_outcome(point, i).0
+    }
+
+    pub(crate) fn trial_with_outcome(&self, point: usize, i: u64) -> (TrialRow, Outcome) {
         self.trial_of_length(point, i, self.lengths[point])
     }
 
-    fn trial_of_length(&self, point: usize, i: u64, length: RunLength) -> TrialRow {
+    fn trial_of_length(&self, point: usize, i: u64, length: RunLength) -> (TrialRow, Outcome) {
         let seed = self.grid.identity.first_seed.wrapping_add(i);
         let scenario = &self.scenarios[point];
         // The names of some metrics contain sentences.
         Lang::En.scope(|| {
             let outcome = self.clusters.run(scenario, seed, scenario.explained_at(), length);
-            TrialRow {
+            let row = TrialRow {
                 trial: i,
                 seed,
                 variant: self.grid.points[point].label.clone(),
                 ok: outcome.ok(),
                 digest: outcome.world.trace.digest.to_string(),
                 metrics: measure(&outcome),
-            }
+            };
+            (row, outcome)
         })
     }
 
@@ -369,7 +412,7 @@ impl Experiment {
             return self.trial(point, row.trial).agrees_with(row);
         }
         // Older versions did not wait for recovery, and also recorded times that were not final.
-        let again = self.trial_of_length(point, row.trial, RunLength::Fixed);
+        let (again, _) = self.trial_of_length(point, row.trial, RunLength::Fixed);
         let agrees = |(name, then): (&String, &Option<f64>)| {
             metric::get(&again.metrics, name).is_none_or(|now| Some(now) == *then)
         };

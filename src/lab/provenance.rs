@@ -45,6 +45,9 @@ pub struct Provenance {
     /// Texts of the second and later scenarios, if the experiment compares several.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(crate) other_texts: Vec<String>,
+    /// Where each real program was, for the commands in reports. The identity has their hashes.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub(crate) programs: BTreeMap<String, Vec<String>>,
 }
 
 impl From<Identity> for Provenance {
@@ -56,6 +59,7 @@ impl From<Identity> for Provenance {
             formations: None,
             paths: Vec::new(),
             other_texts: Vec::new(),
+            programs: BTreeMap::new(),
         }
     }
 }

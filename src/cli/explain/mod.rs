@@ -12,6 +12,7 @@ mod sentinel;
 use std::path::{Path, PathBuf};
 use std::{process::ExitCode, sync::Arc, sync::atomic::Ordering};
 
+use super::servers::{self, Servers};
 use super::{Format, ending::Ending, finish, output, overrides::Overrides, stop_on_ctrl_c};
 use crate::base::{Lang, tr};
 use crate::explain::recap::Recap;
@@ -46,12 +47,20 @@ pub struct ExplainArgs {
     seed: Option<u64>,
     #[command(flatten)]
     overrides: Overrides,
+    #[command(flatten)]
+    servers: Servers,
+    #[arg(long, value_name = "DIR", requires = "paths", help = tr!(
+        "Keep the logs of the real servers in DIR",
+        "把真实服务器的日志保存到 DIR"
+    ))]
+    log: Option<PathBuf>,
+
     #[arg(long, value_enum, default_value_t = Format::Text, help = tr!(
         "Output format",
         "输出格式"
     ))]
     format: Format,
-    #[arg(long, value_name = "FILE", conflicts_with_all = ["no_plan", "report"], help = tr!(
+    #[arg(long, value_name = "FILE", conflicts_with_all = ["no_plan", "report", "paths"], help = tr!(
         "Write the rehearsal of the plan as a scenario, to watch it with `play`",
         "把方案的演练写成场景文件，可以用 `play` 观看"
     ))]
@@ -61,7 +70,7 @@ pub struct ExplainArgs {
         "即使运行结束时有问题，也不演练恢复方案。这样更快"
     ))]
     no_plan: bool,
-    #[arg(long, value_name = "DIR", conflicts_with = "format", help = tr!(
+    #[arg(long, value_name = "DIR", conflicts_with_all = ["format", "paths"], help = tr!(
         "Write a bug report instead, as `hunt --report` does: a page, the scenario, and a script \
          for real servers",
         "改为写一份缺陷报告，与 `hunt --report` 相同：一页说明、场景，以及在真实服务器上运行的脚本"
@@ -96,8 +105,12 @@ fn try_run(args: &ExplainArgs) -> Result<ExitCode, String> {
     if let Some(path) = &args.save {
         plan::check_target(path, &args.file)?;
     }
+    args.servers.install(&mut scenario)?;
     let outcome = scenario.run(scenario.seed, scenario.explained_at());
     let w = &outcome.world;
+    if let Some(dir) = &args.log {
+        servers::write_logs(dir, w)?;
+    }
     let ending = Ending::of(w);
     let mut rehearsed = None;
     if args.wants_plan(&ending) {
@@ -127,7 +140,8 @@ fn try_run(args: &ExplainArgs) -> Result<ExitCode, String> {
 
 impl ExplainArgs {
     fn wants_plan(&self, ending: &Ending<'_>) -> bool {
-        if self.no_plan || !ending.has_problems() {
+        // Only the model can be branched to rehearse a plan.
+        if self.no_plan || !self.servers.paths.is_empty() || !ending.has_problems() {
             return false;
         }
         let is_for_program = self.save.is_some() || matches!(self.format, Format::Json);
@@ -144,6 +158,10 @@ fn report(
 ) -> Report {
     let summary = ending.summary();
     let mut report = output::report();
+    if let Some(mishap) = w.mishaps.first() {
+        report.answer(Tone::Bad, tr!("{}.", "{}。", mishap.describe(w)));
+        super::run::add_mishaps(&mut report, w);
+    }
     answer::add(&mut report, w, &summary, ending, &args.overrides.command_words(&args.file));
     if let Some(rehearsed) = rehearsed {
         rehearsed.add_to(&mut report, &ending.directory);
@@ -171,7 +189,7 @@ fn report(
     } else if !summary.failovers.is_empty() || !summary.attempts.is_empty() {
         report.aside(tr!("Each step and the rule behind it: -v", "每一步及其背后的规则：-v"));
     } else {
-        let mut words = args.overrides.command_words(&args.file);
+        let mut words = args.overrides.command_words(&args.file) + &args.servers.command_words();
         if let Some(seed) = args.seed {
             words += &format!(" --seed {seed}");
         }

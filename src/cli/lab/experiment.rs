@@ -1,15 +1,16 @@
 //! Experiments of `slotscope lab`: trials, sweeps, shards and reports.
 
 use std::collections::BTreeSet;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::{process::ExitCode, sync::OnceLock};
 
 use super::LabArgs;
 use super::outputs::{Finished, Outputs};
 use crate::base::tr;
+use crate::cli::servers::{Servers, write_logs};
 use crate::cli::{Job, output, overrides::Overrides};
 use crate::lab::experiment::{
-    Experiment, FORMAT, Grid, Identity, SCENARIO, Shard, Sweep, VERSION_OPTION,
+    Experiment, FORMAT, Grid, Identity, SCENARIO, SERVER, Shard, Sweep, VERSION_OPTION,
 };
 use crate::lab::metric::{self, FAILED, GAP, GAP_OF, NEW_MASTER, OUTAGE, SLOTS_SERVED};
 use crate::lab::parallel::par_filter_map;
@@ -37,6 +38,14 @@ pub struct ExperimentArgs {
     sweep: Vec<Sweep>,
     #[command(flatten)]
     overrides: Overrides,
+    #[command(flatten)]
+    pub(super) servers: Servers,
+    #[arg(long, value_name = "DIR", requires = "paths", help = tr!(
+        "Keep the logs of the real servers, in a folder for each trial",
+        "保存真实服务器的日志，每次试验一个目录"
+    ))]
+    log: Option<PathBuf>,
+
     #[command(flatten)]
     pub(super) outputs: Outputs,
     #[arg(long, value_name = "SHARE", conflicts_with = "shard", help = tr!(
@@ -90,6 +99,7 @@ impl ExperimentArgs {
             (self.precision.is_some(), "--precision"),
             (self.shard.is_some(), "--shard"),
             (self.out.is_some(), "--out"),
+            (self.log.is_some(), "--log"),
             (self.outputs.html.is_some(), "--html"),
             (self.outputs.svg.is_some(), "--svg"),
         ]
@@ -185,6 +195,16 @@ fn prepare(args: &LabArgs, sources: Vec<Source>) -> Result<(Experiment, Vec<Stri
     if sources.len() > 1 {
         sweeps.insert(0, scenario_sweep(&sources)?);
     }
+    let has_upgrade =
+        |file: &PathBuf| options.overrides.load(file).is_ok_and(|s| s.plan.has_upgrade());
+    let is_upgrade = options.servers.paths.len() > 1 && args.files.iter().any(has_upgrade);
+    let programs = options.servers.programs(is_upgrade)?;
+    let values = Vec::from_iter(programs.iter().map(ToString::to_string));
+    match values.as_slice() {
+        [] => {}
+        [program] => settings.push(format!("{SERVER}={program}")),
+        _ => sweeps.push(Sweep { key: SERVER.into(), values }),
+    }
     let identity = Identity {
         format: FORMAT,
         scenario: sources[0].name.clone(),
@@ -196,7 +216,7 @@ fn prepare(args: &LabArgs, sources: Vec<Source>) -> Result<(Experiment, Vec<Stri
         trials: args.trials,
         precision: None,
     };
-    let mut experiment = Experiment::of(sources, identity)?;
+    let mut experiment = Experiment::of(sources, identity, &programs)?;
     let names = &options.outputs.metric;
     let metrics =
         names.iter().map(|name| experiment.metric(name)).collect::<Result<Vec<_>, _>>()?;
@@ -236,7 +256,7 @@ pub(super) fn run(args: &LabArgs, sources: Vec<Source>) -> Result<ExitCode, Stri
     // A shard has no reports.
     let folder = if shard.of == 1 { options.out.as_deref() } else { None };
     options.outputs.check(folder)?;
-    let rows = run_trials(&experiment, shard, rows, store.as_ref())?;
+    let rows = run_trials(&experiment, shard, rows, store.as_ref(), options.log.as_deref())?;
     let stopped = Progress::of(&experiment.grid, &rows, shard);
     if let Some(progress) = stopped {
         let message = tr!("stopped after {progress}", "已中止，完成了 {progress}");
@@ -270,6 +290,15 @@ pub(super) fn run(args: &LabArgs, sources: Vec<Source>) -> Result<ExitCode, Stri
     Ok(if stopped.is_some() { ExitCode::from(130) } else { code })
 }
 
+/// Names the folder with a trial's logs: `seed-7`, inside one for its variant if there are several.
+fn log_folder(grid: &Grid, row: &TrialRow) -> PathBuf {
+    let seed = format!("seed-{}", row.seed);
+    if grid.points.len() == 1 {
+        return seed.into();
+    }
+    Path::new(&row.variant.replace(['/', '\\', ' '], "_")).join(seed)
+}
+
 fn resume_help() -> String {
     tr!(
         "finished trials are kept; continue with --resume",
@@ -283,6 +312,7 @@ fn run_trials(
     shard: Shard,
     mut rows: Vec<TrialRow>,
     store: Option<&Store>,
+    logs: Option<&Path>,
 ) -> Result<Vec<TrialRow>, String> {
     let job =
         Job::new(missing(&experiment.grid, &[], shard).len() as u64, &tr!("trials", "次试验"));
@@ -293,10 +323,14 @@ fn run_trials(
         if should_stop() {
             return None;
         }
-        let row = experiment.trial(point, trial);
-        if let Some(store) = store
-            && let Err(message) = store.add(&row)
-        {
+        let (row, outcome) = experiment.trial_with_outcome(point, trial);
+        let keep = || {
+            if let Some(dir) = logs {
+                write_logs(&dir.join(log_folder(&experiment.grid, &row)), &outcome.world)?;
+            }
+            store.map_or(Ok(()), |store| store.add(&row))
+        };
+        if let Err(message) = keep() {
             store_error.get_or_init(|| message);
             return None;
         }

@@ -135,7 +135,9 @@ fn repeat_recording(args: &LabArgs, scenario: &Scenario) -> Result<ExitCode, Str
         report: args.report.as_deref(),
         format: args.experiment.outputs.format,
     };
-    repeat.run(scenario)
+    let mut scenario = scenario.clone();
+    args.experiment.servers.install(&mut scenario)?;
+    repeat.run(&scenario)
 }
 
 /// Writes a chart if the user asked for one, and says so in the report.

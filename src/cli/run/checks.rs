@@ -4,6 +4,7 @@ use crate::base::{Lang, localized, tr};
 use crate::check::invariant::{Finding, Judgement, Kind};
 use crate::check::{Outcome, reword};
 use crate::report::{Cell, Column, Report, Table, Tone, counted};
+use crate::world::World;
 
 /// The number of failures that are described without `-v`.
 const MAX_FAILURES: usize = 3;
@@ -19,6 +20,9 @@ pub(in crate::cli) fn result_cell(ok: bool) -> Cell {
 
 /// Says why the exit code is 1. `None` if the run has passed.
 pub(super) fn failure(outcome: &Outcome) -> Option<String> {
+    if let Some(mishap) = outcome.world.mishaps.first() {
+        return Some(tr!("FAILED: {}.", "失败：{}。", mishap.describe(&outcome.world)));
+    }
     let wrong = || outcome.findings.iter().filter(|finding| !finding.is_ok());
     let violated = wrong().filter(|finding| finding.is_broken()).count();
     // The others were expected to be violated.
@@ -34,6 +38,20 @@ pub(super) fn failure(outcome: &Outcome) -> Option<String> {
             "失败：{expectations}没有满足，违反了 {invariants}。"
         ),
     })
+}
+
+/// Adds what the log says about the first real server that has ended against the plan.
+pub(in crate::cli) fn add_mishaps(report: &mut Report, w: &World) {
+    let Some(mishap) = w.mishaps.first().filter(|mishap| !mishap.log.is_empty()) else { return };
+    let node = w.names.host_name(mishap.host);
+    report.heading(tr!(
+        "From the log of {node} (all of it: --log DIR):",
+        "{node} 的日志摘录（完整日志：--log DIR）："
+    ));
+    for line in &mishap.log {
+        report.item(crate::files::printable(line));
+    }
+    report.blank();
 }
 
 /// Adds the failed checks, or a line that says that all have passed.

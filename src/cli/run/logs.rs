@@ -9,7 +9,7 @@ use crate::trace::log::{LogLine, Logger};
 use crate::trace::{self, Fact};
 use crate::world::World;
 
-pub(super) fn file_name(node: &str) -> String {
+pub(in crate::cli) fn log_name(node: &str) -> String {
     format!("{node}.log")
 }
 
@@ -71,8 +71,7 @@ pub(super) fn write(dir: &Path, w: &World) -> Result<(), String> {
     }
     let part =
         tempfile::Builder::new().prefix(".logs.").suffix(".part").tempdir_in(dir).map_err(fail)?;
-    let names: Vec<String> =
-        w.node_hosts().map(|host| file_name(w.names.host_name(host))).collect();
+    let names: Vec<String> = w.node_hosts().map(|host| log_name(w.names.host_name(host))).collect();
     for ((_, text), name) in nodes.iter().zip(&names) {
         fs::write(part.path().join(name), text).map_err(fail)?;
     }

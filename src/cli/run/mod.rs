@@ -11,7 +11,13 @@ use std::{fs, path::PathBuf, process::ExitCode};
 
 use serde_json::{Value, json};
 
-use super::{Format, ending::Ending, finish, output, overrides::Overrides};
+use super::{
+    Format,
+    ending::Ending,
+    finish, output,
+    overrides::Overrides,
+    servers::{self, Servers},
+};
 use crate::base::{Lang, tr};
 use crate::check::{self, Finding, Outcome, Verdict};
 use crate::explain::{self, Failover};
@@ -19,7 +25,10 @@ use crate::files::{check_writable, path_error, write_by};
 use crate::scenario::Scenario;
 use crate::trace::{Level, MODEL};
 use crate::world::World;
-pub(super) use {checks::result_cell, report::add_notes, report::title, report::version_names};
+pub(super) use {
+    checks::add_mishaps, checks::result_cell, logs::log_name, report::add_notes, report::title,
+    report::version_names,
+};
 
 #[derive(clap::Args, Debug)]
 #[command(about = tr!(
@@ -39,6 +48,9 @@ pub struct RunArgs {
     seed: Option<u64>,
     #[command(flatten)]
     overrides: Overrides,
+    #[command(flatten)]
+    servers: Servers,
+
     #[arg(long, value_enum, default_value_t = Format::Text, help = tr!(
         "Output format",
         "输出格式"
@@ -63,14 +75,15 @@ pub fn run(args: &RunArgs) -> ExitCode {
 }
 
 fn try_run(args: &RunArgs) -> Result<ExitCode, String> {
-    let scenario = args.overrides.load(&args.file)?;
+    let mut scenario = args.overrides.load(&args.file)?;
+    args.servers.install(&mut scenario)?;
     if let Some(path) = &args.trace {
         check_writable(path)?;
     }
     if let Some(dir) = &args.log {
         fs::create_dir_all(dir).map_err(|e| path_error(dir, &e))?;
         for node in &scenario.plan.nodes {
-            check_writable(&dir.join(logs::file_name(&node.name)))?;
+            check_writable(&dir.join(log_name(&node.name)))?;
         }
     }
     let seed = args.seed.unwrap_or(scenario.seed);
@@ -85,6 +98,7 @@ fn try_run(args: &RunArgs) -> Result<ExitCode, String> {
     match args.format {
         Format::Text => {
             let mut arguments = args.overrides.command_words(&args.file);
+            arguments += &args.servers.command_words();
             if let Some(seed) = args.seed {
                 arguments += &format!(" --seed {seed}");
             }
@@ -104,7 +118,8 @@ fn write_files(args: &RunArgs, w: &World) -> Result<(), String> {
         })?;
     }
     if let Some(dir) = &args.log {
-        logs::write(dir, w)?;
+        let write = if w.is_real() { servers::write_logs } else { logs::write };
+        write(dir, w)?;
     }
     Ok(())
 }
@@ -169,7 +184,7 @@ fn as_json(scenario: &Scenario, seed: u64, outcome: &Outcome) -> Value {
         })
     };
     let failovers = explain::failovers(&w.trace, &w.names, &w.plan);
-    json!({
+    let mut json = json!({
         "scenario": scenario.name,
         "seed": seed,
         "digest": w.trace.digest.to_string(),
@@ -182,5 +197,9 @@ fn as_json(scenario: &Scenario, seed: u64, outcome: &Outcome) -> Value {
         "writes": writes_json(w, outcome),
         "expectations": outcome.verdicts.iter().map(expectation).collect::<Value>(),
         "checks": outcome.findings.iter().map(check).collect::<Value>(),
-    })
+    });
+    if let Some(program) = w.plan.real_program() {
+        json["server"] = program.to_string().into();
+    }
+    json
 }

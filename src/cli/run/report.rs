@@ -7,6 +7,7 @@ use crate::base::{Lang, tr};
 use crate::check::Outcome;
 use crate::cli::{ending::Ending, output};
 use crate::explain::summary::{Summary, abbreviated_names};
+
 use crate::report::{DEFAULT_WIDTH, Report, Screen, Tone, counted, wrap};
 use crate::scenario::Scenario;
 use crate::trace::MODEL;
@@ -75,6 +76,14 @@ pub(in crate::cli) fn add_notes(report: &mut Report, scenario: &Scenario) {
 
 /// Names the versions of the nodes, such as "Redis 7.0".
 pub(in crate::cli) fn version_names(plan: &Plan) -> String {
+    if let Some(program) = plan.real_program() {
+        return match &program.upgrade {
+            Some(new) => {
+                tr!("real {}, then {}", "真实的 {}，然后是 {}", program.title(), new.title())
+            }
+            None => tr!("real {}", "真实的 {}", program.title()),
+        };
+    }
     let mut names = Vec::new();
     for version in plan.nodes.iter().map(|node| node.rules.version) {
         let name = version.name();
@@ -129,7 +138,7 @@ impl RunReport<'_> {
             "摘要 {digest:016x}，{time} 内共 {events}，模型 {MODEL}"
         ));
         checks::add_result(&mut report, self.outcome);
-        if self.ending.needs_plan() {
+        if self.can_rehearse() {
             report.aside(tr!("A rehearsed plan:", "演练过的恢复方案："));
             report.command(format!("slotscope explain {}", self.arguments));
         }
@@ -162,6 +171,7 @@ impl RunReport<'_> {
         }
         add_notes(&mut report, self.scenario);
         report.blank();
+        checks::add_mishaps(&mut report, &self.outcome.world);
         report
     }
 
@@ -183,6 +193,11 @@ impl RunReport<'_> {
         }
     }
 
+    /// Only the model can be branched to rehearse a plan.
+    fn can_rehearse(&self) -> bool {
+        self.ending.needs_plan() && !self.outcome.world.is_real()
+    }
+
     fn add_next_command(&self, report: &mut Report) {
         let Summary { unformed, failovers, attempts, lost, remarks, .. } = &self.summary;
         let is_calm = unformed.is_none()
@@ -190,12 +205,12 @@ impl RunReport<'_> {
             && attempts.is_empty()
             && lost.is_empty()
             && remarks.is_empty();
-        let (lead, command) = if self.ending.needs_plan() {
+        let (lead, command) = if self.can_rehearse() {
             (
                 tr!("All events: -v. A rehearsed plan: ", "全部事件：-v。演练过的恢复方案："),
                 "explain",
             )
-        } else if is_calm {
+        } else if is_calm && !self.outcome.world.is_real() {
             (tr!("All events: -v. Watch the run: ", "全部事件：-v。观看这次运行："), "play")
         } else {
             (tr!("All events: -v. Causes: ", "全部事件：-v。原因分析："), "explain")

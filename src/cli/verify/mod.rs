@@ -3,6 +3,7 @@
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::{ops::RangeInclusive, path::PathBuf, process::ExitCode, sync::Mutex};
 
+use super::servers::Servers;
 use super::{Format, finish, format_progress, lab, output, progress_bar, stop_on_ctrl_c};
 use crate::base::{Lang, tr};
 use crate::fidelity::compare::{Options, compare};
@@ -17,6 +18,7 @@ use crate::report::with_help;
 use crate::scenario::{self, vary::Setting};
 
 pub(super) mod recording;
+mod virtual_time;
 
 /// The options of `slotscope verify`.
 #[derive(clap::Args, Debug)]
@@ -31,13 +33,13 @@ pub(super) mod recording;
      再比较从日志得出的指标。两者不同时，退出码为 3。"
 ))]
 pub struct VerifyArgs {
-    #[arg(value_name = "FILE")]
+    #[arg(value_name = "FILE", required_unless_present = "all")]
     #[arg(help = tr!(
         "Scenario file, or name of a built-in scenario. Its deployment and `writer` clients run \
          on both sides",
         "场景文件或内置场景的名字。其中的部署和 `writer` 客户端会在两侧运行"
     ))]
-    file: PathBuf,
+    file: Option<PathBuf>,
     #[arg(long, value_name = "N", default_value_t = 20)]
     #[arg(value_parser = clap::value_parser!(u64).range(1..=10_000))]
     #[arg(help = tr!(
@@ -72,7 +74,22 @@ pub struct VerifyArgs {
         "要运行的服务器程序，例如另一个 redis-server 或 valkey-server [默认：PATH 中的 \
          redis-server]"
     ))]
-    server: Option<PathBuf>,
+    server: Vec<PathBuf>,
+    #[arg(long = "virtual", conflicts_with_all = ["jobs", "out", "ports"])]
+    #[arg(help = tr!(
+        "Run the real servers in virtual time, which is fast and opens no port",
+        "在虚拟时间中运行真实服务器：速度快，也不占用端口"
+    ))]
+    is_virtual: bool,
+    #[arg(long, conflicts_with_all = ["file", "jobs", "out", "ports", "compare"])]
+    #[arg(help = tr!(
+        "Compare all built-in scenarios in virtual time. --server can then be repeated",
+        "在虚拟时间中比较所有内置场景。此时 --server 可重复使用"
+    ))]
+    all: bool,
+    #[arg(long, value_name = "FILE", requires = "all")]
+    #[arg(help = tr!("Write the result of --all as Markdown tables", "把 --all 的结果写成 Markdown 表格"))]
+    table: Option<PathBuf>,
     #[arg(long, value_name = "A..B", value_parser = parse_ports)]
     #[arg(help = tr!(
         "Inclusive port range for the servers. Bus ports are 10000 higher [default: 12000..21999]",
@@ -93,11 +110,11 @@ pub struct VerifyArgs {
     ))]
     version: Option<Version>,
     #[arg(long, value_name = "RECORDING")]
-    #[arg(conflicts_with_all = ["trials", "jobs", "out", "server", "ports", "version"])]
+    #[arg(conflicts_with_all = ["trials", "jobs", "out", "ports", "version"])]
     #[arg(help = tr!(
-        "Compare with this recording instead of real servers. The scenario needs an `[oracle]` \
-         table",
-        "与这份录制结果而不是真实服务器比较。场景中需要有 `[oracle]` 表"
+        "Compare the model, or the --server in virtual time, with this recording. The scenario \
+         needs an `[oracle]` table",
+        "把模型（或在虚拟时间中运行的 --server）与这份录制结果比较。场景中需要有 `[oracle]` 表"
     ))]
     compare: Option<PathBuf>,
     #[arg(long, value_name = "FILE", requires = "compare")]
@@ -127,8 +144,22 @@ pub fn run(args: &VerifyArgs) -> ExitCode {
 }
 
 fn try_run(args: &VerifyArgs) -> Result<ExitCode, String> {
-    let source = scenario::source(&args.file).map_err(|d| d.to_string())?;
-    let scenario = scenario::load_with(&args.file, &args.set)?;
+    let mut servers = Servers { paths: args.server.clone() };
+    if servers.paths.is_empty() && (args.all || args.is_virtual) {
+        servers.paths.push("redis-server".into());
+    }
+    let Some(file) = &args.file else { return virtual_time::all(args, &servers.programs(false)?) };
+    if servers.paths.len() > 1 {
+        return Err(with_help(
+            tr!("--server is given twice", "--server 给出了两次"),
+            tr!(
+                "`slotscope lab` compares two programs with each other",
+                "要比较两个程序，请用 `slotscope lab`"
+            ),
+        ));
+    }
+    let source = scenario::source(file).map_err(|d| d.to_string())?;
+    let mut scenario = scenario::load_with(file, &args.set)?;
     super::note_ignored_directives(&scenario);
     if args.compare.is_some() {
         let repeat = recording::Replay {
@@ -138,7 +169,11 @@ fn try_run(args: &VerifyArgs) -> Result<ExitCode, String> {
             report: args.report.as_deref(),
             format: if args.format == Format::Json { lab::Format::Json } else { lab::Format::Text },
         };
+        servers.install(&mut scenario)?;
         return repeat.run(&scenario);
+    }
+    if args.is_virtual {
+        return virtual_time::one(args, &scenario, &servers.programs(false)?[0]);
     }
     let files = scenario::named(&source).map_err(|d| d.to_string())?;
     let subject = Subject::new(&scenario).map_err(|wrong| wrong.join("\n\n"))?;
@@ -155,7 +190,7 @@ fn try_run(args: &VerifyArgs) -> Result<ExitCode, String> {
         }
         Ports::restrict(range.clone());
     }
-    let program = Program::find(args.server.as_deref())?;
+    let program = Program::find(args.server.first().map(PathBuf::as_path))?;
     let subject = subject.on(&program.path, args.version.unwrap_or(program.version));
     let mut settings = vec![program.setting()];
     settings.extend(args.set.iter().map(Setting::to_string));

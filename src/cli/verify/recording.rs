@@ -7,14 +7,16 @@ use std::{path::Path, process::ExitCode, sync::Arc};
 use crate::base::{Lang, tr};
 use crate::cli::lab::Format;
 use crate::cli::{Job, format_progress, output};
+use crate::fidelity::agreement::short_times;
 use crate::fidelity::cluster::{SCENARIOS, Setup, Trial};
-use crate::fidelity::compare::{Comparison, Options, compare_recording};
+use crate::fidelity::compare::{Comparison, Exceptions, Options, compare_recording_except};
 use crate::fidelity::report::{text, write_comparison};
 use crate::fidelity::{recording::Recording, replication, sentinel};
 use crate::files;
 use crate::lab::parallel::{par_filter_map, par_map};
 use crate::lab::report::rows::{self, TrialRow};
-use crate::lab::{experiment::samples, samples::Samples, stats::Bootstrap};
+use crate::lab::{experiment::samples, stats::Bootstrap};
+use crate::real::Executable;
 use crate::redis::rules::Version;
 use crate::scenario::Scenario;
 
@@ -51,6 +53,7 @@ impl Replay<'_> {
         let release = recording.as_ref().and_then(|r| r.release);
         if let Some((release, version)) = release.and_then(|r| Some((r, r.version()?)))
             && version != Version::default()
+            && scenario.plan.real_program().is_none()
         {
             output::note(tr!(
                 "the recording is of {release}, so the simulator follows the rules of {version}",
@@ -70,12 +73,12 @@ impl Replay<'_> {
             ));
             return Ok(ExitCode::from(130));
         }
-        self.print(&rows, &samples(&rows), recording.as_ref())
+        self.print(&rows, recording.as_ref(), scenario.plan.real_program())
     }
 
     /// Runs the trials. In cluster scenarios, several trials share a cluster, as they do in a
     /// recorder job.
-    fn run_trials(
+    pub(super) fn run_trials(
         &self,
         scenario: &Scenario,
         name: &str,
@@ -182,21 +185,40 @@ impl Replay<'_> {
     fn print(
         &self,
         rows: &[TrialRow],
-        samples: &Samples,
         recording: Option<&Recording>,
+        program: Option<&Executable>,
     ) -> Result<ExitCode, String> {
+        let samples = &samples(rows);
         let summary = rows::summarise(samples, Bootstrap::default());
         let comparison: Option<Comparison> = recording.map(|recording| {
             let shown = self.recording.map_or(String::new(), |p| p.display().to_string());
             // The notes of a comparison are part of its JSON.
             let is_for_people = self.format == Format::Text && self.report.is_none();
             let lang = if is_for_people { Lang::current() } else { Lang::En };
-            lang.scope(|| compare_recording(&shown, samples, recording, Options::default()))
+            lang.scope(|| {
+                let except = if program.is_some() {
+                    short_times(&recording.samples())
+                } else {
+                    Exceptions::new()
+                };
+                compare_recording_except(&shown, samples, recording, Options::default(), except)
+            })
         });
         let printed = match (self.format, &comparison) {
             (Format::Text, Some(comparison)) => {
                 let mut report = output::report();
-                text::describe(comparison, None, &mut report);
+                match program {
+                    Some(program) => {
+                        let side = tr!("{} in virtual time", "虚拟时间中的 {} ", program.title());
+                        text::describe_side(
+                            comparison,
+                            &side,
+                            Some(tr!("the recording", "录制结果")),
+                            &mut report,
+                        );
+                    }
+                    None => text::describe(comparison, None, &mut report),
+                }
                 output::show(&report)
             }
             (Format::Text, None) => {

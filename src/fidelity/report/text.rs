@@ -30,6 +30,17 @@ pub fn comparison(comparison: &Comparison, glyphs: Glyphs) -> String {
 
 /// Adds the verdict and the metrics. `server` names the real side, unless that is a recording.
 pub(crate) fn describe(comparison: &Comparison, server: Option<String>, report: &mut Report) {
+    let simulator = tr!("The simulator", "模拟器");
+    describe_side(comparison, &simulator, server, report);
+}
+
+/// Like [`describe`], with another name for the side that was simulated.
+pub(crate) fn describe_side(
+    comparison: &Comparison,
+    side: &str,
+    server: Option<String>,
+    report: &mut Report,
+) {
     let recorded =
         comparison.source.as_ref().map(|source| format!("Redis {}", source.redis_version));
     let real = server.or(recorded).unwrap_or_else(|| tr!("the recording", "录制结果"));
@@ -38,14 +49,14 @@ pub(crate) fn describe(comparison: &Comparison, server: Option<String>, report: 
     let differing = comparison.failures().count();
     if comparison.passes {
         let text = tr!(
-            "The simulator agrees with {real} on {metrics}.",
-            "模拟器与 {real} 在全部 {metrics}上一致。"
+            "{side} agrees with {real} on {metrics}.",
+            "{side}与 {real} 在全部 {metrics}上一致。"
         );
         report.answer(Tone::Good, text);
     } else {
         let text = tr!(
-            "The simulator differs from {real} on {differing} of {metrics}.",
-            "模拟器与 {real} 不一致：{metrics}中有 {differing} 项不同。"
+            "{side} differs from {real} on {differing} of {metrics}.",
+            "{side}与 {real} 不一致：{metrics}中有 {differing} 项不同。"
         );
         report.answer(Tone::Bad, text);
     }
@@ -67,6 +78,14 @@ pub(crate) fn describe(comparison: &Comparison, server: Option<String>, report: 
     } else {
         list_headlines(comparison, report);
     }
+}
+
+/// Says in one phrase how a metric differs.
+pub(crate) fn difference(row: &Row) -> String {
+    let name = crate::lab::metric::label(&row.metric);
+    let simulated = median_or_share(row, &row.simulated);
+    let real = median_or_share(row, &row.recorded);
+    tr!("{name} is {real}, in the model {simulated}", "{name}为 {real}，模型中为 {simulated}")
 }
 
 fn trials_text(simulated: usize, real: usize) -> String {

@@ -9,7 +9,7 @@ use super::{Scale, format::cut};
 use crate::base::{Lang, tr};
 use crate::files::shell_quote;
 use crate::lab::bounds::{Differences, Sample, Value};
-use crate::lab::experiment::{SCENARIO, VERSION_OPTION, load};
+use crate::lab::experiment::{SCENARIO, SERVER, VERSION_OPTION, load};
 use crate::lab::metric::{self, FAILED, HELD, Kind, LOST_OF};
 use crate::lab::provenance::Provenance;
 use crate::report::counted;
@@ -227,12 +227,19 @@ impl<'a> Study<'a> {
         self.results.grid.swept_settings(point).map(word).collect::<Vec<_>>().join(" ")
     }
 
-    /// Returns the command that shows a trial in the player.
+    /// Returns the command that shows a trial: in the player, unless it ran on real servers.
     pub(super) fn replay_command(&self, point: usize, row: &TrialRow) -> String {
         let grid = self.results.grid;
         let file = self.provenance.source(grid.scenario_of(point)).shown;
-        let mut command = format!("slotscope play {} --seed {}", shell_quote(&file), row.seed);
+        let verb = if self.provenance.programs.is_empty() { "play" } else { "run" };
+        let mut command = format!("slotscope {verb} {} --seed {}", shell_quote(&file), row.seed);
         for Setting { key, value } in grid.settings(point) {
+            if key == SERVER {
+                for path in self.provenance.programs.get(&value).into_iter().flatten() {
+                    command += &format!(" --server {}", shell_quote(path));
+                }
+                continue;
+            }
             // Quoting the whole setting would put quotes around every `=`.
             let value = shell_quote(&value);
             command += &if key == VERSION_OPTION {

@@ -1,0 +1,79 @@
+//! `--server`, with which a command runs real programs in virtual time instead of the model.
+
+use std::path::{Path, PathBuf};
+use std::{fs, sync::Arc};
+
+use crate::base::tr;
+use crate::files::{path_error, shell_quote, write_whole};
+use crate::preload;
+use crate::real::Executable;
+use crate::report::with_help;
+use crate::scenario::Scenario;
+use crate::world::World;
+
+#[derive(clap::Args, Clone, Debug, Default)]
+pub(super) struct Servers {
+    #[arg(long = "server", value_name = "PATH", conflicts_with = "version", help = tr!(
+        "Run this redis-server or valkey-server in virtual time, instead of the model",
+        "在虚拟时间中运行这个 redis-server 或 valkey-server，而不用模型"
+    ), long_help = tr!(
+        "Run this redis-server or valkey-server in virtual time, instead of the model\n\n\
+         If it is given twice, a node changes to the second program at a `restart` with a \
+         `version`. Without such a step, `lab` compares the two with the same seeds",
+        "在虚拟时间中运行这个 redis-server 或 valkey-server，而不用模型\n\n\
+         给出两次时，节点在带 `version` 的 `restart` 步骤换成第二个程序。没有这种步骤时，`lab` 用相同的种子比较两者"
+    ))]
+    pub paths: Vec<PathBuf>,
+}
+
+impl Servers {
+    /// Returns the programs to compare. In a scenario with an upgrade, two paths make one program.
+    pub fn programs(&self, has_upgrade: bool) -> Result<Vec<Arc<Executable>>, String> {
+        let mut programs: Vec<Arc<Executable>> = Vec::new();
+        for path in &self.paths {
+            programs.push(preload::find(path)?);
+        }
+        if let [old, new] = programs.as_slice()
+            && has_upgrade
+        {
+            let upgrade = Some(new.clone());
+            return Ok(vec![Arc::new(Executable { upgrade, ..Executable::clone(old) })]);
+        }
+        if let Some(i) = (1..programs.len()).find(|&i| programs[..i].contains(&programs[i])) {
+            let path = self.paths[i].display();
+            return Err(tr!("--server names {path} twice", "--server 两次指定了同一个程序 {path}"));
+        }
+        Ok(programs)
+    }
+
+    /// Makes the nodes of a scenario run the program, if there is one.
+    pub fn install(&self, scenario: &mut Scenario) -> Result<(), String> {
+        match self.programs(scenario.plan.has_upgrade())?.as_slice() {
+            [] => Ok(()),
+            [program] => scenario.install(program),
+            _ => Err(with_help(
+                tr!(
+                    "one run takes one --server, or two if a step restarts a node with another version",
+                    "一次运行只能有一个 --server；有步骤以另一个版本重启节点时可以有两个"
+                ),
+                tr!("`slotscope lab` compares programs", "要比较多个程序，请用 `slotscope lab`"),
+            )),
+        }
+    }
+
+    /// Returns the options as words of a command, each after a space.
+    pub fn command_words(&self) -> String {
+        let word = |path: &PathBuf| format!(" --server {}", shell_quote(&path.to_string_lossy()));
+        self.paths.iter().map(word).collect()
+    }
+}
+
+/// Writes the log of each real node that has run.
+pub(super) fn write_logs(dir: &Path, w: &World) -> Result<(), String> {
+    fs::create_dir_all(dir).map_err(|e| path_error(dir, &e))?;
+    for host in w.node_hosts() {
+        let log = w.real_log(host).unwrap_or_default();
+        write_whole(&dir.join(super::run::log_name(w.names.host_name(host))), &log)?;
+    }
+    Ok(())
+}
