@@ -25,6 +25,9 @@ mod world;
 
 // Comparisons with real Redis: running servers, and recordings.
 mod differential;
+#[cfg(has_preload)]
+mod real;
+
 mod recordings;
 
 // The repository: earlier releases, conventions and the book.
