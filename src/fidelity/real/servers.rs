@@ -71,7 +71,7 @@ impl Program {
             tr!(
                 "{shown} is not a redis-server or valkey-server; `--version` prints `{}`",
                 "{shown} 不是 redis-server 或 valkey-server；`--version` 的输出是 `{}`",
-                said.trim()
+                said.trim().lines().next().unwrap_or_default()
             )
         })?;
         let version = release.version().ok_or_else(|| {
