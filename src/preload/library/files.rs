@@ -168,6 +168,8 @@ pub unsafe extern "C" fn epoll_ctl(epoll: Fd, order: c_int, fd: Fd, event: *cons
     0
 }
 
+/// Like the kernel, this lists sockets in the order in which they became ready. A master that wakes
+/// up thus answers the writes that have waited longer than the news of its successor.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn epoll_wait(
     epoll: Fd,
@@ -177,18 +179,25 @@ pub unsafe extern "C" fn epoll_wait(
 ) -> c_int {
     let ready = wait_for(deadline_after(timeout_ms), |process| {
         let interests = std::mem::take(&mut process.interests);
-        let mut count = 0;
+        let mut ready = Vec::new();
         for (&(_, fd), &(wanted, data)) in interests.range((epoll, 0)..(epoll + 1, 0)) {
             let events = ready_events(process, fd, wanted);
-            if events != 0 && count < room {
-                *out.add(count as usize) = Event { events, data };
-                count += 1;
+            if events != 0 {
+                let since = process.sockets.get(fd).map_or(0, |socket| socket.ready_since);
+                ready.push((since, Event { events, data }));
             }
         }
         process.interests = interests;
-        (count > 0).then_some(count)
+        (!ready.is_empty()).then_some(ready)
     });
-    ready.unwrap_or(0)
+    let mut ready = ready.unwrap_or_default();
+    ready.sort_by_key(|&(since, _)| since);
+    let mut count = 0;
+    for (_, event) in ready.into_iter().take(room as usize) {
+        *out.add(count) = event;
+        count += 1;
+    }
+    count as c_int
 }
 
 // ---- files --------------------------------------------------------------------------------------

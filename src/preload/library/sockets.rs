@@ -43,6 +43,8 @@ pub struct Socket {
     has_no_delay: bool,
     /// How long a blocking read waits, in µs. 0 means forever.
     timeout: u64,
+    /// The number of the arrival that made it ready.
+    pub ready_since: u64,
 }
 
 impl Socket {
@@ -63,6 +65,7 @@ pub struct Sockets {
     by_id: BTreeMap<SocketId, Socket>,
     ids: BTreeMap<Fd, SocketId>,
     last_id: SocketId,
+    arrivals: u64,
 }
 
 impl Sockets {
@@ -71,6 +74,7 @@ impl Sockets {
         by_id: BTreeMap::new(),
         ids: BTreeMap::new(),
         last_id: 0,
+        arrivals: 0,
     };
 
     pub fn get(&mut self, fd: Fd) -> Option<&mut Socket> {
@@ -83,8 +87,18 @@ impl Sockets {
         socket.peer.map(|_| Note::Closed { socket: socket.id })
     }
 
+    /// Returns a socket at which something arrives.
+    fn arrive_at(&mut self, id: SocketId) -> Option<&mut Socket> {
+        let socket = self.by_id.get_mut(&id)?;
+        self.arrivals += 1;
+        if socket.readiness() & READABLE == 0 {
+            socket.ready_since = self.arrivals;
+        }
+        Some(socket)
+    }
+
     fn set_stage(&mut self, id: SocketId, stage: Stage) {
-        if let Some(socket) = self.by_id.get_mut(&id) {
+        if let Some(socket) = self.arrive_at(id) {
             socket.stage = stage;
         }
     }
@@ -92,15 +106,16 @@ impl Sockets {
     pub fn take_in(&mut self, note: Note) {
         match note {
             Note::Accepted { socket: id, port, peer } => {
-                let listens = |s: &&mut Socket| s.stage == Stage::Listening && s.port == port;
-                let Some(listener) = self.by_id.values_mut().find(listens) else { return };
+                let listens = |(_, s): &(_, &Socket)| s.stage == Stage::Listening && s.port == port;
+                let Some((&listener, _)) = self.by_id.iter().find(listens) else { return };
+                let Some(listener) = self.arrive_at(listener) else { return };
                 listener.backlog.push_back(id);
                 let peer = Some(peer);
                 self.by_id
                     .insert(id, Socket { id, stage: Stage::Open, port, peer, ..Socket::default() });
             }
             Note::Data { socket, bytes } => {
-                if let Some(socket) = self.by_id.get_mut(&socket) {
+                if let Some(socket) = self.arrive_at(socket) {
                     socket.received.extend(bytes);
                 }
             }
