@@ -176,6 +176,56 @@ fn the_ledger_counts_the_writes_that_real_servers_lose() {
     }
 }
 
+#[test]
+fn a_master_that_wakes_up_first_answers_the_writes_that_waited() {
+    let Some(server) = servers().into_iter().next() else { return };
+    let run = output(&mut program(["run", "frozen-master", "--server", &server.path]));
+    assert_eq!(run.code, Some(0), "{}", run.text());
+    run.has(&["a master was replaced while it was frozen"]);
+}
+
+#[test]
+fn a_key_that_has_moved_ahead_of_its_slot_is_not_lost() {
+    let steps = [
+        (1, "n2", "CLUSTER SETSLOT 15997 IMPORTING {n3.id}"),
+        (1, "n3", "CLUSTER SETSLOT 15997 MIGRATING {n2.id}"),
+        (2, "n3", "MIGRATE 127.0.0.1 7001 {cart}:shop:0 0 5000"),
+        (3, "n3", "MIGRATE 127.0.0.1 7001 {cart}:shop:1 0 5000"),
+        (4, "n2", "DEBUG SLEEP 0.2"),
+    ];
+    let mut scenario = String::from(
+        "title = 'A slot moves'\nend = '5s'\n[cluster]\nmasters = 3\nform = 'nodes.conf'\n\
+         config = { enable-debug-command = 'yes' }\n\
+
+         [[client]]\nkind = 'app'\nname = 'shop'\nlibrary = 'redis-py'\nkeys = 2\ntag = 'cart'\n",
+    );
+    for (second, node, run) in steps {
+        scenario += &format!("[[step]]\nat = '{second}s'\n");
+        scenario += &format!("do.command = {{ node = '{node}', run = '{run}' }}\n");
+    }
+    for server in servers() {
+        let run = Folder::with(&scenario).run("run", &server.path, &["-v"]);
+        assert_eq!(run.code, Some(0), "{}", run.text());
+        run.has(&["No acknowledged write was lost"]);
+        run.lacks(&["NOKEY", "ERR"]);
+    }
+}
+
+#[test]
+fn a_forced_failover_after_an_election_has_an_epoch_of_its_own() {
+    let forced =
+        "[[step]]\nat = '25s'\ndo.command = { node = 'S', run = 'SENTINEL FAILOVER mymaster' }";
+    let Some(server) = servers().into_iter().next() else { return };
+    // At least one of them has not led the first failover.
+    for sentinel in ["'s1'", "'s3'"] {
+        let scenario =
+            SENTINEL.replace("end = \"25s\"", "end = '28s'") + &forced.replace("'S'", sentinel);
+        let run = Folder::with(&scenario).run("run", &server.path, &[]);
+        run.has(&["2 failovers"]);
+        run.lacks(&["one-leader-per-epoch"]);
+    }
+}
+
 /// Each of these scenarios expects its defect.
 #[test]
 #[ignore = "takes a minute"]

@@ -71,6 +71,15 @@ impl Sentinel {
         }
     }
 
+    /// Takes the epoch of a failover from the log, because a forced one begins without saving it.
+    pub(crate) fn note_real_event(&mut self, event: &SentinelEvent, logged_epoch: u64) {
+        if event.event == Kind::TryFailover
+            && let Some(group) = event.group().and_then(|name| self.group(name))
+        {
+            self.groups[group].failover_epoch = logged_epoch;
+        }
+    }
+
     /// Returns the reason that the model would record with an event, as far as the state shows it.
     pub(crate) fn reason_for(&self, event: &SentinelEvent, now: Ms) -> Option<SentinelThought> {
         let about = event.about.as_ref()?;

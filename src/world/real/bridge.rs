@@ -58,11 +58,14 @@ fn log_in(socket: SocketId) -> Note {
     data(socket, &["AUTH", TRUSTED_USER, "-"])
 }
 
-pub(super) fn is_shutdown(input: &Input) -> bool {
+/// Returns whether an input may end the process or block it, so that no copy of it can answer.
+pub(super) fn may_silence(input: &Input) -> bool {
+    const COMMANDS: [&[u8]; 3] = [b"DEBUG", b"MIGRATE", b"SHUTDOWN"];
+
     match input {
         Input::Terminate => true,
         Input::Message { message: Message::Request(words), .. } => {
-            words.first().is_some_and(|name| name.eq_ignore_ascii_case(b"SHUTDOWN"))
+            words.first().is_some_and(|name| COMMANDS.iter().any(|c| name.eq_ignore_ascii_case(c)))
         }
         _ => false,
     }

@@ -5,8 +5,8 @@ use crate::base::Id as _;
 use crate::real::wire::Note;
 use crate::redis::bus::Bus;
 use crate::redis::registry::{NodeName, Registry};
-use crate::trace::thought::SentinelThought;
 use crate::trace::{Fact, FactId, FailoverKind, HostId, LogLevel, read};
+use crate::trace::{sentinel::Detail, thought::SentinelThought};
 use crate::world::{World, host::Program};
 
 #[derive(Clone, Debug)]
@@ -152,7 +152,12 @@ impl World {
                 (true, true)
             }
             Fact::CantFailover { .. } | Fact::RankUpdated { .. } => (true, false),
-            Fact::Sentinel(_) => (!cause.is_some(), true),
+            Fact::Sentinel(event) => {
+                if let Detail::Epoch(epoch) = event.detail {
+                    log.election_epoch = epoch;
+                }
+                (!cause.is_some(), true)
+            }
             _ => (false, false),
         };
         let cause = if follows { log.last_step.or(cause) } else { suspects_fault.or(cause) };
@@ -161,6 +166,11 @@ impl World {
             && let Some(bus) = &mut server.bus
         {
             bus.election.epoch = election_epoch;
+        }
+        if let Some(Program::Sentinel(sentinel)) = &mut self.hosts[host].program
+            && let Fact::Sentinel(event) = &fact
+        {
+            sentinel.note_real_event(event, election_epoch);
         }
         let id = self.emit(host, cause, fact);
         if leads && let Some(real) = &mut self.hosts[host].real {
