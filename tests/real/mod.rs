@@ -196,7 +196,6 @@ fn a_key_that_has_moved_ahead_of_its_slot_is_not_lost() {
     let mut scenario = String::from(
         "title = 'A slot moves'\nend = '5s'\n[cluster]\nmasters = 3\nform = 'nodes.conf'\n\
          config = { enable-debug-command = 'yes' }\n\
-
          [[client]]\nkind = 'app'\nname = 'shop'\nlibrary = 'redis-py'\nkeys = 2\ntag = 'cart'\n",
     );
     for (second, node, run) in steps {
