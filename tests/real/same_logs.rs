@@ -45,7 +45,7 @@ fn a_seed_gives_the_same_logs_twice() {
                     (first.join().expect("a run"), second)
                 });
                 let run = format!("{name} with {}, seed {seed}", server.path);
-                assert!(first["n1.log"].contains("Full resync from"), "{run}");
+                assert!(first["n1.log"].contains("sync: Finished with success"), "{run}");
                 assert_same(&first, &second, &run);
             }
         }
