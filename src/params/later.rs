@@ -125,14 +125,13 @@ later! {
     "Redis 8.4" {
         "aof-load-corrupt-tail-max-size" => umem(0, LONG), "0", RUNTIME, "Damaged end of an append-only file that is cut off.";
         "cluster-slot-migration-handoff-max-lag-bytes" => umem(0, LONG), "1048576", RUNTIME, "Lag at which a slot that moves is handed over.";
-        "cluster-slot-migration-max-archived-tasks" => up_to(LONG), "32", RUNTIME, "Finished moves of slots that are remembered.";
-        "cluster-slot-migration-sync-buffer-drain-timeout" => up_to(LONG).unit(Unit::Milliseconds), "60000", RUNTIME, "Milliseconds for the last writes of a slot that moves.";
+        "cluster-slot-migration-max-archived-tasks" => up_to(LONG), "32", HIDDEN, "Finished moves of slots that are remembered.";
+        "cluster-slot-migration-sync-buffer-drain-timeout" => up_to(LONG).unit(Unit::Milliseconds), "60000", HIDDEN, "Milliseconds for the last writes of a slot that moves.";
         "cluster-slot-migration-write-pause-timeout" => up_to(LONG).unit(Unit::Milliseconds), "10000", RUNTIME, "Most milliseconds that writes stop while a slot moves.";
         "lookahead" => up_to(INT), "16", HIDDEN, "Requests of one client that are read ahead.";
         "lua-enable-deprecated-api" => YES_NO, "no", PROTECTED | HIDDEN, "Let scripts use functions that are deprecated.";
     }
     "Redis 8.6" {
-        "cluster-bus-port-protected-mode" => YES_NO, "", RUNTIME, "Protected mode for the cluster bus.";
         "key-memory-histograms" => YES_NO, "", RUNTIME, "Count keys by size.";
         "stream-idmp-duration" => up_to(LONG), "", RUNTIME, "Seconds in which a message of a stream is taken once.";
         "stream-idmp-maxsize" => up_to(LONG), "", RUNTIME, "Messages remembered for that.";
@@ -147,6 +146,7 @@ later! {
     "Redis 8.10" {
         "backup-sealed-ttl" => up_to(LONG), "", RUNTIME, "Seconds that a finished backup is kept; 0 means until it is removed.";
         "backupdirname" => TEXT, "", RUNTIME, "Folder of backups, inside dir.";
+        "cluster-bus-port-protected-mode" => YES_NO, "", RUNTIME, "Protected mode for the cluster bus.";
         "hash-max-template-entries" => up_to(LONG), "", RUNTIME, "Most fields of a hash that shares its field names with others; 0 means no limit.";
         "hash-min-template-entries" => up_to(LONG), "", RUNTIME, "Fewest fields of such a hash; 0 means that none is shared.";
         "hash-rdb-load-max-template-entries" => up_to(LONG), "", RUNTIME, "The same limit for hashes of an older dump file.";

@@ -305,7 +305,7 @@ directives! {
             "Serve reads while the cluster state is fail.";
         "cluster-allow-pubsubshard-when-down" => cluster_allow_pubsubshard_when_down: bool, YES_NO, "yes", RUNTIME,
             "Serve sharded pub/sub while the cluster state is fail.";
-        "cluster-link-sendbuf-limit" => cluster_link_sendbuf_limit: u64, umem(0, ULONG).unit(Unit::Bytes), "0", NO_EFFECT,
+        "cluster-link-sendbuf-limit" => cluster_link_sendbuf_limit: u64, umem(0, ULONG).unit(Unit::Bytes), "0", RUNTIME,
             "Close a bus link whose send buffer grows beyond this; 0 means no limit.";
         // Replication
         "replicaof" | "slaveof" => replicaof: Option<ReplicaOf>, Kind::ReplicaOf, "", IMMUTABLE,

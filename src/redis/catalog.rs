@@ -1,6 +1,6 @@
 //! COMMAND and its subcommands, for servers and sentinels.
 
-mod changes;
+pub(crate) mod changes;
 mod metadata;
 mod syntax;
 

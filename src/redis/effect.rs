@@ -13,7 +13,8 @@ pub enum Timer {
     Child,
     /// The next part of a dump file can be sent to replicas.
     Bulk,
-    /// A dump has finished loading, or has been loading for another second.
+    /// A dump has finished loading or has been loading for another second, or a diskless load has
+    /// waited too long for its master.
     Load,
     /// The background thread has synced the append-only file.
     FsyncDone,
@@ -44,6 +45,8 @@ pub enum Input {
     Message { conn: ConnId, tag: u32, message: Message },
     /// The peer closed or reset the connection.
     Closed { conn: ConnId, tag: u32 },
+    /// The answer to [`Effect::CheckSendBuffer`], if this many bytes wait.
+    SendBufferFull { conn: ConnId, tag: u32, bytes: u64 },
     /// A timer of this program has expired.
     Timer(Timer),
     /// The process received SIGTERM.
@@ -67,6 +70,9 @@ pub enum Effect {
     /// Like `Arm`, but the countdown starts once everything sent on these connections has left the
     /// host.
     ArmWhenSent(Timer, Dur, Vec<ConnId>),
+    /// Asks for [`Input::SendBufferFull`] if more than this many bytes of a connection wait in the
+    /// process, because the kernel does not take them.
+    CheckSendBuffer(ConnId, u64),
     /// A background thread syncs a file, then the timer fires.
     Fsync(Timer),
     /// The main thread calls fsync and waits until it has finished.

@@ -229,6 +229,8 @@ pub enum Fact {
     LinkLost { node: NodeId },
     /// This node closed a link because no reply came for half the node timeout.
     LinkDropped { node: NodeId },
+    /// This node closed a link because more than `cluster-link-sendbuf-limit` waited to be sent.
+    LinkOverfull { node: NodeId, inbound: bool, bytes: u64 },
     /// Another node connected to this node's bus port.
     LinkAccepted {
         #[serde(serialize_with = "placeholder::serialize")]

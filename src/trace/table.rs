@@ -219,6 +219,12 @@ facts! { names, lang;
     LinkDropped { node } => Debug Process,
         "drops its silent connection to {0} and will open a new one", "断开与 {0} 之间没有响应的连接，准备重连"
         [names.nick(*node)];
+    LinkOverfull { node, inbound, bytes } => Notice Process,
+        log Warning "Freeing cluster link({} node {}, used memory: {bytes}) due to exceeding send buffer memory limit."
+        [if *inbound { "from" } else { "to" }, names.node_hex(*node)],
+        "drops a bus connection with {0}: too much data is waiting for it",
+        "断开与 {0} 的总线连接：积压给它的数据太多"
+        [names.nick(*node)];
     LinkAccepted { ip, port } => Debug Process, log Verbose "Accepting cluster node connection from {}:{port}" [Address::from(*ip)],
         "accepts a bus connection from {0}:{1}", "接受来自 {0}:{1} 的总线连接" [Address::from(*ip), port];
     Pinged { node } => Debug Process, log Debug "Pinging node {}" [names.node_hex(*node)],

@@ -45,6 +45,19 @@ pub fn next_input(inbox: &mut Inbox, waits_for: Option<ConnId>) -> Option<(Input
     }
 }
 
+/// Returns the number of bytes that have arrived on a connection, and have not been read.
+pub(super) fn unread_bytes(inbox: &Inbox, id: ConnId) -> u64 {
+    let mut bytes = 0;
+    for (input, _) in inbox {
+        if let Input::Message { conn, message, .. } = input
+            && *conn == id
+        {
+            bytes += u64::from(message.wire_len());
+        }
+    }
+    bytes
+}
+
 /// A readable socket.
 #[derive(Clone, Copy)]
 struct Socket {

@@ -1,12 +1,17 @@
 //! Simulates TCP as world events: connecting, sending, delivering, closing and retransmitting.
 
 use super::host::{Power, Program};
+use super::inbox::unread_bytes;
 use super::net::{Attempt, CLIENT, ConnState, DELAYED_ACK, Flight, SERVER, Waiting};
 use super::resend::{Resend, gives_up, next_syn};
 use super::{Ev, World};
 use crate::base::{Address, Dur, Id as _, SimTime};
 use crate::redis::{Addr, Input, Message, access::is_loopback_only, pubsub::message_reply};
 use crate::trace::{ConnId, FactId, HostId};
+
+/// What the kernels at both ends hold of a connection whose receiver does not read. linux: the
+/// default maximum of tcp_wmem
+const SOCKET_BUFFERS: u64 = 4 << 20;
 
 impl World {
     // ---- opening --------------------------------------------------------------------------------
@@ -26,6 +31,9 @@ impl World {
         let zones_differ = self.hosts[host].place.zone != self.hosts[server].place.zone;
         let real = matches!(self.hosts[host].program, Some(Program::Outside(_)));
         self.net.open(id, Attempt { client: host, server, bus, zones_differ, real, tag, at });
+        if self.hosts[host].real.is_none() && self.hosts[host].rules.cluster.no_delay {
+            self.net.conn_mut(id).set_no_delay(host);
+        }
         if found.is_some() {
             self.send_syn(id, at);
         } else if addr.ip.host_name().is_some()
@@ -176,6 +184,36 @@ impl World {
             self.transmit(id, side, flight, bytes, at);
         } else {
             self.queue_unsent(id, side, flight, bytes, at);
+        }
+    }
+
+    /// Returns how many bytes a host has sent on a connection that its kernel would not have taken
+    /// yet, because the link is cut or the peer does not read.
+    pub(super) fn unsent_bytes(&self, host: HostId, id: ConnId) -> u64 {
+        let c = self.net.conn(id);
+        let side = c.side_of(host);
+        if c.state() == ConnState::Free || c.hosts[side] != host || !c.open(side) {
+            return 0;
+        }
+        let peer = self.hosts.get(c.hosts[1 - side]);
+        let unread = peer.map_or(0, |peer| unread_bytes(&peer.inbox, id));
+        self.net.waiting_bytes(id, side) + unread.saturating_sub(SOCKET_BUFFERS)
+    }
+
+    pub(super) fn check_send_buffer(
+        &mut self,
+        host: HostId,
+        conn: ConnId,
+        limit: u64,
+        at: SimTime,
+    ) {
+        let bytes = self.unsent_bytes(host, conn);
+        if bytes > limit {
+            let c = self.net.conn(conn);
+            let input = Input::SendBufferFull { conn, tag: c.tags[c.side_of(host)], bytes };
+            let h = &mut self.hosts[host];
+            h.inbox.push_back((input, FactId::NONE));
+            self.queue.push(at, Ev::Free { host, life: h.life });
         }
     }
 

@@ -236,6 +236,11 @@ impl Network {
         }
         self.waiting.get_mut(&(id, side))
     }
+    /// Returns the length of `side`'s unsent messages.
+    pub(super) fn waiting_bytes(&self, id: ConnId, side: usize) -> u64 {
+        let flights = self.waiting.get(&(id, side)).into_iter().flat_map(|w| &w.messages);
+        flights.map(|&flight| u64::from(self.flight(flight).message.wire_len())).sum()
+    }
     pub fn take_waiting(&mut self, id: ConnId, side: usize) -> Option<Waiting> {
         if !self.conn(id).waiting(side) {
             return None;

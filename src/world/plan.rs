@@ -6,7 +6,7 @@ use std::{collections::BTreeSet, net::Ipv4Addr};
 
 use super::net::NetModel;
 use crate::base::{Address, Dur, Lang, Quantiles};
-use crate::params::{Config, MonitorConf, SentinelConf};
+use crate::params::{Config, DisklessLoad, MonitorConf, SentinelConf};
 use crate::real::Executable;
 use crate::redis::rules::{Rules, Version};
 use crate::redis::server::command;
@@ -54,8 +54,27 @@ impl Plan {
     /// Returns whether an earlier version of the model gave the same runs for this plan.
     pub(crate) fn runs_as_in_model(&self, model: u32) -> bool {
         // Model 9 approximated gossip from 200 nodes on.
-        let is_unaffected = (model, MODEL) == (9, 10) && self.nodes.len() < 200;
-        model == MODEL || is_unaffected
+        let is_as_in_10 = model == 10 || model == 9 && self.nodes.len() < 200;
+        model == MODEL || MODEL == 11 && is_as_in_10 && !self.is_corrected_in_model_11()
+    }
+
+    /// Model 11 corrected Valkey, Redis from 8.6 on, pauses of replicas, stalled transfers and a
+    /// few directives.
+    fn is_corrected_in_model_11(&self) -> bool {
+        const COMMANDS: [&str; 4] = ["CLIENT", "CONFIG", "DEBUG", "FLUSHALL"];
+        let has_node = self.nodes.iter().any(|NodeSpec { rules, conf, .. }| {
+            rules.version.release().valkey
+                || rules.cluster.broadcasts_epoch
+                || !rules.cluster.unpauses
+                || conf.repl_diskless_load != DisklessLoad::Disabled
+                || conf.cluster_link_sendbuf_limit > 0
+                || !conf.replica_read_only
+        });
+        let has_command = self.steps.iter().any(|step| {
+            let Action::Command { words, .. } = &step.action else { return false };
+            words.iter().take(1).any(|name| COMMANDS.contains(&&*name.to_ascii_uppercase()))
+        });
+        has_node || has_command
     }
 
     /// Creates a plan with a loopback network, no clients and no steps.

@@ -2,7 +2,7 @@
 //! something else happens to the host.
 
 use super::host::Power;
-use super::{Ev, World, net, turn::First};
+use super::{Ev, World, turn::First};
 use crate::base::{Dur, SimTime};
 use crate::redis::Timer;
 use crate::trace::{ConnId, HostId};
@@ -128,18 +128,12 @@ impl World {
 
     /// Returns whether the timer is still waiting for a connection to flush its queued data.
     fn is_held_back(&mut self, host: HostId, timer: Timer) -> bool {
-        let gates = &mut self.hosts[host].gates;
+        let gates = &self.hosts[host].gates;
         let Some(i) = gates.iter().position(|(t, _)| *t == timer) else { return false };
-        let waits = |&conn: &ConnId| {
-            let c = self.net.conn(conn);
-            c.state() != net::ConnState::Free
-                && c.hosts.contains(&host)
-                && c.waiting(c.side_of(host))
-        };
-        if gates[i].1.iter().any(waits) {
+        if gates[i].1.iter().any(|&conn| self.unsent_bytes(host, conn) > 0) {
             return true;
         }
-        gates.swap_remove(i);
+        self.hosts[host].gates.swap_remove(i);
         false
     }
 }

@@ -276,6 +276,9 @@ impl World {
                 Effect::ArmWhenSent(timer, d, conns) => {
                     self.arm_when_sent(host, timer, leave, d, conns)
                 }
+                Effect::CheckSendBuffer(conn, limit) => {
+                    self.check_send_buffer(host, conn, limit, leave)
+                }
                 Effect::Fsync(timer) => self.arm(host, timer, leave, self.fsync_time(host)),
                 Effect::NextTurn => self.begin_write(),
                 Effect::NextRound(_) => {
@@ -396,6 +399,7 @@ pub(super) fn still_open(net: &Network, out: &[Effect], input: &mut Input, host:
     let (id, tag) = match input {
         Input::Message { conn, tag, .. }
         | Input::Closed { conn, tag }
+        | Input::SendBufferFull { conn, tag, .. }
         | Input::Connected { conn, tag } => (*conn, tag),
         _ => return true,
     };
@@ -429,6 +433,7 @@ fn belongs_to_call(effect: &Effect, waits_for: ConnId) -> bool {
         | Effect::Issue(..)
         | Effect::Answered(..)
         | Effect::ArmWhenSent(..)
+        | Effect::CheckSendBuffer(..)
         | Effect::Fsync(_)
         | Effect::FsyncNow
         | Effect::NextTurn

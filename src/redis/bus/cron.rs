@@ -27,6 +27,7 @@ impl Bus {
             self.has_foreign_data = false;
         }
 
+        self.check_send_buffers(cx);
         let mut attempts_left = self.connection_attempts();
         for node in self.nodes.unlinked() {
             self.handle_reconnect(cx, host, node, &mut attempts_left);

@@ -76,8 +76,7 @@ impl Bus {
         let auth_timeout = (self.node_timeout() * 2).max(2000);
         let auth_retry_time = auth_timeout * 2;
 
-        let data_age = host.unixtime.saturating_sub(host.repl_last_io);
-        if is_too_old(&self.conf, data_age) && !is_manual {
+        if is_too_old(&self.conf, self.data_age(cx, host)) && !is_manual {
             self.log_cant_failover(cx, master, CantFailover::DataAge);
             return;
         }
@@ -228,6 +227,7 @@ impl Bus {
             return;
         }
         self.set_node_as_master(cx, ME);
+        self.clear_master_failed(cx);
         self.orders.push(Order::Lead);
         let slots = cx.names.slots(self.row(old_master).slots).clone();
         self.assign_slots(cx, &slots, Some(ME));

@@ -171,8 +171,18 @@ impl Bus {
                 return;
             };
             self.row_mut(node).flags.remove(Flags::FAIL);
+            if self.me().slaveof == Some(node) {
+                self.clear_master_failed(cx);
+            }
             self.todo |= Todo::SAVE_CONFIG | Todo::UPDATE_STATE;
             cx.emit(Fact::FailCleared { node: id, why });
+        }
+    }
+
+    /// Stops telling others that this node's master is FAIL, in the versions that ever do.
+    pub(super) fn clear_master_failed(&mut self, cx: &Cx<'_>) {
+        if cx.rules.cluster.master_failed_cleared {
+            self.me_mut().master_failed = false;
         }
     }
 

@@ -284,6 +284,10 @@ impl Bus {
             let mut row = self.row_mut(node);
             row.endpoint = entry.endpoint;
             row.flags.remove(Flags::NOADDR);
+            drop(row);
+            if cx.rules.cluster.replication_follows_gossip && self.my_master() == Some(node) {
+                self.order_replication_of(cx, node);
+            }
         }
     }
 

@@ -18,6 +18,7 @@ impl Bus {
             && self.nodes.is_fully_linked()
             && !self.manual.is_running()
             && !self.has_foreign_data
+            && self.conf.cluster_link_sendbuf_limit == 0
             && self.stats_pfail_nodes == self.nodes.suspected().len();
         if !is_calm || !self.me().is_master() && !self.is_idle_replica(has_masterhost) {
             return None;

@@ -9,7 +9,7 @@ use crate::base::Address;
 use super::node::{Flags, Heartbeat, Node};
 use super::packet::{Body, Kind, Packet};
 use super::{Bus, Host};
-use crate::redis::{Addr, Cx, Message, request::Command, rules::MeetRetry};
+use crate::redis::{Addr, Cx, Effect, Message, request::Command, rules::MeetRetry};
 use crate::trace::{ConnId, Fact, Level, NodeId};
 
 /// What a bus connection is for, like `clusterLink.node` and `clusterLink.inbound`.
@@ -160,6 +160,33 @@ impl Bus {
         }
     }
 
+    /// Asks which links exceed `cluster-link-sendbuf-limit`.
+    ///
+    /// redis: clusterNodeCronFreeLinkOnBufferLimitReached @7.0.15
+    pub(super) fn check_send_buffers(&self, cx: &mut Cx<'_>) {
+        let limit = self.conf.cluster_link_sendbuf_limit;
+        if limit == 0 {
+            return;
+        }
+        for link in self.in_order().flat_map(|row| [row.link, row.inbound]).flatten() {
+            cx.out.push(Effect::CheckSendBuffer(link, limit));
+        }
+    }
+
+    /// redis: freeClusterLinkOnBufferLimitReached @7.0.15
+    /// deviates: counts the bytes that wait; Redis 7.0 counts the memory allocated for them.
+    pub fn free_overfull_link(&mut self, cx: &mut Cx<'_>, tag: LinkTag, bytes: u64) {
+        let (LinkTag::Out(node) | LinkTag::In(node)) = tag else { return };
+        let inbound = tag == LinkTag::In(node);
+        cx.emit(Fact::LinkOverfull { node: self.id(node), inbound, bytes });
+        if inbound {
+            self.free_inbound_link(cx, node);
+        } else {
+            self.free_link(cx, node);
+        }
+        self.overfull_links += 1;
+    }
+
     fn clear_link(&mut self, node: Node) {
         let mut row = self.row_mut(node);
         row.link = None;
@@ -230,7 +257,7 @@ impl Bus {
         let packet = self.build_packet(cx, host, kind, Body::Publish(words.clone()));
         if shard {
             let master = self.my_master_or_me();
-            let mut nodes = self.replicas_as_attached(master);
+            let mut nodes = self.listed_replicas(cx, master);
             nodes.insert(0, master);
             self.send_to_each(cx, nodes, &packet);
         } else {

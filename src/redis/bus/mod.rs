@@ -43,7 +43,7 @@ pub mod members;
 mod migration;
 pub mod node;
 pub mod nodes_conf;
-mod open_slots;
+pub(crate) mod open_slots;
 pub mod owners;
 pub mod packet;
 mod ping;
@@ -178,6 +178,8 @@ pub struct Bus {
     pub stats_pfail_nodes: usize,
     pub sent: Traffic,
     pub received: Traffic,
+    /// The number of links that were closed because of `cluster-link-sendbuf-limit`.
+    pub overfull_links: u64,
     /// The type of incoming packets to drop. Set by DEBUG DROP-CLUSTER-PACKET-FILTER.
     pub dropped_kind: Option<Kind>,
 
@@ -234,6 +236,7 @@ impl Bus {
             stats_pfail_nodes: 0,
             sent: Traffic::default(),
             received: Traffic::default(),
+            overfull_links: 0,
             dropped_kind: None,
             todo: Todo::empty(),
             orders: Vec::new(),

@@ -4,6 +4,8 @@
 //! This requires the rule `setslot.replicated`. Without it, only the two masters know about a
 //! migration, so it ends if either fails.
 
+use std::collections::BTreeMap;
+
 use super::node::{ME, Node};
 use super::{Bus, Todo};
 use crate::redis::Cx;
@@ -19,7 +21,30 @@ pub(super) struct Claim<'a> {
     pub taken: &'a SlotSet,
 }
 
+/// The slots that a master is migrating and importing, as it sends them in a full synchronisation.
+#[derive(Debug)]
+pub(crate) struct OpenSlots {
+    migrating_to: BTreeMap<u16, NodeId>,
+    importing_from: BTreeMap<u16, NodeId>,
+}
+
 impl Bus {
+    /// valkey: clusterEncodeOpenSlotsAuxField @8.0.1
+    pub(crate) fn copy_open_slots(&self) -> OpenSlots {
+        OpenSlots {
+            migrating_to: self.migrating_to.clone(),
+            importing_from: self.importing_from.clone(),
+        }
+    }
+
+    /// valkey: clusterDecodeOpenSlotsAuxField @8.0.1
+    /// deviates: leaves a slot closed if its other node is unknown; Valkey adds that node.
+    pub(crate) fn take_open_slots(&mut self, open: &OpenSlots) {
+        let is_known = |(_, node): &(&u16, &NodeId)| self.nodes.find(**node).is_some();
+        self.migrating_to.extend(open.migrating_to.iter().filter(is_known));
+        self.importing_from.extend(open.importing_from.iter().filter(is_known));
+    }
+
     /// Updates or clears the migrating and importing state of slots when a master claims them.
     ///
     /// valkey: clusterUpdateSlotsConfigWith @8.0.0

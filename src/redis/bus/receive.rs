@@ -5,7 +5,7 @@ use std::ops::ControlFlow;
 use super::node::{Flags, Heartbeat, Node};
 use super::packet::{Body, Kind, MessageFlags, Packet};
 use super::{Bus, Host, Order, Todo, links::LinkTag, time::Mstime};
-use crate::redis::rules::{Demotion, MeetRetry};
+use crate::redis::rules::{Demotion, MeetRetry, SubReplica};
 use crate::redis::{Cx, registry::EndpointId};
 use crate::trace::{ConnId, Fact, Level};
 
@@ -285,6 +285,9 @@ impl Bus {
         }
         if dirty_slots {
             self.correct_outdated_claim(cx, host, sender, packet);
+        }
+        if rules.sub_replica == SubReplica::Heartbeat {
+            self.fix_sub_replica(cx);
         }
         ControlFlow::Continue(())
     }

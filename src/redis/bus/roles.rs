@@ -8,6 +8,7 @@ use crate::redis::rules::{
     Demotion, MovedOffset, ResetsElection, RoleBroadcast, StaleDemotion, SubReplica,
 };
 use crate::redis::{ABORTED, Cx, registry::NodeName};
+use crate::slot::{SLOTS, SlotSet};
 use crate::trace::{Fact, Level, NodeId};
 
 impl Bus {
@@ -60,12 +61,17 @@ impl Bus {
         self.master_row(row).unwrap_or(row).config_epoch
     }
 
-    /// Returns the replicas of a master, in the order in which they were attached to it.
+    /// Returns the replicas of a master in the order in which they were attached to it or, in some
+    /// versions, by node id.
     ///
     /// redis: cluster.h clusterNode slaves @7.0.15
-    pub fn replicas_as_attached(&self, master: Node) -> Vec<Node> {
+    pub fn listed_replicas(&self, cx: &Cx<'_>, master: Node) -> Vec<Node> {
         let mut replicas = Vec::from_iter(self.nodes.replicas_of(master));
-        replicas.sort_by_key(|&replica| self.row(replica).attached);
+        if cx.rules.texts.sorts_replicas {
+            replicas.sort_by_key(|&replica| self.name(cx, replica));
+        } else {
+            replicas.sort_by_key(|&replica| self.row(replica).attached);
+        }
         replicas
     }
 
@@ -135,7 +141,7 @@ impl Bus {
         let keeps_open = rules.setslot_replicated
             && occasion == RoleBroadcast::NewMaster
             && self.same_shard(ME, master);
-        if rules.moved_replica_offset == MovedOffset::Zero && !self.same_shard(ME, master) {
+        if rules.moved_replica_offset != MovedOffset::Kept && !self.same_shard(ME, master) {
             self.has_foreign_data = true;
         }
         if self.me().is_master() {
@@ -148,6 +154,12 @@ impl Bus {
         }
         self.attach_to_master(ME, master);
         self.order_replication_of(cx, master);
+        if cx.rules.texts.leaves_shard_channels {
+            let all = SlotSet::from_range(0..=SLOTS - 1);
+            let foreign = all.without(cx.names.slots(self.row(master).slots));
+            self.orders.push(Order::CloseChannels(Box::new(foreign)));
+        }
+        self.clear_master_failed(cx);
         self.reset_manual_failover();
         if rules.new_master_resets_election != ResetsElection::Never {
             self.election.time = None;
@@ -186,7 +198,9 @@ impl Bus {
     pub(super) fn fix_sub_replica(&mut self, cx: &mut Cx<'_>) -> bool {
         let Some(master) = self.me().slaveof else { return false };
         let Some(grandmaster) = self.row(master).slaveof else { return false };
-        if grandmaster == ME {
+        let is_unsettled = cx.rules.cluster.sub_replica == SubReplica::Heartbeat
+            && !self.row(grandmaster).is_master();
+        if grandmaster == ME || is_unsettled {
             return false;
         }
         cx.emit(Fact::SubReplica { master: self.id(grandmaster) });
@@ -281,5 +295,12 @@ impl Bus {
     /// Returns this node's replication offset, or 0 while it still holds another shard's data.
     pub(super) fn offset(&self, host: &Host) -> i64 {
         if self.has_foreign_data { 0 } else { host.repl_offset }
+    }
+
+    /// Returns how many seconds ago this replica's data was last up to date.
+    pub(super) fn data_age(&self, cx: &Cx<'_>, host: &Host) -> u64 {
+        let counts_as_new = cx.rules.cluster.moved_replica_offset == MovedOffset::NeverSynced;
+        let last_io = if counts_as_new && self.has_foreign_data { 0 } else { host.repl_last_io };
+        host.unixtime.saturating_sub(last_io)
     }
 }

@@ -610,6 +610,9 @@ impl Steps {
         for (bit, word) in [(MessageFlags::PAUSED, " paused"), (MessageFlags::FORCEACK, " force")] {
             text += if packet.mflags.contains(bit) { word } else { "" };
         }
+        if packet.flags.contains(Flags::MASTER_FAILED) {
+            text += " master-failed";
+        }
         if self.shows_gossip {
             for entry in packet.gossip() {
                 text += &format!(" {}", self.rig.names.nick(entry.id));

@@ -3,8 +3,8 @@
 use crate::base::Release;
 
 /// Each row lists a release, the commands it changed, and what it added (`+`) or removed (`-`).
-/// Taken from the replies of Redis 7.2.11 and 8.6, and of Valkey 9.0 and 9.1.
-const CHANGES: [(&str, &str, &str); 18] = [
+/// Taken from the replies of Redis 7.2.11, 8.6 and 8.8, and of Valkey 9.0 and 9.1.
+const CHANGES: [(&str, &str, &str); 21] = [
     ("Redis 7.2", "blmove blpop brpop brpoplpush bzpopmax bzpopmin wait", "-noscript"),
     ("Redis 7.2", "cluster|shards cluster|slots", "+loading"),
     ("Redis 7.2", "cluster|myshardid", "+nondeterministic_output"),
@@ -19,7 +19,14 @@ const CHANGES: [(&str, &str, &str); 18] = [
     ("Redis 7.2.1", "latency|reset", "+response_policy:agg_sum -response_policy:all_succeeded"),
     ("Redis 7.4, Valkey 8.0", "wait", "+blocking +@blocking"),
     ("Redis 8.2, Valkey 8.0", "cluster|slot-stats", "+loading +request_policy:all_shards"),
-    ("Valkey 8.0", "cluster|info cluster|myid cluster|myshardid cluster|nodes", "+loading"),
+    (
+        "Redis 8.8, Valkey 8.0",
+        "cluster|info cluster|myid cluster|myshardid cluster|nodes",
+        "+loading",
+    ),
+    ("Redis 8.8", "cluster|count-failure-reports cluster|keyslot cluster|links", "+loading"),
+    ("Redis 8.8", "cluster|replicas cluster|slaves", "+loading"),
+    ("Redis 8.8", "psubscribe ssubscribe subscribe", "+denyoom"),
     ("Valkey 8.0", "multi watch", "+no_multi"),
     ("Valkey 8.1", "exec", "+skip_commandlog -skip_slowlog"),
     ("Valkey 9.0", "client|reply", "+no_multi"),
@@ -61,4 +68,11 @@ pub(super) fn apply(
             }
         }
     }
+}
+
+/// Returns whether this release executes a command while it loads, although Redis 7.0 does not.
+pub(crate) fn has_gained_loading(name: &str, release: Release) -> bool {
+    let mut flags = Vec::new();
+    apply(name, release, &mut flags, |word| word == "loading");
+    !flags.is_empty()
 }

@@ -115,11 +115,11 @@ impl Server {
     /// hash.
     pub(crate) fn active_expire_cycle(&mut self, cx: &Cx<'_>) {
         let now = cx.now.ms();
-        if self.expire_due() > now
-            || !self.is_master()
-            || self.is_paused(now)
-            || self.active_expire_disabled
-        {
+        if self.expire_due() > now || self.is_paused(now) || self.active_expire_disabled {
+            return;
+        }
+        if !self.is_master() {
+            self.expire_own_keys(now);
             return;
         }
         self.expire_in_selected_database(now);
@@ -128,6 +128,34 @@ impl Server {
         for number in others.collect::<Vec<_>>() {
             self.db.select(number);
             self.expire_in_selected_database(now);
+        }
+        self.db.select(0);
+    }
+
+    /// Notes those of `keys` that have a TTL, after a client has written them to a replica.
+    ///
+    /// redis: rememberSlaveKeyWithExpire @7.0.15
+    pub(crate) fn remember_own_expiries<'a>(&mut self, keys: impl Iterator<Item = &'a Bytes>) {
+        for key in keys {
+            if self.db.expire_at(key).is_some() {
+                self.own_expiries.insert((self.db.selected_number(), key.clone()));
+            }
+        }
+    }
+
+    /// Deletes a replica's own expired keys, for which its master will never send DEL.
+    ///
+    /// redis: expireSlaveKeys @7.0.15
+    /// deviates: checks all such keys, and not a sample.
+    fn expire_own_keys(&mut self, now: u64) {
+        for (number, key) in std::mem::take(&mut self.own_expiries) {
+            self.db.select(number);
+            if self.has_expired(&key, now) {
+                self.delete_expired(&key);
+                self.propagate_pending(false);
+            } else if self.db.expire_at(&key).is_some() {
+                self.own_expiries.insert((number, key));
+            }
         }
         self.db.select(0);
     }

@@ -381,7 +381,6 @@ impl Repl {
         conf: &Config,
         child: Option<Job>,
         paused: bool,
-        stalled: bool,
     ) -> bool {
         let now = cx.now.unix();
         if !self.is_replica()
@@ -401,19 +400,12 @@ impl Repl {
             }
         }
         let timeout = u64::from(conf.repl_timeout);
-        let late = |replica: &ReplicaLink| match replica.state {
-            ReplicaState::Online { .. } => {
-                !replica.pre_psync && now.saturating_sub(replica.ack_time) > timeout
-            }
-            ReplicaState::WaitBgsaveEnd => sockets && stalled,
-            _ => false,
+        let is_late = |replica: &&ReplicaLink| {
+            let silence = now.saturating_sub(replica.ack_time);
+            replica.state.is_online() && !replica.pre_psync && silence > timeout
         };
-        while let Some(i) = self.replicas.iter().position(late) {
-            let replica = self.replicas.remove(i);
-            let full = !replica.state.is_online();
-            cx.emit(Fact::ReplicaTimedOut { addr: replica.name().into(), full });
-            self.free_replica(cx, &replica);
-            cx.close(replica.conn);
+        while let Some(replica) = self.replicas.iter().find(is_late) {
+            self.time_out_replica(cx, replica.conn);
         }
         let ttl = conf.repl_backlog_ttl;
         let is_unused = !self.is_replica() && self.replicas.is_empty();
@@ -425,6 +417,16 @@ impl Repl {
         }
         self.cron_loops += 1;
         child.is_none() && self.has_waited_enough(conf, now)
+    }
+
+    pub(crate) fn time_out_replica(&mut self, cx: &mut Cx<'_>, conn: ConnId) {
+        let Some(replica) = self.replicas.iter().find(|replica| replica.conn == conn) else {
+            return;
+        };
+        let full = !replica.state.is_online();
+        cx.emit(Fact::ReplicaTimedOut { addr: replica.name().into(), full });
+        self.remove_replica(cx, conn);
+        cx.close(conn);
     }
 
     /// Returns how many upcoming runs of [`Repl::master_cron`] will be idle unless data arrives,
@@ -603,6 +605,7 @@ fn fullresync_reply(replid: &[u8; 20], offset: i64) -> String {
 mod tests {
     use super::*;
     use crate::base::Dur;
+    use crate::redis::Addr;
     use crate::redis::rig::{Rig, address};
 
     /// Creates a master with `rule` set to `value`, and one replica that has not yet acknowledged
@@ -614,22 +617,9 @@ mod tests {
         repl.backlog = Some(Backlog::new(0));
         let now = rig.cx().now.unix();
         repl.replicas.push(ReplicaLink {
-            conn: ConnId(1),
-            ip: address(1),
-            port: 6379,
             state: ReplicaState::Online { streaming: false },
-            ack_offset: 0,
-            ack_time: now,
-            last_interaction: now,
             next_offset: 1,
-            eof_capable: true,
-            pre_psync: false,
-            sent: 0,
-            soft_since: None,
-            file: None,
-            node: None,
-            supports_setslot: false,
-            channel: Channel::Single,
+            ..ReplicaLink::new(ConnId(1), Addr { ip: address(1), port: 6379 }, now)
         });
         (rig, repl)
     }
@@ -645,7 +635,7 @@ mod tests {
                 if second < 20 {
                     repl.feed_without_db(ping());
                 }
-                repl.master_cron(&mut rig.cx(), &Config::default(), None, false, false);
+                repl.master_cron(&mut rig.cx(), &Config::default(), None, false);
             }
             assert_eq!(repl.offset / ping().wire_len() as i64 - 20, pings, "{value}");
         }

@@ -102,6 +102,27 @@ pub fn part_len(bytes: u64) -> u64 {
 }
 
 impl ReplicaLink {
+    /// Returns a replica that has just asked for data, and has announced nothing but its address.
+    pub(crate) fn new(conn: ConnId, addr: Addr, unix: u64) -> ReplicaLink {
+        ReplicaLink {
+            conn,
+            ip: addr.ip,
+            port: addr.port,
+            state: ReplicaState::WaitBgsaveStart,
+            ack_offset: 0,
+            ack_time: unix,
+            last_interaction: unix,
+            next_offset: 0,
+            eof_capable: false,
+            pre_psync: false,
+            sent: 0,
+            soft_since: None,
+            file: None,
+            node: None,
+            supports_setslot: false,
+            channel: Channel::Single,
+        }
+    }
     /// Returns the address that this replica announced.
     pub fn addr(&self) -> Addr {
         Addr { ip: self.ip, port: self.port }
@@ -210,7 +231,7 @@ pub struct Repl {
     /// A snapshot that a background thread has written to disk and that the server has not started
     /// loading yet.
     downloaded_snapshot: Option<Arc<Databases>>,
-    /// The part of the stream that arrived before the snapshot was loaded.
+    /// The part of the stream that waits for the snapshot to be loaded, or for a pause to end.
     buffered_stream: Vec<(i64, Command)>,
 
     // ---- state as a master ----

@@ -42,6 +42,8 @@ pub enum Apply {
     /// Start loading from the socket: drop the old data if necessary, and answer clients with
     /// LOADING.
     BeginParsing,
+    /// More data for that load has arrived.
+    GoOnParsing,
     /// Replace the dataset, then call `Repl::finish_full_sync`.
     Load {
         data: Arc<Databases>,
@@ -280,6 +282,7 @@ impl Repl {
         cx.emit(Fact::MasterCached);
         self.cached_master = Some(History { replid: self.replid, offset: self.reploff });
         self.conn = ConnId::NONE;
+        self.buffered_stream.clear();
         self.down_since = Some(cx.now.unix());
         self.state = LinkState::Connect;
         if let Some(addr) = self.masterhost {
@@ -362,7 +365,18 @@ impl Repl {
                 self.discard_history(cx);
                 Apply::BeginParsing
             }
+            None if parsed => Apply::GoOnParsing,
             None => Apply::Nothing,
+        }
+    }
+
+    /// Gives up a diskless load whose master has been silent for `repl-timeout`.
+    ///
+    /// redis: readSyncBulkPayload, the errors @7.0.15
+    pub(crate) fn time_out_parsing(&mut self, cx: &mut Cx<'_>) {
+        if self.transfer.is_diskless_load {
+            cx.emit(Fact::SyncBroken { error: "Connection timed out" });
+            self.abort_handshake(cx, true);
         }
     }
 
@@ -604,8 +618,15 @@ impl Repl {
         }
     }
 
-    /// Returns the commands that arrived before the snapshot was loaded. They have not been run
-    /// yet.
+    pub(crate) fn has_buffered_stream(&self) -> bool {
+        !self.buffered_stream.is_empty()
+    }
+
+    pub(crate) fn buffer_stream(&mut self, end: i64, command: Command) {
+        self.buffered_stream.push((end, command));
+    }
+
+    /// Returns the commands that have arrived, but have not been run yet.
     pub fn take_buffered_stream(&mut self) -> Apply {
         Apply::Commands(std::mem::take(&mut self.buffered_stream).into())
     }

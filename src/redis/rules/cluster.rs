@@ -99,12 +99,16 @@ choices! {
         SlotsDiffer = "slots-differ",
         /// As soon as the replica learns that its master has become a replica.
         MasterChanges = "master-changes",
+        /// After any heartbeat, if the replica takes its master's master for a master.
+        Heartbeat = "heartbeat",
     }
     /// The replication offset that a replica reports after moving to another shard, until it has
     /// that shard's data.
     MovedOffset {
         Kept = "kept",
         Zero = "zero",
+        /// Zero, and its data also counts as too old for an election.
+        NeverSynced = "never-synced",
     }
     /// Who gets a slot that its owner has stopped claiming.
     UnclaimedSlot {
@@ -160,6 +164,14 @@ rules! {
         "fail.starts-failover-at-once",
         "Whether a replica schedules its election as soon as it learns that its master is FAIL, not up to 100 ms later.",
         "valkey 2209: markNodeAsFailing, clusterBeforeSleep";
+    master_failed_cleared: bool = false, { "valkey-unstable": true },
+        "fail.master-flag-cleared",
+        "Whether a replica stops telling others that its master is FAIL once that master recovers or is no longer its master. Otherwise the best replica skips its delay at the next failure, too.",
+        "valkey 4533: clearNodeFailureIfNeeded, clusterSetPrimary";
+    replication_follows_gossip: bool = false, { "valkey-7.2.7": true, "valkey-8.0": true },
+        "gossip.moves-replication",
+        "Whether a replica that learns its master's new address from gossip also replicates from there. Otherwise only the bus switches over.",
+        "valkey 965: clusterProcessGossipSection";
     gossips_about_receiver: bool = true, { "redis-7.4": false, "valkey-8.0": false },
         "gossip.tells-receiver",
         "Whether a packet may contain gossip about its receiver, which leaves less room for other nodes.",
@@ -180,6 +192,10 @@ rules! {
         "link.reconnect-limited",
         "Whether a node that has no link to or from a peer waits a twentieth of the node timeout between attempts to reconnect.",
         "valkey 2154: clusterNodeCronHandleReconnect, maxConnectionAttemptsPerCron";
+    no_delay: bool = false, { "valkey-8.1": true },
+        "link.no-delay",
+        "Whether a node turns off Nagle's algorithm on the links that it opens, so that no packet waits for an acknowledgement.",
+        "valkey 1763: anetTcpGenericConnect";
     election_delay: ElectionDelay = ElectionDelay::Fixed, { "valkey-9.0": ElectionDelay::Scaled },
         "election.delay",
         "How long a replica waits before it asks for votes: `fixed` is 500 to 999 ms, `scaled` is shorter with a node timeout below 15 s.",
@@ -232,10 +248,10 @@ rules! {
         "vote.once-per-2nt",
         "Whether a master denies a second vote about the same failed master within two node timeouts.",
         "valkey 1305, 1356: clusterSendFailoverAuthIfNeeded";
-    denied_vote_sends_update: bool = false, { "valkey-8.0.5": true, "valkey-8.1.2": true, "valkey-9.0": true },
+    denied_vote_sends_update: bool = false, { "valkey-7.2.10": true, "valkey-8.0.5": true, "valkey-8.1.2": true, "valkey-9.0": true },
         "vote.refusal-teaches",
         "Whether a master that denies a vote because of an old epoch sends the candidate the new one.",
-        "valkey 2178: clusterSendFailoverAuthIfNeeded";
+        "valkey 2178, 2232: clusterSendFailoverAuthIfNeeded";
     refusals: Refusals = Refusals::Silent, { "valkey-unstable": Refusals::All },
         "vote.refusal-sent",
         "Whether a master tells the candidate that it denies its vote. A candidate that can no longer get a majority schedules its next election immediately. With `of-epoch`, which was only proposed, it ignores refusals that a new epoch would not change.",
@@ -244,14 +260,14 @@ rules! {
         "vote.not-after-restart",
         "Whether a restarted master does not vote for two seconds.",
         "valkey 1032: clusterSendFailoverAuthIfNeeded, clusterUpdateState";
-    broadcasts_epoch: bool = false, { "valkey-8.1": true },
+    broadcasts_epoch: bool = false, { "redis-8.6": true, "valkey-8.1": true },
         "config-epoch.broadcast",
         "Whether a master that took a new epoch without a vote broadcasts it.",
-        "valkey 1813, redis 14504 (8.6): clusterHandleConfigEpochCollision, clusterBumpConfigEpochWithoutConsensus";
-    broadcasts_role: RoleBroadcast = RoleBroadcast::Never, { "valkey-8.0": RoleBroadcast::Command, "valkey-8.1": RoleBroadcast::NewMaster, "valkey-9.0": RoleBroadcast::Always },
+        "valkey 1813, redis 14504: clusterHandleConfigEpochCollision, clusterBumpConfigEpochWithoutConsensus";
+    broadcasts_role: RoleBroadcast = RoleBroadcast::Never, { "redis-8.6": RoleBroadcast::Always, "valkey-8.0": RoleBroadcast::Command, "valkey-8.1": RoleBroadcast::NewMaster, "valkey-9.0": RoleBroadcast::Always },
         "role.broadcast",
         "After which changes a node broadcasts that it is now a replica.",
-        "valkey 1295, 1677, redis 14504 (8.6): clusterSetPrimary";
+        "valkey 1295, 1677, redis 14504: clusterSetPrimary";
     demotion: Demotion = Demotion::Nobody, { "redis-7.2.8": Demotion::New, "redis-7.4": Demotion::New, "valkey-8.0": Demotion::Old, "valkey-9.0": Demotion::New },
         "demotion.moves-slots",
         "Who owns the slots of a master that says it is now a replica, until the new master claims them.",
@@ -260,14 +276,14 @@ rules! {
         "demotion.stale-message",
         "Which packets of a master that says it is now a replica are ignored.",
         "valkey 1777, 2811: clusterProcessPacket";
-    sub_replica: SubReplica = SubReplica::Never, { "redis-7.0": SubReplica::SlotsDiffer, "valkey-8.0": SubReplica::MasterChanges },
+    sub_replica: SubReplica = SubReplica::Never, { "redis-7.0": SubReplica::SlotsDiffer, "redis-unstable": SubReplica::Heartbeat, "valkey-8.0": SubReplica::MasterChanges },
         "sub-replica.fixed-when",
         "When a replica of a replica moves to the actual master.",
-        "redis 10489, valkey 445, 944: clusterProcessPacket, clusterUpdateSlotsConfigWith";
-    moved_replica_offset: MovedOffset = MovedOffset::Kept, { "valkey-8.0": MovedOffset::Zero },
+        "redis 10489, 15530, valkey 445, 944: clusterProcessPacket, clusterUpdateSlotsConfigWith";
+    moved_replica_offset: MovedOffset = MovedOffset::Kept, { "redis-unstable": MovedOffset::NeverSynced, "valkey-8.0": MovedOffset::Zero },
         "moved-replica.offset",
-        "The replication offset of a replica that moved to another shard, until it has the new data.",
-        "valkey 885, 944: clusterSetPrimary";
+        "The replication offset of a replica that moved to another shard, until it has the new data. With `never-synced` it is zero, and the replica starts no election unless `cluster-replica-validity-factor` is 0.",
+        "redis 15680, valkey 885, 944: clusterSetPrimary";
     unclaimed_slot: UnclaimedSlot = UnclaimedSlot::Owner, { "redis-7.0.13": UnclaimedSlot::FirstToClaim, "redis-7.2": UnclaimedSlot::FirstToClaim },
         "slot.given-up",
         "Who gets a slot that its owner no longer claims.",

@@ -36,14 +36,19 @@ impl Version {
     pub const REDIS_80: Version = Version::parse("redis-8.0.2").unwrap();
     pub const REDIS_82: Version = Version::parse("redis-8.2.3").unwrap();
     pub const REDIS_84: Version = Version::parse("redis-8.4.0").unwrap();
-    pub const VALKEY_72: Version = Version::parse("valkey-7.2.7").unwrap();
+    pub const REDIS_86: Version = Version::parse("redis-8.6.3").unwrap();
+    pub const REDIS_88: Version = Version::parse("redis-8.8.0").unwrap();
+    pub const VALKEY_72: Version = Version::parse("valkey-7.2.10").unwrap();
     pub const VALKEY_80: Version = Version::parse("valkey-8.0.9").unwrap();
     pub const VALKEY_81: Version = Version::parse("valkey-8.1.7").unwrap();
     pub const VALKEY_90: Version = Version::parse("valkey-9.0.4").unwrap();
     pub const VALKEY_91: Version = Version::parse("valkey-9.1.0").unwrap();
-    /// Valkey's development branch, which reports its version as 255.255.255.
-    const VALKEY_UNSTABLE: Version = Version(Release { valkey: true, number: [255; 3] });
+    const REDIS_UNSTABLE: Version = Version::parse("redis-unstable").unwrap();
+    const VALKEY_UNSTABLE: Version = Version::parse("valkey-unstable").unwrap();
 }
+
+/// The version that a development branch reports.
+const UNSTABLE: [u32; 3] = [255; 3];
 
 impl Default for Version {
     fn default() -> Version {
@@ -53,13 +58,14 @@ impl Default for Version {
 
 impl Version {
     /// The versions that are compared by default, Redis first.
-    pub const ALL: [Version; 10] = [
+    pub const ALL: [Version; 11] = [
         Version::REDIS_62,
         Version::REDIS_70,
         Version::REDIS_72,
         Version::REDIS_74,
         Version::REDIS_80,
         Version::REDIS_84,
+        Version::REDIS_88,
         Version::VALKEY_80,
         Version::VALKEY_81,
         Version::VALKEY_90,
@@ -68,7 +74,13 @@ impl Version {
 
     /// Returns the latest known release of each series, Redis first.
     fn latest() -> impl Iterator<Item = Version> {
-        let others = [Version::REDIS_82, Version::VALKEY_72, Version::VALKEY_UNSTABLE];
+        let others = [
+            Version::REDIS_82,
+            Version::REDIS_86,
+            Version::REDIS_UNSTABLE,
+            Version::VALKEY_72,
+            Version::VALKEY_UNSTABLE,
+        ];
         let mut latest = [&Version::ALL[..], &others].concat();
         latest.sort();
         latest.into_iter()
@@ -81,8 +93,8 @@ impl Version {
             [b'v', b'a', b'l', b'k', b'e', b'y', b'-', rest @ ..] => (true, rest),
             _ => return None,
         };
-        if valkey && matches!(rest, b"unstable") {
-            return Some(Version::VALKEY_UNSTABLE);
+        if matches!(rest, b"unstable") {
+            return Some(Version(Release { valkey, number: UNSTABLE }));
         }
         let mut number = [0; 3];
         let mut part = 0;
@@ -132,8 +144,8 @@ impl Version {
     /// Returns the name used in scenarios: `redis-7.2` for the latest known release of a series,
     /// otherwise `redis-7.2.3`.
     pub fn name(self) -> String {
-        if self == Version::VALKEY_UNSTABLE {
-            return "valkey-unstable".into();
+        if self.0.number == UNSTABLE {
+            return format!("{}-unstable", self.0.server());
         }
         let Release { number: [major, minor, patch], .. } = self.0;
         let series = format!("{}-{major}.{minor}", self.0.server());
@@ -423,9 +435,9 @@ pub fn reference_markdown() -> String {
          `[[node]]` of a scenario can be any release since Redis 6.2, such as `redis-7.2.5`. The \
          name of a series means its latest known release: {}. The default is `{}`. A release that \
          is too new to be known gets the rules of the one before it, with a note. \
-         `valkey-unstable` is Valkey 9.1 with those changes of its development branch that are \
-         listed here. They are taken from pull requests, and have not been compared with a \
-         server. `rules` changes single rules, and so do `--set` and `--sweep` of `slotscope \
+         `redis-unstable` and `valkey-unstable` are the latest known releases with those changes \
+         of their development branches that are listed here. These are taken from pull requests, \
+         and have not been compared with a server. `rules` changes single rules, and so do `--set` and `--sweep` of `slotscope \
          lab`:\n\n```sh\nslotscope lab failover --sweep \
          version=redis-7.0,valkey-9.1\nslotscope lab failover --sweep \
          election.delay=fixed,scaled\n```\n\nEach release inherits the rules of its predecessor, \
@@ -527,7 +539,8 @@ mod tests {
             ("Redis-7.2.8", [7, 2, 8], "redis-7.2"),
             ("redis-7.2.0", [7, 2, 0], "redis-7.2.0"),
             ("redis-8.2", [8, 2, 3], "redis-8.2"),
-            ("valkey-7.2", [7, 2, 7], "valkey-7.2"),
+            ("valkey-7.2", [7, 2, 10], "valkey-7.2"),
+            ("redis-unstable", [255; 3], "redis-unstable"),
             ("valkey-9.3", [9, 3, 0], "valkey-9.3.0"),
             ("valkey-unstable", [255; 3], "valkey-unstable"),
         ] {
@@ -540,7 +553,7 @@ mod tests {
     fn unknown_releases_follow_the_one_before() {
         let note = |name: &str| Version::read(name).expect("a release").substitute_note();
         for (name, older) in [
-            ("redis-8.6.1", "redis-8.4"),
+            ("redis-8.10.1", "redis-8.8"),
             ("redis-7.4.9", "redis-7.4"),
             ("valkey-10.0", "valkey-9.1"),
         ] {
@@ -555,6 +568,11 @@ mod tests {
         (
             "names.again",
             "it depends on the network's host names, which `tests/explain/names.rs` lets vanish",
+        ),
+        (
+            "link.no-delay",
+            "its effect depends on delayed acknowledgements, which `verify --all` compares with \
+             Valkey",
         ),
         (
             "packet.written-apart",

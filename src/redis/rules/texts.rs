@@ -40,11 +40,12 @@ texts! {
         "Whether a cluster node can have several databases: `cluster-databases`.";
     readonly_anywhere: bool = false, { "valkey-8.0": true },
         "Whether READONLY and READWRITE also succeed on a server without cluster mode.";
-    answers_while_loading: &'static [&'static str] = &[], {
-            "redis-7.2": &["cluster|shards", "cluster|slots"],
-            "valkey-8.0": &["cluster|info", "cluster|myid", "cluster|myshardid", "cluster|nodes", "cluster|shards", "cluster|slots"]
-        },
-        "Which subcommands of CLUSTER a server executes while it loads its data.";
+    sorts_replicas: bool = false, { "valkey-8.0": true },
+        "Whether CLUSTER SLOTS and CLUSTER REPLICAS list replicas by node id, and not as they were attached.";
+    leaves_shard_channels: bool = false, { "redis-7.4": true, "valkey-8.0": true },
+        "Whether a node that follows a master of another shard unsubscribes its clients from their shard channels.";
+    queues_shard_channels: bool = false, { "redis-7.4": true, "valkey-8.0": true },
+        "Whether a replica executes a transaction with SPUBLISH, instead of redirecting it.";
     // ---- INFO, HELLO and CLIENT
     mode_field: &'static str = "redis_mode", { "valkey-8.0": "server_mode" },
         "The name of the INFO field for the server mode.";

@@ -219,7 +219,10 @@ impl Sentinel {
         }
         match input {
             Input::Timer(Timer::Cron) => self.run_timer(cx),
-            Input::Timer(_) | Input::Boot(_) | Input::Connected { .. } => {}
+            Input::Timer(_)
+            | Input::Boot(_)
+            | Input::Connected { .. }
+            | Input::SendBufferFull { .. } => {}
             Input::Accepted { conn, peer, trusted, .. } => {
                 self.accept_client(cx, conn, peer, trusted)
             }

@@ -67,6 +67,7 @@ impl Server {
             began_out_of_memory: false,
             active_expire_disabled: false,
             expire_cursors: BTreeMap::new(),
+            own_expiries: Default::default(),
             random: cx.random_stream("commands"),
             migration: None,
             migrate_sockets: Sockets::default(),

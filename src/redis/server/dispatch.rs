@@ -11,6 +11,7 @@ use super::{
 };
 use crate::base::Release;
 use crate::params::{LocalAction, LogLevel};
+use crate::redis::catalog::changes::has_gained_loading;
 use crate::redis::renamed::Renamed;
 use crate::redis::users::{DEFAULT, Denial};
 use crate::redis::{Input, machine::Machine, pubsub::subscriber_error, rules::Texts};
@@ -224,7 +225,7 @@ impl Server {
             spec.flags
         };
         let is_allowed_while_loading =
-            self.loading && cx.rules.texts.answers_while_loading.contains(&&*found.full_name());
+            self.loading && has_gained_loading(&found.full_name(), cx.release());
         let own = if is_allowed_while_loading { own | CommandFlags::LOADING } else { own };
         let flags = CombinedFlags::single(own).with_queued(transaction);
         if (!spec.keys.is_empty() || transaction.is_some()) && !self.can_skip_redirect(spec, args) {
@@ -353,6 +354,9 @@ impl Server {
         if self.loading && flags.lacks(CommandFlags::LOADING) {
             return Some(texts.loading_error);
         }
+        if self.is_loading_async() && flags.has(CommandFlags::NO_ASYNC_LOADING) {
+            return Some(texts.loading_error);
+        }
         let keyspace = flags.has(CommandFlags::WRITE | CommandFlags::READONLY);
         let is_replica = || {
             self.repl.replicas.iter().any(|replica| replica.conn == conn)
@@ -439,6 +443,9 @@ impl Server {
         let calls = self.stats.calls_mut(spec);
         calls.executed += 1;
         calls.failed += u64::from(reply.as_ref().is_some_and(Value::is_error));
+        if self.dirty > before && self.repl.is_replica() && !caller.is_master {
+            self.remember_own_expiries(spec.keys_of(args));
+        }
         // A replica relays its master's stream unchanged, so only its AOF needs these commands.
         let wanted = !caller.is_master || self.persist.aof.enabled;
         // Commands inside a transaction or script are propagated individually, so EXEC and EVAL

@@ -25,8 +25,10 @@ pub mod stats;
 #[cfg(test)]
 mod steps;
 
-use std::{collections::BTreeMap, sync::Arc};
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 
+use self::command::{CommandFlags, Spec, lookup};
 use self::idle::Duty;
 pub use self::idle::IdleRuns;
 use self::migrate::{MIGRATE_TAG, Migration, Sockets};
@@ -94,6 +96,8 @@ pub struct Server {
     pub(crate) active_expire_disabled: bool,
     /// The active expire cycle's cursor in each database.
     pub(crate) expire_cursors: BTreeMap<u32, u64>,
+    /// The databases and keys to which clients of a writable replica have given a TTL.
+    pub(crate) own_expiries: BTreeSet<(u32, Bytes)>,
     /// The random number generator for RANDOMKEY, SPOP and similar commands.
     pub(crate) random: crate::base::Rng,
     migrate_sockets: Sockets,
@@ -320,6 +324,15 @@ impl Server {
             }
             Input::ConnectFailed { .. } => {}
             Input::Closed { conn, tag } => self.handle_closed(cx, conn, tag),
+            Input::SendBufferFull { conn, tag, bytes } => match LinkTag::unpack(tag) {
+                Some(link) => {
+                    self.with_bus(cx, |bus, cx, _| bus.free_overfull_link(cx, link, bytes));
+                }
+                None => {
+                    self.repl.time_out_replica(cx, conn);
+                    self.kill_unneeded_child();
+                }
+            },
             Input::Terminate => self.terminate(cx),
         }
     }
@@ -357,13 +370,16 @@ impl Server {
             Apply::Nothing => {}
             Apply::Commands(commands) => {
                 for (end, command) in commands {
-                    if end > self.repl.reploff {
+                    if self.repl.has_buffered_stream() || self.is_paused_for(&command) {
+                        self.repl.buffer_stream(end, command);
+                    } else if end > self.repl.reploff {
                         self.apply_stream_command(cx, &command);
                         self.repl.mark_applied(end, command);
                     }
                 }
             }
             Apply::BeginParsing => self.begin_diskless_load(cx),
+            Apply::GoOnParsing => self.await_next_part(cx),
             Apply::Load { data, parsed, first } => {
                 if parsed && first {
                     self.begin_diskless_load(cx);
@@ -448,8 +464,8 @@ impl Server {
                 || self.repl.failover.as_ref().is_some_and(|f| f.deadline_ms.is_some());
             let paused = manual && self.is_paused(now);
             let job = self.persist.job();
-            let stalled = self.is_transfer_stalled(self.unixtime);
-            if self.repl.master_cron(cx, &conf, job, paused, stalled) {
+            self.check_stalled_transfer(cx);
+            if self.repl.master_cron(cx, &conf, job, paused) {
                 self.fork_for_replicas(cx);
             }
             self.kill_unneeded_child();
@@ -516,6 +532,10 @@ impl Server {
         if self.slot_migrations.in_progress {
             self.end_jobs_turn(cx);
         }
+        if self.repl.is_connected() && self.repl.has_buffered_stream() && !self.has_pause() {
+            let postponed = self.repl.take_buffered_stream();
+            self.apply_from_master(cx, postponed);
+        }
         self.end_session_turn(cx);
         if self.migration.is_some() {
             return;
@@ -537,6 +557,21 @@ impl Server {
     }
 
     // ---- writes ---------------------------------------------------------------------------------
+
+    /// Returns whether a pause has begun, and has not been ended by the cron or a command yet.
+    fn has_pause(&self) -> bool {
+        self.sessions.paused_until.or(self.sessions.client_pause.until_ms).is_some()
+    }
+
+    /// Returns whether a command of the master has to wait. To a replica, it is a client like any
+    /// other.
+    ///
+    /// redis: processCommand @7.0.15
+    fn is_paused_for(&self, command: &Command) -> bool {
+        let writes = |spec: &Spec| spec.has_any(CommandFlags::WRITE | CommandFlags::MAY_REPLICATE);
+        self.has_pause()
+            && (self.sessions.client_pause.all || lookup(&command[0]).is_some_and(writes))
+    }
 
     /// Handles a command from the replication stream.
     fn apply_stream_command(&mut self, cx: &mut Cx<'_>, command: &Command) {

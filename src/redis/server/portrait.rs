@@ -11,7 +11,7 @@ use crate::redis::bus::Bus;
 use crate::redis::registry::NodeName;
 use crate::redis::repl::{LinkState, ReplicaLink, ReplicaState};
 use crate::redis::request::Command;
-use crate::redis::{Cx, Disk, NodesFile, NodesImage};
+use crate::redis::{Addr, Cx, Disk, NodesFile, NodesImage};
 use crate::resp::Value;
 use crate::text::{ClusterInfo, InfoSection};
 use crate::trace::ConnId;
@@ -45,7 +45,8 @@ impl Server {
         let nodes_conf = report.cluster.as_ref().map(|(nodes, _)| NodesFile::Image(nodes.clone()));
         let mut server = Server::boot(cx, conf, &Disk { nodes_conf, ..Disk::default() }, pid);
         if let (Some(bus), Some((nodes, info))) = (&mut server.bus, &report.cluster) {
-            portray_bus(bus, nodes, info);
+            complete_bus(bus, nodes, info.state_ok);
+            bus.size = info.size;
         }
         server.portray_replication(cx, report);
         server.loading = report.says("loading", "1");
@@ -92,11 +93,23 @@ impl Server {
     }
 }
 
+/// Returns the bus of a real node with this table.
+pub(crate) fn portray_bus(
+    cx: &mut Cx<'_>,
+    conf: Arc<Config>,
+    nodes: &NodesImage,
+    state_ok: bool,
+) -> Bus {
+    let mut bus = Bus::load(cx, conf, nodes);
+    complete_bus(&mut bus, nodes, state_ok);
+    bus.size = bus.nodes.voters().all;
+    bus
+}
+
 /// Adds what a node that starts from nodes.conf would not take over.
-fn portray_bus(bus: &mut Bus, nodes: &NodesImage, info: &ClusterInfo) {
-    bus.state_ok = info.state_ok;
-    bus.size = info.size;
-    bus.current_epoch = info.current_epoch;
+fn complete_bus(bus: &mut Bus, nodes: &NodesImage, state_ok: bool) {
+    bus.state_ok = state_ok;
+    bus.current_epoch = nodes.current_epoch;
     for line in &nodes.nodes {
         let Some(node) = bus.find(line.id) else { continue };
         bus.nodes.set_heartbeat(node, line.heartbeat);
@@ -110,28 +123,12 @@ fn portray_bus(bus: &mut Bus, nodes: &NodesImage, info: &ClusterInfo) {
 fn replica(line: &str, unix: u64) -> Option<ReplicaLink> {
     let field =
         |name: &str| line.split(',').find_map(|field| field.strip_prefix(name)?.strip_prefix('='));
-    let is_online = field("state")? == "online";
     let ack_time = unix.saturating_sub(field("lag")?.parse().ok()?);
-    Some(ReplicaLink {
-        conn: ConnId::NONE,
-        ip: Address::parse(field("ip")?),
-        port: field("port")?.parse().ok()?,
-        state: if is_online {
-            ReplicaState::Online { streaming: true }
-        } else {
-            ReplicaState::WaitBgsaveStart
-        },
-        ack_offset: field("offset")?.parse().ok()?,
-        ack_time,
-        last_interaction: ack_time,
-        next_offset: 0,
-        eof_capable: true,
-        pre_psync: false,
-        sent: 0,
-        soft_since: None,
-        file: None,
-        node: None,
-        supports_setslot: false,
-        channel: Default::default(),
-    })
+    let addr = Addr { ip: Address::parse(field("ip")?), port: field("port")?.parse().ok()? };
+    let mut link = ReplicaLink::new(ConnId::NONE, addr, ack_time);
+    link.ack_offset = field("offset")?.parse().ok()?;
+    if field("state")? == "online" {
+        link.state = ReplicaState::Online { streaming: true };
+    }
+    Some(link)
 }

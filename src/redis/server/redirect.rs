@@ -67,7 +67,8 @@ impl Server {
         let importing = answers && migrating.is_none() && bus.importing_from.contains_key(&slot);
         let open = migrating.is_some() || importing;
         // Shard channels do not migrate with the keys of a slot.
-        let channel = matches!(spec.name, "spublish" | "ssubscribe" | "sunsubscribe");
+        let channel = matches!(spec.name, "spublish" | "ssubscribe" | "sunsubscribe")
+            || cx.rules.texts.queues_shard_channels && flags.has(CommandFlags::PUBSUB);
         let mut missing = false;
         let mut present = false;
         let mut several = false;

@@ -502,3 +502,13 @@ fn the_offset_survives_a_restart_with_an_append_only_file_or_not() {
     differs(&pair, "repl.offset-from-aof", ["yes", "no"], &restarted("kill", 50));
     differs(&pair, "repl.offset-from-aof", ["yes", "no"], &restarted("stop", 87));
 }
+
+#[test]
+fn replication_follows_an_address_from_gossip_or_not() {
+    let file = Path::new("scenarios/regressions/old-address.toml");
+    for (value, stays_behind) in [("no", true), ("yes", false)] {
+        let setting = format!("gossip.moves-replication={value}").parse().expect("a setting");
+        let scenario = super::load_with(file, &[setting]).expect("a scenario");
+        assert_eq!(scenario.run(scenario.seed, Level::Headline).ok(), stays_behind, "{value}");
+    }
+}

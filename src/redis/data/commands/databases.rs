@@ -187,6 +187,7 @@ pub fn flushall(server: &mut Server, cx: &mut Cx<'_>, _: Caller, args: &Command)
     server.db.clear_all();
     server.cancel_slot_migrations(cx, &args[0]);
     server.force_propagation = true;
+    server.kill_rdb_child();
     if !server.conf.save.is_empty() {
         server.save(cx);
     }

@@ -5,6 +5,7 @@ use std::{collections::BTreeMap, sync::Arc};
 
 use super::Keyspace;
 use crate::redis::ReplId;
+use crate::redis::bus::open_slots::OpenSlots;
 use crate::slot::{SlotSet, key_slot};
 
 /// All databases of a server. Dereferences to the selected one, which is database 0 except while a
@@ -18,6 +19,8 @@ pub struct Databases {
     /// The id and slots of each migration being imported. Clients cannot see keys in these slots
     /// yet.
     pub(crate) imports: Vec<(ReplId, Arc<SlotSet>)>,
+    /// In a snapshot for replicas, the master's open slots, if its version sends them.
+    pub(crate) open_slots: Option<Arc<OpenSlots>>,
 }
 
 impl Deref for Databases {
@@ -157,8 +160,9 @@ impl Databases {
     pub fn snapshot(&self) -> Databases {
         let selected = self.selected.snapshot();
         let others = self.others.clone();
-        let arrivals = self.imports.clone();
-        let mut all = Databases { selected, number: self.number, others, imports: arrivals };
+        let imports = self.imports.clone();
+        let mut all =
+            Databases { selected, number: self.number, others, imports, open_slots: None };
         all.select(0);
         all
     }

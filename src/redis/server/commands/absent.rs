@@ -4,7 +4,7 @@ use crate::base::{Bytes, Release};
 
 /// Unsupported commands, grouped by the version that introduced them. Anything older than Redis 6.2
 /// is listed under 6.2.
-const NAMES: [(&str, &str); 15] = [
+const NAMES: [(&str, &str); 16] = [
     (
         "Redis 6.2",
         "acl|cat acl|genpass acl|list acl|load acl|log acl|save geoadd geodist geohash geopos \
@@ -25,6 +25,11 @@ const NAMES: [(&str, &str); 15] = [
     ("Redis 8.2", "xackdel xdelex"),
     ("Redis 8.4", "delex digest trimslots"),
     ("Redis 8.6", "hotkeys xcfgset xidmprecord"),
+    (
+        "Redis 8.8",
+        "arcount ardel ardelrange arget argetrange argrep arinfo arinsert arlastitems arlen \
+         armget armset arnext arop arring arscan arseek arset increx xnack",
+    ),
     ("Valkey 8.0", "client|capa script|show"),
     ("Valkey 8.1", "client|import-source commandlog"),
     ("Valkey 9.0", "cluster|flushslot delifeq"),

@@ -36,8 +36,8 @@ pub fn get(server: &mut Server, _: &mut Cx<'_>, _: Caller, args: &Command) -> Re
 /// CONFIG SET name value...
 pub fn set(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
     let mut conf = (*server.conf).clone();
-    let context =
-        SetContext { loading: server.loading, local_client: server.is_local(caller.conn) };
+    let loading = server.loading || server.is_loading_async();
+    let context = SetContext { loading, local_client: server.is_local(caller.conn) };
     Some(match conf.config_set(&args[2..], context) {
         Ok(changed) => {
             server.conf = Arc::new(conf);

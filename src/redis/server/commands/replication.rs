@@ -5,6 +5,7 @@ use super::{
     granted, int, integer, refuse,
 };
 use crate::base::Address;
+use crate::redis::Addr;
 use crate::redis::registry::NodeName;
 use crate::redis::repl::replica::{MAIN_ID, NODE_ID, RDB_CAPABLE, VERSION};
 use crate::redis::repl::{
@@ -97,23 +98,13 @@ pub fn sync(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command
         None => None,
     };
     let now = cx.now.unix();
+    let ip = client.announced_ip.unwrap_or(client.peer.ip);
     let link = ReplicaLink {
-        conn: caller.conn,
-        ip: client.announced_ip.unwrap_or(client.peer.ip),
-        port: client.listening_port,
-        state: ReplicaState::WaitBgsaveStart,
-        ack_offset: 0,
-        ack_time: now,
-        last_interaction: now,
-        next_offset: 0,
         eof_capable: client.eof_capable,
-        pre_psync: false,
-        sent: 0,
-        soft_since: None,
-        file: None,
         node: client.node,
         supports_setslot: client.supports_setslot,
         channel: client.channel,
+        ..ReplicaLink::new(caller.conn, Addr { ip, port: client.listening_port }, now)
     };
     let conf = server.conf.clone();
     let job = server.persist.job();

@@ -128,10 +128,12 @@ impl Server {
     /// redis: rdbLoadProgressCallback, processEventsWhileBlocked @7.0.15
     /// deviates: rejects requests immediately; Redis does so only between chunks of the file.
     pub(crate) fn load_step(&mut self, cx: &mut Cx<'_>) {
-        let Some(loading) = self.persist.loading.as_mut().filter(|loading| loading.data.is_some())
-        else {
+        let Some(loading) = &mut self.persist.loading else { return };
+        if loading.data.is_none() {
+            self.repl.time_out_parsing(cx);
+            self.abort_diskless_load(cx);
             return;
-        };
+        }
         loading.left = loading.left.saturating_sub(Dur::secs(1));
         loading.set_delay(self.conf.key_load_delay);
         if loading.left > Dur::ZERO {
@@ -157,6 +159,12 @@ impl Server {
             self.stop_aof(cx);
         }
         self.db = Arc::unwrap_or_clone(data);
+        self.own_expiries.clear();
+        if let (Some(open), Some(bus)) = (self.db.open_slots.take(), &mut self.bus)
+            && loading.source == LoadSource::Master
+        {
+            bus.take_open_slots(&open);
+        }
         if moves {
             self.slot_migrations_after_load(cx);
         }
@@ -222,6 +230,20 @@ impl Server {
             Loading { since, bytes: 0, time, left: time, delay: 0, data: None, swap, source: from };
         self.persist.loading = Some(loading);
         self.loading = !swap;
+        self.await_next_part(cx);
+    }
+
+    /// Restarts the timeout of a diskless load.
+    ///
+    /// redis: readSyncBulkPayload, connRecvTimeout @7.0.15
+    /// deviates: answers clients and the bus while it waits; Redis blocks in the read.
+    pub(crate) fn await_next_part(&mut self, cx: &mut Cx<'_>) {
+        cx.arm(Timer::Load, Dur::secs(self.conf.repl_timeout.into()));
+    }
+
+    /// Returns whether clients can read the old data while new data is loading.
+    pub(crate) fn is_loading_async(&self) -> bool {
+        self.persist.loading.as_ref().is_some_and(|loading| loading.swap)
     }
 
     /// Loads the dataset from a full synchronisation once all of it has arrived. redis:
@@ -241,6 +263,7 @@ impl Server {
                     return;
                 }
             }
+            cx.out.push(Effect::Disarm(Timer::Load));
             let was_loading = self.loading;
             self.end_loading(cx);
             if was_loading {

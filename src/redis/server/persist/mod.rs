@@ -86,9 +86,13 @@ impl Server {
         self.persist.last_fork = stall;
         self.persist.forks += 1;
         let now = cx.now.unix();
+        let mut data = self.db.snapshot();
+        if cx.rules.cluster.setslot_replicated {
+            data.open_slots = self.bus.as_ref().map(|bus| Arc::new(bus.copy_open_slots()));
+        }
         let child = Child {
             job,
-            data: self.snapshot_data(),
+            data: Arc::new(data),
             bytes,
             history: self.replication_history(),
             since: now,
@@ -192,7 +196,13 @@ impl Server {
         (self.dirty.saturating_sub(child.dirty) * PAGE).min(child.bytes)
     }
 
-    /// Kills the child process if it is running `job`. redis: killRDBChild @7.0.15
+    /// redis: killRDBChild @7.0.15
+    pub(crate) fn kill_rdb_child(&mut self) {
+        self.kill_child(Job::Disk);
+        self.kill_child(Job::Sockets);
+    }
+
+    /// Kills the child process if it is running `job`.
     pub(super) fn kill_child(&mut self, job: Job) {
         if let Some(child) = self
             .persist
@@ -280,16 +290,18 @@ impl Server {
         }
     }
 
-    /// Returns whether a diskless transfer has made no progress for longer than `repl-timeout`.
+    /// If a diskless transfer has made no progress for longer than `repl-timeout`, asks which
+    /// replicas hold it up.
     ///
     /// redis: replicationCron, repl_last_partial_write @7.0.15
-    /// deviates: drops all replicas in the transfer, not only the stalled one.
-    pub(super) fn is_transfer_stalled(&self, now: u64) -> bool {
-        let timeout = u64::from(self.conf.repl_timeout);
-        let Some(child) = &self.persist.child else { return false };
-        child.job == Job::Sockets
-            && child.sent > 0
-            && now.saturating_sub(child.last_write) > timeout
+    pub(super) fn check_stalled_transfer(&self, cx: &mut Cx<'_>) {
+        let Some(child) = &self.persist.child else { return };
+        let idle = self.unixtime.saturating_sub(child.last_write);
+        if child.job == Job::Sockets && idle > u64::from(self.conf.repl_timeout) {
+            for conn in self.repl.replicas_awaiting_dump() {
+                cx.out.push(Effect::CheckSendBuffer(conn, 0));
+            }
+        }
     }
 
     /// Returns the replication id, offset and selected database of the current dataset, or `None`

@@ -41,7 +41,7 @@ pub fn replicas(s: &mut Server, cx: &mut Cx<'_>, _: Caller, args: &Command) -> R
         None => unknown_node(&args[2]),
         Some(r) if bus.row(r).is_replica() => refuse("The specified node is not a master"),
         Some(r) => Some(Value::bulks(
-            bus.replicas_as_attached(r).into_iter().map(|s| node_line(bus, cx, s)),
+            bus.listed_replicas(cx, r).into_iter().map(|s| node_line(bus, cx, s)),
         )),
     })?
 }
@@ -108,8 +108,8 @@ fn info_with(bus: &Bus, texts: &Texts) -> String {
         );
     }
     if texts.limits_links {
-        // Send buffers are not modelled, so no buffer exceeds its limit.
-        out.push_str("total_cluster_links_buffer_limit_exceeded:0\r\n");
+        let count = bus.overfull_links;
+        out.push_str(&format!("total_cluster_links_buffer_limit_exceeded:{count}\r\n"));
     }
     out
 }
@@ -236,7 +236,7 @@ pub fn slots(s: &mut Server, cx: &mut Cx<'_>, _: Caller, _: &Command) -> Reply {
             let bounds = [Value::Int((*run.start()).into()), Value::Int((*run.end()).into())];
             // redis: isReplicaAvailable @7.0.15
             let is_available = |&r: &Node| !v.bus.row(r).failed() && v.offset(r) != 0;
-            let replicas = v.bus.replicas_as_attached(r).into_iter().filter(is_available);
+            let replicas = v.bus.listed_replicas(v.cx, r).into_iter().filter(is_available);
             let nodes = std::iter::once(r).chain(replicas).map(|n| v.slots_node(n));
             Value::Array(bounds.into_iter().chain(nodes).collect())
         });
@@ -248,7 +248,7 @@ impl View<'_, '_> {
     fn by_master(&self) -> Vec<Vec<Node>> {
         let masters = self.bus.nodes.order().iter().filter(|&&r| self.bus.row(r).is_master());
         masters
-            .map(|&r| std::iter::once(r).chain(self.bus.replicas_as_attached(r)).collect())
+            .map(|&r| std::iter::once(r).chain(self.bus.listed_replicas(self.cx, r)).collect())
             .collect()
     }
 
@@ -293,7 +293,7 @@ pub fn shards(s: &mut Server, cx: &mut Cx<'_>, _: Caller, _: &Command) -> Reply 
 }
 
 /// redis: addReplyClusterLinkDescription @7.0.15
-/// deviates: send buffers are always empty, and an inbound link appears with its first packet.
+/// deviates: send buffers are shown as empty, and an inbound link appears with its first packet.
 pub fn links(s: &mut Server, cx: &mut Cx<'_>, _: Caller, _: &Command) -> Reply {
     s.with_bus(cx, |bus, cx, _| {
         let mut out = Vec::new();

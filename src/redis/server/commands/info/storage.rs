@@ -60,10 +60,9 @@ pub fn persistence(server: &Server, cx: &Cx<'_>, out: &mut InfoText) {
         |child: Option<&Child>| seconds(child.map(|child| now.saturating_sub(child.since)));
     let ok = |yes: bool| if yes { "ok" } else { "err" };
     let cow = child.map_or(0, |child| server.cow_bytes(child));
-    let swaps = persist.loading.as_ref().is_some_and(|loading| loading.swap);
     out.put_all([
         ("loading", u64::from(server.loading)),
-        ("async_loading", u64::from(swaps)),
+        ("async_loading", u64::from(server.is_loading_async())),
         ("current_cow_peak", cow),
         ("current_cow_size", cow),
         ("current_cow_size_age", 0),
