@@ -2,12 +2,13 @@
 //! randomness and their network.
 //!
 //! [`find`] checks a program. `process` is the [`Machine`](crate::real::Machine) that starts it,
-//! `folder` has its files, `processor` is where it runs, and `library` is the crate that is
-//! preloaded.
+//! `channel` leads to it, `folder` has its files, `processor` is where it runs, and `library` is
+//! the crate that is preloaded.
 
 #[cfg(has_preload)]
+mod channel;
+#[cfg(has_preload)]
 mod folder;
-
 #[cfg(has_preload)]
 mod process;
 #[cfg(has_preload)]

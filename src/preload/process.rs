@@ -9,20 +9,17 @@ use std::os::unix::process::{CommandExt as _, ExitStatusExt as _};
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
 use std::sync::{Arc, LazyLock};
-use std::time::Duration;
 
 use rustix::fs::{MemfdFlags, memfd_create};
 use tempfile::TempDir;
 
+use super::channel::{Channel, LONGEST_TURN};
 use super::{folder::Folder, processor::Processor};
 use crate::base::tr;
 use crate::files::path_error;
 use crate::real::wire::{COPY_FOLDER, Note};
 use crate::real::{End, Executable, Machine, NewMachine};
 use crate::report::with_help;
-
-/// A process that needs more real time than this for one turn is taken to be stuck in a loop.
-const LONGEST_TURN: Duration = Duration::from_secs(10);
 
 const LOG: &str = "log";
 const ERRORS: &str = "errors";
@@ -82,7 +79,7 @@ struct ProcessMachine {
 #[derive(Debug)]
 struct Process {
     child: Child,
-    channel: BufReader<UnixStream>,
+    channel: BufReader<Channel>,
 }
 
 impl Drop for Process {
@@ -126,12 +123,12 @@ impl ProcessMachine {
 
     fn spawn(&self, mut command: Command) -> io::Result<Process> {
         let (ours, theirs) = UnixStream::pair()?;
-        ours.set_read_timeout(Some(LONGEST_TURN))?;
         let errors = File::create(self.home.path().join(ERRORS))?;
         command.stdin(OwnedFd::from(theirs)).stdout(self.open_log()?).stderr(errors);
         // In a group of its own, it does not get the terminal's Ctrl-C.
         let child = command.current_dir(self.files()).process_group(0).spawn()?;
-        Ok(Process { child, channel: BufReader::new(ours) })
+        let channel = BufReader::new(Channel::new(ours, child.id())?);
+        Ok(Process { child, channel })
     }
 }
 
@@ -147,7 +144,7 @@ impl Machine for ProcessMachine {
         let mut answer = Vec::new();
         let Some(process) = &mut self.process else { return (answer, None) };
         // If the process has ended, reading shows how.
-        let _ = process.channel.get_mut().write_all(&Note::write_turn(notes));
+        let _ = process.channel.get_mut().stream.write_all(&Note::write_turn(notes));
         let Err(error) = Note::read_turn(&mut process.channel, &mut answer) else {
             return (answer, None);
         };

@@ -47,6 +47,8 @@ pub enum Note {
     Terminate,
     /// A copy of the process takes this turn and is then discarded. The process stays as it was.
     OnCopy,
+    /// From now on, a call that would block the main thread times out at once.
+    Hurry,
     /// All times are in µs. `sync_time` is how long the disk takes to sync a file.
     Run {
         wall_clock: u64,
@@ -130,6 +132,7 @@ impl Note {
             Note::Unhandled { call } => (15, [0; 3], call),
             Note::Wait { until } => (16, [*until, 0, 0], &[]),
             Note::Listening => (17, [0; 3], &[]),
+            Note::Hurry => (18, [0; 3], &[]),
         };
         for number in [kind, fields[0], fields[1], fields[2], text.len() as u64] {
             out.extend(number.to_le_bytes());
@@ -166,6 +169,7 @@ impl Note {
             15 => Note::Unhandled { call: text },
             16 => Note::Wait { until: a },
             17 => Note::Listening,
+            18 => Note::Hurry,
             _ => return Err(io::ErrorKind::InvalidData.into()),
         })
     }

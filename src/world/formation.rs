@@ -89,7 +89,7 @@ impl World {
     /// whether it has done so.
     fn look_at_forming_nodes(&mut self) -> bool {
         if let Some(host) = self.unsettled {
-            self.look_at_real_node(host);
+            self.look_at_changed_real_node(host);
             if self.server(host).is_some_and(|server| !probe::is_in_sync(server)) {
                 return false;
             }

@@ -84,7 +84,8 @@ fn verify_compares_the_model_with_a_program_in_virtual_time() {
     let Some(server) = redis() else { return };
     let folder = Folder::with(CLUSTER);
     let run =
-        folder.run("verify", &server.path, &["--virtual", "--trials", "2", "--simulated", "4"]);
+        folder.run("verify", &server.path, &["--virtual", "--trials", "3", "--simulated", "40"]);
     assert_eq!(run.code, Some(0), "{}", run.text());
     run.has(&["agrees with Redis", "first suspicion"]);
+    folder.run("verify", &server.path, &["--virtual", "--trials", "2"]).has(&["so few trials"]);
 }

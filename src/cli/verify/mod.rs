@@ -1,7 +1,8 @@
 //! `slotscope verify`: compares the simulator with real servers or with a recording of them.
 
+use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
-use std::{ops::RangeInclusive, path::PathBuf, process::ExitCode, sync::Mutex};
+use std::{ops::RangeInclusive, process::ExitCode, sync::Mutex};
 
 use super::servers::Servers;
 use super::{Format, finish, format_progress, lab, output, progress_bar, stop_on_ctrl_c};
@@ -15,7 +16,7 @@ use crate::lab::{
 };
 use crate::redis::rules::Version;
 use crate::report::with_help;
-use crate::scenario::{self, vary::Setting};
+use crate::scenario::{self, Scenario, Source, vary::Setting};
 
 pub(super) mod recording;
 mod virtual_time;
@@ -81,7 +82,7 @@ pub struct VerifyArgs {
         "在虚拟时间中运行真实服务器：速度快，也不占用端口"
     ))]
     is_virtual: bool,
-    #[arg(long, conflicts_with_all = ["file", "jobs", "out", "ports", "compare"])]
+    #[arg(long, conflicts_with_all = ["file", "jobs", "ports", "compare"])]
     #[arg(help = tr!(
         "Compare all built-in scenarios in virtual time. --server can then be repeated",
         "在虚拟时间中比较所有内置场景。此时 --server 可重复使用"
@@ -175,7 +176,6 @@ fn try_run(args: &VerifyArgs) -> Result<ExitCode, String> {
     if args.is_virtual {
         return virtual_time::one(args, &scenario, &servers.programs(false)?[0]);
     }
-    let files = scenario::named(&source).map_err(|d| d.to_string())?;
     let subject = Subject::new(&scenario).map_err(|wrong| wrong.join("\n\n"))?;
     if let Some(range) = &args.ports {
         let nodes = subject.plan.nodes.len() as u64;
@@ -193,27 +193,11 @@ fn try_run(args: &VerifyArgs) -> Result<ExitCode, String> {
     let program = Program::find(args.server.first().map(PathBuf::as_path))?;
     let subject = subject.on(&program.path, args.version.unwrap_or(program.version));
     let mut settings = vec![program.setting()];
-    settings.extend(args.set.iter().map(Setting::to_string));
     settings.extend(args.version.map(|v| format!("version={v}")));
-    let identity = Identity {
-        format: FORMAT,
-        scenario: scenario.name.clone(),
-        title: scenario.title.clone(),
-        text: source.text,
-        settings,
-        sweeps: Vec::new(),
-        first_seed: args.seed,
-        trials: args.trials,
-        precision: None,
-    };
     let (store, done) = match &args.out {
         Some(dir) => {
-            let provenance = Provenance::from(identity).with_files(&files);
-            let opened = Store::open_with(dir, &provenance, Shard::WHOLE, args.resume)?;
-            for note in &opened.notes {
-                output::note(note);
-            }
-            (Some(opened.store), opened.rows)
+            let (store, rows) = open_store(args, dir, &source, &scenario, settings)?;
+            (Some(store), rows)
         }
         None => (None, Vec::new()),
     };
@@ -253,6 +237,36 @@ fn try_run(args: &VerifyArgs) -> Result<ExitCode, String> {
         output::show(&report)?;
     }
     Ok(ExitCode::from(if comparison.passes { 0 } else { 3 }))
+}
+
+/// Opens the folder for the real trials of a scenario, and returns those that it has. The first of
+/// the `settings` names the server.
+fn open_store(
+    args: &VerifyArgs,
+    dir: &Path,
+    source: &Source,
+    scenario: &Scenario,
+    mut settings: Vec<String>,
+) -> Result<(Store, Vec<TrialRow>), String> {
+    settings.splice(1..1, args.set.iter().map(Setting::to_string));
+    let identity = Identity {
+        format: FORMAT,
+        scenario: scenario.name.clone(),
+        title: scenario.title.clone(),
+        text: source.text.clone(),
+        settings,
+        sweeps: Vec::new(),
+        first_seed: args.seed,
+        trials: args.trials,
+        precision: None,
+    };
+    let files = scenario::named(source).map_err(|d| d.to_string())?;
+    let provenance = Provenance::from(identity).with_files(&files);
+    let opened = Store::open_with(dir, &provenance, Shard::WHOLE, args.resume)?;
+    for note in &opened.notes {
+        output::note(note);
+    }
+    Ok((opened.store, opened.rows))
 }
 
 /// Runs the remaining trials on real servers, `--jobs` at a time. Failed trials are reported and

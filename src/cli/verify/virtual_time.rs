@@ -5,7 +5,7 @@ use std::path::Path;
 use std::process::ExitCode;
 use std::sync::Arc;
 
-use super::{VerifyArgs, recording::Replay};
+use super::{VerifyArgs, open_store, recording::Replay};
 use crate::base::{Lang, tr};
 use crate::cli::{Format, Job, lab, output};
 use crate::fidelity::agreement::{self, Agreement, Judged, Judgement};
@@ -16,7 +16,13 @@ use crate::lab::measure::measure;
 use crate::lab::parallel::par_filter_map;
 use crate::lab::report::rows::TrialRow;
 use crate::real::Executable;
+use crate::report::with_help;
 use crate::scenario::{self, Scenario, library, real::obstacles};
+
+const FEWEST_REAL: u64 = 3;
+const FEWEST_SIMULATED: u64 = 40;
+/// `--all` leaves out larger deployments.
+const MOST_NODES: usize = 50;
 
 /// Compares one scenario.
 pub(super) fn one(
@@ -25,7 +31,11 @@ pub(super) fn one(
     program: &Arc<Executable>,
 ) -> Result<ExitCode, String> {
     let job = Job::new(args.trials + args.simulated, &tr!("trials", "次试验"));
-    let comparison = args.format.lang().scope(|| compare(args, scenario, program, &job));
+    check_trials(args)?;
+    let comparison = args.format.lang().scope(|| {
+        let real = real_trials(args, scenario, program, &job)?;
+        compare(args, scenario, program, real, &job)
+    });
     job.bar.finish_and_clear();
     let comparison = comparison?;
     if job.is_stopped() {
@@ -43,32 +53,28 @@ pub(super) fn one(
 
 /// Compares every built-in scenario with each program.
 pub(super) fn all(args: &VerifyArgs, programs: &[Arc<Executable>]) -> Result<ExitCode, String> {
+    check_trials(args)?;
     if let Some(path) = &args.table {
         check_writable(path)?;
     }
     let mut paths = Vec::from_iter(library::all_paths());
     paths.sort();
-    let job = Job::new(0, &tr!("trials", "次试验"));
-    let mut scenarios = Vec::new();
-    for path in &paths {
-        let scenario = scenario::load_with(Path::new(path), &args.set)?;
-        let runs = programs.iter().filter(|program| obstacles(&scenario, program).is_empty());
-        job.bar.inc_length(runs.count() as u64 * (args.trials + args.simulated));
-        scenarios.push((library::inside(path).to_string(), scenario));
-    }
+    let comparisons = (paths.len() * programs.len()) as u64;
+    let job = Job::new(comparisons * (args.trials + args.simulated), &tr!("trials", "次试验"));
     // The table is a page of the book.
     let lang = if args.table.is_some() { Lang::En } else { args.format.lang() };
     let mut agreement = Agreement::new(programs, args.trials, args.simulated);
-    for (name, scenario) in scenarios {
+    for path in &paths {
+        let scenario = scenario::load_with(Path::new(path), &args.set)?;
         let mut results = Vec::new();
         for program in programs {
-            results.push(lang.scope(|| judge(args, &scenario, program, &job))?);
+            results.push(lang.scope(|| judge(args, path, &scenario, program, &job))?);
             if job.is_stopped() {
                 job.bar.finish_and_clear();
                 return Ok(ExitCode::from(130));
             }
         }
-        agreement.scenarios.push(Judged { name, results });
+        agreement.scenarios.push(Judged { name: library::inside(path).to_string(), results });
     }
     job.bar.finish_and_clear();
     if args.format == Format::Json {
@@ -84,33 +90,100 @@ pub(super) fn all(args: &VerifyArgs, programs: &[Arc<Executable>]) -> Result<Exi
     Ok(ExitCode::from(if agreement.has_differences() { 3 } else { 0 }))
 }
 
+/// With fewer trials, no difference would be significant, and everything would seem to agree.
+fn check_trials(args: &VerifyArgs) -> Result<(), String> {
+    if args.trials >= FEWEST_REAL && args.simulated >= FEWEST_SIMULATED {
+        return Ok(());
+    }
+    Err(with_help(
+        tr!("so few trials cannot show a difference", "试验次数太少，看不出任何差异"),
+        tr!(
+            "use at least --trials {FEWEST_REAL} and --simulated {FEWEST_SIMULATED}",
+            "请至少使用 --trials {FEWEST_REAL} 和 --simulated {FEWEST_SIMULATED}"
+        ),
+    ))
+}
+
 fn judge(
     args: &VerifyArgs,
+    path: &str,
     scenario: &Scenario,
     program: &Arc<Executable>,
     job: &Job,
 ) -> Result<Judgement, String> {
-    let obstacles = obstacles(scenario, program);
+    let mut obstacles = obstacles(scenario, program);
+    if scenario.plan.nodes.len() > MOST_NODES {
+        obstacles.push(tr!(
+            "more than {MOST_NODES} servers take minutes for each trial, so only `--virtual` runs them",
+            "超过 {MOST_NODES} 个服务器时每次试验要几分钟，所以只有 `--virtual` 会运行它们"
+        ));
+    }
     if !obstacles.is_empty() {
+        job.advance(args.trials + args.simulated);
         return Ok(Judgement::CannotRun(obstacles));
     }
-    Ok(Judgement::of(&compare(args, scenario, program, job)?))
+    let real = match &args.out {
+        Some(dir) => stored_trials(args, dir, path, scenario, program, job)?,
+        None => real_trials(args, scenario, program, job)?,
+    };
+    let judgement = Judgement::of(&compare(args, scenario, program, real, job)?);
+    // All of them take about an hour.
+    if let Judgement::Differs(metrics) = &judgement
+        && output::report().is_verbose()
+    {
+        let line = format!("{} ({}): {}", scenario.name, program.title(), metrics.join("; "));
+        job.bar.suspend(|| output::note(line));
+    }
+    Ok(judgement)
+}
+
+/// Returns the real trials of a built-in scenario from the folder, or runs and stores them. They do
+/// not depend on the model, so a changed model is compared again in a fraction of the time.
+fn stored_trials(
+    args: &VerifyArgs,
+    dir: &Path,
+    path: &str,
+    scenario: &Scenario,
+    program: &Arc<Executable>,
+    job: &Job,
+) -> Result<Vec<TrialRow>, String> {
+    let dir = dir.join(program.to_string()).join(library::inside(path));
+    let source = scenario::source(Path::new(path)).map_err(|d| d.to_string())?;
+    let (store, stored) =
+        open_store(args, &dir, &source, scenario, vec![format!("server={program}")])?;
+    if stored.len() as u64 >= args.trials {
+        job.advance(args.trials);
+        return Ok(stored);
+    }
+    let rows = real_trials(args, scenario, program, job)?;
+    for row in rows.iter().filter(|row| stored.iter().all(|old| old.trial != row.trial)) {
+        store.add(row)?;
+    }
+    Ok(rows)
+}
+
+fn real_trials(
+    args: &VerifyArgs,
+    scenario: &Scenario,
+    program: &Arc<Executable>,
+    job: &Job,
+) -> Result<Vec<TrialRow>, String> {
+    let mut real = scenario.clone();
+    real.install(program)?;
+    trials(&real, args.trials, args.seed, job)
 }
 
 fn compare(
     args: &VerifyArgs,
     scenario: &Scenario,
-    program: &Arc<Executable>,
+    program: &Executable,
+    real: Vec<TrialRow>,
     job: &Job,
 ) -> Result<Comparison, String> {
-    let mut real = scenario.clone();
-    real.install(program)?;
     let mut model = scenario.clone();
     let version = args.version.or(program.release.version()).unwrap_or_default();
     Arc::make_mut(&mut model.plan).set_version(version);
-    let simulated = trials(&model, args.simulated, args.seed, job)?;
-    let real = trials(&real, args.trials, args.seed, job)?;
-    Ok(agreement::compare(simulated, real))
+    Ok(agreement::compare(trials(&model, args.simulated, args.seed, job)?, real))
 }
 
 fn trials(scenario: &Scenario, count: u64, seed: u64, job: &Job) -> Result<Vec<TrialRow>, String> {

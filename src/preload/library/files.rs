@@ -177,6 +177,7 @@ pub unsafe extern "C" fn epoll_wait(
     room: c_int,
     timeout_ms: c_int,
 ) -> c_int {
+    lock().is_idle = true;
     let ready = wait_for(deadline_after(timeout_ms), |process| {
         let interests = std::mem::take(&mut process.interests);
         let mut ready = Vec::new();
@@ -190,6 +191,7 @@ pub unsafe extern "C" fn epoll_wait(
         process.interests = interests;
         (!ready.is_empty()).then_some(ready)
     });
+    lock().is_idle = false;
     let mut ready = ready.unwrap_or_default();
     ready.sort_by_key(|&(since, _)| since);
     let mut count = 0;

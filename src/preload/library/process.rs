@@ -31,6 +31,10 @@ pub struct Process {
     pub seed: u64,
     pub sync_time: u64,
     pub resolved: Option<Vec<u8>>,
+    /// See [`Note::Hurry`].
+    pub hurries: bool,
+    /// Whether the main thread waits in its event loop, and not in the middle of some work.
+    pub is_idle: bool,
 }
 
 static PROCESS: Mutex<Process> = Mutex::new(Process {
@@ -46,6 +50,8 @@ static PROCESS: Mutex<Process> = Mutex::new(Process {
     seed: 0,
     sync_time: 0,
     resolved: None,
+    hurries: false,
+    is_idle: false,
 });
 
 pub fn lock() -> MutexGuard<'static, Process> {
@@ -142,6 +148,7 @@ impl Process {
                 clock::set(wall_clock, monotonic_clock);
                 self.sync_time = sync_time;
             }
+            Note::Hurry => self.hurries = true,
             Note::Resolved { ip } => self.resolved = Some(ip),
             note => self.sockets.take_in(note),
         }

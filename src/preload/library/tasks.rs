@@ -36,6 +36,8 @@ pub fn wait(wait: Wait) {
             run_child(&mut process);
         } else if process.threads[MAIN].is_over(&process) {
             return;
+        } else if process.hurries && !process.is_idle && wait.deadline != NEVER {
+            clock::set(clock::wall() + (wait.deadline - clock::now()), wait.deadline);
         } else {
             let waits = process.threads.iter().chain(process.child.iter().map(|child| &child.wait));
             let deadline = waits.map(|wait| wait.deadline).min().unwrap_or(NEVER);

@@ -58,9 +58,9 @@ fn log_in(socket: SocketId) -> Note {
     data(socket, &["AUTH", TRUSTED_USER, "-"])
 }
 
-/// Returns whether an input may end the process or block it, so that no copy of it can answer.
-pub(super) fn may_silence(input: &Input) -> bool {
-    const COMMANDS: [&[u8]; 3] = [b"DEBUG", b"MIGRATE", b"SHUTDOWN"];
+/// Returns whether an input may end the process.
+pub(super) fn may_end(input: &Input) -> bool {
+    const COMMANDS: [&[u8]; 2] = [b"DEBUG", b"SHUTDOWN"];
 
     match input {
         Input::Terminate => true,
@@ -122,7 +122,7 @@ impl Bridge {
             }
             Input::Message { conn, message, .. } => notes.extend(self.encode(conn, message)),
             Input::Terminate => notes.push(Note::Terminate),
-            Input::Boot(_) | Input::Timer(_) => {}
+            Input::Boot(_) | Input::Timer(_) | Input::SendBufferFull { .. } => {}
         }
     }
 
@@ -193,11 +193,6 @@ impl Bridge {
         notes.push(log_in(QUESTIONS));
         notes.extend(commands.iter().map(|words| data(QUESTIONS, words)));
         notes
-    }
-
-    /// Returns notes that close all connections, which ends any call that blocks on one.
-    pub fn hang_ups(&self) -> impl Iterator<Item = Note> {
-        self.links.keys().map(|&socket| Note::Closed { socket })
     }
 }
 

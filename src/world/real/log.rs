@@ -87,13 +87,18 @@ impl World {
             Note::Opened { path } | Note::Sync { path } => files::is_configuration(path),
             _ => false,
         };
-        process.needs_portrait |= has_changed || notes.iter().any(saves_state);
+        let has_saved = notes.iter().any(saves_state);
+        // A cluster node saves its table for each slot of a reshard, and a fork takes too long for
+        // that.
+        let is_in_file = process.conf.cluster_enabled;
         // While the deployment forms, there is much change and nobody who looks.
         let is_watched = self.formed_at.is_some();
-        if is_alive && (process.needs_portrait && is_watched || self.hosts[host].program.is_none())
-        {
-            let unlogged = self.repaint(host);
-            add_unlogged(&mut facts, unlogged);
+        process.needs_portrait |= has_changed || has_saved && !(is_in_file && is_watched);
+        let needs_portrait = process.needs_portrait && is_watched;
+        if is_alive && (needs_portrait || self.hosts[host].program.is_none()) {
+            add_unlogged(&mut facts, self.repaint(host));
+        } else if is_alive && has_saved && is_watched {
+            add_unlogged(&mut facts, self.repaint_table(host).unwrap_or_default());
         }
         for fact in facts {
             let reason = self.reason_for(host, &fact);

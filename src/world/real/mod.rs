@@ -21,7 +21,7 @@ use crate::base::{Dur, Id as _, NodeTime, Rng, SimTime};
 use crate::params::Config;
 use crate::real::wire::{NEVER, Note};
 use crate::real::{End, Machine};
-use crate::redis::{Databases, Effect, Input, Timer, request::Command};
+use crate::redis::{Databases, Effect, Input, Timer};
 use crate::trace::{ConnId, FactId, HostId, read};
 use bridge::Bridge;
 use log::LogReader;
@@ -97,12 +97,6 @@ pub(crate) enum MishapKind {
     },
     /// It made this call, which would have left the simulation.
     Unhandled(String),
-}
-
-/// No log shows this, and from then on the ledger has to look for the slot's keys on two nodes.
-fn begins_migration(request: &Command) -> bool {
-    matches!(&request[..], [cluster, _, _, state, _]
-        if cluster.eq_ignore_ascii_case(b"CLUSTER") && state.eq_ignore_ascii_case(b"MIGRATING"))
 }
 
 impl RealHost {
@@ -204,7 +198,7 @@ impl World {
     /// Gives a real process a turn, and carries out what it has done.
     pub(super) fn real_turn(&mut self, host: HostId, first: First) {
         let (inputs, ended) = self.take_inputs(host, first);
-        if inputs.iter().any(|(input, _)| bridge::may_silence(input)) {
+        if inputs.iter().any(|(input, _)| bridge::may_end(input)) {
             // The ledger will need the data when nobody can ask for it.
             self.db(host);
         }
@@ -320,7 +314,6 @@ impl World {
                 server.note_real_reply(cx, request, reply);
             }
             if !reply.is_error() {
-                has_changed_silently |= begins_migration(request);
                 has_changed_silently |=
                     files::follow_config(&mut process.conf, &mut h.disk.conf, request);
             }

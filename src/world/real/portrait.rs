@@ -11,22 +11,21 @@ use crate::redis::data::files::rdb::RdbFile;
 use crate::redis::registry::Registry;
 use crate::redis::rules::PfailCheck;
 use crate::redis::sentinel::Sentinel;
-use crate::redis::server::{Server, portrait::SelfReport};
+use crate::redis::server::Server;
+use crate::redis::server::portrait::{SelfReport, portray_bus};
 use crate::redis::{AofImage, Cx, Databases, Disk, NodesFile, NodesImage, Recorder, StoredData};
 use crate::resp::Value;
 use crate::text::{InfoSection, parse_cluster_info, parse_info};
 use crate::trace::{Fact, FactId, HostId, Level, NodeId, Trace};
-use crate::world::{World, host::Program, turn::context};
+use crate::world::{NODES_CONF, World, host::Program, turn::context};
 
 impl RealHost {
     /// Returns a copy's replies. There are none while the process is in a call that blocks, unless
-    /// `hangs_up` ends that call.
-    fn ask(&self, commands: &[&[&str]], hangs_up: bool) -> Vec<Value> {
+    /// the copy `hurries`.
+    fn ask(&self, commands: &[&[&str]], hurries: bool) -> Vec<Value> {
         let Some(process) = &self.process else { return Vec::new() };
         let mut notes = vec![Note::OnCopy];
-        if hangs_up {
-            notes.extend(process.bridge.hang_ups());
-        }
+        notes.extend(hurries.then_some(Note::Hurry));
         notes.extend(process.bridge.questions(commands));
         notes.push(process.clocks.clone());
         bridge::answers(&self.shared().machine.turn(&notes).0)
@@ -91,8 +90,15 @@ impl World {
         }
     }
 
-    pub(in crate::world) fn look_at_real_node(&mut self, host: HostId) {
+    fn look_at_real_node(&mut self, host: HostId) {
         if self.real_process(host).is_some_and(|process| process.is_portrait_old) {
+            self.portray(host);
+        }
+    }
+
+    /// Like [`World::look_at_real_node`], if the process has logged or saved a change.
+    pub(in crate::world) fn look_at_changed_real_node(&mut self, host: HostId) {
+        if self.real_process(host).is_some_and(|process| process.needs_portrait) {
             self.portray(host);
         }
     }
@@ -124,6 +130,23 @@ impl World {
         }
         self.hosts[host].program = portrait.or(before);
         changes
+    }
+
+    /// Replaces the table in a node's portrait with the one in its nodes.conf. Returns the changes.
+    pub(super) fn repaint_table(&mut self, host: HostId) -> Option<Vec<Fact>> {
+        let h = &mut self.hosts[host];
+        let file = h.real.as_ref()?.shared().machine.read_file(NODES_CONF)?;
+        let nodes = Arc::new(NodesImage::read(&file, &mut self.names).ok()?);
+        h.disk.nodes_conf = Some(NodesFile::Image(nodes.clone()));
+        let old = self.bus(host)?;
+        let conf = old.conf.clone();
+        let state_ok = old.state_ok;
+        let new = self.without_effects(host, |cx| portray_bus(cx, conf, &nodes, state_ok));
+        let changes = table_changes(self.bus(host)?, &new, &self.names);
+        if let Some(Program::Server(server)) = &mut self.hosts[host].program {
+            server.bus = Some(new);
+        }
+        Some(changes)
     }
 
     /// A master that checks for a quorum as soon as it suspects a node does not log the suspicion.

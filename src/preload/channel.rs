@@ -1,0 +1,56 @@
+//! The connection to a real process, which gives up on a turn that takes too long.
+
+use std::fs;
+use std::io::{self, Read};
+use std::os::unix::net::UnixStream;
+use std::time::Duration;
+
+/// A process that needs more time than this for one turn is taken to be stuck in a loop.
+pub(super) const LONGEST_TURN: Duration = Duration::from_secs(10);
+const CHECK_PERIOD: Duration = Duration::from_secs(1);
+
+#[derive(Debug)]
+pub(super) struct Channel {
+    pub stream: UnixStream,
+    pid: u32,
+}
+
+impl Channel {
+    pub fn new(stream: UnixStream, pid: u32) -> io::Result<Channel> {
+        stream.set_read_timeout(Some(CHECK_PERIOD))?;
+        Ok(Channel { stream, pid })
+    }
+
+    /// Returns how long the process and its children have waited for a processor.
+    fn time_starved(&self) -> Duration {
+        let pid = self.pid.to_string();
+        let children = fs::read_to_string(format!("/proc/{pid}/task/{pid}/children"));
+        let children = children.unwrap_or_default();
+        let mut total = Duration::ZERO;
+        for pid in children.split_whitespace().chain([pid.as_str()]) {
+            let times = fs::read_to_string(format!("/proc/{pid}/schedstat")).unwrap_or_default();
+            let waited = times.split(' ').nth(1).and_then(|ns| ns.parse().ok());
+            total += Duration::from_nanos(waited.unwrap_or(0));
+        }
+        total
+    }
+}
+
+impl Read for Channel {
+    /// Time that other programs take from the process does not count, so that a busy machine
+    /// changes no result.
+    fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
+        let mut used = Duration::ZERO;
+        let mut starved_before = None;
+        loop {
+            match self.stream.read(buffer) {
+                Err(e) if e.kind() == io::ErrorKind::WouldBlock && used < LONGEST_TURN => {}
+                result => return result,
+            }
+            let starved = self.time_starved();
+            let lost = starved.saturating_sub(starved_before.unwrap_or(starved));
+            used += CHECK_PERIOD.saturating_sub(lost);
+            starved_before = Some(starved);
+        }
+    }
+}

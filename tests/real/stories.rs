@@ -1,0 +1,186 @@
+//! Stories that must end the same way on the model and on real servers. Each was a difference that
+//! the servers' own test suites have revealed.
+
+use super::{Folder, servers};
+use crate::support::program::{output, program};
+
+const PAIR: &str = "[replication]\nreplicas = 1\n";
+const CLUSTER: &str = "[cluster]\nmasters = 3\nreplicas-per-master = 1\nform = 'nodes.conf'\n";
+const VERSIONS: [&str; 3] = ["redis-7.0", "redis-8.8", "valkey-9.1"];
+
+/// Makes a replica copy 10,000 keys from its master, which takes ten seconds from the third on.
+const SLOW_SYNC: &str = "\
+    1s n2 REPLICAOF NO ONE
+    2s n1 DEBUG POPULATE 10000 k 1024
+    2s n1 CONFIG SET rdb-key-save-delay 1000 rdbcompression no
+    2s n2 SET diverged 1
+    3s n2 REPLICAOF {n1.ip} {n1.port}
+";
+
+/// Returns a scenario. Each line of `story` has a time, and then either a line of TOML, or a node
+/// and a command. `=> TEXT` after a command expects that text in the reply.
+fn scenario(deployment: &str, config: &str, story: &str) -> String {
+    let mut text = format!("title = 'A story'\n{deployment}");
+    text += "config = { enable-debug-command = 'yes', save = '', repl-diskless-sync-delay = 0";
+    text += &format!("{}{config} }}\n", if config.is_empty() { "" } else { ", " });
+    for line in story.lines().map(str::trim).filter(|line| !line.is_empty()) {
+        let (at, rest) = line.split_once(' ').expect("a time");
+        text += &format!("[[step]]\nat = '{at}'\n");
+        if rest.starts_with("do.") || rest.starts_with("expect.") {
+            text += &format!("{rest}\n");
+            continue;
+        }
+        let (node, command) = rest.split_once(' ').expect("a node");
+        let (command, reply) = command.split_once(" => ").unwrap_or((command, ""));
+        text += &format!("do.command = {{ node = '{node}', run = '{command}' }}\n");
+        if !reply.is_empty() {
+            text += &format!("expect.reply = {{ node = '{node}', contains = '{reply}' }}\n");
+        }
+    }
+    text
+}
+
+fn holds_on_the_model(version: &str, scenario: &str) {
+    let folder = Folder::with(scenario);
+    let mut command = program(["run", "s.toml", "-v", "--version", version]);
+    let run = output(command.current_dir(folder.path(".")));
+    assert_eq!(run.code, Some(0), "{version}: {}", run.text());
+}
+
+/// Runs a scenario on the model of each version, and on the real programs of these versions.
+fn holds(versions: &[&str], scenario: &str) {
+    let servers = servers();
+    for version in versions {
+        holds_on_the_model(version, scenario);
+        let (_, series) = version.split_once('-').expect("a series");
+        for server in servers.iter().filter(|server| server.version.starts_with(series)) {
+            let run = Folder::with(scenario).run("run", &server.path, &["-v"]);
+            assert_eq!(run.code, Some(0), "{}: {}", server.path, run.text());
+        }
+    }
+}
+
+#[test]
+fn a_diskless_load_gives_up_when_its_master_is_silent() {
+    let story = "5s do.pause = 'n1'\n15s n2 PING => PONG\n16s n2 GET diverged => 1";
+    let config = "repl-diskless-load = 'swapdb', repl-timeout = 8, repl-ping-replica-period = 1";
+    holds(&VERSIONS, &scenario(PAIR, config, &format!("{SLOW_SYNC}{story}")));
+}
+
+#[test]
+fn a_paused_replica_holds_back_the_stream() {
+    let story = "\
+        1s n2 CLIENT PAUSE 3000 WRITE
+        2s n1 SET k v
+        3s expect.key = { node = 'n2', name = 'k' }
+        5s expect.key = { node = 'n2', name = 'k', value = 'v' }";
+    holds(&VERSIONS, &scenario(PAIR, "", story));
+}
+
+#[test]
+fn a_full_synchronisation_of_valkey_brings_the_open_slots() {
+    let story = "\
+        2s n2 CLUSTER SETSLOT 609 IMPORTING {n1.id}
+        2500ms n1 CLUSTER SETSLOT 609 MIGRATING {n2.id}
+        3s n6 CLUSTER REPLICATE {n1.id}
+        15s n6 CLUSTER FAILOVER
+        17s n6 GET {aga}x => ";
+    holds(&["valkey-9.1"], &scenario(CLUSTER, "", &format!("{story}ASK 609")));
+    holds(&["redis-7.0"], &scenario(CLUSTER, "", &format!("{story}nil")));
+}
+
+/// Real servers in virtual time can always send, so only the model shows this and the next.
+#[test]
+fn a_frozen_replica_stalls_a_diskless_transfer_until_it_is_dropped() {
+    let story = "\
+        3100ms do.pause = 'n2'
+        7s n1 INFO replication => state=wait_bgsave
+        12s n1 INFO replication => connected_slaves:0
+        12500ms n1 INFO persistence => rdb_bgsave_in_progress:0";
+    let config = "repl-timeout = 2, repl-ping-replica-period = 1";
+    holds_on_the_model("redis-7.0", &scenario(PAIR, config, &format!("{SLOW_SYNC}{story}")));
+}
+
+#[test]
+fn a_link_to_a_frozen_node_is_closed_at_the_limit_of_its_send_buffer() {
+    let publish = "2s n1 EVAL \"redis.call([[PUBLISH]], 1, string.rep(1, 1e6))\" 0\n";
+    for (megabytes, closed) in [(3, 0), (6, 1)] {
+        let story = format!(
+            "1s do.pause = 'n2'\n{}3s n1 CLUSTER INFO => buffer_limit_exceeded:{closed}",
+            publish.repeat(megabytes)
+        );
+        let config = "cluster-link-sendbuf-limit = '1mb'";
+        holds_on_the_model("redis-7.0", &scenario(CLUSTER, config, &story));
+    }
+}
+
+#[test]
+fn flushall_ends_a_running_transfer() {
+    let story = "5s n1 FLUSHALL\n8s expect.link = { n2 = 'up' }";
+    holds(&VERSIONS, &scenario(PAIR, "", &format!("{SLOW_SYNC}{story}")));
+}
+
+#[test]
+fn all_nodes_of_valkey_list_the_replicas_of_a_master_in_the_same_order() {
+    let story = "1s n5 CLUSTER REPLICATE {n1.id}\n2s n6 CLUSTER REPLICATE {n1.id}\n\
+                 12s n2 CLUSTER REPLICAS {n1.id}";
+    let scenario = scenario(&format!("{CLUSTER}version = 'valkey-9.1'\n"), "", story);
+    let scenario = slotscope::scenario::parse("s", &scenario, "".as_ref()).expect("a scenario");
+    for seed in 1..=3 {
+        let outcome = scenario.run(seed, slotscope::trace::Level::Headline);
+        let (.., run, _) = outcome.world.replies.last().expect("a reply");
+        let words = run.split(|c: char| !c.is_ascii_hexdigit());
+        let ids = Vec::from_iter(words.filter(|word| word.len() == 40));
+        // Each line has the id of the replica, and then that of its master.
+        let replicas = Vec::from_iter(ids.into_iter().step_by(2));
+        assert!(replicas.len() == 3 && replicas.is_sorted(), "{run}");
+    }
+}
+
+#[test]
+fn later_replicas_publish_to_their_shard_in_a_transaction() {
+    let story = "1s n6 MULTI\n1s n6 SPUBLISH foo x\n1s n6 EXEC => ";
+    holds(&["redis-7.0"], &scenario(CLUSTER, "", &format!("{story}MOVED")));
+    holds(&VERSIONS[1..], &scenario(CLUSTER, "", &format!("{story}(integer) 0")));
+}
+
+#[test]
+fn later_replicas_unsubscribe_their_clients_when_they_change_shards() {
+    let story = "\
+        1s n6 HELLO 3
+        1s n6 SSUBSCRIBE foo
+        2s n6 CLUSTER REPLICATE {n1.id}
+        3s n6 PUBSUB SHARDNUMSUB foo => (integer) ";
+    holds(&["redis-7.0"], &scenario(CLUSTER, "", &format!("{story}1")));
+    holds(&VERSIONS[1..], &scenario(CLUSTER, "", &format!("{story}0")));
+}
+
+#[test]
+fn a_writable_replica_expires_its_own_keys() {
+    let story = "1s n2 SET own 1 PX 200\n3s n2 INFO stats => expired_keys:1";
+    holds(&VERSIONS, &scenario(PAIR, "replica-read-only = 'no'", story));
+}
+
+#[test]
+fn a_replica_that_loads_beside_its_old_data_cannot_be_promoted() {
+    let story = "\
+        1s do.cut = { from = 'n1', to = 'n2' }
+        1s n1 CLIENT KILL TYPE replica
+        2s n1 DEBUG POPULATE 10000 k 1024
+        2s n1 EVAL \"for i = 1, 9 do redis.call([[SET]], i, string.rep(i, 1e5)) end\" 0
+        2s n1 EVAL \"for i = 1, 9 do redis.call([[SET]], i, string.rep(i, 1e5)) end\" 0
+        2s n1 CONFIG SET rdb-key-save-delay 1000 rdbcompression no
+        3s do.heal = 'all'
+        3s n2 CLIENT KILL TYPE master
+        7s n2 INFO persistence => async_loading:1
+        8s n2 REPLICAOF NO ONE => LOADING";
+    let config = "repl-diskless-load = 'swapdb', repl-backlog-size = '16kb'";
+    // A real server answers only between two blocks of the transfer.
+    holds_on_the_model("redis-7.0", &scenario(PAIR, config, story));
+}
+
+#[test]
+fn a_new_epoch_is_broadcast_since_redis_8_6() {
+    let story = "1s n1 CLUSTER BUMPEPOCH => BUMPED\n1050ms expect.epoch = { all = 7 }";
+    holds(&VERSIONS[1..], &scenario(CLUSTER, "", story));
+}
