@@ -1,7 +1,8 @@
 //! A real server that crashes, spins or does not start fails its run.
 
-use super::{Verdict, Wording};
-use crate::base::{Dur, tr};
+use super::{Verdict, Wording, violation};
+use crate::base::{Dur, Lang, SimTime, tr};
+use crate::trace::Fact;
 use crate::world::World;
 use crate::world::real::{Mishap, MishapKind};
 
@@ -14,6 +15,20 @@ pub(super) fn verdicts(w: &World, wording: Wording) -> Vec<Verdict> {
         seen: mishap.describe(w),
     };
     wording.lang().scope(|| w.mishaps.iter().map(verdict).collect())
+}
+
+/// Returns when a server first crashed, and how. In the model, that is a failed assertion.
+pub(super) fn first_crash(w: &World) -> Option<(SimTime, String)> {
+    if let Some(mishap) = w.mishaps.first() {
+        let mut seen = Lang::En.scope(|| mishap.describe(w));
+        // The failed assertion tells one crash from another.
+        if let Some((_, place)) = mishap.log.iter().find_map(|line| line.split_once("==> ")) {
+            seen += &format!(" at {place}");
+        }
+        return Some((mishap.at, seen));
+    }
+    let crash = w.trace.events.iter().find(|e| matches!(e.fact, Fact::Exited { code: 128.. }))?;
+    Some((crash.at, violation::CRASHED.fill(&[&w.names.host_name(crash.host)])))
 }
 
 impl Mishap {

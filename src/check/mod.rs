@@ -37,6 +37,7 @@ mod judge;
 #[doc(hidden)]
 pub mod ledger;
 mod mishap;
+mod service;
 mod shards;
 mod violation;
 mod wording;
@@ -55,7 +56,8 @@ pub use invariant::{Finding, Invariant, Judgement, Monitor};
 pub use judge::judge;
 pub(crate) use judge::{judge_in, last_reply, role_of, running_nodes};
 pub use ledger::{Book, Cause, Ledger, ledger};
-pub(crate) use violation::reword;
+pub(crate) use service::Downtime;
+pub(crate) use violation::{reword, title};
 pub(crate) use wording::Wording;
 
 #[doc(hidden)]
@@ -154,6 +156,15 @@ pub(crate) fn run_for_people(
     run.complete(script)
 }
 
+/// Like [`run`], but also checks the invariants [for searches](Invariant::is_for_searches).
+pub(crate) fn run_for_search(plan: &Arc<Plan>, script: &Script, seed: u64) -> (Outcome, Downtime) {
+    let mut run = Run::new(plan, seed, Level::Headline);
+    run.is_search = true;
+    run.advance(script, script.over());
+    let downtime = run.monitor.downtime();
+    (run.finish(script), downtime)
+}
+
 /// A run in progress and its results so far. Clone it to explore different continuations.
 #[derive(Clone, Debug)]
 #[doc(hidden)]
@@ -162,6 +173,7 @@ pub struct Run {
     monitor: Monitor,
     verdicts: Vec<Verdict>,
     wording: Wording,
+    is_search: bool,
 }
 
 impl Run {
@@ -170,7 +182,7 @@ impl Run {
         let mut world = World::new(plan.clone(), seed, level);
         let mut monitor = Monitor::default();
         form(&mut world, &mut monitor);
-        Run { world, monitor, verdicts: Vec::new(), wording: Wording::Stored }
+        Run { world, monitor, verdicts: Vec::new(), wording: Wording::Stored, is_search: false }
     }
 
     /// Starts a run and advances it only as far as other seeds share it. See [`Plan::formations`].
@@ -179,7 +191,7 @@ impl Run {
         let mut world = World::new(plan.clone(), seed, level);
         let mut monitor = Monitor::default();
         form_until(&mut world, &mut monitor, |world| world.agreed_at.is_some());
-        Run { world, monitor, verdicts: Vec::new(), wording: Wording::Stored }
+        Run { world, monitor, verdicts: Vec::new(), wording: Wording::Stored, is_search: false }
     }
 
     /// Turns a [shared](Run::new_shared) run into the one that [`Run::new`] returns for `seed`.
@@ -193,6 +205,9 @@ impl Run {
     /// that fall due.
     pub fn advance(&mut self, script: &Script, to: Dur) {
         let Some(formed) = self.world.formed_at else { return };
+        if self.is_search || script.breaks.iter().any(|broken| broken.is_for_searches()) {
+            self.monitor.service.get_or_insert_default();
+        }
         while let Some(expectation) =
             script.expectations.get(self.verdicts.len()).filter(|e| e.at <= to)
         {
@@ -232,11 +247,14 @@ impl Run {
             self.verdicts.extend(script.expectations.iter().map(never));
         }
         self.verdicts.extend(trigger_verdicts(&self.world, self.wording));
-        self.verdicts.splice(..0, mishap::verdicts(&self.world, self.wording));
+        if !script.breaks.iter().any(|broken| broken.is_about_crashes()) {
+            self.verdicts.splice(..0, mishap::verdicts(&self.world, self.wording));
+        }
         let mut findings = self.monitor.finish(&self.world);
         for finding in &mut findings {
             finding.expected = script.breaks.iter().any(|i| i.name == finding.invariant.name);
         }
+        findings.retain(|f| self.is_search || f.expected || !f.invariant.is_for_searches());
         Outcome { world: self.world, verdicts: self.verdicts, findings, book: self.monitor.book }
     }
 }
@@ -301,9 +319,23 @@ fn form_until(world: &mut World, monitor: &mut Monitor, stops: fn(&World) -> boo
 /// of them.
 #[doc(hidden)]
 pub fn advance(world: &mut World, monitor: &mut Monitor, t: SimTime) {
+    if monitor.service.is_some() {
+        let period = service::LOOK_PERIOD.0;
+        let first = (world.now().0 + 1).next_multiple_of(period);
+        for look in (first..=t.0).step_by(period as usize).map(SimTime) {
+            watch_until(world, monitor, look);
+            if let Some(service) = &mut monitor.service {
+                service.look(world, look);
+            }
+        }
+    }
+    watch_until(world, monitor, t);
+    world.run_until(t);
+    world.look_at_real_nodes();
+}
+
+fn watch_until(world: &mut World, monitor: &mut Monitor, t: SimTime) {
     while world.step_until(t) {
         monitor.watch(world);
     }
-    world.run_until(t);
-    world.look_at_real_nodes();
 }

@@ -4,6 +4,7 @@ use std::path::{Path, PathBuf};
 use std::{fs, sync::Arc};
 
 use crate::base::tr;
+use crate::fidelity::real::{folder::Witnesses, servers::Program};
 use crate::files::{path_error, shell_quote, write_whole};
 use crate::preload;
 use crate::real::Executable;
@@ -19,9 +20,9 @@ pub(super) struct Servers {
     ), long_help = tr!(
         "Run this redis-server or valkey-server in virtual time, instead of the model\n\n\
          If it is given twice, a node changes to the second program at a `restart` with a \
-         `version`. Without such a step, `lab` compares the two with the same seeds",
+         `version`. Without such a step, `lab` and `hunt` compare the two with the same seeds",
         "在虚拟时间中运行这个 redis-server 或 valkey-server，而不用模型\n\n\
-         给出两次时，节点在带 `version` 的 `restart` 步骤换成第二个程序。没有这种步骤时，`lab` 用相同的种子比较两者"
+         给出两次时，节点在带 `version` 的 `restart` 步骤换成第二个程序。没有这种步骤时，`lab` 和 `hunt` 用相同的种子比较两者"
     ))]
     pub paths: Vec<PathBuf>,
 }
@@ -66,6 +67,24 @@ impl Servers {
         let word = |path: &PathBuf| format!(" --server {}", shell_quote(&path.to_string_lossy()));
         self.paths.iter().map(word).collect()
     }
+}
+
+/// Returns the servers of `--verify`, after the program that a scenario runs, if any.
+pub(super) fn witnesses(
+    scenario: &Scenario,
+    paths: &[PathBuf],
+    trials: u64,
+) -> Result<Witnesses, String> {
+    let mut in_virtual_time =
+        Vec::from_iter(scenario.plan.nodes.first().and_then(|n| n.rules.real.clone()));
+    let mut by_script = Vec::new();
+    for path in paths {
+        by_script.push(Program::find(Some(path))?);
+        // The script also works where virtual time does not.
+        let program = preload::find(path).ok();
+        in_virtual_time.extend(program.filter(|program| !in_virtual_time.contains(program)));
+    }
+    Ok(Witnesses { in_virtual_time, by_script, trials })
 }
 
 /// Writes the log of each real node that has run.

@@ -53,6 +53,15 @@ impl Scenario {
         self.notes.clear();
         Ok(())
     }
+
+    /// Returns the scenario with the model in place of any real program, as a file can express it.
+    pub(crate) fn on_the_model(&self) -> Scenario {
+        let mut scenario = self.clone();
+        for node in &mut Arc::make_mut(&mut scenario.plan).nodes {
+            Arc::make_mut(&mut node.rules).real = None;
+        }
+        scenario
+    }
 }
 
 /// Returns each obstacle once, as a clause.

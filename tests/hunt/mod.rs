@@ -4,6 +4,7 @@
 
 mod folder;
 mod interrupted;
+mod lost_time;
 
 use std::ops::RangeInclusive;
 use std::path::{Path, PathBuf};

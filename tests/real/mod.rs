@@ -5,6 +5,8 @@
 mod experiments;
 mod failures;
 mod same_logs;
+mod search;
+mod stories;
 
 use std::path::PathBuf;
 use std::process::Command;

@@ -42,7 +42,11 @@ pub fn scenario(seed: u64) -> Scenario {
     };
     let text = format!("title = 'Broken'\nend = '1s'\n{deployment}");
     let healthy = scenario::parse("broken", &text, Path::new("")).unwrap_or_else(|e| panic!("{e}"));
-    let mut broken = Hunt::new(&healthy, &[]).expect("faults that fit").scenario(seed);
+    // A story is over too soon to leave much broken.
+    let fitting = Hunt::new(&healthy, &[]).expect("faults that fit");
+    let storm = fitting.faults().iter().filter(|fault| !fault.doc.starts_with("A story"));
+    let names = Vec::from_iter(storm.map(|fault| fault.name.to_string()));
+    let mut broken = Hunt::new(&healthy, &names).expect("the same faults").scenario(seed);
     let last_fault = Dur::secs(1) + WINDOW;
     Arc::make_mut(&mut broken.plan).steps.retain(|step| {
         let heals = matches!(

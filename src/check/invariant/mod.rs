@@ -13,10 +13,11 @@ mod slots;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use super::service::{Downtime, Service};
 use super::{ledger::Book, shards::Shards, violation};
 use crate::base::{Dur, SimTime};
 use crate::redis::{bus::Bus, registry::ClaimId, rules::SubReplica};
-use crate::trace::{Event, Fact, FailoverKind, HostId, NodeId, sentinel};
+use crate::trace::{Event, Fact, FactId, FailoverKind, HostId, NodeId, sentinel};
 use crate::world::World;
 use catalogue::InvariantId;
 use elections::Vote;
@@ -32,6 +33,17 @@ impl Invariant {
     /// Returns false if it is about a step that a real server takes without logging it.
     pub(crate) fn shows_in_logs(&self) -> bool {
         !matches!(self.id, InvariantId::NewerWins | InvariantId::WinMajority)
+    }
+
+    /// Returns whether only a search checks it, and a scenario that lists it in `breaks`. Other
+    /// scenarios may well show a lost election or a crash on purpose.
+    pub(crate) fn is_for_searches(&self) -> bool {
+        use InvariantId::{CommandsSucceed, NoCrashes, NoLostTime};
+        matches!(self.id, NoCrashes | CommandsSucceed | NoLostTime)
+    }
+
+    pub(super) fn is_about_crashes(&self) -> bool {
+        self.id == InvariantId::NoCrashes
     }
 }
 
@@ -80,6 +92,8 @@ pub struct Monitor {
     /// Processes that started after the deployment was formed and have not yet synced with a master
     /// or been promoted.
     unsynced: BTreeSet<HostId>,
+    /// Set if the invariants [for searches](Invariant::is_for_searches) are checked.
+    pub(super) service: Option<Box<Service>>,
 }
 
 impl Monitor {
@@ -96,8 +110,29 @@ impl Monitor {
         }
         let from = self.events_seen;
         self.events_seen = w.trace.events.len();
-        for e in &w.trace.events[from.min(self.events_seen)..] {
+        for (id, e) in w.trace.events.iter().enumerate().skip(from) {
             self.process_event(w, e);
+            if let Some(service) = &mut self.service {
+                service.watch(w, FactId(id as u32), e);
+            }
+        }
+    }
+
+    pub(super) fn downtime(&self) -> Downtime {
+        self.service.as_ref().map(|service| service.downtime).unwrap_or_default()
+    }
+
+    fn check_service(&mut self, w: &World) {
+        let Some(service) = &self.service else { return };
+        let violations = [
+            (InvariantId::NoCrashes, super::mishap::first_crash(w)),
+            (InvariantId::CommandsSucceed, service.failed_command()),
+            (InvariantId::NoLostTime, service.lost_time()),
+        ];
+        for (invariant, violation) in violations {
+            if let Some((at, seen)) = violation {
+                self.record_violation(invariant, at, seen);
+            }
         }
     }
 
@@ -123,6 +158,7 @@ impl Monitor {
             self.check_masters_replaced(w);
         }
         self.check_losses(w);
+        self.check_service(w);
         let held = |row: &Invariant| match (row.kind, self.violations.get(&row.id)) {
             (Kind::Sometimes, _) if self.rare_events.contains(&row.id) => Judgement::Yes,
             (Kind::Sometimes, _) => {
@@ -147,7 +183,8 @@ impl Monitor {
             (Kind::Always, None) => Judgement::Yes,
         };
         let finding = |invariant| Finding { invariant, held: held(invariant), expected: false };
-        INVARIANTS.iter().map(finding).collect()
+        let is_checked = |row: &&Invariant| self.service.is_some() || !row.is_for_searches();
+        INVARIANTS.iter().filter(is_checked).map(finding).collect()
     }
 
     fn record_violation(&mut self, what: InvariantId, at: SimTime, seen: String) {

@@ -11,7 +11,7 @@
 //! compares two numbers instead of storing every write. Start with [`Cause`], then `book`.
 
 mod book;
-mod owners;
+pub(super) mod owners;
 mod prevention;
 mod record;
 mod write_set;

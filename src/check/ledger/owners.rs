@@ -56,6 +56,17 @@ impl Owners {
         self.of_slot.get(usize::from(slot)).copied().flatten()
     }
 
+    /// Returns each process that owns slots.
+    pub fn processes(&self) -> Vec<Process> {
+        let mut all = Vec::new();
+        for owner in self.of_slot.chunk_by(|a, b| a == b).filter_map(|run| run[0]) {
+            if !all.contains(&owner) {
+                all.push(owner);
+            }
+        }
+        all
+    }
+
     /// Returns whether the process is still running.
     pub fn is_running(&self, w: &World, process: Process) -> bool {
         w.server(process.host).is_some() && w.hosts[process.host].boots == process.boots

@@ -17,7 +17,7 @@ use super::{Format, ending::Ending, finish, output, overrides::Overrides, stop_o
 use crate::base::{Lang, tr};
 use crate::explain::recap::Recap;
 use crate::explain::summary::{Summary, abbreviated_names};
-use crate::fidelity::real::{folder, servers::Program};
+use crate::fidelity::real::folder;
 use crate::lab::hunt::{self, report::Cost};
 use crate::redis::bus::node::ME;
 use crate::report::{Column, Report, Table, Tone, with_help};
@@ -248,8 +248,7 @@ fn write_bug_report(
     scenario: &Scenario,
     dir: &Path,
 ) -> Result<ExitCode, String> {
-    let programs: Vec<Program> =
-        args.verify.iter().map(|p| Program::find(Some(p))).collect::<Result<_, _>>()?;
+    let witnesses = super::servers::witnesses(scenario, &args.verify, args.trials)?;
     let outcome = hunt::run(scenario);
     let broken: Vec<_> =
         outcome.findings.iter().filter(|f| f.is_broken()).map(|f| f.invariant).collect();
@@ -268,7 +267,7 @@ fn write_bug_report(
         ));
     }
     let stop = stop_on_ctrl_c();
-    folder::write(dir, scenario, &broken, &programs, args.trials, &stop)?;
+    Lang::En.scope(|| folder::write(dir, scenario, &broken, &witnesses, &stop))?;
     let mut report = output::report();
     report.answer(Tone::Plain, tr!("Wrote {}.", "已写入 {}。", dir.join("report.md").display()));
     output::show(&report)?;

@@ -1,5 +1,6 @@
 //! `slotscope hunt`: searches for fault sequences that violate an invariant, and shrinks them.
 
+mod duel;
 mod summary;
 
 use std::path::{Path, PathBuf};
@@ -9,17 +10,21 @@ use std::{process::ExitCode, str::FromStr};
 
 use indicatif::ProgressBar;
 
+use super::servers::{Servers, witnesses};
 use super::{finish, format_progress, output, overrides::Overrides, progress_bar, stop_on_ctrl_c};
 use crate::base::{Dur, Lang, tr};
 use crate::check::Invariant;
-use crate::fidelity::real::{folder, servers::Program};
+use crate::fidelity::real::folder::{self, Witnesses};
 use crate::files::{check_writable, lookalike, read_text, write_whole};
 use crate::lab::hunt::search::{Driver, Options, Search, prepare_for_saving};
 use crate::lab::hunt::shrink::shrink;
-use crate::lab::hunt::{self, Known};
+use crate::lab::hunt::{self, Known, duel::Side, results::Written};
 use crate::lab::parallel::set_threads;
+use crate::redis::rules::Version;
 use crate::report::{counted, grouped, with_help};
 use crate::scenario::{self, Scenario};
+use crate::trace::Level;
+use crate::world::World;
 use summary::{Reduced, Summary};
 
 #[derive(clap::Args, Debug)]
@@ -44,8 +49,8 @@ pub struct HuntArgs {
     file: Option<PathBuf>,
     #[arg(long, value_name = "A..B", help = tr!(
         "Range of random seeds, including both ends [default: 1..200; with --orders, 1..10; with \
-         --for, as many as time allows]",
-        "随机种子的范围，包含两端 [默认：1..200；有 --orders 时为 1..10；有 --for 时直到时间用完]"
+         --server, 1..20; with --for, as many as time allows]",
+        "随机种子的范围，包含两端 [默认：1..200；有 --orders 时为 1..10；有 --server 时为 1..20；有 --for 时直到时间用完]"
     ))]
     seeds: Option<Seeds>,
     #[arg(long = "for", value_name = "TIME", value_parser = Dur::parse, help = tr!(
@@ -113,9 +118,9 @@ pub struct HuntArgs {
     )]
     report: Option<PathBuf>,
     #[arg(long, value_name = "PATH", requires = "report", help = tr!(
-        "Run the scripts against this redis-server or valkey-server, and add their success rates \
-         to the reports",
-        "用这个 redis-server 或 valkey-server 运行脚本，并把成功率写入报告"
+        "Repeat each finding on this redis-server or valkey-server, in virtual time and with its \
+         script",
+        "在这个 redis-server 或 valkey-server 上重现每个发现：先用虚拟时间，再用脚本"
     ))]
     verify: Vec<PathBuf>,
     #[arg(
@@ -128,6 +133,20 @@ pub struct HuntArgs {
     trials: u64,
     #[command(flatten)]
     overrides: Overrides,
+    #[command(flatten)]
+    servers: Servers,
+    #[arg(
+        long,
+        value_name = "A,B",
+        value_delimiter = ',',
+        value_parser = output::parse_version,
+        conflicts_with_all = ["version", "paths"],
+        help = tr!(
+            "Give two versions the same faults, and report where one is clearly worse",
+            "给两个版本注入相同的故障，报告其中一个明显更差的情形"
+        )
+    )]
+    versions: Vec<Version>,
     #[arg(long, value_name = "N", help = tr!(
         "Number of worker threads. Does not change the result [default: one per core]",
         "工作线程数，不影响结果 [默认：每个核心一个]"
@@ -187,9 +206,30 @@ impl HuntArgs {
         let last = match (self.time, self.orders) {
             (Some(_), _) => MAX_SEEDS,
             (None, true) => 10,
+            (None, false) if !self.servers.paths.is_empty() => 20,
             (None, false) => 200,
         };
         self.seeds.unwrap_or(Seeds { first: 1, last })
+    }
+
+    fn end(&self) -> Option<Instant> {
+        self.time.map(|time| Instant::now() + Duration::from_micros(time.0))
+    }
+
+    /// Returns the two sides of a comparison, or the one program to search, or nothing.
+    fn sides(&self) -> Result<Vec<Side>, String> {
+        let mut sides = Vec::from_iter(self.versions.iter().copied().map(Side::Model));
+        if !matches!(self.versions[..], [] | [_, _]) || self.servers.paths.len() > 2 {
+            return Err(with_help(
+                tr!("a comparison needs two sides", "比较需要正好两方"),
+                tr!(
+                    "use --versions redis-8.4,valkey-8.0, or --server OLD --server NEW",
+                    "请使用 --versions redis-8.4,valkey-8.0 或 --server OLD --server NEW"
+                ),
+            ));
+        }
+        sides.extend(self.servers.programs(false)?.into_iter().map(Side::Real));
+        Ok(sides)
     }
 
     /// Returns the number of seeds to run, or `None` if only the time limits it.
@@ -236,12 +276,22 @@ fn try_run(args: &HuntArgs) -> Result<ExitCode, String> {
             ),
         ));
     };
-    let base = args.overrides.load(file)?;
-    super::note_ignored_directives(&base);
-    let mut search = Search::new(&base, options)?;
+    let mut base = args.overrides.load(file)?;
     if let Some(n) = args.threads {
         set_threads(n);
     }
+    let sides = args.sides()?;
+    for side in sides.iter().filter(|side| matches!(side, Side::Real(_))) {
+        check_start(&side.apply(&base)?)?;
+    }
+    if let [side] = sides.as_slice() {
+        base = side.apply(&base)?;
+    }
+    super::note_ignored_directives(&base);
+    if let Ok(sides) = sides.try_into() {
+        return duel::run(args, &base, sides);
+    }
+    let mut search = Search::new(&base, options)?;
     let seeds = args.seeds();
     if let Some(path) = &args.save {
         check_writable(path)?;
@@ -249,10 +299,9 @@ fn try_run(args: &HuntArgs) -> Result<ExitCode, String> {
     if args.save.is_some() || args.report.is_some() {
         search.check_savable(seeds.last)?;
     }
-    let programs: Vec<Program> =
-        args.verify.iter().map(|p| Program::find(Some(p))).collect::<Result<_, _>>()?;
+    let witnesses = witnesses(&base, &args.verify, args.trials)?;
     if let Some(dir) = &args.report {
-        let servers = programs.iter().map(|p| format!("{p} (--trials {})", args.trials));
+        let servers = witnesses.by_script.iter().map(|p| format!("{p} (--trials {})", args.trials));
         for note in search.open_store(dir, &args.overrides.source(file)?, servers.collect())? {
             output::note(note);
         }
@@ -264,9 +313,8 @@ fn try_run(args: &HuntArgs) -> Result<ExitCode, String> {
     let driver = Terminal {
         bar: progress_bar(seeds.count(), &tr!("seeds", "个种子"))
             .with_position(search.finished_seeds()),
-        end: args.time.map(|time| Instant::now() + Duration::from_micros(time.0)),
-        programs,
-        trials: args.trials,
+        end: args.end(),
+        witnesses,
         stop: &stop,
         lang: Lang::current(),
     };
@@ -274,6 +322,25 @@ fn try_run(args: &HuntArgs) -> Result<ExitCode, String> {
     driver.bar.finish_and_clear();
     searched?;
     conclude(args, &base, &search, &stop)
+}
+
+/// Checks that real servers form the deployment. Otherwise no seed would check anything.
+fn check_start(scenario: &Scenario) -> Result<(), String> {
+    let mut world = World::new(scenario.plan.clone(), scenario.seed, Level::Headline);
+    if world.run_until_formed() {
+        return Ok(());
+    }
+    let name = &scenario.name;
+    Err(with_help(
+        tr!(
+            "real servers do not form the deployment of {name}",
+            "真实服务器没能组建 {name} 的部署"
+        ),
+        tr!(
+            "`slotscope run` with the same --server says why",
+            "用相同的 --server 执行 `slotscope run`，可以看到原因"
+        ),
+    ))
 }
 
 /// Prints the results, and returns the exit code.
@@ -288,7 +355,7 @@ fn conclude(
     if let Some((seed, broken)) = unreported.clone()
         && args.report.is_none()
     {
-        let found = search.hunt.scenario(seed);
+        let found = search.scenario_of(seed);
         let (small, runs) = shrink_with_progress(&found, &broken, stop);
         reduced = Some(Reduced { original: found, reduced_scenario: small, broken, runs });
     }
@@ -316,18 +383,15 @@ fn conclude(
 }
 
 fn save(path: &Path, reduced: &Reduced) -> Result<(), String> {
-    let toml =
-        scenario::write(&prepare_for_saving(reduced.reduced_scenario.clone(), &reduced.broken))?;
-    write_whole(path, toml.as_bytes())
+    let scenario = prepare_for_saving(reduced.reduced_scenario.clone(), &reduced.broken);
+    write_whole(path, scenario::write(&scenario.on_the_model())?.as_bytes())
 }
 
 /// Shows the progress of a search, ends it on time, and verifies its reports on real servers.
 struct Terminal<'a> {
     bar: ProgressBar,
     end: Option<Instant>,
-    /// Real servers to run each script on, `trials` times each.
-    programs: Vec<Program>,
-    trials: u64,
+    witnesses: Witnesses,
     stop: &'a AtomicBool,
     /// The user's language. The search itself runs in English.
     lang: Lang,
@@ -351,8 +415,8 @@ impl Driver for Terminal<'_> {
         dir: &Path,
         scenario: &Scenario,
         broken: &[&'static Invariant],
-    ) -> Result<bool, String> {
-        folder::write(dir, scenario, broken, &self.programs, self.trials, self.stop)
+    ) -> Result<Written, String> {
+        folder::write(dir, scenario, broken, &self.witnesses, self.stop)
     }
 }
 

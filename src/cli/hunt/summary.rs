@@ -1,21 +1,27 @@
 //! The reports of `slotscope hunt`.
 
-use std::path::Path;
+use std::{collections::BTreeSet, path::Path};
 
 use super::HuntArgs;
 use crate::base::{Lang, listed, tr};
 use crate::check::invariant::{INVARIANTS, Kind};
 use crate::check::{Finding, Invariant, Judgement, reword};
 use crate::files::shell_quote;
-use crate::lab::hunt::results::Results;
+use crate::lab::hunt::results::{Results, Way};
 use crate::lab::hunt::search::{Hit, Search};
-use crate::lab::hunt::{self, Tally, WINDOW, swarm::FAULTS};
+use crate::lab::hunt::{self, WINDOW, swarm::FAULTS};
 use crate::lab::steps::step_in_words;
 use crate::report::{Cell, Column, Report, Table, Tone, counted, grouped};
 use crate::scenario::Scenario;
+use crate::world::plan::Plan;
 
 /// The number of invariants, steps or reports that are listed without `-v`.
 const LISTED: usize = 4;
+/// Without `-v`, this many ways of violating an invariant are listed.
+const LISTED_WAYS: usize = 8;
+
+/// The name of an invariant, and a way in which it was violated.
+type Violation = (&'static str, Way);
 
 /// The result of a search.
 pub(super) struct Summary<'a> {
@@ -47,10 +53,11 @@ impl Summary<'_> {
     }
 
     pub fn write(&self, report: &mut Report) {
-        let mut violated = self.results.tally();
-        violated.retain(|tally| tally.kind != Kind::Sometimes && tally.hits > 0);
-        let is_target = |tally: &Tally| self.args.check.iter().any(|name| name == tally.invariant);
-        violated.sort_by_key(|tally| (!is_target(tally), std::cmp::Reverse(tally.hits)));
+        let mut violated = self.results.violations();
+        let is_target = |invariant: &str| self.args.check.iter().any(|name| name == invariant);
+        violated.sort_by_key(|(invariant, way)| {
+            (!is_target(invariant), way.is_stray, std::cmp::Reverse(way.seeds))
+        });
         self.verdict(report, &violated);
         self.scope(report);
         report.blank();
@@ -60,7 +67,7 @@ impl Summary<'_> {
         }
         report.blank();
         if let Some(reduced) = &self.reduced {
-            reduced.write(report, listed_entries(report, &violated));
+            reduced.write(report, listed_ways(report, &violated));
         }
         if let Some(dir) = &self.args.report {
             self.bug_reports(report, dir);
@@ -69,13 +76,13 @@ impl Summary<'_> {
         self.next_step(report);
     }
 
-    fn is_expected(&self, tally: &Tally) -> bool {
-        self.base.script.breaks.iter().any(|i| i.name == tally.invariant)
+    fn is_expected(&self, invariant: &str) -> bool {
+        self.base.script.breaks.iter().any(|i| i.name == invariant)
     }
 
-    fn verdict(&self, report: &mut Report, violated: &[Tally]) {
+    fn verdict(&self, report: &mut Report, violated: &[Violation]) {
         let seeds = counted(self.results.run, "seed", "个种子");
-        let count = violated.len();
+        let count = BTreeSet::from_iter(violated.iter().map(|(invariant, _)| invariant)).len();
         let text = if self.results.run == 0 {
             tr!("No seed has finished, so nothing was checked.", "还没有种子运行完，未做任何检查。")
         } else if !self.has_found() && !self.args.check.is_empty() {
@@ -123,7 +130,10 @@ impl Summary<'_> {
         let mut versions: Vec<_> = self.base.plan.nodes.iter().map(|n| n.rules.version).collect();
         versions.sort();
         versions.dedup();
-        let versions = listed(&versions.iter().map(|v| v.name()).collect::<Vec<_>>());
+        let versions = match self.base.plan.real_program() {
+            Some(program) => tr!("real {}", "真实的 {}", program.title()),
+            None => listed(&versions.iter().map(|v| v.name()).collect::<Vec<_>>()),
+        };
         let title = self.base.title_in(Lang::current());
         report.aside(tr!("{title} ({versions}, {seeds})", "{title}（{versions}，{seeds}）"));
         if self.search.options.orders {
@@ -163,30 +173,37 @@ impl Summary<'_> {
         }
     }
 
-    fn violations(&self, report: &mut Report, violated: &[Tally]) {
+    fn violations(&self, report: &mut Report, violated: &[Violation]) {
         let mut table = Table::new([
             Column::left(tr!("invariant", "不变量")),
             Column::right(tr!("seeds", "种子数")),
             Column::right(tr!("first", "首个")),
             Column::left(tr!("example", "例子")),
         ]);
-        for tally in listed_entries(report, violated) {
-            let Some((seed, seen)) = &tally.first else { continue };
-            let tone = if self.is_expected(tally) { Tone::Warning } else { Tone::Bad };
+        let shown = listed_ways(report, violated);
+        for (invariant, Way { seeds, first: (seed, seen), is_stray }) in shown {
+            let tone =
+                if *is_stray || self.is_expected(invariant) { Tone::Warning } else { Tone::Bad };
             table.row([
-                Cell::new(tone, tally.invariant),
-                grouped(tally.hits).into(),
+                Cell::new(tone, format!("{invariant}{}", if *is_stray { " *" } else { "" })),
+                grouped(*seeds).into(),
                 seed.to_string().into(),
                 reword(seen).into(),
             ]);
         }
         report.table(table);
-        add_omitted_count(report, violated.len());
-        let expected: Vec<&str> = violated
-            .iter()
-            .filter(|tally| self.is_expected(tally))
-            .map(|tally| tally.invariant)
-            .collect();
+        if shown.len() < violated.len() {
+            report.item(tr!("and {} more (-v)", "还有 {} 个（-v）", violated.len() - shown.len()));
+        }
+        if shown.iter().any(|(_, way)| way.is_stray) {
+            report.aside(tr!(
+                "* Only after a SETSLOT or BUMPEPOCH that no operator would send.",
+                "* 只在运维人员不会发送的 SETSLOT 或 BUMPEPOCH 之后出现。"
+            ));
+        }
+        let mut expected = BTreeSet::from_iter(violated.iter().map(|&(invariant, _)| invariant));
+        expected.retain(|invariant| self.is_expected(invariant));
+        let expected = Vec::from_iter(expected);
         if !expected.is_empty() {
             report.text(tr!(
                 "The scenario already expects violations of {} (`breaks`).",
@@ -196,13 +213,13 @@ impl Summary<'_> {
         }
     }
 
-    fn details(&self, report: &mut Report, violated: &[Tally]) {
+    fn details(&self, report: &mut Report, violated: &[Violation]) {
         let faults: Vec<&str> = self.search.hunt.faults().iter().map(|f| f.name).collect();
         if !faults.is_empty() {
             report.blank();
             report.text(tr!(
-                "Each seed has {} of random faults: {}.",
-                "每个种子有 {} 的随机故障：{}。",
+                "Each seed has a story, or {} of random faults: {}.",
+                "每个种子有一个故事，或 {} 的随机故障：{}。",
                 WINDOW.rounded(),
                 listed(&faults)
             ));
@@ -240,21 +257,22 @@ impl Summary<'_> {
         if !violated.is_empty() {
             report.heading(tr!("Lines for a --known file", "可写入 --known 文件的行"));
         }
-        for tally in violated {
-            let Some((_, seen)) = &tally.first else { continue };
-            report.item(format!("`{}: {seen}`", tally.invariant));
+        for (invariant, way) in violated {
+            report.item(format!("`{invariant}: {}`", way.first.1));
         }
     }
 
     fn bug_reports(&self, report: &mut Report, dir: &Path) {
         if !self.results.defects.is_empty() {
-            report.text(tr!("Bug reports:", "缺陷报告："));
+            report.text(tr!("Reports:", "报告："));
         }
         for defect in listed_entries(report, &self.results.defects) {
             let page = dir.join(&defect.name).join("report.md");
             let path = page.display();
             let seeds = counted(defect.seeds, "seed", "个种子");
-            report.item(if page.exists() {
+            report.item(if page.exists() && defect.is_confirmed {
+                tr!("{path} ({seeds}, confirmed)", "{path}（{seeds}，已确认）")
+            } else if page.exists() {
                 tr!("{path} ({seeds})", "{path}（{seeds}）")
             } else {
                 tr!(
@@ -264,6 +282,12 @@ impl Summary<'_> {
             });
         }
         add_omitted_count(report, self.results.defects.len());
+        if self.results.defects.iter().any(|defect| !defect.is_confirmed) {
+            report.aside(tr!(
+                "A finding is a defect only once a real server has confirmed it (--verify).",
+                "只有在真实服务器上得到确认（--verify），发现才算缺陷。"
+            ));
+        }
         if let Some((seed, broken)) = &self.unreported {
             report.text(tr!(
                 "Seed {seed} violates {}. Run the command again to write its report.",
@@ -274,15 +298,19 @@ impl Summary<'_> {
     }
 
     fn next_step(&self, report: &mut Report) {
-        let play = |path: &Path| format!("slotscope play {}", shell_quote(&path.to_string_lossy()));
+        let servers = self.args.servers.command_words();
+        let verb = if servers.is_empty() { "play" } else { "run" };
+        let watch = |path: &Path| {
+            format!("slotscope {verb} {}{servers}", shell_quote(&path.to_string_lossy()))
+        };
         if let (Some(dir), Some(defect)) = (&self.args.report, self.results.defects.first()) {
             report.text(tr!("Watch the first one:", "观看第一个："));
-            report.command(play(&dir.join(&defect.name).join("scenario.toml")));
+            report.command(watch(&dir.join(&defect.name).join("scenario.toml")));
         } else if let Some(path) = &self.args.save
             && self.is_saved
         {
             report.text(tr!("Saved as {}. Watch it:", "已保存为 {}。观看它：", path.display()));
-            report.command(play(path));
+            report.command(watch(path));
         } else if self.reduced.is_some() {
             report.aside(tr!(
                 "Save it with --save found.toml, or write bug reports with --report DIR.",
@@ -299,13 +327,12 @@ impl Summary<'_> {
 
 impl Reduced {
     /// Describes the reduced run. `examples` are the violations that the report has shown already.
-    fn write(&self, report: &mut Report, examples: &[Tally]) {
+    fn write(&self, report: &mut Report, examples: &[Violation]) {
         let seed = self.original.seed;
         let broken = names(&self.broken);
         let plan = &self.reduced_scenario.plan;
-        let steps: Vec<_> = plan.scheduled().collect();
         let before = counted(self.original.plan.scheduled().count(), "step", "个步骤");
-        let after = steps.len();
+        let after = plan.scheduled().count();
         let nodes = counted(plan.nodes.len(), "node", "个节点");
         report.text(if after == 0 {
             tr!(
@@ -318,16 +345,11 @@ impl Reduced {
                 "种子 {seed} 违反了 {broken}。已从 {before}精简到 {after} 个，只用 {nodes}："
             )
         });
-        let mut table = Table::new([Column::right(""), Column::left("")]);
-        for (_, step, trigger) in listed_entries(report, &steps) {
-            table.row([step.at.rounded(), step_in_words(plan, &step.action, trigger.as_ref())]);
-        }
-        report.table(table);
-        add_omitted_count(report, steps.len());
+        steps_table(report, plan);
         let mut findings = hunt::run(&self.reduced_scenario).findings;
         if !report.is_verbose() {
             findings.retain(|f| self.broken.iter().any(|i| i.name == f.invariant.name));
-            findings.retain(|f| !examples.iter().any(|tally| is_example(tally, f)));
+            findings.retain(|f| !examples.iter().any(|(_, way)| is_example(way, f)));
         }
         for finding in findings.iter().filter(|f| f.is_broken()) {
             report.text(finding.to_string());
@@ -381,9 +403,22 @@ pub(super) fn catalogue(report: &mut Report) {
     report.table(table);
 }
 
-fn is_example(tally: &Tally, finding: &Finding) -> bool {
-    let Judgement::No { seen, .. } = &finding.held else { return false };
-    tally.first.as_ref().is_some_and(|(_, example)| example == seen)
+pub(super) fn steps_table(report: &mut Report, plan: &Plan) {
+    let steps: Vec<_> = plan.scheduled().collect();
+    let mut table = Table::new([Column::right(""), Column::left("")]);
+    for (_, step, trigger) in listed_entries(report, &steps) {
+        table.row([step.at.rounded(), step_in_words(plan, &step.action, trigger.as_ref())]);
+    }
+    report.table(table);
+    add_omitted_count(report, steps.len());
+}
+
+fn is_example(way: &Way, finding: &Finding) -> bool {
+    matches!(&finding.held, Judgement::No { seen, .. } if *seen == way.first.1)
+}
+
+fn listed_ways<'a>(report: &Report, all: &'a [Violation]) -> &'a [Violation] {
+    if report.is_verbose() { all } else { &all[..all.len().min(LISTED_WAYS)] }
 }
 
 fn names(invariants: &[&'static Invariant]) -> String {

@@ -1,53 +1,64 @@
 //! Writes the folder for a defect: its scenario, a script that reproduces it on real servers, and a
 //! report.
 
-use std::{fs, path::Path, sync::atomic::AtomicBool};
+use std::sync::{Arc, atomic::AtomicBool};
+use std::{fs, path::Path};
 
 use super::{script, servers::Program};
 use crate::check::Invariant;
 use crate::files::{path_error, printable, write_whole};
-use crate::lab::hunt::report;
+use crate::lab::hunt::report::{self, Page};
+use crate::lab::hunt::results::Written;
+use crate::real::Executable;
 use crate::scenario::{self, Scenario};
 
-/// Writes the folder, and runs its script `trials` times with each server in `programs`. Returns
-/// whether the script covers every step of the scenario.
+/// The real servers that a defect is repeated on.
+pub(crate) struct Witnesses {
+    /// These run its scenario in virtual time.
+    pub in_virtual_time: Vec<Arc<Executable>>,
+    /// These run its script on the wall clock, `trials` times each.
+    pub by_script: Vec<Program>,
+    pub trials: u64,
+}
+
 pub(crate) fn write(
     folder: &Path,
     scenario: &Scenario,
     broken: &[&'static Invariant],
-    programs: &[Program],
-    trials: u64,
+    witnesses: &Witnesses,
     stop: &AtomicBool,
-) -> Result<bool, String> {
+) -> Result<Written, String> {
+    let Witnesses { in_virtual_time, by_script, trials } = witnesses;
     fs::create_dir_all(folder).map_err(|e| path_error(folder, &e))?;
     report::remove_leftovers(folder);
     let write = |name: &str, text: &str| write_whole(&folder.join(name), text.as_bytes());
-    write("scenario.toml", &scenario::write(scenario)?)?;
+    write("scenario.toml", &scenario::write(&scenario.on_the_model())?)?;
     let ports: Vec<u16> = (21_001..).take(scenario.plan.nodes.len()).collect();
     let script = script::script(scenario, broken, &ports);
     write("reproduce.sh", &script.text)?;
-    let [mut page, details] = report::markdown(scenario, broken, report::RUNS);
-    page += "\n## Repeat it\n\n`sh reproduce.sh PATH-OF-SERVER` starts real servers on loopback \
+    let Page { summary: mut page, details, mut is_confirmed } =
+        report::markdown(scenario, broken, in_virtual_time, report::RUNS);
+    page += "\n## Without Slotscope\n\n`sh reproduce.sh PATH-OF-SERVER` starts real servers on loopback \
              and repeats the steps. [reproduce.sh](reproduce.sh) contains their configuration, \
              needs only redis-cli, and ends with 0 if the defect occurs.\n";
     page += &script.criterion;
-    page += "\n\n`slotscope run scenario.toml` repeats the simulated run of \
-             [scenario.toml](scenario.toml).\n";
+    page += " It has the steps of [scenario.toml](scenario.toml).\n";
     for what in &script.left_out {
         page += &format!("\nThe script leaves this out: {}\n", report::escape_markdown(what));
     }
     // Write the report before the trials, so that it exists even if a server does not work.
     write("report.md", &format!("{page}{details}"))?;
-    for program in programs {
-        page += &match script::run_on_server(scenario, broken, &program.path, trials, stop) {
+    for program in by_script {
+        page += &match script::run_on_server(scenario, broken, &program.path, *trials, stop) {
             Ok(shown) => {
+                is_confirmed |= !shown.is_empty();
                 format!("\n**{program}: {} of {trials} trials**{}\n", shown.len(), evidence(&shown))
             }
             Err(e) => format!("\n**{program}:** {}\n", report::escape_markdown(&e)),
         };
         write("report.md", &format!("{page}{details}"))?;
     }
-    Ok(script.left_out.is_empty())
+    Ok(Written { is_repeatable: script.left_out.is_empty(), is_confirmed })
 }
 
 /// Returns the end of the sentence on how many trials reproduced the defect, followed by their lost

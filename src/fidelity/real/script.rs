@@ -39,7 +39,7 @@ pub(crate) struct Script {
 /// the defect. `broken` lists the invariants that the defect violates.
 pub(crate) fn script(scenario: &Scenario, broken: &[&Invariant], ports: &[u16]) -> Script {
     let plan = placed(&scenario.plan, ports);
-    let outcome = hunt::run(scenario);
+    let (outcome, downtime) = hunt::run_for_search(scenario);
     let mut formed = World::new(scenario.plan.clone(), scenario.seed, Level::Headline);
     formed.run_until_formed();
     let mut steps = Steps { plan: &plan, paused: BTreeSet::new(), left_out: Vec::new() };
@@ -75,7 +75,14 @@ pub(crate) fn script(scenario: &Scenario, broken: &[&Invariant], ports: &[u16]) 
     let names: Vec<String> =
         plan.nodes.iter().map(|n| format!("{}={}", one_line(&n.name), n.conf.port)).collect();
     let (mut criterion, question) = detection_code(scenario, broken, &outcome.world, ports);
-    let Cost { lost, gap } = Cost::minimum(scenario, &outcome);
+    let Cost { lost, mut gap } = Cost::minimum(scenario, &outcome);
+    if broken.iter().any(|invariant| invariant.name == "no-lost-time") {
+        // What an ideal deployment may take, but at least half of what was lost.
+        gap = Cost::of(&outcome)
+            .gap
+            .saturating_sub(downtime.needless)
+            .max(Dur(downtime.needless.0 / 2));
+    }
     let mut cost = if scenario.plan.clients.is_empty() { String::new() } else { COST.into() };
     if gap > Dur::ZERO {
         let _ = writeln!(cost, r#"[ "$1" -ge {lost} ] && [ "$3" -ge {} ] || found="#, gap.0 / 1000);
@@ -479,6 +486,21 @@ echo "Lost writes: $1 of $2 acknowledged. Longest time without a write to a shar
 
 /// Shell code for the invariants that can be checked with logs and redis-cli.
 const QUESTIONS: &[(&[&str], &str)] = &[
+    (
+        &["no-lost-time"],
+        r#"
+    [ -z "$ended" ] || echo "a shard has accepted no writes for too long""#,
+    ),
+    (
+        &["commands-succeed"],
+        r#"
+    logs | grep -E 'failover timed out|-failover-abort|FAILOVER .* aborted'"#,
+    ),
+    (
+        &["no-crashes"],
+        r#"
+    logs | grep -E ' ==> |crashed by signal'"#,
+    ),
     (
         &["one-vote-per-epoch"],
         r#"

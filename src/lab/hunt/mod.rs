@@ -4,22 +4,27 @@
 //!
 //! [`swarm`] draws the faults, [`shrink`](mod@shrink) reduces a scenario, and
 //! [`crate::check::invariant`] lists the invariants. `search` runs many seeds, `results` adds them
-//! up, and `store` keeps them in a folder. Read first: [`Hunt`], then [`swarm::FAULTS`].
+//! up, and `store` keeps them in a folder. `duel` compares two versions or programs. `report`,
+//! `replay` and `timeline` write bug reports. Read first: [`Hunt`], then [`swarm::FAULTS`].
 
+pub(crate) mod duel;
 mod orders;
+pub(crate) mod replay;
 pub(crate) mod report;
 pub(crate) mod results;
 pub(crate) mod search;
 pub mod shrink;
 mod store;
+mod stories;
 pub mod swarm;
+mod timeline;
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::{collections::BTreeSet, sync::Arc};
 
 use crate::base::{Dur, tr};
 use crate::check::invariant::{self, INVARIANTS};
-use crate::check::{Finding, Invariant, Judgement, Outcome};
+use crate::check::{self, Downtime, Finding, Invariant, Judgement, Outcome};
 use crate::report::with_help;
 use crate::scenario::Scenario;
 use crate::trace::Level;
@@ -47,6 +52,16 @@ struct OrderGoal {
 pub struct Verdict {
     pub seed: u64,
     pub findings: Vec<Finding>,
+}
+
+/// What a search makes of one seed.
+struct Searched {
+    scenario: Scenario,
+    verdict: Verdict,
+    /// The number of message orders tried.
+    orders: u64,
+    /// Whether the violations need a command that no operator would send.
+    is_stray: bool,
 }
 
 /// The results for one invariant across all seeds.
@@ -121,14 +136,14 @@ impl Hunt {
     /// and time to recover.
     pub fn scenario(&self, seed: u64) -> Scenario {
         match self.order_goal {
-            Some(_) => self.search(seed).0,
+            Some(_) => self.search(seed).scenario,
             None => self.with_faults(seed),
         }
     }
 
     /// Runs the scenario with this seed's faults and checks the invariants.
     pub fn verdict(&self, seed: u64) -> Verdict {
-        self.search(seed).1
+        self.search(seed).verdict
     }
 
     fn with_faults(&self, seed: u64) -> Scenario {
@@ -137,23 +152,37 @@ impl Hunt {
         let mut end =
             plan.steps.iter().map(|step| step.at).max().unwrap_or_default() + QUIET_PERIOD;
         if !self.faults.is_empty() {
-            let drawn = swarm::draw(plan, &self.faults, seed, end, WINDOW);
-            end += WINDOW;
-            let mended = swarm::healing_steps(plan, &drawn, end);
-            end = mended.last().map_or(end, |step| step.at);
-            plan.steps.extend(drawn);
-            plan.steps.extend(mended);
+            end = swarm::add_faults(plan, &self.faults, seed, end);
         }
         scenario.seed = seed;
         scenario.script.end = end + plan.recovery_time();
         scenario
     }
 
-    /// Runs one seed and returns its scenario, its result and the number of message orders tried.
-    /// If an order triggers a target violation, returns that order's scenario and result.
-    fn search(&self, seed: u64) -> (Scenario, Verdict, u64) {
+    /// Like [`Hunt::search`], but leaves out stray commands if the seed is a hit without them.
+    fn search_for(&self, seed: u64, targets: &[&'static Invariant]) -> Searched {
+        let found = self.search(seed);
+        let is_hit = |verdict| smallest(std::slice::from_ref(verdict), targets).is_some();
+        let own = self.base.plan.steps.len();
+        let has_stray = found.scenario.plan.steps.iter().skip(own).any(swarm::is_stray);
+        if !has_stray || !found.verdict.findings.iter().any(Finding::is_broken) {
+            return found;
+        }
+        let mut scenario = found.scenario.clone();
+        let steps = &mut Arc::make_mut(&mut scenario.plan).steps;
+        steps.extract_if(own.., |step| swarm::is_stray(step)).count();
+        let verdict = Verdict { seed, findings: run_for_search(&scenario).0.findings };
+        if is_hit(&verdict) {
+            Searched { scenario, verdict, ..found }
+        } else {
+            Searched { is_stray: true, ..found }
+        }
+    }
+
+    /// Runs one seed. If an order of messages triggers a target violation, returns that order.
+    fn search(&self, seed: u64) -> Searched {
         let scenario = self.with_faults(seed);
-        let Outcome { world, findings, .. } = run(&scenario);
+        let Outcome { world, findings, .. } = run_for_search(&scenario).0;
         let plain = Verdict { seed, findings };
         let mut tried = 0;
         let is_hit = |aim: &OrderGoal, v: &Verdict| {
@@ -163,14 +192,14 @@ impl Hunt {
             && !is_hit(aim, &plain)
         {
             for order in orders::orders(&scenario, &world) {
-                let verdict = Verdict { seed, findings: run(&order).findings };
+                let verdict = Verdict { seed, findings: run_for_search(&order).0.findings };
                 tried += 1;
                 if is_hit(aim, &verdict) {
-                    return (order, verdict, tried);
+                    return Searched { scenario: order, verdict, orders: tried, is_stray: false };
                 }
             }
         }
-        (scenario, plain, tried)
+        Searched { scenario, verdict: plain, orders: tried, is_stray: false }
     }
 }
 
@@ -229,6 +258,11 @@ pub fn run(scenario: &Scenario) -> Outcome {
     scenario.run(scenario.seed, Level::Headline)
 }
 
+/// Like [`run`], with the invariants that only a search checks.
+pub(crate) fn run_for_search(scenario: &Scenario) -> (Outcome, Downtime) {
+    check::run_for_search(&scenario.plan, &scenario.script, scenario.seed)
+}
+
 /// Calls `run`, returning `None` if the simulator panics.
 fn catch_panic<T>(run: impl FnOnce() -> T) -> Option<T> {
     catch_unwind(AssertUnwindSafe(run)).ok()
@@ -236,10 +270,13 @@ fn catch_panic<T>(run: impl FnOnce() -> T) -> Option<T> {
 
 /// Counts the results by invariant.
 pub fn tally(verdicts: &[Verdict]) -> Vec<Tally> {
-    let count = |(k, i): (usize, &'static Invariant)| {
+    let count = |i: &'static Invariant| {
         let mut t = Tally { invariant: i.name, kind: i.kind, judged: 0, hits: 0, first: None };
         for v in verdicts {
-            let hit = match (&v.findings[k].held, i.kind) {
+            let Some(finding) = v.findings.iter().find(|f| f.invariant.name == i.name) else {
+                continue;
+            };
+            let hit = match (&finding.held, i.kind) {
                 (Judgement::Unjudged(_), _) => continue,
                 (Judgement::Yes, invariant::Kind::Sometimes) => Some(String::new()),
                 (
@@ -257,7 +294,7 @@ pub fn tally(verdicts: &[Verdict]) -> Vec<Tally> {
         }
         t
     };
-    INVARIANTS.iter().enumerate().map(count).collect()
+    INVARIANTS.iter().map(count).collect()
 }
 
 /// Returns the smallest seed that violates all invariants in `wanted`. If `wanted` is empty,
@@ -304,15 +341,17 @@ pub fn reference_markdown() -> String {
     let mut out = String::from(
         "# Faults and invariants\n\n`slotscope hunt` injects random faults, heals them, and then \
          verifies the checks below. Each seed gives\ndifferent faults. All other commands verify \
-         the checks of the kinds `always` and `eventually` too. A scenario\nwith `breaks = [...]` \
-         demonstrates a known bug. Checks of the kind `sometimes` never fail. They show which \
+         the checks of the kinds `always` and `eventually` too, except for `no-crashes`, \
+         `commands-succeed` and `no-lost-time`. A scenario\nwith `breaks = [...]` \
+         demonstrates a known bug, and may name these three, too. Checks of the kind `sometimes` never fail. They show which \
          rare\nsituations the seeds have reached.\n\n## Checks\n\n| check | must hold | meaning \
          |\n| --- | --- | --- |\n",
     );
     for i in INVARIANTS {
         out += &format!("| `{}` | {} | {} |\n", i.name, i.kind.name(), i.doc);
     }
-    out += "\n## Faults\n\nEach seed uses about half of the kinds that suit the deployment.\n\n";
+    out += "\n## Faults\n\nAn odd seed uses about half of the kinds that suit the deployment, \
+            but no story. An even seed has one or two stories.\n\n";
     out += "| fault | effect |\n| --- | --- |\n";
     for f in swarm::FAULTS {
         out += &format!("| `{}` | {} |\n", f.name, f.doc);

@@ -4,18 +4,20 @@
 use std::fmt::Write as _;
 use std::{collections::BTreeSet, path::Path, sync::Arc};
 
-use super::{catch_panic, run, signatures};
+use super::{catch_panic, replay::Replay, run, signatures, timeline::timeline};
 use crate::base::{Dur, SimTime};
 use crate::check::{
-    Expect, Invariant, Judgement, Outcome, Role, ledger, ledger::longest_gaps, role_of,
+    Expect, Finding, Invariant, Judgement, Outcome, Role, ledger, ledger::longest_gaps, reword,
+    role_of, title,
 };
 use crate::files::{self, printable};
 use crate::lab::parallel::{par_filter_map, par_map};
+use crate::real::Executable;
 use crate::redis::rules::{Rule, Rules, Version, all};
 use crate::scenario::{Scenario, action_text};
-use crate::trace::{Fact, Level, LogLevel, Names as _, log::Logger};
+use crate::trace::Level;
 use crate::world::World;
-use crate::world::plan::{Action, Plan, Step};
+use crate::world::plan::{Action, Plan};
 
 /// Number of runs per version.
 pub(crate) const RUNS: u64 = 20;
@@ -44,7 +46,7 @@ pub(crate) struct Cost {
 }
 
 impl Cost {
-    fn of(outcome: &Outcome) -> Cost {
+    pub(crate) fn of(outcome: &Outcome) -> Cost {
         let gap = longest_gaps(&outcome.world).filter_map(|(_, gap)| gap).max().unwrap_or_default();
         Cost { lost: ledger(&outcome.world, &outcome.book, None).lost, gap }
     }
@@ -62,7 +64,7 @@ impl Cost {
 }
 
 /// A small scenario that reproduces a defect.
-struct Defect<'a> {
+pub(super) struct Defect<'a> {
     scenario: &'a Scenario,
     invariants: &'a [&'static Invariant],
     violations: Vec<String>,
@@ -88,11 +90,15 @@ impl<'a> Defect<'a> {
         for n in &mut plan.nodes {
             change(Arc::make_mut(&mut n.rules));
         }
-        let outcome = catch_panic(|| run(&scenario))?;
+        self.lost_writes_in(&catch_panic(|| run(&scenario))?)
+    }
+
+    /// Returns the number of lost writes, if a run shows the defect.
+    pub(super) fn lost_writes_in(&self, outcome: &Outcome) -> Option<u64> {
         if signatures(&outcome.findings, self.invariants) != self.violations {
             return None;
         }
-        let cost = Cost::of(&outcome);
+        let cost = Cost::of(outcome);
         (cost.lost >= self.min_cost.lost && cost.gap >= self.min_cost.gap).then_some(cost.lost)
     }
 
@@ -232,6 +238,10 @@ pub(crate) fn make_reproducible(
     invariants: &[&'static Invariant],
     runs: u64,
 ) -> Scenario {
+    // It would take minutes, and a seed repeats a real run anyway.
+    if original.plan.real_program().is_some() {
+        return original.clone();
+    }
     let outcome = run(original);
     let seeds = |scenario: &Scenario| {
         Defect::new(scenario, invariants, &outcome).reproducing_seeds(runs, &|_| ())
@@ -260,18 +270,30 @@ pub(crate) fn make_reproducible(
     best
 }
 
-/// Returns a Markdown bug report in two parts: summary and details. The scenario must violate
-/// `invariants`. It is run `runs` times per version, with different seeds.
+/// A bug report in Markdown.
+pub(crate) struct Page {
+    pub summary: String,
+    pub details: String,
+    /// Whether the defect has happened on a real program.
+    pub is_confirmed: bool,
+}
+
+/// Describes a defect. The scenario must violate `invariants`. It is repeated on each of the
+/// `programs`, and on the model with `runs` seeds per version.
 pub(crate) fn markdown(
-    scenario: &Scenario,
+    found: &Scenario,
     invariants: &[&'static Invariant],
+    programs: &[Arc<Executable>],
     runs: u64,
-) -> [String; 2] {
-    let outcome = run(scenario);
-    let defect = Defect::new(scenario, invariants, &outcome);
+) -> Page {
+    let scenario = &found.on_the_model();
+    let defect = Defect::new(scenario, invariants, &run(found));
+    let replays = Vec::from_iter(programs.iter().map(|p| Replay::of(&defect, scenario, p)));
+    let real = replays.iter().find_map(|replay| replay.example.as_ref().ok());
+    let example = real.unwrap_or(found);
     let own = scenario.plan.nodes.first().map_or_else(Version::default, |n| n.rules.version);
     let usual = defect.reproducing_seeds(runs, &|_| ());
-    let summary = summary(&defect, own, &outcome, &usual, runs);
+    let summary = summary(&defect, example, &replays, &usual, runs);
     let mut out = String::new();
     let mut line = |text: String| out += &format!("{text}\n");
 
@@ -291,69 +313,95 @@ pub(crate) fn markdown(
 
     line("\n## Cause\n".into());
     let shown: Vec<u64> = usual.iter().map(|&(seed, _)| seed).collect();
-    line(defect.cause(&defect.possible_changes(), &shown, runs).markdown(scenario));
+    if shown.is_empty() && real.is_some() {
+        line("The model does not show this defect, so it cannot name a rule.".into());
+    } else {
+        line(defect.cause(&defect.possible_changes(), &shown, runs).markdown(scenario));
+    }
     line(format!("\n## Timeline\n\n{}\n", node_table(scenario)));
     let ids = if scenario.plan.nodes.iter().any(|n| n.conf.cluster_enabled) {
         " `<n1>` is the id of n1."
     } else {
         ""
     };
-    line(format!(
-        "Seconds, nodes, and the lines of their simulated logs. `==>` marks steps and \
-         violations.{ids}"
-    ));
-    line(format!("\n{}", timeline(scenario).trim_end()));
-    [summary, out]
+    let logs = match example.plan.real_program() {
+        Some(program) => format!("the lines that {} has logged", program.title()),
+        None => "the lines of their simulated logs".into(),
+    };
+    line(format!("Seconds, nodes, and {logs}. `==>` marks steps and violations.{ids}"));
+    line(format!("\n{}", timeline(example).trim_end()));
+    Page { summary, details: out, is_confirmed: real.is_some() }
 }
 
-/// Describes the actual behaviour, the expected behaviour and the impact. `shown` lists the seeds
-/// that reproduce the defect.
+/// Returns the stored descriptions of how a run violates these invariants.
+pub(super) fn violations_of<'a>(
+    findings: &'a [Finding],
+    invariants: &[&'static Invariant],
+) -> impl Iterator<Item = &'a str> {
+    let named = findings.iter().filter(|f| invariants.iter().any(|i| i.name == f.invariant.name));
+    named.filter_map(|f| Some(violation(&f.held)?.1))
+}
+
+/// Describes the actual behaviour, the expected behaviour and the impact in the run of `example`.
+/// `shown` lists the seeds that reproduce the defect in the model.
 fn summary(
     defect: &Defect,
-    own: Version,
-    outcome: &Outcome,
+    example: &Scenario,
+    replays: &[Replay],
     shown: &[(u64, u64)],
     runs: u64,
 ) -> String {
     let Defect { scenario, invariants, .. } = defect;
-    let seen =
-        outcome.findings.iter().filter(|f| invariants.iter().any(|i| i.name == f.invariant.name));
-    let seen = seen
-        .filter_map(|f| Some(escape_markdown(violation(&f.held)?.1)))
-        .collect::<Vec<_>>()
-        .join("; ");
+    let outcome = &run(example);
+    let violations = Vec::from_iter(violations_of(&outcome.findings, invariants));
+    let seen = Vec::from_iter(violations.iter().map(|seen| escape_markdown(&reword(seen))));
+    let seen = seen.join("; ");
     let rules: Vec<&str> = invariants.iter().map(|i| i.doc).collect();
     // A generated scenario's description just restates its invariants, whereas a hand-written one
     // has a real title and explanation.
     let story = scenario.teaches.iter().filter(|text| !rules.contains(&text.as_str()));
     let story: Vec<String> =
         story.zip(1..).map(|(text, n)| format!("{n}. {}\n", escape_markdown(text))).collect();
-    let mut out = if story.is_empty() && !seen.is_empty() {
-        format!("# {own}: {seen}\n\n")
-    } else {
-        format!("# {own}: {}\n\n{}\n", escape_markdown(&scenario.title), story.concat())
+    let heading = match violations.first() {
+        Some(seen) if story.is_empty() => title(seen),
+        _ => &scenario.title,
     };
+    let release = example.plan.nodes[0].rules.version.release();
+    let mut out = format!("# {release}: {}\n\n", escape_markdown(heading));
+    if story.is_empty() {
+        for (n, (_, step, _)) in (1..).zip(scenario.plan.scheduled()) {
+            let action = escape_markdown(&in_words(&scenario.plan, &step.action));
+            let _ = writeln!(out, "{n}. at {}, {action}", step.at.rounded());
+        }
+    }
+    let _ = writeln!(out, "{}", story.concat());
     // If the scenario expects a cost, that is the defect. A violation only leads to it.
     if !seen.is_empty() && defect.min_cost == Cost::default() {
         let _ = write!(out, "**Expected:** {}\n\n**Observed:** {seen}.\n\n", rules.join(" "));
     }
     let Cost { lost, gap } = Cost::of(outcome);
     let acked = ledger(&outcome.world, &outcome.book, None).acked;
-    let _ = write!(
-        out,
-        "In the simulator, this happens in {} of {runs} runs with different seeds. ",
-        shown.len()
-    );
-    if scenario.plan.clients.is_empty() {
-        return out + "The scenario has no client, so the cost in writes is unknown.\n";
-    }
-    out += &match shown.iter().map(|&(_, lost)| lost).max().unwrap_or(lost) {
-        0 => "None of them loses acknowledged writes.".into(),
-        most => format!(
-            "The run below loses {lost} of {acked} acknowledged writes, the worst one {most}."
-        ),
+    out += &if scenario.plan.clients.is_empty() {
+        "The scenario has no client, so the cost in writes is unknown.\n\n".into()
+    } else {
+        format!(
+            "The run below loses {lost} of {acked} acknowledged writes. A shard accepts no writes \
+             for {}.\n\n",
+            gap.rounded()
+        )
     };
-    out + &format!(" A shard accepts no writes for {}.\n", gap.rounded())
+    for replay in replays {
+        let _ = writeln!(out, "{}", replay.markdown());
+    }
+    if replays.is_empty() {
+        out += "**Not confirmed on a real server.** So far, this is only a finding of Slotscope's \
+                model. `--verify PATH` repeats it on a real program.\n\n";
+    }
+    let _ = write!(out, "In the model, {} of {runs} seeds show it", shown.len());
+    match shown.iter().map(|&(_, lost)| lost).max().unwrap_or(0) {
+        0 => out + ".\n",
+        most => format!("{out}, and the worst one loses {most} of its writes.\n"),
+    }
 }
 
 /// Returns a table of the nodes with their addresses and their roles before the first step.
@@ -412,82 +460,11 @@ fn format_sources(source: &str) -> String {
     pulls.chain(functions).collect::<Vec<_>>().join(", ")
 }
 
-fn violation(held: &Judgement) -> Option<(SimTime, &str)> {
+pub(super) fn violation(held: &Judgement) -> Option<(SimTime, &str)> {
     match held {
         Judgement::No { at, seen } => Some((*at, seen)),
         _ => None,
     }
-}
-
-/// Lists the steps, the violations and the most important log lines as an indented block. If a node
-/// repeats a line, it is only listed once per step. Nodes that log the same line at almost the same
-/// time share a row.
-fn timeline(scenario: &Scenario) -> String {
-    // Trace at debug level, because some log lines depend on details that are not recorded
-    // otherwise.
-    let outcome = scenario.run(scenario.seed, Level::Debug);
-    let w = &outcome.world;
-    let formed = w.formed_at.unwrap_or_default();
-    let step = |(at, step): (SimTime, &Step)| (at, "==>", in_words(&scenario.plan, &step.action));
-    let mut rows: Vec<(SimTime, &str, String)> = w.step_times().map(step).collect();
-    // A node that is down when the run ends has no bus state, so take its id from other nodes'
-    // PFAIL events.
-    let suspected = w.trace.events.iter().filter_map(|e| match e.fact {
-        Fact::Pfail { node } => Some((w.names.owner(node)?, node)),
-        _ => None,
-    });
-    let ids: BTreeSet<_> =
-        w.node_hosts().filter_map(|h| Some((h, w.node_id(h)?))).chain(suspected).collect();
-    let named = |mut text: String| {
-        for &(host, id) in &ids {
-            let name = format!("<{}>", w.names.host_name(host));
-            text = text.replace(&w.names.node_hex(id).to_string(), &name);
-        }
-        text
-    };
-    let mut logger = Logger::default();
-    let mut lines = Vec::new();
-    for (i, e) in w.trace.events.iter().enumerate() {
-        logger.lines(&w.trace.events, i, &w.names, &mut lines);
-        let is_told = e.fact.level() == Level::Headline
-            && !matches!(e.fact, Fact::Started { .. } | Fact::Ready { .. });
-        for line in lines.drain(..).filter(|line| is_told && line.level >= LogLevel::Notice) {
-            rows.push((e.at, w.names.host_name(e.host), named(line.text)));
-        }
-    }
-    for f in outcome.findings.iter().filter(|f| f.is_broken()) {
-        if let Some((at, seen)) = violation(&f.held) {
-            rows.push((at, "==>", format!("VIOLATION: {seen}")));
-        }
-    }
-    let begin = scenario.plan.steps.first().map_or(formed, |step| formed + step.at);
-    rows.retain(|(at, ..)| *at >= begin);
-    rows.sort_by_key(|(at, ..)| *at);
-    let mut shared = Vec::<(SimTime, Vec<&str>, String)>::new();
-    let mut told = BTreeSet::new();
-    for (at, node, text) in rows {
-        if node == "==>" {
-            told.clear();
-        }
-        if !told.insert((node, text.clone())) {
-            continue;
-        }
-        // Don't merge into a row that precedes a step or another line from this node, because that
-        // would reorder events.
-        let is_near = |row: &&mut (SimTime, Vec<&str>, String)| {
-            at.since(row.0) < Dur::ms(20) && !row.1.contains(&node) && row.1 != ["==>"]
-        };
-        match shared.iter_mut().rev().take_while(is_near).find(|row| row.2 == text) {
-            Some(row) => row.1.push(node),
-            None => shared.push((at, vec![node], text)),
-        }
-    }
-    let row = |(at, nodes, text): (SimTime, Vec<&str>, String)| {
-        let row =
-            format!("{:>8.3}  {:<8}  {text}", at.since(formed).0 as f64 / 1e6, nodes.join(" "));
-        format!("    {}\n", printable(&row).replace('\n', " "))
-    };
-    shared.into_iter().map(row).collect()
 }
 
 /// Escapes text so that Markdown renders it literally.
@@ -514,9 +491,11 @@ mod tests {
     #[test]
     fn names_costs_versions_and_log_lines() {
         let s = load("scenarios/regressions/old-votes-forced.toml".as_ref()).expect("a scenario");
-        let page = markdown(&s, &[wanted("one-win-per-epoch").expect("a check")], 1).concat();
+        let page = markdown(&s, &[wanted("one-win-per-epoch").expect("a check")], &[], 1);
+        let page = page.summary + &page.details;
         for text in [
-            "# redis-7.0: ",
+            "# Redis 7.0.15: ",
+            "**Not confirmed on a real server.**",
             "| n1 | 127.0.0.1:7000 | master |",
             "Failover auth granted to <n",
             "**Expected:** Each epoch has at most one winner.",
@@ -576,7 +555,7 @@ mod tests {
         let s = load("scenarios/regressions/coordinated-pause.toml".as_ref()).expect("a scenario");
         let outcome = run(&s);
         let defect = Defect::new(&s, &s.script.breaks, &outcome);
-        let text = summary(&defect, Version::default(), &outcome, &[], 0);
+        let text = summary(&defect, &s, &[], &[], 0);
         assert!(text.contains("CLIENT PAUSE") && !text.contains("**Observed:**"), "{text}");
     }
 

@@ -5,8 +5,9 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
-use super::{Known, Tally, Verdict, catch_panic, run, signatures, smallest, tally, wanted};
-use crate::check::Invariant;
+use super::{Known, Searched, Tally, catch_panic, run, run_for_search};
+use super::{signature, signatures, smallest, tally, wanted};
+use crate::check::{Invariant, invariant::Kind};
 use crate::scenario::Scenario;
 
 /// The result of one seed.
@@ -38,11 +39,15 @@ pub(super) struct Checked {
     pub violations: Vec<String>,
     /// The invariants to report the run for. Empty if it is not what the search looks for.
     pub to_report: Vec<String>,
+    /// Whether the violations need a command that no operator would send.
+    #[serde(default)]
+    pub is_stray: bool,
 }
 
 impl Outcome {
     /// Classifies a run for a search that looks for violations of `targets`.
-    pub fn of(verdict: &Verdict, targets: &[&'static Invariant], known: &Known) -> Outcome {
+    pub fn of(searched: &Searched, targets: &[&'static Invariant], known: &Known) -> Outcome {
+        let verdict = &searched.verdict;
         if known.has(verdict) {
             return Outcome::Known;
         }
@@ -56,6 +61,7 @@ impl Outcome {
             judged,
             violations: signatures(&verdict.findings, &[]),
             to_report,
+            is_stray: searched.is_stray,
         })
     }
 }
@@ -97,6 +103,42 @@ struct Count {
     judged: u64,
     hits: u64,
     first: Option<(u64, String)>,
+    /// The hits of an invariant, by the way in which it was violated. Earlier releases did not tell
+    /// them apart.
+    #[serde(default)]
+    ways: Vec<Way>,
+}
+
+/// Violations whose descriptions differ only in numbers.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub(crate) struct Way {
+    pub seeds: u64,
+    /// The first seed and its description. One without stray commands takes precedence.
+    pub first: (u64, String),
+    pub is_stray: bool,
+}
+
+impl Count {
+    /// Returns the ways. Hits that an earlier release has counted go with the first one.
+    fn all_ways(&self) -> Vec<Way> {
+        let mut ways = self.ways.clone();
+        if let Some(first) = self.first.clone().filter(|_| ways.is_empty()) {
+            ways.push(Way { seeds: self.hits, first, is_stray: false });
+        }
+        ways
+    }
+
+    fn add_hit(&mut self, seed: u64, seen: &str, is_stray: bool) {
+        self.ways = self.all_ways();
+        self.hits += 1;
+        self.first.get_or_insert_with(|| (seed, seen.into()));
+        let new = Way { seeds: 1, first: (seed, seen.into()), is_stray };
+        match self.ways.iter_mut().find(|way| signature("", &way.first.1) == signature("", seen)) {
+            Some(way) if way.is_stray && !is_stray => *way = Way { seeds: way.seeds + 1, ..new },
+            Some(way) => way.seeds += 1,
+            None => self.ways.push(new),
+        }
+    }
 }
 
 impl Results {
@@ -122,43 +164,46 @@ impl Results {
     }
 
     fn count(&mut self, seed: u64, checked: &Checked) {
-        if let Some(defect) = self.defects.iter_mut().find(|d| d.matches(&checked.violations)) {
+        if let Some(defect) = self.defects.iter_mut().find(|d| d.matches(checked)) {
             defect.seeds += 1;
         }
         for (invariant, hit) in &checked.judged {
             let count = self.counts.entry(invariant.clone()).or_default();
             count.judged += 1;
             if let Some(seen) = hit {
-                count.hits += 1;
-                count.first.get_or_insert_with(|| (seed, seen.clone()));
+                count.add_hit(seed, seen, checked.is_stray);
             }
         }
     }
 
-    /// Returns the recorded defect that has one of these violations.
-    pub(super) fn defect(&self, violations: &[String]) -> Option<&Found> {
-        self.defects.iter().find(|defect| defect.matches(violations))
+    /// Returns the recorded defect that a run shows.
+    pub(super) fn defect(&self, run: &Checked) -> Option<&Found> {
+        self.defects.iter().find(|defect| defect.matches(run))
     }
 
-    /// Adds a defect, or replaces the one with this name. Runs its reduced scenario to record
-    /// the violations.
-    pub(super) fn add_defect(
-        &mut self,
-        name: String,
-        scenario: &Scenario,
-        checks: &[&'static Invariant],
-        is_repeatable: bool,
-    ) {
-        let old = self.defects.iter().position(|defect| defect.name == name);
-        let seeds = old.map_or(0, |i| self.defects.remove(i).seeds);
-        let violations = signatures(&run(scenario).findings, &[]);
-        self.defects.push(Found { name, seeds, is_repeatable, checks: names(checks), violations });
+    /// Adds a defect, or replaces the one with its name. Those with stray commands come last.
+    pub(super) fn add_defect(&mut self, mut defect: Found) {
+        if let Some(old) = self.defects.iter().position(|old| old.name == defect.name) {
+            defect.seeds = self.defects.remove(old).seeds;
+        }
+        self.defects.push(defect);
+        self.defects.sort_by_key(|defect| defect.is_stray);
+    }
+
+    /// Returns each way in which an invariant was violated.
+    pub(crate) fn violations(&self) -> Vec<(&'static str, Way)> {
+        let mut all = Vec::new();
+        for tally in tally(&[]).into_iter().filter(|tally| tally.kind != Kind::Sometimes) {
+            let ways = self.counts.get(tally.invariant).map(Count::all_ways).unwrap_or_default();
+            all.extend(ways.into_iter().map(|way| (tally.invariant, way)));
+        }
+        all
     }
 
     /// Returns the results of each invariant.
     pub(crate) fn tally(&self) -> Vec<Tally> {
         let filled = |t: Tally| match self.counts.get(t.invariant).cloned() {
-            Some(Count { judged, hits, first }) => Tally { judged, hits, first, ..t },
+            Some(Count { judged, hits, first, .. }) => Tally { judged, hits, first, ..t },
             None => t,
         };
         tally(&[]).into_iter().map(filled).collect()
@@ -179,18 +224,47 @@ pub(crate) struct Found {
     pub(super) checks: Vec<String>,
     /// Descriptions of all violations in the reduced scenario, with the numbers removed.
     violations: Vec<String>,
+    /// Whether it needs a command that no operator would send.
+    #[serde(default)]
+    pub is_stray: bool,
+    /// Whether it has happened on a real program.
+    #[serde(default)]
+    pub is_confirmed: bool,
+}
+
+/// What writing the folder of a defect has shown.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Written {
+    pub is_repeatable: bool,
+    pub is_confirmed: bool,
 }
 
 impl Found {
-    fn matches(&self, violations: &[String]) -> bool {
-        self.violations.iter().any(|v| violations.contains(v))
+    /// Runs the reduced scenario to record its violations.
+    pub(super) fn new(
+        name: String,
+        scenario: &Scenario,
+        checks: &[&'static Invariant],
+        is_stray: bool,
+        written: Written,
+    ) -> Found {
+        let Written { is_repeatable, is_confirmed } = written;
+        let violations = signatures(&run(scenario).findings, &[]);
+        let checks = names(checks);
+        Found { name, seeds: 0, is_repeatable, checks, violations, is_stray, is_confirmed }
+    }
+
+    /// A defect that needs a stray command never stands for a run without one.
+    fn matches(&self, run: &Checked) -> bool {
+        (run.is_stray || !self.is_stray)
+            && self.violations.iter().any(|v| run.violations.contains(v))
     }
 
     /// Returns whether a scenario violates the same invariants as this defect, in the same way.
     pub(super) fn is_reproduced_by(&self, scenario: &Scenario) -> bool {
         let checks = invariants(&self.checks);
-        let found =
-            catch_panic(|| signatures(&run(scenario).findings, &checks)).unwrap_or_default();
+        let found = catch_panic(|| signatures(&run_for_search(scenario).0.findings, &checks));
+        let found = found.unwrap_or_default();
         found.len() == self.checks.len() && found.iter().all(|v| self.violations.contains(v))
     }
 }

@@ -9,11 +9,11 @@ use std::path::Path;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
-use super::results::{Checked, Outcome, Results, Row, invariants};
-use super::store::Store;
+use super::results::{Checked, Found, Outcome, Results, Row, Written, invariants};
+use super::store::{self, Store};
 use super::{Hunt, Known, catch_panic, report, run, shrink::keep_repeatable_steps};
 use crate::base::{Lang, tr};
-use crate::check::Invariant;
+use crate::check::{Invariant, reword, title};
 use crate::lab::parallel::par_map_until;
 use crate::report::with_help;
 use crate::scenario::{self, Scenario, Source};
@@ -50,13 +50,13 @@ pub(crate) trait Driver: Sync {
     /// Shrinks a scenario that violates these invariants.
     fn shrink(&self, scenario: &Scenario, broken: &[&'static Invariant]) -> Scenario;
 
-    /// Writes the folder of a defect. Returns whether its script covers every step.
+    /// Writes the folder of a defect.
     fn write_report(
         &self,
         folder: &Path,
         scenario: &Scenario,
         broken: &[&'static Invariant],
-    ) -> Result<bool, String>;
+    ) -> Result<Written, String>;
 }
 
 /// A seed whose run is what the search looks for, and the invariants that it violates.
@@ -70,8 +70,9 @@ pub(crate) struct Search {
     results: Results,
     /// Finished seeds that are not in `results` yet.
     pending: BTreeMap<u64, Row>,
-    /// The first hit of a search that has no folder for reports.
-    first_hit: Option<Hit>,
+    /// The first hit of a search that has no folder for reports, and whether it needs a stray
+    /// command. One that does not takes precedence.
+    first_hit: Option<(Hit, bool)>,
 }
 
 impl Search {
@@ -110,7 +111,12 @@ impl Search {
                 ),
             ));
         }
-        scenario::write(&self.hunt.with_faults(self.options.first_seed)).map(drop)
+        scenario::write(&self.hunt.with_faults(self.options.first_seed).on_the_model()).map(drop)
+    }
+
+    /// Returns the run in which a seed is a hit.
+    pub(crate) fn scenario_of(&self, seed: u64) -> Scenario {
+        self.hunt.search_for(seed, &self.options.targets).scenario
     }
 
     /// Keeps the results and a report for each defect in `dir`, and continues after the seeds that
@@ -125,6 +131,9 @@ impl Search {
         source: &Source,
         servers: Vec<String>,
     ) -> Result<Vec<String>, String> {
+        if self.options.faults.is_empty() && store::is_from_before_stories(dir) {
+            self.hunt.faults.retain(|fault| !fault.is_story());
+        }
         let opened = Store::open(dir, &self.hunt, &self.options, source, servers)?;
         self.store = Some(opened.store);
         self.results = opened.results;
@@ -163,12 +172,12 @@ impl Search {
     /// them that has no report.
     pub(crate) fn summary(&self) -> (Results, Option<Hit>) {
         let mut results = self.results.clone();
-        let mut unreported = self.first_hit.clone();
+        let mut unreported = self.first_hit.clone().map(|(hit, _)| hit);
         // These seeds are left over if the search was stopped before a report was complete.
         while let Some(row) = self.next_row(&results) {
             if unreported.is_none()
                 && let Some(hit) = row.hit()
-                && results.defect(&hit.violations).is_none()
+                && results.defect(hit).is_none()
             {
                 unreported = Some((row.seed, invariants(&hit.to_report)));
             }
@@ -217,15 +226,15 @@ impl Search {
     }
 
     fn run_seed(&self, seed: u64) -> Row {
-        let Some((_, verdict, orders)) = catch_panic(|| self.hunt.search(seed)) else {
+        let Options { targets, known, .. } = &self.options;
+        let Some(searched) = catch_panic(|| self.hunt.search_for(seed, targets)) else {
             return Row { seed, orders: 0, outcome: Outcome::Panicked };
         };
-        let outcome = Outcome::of(&verdict, &self.options.targets, &self.options.known);
-        Row { seed, orders, outcome }
+        Row { seed, orders: searched.orders, outcome: Outcome::of(&searched, targets, known) }
     }
 
     fn needs_new_report(&self, row: &Row) -> bool {
-        let is_new = |hit: &Checked| self.results.defect(&hit.violations).is_none();
+        let is_new = |hit: &Checked| self.results.defect(hit).is_none();
         self.store.is_some() && row.hit().is_some_and(is_new)
     }
 
@@ -271,14 +280,18 @@ impl Search {
     ) -> Result<ReportStatus, String> {
         let is_stopped = || stop.load(Ordering::Relaxed);
         let Some(store) = &self.store else {
-            self.first_hit.get_or_insert_with(|| (seed, invariants(&hit.to_report)));
+            if self.first_hit.as_ref().is_none_or(|&(_, is_stray)| is_stray && !hit.is_stray) {
+                self.first_hit = Some(((seed, invariants(&hit.to_report)), hit.is_stray));
+            }
             return Ok(ReportStatus::NotNeeded);
         };
-        let (name, scenario, broken) = match self.results.defect(&hit.violations) {
-            Some(old) if old.is_repeatable => return Ok(ReportStatus::NotNeeded),
+        let (name, scenario, broken) = match self.results.defect(hit) {
+            Some(old) if old.is_repeatable || old.is_stray != hit.is_stray => {
+                return Ok(ReportStatus::NotNeeded);
+            }
             _ if is_stopped() => return Ok(ReportStatus::Stopped),
             Some(old) => {
-                let scenario = keep_repeatable_steps(&self.hunt.scenario(seed));
+                let scenario = keep_repeatable_steps(&self.scenario_of(seed));
                 if !old.is_reproduced_by(&scenario) {
                     return Ok(ReportStatus::NotNeeded);
                 }
@@ -286,7 +299,7 @@ impl Search {
             }
             None => {
                 let name = format!("{}-{seed}", hit.to_report[0]);
-                (name, self.hunt.scenario(seed), invariants(&hit.to_report))
+                (name, self.scenario_of(seed), invariants(&hit.to_report))
             }
         };
         let small = driver.shrink(&scenario, &broken);
@@ -295,11 +308,11 @@ impl Search {
         }
         let small =
             prepare_for_saving(report::make_reproducible(&small, &broken, report::RUNS), &broken);
-        let is_repeatable = driver.write_report(&store.dir.join(&name), &small, &broken)?;
+        let written = driver.write_report(&store.dir.join(&name), &small, &broken)?;
         if is_stopped() {
             return Ok(ReportStatus::Stopped);
         }
-        self.results.add_defect(name, &small, &broken, is_repeatable);
+        self.results.add_defect(Found::new(name, &small, &broken, hit.is_stray, written));
         Ok(ReportStatus::Written)
     }
 }
@@ -310,19 +323,21 @@ enum ReportStatus {
     Stopped,
 }
 
-/// Adds the violations to the title and the description of a reduced scenario, makes it expect
-/// them, and records the version of the model.
+/// Names a reduced scenario after its violations, makes it expect them, and records the version of
+/// the model.
 pub(crate) fn prepare_for_saving(mut small: Scenario, broken: &[&'static Invariant]) -> Scenario {
-    let names: Vec<&str> = broken.iter().map(|i| i.name).collect();
-    let chinese = format!("{}：{}", small.title_in(Lang::Zh), names.join("、"));
-    small.title = format!("{}: {}", small.title, names.join(", "));
-    Arc::make_mut(&mut small.plan).translations.push([small.title.clone(), chinese]);
+    small.script.breaks = broken.to_vec();
+    let findings = run(&small).findings;
+    if let Some(seen) = report::violations_of(&findings, broken).next() {
+        small.title = title(seen).into();
+        let chinese = Lang::Zh.scope(|| reword(seen));
+        Arc::make_mut(&mut small.plan).translations.push([small.title.clone(), chinese]);
+    }
     small.model = Some(MODEL);
     small.teaches = broken.iter().map(|i| i.doc.to_string()).collect();
     // The run may also violate other invariants. The saved scenario expects these violations, too,
     // so that it passes.
-    let all = run(&small).findings;
-    small.script.breaks = all.iter().filter(|f| f.is_broken()).map(|f| f.invariant).collect();
+    small.script.breaks = findings.iter().filter(|f| f.is_broken()).map(|f| f.invariant).collect();
     small
 }
 

@@ -19,10 +19,12 @@ use super::{catch_panic, run, signatures};
 
 /// Maximum number of runs to spend on shrinking a scenario.
 pub const MOST_RUNS: u64 = 3000;
+/// The same for real programs, whose runs take a hundred times as long.
+const MOST_REAL_RUNS: u64 = 60;
 
 struct Shrinker<'a> {
-    /// The violations that shrinking must preserve.
-    wanted: Vec<String>,
+    /// Returns whether a candidate still shows what has to be preserved.
+    is_kept: &'a dyn Fn(&Scenario) -> bool,
     best: Scenario,
     runs: u64,
     /// Called after each run. The search stops if it returns false.
@@ -40,11 +42,24 @@ pub fn shrink(
 ) -> (Scenario, u64) {
     let mut best = scenario.clone();
     best.script.breaks = targets.to_vec();
-    let wanted = signatures(&run(scenario).findings, targets);
+    let wanted = signatures(&run(&best).findings, targets);
     if wanted.len() < targets.len() {
         return (scenario.clone(), 0);
     }
-    let mut shrinker = Shrinker { wanted, best, runs: 0, on_progress: go_on, stopped: false };
+    let is_kept = |candidate: &Scenario| {
+        catch_panic(|| signatures(&run(candidate).findings, targets)).as_ref() == Some(&wanted)
+    };
+    shrink_while(&best, &is_kept, go_on)
+}
+
+/// Like [`shrink`], for any property of a scenario.
+pub(super) fn shrink_while(
+    scenario: &Scenario,
+    is_kept: &dyn Fn(&Scenario) -> bool,
+    go_on: &dyn Fn(&Scenario, u64) -> bool,
+) -> (Scenario, u64) {
+    let best = scenario.clone();
+    let mut shrinker = Shrinker { is_kept, best, runs: 0, on_progress: go_on, stopped: false };
     shrinker.try_change(|scenario| {
         let steps = scenario.plan.steps.len();
         *scenario = keep_repeatable_steps(scenario);
@@ -93,7 +108,8 @@ impl Shrinker<'_> {
     /// Applies `change` to a copy of the best scenario, and keeps the copy if it still violates the
     /// invariants.
     fn try_change(&mut self, change: impl FnOnce(&mut Scenario) -> bool) -> bool {
-        if self.stopped || self.runs >= MOST_RUNS {
+        let most = if self.best.plan.real_program().is_some() { MOST_REAL_RUNS } else { MOST_RUNS };
+        if self.stopped || self.runs >= most {
             self.stopped = true;
             return false;
         }
@@ -102,8 +118,7 @@ impl Shrinker<'_> {
             return false;
         }
         self.runs += 1;
-        let found = catch_panic(|| signatures(&run(&scenario).findings, &scenario.script.breaks));
-        let breaks = found.as_ref() == Some(&self.wanted);
+        let breaks = (self.is_kept)(&scenario);
         if breaks {
             self.best = scenario;
         }

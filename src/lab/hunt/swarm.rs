@@ -1,10 +1,10 @@
-//! Generates a seed's faults: 1 to 12 of them, at random times on random nodes. Each seed uses only
-//! about half of the applicable fault kinds, so that different seeds explore different behaviour
-//! (swarm testing).
+//! Generates a seed's faults. A storm has 1 to 12 of them, at random times on random nodes. Each
+//! uses only about half of the applicable fault kinds, so that different seeds explore different
+//! behaviour (swarm testing). Even seeds have one or two [stories](super::stories) instead.
 
 use std::collections::BTreeSet;
 
-use super::suggestion;
+use super::{WINDOW, suggestion};
 use crate::base::{Dur, Lang, Rng, localized, tr};
 use crate::redis::rules::Version;
 use crate::redis::tools::{cli::master_range, clients::ClientSpec};
@@ -26,7 +26,7 @@ pub struct Fault {
 macro_rules! faults {
     ($($kind:ident $name:literal $doc:literal $zh:literal)*) => {
         #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-        enum Kind {
+        pub(super) enum Kind {
             $($kind,)*
         }
         const ROWS: &[Fault] =
@@ -79,6 +79,18 @@ faults! {
         "向一个哨兵发送 SENTINEL RESET。"
     Proxy "proxy" "Puts the servers behind proxies, as a service mesh does: they connect from another address and announce their own. Then one restarts and loses one of its new connections. With sentinels, since Redis 8.0."
         "像服务网格那样把服务器放到代理后面：它们从另一个地址发起连接，并通告自己的地址。随后一台服务器重启，并丢失一条新连接。适用于哨兵，需要 Redis 8.0 及以上版本。"
+    SecondFailure "second-failure" "A story: a shard fails over, and within a few timeouts one more of its nodes dies or freezes."
+        "故事：一个分片发生故障转移，几个超时时间之内，它又有一个节点宕机或卡住。"
+    Together "together" "A story: a minority of the masters and one other node die or freeze at the same moment."
+        "故事：少数主节点和另一个节点同时宕机或卡住。"
+    OneLink "one-link" "A story: a single link of a replica is slow while its shard fails over."
+        "故事：分片故障转移期间，一个从节点有一条链路变慢。"
+    RepeatedFailover "repeated-failover" "A story: up to four failovers are asked for, one after the other or at once. The first may find voters frozen."
+        "故事：先后或同时请求最多四次故障转移。第一次请求时，投票者可能正好卡住。"
+    ReplaceNode "replace-node" "A story: a cluster node leaves, and an empty one with a new id joins at its address."
+        "故事：一个集群节点离开，一个没有数据、ID 不同的节点在它的地址上加入。"
+    Reshard "reshard" "A story: redis-cli moves a slot, and its source or target fails over right afterwards."
+        "故事：redis-cli 迁移一个槽，随后源节点或目标节点立即发生故障转移。"
 }
 
 /// Every fault kind that the search can inject.
@@ -98,9 +110,29 @@ impl Fault {
         localized(self.doc, self.doc_zh).get(Lang::current())
     }
 
+    pub(super) fn is_story(&self) -> bool {
+        use Kind::{OneLink, RepeatedFailover, ReplaceNode, Reshard, SecondFailure, Together};
+        matches!(
+            self.kind,
+            SecondFailure | Together | OneLink | RepeatedFailover | ReplaceNode | Reshard
+        )
+    }
+
     fn applies_to(&self, plan: &Plan) -> bool {
         let clustered = plan.nodes.iter().any(|n| n.conf.cluster_enabled);
+        let servers = plan.nodes.iter().filter(|n| n.sentinel.is_none() && n.start.is_by_itself());
+        let servers = servers.count();
+        let has_cluster_replicas = (1..servers).contains(&master_count(plan));
         match self.kind {
+            Kind::SecondFailure | Kind::Together | Kind::OneLink | Kind::RepeatedFailover => {
+                has_cluster_replicas || plan.has_sentinels() && servers > 1
+            }
+            Kind::ReplaceNode => has_cluster_replicas,
+            Kind::Reshard => has_cluster_replicas && master_count(plan) >= 2,
+            Kind::PowerOff if plan.real_program().is_some() => {
+                plan.nodes.len() > 1 && plan.nodes.iter().all(|n| !n.conf.appendonly)
+            }
+            Kind::Upgrade if plan.real_program().is_some() => false,
             Kind::RestartEmpty => !clustered,
             Kind::Failover | Kind::Force | Kind::BumpEpoch => clustered,
             Kind::OneNeighbour | Kind::Reset | Kind::Forget => {
@@ -152,9 +184,51 @@ pub(super) fn select_faults(plan: &Plan, names: &[String]) -> Result<Vec<&'stati
     Ok(found)
 }
 
-/// Returns a seed's random faults as steps sorted by time, all between `begin` and
-/// `begin + window`. Modifies the plan if a fault requires a different version or network.
-pub(super) fn draw(
+/// Adds a seed's faults to a plan, from `begin` on, and then the steps that heal them. Returns the
+/// time of the last step.
+pub(super) fn add_faults(plan: &mut Plan, faults: &[&'static Fault], seed: u64, begin: Dur) -> Dur {
+    let (stories, others): (Vec<&Fault>, Vec<&Fault>) = faults.iter().partition(|f| f.is_story());
+    let mut end = begin + WINDOW;
+    let (drawn, healing);
+    if others.is_empty() || !stories.is_empty() && seed.is_multiple_of(2) {
+        drawn = draw_stories(plan, &stories, seed, begin);
+        // Long enough for an election to be lost and repeated.
+        end = drawn.last().map_or(begin, |step| step.at) + Dur(6 * plan.detection_time().0);
+        // A story's commands leave nothing to undo.
+        let faults = drawn.iter().filter(|step| !matches!(step.action, Action::Command { .. }));
+        healing = healing_steps(plan, &Vec::from_iter(faults.cloned()), end);
+    } else {
+        drawn = draw_storm(plan, &others, seed, begin, WINDOW);
+        healing = healing_steps(plan, &drawn, end);
+    }
+    end = healing.last().map_or(end, |step| step.at);
+    plan.steps.extend(drawn.into_iter().chain(healing));
+    end
+}
+
+/// Returns whether no operator would send this command at random, as a storm does.
+pub(super) fn is_stray(step: &Step) -> bool {
+    matches!(&step.action, Action::Command { words, .. }
+        if words.get(1).is_some_and(|word| word == "SETSLOT" || word == "BUMPEPOCH"))
+}
+
+fn draw_stories(plan: &Plan, stories: &[&Fault], seed: u64, begin: Dur) -> Vec<Step> {
+    let rng = Rng::named(seed, "stories");
+    let mut generator = FaultGenerator { plan, rng, begin, end: Dur::MAX, steps: Vec::new() };
+    let count = if generator.one_in(4) { 2 } else { 1 };
+    for told in 0..count {
+        let kind = stories[generator.rng.below(stories.len() as u32) as usize].kind;
+        let latest = (1 + 4 * told) * plan.detection_time().as_ms();
+        let at = begin + Dur::ms(generator.rng.below64(latest.max(1)));
+        generator.inject(kind, at);
+    }
+    generator.steps.sort_by_key(|step| step.at);
+    generator.steps
+}
+
+/// Returns a storm's faults as steps sorted by time, all between `begin` and `begin + window`.
+/// Modifies the plan if a fault requires a different version or network.
+fn draw_storm(
     plan: &mut Plan,
     faults: &[&'static Fault],
     seed: u64,
@@ -221,7 +295,7 @@ pub(super) fn draw(
 /// Returns steps at time `at` that undo most faults: they restart killed nodes, resume paused ones,
 /// heal partitions, remove delays and undo CLUSTER SETSLOT. CLUSTER FORGET is undone with CLUSTER
 /// MEET after [`BLACKLIST_TIME`]. Powered-off machines stay off, and clock errors remain.
-pub(super) fn healing_steps(plan: &Plan, steps: &[Step], at: Dur) -> Vec<Step> {
+fn healing_steps(plan: &Plan, steps: &[Step], at: Dur) -> Vec<Step> {
     let mut down = BTreeSet::new();
     let mut paused = BTreeSet::new();
     // Each slot for which CLUSTER SETSLOT was sent, with the node that received the command.
@@ -282,7 +356,7 @@ pub(super) fn healing_steps(plan: &Plan, steps: &[Step], at: Dur) -> Vec<Step> {
 }
 
 /// Returns the initial number of masters in a cluster.
-fn master_count(plan: &Plan) -> usize {
+pub(super) fn master_count(plan: &Plan) -> usize {
     let n = plan.nodes.iter().filter(|n| n.start.is_by_itself()).count();
     match &plan.formation {
         Formation::RedisCli { replicas } => n / (*replicas as usize + 1),
@@ -328,16 +402,16 @@ fn command(node: &str, line: &str) -> Action {
     Action::Command { node: node.into(), words: line.split(' ').map(str::to_string).collect() }
 }
 
-struct FaultGenerator<'a> {
-    plan: &'a Plan,
-    rng: Rng,
+pub(super) struct FaultGenerator<'a> {
+    pub plan: &'a Plan,
+    pub rng: Rng,
     begin: Dur,
     end: Dur,
     steps: Vec<Step>,
 }
 
 impl FaultGenerator<'_> {
-    fn one_in(&mut self, n: u32) -> bool {
+    pub fn one_in(&mut self, n: u32) -> bool {
         self.rng.below(n) == 0
     }
 
@@ -347,12 +421,12 @@ impl FaultGenerator<'_> {
         after.min(self.end).max(self.begin)
     }
 
-    fn push(&mut self, at: Dur, action: Action) {
+    pub fn push(&mut self, at: Dur, action: Action) {
         self.steps.push(Step { at, action });
     }
 
     /// Picks a random node matching `fits` from the initial deployment.
-    fn pick_node(&mut self, fits: impl Fn(&NodeSpec) -> bool) -> Option<String> {
+    pub fn pick_node(&mut self, fits: impl Fn(&NodeSpec) -> bool) -> Option<String> {
         let all: Vec<&NodeSpec> =
             self.plan.nodes.iter().filter(|n| n.start.is_by_itself() && fits(n)).collect();
         let k = self.rng.below(all.len() as u32) as usize;
@@ -375,7 +449,7 @@ impl FaultGenerator<'_> {
         }
     }
 
-    fn inject_at_node(&mut self, kind: Kind, at: Dur, node: String) {
+    pub fn inject_at_node(&mut self, kind: Kind, at: Dur, node: String) {
         match kind {
             Kind::Kill | Kind::LostName => {
                 self.push(at, Action::Kill { node: node.clone() });
@@ -416,19 +490,27 @@ impl FaultGenerator<'_> {
             Kind::Reset => self.reset(at),
             Kind::Proxy => self.proxy(at, node),
             Kind::Forget => self.forget(at),
-            // Nothing to do here, because `draw` adds the upgrade once per run.
+            // Nothing to do here, because `draw_storm` adds the upgrade once per run.
             Kind::Upgrade => {}
             Kind::SentinelReset => self.command(at, &node, "SENTINEL RESET *"),
-            Kind::SentinelFailover => {
-                let conf = self.plan.nodes.iter().find_map(|n| n.sentinel.as_ref());
-                if let Some(m) = conf.and_then(|s| s.masters.first()) {
-                    self.command(at, &node, &format!("SENTINEL FAILOVER {}", m.name));
-                }
-            }
+            Kind::SentinelFailover => self.sentinel_failover(at, &node, ""),
+            Kind::SecondFailure => self.fail_twice(at),
+            Kind::Together => self.fail_together(at),
+            Kind::OneLink => self.delay_one_link(at),
+            Kind::RepeatedFailover => self.repeat_failovers(at),
+            Kind::ReplaceNode => self.replace_node(at),
+            Kind::Reshard => self.reshard(at),
         }
     }
 
-    fn command(&mut self, at: Dur, node: &str, line: &str) {
+    pub fn sentinel_failover(&mut self, at: Dur, node: &str, option: &str) {
+        let conf = self.plan.nodes.iter().find_map(|n| n.sentinel.as_ref());
+        if let Some(m) = conf.and_then(|s| s.masters.first()) {
+            self.command(at, node, &format!("SENTINEL FAILOVER {}{option}", m.name));
+        }
+    }
+
+    pub fn command(&mut self, at: Dur, node: &str, line: &str) {
         self.push(at, command(node, line));
     }
 

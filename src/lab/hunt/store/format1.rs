@@ -49,7 +49,8 @@ impl Saved {
         let mut found = then.differences(&now, hunt);
         // Other options would draw other faults, which would look like a change of the scenario.
         if found.sentences.is_empty() {
-            let with_all_faults = Hunt::new(&hunt.base, &options.faults)?;
+            let mut with_all_faults = Hunt::new(&hunt.base, &options.faults)?;
+            with_all_faults.faults.retain(|fault| !fault.is_story());
             found.scenario(first_run, &scenario::write(&with_all_faults.scenario(now.first_seed))?);
         }
         self.compare_known(&now.known, &mut found);

@@ -25,11 +25,13 @@ const SAVED: &str = "search.json";
 const JOURNAL: &str = "seeds.jsonl";
 /// Version of the format of both files.
 const FORMAT: u32 = 2;
+const FIRST_MODEL_WITH_STORIES: u32 = 11;
 
 /// The folder of a search, locked by this process.
 pub(super) struct Store {
     pub dir: PathBuf,
     provenance: Provenance,
+    lacks_stories: bool,
     journal: Journal,
 }
 
@@ -47,6 +49,9 @@ pub(super) struct Opened {
 #[derive(Serialize, Deserialize)]
 struct Saved {
     format: u32,
+    /// Whether the search was begun by a release without stories.
+    #[serde(default)]
+    lacks_stories: bool,
     #[serde(flatten)]
     provenance: Provenance,
     #[serde(flatten)]
@@ -67,6 +72,9 @@ struct Provenance {
     known: Vec<String>,
     /// The real servers that reports are verified on.
     servers: Vec<String>,
+    /// The real program that is searched, if any.
+    #[serde(default)]
+    program: Option<String>,
     /// The text of the scenario.
     scenario: String,
     files: Files,
@@ -87,6 +95,7 @@ impl Provenance {
         found.words("--check", &self.checks, &now.checks);
         found.lines("--known", &self.known, &now.known);
         found.words("--verify", &self.servers, &now.servers);
+        found.words("--server", self.program.as_slice(), now.program.as_slice());
         found.scenario(&self.scenario, &now.scenario);
         found.files(&self.files, &now.files);
         found
@@ -113,6 +122,7 @@ impl Store {
             checks: names(&options.targets),
             known: options.known.0.iter().cloned().collect(),
             servers,
+            program: hunt.base.plan.real_program().map(|program| program.to_string()),
             scenario: source.text.clone(),
             files: settings_of(&scenario::named(source).map_err(|e| e.to_string())?),
         };
@@ -145,7 +155,12 @@ impl Store {
         for defect in &results.defects {
             report::remove_leftovers(&dir.join(&defect.name));
         }
-        let store = Store { dir: dir.into(), provenance, journal };
+        let store = Store {
+            dir: dir.into(),
+            provenance,
+            lacks_stories: is_from_before_stories(dir),
+            journal,
+        };
         store.save(&results)?;
         Ok(Opened { store, results, rows, notes })
     }
@@ -158,7 +173,12 @@ impl Store {
     /// Replaces the saved results.
     pub fn save(&self, results: &Results) -> Result<(), String> {
         let provenance = self.provenance.clone();
-        let saved = Saved { format: FORMAT, provenance, results: results.clone() };
+        let saved = Saved {
+            format: FORMAT,
+            lacks_stories: self.lacks_stories,
+            provenance,
+            results: results.clone(),
+        };
         let text = pretty(&saved).map_err(|e| e.to_string())?;
         files::write_whole(&self.dir.join(SAVED), text.as_bytes())
     }
@@ -166,6 +186,16 @@ impl Store {
     /// Empties the journal. The saved results must include all of its seeds.
     pub fn clear_journal(&self) -> Result<(), String> {
         self.journal.clear()
+    }
+}
+
+/// Returns whether the folder has a search of a release without stories, which goes on without
+/// them.
+pub(super) fn is_from_before_stories(dir: &Path) -> bool {
+    let path = dir.join(SAVED);
+    match read_saved::<Saved>(&path, FORMAT) {
+        Ok(saved) => saved.provenance.model < FIRST_MODEL_WITH_STORIES || saved.lacks_stories,
+        Err(_) => read_saved::<format1::Saved>(&path, FORMAT).is_ok(),
     }
 }
 

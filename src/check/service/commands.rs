@@ -1,0 +1,158 @@
+//! A command that a healthy deployment has accepted must succeed, unless a fault or a command of
+//! another kind gets in its way.
+
+use super::faults::Faults;
+use super::outage::{events_since, last_refusal};
+use crate::base::{Address, Dur, SimTime};
+use crate::check::ledger::owners::Owners;
+use crate::check::violation::{self, Description};
+use crate::redis::Addr;
+use crate::redis::repl::LinkState;
+use crate::trace::{DenyReason, Event, Fact, FactId, HostId};
+use crate::world::World;
+
+/// Twice the timeout of a manual failover, and the delay before a full synchronisation.
+const PATIENCE: Dur = Dur::secs(10);
+
+#[derive(Clone, Debug, Default)]
+pub(super) struct Commands {
+    was_healthy: bool,
+    /// A forgotten node is banned for a minute, in which MEET does nothing.
+    has_forgotten: bool,
+    pending: Vec<Pending>,
+    pub failed: Option<(SimTime, String)>,
+}
+
+#[derive(Clone, Copy, Debug)]
+struct Pending {
+    command: FactId,
+    host: HostId,
+    at: SimTime,
+    goal: Goal,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Goal {
+    /// A failover takes this slot from its master.
+    Replaced(u16, HostId),
+    /// A migration does.
+    Moved(u16, HostId),
+    /// The node gets the data of its master.
+    Following,
+    /// The node and this one know each other.
+    Met(HostId),
+}
+
+impl Goal {
+    fn of(w: &World, host: HostId, words: &[&str], owners: &Owners) -> Option<Goal> {
+        let owner = |slot| Some(owners.owner_of(slot)?.host);
+        match words {
+            ["CLUSTER", "FAILOVER", ..] => {
+                let bus = w.bus(host)?;
+                let slot = w.names.slots(bus.row(bus.my_master_or_me()).slots).iter().next()?;
+                Some(Goal::Replaced(slot, owner(slot).filter(|&master| master != host)?))
+            }
+            ["FAILOVER", "ABORT"] | ["REPLICAOF" | "SLAVEOF", "NO", "ONE"] => None,
+            ["SENTINEL", "FAILOVER", ..] | ["FAILOVER", ..] => Some(Goal::Replaced(0, owner(0)?)),
+            ["CLUSTER", "MIGRATION", "IMPORT", first, ..]
+            | ["CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", first, ..] => {
+                let slot = first.parse().ok()?;
+                Some(Goal::Moved(slot, owner(slot)?))
+            }
+            ["CLUSTER", "REPLICATE", _] | ["REPLICAOF" | "SLAVEOF", _, _] => Some(Goal::Following),
+            ["CLUSTER", "MEET", ip, port, ..] => Some(Goal::Met(
+                w.host_at(Addr { ip: Address::parse(ip), port: port.parse().ok()? })?,
+            )),
+            _ => None,
+        }
+    }
+
+    fn is_reached(self, w: &World, host: HostId, owners: &Owners) -> bool {
+        let knows =
+            |a, b| w.bus(a).zip(w.node_id(b)).is_some_and(|(bus, id)| bus.find(id).is_some());
+        match self {
+            Goal::Replaced(slot, old) | Goal::Moved(slot, old) => {
+                owners.owner_of(slot).is_some_and(|owner| owner.host != old)
+            }
+            Goal::Following => w.server(host).is_some_and(|server| {
+                matches!(server.repl.state, LinkState::Transfer | LinkState::Connected)
+            }),
+            Goal::Met(other) => knows(host, other) && knows(other, host),
+        }
+    }
+
+    fn is_failover(self) -> bool {
+        matches!(self, Goal::Replaced(..))
+    }
+}
+
+impl Commands {
+    pub fn watch(&mut self, w: &World, command: FactId, e: &Event, owners: &Owners) {
+        // A goal may be reached and undone between two looks.
+        if matches!(e.fact, Fact::Promoted { .. }) {
+            self.pending.retain(|old| !(old.host == e.host && old.goal.is_failover()));
+        }
+        let Fact::Command { text, .. } = &e.fact else { return };
+        let text = text.to_ascii_uppercase();
+        self.has_forgotten |= text.starts_with("CLUSTER FORGET");
+        let goal = Goal::of(w, e.host, &Vec::from_iter(text.split(' ')), owners);
+        let is_failover = text.contains("FAILOVER") && !text.contains("ABORT");
+        self.pending.retain(|old| is_failover && old.goal.is_failover());
+        if let Some(goal) = goal
+            && self.was_healthy
+            && !(self.has_forgotten && matches!(goal, Goal::Met(_)))
+        {
+            self.pending.push(Pending { command, host: e.host, at: e.at, goal });
+        }
+    }
+
+    pub fn look(
+        &mut self,
+        w: &World,
+        now: SimTime,
+        is_healthy: bool,
+        faults: &Faults,
+        owners: &Owners,
+    ) {
+        self.was_healthy = is_healthy;
+        self.pending.retain(|pending| {
+            let is_disturbed = faults.faulty_at + faults.timeout >= pending.at;
+            !is_disturbed && !pending.goal.is_reached(w, pending.host, owners)
+        });
+        for pending in self.pending.extract_if(.., |pending| now > pending.at + PATIENCE) {
+            if self.failed.is_none() && pending.was_accepted(w) {
+                let name = w.names.host_name(pending.host);
+                self.failed = Some((now, pending.what_went_wrong(w).fill(&[&name])));
+            }
+        }
+    }
+}
+
+impl Pending {
+    fn was_accepted(&self, w: &World) -> bool {
+        let fact = w.trace.get(self.command).map(|e| &e.fact);
+        matches!(fact, Some(Fact::Command { reply, .. })
+            if !reply.is_empty() && !reply.starts_with("(error)"))
+    }
+
+    fn what_went_wrong(&self, w: &World) -> &'static Description {
+        match self.goal {
+            Goal::Moved(..) => return &violation::MOVE_FAILED,
+            Goal::Following => return &violation::NOT_FOLLOWING,
+            Goal::Met(_) => return &violation::NOT_MET,
+            Goal::Replaced(..) if w.bus(self.host).is_none() => return &violation::FAILOVER_FAILED,
+            Goal::Replaced(..) => {}
+        }
+        let has_asked = events_since(w, self.at)
+            .any(|e| e.host == self.host && matches!(e.fact, Fact::ElectionStarted { .. }));
+        match last_refusal(w, &[self.host], self.at) {
+            _ if !has_asked => &violation::MANUAL_NEVER_ASKED,
+            Some(DenyReason::VotedRecently { .. }) => &violation::MANUAL_VOTED_RECENTLY,
+            Some(DenyReason::OldEpoch { .. } | DenyReason::AlreadyVoted { .. }) => {
+                &violation::MANUAL_SPLIT_VOTES
+            }
+            Some(_) => &violation::MANUAL_VOTERS_BEHIND,
+            None => &violation::FAILOVER_FAILED,
+        }
+    }
+}

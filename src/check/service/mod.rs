@@ -1,0 +1,101 @@
+//! Every second without service needs an excuse.
+//!
+//! A [`Service`] looks at a deployment ten times a second. `faults` knows what has been done to it.
+//! `ideal` derives from that how long an ideal deployment with the same timeouts could be down. If
+//! the real one is down for clearly longer, `outage` says what it is waiting for. `commands` holds
+//! it to the commands that it has accepted while it was healthy.
+//!
+//! Only `outage` knows of particular defects, and it only chooses the words.
+
+mod commands;
+mod faults;
+mod ideal;
+mod outage;
+
+use super::ledger::owners::{Owners, Process};
+use crate::base::{Dur, SimTime};
+use crate::trace::{Event, Fact, FactId};
+use crate::world::World;
+use commands::Commands;
+use faults::Faults;
+use ideal::Ideal;
+use outage::{Cause, Outage};
+
+pub(super) const LOOK_PERIOD: Dur = Dur::ms(100);
+/// An outage has to outlast its excuse by this much.
+const MARGIN: Dur = Dur::ms(500);
+
+/// The time that a run has spent without full service.
+#[derive(Clone, Copy, Debug, Default)]
+pub(crate) struct Downtime {
+    pub total: Dur,
+    /// The part of the first outage without an excuse.
+    pub needless: Dur,
+}
+
+#[derive(Clone, Debug, Default)]
+pub(super) struct Service {
+    owners: Owners,
+    /// The processes that own slots.
+    masters: Vec<Process>,
+    has_news: bool,
+    faults: Faults,
+    ideal: Ideal,
+    commands: Commands,
+    down_since: Option<SimTime>,
+    /// The first outage that was too long: from when on, and why.
+    overdue: Option<(SimTime, Cause)>,
+    is_overdue_now: bool,
+    pub downtime: Downtime,
+}
+
+impl Service {
+    pub fn watch(&mut self, w: &World, id: FactId, e: &Event) {
+        self.has_news = true;
+        if matches!(e.fact, Fact::MasterModeEnabled { .. }) {
+            self.owners.note_promotion(w, e.host);
+        }
+        self.faults.watch(e);
+        self.ideal.watch(w, e);
+        self.commands.watch(w, id, e, &self.owners);
+    }
+
+    pub fn look(&mut self, w: &World, now: SimTime) {
+        let is_first = self.masters.is_empty();
+        if (std::mem::take(&mut self.has_news) || is_first) && !self.owners.update(w).is_empty() {
+            self.masters = self.owners.processes();
+        }
+        self.faults.look(w, now, &self.masters);
+        self.ideal.look(w, now, &self.faults, &self.masters);
+        let outage = Outage::find(w, now, &self.masters);
+        let is_healthy = outage.is_none() && self.faults.is_calm(w, now);
+        self.commands.look(w, now, is_healthy, &self.faults, &self.owners);
+
+        let Some(outage) = outage else {
+            self.down_since = None;
+            self.is_overdue_now = false;
+            return;
+        };
+        self.downtime.total += LOOK_PERIOD;
+        let down_since = *self.down_since.get_or_insert(now);
+        let due = down_since.max(self.ideal.excuse(w, now, &self.faults, &self.masters, outage));
+        if self.overdue.is_none() && now > due + MARGIN {
+            self.overdue = Some((due, outage.cause(w, down_since)));
+            self.is_overdue_now = true;
+            self.downtime.needless = now.since(due);
+        } else if self.is_overdue_now && now > due {
+            self.downtime.needless += LOOK_PERIOD;
+        }
+    }
+
+    /// Returns when the deployment first lost time, and how.
+    pub fn lost_time(&self) -> Option<(SimTime, String)> {
+        let (at, cause) = self.overdue.as_ref()?;
+        Some((*at, cause.describe(self.downtime.needless)))
+    }
+
+    /// Returns when an accepted command first came to nothing, and how.
+    pub fn failed_command(&self) -> Option<(SimTime, String)> {
+        self.commands.failed.clone()
+    }
+}

@@ -1,0 +1,167 @@
+//! Whether every slot accepts writes, and if not, what the deployment is waiting for.
+
+use std::fmt::Display;
+
+use crate::base::{Dur, SimTime};
+use crate::check::ledger::owners::Process;
+use crate::check::violation::{self, Description};
+use crate::trace::{DenyReason, Event, Fact, HostId, sentinel};
+use crate::world::World;
+
+/// Why some slots accept no writes. Each host is their master.
+#[derive(Clone, Copy, Debug)]
+pub(super) enum Outage {
+    Down(HostId),
+    /// It runs, but is no longer their master, and nobody else is.
+    Unclaimed(HostId),
+    /// It replies CLUSTERDOWN.
+    Refuses(HostId),
+    /// It holds writes back. This may also be a former master.
+    Paused(HostId),
+    /// A master is loading, or lacks the replicas, the memory or the disk that it is told to need.
+    AsConfigured,
+}
+
+/// A description, and the nodes in it.
+#[derive(Clone, Debug)]
+pub(super) struct Cause(&'static Description, Vec<String>);
+
+impl Cause {
+    pub fn describe(&self, needless: Dur) -> String {
+        let ms = needless.as_ms();
+        let mut parts = Vec::from_iter(self.1.iter().map(|name| name as &dyn Display));
+        parts.push(&ms);
+        self.0.fill(&parts)
+    }
+}
+
+/// Returns whether the master's process runs. One that has restarted becomes a master of its own
+/// once it has loaded its data, if it still claims the slots.
+pub(super) fn is_running(w: &World, master: Process) -> bool {
+    let is_same_process = w.hosts[master.host].boots == master.boots;
+    w.server(master.host).is_some_and(|server| is_same_process || server.loading)
+}
+
+impl Outage {
+    pub fn find(w: &World, now: SimTime, masters: &[Process]) -> Option<Outage> {
+        let is_down =
+            |master: &&Process| !is_running(w, **master) || !w.hosts[master.host].is_running(now);
+        if let Some(master) = masters.iter().find(is_down) {
+            return Some(Outage::Down(master.host));
+        }
+        let mut found = None;
+        for (host, server) in w.servers().filter(|&(host, _)| w.hosts[host].is_active()) {
+            let is_master = masters.iter().any(|master| master.host == host);
+            let has_slots = server.bus.as_ref().is_none_or(|bus| bus.me().may_vote());
+            let is_paused = server.is_paused(w.hosts[host].clock.read(now).ms());
+            if is_master && !(server.is_master() && has_slots) {
+                return Some(Outage::Unclaimed(host));
+            } else if is_master && server.bus.as_ref().is_some_and(|bus| !bus.state_ok) {
+                found = Some(Outage::Refuses(host));
+            } else if is_master && server.write_error(&w.hosts[host].rules.texts).is_some() {
+                found = found.or(Some(Outage::AsConfigured));
+            } else if is_paused && (is_master || !server.sessions.postponed.is_empty()) {
+                found = found.or(Some(Outage::Paused(host)));
+            }
+        }
+        found
+    }
+
+    pub fn may_need_election(self) -> bool {
+        matches!(self, Outage::Down(_) | Outage::Refuses(_) | Outage::Unclaimed(_))
+    }
+
+    pub fn cause(self, w: &World, since: SimTime) -> Cause {
+        let name = |host| w.names.host_name(host).to_string();
+        match self {
+            Outage::Down(master) if w.plan.has_sentinels() => {
+                Cause(why_sentinels_wait(w, since), vec![name(master)])
+            }
+            Outage::Down(master) => Cause(why_not_replaced(w, master, since), vec![name(master)]),
+            Outage::Refuses(host) => why_refusing(w, host, since),
+            Outage::Unclaimed(host) => Cause(&violation::NO_MASTER, vec![name(host)]),
+            Outage::Paused(host) => Cause(&violation::LONG_PAUSE, vec![name(host)]),
+            Outage::AsConfigured => unreachable!("this is always excused"),
+        }
+    }
+}
+
+/// Returns the events from a time on, the latest first.
+pub(super) fn events_since(w: &World, since: SimTime) -> impl Iterator<Item = &Event> + Clone {
+    w.trace.events.iter().rev().take_while(move |e| e.at >= since)
+}
+
+/// Finds the first gate of the failover that has not opened.
+fn why_not_replaced(w: &World, master: HostId, since: SimTime) -> &'static Description {
+    let mut replicas = Vec::new();
+    let mut is_marked = false;
+    for (host, server) in w.servers() {
+        let Some(bus) = &server.bus else { continue };
+        if let Some(row) = bus.master_row(bus.me())
+            && w.names.owner(row.id) == Some(master)
+        {
+            replicas.push(host);
+            is_marked |= row.failed();
+        }
+    }
+    let is_scheduled =
+        |e: &Event| replicas.contains(&e.host) && matches!(e.fact, Fact::ElectionScheduled { .. });
+    if !is_marked {
+        &violation::NOT_MARKED
+    } else if let Some(why) = last_refusal(w, &replicas, since) {
+        match why {
+            DenyReason::OldEpoch { .. } | DenyReason::AlreadyVoted { .. } => {
+                &violation::SPLIT_VOTES
+            }
+            DenyReason::SlotEpoch { .. } => &violation::OLD_CONFIG_EPOCH,
+            DenyReason::VotedRecently { .. } => &violation::VOTED_RECENTLY,
+            _ => &violation::VOTERS_BEHIND,
+        }
+    } else if events_since(w, since).any(is_scheduled) {
+        &violation::SLOW_ELECTION
+    } else if w.trace.events.iter().any(is_scheduled) {
+        &violation::EARLIER_ELECTION
+    } else {
+        &violation::NO_CANDIDATE
+    }
+}
+
+/// Returns why a vote was last denied to one of these nodes.
+pub(super) fn last_refusal(w: &World, hosts: &[HostId], since: SimTime) -> Option<DenyReason> {
+    events_since(w, since).find_map(|e| match e.fact {
+        Fact::VoteDenied { to, why } if hosts.contains(&w.names.owner(to)?) => Some(why),
+        _ => None,
+    })
+}
+
+fn why_sentinels_wait(w: &World, since: SimTime) -> &'static Description {
+    let has_happened = |kind| {
+        events_since(w, since).any(|e| matches!(&e.fact, Fact::Sentinel(e) if e.event == kind))
+    };
+    if has_happened(sentinel::Kind::AbortNoGoodSlave) {
+        &violation::NO_GOOD_REPLICA
+    } else if has_happened(sentinel::Kind::Elected) {
+        &violation::SLOW_PROMOTION
+    } else if has_happened(sentinel::Kind::TryFailover) {
+        &violation::NO_LEADER
+    } else if has_happened(sentinel::Kind::Odown) {
+        &violation::NO_ATTEMPT
+    } else {
+        &violation::NOT_ODOWN
+    }
+}
+
+fn why_refusing(w: &World, host: HostId, since: SimTime) -> Cause {
+    let name = w.names.host_name(host).to_string();
+    let Some(bus) = w.bus(host) else { unreachable!("only cluster nodes refuse") };
+    let failed = bus.rows().find(|row| row.failed() && row.numslots > 0);
+    match failed.and_then(|row| w.names.owner(row.id)) {
+        // It is cut off, and still serves on its own side.
+        Some(master) if w.net.is_cut(host, master) => {
+            Cause(why_not_replaced(w, master, since), vec![w.names.host_name(master).into()])
+        }
+        Some(_) => Cause(&violation::STALE_FAIL, vec![name]),
+        None if bus.owners.unowned() > 0 => Cause(&violation::UNOWNED_SLOTS, vec![name]),
+        None => Cause(&violation::LONG_REFUSAL, vec![name]),
+    }
+}
