@@ -19,8 +19,9 @@ use crate::report::{Column, Report, Table, Tone, counted};
 
 /// Times up to this many ms are mostly the work of a processor, which takes no virtual time.
 const SHORTEST_MS: f64 = 50.0;
-/// These count the simulator's own events and messages, not what the servers do.
-const BOOKKEEPING: [&str; 2] = ["n_events", "bus_messages_per_s"];
+/// These depend on the simulator and not only on the servers. The rates include the time until it
+/// sees that the deployment is formed, and it looks at real programs less often.
+const BOOKKEEPING: [&str; 3] = ["n_events", "bus_messages_per_s", "bytes_bus_per_s"];
 /// Fewer than for a recording, because a table has hundreds of comparisons.
 const RESAMPLES: u32 = 4000;
 /// The number of differences that a report lists without `-v`.

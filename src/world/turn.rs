@@ -185,6 +185,8 @@ impl World {
             // during the call.
             self.outbox.append(&mut h.held);
         }
+        // A process that has finished its work sleeps until something happens.
+        let mut is_woken = !matches!(first, First::Nothing) || !h.inbox.is_empty();
         let mut cx = context!(self, host, h);
         match first {
             First::Nothing | First::OnlyTimers => {}
@@ -210,16 +212,20 @@ impl World {
             for t in &mut h.timers {
                 if t.armed && t.at <= now {
                     t.disarm();
+                    is_woken = true;
                     cx.cause = FactId::NONE;
                     program.handle(&mut cx, Input::Timer(t.timer));
                 }
             }
             if h.cron.armed && h.cron.at <= now {
                 h.cron.armed = false;
+                is_woken = true;
                 cx.cause = FactId::NONE;
                 program.handle(&mut cx, Input::Timer(Timer::Cron));
             }
-            program.before_sleep(&mut cx);
+            if is_woken {
+                program.before_sleep(&mut cx);
+            }
         }
         h.last_poll = now;
         if let Some(conn) = program.blocked_on() {

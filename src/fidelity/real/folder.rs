@@ -48,7 +48,9 @@ pub(crate) fn write(
     }
     // Write the report before the trials, so that it exists even if a server does not work.
     write("report.md", &format!("{page}{details}"))?;
-    for program in by_script {
+    // Without all its steps, the script would say nothing about the defect.
+    let is_repeatable = script.left_out.is_empty();
+    for program in by_script.iter().filter(|_| is_repeatable) {
         page += &match script::run_on_server(scenario, broken, &program.path, *trials, stop) {
             Ok(shown) => {
                 is_confirmed |= !shown.is_empty();
@@ -58,7 +60,7 @@ pub(crate) fn write(
         };
         write("report.md", &format!("{page}{details}"))?;
     }
-    Ok(Written { is_repeatable: script.left_out.is_empty(), is_confirmed })
+    Ok(Written { is_repeatable, is_confirmed })
 }
 
 /// Returns the end of the sentence on how many trials reproduced the defect, followed by their lost

@@ -830,7 +830,7 @@ mod tests {
             made.text.contains("# it's `id` $(id) @PORTS@\n") && made.text.contains("sleep 0.5\n")
         );
         assert!(
-            made.left_out.len() == 1 && made.text.contains("cannot do it: 1s: slow = "),
+            made.left_out.len() == 1 && made.text.contains("cannot do it: 1s: delay "),
             "{:?}",
             made.left_out
         );

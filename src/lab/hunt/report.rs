@@ -5,16 +5,17 @@ use std::fmt::Write as _;
 use std::{collections::BTreeSet, path::Path, sync::Arc};
 
 use super::{catch_panic, replay::Replay, run, signatures, timeline::timeline};
-use crate::base::{Dur, SimTime};
+use crate::base::{Dur, Lang, SimTime};
 use crate::check::{
     Expect, Finding, Invariant, Judgement, Outcome, Role, ledger, ledger::longest_gaps, reword,
     role_of, title,
 };
 use crate::files::{self, printable};
 use crate::lab::parallel::{par_filter_map, par_map};
+use crate::lab::steps::step_in_words;
 use crate::real::Executable;
 use crate::redis::rules::{Rule, Rules, Version, all};
-use crate::scenario::{Scenario, action_text};
+use crate::scenario::Scenario;
 use crate::trace::Level;
 use crate::world::World;
 use crate::world::plan::{Action, Plan};
@@ -437,7 +438,7 @@ pub(crate) fn in_words(plan: &Plan, action: &Action) -> String {
         Action::Busy { node, time } => format!("block the event loop of {node} for {time}"),
         Action::Command { node, words } => format!("send to {node}: {}", words.join(" ")),
         Action::Say { text } => text.clone(),
-        _ => action_text(plan, action),
+        _ => Lang::En.scope(|| step_in_words(plan, action, None)),
     }
 }
 

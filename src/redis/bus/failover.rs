@@ -235,7 +235,11 @@ impl Bus {
         // The server carries out orders after this call, and must have become a master first.
         self.orders.push(Order::UpdateState);
         self.save(cx, true);
-        self.broadcast_pong(cx, host, Receivers::All);
+        if cx.rules.cluster.defers_victory {
+            self.todo |= Todo::BROADCAST;
+        } else {
+            self.broadcast_pong(cx, host, Receivers::All);
+        }
         self.reset_manual_failover();
         if cx.rules.cluster.new_master_resets_election == ResetsElection::FollowingOrWinning {
             self.election.time = None;
@@ -255,8 +259,9 @@ impl Bus {
         if master.failed() && failed_for < self.node_timeout() + NO_LOG_GRACE_MS {
             return;
         }
+        let because = self.election.because.or(master.rare().because).or(self.because);
         self.election.logged_at_s = cx.now.unix();
-        cx.emit_because(Fact::CantFailover { why }, self.election.because.or(self.because));
+        cx.emit_because(Fact::CantFailover { why }, because);
     }
 
     // ---- giving up early, in later versions -----------------------------------------------------

@@ -264,6 +264,10 @@ rules! {
         "config-epoch.broadcast",
         "Whether a master that took a new epoch without a vote broadcasts it.",
         "valkey 1813, redis 14504: clusterHandleConfigEpochCollision, clusterBumpConfigEpochWithoutConsensus";
+    defers_victory: bool = false, { "redis-8.6": true, "valkey-9.0": true },
+        "promotion.broadcast-deferred",
+        "Whether the winner of an election tells the others only after its next event, which on an idle replica is its next cron run, up to 100 ms later. Seen in Redis 8.6 and 8.8 and in Valkey 9.0 and 9.1.",
+        "redis 14504: clusterFailoverReplaceYourMaster, clusterBeforeSleep";
     broadcasts_role: RoleBroadcast = RoleBroadcast::Never, { "redis-8.6": RoleBroadcast::Always, "valkey-8.0": RoleBroadcast::Command, "valkey-8.1": RoleBroadcast::NewMaster, "valkey-9.0": RoleBroadcast::Always },
         "role.broadcast",
         "After which changes a node broadcasts that it is now a replica.",

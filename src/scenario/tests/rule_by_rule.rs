@@ -512,3 +512,19 @@ fn replication_follows_an_address_from_gossip_or_not() {
         assert_eq!(scenario.run(scenario.seed, Level::Headline).ok(), stays_behind, "{value}");
     }
 }
+
+#[test]
+fn a_winner_tells_the_others_at_once_or_at_its_next_event() {
+    let steps = r#"
+[[step]]
+at = "1s"
+do.pause = "n1"
+[[step]]
+after = { what = "promoted", about = "n1", by = "20ms" }
+do.command = { node = "n2", run = "CLUSTER INFO" }
+[[step]]
+at = "30s"
+expect.reply = { node = "n2", contains = "cluster_state:ok" }
+"#;
+    differs(CLUSTER, "promotion.broadcast-deferred", ["no", "yes"], steps);
+}
