@@ -210,7 +210,8 @@ impl World {
         }
         if program.blocked_on().is_none() {
             for t in &mut h.timers {
-                if t.armed && t.at <= now {
+                let is_gated = h.gates.iter().any(|(timer, _)| *timer == t.timer);
+                if t.armed && t.at <= now && !is_gated {
                     t.disarm();
                     is_woken = true;
                     cx.cause = FactId::NONE;

@@ -68,11 +68,11 @@ fn a_master_whose_node_has_lost_its_disk_is_replaced_only_by_valkey() {
 
 #[test]
 fn a_command_must_succeed_only_in_a_healthy_deployment() {
-    let [on_n1, on_n4] = ["n1", "n4"].map(|node| FAILOVER.replace("NODE", node));
-    let there_and_back = [(3, &*on_n4), (6, &on_n1), (9, &on_n4)];
-    let redis = ONE_REPLICA.replace("2000", "5000");
+    let [on_n1, on_n4, on_n7] = ["n1", "n4", "n7"].map(|node| FAILOVER.replace("NODE", node));
+    let there_and_back = [(3, &*on_n4), (6, &on_n1), (9, &on_n7)];
+    let redis = ONE_REPLICA.replace("2000", "5000").replace("master = 1", "master = 2");
     let seen = violation("commands-succeed", &redis, &there_and_back, 1).expect("a violation");
-    assert!(seen.starts_with("n4 accepted CLUSTER FAILOVER, but"), "{seen}");
+    assert!(seen.starts_with("n7 accepted CLUSTER FAILOVER, but"), "{seen}");
     let valkey = format!("{redis}version = 'valkey-8.1'\n");
     assert_eq!(violation("commands-succeed", &valkey, &there_and_back, 1), None);
     let without_voters = [(3, "do.kill = ['n2', 'n3']"), (3, &on_n4)];
@@ -104,7 +104,7 @@ fn finds_a_master_that_hears_of_a_demotion_first_unless_that_is_fixed() {
 
 #[test]
 fn a_finding_with_a_stray_command_is_listed_last_and_not_reduced_first() {
-    let found = hunt("hunt/cluster --faults move-slot,repeated-failover --seeds 1..12 -v");
+    let found = hunt("hunt/cluster --faults move-slot,repeated-failover --seeds 11..16 -v");
     let row = |start: &str| found.out.lines().position(|line| line.trim().starts_with(start));
     assert!(row("commands-succeed").is_some(), "{}", found.text());
     assert!(row("commands-succeed") < row("no-ghost-keys *"), "{}", found.text());
@@ -115,7 +115,7 @@ fn a_finding_with_a_stray_command_is_listed_last_and_not_reduced_first() {
 fn a_comparison_names_the_worse_version_and_saves_its_run() {
     let dir = tempfile::tempdir().expect("a folder");
     let saved = dir.path().join("found.toml").display().to_string();
-    let words = "hunt/cluster --faults repeated-failover --seeds 1..8 --versions";
+    let words = "hunt/cluster --faults repeated-failover --seeds 20..23 --versions";
     let found = hunt(&format!("{words} valkey-9.1,valkey-8.0 --save {saved}"));
     assert_eq!(found.code, Some(3), "{}", found.text());
     assert!(found.out.starts_with("valkey-8.0 is worse than valkey-9.1"), "{}", found.text());

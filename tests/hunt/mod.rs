@@ -104,7 +104,7 @@ const DEFECTS: [Defect; 5] = [
         checks: &["chosen-has-data"],
         base: "sentinel",
         faults: &[],
-        seeds: 37..=38,
+        seeds: 38..=39,
     },
 ];
 

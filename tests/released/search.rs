@@ -48,11 +48,11 @@ fn a_half_done_search_does_not_start_again() {
     }
 }
 
-/// Seed 52 shows the first violation in the list.
+/// Seed 99 shows the second violation in the list.
 #[test]
 fn reads_a_list_of_known_violations() {
     for version in versions_with("known.txt") {
-        let report = hunt(copy_to_temp_dir(&version).path(), &["--seeds", "52..52"]);
+        let report = hunt(copy_to_temp_dir(&version).path(), &["--seeds", "99..99"]);
         assert_eq!(report.code, Some(0), "{}", report.text());
         let counts_it = |line: &str| line.starts_with("1 ") && line.contains("known");
         assert!(report.out.lines().any(counts_it), "{}", report.text());

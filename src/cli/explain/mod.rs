@@ -77,9 +77,8 @@ pub struct ExplainArgs {
     ))]
     report: Option<PathBuf>,
     #[arg(long, value_name = "PATH", requires = "report", help = tr!(
-        "Run the script against this redis-server or valkey-server, and add its success rate to \
-         the page",
-        "用这个 redis-server 或 valkey-server 运行脚本，并把复现率写进报告"
+        "Repeat the run on this redis-server or valkey-server, in virtual time and with its script",
+        "在这个 redis-server 或 valkey-server 上重现这次运行：先用虚拟时间，再用脚本"
     ))]
     verify: Vec<PathBuf>,
     #[arg(

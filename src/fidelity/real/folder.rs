@@ -50,7 +50,8 @@ pub(crate) fn write(
     write("report.md", &format!("{page}{details}"))?;
     // Without all its steps, the script would say nothing about the defect.
     let is_repeatable = script.left_out.is_empty();
-    for program in by_script.iter().filter(|_| is_repeatable) {
+    let by_script = if is_repeatable { &by_script[..] } else { &[] };
+    for program in by_script {
         page += &match script::run_on_server(scenario, broken, &program.path, *trials, stop) {
             Ok(shown) => {
                 is_confirmed |= !shown.is_empty();

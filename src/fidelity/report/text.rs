@@ -82,9 +82,17 @@ pub(crate) fn describe_side(
 
 /// Says in one phrase how a metric differs.
 pub(crate) fn difference(row: &Row) -> String {
+    // The name of an expectation may quote a reply of several lines.
     let name = crate::lab::metric::label(&row.metric);
+    let name = Vec::from_iter(name.lines()).join(" ");
     let simulated = median_or_share(row, &row.simulated);
     let real = median_or_share(row, &row.recorded);
+    if real == simulated {
+        return tr!(
+            "{name} is about {real} in both, but with another distribution",
+            "{name}都约为 {real}，但分布不同"
+        );
+    }
     tr!("{name} is {real}, in the model {simulated}", "{name}为 {real}，模型中为 {simulated}")
 }
 

@@ -122,7 +122,9 @@ impl Count {
     /// Returns the ways. Hits that an earlier release has counted go with the first one.
     fn all_ways(&self) -> Vec<Way> {
         let mut ways = self.ways.clone();
-        if let Some(first) = self.first.clone().filter(|_| ways.is_empty()) {
+        if ways.is_empty()
+            && let Some(first) = self.first.clone()
+        {
             ways.push(Way { seeds: self.hits, first, is_stray: false });
         }
         ways

@@ -42,6 +42,10 @@ pub struct Election {
 }
 
 impl Election {
+    pub(super) fn new() -> Election {
+        Election { because: FactId::NONE, ..Election::default() }
+    }
+
     /// Returns whether the election is scheduled, and its delay is not over.
     fn is_waiting(&self, now: Mstime) -> bool {
         self.time.is_some_and(|time| now < time)

@@ -230,7 +230,7 @@ impl Bus {
             first_call_time: None,
             current_epoch: 0,
             last_vote_epoch: 0,
-            election: Election::default(),
+            election: Election::new(),
             manual: ManualFailover::default(),
             iteration: 0,
             stats_pfail_nodes: 0,

@@ -37,8 +37,9 @@ impl Bus {
         }
     }
 
+    /// Leaves a slot closed if its other node is unknown, whereas Valkey adds that node.
+    ///
     /// valkey: clusterDecodeOpenSlotsAuxField @8.0.1
-    /// deviates: leaves a slot closed if its other node is unknown; Valkey adds that node.
     pub(crate) fn take_open_slots(&mut self, open: &OpenSlots) {
         let is_known = |(_, node): &(&u16, &NodeId)| self.nodes.find(**node).is_some();
         self.migrating_to.extend(open.migrating_to.iter().filter(is_known));

@@ -65,6 +65,9 @@ texts! {
         "Whether INFO counts subscribed and watching clients, and CLIENT LIST shows the number of watched keys.";
     tells_pause: bool = false, { "valkey-8.1": true },
         "Whether INFO shows why clients are paused.";
+    keyspace_suffix: &'static str = "",
+        { "redis-7.4": ",subexpiry=0", "valkey-9.0": ",keys_with_volatile_items=0" },
+        "How INFO counts the keys of a database whose fields expire.";
     two_channels: bool = false, { "valkey-8.0": true },
         "Whether INFO distinguishes replicas from connections that only transfer a snapshot.";
     tells_library: bool = false, { "redis-7.2": true },

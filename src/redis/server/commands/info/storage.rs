@@ -154,7 +154,9 @@ pub fn keyspace(server: &Server, cx: &Cx<'_>, out: &mut InfoText) {
             continue;
         }
         let ttl = db.mean_ttl(cx.now.ms());
-        out.put(&format!("db{number}"), format!("keys={keys},expires={expires},avg_ttl={ttl}"));
+        let suffix = cx.rules.texts.keyspace_suffix;
+        let counts = format!("keys={keys},expires={expires},avg_ttl={ttl}{suffix}");
+        out.put(&format!("db{number}"), counts);
     }
 }
 
