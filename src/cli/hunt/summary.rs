@@ -331,13 +331,19 @@ impl Reduced {
         let seed = self.original.seed;
         let broken = names(&self.broken);
         let plan = &self.reduced_scenario.plan;
-        let before = counted(self.original.plan.scheduled().count(), "step", "个步骤");
+        let original = self.original.plan.scheduled().count();
+        let before = counted(original, "step", "个步骤");
         let after = plan.scheduled().count();
         let nodes = counted(plan.nodes.len(), "node", "个节点");
         report.text(if after == 0 {
             tr!(
                 "Seed {seed} violates {broken}, even without any fault, on {nodes}:",
                 "种子 {seed} 违反了 {broken}，在 {nodes}上即使没有任何故障也是如此："
+            )
+        } else if after >= original {
+            tr!(
+                "Seed {seed} violates {broken}, on {nodes}:",
+                "种子 {seed} 违反了 {broken}，只用 {nodes}："
             )
         } else {
             tr!(
