@@ -41,8 +41,9 @@ fn hunt(words: &str) -> Output {
 #[test]
 fn the_protocol_working_as_designed_loses_no_time() {
     let cut = "do.cut = { from = 'n1', to = ['n2', 'n3', 'n4', 'n5', 'n6'] }";
-    let stories: [&[(u32, &str)]; 6] = [
+    let stories: [&[(u32, &str)]; 7] = [
         &[(1, "do.kill = 'n1'")],
+        &[(0, "do.kill = ['n1', 'n4']")],
         &[(1, "do.pause = 'n1'"), (4, "do.resume = 'n1'")],
         &[(1, "do.restart = { node = 'n1' }")],
         &[(1, cut), (20, "do.heal = 'all'")],

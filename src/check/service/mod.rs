@@ -64,6 +64,7 @@ impl Service {
         let is_first = self.masters.is_empty();
         if (std::mem::take(&mut self.has_news) || is_first) && !self.owners.update(w).is_empty() {
             self.masters = self.owners.processes();
+            self.add_masters_never_seen(w);
         }
         self.faults.look(w, now, &self.masters);
         self.ideal.look(w, now, &self.faults, &self.masters);
@@ -85,6 +86,19 @@ impl Service {
             self.downtime.needless = now.since(due);
         } else if self.is_overdue_now && now > due {
             self.downtime.needless += LOOK_PERIOD;
+        }
+    }
+
+    /// Adds the masters that ended before the first look. Only the others' tables tell of them.
+    fn add_masters_never_seen(&mut self, w: &World) {
+        let Some(bus) = self.masters.iter().find_map(|master| w.bus(master.host)) else { return };
+        for row in bus.rows() {
+            let Some(slot) = w.names.slots(row.slots).iter().next() else { continue };
+            if self.owners.owner_of(slot).is_none()
+                && let Some(host) = w.names.owner(row.id)
+            {
+                self.masters.push(Process { host, boots: 1 });
+            }
         }
     }
 
