@@ -7,8 +7,11 @@ export function server(options?: Options): Promise<Deployment>;
 /** Starts the deployment of a scenario file, or one that the options describe. */
 export function deploy(options: Options & { file?: string }): Promise<Deployment>;
 
-/** Options of `slotscope serve`, such as `{ masters: 5, version: "valkey-9.1", maintenance: true }`. */
-export type Options = Record<string, string | number | true>;
+/**
+ * Options of `slotscope serve`, such as `{ masters: 5, maintenance: true, config: { appendonly: "yes" } }`.
+ * An array repeats an option, and an object gives it each entry as NAME=VALUE.
+ */
+export type Options = Record<string, string | number | boolean | string[] | Record<string, string | number | boolean>>;
 
 export interface Address {
     host: string;

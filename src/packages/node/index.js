@@ -127,18 +127,55 @@ function read(bytes, at) {
     return [items, next];
 }
 
+/**
+ * Returns an option and its value as words of a command line.
+ * @param {string} option
+ * @param {api.Options[string]} value
+ * @returns {string[]}
+ */
+function optionWords(option, value) {
+    if (typeof value === "boolean") return value ? [option] : [];
+    if (typeof value !== "object") return [option, String(value)];
+    const items = Array.isArray(value) ? value : Object.entries(value).map(setting);
+    return items.flatMap((item) => [option, item]);
+}
+
+/**
+ * @param {[string, string | number | boolean]} entry
+ * @returns {string}
+ */
+function setting([name, value]) {
+    if (typeof value === "boolean") return `${name}=${value ? "yes" : "no"}`;
+    return `${name}=${value}`;
+}
+
+/**
+ * Waits until the program has started.
+ * @param {ChildProcess} program
+ * @returns {Promise<void>}
+ */
+async function started(program) {
+    try {
+        await once(program, "spawn");
+    } catch (cause) {
+        if (/** @type {NodeJS.ErrnoException} */ (cause).code !== "ENOENT") throw cause;
+        const advice = "Install it with `cargo install --locked --path .` in a clone of Slotscope";
+        throw new Error(`the program \`slotscope\` is not on the PATH. ${advice}`, { cause });
+    }
+}
+
 /** @type {typeof api.deploy} */
 async function deploy({ file, ...options }) {
     /** @type {api.Options} */
     const all = { speed: "leap", control: 0, ...(file === undefined && { port: 0 }), ...options };
-    const words = Object.entries(all).flatMap(([name, value]) => value === true ? [`--${name}`] : [`--${name}`, String(value)]);
+    const words = Object.entries(all).flatMap(([name, value]) => optionWords(`--${name}`, value));
     const served = spawn("slotscope", ["serve", ...words, ...(file === undefined ? [] : [file])], { stdio: "pipe" });
     const stop = () => served.kill();
     process.once("exit", stop);
     const ended = new Promise((resolve) => served.once("close", resolve)).then(() => process.off("exit", stop));
     let errors = "";
     served.stderr.on("data", (text) => errors += text);
-    await once(served, "spawn");
+    await started(served);
     for await (const line of createInterface({ input: served.stdout })) {
         const control = /^Faults and clock: .* -p (\d+)/.exec(line);
         if (control === null) continue;

@@ -46,3 +46,20 @@ def test_a_list_repeats_an_option():
     with slotscope.server(config=["appendonly=yes", "hz=20"]) as redis:
         reply = redis.order("n1>", "CONFIG", "GET", "appendonly", "hz")
         assert reply == ["appendonly", "yes", "hz", "20"]
+
+
+def test_settings_can_be_a_dictionary():
+    with slotscope.server(config={"appendonly": True, "hz": 20, "save": "60 5"}) as redis:
+        reply = redis.order("n1>", "CONFIG", "GET", "appendonly", "hz", "save")
+        assert dict(zip(reply[::2], reply[1::2])) == {
+            "appendonly": "yes",
+            "hz": "20",
+            "save": "60 5",
+        }
+
+
+def test_a_missing_program_says_how_to_get_it(monkeypatch, tmp_path):
+    monkeypatch.setenv("PATH", str(tmp_path))
+    monkeypatch.setattr("sysconfig.get_path", lambda _: str(tmp_path))
+    with pytest.raises(slotscope.Error, match="cargo install"):
+        slotscope.cluster()

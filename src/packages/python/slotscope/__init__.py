@@ -18,7 +18,7 @@ import socket
 import subprocess
 import sys
 import sysconfig
-from collections.abc import Callable
+from collections.abc import Callable, Mapping
 from typing import IO, TYPE_CHECKING, NamedTuple, Union, cast
 
 if TYPE_CHECKING:
@@ -29,8 +29,8 @@ __all__ = ["Deployment", "Error", "cluster", "sentinel", "server"]
 #: A reply of the simulator.
 Reply = Union[str, int, list["Reply"], None]
 #: The value of an option of `slotscope serve`. True is for options without a value, and a list
-#: repeats the option.
-Option = Union[str, float, os.PathLike[str], list[str]]
+#: repeats the option. A dictionary gives it each entry as NAME=VALUE.
+Option = Union[str, float, os.PathLike[str], list[str], Mapping[str, Union[str, float]]]
 
 #: Simulated seconds between two looks at a failover.
 _POLL_INTERVAL = 0.25
@@ -83,8 +83,7 @@ class Deployment:
         else:
             options.setdefault("port", 0)
         for name, value in options.items():
-            for item in value if isinstance(value, list) else [value]:
-                words += ["--" + name.replace("_", "-")] + ([] if item is True else [_word(item)])
+            words += _option_words("--" + name.replace("_", "-"), value)
         self._process = subprocess.Popen(
             words, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True
         )
@@ -276,6 +275,24 @@ def _key_slot(key: bytes) -> int:
     return binascii.crc_hqx(tag if tag and closing_brace else key, 0) % 16384
 
 
+def _option_words(option: str, value: Option) -> list[str]:
+    """Returns an option and its value as words of a command line."""
+    if isinstance(value, bool):
+        return [option] if value else []
+    if isinstance(value, Mapping):
+        value = [_setting(name, item) for name, item in value.items()]
+    words = []
+    for item in value if isinstance(value, list) else [value]:
+        words += [option, _word(item)]
+    return words
+
+
+def _setting(name: str, value: str | float) -> str:
+    if isinstance(value, bool):
+        value = "yes" if value else "no"
+    return f"{name}={value}"
+
+
 def _word(value: Option) -> str:
     """Returns a value as a word of a command line."""
     return os.fspath(value) if isinstance(value, os.PathLike) else str(value)
@@ -286,7 +303,10 @@ def _program() -> str:
     scripts = sysconfig.get_path("scripts")
     found = shutil.which("slotscope", path=scripts) or shutil.which("slotscope")
     if found is None:
-        raise Error("cannot find the program `slotscope`")
+        raise Error(
+            "the program `slotscope` is not on the PATH. "
+            "Install it with `cargo install --locked --path .` in a clone of Slotscope"
+        )
     return found
 
 
