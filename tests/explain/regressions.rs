@@ -107,8 +107,12 @@ fn reports_masters_that_were_not_replaced() {
         let scenario = scenario::load(&path).unwrap_or_else(|e| panic!("{e}"));
         let w = scenario.run(scenario.seed, Level::Headline).world;
         let tried = failovers(&w.trace, &w.names, &w.plan);
-        let all = unreplaced(&w.trace, &w.names, &w.plan, &tried);
+        let mut all = unreplaced(&w.trace, &w.names, &w.plan, &tried);
+        // A replica that refuses to stand for election counts as an attempt.
+        assert_eq!(tried.len(), usize::from(loser.is_some()), "{file}");
+        all.extend(tried);
         let [lost] = &all[..] else { panic!("{file}: {} masters", all.len()) };
+        assert_eq!(lost.winner, None);
         assert_eq!(w.names.host_name(lost.victim), victim);
         let why = lost.losers.first().map(|l| l.text(&w.names));
         assert_eq!(why.is_some(), loser.is_some(), "{why:?}");
