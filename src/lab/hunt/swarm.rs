@@ -1,6 +1,6 @@
 //! Generates a seed's faults. A storm has 1 to 12 of them, at random times on random nodes. Each
 //! uses only about half of the applicable fault kinds, so that different seeds explore different
-//! behaviour (swarm testing). Even seeds have one or two [stories](super::stories) instead.
+//! behaviour (swarm testing). Even seeds have one or two stories instead.
 
 use std::collections::BTreeSet;
 
