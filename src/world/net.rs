@@ -261,6 +261,18 @@ impl Network {
         !self.cuts.is_empty() && self.cuts.contains_key(&(from, to))
     }
 
+    /// Returns the hosts for which `from` has data that waits for bandwidth.
+    pub(crate) fn receivers_of_backlog(
+        &self,
+        from: HostId,
+        now: SimTime,
+    ) -> impl Iterator<Item = HostId> {
+        self.conns.iter().filter_map(move |conn| {
+            let side = conn.hosts.iter().position(|&host| host == from)?;
+            (conn.wire_busy[side] > now).then_some(conn.hosts[1 - side])
+        })
+    }
+
     /// Returns the time at which the host finishes transmitting everything it has written to the
     /// connection so far.
     pub fn all_sent_at(&self, id: ConnId, host: HostId) -> SimTime {

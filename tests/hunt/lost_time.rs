@@ -59,6 +59,17 @@ fn the_protocol_working_as_designed_loses_no_time() {
 }
 
 #[test]
+fn a_slot_move_may_pause_writes_while_its_data_is_on_the_way() {
+    let slow = format!(
+        "{ONE_REPLICA}version = 'valkey-9.1'\n[network]\nbandwidth = '10Mbit'\n\
+         [[client]]\nkind = 'app'\nname = 'app'\nrate = 50\nkeys = 300\nvalue-size = 100000\n"
+    );
+    let run = "CLUSTER MIGRATESLOTS SLOTSRANGE 0 2000 NODE {n2.id}";
+    let step = format!("do.command = {{ node = 'n1', run = '{run}' }}");
+    assert_eq!(violation("no-lost-time", &slow, &[(15, &step)], 1), None);
+}
+
+#[test]
 fn a_master_whose_node_has_lost_its_disk_is_replaced_only_by_valkey() {
     let steps = [(1, "do.restart = { node = 'n1', disk = 'empty' }")];
     let seen = violation("no-lost-time", ONE_REPLICA, &steps, 1).expect("a violation");
@@ -101,6 +112,14 @@ fn finds_a_master_that_hears_of_a_demotion_first_unless_that_is_fixed() {
     let words = "hunt/cluster --faults one-link --seeds 1..60 --check no-lost-time --version";
     hunt(&format!("{words} redis-7.2.4")).has(&["knew no owner"]);
     hunt(&format!("{words} redis-7.4")).lacks(&["knew no owner"]);
+}
+
+#[test]
+fn finds_slots_that_go_back_after_a_failover_at_their_handover() {
+    let words = "hunt/cluster --faults reshard --seeds 1..12 --check moved-slots-stay --version";
+    let found = hunt(&format!("{words} valkey-9.1"));
+    assert_eq!(found.code, Some(3), "{}", found.text());
+    found.has(&["CLUSTER MIGRATESLOTS", "CLUSTER FAILOVER FORCE"]);
 }
 
 #[test]

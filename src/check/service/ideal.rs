@@ -5,7 +5,8 @@
 //! - After any other trouble of a master, service returns within the time of a recovery.
 //! - An election that a fault has spoilt may be repeated after the protocol's waiting time, as long
 //!   as it is about the same master.
-//! - A handover pauses writes until its timeout only if something else is wrong.
+//! - A handover pauses writes while its data is on the way, and until its timeout only if something
+//!   else is wrong.
 //! - Nothing else costs time: neither faults of replicas, nor slow links, nor commands.
 
 use super::faults::Faults;
@@ -127,6 +128,7 @@ impl Ideal {
         let recovery = recovery_time(w, faults, masters);
         match outage {
             Outage::Paused(_) if self.has_paused_clients => self.allow_until(now),
+            Outage::Paused(host) if is_sending_to_a_node(w, now, host) => self.allow_until(now),
             Outage::Paused(_) if faults.degraded_at > SimTime::ZERO => {
                 return self.down_until.max(faults.degraded_at + LONGEST_PAUSE + ELECTION_DELAY);
             }
@@ -143,6 +145,10 @@ impl Ideal {
         }
         self.down_until
     }
+}
+
+fn is_sending_to_a_node(w: &World, now: SimTime, host: HostId) -> bool {
+    w.net.receivers_of_backlog(host, now).any(|receiver| w.server(receiver).is_some())
 }
 
 /// Returns whether a master is plainly gone, and the nodes that are left could elect a replica.

@@ -2,12 +2,16 @@
 //! timeouts, and little else happens in its seed. So the deployment is often calm while it should
 //! recover, which is when lost time shows.
 
-use super::swarm::{FaultGenerator, Kind, master_count};
+use super::swarm::{FaultGenerator, Kind, master_count, move_command};
 use crate::base::Dur;
+use crate::trace::happening::{Pattern, happening};
 use crate::world::plan::{Action, NodeSpec};
+use crate::world::trigger::Trigger;
 
 /// The most commands in a series of failovers.
 const MOST_FAILOVERS: u32 = 4;
+/// The most slots in an atomic move, so that it ends soon on a slow network, too.
+const MOST_MOVED_SLOTS: u16 = 500;
 
 impl FaultGenerator<'_> {
     /// Returns a random time between two multiples of the timeout, given in tenths.
@@ -162,6 +166,36 @@ impl FaultGenerator<'_> {
     }
 
     pub(super) fn reshard(&mut self, at: Dur) {
+        if move_command(self.plan).is_some() && self.one_in(2) {
+            self.fail_over_at_handover(at);
+        } else {
+            self.reshard_with_redis_cli(at);
+        }
+    }
+
+    /// Moves slots atomically. The news of the handover is late, and meanwhile one of the two shards
+    /// fails over. The steps wait for the handover, whose time depends on the data and the network.
+    fn fail_over_at_handover(&mut self, at: Dur) {
+        let Some((from, to)) = self.start_atomic_move(at, MOST_MOVED_SLOTS) else { return };
+        let shards = self.shards();
+        let failing = if self.one_in(2) { &shards[from] } else { &shards[to] };
+        let Some(replica) = failing.get(1) else { return };
+        let taken = happening("move-taken").expect("a known event");
+        let event = Pattern::new(taken, Some(shards[to][0].clone()), None);
+        let after_handover = |by| Trigger { event: event.clone(), by }.to_action();
+        let (target, others) = self.split_off(shards[to][0].clone());
+        let slow = |extra| Action::Slow { from: target.clone(), to: others.clone(), extra };
+        let delay = self.timeouts(1, 3);
+        let meanwhile = Dur::ms(self.rng.below64(delay.as_ms()));
+        self.push(at, after_handover(Dur::ZERO));
+        self.push(at, slow(delay));
+        self.push(at, after_handover(meanwhile));
+        self.inject_at_node(Kind::Force, at, replica.clone());
+        self.push(at, after_handover(delay));
+        self.push(at, slow(Dur::ZERO));
+    }
+
+    fn reshard_with_redis_cli(&mut self, at: Dur) {
         let mut shards = self.shards();
         let from = shards.swap_remove(self.rng.below(shards.len() as u32) as usize);
         let to = self.pick(&shards);

@@ -89,8 +89,8 @@ faults! {
         "故事：先后或同时请求最多四次故障转移。第一次请求时，投票者可能正好卡住。"
     ReplaceNode "replace-node" "A story: a cluster node leaves, and an empty one with a new id joins at its address."
         "故事：一个集群节点离开，一个没有数据、ID 不同的节点在它的地址上加入。"
-    Reshard "reshard" "A story: redis-cli moves a slot, and its source or target fails over right afterwards."
-        "故事：redis-cli 迁移一个槽，随后源节点或目标节点立即发生故障转移。"
+    Reshard "reshard" "A story: slots move, with redis-cli or atomically, and their source or target fails over at the handover."
+        "故事：用 redis-cli 或以原子方式迁移槽，交接时源节点或目标节点发生故障转移。"
 }
 
 /// Every fault kind that the search can inject.
@@ -381,7 +381,7 @@ fn all_hosts(plan: &Plan) -> impl Iterator<Item = String> {
 }
 
 /// Returns the command that starts an atomic slot migration, if the version supports it.
-fn move_command(plan: &Plan) -> Option<&'static str> {
+pub(super) fn move_command(plan: &Plan) -> Option<&'static str> {
     let release = plan.nodes.first()?.rules.version.release();
     if release.has("Redis 8.4") {
         return Some("CLUSTER MIGRATION IMPORT");
@@ -558,7 +558,7 @@ impl FaultGenerator<'_> {
     }
 
     /// Returns two groups: the node, and all other hosts.
-    fn split_off(&self, node: String) -> (Vec<String>, Vec<String>) {
+    pub fn split_off(&self, node: String) -> (Vec<String>, Vec<String>) {
         let others = all_hosts(self.plan).filter(|name| *name != node).collect();
         (vec![node], others)
     }
@@ -603,17 +603,17 @@ impl FaultGenerator<'_> {
         }
     }
 
-    /// Starts an atomic slot migration between two masters. Usually, one of them is also paused or
-    /// failed over around the time of the handover.
-    fn move_range(&mut self, at: Dur) {
+    /// Starts an atomic migration of at most `most` slots. Returns the indexes of its source and
+    /// its target, or `None` if the version has no such migration.
+    pub fn start_atomic_move(&mut self, at: Dur, most: u16) -> Option<(usize, usize)> {
         let plan = self.plan;
         let masters = master_count(self.plan);
-        let Some(command) = move_command(plan) else { return };
+        let command = move_command(plan)?;
         let from = self.rng.below(masters as u32) as usize;
         let to = (from + 1 + self.rng.below(masters as u32 - 1) as usize) % masters;
         let (first, last) = master_range(from as u32, masters as u32);
         let begin = first + self.rng.below(u32::from(last - first)) as u16;
-        let end = begin + self.rng.below(u32::from(last - begin)) as u16;
+        let end = begin + self.rng.below(u32::from(most.min(last - begin))) as u16;
         let target = &plan.nodes[to].name;
         if plan.nodes[from].rules.version.release().valkey {
             let line = format!("{command} {begin} {end} NODE {{{target}.id}}");
@@ -621,6 +621,15 @@ impl FaultGenerator<'_> {
         } else {
             self.command(at, target, &format!("{command} {begin} {end}"));
         }
+        Some((from, to))
+    }
+
+    /// Starts an atomic slot migration between two masters. Usually, one of them is also paused or
+    /// failed over around the time of the handover.
+    fn move_range(&mut self, at: Dur) {
+        let plan = self.plan;
+        let masters = master_count(self.plan);
+        let Some((from, to)) = self.start_atomic_move(at, crate::slot::SLOTS) else { return };
         if self.one_in(4) {
             return;
         }
@@ -628,7 +637,7 @@ impl FaultGenerator<'_> {
         // other nodes learn of it.
         let is_late = self.one_in(2);
         if is_late {
-            let (target, others) = self.split_off(target.clone());
+            let (target, others) = self.split_off(plan.nodes[to].name.clone());
             let extra = Dur::ms(u64::from(20 + self.rng.below(1980)));
             self.slow(at, target, others, extra, MAX_FAULT_MS);
         }
