@@ -5,6 +5,9 @@ use super::{Cx, Job, JobState, Server};
 impl Server {
     /// valkey: clusterSlotMigrationCron @9.1
     pub(crate) fn jobs_cron(&mut self, cx: &mut Cx<'_>) {
+        if self.slot_migrations.jobs.is_empty() {
+            return;
+        }
         let timeout = u64::from(self.conf.repl_timeout);
         let each_second = self.is_cron_due(1);
         for i in 0..self.slot_migrations.jobs.len() {
