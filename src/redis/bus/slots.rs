@@ -122,7 +122,11 @@ impl Bus {
                 let epoch = self.me().config_epoch;
                 cx.emit(Fact::EpochSet { epoch, cause: EpochCause::Import { slot } });
             }
-            self.broadcast_pong(cx, host, Receivers::All);
+            if cx.rules.cluster.defers_import {
+                self.todo |= Todo::BROADCAST;
+            } else {
+                self.broadcast_pong(cx, host, Receivers::All);
+            }
         }
     }
 

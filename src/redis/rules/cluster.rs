@@ -268,6 +268,10 @@ rules! {
         "promotion.broadcast-deferred",
         "Whether the winner of an election tells the others only after its next event, which on an idle replica is its next cron run, up to 100 ms later. Seen in Redis 8.6 and 8.8 and in Valkey 9.0 and 9.1.",
         "redis 14504: clusterFailoverReplaceYourMaster, clusterBeforeSleep";
+    defers_import: bool = false, { "valkey-9.1": true },
+        "setslot.broadcast-deferred",
+        "Whether a master that got a slot by SETSLOT NODE, and has waited for its replicas, tells the others only after its next event, up to 100 ms later. Seen in Valkey 9.1.0, but not in 9.0.3.",
+        "valkey 9.1: clusterCommandSetSlot, clusterBeforeSleep";
     broadcasts_role: RoleBroadcast = RoleBroadcast::Never, { "redis-8.6": RoleBroadcast::Always, "valkey-8.0": RoleBroadcast::Command, "valkey-8.1": RoleBroadcast::NewMaster, "valkey-9.0": RoleBroadcast::Always },
         "role.broadcast",
         "After which changes a node broadcasts that it is now a replica.",

@@ -484,6 +484,28 @@ config = { repl-diskless-sync-delay = 3, rdb-key-save-delay = 2000, enable-debug
     differs(pair, "repl.rdb-channel-announces", ["no", "yes"], &steps.concat());
 }
 
+#[test]
+fn a_replica_is_good_as_soon_as_it_has_loaded_from_an_rdb_channel() {
+    let pair = r#"
+title = "a master that needs its replica"
+[replication]
+version = "redis-8.2"
+config = { repl-diskless-sync-delay = 2, min-replicas-to-write = 1, save = "" }
+"#;
+    let steps = r#"
+[[step]]
+at = "1s"
+do.restart = { node = "n1" }
+[[step]]
+after = { what = "full-resync", on = "n2", by = "50ms" }
+do.command = { node = "n1", run = "SET k v" }
+[[step]]
+at = "10s"
+expect.reply = { node = "n1", is = "OK" }
+"#;
+    assert!(holds(pair, "repl.rdb-channel", "yes", steps));
+}
+
 /// After a crash, only the SELECT and SET in the AOF count towards the offset, as in Redis 8.2.3.
 /// WAIT's GETACK is not in the AOF.
 #[test]
@@ -527,4 +549,21 @@ at = "30s"
 expect.reply = { node = "n2", contains = "cluster_state:ok" }
 "#;
     differs(CLUSTER, "promotion.broadcast-deferred", ["no", "yes"], steps);
+}
+
+#[test]
+fn an_importer_tells_the_others_at_once_or_at_its_next_event() {
+    let steps = r#"
+[[step]]
+at = "1s"
+do.command = { node = "n2", run = "CLUSTER SETSLOT 0 IMPORTING {n1.id}" }
+[[step]]
+at = "2s"
+do.command = { node = "n2", run = "CLUSTER SETSLOT 0 NODE {n2.id}" }
+[[step]]
+at = "2002ms"
+expect.slots = { n1 = 5460 }
+"#;
+    let valkey = format!("{CLUSTER}version = \"valkey-9.1\"\n");
+    differs(&valkey, "setslot.broadcast-deferred", ["no", "yes"], steps);
 }

@@ -28,7 +28,11 @@ pub fn replconf(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Com
                 // notices that the child has exited.
                 server.reap_child(cx);
             }
+            let online = server.online_replicas();
             server.repl.ack(cx, caller.conn, crate::resp::integer(&pair[1]).unwrap_or(0));
+            if server.online_replicas() > online {
+                server.refresh_good_replicas(cx.now.unix());
+            }
             return None;
         }
         match pair[0].to_ascii_lowercase().as_slice() {
