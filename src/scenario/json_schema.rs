@@ -109,7 +109,9 @@ fn known_values(table: &Table, key: &Key) -> Option<Value> {
         ("[network]", "preset") => json!({ "enum": NetModel::PRESETS.map(|model| model.preset) }),
         ("[[client]]", "kind") => json!({ "enum": CLIENT_KINDS }),
         ("[[client]]", "library") => {
-            let mut all = LibraryRules::ALL.map(|rules| (rules.name, rules.doc)).to_vec();
+            let mut all = Vec::from_iter(
+                LibraryRules::by_name().into_iter().map(|(name, rules)| (name, rules.doc)),
+            );
             for (name, preset) in Preset::ASKING {
                 if !all.iter().any(|(known, _)| *known == name) {
                     all.push((name, preset.doc().1));

@@ -112,7 +112,8 @@ pub fn reference_markdown() -> String {
     );
     out.push_str("| library | source | behaviour |\n| --- | --- | --- |\n");
     for rules in LibraryRules::ALL {
-        out.push_str(&format!("| `{}` | {} | {} |\n", rules.name, rules.source, rules.doc));
+        let alias = rules.alias.map_or(String::new(), |alias| format!(", `{alias}`"));
+        out.push_str(&format!("| `{}`{alias} | {} | {} |\n", rules.name, rules.source, rules.doc));
     }
     out.push_str(
         "\nFor `sentinel-writer`:\n\n| library | source | behaviour |\n| --- | --- | --- |\n",

@@ -7,6 +7,7 @@ mod api;
 mod conventions;
 mod layers;
 mod ledger;
+mod libraries;
 mod library;
 mod links;
 mod outputs;

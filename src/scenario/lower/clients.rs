@@ -285,9 +285,7 @@ impl Lower {
     /// Returns the client library's rules, with any overrides from the `[[client]]` table applied.
     fn rules(&mut self, client: &schema::Client) -> Option<LibraryRules> {
         let mut rules = match &client.library {
-            Some(name) => {
-                self.look_up(name, LIBRARY, LibraryRules::ALL.map(|rules| (rules.name, rules)))?
-            }
+            Some(name) => self.look_up(name, LIBRARY, LibraryRules::by_name())?,
             None => LibraryRules::PLAIN,
         };
         let time = |t: &Spanned<schema::Time>| Some(t.get_ref().0.max(Dur::ms(1)));

@@ -181,6 +181,8 @@ pub struct App {
     pub(super) refreshed_at: NodeTime,
     /// When the map was last requested in the background.
     pub(super) background_refresh_at: Option<NodeTime>,
+    /// The node of the latest command that got no reply.
+    pub(super) last_failed: Node,
     moved_since_refresh: u32,
     next_due: NodeTime,
     chooser: Chooser,
@@ -212,6 +214,7 @@ impl App {
             refresh: None,
             refreshed_at: cx.now,
             background_refresh_at: None,
+            last_failed: NO_INDEX,
             moved_since_refresh: 0,
             next_due: cx.now,
             chooser: Chooser::new(&spec.keys),
@@ -324,11 +327,7 @@ impl App {
         let serial = self.lanes[at as usize].serial;
         self.lanes[at as usize] =
             Lane { serial, key, version, is_write: write, slot, began: cx.now, ..Lane::idle() };
-        if let Some(age) = self.spec.rules.max_map_age
-            && cx.now.since(self.refreshed_at) > age
-        {
-            self.refresh_in_background(cx, age);
-        }
+        self.refresh_if_old(cx);
         self.route(cx, at);
     }
 
@@ -573,6 +572,7 @@ impl App {
         lane.deadline = NEVER;
         let failures = lane.failures;
         let node = lane.node;
+        self.last_failed = node;
         let text = match why {
             Failure::Refused => "connection refused",
             Failure::Closed => "connection lost",
@@ -586,7 +586,9 @@ impl App {
                 self.refresh_in_background(cx, refresh_after);
                 self.finish_command(cx, at, Outcome::Refused, text);
             }
-            OnFailure::Reconnect { .. } => self.finish_command(cx, at, Outcome::Refused, text),
+            OnFailure::Reconnect { .. } | OnFailure::FailAndReconnect { .. } => {
+                self.finish_command(cx, at, Outcome::Refused, text);
+            }
             _ if !self.consume_retry(at) => self.finish_command(cx, at, Outcome::Refused, text),
             OnFailure::RefreshAndRetry => {
                 self.lanes[at as usize].node = NO_INDEX;
@@ -598,7 +600,9 @@ impl App {
                 self.lanes[at as usize].node = NO_INDEX;
                 self.back_off(cx, at);
             }
-            OnFailure::Retry => self.back_off(cx, at),
+            OnFailure::Retry | OnFailure::BackOff | OnFailure::BackOffThenRefresh => {
+                self.back_off(cx, at);
+            }
         }
     }
 
@@ -624,6 +628,10 @@ impl App {
                 let part = self.retry_rng.below64(min.0 << lane.retries.min(20));
                 Dur(min.0 + part).min(max)
             }
+            Backoff::FullJitter { base, max } => {
+                Dur(self.retry_rng.below64(base.0 << lane.retries.min(20))).min(max)
+            }
+            Backoff::Between { min, max } => min + Dur(self.retry_rng.below64(max.0 - min.0 + 1)),
             Backoff::OfTimeLeft { total } => {
                 let left = total.saturating_sub(cx.now.since(lane.began)).as_ms();
                 let attempts =

@@ -24,10 +24,10 @@ impl Discovery {
         if *self == Discovery::Cluster {
             return;
         }
-        rules.on_failure = if rules.retries > 0 {
-            OnFailure::RefreshAndRetry
-        } else {
-            LibraryRules::PLAIN.on_failure
+        rules.on_failure = match rules.on_failure {
+            _ if rules.retries == 0 => LibraryRules::PLAIN.on_failure,
+            OnFailure::BackOff | OnFailure::BackOffThenRefresh => OnFailure::BackOffThenRefresh,
+            _ => OnFailure::RefreshAndRetry,
         };
         rules.sharing = Sharing::Pool;
         rules.sources = Sources::Configured;

@@ -3,7 +3,7 @@
 use std::collections::VecDeque;
 
 use super::topology::Node;
-use crate::base::Bytes;
+use crate::base::{Bytes, NodeTime};
 use crate::redis::request::Command;
 use crate::redis::{Cx, Message};
 use crate::trace::ConnId;
@@ -30,6 +30,8 @@ pub struct Link {
     pub shared: bool,
     /// Number of consecutive attempts to open this connection.
     pub attempts: u32,
+    /// When this connection was lost, or when its loss last caused a refresh of the slot map.
+    pub lost_at: Option<NodeTime>,
     pub expected: VecDeque<Expected>,
     /// Indices of the lanes (in-flight commands) waiting for this connection to open.
     pub waiting: Vec<u32>,

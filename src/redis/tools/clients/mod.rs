@@ -9,6 +9,7 @@ mod discovery;
 pub mod history;
 pub mod library;
 mod links;
+mod presets;
 mod probe;
 pub mod sentinel;
 pub mod session;

@@ -67,6 +67,10 @@ impl Topology {
         self.shards.get(usize::from(shard))
     }
 
+    pub fn has_node(&self, node: Node) -> bool {
+        self.shards.iter().any(|shard| shard.master == node || shard.replicas.contains(&node))
+    }
+
     /// Returns the group in which the slot's outages are recorded: its shard index, capped at
     /// `MAX_GROUP`.
     pub fn outage_group(&self, slot: u16) -> u16 {

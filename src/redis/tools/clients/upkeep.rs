@@ -1,8 +1,10 @@
 //! Maintains the connections, the slot map and the timers of a simulated application.
 
+use std::collections::VecDeque;
+
 use super::app::{App, Failure, NEVER, ReadFrom, Refresh, Stage, Wake};
 use super::discovery::{Discovery, host_and_port, replicas_of_master};
-use super::library::{OnFailure, Sharing, Sources};
+use super::library::{OnFailure, ReconnectDelay, Sharing, Sources};
 use super::links::Expected;
 use super::topology::{NO_INDEX, Node};
 use super::{EXPIRE, Outcome, WAKE};
@@ -10,9 +12,6 @@ use crate::base::{Dur, NodeTime};
 use crate::redis::{Addr, Cx, Timer};
 use crate::resp::Value;
 use crate::trace::ConnId;
-
-/// Maximum pause before reconnecting. lettuce: DefaultClientResources.DEFAULT_RECONNECT_DELAY
-const RECONNECT_MAX: Dur = Dur::secs(30);
 
 impl App {
     fn addr(&self, node: Node) -> Addr {
@@ -52,6 +51,7 @@ impl App {
         let state = self.links.get_mut(tag);
         state.up = true;
         state.attempts = 0;
+        state.lost_at = None;
         let waiting = std::mem::take(&mut state.waiting);
         if self.spec.read_from == ReadFrom::Replica && self.discovery == Discovery::Cluster {
             self.links.send_words(cx, tag, &["READONLY"], Expected::Nothing);
@@ -77,18 +77,21 @@ impl App {
             return;
         }
         let refreshing = self.refresh.as_ref().is_some_and(|refresh| refresh.link == tag);
-        if self.links.get(tag).shared && self.waits_for_reconnect() {
-            self.schedule_reconnect(cx, tag);
+        let (dials, pause) = self.spec.rules.dials;
+        let link = self.links.get_mut(tag);
+        if refused && link.attempts < dials {
+            link.conn = ConnId::NONE;
+            self.schedule_wake(cx, pause, Wake::Link(tag));
+            return;
+        }
+        if link.shared && self.waits_for_reconnect() {
+            self.keep_commands_and_reconnect(cx, tag);
+        } else if let OnFailure::FailAndReconnect { refresh_after } = self.spec.rules.on_failure {
+            self.fail_commands_and_reconnect(cx, tag, refresh_after);
         } else {
             let gone = self.links.remove(tag);
             let why = if refused { Failure::Refused } else { Failure::Closed };
-            for expected in gone.expected {
-                if let Expected::Command { lane, serial } = expected
-                    && self.lanes[lane as usize].serial == serial
-                {
-                    self.handle_failure(cx, lane, why);
-                }
-            }
+            self.fail_unanswered(cx, gone.expected, why);
             for lane in gone.waiting {
                 if self.lanes[lane as usize].waits_for(tag) {
                     self.handle_failure(cx, lane, why);
@@ -102,7 +105,7 @@ impl App {
 
     /// Reconnects a shared connection after a delay. Its commands stay queued, including those sent
     /// but not yet answered.
-    fn schedule_reconnect(&mut self, cx: &mut Cx<'_>, link: u32) {
+    fn keep_commands_and_reconnect(&mut self, cx: &mut Cx<'_>, link: u32) {
         let state = self.links.get_mut(link);
         state.up = false;
         state.conn = ConnId::NONE;
@@ -126,7 +129,50 @@ impl App {
         {
             self.refresh_in_background(cx, min_interval);
         }
-        let delay = Dur::ms(1 << attempts.min(20)).min(RECONNECT_MAX);
+        self.schedule_reconnect(cx, link);
+    }
+
+    /// Reconnects a shared connection after a delay. Only commands that were not sent stay queued.
+    fn fail_commands_and_reconnect(&mut self, cx: &mut Cx<'_>, link: u32, refresh_after: Dur) {
+        let state = self.links.get_mut(link);
+        state.up = false;
+        state.conn = ConnId::NONE;
+        let unanswered = std::mem::take(&mut state.expected);
+        let lost_at = *state.lost_at.get_or_insert(cx.now);
+        if cx.now.since(lost_at) >= refresh_after && self.topology.has_node(state.node) {
+            state.lost_at = Some(cx.now);
+            self.refresh_in_background(cx, Dur::ZERO);
+        }
+        self.fail_unanswered(cx, unanswered, Failure::Closed);
+        self.schedule_reconnect(cx, link);
+    }
+
+    fn fail_unanswered(&mut self, cx: &mut Cx<'_>, unanswered: VecDeque<Expected>, why: Failure) {
+        for expected in unanswered {
+            if let Expected::Command { lane, serial } = expected
+                && self.lanes[lane as usize].serial == serial
+            {
+                self.handle_failure(cx, lane, why);
+            }
+        }
+    }
+
+    /// Fails the commands that wait for a connection to a node that has left the slot map.
+    fn fail_commands_for_former_nodes(&mut self, cx: &mut Cx<'_>) {
+        for lane in 0..self.lanes.len() as u32 {
+            let command = &self.lanes[lane as usize];
+            if command.stage == Stage::Connecting && !self.topology.has_node(command.node) {
+                self.handle_failure(cx, lane, Failure::Closed);
+            }
+        }
+    }
+
+    fn schedule_reconnect(&mut self, cx: &mut Cx<'_>, link: u32) {
+        let ReconnectDelay { first, max, jitter } = self.spec.rules.reconnect_delay;
+        let mut delay = Dur(first.0 << self.links.get(link).attempts.min(20)).min(max);
+        if jitter > Dur::ZERO {
+            delay += Dur(self.retry_rng.below64(jitter.0));
+        }
         self.schedule_wake(cx, delay, Wake::Link(link));
     }
 
@@ -175,6 +221,14 @@ impl App {
         self.start_refresh(cx, None);
     }
 
+    pub(super) fn refresh_if_old(&mut self, cx: &mut Cx<'_>) {
+        if let Some(age) = self.spec.rules.max_map_age
+            && cx.now.since(self.refreshed_at) > age
+        {
+            self.refresh_in_background(cx, age);
+        }
+    }
+
     /// Asks each node in turn for the slot map until one replies, starting with `first` if given.
     pub(super) fn start_refresh(&mut self, cx: &mut Cx<'_>, first: Option<Node>) {
         let mut queue: Vec<Node> = (0..self.topology.nodes.len() as Node).collect();
@@ -182,10 +236,13 @@ impl App {
             // A former master may still report that role, so only sentinels can be trusted.
             queue.truncate(sentinels.len());
         }
-        if self.spec.rules.sources == Sources::Random {
+        if self.spec.rules.sources != Sources::Configured {
             for i in (1..queue.len()).rev() {
                 queue.swap(i, self.retry_rng.below(i as u32 + 1) as usize);
             }
+        }
+        if self.spec.rules.sources == Sources::FailedLast {
+            queue.sort_by_key(|&node| node == self.last_failed);
         }
         queue.reverse();
         if let Some(first) = first {
@@ -213,8 +270,9 @@ impl App {
             None => self.link_to(cx, node),
         };
         let up = self.links.is_up(link);
-        let timeout = if up { self.spec.rules.timeout } else { self.spec.rules.connect_timeout };
-        let deadline = timeout.map_or(NEVER, |t| cx.now + t);
+        let rules = &self.spec.rules;
+        let timeout = if up { rules.timeout } else { rules.connect_timeout };
+        let deadline = rules.map_timeout.or(timeout).map_or(NEVER, |t| cx.now + t);
         if let Some(refresh) = &mut self.refresh {
             refresh.link = link;
             refresh.deadline = deadline;
@@ -226,7 +284,8 @@ impl App {
     }
 
     fn request_map(&mut self, cx: &mut Cx<'_>, link: u32) {
-        let deadline = self.spec.rules.timeout.map_or(NEVER, |t| cx.now + t);
+        let rules = &self.spec.rules;
+        let deadline = rules.map_timeout.or(rules.timeout).map_or(NEVER, |t| cx.now + t);
         if let Some(refresh) = &mut self.refresh {
             refresh.deadline = deadline;
         }
@@ -252,6 +311,9 @@ impl App {
         self.history.counts.refreshes += 1;
         self.refreshed_at = cx.now;
         self.finish_refresh(cx, true);
+        if matches!(self.spec.rules.on_failure, OnFailure::FailAndReconnect { .. }) {
+            self.fail_commands_for_former_nodes(cx);
+        }
     }
 
     /// Applies a reply to [`Discovery::discovery_command`]. Returns false if another node must be
@@ -336,6 +398,14 @@ impl App {
                 self.await_map(cx, lane, None)
             }
             OnFailure::Retry if !first => self.route(cx, lane),
+            OnFailure::BackOffThenRefresh => {
+                self.lanes[lane as usize].node = NO_INDEX;
+                self.await_map(cx, lane, None);
+            }
+            OnFailure::BackOff => {
+                self.refresh_if_old(cx);
+                self.route(cx, lane);
+            }
             _ => self.send_to(cx, lane, node),
         }
     }
@@ -382,6 +452,7 @@ impl App {
     fn drop_link(&mut self, cx: &mut Cx<'_>, link: u32) {
         if self.links.exists(link) && !self.links.get(link).shared {
             let gone = self.links.remove(link);
+            self.wakes.retain(|&(_, what)| what != Wake::Link(link));
             if gone.conn.is_some() {
                 cx.close(gone.conn);
             }
