@@ -6,6 +6,7 @@ use std::io::{self, Read};
 use mio::net::TcpStream;
 
 use super::output::Output;
+use crate::base::SimTime;
 use crate::redis::{Message, pubsub::message_reply};
 use crate::resp::{Protocol, ProtocolError, RequestReader, Value};
 
@@ -73,6 +74,8 @@ pub struct Connection {
     /// The `moving-endpoint-type` passed to CLIENT MAINT_NOTIFICATIONS ON, or an empty string if it
     /// was omitted. `None` if maintenance notifications are off.
     pub moving_endpoint: Option<String>,
+    /// When the time is over that MOVING has given the client.
+    pub closes_at: Option<SimTime>,
 }
 
 impl Connection {
@@ -98,6 +101,7 @@ impl Connection {
             is_closing: false,
             has_notifications,
             moving_endpoint: None,
+            closes_at: None,
         }
     }
 

@@ -5,22 +5,34 @@
 use std::collections::BTreeMap;
 
 use super::{Server, connection::Connection, text};
-use crate::base::Id as _;
+use crate::base::{Dur, Id as _, SimTime};
 use crate::resp::Value;
 use crate::slot::SlotSet;
 use crate::trace::{Fact, HostId};
+use crate::world::World;
 
 /// State for sending maintenance notifications to clients.
 #[derive(Debug, Default)]
 pub struct Maintenance {
     /// Sequence number of the last notification.
     sequence: i64,
-    /// For each node, the slots it owns as a master and the slots it is migrating. A dead node
-    /// keeps its entry.
-    slots: BTreeMap<HostId, (SlotSet, SlotSet)>,
+    /// What each node was like at the last look. A dead node keeps its entry.
+    nodes: BTreeMap<HostId, NodeState>,
+    /// For each node, how many SMIGRATING its clients have had without an SMIGRATED.
+    open_moves: BTreeMap<usize, u32>,
     /// Number of trace events processed so far.
     events_read: usize,
 }
+
+#[derive(Clone, Debug)]
+struct NodeState {
+    is_master: bool,
+    owned: SlotSet,
+    migrating: SlotSet,
+}
+
+/// The list of shards in a message, unless `push` is given one.
+const DEFAULT_SHARDS: &str = r#"["1"]"#;
 
 impl Server {
     /// Lets clients use CLIENT MAINT_NOTIFICATIONS to subscribe to messages about planned
@@ -65,24 +77,29 @@ impl Server {
         let name = name.to_uppercase();
         let wanted = match name.as_str() {
             "MOVING" => "SECONDS NODE",
-            "MIGRATING" | "FAILING_OVER" => "SECONDS",
-            "MIGRATED" | "FAILED_OVER" => "",
+            "MIGRATING" | "FAILING_OVER" => "SECONDS [SHARDS]",
+            "MIGRATED" | "FAILED_OVER" => "[SHARDS]",
             "SMIGRATING" => "SLOTS",
             "SMIGRATED" => "FROM TO SLOTS",
             _ => return Err(format!("unknown message `{name}`")),
         };
+        let field_count = wanted.split_whitespace().count();
+        let mut fields = fields.to_vec();
+        if wanted.ends_with("[SHARDS]") && fields.len() + 1 == field_count {
+            fields.push(DEFAULT_SHARDS.into());
+        }
         let mut values = Vec::new();
-        for (kind, word) in wanted.split_whitespace().zip(fields) {
+        for (kind, word) in wanted.split_whitespace().zip(&fields) {
             values.push(match kind {
                 "SECONDS" => Value::Int(
                     word.parse().map_err(|_| format!("`{word}` is not a number of seconds"))?,
                 ),
-                "SLOTS" => text(word),
+                "SLOTS" | "[SHARDS]" => text(word),
                 _ => text(&find(word).map_or(word.clone(), |node| nodes[node].addr().to_string())),
             });
         }
-        if fields.len() != wanted.split_whitespace().count() {
-            return Err(format!("usage: push NODE {name} {wanted}").trim_end().into());
+        if fields.len() != field_count {
+            return Err(format!("usage: push NODE {name} {wanted}"));
         }
         if name == "SMIGRATED" {
             values = vec![Value::Array(vec![Value::Array(values)])];
@@ -100,12 +117,20 @@ impl Server {
     fn notify(&mut self, node: Option<usize>, name: &str, fields: Vec<Value>) -> i64 {
         let Some(maintenance) = &mut self.maintenance else { return 0 };
         maintenance.sequence += 1;
+        let closes_at = match (name, fields.first()) {
+            ("MOVING", Some(&Value::Int(seconds))) => {
+                let seconds = seconds.clamp(0, i64::from(u32::MAX)).unsigned_abs();
+                Some(self.world.now() + Dur::secs(seconds))
+            }
+            _ => None,
+        };
         let message = [vec![text(name), Value::Int(maintenance.sequence)], fields].concat();
         let is_told =
             |c: &Connection| c.node.is_some() && node.is_none_or(|node| c.node == Some(node));
         let mut told = 0;
         for (&number, connection) in self.connections.iter_mut().filter(|(_, c)| is_told(c)) {
             if connection.notify(&message) {
+                connection.closes_at = closes_at.or(connection.closes_at);
                 self.pending.insert(number);
                 told += 1;
             }
@@ -113,54 +138,112 @@ impl Server {
         told
     }
 
-    /// Notifies clients about slots that are about to move, and about slots that have moved off a
-    /// master that is still running.
-    pub(super) fn announce_moves(&mut self) {
+    /// Sends the messages that changes in the cluster call for, and closes the connections whose time
+    /// to move is over.
+    pub(super) fn carry_out_maintenance(&mut self) {
         let Some(known) = &mut self.maintenance else { return };
-        let mut leaving = Vec::new();
-        for event in &self.world.trace.events[known.events_read..] {
-            if let Fact::SlotMoveBegun { slots, .. } = &event.fact {
-                leaving.push((event.host, slots.to_string()));
+        let before = known.nodes.clone();
+        known.look(&self.world);
+        let leaving = known.leaving_slots(&self.world, &before);
+        let moved = known.moved_slots(&self.world, &before);
+        for (host, _) in &leaving {
+            *known.open_moves.entry(host.index()).or_default() += 1;
+        }
+        if !moved.is_empty() {
+            for count in known.open_moves.values_mut() {
+                *count = count.saturating_sub(1);
             }
         }
-        known.events_read = self.world.trace.events.len();
-        let before = known.slots.clone();
-        for host in self.world.node_hosts() {
-            let Some(bus) = self.world.bus(host) else { continue };
-            let open: SlotSet = bus.migrating_to.keys().copied().collect();
-            let (_, old) = before.get(&host).unwrap_or(&(SlotSet::EMPTY, SlotSet::EMPTY));
-            let new = open.without(old);
-            if !new.is_empty() {
-                leaving.push((host, new.to_string()));
-            }
-            known
-                .slots
-                .insert(host, (self.world.claimed(host).cloned().unwrap_or(SlotSet::EMPTY), open));
-        }
-        let mut moved = Vec::new();
-        for (to, (slots, _)) in &known.slots {
-            let gained = before.get(to).map_or(SlotSet::EMPTY, |(old, _)| slots.without(old));
-            if gained.is_empty() {
-                continue;
-            }
-            for (from, (old, _)) in before.iter().filter(|(from, _)| *from != to) {
-                let mut taken = gained.clone();
-                taken.keep_all(old);
-                if !taken.is_empty() && self.world.bus(*from).is_some() {
-                    let at = |host: &HostId| self.world.plan.nodes[host.index()].addr().to_string();
-                    moved.push(Value::bulks([
-                        at(from),
-                        at(to),
-                        taken.to_string().replace(' ', ","),
-                    ]));
-                }
-            }
-        }
+        let is_at_rest = |node: &usize, _: &mut u32| !is_moving_slots(&self.world, *node);
+        let unclosed = Vec::from_iter(known.open_moves.extract_if(.., is_at_rest));
+
         for (host, slots) in leaving {
             self.notify(Some(host.index()), "SMIGRATING", vec![text(&slots.replace(' ', ","))]);
         }
         if !moved.is_empty() {
             self.notify(None, "SMIGRATED", vec![Value::Array(moved)]);
         }
+        // Libraries count the two messages against each other, so a cancelled move needs one, too.
+        for (node, count) in unclosed {
+            for _ in 0..count {
+                self.notify(Some(node), "SMIGRATED", vec![Value::Array(Vec::new())]);
+            }
+        }
+        self.close_connections_that_stayed(self.world.now());
+    }
+
+    fn close_connections_that_stayed(&mut self, now: SimTime) {
+        for (&number, connection) in &mut self.connections {
+            if connection.closes_at.take_if(|at| *at <= now).is_some() {
+                connection.close_after_flush();
+                self.pending.insert(number);
+            }
+        }
+    }
+}
+
+fn is_moving_slots(world: &World, node: usize) -> bool {
+    let host = HostId::new(node);
+    world.bus(host).is_some_and(|bus| !bus.migrating_to.is_empty())
+        || world.server(host).is_some_and(|server| server.is_handing_over())
+}
+
+impl Maintenance {
+    fn look(&mut self, world: &World) {
+        for host in world.node_hosts() {
+            let Some(bus) = world.bus(host) else { continue };
+            let state = NodeState {
+                is_master: bus.me().is_master(),
+                owned: world.claimed(host).cloned().unwrap_or(SlotSet::EMPTY),
+                migrating: bus.migrating_to.keys().copied().collect(),
+            };
+            self.nodes.insert(host, state);
+        }
+    }
+
+    /// Returns the slots that have begun to move, with their masters.
+    fn leaving_slots(
+        &mut self,
+        world: &World,
+        before: &BTreeMap<HostId, NodeState>,
+    ) -> Vec<(HostId, String)> {
+        let mut leaving = Vec::new();
+        for event in &world.trace.events[self.events_read..] {
+            if let Fact::SlotMoveBegun { slots, .. } = &event.fact {
+                leaving.push((event.host, slots.to_string()));
+            }
+        }
+        self.events_read = world.trace.events.len();
+        for (&host, node) in &self.nodes {
+            let old = before.get(&host).map_or(&SlotSet::EMPTY, |old| &old.migrating);
+            let new = node.migrating.without(old);
+            if !new.is_empty() {
+                leaving.push((host, new.to_string()));
+            }
+        }
+        leaving
+    }
+
+    /// Returns the entries of SMIGRATED for slots that have moved from a running master to another
+    /// one. A failover is no such move: libraries do not expect a replica as the destination.
+    fn moved_slots(&self, world: &World, before: &BTreeMap<HostId, NodeState>) -> Vec<Value> {
+        let address = |host: &HostId| world.plan.nodes[host.index()].addr().to_string();
+        let mut moved = Vec::new();
+        for (to, node) in &self.nodes {
+            let Some(old) = before.get(to).filter(|old| old.is_master) else { continue };
+            let gained = node.owned.without(&old.owned);
+            if gained.is_empty() {
+                continue;
+            }
+            for (from, source) in before.iter().filter(|(from, _)| *from != to) {
+                let mut taken = gained.clone();
+                taken.keep_all(&source.owned);
+                if !taken.is_empty() && world.bus(*from).is_some() {
+                    let slots = taken.to_string().replace(' ', ",");
+                    moved.push(Value::bulks([address(from), address(to), slots]));
+                }
+            }
+        }
+        moved
     }
 }

@@ -275,7 +275,7 @@ impl Server {
         self.advance();
         self.collect_replies();
         self.sync_programs();
-        self.announce_moves();
+        self.carry_out_maintenance();
         // By the time a client sees the reply to `kill n1`, n1's port must already be closed.
         self.update_listeners();
         self.send_replies();

@@ -5,16 +5,15 @@
 mod buffers;
 mod control;
 mod live;
+mod maintenance;
 mod programs;
 
-use std::io::{BufRead, BufReader, Read, Write};
-use std::net::TcpStream;
+use std::io::{BufRead, BufReader};
 use std::process::{Child, Stdio};
 use std::time::{Duration, Instant};
 
 use redis::{Client, Connection, RedisResult, Value};
 use slotscope::fidelity::real::servers::Ports;
-use slotscope::resp::ReplyReader;
 
 use crate::support::program::{output, program};
 
@@ -216,46 +215,6 @@ fn requests_of_two_clients_run_in_the_order_of_their_arrival() {
         [second.recv_response(), first.recv_response()],
         [Ok(Value::Int(1)), Ok(Value::Int(2))]
     );
-}
-
-#[test]
-fn clients_that_ask_hear_of_planned_maintenance() {
-    let served = Served::start(&["--maintenance"]);
-    let mut client = TcpStream::connect(("127.0.0.1", served.port + 1)).expect("n2 answers");
-    client.set_read_timeout(Some(Duration::from_secs(30))).expect("a timeout");
-    let ask = b"HELLO 3\r\nCLIENT MAINT_NOTIFICATIONS ON moving-endpoint-type none\r\n";
-    client.write_all(ask).expect("it is sent");
-    let mut replies = ReplyReader::default();
-    let mut next = || loop {
-        if let Some(reply) = replies.next_reply().expect("valid replies") {
-            return reply.to_string();
-        }
-        let mut bytes = [0; 4096];
-        let count = client.read(&mut bytes).expect("a message");
-        replies.feed(&bytes[..count]);
-    };
-    assert!(next().contains("proto") && next() == "OK");
-
-    let [n1, n2, n4] = [0, 1, 3].map(|i| format!("127.0.0.1:{}", served.port + i));
-    let id = served.send_control("n2> CLUSTER MYID");
-    served.send_control(&format!("n1> CLUSTER SETSLOT 7 MIGRATING {}", text(&id)));
-    served.send_control(&format!("n2> CLUSTER SETSLOT 7 NODE {}", text(&id)));
-    served.send_control("step 5s");
-    served.send_control("n4> CLUSTER FAILOVER");
-    served.send_control("step 5s");
-    // A client learns nothing from a master that is killed.
-    served.send_control("kill n4");
-    served.send_control("step 60s");
-    assert_eq!(served.send_control("push n2 MOVING 15 n1"), Value::Int(1));
-    assert_eq!(served.send_control("push n1 MOVING 15 n2"), Value::Int(0));
-    let moved = |number: u8, from: &str, to: &str, slots: &str| {
-        format!(
-            "1) \"SMIGRATED\"\n2) (integer) {number}\n3) 1) 1) \"{from}\"\n      2) \"{to}\"\n      3) \"{slots}\""
-        )
-    };
-    assert_eq!(next(), moved(2, &n1, &n2, "7"));
-    assert_eq!(next(), moved(3, &n1, &n4, "0-6,8-5460"));
-    assert_eq!(next(), "1) \"MOVING\"\n2) (integer) 4\n3) (integer) 15\n4) (nil)");
 }
 
 #[test]
