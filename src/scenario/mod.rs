@@ -325,6 +325,7 @@ fn read_text(path: &Path, limit: u64) -> Result<files::Text, String> {
 #[cfg(test)]
 mod tests {
     mod rule_by_rule;
+    mod upstream;
 
     use proptest::prelude::*;
 

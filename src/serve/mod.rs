@@ -663,15 +663,17 @@ fn with_outside(mut plan: Plan) -> Plan {
     plan
 }
 
-/// Rejects directives for kinds of listener that are not simulated, such as TLS.
-fn check_sockets(conf: &Config) -> Result<(), String> {
+/// Rejects directives for kinds of listener that are not simulated, such as TLS. Only a node with a
+/// process of its own can have a Unix socket.
+fn check_sockets(conf: &Config, has_process: bool) -> Result<(), String> {
     for (name, without, what) in [
         ("tls-port", "0", "TLS"),
         ("tls-cluster", "no", "TLS"),
         ("tls-replication", "no", "TLS"),
         ("unixsocket", "", "Unix sockets"),
     ] {
-        if conf.value(name).is_some_and(|value| value != without) {
+        let is_supported = has_process && name == "unixsocket" && conf.port != 0;
+        if !is_supported && conf.value(name).is_some_and(|value| value != without) {
             return Err(tr!(
                 "{name}: the simulator does not support {what}",
                 "{name}：模拟器不支持 {what}"
@@ -685,7 +687,7 @@ fn check_sockets(conf: &Config) -> Result<(), String> {
 /// password.
 fn check_addresses(plan: &Plan) -> Result<(), String> {
     for node in &plan.nodes {
-        check_sockets(&node.conf).map_err(|why| format!("{}: {why}", node.name))?;
+        check_sockets(&node.conf, false).map_err(|why| format!("{}: {why}", node.name))?;
         let ip = socket_address(node)?.ip();
         if !ip.is_loopback() && node.conf.requirepass.is_empty() {
             return Err(tr!(

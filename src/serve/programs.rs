@@ -170,8 +170,7 @@ impl Server {
         let read = read_conf(request.is_sentinel, name, request.text)?;
         let mut conf = read.config;
         conf.dir = request.folder.into();
-        let mut own = conf.bind.iter().filter_map(|at| at.trim_start_matches('-').parse().ok());
-        let ip = own.find(Ipv4Addr::is_loopback).unwrap_or(Ipv4Addr::LOCALHOST);
+        let ip = loopback_address(&conf);
         let letter = if request.is_sentinel { 's' } else { 'n' };
         let conf = Arc::new(conf);
         let file = Some(PathBuf::from(request.file)).filter(|file| !file.as_os_str().is_empty());
@@ -353,6 +352,12 @@ impl Programs {
     }
 }
 
+/// Returns the address on which the node of a program listens.
+pub(crate) fn loopback_address(conf: &Config) -> Ipv4Addr {
+    let mut own = conf.bind.iter().filter_map(|at| at.trim_start_matches('-').parse().ok());
+    own.find(Ipv4Addr::is_loopback).unwrap_or(Ipv4Addr::LOCALHOST)
+}
+
 /// Parses a program's configuration.
 ///
 /// # Errors
@@ -364,7 +369,7 @@ pub fn read_conf(sentinel: bool, name: &str, text: &str) -> Result<ConfFile, Str
         let read = if sentinel { parse_sentinel_conf(name, text) } else { parse_conf(name, text) };
         read.map_err(|errors| errors.iter().map(|e| e.to_string()).collect::<Vec<_>>().join("\n"))
     })?;
-    check_sockets(&read.config)?;
+    check_sockets(&read.config, true)?;
     Ok(read)
 }
 

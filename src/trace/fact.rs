@@ -150,6 +150,8 @@ pub enum Fact {
     Resumed,
     /// A long-running task is blocking the event loop.
     Busy { what: &'static str, time: Dur },
+    /// A client has written this text to the log with DEBUG LOG.
+    DebugLog { text: Arc<str> },
     /// From now on, packets from `from` to `to` are dropped.
     LinkCut { from: HostId, to: HostId },
     /// Packets from `from` to `to` are delivered again.

@@ -140,6 +140,9 @@ facts! { names, lang;
     Paused => Headline Action, "is paused: it neither reads nor answers", "被暂停：既不读取也不响应";
     Resumed => Headline Action, "runs again after the pause", "暂停结束，继续运行";
     Busy { what, time } => Headline Action, "is busy for {0} ({1})", "忙于 {1}，持续 {0}" [time.rounded(), describe_task(what, lang)];
+    DebugLog { text } => Notice Action,
+        log Warning "DEBUG LOG: {text}",
+        "notes: {0}", "记录：{0}" [first_line(text)];
     LinkCut { from, to } => Headline Action,
         "packets from {0} to {1} are now dropped", "从现在起，{0} 发给 {1} 的报文都会丢失"
         [names.host(*from), names.host(*to)];

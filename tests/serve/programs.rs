@@ -80,6 +80,28 @@ fn universe_of(dir: &Path) -> Option<u32> {
 }
 
 #[test]
+fn a_program_has_a_unix_socket_and_a_logo_with_its_pid() {
+    let place = Installation::new();
+    let conf = format!(
+        "port {}\nunixsocket socket\nalways-show-logo yes\nenable-debug-command yes\nlogfile log\n",
+        place.ports.0[0]
+    );
+    fs::write(place.path("a.conf"), conf).expect("a file");
+    let mut program = place.run("redis-server", &["a.conf"]);
+    let client = Client::open(format!("unix://{}", place.path("socket").display())).expect("a URL");
+    poll_until("the socket answers", || {
+        let mut conn = client.get_connection().ok()?;
+        redis::cmd("DEBUG").arg(&["LOG", "hello"]).exec(&mut conn).ok()
+    });
+    signal(&program, "-TERM");
+    assert_eq!(program.wait().expect("it ends").code(), Some(0));
+    let log = fs::read_to_string(place.path("log")).expect("its log");
+    assert!(log.contains(&format!(" PID: {}\n", program.id())), "{log}");
+    assert!(log.contains("# DEBUG LOG: hello\n"), "{log}");
+    assert!(!place.path("socket").exists());
+}
+
+#[test]
 fn data_survives_every_kind_of_exit() {
     let place = Installation::new();
     let port = place.ports.0[0];

@@ -19,6 +19,7 @@ use crate::world::World;
 pub mod install_shims;
 mod live;
 pub(super) mod shim;
+mod unix_socket;
 
 /// The options that describe a deployment.
 const DEPLOYMENT: [&str; 9] =

@@ -14,7 +14,7 @@ use std::time::{Duration, Instant};
 use signal_hook::consts::{SIGHUP, SIGINT, SIGTERM};
 use signal_hook::iterator::Signals;
 
-use super::universe;
+use super::{universe, unix_socket};
 use crate::cli::output;
 use crate::files::{Text, decode, printable, read_limited, read_text};
 use crate::params::{Config, MAX_CONF_BYTES, follow_includes, without_effect};
@@ -39,8 +39,17 @@ const JOIN_TIMEOUT: Duration = Duration::from_secs(10);
 const PID_FILE: &str = "/var/run/redis.pid";
 
 /// Directives that have no effect in a scenario, but work in these programs.
-const PROCESS_DIRECTIVES: [&str; 6] =
-    ["aclfile", "daemonize", "include", "pidfile", "sentinel", "user"];
+const PROCESS_DIRECTIVES: [&str; 9] = [
+    "aclfile",
+    "always-show-logo",
+    "daemonize",
+    "include",
+    "pidfile",
+    "sentinel",
+    "unixsocket",
+    "unixsocketperm",
+    "user",
+];
 
 /// Returns the name of the Redis program that this process was invoked as, if any.
 pub fn invoked_as() -> Option<&'static str> {
@@ -257,6 +266,17 @@ fn run_node(settings: &Settings) -> Result<(), String> {
     if let Some(note) = &settings.note {
         log.write(&format!("# {note}"));
     }
+    // Scripts read these two from the logo.
+    if conf.value("always-show-logo").is_some_and(|value| value == "yes") {
+        log.write(&format!(
+            "Simulated by Slotscope. Port: {} PID: {}",
+            conf.port,
+            std::process::id()
+        ));
+    }
+    let socket = unix_socket::listen(conf)
+        .map_err(|e| format!("Failed opening Unix socket: {e}"))
+        .inspect_err(|wrong| log.write(wrong))?;
     forward_signals(signals, &stream)?;
     let mut pid_file = match conf.pidfile.as_str() {
         "" => conf.daemonize.then_some(PID_FILE),
@@ -273,7 +293,7 @@ fn run_node(settings: &Settings) -> Result<(), String> {
         let _ =
             rustix::process::kill_process(rustix::process::getpid(), rustix::process::Signal::KILL);
     }
-    if let Some(file) = pid_file {
+    for file in [pid_file, socket.as_deref()].into_iter().flatten() {
         let _ = fs::remove_file(file);
     }
     std::process::exit(code as i32)

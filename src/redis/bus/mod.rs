@@ -182,6 +182,8 @@ pub struct Bus {
     pub overfull_links: u64,
     /// The type of incoming packets to drop. Set by DEBUG DROP-CLUSTER-PACKET-FILTER.
     pub dropped_kind: Option<Kind>,
+    /// Whether a dropped packet closes its link. Set by DEBUG CLOSE-CLUSTER-LINK-ON-PACKET-DROP.
+    pub closes_link_on_drop: bool,
 
     pub todo: Todo,
     pub orders: Vec<Order>,
@@ -238,6 +240,7 @@ impl Bus {
             received: Traffic::default(),
             overfull_links: 0,
             dropped_kind: None,
+            closes_link_on_drop: false,
             todo: Todo::empty(),
             orders: Vec::new(),
             because: FactId::NONE,

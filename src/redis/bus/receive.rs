@@ -22,6 +22,10 @@ impl Bus {
         // Packets are counted even if they are ignored.
         self.received.count(packet);
         if self.dropped_kind == Some(packet.kind) {
+            if self.closes_link_on_drop {
+                cx.close(link.conn);
+                self.link_closed(cx, link.tag);
+            }
             return;
         }
 

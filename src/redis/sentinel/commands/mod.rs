@@ -13,7 +13,7 @@ use std::borrow::Cow;
 pub(in crate::redis) use self::catalog::CATALOG;
 // The submodules import most of these names from here.
 use super::{HELLO_CHANNEL, Sentinel};
-use crate::base::Bytes;
+use crate::base::{Bytes, Release};
 use crate::redis::pubsub::{Table, subscriber_error};
 use crate::redis::server::command::{arity_ok, clip};
 pub(super) use crate::redis::server::commands::{arg_text as text, refuse, wrong_arity};
@@ -47,6 +47,23 @@ const fn cmd(name: &'static str, arity: i32, run: Run) -> Spec {
 /// Finds a command or subcommand by name, ignoring case.
 fn find(table: &'static [Spec], name: &[u8]) -> Option<&'static Spec> {
     table.iter().find(|spec| spec.name.as_bytes().eq_ignore_ascii_case(name))
+}
+
+/// Valkey's names for subcommands of SENTINEL, each with its name in Redis.
+const VALKEY_NAMES: [(&str, &str); 4] = [
+    ("get-primary-addr-by-name", "get-master-addr-by-name"),
+    ("is-primary-down-by-addr", "is-master-down-by-addr"),
+    ("primaries", "masters"),
+    ("primary", "master"),
+];
+
+/// Returns the name under which a subcommand is in the table.
+fn redis_name(name: &[u8], release: Release) -> &[u8] {
+    let known = VALKEY_NAMES.iter().find(|(new, _)| new.as_bytes().eq_ignore_ascii_case(name));
+    match known {
+        Some((_, old)) if release.has("Valkey 8.0") => old.as_bytes(),
+        _ => name,
+    }
 }
 
 impl Spec {
@@ -147,7 +164,7 @@ impl Sentinel {
         };
         let (spec, full_name) = if command.subs.is_empty() || words.len() < 2 {
             (command, Cow::from(command.name))
-        } else if let Some(sub) = find(command.subs, &words[1]) {
+        } else if let Some(sub) = find(command.subs, redis_name(&words[1], cx.release())) {
             (sub, Cow::from(format!("{}|{}", command.name, sub.name)))
         } else {
             let shown = clip(&words[1], 128);

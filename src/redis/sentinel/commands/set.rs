@@ -1,9 +1,11 @@
 //! Changing settings at runtime: SENTINEL SET, SENTINEL CONFIG and SENTINEL DEBUG.
 
+use std::sync::Arc;
+
 use super::instances::named_group;
 use super::monitor::flush_and_reply;
 use super::{Bytes, ConnId, Cx, Reply, Sentinel, Value, Words, granted, integer, refuse, text};
-use crate::params::sentinel::yes_no;
+use crate::params::{Source, sentinel::yes_no};
 use crate::redis::sentinel::Periods;
 use crate::redis::sentinel::state::{GroupId, Ms};
 use crate::resp::glob_match;
@@ -74,6 +76,9 @@ fn set_option(
         "master-reboot-down-after-period" if cx.rules.sentinel.reboot_down_after => {
             sentinel.groups[group_id].reboot_down_after = number(0)?;
         }
+        "primary-reboot-down-after-period" if cx.release().has("Valkey 8.0") => {
+            sentinel.groups[group_id].reboot_down_after = number(0)?;
+        }
         "notification-script" | "client-reconfig-script"
             if sentinel.settings.deny_scripts_reconfig =>
         {
@@ -115,56 +120,84 @@ fn set_option(
     Ok(1)
 }
 
-/// SENTINEL CONFIG GET glob, SENTINEL CONFIG SET option value
+/// The first release whose SENTINEL CONFIG takes several options, and knows `loglevel`.
+const SEVERAL_OPTIONS: &str = "Redis 7.2";
+
+/// SENTINEL CONFIG GET glob..., SENTINEL CONFIG SET option value...
 ///
 /// redis: sentinelConfigSetCommand, sentinelConfigGetCommand @7.0.15
 pub fn config(sentinel: &mut Sentinel, cx: &mut Cx<'_>, _: ConnId, words: &Words) -> Reply {
-    match (text(&words[2]).to_ascii_lowercase().as_str(), words.len()) {
-        ("set", 5) => config_set(sentinel, cx, &text(&words[3]), &words[4]),
-        ("get", 4) => config_get(sentinel, &words[3]),
+    let takes_several = cx.release().has(SEVERAL_OPTIONS);
+    let rest = &words[3..];
+    match (text(&words[2]).to_ascii_lowercase().as_str(), rest.len()) {
+        ("set", 2) => config_set(sentinel, cx, rest),
+        ("get", 1) => config_get(sentinel, cx, rest),
+        ("set", 3..) if takes_several => config_set(sentinel, cx, rest),
+        ("get", 2..) if takes_several => config_get(sentinel, cx, rest),
+        _ if takes_several => refuse(
+            "Only SENTINEL CONFIG GET <param> [<param> <param> ...]/ SET <param> <value> [<param> \
+             <value> ...] are supported.",
+        ),
         _ => refuse("Only SENTINEL CONFIG GET <option> / SET <option> <value> are supported."),
     }
 }
 
-fn config_set(sentinel: &mut Sentinel, cx: &mut Cx<'_>, option: &str, value: &[u8]) -> Reply {
-    let shown = text(value);
-    let bad = || refuse(format!("Invalid value '{shown}' to SENTINEL CONFIG SET '{option}'"));
-    let non_empty = Some(shown.clone()).filter(|t| !t.is_empty());
-    let settings = &mut sentinel.settings;
-    let mut reconnect = false;
-    match (option.to_ascii_lowercase().as_str(), yes_no(&shown)) {
-        ("resolve-hostnames", Some(on)) => settings.resolve_hostnames = on,
-        ("announce-hostnames", Some(on)) => settings.announce_hostnames = on,
-        ("resolve-hostnames" | "announce-hostnames", None) => return bad(),
-        // An empty address does not unset the option. Hello messages then contain an empty string.
-        ("announce-ip", _) => settings.announce_ip = Some(shown),
-        ("announce-port", _) => match integer(value).filter(|port| (0..=65_535).contains(port)) {
-            Some(port) => settings.announce_port = port,
-            None => return bad(),
-        },
-        ("sentinel-user", _) => {
-            settings.sentinel_user = non_empty;
-            reconnect = true;
+/// Applies all options or, if one is invalid, none.
+fn config_set(sentinel: &mut Sentinel, cx: &mut Cx<'_>, words: &Words) -> Reply {
+    let known = config_values(sentinel, cx);
+    let mut settings = sentinel.settings.clone();
+    let mut conf = sentinel.conf.clone();
+    let mut changed: Vec<String> = Vec::new();
+    for pair in words.chunks(2) {
+        let option = text(&pair[0]);
+        let name = option.to_ascii_lowercase();
+        if !known.iter().any(|(other, _)| *other == name) {
+            return refuse(format!("Invalid argument '{option}' to SENTINEL CONFIG SET"));
         }
-        ("sentinel-pass", _) => {
-            settings.sentinel_pass = non_empty;
-            reconnect = true;
+        if changed.contains(&name) {
+            return refuse(format!("Duplicate argument '{option}' to SENTINEL CONFIG SET"));
         }
-        _ => return refuse(format!("Invalid argument '{option}' to SENTINEL CONFIG SET")),
+        let Some(value) = pair.get(1) else {
+            return refuse(format!("Missing argument '{option}' value"));
+        };
+        let shown = text(value);
+        let non_empty = Some(shown.clone()).filter(|t| !t.is_empty());
+        let port = integer(value).filter(|port| (0..=65_535).contains(port));
+        match (name.as_str(), yes_no(&shown), port) {
+            ("resolve-hostnames", Some(on), _) => settings.resolve_hostnames = on,
+            ("announce-hostnames", Some(on), _) => settings.announce_hostnames = on,
+            // An empty address does not unset the option. Hello messages then contain an empty
+            // string.
+            ("announce-ip", ..) => settings.announce_ip = Some(shown),
+            ("announce-port", _, Some(port)) => settings.announce_port = port,
+            ("sentinel-user", ..) => settings.sentinel_user = non_empty,
+            ("sentinel-pass", ..) => settings.sentinel_pass = non_empty,
+            ("loglevel", ..)
+                if Arc::make_mut(&mut conf).set(&name, &[&shown], Source::ConfigSet).is_ok() => {}
+            _ => {
+                return refuse(format!(
+                    "Invalid value '{shown}' to SENTINEL CONFIG SET '{option}'"
+                ));
+            }
+        }
+        changed.push(name);
     }
+    sentinel.settings = settings;
+    sentinel.conf = conf;
     sentinel.hello_version += 1;
     sentinel.flush_config(cx);
-    if reconnect {
+    if changed.iter().any(|name| name == "sentinel-user" || name == "sentinel-pass") {
         sentinel.drop_peer_connections(cx);
     }
     Some(Value::ok())
 }
 
-fn config_get(sentinel: &Sentinel, pattern: &[u8]) -> Reply {
+/// Returns the options of SENTINEL CONFIG with their values.
+fn config_values(sentinel: &Sentinel, cx: &Cx<'_>) -> Vec<(&'static str, String)> {
     let yes_no = |on: bool| if on { "yes" } else { "no" }.to_string();
     let or_empty = |value: &Option<String>| value.clone().unwrap_or_default();
     let settings = &sentinel.settings;
-    let all = [
+    let mut all = vec![
         ("resolve-hostnames", yes_no(settings.resolve_hostnames)),
         ("announce-hostnames", yes_no(settings.announce_hostnames)),
         ("announce-ip", or_empty(&settings.announce_ip)),
@@ -172,8 +205,19 @@ fn config_get(sentinel: &Sentinel, pattern: &[u8]) -> Reply {
         ("sentinel-user", or_empty(&settings.sentinel_user)),
         ("sentinel-pass", or_empty(&settings.sentinel_pass)),
     ];
-    let found = all.into_iter().filter(|(name, _)| glob_match(pattern, name.as_bytes(), true));
-    Some(Value::fields(found.map(|(name, value)| (name, Value::bulk(value)))))
+    if cx.release().has(SEVERAL_OPTIONS) {
+        all.push(("loglevel", sentinel.conf.value("loglevel").unwrap_or_default().to_string()));
+    }
+    all
+}
+
+fn config_get(sentinel: &Sentinel, cx: &Cx<'_>, patterns: &Words) -> Reply {
+    let mut left = config_values(sentinel, cx);
+    let mut found = Vec::new();
+    for pattern in patterns {
+        found.extend(left.extract_if(.., |(name, _)| glob_match(pattern, name.as_bytes(), true)));
+    }
+    Some(Value::fields(found.into_iter().map(|(name, value)| (name, Value::bulk(value)))))
 }
 
 /// SENTINEL DEBUG [name ms...]. redis: sentinelSetDebugConfigParameters, addReplySentinelDebugInfo,

@@ -15,7 +15,7 @@ const MAX_SLEEP: Dur = Dur::secs(365 * 86_400);
 /// Redis 7.0 DEBUG subcommands that the simulator does not support.
 const UNSUPPORTED: &str = "aof-flush-sleep assert change-repl-id client-eviction \
                       config-rewrite-force-all crash-and-recover error help htstats htstats-key \
-                      leak listpack loadaof log mallctl mallctl-str oom panic pause-cron protocol \
+                      leak listpack loadaof mallctl mallctl-str oom panic pause-cron protocol \
                       quicklist quicklist-packed-threshold replicate replybuffer restart sdslen \
                       segfault set-disable-deny-scripts set-skip-checksum-validation \
                       stringmatch-test structsize";
@@ -33,6 +33,14 @@ pub fn debug(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Comman
         (b"drop-cluster-packet-filter", [_]) => return drop_packets(server, args),
         (b"clusterlink", [word, _, _]) if word.eq_ignore_ascii_case(b"kill") => {
             return kill_cluster_link(server, cx, args);
+        }
+        (b"close-cluster-link-on-packet-drop", [on]) if cx.release().has("Valkey 8.0") => {
+            if let Some(bus) = &mut server.bus {
+                bus.closes_link_on_drop = arg_text(on).parse().unwrap_or(0) != 0;
+            }
+        }
+        (b"log", [text]) => {
+            cx.emit(Fact::DebugLog { text: arg_text(text).into() });
         }
         (b"object", [key]) => return object(server, cx, key),
         (b"reload", []) if server.save(cx) => {}

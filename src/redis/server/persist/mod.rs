@@ -105,7 +105,8 @@ impl Server {
         };
         cx.emit(Fact::ChildForked { job });
         let time = match job {
-            Job::Sockets | Job::Slots => cx.machine.dump(0, 0, false),
+            Job::Sockets => cx.machine.dump(0, 0, false) + last_chunk_delay(&self.conf, &child),
+            Job::Slots => cx.machine.dump(0, 0, false),
             _ => cx.machine.dump(keys, bytes, true) + key_delay(self.conf.rdb_key_save_delay, keys),
         };
         self.persist.child = Some(child);
@@ -147,6 +148,7 @@ impl Server {
         let last = child.sent >= total;
         let keys = child.data.keys_and_bytes().0;
         let file = last.then(|| file_of(child));
+        let last_chunk_delay = last_chunk_delay(&self.conf, child);
         self.repl.relay(cx, len.max(1), file);
         // Send the next chunk once the child has produced it and the slowest replica has read this
         // one.
@@ -154,7 +156,8 @@ impl Server {
         let dump_time =
             cx.machine.dump(share(keys), len, false).saturating_sub(cx.machine.dump(0, 0, false));
         let dump_time = dump_time + key_delay(self.conf.rdb_key_save_delay, share(keys));
-        let time = if last { Dur::ZERO } else { dump_time.max(cx.machine.copy(len)) };
+        let time =
+            if last { Dur::ZERO } else { dump_time.max(cx.machine.copy(len)) + last_chunk_delay };
         cx.out.push(Effect::ArmWhenSent(Timer::Child, time, self.repl.replicas_awaiting_dump()));
     }
 
@@ -381,6 +384,18 @@ pub(super) fn key_delay(delay: i64, keys: u64) -> Dur {
         Ok(us) => Dur(us * keys),
         Err(_) => Dur(keys / delay.unsigned_abs()),
     }
+}
+
+/// Returns the `rdb-key-save-delay` for the keys of the next chunk, if that ends the transfer. The
+/// delay of any other chunk passes after it has been sent.
+fn last_chunk_delay(conf: &crate::params::Config, child: &Child) -> Dur {
+    let left = child.bytes.saturating_sub(child.sent);
+    if left > part_len(child.bytes) {
+        return Dur::ZERO;
+    }
+    let keys = u128::from(child.data.keys_and_bytes().0);
+    let share = (keys * u128::from(left)).div_ceil(u128::from(child.bytes.max(1)));
+    key_delay(conf.rdb_key_save_delay, share as u64)
 }
 
 /// Returns the RDB file that a child writes.
