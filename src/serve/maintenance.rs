@@ -138,8 +138,8 @@ impl Server {
         told
     }
 
-    /// Sends the messages that changes in the cluster call for, and closes the connections whose time
-    /// to move is over.
+    /// Sends the messages that changes in the cluster call for, and closes the connections whose
+    /// time to move is over.
     pub(super) fn carry_out_maintenance(&mut self) {
         let Some(known) = &mut self.maintenance else { return };
         let before = known.nodes.clone();

@@ -45,15 +45,14 @@ fn simulate(folder: &Path, fault: &str) -> Vec<Value> {
 /// Returns the median of a library's longest gaps, as text.
 fn gap(runs: &[Value], rules: LibraryRules) -> String {
     let i = LibraryRules::ALL.iter().position(|other| *other == rules).expect("a preset");
-    let gap_ms = |run: &Value| run[format!("c{i}")]["longest_gap_ms"].as_f64().expect("a gap");
+    let gap_ms = |run: &Value| run[format!("c{i}")]["longest_gap_ms"].as_u64().expect("a gap");
     let mut gaps = Vec::from_iter(runs.iter().map(gap_ms));
-    gaps.sort_by(f64::total_cmp);
-    let seconds = gaps[SEEDS / 2] / 1000.0;
-    if seconds >= (END_S - FAULT_AT_S - 1) as f64 {
-        "**hangs**".into()
-    } else {
-        format!("{seconds:.1} s")
+    gaps.sort_unstable();
+    let tenths = (gaps[SEEDS / 2] + 50) / 100;
+    if tenths / 10 >= END_S - FAULT_AT_S - 1 {
+        return "**hangs**".into();
     }
+    format!("{}.{} s", tenths / 10, tenths % 10)
 }
 
 #[test]

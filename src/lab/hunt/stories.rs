@@ -173,8 +173,9 @@ impl FaultGenerator<'_> {
         }
     }
 
-    /// Moves slots atomically. The news of the handover is late, and meanwhile one of the two shards
-    /// fails over. The steps wait for the handover, whose time depends on the data and the network.
+    /// Moves slots atomically. The news of the handover is late, and meanwhile one of the two
+    /// shards fails over. The steps wait for the handover, whose time depends on the data and the
+    /// network.
     fn fail_over_at_handover(&mut self, at: Dur) {
         let Some((from, to)) = self.start_atomic_move(at, MOST_MOVED_SLOTS) else { return };
         let shards = self.shards();

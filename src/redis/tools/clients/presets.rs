@@ -216,7 +216,7 @@ impl LibraryRules {
     ///
     /// There is no timeout for replies, so a frozen node blocks its commands forever.
     ///
-    /// Differences: a retry goes to the owner of the slot, not to a random master that redirects it.
+    /// Differences: a retry goes to the owner of the slot, not first to a random master.
     pub const IOREDIS: LibraryRules = LibraryRules {
         name: "ioredis-6",
         alias: Some("ioredis"),
