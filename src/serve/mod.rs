@@ -64,6 +64,8 @@ const CHECK_INTERVAL: Duration = Duration::from_millis(50);
 /// In `leap` mode, simulated time skips ahead once clients waiting for replies have all been silent
 /// for this long.
 const QUIET: Duration = Duration::from_millis(2);
+/// No script runs `kill` in less time.
+const SHORTEST_SIGNAL: Duration = Duration::from_micros(500);
 /// Maximum number of open connections. Any beyond this are closed immediately.
 pub const MAX_CONNECTIONS: usize = 10_000;
 /// Once the trace exceeds this many events, only [`Level::Headline`] events are recorded.
@@ -408,6 +410,10 @@ impl Server {
 
     /// Injects the clients' input, then runs the simulation briefly so that the nodes can reply.
     fn deliver_inputs(&mut self) {
+        // A script that has paused between two requests may have sent a signal meanwhile.
+        if self.last_input_at.elapsed() >= SHORTEST_SIGNAL {
+            self.notice_stopped_programs();
+        }
         self.last_input_at = Instant::now();
         let inputs = std::mem::take(&mut self.inputs);
         self.check_files(&inputs);

@@ -229,25 +229,28 @@ impl Server {
         true
     }
 
+    /// Pauses the nodes whose processes were stopped, and resumes those that run again.
+    pub(super) fn notice_stopped_programs(&mut self) {
+        let Some(mut programs) = self.programs.take() else { return };
+        programs.last_check = Instant::now();
+        for program in programs.running.values_mut() {
+            let stopped = is_stopped(program.pid);
+            if program.is_stopped != stopped {
+                program.is_stopped = stopped;
+                let node = self.world.names.host_name(program.host).into();
+                self.act(if stopped { Action::Pause { node } } else { Action::Resume { node } });
+            }
+        }
+        self.programs = Some(programs);
+    }
+
     /// Pauses, resumes or kills each node to match the state of its real process. Then writes the
     /// nodes' files and logs, and tells the processes of dead nodes to exit.
     pub(super) fn sync_programs(&mut self) {
-        let Some(mut programs) = self.programs.take() else { return };
-        if programs.last_check.elapsed() >= CHECK_INTERVAL {
-            programs.last_check = Instant::now();
-            for program in programs.running.values_mut() {
-                let stopped = is_stopped(program.pid);
-                if program.is_stopped != stopped {
-                    program.is_stopped = stopped;
-                    let node = self.world.names.host_name(program.host).into();
-                    self.act(if stopped {
-                        Action::Pause { node }
-                    } else {
-                        Action::Resume { node }
-                    });
-                }
-            }
+        if self.programs.as_ref().is_some_and(|p| p.last_check.elapsed() >= CHECK_INTERVAL) {
+            self.notice_stopped_programs();
         }
+        let Some(mut programs) = self.programs.take() else { return };
         programs.write_files(self);
         for connection in std::mem::take(&mut programs.disconnected) {
             if let Some(program) = programs.running.get(&connection) {

@@ -102,6 +102,22 @@ fn a_program_has_a_unix_socket_and_a_logo_with_its_pid() {
 }
 
 #[test]
+fn a_stopped_program_answers_no_request_that_follows_the_signal() {
+    let place = Installation::new();
+    let port = place.ports.0[0];
+    let mut program = place.run("redis-server", &["--port", &port.to_string()]);
+    let mut conn = poll_until("it answers", || connect_to(port).ok());
+    conn.set_read_timeout(Some(Duration::from_millis(300))).expect("a timeout");
+    signal(&program, "-STOP");
+    let status = format!("/proc/{}/status", program.id());
+    poll_until("it is stopped", || fs::read_to_string(&status).ok()?.find("(stopped)"));
+    let reply = redis::cmd("PING").exec(&mut conn);
+    program.kill().expect("it is killed");
+    program.wait().expect("it ends");
+    assert!(reply.is_err_and(|e| e.is_timeout()));
+}
+
+#[test]
 fn data_survives_every_kind_of_exit() {
     let place = Installation::new();
     let port = place.ports.0[0];

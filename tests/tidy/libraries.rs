@@ -45,7 +45,8 @@ fn simulate(folder: &Path, fault: &str) -> Vec<Value> {
 /// Returns the median of a library's longest gaps, as text.
 fn gap(runs: &[Value], rules: LibraryRules) -> String {
     let i = LibraryRules::ALL.iter().position(|other| *other == rules).expect("a preset");
-    let gap_ms = |run: &Value| run[format!("c{i}")]["longest_gap_ms"].as_u64().expect("a gap");
+    let gap_ms =
+        |run: &Value| run[format!("c{i}")]["longest_gap_ms"].as_f64().expect("a gap") as u64;
     let mut gaps = Vec::from_iter(runs.iter().map(gap_ms));
     gaps.sort_unstable();
     let tenths = (gaps[SEEDS / 2] + 50) / 100;
