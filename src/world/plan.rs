@@ -58,13 +58,16 @@ impl Plan {
         model == MODEL || MODEL == 11 && is_as_in_10 && !self.is_corrected_in_model_11()
     }
 
-    /// Model 11 corrected Valkey, Redis from 8.6 on, pauses of replicas, stalled transfers and a
-    /// few directives.
+    /// Model 11 corrected Valkey, Redis from 8.4 on, pauses of replicas, stalled transfers,
+    /// go-redis 9.22 and a few directives.
     fn is_corrected_in_model_11(&self) -> bool {
         const COMMANDS: [&str; 4] = ["CLIENT", "CONFIG", "DEBUG", "FLUSHALL"];
         let has_node = self.nodes.iter().any(|NodeSpec { rules, conf, .. }| {
             rules.version.release().valkey
+                || rules.version.release().has("Redis 8.4")
                 || rules.cluster.broadcasts_epoch
+                || rules.replication.rdb_channel && conf.min_replicas_to_write > 0
+                || conf.rdb_key_save_delay != 0
                 || !rules.cluster.unpauses
                 || conf.repl_diskless_load != DisklessLoad::Disabled
                 || conf.cluster_link_sendbuf_limit > 0
@@ -74,7 +77,8 @@ impl Plan {
             let Action::Command { words, .. } = &step.action else { return false };
             words.iter().take(1).any(|name| COMMANDS.contains(&&*name.to_ascii_uppercase()))
         });
-        has_node || has_command
+        let redials = |client: &ClientPlan| matches!(&client.spec, ClientSpec::App(app) if app.rules.dials.0 > 1);
+        has_node || has_command || self.clients.iter().any(redials)
     }
 
     /// Creates a plan with a loopback network, no clients and no steps.
