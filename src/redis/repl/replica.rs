@@ -622,6 +622,11 @@ impl Repl {
         !self.buffered_stream.is_empty()
     }
 
+    /// Returns the offset up to which commands have arrived, if some of them have not been run yet.
+    pub(crate) fn buffered_until(&self) -> Option<i64> {
+        self.buffered_stream.last().map(|(end, _)| *end)
+    }
+
     pub(crate) fn buffer_stream(&mut self, end: i64, command: Command) {
         self.buffered_stream.push((end, command));
     }

@@ -54,6 +54,7 @@ fn sentinel_config_sets_all_options_or_none() {
             (4, "s1", "SENTINEL CONFIG SET announce-port 1 loglevel", "Missing argument"),
             (5, "s1", "SENTINEL CONFIG GET unknown announce-port", "1234"),
             (6, "s1", "SENTINEL CONFIG GET log*", "warning"),
+            (7, "s1", "SENTINEL CONFIG SET loglevel nothing", "OK"),
         ],
     );
     assert_replies(SENTINELS, &[(1, "s1", several, "Only SENTINEL CONFIG GET")]);
@@ -88,6 +89,29 @@ fn valkey_repeats_a_meet_whose_link_was_closed() {
             (4, "n2", "CLUSTER INFO", "cluster_known_nodes:1"),
             (5, "n2", "DEBUG DROP-CLUSTER-PACKET-FILTER -1", "OK"),
             (6, "n2", "CLUSTER INFO", "cluster_known_nodes:2"),
+        ],
+    );
+}
+
+#[test]
+fn sentinels_accept_the_name_of_a_library_since_redis_7_2() {
+    let setinfo = "CLIENT SETINFO lib-name mine";
+    assert_replies(
+        &format!("{SENTINELS}version = 'redis-7.2'"),
+        &[(1, "s1", setinfo, "OK"), (2, "s1", "COMMAND LIST", "client|setinfo")],
+    );
+    assert_replies(SENTINELS, &[(1, "s1", setinfo, "unknown subcommand")]);
+}
+
+#[test]
+fn a_paused_replica_reads_more_than_it_applies() {
+    assert_replies(
+        "[replication]\nconfig = { repl-ping-replica-period = 3600 }",
+        &[
+            (1, "n2", "CLIENT PAUSE 100000 WRITE", "OK"),
+            (2, "n1", "SET k v", "OK"),
+            (3, "n2", "INFO replication", "slave_read_repl_offset:50"),
+            (4, "n2", "INFO replication", "slave_repl_offset:23"),
         ],
     );
 }

@@ -6,7 +6,7 @@ use super::{
     wrong_arity,
 };
 use crate::redis::server::commands::client::{
-    apply_hello_options, hello_reply, requested_protocol,
+    apply_hello_options, hello_reply, library_attribute, requested_protocol,
 };
 use crate::redis::{access::HELLO_NOAUTH, users::DEFAULT};
 use crate::redis::{pubsub::pong, sentinel::clients::Client, server::commands::help_reply};
@@ -44,6 +44,11 @@ pub const CLIENT: &[Spec] = &[
     cmd("no-evict", 3, not_simulated),
     cmd("pause", -3, not_simulated),
     cmd("reply", 3, not_simulated),
+    // The values are checked but not kept, because CLIENT LIST has the fields of Redis 7.0.
+    cmd("setinfo", 4, |_, _, _, words| {
+        granted!(library_attribute(&words[2], &words[3]));
+        Some(Value::ok())
+    }),
     cmd("setname", 3, |sentinel, _, conn, words| {
         if !words[2].iter().all(u8::is_ascii_graphic) {
             return refuse("Client names cannot contain spaces, newlines or special characters.");

@@ -6,6 +6,7 @@ use super::{
 };
 use crate::base::Release;
 use crate::redis::catalog::{Catalog, Entry, Metadata};
+use crate::redis::rules::Version;
 use crate::redis::server::command::{CommandFlags, flags};
 use crate::redis::server::commands::{catalog, help_reply};
 use crate::redis::{sentinel::clients::Client, users::DEFAULT};
@@ -83,7 +84,8 @@ fn entry(container: Option<&Spec>, spec: &Spec) -> Entry {
     );
     // The server catalog already describes the commands that sentinels share with servers.
     let subs = spec.subs.iter().map(|sub| entry(Some(spec), sub)).collect();
-    match catalog::CATALOG.find_by_full_name(name.as_bytes(), Release::default()) {
+    let of_servers = |release| catalog::CATALOG.find_by_full_name(name.as_bytes(), release);
+    match of_servers(Release::default()).or_else(|| of_servers(Version::REDIS_72.release())) {
         Some(same) => Entry { arity: spec.arity, subs, ..same },
         None => {
             let props = command_flags(&name);

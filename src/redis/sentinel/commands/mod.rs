@@ -57,13 +57,14 @@ const VALKEY_NAMES: [(&str, &str); 4] = [
     ("primary", "master"),
 ];
 
-/// Returns the name under which a subcommand is in the table.
-fn redis_name(name: &[u8], release: Release) -> &[u8] {
-    let known = VALKEY_NAMES.iter().find(|(new, _)| new.as_bytes().eq_ignore_ascii_case(name));
-    match known {
+/// Finds a subcommand by a name that it has in this release.
+fn find_subcommand(command: &Spec, name: &[u8], release: Release) -> Option<&'static Spec> {
+    let renamed = VALKEY_NAMES.iter().find(|(new, _)| new.as_bytes().eq_ignore_ascii_case(name));
+    let name = match renamed {
         Some((_, old)) if release.has("Valkey 8.0") => old.as_bytes(),
         _ => name,
-    }
+    };
+    find(command.subs, name).filter(|sub| sub.name != "setinfo" || release.has("Redis 7.2"))
 }
 
 impl Spec {
@@ -164,7 +165,7 @@ impl Sentinel {
         };
         let (spec, full_name) = if command.subs.is_empty() || words.len() < 2 {
             (command, Cow::from(command.name))
-        } else if let Some(sub) = find(command.subs, redis_name(&words[1], cx.release())) {
+        } else if let Some(sub) = find_subcommand(command, &words[1], cx.release()) {
             (sub, Cow::from(format!("{}|{}", command.name, sub.name)))
         } else {
             let shown = clip(&words[1], 128);

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use super::instances::named_group;
 use super::monitor::flush_and_reply;
 use super::{Bytes, ConnId, Cx, Reply, Sentinel, Value, Words, granted, integer, refuse, text};
-use crate::params::{Source, sentinel::yes_no};
+use crate::params::{Config, Source, sentinel::yes_no};
 use crate::redis::sentinel::Periods;
 use crate::redis::sentinel::state::{GroupId, Ms};
 use crate::resp::glob_match;
@@ -172,8 +172,7 @@ fn config_set(sentinel: &mut Sentinel, cx: &mut Cx<'_>, words: &Words) -> Reply 
             ("announce-port", _, Some(port)) => settings.announce_port = port,
             ("sentinel-user", ..) => settings.sentinel_user = non_empty,
             ("sentinel-pass", ..) => settings.sentinel_pass = non_empty,
-            ("loglevel", ..)
-                if Arc::make_mut(&mut conf).set(&name, &[&shown], Source::ConfigSet).is_ok() => {}
+            ("loglevel", ..) if set_loglevel(Arc::make_mut(&mut conf), cx, &shown) => {}
             _ => {
                 return refuse(format!(
                     "Invalid value '{shown}' to SENTINEL CONFIG SET '{option}'"
@@ -190,6 +189,12 @@ fn config_set(sentinel: &mut Sentinel, cx: &mut Cx<'_>, words: &Words) -> Reply 
         sentinel.drop_peer_connections(cx);
     }
     Some(Value::ok())
+}
+
+/// Returns false if the release has no such level.
+fn set_loglevel(conf: &mut Config, cx: &Cx<'_>, level: &str) -> bool {
+    conf.adapt(cx.release());
+    conf.set("loglevel", &[level], Source::ConfigSet).is_ok()
 }
 
 /// Returns the options of SENTINEL CONFIG with their values.

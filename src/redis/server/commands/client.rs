@@ -6,7 +6,7 @@ pub mod tracking;
 use super::super::command::flags;
 use super::{
     super::Client, Bytes, Caller, Command, ConnId, Cx, Reply, SYNTAX, Server, Spec, Value,
-    arg_text, granted, help_sub, integer, refuse, sub,
+    arg_text, error, granted, help_sub, integer, refuse, sub,
 };
 use crate::redis::Addr;
 use crate::redis::{access::HELLO_NOAUTH, users::DEFAULT};
@@ -105,16 +105,24 @@ fn set_name(server: &mut Server, caller: Caller, name: &[u8]) -> Reply {
 
 /// CLIENT SETINFO LIB-NAME name | LIB-VER version
 pub fn setinfo(server: &mut Server, _: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
-    let option = arg_text(&args[2]);
-    let names = ["lib-name", "lib-ver"];
-    let Some(place) = names.iter().position(|name| option.eq_ignore_ascii_case(name)) else {
-        return refuse(format!("Unrecognized option '{option}'"));
-    };
-    if !args[3].iter().all(u8::is_ascii_graphic) {
-        return refuse(format!("{option} cannot contain spaces, newlines or special characters."));
-    }
+    let place = granted!(library_attribute(&args[2], &args[3]));
     server.client_mut(caller.conn)?.library[place] = arg_text(&args[3]);
     Some(Value::ok())
+}
+
+/// Checks the arguments of CLIENT SETINFO. Returns 0 for the library's name, and 1 for its version.
+pub(crate) fn library_attribute(option: &[u8], value: &[u8]) -> Result<usize, Value> {
+    let option = arg_text(option);
+    let names = ["lib-name", "lib-ver"];
+    let Some(place) = names.iter().position(|name| option.eq_ignore_ascii_case(name)) else {
+        return Err(error(&format!("Unrecognized option '{option}'")));
+    };
+    if !value.iter().all(u8::is_ascii_graphic) {
+        return Err(error(&format!(
+            "{option} cannot contain spaces, newlines or special characters."
+        )));
+    }
+    Ok(place)
 }
 
 fn on_or_off(word: &[u8]) -> Option<bool> {

@@ -69,7 +69,8 @@ fn write_replica_fields(server: &Server, cx: &Cx<'_>, master: Addr, out: &mut In
     out.put("master_link_status", if up { "up" } else { "down" });
     out.put("master_last_io_seconds_ago", if up { seconds(repl.last_io) as i64 } else { -1 });
     out.put("master_sync_in_progress", u8::from(repl.state == LinkState::Transfer));
-    out.put("slave_read_repl_offset", offset);
+    let read_offset = if up { repl.buffered_until() } else { None };
+    out.put("slave_read_repl_offset", read_offset.unwrap_or(offset));
     out.put("slave_repl_offset", offset);
     if cx.rules.texts.two_channels {
         out.put_all([("replicas_repl_buffer_size", 0), ("replicas_repl_buffer_peak", 0)]);
