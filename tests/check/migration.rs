@@ -105,3 +105,28 @@ fn no_write_is_lost_if_a_master_dies_during_a_migration() {
         }
     }
 }
+
+#[test]
+fn slots_that_move_back_need_no_election() {
+    let reshard = |at: &str, from: &str, to: &str, is_atomic: bool| {
+        format!(
+            "[[step]]\nat = \"{at}\"\ndo.redis-cli = {{ run = \"--cluster reshard {{n1}} \
+             --cluster-from {{{from}.id}} --cluster-to {{{to}.id}} --cluster-slots 20 \
+             --cluster-yes\", atomic = {is_atomic} }}\n"
+        )
+    };
+    let cluster = "title = \"t\"\nend = \"9s\"\n[cluster]\nform = \"nodes.conf\"\nversion = \
+                   \"valkey-9.1\"\n";
+    // The last move gives n1 a new epoch, whether or not it brings the same slots back.
+    for (source, is_atomic) in [("n2", false), ("n2", true), ("n3", false)] {
+        let steps = reshard("3s", "n1", "n2", false) + &reshard("6s", source, "n1", is_atomic);
+        let scenario = parse(&format!("{cluster}{steps}"));
+        for seed in 1..=4 {
+            let outcome = scenario.run(seed, Level::Headline);
+            let n1 = outcome.world.host("n1").and_then(|host| outcome.world.claimed(host));
+            assert_eq!(n1.expect("a master").len(), 5461);
+            let broken: Vec<_> = outcome.findings.iter().filter(|f| f.is_broken()).collect();
+            assert!(broken.is_empty(), "from {source}, seed {seed}: {broken:?}");
+        }
+    }
+}

@@ -286,7 +286,7 @@ impl Monitor {
                 self.check_lost_slots(w, e, to, from);
                 self.check_claims(w, e);
             }
-            Fact::EpochSet { .. } => self.check_claims(w, e),
+            Fact::EpochSet { .. } | Fact::SlotMoveTaken { .. } => self.check_claims(w, e),
             Fact::Formed => {
                 for (host, _) in w.servers() {
                     self.claims.insert(host, own_claim(w, host));

@@ -56,16 +56,20 @@ impl Monitor {
         &mut self,
         w: &World,
         e: &Event,
-        (before, slots): (u64, ClaimId),
-        now: u64,
+        (before, old_slots): (u64, ClaimId),
+        (now, slots): (u64, ClaimId),
     ) {
         let is_bump =
             |e: &Event| matches!(&e.fact, Fact::Command { text, .. } if text.contains("BUMPEPOCH"));
-        let newer = |(_, bus): &(HostId, &Bus)| (before + 1..=now).contains(&bus.me().config_epoch);
+        let is_successor = |(_, bus): &(HostId, &Bus)| {
+            (before + 1..=now).contains(&bus.me().config_epoch) && !hands_over_slots(w, e, bus)
+        };
         // Ignore slots acquired during epoch `before`, because their previous owners may have newer
         // epochs.
-        let first = self.first_slots.get(&(e.host, before)).copied().unwrap_or(slots);
-        if let Some((other, _)) = rivals(w, e.host, &[first, slots]).find(newer)
+        let first = self.first_slots.get(&(e.host, before)).copied().unwrap_or(old_slots);
+        // `old_slots` can include slots that the master has since given away, because CLUSTER
+        // SETSLOT leaves no event.
+        if let Some((other, _)) = rivals(w, e.host, &[first, old_slots, slots]).find(is_successor)
             && !w.trace.get(e.cause).is_some_and(is_bump)
         {
             let who = w.names.host_name(e.host);
@@ -100,7 +104,7 @@ impl Monitor {
         let Some((epoch, slots)) = mine else { return };
         self.first_slots.entry((e.host, epoch)).or_insert(slots);
         if let Some(before) = before.flatten() {
-            self.check_reclaimed_slots(w, e, before, epoch);
+            self.check_reclaimed_slots(w, e, before, (epoch, slots));
         }
         if let Some((other, _)) =
             rivals(w, e.host, &[slots]).find(|(_, bus)| bus.me().config_epoch == epoch)
@@ -114,6 +118,15 @@ impl Monitor {
             );
         }
     }
+}
+
+/// Returns whether `source` is moving slots to the host of the event, atomically or key by key.
+fn hands_over_slots(w: &World, e: &Event, source: &Bus) -> bool {
+    if let Fact::SlotMoveTaken { from, .. } = e.fact {
+        return from == source.me().id;
+    }
+    let Some(target) = w.bus(e.host) else { return false };
+    source.migrating_to.values().any(|&to| to == target.me().id)
 }
 
 /// Returns the other running masters that claim any slot in the intersection of `sets`.
