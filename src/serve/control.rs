@@ -3,11 +3,13 @@
 
 use std::path::Path;
 
+use super::failover::{self, FailoverWait, LOOK_INTERVAL, Progress};
 use super::{Server, clock::Pace, text};
 use crate::base::{Dur, Id as _, Lang, SimTime};
 use crate::player::checks::{self, NOT_RUNNING, PAUSED};
 use crate::report::{Column, Report, Screen, Table};
 use crate::resp::{Protocol, Value, quote_if_odd};
+use crate::slot::key_slot;
 use crate::trace::HostId;
 use crate::tui::console::{self, Request, VERBS};
 use crate::tui::text::parse_time;
@@ -16,16 +18,20 @@ use crate::world::{World, plan::Action, probe::view::Process};
 /// How long a control command waits for a node to start or to reply, in simulated time.
 const MAX_WAIT: Dur = Dur::secs(1);
 
-/// A `step` command that is still in progress.
+/// How long `wait-for-failover` waits by default, in simulated time.
+const FAILOVER_TIMEOUT: Dur = Dur::secs(600);
+
+/// A command that replies when simulated time has advanced.
 #[derive(Clone, Copy, Debug)]
 pub struct PendingStep {
     pub connection: u32,
     pub until: SimTime,
+    failover: Option<FailoverWait>,
 }
 
 /// Commands specific to `slotscope serve`, as (name, arguments, description). All other commands
 /// are shared with the player's console.
-const SERVE_COMMANDS: [(&str, &str, &str); 8] = [
+const SERVE_COMMANDS: [(&str, &str, &str); 10] = [
     (
         "nodes",
         "[table]",
@@ -33,6 +39,13 @@ const SERVE_COMMANDS: [(&str, &str, &str); 8] = [
     ),
     ("time", "", "simulated seconds since the deployment was formed"),
     ("step", "TIME", "advance simulated time as fast as possible, and reply when done"),
+    ("master-of", "[KEY]", "name the master that owns the key; only a cluster needs a key"),
+    (
+        "wait-for-failover",
+        "[TIME]",
+        "advance simulated time until clients can find a new master, and name it; give up after \
+         TIME, by default 10m",
+    ),
     (
         "speed",
         "real|leap|stop|N",
@@ -91,11 +104,17 @@ impl Server {
             ("digest", []) => Ok(text(&self.world.trace.digest.to_string())),
             ("time", []) => Ok(text(&format_seconds(self.world.now().since(self.formed_at)))),
             ("step", [time]) => match parse_duration(time) {
-                Ok(time) => {
-                    self.steps.push(PendingStep { connection, until: self.world.now() + time });
-                    self.connections.get_mut(&connection)?.is_stepping = true;
-                    return None;
-                }
+                Ok(time) => return self.begin_step(connection, time, None),
+                Err(wrong) => Err(wrong),
+            },
+            ("master-of", []) if !self.world.is_cluster() => self.master_of(b""),
+            ("master-of", []) => Err("a cluster needs a key: `master-of KEY`".into()),
+            ("master-of", [_]) => self.master_of(&words[1]),
+            ("wait-for-failover", []) => {
+                return self.wait_for_failover(connection, FAILOVER_TIMEOUT);
+            }
+            ("wait-for-failover", [time]) => match parse_duration(time) {
+                Ok(timeout) => return self.wait_for_failover(connection, timeout),
                 Err(wrong) => Err(wrong),
             },
             ("maint_notifications", _) if node.is_some() && self.maintenance.is_some() => {
@@ -131,6 +150,32 @@ impl Server {
             },
         };
         Some(done.unwrap_or_else(|wrong| Value::error(format!("ERR {wrong}"))))
+    }
+
+    fn master_of(&self, key: &[u8]) -> Result<Value, String> {
+        match failover::master_of(&self.world, key_slot(key)) {
+            Some(master) => Ok(text(&self.world.plan.nodes[master.index()].name)),
+            None => Err("cannot tell which master owns the key: the running nodes know of none, \
+                         or of several"
+                .into()),
+        }
+    }
+
+    fn wait_for_failover(&mut self, connection: u32, timeout: Dur) -> Option<Value> {
+        let wait = FailoverWait::until(self.world.now() + timeout);
+        self.begin_step(connection, Dur::ZERO, Some(wait))
+    }
+
+    /// Lets simulated time advance. There is no reply until [`Server::end_steps`] sends it.
+    fn begin_step(
+        &mut self,
+        connection: u32,
+        time: Dur,
+        failover: Option<FailoverWait>,
+    ) -> Option<Value> {
+        self.connections.get_mut(&connection)?.is_stepping = true;
+        self.steps.push(PendingStep { connection, until: self.world.now() + time, failover });
+        None
     }
 
     fn set_speed(&mut self, word: &str) -> Result<Value, String> {
@@ -264,6 +309,9 @@ impl Server {
 
     /// Applies a fault or another action to the deployment, and records it in the session.
     pub(super) fn act(&mut self, action: Action) {
+        if takes_node_away(&action) {
+            self.former_replicas = failover::replicas(&self.world);
+        }
         let at = self.next_input_time();
         self.record.actions.push((at.since(self.formed_at), action.clone()));
         self.world.replies.clear();
@@ -274,13 +322,27 @@ impl Server {
         self.update_listeners();
     }
 
-    /// Replies to `step` commands that have reached their target time.
+    /// Replies to the commands that have reached their target time.
     pub(super) fn end_steps(&mut self) {
         let now = self.world.now();
-        for step in self.steps.extract_if(.., |step| step.until <= now) {
+        let due: Vec<_> = self.steps.extract_if(.., |step| step.until <= now).collect();
+        for mut step in due {
+            let wait = step.failover.as_mut();
+            let reply = match wait.map(|wait| wait.look(&self.world, &self.former_replicas)) {
+                None => Value::ok(),
+                Some(Progress::Waiting) => {
+                    self.steps.push(PendingStep { until: now + LOOK_INTERVAL, ..step });
+                    continue;
+                }
+                Some(Progress::Done { new_master }) => {
+                    self.former_replicas = failover::replicas(&self.world);
+                    text(&self.world.plan.nodes[new_master.index()].name)
+                }
+                Some(Progress::TimedOut) => Value::error("ERR no failover was completed in time"),
+            };
             if let Some(connection) = self.connections.get_mut(&step.connection) {
                 connection.is_stepping = false;
-                connection.send(&Value::ok());
+                connection.send(&reply);
                 self.pending.insert(step.connection);
             }
         }
@@ -337,6 +399,11 @@ impl Server {
         };
         Value::Array(last.iter().map(line).collect())
     }
+}
+
+fn takes_node_away(action: &Action) -> bool {
+    use Action::{Crash, Cut, Kill, Pause, Terminate};
+    matches!(action, Kill { .. } | Terminate { .. } | Crash { .. } | Pause { .. } | Cut { .. })
 }
 
 /// Answers the CLIENT, COMMAND and SELECT requests that clients send when they connect.

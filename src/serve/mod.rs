@@ -15,6 +15,7 @@ mod connection;
 mod control;
 mod deprecated;
 mod disk;
+mod failover;
 mod listener;
 mod maintenance;
 mod notes;
@@ -111,8 +112,10 @@ pub struct Server {
     buffer: Vec<u8>,
     /// Input from the connections that has not been passed to the simulation yet.
     inputs: Vec<(u32, ClientAction)>,
-    /// `step` commands that are still in progress.
+    /// `step` and `wait-for-failover` commands that are still in progress.
     steps: Vec<PendingStep>,
+    /// The replicas at the last fault or `wait-for-failover`. Only their promotions are awaited.
+    former_replicas: Vec<HostId>,
     /// Time of the last input.
     last_input_at: Instant,
     /// Length of the trace when the listeners were last updated. Reset it to 0 to force an update.
@@ -195,6 +198,7 @@ impl Server {
             next_connection: 1,
             inputs: Vec::new(),
             steps: Vec::new(),
+            former_replicas: failover::replicas(&world),
             last_input_at: Instant::now(),
             events_at_listener_update: 0,
             record: Record::new(&world.plan.clients[world.plan.clients.len() - 1].name),

@@ -29,7 +29,7 @@ impl RawClient {
     }
 
     /// Returns the next line, or an empty text if the connection is closed.
-    fn line(&mut self) -> String {
+    pub(super) fn line(&mut self) -> String {
         let mut line = String::new();
         match self.0.read_line(&mut line) {
             Err(e) if e.kind() == std::io::ErrorKind::ConnectionReset => String::new(),

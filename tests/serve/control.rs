@@ -98,3 +98,30 @@ fn a_command_for_a_node_gets_its_own_reply_or_an_error() {
     let refused = redis::cmd("GET").arg(&binary).exec(&mut control).expect_err("it is not UTF-8");
     assert!(refused.to_string().contains("must be UTF-8"), "{refused}");
 }
+
+/// Sends a line whose reply is the name of a node, and returns that name.
+#[track_caller]
+fn ask_for_node(served: &Served, line: &str) -> String {
+    let mut control = RawClient::connect(served.control);
+    assert_eq!(control.ask(line), "$2", "{line}");
+    control.line()
+}
+
+#[test]
+fn waits_for_each_failover_once() {
+    let served = Served::start(&["--speed", "stop", "--config", "cluster-node-timeout=2000"]);
+    assert_eq!(ask_for_node(&served, "master-of hello"), "n1");
+    check(&served, &[("master-of", "-ERR a cluster needs a key"), ("kill n1", "+OK")]);
+    assert_eq!(ask_for_node(&served, "master-of hello"), "n1", "it has not been replaced yet");
+    check(&served, &[("wait-for-failover 1s", "-ERR no failover")]);
+    let new_master = ask_for_node(&served, "wait-for-failover");
+    assert_ne!(new_master, "n1");
+    assert_eq!(ask_for_node(&served, "master-of hello"), new_master);
+    check(&served, &[("n2> SET c 1", "+OK"), ("wait-for-failover 10s", "-ERR no failover")]);
+}
+
+#[test]
+fn two_masters_without_sentinels_own_no_key() {
+    let served = Served::start(&["--masters", "1", "--replicas", "1", "--speed", "stop"]);
+    check(&served, &[("n2> REPLICAOF NO ONE", "+OK"), ("master-of", "-ERR cannot tell")]);
+}

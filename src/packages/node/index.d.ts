@@ -40,6 +40,16 @@ export interface Deployment {
     heal(...nodes: string[]): Promise<void>;
     /** Advances simulated time immediately, by a duration such as `30s` or `250ms`. */
     step(time: string): Promise<void>;
+    /**
+     * Returns the name of the master that owns a key. Without a cluster, leave out the key.
+     * A failed master is the owner until it has been replaced.
+     */
+    masterOf(key?: string): Promise<string>;
+    /**
+     * Advances time until clients can find a new master, and returns its name. Only failovers since the last `kill`, `pause`,
+     * `cut` or `waitForFailover` count. Rejects if there is none within `timeout` of simulated time, by default `10m`.
+     */
+    waitForFailover(timeout?: string): Promise<string>;
     /** Sends any command to the simulator and returns its reply. `order("help")` lists all commands. */
     order(...words: (string | number)[]): Promise<unknown>;
     close(): Promise<void>;

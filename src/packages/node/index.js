@@ -92,6 +92,14 @@ class Deployment {
         await this.order("step", time);
     }
 
+    async masterOf(key = "") {
+        return String(await this.order("master-of", key));
+    }
+
+    async waitForFailover(timeout = "10m") {
+        return String(await this.order("wait-for-failover", timeout));
+    }
+
     async close() {
         this.#process.kill();
         await this.#ended;

@@ -10,7 +10,6 @@ A test controls failures and time:
 
 from __future__ import annotations
 
-import binascii
 import os
 import re
 import shutil
@@ -18,8 +17,8 @@ import socket
 import subprocess
 import sys
 import sysconfig
-from collections.abc import Callable, Mapping
-from typing import IO, TYPE_CHECKING, NamedTuple, Union, cast
+from collections.abc import Mapping
+from typing import IO, TYPE_CHECKING, Union, cast
 
 if TYPE_CHECKING:
     from typing_extensions import Self
@@ -32,22 +31,9 @@ Reply = Union[str, int, list["Reply"], None]
 #: repeats the option. A dictionary gives it each entry as NAME=VALUE.
 Option = Union[str, float, os.PathLike[str], list[str], Mapping[str, Union[str, float]]]
 
-#: Simulated seconds between two looks at a failover.
-_POLL_INTERVAL = 0.25
-#: Simulated seconds in which all nodes that can be reached hear of a new master.
-_SPREAD_TIME = 5
-
 
 class Error(Exception):
     """The simulator has rejected a command or cannot start, or a failover did not happen."""
-
-
-class _Claim(NamedTuple):
-    """A master, as one node sees it. Of two claims to a slot, the greater one is valid."""
-
-    epoch: int
-    address: str
-    slots: list[range]
 
 
 def cluster(*, masters: int = 3, replicas: int = 1, **options: Option) -> Deployment:
@@ -90,7 +76,6 @@ class Deployment:
         self.control = self._wait_for_control_port()
         #: Maps the name of each node to its address.
         self.nodes = {name: address for name, address, *_ in self._node_rows()}
-        self._former_replicas = self._running("replica")
 
     def _wait_for_control_port(self) -> int:
         assert self._process.stdout is not None
@@ -104,76 +89,12 @@ class Deployment:
         """Returns the name, address, role and state of each node."""
         return cast("list[list[str]]", self.order("nodes"))
 
-    def _running(self, *roles: str) -> list[str]:
-        """Returns the nodes with these roles that can answer."""
-        rows = self._node_rows()
-        return [name for name, _, role, state in rows if role in roles and state == "up"]
-
-    def _ask(self, node: str, command: str) -> Reply:
-        return self.order(f"{node}>", *command.split())
-
-    def _observers(self) -> list[str]:
-        """Returns the running nodes that clients ask for the address of a master."""
-        servers = self._running("master", "replica")
-        if servers and "cluster_enabled:1" in str(self._ask(servers[0], "INFO cluster")):
-            return servers
-        return self._running("sentinel")
-
-    def _claims(self, observer: str) -> list[_Claim]:
-        """Returns the masters that a cluster node or a sentinel knows."""
-        claims = []
-        if observer in self._running("sentinel"):
-            for reply in cast("list[list[str]]", self._ask(observer, "SENTINEL MASTERS")):
-                master = dict(zip(reply[::2], reply[1::2]))
-                # During a failover, only this command has the new address.
-                command = f"SENTINEL GET-MASTER-ADDR-BY-NAME {master['name']}"
-                address = ":".join(cast("list[str]", self._ask(observer, command)))
-                claims.append(_Claim(int(master["config-epoch"]), address, [range(16384)]))
-            return claims
-        for line in str(self._ask(observer, "CLUSTER NODES")).splitlines():
-            _, address, flags, _, _, _, epoch, _, *slots = line.split()
-            if "master" in flags.split(","):
-                ends = [part.split("-") for part in slots if not part.startswith("[")]
-                ranges = [range(int(part[0]), int(part[-1]) + 1) for part in ends]
-                claims.append(_Claim(int(epoch), address.split("@")[0], ranges))
-        return claims
-
-    def _sends_clients_to(self, observer: str, master: str) -> bool:
-        claims = self._claims(observer)
-        if not any(claim.address == self.nodes[master] and claim.slots for claim in claims):
-            return False
-        if observer in self._running("sentinel"):
-            return True
-        return "cluster_state:ok" in str(self._ask(observer, "CLUSTER INFO"))
-
-    def _step_until(self, is_done: Callable[[], bool], seconds: float) -> bool:
-        """Advances time until `is_done` returns true. Returns false if the time runs out."""
-        for _ in range(int(seconds / _POLL_INTERVAL)):
-            if is_done():
-                return True
-            self.step(_POLL_INTERVAL)
-        return is_done()
-
-    def _inject(self, fault: str, nodes: tuple[str, ...]) -> None:
-        self._former_replicas = self._running("replica")
-        self.order(fault, *nodes)
-
     def master_of(self, key: str | bytes = "") -> str:
         """Returns the name of the master that owns a key. Without a cluster, any key will do.
 
         A failed master is the owner until it has been replaced.
         """
-        slot = _key_slot(key.encode() if isinstance(key, str) else key)
-        claims = [claim for observer in self._observers() for claim in self._claims(observer)]
-        owners = [claim for claim in claims if any(slot in slots for slots in claim.slots)]
-        if owners:
-            address = max(owners, key=lambda claim: claim.epoch).address
-            names = [name for name in self.nodes if self.nodes[name] == address]
-        else:
-            names = [] if claims else self._running("master")
-        if len(names) != 1:
-            raise Error(f"cannot tell which master owns {key!r}")
-        return names[0]
+        return str(self.order("master-of", key))
 
     def wait_for_failover(self, timeout: float = 600) -> str:
         """Advances time until clients can find a new master, and returns its name.
@@ -181,23 +102,7 @@ class Deployment:
         Only failovers since the last `kill`, `pause`, `cut` or `wait_for_failover` count. Raises
         `Error` if there is none within `timeout` simulated seconds.
         """
-
-        def promoted() -> list[str]:
-            return [name for name in self._running("master") if name in self._former_replicas]
-
-        def agreement() -> float:
-            masters = promoted()
-            observers = self._observers() if masters else []
-            agree = [self._sends_clients_to(observer, masters[0]) for observer in observers]
-            return sum(agree) / len(agree) if agree else 0
-
-        if not self._step_until(lambda: agreement() > 0.5, timeout):
-            raise Error(f"no failover was completed within {timeout} simulated seconds")
-        master = promoted()[0]
-        # A node that is cut off never agrees.
-        self._step_until(lambda: agreement() == 1, _SPREAD_TIME)
-        self._former_replicas = self._running("replica")
-        return master
+        return str(self.order("wait-for-failover", timeout))
 
     def address(self, node: str) -> tuple[str, int]:
         """Returns the host and port of a node."""
@@ -220,7 +125,7 @@ class Deployment:
         `order("help")` lists all commands.
         """
         with socket.create_connection((self.host, self.control)) as connection:
-            sent = [str(word).encode() for word in words]
+            sent = [word if isinstance(word, bytes) else str(word).encode() for word in words]
             lines = b"".join(b"$%d\r\n%s\r\n" % (len(word), word) for word in sent)
             connection.sendall(b"*%d\r\n%s" % (len(sent), lines))
             with connection.makefile("rb") as answer:
@@ -228,7 +133,7 @@ class Deployment:
 
     def kill(self, *nodes: str) -> None:
         """Kills nodes, like `kill -9`."""
-        self._inject("kill", nodes)
+        self.order("kill", *nodes)
 
     def start(self, *nodes: str) -> None:
         """Starts nodes again, with the data on their disks."""
@@ -236,7 +141,7 @@ class Deployment:
 
     def pause(self, *nodes: str) -> None:
         """Freezes the processes of nodes. Their connections stay open."""
-        self._inject("pause", nodes)
+        self.order("pause", *nodes)
 
     def resume(self, *nodes: str) -> None:
         """Resumes paused nodes."""
@@ -244,7 +149,7 @@ class Deployment:
 
     def cut(self, *nodes: str) -> None:
         """Disconnects nodes from the network."""
-        self._inject("cut", nodes)
+        self.order("cut", *nodes)
 
     def heal(self, *nodes: str) -> None:
         """Reconnects nodes to the network."""
@@ -268,11 +173,6 @@ class Deployment:
 
     def __exit__(self, *_: object) -> None:
         self.close()
-
-
-def _key_slot(key: bytes) -> int:
-    tag, closing_brace, _ = key.partition(b"{")[2].partition(b"}")
-    return binascii.crc_hqx(tag if tag and closing_brace else key, 0) % 16384
 
 
 def _option_words(option: str, value: Option) -> list[str]:

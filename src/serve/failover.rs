@@ -1,0 +1,117 @@
+//! What tests ask about failovers: which master owns a key, and when a new one has taken over.
+
+use crate::base::{Dur, SimTime};
+use crate::redis::sentinel::Sentinel;
+use crate::trace::HostId;
+use crate::world::{World, probe::view::Process};
+
+/// The time between two looks at a failover.
+pub(super) const LOOK_INTERVAL: Dur = Dur::ms(250);
+
+/// The time in which all nodes that can be reached hear of a new master.
+const SPREAD_TIME: Dur = Dur::secs(5);
+
+/// A `wait-for-failover` command that is still in progress.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct FailoverWait {
+    deadline: SimTime,
+    /// Set as soon as most nodes send clients to it.
+    new_master: Option<HostId>,
+}
+
+pub(super) enum Progress {
+    Waiting,
+    Done { new_master: HostId },
+    TimedOut,
+}
+
+impl FailoverWait {
+    pub(super) fn until(deadline: SimTime) -> FailoverWait {
+        FailoverWait { deadline, new_master: None }
+    }
+
+    /// Checks whether one of the `candidates` has become a master that clients can find.
+    pub(super) fn look(&mut self, world: &World, candidates: &[HostId]) -> Progress {
+        if self.new_master.is_none() {
+            self.new_master = candidates.iter().copied().find(|&host| has_taken_over(world, host));
+            if self.new_master.is_some() {
+                self.deadline = world.now() + SPREAD_TIME;
+            }
+        }
+        let is_late = world.now() >= self.deadline;
+        match self.new_master {
+            // A node that is cut off never agrees.
+            Some(new_master) if is_late || all_agree(world, new_master) => {
+                Progress::Done { new_master }
+            }
+            None if is_late => Progress::TimedOut,
+            _ => Progress::Waiting,
+        }
+    }
+}
+
+/// Returns the replicas that are running.
+pub(super) fn replicas(world: &World) -> Vec<HostId> {
+    let servers = world.servers().filter(|(_, server)| server.repl.is_replica());
+    servers.map(|(host, _)| host).collect()
+}
+
+/// Returns the master that owns a slot, according to the newest claim that a running node knows. A
+/// failed master is the owner until it has been replaced.
+pub(super) fn master_of(world: &World, slot: u16) -> Option<HostId> {
+    let mut claims = Vec::new();
+    for belief in world.slot_beliefs(slot) {
+        claims.extend(belief.owner.map(|owner| (belief.epoch, owner)));
+    }
+    for sentinel in world.node_hosts().filter_map(|host| world.sentinel(host)) {
+        claims.extend(monitored_masters(world, sentinel));
+    }
+    if claims.is_empty() && !world.is_cluster() {
+        let masters = world.servers().filter(|(_, server)| !server.repl.is_replica());
+        claims.extend(masters.map(|(host, _)| (0, host)));
+    }
+    let (newest, owner) = claims.iter().copied().max()?;
+    let is_disputed = claims.iter().any(|&(epoch, other)| epoch == newest && other != owner);
+    (!is_disputed).then_some(owner)
+}
+
+/// Returns the epoch and the host of each master that a sentinel sends clients to.
+fn monitored_masters(world: &World, sentinel: &Sentinel) -> Vec<(u64, HostId)> {
+    let mut masters = Vec::new();
+    for &group in &sentinel.group_order {
+        if let Some(host) = world.host_at(sentinel.current_address(group)) {
+            masters.push((sentinel.groups[group].config_epoch, host));
+        }
+    }
+    masters
+}
+
+fn has_taken_over(world: &World, host: HostId) -> bool {
+    let is_master = world.server(host).is_some_and(|server| !server.repl.is_replica());
+    let guides = guides(world);
+    let agreeing = guides.iter().filter(|&&guide| sends_clients_to(world, guide, host)).count();
+    is_master && answers(world, host) && 2 * agreeing > guides.len()
+}
+
+fn all_agree(world: &World, master: HostId) -> bool {
+    guides(world).into_iter().all(|guide| sends_clients_to(world, guide, master))
+}
+
+/// Returns the nodes that clients can ask for a master: sentinels, and the nodes of a cluster.
+fn guides(world: &World) -> Vec<HostId> {
+    let knows_masters = |host| world.sentinel(host).is_some() || world.bus(host).is_some();
+    world.node_hosts().filter(|&host| knows_masters(host) && answers(world, host)).collect()
+}
+
+fn answers(world: &World, host: HostId) -> bool {
+    world.process(host) == Process::Up
+}
+
+fn sends_clients_to(world: &World, guide: HostId, master: HostId) -> bool {
+    if let Some(sentinel) = world.sentinel(guide) {
+        return monitored_masters(world, sentinel).iter().any(|&(_, host)| host == master);
+    }
+    let Some(bus) = world.bus(guide) else { return false };
+    let known = world.node_id(master).and_then(|id| bus.find(id));
+    bus.state_ok && known.is_some_and(|node| bus.row(node).numslots > 0)
+}
