@@ -20,9 +20,15 @@ pub fn run(command: &mut Command) -> Measured {
     let other = |file: &File| file.try_clone().expect("a file");
     let mut child = command.stdout(other(&file)).stderr(other(&file)).spawn().expect("it starts");
     let mut peak = 0;
+    let mut code_size = 0;
     let status = format!("/proc/{}/status", child.id());
     let code = loop {
-        peak = peak.max(peak_memory(&status).unwrap_or(0));
+        // An unoptimised program has many times the code, so its own pages don't count. The kernel
+        // can drop them at any time, but they remain part of the peak.
+        if let Some((total, code)) = peak_and_code(&status) {
+            code_size = code_size.max(code);
+            peak = peak.max(total.saturating_sub(code_size));
+        }
         if let Some(ended) = child.try_wait().expect("a child") {
             break ended.code();
         }
@@ -33,12 +39,12 @@ pub fn run(command: &mut Command) -> Measured {
     Measured { code, text: String::from_utf8_lossy(&text).into_owned(), peak }
 }
 
-fn peak_memory(status: &str) -> Option<u64> {
+/// Returns the most memory that a process has had, and the size of its code that is in memory now.
+fn peak_and_code(status: &str) -> Option<(u64, u64)> {
     let text = std::fs::read_to_string(status).ok()?;
     let bytes = |name: &str| {
         let line = text.lines().find_map(|l| l.strip_prefix(name))?;
         Some(line.trim().strip_suffix(" kB")?.trim().parse::<u64>().ok()? << 10)
     };
-    // An unoptimised program has many times the code, so its own pages don't count.
-    Some(bytes("VmHWM:")?.saturating_sub(bytes("RssFile:")?))
+    Some((bytes("VmHWM:")?, bytes("RssFile:")?))
 }
