@@ -57,13 +57,17 @@ pub(super) fn replicas(world: &World) -> Vec<HostId> {
 }
 
 /// Returns the master that owns a slot, according to the newest claim that a running node knows. A
-/// failed master is the owner until it has been replaced.
+/// failed master is the owner until it has been replaced. Sentinels with several masters cannot
+/// tell which of them has a key.
 pub(super) fn master_of(world: &World, slot: u16) -> Option<HostId> {
     let mut claims = Vec::new();
     for belief in world.slot_beliefs(slot) {
         claims.extend(belief.owner.map(|owner| (belief.epoch, owner)));
     }
     for sentinel in world.node_hosts().filter_map(|host| world.sentinel(host)) {
+        if sentinel.group_order.len() > 1 {
+            return None;
+        }
         claims.extend(monitored_masters(world, sentinel));
     }
     if claims.is_empty() && !world.is_cluster() {

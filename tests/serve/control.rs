@@ -125,3 +125,11 @@ fn two_masters_without_sentinels_own_no_key() {
     let served = Served::start(&["--masters", "1", "--replicas", "1", "--speed", "stop"]);
     check(&served, &[("n2> REPLICAOF NO ONE", "+OK"), ("master-of", "-ERR cannot tell")]);
 }
+
+#[test]
+fn sentinels_with_two_masters_name_neither() {
+    let served = Served::start(&["--sentinels", "3", "--speed", "stop"]);
+    assert_eq!(ask_for_node(&served, "master-of"), "n1");
+    let monitor = "s1> SENTINEL MONITOR other 127.0.0.9 6379 2";
+    check(&served, &[(monitor, "+OK"), ("master-of", "-ERR cannot tell")]);
+}
