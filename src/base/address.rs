@@ -28,7 +28,12 @@ impl Address {
 
     /// Parses an IP address, and treats any other text as a host name.
     pub fn parse(text: &str) -> Address {
-        Address::parse_ip(text).unwrap_or_else(|| Address::Name(intern(text)))
+        Address::parse_ip(text).unwrap_or_else(|| Address::as_written(text))
+    }
+
+    /// Returns an address that is displayed exactly like `text`, such as `cafe::0`.
+    pub(crate) fn as_written(text: &str) -> Address {
+        Address::Name(intern(text))
     }
 
     /// Parses an IPv4 or IPv6 address.

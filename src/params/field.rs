@@ -86,6 +86,8 @@ choices! {
         Disabled = "disabled", OnEmptyDb = "on-empty-db", SwapDb = "swapdb",
         ; FlushBeforeLoad = "flush-before-load",
     }
+    /// The values of `propagation-error-behavior`.
+    PropagationError { Ignore = "ignore", Panic = "panic", PanicOnReplicas = "panic-on-replicas", }
     /// The values of `cluster-preferred-endpoint-type`.
     EndpointType { Ip = "ip", Hostname = "hostname", UnknownEndpoint = "unknown-endpoint", }
     /// Who may use DEBUG or change protected directives: nobody, everybody, or clients on the same

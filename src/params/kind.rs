@@ -1,6 +1,8 @@
 //! The value types of directives. Each validates its arguments and produces either the CONFIG GET
 //! text or Redis's error message.
 
+use std::net::{Ipv4Addr, Ipv6Addr};
+
 use crate::base::{Dur, Localized, localized, tr};
 use crate::resp::integer;
 
@@ -83,6 +85,10 @@ pub enum TextRule {
     DirName,
     Hostname,
     ProcTitle,
+    /// An IPv4 address, or nothing.
+    Ipv4,
+    /// An IPv6 address, or nothing.
+    Ipv6,
 }
 
 /// The source of a setting. A `save` line in a file adds a save point, while CONFIG SET replaces
@@ -201,6 +207,8 @@ impl Kind {
                     "由字母、数字、'-' 和 '.' 组成的主机名，最长 255 个字符"
                 )
             }
+            Kind::Text(TextRule::Ipv4) => tr!("IPv4 address", "IPv4 地址"),
+            Kind::Text(TextRule::Ipv6) => tr!("IPv6 address", "IPv6 地址"),
             Kind::Text(TextRule::ProcTitle) => {
                 let variables = "{title}, {listen-addr}, {server-mode}, {port}, {tls-port}, \
                                  {unixsocket}, {config-file}";
@@ -321,6 +329,12 @@ impl TextRule {
             TextRule::Dir if word.is_empty() => "No such file or directory",
             TextRule::ProcTitle if !is_proc_title(word) => {
                 "template format is invalid or contains unknown variables"
+            }
+            TextRule::Ipv4 if !word.is_empty() && word.parse::<Ipv4Addr>().is_err() => {
+                "Invalid IPv4 address"
+            }
+            TextRule::Ipv6 if !word.is_empty() && word.parse::<Ipv6Addr>().is_err() => {
+                "Invalid IPv6 address"
             }
             _ => return Ok(word.into()),
         };

@@ -4,7 +4,7 @@
 
 use std::ops::Deref;
 
-use super::kind::{Kind, Unit};
+use super::kind::{Kind, TextRule, Unit};
 use super::table::*;
 use crate::base::Release;
 
@@ -42,7 +42,7 @@ impl Later {
 const REMOVED_IN_7_0: &str = "Redis 6.0";
 
 /// Directives that Redis 7.0.15 does not have, but that have an effect in the simulator.
-pub(super) const MODELLED: [&str; 10] = [
+pub(super) const MODELLED: [&str; 13] = [
     RDB_CHANNEL,
     CLUSTER_DATABASES,
     MANUAL_TIMEOUT,
@@ -53,6 +53,9 @@ pub(super) const MODELLED: [&str; 10] = [
     MAX_ARCHIVED_TASKS,
     DRAIN_TIMEOUT,
     PAUSE_TIMEOUT,
+    HUMAN_NODENAME,
+    CLIENT_IPV4,
+    CLIENT_IPV6,
 ];
 // The names of the directives in `MODELLED`. The first four control atomic slot migration in Redis,
 // the next two in Valkey.
@@ -66,6 +69,9 @@ pub const MANUAL_TIMEOUT: &str = "cluster-manual-failover-timeout";
 pub const GOSSIP_SHARE: &str = "cluster-message-gossip-perc";
 pub(crate) const RDB_CHANNEL: &str = "repl-rdb-channel";
 pub const CLUSTER_DATABASES: &str = "cluster-databases";
+pub(crate) const HUMAN_NODENAME: &str = "cluster-announce-human-nodename";
+pub(crate) const CLIENT_IPV4: &str = "cluster-announce-client-ipv4";
+pub(crate) const CLIENT_IPV6: &str = "cluster-announce-client-ipv6";
 
 macro_rules! later {
     ($($since:literal {$(
@@ -162,8 +168,8 @@ later! {
     }
     "Valkey 8.0" {
         "availability-zone" => TEXT, "", RUNTIME, "Zone of the node, told to clients.";
-        "cluster-announce-client-ipv4" => TEXT, "", RUNTIME, "IPv4 address to tell clients.";
-        "cluster-announce-client-ipv6" => TEXT, "", RUNTIME, "IPv6 address to tell clients.";
+        "cluster-announce-client-ipv4" => Kind::Text(TextRule::Ipv4), "", RUNTIME, "IPv4 address to tell clients.";
+        "cluster-announce-client-ipv6" => Kind::Text(TextRule::Ipv6), "", RUNTIME, "IPv6 address to tell clients.";
         "cluster-blacklist-ttl" => up_to(LONG), "60", RUNTIME, "Seconds until a forgotten node may come back.";
         "debug-context" => TEXT, "", HIDDEN, "For tests: a word in crash reports.";
         "dual-channel-replication-enabled" => YES_NO, "no", RUNTIME, "Send a full synchronization on a connection of its own.";

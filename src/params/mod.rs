@@ -41,7 +41,7 @@ pub(crate) use effect::{
 };
 pub use field::{
     AppendFsync, DisklessLoad, EndpointType, LocalAction, LogLevel, MaxmemoryPolicy, OutputLimit,
-    OutputLimits, ReplicaOf, SavePoint,
+    OutputLimits, PropagationError, ReplicaOf, SavePoint,
 };
 #[doc(hidden)]
 pub use include::{

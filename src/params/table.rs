@@ -344,6 +344,8 @@ directives! {
             "How a replica loads a diskless synchronization.";
         "repl-disable-tcp-nodelay" => repl_disable_tcp_nodelay: bool, YES_NO, "no", NO_EFFECT,
             "Let the kernel collect small packets to replicas, for up to 40 ms.";
+        "propagation-error-behavior" => propagation_error_behavior: PropagationError, choice(PropagationError::NAMES), "ignore", RUNTIME,
+            "What to do when a replicated command fails.";
         "min-replicas-to-write" | "min-slaves-to-write" => min_replicas_to_write: u32, int(0, INT), "0", RUNTIME,
             "Refuse writes with fewer good replicas than this; 0 turns the check off.";
         "min-replicas-max-lag" | "min-slaves-max-lag" => min_replicas_max_lag: u32, int(0, INT).unit(Unit::Seconds), "10", RUNTIME,
@@ -445,8 +447,6 @@ directives! {
         "oom-score-adj" => OOM_SCORE_ADJ, "no", RUNTIME, "Tell the kernel which process to kill first when memory is short.";
         "oom-score-adj-values" => Kind::OomValues, "0 200 800", RUNTIME, "Adjustments for master, replica and child processes.";
         "proc-title-template" => Kind::Text(TextRule::ProcTitle), "{title} {listen-addr} {server-mode}", RUNTIME, "Form of the title of the process.";
-        "propagation-error-behavior" => choice(&["ignore", "panic", "panic-on-replicas"]), "ignore", RUNTIME,
-            "What to do when a replicated command fails.";
         "rdb-save-incremental-fsync" => YES_NO, "yes", RUNTIME, "Force a dump file to disk in steps.";
         "rdbchecksum" => YES_NO, "yes", IMMUTABLE, "End a dump file with a checksum.";
         "rdbcompression" => YES_NO, "yes", RUNTIME, "Compress strings in dump files.";

@@ -1,7 +1,8 @@
 //! A node's listening socket. It is closed while the process is down, and drops packets while the
 //! node is cut off from the network.
 
-use std::{io, net::SocketAddr};
+use std::io;
+use std::net::{Ipv6Addr, SocketAddr};
 
 use mio::net::{TcpListener, TcpStream};
 use mio::{Interest, Registry, Token};
@@ -17,7 +18,7 @@ pub enum Reachability {
     Silent,
 }
 
-/// A listener for a single address.
+/// A listener for a single port.
 #[derive(Debug)]
 pub struct Listener {
     at: SocketAddr,
@@ -27,12 +28,21 @@ pub struct Listener {
     /// A dummy connection that fills a silent listener's accept queue, so that the kernel drops
     /// further connection attempts.
     filler: Option<TcpStream>,
+    /// The listener for the same port of `::1`.
+    ipv6: Option<Box<Listener>>,
 }
 
 impl Listener {
     /// Returns a listener that refuses connections.
     pub fn closed(at: SocketAddr, token: Token) -> Listener {
-        Listener { at, token, state: Reachability::Refuses, listener: None, filler: None }
+        Listener {
+            at,
+            token,
+            state: Reachability::Refuses,
+            listener: None,
+            filler: None,
+            ipv6: None,
+        }
     }
 
     /// Like [`Listener::closed`], but checks that the address is free, without listening on it.
@@ -58,6 +68,12 @@ impl Listener {
         Ok(listener)
     }
 
+    /// Makes a closed listener cover `::1` as well, whenever that address is available.
+    pub fn add_ipv6_loopback(&mut self) {
+        let at = SocketAddr::from((Ipv6Addr::LOCALHOST, self.at.port()));
+        self.ipv6 = Some(Box::new(Listener::closed(at, self.token)));
+    }
+
     /// Returns the listener's address. If it was bound to port 0, this includes the port that was
     /// assigned.
     pub fn address(&self) -> SocketAddr {
@@ -69,6 +85,10 @@ impl Listener {
     /// # Errors
     /// Fails if another program has bound the address in the meantime.
     pub fn set_reachability(&mut self, state: Reachability, registry: &Registry) -> io::Result<()> {
+        if let Some(ipv6) = &mut self.ipv6 {
+            // Many containers have no IPv6.
+            let _ = ipv6.set_reachability(state, registry);
+        }
         if self.state == state {
             return Ok(());
         }
@@ -102,7 +122,9 @@ impl Listener {
         if self.state != Reachability::Accepts {
             return None;
         }
-        let (stream, _) = self.listener.as_ref()?.accept().ok()?;
+        let Ok((stream, _)) = self.listener.as_ref()?.accept() else {
+            return self.ipv6.as_ref()?.accept();
+        };
         let _ = stream.set_nodelay(true);
         Some(stream)
     }

@@ -332,12 +332,17 @@ impl Server {
                 continue;
             }
             self.next_connection += 1;
+            let is_ipv6 = stream.peer_addr().is_ok_and(|peer| peer.is_ipv6());
             let connection = Connection::new(stream, node, self.maintenance.is_some());
             self.connections.insert(number, connection);
             self.pending.insert(number);
             if let Some(node) = node {
                 self.summary.connections += 1;
-                self.inputs.push((number, ClientAction::Open(self.world.plan.nodes[node].addr())));
+                let addr = self.world.plan.nodes[node].addr();
+                self.inputs.push((number, ClientAction::Open(addr)));
+                if is_ipv6 && let Some(outside) = self.world.outside(self.outside) {
+                    outside.mark_ipv6(number);
+                }
             }
         }
     }
@@ -682,13 +687,19 @@ fn check_sockets(conf: &Config, has_process: bool) -> Result<(), String> {
         ("tls-replication", "no", "TLS"),
         ("unixsocket", "", "Unix sockets"),
     ] {
-        let is_supported = has_process && name == "unixsocket" && conf.port != 0;
+        let is_supported = has_process && name == "unixsocket";
         if !is_supported && conf.value(name).is_some_and(|value| value != without) {
             return Err(tr!(
                 "{name}: the simulator does not support {what}",
                 "{name}：模拟器不支持 {what}"
             ));
         }
+    }
+    if conf.port == 0 && conf.value("unixsocket").is_some_and(|path| !path.is_empty()) {
+        return Err(tr!(
+            "unixsocket: the simulator needs a TCP port beside the socket: set `port`",
+            "unixsocket：模拟器还需要一个 TCP 端口：请设置 `port`"
+        ));
     }
     Ok(())
 }

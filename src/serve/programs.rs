@@ -144,10 +144,14 @@ impl Server {
         self.listeners[place] = listener.map_err(|e| {
             let port = node.conf.port;
             format!(
-                "Warning: Could not create server TCP listening socket {}:{port}: bind: {e}",
+                "Warning: Could not create server TCP listening socket {}:{port}: bind: {e}. \
+                 Failed listening on port {port} (TCP), aborting.",
                 node.ip
             )
         })?;
+        if binds_ipv6_loopback(&node.conf) {
+            self.listeners[place].add_ipv6_loopback();
+        }
         let at = self.next_input_time();
         self.world.run_until(at);
         let host = HostId::new(place);
@@ -359,6 +363,10 @@ impl Programs {
 pub(crate) fn loopback_address(conf: &Config) -> Ipv4Addr {
     let mut own = conf.bind.iter().filter_map(|at| at.trim_start_matches('-').parse().ok());
     own.find(Ipv4Addr::is_loopback).unwrap_or(Ipv4Addr::LOCALHOST)
+}
+
+fn binds_ipv6_loopback(conf: &Config) -> bool {
+    conf.bind.iter().any(|at| matches!(at.trim_start_matches('-'), "::1" | "::" | "::*"))
 }
 
 /// Parses a program's configuration.

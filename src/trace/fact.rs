@@ -172,6 +172,8 @@ pub enum Fact {
     HardReset { node: NodeId },
     /// The data was loaded from a dump (`source` is `RDB`) or an append-only file (`AOF`).
     Loaded { keys: u64, ms: u64, source: &'static str },
+    /// This master left out keys of its dump, because they had expired.
+    ExpiredInDump { keys: u64 },
     /// A cluster node found keys outside database 0 and refuses to start.
     KeysOutsideDb0,
     /// This node holds keys in a slot it does not own. It claims the slot, or marks it as importing
@@ -248,6 +250,8 @@ pub enum Fact {
     PacketReceived { from: NodeId, kind: u16, len: u32 },
     /// Another node announced a new hostname.
     HostnameUpdated { node: NodeId, hostname: Arc<str> },
+    /// This node learned the name under which a node appears in logs. It is empty if there is none.
+    NodeNamed { node: NodeId, nodename: Arc<str> },
 
     // ---- failure detection ---------------------------------------------------------------------
     /// `node` did not reply within the node timeout, so this node suspects that it has failed.
@@ -341,6 +345,8 @@ pub enum Fact {
     /// This node or its master lost its last slots, so this node now replicates the node that took
     /// them over.
     Reconfigured { master: NodeId },
+    /// This master's last slot has moved to another shard, and it stays a master.
+    LastSlotGone { to: NodeId },
     /// This replica's master is itself a replica, so this node now follows its master's master.
     SubReplica { master: NodeId },
     /// This replica's master claims to be a replica of this node.
@@ -550,6 +556,10 @@ pub enum Fact {
     AofWritesAgain,
     /// This replica cannot write a replicated command to its disk. If `fatal`, it exits.
     ReplicaCannotWrite { fatal: bool },
+    /// A command of the master failed on this replica, so their data may differ from now on.
+    ReplicatedCommandFailed { command: Arc<str>, error: Arc<str> },
+    /// This replica exits after such a failure, as `propagation-error-behavior` demands.
+    ReplicaPanicked { command: Arc<str> },
     /// The scenario filled the disk.
     DiskFull,
     /// The scenario freed space on the disk.

@@ -7,12 +7,12 @@
 //! deviates: memory figures and the amount of data that a child wrote are not modelled, so lines
 //! that only report those are missing; the time zone is UTC.
 
-use std::{collections::BTreeMap, fmt};
+use std::{collections::BTreeMap, fmt, sync::Arc};
 
 use crate::base::{Hex, Release};
 
 use super::text::{Names, log_line, packet_kind};
-use super::{Event, Fact, HostId, Job, LogLevel, wording::Writer};
+use super::{Event, Fact, HostId, Job, LogLevel, NodeId, wording::Writer};
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct LogLine {
@@ -113,6 +113,10 @@ struct Process {
     port: Option<u16>,
     /// Votes received in the current election.
     votes: u32,
+    /// The keys that were left out of the dump at startup.
+    expired_keys: u64,
+    /// The names that nodes have announced for logs.
+    node_names: BTreeMap<NodeId, Arc<str>>,
 }
 
 /// Turns the events of a trace into log lines. The events must be passed in order.
@@ -162,6 +166,7 @@ impl Logger {
             is_master: !process.is_replica,
             names,
             port_of: &port_of,
+            node_names: &process.node_names,
         };
         let mut new = out.split_off(begin);
         new.retain_mut(|line| writer.reword(&e.fact, line));
@@ -196,6 +201,10 @@ impl Logger {
                     Process { pid, release: names.release(e.host, pid), ..Process::default() };
             }
             Fact::Ready { port } => process.port = Some(port),
+            Fact::ExpiredInDump { keys } => process.expired_keys = keys,
+            Fact::NodeNamed { node, ref nodename } => {
+                process.node_names.insert(node, nodename.clone());
+            }
             Fact::ElectionStarted { .. } => process.votes = 0,
             Fact::VoteReceived { votes, needed, .. } => {
                 process.votes = votes;
@@ -269,11 +278,8 @@ impl Logger {
         match &e.fact {
             Fact::Loaded { keys, .. } => {
                 put(role, Notice, format!("Loading RDB produced by version {version}"));
-                put(
-                    role,
-                    Notice,
-                    format!("Done loading RDB, keys loaded: {keys}, keys expired: 0."),
-                );
+                let counts = format!("keys loaded: {keys}, keys expired: {}", process.expired_keys);
+                put(role, Notice, format!("Done loading RDB, {counts}."));
             }
             Fact::ReplicaSynced { addr } if process.saves_to_sockets => {
                 let next = "Waiting for REPLCONF ACK from slave to enable streaming";

@@ -169,6 +169,8 @@ facts! { names, lang;
         log Notice "DB loaded from {}: {}.{:03} seconds"
             [if *source == "AOF" { "append only file" } else { "disk" }, ms / 1000, ms % 1000],
         "loads {0} from its disk in {1} ms", "从磁盘加载 {0}，用时 {1} ms" [count(*keys, KEYS, lang), ms];
+    ExpiredInDump { keys } => Notice Process,
+        "drops {0} of its dump that expired in the meantime", "丢弃转储文件中已经过期的 {0}" [count(*keys, KEYS, lang)];
     KeysOutsideDb0 => Headline Process,
         log Warning "You can't have keys in a DB different than DB 0 when in Cluster mode. Exiting.",
         "has keys in a database other than 0, which a cluster does not have, and ends",
@@ -241,6 +243,8 @@ facts! { names, lang;
         [packet_kind(*kind).to_uppercase(), len, names.nick(*from)];
     HostnameUpdated { node, hostname } => Debug Process,
         "learns the hostname of {0}: {1}", "得知 {0} 的主机名：{1}" [names.nick(*node), hostname];
+    NodeNamed { node, nodename } => Notice Process,
+        "calls {0} \"{1}\" in its log", "在日志中把 {0} 称为“{1}”" [names.nick(*node), first_line(nodename)];
 
     // ---- failure detection
     Pfail { node } => Headline Detection, log Debug "*** NODE {} possibly failing" [names.node_hex(*node)],
@@ -399,6 +403,9 @@ facts! { names, lang;
             [names.node_hex(*master)],
         "becomes a replica of {0}, which took its last slots", "成为 {0} 的从节点，因为后者接管了它最后的槽"
         [names.nick(*master)];
+    LastSlotGone { to } => Notice Role,
+        log Notice "My last slot was migrated to node {}. I am now an empty master." [names.node_hex(*to)],
+        "has given its last slot to {0}, and stays a master", "已把最后一个槽交给 {0}，但仍是主节点" [names.nick(*to)];
     SubReplica { master } => Headline Role,
         log Warning "I'm a sub-replica! Reconfiguring myself as a replica of grandmaster {}"
             [names.node_hex(*master)],
@@ -675,6 +682,12 @@ facts! { names, lang;
     ReplicaCannotWrite { fatal: false } => Headline Process,
         log Warning "Replica is applying a command even though it is unable to write to disk.",
         "cannot save a write on its disk, and goes on", "无法把写操作记到磁盘，继续运行";
+    ReplicatedCommandFailed { command, error } => Notice Process,
+        log Warning "== CRITICAL == This replica is sending an error to its master: '{error}' after processing the command '{command}'",
+        "cannot apply {0} from its master: {1}", "无法执行主节点传来的 {0}：{1}" [command, first_line(error)];
+    ReplicaPanicked { command } => Headline Process,
+        log Warning "Guru Meditation: This replica panicked sending an error to its master after processing the command '{command}'",
+        "cannot apply {0} from its master, and aborts", "无法执行主节点传来的 {0}，中止运行" [command];
     DiskFull => Headline Action, "has a full disk", "磁盘已满";
     DiskFreed => Headline Action, "has room on its disk again", "磁盘又有空间了";
     FileCopied { from, to, found: true } if to.is_empty() => Headline Action,

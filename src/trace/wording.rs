@@ -6,6 +6,8 @@
 //! logs. Details that only newer servers add to a line, such as who requested a failover or the
 //! epoch of a denied vote, are omitted.
 
+use std::{collections::BTreeMap, sync::Arc};
+
 use super::{CantFailover, Fact, LogLevel, Names, NodeId, log::LogLine, read::is_id};
 use crate::base::{Address, Release};
 
@@ -32,6 +34,7 @@ lines! {
             "Configuration change detected. Reconfiguring myself as a replica of node # in shard $";
         "I'm a sub-replica! Reconfiguring myself as a replica of grandmaster @" =>
             "I'm a sub-replica! Reconfiguring myself as a replica of @";
+        "My last slot was migrated to node @" => "My last slot was migrated to node # in shard $";
         "Migrating to orphaned master @" => "Migrating to orphaned master # in shard $";
         "Loading RDB produced by version" => "Loading RDB produced by Valkey version";
         "Starting BGSAVE for SYNC with target: replicas sockets" =>
@@ -82,6 +85,7 @@ const LEVELS: &[(&str, &str, LogLevel)] = &[
 /// Prefixes of the log lines that are still warnings in Redis 7.2, which demoted all other warnings
 /// to notices.
 const WARNINGS: &[&str] = &[
+    "== CRITICAL ==",
     "Background ",
     "Client ",
     "Cluster state changed: fail",
@@ -110,6 +114,7 @@ pub(super) struct Writer<'a, N> {
     pub names: &'a N,
     /// Returns a node's client port, which newer servers log if the node has no name.
     pub port_of: &'a dyn Fn(NodeId) -> Option<u16>,
+    pub node_names: &'a BTreeMap<NodeId, Arc<str>>,
 }
 
 impl<N: Names> Writer<'_, N> {
@@ -192,10 +197,13 @@ impl<N: Names> Writer<'_, N> {
         Some(out + rest)
     }
 
-    /// Returns what newer servers print in parentheses after a node id, which is normally the
-    /// node's name. Simulated nodes have no names, so this is empty or, since Valkey 9.1, the
-    /// node's address.
+    /// Returns what newer servers print in parentheses after a node id: the node's name. Without
+    /// one, this is empty or, since Valkey 9.1, the node's address.
     fn name(&self, id: &str) -> String {
+        let name = self.names.node_of(id).and_then(|node| self.node_names.get(&node));
+        if let Some(name) = name.filter(|name| !name.is_empty()) {
+            return name.to_string();
+        }
         if !self.release.has("Valkey 9.1") {
             return String::new();
         }
@@ -340,12 +348,35 @@ mod tests {
     }
 
     #[test]
+    fn a_node_with_a_name_is_logged_with_it() {
+        let names = Few(Release::of(Some("valkey"), "8.0.1").expect("a release"));
+        let node_names = BTreeMap::from([(NodeId(1), Arc::from("cache-a"))]);
+        let writer = Writer {
+            release: names.0,
+            is_master: true,
+            names: &names,
+            port_of: &|_| None,
+            node_names: &node_names,
+        };
+        let fact = Fact::FailMessage { from: NodeId(2), node: NodeId(1) };
+        let (level, text) = crate::trace::text::log_line(&fact, &names).expect("a line");
+        let mut line = LogLine { pid: 1, role: 'M', clock: 0, level, text };
+        writer.reword(&fact, &mut line);
+        assert!(line.text.contains("2 () about") && line.text.ends_with("1 (cache-a)"), "{line:?}");
+    }
+
+    #[test]
     fn only_valkey_8_logs_failure_reports_as_notices() {
         let marks = [("redis", "8.2.3"), ("valkey", "8.1.0"), ("valkey", "9.0.0")].map(
             |(server, number)| {
                 let names = Few(Release::of(Some(server), number).expect("a release"));
-                let writer =
-                    Writer { release: names.0, is_master: true, names: &names, port_of: &|_| None };
+                let writer = Writer {
+                    release: names.0,
+                    is_master: true,
+                    names: &names,
+                    port_of: &|_| None,
+                    node_names: &BTreeMap::new(),
+                };
                 let fact = Fact::Reported { by: NodeId(1), node: NodeId(2) };
                 let (level, text) = crate::trace::text::log_line(&fact, &names).expect("a line");
                 let mut line = LogLine { pid: 1, role: 'M', clock: 0, level, text };

@@ -70,7 +70,7 @@ impl Program {
     /// the blocking call returns.
     pub(super) fn blocked_on(&self) -> Option<ConnId> {
         match self {
-            Program::Server(server) => server.migrate_conn(),
+            Program::Server(server) => server.blocked_on(),
             _ => None,
         }
     }

@@ -81,9 +81,13 @@ impl World {
         }
         self.net.conn_mut(id).set_open(SERVER, true);
         self.queue.push(self.now + back, Ev::SynAck { conn: id, generation });
-        let source =
-            self.hosts[from].server().map(|s| &s.conf.bind_source_addr).filter(|ip| !ip.is_empty());
-        let ip = source.and_then(|ip| Address::parse_ip(ip)).unwrap_or(self.hosts[from].address());
+        let source = match &self.hosts[from].program {
+            Some(Program::Outside(outside)) => outside.source_of(self.net.conn(id).tags[CLIENT]),
+            _ => {
+                self.hosts[from].server().and_then(|s| Address::parse_ip(&s.conf.bind_source_addr))
+            }
+        };
+        let ip = source.unwrap_or(self.hosts[from].address());
         let peer = Addr { ip, port: 40000 + (id.0 % 20000) as u16 };
         // Simulated clients are trusted. Servers, sentinels and real programs have to authenticate.
         let stranger = |p: &Program| {

@@ -6,7 +6,7 @@ use std::{collections::BTreeSet, net::Ipv4Addr};
 
 use super::net::NetModel;
 use crate::base::{Address, Dur, Lang, Quantiles};
-use crate::params::{Config, DisklessLoad, MonitorConf, SentinelConf};
+use crate::params::{Config, DisklessLoad, HUMAN_NODENAME, MonitorConf, SentinelConf};
 use crate::real::Executable;
 use crate::redis::rules::{Rules, Version};
 use crate::redis::server::command;
@@ -58,10 +58,11 @@ impl Plan {
         model == MODEL || MODEL == 11 && is_as_in_10 && !self.is_corrected_in_model_11()
     }
 
-    /// Model 11 corrected Valkey, Redis from 8.4 on, pauses of replicas, stalled transfers,
-    /// go-redis 9.22 and a few directives.
+    /// Model 11 corrected Valkey, Redis from 8.4 on, pauses of replicas, stalled transfers, expired
+    /// keys in dumps, go-redis 9.22 and a few directives.
     fn is_corrected_in_model_11(&self) -> bool {
-        const COMMANDS: [&str; 4] = ["CLIENT", "CONFIG", "DEBUG", "FLUSHALL"];
+        const WORDS: &str = "CLIENT CONFIG DEBUG FLUSHALL EVAL RESTORE EX PX EXAT PXAT SETEX PSETEX \
+                             EXPIRE PEXPIRE EXPIREAT PEXPIREAT";
         let has_node = self.nodes.iter().any(|NodeSpec { rules, conf, .. }| {
             rules.version.release().valkey
                 || rules.version.release().has("Redis 8.4")
@@ -72,10 +73,11 @@ impl Plan {
                 || conf.repl_diskless_load != DisklessLoad::Disabled
                 || conf.cluster_link_sendbuf_limit > 0
                 || !conf.replica_read_only
+                || conf.value(HUMAN_NODENAME).is_some_and(|name| !name.is_empty())
         });
         let has_command = self.steps.iter().any(|step| {
             let Action::Command { words, .. } = &step.action else { return false };
-            words.iter().take(1).any(|name| COMMANDS.contains(&&*name.to_ascii_uppercase()))
+            words.iter().any(|word| WORDS.split(' ').any(|known| word.eq_ignore_ascii_case(known)))
         });
         let redials = |client: &ClientPlan| matches!(&client.spec, ClientSpec::App(app) if app.rules.dials.0 > 1);
         has_node || has_command || self.clients.iter().any(redials)

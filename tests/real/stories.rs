@@ -172,15 +172,128 @@ fn a_replica_that_loads_beside_its_old_data_cannot_be_promoted() {
         2s n1 CONFIG SET rdb-key-save-delay 1000 rdbcompression no
         3s do.heal = 'all'
         3s n2 CLIENT KILL TYPE master
-        7s n2 INFO persistence => async_loading:1
-        8s n2 REPLICAOF NO ONE => LOADING";
-    let config = "repl-diskless-load = 'swapdb', repl-backlog-size = '16kb'";
-    // A real server answers only between two blocks of the transfer.
-    holds_on_the_model("redis-7.0", &scenario(PAIR, config, story));
+        5s n2 INFO persistence
+        7s expect.reply = { node = 'n2', contains = 'async_loading:1' }
+        7500ms n2 REPLICAOF NO ONE
+        9500ms expect.reply = { node = 'n2', contains = 'LOADING' }";
+    let config = "repl-diskless-load = 'swapdb', repl-backlog-size = '16kb', \
+                  loading-process-events-interval-bytes = 1024";
+    holds(&["redis-7.0"], &scenario(PAIR, config, story));
 }
 
 #[test]
 fn a_new_epoch_is_broadcast_since_redis_8_6() {
     let story = "1s n1 CLUSTER BUMPEPOCH => BUMPED\n1050ms expect.epoch = { all = 7 }";
     holds(&VERSIONS[1..], &scenario(CLUSTER, "", story));
+}
+
+#[test]
+fn a_replica_answers_nobody_while_it_waits_for_a_diskless_transfer() {
+    let story = "\
+        1s n4 CLUSTER REPLICATE {n2.id}
+        3s n1 DEBUG POPULATE 10000 k 1024
+        3s n1 CONFIG SET rdb-key-save-delay 1000 rdbcompression no
+        4s n4 CLUSTER REPLICATE {n1.id}
+        7s do.pause = 'n1'
+        15s expect.happened = { what = 'pfail', on = 'n3', about = 'n4' }
+        16s do.kill = 'n4'";
+    let config = "repl-diskless-load = 'swapdb', cluster-node-timeout = 4000";
+    holds(&VERSIONS, &scenario(CLUSTER, config, story));
+}
+
+#[test]
+fn a_restarted_master_drops_expired_keys_and_tells_its_replica() {
+    let story = "\
+        1s n1 SET short 1 PX 2000
+        1s n1 SET long 1 EX 100
+        2s n1 SHUTDOWN SAVE
+        4s do.start = 'n1'
+        7s n1 INFO persistence => rdb_last_load_keys_expired:1
+        8s n1 INFO persistence => rdb_last_load_keys_loaded:1
+        9s n1 INFO stats => sync_partial_ok:1
+        10s n2 DBSIZE => (integer) 1";
+    holds(&VERSIONS, &scenario(PAIR, "", story));
+}
+
+#[test]
+fn the_backlog_shrinks_when_a_waiting_replica_leaves() {
+    let story = "\
+        4s n1 EVAL \"for i = 1, 2000 do redis.call([[SET]], i, string.rep(1, 1000)) end\" 0
+        5s n1 INFO replication => repl_backlog_histlen:2
+        6s do.kill = 'n2'
+        7s n1 INFO replication => repl_backlog_histlen:1";
+    holds(&["redis-7.0"], &scenario(PAIR, "", &format!("{SLOW_SYNC}{story}")));
+}
+
+#[test]
+fn a_replica_goes_on_or_aborts_when_a_command_of_its_master_fails() {
+    let story = "1s n1 DEBUG REPLICATE no-such-command\n2s n1 SET k v\n3s n1 INFO replication => ";
+    holds(&VERSIONS, &scenario(PAIR, "", &format!("{story}connected_slaves:1")));
+    let config = "propagation-error-behavior = 'panic'";
+    holds_on_the_model("redis-7.0", &scenario(PAIR, config, &format!("{story}connected_slaves:0")));
+}
+
+#[test]
+fn valkey_tells_clients_the_address_that_a_node_announces_for_them() {
+    let story = "\
+        1s n3 CONFIG SET cluster-announce-client-ipv4 banana => Invalid IPv4 address
+        2s n3 CONFIG SET cluster-announce-client-ipv4 192.0.2.3 => OK
+        20s n1 GET foo => MOVED 12182 192.0.2.3:
+        21s n1 CLUSTER NODES => 192.0.2.3:
+        22s n1 CLUSTER SLOTS => 192.0.2.3
+        23s expect.cluster-state = { all = 'ok' }";
+    holds(&["valkey-9.1"], &scenario(CLUSTER, "", story));
+}
+
+#[test]
+fn valkey_pings_its_first_replica_at_once() {
+    let story = "3s n1 INFO replication => master_repl_offset:";
+    holds(&["redis-7.0"], &scenario(PAIR, "", &format!("{story}0")));
+    holds(&["valkey-9.1"], &scenario(PAIR, "", &format!("{story}14")));
+}
+
+#[test]
+fn a_replica_of_valkey_says_at_once_what_it_waits_for() {
+    let story = "\
+        1s n4 CONFIG SET cluster-replica-validity-factor 1 repl-ping-replica-period 1
+        2s do.cut = { from = 'n1', to = 'n4' }
+        2s n4 CLIENT KILL TYPE master
+        12s do.kill = 'n1'
+        17s expect.happened = { what = 'cannot-fail-over', on = 'n4' }
+        17s do.start = 'n1'
+        17s do.heal = 'all'";
+    holds(&["valkey-9.1"], &scenario(CLUSTER, "cluster-node-timeout = 2000", story));
+}
+
+#[test]
+fn a_cluster_node_of_later_redis_has_one_database() {
+    let story = "1s n1 CONFIG GET databases => ";
+    holds(&["redis-7.0", "valkey-9.1"], &scenario(CLUSTER, "", &format!("{story}\"16\"")));
+    holds(&["redis-8.8"], &scenario(CLUSTER, "", &format!("{story}\"1\"")));
+}
+
+#[test]
+fn later_redis_counts_the_saves_that_fail_in_a_row() {
+    let story = "\
+        1s do.fill-disk = 'n2'
+        2s n2 BGSAVE
+        3s n2 BGSAVE
+        4s n2 INFO persistence => rdb_saves_consecutive_failures:2
+        5s do.free-disk = 'n2'
+        6s n2 BGSAVE
+        7s n2 INFO persistence => rdb_saves_consecutive_failures:0";
+    holds_on_the_model("redis-8.8", &scenario(PAIR, "", story));
+}
+
+#[test]
+fn a_master_of_valkey_notes_that_its_last_slot_is_gone() {
+    let story = "\
+        1s n1 CLUSTER DELSLOTSRANGE 1 5460
+        2s n1 CLUSTER SETSLOT 0 NODE {n2.id}";
+    let config = "cluster-allow-replica-migration = 'no'";
+    let scenario = scenario(&format!("{CLUSTER}version = 'valkey-8.0'\n"), config, story);
+    let folder = Folder::with(&scenario);
+    output(program(["run", "s.toml", "--log", "logs"]).current_dir(folder.path(".")));
+    let log = std::fs::read_to_string(folder.path("logs/n1.log")).expect("a log");
+    assert!(log.contains("I am now an empty primary."), "{log}");
 }

@@ -102,6 +102,31 @@ fn a_program_has_a_unix_socket_and_a_logo_with_its_pid() {
 }
 
 #[test]
+fn a_client_on_ipv6_is_told_the_ipv6_address_as_it_was_written() {
+    if std::net::TcpListener::bind("[::1]:0").is_err() {
+        eprintln!("skipped: this machine has no IPv6");
+        return;
+    }
+    let place = Installation::new();
+    let port = place.ports.0[0];
+    let conf = format!(
+        "port {port}\nbind 127.0.0.1 ::1\ncluster-enabled yes\n\
+         cluster-announce-client-ipv4 192.0.2.1\ncluster-announce-client-ipv6 2001:db8::0\n"
+    );
+    fs::write(place.path("a.conf"), conf).expect("a file");
+    let mut command = place.command("redis-server", &["a.conf"]);
+    let mut program = command.env("SLOTSCOPE_VERSION", "valkey-8.1").spawn().expect("it starts");
+    for (host, told) in [("127.0.0.1", "192.0.2.1"), ("::1", "2001:db8::0")] {
+        let client = Client::open((host, port)).expect("an address");
+        let mut conn = poll_until("it listens", || client.get_connection().ok());
+        let nodes: String = redis::cmd("CLUSTER").arg("NODES").query(&mut conn).expect("a text");
+        assert!(nodes.contains(&format!(" {told}:{port}@")), "{nodes}");
+    }
+    signal(&program, "-TERM");
+    assert_eq!(program.wait().expect("it ends").code(), Some(0));
+}
+
+#[test]
 fn a_stopped_program_answers_no_request_that_follows_the_signal() {
     let place = Installation::new();
     let port = place.ports.0[0];
@@ -222,6 +247,8 @@ fn reports_configuration_errors_and_used_ports() {
     let _taken = std::net::TcpListener::bind(("127.0.0.1", place.ports.0[0])).expect("the port");
     let wrong = printed(&["--port", &port]);
     assert!(wrong.contains("Address already in use"), "{wrong}");
+    // Test harnesses try another port when they read this.
+    assert!(wrong.contains("Failed listening on port"), "{wrong}");
 }
 
 #[test]

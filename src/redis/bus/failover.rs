@@ -13,7 +13,7 @@ use crate::trace::{CantFailover, EpochCause, Fact, FactId, FailoverKind};
 
 /// Minimum time between two log lines with the same reason. redis:
 /// CLUSTER_CANT_FAILOVER_RELOG_PERIOD @7.0.15
-/// deviates: from Redis 7.2 on, it is 10 s.
+/// deviates: from Redis 7.2 on, it is 10 s, and in Valkey 8.0 it is 1 s.
 const RELOG_PERIOD_S: u64 = 300;
 /// The reason a failover is stalled is logged only once the master has been FAIL for the node
 /// timeout plus this long.
@@ -260,7 +260,8 @@ impl Bus {
         self.election.cant = Some(why);
         let master = self.row(master);
         let failed_for = Mstime::from(cx.now).since(master.rare().fail_time);
-        if master.failed() && failed_for < self.node_timeout() + NO_LOG_GRACE_MS {
+        let is_early = master.failed() && failed_for < self.node_timeout() + NO_LOG_GRACE_MS;
+        if is_early && !cx.rules.texts.logs_refusal_at_once {
             return;
         }
         let because = self.election.because.or(master.rare().because).or(self.because);

@@ -37,6 +37,7 @@ pub mod failover;
 mod failure;
 pub mod gossip;
 mod idle;
+pub mod labels;
 pub mod links;
 pub mod manual;
 pub mod members;
@@ -290,6 +291,7 @@ impl Bus {
         if self.me().rare().hostname != hostname {
             self.me_mut().rare_mut().hostname = hostname;
         }
+        self.set_labels(cx, ME, &labels::Labels::of(&self.conf));
     }
 
     /// Runs the work deferred to the end of this turn, before the turn's packets are sent.

@@ -4,7 +4,7 @@
 use std::num::NonZeroU16;
 use std::sync::Arc;
 
-use super::time::Mstime;
+use super::{labels::Labels, time::Mstime};
 use crate::redis::registry::{ClaimId, EndpointId};
 use crate::text::NodeFlags;
 use crate::trace::{ConnId, FactId, NodeId};
@@ -130,6 +130,7 @@ pub struct Rare {
     /// When the node was last sent an extra MEET because it had not opened an inbound link.
     pub meet_sent: Option<Mstime>,
     pub hostname: Option<Arc<str>>,
+    pub labels: Option<Arc<Labels>>,
     /// The trace event that marked the node PFAIL or FAIL.
     pub because: FactId,
 }
@@ -140,6 +141,7 @@ static UNSET: Rare = Rare {
     orphaned_time: None,
     meet_sent: None,
     hostname: None,
+    labels: None,
     because: FactId::NONE,
 };
 

@@ -104,7 +104,7 @@ impl NodesImage {
                 .contains(Flags::MYSELF)
                 .then_some((&self.migrating[..], &self.importing[..]));
             let shard = self.tells_shards.then(|| self.shard_of(line));
-            out.push_str(&line.text(names, open, shard));
+            out.push_str(&line.text(names, names.endpoint_of(line.endpoint), open, shard));
             out.push('\n');
         }
         out.push_str(&format!(
@@ -205,10 +205,10 @@ impl NodeLine {
     pub fn text(
         &self,
         names: &Registry,
+        endpoint: Endpoint,
         open: Option<OpenSlots<'_>>,
         shard: Option<NodeId>,
     ) -> String {
-        let endpoint = names.endpoint_of(self.endpoint);
         let ip = endpoint.ip.map_or(String::new(), |ip| ip.to_string());
         let master = self.master.map_or("-".into(), |id| names.node_name(id).to_string());
         let mut host = self.hostname.as_deref().map_or(String::new(), |h| format!(",{h}"));

@@ -9,7 +9,7 @@ use crate::base::Address;
 use std::sync::Arc;
 
 use super::node::{Flags, ME};
-use super::{Bus, Host, gossip::Gossip};
+use super::{Bus, Host, gossip::Gossip, labels::Labels};
 use crate::redis::{Cx, registry::ClaimId, request::Command};
 use crate::trace::NodeId;
 
@@ -129,7 +129,8 @@ pub struct Packet {
     /// The announced address, if `cluster-announce-ip` is set.
     pub myip: Option<Address>,
     pub hostname: Option<Arc<str>>,
-    /// Length in bytes of the ping extensions other than `hostname` and `forgotten`.
+    pub labels: Option<Arc<Labels>>,
+    /// Length in bytes of the ping extensions other than `hostname`, `labels` and `forgotten`.
     pub extensions: u32,
     /// The sender's shard, identified by its first master, if the sender's version has shard ids.
     pub shard: Option<NodeId>,
@@ -160,12 +161,15 @@ impl Packet {
     }
 
     fn extensions_len(&self) -> u32 {
-        let hostname = match &self.hostname {
-            Some(name) => 8 + (name.len() as u32 + 1).next_multiple_of(8),
-            None => 0,
-        };
-        hostname + self.extensions + FORGOTTEN_LEN * self.forgotten.len() as u32
+        let hostname = self.hostname.as_deref().map_or(0, text_extension_len);
+        let labels = self.labels.as_deref().map_or(0, Labels::wire_len);
+        hostname + labels + self.extensions + FORGOTTEN_LEN * self.forgotten.len() as u32
     }
+}
+
+/// Length in bytes of a ping extension that contains this text.
+pub(super) fn text_extension_len(text: &str) -> u32 {
+    8 + (text.len() as u32 + 1).next_multiple_of(8)
 }
 
 impl Bus {
@@ -194,6 +198,7 @@ impl Bus {
             offset: self.offset(host),
             myip: self.announced.ip,
             hostname: me.rare().hostname.clone(),
+            labels: me.rare().labels.clone(),
             extensions: 0,
             shard: None,
             forgotten: Vec::new(),

@@ -312,6 +312,7 @@ impl Bus {
                 hostname: packet.hostname.clone().unwrap_or_default(),
             });
         }
+        self.set_labels(cx, sender, &packet.labels);
         // A replica's shard id is only accepted from the first packet on its link. After that it
         // is derived from its master.
         if let Some(shard) = packet.shard

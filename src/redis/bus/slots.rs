@@ -111,7 +111,10 @@ impl Bus {
         self.assign_slots(cx, &SlotSet::from_range(slot..=slot), Some(to));
         let follows = self.conf.cluster_allow_replica_migration
             && cx.rules.cluster.last_slot != LastSlot::Gossip;
-        if was_mine && to != shard && self.row(shard).numslots == 0 && follows {
+        let was_last = was_mine && to != shard && self.row(shard).numslots == 0;
+        if was_last && !follows {
+            self.note_last_slot_gone(cx, to);
+        } else if was_last {
             let master = self.id(to);
             cx.emit(Fact::Reconfigured { master });
             self.follow(cx, to, RoleBroadcast::Always);
@@ -127,6 +130,13 @@ impl Bus {
             } else {
                 self.broadcast_pong(cx, host, Receivers::All);
             }
+        }
+    }
+
+    /// valkey: clusterUpdateSlotsConfigWith, clusterCommandSetSlot @8.0.1
+    fn note_last_slot_gone(&self, cx: &mut Cx<'_>, to: Node) {
+        if self.me().is_master() && cx.release().valkey {
+            cx.emit(Fact::LastSlotGone { to: self.id(to) });
         }
     }
 
@@ -225,6 +235,9 @@ impl Bus {
             self.follow(cx, sender, RoleBroadcast::NewMaster);
             self.todo |= Todo::SAVE_CONFIG | Todo::UPDATE_STATE | Todo::FSYNC_CONFIG;
             return;
+        }
+        if has_lost && is_empty {
+            self.note_last_slot_gone(cx, sender);
         }
         if rules.sub_replica == SubReplica::SlotsDiffer && self.fix_sub_replica(cx) {
             return;

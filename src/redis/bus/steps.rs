@@ -335,6 +335,7 @@ impl Steps {
             sender: peer.id,
             myip: None,
             hostname: None,
+            labels: None,
             extensions: 0,
             shard: None,
         }

@@ -132,6 +132,25 @@ impl Server {
         self.db.select(0);
     }
 
+    /// Deletes the expired keys of a dump that has just been loaded, and returns their number.
+    /// Replicas that resume from the backlog get a DEL for each.
+    ///
+    /// redis: rdbLoadRioWithLoadingCtx @7.0.15
+    pub(crate) fn drop_expired_keys_of_dump(&mut self, now: u64) -> u64 {
+        let mut expired = Vec::new();
+        for (number, db) in self.db.non_empty() {
+            let keys = db.expires_from(0).filter(|&(.., at)| at < now);
+            expired.extend(keys.map(|(_, key, _)| (number, key.clone())));
+        }
+        for (number, key) in &expired {
+            self.db.select(*number);
+            self.db.remove(key);
+            self.repl.feed(*number, [Bytes::from(b"DEL"), key.clone()].into());
+        }
+        self.db.select(0);
+        expired.len() as u64
+    }
+
     /// Notes those of `keys` that have a TTL, after a client has written them to a replica.
     ///
     /// redis: rememberSlaveKeyWithExpire @7.0.15

@@ -342,16 +342,12 @@ impl Repl {
         }
     }
 
-    /// In some versions, sends a PING if a cluster master's replication stream is still empty.
-    /// Otherwise the replica would stay at offset 0 and be treated as having no data.
+    /// In some versions, sends a PING if a master's replication stream is still empty. Otherwise
+    /// the replica would stay at offset 0 and be treated as having no data.
     ///
     /// redis: replicaStartCommandStream @7.0.15
     fn start_stream(&mut self, cx: &Cx<'_>) {
-        if cx.rules.replication.ping_starts_stream
-            && self.in_cluster
-            && self.offset == 0
-            && !self.is_replica()
-        {
+        if cx.rules.replication.ping_starts_stream && self.offset == 0 && !self.is_replica() {
             self.feed_without_db(ping());
         }
     }
@@ -562,6 +558,7 @@ impl Repl {
     }
 
     fn note_replica_gone(&mut self, now: u64) {
+        self.trim_backlog();
         if self.replicas.is_empty() {
             self.no_replicas_since = now;
         }

@@ -374,10 +374,8 @@ impl Repl {
     ///
     /// redis: readSyncBulkPayload, the errors @7.0.15
     pub(crate) fn time_out_parsing(&mut self, cx: &mut Cx<'_>) {
-        if self.transfer.is_diskless_load {
-            cx.emit(Fact::SyncBroken { error: "Connection timed out" });
-            self.abort_handshake(cx, true);
-        }
+        cx.emit(Fact::SyncBroken { error: "Connection timed out" });
+        self.abort_handshake(cx, true);
     }
 
     /// Disconnects sub-replicas and discards the replication history, because the dataset is about

@@ -9,7 +9,7 @@ rules! {
         "redis 13790: replicationCron";
     ping_starts_stream: bool = false, { "valkey-9.1": true },
         "repl.first-ping",
-        "Whether a cluster master sends PING as soon as a replica attaches to an empty replication stream. Until there is something in it, the replica counts as one without data.",
+        "Whether a master sends PING as soon as a replica attaches to an empty replication stream. Until there is something in it, the replica counts as one without data.",
         "valkey 3606: replicaStartCommandStream";
     background_download: bool = false, { "valkey-9.0": true },
         "repl.download-apart",

@@ -36,6 +36,10 @@ texts! {
         "Whether nodes in CLUSTER SLOTS have a fourth item with networking metadata.";
     tells_old_epoch: bool = false, { "valkey-8.0": true },
         "Whether a candidate logs the epoch of the master that it would replace.";
+    logs_refusal_at_once: bool = false, { "valkey-8.0": true },
+        "Whether a replica logs at once why it cannot fail over, and not only when its master has been FAIL for a while.";
+    drops_databases: bool = false, { "redis-7.2": true, "valkey-9.0": false },
+        "Whether a cluster node changes `databases` to 1.";
     cluster_databases: bool = false, { "valkey-9.0": true },
         "Whether a cluster node can have several databases: `cluster-databases`.";
     readonly_anywhere: bool = false, { "valkey-8.0": true },
@@ -65,6 +69,8 @@ texts! {
         "Whether INFO counts subscribed and watching clients, and CLIENT LIST shows the number of watched keys.";
     tells_pause: bool = false, { "valkey-8.1": true },
         "Whether INFO shows why clients are paused.";
+    counts_failed_saves: bool = false, { "redis-8.6": true },
+        "Whether INFO counts the background saves that have failed in a row.";
     keyspace_suffix: &'static str = "",
         { "redis-7.4": ",subexpiry=0", "valkey-9.0": ",keys_with_volatile_items=0" },
         "How INFO counts the keys of a database whose fields expire.";

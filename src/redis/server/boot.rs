@@ -38,6 +38,9 @@ impl Server {
     /// redis: main, initServer, clusterInit, loadDataFromDisk, verifyClusterConfigWithData @7.0.15
     pub fn boot(cx: &mut Cx<'_>, mut conf: Arc<Config>, disk: &Disk, pid: u32) -> Server {
         set_defaults(&mut conf, cx.release(), &cx.rules.replication);
+        if conf.cluster_enabled && conf.databases > 1 && cx.rules.texts.drops_databases {
+            Arc::make_mut(&mut conf).databases = 1;
+        }
         cx.names.set_release(cx.host, pid, cx.release());
         let mut ids = cx.random_stream("run id");
         let run_id = random_replid(&mut ids);
@@ -74,6 +77,7 @@ impl Server {
             shutdown: None,
             stats: Stats::default(),
             keys_loaded: 0,
+            keys_expired_on_load: 0,
             last_write_accepted: None,
             cluster_enabled: conf.cluster_enabled,
             good_replicas: 0,

@@ -10,11 +10,11 @@ use super::{
     slot_migration,
 };
 use crate::base::Release;
-use crate::params::{LocalAction, LogLevel};
+use crate::params::{LocalAction, LogLevel, PropagationError};
 use crate::redis::catalog::changes::has_gained_loading;
 use crate::redis::renamed::Renamed;
 use crate::redis::users::{DEFAULT, Denial};
-use crate::redis::{Input, machine::Machine, pubsub::subscriber_error, rules::Texts};
+use crate::redis::{ABORTED, Input, machine::Machine, pubsub::subscriber_error, rules::Texts};
 use crate::resp::{Protocol, quote_if_odd};
 use crate::trace::Level;
 
@@ -169,14 +169,10 @@ impl Server {
         sent: &Command,
     ) -> Outcome {
         let unix = cx.now.unix();
-        let mut asking = false;
-        let mut readonly = false;
         let mut in_multi = false;
         let mut authenticated = true;
         let mut db = 0;
         if let Some(client) = self.client_mut(conn) {
-            asking = client.asking;
-            readonly = client.readonly;
             in_multi = client.multi.is_some();
             authenticated = client.authenticated;
             client.last_io = unix;
@@ -232,7 +228,7 @@ impl Server {
             let alone = transaction.is_none().then_some((spec, &**args));
             let queue = transaction.map_or(&[][..], |transaction| &transaction.queue);
             let commands = queue.iter().map(|(found, args)| (found.spec, &**args)).chain(alone);
-            if let Some(redirect) = self.redirect(cx, spec, commands, flags, asking, readonly) {
+            if let Some(redirect) = self.redirect(cx, spec, commands, flags, conn) {
                 if spec.has_any(CommandFlags::WRITE) {
                     self.trace_write(cx, &redirect, || first_slot(spec, args));
                 }
@@ -505,7 +501,11 @@ impl Server {
 
     /// Executes a command from the replication stream.
     pub(crate) fn apply_replicated(&mut self, cx: &mut Cx<'_>, args: &Command) {
-        let Some(spec) = args.first().and_then(|n| lookup(n)) else { return };
+        let Some(spec) = args.first().and_then(|n| lookup(n)) else {
+            let error = unknown_command(cx, &self.sessions.access.renamed, args);
+            self.handle_replicated_error(cx, "<unknown>", &error);
+            return;
+        };
         if spec.has_any(CommandFlags::WRITE | CommandFlags::MAY_REPLICATE) {
             if spec.has_any(CommandFlags::WRITE)
                 && self.disk_error().is_some()
@@ -514,9 +514,12 @@ impl Server {
                 return;
             }
             self.db.select(self.repl.master_db);
-            self.call(cx, Caller { conn: ConnId::NONE, is_master: true }, spec, args);
+            let reply = self.call(cx, Caller { conn: ConnId::NONE, is_master: true }, spec, args);
             self.propagate_pending(true);
             self.db.select(0);
+            if let Some(error @ Value::Error(_)) = reply {
+                self.handle_replicated_error(cx, spec.name, &error);
+            }
         } else if spec.name == "select"
             && let Some(Ok(db)) = args.get(1).map(|word| self.parse_database(word))
         {
@@ -532,6 +535,22 @@ impl Server {
             );
         } else if spec.name == "cluster" {
             self.apply_masters_cluster_command(cx, args);
+        }
+    }
+
+    /// Logs that a command of the master has failed, and exits if configured to.
+    ///
+    /// redis: networking.c afterErrorReply @7.0.15
+    /// deviates: does not log the end of the backlog.
+    fn handle_replicated_error(&self, cx: &mut Cx<'_>, command: &str, error: &Value) {
+        let error = error.as_str().unwrap_or_default();
+        let error = error.strip_prefix("ERR ").map_or(format!("-{error}"), String::from);
+        cx.emit(Fact::ReplicatedCommandFailed { command: command.into(), error: error.into() });
+        if self.conf.replica_read_only
+            && self.conf.propagation_error_behavior != PropagationError::Ignore
+        {
+            cx.emit(Fact::ReplicaPanicked { command: command.into() });
+            cx.out.push(Effect::Exit(ABORTED));
         }
     }
 

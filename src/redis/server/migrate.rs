@@ -72,7 +72,7 @@ enum Expect {
 #[derive(Clone, Debug)]
 pub(crate) struct Migration {
     request: MigrateRequest,
-    conn: ConnId,
+    pub(super) conn: ConnId,
     expect: Expect,
     select: bool,
     /// The keys sent to the target, in order.
@@ -88,12 +88,6 @@ pub(crate) struct Migration {
 }
 
 impl Server {
-    /// Returns the connection to the target if a MIGRATE is in progress. All other input is held
-    /// back until it finishes.
-    pub fn migrate_conn(&self) -> Option<ConnId> {
-        self.migration.as_ref().map(|migration| migration.conn)
-    }
-
     /// redis: migrateCommand, from connecting to the target onwards @7.0.15
     pub(super) fn begin_migration(&mut self, cx: &mut Cx<'_>, request: MigrateRequest) -> Reply {
         self.migration = Some(Box::new(Migration {

@@ -106,6 +106,8 @@ pub struct Server {
     /// The number of keys in the most recently loaded dataset, whether from disk or from the
     /// master.
     pub keys_loaded: u64,
+    /// The number of keys that were left out of it, because they had expired.
+    pub keys_expired_on_load: u64,
     /// Whether the last write was accepted. `None` after a start or role change, until the first
     /// write is accepted.
     last_write_accepted: Option<bool>,
@@ -257,6 +259,14 @@ impl Server {
 
     // ---- inputs ---------------------------------------------------------------------------------
 
+    /// Returns the only connection that the server reads from during a MIGRATE or a diskless load.
+    pub fn blocked_on(&self) -> Option<ConnId> {
+        if self.is_blocked_in_read() {
+            return Some(self.repl.conn);
+        }
+        self.migration.as_ref().map(|migration| migration.conn)
+    }
+
     pub fn handle(&mut self, cx: &mut Cx<'_>, input: Input) {
         if self.migration.is_some() {
             self.handle_migrate_input(cx, input);
@@ -291,6 +301,10 @@ impl Server {
                 self.refresh_good_replicas(cx.now.unix());
             }
             Input::Timer(Timer::Load) => self.load_step(cx),
+            Input::Timer(Timer::SyncIo) if self.is_blocked_in_read() => {
+                self.repl.time_out_parsing(cx);
+                self.abort_diskless_load(cx);
+            }
             Input::Timer(Timer::FsyncDone) => self.fsync_done(cx),
             Input::Timer(Timer::Cron | Timer::Tick(_) | Timer::SyncIo) | Input::Boot(_) => {}
             Input::Accepted { conn, bus: true, peer, .. } => {
@@ -422,7 +436,7 @@ impl Server {
         let now = cx.now.ms();
         self.mstime = now;
         self.unixtime = cx.now.unix();
-        if self.loading {
+        if self.loading || self.is_loading_async() {
             return;
         }
         cx.arm(Timer::Cron, Dur::us((1_000_000 / self.conf.hz.clamp(1, 500)).into()));

@@ -4,9 +4,9 @@ use super::command::{CommandFlags, Spec};
 use super::{Bytes, Cx, Server, Value, dispatch::CombinedFlags, key_slot};
 use crate::params::EndpointType;
 
-use crate::redis::data::keyspace::Keyspace;
+use crate::redis::{data::keyspace::Keyspace, registry::EndpointId};
 use crate::resp::integer;
-use crate::trace::NodeId;
+use crate::trace::{ConnId, NodeId};
 
 const TRY_AGAIN: &str = "TRYAGAIN Multiple keys request during rehashing of slot";
 
@@ -34,9 +34,11 @@ impl Server {
         spec: &Spec,
         commands: impl Iterator<Item = (&'a Spec, &'a [Bytes])>,
         flags: CombinedFlags,
-        asking: bool,
-        readonly: bool,
+        conn: ConnId,
     ) -> Option<Value> {
+        let client = self.client(conn);
+        let asking = client.is_some_and(|client| client.asking);
+        let readonly = client.is_some_and(|client| client.readonly);
         let error = |text: &str| Some(Value::error(text));
         let bus = self.bus.as_ref()?;
         let me = bus.me().id;
@@ -111,7 +113,7 @@ impl Server {
             return if present {
                 error(TRY_AGAIN)
             } else {
-                Some(self.redirection(cx, "ASK", slot, target))
+                Some(self.redirection(cx, conn, "ASK", slot, target))
             };
         }
         if importing && (asking || spec.has_any(CommandFlags::ASKING)) {
@@ -120,7 +122,7 @@ impl Server {
 
         let follows_owner = || bus.master_of(bus.me()) == Some(owner);
         let serves = owner == me || ((readonly || channel) && !write && follows_owner());
-        (!serves).then(|| self.redirection(cx, "MOVED", slot, owner))
+        (!serves).then(|| self.redirection(cx, conn, "MOVED", slot, owner))
     }
 
     /// Returns whether `key` exists in database `db` and has not expired.
@@ -133,7 +135,12 @@ impl Server {
     /// Returns the redirection or error for a blocked client if this node no longer serves `slot`.
     ///
     /// redis: clusterRedirectBlockedClientIfNeeded @7.0.15
-    pub(super) fn redirect_for_blocked(&self, cx: &Cx<'_>, slot: u16) -> Option<Value> {
+    pub(super) fn redirect_for_blocked(
+        &self,
+        cx: &Cx<'_>,
+        conn: ConnId,
+        slot: u16,
+    ) -> Option<Value> {
         let bus = self.bus.as_ref()?;
         if !bus.state_ok {
             return Some(Value::error("CLUSTERDOWN The cluster is down"));
@@ -142,15 +149,18 @@ impl Server {
             _ if bus.importing_from.contains_key(&slot) => None,
             None => Some(Value::error("CLUSTERDOWN Hash slot not served")),
             Some(owner) => {
-                (owner != bus.me().id).then(|| self.redirection(cx, "MOVED", slot, owner))
+                (owner != bus.me().id).then(|| self.redirection(cx, conn, "MOVED", slot, owner))
             }
         }
     }
 
-    fn redirection(&self, cx: &Cx<'_>, how: &str, slot: u16, node: NodeId) -> Value {
+    fn redirection(&self, cx: &Cx<'_>, conn: ConnId, how: &str, slot: u16, node: NodeId) -> Value {
         let bus = self.bus.as_ref().expect("redirections come from the bus");
         let row = bus.find(node).map(|r| bus.row(r));
-        let endpoint = cx.names.endpoint_of(row.map(|row| row.endpoint).unwrap_or_default());
+        let endpoint = match row {
+            Some(row) => row.endpoint_for(self.client(conn).map(|client| client.peer.ip), cx.names),
+            None => cx.names.endpoint_of(EndpointId::default()),
+        };
         let at = match self.conf.cluster_preferred_endpoint_type {
             EndpointType::Ip => endpoint.ip.map_or(String::new(), |ip| ip.to_string()),
             EndpointType::Hostname => {

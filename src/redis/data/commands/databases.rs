@@ -23,7 +23,7 @@ impl Server {
     pub(crate) fn parse_database(&self, word: &[u8]) -> Result<u32, Value> {
         self.check_database(parse_i32(word)?)
     }
-    /// Returns the number of databases. Redis allocates all of them even in cluster mode, where
+    /// Returns the number of databases. Redis 7.0 allocates all of them even in cluster mode, where
     /// only database 0 is usable.
     ///
     /// valkey: server.c initServer @9.0.0

@@ -137,17 +137,9 @@ impl RunCtx<'_, '_> {
         if self.server.bus.is_none() {
             return Ok(());
         }
-        let client = self.server.client(self.caller.conn);
-        let (asking, readonly) = client.map_or((false, false), |c| (c.asking, c.readonly));
         let one = std::iter::once((spec, &**words));
-        let redirect = self.server.redirect(
-            self.cx,
-            spec,
-            one,
-            CombinedFlags::single(spec.flags),
-            asking,
-            readonly,
-        );
+        let flags = CombinedFlags::single(spec.flags);
+        let redirect = self.server.redirect(self.cx, spec, one, flags, self.caller.conn);
         if let Some(resp::Value::Error(why)) = redirect {
             return Err(match why.strip_prefix("CLUSTERDOWN The cluster is down") {
                 Some("") => "ERR Script attempted to execute a command while the cluster is down",

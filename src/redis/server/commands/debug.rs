@@ -16,7 +16,7 @@ const MAX_SLEEP: Dur = Dur::secs(365 * 86_400);
 const UNSUPPORTED: &str = "aof-flush-sleep assert change-repl-id client-eviction \
                       config-rewrite-force-all crash-and-recover error help htstats htstats-key \
                       leak listpack loadaof mallctl mallctl-str oom panic pause-cron protocol \
-                      quicklist quicklist-packed-threshold replicate replybuffer restart sdslen \
+                      quicklist quicklist-packed-threshold replybuffer restart sdslen \
                       segfault set-disable-deny-scripts set-skip-checksum-validation \
                       stringmatch-test structsize";
 
@@ -47,6 +47,9 @@ pub fn debug(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Comman
         (b"reload", []) => return refuse("Error trying to load the RDB dump, check server logs."),
         (b"reload", _) => {
             return refuse("the simulator only supports DEBUG RELOAD without options");
+        }
+        (b"replicate", words @ [_, ..]) => {
+            server.repl.feed_without_db(words.iter().cloned().collect())
         }
         (b"set-active-expire", [on]) => {
             server.active_expire_disabled = arg_text(on).parse().unwrap_or(0) == 0

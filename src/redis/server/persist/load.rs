@@ -20,6 +20,10 @@ pub struct Loading {
     /// Whether clients can read the old data while the new data is loading.
     pub swap: bool,
     source: LoadSource,
+    /// Whether the process waits for the next part of a diskless transfer, and for nothing else.
+    is_blocked: bool,
+    /// How often the process has left a diskless transfer to handle other input.
+    breaks: u64,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -30,6 +34,22 @@ enum LoadSource {
 }
 
 impl Loading {
+    /// Returns a load that has no data yet.
+    fn new(source: LoadSource, since: u64) -> Loading {
+        Loading {
+            since,
+            bytes: 0,
+            time: Dur::ZERO,
+            left: Dur::ZERO,
+            delay: 0,
+            data: None,
+            swap: false,
+            source,
+            is_blocked: false,
+            breaks: 0,
+        }
+    }
+
     /// Returns the number of bytes read so far.
     pub fn bytes_read(&self) -> u64 {
         let done = self.time.0 - self.left.0;
@@ -104,11 +124,10 @@ impl Server {
         bytes: u64,
         from: LoadSource,
     ) {
-        let since = cx.now.unix();
         let time = cx.machine.load(data.keys_and_bytes().0, bytes);
         let data = Some(data);
         let mut loading =
-            Loading { since, bytes, time, left: time, delay: 0, data, swap: false, source: from };
+            Loading { bytes, time, left: time, data, ..Loading::new(from, cx.now.unix()) };
         loading.set_delay(self.conf.key_load_delay);
         let time = loading.time;
         self.persist.loading = Some(loading);
@@ -130,8 +149,7 @@ impl Server {
     pub(crate) fn load_step(&mut self, cx: &mut Cx<'_>) {
         let Some(loading) = &mut self.persist.loading else { return };
         if loading.data.is_none() {
-            self.repl.time_out_parsing(cx);
-            self.abort_diskless_load(cx);
+            self.block_in_read(cx);
             return;
         }
         loading.left = loading.left.saturating_sub(Dur::secs(1));
@@ -151,8 +169,6 @@ impl Server {
         let Some(loading) = self.persist.loading.take() else { return };
         let Some(data) = loading.data else { return };
         self.loading = false;
-        let keys = data.keys_and_bytes().0;
-        self.keys_loaded = keys;
         let moves = !self.slot_migrations.is_idle() || !data.imports.is_empty();
         self.signal_replaced_data(Some(&data), cx.now.ms());
         if loading.source == LoadSource::Master {
@@ -160,6 +176,12 @@ impl Server {
         }
         self.db = Arc::unwrap_or_clone(data);
         self.own_expiries.clear();
+        self.keys_expired_on_load = 0;
+        if loading.source == LoadSource::Rdb && self.is_master() {
+            self.keys_expired_on_load = self.drop_expired_keys_of_dump(cx.now.ms());
+        }
+        let (keys, _) = self.db.keys_and_bytes();
+        self.keys_loaded = keys;
         if let (Some(open), Some(bus)) = (self.db.open_slots.take(), &mut self.bus)
             && loading.source == LoadSource::Master
         {
@@ -177,6 +199,9 @@ impl Server {
                 self.apply_from_master(cx, later);
             }
             LoadSource::Rdb => {
+                if self.keys_expired_on_load > 0 {
+                    cx.emit(Fact::ExpiredInDump { keys: self.keys_expired_on_load });
+                }
                 cx.emit(Fact::Loaded { keys, ms, source: "RDB" });
                 self.start_serving(cx);
             }
@@ -223,22 +248,43 @@ impl Server {
         // Only serve the old data if it has the same replication history as the incoming data.
         let swap = swap
             && self.repl.incoming_history.is_some_and(|history| history.replid == self.repl.replid);
-        let since = cx.now.unix();
-        let time = Dur::ZERO;
-        let from = LoadSource::Master;
-        let loading =
-            Loading { since, bytes: 0, time, left: time, delay: 0, data: None, swap, source: from };
-        self.persist.loading = Some(loading);
+        let loading = Loading::new(LoadSource::Master, cx.now.unix());
+        self.persist.loading = Some(Loading { swap, is_blocked: true, ..loading });
         self.loading = !swap;
         self.await_next_part(cx);
     }
 
-    /// Restarts the timeout of a diskless load.
+    /// Goes on after a part of a diskless transfer. Clients and the bus are served only once per
+    /// `loading-process-events-interval-bytes`.
+    ///
+    /// redis: rdbLoadProgressCallback @7.0.15
+    pub(crate) fn await_next_part(&mut self, cx: &mut Cx<'_>) {
+        let Some(loading) = &mut self.persist.loading else { return };
+        let breaks = self.repl.transfer.read / self.conf.loading_process_events_interval_bytes;
+        if breaks > loading.breaks {
+            loading.breaks = breaks;
+            loading.is_blocked = false;
+            cx.arm(Timer::Load, Dur::ZERO);
+        } else if loading.is_blocked {
+            self.block_in_read(cx);
+        }
+    }
+
+    /// Waits up to `repl-timeout` for the next part of a diskless transfer.
     ///
     /// redis: readSyncBulkPayload, connRecvTimeout @7.0.15
-    /// deviates: answers clients and the bus while it waits; Redis blocks in the read.
-    pub(crate) fn await_next_part(&mut self, cx: &mut Cx<'_>) {
-        cx.arm(Timer::Load, Dur::secs(self.conf.repl_timeout.into()));
+    fn block_in_read(&mut self, cx: &mut Cx<'_>) {
+        // The bus may have chosen another master during the break.
+        if !self.repl.transfer.is_diskless_load {
+            self.abort_diskless_load(cx);
+        } else if let Some(loading) = &mut self.persist.loading {
+            loading.is_blocked = true;
+            cx.arm(Timer::SyncIo, Dur::secs(self.conf.repl_timeout.into()));
+        }
+    }
+
+    pub(crate) fn is_blocked_in_read(&self) -> bool {
+        self.persist.loading.as_ref().is_some_and(|loading| loading.is_blocked)
     }
 
     /// Returns whether clients can read the old data while new data is loading.
@@ -254,6 +300,7 @@ impl Server {
             // The data was parsed as it arrived, so the only remaining time is `key-load-delay`.
             if let Some(loading) = &mut self.persist.loading {
                 loading.data = Some(data);
+                loading.is_blocked = false;
                 loading.bytes = bytes;
                 loading.time = Dur::us(1);
                 loading.left = Dur::us(1);
@@ -264,11 +311,8 @@ impl Server {
                 }
             }
             cx.out.push(Effect::Disarm(Timer::Load));
-            let was_loading = self.loading;
             self.end_loading(cx);
-            if was_loading {
-                cx.arm(Timer::Cron, Dur::ZERO);
-            }
+            cx.arm(Timer::Cron, Dur::ZERO);
             return;
         }
         self.stop_aof(cx);

@@ -55,6 +55,8 @@ pub struct Persist {
     pub bgsave_scheduled: bool,
     /// Whether the last save succeeded.
     pub bgsave_ok: bool,
+    /// The number of background saves that have failed since the last one that worked.
+    pub failed_bgsaves: u64,
     /// Time of the last attempt to save, in Unix seconds.
     pub last_bgsave_try: Option<u64>,
     pub last_bgsave_s: Option<u64>,

@@ -45,11 +45,15 @@ impl Server {
             self.dirty = self.dirty.saturating_sub(child.dirty);
             self.last_save = now;
             self.persist.bgsave_ok = true;
+            self.persist.failed_bgsaves = 0;
             let file = file_of(child);
             cx.persist(DiskWrite::Rdb(Some(file.clone())));
             self.repl.start_sending_file(cx, &file);
         } else {
-            self.persist.bgsave_ok &= child.killed;
+            if !child.killed {
+                self.persist.bgsave_ok = false;
+                self.persist.failed_bgsaves += 1;
+            }
             self.repl.abort_full_sync(cx, ReplicaState::WaitBgsaveEnd);
         }
     }

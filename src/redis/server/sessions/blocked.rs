@@ -95,7 +95,9 @@ impl Server {
     pub(crate) fn redirect_key_waits(&mut self, cx: &mut Cx<'_>) {
         for conn in self.sessions.key_waits.conns() {
             let key = self.sessions.key_waits.get(conn).and_then(|waiter| waiter.keys.first());
-            if let Some(answer) = key.and_then(|key| self.redirect_for_blocked(cx, key_slot(key))) {
+            if let Some(answer) =
+                key.and_then(|key| self.redirect_for_blocked(cx, conn, key_slot(key)))
+            {
                 self.end_wait(cx, conn, answer);
             }
         }

@@ -4,8 +4,9 @@
 //! `serve` forwards the data that arrives on real sockets. Replaying a recorded session reproduces
 //! the same run.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;
+use std::net::Ipv6Addr;
 use std::sync::Arc;
 
 use crate::base::{Address, Dur, NodeTime, tr};
@@ -145,6 +146,8 @@ pub struct Outside {
     /// Pending actions to run when the timer fires.
     scheduled: Vec<(u32, ClientAction)>,
     conns: BTreeMap<u32, ConnId>,
+    /// The connections that come from `::1`.
+    from_ipv6: BTreeSet<u32>,
     /// Received data and events. `None` until [`Outside::start_collecting`] is called.
     received: Option<Vec<(u32, Received)>>,
 }
@@ -169,6 +172,14 @@ impl Outside {
     pub fn conn(&self, number: u32) -> Option<ConnId> {
         self.conns.get(&number).copied()
     }
+    /// Lets a connection that is about to be opened come from `::1`.
+    pub fn mark_ipv6(&mut self, number: u32) {
+        self.from_ipv6.insert(number);
+    }
+    /// Returns the source address of a new connection, unless it is that of the host.
+    pub fn source_of(&self, number: u32) -> Option<Address> {
+        self.from_ipv6.contains(&number).then_some(Address::V6(Ipv6Addr::LOCALHOST))
+    }
     /// Sets the actions to run when the timer fires.
     pub fn schedule(&mut self, actions: Vec<(u32, ClientAction)>) {
         self.scheduled = actions;
@@ -182,6 +193,7 @@ impl Outside {
             }
             Input::Closed { tag, .. } | Input::ConnectFailed { tag, .. } => {
                 self.conns.remove(&tag);
+                self.from_ipv6.remove(&tag);
                 self.collect_received(tag, Received::Closed);
             }
             _ => {}
@@ -221,6 +233,7 @@ impl Outside {
             (ClientAction::Close, Some(&conn)) => {
                 cx.close(conn);
                 self.conns.remove(&number);
+                self.from_ipv6.remove(&number);
             }
             // Ignore actions on a closed connection, and attempts to open a connection twice.
             _ => {}

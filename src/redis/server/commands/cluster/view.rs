@@ -2,7 +2,7 @@
 
 use super::super::{Caller, Command, Cx, Reply, Server, Value, refuse};
 use super::{lookup_node, unknown_node};
-use crate::base::Hex;
+use crate::base::{Address, Hex};
 use crate::params::EndpointType;
 use crate::redis::bus::node::{Flags, ME, Node, Row};
 use crate::redis::bus::{Bus, Host, packet::Kind, time::Mstime};
@@ -21,28 +21,21 @@ pub fn myshardid(s: &mut Server, cx: &mut Cx<'_>, _: Caller, _: &Command) -> Rep
 }
 
 /// redis: clusterGenNodesDescription @7.0.15
-pub fn nodes(s: &mut Server, cx: &mut Cx<'_>, _: Caller, _: &Command) -> Reply {
-    s.with_bus(cx, |bus, cx, _| {
-        Value::text(
-            bus.nodes.order().iter().map(|&r| node_line(bus, cx, r) + "\n").collect::<String>(),
-        )
+pub fn nodes(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, _: &Command) -> Reply {
+    with_view(s, cx, caller, |v| {
+        let lines = v.bus.nodes.order().iter().map(|&r| v.node_line(r) + "\n");
+        Value::text(lines.collect::<String>())
     })
 }
 
-/// redis: clusterGenNodeDescription @7.0.15
-fn node_line(bus: &Bus, cx: &Cx<'_>, r: Node) -> String {
-    let open = bus.row(r).is(Flags::MYSELF).then(|| bus.open_slots());
-    bus.nodes.line(r).text(cx.names, open.as_ref().map(|(to, from)| (&to[..], &from[..])), None)
-}
-
 /// CLUSTER REPLICAS id, CLUSTER SLAVES id
-pub fn replicas(s: &mut Server, cx: &mut Cx<'_>, _: Caller, args: &Command) -> Reply {
-    s.with_bus(cx, |bus, cx, _| match lookup_node(bus, cx, &args[2]) {
+pub fn replicas(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
+    with_view(s, cx, caller, |v| match lookup_node(v.bus, v.cx, &args[2]) {
         None => unknown_node(&args[2]),
-        Some(r) if bus.row(r).is_replica() => refuse("The specified node is not a master"),
-        Some(r) => Some(Value::bulks(
-            bus.listed_replicas(cx, r).into_iter().map(|s| node_line(bus, cx, s)),
-        )),
+        Some(r) if v.bus.row(r).is_replica() => refuse("The specified node is not a master"),
+        Some(r) => {
+            Some(Value::bulks(v.bus.listed_replicas(v.cx, r).into_iter().map(|s| v.node_line(s))))
+        }
     })?
 }
 
@@ -157,18 +150,26 @@ impl Shown<'_> {
     }
 }
 
-/// The state that CLUSTER SLOTS and CLUSTER SHARDS report.
+/// The state that CLUSTER NODES, SLOTS and SHARDS report.
 struct View<'a, 'b> {
     bus: &'a Bus,
     cx: &'a Cx<'b>,
     host: &'a Host,
     prefer: EndpointType,
+    /// The address of the client that asks.
+    client: Option<Address>,
 }
 
 impl View<'_, '_> {
     fn shown(&self, r: Node) -> Shown<'_> {
         let row = self.bus.row(r);
-        Shown { row, at: self.cx.names.endpoint_of(row.endpoint), prefer: self.prefer }
+        Shown { row, at: row.endpoint_for(self.client, self.cx.names), prefer: self.prefer }
+    }
+    /// redis: clusterGenNodeDescription @7.0.15
+    fn node_line(&self, r: Node) -> String {
+        let open = self.bus.row(r).is(Flags::MYSELF).then(|| self.bus.open_slots());
+        let open = open.as_ref().map(|(to, from)| (&to[..], &from[..]));
+        self.bus.nodes.line(r).text(self.cx.names, self.shown(r).at, open, None)
     }
     fn id(&self, r: Node) -> Value {
         Value::Bulk(Hex(&self.cx.names.node_name(self.bus.row(r).id).0).digits().to_vec())
@@ -223,14 +224,20 @@ impl View<'_, '_> {
     }
 }
 
-fn with_view<T>(s: &mut Server, cx: &mut Cx<'_>, f: impl FnOnce(&View<'_, '_>) -> T) -> Option<T> {
+fn with_view<T>(
+    s: &mut Server,
+    cx: &mut Cx<'_>,
+    caller: Caller,
+    f: impl FnOnce(&View<'_, '_>) -> T,
+) -> Option<T> {
     let prefer = s.conf.cluster_preferred_endpoint_type;
-    s.with_bus(cx, |bus, cx, host| f(&View { bus, cx, host, prefer }))
+    let client = s.client(caller.conn).map(|client| client.peer.ip);
+    s.with_bus(cx, |bus, cx, host| f(&View { bus, cx, host, prefer, client }))
 }
 
 /// redis: clusterReplyMultiBulkSlots @7.0.15
-pub fn slots(s: &mut Server, cx: &mut Cx<'_>, _: Caller, _: &Command) -> Reply {
-    with_view(s, cx, |v| {
+pub fn slots(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, _: &Command) -> Reply {
+    with_view(s, cx, caller, |v| {
         let owned = v.bus.owners.runs().filter_map(|(run, owner)| Some((run, v.bus.find(owner?)?)));
         let rows = owned.map(|(run, r)| {
             let bounds = [Value::Int((*run.start()).into()), Value::Int((*run.end()).into())];
@@ -271,8 +278,8 @@ impl View<'_, '_> {
 }
 
 /// redis: clusterReplyShards @7.0.15
-pub fn shards(s: &mut Server, cx: &mut Cx<'_>, _: Caller, _: &Command) -> Reply {
-    with_view(s, cx, |v| {
+pub fn shards(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, _: &Command) -> Reply {
+    with_view(s, cx, caller, |v| {
         let texts = &v.cx.rules.texts;
         let shards = if texts.tells_shards { v.by_shard() } else { v.by_master() };
         let shards = shards.into_iter().map(|nodes| {

@@ -78,10 +78,13 @@ pub fn persistence(server: &Server, cx: &Cx<'_>, out: &mut InfoText) {
     out.put("rdb_last_bgsave_status", ok(persist.bgsave_ok));
     out.put("rdb_last_bgsave_time_sec", seconds(persist.last_bgsave_s));
     out.put("rdb_current_bgsave_time_sec", running(dump));
+    out.put("rdb_saves", server.stats.rdb_saves);
+    if cx.rules.texts.counts_failed_saves {
+        out.put("rdb_saves_consecutive_failures", persist.failed_bgsaves);
+    }
     out.put_all([
-        ("rdb_saves", server.stats.rdb_saves),
         ("rdb_last_cow_size", persist.rdb_cow),
-        ("rdb_last_load_keys_expired", 0),
+        ("rdb_last_load_keys_expired", server.keys_expired_on_load),
         ("rdb_last_load_keys_loaded", server.keys_loaded),
         ("aof_enabled", u64::from(aof.enabled)),
         ("aof_rewrite_in_progress", u64::from(rewrite.is_some())),
