@@ -85,12 +85,12 @@ impl Listener {
     /// # Errors
     /// Fails if another program has bound the address in the meantime.
     pub fn set_reachability(&mut self, state: Reachability, registry: &Registry) -> io::Result<()> {
+        if self.state == state {
+            return Ok(());
+        }
         if let Some(ipv6) = &mut self.ipv6 {
             // Many containers have no IPv6.
             let _ = ipv6.set_reachability(state, registry);
-        }
-        if self.state == state {
-            return Ok(());
         }
         self.filler = None;
         match state {

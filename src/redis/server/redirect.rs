@@ -36,11 +36,11 @@ impl Server {
         flags: CombinedFlags,
         conn: ConnId,
     ) -> Option<Value> {
+        let bus = self.bus.as_ref()?;
         let client = self.client(conn);
         let asking = client.is_some_and(|client| client.asking);
         let readonly = client.is_some_and(|client| client.readonly);
         let error = |text: &str| Some(Value::error(text));
-        let bus = self.bus.as_ref()?;
         let me = bus.me().id;
         let now = cx.now.ms();
         let mut db = self.db.selected_number();
