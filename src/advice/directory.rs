@@ -13,6 +13,8 @@ pub(crate) const PASSWORD: &str = "REDISCLI_AUTH";
 pub(crate) struct Directory {
     /// One for each node of the plan.
     pub entries: Vec<Contact>,
+    /// Whether the nodes represent real servers, of which a rehearsal knows only a part.
+    pub is_real: bool,
 }
 
 #[derive(Clone, Debug, Default)]
@@ -50,7 +52,7 @@ impl Directory {
                 password: number.map(|i| format!("PASSWORD_{}", i + 1)),
             });
         }
-        Directory { entries }
+        Directory { entries, is_real: false }
     }
 
     pub fn entry(&self, node: HostId) -> &Contact {

@@ -15,7 +15,7 @@ use crate::world::World;
 
 /// The number of problems that a report lists without `-v`.
 const MAX_PROBLEMS: usize = 3;
-/// The number of clauses in the summary of a plan.
+/// The number of clauses in the summary of a plan, besides the one about a copy.
 const MAX_CLAUSES: usize = 4;
 
 impl Diagnosis {
@@ -164,8 +164,9 @@ impl Plan {
         if clauses.is_empty() {
             return tr!("wait", "等待");
         }
-        if clauses.len() > MAX_CLAUSES {
-            clauses.truncate(MAX_CLAUSES - 1);
+        let most = MAX_CLAUSES + usize::from(script::needs_copy(&self.remedy, directory));
+        if clauses.len() > most {
+            clauses.truncate(most - 1);
             clauses.push(tr!("tidy up", "收尾"));
         }
         clauses.join(&tr!(", then ", "，然后"))
@@ -183,6 +184,12 @@ impl Plan {
                 .extend(left.map(|left| space_latin_words(&tr!("Still, {left}.", "但{left}。"))));
         }
         sentences.extend(describe_cost(&self.outcome, directory));
+        if script::needs_copy(&self.remedy, directory) {
+            sentences.push(tr!(
+                "Real servers can lose data that a rehearsal keeps.",
+                "演练中保住的数据，在真实服务器上仍可能丢失。"
+            ));
+        }
         sentences.join(&tr!(" ", ""))
     }
 }
@@ -251,9 +258,6 @@ fn describe_cost(outcome: &Outcome, directory: &Directory) -> Vec<String> {
             "Writes that only {names} had may be lost.",
             "只有 {names} 才有的写入可能丢失。"
         )),
-        None if outcome.restarted.is_empty() && outcome.demoted.is_empty() => {
-            sentences.push(tr!("It destroys no data.", "不会毁掉任何数据。"));
-        }
         None => {}
     }
     if !outcome.demoted.is_empty() {

@@ -14,9 +14,29 @@ const WAIT_FOR: &str =
 
 const READ: &str = "read -r _ </dev/tty";
 
-/// Returns the lines of a script. What redis-cli cannot do is a comment, and the wait after it
-/// holds the script up until it has been done.
+/// Returns whether a remedy changes real servers. It can then destroy data, whatever its rehearsal
+/// has shown.
+pub(super) fn needs_copy(remedy: &Remedy, directory: &Directory) -> bool {
+    let only_waits = |step: &Step| matches!(step, Step::Wait(_) | Step::Sleep(_));
+    directory.is_real && !remedy.steps.iter().all(only_waits)
+}
+
+/// Returns the lines of a script.
 pub(crate) fn lines(remedy: &Remedy, directory: &Directory) -> Vec<String> {
+    let mut lines = Vec::new();
+    if needs_copy(remedy, directory) {
+        lines.push(tr!(
+            "# Copy the data of every node first: with redis-cli --rdb, or from its disk.",
+            "# 先备份每个节点的数据：使用 redis-cli --rdb，或者复制磁盘上的文件。"
+        ));
+    }
+    lines.extend(lines_of_steps(remedy, directory));
+    lines
+}
+
+/// Returns the lines that take a remedy's steps. What redis-cli cannot do is a comment, and the
+/// wait after it holds the script up until it has been done.
+pub(crate) fn lines_of_steps(remedy: &Remedy, directory: &Directory) -> Vec<String> {
     let mut script = Script { directory, variables: BTreeMap::new(), uses_wait_for: false };
     let mut body = Vec::new();
     for (i, step) in remedy.steps.iter().enumerate() {
@@ -89,6 +109,9 @@ pub(crate) fn sentence(clause: &str) -> String {
 /// Returns what a remedy does, as one clause for each group of similar steps.
 pub(crate) fn clauses(remedy: &Remedy, directory: &Directory) -> Vec<String> {
     let mut clauses = Vec::new();
+    if needs_copy(remedy, directory) {
+        clauses.push(tr!("copy every node's data", "备份每个节点的数据"));
+    }
     let mut steps: Vec<Step> =
         remedy.steps.iter().map(|step| step.without_retry().clone()).collect();
     // A wait for a master that no step has promoted is a wait for the deployment's own failover.

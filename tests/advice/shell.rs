@@ -136,7 +136,8 @@ impl Shell<'_> {
             let slow = Action::Slow { from: from.clone(), to: everybody.clone(), extra: Dur::ZERO };
             vec![Action::Heal { from, to: everybody.clone() }, slow]
         };
-        let actions = if comment.starts_with("Export ") || comment.starts_with("Set HOST1 ") {
+        let preparations = ["Copy the data ", "Export ", "Set HOST1 "];
+        let actions = if preparations.iter().any(|start| comment.starts_with(start)) {
             Vec::new()
         } else if comment.starts_with("Repair the network of ") {
             reconnect(everybody.clone())

@@ -21,7 +21,8 @@ const INCIDENTS: &[Incident] = &[
     Incident {
         arguments: "cluster/1-two-masters-down.txt",
         says: &[
-            "have stopped: run CLUSTER FAILOVER TAKEOVER on 10.1.0.4 and 10.1.0.5, then bring back",
+            "have stopped: copy every node's data, then run CLUSTER FAILOVER TAKEOVER on 10.1.0.4 \
+             and 10.1.0.5, then bring back",
             "Do not start 10.1.0.1 and 10.1.0.2 now",
             "destroys data on 10.1.0.4 and 10.1.0.5",
         ],
@@ -104,7 +105,10 @@ const INCIDENTS: &[Incident] = &[
     Incident {
         arguments: "sentinel/restart-wipes.txt",
         says: &["Do not start 10.20.0.1 now", "destroys data on 10.20.0.2 and 10.20.0.3"],
-        never: &["Plan: start", "Plan: bring back 10.20.0.1."],
+        never: &[
+            "Plan: copy every node's data, then start",
+            "Plan: copy every node's data, then bring back 10.20.0.1.",
+        ],
     },
     Incident {
         arguments: "sentinel/master-is-replica.txt",

@@ -61,6 +61,15 @@ fn an_outage_is_the_whole_report_and_fails_every_gate() {
 }
 
 #[test]
+fn a_plan_begins_with_a_copy_and_does_not_promise_that_data_is_safe() {
+    let says = [
+        "Plan: copy every node's data, then",
+        "Real servers can lose data that a rehearsal keeps.\n\n  # Copy the data of every node",
+    ];
+    assert_report(&without_a_slot(), 0, &says, &["destroys no data", "No write is lost"]);
+}
+
+#[test]
 fn json_has_the_trouble_and_the_question_in_english() {
     let of = |input: &str| -> Value {
         let (code, text) = what_if(&quick(&["-", "--format", "json", "--lang", "zh"]), input);
@@ -72,7 +81,7 @@ fn json_has_the_trouble_and_the_question_in_english() {
     let notes = [
         "Clients cannot write.",
         "slot 42 has no owner",
-        "Plan: run CLUSTER ADDSLOTS on 10.0.0.1.",
+        "Plan: copy every node's data, then run CLUSTER ADDSLOTS on 10.0.0.1.",
     ];
     assert_eq!(troubled["notes"], json!(notes));
     let healthy = of(NODES);

@@ -383,7 +383,8 @@ impl Picture {
     }
 
     pub fn directory(&self) -> Directory {
-        Directory { entries: self.nodes.iter().map(|node| node.entry.clone()).collect() }
+        let entries = self.nodes.iter().map(|node| node.entry.clone()).collect();
+        Directory { entries, is_real: true }
     }
 
     /// Names the first few of these nodes as the operator knows them.

@@ -94,7 +94,7 @@ impl Procedure {
         plan.epoch_us = EPOCH_US;
         Procedure {
             plan,
-            directory: Directory { entries },
+            directory: Directory { entries, is_real: true },
             prologue: Vec::new(),
             steps: Vec::new(),
             changes: 0,
@@ -134,7 +134,7 @@ impl Procedure {
     /// Returns the lines of the script that change something.
     pub fn commands(&self) -> Vec<String> {
         let steps = self.steps.iter().filter(|step| !is_wait(step)).cloned().collect();
-        script::lines(&Remedy { steps }, &self.directory)
+        script::lines_of_steps(&Remedy { steps }, &self.directory)
     }
 
     fn script(&self) -> Vec<String> {
