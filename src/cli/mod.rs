@@ -182,6 +182,7 @@ pub fn main() -> ExitCode {
     if let Some(name) = serve::shim::invoked_as() {
         return serve::shim::run(name);
     }
+    crate::files::protect_inputs();
     let found = parse_arguments();
     let global = GlobalOptions::from_arg_matches(&found).unwrap_or_else(|e| exit(&e, &[]));
     output::set_preferences(output::Preferences {

@@ -10,7 +10,7 @@ use clap::builder::RangedU64ValueParser;
 use super::{finish, output, read_paste};
 use crate::base::{Dur, tr};
 use crate::explain::summary::abbreviated_names;
-use crate::files::{shell_quote, write_new, write_whole};
+use crate::files::{check_writable, shell_quote, write_new, write_whole};
 use crate::production::what_if::{Layout, sentinels::is_sentinel};
 use crate::production::{cluster_nodes, compose};
 use crate::redis::rules::Version;
@@ -155,12 +155,7 @@ fn write(args: &NewArgs) -> Result<(), String> {
     };
     let name = path.display().to_string();
     let text = draft.text(&name)?;
-    if args.from.as_deref().is_some_and(|source| is_same_file(source, path)) {
-        return Err(tr!(
-            "{name} is the source, so it is not replaced",
-            "{name} 是输入文件，不能覆盖"
-        ));
-    }
+    check_writable(path)?;
     if args.force {
         write_whole(path, text.as_bytes())?;
     } else if !write_new(path, text.as_bytes())? {
@@ -173,10 +168,6 @@ fn write(args: &NewArgs) -> Result<(), String> {
         ));
     }
     output::show(&report(&draft, &name))
-}
-
-pub(super) fn is_same_file(a: &Path, b: &Path) -> bool {
-    a.canonicalize().is_ok_and(|a| b.canonicalize().is_ok_and(|b| a == b))
 }
 
 fn from_options(args: &NewArgs) -> Result<Draft, String> {

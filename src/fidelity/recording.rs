@@ -13,7 +13,6 @@ use std::io::Read as _;
 use std::{
     collections::{BTreeMap, BTreeSet},
     fmt,
-    fs::File,
     path::Path,
 };
 
@@ -154,7 +153,7 @@ impl Recording {
                 &tr!("expected the path of a recording", "应当是录制文件的路径"),
             )
         };
-        let found = File::open(path).map_err(io)?;
+        let found = crate::files::open_input(path).map_err(io)?;
         let meta = found.metadata().map_err(io)?;
         if meta.is_dir() {
             return Err(fail(
@@ -829,7 +828,7 @@ mod tests {
     fn rejects_a_huge_file_without_reading_it() {
         let dir = tempfile::tempdir().unwrap();
         let path = dir.path().join("huge.json");
-        File::create(&path).unwrap().set_len(1 << 30).unwrap(); // sparse: takes no room
+        std::fs::File::create(&path).unwrap().set_len(1 << 30).unwrap(); // sparse: takes no room
         let e = Recording::read(&path).unwrap_err();
         assert_eq!(
             (e.what.as_str(), e.help.as_str()),

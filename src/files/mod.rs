@@ -2,6 +2,7 @@
 //! invisible and full-width characters, replaces files atomically, and escapes text for terminals
 //! and shells.
 
+mod inputs;
 mod lock;
 pub(crate) mod lookalike;
 mod read;
@@ -14,6 +15,7 @@ use std::borrow::Cow;
 use crate::base::tr;
 use std::io::{self, ErrorKind};
 
+pub(crate) use inputs::{note_input, open_input, protect_inputs};
 pub use lock::lock_within;
 #[cfg(all(feature = "lab", feature = "terminal"))]
 pub(crate) use read::read_limited;

@@ -1,7 +1,7 @@
 //! Reads text in the encodings that editors and spreadsheets use.
 
 use std::borrow::Cow;
-use std::fs::{self, File};
+use std::fs;
 use std::io::{self, Read};
 use std::path::Path;
 
@@ -30,7 +30,7 @@ pub(crate) fn read_bytes(path: &Path, limit: u64) -> Result<Vec<u8>, String> {
     if fs::metadata(path).map_err(unreadable)?.is_dir() {
         return Err(tr!("is a directory, not a file", "这是目录，不是文件"));
     }
-    read_limited(File::open(path).map_err(unreadable)?, limit)
+    read_limited(super::open_input(path).map_err(unreadable)?, limit)
 }
 
 /// Reads a stream to its end. More than `limit` bytes are an error, never a shortened result.

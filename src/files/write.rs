@@ -7,6 +7,7 @@ use std::path::{Path, PathBuf};
 
 use tempfile::{Builder, NamedTempFile};
 
+use super::inputs::is_input;
 use crate::base::tr;
 
 /// An output file that replaces the old file when it is [finished](Output::finish). If it is
@@ -30,8 +31,16 @@ impl Output {
     /// Starts writing a file.
     ///
     /// # Errors
-    /// Fails immediately if the path is not writable. The message includes the path.
+    /// Fails immediately if the path is not writable, or if it is an input of the running command.
+    /// The message includes the path.
     pub fn create(path: &Path) -> Result<Output, String> {
+        if is_input(path) {
+            return Err(tr!(
+                "{}: is an input of this command, so it is not replaced; choose another name",
+                "{}: 这是本命令的输入文件，不能覆盖；请换一个文件名",
+                path.display()
+            ));
+        }
         let fail = |e: io::Error| write_error(path, &e);
         // Replace a symlink's target rather than the link itself.
         let place = fs::canonicalize(path).unwrap_or_else(|_| path.to_path_buf());

@@ -13,7 +13,7 @@ use serde::{Serialize, de::DeserializeOwned};
 
 use super::lock::Lock;
 use crate::base::tr;
-use crate::files::path_error;
+use crate::files::{note_input, path_error};
 use crate::report::{counted, with_help};
 
 /// A journal that this process has locked.
@@ -107,6 +107,7 @@ pub(super) struct Lines {
 
 impl Lines {
     fn new(path: &Path, mut bytes: Vec<u8>) -> Lines {
+        note_input(path);
         let whole = bytes.iter().rposition(|&b| b == b'\n').map_or(0, |i| i + 1);
         bytes.truncate(whole);
         Lines { path: path.into(), bytes }

@@ -86,6 +86,7 @@ impl Record {
             let place = end - value.len()..end;
             named.push(Named { name, place, text: Session(self.inputs.clone()).text() });
         }
+        crate::files::check_writable(file)?;
         let replaced = set_aside(file);
         let run = Run { source: &source, named: &named, seed, actions: &self.actions, end };
         let saved = save(&run, file, Lang::En);

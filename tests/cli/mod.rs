@@ -5,6 +5,7 @@
 mod errors;
 mod files;
 mod ignored;
+mod inputs;
 mod reports;
 mod stdout;
 

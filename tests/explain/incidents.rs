@@ -199,7 +199,7 @@ fn saves_nothing_over_the_input_or_without_a_plan() {
     let folder = folder.path();
     let healthy = "title = \"Calm\"\nend = \"1s\"\n[cluster]\nform = \"nodes.conf\"\n";
     std::fs::write(folder.join("s.toml"), healthy).expect("written");
-    for (target, error) in [("./s.toml", "would overwrite"), ("plan.toml", "there is no plan")] {
+    for (target, error) in [("./s.toml", "is an input"), ("plan.toml", "there is no plan")] {
         let refused = in_folder(folder, &format!("explain s.toml --save {target}"));
         refused.has(&[error]);
         assert_eq!(refused.code, Some(2));

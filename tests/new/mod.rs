@@ -107,7 +107,7 @@ fn replaces_a_file_only_when_forced() {
     let mine = "services:\n  all:\n    image: grokzen/redis-cluster\n";
     fs::write(&path, mine).expect("written");
     assert_rejected(&run_in(dir.path(), "new a.toml"), &["a.toml already exists", "--force"]);
-    assert_rejected(&run_in(dir.path(), "new a.toml --force --from ./a.toml"), &["is the source"]);
+    assert_rejected(&run_in(dir.path(), "new a.toml --force --from ./a.toml"), &["is an input"]);
     assert_eq!(text(), mine);
     assert_eq!(run_in(dir.path(), "new a.toml --force").code, Some(0));
     assert!(text().starts_with("title = "));

@@ -102,7 +102,7 @@ fn try_run(args: &ExplainArgs) -> Result<ExitCode, String> {
         return write_bug_report(args, &scenario, dir);
     }
     if let Some(path) = &args.save {
-        plan::check_target(path, &args.file)?;
+        crate::files::check_writable(path)?;
     }
     args.servers.install(&mut scenario)?;
     let outcome = scenario.run(scenario.seed, scenario.explained_at());

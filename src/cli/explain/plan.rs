@@ -6,9 +6,9 @@ use crate::advice::directory::Directory;
 use crate::advice::{Advice, Case, advise, saved};
 use crate::base::tr;
 use crate::check::Outcome;
-use crate::cli::{Job, new::is_same_file};
-use crate::files::{check_writable, shell_quote, write_whole};
-use crate::report::{Report, with_help};
+use crate::cli::Job;
+use crate::files::{shell_quote, write_whole};
+use crate::report::Report;
 use crate::scenario::{self, Scenario};
 
 pub(super) struct Rehearsed {
@@ -38,18 +38,6 @@ impl Rehearsed {
         let headlines = self.advice.plans().iter().map(|plan| plan.headline(directory));
         self.advice.forecast().into_iter().chain(headlines).collect()
     }
-}
-
-/// Fails if a rehearsal cannot, or must not, be written to `path`.
-pub(super) fn check_target(path: &Path, input: &Path) -> Result<(), String> {
-    if is_same_file(path, input) {
-        let path = path.display();
-        return Err(with_help(
-            tr!("--save would overwrite the scenario {path}", "--save 会覆盖场景 {path}"),
-            tr!("choose another file", "请换一个文件名"),
-        ));
-    }
-    check_writable(path)
 }
 
 /// Writes the scenario, continued with the steps of the plan.

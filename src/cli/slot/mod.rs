@@ -231,10 +231,10 @@ fn print_notes(path: &Path, notes: &[String]) {
 }
 
 fn report_on_list(path: &Path, args: &SlotArgs, layout: &Layout) -> Result<(), String> {
+    let (input, len) = source::open(path)?;
     if let Some(svg) = &args.svg {
         files::check_writable(svg)?;
     }
-    let (input, len) = source::open(path)?;
     let read = AtomicU64::new(0);
     let input = CountingReader { input, bytes_read: &read };
     let counted = with_progress(&read, len, || count(input, args))

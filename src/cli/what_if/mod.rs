@@ -230,14 +230,14 @@ fn try_run(args: &WhatIfArgs) -> Result<ExitCode, String> {
     if args.collect {
         return print_script(args);
     }
-    if let Some(path) = &args.save {
-        check_writable(path)?;
-    }
     let paste = Input::read_or_collect(args)?;
     let node_timeout = args.given_node_timeout.or_else(|| paste.node_timeout());
     let args =
         &WhatIfArgs { node_timeout: node_timeout.unwrap_or(NODE_TIMEOUT_MS), ..args.clone() };
     let hosts = args.hosts.as_deref().map(Input::read).transpose()?;
+    if let Some(path) = &args.save {
+        check_writable(path)?;
+    }
     if let Some(Input { name, text }) = &hosts
         && !args.gate.is_empty()
     {

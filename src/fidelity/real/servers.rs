@@ -16,7 +16,7 @@ use rustix::process::{Pid, Signal, kill_process};
 use super::files::{self, Home};
 use super::scratch::Scratch;
 use crate::base::tr;
-use crate::files::{path_error, write_soon};
+use crate::files::{note_input, path_error, write_soon};
 use crate::production::evidence::Connection;
 use crate::production::ingest::Log;
 use crate::redis::{release::Release, rules::Version};
@@ -56,6 +56,7 @@ impl Program {
             ));
         }
         let path = path.unwrap_or(Path::new("redis-server"));
+        note_input(path);
         let shown = path.display();
         let out = Command::new(path).arg("--version").stdin(Stdio::null()).output();
         let out = out.map_err(|e| {

@@ -1,13 +1,13 @@
 //! Opens a key list and detects its encoding and line endings.
 
 use std::io::{self, Cursor, Read};
-use std::{fs::File, path::Path};
+use std::path::Path;
 
 use encoding_rs::{Encoding, UTF_16BE, UTF_16LE};
 
 use super::delimited::Delimiter;
 use crate::base::tr;
-use crate::files::{Utf16, path_error, table::SAMPLE_BYTES};
+use crate::files::{Utf16, open_input, path_error, table::SAMPLE_BYTES};
 use crate::text::paste::{clean_verbatim, is_shell_noise};
 
 pub type Input = Box<dyn Read + Send>;
@@ -17,7 +17,7 @@ pub fn open(path: &Path) -> Result<(Input, Option<u64>), String> {
     if path.as_os_str() == "-" {
         return Ok((Box::new(io::stdin()), None));
     }
-    let file = File::open(path).map_err(|e| path_error(path, &e))?;
+    let file = open_input(path).map_err(|e| path_error(path, &e))?;
     let meta = file.metadata().map_err(|e| path_error(path, &e))?;
     if meta.is_dir() {
         return Err(tr!(

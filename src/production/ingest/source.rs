@@ -116,6 +116,7 @@ impl LogFile {
         let name = path
             .file_name()
             .map_or_else(|| shown.to_string(), |n| n.to_string_lossy().into_owned());
+        crate::files::note_input(path);
         let part = Part { path: path.to_path_buf(), len: meta.len(), spooled: None };
         Ok(LogFile { name: plain(stem(&name)).trim().into(), parts: vec![part] })
     }
