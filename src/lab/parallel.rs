@@ -5,8 +5,8 @@
 //! And each call runs in the caller's language.
 
 use std::num::NonZeroUsize;
-use std::sync::OnceLock;
 use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
+use std::sync::{Mutex, OnceLock, PoisonError};
 
 use rayon::iter::{ParallelBridge, ParallelIterator};
 use rayon::{ThreadPool, ThreadPoolBuilder};
@@ -88,15 +88,27 @@ fn run<T: Send>(
     stop: &AtomicBool,
     f: &(dyn Fn(usize) -> Option<T> + Sync),
 ) -> Vec<T> {
+    let results = Mutex::new(Vec::new());
+    for_each_index(count, stop, &|i| {
+        if let Some(result) = f(i) {
+            let mut results = results.lock().unwrap_or_else(PoisonError::into_inner);
+            // Calls start in order, so the place is near the end.
+            let place = results.partition_point(|(earlier, _)| *earlier < i);
+            results.insert(place, (i, result));
+        }
+    });
+    let results = results.into_inner().unwrap_or_else(PoisonError::into_inner);
+    results.into_iter().map(|(_, result)| result).collect()
+}
+
+/// Not generic, so that rayon's code is compiled once, and not for each type of result.
+fn for_each_index(count: usize, stop: &AtomicBool, f: &(dyn Fn(usize) + Sync)) {
     let lang = Lang::current();
-    let call = |i: usize| Some((i, lang.scope(|| f(i))?));
+    let pool = POOL.get_or_init(|| new_pool(0));
     // `into_par_iter` would give each thread a range of its own. The bridge hands out one index at
     // a time.
-    let indices = (0..count).take_while(|_| !stop.load(Relaxed)).par_bridge();
-    let pool = POOL.get_or_init(|| new_pool(0));
-    let mut results: Vec<(usize, T)> = pool.install(|| indices.filter_map(call).collect());
-    results.sort_unstable_by_key(|(i, _)| *i);
-    results.into_iter().map(|(_, result)| result).collect()
+    let indices = (0..count).take_while(|_| !stop.load(Relaxed));
+    pool.install(|| indices.par_bridge().for_each(|i| lang.scope(|| f(i))));
 }
 
 #[cfg(test)]
