@@ -9,6 +9,18 @@ fn main() {
     let out = env::var("OUT_DIR").expect("cargo sets the folder");
     embed_page(Path::new(&out));
     compile_preloaded_library(Path::new(&out));
+    enlarge_stack_on_windows();
+}
+
+/// The limits on nesting assume the main thread's stack of Linux and macOS.
+fn enlarge_stack_on_windows() {
+    const BYTES: usize = 8 << 20;
+    let target = env::var("TARGET").expect("cargo names the target");
+    if target.contains("windows-msvc") {
+        println!("cargo::rustc-link-arg-bins=/STACK:{BYTES}");
+    } else if target.contains("windows-gnu") {
+        println!("cargo::rustc-link-arg-bins=-Wl,--stack,{BYTES}");
+    }
 }
 
 /// Cargo cannot put one crate's shared library into another crate, so this calls the compiler.

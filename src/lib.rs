@@ -114,6 +114,7 @@
 //! | layer | module | contents |
 //! | --- | --- | --- |
 //! | L0 | [`base`] | time, random streams, distributions, typed ids, addresses |
+//! | L0 | `system` | the differences between Linux, macOS and Windows |
 //! | L0 | `files` | reading and writing users' files, and escaping text for terminals |
 //! | L0 | `report` | reports and errors for people: width, colour, tables and plurals |
 //! | L1 | [`slot`] | hash slots of keys, and sets of slots |
@@ -209,6 +210,9 @@ pub mod scenario;
 pub mod serve;
 #[deny(clippy::disallowed_types, clippy::disallowed_methods)]
 pub mod slot;
+#[cfg(feature = "engine")]
+#[deny(clippy::disallowed_types, clippy::disallowed_methods)]
+mod system;
 #[cfg(feature = "engine")]
 #[deny(clippy::disallowed_types, clippy::disallowed_methods)]
 pub mod text;

@@ -1,4 +1,6 @@
-//! The integration tests, in one binary.
+//! The integration tests, in one binary. They drive the program with a shell, signals and `/proc`.
+
+#![cfg(target_os = "linux")]
 
 // All commands, then one module per subcommand.
 mod cli;

@@ -84,11 +84,9 @@ pub(super) fn parse_lang(text: &str) -> Result<Lang, String> {
     })
 }
 
-/// Returns the language given by `--lang`, falling back to the locale environment variables.
+/// Returns the language given by `--lang`, falling back to the user's locale.
 pub(super) fn resolve_lang(lang: Option<Lang>) -> Lang {
-    lang.unwrap_or_else(|| {
-        Lang::detect(["LC_ALL", "LC_MESSAGES", "LANG"].map(|name| std::env::var(name).ok()))
-    })
+    lang.unwrap_or_else(|| Lang::detect(crate::system::locales()))
 }
 
 pub fn run(args: &LessonsArgs) -> ExitCode {

@@ -179,6 +179,7 @@ impl Format {
 
 /// Runs the program with the process's command-line arguments.
 pub fn main() -> ExitCode {
+    #[cfg(unix)]
     if let Some(name) = serve::shim::invoked_as() {
         return serve::shim::run(name);
     }

@@ -12,6 +12,7 @@ use crate::base::tr;
 use crate::files::{acts, printable};
 use crate::redis::rules::Version;
 use crate::report::{DEFAULT_WIDTH, Detail, Report, Screen, Severity, Styles, ascii, notice};
+use crate::system::terminal::enable_escapes;
 use crate::tui::theme::Palette;
 
 /// Reports are not fitted to fewer columns than this.
@@ -86,7 +87,8 @@ fn screen(stream: &impl IsTerminal) -> Screen {
         width = crossterm::terminal::size().ok().map(|(columns, _)| usize::from(columns));
     }
     let width = width.filter(|width| *width > 0).unwrap_or(DEFAULT_WIDTH).max(MIN_WIDTH);
-    if !stream.is_terminal() || is_dumb_terminal() || var("NO_COLOR").is_some() {
+    let shows_styles = stream.is_terminal() && !is_dumb_terminal() && enable_escapes();
+    if !shows_styles || var("NO_COLOR").is_some() {
         return Screen { width, styles: Styles::None };
     }
     let named = || super::play::parse_palette(&var("SLOTSCOPE_PALETTE")?).ok();

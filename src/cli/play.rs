@@ -109,8 +109,7 @@ pub fn open(lang: Option<Lang>, palette: Option<Palette>) -> ExitCode {
 
 /// Returns the library of built-in scenarios, along with the user's lesson progress.
 fn library(lang: Lang, theme: Theme) -> Library {
-    let var = |name: &str| std::env::var(name).ok();
-    Library::new(lang, theme, progress::path(var("XDG_STATE_HOME"), var("HOME")))
+    Library::new(lang, theme, progress::users_path())
 }
 
 /// Runs a terminal session that starts on the screen `first`.
@@ -276,7 +275,7 @@ pub(super) fn parse_palette(text: &str) -> Result<Palette, String> {
 fn theme(chosen: Option<Palette>) -> Result<Theme, String> {
     let var = |name: &str| std::env::var(name).ok().filter(|v| !v.is_empty());
     let no_color = var("NO_COLOR");
-    let colorterm = var("COLORTERM");
+    let colorterm = crate::system::terminal::colorterm();
     let term = var("TERM");
     let depth = Depth::detect(no_color.as_deref(), colorterm.as_deref(), term.as_deref());
     let named = || {

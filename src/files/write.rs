@@ -5,10 +5,11 @@ use std::fs::{self, File};
 use std::io::{self, BufWriter, Write};
 use std::path::{Path, PathBuf};
 
-use tempfile::{Builder, NamedTempFile};
+use tempfile::NamedTempFile;
 
 use super::inputs::is_input;
 use crate::base::tr;
+use crate::system::files::temporary;
 
 /// An output file that replaces the old file when it is [finished](Output::finish). If it is
 /// dropped before that, the old file is left untouched.
@@ -208,15 +209,7 @@ fn create_temp_file(
     old: Option<&fs::Metadata>,
 ) -> io::Result<NamedTempFile> {
     let prefix = temp_prefix(place);
-    let mut builder = Builder::new();
-    builder.prefix(&prefix).suffix(TEMP_SUFFIX);
-    #[cfg(unix)]
-    {
-        use std::os::unix::fs::PermissionsExt as _;
-        // The user's umask still applies.
-        builder.permissions(fs::Permissions::from_mode(0o666));
-    }
-    let file = builder.tempfile_in(dir)?;
+    let file = temporary(0o666).prefix(&prefix).suffix(TEMP_SUFFIX).tempfile_in(dir)?;
     if let Some(old) = old {
         file.as_file().set_permissions(old.permissions())?;
     }

@@ -15,6 +15,7 @@ use super::lock::Lock;
 use crate::base::tr;
 use crate::files::{note_input, path_error};
 use crate::report::{counted, with_help};
+use crate::system::files::truncate;
 
 /// A journal that this process has locked.
 #[derive(Debug)]
@@ -52,7 +53,7 @@ impl Journal {
         let lines = Lines::new(path, bytes);
         let whole = lines.bytes.len() as u64;
         if whole < length {
-            file.set_len(whole).map_err(fail)?;
+            truncate(&file, path, whole).map_err(fail)?;
         }
         let writer = Mutex::new(Writer { file, complete_len: whole, fatal_error: None });
         Ok((Journal { _lock: lock, path: path.into(), writer }, lines))
@@ -74,7 +75,7 @@ impl Journal {
             let why = path_error(&self.path, &e);
             // Remove the incomplete line. Otherwise, the next row would be appended to it once disk
             // space is freed.
-            if writer.file.set_len(writer.complete_len).is_err() {
+            if truncate(&writer.file, &self.path, writer.complete_len).is_err() {
                 writer.fatal_error = Some(why.clone());
             }
             return Err(why);
@@ -89,7 +90,7 @@ impl Journal {
     /// If the file can't be truncated.
     pub fn clear(&self) -> Result<(), String> {
         let mut writer = self.writer();
-        writer.file.set_len(0).map_err(|e| path_error(&self.path, &e))?;
+        truncate(&writer.file, &self.path, 0).map_err(|e| path_error(&self.path, &e))?;
         writer.complete_len = 0;
         Ok(())
     }

@@ -1,22 +1,24 @@
 //! A lock that ensures only one process writes to a results file. The kernel releases it when the
-//! process exits. A `.pid` file next to the results identifies the owner.
+//! process exits. A `.pid` file next to the results identifies the owner. It names the machine too,
+//! because the folder may be on a network share.
 
 use std::fs::{self, File};
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use crate::base::tr;
-use crate::files::lock_within;
+use crate::files::{lock_within, path_error};
+use crate::system::{files::writers_lock, host_name};
 
 /// How long to wait for the lock, since a process that was just killed may still hold it.
 const LOCK_TIMEOUT: Duration = Duration::from_secs(1);
 
-/// A lock on a results file. The lock is held until that file is closed. Dropping this value only
-/// removes the `.pid` file.
+/// A lock on a results file. To release it, drop this value and close that file.
 #[derive(Debug)]
 pub(super) struct Lock {
     /// The `.pid` file.
     pid_file: PathBuf,
+    _locked: File,
 }
 
 impl Lock {
@@ -26,12 +28,13 @@ impl Lock {
     /// If another process holds the lock. The message identifies that process.
     pub fn acquire(file: &File, path: &Path) -> Result<Lock, String> {
         let note = path.with_extension("pid");
-        if !lock_within(file, LOCK_TIMEOUT) {
+        let locked = writers_lock(file, path).map_err(|e| path_error(path, &e))?;
+        if !lock_within(&locked, LOCK_TIMEOUT) {
             return Err(locked_message(path, &note));
         }
         // Ignore errors, since the only consequence is a less helpful message in other processes.
         let _ = fs::write(&note, format!("{} {}", std::process::id(), host_name()));
-        Ok(Lock { pid_file: note })
+        Ok(Lock { pid_file: note, _locked: locked })
     }
 }
 
@@ -54,11 +57,4 @@ fn locked_message(path: &Path, note: &Path) -> String {
         ),
         None => tr!("{path}: another process is writing it", "{path}：另一个进程正在写这个文件"),
     }
-}
-
-/// Returns this machine's host name. The `.pid` file includes it, because the folder may be on a
-/// network share.
-fn host_name() -> String {
-    let name = fs::read_to_string("/proc/sys/kernel/hostname").unwrap_or_default();
-    name.trim().to_string()
 }

@@ -141,7 +141,7 @@ impl Whole {
                 // Files copied from a server still refer to each other by absolute path, so fall
                 // back to the including file's folder.
                 (Err(why), Some(beside))
-                    if Path::new(named).is_absolute() && !ancestors.contains(&beside) =>
+                    if Path::new(named).has_root() && !ancestors.contains(&beside) =>
                 {
                     let Ok(text) = read(&beside) else {
                         return Err(missing_file_error(named, &why));

@@ -4,6 +4,9 @@
 //! (`world::real`) gives it turns through a [`Machine`], in the words of [`wire`]. `preload`
 //! implements the machine with a process of the operating system.
 
+// Where no library can be preloaded, nothing implements the machine.
+#![cfg_attr(not(has_preload), allow(dead_code))]
+
 pub(crate) mod wire;
 
 use std::fmt;

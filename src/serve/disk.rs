@@ -206,11 +206,7 @@ impl Folder {
 }
 
 fn can_be_executed(path: &Path) -> bool {
-    #[cfg(unix)]
-    let may = |about: fs::Metadata| std::os::unix::fs::MetadataExt::mode(&about) & 0o111 != 0;
-    #[cfg(not(unix))]
-    let may = |about: fs::Metadata| about.is_file();
-    fs::metadata(path).is_ok_and(may)
+    fs::metadata(path).is_ok_and(|file| crate::system::files::is_executable(&file))
 }
 
 /// Reads a file. Returns `None` if it does not exist.

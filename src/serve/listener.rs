@@ -50,11 +50,7 @@ impl Listener {
     /// # Errors
     /// The address is in use or not available.
     pub fn closed_if_free(at: SocketAddr, token: Token) -> io::Result<Listener> {
-        let family =
-            if at.is_ipv4() { net::AddressFamily::INET } else { net::AddressFamily::INET6 };
-        let socket = net::socket(family, net::SocketType::STREAM, None)?;
-        net::sockopt::set_socket_reuseaddr(&socket, true)?;
-        net::bind(&socket, &at)?;
+        crate::system::check_address(at)?;
         Ok(Listener::closed(at, token))
     }
 

@@ -22,6 +22,7 @@ use crate::redis::rules::{Rules, Version};
 use crate::redis::{access::Access, tools::clients::session::ClientAction, users::Users};
 use crate::resp::Value;
 use crate::scenario::Source;
+use crate::system::process::is_stopped;
 use crate::trace::{Fact, HostId, log::Logger};
 use crate::world::host::Power;
 use crate::world::plan::{Action, NodeSpec, Plan};
@@ -401,11 +402,4 @@ fn read_users(conf: &Config, settings: &[Setting], version: Version) -> Result<U
         })?;
     }
     Ok(users)
-}
-
-/// Returns whether the process is stopped by a signal. Always false on systems without `/proc`.
-fn is_stopped(pid: u32) -> bool {
-    let stat = fs::read_to_string(format!("/proc/{pid}/stat")).unwrap_or_default();
-    let state = stat.rsplit_once(") ").and_then(|(_, rest)| rest.bytes().next());
-    matches!(state, Some(b'T' | b't'))
 }

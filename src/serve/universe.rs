@@ -8,6 +8,7 @@ use std::time::{Duration, Instant};
 
 use crate::base::tr;
 use crate::files::{lock_within, path_error};
+use crate::system::files::{create_private_dir, open_private};
 
 /// The file that holds the control port and the secret. The deployment keeps it locked while
 /// running.
@@ -110,22 +111,6 @@ pub fn find(dir: &Path, start: &mut dyn FnMut() -> io::Result<()>) -> Result<Add
     }
     let why = "the simulated deployment does not start. `slotscope serve --programs` shows why";
     Err(format!("{}: {why}", dir.display()))
-}
-
-fn open_private(path: &Path) -> io::Result<File> {
-    let mut options = File::options();
-    options.read(true).write(true).create(true).truncate(false);
-    #[cfg(unix)]
-    std::os::unix::fs::OpenOptionsExt::mode(&mut options, 0o600);
-    options.open(path)
-}
-
-fn create_private_dir(dir: &Path) -> io::Result<()> {
-    let mut make = fs::DirBuilder::new();
-    make.recursive(true);
-    #[cfg(unix)]
-    std::os::unix::fs::DirBuilderExt::mode(&mut make, 0o700);
-    make.create(dir)
 }
 
 #[cfg(test)]

@@ -13,6 +13,7 @@ use super::picker::{List, Picker};
 use super::session::{AnyScreen, Session, is_ctrl_c};
 use super::{Model, Msg, lesson::LessonPlayer};
 use crate::base::Dur;
+use crate::system::terminal::{read_event, wait_for_hangup};
 
 /// One frame at 60 Hz.
 const FRAME: Duration = Duration::from_micros(16_600);
@@ -99,16 +100,8 @@ fn quit_flag() -> &'static AtomicBool {
 /// Exits the process once its terminal is gone, even if SIGHUP is ignored. Otherwise crossterm
 /// would keep reading forever.
 fn exit_on_hangup() {
-    use rustix::event::{PollFd, PollFlags, poll};
-    let stdin = io::stdin();
-    loop {
-        // With no events requested, `poll` only returns on hang-up or error.
-        let mut terminal = [PollFd::new(&stdin, PollFlags::empty())];
-        match poll(&mut terminal, None) {
-            Err(rustix::io::Errno::INTR) => {}
-            Ok(_) if terminal[0].revents().contains(PollFlags::HUP) => std::process::exit(129),
-            _ => return,
-        }
+    if wait_for_hangup() {
+        std::process::exit(129);
     }
 }
 
@@ -130,7 +123,7 @@ fn event_loop(session: &mut Session, terminal: &mut ratatui::DefaultTerminal) ->
         let moving = session.is_moving() || session.is_working();
         let mut wait = if moving { FRAME.saturating_sub(start.elapsed()) } else { IDLE };
         while !session.has_quit() && poll(wait)? {
-            let event = event::read()?;
+            let event = read_event()?;
             // In raw mode, Ctrl-C arrives as a key rather than a signal. It quits the whole
             // program, not just the current screen.
             quit_flag().fetch_or(is_ctrl_c(&event), Ordering::Relaxed);

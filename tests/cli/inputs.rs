@@ -82,7 +82,6 @@ fn a_file_on_standard_input_is_an_input() {
     assert_kept(&folder, command(&folder, "ingest - --trace logs/n4.log").stdin(log));
 }
 
-#[cfg(unix)]
 #[test]
 fn a_link_does_not_hide_an_input() {
     let folder = folder_with_inputs();

@@ -338,7 +338,6 @@ fn lists_checks_and_rejects_wrong_arguments() {
 }
 
 #[test]
-#[cfg(target_os = "linux")]
 fn an_interrupted_search_says_how_far_it_got() {
     use crate::support::program::interrupt;
     use std::process::Stdio;

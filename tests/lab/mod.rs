@@ -95,7 +95,6 @@ fn notes_directives_that_some_versions_in_a_sweep_lack() {
     assert_eq!(stderr.matches("does not know").count(), 1, "{stderr}");
 }
 
-#[cfg(unix)]
 #[test]
 fn a_full_disk_loses_no_finished_trial() {
     let dir = tempfile::tempdir().expect("a folder");

@@ -22,7 +22,6 @@ fn rejects_an_unwritable_report_before_the_work() {
     assert_eq!(fs::read_to_string(out.join("trials-0-of-1.jsonl")).unwrap_or_default(), "");
 }
 
-#[cfg(target_os = "linux")]
 #[test]
 fn a_full_stdout_is_an_error_but_reports_are_written() {
     let dir = tempfile::tempdir().expect("a folder");

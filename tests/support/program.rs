@@ -83,7 +83,6 @@ pub fn in_inputs(folder: &str, args: &[&str]) -> Output {
 
 /// Sends Ctrl-C to a running command, once it handles it. SIGTERM is the last handler that it
 /// installs.
-#[cfg(target_os = "linux")]
 pub fn interrupt(child: &mut std::process::Child) {
     let catches_it = |id: u32| {
         let status = std::fs::read_to_string(format!("/proc/{id}/status")).unwrap_or_default();

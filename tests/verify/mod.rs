@@ -271,7 +271,6 @@ fn until(dir: &Path, is: impl Fn(usize) -> bool) -> bool {
 }
 
 /// Starts `verify` with a scenario whose servers keep their files below `dir`.
-#[cfg(target_os = "linux")]
 fn verify_within(dir: &Path, scenario: &str, more: &[&str]) -> std::process::Child {
     use std::process::Stdio;
 
@@ -283,7 +282,6 @@ fn verify_within(dir: &Path, scenario: &str, more: &[&str]) -> std::process::Chi
 }
 
 /// Returns a scenario in which one of two servers is paused until `end`.
-#[cfg(target_os = "linux")]
 fn paused_until(end: &str) -> String {
     format!(
         "title = 't'\nend = '{end}'\n[replication]\nreplicas = 1\n\
@@ -292,7 +290,6 @@ fn paused_until(end: &str) -> String {
     )
 }
 
-#[cfg(target_os = "linux")]
 fn scratch_folders(dir: &Path) -> Vec<std::path::PathBuf> {
     let entries = std::fs::read_dir(dir).expect("a folder").flatten();
     let ours =
@@ -301,7 +298,6 @@ fn scratch_folders(dir: &Path) -> Vec<std::path::PathBuf> {
 }
 
 #[test]
-#[cfg(target_os = "linux")]
 fn a_stopped_run_has_no_verdict() {
     use rustix::process::{Pid, Signal, kill_process};
 
@@ -331,7 +327,6 @@ fn a_stopped_run_has_no_verdict() {
 }
 
 #[test]
-#[cfg(target_os = "linux")]
 fn a_stopped_comparison_with_a_recording_has_no_verdict() {
     let recording = "tests/fixtures/oracle/S1_nt2000.json";
     let mut run = program(["verify", "scenarios/oracle/S1.toml", "--compare", recording])
@@ -347,7 +342,6 @@ fn a_stopped_comparison_with_a_recording_has_no_verdict() {
 
 /// After SIGKILL the run cannot clean up, but its servers end anyway, even stopped ones.
 #[test]
-#[cfg(target_os = "linux")]
 fn the_next_run_removes_the_folder_of_a_dead_run_but_not_of_a_live_one() {
     use rustix::process::{Pid, Signal, kill_process};
 

@@ -237,7 +237,6 @@ fn rejects_wrong_input_with_line_and_reason() {
 }
 
 #[test]
-#[cfg(target_os = "linux")]
 fn an_interrupted_run_prints_partial_results() {
     let (nodes, _) = cluster(6, 1, 6);
     for (words, input, reason) in [

@@ -2,7 +2,6 @@
 //! files to deploy it on real servers.
 
 use std::io::Write as _;
-use std::os::unix::fs::PermissionsExt as _;
 use std::path::{Path, PathBuf};
 use std::{fs, process::ExitCode};
 
@@ -16,6 +15,7 @@ use crate::fidelity::real::servers::write_home;
 use crate::files::{check_writable, path_error, shell_quote, write_whole};
 use crate::report::{Report, Tone, counted, grouped, with_help};
 use crate::scenario::{self, Scenario, Source, lesson::Lang};
+use crate::system::files::set_mode;
 use crate::tui::html;
 use crate::web::{Session, page};
 
@@ -230,9 +230,7 @@ fn write_deployment(
         ));
     }
     let plan = placed(&scenario.plan, &own_ports(&scenario.plan));
-    let permit = |path: &Path, mode: u32| {
-        fs::set_permissions(path, fs::Permissions::from_mode(mode)).map_err(|e| fail(path, e))
-    };
+    let permit = |path: &Path, mode: u32| set_mode(path, mode).map_err(|e| fail(path, e));
     let is_secret = are_secret(&plan);
     for home in homes(&plan, seed) {
         let home_path = dir.join(&home.node);

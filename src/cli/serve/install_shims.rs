@@ -4,11 +4,14 @@
 use std::path::{Path, PathBuf};
 use std::{fs, process::ExitCode};
 
-use super::shim::NAMES;
 use crate::base::{listed, tr};
 use crate::cli::{finish, output};
 use crate::files::{path_error, shell_quote};
 use crate::report::{Tone, with_help};
+use crate::system::{UnixOnly, files::symlink};
+
+/// The names under which this program acts as a node of a simulated deployment.
+pub const NAMES: [&str; 2] = ["redis-server", "redis-sentinel"];
 
 #[derive(clap::Args, Debug)]
 #[command(about = tr!(
@@ -41,6 +44,7 @@ pub fn run(args: &InstallShimsArgs) -> ExitCode {
 }
 
 pub(super) fn install(dir: &Path) -> Result<(), String> {
+    UnixOnly::SimulatedPrograms.check().map_err(|e| e.to_string())?;
     let own = std::env::current_exe()
         .map_err(|e| tr!("cannot locate this program: {e}", "找不到本程序的位置：{e}"))?;
     fs::create_dir_all(dir).map_err(|e| path_error(dir, &e))?;
@@ -60,7 +64,7 @@ pub(super) fn install(dir: &Path) -> Result<(), String> {
             }
             _ => {}
         }
-        std::os::unix::fs::symlink(&own, &path).map_err(fail)?;
+        symlink(&own, &path).map_err(fail)?;
     }
     let dir = fs::canonicalize(dir).unwrap_or_else(|_| dir.to_path_buf());
     let dir = dir.to_string_lossy();

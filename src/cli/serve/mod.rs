@@ -12,13 +12,16 @@ use crate::fidelity::real::servers::Ports;
 use crate::report::with_help;
 use crate::scenario::{self, Scenario, Source, vary::varied_text};
 use crate::serve::{Options, Pace, Server, universe};
+use crate::system::{UnixOnly, process};
 use crate::trace::Level;
 use crate::tui::lesson::progress;
 use crate::world::World;
 
 pub mod install_shims;
 mod live;
+#[cfg(unix)]
 pub(super) mod shim;
+#[cfg(unix)]
 mod unix_socket;
 
 /// The options that describe a deployment.
@@ -150,9 +153,10 @@ fn serve(args: &ServeArgs) -> Result<(), String> {
 
 /// Serves a deployment that has no nodes until simulated programs such as `redis-server` join it.
 fn serve_programs(args: &ServeArgs) -> Result<(), String> {
+    UnixOnly::SimulatedPrograms.check().map_err(|e| e.to_string())?;
     if args.while_used {
         // The deployment outlives the terminal of the program that started it.
-        let _ = rustix::process::setsid();
+        process::detach();
     }
     let seed = args.seed.unwrap_or_else(|| RandomState::new().hash_one(std::process::id()));
     let options = Options { seed, pace: args.speed, control: args.control };
@@ -162,9 +166,8 @@ fn serve_programs(args: &ServeArgs) -> Result<(), String> {
 
 /// Returns the folder in which simulated programs look up the address of the user's deployment.
 pub(super) fn universe() -> Result<PathBuf, String> {
-    let var = |name| std::env::var(name).ok();
     let named = std::env::var_os("SLOTSCOPE_UNIVERSE").map(PathBuf::from);
-    let found = universe::folder(named, progress::path(var("XDG_STATE_HOME"), var("HOME")));
+    let found = universe::folder(named, progress::users_path());
     found.ok_or_else(|| {
         with_help(
             tr!("cannot find the simulated deployment", "找不到模拟部署"),

@@ -14,7 +14,7 @@ use std::time::{Duration, Instant};
 use signal_hook::consts::{SIGHUP, SIGINT, SIGTERM};
 use signal_hook::iterator::Signals;
 
-use super::{universe, unix_socket};
+use super::{install_shims::NAMES, universe, unix_socket};
 use crate::cli::output;
 use crate::files::{Text, decode, printable, read_limited, read_text};
 use crate::params::{Config, MAX_CONF_BYTES, follow_includes, without_effect};
@@ -22,9 +22,8 @@ use crate::redis::rules::Version;
 use crate::resp::{ReplyReader, Value, encode_command, quote, split_args};
 use crate::serve::programs::{KILLED, read_conf};
 use crate::serve::universe::{Address, find};
+use crate::system::process::{self, Signal};
 
-/// The names under which this program acts as a node of a simulated deployment.
-pub const NAMES: [&str; 2] = ["redis-server", "redis-sentinel"];
 /// Environment variable that preserves the original command line when the process re-executes to
 /// change its title.
 const ARGS_VAR: &str = "SLOTSCOPE_PROGRAM";
@@ -254,7 +253,7 @@ fn start(name: &str, words: &[String], has_title: bool) -> Result<(), String> {
 fn run_node(settings: &Settings) -> Result<(), String> {
     let conf = &settings.conf;
     if conf.daemonize {
-        let _ = rustix::process::setsid();
+        process::detach();
     }
     std::env::set_current_dir(&conf.dir)
         .map_err(|e| format!("Can't chdir to '{}': {e}", conf.dir))?;
@@ -290,8 +289,7 @@ fn run_node(settings: &Settings) -> Result<(), String> {
     }
     let code = write_log(&mut stream, &log)?;
     if code == KILLED {
-        let _ =
-            rustix::process::kill_process(rustix::process::getpid(), rustix::process::Signal::KILL);
+        let _ = process::signal(std::process::id(), Signal::KILL);
     }
     for file in [pid_file, socket.as_deref()].into_iter().flatten() {
         let _ = fs::remove_file(file);

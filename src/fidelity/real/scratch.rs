@@ -6,14 +6,13 @@
 
 use std::fs::{self, File};
 use std::io::{self, Write as _};
-use std::os::unix::fs::{MetadataExt as _, PermissionsExt as _};
 use std::path::{Path, PathBuf};
 use std::process::Child;
 use std::time::Duration;
 
-use rustix::process::{Pid, Signal, geteuid, kill_process_group};
-
 use crate::files::lock_within;
+use crate::system::files::{is_own, temporary};
+use crate::system::process::{Signal, signal_group, start_time};
 
 const PREFIX: &str = "slotscope-scratch-";
 const RANDOM_CHARS: usize = 10;
@@ -41,9 +40,8 @@ impl Scratch {
     }
 
     fn within(parent: &Path) -> io::Result<Scratch> {
-        let mut builder = tempfile::Builder::new();
+        let mut builder = temporary(0o700);
         builder.prefix(PREFIX).rand_bytes(RANDOM_CHARS);
-        builder.permissions(fs::Permissions::from_mode(0o700));
         // Until the folder is locked, another run may treat it as abandoned and remove it.
         loop {
             let dir = builder.tempdir_in(parent)?;
@@ -81,7 +79,7 @@ fn remove_abandoned(parent: &Path) {
             continue;
         }
         // The metadata of an entry does not follow symbolic links.
-        if !entry.metadata().is_ok_and(|meta| meta.is_dir() && meta.uid() == geteuid().as_raw()) {
+        if !entry.metadata().is_ok_and(|meta| meta.is_dir() && is_own(&meta)) {
             continue;
         }
         let Ok(lock) = File::open(entry.path()) else { continue };
@@ -97,22 +95,10 @@ fn end_processes(dir: &Path) {
     for (id, started) in text.lines().filter_map(|line| line.split_once(' ')) {
         let Ok(id) = id.parse::<u32>() else { continue };
         // With another start time, the id now belongs to an unrelated process.
-        if start_time(id).as_deref() == Some(started)
-            && let Some(leader) = Pid::from_raw(id as i32)
-        {
-            let _ = kill_process_group(leader, Signal::KILL);
+        if start_time(id).as_deref() == Some(started) {
+            let _ = signal_group(id, Signal::KILL);
         }
     }
-}
-
-/// Returns the boot and the clock tick at which a process started. `None` if there is no such
-/// process, or no `/proc`.
-fn start_time(id: u32) -> Option<String> {
-    let boot = fs::read_to_string("/proc/sys/kernel/random/boot_id").unwrap_or_default();
-    let stat = fs::read_to_string(format!("/proc/{id}/stat")).ok()?;
-    // It is field 22, and the fields after the name start with number 3.
-    let tick = stat.rsplit_once(") ")?.1.split(' ').nth(22 - 3)?;
-    Some(format!("{}/{tick}", boot.trim()))
 }
 
 #[cfg(all(test, target_os = "linux"))]
@@ -145,7 +131,7 @@ mod tests {
         assert!(live.path().exists() && users.exists() && !dead.exists());
         assert_eq!(orphan.wait().expect("it ends").signal(), Some(9));
         for child in [&mut of_live_run, &mut unrelated] {
-            rustix::process::kill_process(Pid::from_child(child), Signal::TERM).expect("it runs");
+            crate::system::process::signal(child.id(), Signal::TERM).expect("it runs");
             assert_eq!(child.wait().expect("it ends").signal(), Some(15));
         }
     }

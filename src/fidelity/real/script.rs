@@ -6,9 +6,7 @@ use std::fmt::Write as _;
 use std::process::{Command, Stdio};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
-use std::{fs::File, os::unix::process::CommandExt, path::Path};
-
-use rustix::process::{Pid, Signal, kill_process_group};
+use std::{fs::File, path::Path};
 
 use super::loopback::{is_talk, placed};
 use super::scratch::Scratch;
@@ -19,6 +17,7 @@ use crate::files::{printable, shell_quote, write_soon};
 use crate::lab::hunt::{self, report::Cost, report::in_words};
 use crate::scenario::{Scenario, step_text};
 use crate::slot::key_slot;
+use crate::system::process::{Signal, signal_group, use_new_group};
 use crate::trace::{Fact, Level};
 use crate::world::World;
 use crate::world::plan::{Action, ClockSpec, Formation, NodeSpec, Plan, Step};
@@ -182,7 +181,8 @@ pub(crate) fn run_on_server(
         let mut command = Command::new("sh");
         command.arg(&file).arg(server).arg(dir.path()).stdin(Stdio::null());
         command.stderr(out.try_clone().map_err(|e| e.to_string())?).stdout(out);
-        let mut shell = command.process_group(0).spawn().map_err(|e| format!("sh: {e}"))?;
+        use_new_group(&mut command);
+        let mut shell = command.spawn().map_err(|e| format!("sh: {e}"))?;
         dir.record(&shell);
         loop {
             if let Some(status) = shell.try_wait().map_err(|e| e.to_string())? {
@@ -195,7 +195,7 @@ pub(crate) fn run_on_server(
             }
             if let Err(e) = sleep_until(Instant::now() + Duration::from_millis(50), stop) {
                 // On SIGTERM, the script stops its servers before it exits.
-                let _ = kill_process_group(Pid::from_child(&shell), Signal::TERM);
+                let _ = signal_group(shell.id(), Signal::TERM);
                 let _ = shell.wait();
                 return Err(e);
             }

@@ -11,8 +11,6 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Mutex, OnceLock};
 use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 
-use rustix::process::{Pid, Signal, kill_process};
-
 use super::files::{self, Home};
 use super::scratch::Scratch;
 use crate::base::tr;
@@ -21,6 +19,8 @@ use crate::production::evidence::Connection;
 use crate::production::ingest::Log;
 use crate::redis::{release::Release, rules::Version};
 use crate::resp::Value;
+use crate::system::UnixOnly;
+use crate::system::process::{self, Signal};
 use crate::world::plan::Plan;
 
 /// The version that the simulator models by default.
@@ -47,6 +47,7 @@ impl Program {
     /// # Errors
     /// If the server is not found, or the simulator doesn't support its version.
     pub fn find(path: Option<&Path>) -> Result<Program, String> {
+        UnixOnly::RealServers.check().map_err(|e| e.to_string())?;
         if path.is_none()
             && let Some(why) = missing()
         {
@@ -105,6 +106,9 @@ impl std::fmt::Display for Program {
 
 /// Returns why the default redis-server and redis-cli can't be used, or `None` if they can.
 pub fn missing() -> Option<String> {
+    if let Err(refusal) = UnixOnly::RealServers.check() {
+        return Some(refusal.to_string());
+    }
     for program in ["redis-server", "redis-cli"] {
         let Ok(out) = Command::new(program).arg("--version").output() else {
             return Some(tr!(
@@ -241,8 +245,7 @@ impl Process {
 
     fn signal(&self, signal: Signal) -> Result<(), String> {
         // The pid can't have been reused, because the process has not been reaped.
-        let pid = Pid::from_raw(self.0.id() as i32).ok_or("a process without a pid")?;
-        kill_process(pid, signal).map_err(|e| e.to_string())
+        process::signal(self.0.id(), signal).map_err(|e| e.to_string())
     }
 }
 
@@ -328,7 +331,7 @@ impl Servers {
         }
         // Give the server its own process group, so that Ctrl-C doesn't reach it. We stop it
         // ourselves.
-        std::os::unix::process::CommandExt::process_group(&mut command, 0);
+        process::use_new_group(&mut command);
         let err = said.try_clone().map_err(|e| e.to_string())?;
         command.stdin(Stdio::null()).stdout(said).stderr(err);
         let child = command.spawn().map_err(|e| path_error(&self.program, &e))?;
@@ -422,7 +425,7 @@ impl Servers {
         let said = File::create(&path).map_err(|e| path_error(&path, &e))?;
         let err = said.try_clone().map_err(|e| e.to_string())?;
         let mut command = tied("redis-cli");
-        std::os::unix::process::CommandExt::process_group(&mut command, 0);
+        process::use_new_group(&mut command);
         command.args(words).stdin(Stdio::null()).stdout(said).stderr(err);
         let mut cli = Process(command.spawn().map_err(|e| format!("redis-cli: {e}"))?);
         self.dir.record(&cli.0);

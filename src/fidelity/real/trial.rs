@@ -6,8 +6,6 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
-use rustix::process::Signal;
-
 use super::Subject;
 use super::files::{create_words, homes};
 use super::loopback::{is_talk, placed_with_writers};
@@ -20,6 +18,7 @@ use crate::base::{Dur, Rng};
 use crate::lab::report::rows::TrialRow;
 use crate::production::ingest::Log;
 use crate::resp::Value;
+use crate::system::process::Signal;
 use crate::text::{NodeFlags, parse_cluster_info, parse_info, parse_nodes};
 use crate::trace::{HostId, Level, log::Logger};
 use crate::world::World;

@@ -244,7 +244,7 @@ impl Reader<'_> {
     }
 
     fn path(&self, name: &str) -> PathBuf {
-        match (name.strip_prefix("~/"), self.project.variables.get("HOME")) {
+        match (name.strip_prefix("~/"), self.project.variables.get(crate::system::HOME_VARIABLE)) {
             (Some(rest), Some(home)) => Path::new(home).join(rest),
             _ => self.dir.join(name.trim_start_matches("./")),
         }

@@ -29,6 +29,11 @@ pub fn path(state: Option<String>, home: Option<String>) -> Option<PathBuf> {
     Some(state.join("slotscope").join("lessons"))
 }
 
+/// Returns the path of this user's progress file.
+pub(crate) fn users_path() -> Option<PathBuf> {
+    path(crate::system::state_folder(), crate::system::home_folder())
+}
+
 /// How long to wait for another process to release the lock before writing the file anyway.
 const PATIENCE: Duration = Duration::from_secs(2);
 

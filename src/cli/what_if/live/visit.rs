@@ -34,6 +34,9 @@ pub(super) fn query_process(
             Ok(connection) if index == 0 => ask_first(connection, logins, question),
             Ok(connection) => connection.ask(question),
             Err(why) => {
+                // Windows words a refusal in the user's language.
+                let is_refused = why.kind() == ErrorKind::ConnectionRefused;
+                let why = if is_refused { "Connection refused".into() } else { why.to_string() };
                 return transcript + &format!("Could not connect to Redis at {address}: {why}\n");
             }
         };

@@ -47,7 +47,7 @@ impl Shell<'_, '_> {
     }
 
     pub(super) fn numbers(&self, first: &str, last: &str) -> Option<Vec<u16>> {
-        let numbers: Vec<u16> = (first.parse().ok()?..=last.parse().ok()?).collect();
+        let numbers: Vec<u16> = (first.parse::<u16>().ok()?..=last.parse().ok()?).collect();
         self.spend(numbers.len() * 8).then_some(numbers)
     }
 
