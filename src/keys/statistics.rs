@@ -1,5 +1,7 @@
 //! Statistics for randomly distributed keys, as a baseline for a real key list.
 
+use libm::{exp, lgamma, log, log1p};
+
 /// Compares the counts with a uniform distribution. Returns Pearson's chi-square statistic and its
 /// p-value, or `None` if there is nothing to compare.
 pub fn chi_square(counts: &[u64]) -> Option<(f64, f64)> {
@@ -27,7 +29,7 @@ pub fn expected_max(mean: f64, cells: u32) -> f64 {
     let mut sum = first;
     let mut m = first;
     loop {
-        let above = 1.0 - (f64::from(cells) * (-poisson_upper_tail(m, mean)).ln_1p()).exp();
+        let above = 1.0 - exp(f64::from(cells) * log1p(-poisson_upper_tail(m, mean)));
         sum += above;
         m += 1.0;
         if above < 1e-7 {
@@ -47,7 +49,7 @@ pub fn upper_gamma(a: f64, x: f64) -> f64 {
     if x <= 0.0 {
         return 1.0;
     }
-    let front = (a * x.ln() - x - ln_gamma(a)).exp();
+    let front = exp(a * log(x) - x - lgamma(a));
     if x < a + 1.0 {
         let mut term = 1.0 / a;
         let mut sum = 1.0 / a;
@@ -77,26 +79,6 @@ pub fn upper_gamma(a: f64, x: f64) -> f64 {
         }
     }
     (front * h).clamp(0.0, 1.0)
-}
-
-/// Computes the logarithm of the gamma function for x > 0 (Lanczos, "A precision approximation of
-/// the gamma function", SIAM J. Numer. Anal. 1 (1964); coefficients g = 7, n = 9).
-fn ln_gamma(x: f64) -> f64 {
-    const C: [f64; 9] = [
-        0.999_999_999_999_809_9,
-        676.520_368_121_885_1,
-        -1_259.139_216_722_402_8,
-        771.323_428_777_653_1,
-        -176.615_029_162_140_6,
-        12.507_343_278_686_905,
-        -0.138_571_095_265_720_12,
-        9.984_369_578_019_572e-6,
-        1.505_632_735_149_311_6e-7,
-    ];
-    let x = x - 1.0;
-    let t = x + 7.5;
-    let sum = C[1..].iter().zip(1..).fold(C[0], |sum, (c, i)| sum + c / (x + f64::from(i)));
-    0.5 * (2.0 * std::f64::consts::PI).ln() + (x + 0.5) * t.ln() - t + sum.ln()
 }
 
 #[cfg(test)]

@@ -176,11 +176,11 @@ impl Differences {
         let below = self.low.iter().filter(|&&low| low < 0.0).count();
         // The terms of the binomial distribution are too small for a float, so use logarithms.
         let pairs = above + below;
-        let mut ln_term = -(pairs as f64) * 2f64.ln();
+        let mut ln_term = -(pairs as f64) * std::f64::consts::LN_2;
         let mut tail = 0.0;
         for k in 0..=below {
-            tail += ln_term.exp();
-            ln_term += ((pairs - k) as f64 / (k + 1) as f64).ln();
+            tail += libm::exp(ln_term);
+            ln_term += libm::log((pairs - k) as f64 / (k + 1) as f64);
         }
         (2.0 * tail).min(1.0)
     }

@@ -114,7 +114,7 @@ pub fn kolmogorov_tail(x: f64) -> f64 {
     }
     let mut sum = 0.0;
     for k in 1..=100_i32 {
-        let term = (-2.0 * f64::from(k * k) * x * x).exp();
+        let term = libm::exp(-2.0 * f64::from(k * k) * x * x);
         sum += if k % 2 == 1 { term } else { -term };
         if term < 1e-18 {
             break;
@@ -148,7 +148,7 @@ pub fn fisher_exact((hits_a, trials_a): (usize, usize), (hits_b, trials_b): (usi
     let hits = hits_a + hits_b;
     let mut ln_fact = vec![0.0_f64; trials_a + trials_b + 1];
     for k in 1..ln_fact.len() {
-        ln_fact[k] = ln_fact[k - 1] + (k as f64).ln();
+        ln_fact[k] = ln_fact[k - 1] + libm::log(k as f64);
     }
     let choose = |n: usize, k: usize| ln_fact[n] - ln_fact[k] - ln_fact[n - k];
     let ln_p = |k: usize| {
@@ -157,7 +157,7 @@ pub fn fisher_exact((hits_a, trials_a): (usize, usize), (hits_b, trials_b): (usi
     // The same tolerance as in R, so that rounding doesn't exclude tables of equal probability.
     let bound = ln_p(hits_a) + 1e-7;
     let all = hits.saturating_sub(trials_b)..=hits.min(trials_a);
-    all.map(ln_p).filter(|&l| l <= bound).map(f64::exp).sum::<f64>().min(1.0)
+    all.map(ln_p).filter(|&l| l <= bound).map(libm::exp).sum::<f64>().min(1.0)
 }
 
 /// Returns the 95% Wilson score interval for a proportion. If there are no trials, returns 0 to 1.

@@ -290,7 +290,7 @@ impl Comparison<'_> {
         let high = self.value(self.high);
         let pairs = self.study.differences(self.high.point, self.low.point, self.metric).len();
         // Even if every seed agreed, the p-value would be this.
-        let least_p = 2.0 * 0.5f64.powf(pairs as f64);
+        let least_p = 2.0 * libm::pow(0.5, pairs as f64);
         let text = if self.measured.len() == 1 {
             localized(
                 "The {0} is {1} with {3}, the only variant that has it.",

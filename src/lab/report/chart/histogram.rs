@@ -81,7 +81,7 @@ impl Histogram {
         let wanted = (4.0 * (values.len() as f64).sqrt()).clamp(12.0, 60.0);
         let least = if self.is_whole() { 1.0 } else { (high / 200.0).max(0.01) };
         let rough = ((high - low) / wanted).max(least);
-        let power = 10f64.powf(rough.log10().floor());
+        let power = libm::pow(10.0, libm::log10(rough).floor());
         let round = [1.0, 2.0, 5.0].into_iter().find(|factor| factor * power >= rough);
         let width = round.unwrap_or(10.0) * power;
         let mut start = ((low / width).floor() - 1.0).max(0.0) * width;
