@@ -10,7 +10,7 @@ use std::path::{Path, PathBuf};
 
 use super::experiment::{Experiment, Identity, Shard};
 use super::journal::{Journal, Lines};
-use super::provenance::{Differences, Provenance, refuse_if_different, use_a_new_folder};
+use super::provenance::{Differences, MODEL, Provenance, refuse_if_different, use_a_new_folder};
 use super::remaining::Progress;
 use super::report::{pretty, rows::TrialRow};
 use crate::base::{Lang, listed, tr};
@@ -79,7 +79,7 @@ impl Store {
         let saved = Provenance::read(&dir.join(PROVENANCE))?;
         let differ = saved.differences(provenance, Differences::then_and_now());
         refuse_if_different(dir, &tr!("experiment", "实验"), &differ)?;
-        let path = dir.join(format!("trials-{}-of-{}.jsonl", shard.index, shard.of));
+        let path = dir.join(trial_file(shard));
         let advice = tr!("use --resume once it has ended", "等它结束后再用 --resume");
         let (journal, lines) = Journal::open(&path, &advice)?;
         if !lines.is_empty() && !resume {
@@ -144,7 +144,14 @@ impl Store {
                 dir.display(),
                 trial_names(&changed)
             );
-            return Err(with_help(message, use_a_new_folder()));
+            let new_folder = use_a_new_folder();
+            let dir = dir.to_string_lossy();
+            let dir = files::shell_quote(&dir);
+            let help = tr!(
+                "{new_folder}. To report the finished trials: `slotscope lab merge {dir}`",
+                "{new_folder}。查看已完成试验的报告：`slotscope lab merge {dir}`"
+            );
+            return Err(with_help(message, help));
         }
         // If the folder contains other shards, keep the old provenance, because their trials were
         // not checked.
@@ -195,6 +202,8 @@ pub struct Merged {
     /// Warnings about the folders.
     pub notes: Vec<String>,
     pub(crate) provenance: Provenance,
+    /// Whether the experiment was run in several shards.
+    pub(crate) is_sharded: bool,
 }
 
 /// Like [`merge`], but also returns warnings.
@@ -205,6 +214,7 @@ pub fn merge_with_notes(dirs: &[PathBuf]) -> Result<Merged, String> {
     let mut rows = Vec::new();
     let mut notes = Vec::new();
     let mut older = 0;
+    let mut is_sharded = false;
     let mut provenances: Vec<(&PathBuf, Provenance)> = Vec::new();
     for dir in dirs {
         let provenance = Provenance::read(&dir.join(PROVENANCE))?;
@@ -214,7 +224,8 @@ pub fn merge_with_notes(dirs: &[PathBuf]) -> Result<Merged, String> {
             let differ = provenance.differences(found, Differences::new(&here, &there));
             if !differ.is_empty() {
                 let message = tr!("these are different experiments", "这些目录属于不同的实验");
-                return Err(format!("{message}\n{}", differ.join("\n")));
+                let help = tr!("report on each of them separately", "请分别为它们生成报告");
+                return Err(with_help(format!("{message}\n{}", differ.join("\n")), help));
             }
         }
         // Compare later folders with the first one and, if its provenance is incomplete, also with
@@ -226,6 +237,7 @@ pub fn merge_with_notes(dirs: &[PathBuf]) -> Result<Merged, String> {
         older += usize::from(!provenance.is_complete());
         for path in trial_files(dir)? {
             let (more, damaged) = Lines::read(&path)?.parse::<TrialRow>("trial")?;
+            is_sharded |= !path.ends_with(trial_file(Shard::WHOLE));
             rows.extend(more);
             notes.extend(damaged);
         }
@@ -241,9 +253,15 @@ pub fn merge_with_notes(dirs: &[PathBuf]) -> Result<Merged, String> {
     let Some((_, provenance)) = provenances.into_iter().next() else {
         return Err(tr!("no folder to merge", "没有要合并的目录"));
     };
+    if provenance.model.is_some_and(|model| model != MODEL) {
+        notes.push(tr!(
+            "the trials ran on another version of the model, so a replay may differ",
+            "这些试验使用的是另一个版本的模型，重放的结果可能不同"
+        ));
+    }
     let mut rows = deduplicate(rows, true)?;
     rows.sort_by(|a, b| (&a.variant, a.trial).cmp(&(&b.variant, b.trial)));
-    Ok(Merged { identity: provenance.identity.clone(), rows, notes, provenance })
+    Ok(Merged { identity: provenance.identity.clone(), rows, notes, provenance, is_sharded })
 }
 
 // ---- helpers ----
@@ -296,6 +314,10 @@ fn older_folder_note(
 
 fn text(provenance: &Provenance) -> Result<String, String> {
     pretty(provenance).map_err(|e| e.to_string())
+}
+
+fn trial_file(shard: Shard) -> String {
+    format!("trials-{}-of-{}.jsonl", shard.index, shard.of)
 }
 
 /// Lists the trial files in the folder.

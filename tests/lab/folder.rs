@@ -5,7 +5,7 @@ use std::path::Path;
 use std::process::{Child, Stdio};
 
 use super::{lab, unwrapped};
-use crate::support::program::program;
+use crate::support::program::{output, program};
 
 /// Writes a scenario whose node timeout comes from configuration files.
 fn with_conf(dir: &Path, timeout: u32) -> String {
@@ -132,6 +132,35 @@ fn ignores_repeated_and_damaged_rows() {
     let again = lab(&words, &[]);
     assert!(again.stdout == first.stdout, "{}", String::from_utf8_lossy(&again.stdout));
     assert!(String::from_utf8_lossy(&again.stderr).contains("skipped 2 damaged lines"));
+}
+
+#[test]
+fn reports_the_finished_trials_of_any_model() {
+    let dir = tempfile::tempdir().expect("a folder");
+    let file = super::scenario(dir.path());
+    let out = dir.path().join("out");
+    let name = out.display().to_string();
+    let resume = [&file, "--trials", "3", "--threads", "1", "--resume", "--out", &name];
+    stderr_of(0, &resume);
+    // One trial has finished, with a result that this model does not give.
+    let rows = out.join("trials-0-of-1.jsonl");
+    let all = fs::read_to_string(&rows).expect("rows");
+    let first = all.split_inclusive('\n').next().expect("a row");
+    fs::write(&rows, first.replace("\"seed\":", "\"seed\":9")).expect("a file");
+    let about = out.join("experiment.json");
+    let text = fs::read_to_string(&about).expect("a file");
+    let mut saved: serde_json::Value = serde_json::from_str(&text).expect("JSON");
+    for model in [9999, 1] {
+        saved["model"] = model.into();
+        fs::write(&about, saved.to_string()).expect("a file");
+        let merged = output(&mut program(["lab", "merge", &name]));
+        assert_eq!(merged.code, Some(0), "{}", merged.text());
+        assert!(merged.out.contains("1 of 3 trials"), "{}", merged.out);
+        merged.has(&["another version of the model", "warning: the report has only"]);
+    }
+    assert!(stderr_of(2, &resume).contains("slotscope lab merge"));
+    fs::write(&rows, "").expect("a file");
+    assert!(stderr_of(2, &["merge", &name]).contains("no trial has finished"));
 }
 
 /// `experiment.json` in format 1.

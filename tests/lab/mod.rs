@@ -63,6 +63,7 @@ fn parts_run_by_a_scheduler_give_the_same_report() {
         // A missing part is an error.
         let less = lab(&words[..3], &[]);
         assert!(less.status.code() == Some(2), "{}", String::from_utf8_lossy(&less.stderr));
+        assert!(String::from_utf8_lossy(&less.stdout).contains("8 of 12 trials"));
     }
 }
 

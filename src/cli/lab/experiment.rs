@@ -135,16 +135,10 @@ pub(super) fn merge(args: &MergeArgs) -> Result<ExitCode, String> {
     if let Some(row) = rows.iter().find(|row| !points.contains_key(row.variant.as_str())) {
         return Err(tr!("the experiment has no variant `{}`", "实验中没有 `{}`", row.variant));
     }
-    let left = missing(&grid, &rows, Shard::WHOLE).len();
-    if left > 0 && grid.identity.precision.is_none() {
-        return Err(with_help(
-            tr!("the folders lack {}", "这些目录中还缺 {}", verdict::trials(left)),
-            tr!(
-                "run the other shards, or --resume those that stopped",
-                "请运行其余的部分，或用 --resume 继续中断的部分"
-            ),
-        ));
+    if rows.is_empty() {
+        return Err(tr!("no trial has finished yet", "还没有已完成的试验"));
     }
+    let progress = Progress::of(&grid, &rows, Shard::WHOLE);
     let metrics = stored_metrics(&args.outputs.metric, &rows)?;
     let finished = Finished {
         grid: &grid,
@@ -153,7 +147,19 @@ pub(super) fn merge(args: &MergeArgs) -> Result<ExitCode, String> {
         metrics,
         mixed_warning: None,
     };
-    args.outputs.write(finished, None)
+    let code = args.outputs.write(finished, None)?;
+    let Some(progress) = progress else { return Ok(code) };
+    let message = tr!("the report has only {progress}", "报告只包含 {progress}");
+    // A script that joins shards relies on the exit code to notice a lost one.
+    if merged.is_sharded {
+        let help = tr!(
+            "run the other shards, or --resume those that stopped",
+            "请运行其余的部分，或用 --resume 继续中断的部分"
+        );
+        return Err(with_help(message, help));
+    }
+    output::warn(message);
+    Ok(code)
 }
 
 /// Returns the metrics that these names mean, if the trials have them.
