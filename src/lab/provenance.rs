@@ -48,6 +48,9 @@ pub struct Provenance {
     /// Where each real program was, for the commands in reports. The identity has their hashes.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub(crate) programs: BTreeMap<String, Vec<String>>,
+    /// Whether `--resume` has found that the folder mixes the trials of two experiments.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub(crate) mixed: bool,
 }
 
 impl From<Identity> for Provenance {
@@ -60,6 +63,7 @@ impl From<Identity> for Provenance {
             paths: Vec::new(),
             other_texts: Vec::new(),
             programs: BTreeMap::new(),
+            mixed: false,
         }
     }
 }

@@ -8,9 +8,11 @@
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use super::experiment::{Experiment, Identity, Shard};
+use super::experiment::{Experiment, FORMAT, Identity, Shard};
 use super::journal::{Journal, Lines};
-use super::provenance::{Differences, MODEL, Provenance, refuse_if_different, use_a_new_folder};
+use super::provenance::{
+    Differences, MODEL, Provenance, read_saved, refuse_if_different, use_a_new_folder,
+};
 use super::remaining::Progress;
 use super::report::{pretty, rows::TrialRow};
 use crate::base::{Lang, listed, tr};
@@ -123,10 +125,17 @@ impl Store {
         // Without a saved provenance, `open_with` saves the current one.
         let saved = Provenance::read(&dir.join(PROVENANCE)).ok();
         let is_complete = saved.as_ref().is_none_or(Provenance::is_complete);
+        let was_mixed = saved.as_ref().is_some_and(|saved| saved.mixed);
         let older =
             saved.and_then(|saved| saved.model).filter(|model| Some(*model) < provenance.model);
         let accepted = Provenance { model: older.or(provenance.model), ..provenance.clone() };
         let mut opened = Store::open_with(dir, &accepted, shard, resume)?;
+        if was_mixed {
+            opened.mixed = Some(mixed_note(dir));
+            opened.mixed_in_english = Some(Lang::En.scope(|| mixed_note(dir)));
+            opened.notes.push(mixed_note(dir));
+            return Ok(opened);
+        }
         if is_complete && older.is_none() {
             return Ok(opened);
         }
@@ -167,6 +176,7 @@ impl Store {
         }
         let note = || older_folder_note(dir, is_complete, &changed, is_mixed);
         if is_mixed && !changed.is_empty() {
+            mark_as_mixed(dir)?;
             opened.mixed = Some(note());
             opened.mixed_in_english = Some(Lang::En.scope(note));
         }
@@ -204,6 +214,8 @@ pub struct Merged {
     pub(crate) provenance: Provenance,
     /// Whether the experiment was run in several shards.
     pub(crate) is_sharded: bool,
+    /// A folder that mixes two experiments, if there is one.
+    pub(crate) mixed_dir: Option<PathBuf>,
 }
 
 /// Like [`merge`], but also returns warnings.
@@ -214,6 +226,7 @@ pub fn merge_with_notes(dirs: &[PathBuf]) -> Result<Merged, String> {
     let mut rows = Vec::new();
     let mut notes = Vec::new();
     let mut older = 0;
+    let mut mixed_dir = None;
     let mut is_sharded = false;
     let mut provenances: Vec<(&PathBuf, Provenance)> = Vec::new();
     for dir in dirs {
@@ -233,6 +246,10 @@ pub fn merge_with_notes(dirs: &[PathBuf]) -> Result<Merged, String> {
         let has_complete = provenances.iter().any(|(_, other)| other.is_complete());
         if provenances.is_empty() || provenance.is_complete() && !has_complete {
             provenances.push((dir, provenance.clone()));
+        }
+        if provenance.mixed {
+            notes.push(mixed_note(dir));
+            mixed_dir = Some(dir.clone());
         }
         older += usize::from(!provenance.is_complete());
         for path in trial_files(dir)? {
@@ -261,10 +278,35 @@ pub fn merge_with_notes(dirs: &[PathBuf]) -> Result<Merged, String> {
     }
     let mut rows = deduplicate(rows, true)?;
     rows.sort_by(|a, b| (&a.variant, a.trial).cmp(&(&b.variant, b.trial)));
-    Ok(Merged { identity: provenance.identity.clone(), rows, notes, provenance, is_sharded })
+    Ok(Merged {
+        identity: provenance.identity.clone(),
+        rows,
+        notes,
+        provenance,
+        is_sharded,
+        mixed_dir,
+    })
+}
+
+/// Returns the warning for a folder that is marked as mixed.
+pub(crate) fn mixed_note(dir: &Path) -> String {
+    tr!(
+        "{} mixes two experiments: it was resumed although its earlier trials no longer gave the \
+         same results.",
+        "{} 中混有两个实验：继续运行时，先前的试验已无法得到相同的结果。",
+        dir.display()
+    )
 }
 
 // ---- helpers ----
+
+/// Records that a folder mixes two experiments. The file keeps its format.
+fn mark_as_mixed(dir: &Path) -> Result<(), String> {
+    let path = dir.join(PROVENANCE);
+    let mut saved: Provenance = read_saved(&path, FORMAT)?;
+    saved.mixed = true;
+    files::write_whole(&path, text(&saved)?.as_bytes())
+}
 
 fn trial_names(rows: &[&TrialRow]) -> String {
     let name = |row: &&TrialRow| {
@@ -353,7 +395,6 @@ mod tests {
     use std::{fs::File, io::Write};
 
     use super::*;
-    use crate::lab::experiment::FORMAT;
 
     fn experiment(trials: u64) -> Experiment {
         let text =

@@ -207,7 +207,14 @@ fn resumes_folders_of_format_1_with_a_note() {
     );
     let report = || unwrapped(&fs::read_to_string(out.join("report.txt")).expect("a report"));
     assert!(report().contains("mixes two experiments"), "{}", report());
+    // The folder remembers that.
+    assert!(stderr_of(0, &words).contains("mixes two experiments"));
+    for format in ["text", "json"] {
+        let merged = output(program(["lab", "merge", "--format", format]).arg(&out));
+        assert!(merged.out.contains("mixes two experiments"), "{}", merged.text());
+    }
     // All trials are from before the change, so they are not mixed.
+    restore();
     fs::write(&rows, &all).expect("a file");
     let stderr = stderr_of(0, &words);
     assert!(

@@ -6,7 +6,7 @@ use std::{process::ExitCode, sync::OnceLock};
 
 use super::LabArgs;
 use super::outputs::{Finished, Outputs};
-use crate::base::tr;
+use crate::base::{Lang, tr};
 use crate::cli::servers::{Servers, write_logs};
 use crate::cli::{Job, output, overrides::Overrides};
 use crate::lab::experiment::{
@@ -140,13 +140,12 @@ pub(super) fn merge(args: &MergeArgs) -> Result<ExitCode, String> {
     }
     let progress = Progress::of(&grid, &rows, Shard::WHOLE);
     let metrics = stored_metrics(&args.outputs.metric, &rows)?;
-    let finished = Finished {
-        grid: &grid,
-        provenance: &merged.provenance,
-        rows,
-        metrics,
-        mixed_warning: None,
-    };
+    let mixed_warning = merged.mixed_dir.map(|dir| {
+        let note = || store::mixed_note(&dir);
+        (Lang::En.scope(note), note())
+    });
+    let finished =
+        Finished { grid: &grid, provenance: &merged.provenance, rows, metrics, mixed_warning };
     let code = args.outputs.write(finished, None)?;
     let Some(progress) = progress else { return Ok(code) };
     let message = tr!("the report has only {progress}", "报告只包含 {progress}");
