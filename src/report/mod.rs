@@ -143,7 +143,7 @@ impl Report {
         self.add(Block::Paragraph { indent: INDENT, tone: Tone::Plain, text: text.into() });
     }
 
-    /// Adds a command to copy. It is never wrapped.
+    /// Adds a command or another line to copy. It is never wrapped.
     pub fn command(&mut self, command: impl AsRef<str>) {
         let text = format!("{INDENT}{}", command.as_ref());
         self.add(Block::Verbatim { tone: Tone::Accent, text });

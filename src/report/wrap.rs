@@ -23,11 +23,17 @@ pub(crate) fn wrap(text: &str, room: usize) -> Vec<String> {
     lines(text, options(room).break_words(true))
 }
 
-/// Wraps text, with `first` before its first line and `others` before the rest. A word that is
-/// longer than a line stays whole, because it is a path or a name that the reader may copy.
+/// Like [`wrap`], but a word that is longer than a line stays whole.
+pub(crate) fn wrap_words(text: &str, room: usize) -> Vec<String> {
+    lines(text, options(room).break_words(false))
+}
+
+/// Wraps text, with `first` before its first line and `others` before the rest. Commands in
+/// backticks and long words, such as paths, stay whole, because the reader may copy them.
 pub(crate) fn wrap_hanging(text: &str, room: usize, first: &str, others: &str) -> Vec<String> {
     let options = options(room).initial_indent(first).subsequent_indent(others);
-    lines(text, options.break_words(false))
+    let separator = WordSeparator::Custom(words_and_commands);
+    lines(text, options.break_words(false).word_separator(separator))
 }
 
 /// Wraps the text of a table's cell. Its indentation applies to all of its lines.
@@ -55,14 +61,32 @@ fn lines(text: &str, options: Options<'_>) -> Vec<String> {
     textwrap::wrap(text, options).into_iter().map(|line| line.trim_end().to_string()).collect()
 }
 
-/// Splits a line where Unicode allows a break, unless [`may_break`] forbids it.
 fn words(line: &str) -> Box<dyn Iterator<Item = Word<'_>> + '_> {
+    split(line, may_break)
+}
+
+fn words_and_commands(line: &str) -> Box<dyn Iterator<Item = Word<'_>> + '_> {
+    split(line, |before, after| may_break(before, after) && !is_in_command(before, after))
+}
+
+fn is_in_command(before: &str, after: &str) -> bool {
+    const STARTS: [&str; 6] =
+        ["slotscope ", "redis-cli ", "valkey-cli ", "sentinel ", "docker ", "zcat "];
+    let Some((_, quoted)) = before.rsplit_once('`') else { return false };
+    STARTS.iter().any(|start| quoted.starts_with(start)) && after.contains('`')
+}
+
+/// Splits a line where both Unicode and `is_allowed` allow a break.
+fn split(
+    line: &str,
+    is_allowed: fn(&str, &str) -> bool,
+) -> Box<dyn Iterator<Item = Word<'_>> + '_> {
     let mut words = Vec::new();
     let mut start = 0;
     let mut end = 0;
     for word in WordSeparator::UnicodeBreakProperties.find_words(line) {
         end += word.word.len() + word.whitespace.len();
-        if end == line.len() || may_break(&line[..end], &line[end..]) {
+        if end == line.len() || is_allowed(&line[..end], &line[end..]) {
             words.push(Word::from(&line[start..end]));
             start = end;
         }

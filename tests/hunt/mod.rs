@@ -274,6 +274,19 @@ fn lists_only_violations_and_says_which_are_expected() {
     let file = dir.path().join("known.txt");
     std::fs::write(&file, line).expect("written");
     output(program(known).arg("--known").arg(&file)).has(&["no new violation"]);
+    // A narrow screen does not wrap it, and a copy that something else has wrapped works too.
+    output(program(known).env("COLUMNS", "40")).has(&[line]);
+    let wrapped = line.replace(" keys ", " keys\n    ");
+    assert_ne!(wrapped, line);
+    std::fs::write(&file, wrapped).expect("written");
+    output(program(known).arg("--known").arg(&file)).has(&["no new violation"]);
+}
+
+#[test]
+fn a_command_in_a_message_is_never_wrapped() {
+    for columns in ["40", "50"] {
+        output(program(["hunt"]).env("COLUMNS", columns)).has(&["`slotscope hunt hunt/cluster`"]);
+    }
 }
 
 #[test]

@@ -210,20 +210,40 @@ pub(crate) struct Known(BTreeSet<String>);
 
 impl Known {
     /// Parses lines such as `one-win-per-epoch: n4 and n6 both won epoch 7`. Ignores blank lines
-    /// and `#` comments.
+    /// and `#` comments. An entry in backticks may be wrapped over several lines.
     ///
     /// # Errors
     /// If a line does not begin with the name of a check.
     pub(crate) fn parse(text: &str) -> Result<Known, String> {
-        let lines =
-            text.lines().map(str::trim).filter(|line| !line.is_empty() && !line.starts_with('#'));
-        let line = |line: &str| {
-            let (check, seen) = line.trim_matches('`').split_once(':').ok_or_else(|| {
-                tr!("no colon after the invariant in `{line}`", "`{line}` 中不变量的后面没有冒号")
-            })?;
-            Ok(signature(wanted(check.trim())?.name, seen.trim()))
-        };
-        lines.map(line).collect::<Result<_, String>>().map(Known)
+        let mut entries: Vec<String> = Vec::new();
+        for line in text.lines().map(str::trim) {
+            if line.is_empty() || line.starts_with('#') {
+                continue;
+            }
+            if let Some(entry) = entries.last_mut()
+                && has_open_backtick(entry)
+                && Known::parse_entry(line).is_err()
+            {
+                entry.push(' ');
+                entry.push_str(line);
+            } else {
+                entries.push(line.into());
+            }
+        }
+        entries.iter().map(|entry| Known::parse_entry(entry)).collect::<Result<_, _>>().map(Known)
+    }
+
+    /// Returns the signature of an entry.
+    fn parse_entry(line: &str) -> Result<String, String> {
+        let (check, seen) = line.trim_matches('`').split_once(':').ok_or_else(|| {
+            tr!("no colon after the invariant in `{line}`", "`{line}` 中不变量的后面没有冒号")
+        })?;
+        let mut seen = seen.trim().to_string();
+        // The description itself may end with a word in backticks.
+        if seen.matches('`').count() % 2 == 1 {
+            seen.push('`');
+        }
+        Ok(signature(wanted(check.trim())?.name, &seen))
     }
 
     /// Returns whether the seed shows a known violation. Its other violations then count as known
@@ -231,6 +251,10 @@ impl Known {
     pub(crate) fn has(&self, verdict: &Verdict) -> bool {
         !self.0.is_empty() && signatures(&verdict.findings, &[]).iter().any(|s| self.0.contains(s))
     }
+}
+
+fn has_open_backtick(entry: &str) -> bool {
+    entry.starts_with('`') && (!entry.ends_with('`') || entry.matches('`').count() % 2 == 1)
 }
 
 /// Returns the signatures of the violations of the invariants in `among`, or of all invariants if

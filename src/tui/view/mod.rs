@@ -37,7 +37,7 @@ use super::theme::{Ink, Theme};
 use super::words::{self, Localized, localized};
 use super::{panel::Panel, stage, text::seconds};
 use crate::files::acts;
-use crate::report::wrap::{padded, wrap_hanging};
+use crate::report::wrap::{padded, wrap_words};
 use crate::world::probe::view::{HealthLevel, Observer};
 
 /// Draws the whole screen.
@@ -518,7 +518,7 @@ fn popup(theme: Theme, frame: &mut Frame<'_>, area: Rect, size: (u16, u16), name
 
 /// Breaks text into lines of at most `width` columns. A longer word gets its own line.
 pub fn wrap(text: &str, width: usize) -> Vec<String> {
-    wrap_hanging(&text.split_whitespace().collect::<Vec<_>>().join(" "), width, "", "")
+    wrap_words(&text.split_whitespace().collect::<Vec<_>>().join(" "), width)
 }
 
 /// Truncates text to at most `cells` columns, ending it with an ellipsis if anything was cut.
