@@ -278,7 +278,8 @@ fn lists_only_violations_and_says_which_are_expected() {
     output(program(known).env("COLUMNS", "40")).has(&[line]);
     let wrapped = line.replace(" keys ", " keys\n    ");
     assert_ne!(wrapped, line);
-    std::fs::write(&file, wrapped).expect("written");
+    std::fs::write(&file, format!("# CR line ends\n{wrapped}\n").replace('\n', "\r"))
+        .expect("written");
     output(program(known).arg("--known").arg(&file)).has(&["no new violation"]);
 }
 

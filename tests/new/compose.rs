@@ -100,6 +100,15 @@ fn the_environment_overrides_dot_env_and_options_override_both() {
 }
 
 #[test]
+fn dot_env_may_have_any_line_ends() {
+    for end in ["\r", "\r\n"] {
+        let variables = ["# mine", "A=1", "DOWN_AFTER_MS=3000", "B=2"].join(end);
+        let output = run_with(&[("c", SENTINEL), (".env", &variables)], "new --from c");
+        assert_eq!(monitor(&printed(&output)).down_after_ms, 3000);
+    }
+}
+
+#[test]
 fn knows_the_variables_of_bitnami_images() {
     let scenario = printed(&from(
         "services:\n  \

@@ -216,7 +216,7 @@ impl Known {
     /// If a line does not begin with the name of a check.
     pub(crate) fn parse(text: &str) -> Result<Known, String> {
         let mut entries: Vec<String> = Vec::new();
-        for line in text.lines().map(str::trim) {
+        for line in text.split(['\n', '\r']).map(str::trim) {
             if line.is_empty() || line.starts_with('#') {
                 continue;
             }

@@ -127,7 +127,7 @@ impl Variables {
     /// Sets the variables of a `.env` file, and returns them.
     pub fn add_file(&mut self, text: &str, budget: &Budget) -> Vec<(String, String)> {
         let mut added = Vec::new();
-        for line in text.lines() {
+        for line in text.split(['\n', '\r']) {
             let line = line.trim().trim_start_matches("export ");
             let Some((name, value)) = line.split_once(['=', ':']) else { continue };
             let name = name.trim();
