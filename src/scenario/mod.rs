@@ -91,6 +91,8 @@ pub use deprecated::*;
 
 /// Maximum size of a scenario file in bytes.
 pub const MAX_BYTES: u64 = 4 << 20;
+/// The sentinels' name for the master, unless the scenario sets it.
+const DEFAULT_MASTER_NAME: &str = "mymaster";
 
 /// A valid scenario.
 #[derive(Clone, Debug)]

@@ -8,6 +8,7 @@ use super::{assert_rejected, hosts, printed, run_in, run_with};
 use crate::support::program::{Output, in_inputs, output, program};
 
 const SENTINEL: &str = include_str!("../fixtures/inputs/new/sentinel.yaml");
+const CARTS: &str = include_str!("../fixtures/inputs/new/carts.yaml");
 
 fn from(compose: &str) -> Output {
     run_with(&[("compose.yaml", compose)], "new --from compose.yaml")
@@ -46,6 +47,12 @@ fn translates_anchors_commands_and_copies() {
     assert_eq!((monitor(&scenario).quorum, monitor(&scenario).down_after_ms), (2, 2000));
     assert_eq!(scenario.plan.nodes[0].rules.version.name(), "redis-7.4");
     assert!(scenario.run(1, Level::Headline).ok());
+}
+
+#[test]
+fn keeps_the_name_of_the_monitored_master() {
+    assert_eq!(monitor(&printed(&from(CARTS))).name, "carts");
+    from(&CARTS.replace("carts", "${NOT_SET_HERE}")).has(&["The master is called `mymaster`"]);
 }
 
 #[test]

@@ -10,8 +10,7 @@ use super::variables::{is_unknown, shown};
 use crate::base::{Address, tr};
 use crate::explain::summary::abbreviated_names;
 use crate::params::{
-    Config, DIRECTIVES, Directive, Kind, MonitorConf, Source, directive, ignored_setting, later,
-    nearest,
+    Config, DIRECTIVES, Directive, Kind, Source, directive, ignored_setting, later, nearest,
 };
 use crate::redis::{access::RENAME_COMMAND, renamed::Renamed, rules::Version};
 use crate::scenario::draft::{Directives, Draft, Node, Remarks, Sentinels};
@@ -210,13 +209,12 @@ fn sentinels(
     remarks: &mut Remarks,
 ) -> Option<Sentinels> {
     let (first, first_name) = deployment.sentinels.first()?;
-    let mut sentinels = Sentinels::new(deployment.sentinels.len());
-    let defaults = sentinels.monitor.clone();
-    sentinels.monitor = monitor(first.server, *first_name, &defaults, remarks);
+    let count = deployment.sentinels.len();
+    let mut sentinels = configured_like(first.server, *first_name, count, remarks);
     sentinels.version = wanted.or_else(|| Some(version(first, remarks)));
     for (process, name) in &deployment.sentinels {
         sentinels.places.hosts.push(process.host.clone());
-        if monitor(process.server, *name, &defaults, remarks) != sentinels.monitor {
+        if configured_like(process.server, *name, count, remarks).monitor != sentinels.monitor {
             let host = &first.host;
             remarks.assume(tr!(
                 "All sentinels have the settings of {host}, although theirs differ.",
@@ -237,14 +235,18 @@ fn sentinels(
     Some(sentinels)
 }
 
-/// Returns a sentinel's settings for the master of this name.
-fn monitor(
+/// Returns `count` sentinels with one sentinel's settings for the master of this name.
+fn configured_like(
     server: &Server,
     master: Option<&str>,
-    defaults: &MonitorConf,
+    count: usize,
     remarks: &mut Remarks,
-) -> MonitorConf {
-    let mut monitor = defaults.clone();
+) -> Sentinels {
+    let mut sentinels = Sentinels::new(count);
+    if let Some(name) = master {
+        sentinels.set_name(name, remarks);
+    }
+    let monitor = &mut sentinels.monitor;
     for (option, position, most, field) in [
         ("monitor", 3, 99, &mut monitor.quorum),
         ("down-after-milliseconds", 1, DAY_MS, &mut monitor.down_after_ms),
@@ -262,5 +264,5 @@ fn monitor(
             )),
         }
     }
-    monitor
+    sentinels
 }

@@ -7,8 +7,9 @@ mod text;
 use std::collections::BTreeMap;
 use std::path::Path;
 
-use super::MAX_NODES;
+use super::{DEFAULT_MASTER_NAME, MAX_NODES};
 use crate::base::{Dur, tr};
+use crate::files::lookalike;
 use crate::params::{Config, MonitorConf};
 use crate::redis::rules::Version;
 use crate::report::{counted, grouped};
@@ -72,8 +73,21 @@ pub(crate) struct Sentinels {
 impl Sentinels {
     /// Returns sentinels with the default settings, whose quorum is a majority.
     pub fn new(count: usize) -> Sentinels {
-        let monitor = MonitorConf::new("mymaster", String::new(), 0, count as i64 / 2 + 1);
+        let monitor = MonitorConf::new(DEFAULT_MASTER_NAME, String::new(), 0, count as i64 / 2 + 1);
         Sentinels { count, monitor, version: None, places: Places::default() }
+    }
+
+    /// Sets the master's name, or says in `remarks` that a scenario cannot have it.
+    pub fn set_name(&mut self, name: &str, remarks: &mut Remarks) {
+        let is_plain = |c: char| c.is_ascii_graphic() || c.is_alphanumeric();
+        if !name.is_empty() && name.chars().all(is_plain) && lookalike::first(name).is_none() {
+            self.monitor.name = name.into();
+            return;
+        }
+        remarks.assume(tr!(
+            "The master is called `{DEFAULT_MASTER_NAME}`, because its name cannot be read.",
+            "无法读取主节点的名称，因此使用 `{DEFAULT_MASTER_NAME}`。"
+        ));
     }
 }
 

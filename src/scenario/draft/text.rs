@@ -8,6 +8,7 @@ use crate::files::printable;
 use crate::redis::rules::Version;
 use crate::report::DEFAULT_WIDTH;
 use crate::report::wrap::{padded, width, wrap};
+use crate::scenario::DEFAULT_MASTER_NAME;
 use crate::scenario::write::{list, quoted, time};
 
 /// The column of comments that follow a key.
@@ -84,6 +85,10 @@ fn sentinel(out: &mut Toml, sentinels: &Sentinels, of_nodes: Version) {
         out.key("version", quoted(&version.name()), "");
     }
     out.key("sentinels", sentinels.count, &range('s', 1, sentinels.count));
+    if monitor.name != DEFAULT_MASTER_NAME {
+        let comment = tr!("the name that clients ask for", "客户端查询时使用的名称");
+        out.key("master", quoted(&monitor.name), &comment);
+    }
     let quorum = tr!("how many must see the master down", "需要几个哨兵认为主节点下线");
     out.key("quorum", monitor.quorum, &quorum);
     out.key("down-after-milliseconds", monitor.down_after_ms, &timeout_comment());

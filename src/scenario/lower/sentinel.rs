@@ -15,9 +15,8 @@ use crate::params::{
 use crate::redis::access::Access;
 use crate::report::{reported_by, with_help};
 use crate::resp::split_args;
+use crate::scenario::DEFAULT_MASTER_NAME;
 use crate::world::plan::{Formation, NodeSpec, Place, Start};
-
-const DEFAULT_MASTER_NAME: &str = "mymaster";
 
 impl Lower {
     /// Adds the sentinels and returns the method used to form the deployment.
