@@ -20,6 +20,8 @@ use crate::scenario::draft::{Draft, Remarks, Sentinels};
 
 /// The lines of a screen, without those of the next commands.
 const LINES_BEFORE_COMMANDS: usize = 20;
+/// The number of mistakes in the source that are printed without `-v`.
+const MAX_WARNINGS: usize = 3;
 const MAX_SENTINELS: usize = 99;
 const MAX_TIMEOUT: Dur = Dur::secs(3600);
 
@@ -148,8 +150,8 @@ fn write(args: &NewArgs) -> Result<(), String> {
     let Some(path) = args.out.as_deref().filter(|path| *path != Path::new("-")) else {
         let text = draft.text("new")?;
         output::print(|out| out.write_all(text.as_bytes()))?;
-        if let Some(obstacle) = draft.obstacle() {
-            output::warn(obstacle);
+        for warning in warnings(&draft) {
+            output::warn(warning);
         }
         return Ok(());
     };
@@ -242,6 +244,20 @@ fn from_file(args: &NewArgs, source: &Path) -> Result<Draft, String> {
     Ok(draft)
 }
 
+fn warnings(draft: &Draft) -> Vec<String> {
+    let mut warnings = draft.remarks.warnings().to_vec();
+    if warnings.len() > MAX_WARNINGS && !output::report().is_verbose() {
+        let hidden = warnings.split_off(MAX_WARNINGS).len();
+        warnings.push(more_in_file(hidden));
+    }
+    warnings.extend(draft.obstacle());
+    warnings
+}
+
+fn more_in_file(hidden: usize) -> String {
+    tr!("{hidden} more: see the top of the file.", "另有 {hidden} 条，见文件开头。")
+}
+
 fn report(draft: &Draft, name: &str) -> Report {
     let mut report = output::report();
     let summary = draft.summary();
@@ -254,8 +270,8 @@ fn report(draft: &Draft, name: &str) -> Report {
         "In this scenario, a client writes and the master n1 is killed.",
         "在这个场景中，一个客户端持续写入，主节点 n1 被杀死。"
     ));
-    if let Some(obstacle) = draft.obstacle() {
-        report.warning(obstacle);
+    for warning in warnings(draft) {
+        report.warning(warning);
     }
     report.blank();
     let mut table = Table::new(["", "", ""].map(Column::left));
@@ -289,10 +305,7 @@ fn add_remarks(report: &mut Report, remarks: &Remarks) {
             }
         }
         if hidden > 0 {
-            longer.aside(tr!(
-                "{hidden} more: see the top of the file.",
-                "另有 {hidden} 条，见文件开头。"
-            ));
+            longer.aside(more_in_file(hidden));
         }
         let fits = longer.render(Screen::PLAIN).lines().count() <= LINES_BEFORE_COMMANDS;
         if fits || most == 0 || report.is_verbose() {

@@ -187,8 +187,19 @@ fn help(option: &str, message: &str) -> Option<String> {
             "请写 IP 地址，或加上 `sentinel resolve-hostnames yes` 以允许使用主机名"
         ));
     }
+    if message == NO_MASTER {
+        return Some(tr!(
+            "use the name from the `sentinel monitor` line",
+            "请使用 `sentinel monitor` 一行中的名称"
+        ));
+    }
     let (name, _, args) = find_subdirective(option)?;
     Some(tr!("write `sentinel {name} {args}`", "应写成 `sentinel {name} {args}`"))
+}
+
+/// Returns whether this word may follow `sentinel` in a sentinel.conf.
+pub(crate) fn is_subdirective(name: &str) -> bool {
+    find_subdirective(name).is_some()
 }
 
 fn find_subdirective(name: &str) -> Option<&'static Subdirective> {

@@ -8,9 +8,9 @@ use super::{assert_rejected, hosts, printed, run_in, run_with};
 use crate::support::program::{Output, in_inputs, output, program};
 
 const SENTINEL: &str = include_str!("../fixtures/inputs/new/sentinel.yaml");
-const CARTS: &str = include_str!("../fixtures/inputs/new/carts.yaml");
+pub(super) const CARTS: &str = include_str!("../fixtures/inputs/new/carts.yaml");
 
-fn from(compose: &str) -> Output {
+pub(super) fn from(compose: &str) -> Output {
     run_with(&[("compose.yaml", compose)], "new --from compose.yaml")
 }
 
@@ -21,13 +21,13 @@ fn from_script(script: &str) -> Output {
     run_with(&[("compose.yaml", compose), ("start.sh", script)], "new --from compose.yaml")
 }
 
-fn monitor(scenario: &Scenario) -> &MonitorConf {
+pub(super) fn monitor(scenario: &Scenario) -> &MonitorConf {
     let sentinel = scenario.plan.nodes.iter().find_map(|node| node.sentinel.as_ref());
     &sentinel.expect("a sentinel").masters[0]
 }
 
 /// Returns the value of a directive on each node that is not a sentinel.
-fn values(scenario: &Scenario, directive: &str) -> Vec<String> {
+pub(super) fn values(scenario: &Scenario, directive: &str) -> Vec<String> {
     let nodes = scenario.plan.nodes.iter().filter(|node| node.sentinel.is_none());
     nodes.map(|node| node.conf.value(directive).expect("a directive")).collect()
 }
@@ -36,7 +36,7 @@ fn values(scenario: &Scenario, directive: &str) -> Vec<String> {
 fn translates_anchors_commands_and_copies() {
     let output = from(SENTINEL);
     output.has(&["No effect in the simulator: `maxmemory-policy`", "Names always resolve"]);
-    output.lacks(&["hunter2", "web"]);
+    output.lacks(&["hunter2", "web", "warning"]);
     let scenario = printed(&output);
     assert_eq!(
         hosts(&scenario),
@@ -81,7 +81,7 @@ fn follows_a_replaced_entrypoint_into_supervisord() {
 #[test]
 fn follows_mounts_configs_dockerfiles_and_their_scripts() {
     let output = in_inputs("new", &["new", "--from", "built/compose.yaml"]);
-    output.lacks(&["Not translated"]);
+    output.lacks(&["Not translated", "warning"]);
     let scenario = printed(&output);
     assert_eq!(hosts(&scenario), ["a", "b", "watch1", "watch2"]);
     assert_eq!(values(&scenario, "repl-timeout"), ["20", "20"]);

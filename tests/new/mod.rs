@@ -1,6 +1,7 @@
 //! `slotscope new` and `slotscope scenarios`.
 
 mod compose;
+mod mistakes;
 mod scenarios;
 mod schema;
 

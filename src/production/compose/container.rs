@@ -32,6 +32,8 @@ pub(super) struct Container<'a> {
     pub missing: Vec<String>,
     /// Whether a script started a server or changed a file in a way that could not be followed.
     pub is_uncertain: bool,
+    /// The results of `$(...)` in its scripts. A host name among them represents its address.
+    pub computed: BTreeSet<String>,
 }
 
 /// Works out what the containers of a service would do.
@@ -50,6 +52,7 @@ pub(super) fn start<'a>(project: &'a Project, service: &'a Service) -> Container
         creations: Vec::new(),
         missing: Vec::new(),
         is_uncertain: false,
+        computed: BTreeSet::new(),
     };
     if let Some(build) = &service.build {
         dockerfile::apply(&mut container, build);

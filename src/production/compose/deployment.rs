@@ -30,6 +30,25 @@ impl<'a> Deployment<'a> {
         self.nodes.iter().chain(self.sentinels.iter().map(|(process, _)| process))
     }
 
+    /// Says why redis-cli would refuse to make a cluster of these nodes.
+    fn creation_warning(&self) -> Option<String> {
+        let standalone = self.nodes.iter().filter(|node| node.server.is_standalone());
+        let mut hosts: Vec<&str> = standalone.map(|node| node.host.as_str()).collect();
+        hosts.dedup();
+        let reason = if !hosts.is_empty() {
+            let hosts = abbreviated_names(&hosts);
+            tr!("`cluster-enabled yes` on {hosts}", "在 {hosts} 上设置 `cluster-enabled yes`")
+        } else if self.masters? < 3 {
+            tr!("at least 3 masters", "至少有 3 个主节点")
+        } else {
+            return None;
+        };
+        Some(tr!(
+            "The cluster would not start. To create it, redis-cli needs {reason}.",
+            "集群将无法创建，redis-cli 要求{reason}。"
+        ))
+    }
+
     fn has(&self, service: &str) -> bool {
         self.processes().any(|process| process.container.service.name == service)
     }
@@ -164,8 +183,13 @@ impl<'a> Finder<'a> {
         replicas: Option<usize>,
     ) -> Option<Deployment<'a>> {
         let mut members = Vec::new();
+        let mut warnings = Vec::new();
         for address in nodes {
-            members.extend(self.resolve(address, creator).filter(|i| !members.contains(i)));
+            let Some(i) = self.resolve(address, creator) else { continue };
+            warnings.extend(self.servers[i].wrong_port_warning(address));
+            if !members.contains(&i) {
+                members.push(i);
+            }
         }
         let is_exact = !nodes.is_empty() && members.len() == nodes.len();
         if !is_exact {
@@ -179,6 +203,12 @@ impl<'a> Finder<'a> {
         }
         let mut cluster = self.cluster(&members, replicas)?;
         cluster.helpers.push(creator);
+        if is_exact {
+            warnings.extend(cluster.creation_warning());
+        }
+        for warning in warnings {
+            cluster.remarks.warn(warning);
+        }
         if !is_exact {
             let nodes = counted(members.len(), "node", "个节点");
             cluster.remarks.assume(tr!(
@@ -242,6 +272,11 @@ impl<'a> Finder<'a> {
                 deployment.sentinels.push((process.clone(), name));
             } else {
                 deployment.nodes.push(process.clone());
+            }
+            if let Some((server, address)) = exact.zip(address.as_ref())
+                && let Some(warning) = self.servers[server].wrong_port_warning(address)
+            {
+                deployment.remarks.warn(warning);
             }
             if exact != Some(master) {
                 let master = &self.servers[master].host;

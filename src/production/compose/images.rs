@@ -53,9 +53,7 @@ impl Image {
     pub fn version(&self) -> (Version, bool) {
         let is_valkey = repository(&self.name).contains("valkey");
         let server = if is_valkey { "valkey" } else { "redis" };
-        let tag = file_name(self.name.split('@').next().unwrap_or_default()).split_once(':');
-        let tag = tag.map_or("", |(_, tag)| tag.trim_start_matches('v'));
-        let number = tag.split(|c: char| !c.is_ascii_digit() && c != '.').next().unwrap_or("");
+        let number = self.tag_number();
         let major: Option<u32> = number.split('.').next().and_then(|major| major.parse().ok());
         let known = Version::ALL.into_iter().filter(|known| known.release().valkey == is_valkey);
         let known: Vec<Version> = known.collect();
@@ -71,6 +69,24 @@ impl Image {
         }
         let fitting = known.iter().rfind(|known| known.release().number[0] <= major);
         (*fitting.unwrap_or(&known[0]), false)
+    }
+
+    /// Returns `7.2` for `redis:7.2-alpine`.
+    fn tag_number(&self) -> &str {
+        let tag = file_name(self.name.split('@').next().unwrap_or_default()).split_once(':');
+        let tag = tag.map_or("", |(_, tag)| tag.trim_start_matches('v'));
+        tag.split(|c: char| !c.is_ascii_digit() && c != '.').next().unwrap_or("")
+    }
+
+    /// Returns whether it is so old that its sentinels resolve host names without being told to.
+    pub fn is_before_6_2(&self) -> bool {
+        let numbers: Vec<u32> =
+            self.tag_number().split('.').map_while(|n| n.parse().ok()).collect();
+        matches!(numbers[..], [0..=5, ..] | [6, 0, ..])
+    }
+
+    pub fn writes_sentinel_conf(&self) -> bool {
+        self.kind == Kind::BitnamiSentinel
     }
 
     pub fn is_known(&self) -> bool {
@@ -215,6 +231,7 @@ impl Container<'_> {
             let [host, port] = self.bitnami_master("redis");
             let quorum = self.setting_or(&["SENTINEL_QUORUM"], "2");
             words.extend(owned(&["--sentinel", "monitor", &name, &host, &port, &quorum]));
+            words.extend(owned(&["--sentinel", "resolve-hostnames", "yes"]));
             for (option, variable, default) in [
                 ("down-after-milliseconds", "SENTINEL_DOWN_AFTER_MILLISECONDS", "60000"),
                 ("failover-timeout", "SENTINEL_FAILOVER_TIMEOUT", "180000"),

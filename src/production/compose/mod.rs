@@ -3,8 +3,8 @@
 //!
 //! `yaml` and `variables` read the file, and `service` its services. For each of them, `container`
 //! works out which servers it would start, from its Dockerfile, its image (`images`) and its
-//! scripts (`shell`). `deployment` finds out which servers belong together, and `translate` makes
-//! the draft. Start with [`read`].
+//! scripts (`shell`). `startup` checks that they would start. `deployment` finds out which servers
+//! belong together, and `translate` makes the draft. Start with [`read`].
 
 mod container;
 mod deployment;
@@ -15,6 +15,7 @@ mod reasons;
 mod server;
 mod service;
 mod shell;
+mod startup;
 mod translate;
 mod variables;
 mod yaml;
@@ -107,7 +108,15 @@ impl Project {
         let services = service::read_all(self, input.name, &file, &mut remarks)?;
         let containers: Vec<_> =
             services.iter().map(|service| container::start(self, service)).collect();
-        let deployment = deployment::choose(&containers, input, &mut remarks)?;
+        startup::check(&containers, &mut remarks);
+        let deployment =
+            deployment::choose(&containers, input, &mut remarks).map_err(|error| match remarks
+                .warnings()
+                .first()
+            {
+                Some(likely_cause) => format!("{likely_cause}\n\n{error}"),
+                None => error,
+            })?;
         Ok(translate::draft(&deployment, input.version, remarks))
     }
 

@@ -19,11 +19,27 @@ pub(super) struct Process<'a> {
     pub names: Vec<&'a str>,
 }
 
+impl Process<'_> {
+    /// Returns a warning if an address has this server's name, but a port on which it does not
+    /// listen.
+    pub fn wrong_port_warning(&self, address: &Address) -> Option<String> {
+        let port = self.port?;
+        let is_named = self.container.service.addresses.contains(&address.host);
+        if !is_named || address.port? == port || self.server.value("tls-port").is_some() {
+            return None;
+        }
+        let host = &self.host;
+        let address = address.shown();
+        Some(tr!(
+            "`{address}` cannot be reached, because {host} listens on port {port}.",
+            "`{address}` 无法连接，因为 {host} 监听的是端口 {port}。"
+        ))
+    }
+}
+
 /// What stands in for the server of a container whose program is unknown.
-static UNKNOWN_SERVER: Server =
-    Server { lines: Vec::new(), is_sentinel: false, is_incomplete: true };
-static UNKNOWN_SENTINEL: Server =
-    Server { lines: Vec::new(), is_sentinel: true, is_incomplete: true };
+static UNKNOWN_SERVER: Server = Server::unknown(false);
+static UNKNOWN_SENTINEL: Server = Server::unknown(true);
 
 /// Lists the servers of each copy of each container.
 pub(super) fn processes<'a>(

@@ -13,7 +13,11 @@ pub(super) type Line = Vec<String>;
 pub(super) struct Server {
     /// The lines of its files, followed by its options.
     pub lines: Vec<Line>,
+    /// The lines that cannot be split into words, because of their quotes.
+    pub unbalanced_lines: Vec<String>,
     pub is_sentinel: bool,
+    /// Whether it is started with a configuration file.
+    pub has_file: bool,
     /// Whether one of its configuration files is missing.
     pub is_incomplete: bool,
 }
@@ -51,9 +55,36 @@ impl Address {
 }
 
 impl Server {
+    /// Returns a server or sentinel whose configuration is not known.
+    pub const fn unknown(is_sentinel: bool) -> Server {
+        Server {
+            lines: Vec::new(),
+            unbalanced_lines: Vec::new(),
+            is_sentinel,
+            has_file: true,
+            is_incomplete: true,
+        }
+    }
+
     /// Returns what it costs to keep and translate its lines.
     pub fn cost(&self) -> usize {
-        self.lines.len() * 2 * Budget::STEP
+        (self.lines.len() + self.unbalanced_lines.len()) * 2 * Budget::STEP
+    }
+
+    /// Splits a line of a configuration file. Returns `None` for comments, empty lines and
+    /// unbalanced quotes.
+    fn split(&mut self, text: &str) -> Option<Line> {
+        if text.trim_start().starts_with('#') {
+            return None;
+        }
+        let Ok(words) = split_args(text) else {
+            self.unbalanced_lines.push(text.replace('\n', " "));
+            return None;
+        };
+        let mut words: Line =
+            words.iter().map(|word| String::from_utf8_lossy(word).into()).collect();
+        words.first_mut()?.make_ascii_lowercase();
+        Some(words)
     }
 
     /// Returns the arguments of the last line with this directive, or with its alias.
@@ -77,6 +108,12 @@ impl Server {
 
     pub fn is_cluster_node(&self) -> bool {
         matches!(self.value("cluster-enabled"), Some([yes]) if yes.eq_ignore_ascii_case("yes"))
+    }
+
+    /// Returns whether it is certainly no node of a cluster.
+    pub fn is_standalone(&self) -> bool {
+        let value = self.value("cluster-enabled").unwrap_or_default();
+        !self.is_incomplete && value.iter().all(|word| word.eq_ignore_ascii_case("no"))
     }
 
     /// Returns the address of its master.
@@ -111,7 +148,7 @@ impl Container<'_> {
             let follows_sentinel = options.last().is_some_and(|line| *line == ["sentinel"]);
             if let Some(option) = word.strip_prefix("--") {
                 // In a list, an option and its value are often one item.
-                options.extend(line(option));
+                options.extend(server.split(option));
             } else if follows_sentinel && word.contains(['/', '.']) {
                 file = Some(word);
             } else if let Some(line) = options.last_mut() {
@@ -124,6 +161,11 @@ impl Container<'_> {
             return;
         }
         server.is_sentinel = options.iter().any(|line| line[0] == "sentinel");
+        server.has_file = file.is_some();
+        // As an option, `--save` needs no value.
+        for line in options.iter_mut().filter(|line| **line == ["save"]) {
+            line.push(String::new());
+        }
         let mut pending = options;
         pending.splice(0..0, file.map(|path| vec!["include".into(), path.clone()]));
         pending.reverse();
@@ -134,7 +176,9 @@ impl Container<'_> {
                     files += 1;
                     let text = self.read_required(path);
                     server.is_incomplete |= text.is_none();
-                    pending.extend(text.unwrap_or_default().lines().rev().filter_map(line));
+                    for line in text.unwrap_or_default().lines().rev() {
+                        pending.extend(server.split(line));
+                    }
                 }
                 [first, ..] if is_unknown(first) => server.is_incomplete |= !is_empty(first),
                 _ => server.lines.push(next),
@@ -145,15 +189,4 @@ impl Container<'_> {
             self.servers.push(server);
         }
     }
-}
-
-/// Splits a line of a configuration file. Returns `None` for comments and empty lines.
-fn line(text: &str) -> Option<Line> {
-    if text.trim_start().starts_with('#') {
-        return None;
-    }
-    let words = split_args(text).ok()?;
-    let mut words: Line = words.iter().map(|word| String::from_utf8_lossy(word).into()).collect();
-    words.first_mut()?.make_ascii_lowercase();
-    Some(words)
 }

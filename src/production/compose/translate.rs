@@ -9,9 +9,7 @@ use super::server::Server;
 use super::variables::{is_unknown, shown};
 use crate::base::{Address, tr};
 use crate::explain::summary::abbreviated_names;
-use crate::params::{
-    Config, DIRECTIVES, Directive, Kind, Source, directive, ignored_setting, later, nearest,
-};
+use crate::params::{Config, Directive, Kind, Source, directive, ignored_setting, later};
 use crate::redis::{access::RENAME_COMMAND, renamed::Renamed, rules::Version};
 use crate::scenario::draft::{Directives, Draft, Node, Remarks, Sentinels};
 
@@ -137,13 +135,7 @@ fn directives(
             continue;
         }
         let Some(known) = directive(name).or(later(name).map(|later| &**later)) else {
-            // Any other word may be part of a password.
-            if let Some(near) = nearest(name, DIRECTIVES.iter().map(|known| known.name)) {
-                remarks.leave_out(tr!(
-                    "`{name}` is not a known directive. Did you mean `{near}`?",
-                    "`{name}` 不是已知的配置项。是不是想写 `{near}`？"
-                ));
-            } else if name == "loadmodule" {
+            if name == "loadmodule" {
                 without_effect.insert(name.into());
             }
             continue;

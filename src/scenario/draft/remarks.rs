@@ -5,11 +5,21 @@ use crate::base::tr;
 /// Sentences in the current language, the most important ones first.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Remarks {
+    warnings: Vec<String>,
     left_out: Vec<String>,
     assumed: Vec<String>,
 }
 
 impl Remarks {
+    /// Names a mistake in the source.
+    pub fn warn(&mut self, warning: String) {
+        add(&mut self.warnings, warning);
+    }
+
+    pub fn warnings(&self) -> &[String] {
+        &self.warnings
+    }
+
     /// Names something that could not be translated.
     pub fn leave_out(&mut self, remark: String) {
         add(&mut self.left_out, remark);
@@ -21,11 +31,12 @@ impl Remarks {
     }
 
     pub fn append(&mut self, mut other: Remarks) {
+        self.warnings.append(&mut other.warnings);
         self.left_out.append(&mut other.left_out);
         self.assumed.append(&mut other.assumed);
     }
 
-    /// Returns each kind of remark that there is, with its heading.
+    /// Returns each kind of remark other than warnings, with its heading.
     pub fn sections(&self) -> Vec<(String, &[String])> {
         let mut sections = vec![
             (tr!("Not translated", "未能转换"), self.left_out.as_slice()),

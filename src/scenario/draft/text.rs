@@ -19,7 +19,11 @@ const MIN_TIME_AFTER_FAULT: Dur = Dur::secs(30);
 
 pub(super) fn write(draft: &Draft) -> String {
     let mut out = Toml::default();
-    for (heading, remarks) in draft.remarks.sections() {
+    let mut sections = draft.remarks.sections();
+    if !draft.remarks.warnings().is_empty() {
+        sections.insert(0, (tr!("Warnings", "警告"), draft.remarks.warnings()));
+    }
+    for (heading, remarks) in sections {
         out.comment(&tr!("{heading}:", "{heading}："), "");
         for remark in remarks {
             out.comment(remark, "- ");

@@ -134,7 +134,9 @@ impl Shell<'_, '_> {
     }
 
     fn output_of(&mut self, script: &str) -> String {
-        self.script(script).printed.trim_end().into()
+        let output = self.script(script).printed.trim_end().to_string();
+        self.container.computed.insert(output.clone());
+        output
     }
 
     /// Calculates an expression with `+`, `-`, `*` and parentheses.
