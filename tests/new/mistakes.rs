@@ -84,3 +84,25 @@ fn does_not_warn_about_what_works_or_is_unknown() {
         output.lacks(&["Warnings"]);
     }
 }
+
+#[test]
+fn a_value_that_cannot_be_read_never_silently_becomes_a_default() {
+    let with_key = |key: &str| CARTS.replace("  main:\n", &format!("  main:\n    {key}\n"));
+    let image = |name: &str, variable: &str| {
+        format!("{CARTS}  more: {{ image: {name}, environment: [{variable}] }}\n")
+    };
+    for (compose, says) in [
+        (with_key("deploy: { replicas: -1 }"), "`-1` is not a valid value of `replicas`"),
+        (with_key("scale: two"), "`two` is not a valid value of `scale`"),
+        (with_key("extends: nothing"), "`nothing` is not a valid value of `extends`"),
+        (with_key("command: redis-server --requirepass 'hunter2"), "unbalanced quotes"),
+        (NOT_ENABLED.replace("replicas 1", "replicas one"), "value of `--cluster-replicas`"),
+        (image("grokzen/redis-cluster", "MASTERS=many"), "value of `MASTERS`"),
+        (image("bitnami/redis", "REDIS_REPLICATION_MODE=follower"), "`follower` is not"),
+        (CARTS.replace("4000", "4s"), "reads `4s` in `down-after-milliseconds` as 4"),
+    ] {
+        assert_warns(&compose, says);
+    }
+    from(&with_key("env_file: main.env")).has(&["Not found: main.env"]);
+    from(&with_key("scale: ${NO_SCALE}")).has(&["`${NO_SCALE}` is not known"]);
+}

@@ -50,7 +50,7 @@ pub(super) fn start<'a>(project: &'a Project, service: &'a Service) -> Container
         servers: Vec::new(),
         ports: BTreeSet::new(),
         creations: Vec::new(),
-        missing: Vec::new(),
+        missing: service.missing.clone(),
         is_uncertain: false,
         computed: BTreeSet::new(),
     };

@@ -9,6 +9,9 @@ use crate::scenario::MAX_NODES;
 
 /// The script with which the official images start.
 pub(super) const ENTRYPOINT: &str = "/usr/local/bin/docker-entrypoint.sh";
+/// The values of `REDIS_REPLICATION_MODE` in Bitnami's images.
+const REPLICA_MODES: [&str; 2] = ["slave", "replica"];
+const MASTER_MODES: [&str; 2] = ["master", "primary"];
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Kind {
@@ -152,15 +155,32 @@ impl Container<'_> {
     }
 
     fn is_enabled(&self, name: &str, default: &str) -> bool {
-        matches!(&*self.setting_or(&[name], default).to_lowercase(), "yes" | "true" | "1")
+        self.is_one_of(name, default, &["yes", "true", "1"], &["no", "false", "0"])
+    }
+
+    /// Returns whether a setting has a value of `wanted`. Warns unless it is one of those or of
+    /// `others`.
+    fn is_one_of(&self, name: &str, default: &str, wanted: &[&str], others: &[&str]) -> bool {
+        let value = self.setting_or(&[name], default).to_lowercase();
+        let is_wanted = wanted.contains(&value.as_str());
+        if is_wanted || others.contains(&value.as_str()) {
+            return is_wanted;
+        }
+        self.project.warn_unreadable(&self.service.name, name, &value);
+        wanted.contains(&default)
     }
 
     fn words_of(&self, name: &str) -> Vec<String> {
-        shlex::split(&self.setting_or(&[name], "")).unwrap_or_default()
+        self.project.words(&self.service.name, name, &self.setting_or(&[name], ""))
+    }
+
+    /// Parses the number in a setting. Warns if it is none.
+    pub fn parse_number(&self, setting: &str, value: &str) -> Option<usize> {
+        self.project.number(&self.service.name, setting, value)
     }
 
     fn number(&self, name: &str, default: usize) -> usize {
-        let number = self.variables.get(name).and_then(|value| value.parse().ok());
+        let number = self.variables.get(name).and_then(|value| self.parse_number(name, value));
         number.unwrap_or(default).min(usize::from(u16::MAX))
     }
 
@@ -204,7 +224,7 @@ impl Container<'_> {
         }
         if is_cluster {
             words.extend(owned(&["--cluster-enabled", "yes"]));
-        } else if matches!(&*self.setting_or(&["REPLICATION_MODE"], ""), "slave" | "replica") {
+        } else if self.is_one_of("REPLICATION_MODE", "master", &REPLICA_MODES, &MASTER_MODES) {
             words.push("--replicaof".into());
             words.extend(self.bitnami_master(""));
         }
@@ -215,10 +235,9 @@ impl Container<'_> {
         if is_cluster && self.is_enabled("CLUSTER_CREATOR", "no") {
             let nodes = self.setting_or(&["NODES"], "");
             let nodes = nodes.split([' ', ',', ';']).filter(|node| !node.is_empty());
-            self.creations.push(Creation {
-                nodes: nodes.map(Address::read).collect(),
-                replicas: self.setting_or(&["CLUSTER_REPLICAS"], "1").parse().ok(),
-            });
+            let replicas = self.setting_or(&["CLUSTER_REPLICAS"], "1");
+            let replicas = self.parse_number("CLUSTER_REPLICAS", &replicas);
+            self.creations.push(Creation { nodes: nodes.map(Address::read).collect(), replicas });
         }
     }
 

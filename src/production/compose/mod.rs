@@ -20,11 +20,12 @@ mod translate;
 mod variables;
 mod yaml;
 
-use std::cell::Cell;
+use std::cell::{Cell, RefCell};
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
-use self::variables::Variables;
+use self::translate::unusable_value_note;
+use self::variables::{Variables, is_unknown};
 use self::yaml::Yaml;
 use crate::base::tr;
 use crate::files::{self, lookalike, size};
@@ -72,6 +73,7 @@ pub(crate) fn read(input: &Input<'_>) -> Result<Draft, String> {
         dir: input.dir.to_path_buf(),
         variables: Variables::default(),
         budget: Budget(Cell::new(MAX_EXPANDED_BYTES as usize)),
+        unreadable: RefCell::default(),
     };
     let result = project.translate(input);
     if project.budget.is_spent() {
@@ -93,21 +95,28 @@ struct Project {
     dir: PathBuf,
     variables: Variables,
     budget: Budget,
+    /// The remarks about values that cannot be read.
+    unreadable: RefCell<Remarks>,
 }
 
 impl Project {
     fn translate(&mut self, input: &Input<'_>) -> Result<Draft, String> {
         let mut variables = Variables::from(input.environment.clone());
-        if let Some(text) = self.read(&self.dir.join(".env")) {
+        let mut remarks = Remarks::default();
+        let dot_env = self.dir.join(".env");
+        if let Some(text) = self.read(&dot_env) {
             variables.add_file(&text, &self.budget);
             variables.extend(input.environment.clone());
+        } else if dot_env.is_file() {
+            remarks
+                .warn(tr!("`.env` cannot be read, so it is ignored.", "无法读取 `.env`，已忽略。"));
         }
         self.variables = variables;
         let file = self.parse(input.name, input.text)?;
-        let mut remarks = Remarks::default();
         let services = service::read_all(self, input.name, &file, &mut remarks)?;
         let containers: Vec<_> =
             services.iter().map(|service| container::start(self, service)).collect();
+        remarks.append(self.unreadable.take());
         startup::check(&containers, &mut remarks);
         let deployment =
             deployment::choose(&containers, input, &mut remarks).map_err(|error| match remarks
@@ -118,6 +127,39 @@ impl Project {
                 None => error,
             })?;
         Ok(translate::draft(&deployment, input.version, remarks))
+    }
+
+    /// Parses a number in a service's setting. Warns if it is none.
+    fn number(&self, service: &str, setting: &str, value: &str) -> Option<usize> {
+        let number = value.trim().parse().ok();
+        if number.is_none() {
+            self.warn_unreadable(service, setting, value);
+        }
+        number
+    }
+
+    fn warn_unreadable(&self, service: &str, setting: &str, value: &str) {
+        if is_unknown(value) {
+            self.unreadable.borrow_mut().leave_out(unusable_value_note(setting, value));
+            return;
+        }
+        self.unreadable.borrow_mut().warn(tr!(
+            "{service} may not start. `{value}` is not a valid value of `{setting}`, so the \
+             scenario ignores it.",
+            "{service} 可能无法启动。`{value}` 不是 `{setting}` 的有效值，场景中已将其忽略。"
+        ));
+    }
+
+    /// Splits a service's setting into words, as a shell would. Warns about unbalanced quotes.
+    fn words(&self, service: &str, setting: &str, text: &str) -> Vec<String> {
+        if let Some(words) = shlex::split(text) {
+            return words;
+        }
+        self.unreadable.borrow_mut().warn(tr!(
+            "{service} may not start. Its `{setting}` has unbalanced quotes.",
+            "{service} 可能无法启动。它的 `{setting}` 中引号不配对。"
+        ));
+        text.split_whitespace().map(String::from).collect()
     }
 
     /// Parses a compose file, and replaces the variables in its values.

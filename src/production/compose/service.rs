@@ -2,6 +2,7 @@
 
 use std::path::{Path, PathBuf};
 
+use super::variables::shown;
 use super::yaml::Yaml;
 use super::{MAX_DEPTH, Project};
 use crate::base::tr;
@@ -24,6 +25,8 @@ pub(super) struct Service {
     pub entrypoint: Option<Vec<String>>,
     pub command: Option<Vec<String>>,
     pub environment: Vec<(String, String)>,
+    /// The files of `env_file` that were not found.
+    pub missing: Vec<String>,
     pub working_dir: Option<String>,
     /// The paths in the container, each with what is there.
     pub mounts: Vec<(String, Source)>,
@@ -145,7 +148,11 @@ impl Reader<'_> {
                 file: other.as_ref().unwrap_or(self.file),
                 dir: path.as_deref().and_then(Path::parent).unwrap_or(self.dir),
             };
-            reader.inherit(service, definitions(reader.file).get(base), depth + 1)?;
+            let inherited = definitions(reader.file).get(base);
+            if *inherited == Yaml::Null {
+                self.project.warn_unreadable(name, "extends", base);
+            }
+            reader.inherit(service, inherited, depth + 1)?;
         }
         self.program(service, own);
         self.files(service, own);
@@ -187,19 +194,28 @@ impl Reader<'_> {
             let arguments = pairs(build.get("args"), self.project);
             service.build = Some(Build { context, dockerfile, arguments });
         }
-        service.entrypoint = words(own.get("entrypoint")).or(service.entrypoint.take());
-        service.command = words(own.get("command")).or(service.command.take());
+        let command = |key| words(self.project, &service.name, key, own.get(key));
+        service.entrypoint = command("entrypoint").or(service.entrypoint.take());
+        service.command = command("command").or(service.command.take());
         for entry in own.get("env_file").items() {
             let name = entry.text().or(entry.get("path").text()).unwrap_or_default();
             if let Some(text) = self.project.read(&self.path(name)) {
                 let mut variables = self.project.variables.clone();
                 self.project.budget.spend(variables.bytes());
                 service.environment.extend(variables.add_file(&text, &self.project.budget));
+            } else if !name.is_empty() && entry.get("required").text() != Some("false") {
+                service.missing.push(shown(name));
             }
         }
         service.environment.extend(pairs(own.get("environment"), self.project));
-        let copies = own.get("deploy").get("replicas").text().or(own.get("scale").text());
-        service.copies = copies.and_then(|copies| copies.parse().ok()).or(service.copies);
+        for (key, copies) in
+            [("scale", own.get("scale")), ("replicas", own.get("deploy").get("replicas"))]
+        {
+            if *copies != Yaml::Null {
+                let text = copies.text().unwrap_or("...");
+                service.copies = self.project.number(&service.name, key, text).or(service.copies);
+            }
+        }
         service.has_profile |= own.get("profiles").texts().next().is_some();
         if let Some(policy) = own.get("restart").text() {
             service.restarts = !matches!(policy, "no" | "false");
@@ -267,13 +283,11 @@ fn network(service: &mut Service, own: &Yaml) {
 
 /// Reads a command, which is a list of words or a text. Compose splits a text as a shell would, and
 /// drops everything from the first operator on.
-fn words(command: &Yaml) -> Option<Vec<String>> {
+fn words(project: &Project, service: &str, key: &str, command: &Yaml) -> Option<Vec<String>> {
     if let Yaml::List(_) = command {
         return Some(command.texts().map(String::from).collect());
     }
-    let text = command.text()?;
-    let mut words =
-        shlex::split(text).unwrap_or_else(|| text.split_whitespace().map(String::from).collect());
+    let mut words = project.words(service, key, command.text()?);
     if let Some(end) = words.iter().position(|word| matches!(&**word, "&&" | "||" | "&" | ";")) {
         words.truncate(end);
     }

@@ -9,6 +9,7 @@ use super::server::Server;
 use super::variables::{is_unknown, shown};
 use crate::base::{Address, tr};
 use crate::explain::summary::abbreviated_names;
+use crate::params::sentinel::atoi;
 use crate::params::{Config, Directive, Kind, Source, directive, ignored_setting, later};
 use crate::redis::{access::RENAME_COMMAND, renamed::Renamed, rules::Version};
 use crate::scenario::draft::{Directives, Draft, Node, Remarks, Sentinels};
@@ -17,7 +18,6 @@ use crate::scenario::draft::{Directives, Draft, Node, Remarks, Sentinels};
 const ABOUT_ACCESS: [&str; 6] = ["port", "bind", "announce", "protected", "endpoint", "enable"];
 /// Directives whose meaning the scenario has in another form.
 const IMPLIED: [&str; 3] = ["cluster-enabled", "replicaof", "loglevel"];
-const DAY_MS: i64 = 86_400_000;
 
 /// `wanted` replaces the versions of all images.
 pub(super) fn draft(
@@ -179,7 +179,7 @@ fn is_about_access(directive: &Directive) -> bool {
 }
 
 /// Says why the value of a setting cannot be used.
-fn unusable_value_note(name: &str, value: &str) -> String {
+pub(super) fn unusable_value_note(name: &str, value: &str) -> String {
     // Words after the first one may belong to something else.
     let first = shown(value.split(' ').next().unwrap_or_default());
     if is_unknown(value) {
@@ -238,22 +238,19 @@ fn configured_like(
     if let Some(name) = master {
         sentinels.set_name(name, remarks);
     }
-    let monitor = &mut sentinels.monitor;
-    for (option, position, most, field) in [
-        ("monitor", 3, 99, &mut monitor.quorum),
-        ("down-after-milliseconds", 1, DAY_MS, &mut monitor.down_after_ms),
-        ("failover-timeout", 1, DAY_MS, &mut monitor.failover_timeout_ms),
-        ("parallel-syncs", 1, DAY_MS, &mut monitor.parallel_syncs),
-    ] {
+    for setting in Sentinels::NUMBERS {
+        let (option, position) = if setting == "quorum" { ("monitor", 3) } else { (setting, 1) };
         let lines = server.sentinel_lines(option);
         let own = lines.filter(|line| line.first().map(String::as_str) == master).last();
         let Some(value) = own.and_then(|line| line.get(position)) else { continue };
-        match value.parse() {
-            Ok(number) if (1..=most).contains(&number) => *field = number,
-            _ => remarks.leave_out(unusable_value_note(
-                if option == "monitor" { "quorum" } else { option },
-                value,
-            )),
+        let number = atoi(value);
+        if is_unknown(value) || !sentinels.set_number(setting, number) {
+            remarks.leave_out(unusable_value_note(setting, value));
+        } else if value.parse() != Ok(number) {
+            remarks.warn(tr!(
+                "Redis reads `{value}` in `{setting}` as {number}, and so does the scenario.",
+                "Redis 会把 `{setting}` 的值 `{value}` 读作 {number}，场景中也是如此。"
+            ));
         }
     }
     sentinels

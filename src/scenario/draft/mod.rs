@@ -71,10 +71,28 @@ pub(crate) struct Sentinels {
 }
 
 impl Sentinels {
+    /// The numeric settings for a master, by their names in a sentinel's replies.
+    pub const NUMBERS: [&str; 4] =
+        ["quorum", "down-after-milliseconds", "failover-timeout", "parallel-syncs"];
+
     /// Returns sentinels with the default settings, whose quorum is a majority.
     pub fn new(count: usize) -> Sentinels {
         let monitor = MonitorConf::new(DEFAULT_MASTER_NAME, String::new(), 0, count as i64 / 2 + 1);
         Sentinels { count, monitor, version: None, places: Places::default() }
+    }
+
+    /// Sets one of [`Sentinels::NUMBERS`]. Returns false if a scenario cannot have this value.
+    pub fn set_number(&mut self, setting: &str, number: i64) -> bool {
+        const DAY_MS: i64 = 86_400_000;
+        let monitor = &mut self.monitor;
+        match (setting, number) {
+            ("quorum", 1..=99) => monitor.quorum = number,
+            ("down-after-milliseconds", 1..=DAY_MS) => monitor.down_after_ms = number,
+            ("failover-timeout", 1..=DAY_MS) => monitor.failover_timeout_ms = number,
+            ("parallel-syncs", 1..=DAY_MS) => monitor.parallel_syncs = number,
+            _ => return false,
+        }
+        true
     }
 
     /// Sets the master's name, or says in `remarks` that a scenario cannot have it.

@@ -216,7 +216,7 @@ impl Shell<'_, '_> {
             for (i, word) in arguments.iter().enumerate().skip(1) {
                 let option = &arguments[i - 1];
                 if is(option, &["--cluster-replicas", "--replicas"]) {
-                    creation.replicas = word.parse().ok();
+                    creation.replicas = self.container.parse_number(option, word);
                 } else if i > start && !is(option, &["-a", "--pass", "-u", "--user"]) {
                     let is_node = word.contains(':') || is_unknown(word);
                     if is_node {
