@@ -2,6 +2,7 @@
 
 #![allow(clippy::disallowed_types, clippy::disallowed_methods)] // processes run on real time
 
+mod cut_off;
 mod formats;
 mod incidents;
 mod live;
@@ -163,7 +164,8 @@ fn redis_cli_check_gives_the_same_as_cluster_nodes() {
             id(r)
         );
     }
-    let of_nodes = what_if(&quick(&["-"]), &nodes);
+    check += "[OK] All 16384 slots covered.\n";
+    let of_nodes = what_if(&quick(&["-"]), &nodes.replacen("master", "myself,master", 1));
     assert_eq!(of_nodes.0, Some(0), "{}", of_nodes.1);
     assert_eq!(what_if(&quick(&["-"]), &check), of_nodes);
 }

@@ -7,7 +7,7 @@ use super::{SURVIVES, incidents, quick, what_if};
 use crate::support::program::Output;
 
 /// Three masters and their replicas, each on its own host.
-const NODES: &str = "\
+pub(super) const NODES: &str = "\
 0101010101010101010101010101010101010101 10.0.0.1:6379@16379 myself,master - 0 1790000000000 1 \
                      connected 0-5460
 0202020202020202020202020202020202020202 10.0.0.2:6379@16379 master - 0 1790000000000 2 connected \
@@ -24,7 +24,7 @@ const NODES: &str = "\
 
 /// Runs `what-if --single` and checks the exit code and the output.
 #[track_caller]
-fn assert_report(input: &str, code: i32, has: &[&str], lacks: &[&str]) {
+pub(super) fn assert_report(input: &str, code: i32, has: &[&str], lacks: &[&str]) {
     let (found, text) = what_if(&quick(&["-", "--single"]), input);
     assert_eq!(found, Some(code), "{text}");
     for part in has {

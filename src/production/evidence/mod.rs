@@ -2,6 +2,7 @@
 //! failed to reply. What no reply shows stays unknown.
 
 mod connection;
+mod gap;
 mod read;
 mod records;
 mod roll;
@@ -18,6 +19,7 @@ use crate::report::with_help;
 use crate::text::paste::host_and_port;
 use crate::text::{NodeLine, NodeName, NodesText};
 pub(crate) use connection::Connection;
+pub(crate) use gap::Gap;
 pub(crate) use read::{Reading, is_about_sentinels, missing_replies_error};
 pub(crate) use records::Record;
 pub(crate) use trouble::HUNG;
@@ -35,6 +37,8 @@ pub(crate) struct Evidence {
     pub complaints: Vec<Complaint>,
     /// The words that the text has in place of node ids, such as `m1` or `07c37dfe...`.
     pub words: BTreeMap<NodeName, String>,
+    /// The clearest sign that a part of the text is missing.
+    pub gap: Option<Gap>,
 }
 
 impl Evidence {

@@ -1,5 +1,6 @@
 //! Reads evidence from text: finds the replies in it, and passes each to the reader of its format.
 
+use super::gap::{self, Gap, last_line};
 use super::records::{self, ANSWERS, Record, has_records};
 use super::roll::{Source, WitnessMerger};
 use super::trouble::{Trouble, looks_like_trouble, shown, trouble};
@@ -8,7 +9,7 @@ use crate::base::tr;
 use crate::files::lookalike;
 use crate::text::paste::{Exchange, Kind, LeftOut, Pasted, Question, Transcript, Views};
 use crate::text::paste::{errors_without_nodes, has_nodes, kind, kind_of_line, mistaken};
-use crate::text::{check_limits, parse_info};
+use crate::text::{NodesText, check_limits, parse_info};
 
 /// A line with its number.
 type Line<'a> = (usize, &'a str);
@@ -42,22 +43,46 @@ impl Reading {
     /// Returns the mistakes in a reply, or one error if the text has no reply at all.
     pub fn of(name: &str, text: &str) -> Result<Reading, Vec<String>> {
         check_limits(text.as_bytes()).map_err(|why| vec![format!("{name}: {why}")])?;
-        read(name, &Transcript::new(text)).map_err(|errors| lookalike::explain(errors, name, text))
+        let transcript = Transcript::new(text);
+        let line_count = transcript.pasted.text.split('\n').count();
+        let open_line = (!text.ends_with(['\n', '\r'])).then_some(line_count);
+        read(name, &transcript, open_line).map_err(|errors| lookalike::explain(errors, name, text))
     }
 }
 
-fn read(name: &str, transcript: &Transcript<'_>) -> Result<Reading, Vec<String>> {
+fn read(
+    name: &str,
+    transcript: &Transcript<'_>,
+    open_line: Option<usize>,
+) -> Result<Reading, Vec<String>> {
     let pasted = &transcript.pasted;
     let exchanges = transcript.exchanges();
-    let mut reader = Reader { name, ..Reader::default() };
+    let mut reader = Reader { name, open_line, ..Reader::default() };
     for exchange in &exchanges {
         reader.exchange(exchange)?;
     }
-    let Reader { roll, views, mut complaints, mut unused, broken_table, .. } = reader;
+    let Reader {
+        roll,
+        mut views,
+        mut complaints,
+        mut unused,
+        broken_table,
+        cut_tables,
+        table_gap,
+        ..
+    } = reader;
     if let Some(errors) = broken_table {
         return Err(errors);
     }
-    let witnesses = roll.finish(&mut complaints);
+    let mut witnesses = roll.finish(&mut complaints);
+    if table_gap.is_none() {
+        // A whole table has followed, so those that are cut off would only contradict it.
+        for witness in &mut witnesses {
+            witness.table.take_if(|table| cut_tables.contains(table));
+        }
+        views.all.retain(|view| !cut_tables.contains(&view.table));
+    }
+    let gap = table_gap.or_else(|| gap::in_replies(&witnesses, &exchanges, open_line));
     let has_reply = witnesses.iter().any(Witness::has_replied);
     if witnesses.is_empty() || !has_reply && !unused.is_empty() && exchanges.len() == 1 {
         if is_sentinel_conf(&pasted.text) {
@@ -79,7 +104,7 @@ fn read(name: &str, transcript: &Transcript<'_>) -> Result<Reading, Vec<String>>
     } else {
         pasted.left_out_with(&unused)
     };
-    let evidence = Evidence { witnesses, complaints, words: views.aliases.clone() };
+    let evidence = Evidence { witnesses, complaints, words: views.aliases.clone(), gap };
     Ok(Reading { evidence, views, left_out })
 }
 
@@ -126,6 +151,12 @@ struct Reader<'a> {
     unused: Vec<usize>,
     /// The mistakes in the latest table of nodes. They do not matter if a good table follows.
     broken_table: Option<Vec<String>>,
+    /// The number of the last line, if it has no line end.
+    open_line: Option<usize>,
+    /// The tables that lack a part.
+    cut_tables: Vec<NodesText>,
+    /// Set if the latest table lacks a part.
+    table_gap: Option<Gap>,
 }
 
 impl Reader<'_> {
@@ -230,8 +261,23 @@ impl Reader<'_> {
         self.unused.append(&mut self.views.left_out);
         self.views.invalid += usize::from(self.broken_table.is_some());
         self.broken_table = outcome.err();
+        let last = last_line(lines).unwrap_or_default();
+        if let Some(errors) = &mut self.broken_table
+            && self.open_line == Some(last.0)
+            && Views::default().add(self.name, &lines[..lines.len() - 1]).is_ok()
+        {
+            errors.push(format!("{}: {}", self.name, Gap::OpenEnd(last.0).describe()));
+        }
         let added = &self.views.all[known..];
         for view in added {
+            self.table_gap = None;
+            if !view.is_check {
+                self.table_gap = gap::in_table(&view.table, last, self.open_line);
+            }
+            self.cut_tables.retain(|table| *table != view.table);
+            if self.table_gap.is_some() {
+                self.cut_tables.push(view.table.clone());
+            }
             let source = match checked_node(lines) {
                 Some(address) => source.at(address),
                 None if added.len() == 1 => source.clone(),

@@ -15,7 +15,7 @@ mod sentinel;
 
 use crate::advice::diagnosis::Diagnosis;
 use crate::advice::{Advice, Case, Workers, advise, map_with, saved};
-use crate::production::evidence::Evidence;
+use crate::production::evidence::{Evidence, Gap};
 use crate::redis::rules::Version;
 use crate::scenario::Scenario;
 use guess::{Fate, Guess};
@@ -112,9 +112,29 @@ pub(crate) fn question(evidence: &Evidence, assumed: Assumptions) -> Option<Ques
 }
 
 fn picture(evidence: &Evidence, assumed: Assumptions) -> Option<Picture> {
-    if evidence.witnesses.iter().any(|witness| witness.table.is_some()) {
-        Some(cluster::picture(evidence, assumed))
+    let mut picture = if evidence.witnesses.iter().any(|witness| witness.table.is_some()) {
+        cluster::picture(evidence, assumed)
     } else {
-        sentinel::picture(evidence, assumed)
+        sentinel::picture(evidence, assumed)?
+    };
+    if let Some(gap) = &evidence.gap {
+        add_gap(&mut picture, gap);
+    }
+    Some(picture)
+}
+
+fn add_gap(picture: &mut Picture, gap: &Gap) {
+    if gap.hides_nodes() {
+        // Slots without an owner and replicas without a master are effects of the gap.
+        picture.facts.clear();
+        picture.add_common_facts();
+    } else if picture.facts.is_empty() {
+        return;
+    }
+    if gap.forbids_plans() {
+        picture.is_cut_short = true;
+        picture.facts.insert(0, gap.describe());
+    } else {
+        picture.facts.push(gap.describe());
     }
 }

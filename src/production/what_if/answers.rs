@@ -8,7 +8,7 @@ use super::sentinels::{ASKED, Part, Process, Watch};
 use crate::base::tr;
 use crate::files::lookalike;
 use crate::production::evidence::{
-    Address, Fields, Reading, Record, Witness, missing_replies_error,
+    Address, Fields, Gap, Reading, Record, Witness, missing_replies_error,
 };
 use crate::redis::rules::Version;
 use crate::text::paste::clean;
@@ -56,6 +56,7 @@ pub(super) fn read(file: &str, text: &str) -> Result<(Watch, Option<Address>), V
         }
         match watch(file, &records) {
             Ok(mut watch) => {
+                watch.notes.splice(0..0, evidence.gap.as_ref().map(Gap::describe));
                 watch.notes.extend(left_out.map(|lines| lines.to_string()));
                 let remote = address.filter(|address| address.is_remote_ip());
                 watch.add_asked(remote.map(|address| address.host.clone()));

@@ -69,7 +69,7 @@ impl Layout {
     ///
     /// # Errors
     /// Returns all errors: invalid lines, duplicate names or addresses, slots with several owners
-    /// or none, and replicas of unknown masters.
+    /// or none, replicas of unknown masters, and a table that is cut off.
     pub fn read(name: &str, text: &[u8]) -> Result<Layout, Vec<String>> {
         let text = &*String::from_utf8_lossy(text);
         let explain = |errors| lookalike::explain(errors, name, text);
@@ -89,9 +89,18 @@ impl Layout {
                 n.open.clone_from(&me.open);
             }
         }
-        let mut layout = read(name, &table).map_err(explain)?;
+        let layout = read(name, &table).map_err(explain);
+        if let Some(gap) = &evidence.gap
+            && gap.hides_nodes()
+        {
+            let mut errors = vec![format!("{name}: {}", gap.describe())];
+            errors.extend(layout.err().unwrap_or_default());
+            return Err(errors);
+        }
+        let mut layout = layout?;
         reject_twins(name, layout.members.iter().map(|m| m.host.as_str()))?;
         layout.notes.splice(0..0, note);
+        layout.notes.splice(0..0, evidence.gap.map(|gap| gap.describe()));
         Ok(layout)
     }
 

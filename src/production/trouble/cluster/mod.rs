@@ -59,6 +59,12 @@ pub(super) fn picture(evidence: &Evidence, assumed: Assumptions) -> Picture {
             "这些槽和其中的键，可能原本属于一个没有列出的主节点"
         ));
     }
+    if picture.is_cut_short && evidence.gap.is_none() {
+        picture.facts.push(tr!(
+            "the text may be incomplete: check that it has all lines of the reply",
+            "文本可能不完整：请确认回复的每一行都在其中"
+        ));
+    }
     // Leftovers are common, and harmless enough not to get in the way of a quick look.
     if picture.is_complete() || !picture.facts.is_empty() {
         picture.add_fact(
