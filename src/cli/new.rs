@@ -7,12 +7,11 @@ use std::process::ExitCode;
 
 use clap::builder::RangedU64ValueParser;
 
-use super::{finish, output, read_paste};
+use super::{finish, join_errors, output, read_paste};
 use crate::base::{Dur, tr};
 use crate::explain::summary::abbreviated_names;
 use crate::files::{check_writable, shell_quote, write_new, write_whole};
-use crate::production::what_if::{Layout, sentinels::is_sentinel};
-use crate::production::{cluster_nodes, compose};
+use crate::production::{compose, replies};
 use crate::redis::rules::Version;
 use crate::report::{Column, Report, Screen, Table, Tone, counted, with_help};
 use crate::scenario::MAX_NODES;
@@ -39,8 +38,8 @@ pub(super) struct NewArgs {
     #[arg(long, value_name = "SOURCE", conflicts_with_all = [
         "masters", "replicas", "sentinel", "sentinels", "quorum", "hosts", "zones"
     ], help = tr!(
-        "Translate a compose file, or the output of CLUSTER NODES. `-` reads standard input",
-        "转换一个 compose 文件，或 CLUSTER NODES 的输出。`-` 表示从标准输入读取"
+        "Translate a compose file, or the replies that what-if reads. `-` reads standard input",
+        "转换一个 compose 文件，或 what-if 能读取的回复。`-` 表示从标准输入读取"
     ))]
     from: Option<PathBuf>,
     #[arg(long, value_name = "NAME", requires = "from", help = tr!(
@@ -97,9 +96,9 @@ pub(super) struct NewArgs {
     ))]
     wait: Option<usize>,
     #[arg(long, value_name = "VERSION", value_parser = output::parse_version, help = tr!(
-        "Redis or Valkey version to simulate, such as valkey-9.1 [default: that of the images, \
+        "Redis or Valkey version to simulate, such as valkey-9.1 [default: that of the source, \
          or redis-7.0]",
-        "要模拟的 Redis 或 Valkey 版本，例如 valkey-9.1 [默认：镜像的版本，或 redis-7.0]"
+        "要模拟的 Redis 或 Valkey 版本，例如 valkey-9.1 [默认：输入中的版本，或 redis-7.0]"
     ))]
     version: Option<Version>,
     #[arg(long, requires = "out", help = tr!(
@@ -190,7 +189,7 @@ fn from_options(args: &NewArgs) -> Result<Draft, String> {
     Ok(draft)
 }
 
-/// Translates a compose file or a table of nodes, whichever the file is.
+/// Translates a compose file or the replies of a deployment, whichever the file is.
 fn from_file(args: &NewArgs, source: &Path) -> Result<Draft, String> {
     let text = read_paste(source)?;
     let name = source.display().to_string();
@@ -207,12 +206,12 @@ fn from_file(args: &NewArgs, source: &Path) -> Result<Draft, String> {
             version: args.version,
         });
     }
-    let is_node_id = |word: &str| word.len() >= 40;
-    if !text.split(|c: char| !c.is_ascii_hexdigit()).any(is_node_id) || is_sentinel(&text) {
+    if !replies::are_replies(&text) {
         return Err(with_help(
             tr!(
-                "{name} is neither a compose file nor the output of CLUSTER NODES",
-                "{name} 既不是 compose 文件，也不是 CLUSTER NODES 的输出"
+                "{name} is neither a compose file nor the output of CLUSTER NODES or \
+                 SENTINEL MASTERS",
+                "{name} 既不是 compose 文件，也不是 CLUSTER NODES 或 SENTINEL MASTERS 的输出"
             ),
             tr!(
                 "without --from, describe the deployment with options such as --sentinel",
@@ -223,25 +222,7 @@ fn from_file(args: &NewArgs, source: &Path) -> Result<Draft, String> {
     if args.service.is_some() {
         return Err(tr!("--service needs a compose file", "--service 只能用于 compose 文件"));
     }
-    let mut layout = Layout::read(&name, text.as_bytes()).map_err(|errors| errors.join("\n\n"))?;
-    layout.version = args.version.unwrap_or_default();
-    let mut draft = cluster_nodes::draft(&layout);
-    if args.timeout.is_none() {
-        let timeout = draft.timeout().rounded();
-        draft.remarks.assume(tr!(
-            "cluster-node-timeout is {timeout}. --timeout changes it.",
-            "cluster-node-timeout 为 {timeout}，可用 --timeout 修改。"
-        ));
-    }
-    if args.version.is_none() {
-        let version = draft.version;
-        draft.remarks.assume(tr!(
-            "The version is {version}. --version changes it.",
-            "版本为 {version}，可用 --version 修改。"
-        ));
-    }
-    draft.remarks.assume(tr!("Other settings have their defaults.", "其他设置均为默认值。"));
-    Ok(draft)
+    replies::read(&name, &text, args.version, args.timeout.is_some()).map_err(join_errors)
 }
 
 fn warnings(draft: &Draft) -> Vec<String> {

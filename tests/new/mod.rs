@@ -2,6 +2,7 @@
 
 mod compose;
 mod mistakes;
+mod replies;
 mod scenarios;
 mod schema;
 

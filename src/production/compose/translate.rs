@@ -10,14 +10,8 @@ use super::variables::{is_unknown, shown};
 use crate::base::{Address, tr};
 use crate::explain::summary::abbreviated_names;
 use crate::params::sentinel::atoi;
-use crate::params::{Config, Directive, Kind, Source, directive, ignored_setting, later};
 use crate::redis::{access::RENAME_COMMAND, renamed::Renamed, rules::Version};
-use crate::scenario::draft::{Directives, Draft, Node, Remarks, Sentinels};
-
-/// Words in the names of directives that only say where a server runs and who may connect.
-const ABOUT_ACCESS: [&str; 6] = ["port", "bind", "announce", "protected", "endpoint", "enable"];
-/// Directives whose meaning the scenario has in another form.
-const IMPLIED: [&str; 3] = ["cluster-enabled", "replicaof", "loglevel"];
+use crate::scenario::draft::{Directives, Draft, Node, Remarks, Sentinels, Settings};
 
 /// `wanted` replaces the versions of all images.
 pub(super) fn draft(
@@ -63,14 +57,7 @@ pub(super) fn draft(
     let mut draft = Draft::of_nodes(nodes, deployment.masters.is_some());
     draft.sentinels = sentinels;
 
-    if !without_effect.is_empty() {
-        let names: Vec<String> = without_effect.iter().map(|name| format!("`{name}`")).collect();
-        let names = abbreviated_names(&names);
-        remarks.leave_out(tr!(
-            "No effect in the simulator: {names}.",
-            "在模拟器中不起作用：{names}。"
-        ));
-    }
+    remarks.leave_out_directives(&without_effect);
     let first = &deployment.nodes[0];
     if first.container.service.restarts {
         let host = &first.host;
@@ -116,7 +103,7 @@ fn directives(
     without_effect: &mut BTreeSet<String>,
     remarks: &mut Remarks,
 ) -> Directives {
-    let mut config = Config::default();
+    let mut settings = Settings::default();
     let mut renamed = Renamed::default();
     let mut disabled = Vec::new();
     for line in &server.lines {
@@ -134,48 +121,16 @@ fn directives(
             }
             continue;
         }
-        let Some(known) = directive(name).or(later(name).map(|later| &**later)) else {
-            if name == "loadmodule" {
-                without_effect.insert(name.into());
-            }
-            continue;
-        };
-        if is_about_access(known) || IMPLIED.contains(&known.name) {
-            continue;
-        }
-        let value = words.join(" ");
-        match config.set(name, &words, Source::File) {
-            Ok(true) if !has_effect(name, &value) => {
-                without_effect.insert(name.into());
-            }
-            Err(_) if has_effect(name, &value) => {
-                remarks.leave_out(unusable_value_note(name, &value))
-            }
-            _ => {}
+        if !settings.set(name, &words) {
+            remarks.leave_out(unusable_value_note(name, &words.join(" ")));
         }
     }
-    let mut directives = Directives::new();
+    let mut directives = settings.directives();
+    without_effect.append(&mut settings.without_effect);
     if !disabled.is_empty() {
         directives.insert(RENAME_COMMAND.into(), disabled.join("\n"));
     }
-    for (name, value) in [config.changed(), config.of_versions()].concat() {
-        if has_effect(name, &value) {
-            directives.insert(name.into(), value);
-        }
-    }
     directives
-}
-
-fn has_effect(name: &str, value: &str) -> bool {
-    // The simulator reports `maxmemory`, but it sets no limit.
-    ignored_setting(name, value).is_none() && name != "maxmemory"
-}
-
-/// Returns whether a directive has an address, a path or a password. These are never copied.
-fn is_about_access(directive: &Directive) -> bool {
-    matches!(directive.kind, Kind::Text(_))
-        || directive.is_sensitive()
-        || directive.name.split('-').any(|word| ABOUT_ACCESS.contains(&word))
 }
 
 /// Says why the value of a setting cannot be used.

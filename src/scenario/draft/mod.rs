@@ -2,6 +2,7 @@
 //! is killed. A [`Draft`] describes the deployment, and `text` writes it with comments.
 
 mod remarks;
+mod settings;
 mod text;
 
 use std::collections::BTreeMap;
@@ -15,8 +16,9 @@ use crate::redis::rules::Version;
 use crate::report::{counted, grouped};
 use crate::slot::SlotSet;
 pub(crate) use remarks::Remarks;
+pub(crate) use settings::Settings;
 
-const NODE_TIMEOUT: &str = "cluster-node-timeout";
+pub(crate) const NODE_TIMEOUT: &str = "cluster-node-timeout";
 
 /// Directives of redis.conf with their values.
 pub(crate) type Directives = BTreeMap<String, String>;

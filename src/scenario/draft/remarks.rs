@@ -1,6 +1,9 @@
 //! What a draft does not take from its source.
 
+use std::collections::BTreeSet;
+
 use crate::base::tr;
+use crate::explain::summary::abbreviated_names;
 
 /// Sentences in the current language, the most important ones first.
 #[derive(Clone, Debug, Default)]
@@ -23,6 +26,19 @@ impl Remarks {
     /// Names something that could not be translated.
     pub fn leave_out(&mut self, remark: String) {
         add(&mut self.left_out, remark);
+    }
+
+    /// Names the directives that have no effect in the simulator, if there are any.
+    pub fn leave_out_directives(&mut self, without_effect: &BTreeSet<String>) {
+        if !without_effect.is_empty() {
+            let names: Vec<String> =
+                without_effect.iter().map(|name| format!("`{name}`")).collect();
+            let names = abbreviated_names(&names);
+            self.leave_out(tr!(
+                "No effect in the simulator: {names}.",
+                "在模拟器中不起作用：{names}。"
+            ));
+        }
     }
 
     /// States something that the source does not say, or says differently.

@@ -1,36 +1,37 @@
-//! Translates the output of CLUSTER NODES to the draft of a scenario.
+//! Translates the output of CLUSTER NODES.
 
-use super::what_if::Layout;
+use std::collections::BTreeMap;
+
+use super::{NO_FAILOVER, Translator};
 use crate::base::tr;
 use crate::explain::summary::abbreviated_names;
-use crate::scenario::draft::{Directives, Draft, Node, Remarks};
+use crate::production::evidence::Witness;
+use crate::production::what_if::Layout;
+use crate::scenario::draft::{Draft, Node, Remarks};
 use crate::slot::{SLOTS, SlotSet};
 
 /// The masters' shares count as equal if they differ by at most one part in this many.
 const TOLERANCE: u16 = 20;
 
 /// Returns the working masters and replicas of a cluster, with their hosts.
-pub(crate) fn draft(layout: &Layout) -> Draft {
+pub(super) fn draft(layout: &Layout, translator: &mut Translator<'_>) -> Draft {
     let members = &layout.members;
     let mut masters: Vec<usize> = layout.voters().collect();
     masters.sort_by_key(|&master| members[master].slots.iter().min());
-    let node = |index: usize, master| Node {
-        host: members[index].host.clone(),
-        master,
-        version: layout.version,
-        config: Directives::new(),
+    let witnesses = &translator.evidence.witnesses;
+    let by_id: BTreeMap<&str, &Witness> =
+        witnesses.iter().filter_map(|w| Some((own_id(w)?, w))).collect();
+    let mut node = |index: usize, master| {
+        let member = &members[index];
+        let witness = by_id.get(&*member.id).copied().or(translator.witness_at(&member.addr));
+        let no_failover = if member.no_failover { "yes" } else { "no" };
+        translator.node(&member.host, master, witness, (NO_FAILOVER, no_failover))
     };
     let mut nodes: Vec<Node> = masters.iter().map(|&master| node(master, None)).collect();
     let mut left_out = Vec::new();
     for (index, member) in members.iter().enumerate() {
         match masters.iter().position(|&master| Some(master) == member.master) {
-            Some(master) if !member.failing => {
-                let mut replica = node(index, Some(master));
-                if member.no_failover {
-                    replica.config.insert("cluster-replica-no-failover".into(), "yes".into());
-                }
-                nodes.push(replica);
-            }
+            Some(master) if !member.failing => nodes.push(node(index, Some(master))),
             _ if masters.contains(&index) => {}
             _ => left_out.push(member.addr.as_str()),
         }
@@ -50,6 +51,10 @@ pub(crate) fn draft(layout: &Layout) -> Draft {
         draft.slots = shares;
     }
     draft
+}
+
+fn own_id(witness: &Witness) -> Option<&str> {
+    Some(witness.table.as_ref()?.myself()?.name.as_str())
 }
 
 fn is_even(shares: &[SlotSet]) -> bool {
@@ -76,9 +81,5 @@ fn remarks(layout: &Layout, masters: &[usize], left_out: &[&str]) -> Remarks {
             "开始时所有主节点都正常，包括 {masters}。"
         ));
     }
-    remarks.assume(tr!(
-        "Nodes with the same IP address share a host.",
-        "IP 地址相同的节点位于同一台主机。"
-    ));
     remarks
 }
