@@ -5,13 +5,16 @@
 set -e
 cd "$(dirname "$0")/../.."
 out=src/web/page/engine.js
+built=${CARGO_TARGET_DIR:-target}/wasm32-unknown-unknown/web
+new=$built/engine.js
 # Removes local paths from the engine.
 export RUSTFLAGS="--remap-path-prefix=${CARGO_HOME:-$HOME/.cargo}=cargo ${RUSTFLAGS:-}"
 cargo rustc --locked --lib --crate-type cdylib --profile web --target wasm32-unknown-unknown --no-default-features --features engine
 {
     printf 'window.SLOTSCOPE_ENGINE="'
-    gzip -9 -n -c "${CARGO_TARGET_DIR:-target}/wasm32-unknown-unknown/web/slotscope.wasm" | base64 -w 0
+    gzip -9 -n -c "$built/slotscope.wasm" | base64 -w 0
     printf '";\n'
-} >"$out.part"
-mv "$out.part" "$out"
+} >"$new"
+# Any change in the page's folder makes cargo build the program again.
+cmp -s "$new" "$out" || mv "$new" "$out"
 ls -l "$out"
