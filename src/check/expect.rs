@@ -179,7 +179,7 @@ pub enum Expect {
     Slots { node: String, want: SlotsWanted },
     /// `cluster_current_epoch` in the node's view.
     Epoch { node: Option<String>, want: Count },
-    /// A node in `by`, or any node if `by` is empty, took over the slots of node `of`. `within`
+    /// A node in `by`, or any node if `by` is empty, replaced the master `of`. `within`
     /// limits the time from the last fault on `of` to the takeover.
     Failover { of: String, by: Vec<String>, within: Option<Dur> },
     /// No replica took over from the node `of`. `None` means that no failover happened at all.
@@ -259,18 +259,23 @@ impl Expect {
                     by.join(localized(" or ", " 或 ").get(lang))
                 };
                 match within {
-                    Some(d) => localized(
+                    Some(d) => wording.fill(
                         "{0} takes over the slots of {1} within {2} of its fault",
-                        "{0} 在故障后 {2} 之内接管 {1} 的槽",
-                    )
-                    .with(lang, &[&by, of, &wording.time(*d)]),
-                    None => localized("{0} takes over the slots of {1}", "{0} 接管 {1} 的槽")
-                        .with(lang, &[&by, of]),
+                        localized(
+                            "{0} replaces {1} within {2} of its fault",
+                            "{0} 在故障后 {2} 之内取代 {1}",
+                        ),
+                        &[&by, of, &wording.time(*d)],
+                    ),
+                    None => {
+                        let text = localized("{0} replaces {1}", "{0} 取代 {1}");
+                        wording.fill("{0} takes over the slots of {1}", text, &[&by, of])
+                    }
                 }
             }
             Expect::NoFailover { of: Some(of) } => {
-                localized("nobody takes over the slots of {0}", "没有从节点接管 {0} 的槽")
-                    .with(lang, &[of])
+                let text = localized("no replica replaces {0}", "没有从节点取代 {0}");
+                wording.fill("nobody takes over the slots of {0}", text, &[of])
             }
             Expect::NoFailover { of: None } => {
                 localized("no failover happens", "不发生故障转移").get(lang).into()

@@ -10,7 +10,7 @@ use crate::base::{Dur, Lang, Localized, SimTime, localized};
 
 use crate::redis::{bus::Bus, data::keyspace::Object, repl::LinkState, server::Server};
 use crate::trace::{Event, Fact, HostId, NodeId};
-use crate::world::World;
+use crate::world::{World, probe::promotions::Promotion};
 
 /// Checks the expectation in the current state of the world, which the caller must have advanced to
 /// `expectation.at`.
@@ -73,13 +73,13 @@ pub(super) fn evaluate(w: &World, book: &Book, expect: &Expect, wording: Wording
         Expect::Slots { node, want } => judge_slots(w, node, want, lang),
         Expect::Failover { of, by, within } => judge_failover(w, of, by, *within, wording),
         Expect::NoFailover { of } => {
-            let found = promotions(w, of.as_deref()).next();
-            let seen = match found {
+            let found = promotions(w, of.as_deref());
+            let seen = match found.first() {
                 None => say(localized("there was none", "没有发生")),
-                Some((e, _)) => localized("{0} was promoted at {1}", "{0} 在 {1} 升为主节点")
-                    .with(lang, &[&w.names.host_name(e.host), &when(e.at)]),
+                Some(first) => localized("{0} was promoted at {1}", "{0} 在 {1} 升为主节点")
+                    .with(lang, &[&w.names.host_name(first.winner), &when(first.at)]),
             };
-            (found.is_none(), seen)
+            (found.is_empty(), seen)
         }
         Expect::Refused { node, why } => {
             let reason =
@@ -379,15 +379,13 @@ fn judge_slots(w: &World, node: &str, want: &SlotsWanted, lang: Lang) -> Answer 
     }
 }
 
-/// Returns the promotions since the deployment was formed, each with the node that lost its slots.
-/// If `of` is given, only includes promotions that replaced that node.
-fn promotions<'a>(w: &'a World, of: Option<&str>) -> impl Iterator<Item = (&'a Event, NodeId)> {
-    let of = of.map(|name| w.host(name));
-    let from = w.formed_at.unwrap_or_default();
-    w.trace.events.iter().filter(move |e| e.at >= from).filter_map(move |e| match e.fact {
-        Fact::Promoted { from } if of.is_none_or(|of| w.names.owner(from) == of) => Some((e, from)),
-        _ => None,
-    })
+/// Returns the promotions that replaced the node `of`, or all of them.
+fn promotions(w: &World, of: Option<&str>) -> Vec<Promotion> {
+    let mut found = w.promotions();
+    if let Some(name) = of {
+        found.retain(|promotion| promotion.replaced == w.host(name));
+    }
+    found
 }
 
 fn judge_failover(
@@ -400,16 +398,16 @@ fn judge_failover(
     let lang = wording.lang();
     let mut seen: Vec<String> = Vec::new();
     let mut ok = false;
-    for (e, _) in promotions(w, Some(of)) {
-        let winner = w.names.host_name(e.host);
-        let took = last_fault(w, of, e.at).map(|t| e.at.since(t));
-        let (text, time) = match (took, first_fault(w, of, e.at)) {
+    for Promotion { at, winner, .. } in promotions(w, Some(of)) {
+        let winner = w.names.host_name(winner);
+        let took = last_fault(w, of, at).map(|t| at.since(t));
+        let (text, time) = match (took, first_fault(w, of, at)) {
             (Some(took), _) => {
                 (localized("{0} took over {1} after the fault", "{0} 在故障后 {1} 接管"), took)
             }
             (None, Some(fault)) => (
                 localized("{0} took over {1} before the fault", "{0} 在故障前 {1} 接管"),
-                fault.since(e.at),
+                fault.since(at),
             ),
             (None, None) => (localized("{0} took over", "{0} 已接管"), Dur::ZERO),
         };
@@ -417,8 +415,11 @@ fn judge_failover(
         let in_time = within.is_none_or(|limit| took.is_some_and(|d| d <= limit));
         ok |= in_time && (by.is_empty() || by.iter().any(|b| b == winner));
     }
-    let none = localized("no replica took over the slots of {0}", "没有从节点接管 {0} 的槽");
-    (ok, if seen.is_empty() { none.with(lang, &[&of]) } else { list(&seen, lang) })
+    if seen.is_empty() {
+        let none = localized("no replica replaced {0}", "没有从节点取代 {0}");
+        return (false, wording.fill("no replica took over the slots of {0}", none, &[&of]));
+    }
+    (ok, list(&seen, lang))
 }
 
 /// Returns the time of the last fault that affected the node, at or before `until`.

@@ -3,8 +3,7 @@
 
 use super::recap::Recap;
 use super::story::{Index, Story};
-use crate::base::{Address, Id as _, SimTime, tr};
-use crate::redis::Addr;
+use crate::base::{SimTime, tr};
 use crate::trace::phase::Milestones;
 use crate::trace::{Event, Fact, HostId};
 use crate::world::World;
@@ -18,7 +17,7 @@ pub(super) fn promotions(w: &World) -> (Vec<Recap>, Vec<String>) {
     let mut remarks = Vec::new();
     for e in story.events(w.trace.time_zero(), story.end()) {
         let Fact::MasterModeEnabled { request, .. } = e.fact else { continue };
-        let Some(master) = last_master(w, story, e) else { continue };
+        let Some(master) = w.last_master(e.host, e.at) else { continue };
         let old = w.names.host_name(master);
         let new = w.names.host_name(e.host);
         let down_since = story.down_since(master, e.at);
@@ -53,19 +52,6 @@ pub(super) fn promotions(w: &World) -> (Vec<Recap>, Vec<String>) {
         });
     }
     (failovers, remarks)
-}
-
-/// Returns the node that a replica followed until this event.
-fn last_master(w: &World, story: Story<'_>, promotion: &Event) -> Option<HostId> {
-    let mut own =
-        story.events(SimTime::ZERO, promotion.at).rev().filter(|e| e.host == promotion.host);
-    let told = own.find_map(|e| match e.fact {
-        Fact::ReplicaofEnabled { ip, port, .. } => Some(Addr { ip: ip.into(), port }),
-        _ => None,
-    });
-    let configured = w.plan.nodes.get(promotion.host.index())?.conf.replicaof.as_ref();
-    let at = told.or(configured.map(|of| Addr { ip: Address::parse(&of.host), port: of.port }))?;
-    w.host_at(at).or_else(|| w.last_host_at(at))
 }
 
 /// Returns a sentence for each `CLUSTER FAILOVER` that its replica gave up.

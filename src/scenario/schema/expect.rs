@@ -15,9 +15,9 @@ table! {
     slots: Named<SlotsWord> = "table of nodes", "",
         "The slots that the node owns in its own view: a count, or `0-5460`.";
     epoch: Named<Number> = "table of nodes", "", "currentEpoch, a count. Supports `all`.";
-    failover: Option<Spanned<Failover>> = "table", "", "A replica took over; see `expect.failover`.";
+    failover: Option<Spanned<Failover>> = "table", "", "A replica became a master: by an election, through sentinels, or by a command such as FAILOVER or REPLICAOF NO ONE; see `expect.failover`.";
     no_failover: Option<Spanned<String>> = "node, or any", "",
-        "No replica took over the slots of this node, or of any node.";
+        "No replica replaced this node, or any node; see `expect.failover`.";
     refused: Option<Spanned<Refused>> = "table", "",
         "A replica logged why it cannot fail over; see `expect.refused`.";
     migrated: Option<Spanned<Migrated>> = "table", "",
@@ -44,7 +44,7 @@ table! {
 
 table! {
     Failover = "expect.failover", "";
-    of: Option<Spanned<String>> = NODE, "required", "The node that lost its slots.";
+    of: Option<Spanned<String>> = NODE, "required", "The master that was replaced.";
     by: Option<Words> = NODES, "any replica", "The node that took over, or a list of possible ones.";
     within: Option<Time> = TIME, "any time", "Maximum time since the fault of `of`.";
 }
