@@ -2,6 +2,7 @@
 //! if there are none.
 
 mod access;
+mod applicable;
 mod bug;
 mod clients;
 mod deploy;
@@ -109,6 +110,8 @@ struct Lower {
     /// Whether the invalid parts of the file that were skipped might have defined node or client
     /// names.
     may_lack_names: bool,
+    /// Whether errors were found before all nodes and clients were defined.
+    has_invalid_hosts: bool,
     nodes: Vec<NodeSpec>,
     /// Nodes whose configuration file could not be read. Checks that depend on it are skipped.
     unreadable_nodes: Vec<String>,
@@ -178,6 +181,7 @@ impl Lower {
         self.note_lost_names(&network);
         self.clients(&file.client);
         self.reject_twins();
+        self.has_invalid_hosts = !self.problems.is_empty();
         for slow in &file.network.slow {
             let slow = self.slow(slow.get_ref(), slow.span());
             self.steps.extend(slow.map(|action| Step { at: Dur::ZERO, action }));

@@ -128,11 +128,15 @@ pub fn reference_markdown() -> String {
         out.push_str(&format!("| `{}` | {} |\n", cause.name(), cause.remedy()));
     }
     out.push_str(
-        "\n## Events\n\nValues of `what` in `after`, `expect.happened` and `expect.order`.\n\n| \
-         event | description |\n| --- | --- |\n",
+        "\n## Events\n\nValues of `what` in `after`, `expect.happened` and `expect.order`. An \
+         expectation is an error if the scenario has no host on which its event can happen, or if \
+         `on` or `about` names another kind of host.\n\n| event | `on` | `about` | description \
+         |\n| --- | --- | --- | --- |\n",
     );
     for event in HAPPENINGS {
-        out.push_str(&format!("| `{}` | {} |\n", event.name, event.doc));
+        let on = event.on.map_or("", |kind| kind.text().en);
+        let about = event.about.map_or("", |kind| kind.text().en);
+        out.push_str(&format!("| `{}` | {on} | {about} | {} |\n", event.name, event.doc));
     }
     out.push_str(
         "\n## Invariants\n\nThese are checked in every run.\n\n| invariant | must hold | \

@@ -13,12 +13,39 @@ pub struct Happening {
     /// A sentence that describes the event. `on` is the node where it happened, and `about` the
     /// other node involved.
     pub doc: &'static str,
-    /// Whether the event involves another node, which `about` can name.
-    pub(crate) has_subject: bool,
+    /// The hosts that record the event. `None` if it happens on no host.
+    pub(crate) on: Option<HostKind>,
+    /// The hosts that `about` can name. `None` if the event involves no other host.
+    pub(crate) about: Option<HostKind>,
     /// The event as a clause, in which `{0}` is `on` and `{1}` is `about`. Events of sentinels have
     /// none, because people know them by their names in the log.
     clause: Option<Localized>,
     pub(crate) read: fn(&Fact) -> Option<About>,
+}
+
+/// The hosts that an event or an expectation applies to.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum HostKind {
+    /// A master or a replica, in a cluster or not.
+    Server,
+    ClusterNode,
+    Sentinel,
+    Client,
+    ServerOrSentinel,
+    ServerOrClient,
+}
+
+impl HostKind {
+    pub(crate) fn text(self) -> Localized {
+        match self {
+            HostKind::Server => localized("data node", "数据节点"),
+            HostKind::ClusterNode => localized("cluster node", "集群节点"),
+            HostKind::Sentinel => localized("sentinel", "哨兵"),
+            HostKind::Client => localized("client", "客户端"),
+            HostKind::ServerOrSentinel => localized("data node or sentinel", "数据节点或哨兵"),
+            HostKind::ServerOrClient => localized("data node or client", "数据节点或客户端"),
+        }
+    }
 }
 
 /// The node, host or instance that a fact is about, besides the host that recorded it.
@@ -40,13 +67,17 @@ fn subject_of(e: &SentinelEvent) -> About {
 macro_rules! happenings {
     (@clause) => { None };
     (@clause $en:literal $zh:literal) => { Some(localized($en, $zh)) };
-    ($($name:literal, $doc:literal $(as $en:literal, $zh:literal)?,
+    (@kind) => { None };
+    (@kind $kind:ident) => { Some(HostKind::$kind) };
+    ($($name:literal $(on $on:ident)? $(about $other:ident)?,
+       $doc:literal $(as $en:literal, $zh:literal)?,
        $pattern:pat $(if $only:expr)? => $about:expr;)*) => {
         &[$(Happening {
             name: $name,
             doc: $doc,
             clause: happenings!(@clause $($en $zh)?),
-            has_subject: !matches!(stringify!($about).as_bytes(), b"Nobody"),
+            on: happenings!(@kind $($on)?),
+            about: happenings!(@kind $($other)?),
             read: |fact| match fact { $pattern $(if $only)? => Some($about), _ => None },
         },)*]
     };
@@ -54,139 +85,184 @@ macro_rules! happenings {
 
 /// All event names accepted by `after`, `expect.happened` and `expect.order`.
 pub const HAPPENINGS: &[Happening] = happenings! {
-    "killed", "The process was killed (kill -9)."
+    "killed" on ServerOrSentinel, "The process was killed (kill -9)."
         as "{0} is killed", "{0} 被杀死", Fact::Killed => Nobody;
-    "crashed", "The machine lost power."
+    "crashed" on ServerOrSentinel, "The machine lost power."
         as "{0} loses power", "{0} 断电", Fact::Crashed => Nobody;
-    "exited", "The process exited by itself."
+    "exited" on ServerOrSentinel, "The process exited by itself."
         as "{0} exits", "{0} 退出", Fact::Exited { .. } => Nobody;
-    "ready", "The process is up and accepts connections."
+    "ready" on Server, "The process is up and accepts connections."
         as "{0} accepts connections", "{0} 开始接受连接", Fact::Ready { .. } => Nobody;
-    "paused", "The process was stopped (SIGSTOP)."
+    "paused" on ServerOrSentinel, "The process was stopped (SIGSTOP)."
         as "{0} is paused", "{0} 被暂停", Fact::Paused => Nobody;
-    "busy", "One long task blocks the event loop of `on`."
+    "busy" on ServerOrSentinel, "One long task blocks the event loop of `on`."
         as "{0} is blocked by a long task", "{0} 被耗时任务阻塞", Fact::Busy { .. } => Nobody;
-    "resumed", "The process runs again (SIGCONT)."
+    "resumed" on ServerOrSentinel, "The process runs again (SIGCONT)."
         as "{0} resumes", "{0} 继续运行", Fact::Resumed => Nobody;
-    "pfail", "`on` suspects `about`, which did not reply within cluster-node-timeout."
+    "pfail" on ClusterNode about ClusterNode,
+        "`on` suspects `about`, which did not reply within cluster-node-timeout."
         as "{0} suspects {1}", "{0} 怀疑 {1} 下线", Fact::Pfail { node } => Node(*node);
-    "pfail-cleared", "`on` no longer suspects `about`."
+    "pfail-cleared" on ClusterNode about ClusterNode, "`on` no longer suspects `about`."
         as "{0} stops suspecting {1}", "{0} 不再怀疑 {1}",
         Fact::PfailCleared { node } => Node(*node);
-    "report", "`on` heard that another master suspects `about`."
+    "report" on ClusterNode about ClusterNode, "`on` heard that another master suspects `about`."
         as "{0} gets a failure report about {1}", "{0} 收到 {1} 的下线报告",
         Fact::Reported { node, .. } => Node(*node);
-    "fail", "`on` marks `about` as FAIL because a majority agrees."
+    "fail" on ClusterNode about ClusterNode, "`on` marks `about` as FAIL because a majority agrees."
         as "{0} marks {1} FAIL", "{0} 把 {1} 标记为 FAIL",
         Fact::FailQuorum { node, .. } => Node(*node);
-    "fail-heard", "`on` marks `about` as FAIL because another node said so."
+    "fail-heard" on ClusterNode about ClusterNode,
+        "`on` marks `about` as FAIL because another node said so."
         as "{0} is told that {1} is FAIL", "{0} 得知 {1} 已被标记为 FAIL",
         Fact::FailMessage { node, .. } => Node(*node);
-    "fail-cleared", "`on` removes the FAIL flag of `about`."
+    "fail-cleared" on ClusterNode about ClusterNode, "`on` removes the FAIL flag of `about`."
         as "{0} clears the FAIL of {1}", "{0} 撤销 {1} 的 FAIL",
         Fact::FailCleared { node, .. } => Node(*node);
-    "state-ok", "`on` reports cluster_state:ok."
+    "state-ok" on ClusterNode, "`on` reports cluster_state:ok."
         as "{0} changes to cluster_state:ok", "{0} 变为 cluster_state:ok",
         Fact::StateChanged { ok: true } => Nobody;
-    "state-fail", "`on` reports cluster_state:fail."
+    "state-fail" on ClusterNode, "`on` reports cluster_state:fail."
         as "{0} changes to cluster_state:fail", "{0} 变为 cluster_state:fail",
         Fact::StateChanged { ok: false } => Nobody;
-    "election-scheduled", "The replica `on` schedules an election."
+    "election-scheduled" on ClusterNode, "The replica `on` schedules an election."
         as "{0} schedules an election", "{0} 安排选举",
         Fact::ElectionScheduled { .. } => Nobody;
-    "election-started", "The replica `on` asks for votes."
+    "election-started" on ClusterNode, "The replica `on` asks for votes."
         as "{0} asks for votes", "{0} 请求投票", Fact::ElectionStarted { .. } => Nobody;
-    "vote-granted", "The master `on` votes for `about`."
+    "vote-granted" on ClusterNode about ClusterNode, "The master `on` votes for `about`."
         as "{0} votes for {1}", "{0} 投票给 {1}", Fact::VoteGranted { to, .. } => Node(*to);
-    "vote-denied", "The master `on` refuses its vote to `about`."
+    "vote-denied" on ClusterNode about ClusterNode, "The master `on` refuses its vote to `about`."
         as "{0} refuses to vote for {1}", "{0} 拒绝投票给 {1}",
         Fact::VoteDenied { to, .. } => Node(*to);
-    "election-won", "The replica `on` has a majority of the votes."
+    "election-won" on ClusterNode, "The replica `on` has a majority of the votes."
         as "{0} wins an election", "{0} 赢得选举", Fact::ElectionWon { .. } => Nobody;
-    "cannot-fail-over", "The replica `on` logs why it cannot fail over."
+    "cannot-fail-over" on ClusterNode, "The replica `on` logs why it cannot fail over."
         as "{0} logs that it cannot fail over", "{0} 记录自己无法故障转移",
         Fact::CantFailover { .. } => Nobody;
-    "promoted", "`on` became a master and took the slots of `about`."
+    "promoted" on ClusterNode about ClusterNode,
+        "`on` became a master and took the slots of `about`."
         as "{0} replaces {1}", "{0} 取代 {1}", Fact::Promoted { from } => Node(*from);
-    "reconfigured", "`on` became a replica of `about`, which now serves its slots."
+    "reconfigured" on ClusterNode about ClusterNode,
+        "`on` became a replica of `about`, which now serves its slots."
         as "{0} becomes a replica of {1}", "{0} 成为 {1} 的从节点",
         Fact::Reconfigured { master } => Node(*master);
-    "migrating", "The replica `on` moves to `about`, a master without replicas."
+    "migrating" on ClusterNode about ClusterNode,
+        "The replica `on` moves to `about`, a master without replicas."
         as "{0} migrates to {1}", "{0} 迁移到 {1}",
         Fact::MigratingTo { master } => Node(*master);
-    "move-copies", "`on` starts an atomic slot migration and copies the keys to `about`."
+    "move-copies" on ClusterNode about ClusterNode,
+        "`on` starts an atomic slot migration and copies the keys to `about`."
         as "{0} starts to copy slots to {1}", "{0} 开始把槽复制给 {1}",
         Fact::SlotMoveCopies { to, .. } => Node(*to);
-    "move-pauses", "`on` pauses writes until `about` owns these slots."
+    "move-pauses" on ClusterNode about ClusterNode,
+        "`on` pauses writes until `about` owns these slots."
         as "{0} pauses writes to hand slots to {1}", "{0} 暂停写入，把槽交给 {1}",
         Fact::SlotMovePauses { to } => Node(*to);
-    "move-taken", "`on` has all keys and takes the slots from `about`."
+    "move-taken" on ClusterNode about ClusterNode,
+        "`on` has all keys and takes the slots from `about`."
         as "{0} takes slots from {1}", "{0} 从 {1} 接管槽",
         Fact::SlotMoveTaken { from, .. } => Node(*from);
-    "move-done", "`on` learns that `about` owns the slots, and accepts writes again."
+    "move-done" on ClusterNode about ClusterNode,
+        "`on` learns that `about` owns the slots, and accepts writes again."
         as "{0} finishes moving slots to {1}", "{0} 完成向 {1} 的槽迁移",
         Fact::SlotMoveDone { to, .. } => Node(*to);
-    "move-failed", "`on` aborts an atomic slot migration."
+    "move-failed" on ClusterNode, "`on` aborts an atomic slot migration."
         as "{0} aborts a slot migration", "{0} 放弃槽迁移",
         Fact::SlotMoveFailed { .. } => Nobody;
-    "epoch-taken", "`on` took a new configEpoch without a vote: for a slot, after a collision, or by CLUSTER BUMPEPOCH."
+    "epoch-taken" on ClusterNode,
+        "`on` took a new configEpoch without a vote: for a slot, after a collision, or by CLUSTER BUMPEPOCH."
         as "{0} takes a new configEpoch without a vote", "{0} 未经投票取得新的 configEpoch",
         Fact::EpochSet { cause: EpochCause::Bump | EpochCause::Import { .. } | EpochCause::Collision { .. }, .. } => Nobody;
-    "epoch-collision", "`on` and `about` had the same configEpoch; `on` took a new one."
+    "epoch-collision" on ClusterNode about ClusterNode,
+        "`on` and `about` had the same configEpoch; `on` took a new one."
         as "{0} resolves an epoch collision with {1}", "{0} 解决与 {1} 的纪元冲突",
         Fact::EpochSet { cause: EpochCause::Collision { with }, .. } => Node(*with);
-    "handshake", "`on` starts a handshake with another node."
+    "handshake" on ClusterNode, "`on` starts a handshake with another node."
         as "{0} starts a handshake", "{0} 开始握手", Fact::HandshakeStarted { .. } => Nobody;
-    "discovered", "`on` learns of the node `about` through gossip."
+    "discovered" on ClusterNode about ClusterNode, "`on` learns of the node `about` through gossip."
         as "{0} learns of {1}", "{0} 得知 {1} 的存在",
         Fact::NodeDiscovered { node, .. } => Node(*node);
-    "forgotten", "`on` removes `about` from its table."
+    "forgotten" on ClusterNode about ClusterNode, "`on` removes `about` from its table."
         as "{0} forgets {1}", "{0} 忘记 {1}", Fact::NodeForgotten { node } => Node(*node);
-    "master-link-lost", "The replica `on` lost the connection to its master."
+    "master-link-lost" on Server, "The replica `on` lost the connection to its master."
         as "{0} loses the connection to its master", "{0} 与主节点断开",
         Fact::MasterLinkLost => Nobody;
-    "full-resync", "The replica `on` starts a full synchronisation."
+    "full-resync" on Server, "The replica `on` starts a full synchronisation."
         as "{0} starts a full resync", "{0} 开始全量同步", Fact::FullResync { .. } => Nobody;
-    "partial-resync", "The replica `on` starts a partial synchronisation."
+    "partial-resync" on Server, "The replica `on` starts a partial synchronisation."
         as "{0} starts a partial resync", "{0} 开始部分同步",
         Fact::PartialResync { .. } => Nobody;
-    "write-accepted", "`on` accepts a client's writes (again), seen from the node or from the client `about`."
+    "write-accepted" on ServerOrClient about Client,
+        "`on` accepts a client's writes (again), seen from the node or from the client `about`."
         as "writes start to succeed on {0}", "{0} 上的写入开始成功",
         Fact::WriteAccepted { by, .. } => Host(*by);
-    "write-refused", "`on` starts to refuse a client's writes, seen from the node or from the client `about`."
+    "write-refused" on ServerOrClient about Client,
+        "`on` starts to refuse a client's writes, seen from the node or from the client `about`."
         as "writes start to fail on {0}", "{0} 上的写入开始失败",
         Fact::WriteRefused { by, .. } => Host(*by);
-    "+sdown", "The sentinel `on` considers an instance down.", Fact::Sentinel(e) if e.event == Kind::Sdown => subject_of(e);
-    "-sdown", "The sentinel `on` considers an instance up again.", Fact::Sentinel(e) if e.event == Kind::SdownCleared => subject_of(e);
-    "+odown", "Enough sentinels agree that the master is down.", Fact::Sentinel(e) if e.event == Kind::Odown => subject_of(e);
-    "-odown", "Not enough sentinels agree any more that the master is down.", Fact::Sentinel(e) if e.event == Kind::OdownCleared => subject_of(e);
-    "+try-failover", "The sentinel `on` starts a failover.", Fact::Sentinel(e) if e.event == Kind::TryFailover => subject_of(e);
-    "+vote-for-leader", "The sentinel `on` votes.", Fact::Sentinel(e) if e.event == Kind::Vote => subject_of(e);
-    "+elected-leader", "The sentinel `on` has a majority of the votes.", Fact::Sentinel(e) if e.event == Kind::Elected => subject_of(e);
-    "+selected-slave", "The replica `about` was selected as the new master.", Fact::Sentinel(e) if e.event == Kind::Selected => subject_of(e);
-    "+promoted-slave", "The replica `about` reports that it is a master.", Fact::Sentinel(e) if e.event == Kind::Promoted => subject_of(e);
-    "+slave-reconf-sent", "The replica `about` is told to follow the new master.", Fact::Sentinel(e) if e.event == Kind::ReconfSent => subject_of(e);
-    "+slave-reconf-done", "The replica `about` is in sync with the new master.", Fact::Sentinel(e) if e.event == Kind::ReconfDone => subject_of(e);
-    "+failover-end", "The failover is over.", Fact::Sentinel(e) if e.event == Kind::End => subject_of(e);
-    "+failover-end-for-timeout", "The failover ended because it took too long.", Fact::Sentinel(e) if e.event == Kind::EndForTimeout => subject_of(e);
-    "+switch-master", "The sentinel `on` switched to the new master.", Fact::Sentinel(e) if e.event == Kind::Switch => subject_of(e);
-    "+convert-to-slave", "`about` is made a replica.", Fact::Sentinel(e) if e.event == Kind::ConvertToSlave => subject_of(e);
-    "+fix-slave-config", "`about` is made to follow the right master.", Fact::Sentinel(e) if e.event == Kind::FixSlaveConfig => subject_of(e);
-    "+reboot", "`about` was restarted.", Fact::Sentinel(e) if e.event == Kind::Reboot => subject_of(e);
-    "+reset-master", "SENTINEL RESET.", Fact::Sentinel(e) if e.event == Kind::Reset => subject_of(e);
-    "+tilt", "The sentinel `on` distrusts its clock and stops acting.", Fact::Sentinel(e) if e.event == Kind::Tilt => subject_of(e);
-    "-tilt", "The sentinel `on` acts again after TILT.", Fact::Sentinel(e) if e.event == Kind::TiltOver => subject_of(e);
-    "-failover-abort-not-elected", "No sentinel was elected in time.", Fact::Sentinel(e) if e.event == Kind::AbortNotElected => subject_of(e);
-    "-failover-abort-no-good-slave", "No replica was suitable.", Fact::Sentinel(e) if e.event == Kind::AbortNoGoodSlave => subject_of(e);
-    "-failover-abort-slave-timeout", "The replica was not promoted in time.", Fact::Sentinel(e) if e.event == Kind::AbortSlaveTimeout => subject_of(e);
-    "-failover-abort-master-timeout", "The master could not be asked in time to hand over.", Fact::Sentinel(e) if e.event == Kind::AbortMasterTimeout => subject_of(e);
+    "+sdown" on Sentinel about ServerOrSentinel, "The sentinel `on` considers an instance down.",
+        Fact::Sentinel(e) if e.event == Kind::Sdown => subject_of(e);
+    "-sdown" on Sentinel about ServerOrSentinel,
+        "The sentinel `on` considers an instance up again.",
+        Fact::Sentinel(e) if e.event == Kind::SdownCleared => subject_of(e);
+    "+odown" on Sentinel about Server, "Enough sentinels agree that the master is down.",
+        Fact::Sentinel(e) if e.event == Kind::Odown => subject_of(e);
+    "-odown" on Sentinel about Server,
+        "Not enough sentinels agree any more that the master is down.",
+        Fact::Sentinel(e) if e.event == Kind::OdownCleared => subject_of(e);
+    "+try-failover" on Sentinel about Server, "The sentinel `on` starts a failover.",
+        Fact::Sentinel(e) if e.event == Kind::TryFailover => subject_of(e);
+    "+vote-for-leader" on Sentinel about Server, "The sentinel `on` votes.",
+        Fact::Sentinel(e) if e.event == Kind::Vote => subject_of(e);
+    "+elected-leader" on Sentinel about Server, "The sentinel `on` has a majority of the votes.",
+        Fact::Sentinel(e) if e.event == Kind::Elected => subject_of(e);
+    "+selected-slave" on Sentinel about Server,
+        "The replica `about` was selected as the new master.",
+        Fact::Sentinel(e) if e.event == Kind::Selected => subject_of(e);
+    "+promoted-slave" on Sentinel about Server, "The replica `about` reports that it is a master.",
+        Fact::Sentinel(e) if e.event == Kind::Promoted => subject_of(e);
+    "+slave-reconf-sent" on Sentinel about Server,
+        "The replica `about` is told to follow the new master.",
+        Fact::Sentinel(e) if e.event == Kind::ReconfSent => subject_of(e);
+    "+slave-reconf-done" on Sentinel about Server,
+        "The replica `about` is in sync with the new master.",
+        Fact::Sentinel(e) if e.event == Kind::ReconfDone => subject_of(e);
+    "+failover-end" on Sentinel about Server, "The failover is over.",
+        Fact::Sentinel(e) if e.event == Kind::End => subject_of(e);
+    "+failover-end-for-timeout" on Sentinel about Server,
+        "The failover ended because it took too long.",
+        Fact::Sentinel(e) if e.event == Kind::EndForTimeout => subject_of(e);
+    "+switch-master" on Sentinel about Server, "The sentinel `on` switched to the new master.",
+        Fact::Sentinel(e) if e.event == Kind::Switch => subject_of(e);
+    "+convert-to-slave" on Sentinel about Server, "`about` is made a replica.",
+        Fact::Sentinel(e) if e.event == Kind::ConvertToSlave => subject_of(e);
+    "+fix-slave-config" on Sentinel about Server, "`about` is made to follow the right master.",
+        Fact::Sentinel(e) if e.event == Kind::FixSlaveConfig => subject_of(e);
+    "+reboot" on Sentinel about Server, "`about` was restarted.",
+        Fact::Sentinel(e) if e.event == Kind::Reboot => subject_of(e);
+    "+reset-master" on Sentinel about Server, "SENTINEL RESET.",
+        Fact::Sentinel(e) if e.event == Kind::Reset => subject_of(e);
+    "+tilt" on Sentinel, "The sentinel `on` distrusts its clock and stops acting.",
+        Fact::Sentinel(e) if e.event == Kind::Tilt => Nobody;
+    "-tilt" on Sentinel, "The sentinel `on` acts again after TILT.",
+        Fact::Sentinel(e) if e.event == Kind::TiltOver => Nobody;
+    "-failover-abort-not-elected" on Sentinel about Server, "No sentinel was elected in time.",
+        Fact::Sentinel(e) if e.event == Kind::AbortNotElected => subject_of(e);
+    "-failover-abort-no-good-slave" on Sentinel about Server, "No replica was suitable.",
+        Fact::Sentinel(e) if e.event == Kind::AbortNoGoodSlave => subject_of(e);
+    "-failover-abort-slave-timeout" on Sentinel about Server,
+        "The replica was not promoted in time.",
+        Fact::Sentinel(e) if e.event == Kind::AbortSlaveTimeout => subject_of(e);
+    "-failover-abort-master-timeout" on Sentinel about Server,
+        "The master could not be asked in time to hand over.",
+        Fact::Sentinel(e) if e.event == Kind::AbortMasterTimeout => subject_of(e);
     "file-copied", "An operator copied a file."
         as "an operator copies a file", "运维人员复制文件",
         Fact::FileCopied { found: true, to, .. } if !to.is_empty() => Nobody;
     "file-missing", "The file that an operator wanted to copy does not exist."
         as "a file to copy is missing", "要复制的文件不存在",
         Fact::FileCopied { found: false, .. } => Nobody;
-    "clock-jumped", "The clock of `on` was set."
+    "clock-jumped" on ServerOrSentinel, "The clock of `on` was set."
         as "the clock of {0} is set", "{0} 的时钟被调整", Fact::ClockJumped { .. } => Nobody;
 };
 

@@ -1,5 +1,6 @@
 //! The outcome of client writes: kept, lost and why.
 
+mod expectations;
 mod invariants;
 mod migration;
 mod owners;

@@ -314,7 +314,7 @@ pub(crate) fn ledger_of(w: &World, book: &Book, is_meant: &dyn Fn(HostId) -> boo
 
 /// Returns whether the client has this name or belongs to the group with this name, as `app-3`
 /// belongs to `app`.
-fn has_name_or_group(client: &str, name: &str) -> bool {
+pub(crate) fn has_name_or_group(client: &str, name: &str) -> bool {
     client == name || client.rsplit_once('-').is_some_and(|(of, _)| of == name)
 }
 

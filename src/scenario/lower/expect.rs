@@ -9,9 +9,11 @@ use super::{Lower, NODE_EXAMPLE, NODE_OR_CLIENT};
 use crate::base::{Dur, localized, tr};
 use crate::check::expect::{REFUSALS, ReplyWanted, SlotsWanted, WritesWanted};
 use crate::check::happening::{HAPPENINGS, happening};
+use crate::check::ledger::has_name_or_group;
 use crate::check::{Cause, Count, Expect, Expectation, Pattern, Role};
 use crate::params::{choices, unknown};
 use crate::slot::{SLOTS, SlotSet};
+use crate::world::plan::ClientPlan;
 use crate::world::probe::health::Overall;
 
 impl Lower {
@@ -22,6 +24,21 @@ impl Lower {
         at: Dur,
         line: u32,
     ) {
+        self.check_applicable(wanted);
+        let found = self.conditions(wanted, place);
+        self.expectations.extend(found.into_iter().map(|expect| Expectation { at, line, expect }));
+    }
+
+    /// Converts the expectations of an answer in a lesson. A wrong answer may claim that an event
+    /// happens which cannot.
+    pub(super) fn conditions_of_choice(&mut self, wanted: &Spanned<schema::Expect>) -> Vec<Expect> {
+        let mut checked = wanted.get_ref().clone();
+        checked.happened.take_if(|event| event.get_ref().times.is_none());
+        self.check_applicable(&checked);
+        self.conditions(wanted.get_ref(), wanted.span())
+    }
+
+    fn conditions(&mut self, wanted: &schema::Expect, place: Range<usize>) -> Vec<Expect> {
         let mut found: Vec<Expect> = Vec::new();
         let problems_before = self.problems.len();
         for (who, state) in &wanted.cluster_state {
@@ -110,7 +127,7 @@ impl Lower {
             );
             self.report_missing(place, tr!("`expect` is empty", "`expect` 是空的"), help);
         }
-        self.expectations.extend(found.into_iter().map(|expect| Expectation { at, line, expect }));
+        found
     }
 
     fn node_or_all(&mut self, who: &Spanned<String>) -> Option<String> {
@@ -199,16 +216,22 @@ impl Lower {
         }
     }
 
+    /// Returns the client or the group of clients with this name. No name means all clients.
+    pub(super) fn clients_called(&self, name: &Option<Spanned<String>>) -> Vec<&ClientPlan> {
+        let mut clients: Vec<&ClientPlan> = self.clients.iter().collect();
+        if let Some(name) = name {
+            clients.retain(|client| has_name_or_group(&client.name, name.get_ref()));
+        }
+        clients
+    }
+
     fn writes(&mut self, spanned: &Spanned<schema::Writes>) -> Option<Expect> {
         let table = spanned.get_ref();
-        if let Some(c) = &table.client {
+        if let Some(name) = &table.client
+            && self.clients_called(&table.client).is_empty()
+        {
             let known: Vec<String> = self.clients.iter().map(|c| c.name.clone()).collect();
-            let many = known
-                .iter()
-                .any(|k| k.rsplit_once('-').is_some_and(|(name, _)| name == c.get_ref()));
-            if !known.contains(c.get_ref()) && !many {
-                self.report_unknown_name(c, localized("client", "客户端"), &known);
-            }
+            self.report_unknown_name(name, localized("client", "客户端"), &known);
         }
         let counts = [
             table.acked,

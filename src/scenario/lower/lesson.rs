@@ -149,9 +149,7 @@ impl Lower {
                 let near = self.number(&table.near, 0..=1_000_000, "near");
                 Answer::Number { measure: self.measure(measure)?, near: near.unwrap_or(0) as u64 }
             }
-            (None, 2..) => {
-                Answer::Choice(table.choices.iter().map(|c| self.choice(c, until)).collect())
-            }
+            (None, 2..) => Answer::Choice(table.choices.iter().map(|c| self.choice(c)).collect()),
             _ => {
                 let help = tr!(
                     "give it either `number` or at least two `choices`",
@@ -168,16 +166,16 @@ impl Lower {
         Some(Prediction { at, until, question, answer, because })
     }
 
-    fn choice(&mut self, spanned: &Spanned<schema::Choice>, at: Dur) -> Choice {
+    fn choice(&mut self, spanned: &Spanned<schema::Choice>) -> Choice {
         let text = self.text(spanned.get_ref().text.as_ref(), &spanned.span(), "text");
         let expect = match &spanned.get_ref().expect {
-            Some(e) => self.capture_steps(|l| l.expect(e.get_ref(), e.span(), at, 0)).1,
+            Some(e) => self.conditions_of_choice(e),
             None => {
                 self.report_missing_key(spanned.span(), "expect.role.n4 = \"master\"");
                 Vec::new()
             }
         };
-        Choice { text, expect: expect.into_iter().map(|e| e.expect).collect() }
+        Choice { text, expect }
     }
 
     pub(super) fn measure(&mut self, spanned: &Spanned<schema::Measure>) -> Option<Measure> {

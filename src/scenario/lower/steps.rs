@@ -107,17 +107,7 @@ impl Lower {
             );
         }
         let event = self.pattern(&after.what, &after.on, &after.about, place)?;
-        if let Some(about) = &after.about
-            && !happening(event.name()).is_some_and(|h| h.has_subject)
-        {
-            let help =
-                tr!("write `on = \"{}\"` instead", "请改写成 `on = \"{}\"`", about.get_ref());
-            self.report(
-                about.span(),
-                tr!("the event `{}` takes no `about`", "事件 `{}` 不能带 `about`", event.name()),
-                help,
-            );
-        }
+        self.check_takes_about(happening(event.name())?, &after.about);
         if let Some(by) = &after.by
             && after.delay.is_some()
         {

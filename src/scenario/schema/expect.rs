@@ -9,28 +9,28 @@ table! {
     Expect = "expect",
         "A table of nodes has one condition per node. Where `all` is supported, it means every running node. A count is a number or a text such as `>= 5`.";
     cluster_state: Named<StateWord> = "table of nodes", "",
-        "`ok` or `fail`: the cluster state in the node's view. Supports `all`.";
+        "`ok` or `fail`: the cluster state in the node's view. Supports `all`. Only in a cluster.";
     role: Named<String> = "table of nodes", "",
         "`master`, `replica`, `replica of n3` or `down`, in the node's own view.";
     slots: Named<SlotsWord> = "table of nodes", "",
-        "The slots that the node owns in its own view: a count, or `0-5460`.";
-    epoch: Named<Number> = "table of nodes", "", "currentEpoch, a count. Supports `all`.";
+        "The slots that the node owns in its own view: a count, or `0-5460`. Only in a cluster.";
+    epoch: Named<Number> = "table of nodes", "", "currentEpoch, a count. Supports `all`. Only in a cluster.";
     failover: Option<Spanned<Failover>> = "table", "", "A replica became a master: by an election, through sentinels, or by a command such as FAILOVER or REPLICAOF NO ONE; see `expect.failover`.";
     no_failover: Option<Spanned<String>> = "node, or any", "",
         "No replica replaced this node, or any node; see `expect.failover`.";
     refused: Option<Spanned<Refused>> = "table", "",
-        "A replica logged why it cannot fail over; see `expect.refused`.";
+        "A replica logged why it cannot fail over; see `expect.refused`. Only in a cluster.";
     migrated: Option<Spanned<Migrated>> = "table", "",
-        "A replica moved to another master on its own; see `expect.migrated`.";
-    known: Named<Words> = "table of nodes", "", "Nodes that this node has in its table. Supports `all`.";
+        "A replica moved to another master on its own; see `expect.migrated`. Only in a cluster.";
+    known: Named<Words> = "table of nodes", "", "Nodes that this node has in its table. Supports `all`. Only in a cluster.";
     forgotten: Named<Words> = "table of nodes", "",
-        "Nodes that this node does not have in its table. Supports `all`.";
+        "Nodes that this node does not have in its table. Supports `all`. Only in a cluster.";
     writes: Option<Spanned<Writes>> = "table", "", "The outcome of writes; see `expect.writes`.";
     link: Named<LinkWord> = "table of nodes", "",
         "`up` or `down`: whether the replica is in sync with its master.";
     key: Option<Spanned<Key>> = "table", "", "The value of a key on a node; see `expect.key`.";
     health: Named<String> = "map of node or `all` to a health", "",
-        "`healthy`, `degraded` or `unhealthy`: the result of a monitor that only asks this node for CLUSTER INFO.";
+        "`healthy`, `degraded` or `unhealthy`: the result of a monitor that only asks this node for CLUSTER INFO. Only in a cluster.";
     redis_cli: Option<Spanned<CliWanted>> = "table", "",
         "The result of the last redis-cli; see `expect.redis-cli`.";
     reply: Option<Spanned<Reply>> = "table", "", "The last reply to a command; see `expect.reply`.";
@@ -39,7 +39,7 @@ table! {
     order: Option<Spanned<Vec<Spanned<What>>>> = "list of tables", "",
         "These events happened in this order. Each has the keys `what`, `on` and `about` of `expect.happened`.";
     agreement: Option<Spanned<bool>> = "true", "",
-        "All running nodes agree on the owner of every slot and the master of every replica.";
+        "All running nodes agree on the owner of every slot and the master of every replica. Only in a cluster.";
 }
 
 table! {
@@ -63,7 +63,7 @@ table! {
 }
 
 table! {
-    Writes = "expect.writes", "At least one count.";
+    Writes = "expect.writes", "At least one count. It needs a client of another kind than `prober` and `outside`.";
     client: Option<Spanned<String>> = "client", "all together",
         "The client. For all clients with a `count`, use the name without a number.";
     acked: Option<Number> = COUNT, "any", "Acknowledged.";

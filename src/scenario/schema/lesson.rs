@@ -70,7 +70,7 @@ table! {
 }
 
 table! {
-    Choice = "choices", "The correct one is the only one whose expectations hold at `until`.";
+    Choice = "choices", "The correct one is the only one whose expectations hold at `until`. A wrong one may expect an event that cannot happen in the deployment.";
     text: Option<Spanned<Text>> = TEXTS, "required", "The answer.";
     expect: Option<Spanned<Expect>> = "expectations", "required",
         "Conditions that hold if this is the answer; see `expect`.";
