@@ -1,8 +1,8 @@
 //! Asks for advice. Another thread rehearses, so that the screen stays responsive.
 
-use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::mpsc::{Receiver, RecvTimeoutError, channel};
+use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 use super::Model;
@@ -25,14 +25,15 @@ pub(super) struct AdviceState {
 /// Rehearsals in progress. Dropping the job cancels them.
 struct Job {
     at: SimTime,
-    result: Receiver<Consultation>,
+    /// The mutex keeps [`Model`] `Sync`, which a receiver alone is not.
+    result: Mutex<Receiver<Consultation>>,
     is_cancelled: Arc<AtomicBool>,
 }
 
 impl Job {
     fn start(question: Question) -> Job {
         let (sender, result) = channel();
-        let job = Job { at: question.at, result, is_cancelled: Arc::default() };
+        let job = Job { at: question.at, result: Mutex::new(result), is_cancelled: Arc::default() };
         let workers = UntilCancelled(Arc::clone(&job.is_cancelled));
         std::thread::spawn(move || {
             if let Some(consultation) = question.rehearse(&workers) {
@@ -108,8 +109,9 @@ impl Model {
 
     /// Takes the result of the rehearsals, if it is ready.
     pub(super) fn collect_advice(&mut self) {
-        let Some(job) = &self.advice.job else { return };
-        match job.result.recv_timeout(POLL) {
+        let Some(job) = &mut self.advice.job else { return };
+        let receiver = job.result.get_mut().unwrap_or_else(PoisonError::into_inner);
+        match receiver.recv_timeout(POLL) {
             Err(RecvTimeoutError::Timeout) => {}
             result => {
                 self.advice.job = None;
