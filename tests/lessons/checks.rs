@@ -101,7 +101,7 @@ fn the_check_finds_each_kind_of_flaw() {
 
 #[test]
 fn lessons_of_earlier_releases_play_to_their_end() {
-    for release in 1..=3 {
+    for release in 1..=4 {
         let root = env!("CARGO_MANIFEST_DIR");
         let file = format!("{root}/tests/fixtures/released/{release}/lesson.toml");
         let checked = lessons(&[&file, "--check", "-v"]);

@@ -21,12 +21,26 @@ fn read(path: &Path) -> (String, Vec<String>) {
     (first.to_string(), rest.lines().map(str::to_string).collect())
 }
 
-/// Returns the names in the list that `is_there` rejects. An empty list is filled with `now` when
-/// blessing.
+/// Returns the names in a list.
+pub fn released_names(path: &Path) -> Vec<String> {
+    read(path).1
+}
+
+/// Returns the names in the list that `is_there` rejects, like [`breaks`].
 pub fn missing(
     path: &Path,
     now: &BTreeSet<String>,
     is_there: impl Fn(&str) -> bool,
+) -> Vec<String> {
+    breaks(path, now, |name| if is_there(name) { None } else { Some(name.to_string()) })
+}
+
+/// Returns the messages that `check` has for the lines of a list. An empty list is filled with
+/// `now` when blessing.
+pub fn breaks(
+    path: &Path,
+    now: &BTreeSet<String>,
+    check: impl Fn(&str) -> Option<String>,
 ) -> Vec<String> {
     let (first, names) = read(path);
     if names.is_empty() && std::env::var_os("SLOTSCOPE_BLESS").is_some_and(|v| v == "1") {
@@ -35,8 +49,8 @@ pub fn missing(
         return Vec::new();
     }
     assert!(!names.is_empty(), "{} is empty: fill it with SLOTSCOPE_BLESS=1", path.display());
-    let missing = names.iter().filter(|name| !is_there(name));
-    missing.map(|name| format!("{}: {name}", path.display())).collect()
+    let messages = names.iter().filter_map(|name| check(name));
+    messages.map(|message| format!("{}: {message}", path.display())).collect()
 }
 
 /// Compares the lists of all versions with the current names.
@@ -111,7 +125,7 @@ pub fn fields_of(version: &Path, command: &str, file: &str) -> Result<Fields, St
 }
 
 /// Returns all files below a folder.
-fn files(folder: &Path) -> Vec<PathBuf> {
+pub fn files(folder: &Path) -> Vec<PathBuf> {
     let mut found = Vec::new();
     let mut open = vec![folder.to_path_buf()];
     while let Some(path) = open.pop() {

@@ -4,6 +4,7 @@
 //! one. The `library.rs` of each release is a separate test in `Cargo.toml`.
 
 pub mod fields;
+mod inputs;
 pub mod lists;
 mod search;
 
@@ -12,6 +13,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Output;
 
+use serde::Deserialize;
 use serde_json::Value;
 use slotscope::tui::lesson::progress::Progress;
 
@@ -29,7 +31,7 @@ pub fn versions() -> Vec<PathBuf> {
 }
 
 /// Returns the folders of the releases that stored this file or folder.
-fn versions_with(name: &str) -> Vec<PathBuf> {
+pub fn versions_with(name: &str) -> Vec<PathBuf> {
     let mut found = versions();
     found.retain(|version| version.join(name).exists());
     assert!(!found.is_empty(), "no release has {name}");
@@ -91,63 +93,106 @@ fn has_all(new: &Value, old: &Value) -> bool {
     }
 }
 
+/// What an experiment was asked to do.
+#[derive(Deserialize)]
+struct Asked {
+    /// The number of trials of each variant.
+    trials: u64,
+    sweeps: Vec<Sweep>,
+}
+
+#[derive(Deserialize)]
+struct Sweep {
+    key: String,
+    values: Vec<String>,
+}
+
+impl Asked {
+    fn read(dir: &Path) -> Asked {
+        let text = fs::read_to_string(dir.join("experiment.json")).expect("an experiment");
+        serde_json::from_str(&text).expect("JSON")
+    }
+
+    /// Returns the number of trials of all variants.
+    fn total(&self) -> usize {
+        let variants: usize = self.sweeps.iter().map(|sweep| sweep.values.len()).product();
+        variants * self.trials as usize
+    }
+}
+
+fn number_of(trial: &Value) -> u64 {
+    trial["trial"].as_u64().expect("a number")
+}
+
 /// Checks that every trial exists exactly once and that the stored trials are unchanged.
-fn assert_complete(trials: &[Value], asked: u64, stored: &[Value]) {
-    let numbers: BTreeSet<u64> = trials.iter().filter_map(|t| t["trial"].as_u64()).collect();
-    assert_eq!(trials.len() as u64, asked);
-    assert!(numbers.iter().copied().eq(0..asked), "{numbers:?}");
+fn assert_complete(trials: &[Value], asked: &Asked, stored: &[Value]) {
+    let distinct: BTreeSet<_> =
+        trials.iter().map(|t| (t["variant"].as_str(), number_of(t))).collect();
+    let numbers: BTreeSet<u64> = trials.iter().map(number_of).collect();
+    assert_eq!(trials.len(), asked.total());
+    assert_eq!(distinct.len(), asked.total());
+    assert!(numbers.iter().copied().eq(0..asked.trials), "{numbers:?}");
     assert!(!stored.is_empty());
     for old in stored {
         assert!(trials.iter().any(|new| has_all(new, old)), "lost or changed: {old}");
     }
 }
 
-/// Returns the number of trials of an experiment.
-fn asked(dir: &Path) -> u64 {
-    let text = fs::read_to_string(dir.join("experiment.json")).expect("what the trials belong to");
-    serde_json::from_str::<Value>(&text).expect("JSON")["trials"].as_u64().expect("a number")
+/// Resumes the experiment `half` in a copy of a release.
+fn assert_resumes(dir: &Path) {
+    let file = dir.join("half/trials-0-of-1.jsonl");
+    let stored = whole_lines(&file);
+    let asked = Asked::read(&dir.join("half"));
+    assert!((1..asked.total()).contains(&rows(&stored).len()), "a part of it is done");
+    let mut command = format!("lab lab.toml --trials {} --out half --format json", asked.trials);
+    for sweep in &asked.sweeps {
+        command += &format!(" --sweep {}={}", sweep.key, sweep.values.join(","));
+    }
+
+    let out = slotscope(dir, command.split(' '));
+    assert_eq!(out.status.code(), Some(2), "without --resume it is left alone");
+    assert_eq!(whole_lines(&file), stored);
+
+    command += " --resume";
+    let report = json(dir, &Vec::from_iter(command.split(' ')), &[0]);
+    assert!(whole_lines(&file).starts_with(&stored), "finished trials stay as they are");
+    assert_complete(&rows(&whole_lines(&file)), &asked, &rows(&stored));
+    assert_complete(report["trials"].as_array().expect("trials"), &asked, &rows(&stored));
 }
 
 #[test]
 fn resumes_a_killed_experiment() {
     for version in versions() {
-        let dir = copy_to_temp_dir(&version);
-        let half = dir.path().join("half");
-        let file = half.join("trials-0-of-1.jsonl");
-        let stored = whole_lines(&file);
-        let asked = asked(&half);
-        assert!((1..asked).contains(&(rows(&stored).len() as u64)), "a part of it is done");
-        let number = asked.to_string();
-        let words = ["lab", "lab.toml", "--trials", &number, "--out", "half", "--format", "json"];
-
-        let out = slotscope(dir.path(), words);
-        assert_eq!(out.status.code(), Some(2), "without --resume it is left alone");
-        assert_eq!(whole_lines(&file), stored);
-
-        let report = json(dir.path(), &[&words[..], &["--resume"]].concat(), &[0]);
-        assert!(whole_lines(&file).starts_with(&stored), "finished trials stay as they are");
-        assert_complete(&rows(&whole_lines(&file)), asked, &rows(&stored));
-        assert_complete(report["trials"].as_array().expect("trials"), asked, &rows(&stored));
+        assert_resumes(copy_to_temp_dir(&version).path());
     }
+}
+
+/// Checks that `lab merge` reports exactly the trials in these folders.
+fn assert_merges(version: &Path, folders: &[&str]) {
+    let dir = copy_to_temp_dir(version);
+    let mut stored = Vec::new();
+    for (part, folder) in folders.iter().enumerate() {
+        let file = format!("{folder}/trials-{part}-of-{}.jsonl", folders.len());
+        stored.extend(rows(&whole_lines(&version.join(file))));
+    }
+    let words = [&["lab", "merge"], folders, &["--format", "json"]].concat();
+    let report = json(dir.path(), &words, &[0]);
+    let asked = Asked::read(&version.join(folders[0]));
+    assert_complete(report["trials"].as_array().expect("trials"), &asked, &stored);
+    assert_eq!(stored.len(), asked.total());
 }
 
 #[test]
 fn merges_the_parts_of_an_experiment() {
     for version in versions() {
-        let dir = copy_to_temp_dir(&version);
-        let mut stored = Vec::new();
-        for part in 0..2 {
-            let file = version.join(format!("shard{part}/trials-{part}-of-2.jsonl"));
-            stored.extend(rows(&whole_lines(&file)));
-        }
-        let report =
-            json(dir.path(), &["lab", "merge", "shard0", "shard1", "--format", "json"], &[0]);
-        assert_complete(
-            report["trials"].as_array().expect("trials"),
-            asked(&version.join("shard0")),
-            &stored,
-        );
-        assert_eq!(stored.len() as u64, asked(&version.join("shard0")));
+        assert_merges(&version, &["shard0", "shard1"]);
+    }
+}
+
+#[test]
+fn reports_trials_of_real_servers_in_virtual_time() {
+    for version in versions_with("on-server") {
+        assert_merges(&version, &["on-server"]);
     }
 }
 
@@ -160,7 +205,12 @@ fn assert_passes(scenario: &Path) {
 /// These scenarios expect a broken check, so they succeed as long as the engine behaves the same.
 #[test]
 fn a_saved_finding_still_breaks_its_check() {
-    for file in ["hunt.toml", "half-hunt/no-ghost-keys-11/scenario.toml", "report/scenario.toml"] {
+    for file in [
+        "hunt.toml",
+        "half-hunt/no-ghost-keys-11/scenario.toml",
+        "half-hunt/no-lost-time-8/scenario.toml",
+        "report/scenario.toml",
+    ] {
         for version in versions_with(file) {
             assert_passes(&version.join(file));
         }
@@ -173,6 +223,13 @@ fn scenarios_with_the_new_keys_of_a_release_pass() {
         for entry in fs::read_dir(version.join("new")).expect("a folder") {
             assert_passes(&entry.expect("an entry").path());
         }
+    }
+}
+
+#[test]
+fn a_copied_scenario_finds_its_configuration_files() {
+    for version in versions_with("copied") {
+        assert_passes(&version.join("copied/14-sentinel-config.toml"));
     }
 }
 

@@ -7,8 +7,35 @@ use std::path::Path;
 use super::{copy_to_temp_dir, versions_with};
 use crate::support::program::{Output, output, program};
 
-/// The folder of the one finding among the stored seeds.
-const FINDING: &str = "half-hunt/no-ghost-keys-11";
+/// A search that was interrupted.
+struct Search {
+    /// The folder of the one finding among the stored seeds.
+    finding: &'static str,
+    stored_seeds: u32,
+    asked_seeds: u32,
+    /// A seed that shows a violation in `known.txt`.
+    known_seed: u32,
+}
+
+const SEARCHES: [Search; 2] = [
+    Search {
+        finding: "half-hunt/no-ghost-keys-11",
+        stored_seeds: 47,
+        asked_seeds: 60,
+        known_seed: 99,
+    },
+    Search {
+        finding: "half-hunt/no-lost-time-8",
+        stored_seeds: 23,
+        asked_seeds: 30,
+        known_seed: 11,
+    },
+];
+
+/// Returns the search that a release stored.
+fn search_of(version: &Path) -> &'static Search {
+    SEARCHES.iter().find(|search| version.join(search.finding).exists()).expect("a row in SEARCHES")
+}
 
 /// Runs a search of the stored scenario, with the stored list of known violations.
 fn hunt(dir: &Path, options: &[&str]) -> Output {
@@ -22,19 +49,23 @@ fn seeds_run(report: &Output) -> Option<u32> {
     last_seed.split(')').next()?.parse().ok()
 }
 
-/// The search ran out of time after 47 of its 60 seeds.
+fn assert_continues(version: &Path, last_seed: u32) {
+    let finding = search_of(version).finding;
+    let dir = copy_to_temp_dir(version);
+    let report = hunt(dir.path(), &["--seeds", &format!("1..{last_seed}"), "--out", "half-hunt"]);
+    assert_eq!(report.code, Some(3), "{}", report.text());
+    assert_eq!(seeds_run(&report), Some(last_seed), "{}", report.text());
+    report.has(&[finding]);
+    for name in ["report.md", "reproduce.sh", "scenario.toml"] {
+        let read = |root: &Path| fs::read_to_string(root.join(finding).join(name)).expect(name);
+        assert_eq!(read(dir.path()), read(version), "{name}");
+    }
+}
+
 #[test]
 fn a_half_done_search_continues_and_keeps_its_finding() {
     for version in versions_with("half-hunt") {
-        let dir = copy_to_temp_dir(&version);
-        let report = hunt(dir.path(), &["--seeds", "1..60", "--out", "half-hunt"]);
-        assert_eq!(report.code, Some(3), "{}", report.text());
-        assert_eq!(seeds_run(&report), Some(60), "{}", report.text());
-        report.has(&[FINDING]);
-        for name in ["report.md", "reproduce.sh", "scenario.toml"] {
-            let read = |root: &Path| fs::read_to_string(root.join(FINDING).join(name)).expect(name);
-            assert_eq!(read(dir.path()), read(&version), "{name}");
-        }
+        assert_continues(&version, search_of(&version).asked_seeds);
     }
 }
 
@@ -43,16 +74,19 @@ fn a_half_done_search_continues_and_keeps_its_finding() {
 fn a_half_done_search_does_not_start_again() {
     for version in versions_with("half-hunt") {
         let dir = copy_to_temp_dir(&version);
-        let report = hunt(dir.path(), &["--seeds", "1..60", "--out", "half-hunt", "--for", "1us"]);
-        assert!(matches!(seeds_run(&report), Some(47 | 48)), "{}", report.text());
+        let search = search_of(&version);
+        let seeds = format!("1..{}", search.asked_seeds);
+        let report = hunt(dir.path(), &["--seeds", &seeds, "--out", "half-hunt", "--for", "1us"]);
+        let new_seeds = seeds_run(&report).and_then(|all| all.checked_sub(search.stored_seeds));
+        assert!(matches!(new_seeds, Some(0 | 1)), "{}", report.text());
     }
 }
 
-/// Seed 99 shows the second violation in the list.
 #[test]
 fn reads_a_list_of_known_violations() {
     for version in versions_with("known.txt") {
-        let report = hunt(copy_to_temp_dir(&version).path(), &["--seeds", "99..99"]);
+        let seeds = format!("{0}..{0}", search_of(&version).known_seed);
+        let report = hunt(copy_to_temp_dir(&version).path(), &["--seeds", &seeds]);
         assert_eq!(report.code, Some(0), "{}", report.text());
         let counts_it = |line: &str| line.starts_with("1 ") && line.contains("known");
         assert!(report.out.lines().any(counts_it), "{}", report.text());
