@@ -104,7 +104,7 @@
 //! This documentation shows the entry points and the types that they need, and hides the other
 //! public items. All public items keep their path and meaning in later releases. If one is renamed,
 //! the old name stays as a deprecated alias. The only exception is `redis`, the internals of the
-//! engine, which may change.
+//! engine, which may change apart from the types that public items of other modules name.
 //!
 //! # Layers
 //!

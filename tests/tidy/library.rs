@@ -93,6 +93,16 @@ pub fn segments(path: &syn::Path) -> Vec<String> {
 }
 
 impl Module {
+    /// Adds items. If several have the same name, paths lead to the first one.
+    pub fn extend(&mut self, items: Vec<syn::Item>) {
+        for item in items {
+            if let Some((.., name)) = head(&item) {
+                self.names.entry(name).or_insert(self.items.len());
+            }
+            self.items.push(item);
+        }
+    }
+
     /// Returns the names that `use ... as NAME` gives.
     pub fn renamed(&self) -> impl Iterator<Item = &str> {
         let renamed = |i: &&Import| i.name != "*" && i.path.last() != Some(&i.name);
@@ -150,9 +160,9 @@ impl Library {
                 item => own.push(item),
             }
         }
-        let names =
-            own.iter().enumerate().rev().filter_map(|(i, item)| Some((head(item)?.2, i))).collect();
-        let module = Module { file: file.to_string(), items: own, names, imports: used };
+        let file = file.to_string();
+        let mut module = Module { file, items: Vec::new(), names: BTreeMap::new(), imports: used };
+        module.extend(own);
         self.modules.insert(path.to_string(), module);
     }
 
