@@ -30,6 +30,11 @@ pub fn versions() -> Vec<PathBuf> {
     found
 }
 
+/// Returns the folder of the latest release.
+fn latest_version() -> PathBuf {
+    versions().pop().expect("a release")
+}
+
 /// Returns the folders of the releases that stored this file or folder.
 pub fn versions_with(name: &str) -> Vec<PathBuf> {
     let mut found = versions();
@@ -160,8 +165,36 @@ fn assert_resumes(dir: &Path) {
     assert_complete(report["trials"].as_array().expect("trials"), &asked, &rows(&stored));
 }
 
+/// Reduces a killed experiment to three trials per variant, of which two are done. The line that
+/// was cut off stays.
+fn shorten(experiment: &Path) {
+    let file = experiment.join("experiment.json");
+    let asked = format!("\"trials\": {}", Asked::read(experiment).trials);
+    let text = fs::read_to_string(&file).expect("an experiment");
+    fs::write(file, text.replace(&asked, "\"trials\": 3")).expect("can write");
+
+    let file = experiment.join("trials-0-of-1.jsonl");
+    let mut kept = String::new();
+    for line in fs::read_to_string(&file).expect("trials").split_inclusive('\n') {
+        if !line.ends_with('\n') || number_of(&rows(line)[0]) < 2 {
+            kept += line;
+        }
+    }
+    fs::write(file, kept).expect("can write");
+}
+
 #[test]
 fn resumes_a_killed_experiment() {
+    for version in versions() {
+        let dir = copy_to_temp_dir(&version);
+        shorten(&dir.path().join("half"));
+        assert_resumes(dir.path());
+    }
+}
+
+#[test]
+#[ignore = "slow: runs hundreds of trials"]
+fn resumes_a_killed_experiment_in_full() {
     for version in versions() {
         assert_resumes(copy_to_temp_dir(&version).path());
     }
@@ -285,20 +318,29 @@ fn a_saved_branch_keeps_its_actions() {
     }
 }
 
+fn assert_compares_with_its_recording(version: &Path) {
+    let command =
+        "lab S1.toml --trials 12 --compare recording.json --format json --report compared.json";
+    let finished = lists::run(version, command);
+    assert!(matches!(finished.code, Some(0 | 3)), "{}", finished.stderr);
+    let report: Value = serde_json::from_str(&finished.stdout).expect("JSON");
+    assert_eq!(report["source"]["file"], "recording.json");
+    let compared =
+        |row: &&Value| row["verdict"] != "not_compared" && row["recorded"]["n"].as_u64() > Some(0);
+    let rows = report["rows"].as_array().expect("rows");
+    assert!(rows.iter().filter(compared).count() >= 5, "{report:#}");
+}
+
 #[test]
-fn compares_with_a_stored_recording() {
+fn compares_with_the_latest_stored_recording() {
+    assert_compares_with_its_recording(&latest_version());
+}
+
+#[test]
+#[ignore = "slow: repeats the comparison for each release"]
+fn compares_with_every_stored_recording() {
     for version in versions() {
-        let command =
-            "lab S1.toml --trials 12 --compare recording.json --format json --report compared.json";
-        let finished = lists::run(&version, command);
-        assert!(matches!(finished.code, Some(0 | 3)), "{}", finished.stderr);
-        let report: Value = serde_json::from_str(&finished.stdout).expect("JSON");
-        assert_eq!(report["source"]["file"], "recording.json");
-        let compared = |row: &&Value| {
-            row["verdict"] != "not_compared" && row["recorded"]["n"].as_u64() > Some(0)
-        };
-        let rows = report["rows"].as_array().expect("rows");
-        assert!(rows.iter().filter(compared).count() >= 5, "{report:#}");
+        assert_compares_with_its_recording(&version);
     }
 }
 

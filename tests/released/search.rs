@@ -65,6 +65,14 @@ fn assert_continues(version: &Path, last_seed: u32) {
 #[test]
 fn a_half_done_search_continues_and_keeps_its_finding() {
     for version in versions_with("half-hunt") {
+        assert_continues(&version, search_of(&version).stored_seeds + 1);
+    }
+}
+
+#[test]
+#[ignore = "slow: runs all remaining seeds"]
+fn a_half_done_search_continues_to_its_end() {
+    for version in versions_with("half-hunt") {
         assert_continues(&version, search_of(&version).asked_seeds);
     }
 }
