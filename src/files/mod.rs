@@ -22,8 +22,8 @@ pub(crate) use read::read_limited;
 pub use read::{Text, decode, read_text, size};
 pub(crate) use read::{decode_lossy, read_bytes, too_large};
 pub use utf16::Utf16;
-pub(crate) use write::remove_leftovers;
 pub use write::{Output, check_writable, write_by, write_new, write_soon, write_whole};
+pub(crate) use write::{remove_leftovers, update_state};
 
 /// Returns whether a terminal would interpret the character instead of displaying it. This covers
 /// control characters other than newline and tab, as well as bidirectional formatting marks.

@@ -42,6 +42,10 @@ impl Output {
                 path.display()
             ));
         }
+        Output::replace(path)
+    }
+
+    fn replace(path: &Path) -> Result<Output, String> {
         let fail = |e: io::Error| write_error(path, &e);
         // Replace a symlink's target rather than the link itself.
         let place = fs::canonicalize(path).unwrap_or_else(|_| path.to_path_buf());
@@ -117,6 +121,13 @@ impl Write for Output {
 /// Returns a message with the path and the cause.
 pub fn write_whole(path: &Path, bytes: &[u8]) -> Result<(), String> {
     write_by(path, |out| out.write_all(bytes))
+}
+
+/// Like [`write_whole`], for a command's own state, which it has read before.
+pub(crate) fn update_state(path: &Path, bytes: &[u8]) -> Result<(), String> {
+    let mut out = Output::replace(path)?;
+    out.write_all(bytes).map_err(|e| write_error(path, &e))?;
+    out.finish()
 }
 
 /// Like [`write_whole`], but skips the fsync, so a power loss can undo the write.

@@ -250,6 +250,7 @@ pub(super) fn read_saved<T: DeserializeOwned>(
         #[serde(default)]
         format: u32,
     }
+    crate::files::note_input(path);
     let text = std::fs::read_to_string(path).map_err(|e| path_error(path, &e))?;
     let damaged = |e| tr!("{} is damaged: {e}", "{} 已损坏：`{e}`", path.display());
     let header: Header = serde_json::from_str(&text).map_err(damaged)?;

@@ -165,7 +165,7 @@ impl Store {
         // If the folder contains other shards, keep the old provenance, because their trials were
         // not checked.
         if changed.is_empty() && trial_files(dir)?.len() == 1 {
-            files::write_whole(&dir.join(PROVENANCE), text(&provenance)?.as_bytes())?;
+            files::update_state(&dir.join(PROVENANCE), text(&provenance)?.as_bytes())?;
         }
         // The results are mixed if only the first or only the last trial changed, or if new trials
         // will be added to the old ones.
@@ -305,7 +305,7 @@ fn mark_as_mixed(dir: &Path) -> Result<(), String> {
     let path = dir.join(PROVENANCE);
     let mut saved: Provenance = read_saved(&path, FORMAT)?;
     saved.mixed = true;
-    files::write_whole(&path, text(&saved)?.as_bytes())
+    files::update_state(&path, text(&saved)?.as_bytes())
 }
 
 fn trial_names(rows: &[&TrialRow]) -> String {

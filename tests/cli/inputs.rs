@@ -9,7 +9,7 @@ use super::SMALL;
 use crate::support::program::{output, program};
 
 /// Each command names one of its inputs as its last word.
-const COMMANDS: [&str; 19] = [
+const COMMANDS: [&str; 20] = [
     "run s.toml --trace s.toml",
     "run s.toml --trace logs/../s.toml",
     "run conf.toml --trace redis.conf",
@@ -20,6 +20,7 @@ const COMMANDS: [&str; 19] = [
     "lab s.toml --trials 1 --svg s.toml",
     "lab s.toml --trials 1 --html s.toml",
     "lab merge trials --html trials/trials-0-of-1.jsonl",
+    "lab merge trials --html trials/experiment.json",
     "hunt s.toml --seeds 1..1 --save s.toml",
     "hunt s.toml --seeds 1..1 --known known.txt --save known.txt",
     "ingest logs/n4.log --trace logs/n4.log",

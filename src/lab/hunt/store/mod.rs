@@ -180,7 +180,7 @@ impl Store {
             results: results.clone(),
         };
         let text = pretty(&saved).map_err(|e| e.to_string())?;
-        files::write_whole(&self.dir.join(SAVED), text.as_bytes())
+        files::update_state(&self.dir.join(SAVED), text.as_bytes())
     }
 
     /// Empties the journal. The saved results must include all of its seeds.
