@@ -118,14 +118,11 @@ impl Project {
             services.iter().map(|service| container::start(self, service)).collect();
         remarks.append(self.unreadable.take());
         startup::check(&containers, &mut remarks);
-        let deployment =
-            deployment::choose(&containers, input, &mut remarks).map_err(|error| match remarks
-                .warnings()
-                .first()
-            {
-                Some(likely_cause) => format!("{likely_cause}\n\n{error}"),
-                None => error,
-            })?;
+        let chosen = deployment::choose(&containers, input, &mut remarks);
+        let deployment = chosen.map_err(|error| match remarks.warnings().first() {
+            Some(likely_cause) => format!("{likely_cause}\n\n{error}"),
+            None => error,
+        })?;
         Ok(translate::draft(&deployment, input.version, remarks))
     }
 
