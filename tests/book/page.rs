@@ -46,8 +46,9 @@ impl Page {
         let mut page = Page { sections: vec![String::new()], ..Page::default() };
         let mut marks: Vec<(usize, String)> = Vec::new();
         let mut open: Option<Block> = None;
+        let line_ends: Vec<usize> = markdown.match_indices('\n').map(|(at, _)| at).collect();
         for (event, range) in Parser::new_ext(markdown, Options::ENABLE_TABLES).into_offset_iter() {
-            let line = markdown[..range.start].matches('\n').count();
+            let line = line_ends.partition_point(|&end| end < range.start);
             let section = page.sections.len() - 1;
             match event {
                 Event::Html(html) | Event::InlineHtml(html) => {
