@@ -87,8 +87,14 @@ pub(crate) fn path_error(path: &std::path::Path, error: &io::Error) -> String {
     format!("{}: {}", path.display(), os_error(error))
 }
 
-/// Quotes a word for a POSIX shell if necessary.
+/// Quotes a word for a POSIX shell if necessary. An ordinary path of Windows keeps its single
+/// backslashes, so that cmd and PowerShell read it too.
 pub fn shell_quote(word: &str) -> Cow<'_, str> {
+    let is_plain = |c: char| c.is_alphanumeric() || " ._-:/()".contains(c);
+    let is_name = |part: &str| !part.is_empty() && part.chars().all(is_plain);
+    if word.contains('\\') && word.split('\\').all(is_name) {
+        return Cow::Owned(format!("\"{word}\""));
+    }
     // Shell arguments cannot contain NUL.
     shlex::try_quote(word)
         .unwrap_or_else(|_| Cow::Owned(shell_quote(&word.replace('\0', "")).into_owned()))
@@ -107,13 +113,26 @@ mod tests {
 
     #[test]
     fn a_shell_reads_quoted_words_back() {
-        for word in
-            ["plain.toml", "my file.toml", "$(id)", "it's", "a\"b", "", "~", "-x;y", "多 字"]
-        {
+        for word in [
+            "plain.toml",
+            "my file.toml",
+            "$(id)",
+            "it's",
+            "a\"b",
+            "",
+            "~",
+            "-x;y",
+            "多 字",
+            r"C:\my runs\a.toml",
+            r"\\host\a",
+            r"a\",
+            r"a\$b",
+        ] {
             let split =
                 shlex::split(&format!("slotscope run {}", shell_quote(word))).expect("whole");
             assert_eq!(split, ["slotscope", "run", word]);
         }
         assert_eq!(shell_quote("plain.toml"), "plain.toml");
+        assert_eq!(shell_quote(r"C:\my runs\a.toml"), r#""C:\my runs\a.toml""#);
     }
 }
