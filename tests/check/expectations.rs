@@ -170,6 +170,7 @@ fn refuses_events_and_hosts_that_cannot_apply() {
         (CLUSTER, "writes.lost = 0", "[[client]]"),
         (with_prober, "writes.lost = 0", "[[client]]"),
         (with_writer, "writes.stale-reads = 0", "[[client]]"),
+        (with_app, "writes.stale-reads = 0", "`reads` above 0"),
         (with_app, "writes.lost-by.'forced failover' = 0", "use `expect.writes.lost`"),
     ] {
         let error = refusal(&format!("title = 'A'\n{deployment}"), expectation).expect(expectation);

@@ -134,10 +134,10 @@ impl Lower {
         let mut has_writer = false;
         let mut has_reader = false;
         for client in clients {
-            match client.spec {
-                ClientSpec::App(_) => {
+            match &client.spec {
+                ClientSpec::App(app) => {
                     has_writer = true;
-                    has_reader = true;
+                    has_reader |= app.reads > 0;
                 }
                 ClientSpec::Writer { .. } | ClientSpec::Sentinel(_) => has_writer = true,
                 ClientSpec::Prober { .. } | ClientSpec::Outside(_) => {}
@@ -150,8 +150,8 @@ impl Lower {
             )
         } else if table.stale_reads.is_some() && !has_reader {
             tr!(
-                "`stale-reads` needs a client that can read",
-                "`stale-reads` 需要一个能读取的客户端"
+                "`stale-reads` needs a client with `reads` above 0",
+                "`stale-reads` 需要一个 `reads` 大于 0 的客户端"
             )
         } else {
             return;
