@@ -2,10 +2,11 @@
 
 use proptest::prelude::*;
 
-/// Returns the number of inputs to try: `few`, or `SLOTSCOPE_FUZZ_CASES` if that is set.
+/// Returns the number of inputs to try: `all` or a sample, unless `SLOTSCOPE_FUZZ_CASES` is set.
 #[allow(clippy::disallowed_methods)]
-pub fn cases(few: u32) -> u32 {
-    std::env::var("SLOTSCOPE_FUZZ_CASES").ok().and_then(|text| text.parse().ok()).unwrap_or(few)
+pub fn cases(all: u32) -> u32 {
+    let usual = super::sweep::choose(all / 8, all);
+    std::env::var("SLOTSCOPE_FUZZ_CASES").ok().and_then(|text| text.parse().ok()).unwrap_or(usual)
 }
 
 /// Random edits of an input: position, kind of edit, and a byte.

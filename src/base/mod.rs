@@ -22,6 +22,8 @@ pub(crate) mod placeholder;
 pub mod release;
 pub mod rng;
 mod sparse;
+#[cfg(test)]
+pub(crate) mod sweep;
 #[doc(hidden)]
 pub mod time;
 

@@ -595,7 +595,8 @@ mod tests {
 
     #[test]
     fn two_halves_of_a_recording_agree() {
-        for name in ["S1_nt2000.json", "S2_nt2000.json", "S5_nt2000.json"] {
+        let recordings = ["S1_nt2000.json", "S2_nt2000.json", "S5_nt2000.json"];
+        for name in crate::base::sweep::every(3, recordings) {
             let n = accepted(name, 12, quick(), |n| n / 2);
             assert!(n >= 10, "{name}: {n} of 12");
         }

@@ -658,6 +658,7 @@ do.resume = "n1"
 "#;
 
     #[test]
+    #[ignore = "slow: .ci/run slow"]
     fn the_outcome_is_certain_after_the_decisive_event() {
         let s = scenario::parse("coin.toml", COIN, Path::new(".")).unwrap();
         let so = |seed| {

@@ -347,6 +347,7 @@ mod tests {
     use crate::scenario::load;
 
     #[test]
+    #[ignore = "slow: .ci/run slow"]
     fn finds_the_rule_that_makes_valkey_elect_sooner() {
         let s = load("scenarios/verify/cluster-kill.toml".as_ref()).expect("a scenario");
         let trials = Trials { count: 16, first_seed: 1 };

@@ -85,6 +85,7 @@ fn ticks_off_the_steps_of_a_rehearsed_plan() {
 }
 
 #[test]
+#[ignore = "slow: .ci/run slow"]
 fn repeats_a_changed_run_from_its_actions() {
     let mut session = open("cluster/sandbox");
     while ask(&mut session, json!({"do": "work", "events": 1000}))["formed"] != true {}
@@ -259,6 +260,7 @@ fn a_blind_exercise_has_no_details_and_no_buttons() {
 }
 
 #[test]
+#[ignore = "slow: .ci/run slow"]
 fn a_recording_has_the_vote_in_slow_motion_and_stays_small() {
     let mut session = open("cluster/chapter-cluster");
     finish(&mut session);

@@ -30,7 +30,7 @@ enum Ending {
 }
 
 #[test]
-#[ignore = "needs an optimised program in SLOTSCOPE_BIN to be quick"]
+#[ignore = "slow: .ci/run reports"]
 fn optimised_advice_holds_when_it_is_followed() {
     let states = setting("SLOTSCOPE_STATES").unwrap_or(12) as usize;
     let is_broken = |seed: &u64| !Truth::after(&broken::scenario(*seed)).is_healthy();
@@ -62,7 +62,7 @@ fn optimised_advice_holds_when_it_is_followed() {
 }
 
 #[test]
-#[ignore = "needs an optimised program in SLOTSCOPE_BIN to be quick"]
+#[ignore = "slow: .ci/run reports"]
 fn optimised_advice_holds_in_rare_states() {
     let seeds = vec![
         67, 148, 236, 371, 598, 620, 696, 704, 800, 904, 914, 945, 1056, 1133, 1137, 1364, 1401,

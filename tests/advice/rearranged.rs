@@ -20,6 +20,7 @@ use super::shell::Shell;
 use super::truth::Truth;
 use crate::support::broken::setting;
 use crate::support::program::{output, program, single_spaced};
+use crate::support::sweep;
 
 const KEYS: usize = 30;
 /// How many servers, and how many sentinels, an operator can add.
@@ -27,10 +28,10 @@ const SPARES: u32 = 6;
 
 #[test]
 fn scripts_lead_to_the_promised_layout_with_all_keys() {
-    let first = setting("SLOTSCOPE_FIRST").unwrap_or(1);
-    let seeds = first..first + setting("SLOTSCOPE_LAYOUTS").unwrap_or(8);
+    let first = setting("SLOTSCOPE_FIRST").unwrap_or(sweep::choose(6, 1));
+    let seeds = first..first + setting("SLOTSCOPE_LAYOUTS").unwrap_or(sweep::choose(1, 8));
     let scripts: Vec<String> = seeds.into_par_iter().map(rearrange).collect();
-    for command in ["cluster replicate", "cluster failover", "sentinel reset"] {
+    for command in sweep::every(3, ["sentinel reset", "cluster replicate", "cluster failover"]) {
         assert!(scripts.iter().any(|script| script.contains(command)), "no script has {command}");
     }
 }

@@ -99,7 +99,7 @@ fn pages_follow_the_rules() {
 }
 
 #[test]
-#[ignore = "needs an optimised program in SLOTSCOPE_BIN to be quick"]
+#[ignore = "slow: .ci/run reports"]
 fn commands_print_what_the_pages_quote() {
     let program = optimised();
     let bless = var_os("SLOTSCOPE_BLESS").is_some_and(|value| value == "1");

@@ -8,6 +8,7 @@ use slotscope::check::Outcome;
 use slotscope::trace::{Fact, Level};
 
 use super::{all, assert_adds_up, parse};
+use crate::support::sweep;
 
 const MOVE: &str = r#"
     title = "slots move at once"
@@ -92,7 +93,8 @@ fn no_write_is_lost_if_a_master_dies_during_a_migration() {
         assert_nothing_lost(version, &quiet);
         let phases = phases(&quiet);
         assert!(phases.len() >= 5, "{version}: {phases:?}");
-        for ((phase, at), node) in phases.iter().flat_map(|phase| [(phase, "n1"), (phase, "n2")]) {
+        let deaths = phases.iter().flat_map(|phase| [(phase, "n1"), (phase, "n2")]);
+        for ((phase, at), node) in sweep::every(7, deaths) {
             // Slightly later, so that its last messages have left.
             let at = *at + Dur::us(50);
             let kill = format!(

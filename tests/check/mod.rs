@@ -18,6 +18,8 @@ use slotscope::scenario::{self, Scenario};
 use slotscope::trace::{Fact, Level};
 use slotscope::world::World;
 
+use crate::support::sweep;
+
 fn incidents() -> Vec<Scenario> {
     let dir = Path::new(env!("CARGO_MANIFEST_DIR")).join("scenarios/incidents");
     let entries = std::fs::read_dir(dir).expect("the scenarios are there");
@@ -28,7 +30,7 @@ fn incidents() -> Vec<Scenario> {
 }
 
 fn incident(name: &str) -> Scenario {
-    incidents().into_iter().find(|s| s.name == name).expect("there is such an incident")
+    scenario::load(Path::new(&format!("incidents/{name}"))).unwrap_or_else(|e| panic!("{e}"))
 }
 
 fn parse(text: &str) -> Scenario {
@@ -49,7 +51,7 @@ fn assert_adds_up(name: &str, ledger: &Ledger) {
 
 #[test]
 fn incidents_meet_their_expectations_and_explain_every_loss() {
-    for scenario in incidents() {
+    for scenario in sweep::every(4, incidents()) {
         let outcome = scenario.run(scenario.seed, Level::Headline);
         let wrong: Vec<String> =
             outcome.verdicts.iter().filter(|v| !v.ok).map(|v| v.to_string()).collect();
@@ -135,7 +137,7 @@ fn counts_as_many_losses_as_a_search_of_the_data() {
         do.kill = "n5"
     "#;
     let s = parse(APP);
-    for seed in 1..=3 {
+    for seed in sweep::every(3, 1..=3) {
         let outcome = s.run(seed, Level::Debug);
         let w = &outcome.world;
         let ledger = all(&outcome);

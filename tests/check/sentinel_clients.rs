@@ -10,6 +10,8 @@ use slotscope::trace::sentinel::Kind;
 use slotscope::trace::{Fact, HostId, Level};
 use slotscope::world::World;
 
+use crate::support::sweep;
+
 /// Returns the time of the client's first acknowledged write to an address other than `old`.
 fn first_write_elsewhere(w: &World, client: &str, old: Addr) -> NodeTime {
     let host =
@@ -30,7 +32,7 @@ fn libraries_find_the_new_master_by_their_own_rules() {
         scenario::load(Path::new("scenarios/sentinel/client-libraries.toml")).expect("it is right");
     let mut jedis_after_asking = 0;
     let mut seeds = 0;
-    for seed in 1..=4 {
+    for seed in sweep::every(4, 1..=4) {
         let outcome = s.run(seed, Level::Headline);
         let w = &outcome.world;
         let old = w.plan.nodes[0].addr();

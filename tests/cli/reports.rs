@@ -94,7 +94,7 @@ fn assert_none(flaws: &[String]) {
 }
 
 #[test]
-#[ignore = "needs an optimised program in SLOTSCOPE_BIN to be quick"]
+#[ignore = "slow: .ci/run reports"]
 fn optimised_every_scenario_passes_with_readable_reports() {
     let program = optimised();
     let folder = tempfile::tempdir().expect("a folder");
@@ -144,7 +144,7 @@ const SAMPLES: &[(&str, &[&str])] = &[
 ];
 
 #[test]
-#[ignore = "needs an optimised program in SLOTSCOPE_BIN to be quick"]
+#[ignore = "slow: .ci/run reports"]
 fn optimised_every_command_has_a_readable_report() {
     let program = optimised();
     let folder = tempfile::tempdir().expect("a folder");

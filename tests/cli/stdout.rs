@@ -13,6 +13,7 @@ use slotscope::scenario;
 use super::{SMALL, THREE, scenario as file};
 use crate::support::program::program;
 use crate::support::skip;
+use crate::support::sweep;
 
 /// Placeholder for the path of a small scenario.
 const PLAN: &str = "PLAN";
@@ -23,7 +24,7 @@ fn command(words: &[impl AsRef<OsStr>]) -> Command {
     command
 }
 
-/// One command of each kind that prints something.
+/// One command of each kind that prints something, the quick ones first.
 const PRINTING: [&[&str]; 15] = [
     &[],
     &["--help"],
@@ -45,7 +46,8 @@ const PRINTING: [&[&str]; 15] = [
 /// Returns the commands with `PLAN` replaced by a file in `dir`.
 fn printing(dir: &Path) -> impl Iterator<Item = Vec<String>> {
     let plan = file(dir, "plan", SMALL).display().to_string();
-    PRINTING.into_iter().map(move |words| words.iter().map(|w| w.replace(PLAN, &plan)).collect())
+    let commands = sweep::choose(&PRINTING[..7], &PRINTING);
+    commands.iter().map(move |words| words.iter().map(|w| w.replace(PLAN, &plan)).collect())
 }
 
 #[test]
@@ -121,12 +123,13 @@ fn escapes_control_characters_in_scenarios() {
         );
         (out.status.code(), printed)
     };
-    for words in [
+    let commands = [
         &["run", file][..],
         &["explain", file, "-v"],
         &["hunt", file, "--seeds", "1..2"],
         &["no-return", file, "won never", "--futures", "2", "--moments", "2"],
-    ] {
+    ];
+    for words in sweep::choose(&commands[..2], &commands) {
         let (code, printed) = escaped(words);
         assert!(code != Some(2) && printed.contains("a\\x1b]0;owned\\x07"), "{words:?}: {printed}");
     }

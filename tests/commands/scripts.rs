@@ -69,6 +69,7 @@ fn ends_an_endless_script_and_counts_its_time() {
 }
 
 #[test]
+#[ignore = "slow: .ci/run slow"]
 fn limits_the_memory_of_a_script() {
     let mut c = Cluster::formed(PORTS, 7);
     c.ask(0, "CONFIG SET busy-reply-threshold 40");

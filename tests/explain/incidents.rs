@@ -124,7 +124,7 @@ const INCIDENTS: &[Incident] = &[
 ];
 
 #[test]
-#[ignore = "needs an optimised program in SLOTSCOPE_BIN to be quick"]
+#[ignore = "slow: .ci/run reports"]
 fn optimised_every_incident_gets_the_right_answer() {
     let flaws: Vec<String> = INCIDENTS.par_iter().filter_map(flaw).collect();
     assert!(flaws.is_empty(), "{}", flaws.join("\n"));

@@ -25,6 +25,7 @@ fn slotscope(words: &[&Path]) -> Measured {
 }
 
 #[test]
+#[ignore = "slow: .ci/run slow"]
 fn exports_use_no_more_memory_for_more_writes() {
     const MOST: u64 = 160 << 20;
     let dir = tempfile::tempdir().expect("a folder");

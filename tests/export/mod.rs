@@ -6,6 +6,7 @@ mod long;
 use crate::support::program::{output, program};
 
 #[test]
+#[ignore = "slow: .ci/run slow"]
 fn web_sites_and_pages_need_the_engine_to_run() {
     let dir = tempfile::tempdir().expect("a folder");
     let site = dir.path().join("site");

@@ -272,6 +272,7 @@ fn an_extended_search_equals_one_that_ran_at_once() {
 }
 
 #[test]
+#[ignore = "slow: .ci/run slow"]
 fn a_folder_does_not_depend_on_the_language() {
     let mixed = Workdir::new();
     let english = Workdir::new();
@@ -299,6 +300,7 @@ fn the_journal_is_used_only_for_its_own_search_and_only_once() {
 }
 
 #[test]
+#[ignore = "slow: .ci/run slow"]
 fn the_next_search_removes_temporary_files() {
     let dir = Workdir::new();
     let report = "out/one-win-per-epoch-7";
@@ -315,6 +317,7 @@ fn the_next_search_removes_temporary_files() {
 }
 
 #[test]
+#[ignore = "slow: .ci/run slow"]
 fn the_largest_seeds_are_searched_or_rejected() {
     let dir = Workdir::new();
     let max = u64::MAX;
@@ -374,6 +377,7 @@ fn a_folder_in_format_1_is_compared() {
 }
 
 #[test]
+#[ignore = "slow: .ci/run slow"]
 fn a_deleted_report_is_not_presented_as_written() {
     let dir = Workdir::new();
     let words = format!("{PAIR} --seeds 7..7");

@@ -9,6 +9,7 @@ use rustix::process::{Pid, Signal, kill_process};
 use slotscope::base::rng::mix;
 
 use super::folder::{PAIR, Workdir, wait_until};
+use crate::support::broken::setting;
 use crate::support::program::PROGRAM;
 
 const SEEDS: u64 = 20;
@@ -81,8 +82,9 @@ fn run_interrupted(dir: &Workdir, interruption: Interruption, random: u64) -> bo
 }
 
 #[test]
+#[ignore = "slow: .ci/run slow"]
 fn an_interrupted_search_ends_like_an_undisturbed_one() {
-    let rounds = std::env::var("SLOTSCOPE_KILLS").ok().and_then(|n| n.parse().ok()).unwrap_or(16);
+    let rounds = setting("SLOTSCOPE_KILLS").unwrap_or(16);
     let whole = Workdir::new();
     let expected = whole.hunt(&words());
     expected.has(&[&format!("{REPORT}/report.md")]);

@@ -7,6 +7,7 @@ use slotscope::scenario;
 use slotscope::trace::Level;
 
 use crate::support::program::{Output, output, program};
+use crate::support::sweep;
 
 const ONE_REPLICA: &str = "[cluster]\nmasters = 3\nreplicas-per-master = 1\nform = 'nodes.conf'\n\
                            config = { cluster-node-timeout = 2000, save = '' }\n";
@@ -50,7 +51,7 @@ fn the_protocol_working_as_designed_loses_no_time() {
         &[(1, "do.kill = ['n1', 'n4']"), (25, "do.start = 'n1'")],
         &[(1, "do.kill = ['n1', 'n2']"), (15, "do.start = 'n2'")],
     ];
-    for seed in 1..=3 {
+    for seed in 1..=sweep::choose(1, 3) {
         for steps in stories {
             assert_eq!(violation("no-lost-time", ONE_REPLICA, steps, seed), None, "{steps:?}");
         }
@@ -100,6 +101,7 @@ fn an_ordinary_run_is_not_judged_for_lost_time() {
 }
 
 #[test]
+#[ignore = "slow: .ci/run slow"]
 fn finds_a_replica_that_waits_for_its_earlier_election_unless_that_is_fixed() {
     let words = "hunt/cluster --set cluster.replicas-per-master=2 --faults second-failure \
                  --seeds 1..24 --check no-lost-time --version";
@@ -108,6 +110,7 @@ fn finds_a_replica_that_waits_for_its_earlier_election_unless_that_is_fixed() {
 }
 
 #[test]
+#[ignore = "slow: .ci/run slow"]
 fn finds_a_master_that_hears_of_a_demotion_first_unless_that_is_fixed() {
     let words = "hunt/cluster --faults one-link --seeds 1..60 --check no-lost-time --version";
     hunt(&format!("{words} redis-7.2.4")).has(&["knew no owner"]);
@@ -115,6 +118,7 @@ fn finds_a_master_that_hears_of_a_demotion_first_unless_that_is_fixed() {
 }
 
 #[test]
+#[ignore = "slow: .ci/run slow"]
 fn finds_slots_that_go_back_after_a_failover_at_their_handover() {
     let words = "hunt/cluster --faults reshard --seeds 1..12 --check moved-slots-stay --version";
     let found = hunt(&format!("{words} valkey-9.1"));
@@ -123,6 +127,7 @@ fn finds_slots_that_go_back_after_a_failover_at_their_handover() {
 }
 
 #[test]
+#[ignore = "slow: .ci/run slow"]
 fn a_finding_with_a_stray_command_is_listed_last_and_not_reduced_first() {
     let found = hunt("hunt/cluster --faults move-slot,repeated-failover --seeds 11..16 -v");
     let row = |start: &str| found.out.lines().position(|line| line.trim().starts_with(start));
@@ -132,6 +137,7 @@ fn a_finding_with_a_stray_command_is_listed_last_and_not_reduced_first() {
 }
 
 #[test]
+#[ignore = "slow: .ci/run slow"]
 fn a_comparison_names_the_worse_version_and_saves_its_run() {
     let dir = tempfile::tempdir().expect("a folder");
     let saved = dir.path().join("found.toml").display().to_string();
@@ -144,6 +150,7 @@ fn a_comparison_names_the_worse_version_and_saves_its_run() {
 }
 
 #[test]
+#[ignore = "slow: .ci/run slow"]
 fn a_comparison_of_versions_without_a_difference_finds_none() {
     let found = hunt("hunt/cluster --seeds 1..8 --versions redis-7.0.14,redis-7.0");
     assert_eq!(found.code, Some(0), "{}", found.text());

@@ -18,6 +18,7 @@ use slotscope::trace::{Fact, Level};
 use slotscope::world::plan::{Action, Step};
 
 use crate::support::program::{output, program, slotscope};
+use crate::support::sweep;
 
 fn root() -> &'static Path {
     Path::new(env!("CARGO_MANIFEST_DIR"))
@@ -41,7 +42,7 @@ fn files() -> Vec<PathBuf> {
 
 #[test]
 fn written_scenarios_give_the_same_run() {
-    for file in files() {
+    for file in sweep::every(8, files()) {
         let name = file.display().to_string();
         let s = load(&file);
         let text = scenario::write(&s).unwrap_or_else(|e| panic!("{name}: {e}"));
@@ -135,18 +136,8 @@ fn saved_defects_are_small_and_still_occur() {
 
 #[test]
 fn finds_known_defects_and_shrinks_them() {
-    finds_and_shrinks(&DEFECTS[2..]);
-}
-
-#[test]
-#[ignore = "takes long without optimisation; .ci/run includes it"]
-fn finds_each_known_defect_and_shrinks_it() {
-    finds_and_shrinks(&DEFECTS);
-}
-
-fn finds_and_shrinks(defects: &[Defect]) {
     let dir = tempfile::tempdir().expect("a folder");
-    for defect in defects {
+    for defect in sweep::choose(&DEFECTS[3..4], &DEFECTS) {
         let base = format!("scenarios/hunt/{}.toml", defect.base);
         // The base scenario has no steps of its own.
         assert!(load(&root().join(&base)).plan.steps.is_empty(), "{base}");
@@ -228,6 +219,7 @@ fn a_lost_name_stops_resolving_where_sentinels_use_names() {
 }
 
 #[test]
+#[ignore = "slow: .ci/run slow"]
 fn known_violations_are_only_counted() {
     let dir = tempfile::tempdir().expect("a folder");
     let file = dir.path().join("known.txt");
@@ -258,6 +250,7 @@ fn known_violations_are_only_counted() {
 }
 
 #[test]
+#[ignore = "slow: .ci/run slow"]
 fn lists_only_violations_and_says_which_are_expected() {
     let words = ["hunt", "hunt/cluster", "--seeds", "1..1", "--faults", "move-slot"];
     let found = output(&mut program(words));
@@ -352,6 +345,7 @@ fn lists_checks_and_rejects_wrong_arguments() {
 }
 
 #[test]
+#[ignore = "slow: .ci/run slow"]
 fn an_interrupted_search_says_how_far_it_got() {
     use crate::support::program::interrupt;
     use std::process::Stdio;

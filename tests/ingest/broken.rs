@@ -200,7 +200,7 @@ fn found(answer: &Value) -> Vec<Value> {
 }
 
 #[test]
-#[ignore = "needs an optimised program in SLOTSCOPE_BIN to be quick"]
+#[ignore = "slow: .ci/run reports"]
 fn optimised_logs_of_broken_deployments_give_their_failovers_and_their_verdict() {
     let states = setting("SLOTSCOPE_STATES").unwrap_or(100);
     let first = setting("SLOTSCOPE_FIRST_STATE").unwrap_or(1);

@@ -264,6 +264,7 @@ fn long_log(path: &Path, bytes: usize) {
 }
 
 #[test]
+#[ignore = "slow: .ci/run slow"]
 fn memory_does_not_grow_with_the_length_of_the_log() {
     const LOG: usize = 12 << 20;
     let dir = tempfile::tempdir().expect("a folder");
@@ -289,6 +290,7 @@ fn memory_does_not_grow_with_the_length_of_the_log() {
 }
 
 #[test]
+#[ignore = "slow: .ci/run slow"]
 fn rejects_too_many_events() {
     // Each start and end of a process makes three events.
     let line = |pid| {

@@ -8,6 +8,7 @@ use serde_json::Value;
 
 use super::phases;
 use crate::support::program::{Output, output, program};
+use crate::support::sweep;
 
 fn in_folder(folder: &Path, args: &[&str]) -> Output {
     output(program(args).current_dir(folder))
@@ -17,7 +18,7 @@ fn in_folder(folder: &Path, args: &[&str]) -> Output {
 fn counts_the_votes_of_the_run() {
     let folder = tempfile::tempdir().expect("a folder");
     let folder = folder.path();
-    for seed in 1..=24 {
+    for seed in 1..=sweep::choose(4, 24) {
         // The logs are read in the order of their names, so vary which node is the candidate.
         let masters = [3, 5][seed % 2];
         let victim = seed % masters + 1;

@@ -10,7 +10,9 @@ use std::time::Duration;
 use rustix::process::{Pid, Signal, kill_process};
 use slotscope::base::rng::mix;
 
+use crate::support::broken::setting;
 use crate::support::program::PROGRAM;
+use crate::support::sweep;
 
 const TRIALS: &str = "60";
 
@@ -89,7 +91,7 @@ fn reports(out: &Path) -> Vec<Option<Vec<u8>>> {
 
 #[test]
 fn interrupted_runs_keep_each_finished_trial_once() {
-    let rounds = std::env::var("SLOTSCOPE_KILLS").ok().and_then(|n| n.parse().ok()).unwrap_or(16);
+    let rounds = setting("SLOTSCOPE_KILLS").unwrap_or(sweep::choose(3, 16));
     let dir = tempfile::tempdir().expect("a folder");
     let new = |name: String| Run {
         file: super::scenario(dir.path()),

@@ -8,6 +8,8 @@ use slotscope::lab::experiment::{Experiment, FORMAT, Identity};
 use slotscope::lab::provenance::MODEL;
 use slotscope::scenario;
 
+use crate::support::sweep;
+
 /// Scenarios that together cover most of the model, some of them with other settings. The last is a
 /// large cluster.
 const SCENARIOS: &[&str] = &[
@@ -15,16 +17,18 @@ const SCENARIOS: &[&str] = &[
     "cluster/majority-lost",
     "cluster/replica-migration",
     "cluster/two-replicas version=valkey-9.1",
-    "incidents/client-libraries",
     "lessons/03-config",
-    "operations/atomic-reshard",
-    "operations/reshard-under-load",
     "replication/persistence",
     "sentinel/chapter-sentinel",
-    "sentinel/client-libraries",
     "regressions/needless-takeover",
+    "incidents/client-libraries",
+    "operations/atomic-reshard",
+    "operations/reshard-under-load",
+    "sentinel/client-libraries",
     "benches/two-hundred-nodes.toml cluster.form=nodes.conf",
 ];
+/// The number of scenarios in the sample.
+const QUICK: usize = 8;
 
 /// Returns a checksum of the scenario's first trial.
 fn digest(run: &str) -> u64 {
@@ -55,11 +59,12 @@ fn changed_results_need_a_new_model_version() {
     let root = Path::new(env!("CARGO_MANIFEST_DIR"));
     let table = root.join("tests/lab/model.txt");
     let source = root.join("src/trace/digest.rs");
+    let runs = sweep::choose(&SCENARIOS[..QUICK], SCENARIOS);
     let rows: Vec<String> =
-        SCENARIOS.par_iter().map(|run| format!("{:016x} {run}\n", digest(run))).collect();
+        runs.par_iter().map(|run| format!("{:016x} {run}\n", digest(run))).collect();
     let now = format!("model {MODEL}\n{}", rows.concat());
     let have = std::fs::read_to_string(&table).unwrap_or_default();
-    if now == have {
+    if sweep::choose(have.starts_with(&now), have == now) {
         return;
     }
     assert!(

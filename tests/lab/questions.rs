@@ -59,6 +59,7 @@ fn budget_fails_if_no_timeout_reaches_the_limit() {
 }
 
 #[test]
+#[ignore = "slow: .ci/run slow"]
 fn versions_names_the_phase_and_the_rule_behind_a_difference() {
     let scenario = format!("end = '4500ms'\n{CLUSTER}{KILL}");
     let words = "versions t.toml --versions valkey-8.1,valkey-9.1 --trials 12";
@@ -82,6 +83,7 @@ fn versions_claims_no_difference_that_may_be_chance() {
 }
 
 #[test]
+#[ignore = "slow: .ci/run slow"]
 fn no_return_names_the_decision_and_not_its_packets() {
     let words = "no-return long-pause 'n_failovers > 0' --branches 4 --points 3 --set seed=13";
     let (printed, chart) = with_chart("", words);

@@ -8,6 +8,7 @@ use slotscope::base::Rng;
 
 use super::unwrapped;
 use crate::support::program::{Output, output, program};
+use crate::support::sweep;
 
 pub(super) const CLUSTER: &str = "title = 't'\n[cluster]\nmasters = 3\nreplicas-per-master = 1\n\
     form = 'nodes.conf'\nconfig = { cluster-node-timeout = 1000 }\n";
@@ -95,12 +96,14 @@ fn check_random_ends(name: &str, scenario: &str, last_step_ms: u64, within_ms: u
 }
 
 #[test]
+#[ignore = "slow: .ci/run slow"]
 fn no_end_falsifies_the_statistics_of_a_killed_master() {
     check_random_ends("without clients", &format!("{CLUSTER}{KILL}"), 1000, 3500);
     check_random_ends("with a slow client", &format!("{CLUSTER}{APP}{KILL}"), 1000, 5000);
 }
 
 #[test]
+#[ignore = "slow: .ci/run slow"]
 fn no_end_falsifies_the_statistics_of_two_failovers() {
     let five = CLUSTER.replace("masters = 3", "masters = 5");
     let second = "[[step]]\nat = '1500ms'\ndo.kill = 'n2'\n";
@@ -108,12 +111,14 @@ fn no_end_falsifies_the_statistics_of_two_failovers() {
 }
 
 #[test]
+#[ignore = "slow: .ci/run slow"]
 fn no_end_falsifies_the_statistics_of_a_pause_that_may_cause_a_failover() {
     let steps = "[[step]]\nat = '1s'\ndo.pause = 'n1'\n[[step]]\nat = '3200ms'\ndo.resume = 'n1'\n";
     check_random_ends("pause", &format!("{CLUSTER}{APP}{steps}"), 3200, 3000);
 }
 
 #[test]
+#[ignore = "slow: .ci/run slow"]
 fn no_end_falsifies_the_statistics_of_a_shutdown_or_a_forced_failover() {
     let stop = KILL.replace("kill", "stop");
     check_random_ends("shutdown", &format!("{CLUSTER}{APP}{stop}"), 1000, 4000);
@@ -123,6 +128,7 @@ fn no_end_falsifies_the_statistics_of_a_shutdown_or_a_forced_failover() {
 }
 
 #[test]
+#[ignore = "slow: .ci/run slow"]
 fn no_end_falsifies_the_statistics_of_a_partition() {
     let cut = "[[step]]\nat = '1s'\ndo.cut = { from = 'n1' }\n";
     check_random_ends("partition", &format!("{CLUSTER}{cut}"), 1000, 4000);
@@ -285,6 +291,7 @@ fn budget_admits_what_it_does_not_know() {
 }
 
 #[test]
+#[ignore = "slow: .ci/run slow"]
 fn no_return_does_not_decide_what_ended_too_early() {
     let words = "no-return t.toml 'n_failovers > 0' --futures 4 --moments 3";
     let unlimited = lab(&slow_failover(), words);
@@ -358,7 +365,8 @@ fn a_wrong_metric_is_rejected_before_any_trial() {
 
 #[test]
 fn every_measured_metric_can_be_asked_for() {
-    for name in ["two-replicas", "chapter-sentinel", "manual-failover", "masters-die-together"] {
+    let names = ["two-replicas", "chapter-sentinel", "manual-failover", "masters-die-together"];
+    for name in sweep::choose(&names[..2], &names) {
         let row = json(&lab("", &format!("{name} --trials 1 --format jsonl")).out);
         let metrics = row["metrics"].as_object().expect("metrics").keys();
         let options = metrics.flat_map(|metric| ["--metric", metric]);

@@ -9,6 +9,7 @@ use slotscope::scenario::library;
 use super::{SMALL, changed};
 use crate::support::program::{Output, output, program};
 use crate::support::skip;
+use crate::support::sweep;
 
 fn lessons(args: &[&str]) -> Output {
     output(program(["--lang", "en", "lessons"]).args(args))
@@ -33,11 +34,13 @@ fn every_lesson_is_complete_and_shows_what_it_points_at() {
         let lines: Vec<&str> = text.lines().filter(|line| !line.starts_with("  ok")).collect();
         (!is_good).then(|| lines.join("\n"))
     };
-    let failures: Vec<String> = (1..=library::count()).into_par_iter().filter_map(check).collect();
+    let numbers = sweep::choose(vec![6], (1..=library::count()).collect());
+    let failures: Vec<String> = numbers.into_par_iter().filter_map(check).collect();
     assert!(failures.is_empty(), "{}", failures.join("\n"));
 }
 
 #[test]
+#[ignore = "slow: .ci/run slow"]
 fn the_check_finds_each_kind_of_flaw() {
     let good = on_text(SMALL, &["--check", "--strict", "-v"]);
     assert_eq!(good.code, Some(0), "{}", good.text());
@@ -101,7 +104,7 @@ fn the_check_finds_each_kind_of_flaw() {
 
 #[test]
 fn lessons_of_earlier_releases_play_to_their_end() {
-    for release in 1..=4 {
+    for release in 1..=sweep::choose(1, 4) {
         let root = env!("CARGO_MANIFEST_DIR");
         let file = format!("{root}/tests/fixtures/released/{release}/lesson.toml");
         let checked = lessons(&[&file, "--check", "-v"]);
@@ -111,6 +114,7 @@ fn lessons_of_earlier_releases_play_to_their_end() {
 }
 
 #[test]
+#[ignore = "slow: .ci/run slow"]
 fn prints_screens_and_pictures() {
     let screens = on_text(SMALL, &["--screens"]);
     screens.has(&["==== screen 2: text 1 at 0 s", "First, code.", "the result of mistake 1"]);
@@ -134,6 +138,7 @@ fn in_python(scripts: &Output) -> Option<(bool, String)> {
 }
 
 #[test]
+#[ignore = "slow: .ci/run slow"]
 fn scripts_do_in_python_what_their_lessons_list() {
     let Some((ok, report)) = in_python(&lessons(&["--scripts"])) else {
         skip("python3 is not installed");

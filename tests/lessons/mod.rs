@@ -12,6 +12,7 @@ use slotscope::scenario::lesson::{Answer, Lang};
 use slotscope::scenario::{self, Lesson, Scenario, library};
 
 use crate::support::program::{output, program};
+use crate::support::sweep;
 
 pub const SMALL: &str = include_str!("small.toml");
 
@@ -32,7 +33,7 @@ pub struct AnsweredLesson {
     pub truths: Vec<Option<Truth>>,
 }
 
-/// Returns all lessons. They are run once for all tests.
+/// Returns all lessons, or a sample of them. They are run once for all tests.
 pub fn answered_lessons() -> &'static [AnsweredLesson] {
     static ALL: OnceLock<Vec<AnsweredLesson>> = OnceLock::new();
     ALL.get_or_init(|| {
@@ -40,11 +41,11 @@ pub fn answered_lessons() -> &'static [AnsweredLesson] {
             let truths = lesson_of(&scenario).truths(&scenario.plan, scenario.seed);
             AnsweredLesson { name, scenario, truths }
         };
-        lessons().into_par_iter().map(run).collect()
+        sweep::every(6, lessons()).into_par_iter().map(run).collect()
     })
 }
 
-fn lessons() -> Vec<(String, Scenario)> {
+pub fn lessons() -> Vec<(String, Scenario)> {
     let found = library::lessons();
     let files = library::paths().filter(|p| p.starts_with("@/lessons/")).count();
     assert_eq!(found.len(), files, "every file of lessons loads");
@@ -180,6 +181,7 @@ fn explains_errors_in_pointers_dials_bugs_and_goals() {
 }
 
 #[test]
+#[ignore = "slow: .ci/run slow"]
 fn no_position_of_the_right_answer_dominates() {
     let mut words = vec!["lessons", "--lang", "en"];
     words.extend(answered_lessons().iter().map(|t| t.name.as_str()));

@@ -14,6 +14,7 @@ use slotscope::scenario::{self, Scenario};
 use slotscope::{explain, trace::Level};
 
 use crate::support::program::{Output, output, program};
+use crate::support::sweep;
 
 fn run_in(dir: &Path, command: &str) -> Output {
     output(program(command.split(' ')).current_dir(dir))
@@ -48,7 +49,8 @@ fn hosts(scenario: &Scenario) -> Vec<&str> {
 #[test]
 fn what_it_writes_answers_every_command() {
     let dir = tempfile::tempdir().expect("a folder");
-    for (file, options) in [("c.toml", "--zones 3"), ("s.toml", "--sentinel --wait 1")] {
+    let deployments = [("c.toml", "--zones 3"), ("s.toml", "--sentinel --wait 1")];
+    for (file, options) in sweep::every(2, deployments) {
         let wrote = run_in(dir.path(), &format!("new {file} --timeout 1s {options}"));
         wrote.has(&[&format!("Wrote {file}: "), &format!("slotscope run {file}")]);
         wrote.lacks(&["warning"]);

@@ -8,6 +8,8 @@ use std::sync::Arc;
 use slotscope::fidelity::sentinel::{Recorder, Setup};
 use slotscope::scenario;
 
+use crate::support::sweep;
+
 /// The seeds to try for each recorded trial. Some orders of events are rare, but the rarest appears
 /// early in this range.
 const SEEDS: RangeInclusive<u64> = 111..=350;
@@ -110,7 +112,7 @@ fn sentinels_log_the_same_events_as_real_ones() {
     let base =
         scenario::load(Path::new("scenarios/oracle/T1.toml")).expect("the scenario is right");
     let mut report = Vec::new();
-    for (name, lines) in recorded() {
+    for (name, lines) in sweep::every(4, recorded()) {
         let (file, variant) = name.split_once('/').expect("scenario/variant");
         let (variant, rare) = variant.split_once('/').map_or((variant, false), |(v, _)| (v, true));
         let (scenario, down_after) = file.split_once('_').unwrap_or((file, "2000"));

@@ -10,6 +10,7 @@ use slotscope::scenario;
 use super::lists::{self, files, released_names};
 use super::versions_with;
 use crate::support::program::{output, program};
+use crate::support::sweep;
 
 /// Returns the version and the main settings of each node in a scenario.
 fn deployment(file: &Path) -> Vec<String> {
@@ -47,7 +48,7 @@ fn compose_files_give_the_same_deployment() {
 #[test]
 fn collected_replies_are_still_healthy_or_troubled() {
     for version in versions_with("replies") {
-        for file in files(&version.join("replies")) {
+        for file in sweep::every(3, files(&version.join("replies"))) {
             let name = file.file_name().expect("a name").to_string_lossy();
             let command = format!("what-if replies/{name} --single --trials 1 --format json");
             let finished = lists::run(&version, &command);

@@ -11,6 +11,7 @@ use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 
 use super::fields::{self, Fields};
 use super::{copy_to_temp_dir, latest_version, slotscope, versions};
+use crate::support::sweep;
 
 /// Reads a list. Returns its first line without `# `, and the names.
 fn read(path: &Path) -> (String, Vec<String>) {
@@ -140,21 +141,11 @@ pub fn files(folder: &Path) -> Vec<PathBuf> {
 }
 
 #[test]
-fn fields_and_columns_of_the_latest_release_still_exist() {
-    assert_fields_exist(vec![latest_version()]);
-}
-
-#[test]
-#[ignore = "slow: makes every output once for each release"]
-fn fields_and_columns_of_every_release_still_exist() {
-    assert_fields_exist(versions());
-}
-
-fn assert_fields_exist(versions: Vec<PathBuf>) {
+fn released_fields_and_columns_still_exist() {
     let mut mistakes = Vec::new();
-    for version in versions {
+    for version in sweep::choose(vec![latest_version()], versions()) {
         let names = version.join("names");
-        for list in files(&names) {
+        for list in sweep::every(8, files(&names)) {
             let file = list.strip_prefix(&names).expect("a list of the version").with_extension("");
             let file = file.to_string_lossy();
             let command = read(&list).0;

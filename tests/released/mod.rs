@@ -18,6 +18,7 @@ use serde_json::Value;
 use slotscope::tui::lesson::progress::Progress;
 
 use crate::support::program::{output, program};
+use crate::support::sweep;
 
 /// Returns the folders of all releases.
 pub fn versions() -> Vec<PathBuf> {
@@ -193,7 +194,7 @@ fn resumes_a_killed_experiment() {
 }
 
 #[test]
-#[ignore = "slow: runs hundreds of trials"]
+#[ignore = "slow: .ci/run slow"]
 fn resumes_a_killed_experiment_in_full() {
     for version in versions() {
         assert_resumes(copy_to_temp_dir(&version).path());
@@ -284,7 +285,7 @@ fn replays_a_session_of_real_clients() {
 #[cfg(unix)]
 #[test]
 fn keeps_finished_trials_on_real_servers() {
-    for version in versions_with("verified") {
+    for version in sweep::every(2, versions_with("verified")) {
         let dir = copy_to_temp_dir(&version);
         let server = version.join("bin/redis-server");
         let command = "verify cluster-kill.toml --trials 2 --simulated 4 --out verified --resume";
@@ -332,12 +333,7 @@ fn assert_compares_with_its_recording(version: &Path) {
 }
 
 #[test]
-fn compares_with_the_latest_stored_recording() {
-    assert_compares_with_its_recording(&latest_version());
-}
-
-#[test]
-#[ignore = "slow: repeats the comparison for each release"]
+#[ignore = "slow: .ci/run slow"]
 fn compares_with_every_stored_recording() {
     for version in versions() {
         assert_compares_with_its_recording(&version);

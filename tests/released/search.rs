@@ -70,7 +70,7 @@ fn a_half_done_search_continues_and_keeps_its_finding() {
 }
 
 #[test]
-#[ignore = "slow: runs all remaining seeds"]
+#[ignore = "slow: .ci/run slow"]
 fn a_half_done_search_continues_to_its_end() {
     for version in versions_with("half-hunt") {
         assert_continues(&version, search_of(&version).asked_seeds);

@@ -1,6 +1,7 @@
 //! Addresses, host names, ports and passwords.
 
 use crate::support::program::in_inputs;
+use crate::support::sweep;
 
 /// Checks that the scenario meets all its expectations.
 #[track_caller]
@@ -168,7 +169,8 @@ fn invented_addresses(text: &str) -> Vec<&str> {
 
 #[test]
 fn no_output_has_an_invented_address() {
-    for name in ["ipv6-cluster", "ipv6-sentinel", "names", "cluster-names", "moves-by-name"] {
+    let names = ["ipv6-cluster", "ipv6-sentinel", "names", "cluster-names", "moves-by-name"];
+    for name in sweep::every(3, names) {
         let folder = tempfile::tempdir().expect("a folder");
         let path = |name: &str| folder.path().join(name).to_str().expect("a path").to_string();
         let scenario = format!("{name}.toml");

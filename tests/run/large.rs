@@ -20,6 +20,7 @@ do.kill = "n1..n21"
 "#;
 
 #[test]
+#[ignore = "slow: .ci/run slow"]
 fn summarises_the_loss_of_many_masters() {
     let dir = TempDir::new().expect("a folder");
     let file = dir.path().join("many.toml");

@@ -65,6 +65,7 @@ fn recommends_takeover_without_a_majority() {
 }
 
 #[test]
+#[ignore = "slow: .ci/run slow"]
 fn a_master_without_slots_has_no_vote() {
     let ran = run("empty-master-votes.toml");
     let explained = explain("empty-master-votes.toml");

@@ -272,6 +272,7 @@ fn rejects_endless_lines_early() {
 
 /// Groups are reported as they are read, so memory use does not grow with their number.
 #[test]
+#[ignore = "slow: .ci/run slow"]
 fn streams_groups() {
     const BLOCKS: usize = 8;
     for format in ["text", "json"] {
@@ -418,6 +419,7 @@ fn a_closed_pipe_is_not_an_error() {
 /// The longest possible key, and one byte more. It consists of zeros, which is fast enough without
 /// optimisation.
 #[test]
+#[ignore = "slow: .ci/run slow"]
 fn accepts_keys_of_up_to_512_megabytes() {
     let dir = tempfile::tempdir().unwrap();
     let path = dir.path().join("keys");

@@ -4,6 +4,8 @@ pub mod broken;
 pub mod english;
 pub mod memory;
 pub mod program;
+#[path = "../../src/base/sweep.rs"]
+pub mod sweep;
 
 use std::io::Write as _;
 use std::sync::Arc;

@@ -57,6 +57,7 @@ fn gap(runs: &[Value], rules: LibraryRules) -> String {
 }
 
 #[test]
+#[ignore = "slow: .ci/run slow"]
 fn the_page_of_client_libraries_is_up_to_date() {
     let folder = tempfile::tempdir().expect("a folder");
     let killed = simulate(folder.path(), "kill");

@@ -1,7 +1,7 @@
 //! Rules for the repository: which layer may import which, that released names still exist, that
 //! generated pages are up to date, and that texts are translated.
 //!
-//! `SLOTSCOPE_BLESS=1 cargo test --test main tidy` updates the generated pages.
+//! `SLOTSCOPE_BLESS=1 cargo test --test main tidy -- --include-ignored` updates generated pages.
 
 mod api;
 mod conventions;
@@ -86,7 +86,7 @@ fn page(path: &str, text: &str) {
         let line = line.unwrap_or(have.lines().count().min(text.lines().count()));
         panic!(
             "{path} is out of date at line {}:\n  is:        {}\n  should be: {}\nUpdate it with: \
-             SLOTSCOPE_BLESS=1 cargo test --test main tidy",
+             SLOTSCOPE_BLESS=1 cargo test --test main tidy -- --include-ignored",
             line + 1,
             have.lines().nth(line).unwrap_or("(end of file)"),
             text.lines().nth(line).unwrap_or("(end of file)"),

@@ -138,6 +138,7 @@ fn differences(rows: &[Field], seen: &Fields) -> Vec<String> {
 }
 
 #[test]
+#[ignore = "slow: .ci/run slow"]
 fn printed_fields_are_described() {
     let library = Library::read();
     let all = outputs();

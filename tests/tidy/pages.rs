@@ -10,7 +10,7 @@ use slotscope::world::plan::Step;
 use super::layers::table;
 use super::source::doc;
 use super::{page, read};
-use crate::lessons::{AnsweredLesson, answered_lessons};
+use crate::lessons::{AnsweredLesson, answered_lessons, lessons};
 use crate::support::program::{output, program};
 
 /// Returns the first line of a generated page.
@@ -220,6 +220,7 @@ fn printed(words: &[&str]) -> String {
 }
 
 #[test]
+#[ignore = "slow: .ci/run slow"]
 fn the_pictures_of_the_readme_are_up_to_date() {
     let kill = "export sandbox --animation - --at 4s --keys K --until 15s --size 100x30 --frames 5";
     page("book/src/images/failover.svg", &printed(&kill.split(' ').collect::<Vec<_>>()));
@@ -272,13 +273,13 @@ fn the_glossary_is_up_to_date() {
 #[test]
 fn the_summary_has_the_lessons() {
     for lang in Lang::ALL {
-        let row = |t: &AnsweredLesson| {
-            let lesson = t.scenario.lesson.as_ref().expect("a lesson");
+        let row = |(name, scenario): &(String, slotscope::scenario::Scenario)| {
+            let lesson = scenario.lesson.as_ref().expect("a lesson");
             let title = lesson.title.get(lang);
             let folder = lang.name();
-            format!("    - [{}. {title}](lessons/{folder}/{}.md)\n", lesson.order, t.name)
+            format!("    - [{}. {title}](lessons/{folder}/{name}.md)\n", lesson.order)
         };
-        let rows: String = answered_lessons().iter().map(row).collect();
+        let rows: String = lessons().iter().map(row).collect();
         check_generated_part("book/src/SUMMARY.md", &format!("lessons in {}", lang.name()), &rows);
     }
 }

@@ -73,6 +73,7 @@ fn follow_plan(v: &mut Visitor) -> (Vec<String>, u64) {
 }
 
 #[test]
+#[ignore = "slow: .ci/run slow"]
 fn leads_a_cluster_without_a_majority_back_to_health() {
     let mut v = Visitor::new(Lang::En, (80, 24));
     v.wait(1.0);

@@ -207,6 +207,7 @@ fn a_saved_branch_has_its_files_as_they_were_at_the_start() {
 /// Kills a node at 11 s in a lesson, compares both branches, and saves the new one, which has the
 /// same digest.
 #[test]
+#[ignore = "slow: .ci/run slow"]
 fn branches_of_a_lesson_save_the_same_run() {
     for (name, victim) in [("13-sentinel", "n2"), ("18-automatic-failover", "n5")] {
         let scenario = scenario::load(Path::new(name)).expect("a lesson");

@@ -101,6 +101,7 @@ fn dom(browser: &Path, dir: &Path, url: &str, more: &[&str]) -> String {
 }
 
 #[test]
+#[ignore = "slow: .ci/run slow"]
 fn the_exported_page_plays_offline() {
     let page = html::page(&mut chapter((120, 40)));
     let mut chinese = chapter((120, 40));

@@ -13,6 +13,7 @@ use slotscope::scenario;
 use super::futures::{go, key};
 use super::stage::{built_in, resize, screen};
 use crate::support::program::slotscope;
+use crate::support::sweep;
 
 /// A phase's name in `explain`, its key in `lab`, and its label in pictures.
 type Names = (&'static str, &'static str, &'static str);
@@ -87,7 +88,7 @@ fn assert_same_numbers(name: &str, names: &[Names], outage: &str) {
 
 #[test]
 fn a_failover_in_a_cluster_has_the_same_numbers_everywhere() {
-    for name in ["chapter-cluster", "two-replicas", "frozen-master"] {
+    for name in sweep::every(3, ["two-replicas", "chapter-cluster", "frozen-master"]) {
         assert_same_numbers(name, CLUSTER, "slots_served");
     }
 }

@@ -163,6 +163,7 @@ fn time_runs_until_a_command_has_finished() {
 }
 
 #[test]
+#[ignore = "slow: .ci/run slow"]
 fn waiting_ends_with_a_key_or_at_its_limit() {
     let mut m = play(CLUSTER);
     go(&mut m, 5_000);
@@ -212,6 +213,7 @@ fn saved(file: &str, lang: Lang, keys: &str, place: &Path) -> String {
 }
 
 #[test]
+#[ignore = "slow: .ci/run slow"]
 fn a_saved_branch_expects_its_own_outcome() {
     let dir = tempfile::tempdir().expect("a folder");
     let text = saved("@/cluster/chapter-cluster.toml", Lang::En, "2K", &dir.path().join("a.toml"));

@@ -10,6 +10,7 @@ use slotscope::tui::{Model, layout, picture as svg, press};
 use slotscope::world::probe::view::Observer;
 
 use super::{assert_drawn, draw, picture, rows, settle, story, type_keys};
+use crate::support::sweep;
 
 /// Returns n3's view while it suspects n1.
 fn suspected(size: (u16, u16), depth: Depth) -> Model {
@@ -190,7 +191,7 @@ fn asks_for_a_larger_terminal() {
 
 #[test]
 fn menus_and_fields_draw_at_every_size() {
-    for w in (60..260).step_by(31) {
+    for w in sweep::every(4, (60..260).step_by(31)) {
         for h in (18..110).step_by(13) {
             let mut m = suspected((w, h), Depth::Indexed);
             let plain = rows(&draw(&m));

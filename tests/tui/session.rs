@@ -14,6 +14,7 @@ use slotscope::tui::session::Session;
 use slotscope::tui::theme::{Depth, Theme};
 
 use super::{assert_drawn, rows};
+use crate::support::sweep;
 
 const SIZES: [(u16, u16); 3] = [(80, 24), (120, 36), (200, 60)];
 
@@ -221,6 +222,7 @@ fn glossary_and_lessons_open_on_every_screen() {
 
 /// Time slows down so that each vote can be seen on its way, and all times are on the same clock.
 #[test]
+#[ignore = "slow: .ci/run slow"]
 fn shows_votes_on_their_way() {
     let mut v = Visitor::new(Lang::En, (120, 36));
     v.wait(1.0).type_in("K").wait(0.5).sees("  2x").sees("PING");
@@ -236,6 +238,7 @@ fn shows_votes_on_their_way() {
 }
 
 #[test]
+#[ignore = "slow: .ci/run slow"]
 fn explains_a_partition() {
     let mut v = Visitor::new(Lang::En, (80, 24));
     v.type_in(":cut n1").press(KeyCode::Enter).press(KeyCode::Esc).press(KeyCode::Esc);
@@ -292,6 +295,7 @@ fn shows_a_slot_on_its_way_and_the_redirection() {
 
 /// An incident begins with a call and ends with an explanation.
 #[test]
+#[ignore = "slow: .ci/run slow"]
 fn an_incident_ends() {
     let mut v = Visitor::new(Lang::En, (80, 24));
     v.palette().type_in("two-clusters").press(KeyCode::Enter).sees("You are called");
@@ -391,7 +395,7 @@ fn esc_returns_to_the_previous_screen() {
 #[test]
 fn the_home_screen_at_three_sizes_in_both_languages() {
     for lang in [Lang::En, Lang::Zh] {
-        for (w, h) in SIZES {
+        for (w, h) in sweep::every(3, SIZES) {
             let mut v = Visitor::new(lang, (w, h));
             v.wait(4.0);
             let mut pictures = vec![v.screen()];
@@ -405,7 +409,7 @@ fn the_home_screen_at_three_sizes_in_both_languages() {
 #[test]
 fn the_list_and_the_palette_at_three_sizes() {
     for lang in [Lang::En, Lang::Zh] {
-        for (w, h) in SIZES {
+        for (w, h) in sweep::every(3, SIZES) {
             let mut v = Visitor::after(&["01-one-node"], lang, (w, h));
             let mut pictures = vec![v.type_in("l").screen()];
             pictures.push(v.type_in("/failover").screen());

@@ -13,6 +13,7 @@ use slotscope::tui::{Model, Msg, update};
 
 use super::futures::{go, key, line};
 use super::{draw, rows, settle, type_keys};
+use crate::support::sweep;
 
 const SMALL: (u16, u16) = (80, 24);
 const LARGE: (u16, u16) = (120, 36);
@@ -73,7 +74,7 @@ fn every_incident_and_sandbox_has_its_slot_map_and_its_timeline() {
     let mut scenarios = library::scenarios();
     scenarios.retain(|(name, s)| is_shown(name) && s.plan.nodes.len() <= 20);
     assert!(scenarios.len() > 10, "{}", scenarios.len());
-    scenarios.par_iter().for_each(|(name, s)| {
+    sweep::every(5, scenarios).par_iter().for_each(|(name, s)| {
         let mut m = stage(s);
         let is_cluster = m.timeline().world().is_cluster();
         for ms in [0, 7_000, 14_000] {
@@ -272,7 +273,7 @@ fn any_size_keeps_the_map_and_the_timeline() {
     let many = stage(&scenario::parse("many", many, Path::new("")).expect("a scenario"));
     for (mut m, ms) in [(cluster(3, PARTITION), 3_000), (many, 0)] {
         go(&mut m, ms);
-        for width in [60, 61, 79, 80, 101, 200, 400] {
+        for width in sweep::every(3, [60, 61, 79, 80, 101, 200, 400]) {
             for height in [18, 19, 24, 27, 60] {
                 resize(&mut m, (width, height));
                 place(&m, "16383");

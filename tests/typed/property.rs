@@ -8,6 +8,7 @@ use slotscope::base::Rng;
 
 use super::{NODES, WHAT_IF};
 use crate::support::program::{Output, output, program};
+use crate::support::sweep;
 
 const SEED: u64 = 1;
 
@@ -69,8 +70,8 @@ impl Sample {
         let cases = std::env::var("SLOTSCOPE_FUZZ_CASES").ok().and_then(|n| n.parse().ok());
         let rounds = cases.map_or(1, |cases: usize| cases.div_ceil(100_000));
         let mut rng = Rng::named(SEED, &text);
-        for (start, _) in text.match_indices('«') {
-            for garbling in GARBLINGS.repeat(rounds) {
+        for (start, _) in sweep::every(4, text.match_indices('«')) {
+            for garbling in sweep::every(2, GARBLINGS.repeat(rounds)) {
                 let (garbled, c) = garble(&text, start, garbling, &mut rng);
                 let got = self.run(dir.path(), &garbled);
                 let is_named = got.text().contains(&format!("U+{:04X} (", u32::from(c)));
@@ -149,7 +150,7 @@ fn reads_or_names_lookalikes_in_host_maps() {
     let rows = "10.0.0.1,h1,机架1,z1\n10.0.0.2,h2,r2,z2\n10.0.0.3,h3,r3,z3\n10.0.0.5,h4,r3,z3\n\
                 10.0.0.6,h5,r2,z2\n«10.0.0.4»,«h1»,«机架1»,«z1»\n";
     let with_header = format!("«node»,«host»,«rack»,«zone»\n{rows}");
-    for map in [rows.replace(',', " "), rows.replace(',', ";"), with_header] {
+    for map in sweep::every(3, [rows.replace(',', " "), rows.replace(',', ";"), with_header]) {
         Sample::new(&format!("{WHAT_IF} nodes --hosts map"), &[("nodes", NODES), ("map", &map)])
             .check();
     }

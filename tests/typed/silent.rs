@@ -6,6 +6,7 @@ use super::{
     HOSTS, NODES, SCENARIO, WHAT_IF, assert_accepted, assert_rejected, run_on, with_hosts,
 };
 use crate::support::program::{Output, output, program};
+use crate::support::sweep;
 
 /// Runs the program in a folder with these files.
 fn run_with(words: &[&str], files: &[(&str, &str)]) -> Output {
@@ -23,7 +24,8 @@ fn respelled(name: &str) -> String {
 
 #[test]
 fn a_comment_may_touch_a_host() {
-    for name in ["h1#note", "h1＃注释", "h1#2", "h1#the old one", "\"h1\"#note"] {
+    for name in sweep::every(3, ["h1#note", "h1＃注释", "h1#2", "h1#the old one", "\"h1\"#note"])
+    {
         assert_accepted(
             with_hosts(respelled(name)),
             &["failure of host h1.", "is read as a comment"],

@@ -54,6 +54,7 @@ fn assumes_the_worst_host_for_a_loopback_address() {
 }
 
 #[test]
+#[ignore = "slow: .ci/run slow"]
 fn recommends_a_third_master() {
     let output = what_if(&["--single", "two-masters.nodes"]);
     output.has(&[
@@ -85,6 +86,7 @@ fn notes_open_slots_and_leftover_nodes() {
 }
 
 #[test]
+#[ignore = "slow: .ci/run slow"]
 fn accepts_a_single_node() {
     let output = what_if(&["--single", "alone.nodes"]);
     output.has(&[

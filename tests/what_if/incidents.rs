@@ -154,7 +154,7 @@ fn mistake(incident: &Incident, output: &Output) -> Option<String> {
 }
 
 #[test]
-#[ignore = "needs an optimised program in SLOTSCOPE_BIN to be quick"]
+#[ignore = "slow: .ci/run reports"]
 fn optimised_incidents_get_the_right_answer() {
     let mut mistakes = Vec::new();
     for incident in INCIDENTS {
@@ -174,7 +174,7 @@ fn a_compose_file_gets_one_error() {
 }
 
 #[test]
-#[ignore = "needs an optimised program in SLOTSCOPE_BIN to be quick"]
+#[ignore = "slow: .ci/run reports"]
 fn optimised_saved_rehearsals_end_well() {
     let scratch = tempfile::tempdir().expect("a folder");
     let path = scratch.path().join("rehearsal.toml").display().to_string();

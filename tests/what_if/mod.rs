@@ -254,6 +254,7 @@ fn an_interrupted_run_prints_partial_results() {
 }
 
 #[test]
+#[ignore = "slow: .ci/run slow"]
 fn escapes_names_for_terminal_and_shell() {
     let (nodes, _) = cluster(2, 1, 2);
     let mut file = tempfile::NamedTempFile::new().expect("a file");

@@ -64,7 +64,7 @@ fn an_outage_is_the_whole_report_and_fails_every_gate() {
 fn a_plan_begins_with_a_copy_and_does_not_promise_that_data_is_safe() {
     let says = [
         "Plan: copy every node's data, then",
-        "Real servers can lose data that a rehearsal keeps.\n\n  # Copy the data of every node",
+        "Real servers can lose data that a rehearsal keeps.\n\n # Copy the data of every node",
     ];
     assert_report(&without_a_slot(), 0, &says, &["destroys no data", "No write is lost"]);
 }
@@ -113,7 +113,7 @@ fn down(flags: &str, seconds: i64) -> String {
 }
 
 #[test]
-#[ignore = "needs an optimised program in SLOTSCOPE_BIN to be quick"]
+#[ignore = "slow: .ci/run reports"]
 fn optimised_one_view_of_a_lost_master_leads_to_the_question() {
     let watched = super::sentinels().replacen("\"master\"", "\"s_down,o_down,master\"", 1);
     let cases = [
@@ -131,7 +131,7 @@ fn optimised_one_view_of_a_lost_master_leads_to_the_question() {
 }
 
 #[test]
-#[ignore = "needs an optimised program in SLOTSCOPE_BIN to be quick"]
+#[ignore = "slow: .ci/run reports"]
 fn optimised_survey_in_an_outage_counts_the_lost_master() {
     let input = down("master,fail", 2);
     rehearsed(&input, &["-v"]).has(&["no reply from 10.0.0.2", "5 single failures: 3 fatal"]);
@@ -145,7 +145,7 @@ fn optimised_survey_in_an_outage_counts_the_lost_master() {
 }
 
 #[test]
-#[ignore = "needs an optimised program in SLOTSCOPE_BIN to be quick"]
+#[ignore = "slow: .ci/run reports"]
 fn optimised_tables_of_several_nodes_are_compared() {
     let cut = down("master,fail?", 60);
     let other = NODES
@@ -210,7 +210,7 @@ fn asks_the_masters_about_a_slot_that_is_open_on_a_replica() {
 }
 
 #[test]
-#[ignore = "needs an optimised program in SLOTSCOPE_BIN to be quick"]
+#[ignore = "slow: .ci/run reports"]
 fn optimised_open_slots_are_left_alone_while_a_master_cannot_be_reached() {
     let open = " 0-5460 [100->-0202020202020202020202020202020202020202]\n";
     let output = rehearsed(&down("master,fail", 2).replacen(" 0-5460\n", open, 1), &[]);
@@ -260,7 +260,7 @@ fn names_texts_for_other_commands() {
 }
 
 #[test]
-#[ignore = "needs an optimised program in SLOTSCOPE_BIN to be quick"]
+#[ignore = "slow: .ci/run reports"]
 fn optimised_incomplete_replies_of_a_sentinel_get_a_warning() {
     let new = super::sentinels().replacen("\"master\"", "\"master,disconnected\"", 1);
     rehearsed(&new, &[]).has(&["only begun to watch 10.0.0.1:6379", "Ask it again in 10 s"]);

@@ -15,6 +15,8 @@ use slotscope::world::World;
 use slotscope::world::net::{Conn, NetModel};
 use slotscope::world::plan::{Formation, NodeSpec, Plan, Start};
 
+use crate::support::sweep;
+
 /// Returns every scenario that describes a single run.
 fn scenarios() -> Vec<Scenario> {
     let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("scenarios");
@@ -56,7 +58,7 @@ pub fn assert_same_data(name: &str, a: &World, b: &World) {
 }
 
 #[test]
-#[ignore = "takes minutes without optimisation; .ci/run includes it"]
+#[ignore = "slow: .ci/run slow"]
 fn the_trace_level_does_not_change_a_run() {
     let all = scenarios();
     assert!(all.len() > 5);
@@ -73,7 +75,7 @@ fn the_trace_level_does_not_change_a_run_with_random_faults() {
     assert_eq!(all.iter().filter(|s| bases.contains(&&*s.name)).count(), bases.len());
     for s in all.iter().filter(|s| bases.contains(&&*s.name)) {
         let hunt = Hunt::new(s, &[]).expect("faults fit");
-        for seed in 0..6 {
+        for seed in 0..sweep::choose(1, 6) {
             runs_alike_at_every_level(&hunt.scenario(seed), Dur::secs(60));
         }
     }

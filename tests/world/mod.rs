@@ -16,6 +16,7 @@ use slotscope::world::World;
 use slotscope::world::timeline::Timeline;
 
 use crate::support::program::{output, program};
+use crate::support::sweep;
 
 /// Moments at which runs are compared, in milliseconds. Most scenarios have had their first fault
 /// by the last one, and `.ci/run` compares whole runs.
@@ -57,13 +58,7 @@ fn state(w: &World) -> (SimTime, u64, String) {
 
 #[test]
 fn runs_of_a_scenario_are_identical() {
-    files().par_iter().step_by(8).for_each(|file| compare_runs(file));
-}
-
-#[test]
-#[ignore = "takes minutes without optimisation; .ci/run includes it"]
-fn every_run_of_a_scenario_is_identical() {
-    files().par_iter().for_each(|file| compare_runs(file));
+    sweep::every(32, files()).par_iter().for_each(|file| compare_runs(file));
 }
 
 /// Compares a straight run with one that has another trace level and is cloned half way, and with
@@ -106,7 +101,7 @@ fn compare_runs(file: &Path) {
 
 #[test]
 fn another_process_gives_the_same_run() {
-    for name in ["chapter-cluster", "two-replicas", "minority-partition"] {
+    for name in sweep::every(3, ["chapter-cluster", "two-replicas", "minority-partition"]) {
         let file = format!("scenarios/cluster/{name}.toml");
         let scenario = load(&Path::new(env!("CARGO_MANIFEST_DIR")).join(&file));
         let here = scenario.run(scenario.seed, Level::Headline).world.trace.digest.to_string();
@@ -117,7 +112,8 @@ fn another_process_gives_the_same_run() {
 
 #[test]
 fn reports_do_not_depend_on_the_number_of_threads() {
-    for file in ["scenarios/cluster/chapter-cluster.toml", "scenarios/oracle/S4.toml"] {
+    let files = ["scenarios/cluster/chapter-cluster.toml", "scenarios/oracle/S4.toml"];
+    for file in sweep::every(2, files) {
         let report = |threads| {
             output(&mut program([
                 "lab",

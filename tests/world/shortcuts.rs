@@ -14,6 +14,7 @@ use slotscope::world::plan::Plan;
 
 use super::engine::assert_same_data;
 use super::{files, load};
+use crate::support::sweep;
 
 /// The scenarios that random faults are added to.
 const BASES: [&str; 2] = ["two-replicas", "chapter-sentinel"];
@@ -117,12 +118,14 @@ fn shortcuts_do_not_change_a_failover() {
 
 #[test]
 fn shortcuts_do_not_change_a_run_with_random_faults() {
-    assert_same_with_random_faults(Version::REDIS_70, 0..1);
-    assert_same_with_random_faults(Version::VALKEY_91, 1..2);
+    for (version, seeds) in sweep::every(2, [(Version::REDIS_70, 0..1), (Version::VALKEY_91, 1..2)])
+    {
+        assert_same_with_random_faults(version, seeds);
+    }
 }
 
 #[test]
-#[ignore = "takes minutes without optimisation; .ci/run includes it"]
+#[ignore = "slow: .ci/run slow"]
 fn shortcuts_change_no_scenario_in_any_version() {
     files().par_iter().for_each(|file| {
         let scenario = load(file);
@@ -134,13 +137,13 @@ fn shortcuts_change_no_scenario_in_any_version() {
 }
 
 #[test]
-#[ignore = "takes minutes without optimisation; .ci/run includes it"]
+#[ignore = "slow: .ci/run slow"]
 fn shortcuts_change_no_random_faults_in_any_version() {
     Version::ALL.par_iter().for_each(|&version| assert_same_with_random_faults(version, 0..10));
 }
 
 #[test]
-#[ignore = "takes minutes without optimisation; .ci/run includes it"]
+#[ignore = "slow: .ci/run slow"]
 fn shortcuts_do_not_change_a_cluster_of_300_nodes() {
     let text = r#"
         title = "One of 150 masters dies, and another hangs"

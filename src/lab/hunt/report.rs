@@ -529,6 +529,7 @@ mod tests {
     }
 
     #[test]
+    #[ignore = "slow: .ci/run slow"]
     fn a_rule_that_only_shifts_the_timing_is_no_cause() {
         let s = load("tests/fixtures/hunt/timing.toml".as_ref()).expect("a scenario");
         let defect = Defect::new(&s, &s.script.breaks, &run(&s));

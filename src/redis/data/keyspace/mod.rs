@@ -373,6 +373,8 @@ mod tests {
     }
 
     proptest! {
+        #![proptest_config(ProptestConfig::with_cases(crate::base::fuzz::cases(256)))]
+
         #[test]
         fn finds_every_permanent_key_in_a_scan_while_others_come_and_go(
             stay in prop::collection::btree_set("[a-d]{1,3}", 0..60),

@@ -305,6 +305,8 @@ mod tests {
     }
 
     proptest! {
+        #![proptest_config(ProptestConfig::with_cases(crate::base::fuzz::cases(256)))]
+
         #[test]
         fn behaves_like_a_map_and_does_not_change_its_clones(ops in prop::collection::vec(prop_oneof![
             6 => (0..400u16, any::<u8>()).prop_map(|(k, v)| Op::Insert(k, v)),
