@@ -1,0 +1,309 @@
+# shellcheck shell=bash
+# The steps of .ci/run. Each one installs and builds what it needs, so that it can run alone.
+
+source .ci/tools.sh
+
+FUZZ_CASES=20000 # random inputs per parser
+# Trials per comparison with a recording. Trials of a series share one cluster, so fewer trials
+# would mean only a handful of clusters.
+TRIALS=400
+
+slotscope=$target/release/slotscope
+scratch=$(mktemp -d)
+# The profile of the steps that need no optimisation.
+profile='test'
+
+# ---- builds --------------------------------------------------------------------------------------
+
+build_release() {
+    cargo build --locked --release
+}
+
+# Builds the WebAssembly engine of exported pages. Later builds of the program include it.
+build_engine() {
+    standard_library wasm32-unknown-unknown || return 0
+    src/web/engine.sh
+}
+
+build_optimised_tests() {
+    cargo test --locked --profile thorough --no-run
+}
+
+# ---- the source ----------------------------------------------------------------------------------
+
+step_format() {
+    cargo fmt --version || rustup component add rustfmt
+    cargo fmt --all --check
+}
+
+step_clippy() {
+    cargo clippy --version || rustup component add clippy
+    cargo clippy --locked --profile $profile --all-targets --workspace -- -D warnings
+}
+
+step_lint() {
+    .ci/lint
+}
+
+step_rustdoc() {
+    RUSTDOCFLAGS="-D warnings" cargo doc --locked --profile $profile --no-deps
+}
+
+# Programs that only need hash slots compile nothing else.
+step_features() {
+    local crates
+    crates=$(cargo tree --locked -e normal --no-default-features | wc -l)
+    [ "$crates" -lt 10 ] || { echo "without features the library needs $crates crates" >&2; return 1; }
+    RUSTFLAGS="-D warnings" CARGO_TARGET_DIR="$target/alone" cargo check --locked --lib --no-default-features
+    # Uses a git URL as other programs do, unless this is a shallow clone.
+    local from="git = \"file://$PWD\""
+    [ "$(git rev-parse --is-shallow-repository 2>/dev/null)" = false ] || from="path = \"$PWD\""
+    mkdir -p "$scratch/alone/src"
+    cat >"$scratch/alone/Cargo.toml" <<END
+[package]
+name = "alone"
+version = "0.0.0"
+edition = "2024"
+[dependencies]
+slotscope = { $from, default-features = false }
+END
+    echo 'fn main() { assert_eq!(slotscope::slot::key_slot(b"user:1000"), 1649); }' >"$scratch/alone/src/main.rs"
+    CARGO_TARGET_DIR="$target/alone" cargo run --quiet --manifest-path "$scratch/alone/Cargo.toml"
+}
+
+# ---- tests ---------------------------------------------------------------------------------------
+
+# named_tests MINIMUM ARGUMENTS...: runs `cargo test ARGUMENTS`. Fails if fewer than MINIMUM tests
+# match, because a filter without matches would pass.
+named_tests() {
+    local minimum=$1 found
+    shift
+    found=$(cargo test --locked --profile thorough --quiet "$@" -- --list | grep -c ': test$' || true)
+    if [ "$found" -lt "$minimum" ]; then
+        echo "only $found tests match, not $minimum: cargo test $*" >&2
+        return 1
+    fi
+    cargo test --locked --profile thorough "$@"
+}
+
+# The README's command, on a machine without the tools that tests may skip.
+step_tests() {
+    mkdir -p "$scratch/basic"
+    ln -sf /usr/bin/* "$(rustc --print sysroot)"/bin/* "$scratch/basic"
+    rm -f "$scratch"/basic/{chromium,node,python,redis,shellcheck,valkey}*
+    PATH=$scratch/basic cargo test --locked --profile $profile
+}
+
+step_exhaustive() {
+    install_test_tools
+    SLOTSCOPE_EXHAUSTIVE=1 cargo test --locked --profile thorough --lib --test main
+}
+
+step_slow() {
+    install_test_tools
+    SLOTSCOPE_EXHAUSTIVE=1 cargo test --locked --profile thorough --lib --test main -- --ignored \
+        --skip book:: --skip optimised_ --skip a_million_damaged_recordings --skip compare::tests::rates
+}
+
+step_reports() {
+    install_test_tools
+    build_release
+    SLOTSCOPE_BIN=$slotscope cargo test --locked --profile thorough --test main -- --ignored book:: optimised_
+}
+
+step_fuzz() {
+    SLOTSCOPE_FUZZ_CASES=$FUZZ_CASES named_tests 4 --lib mutated
+}
+
+# Runs the tests of the unsafe code with the address sanitizer. RUSTC_BOOTSTRAP allows this unstable
+# option on a stable compiler.
+step_sanitizer() {
+    local triple
+    triple=$(rustc -vV | sed -n 's/^host: //p')
+    case $triple in
+        x86_64-*-linux-gnu) ;;
+        *) echo "skipped: $triple has no kernels of its own"; return 0 ;;
+    esac
+    RUSTC_BOOTSTRAP=1 RUSTFLAGS=-Zsanitizer=address CARGO_TARGET_DIR="$target/sanitize" \
+        named_tests 15 -p slotscope-sanitize --target "$triple" slot::
+}
+
+# Debug and release builds give the same results with any number of threads.
+step_determinism() {
+    build_release
+    build_optimised_tests
+    local arguments=(lab scenarios/cluster/chapter-cluster.toml --trials 3 --format csv)
+    "$target/thorough/slotscope" "${arguments[@]}" --threads 1 >"$scratch/debug.csv"
+    "$slotscope" "${arguments[@]}" --threads 2 >"$scratch/release.csv"
+    cmp "$scratch/debug.csv" "$scratch/release.csv"
+    "$slotscope" "${arguments[@]}" --threads 8 >"$scratch/release.csv"
+    cmp "$scratch/debug.csv" "$scratch/release.csv"
+    cat "$scratch/release.csv"
+    # Traces of all scenarios, event by event.
+    local file
+    for file in scenarios/*/*.toml; do
+        "$target/thorough/slotscope" run "$file" --trace "$scratch/debug.ndjson" >/dev/null || true
+        "$slotscope" run "$file" --trace "$scratch/release.ndjson" >/dev/null || true
+        cmp "$scratch/debug.ndjson" "$scratch/release.ndjson" || {
+            # The first difference.
+            diff "$scratch/debug.ndjson" "$scratch/release.ndjson" | grep -m 2 '^[<>]' || true
+            echo "$file runs differently in debug and release" >&2
+            return 1
+        }
+    done
+}
+
+# ---- other systems -------------------------------------------------------------------------------
+
+# Runs the tests of hash slots for 64-bit ARM in an emulator. Installs missing tools if possible.
+step_arm() {
+    local triple=aarch64-unknown-linux-gnu
+    case $(rustc -vV) in *"host: x86_64-"*-linux-gnu*) ;; *) echo "skipped: only x86-64 can emulate ARM here"; return 0 ;; esac
+    { from_debian qemu-aarch64 qemu-user && from_debian aarch64-linux-gnu-gcc gcc-aarch64-linux-gnu libc6-dev-arm64-cross; } ||
+        { echo "skipped: qemu-user and gcc-aarch64-linux-gnu cannot be installed"; return 0; }
+    standard_library $triple || return 0
+    # Other crates only generate keys and need no optimisation.
+    CARGO_TARGET_AARCH64_UNKNOWN_LINUX_GNU_LINKER=aarch64-linux-gnu-gcc \
+        CARGO_TARGET_AARCH64_UNKNOWN_LINUX_GNU_RUNNER="qemu-aarch64 -L /usr/aarch64-linux-gnu" \
+        CARGO_TARGET_DIR="$target/arm" SLOTSCOPE_KERNEL=pmull PROPTEST_CASES=50 \
+        named_tests 15 --config 'profile.thorough.package."*".opt-level=0' -p slotscope-sanitize --target $triple slot::
+}
+
+step_windows() {
+    install_windows_tools
+    build_release
+    tests/windows/run "$slotscope" "$target/systems"
+}
+
+step_macos() {
+    local triple=aarch64-apple-darwin
+    standard_library $triple
+    # A check of types links nothing, so it can leave out the C libraries, which need Apple's SDK.
+    CARGO_TARGET_DIR=$target/systems cargo clippy --locked --target $triple \
+        --config "target.$triple.lua.rustc-link-lib=[]" --config "target.$triple.mimalloc.rustc-link-lib=[]" -- -D warnings
+}
+
+# ---- the book ------------------------------------------------------------------------------------
+
+step_book() {
+    install_mdbook
+    mdbook build book --dest-dir "$scratch/book"
+    [ -s "$scratch/book/index.html" ]
+}
+
+step_page() {
+    from_debian chromium chromium
+    install_node
+    build_engine
+    [ -e src/web/page/engine.js ] || { echo "skipped: there is no engine"; return 0; }
+    build_release
+    step_book
+    tests/page/run "$slotscope" "$scratch/book"
+}
+
+# The tables on the page about versions match the output of the program.
+step_versions() {
+    build_release
+    sed '1,/^     slotscope lab versions /d' book/src/versions.md >"$scratch/page.md"
+    "$slotscope" versions masters-die-together --killed 1,2,5 --trials 40 --format markdown >"$scratch/now.md"
+    diff "$scratch/page.md" "$scratch/now.md" || {
+        echo "Replace the end of book/src/versions.md with the output of the command that stands there." >&2
+        return 1
+    }
+}
+
+# An experiment run in parts gives the same report byte for byte, even if a worker is killed.
+step_recipes() {
+    from_debian parallel parallel
+    install_python "dask[distributed]"
+    build_release
+    local words=(scenarios/cluster/forget-everywhere.toml --trials 24) code=0
+    export SLOTSCOPE="$slotscope"
+    "$SLOTSCOPE" lab "${words[@]}" >"$scratch/whole.txt"
+    book/recipes/gnu-parallel.sh "$scratch/parallel" 4 "${words[@]}" >"$scratch/parallel.txt"
+    cmp "$scratch/whole.txt" "$scratch/parallel.txt"
+    KILL_A_WORKER=0.2 "$tools/python/bin/python" book/recipes/dask_parts.py "$scratch/parts" 8 "${words[@]}" \
+        >"$scratch/python.txt" 2>"$scratch/python.log" || code=$?
+    if [ "$code" -ne 0 ] || ! grep -q 'killed a worker' "$scratch/python.log"; then
+        cat "$scratch/python.log"
+        return 1
+    fi
+    cmp "$scratch/whole.txt" "$scratch/python.txt"
+}
+
+# ---- real servers and clients --------------------------------------------------------------------
+
+compare() { # compare SCENARIO RECORDING [TRIALS]: exit code 3 if they differ
+    "$slotscope" lab "scenarios/oracle/$1.toml" --trials "${3:-$TRIALS}" \
+        --compare "tests/fixtures/oracle/$2.json"
+}
+
+step_recordings() {
+    build_release
+    compare S1 S1_nt2000                          # a killed master
+    compare S2 S2_nt2000                          # a killed master with two replicas
+    compare S1 versions/S1_redis-7.4              # a master killed in Redis 7.4
+    compare S2 versions/S2_redis-6.2              # two replicas in Redis 6.2
+    compare S2 versions/S2_redis-8.2              # two replicas in Redis 8.2
+    compare S5 S5_nt2000                          # a lost majority
+    compare S4 S4_nt2000                          # CLUSTER FAILOVER
+    compare S10 S10_gentle_nt2000 12              # a reshard
+    compare R1full sentinel/R1_fullsync 90        # full synchronisations
+    compare R1lag sentinel/R1_lag_quiet 36        # acknowledgements and lag
+    compare T1 sentinel/T1_1000                   # a killed master under sentinels
+    compare T2 sentinel/T2                        # five sentinels
+    compare T4 sentinel/T4                        # a failover by command
+}
+
+# Runs the commands of a textbook chapter against simulated servers.
+step_chapter() {
+    install_redis
+    install_python redis
+    build_release
+    "$slotscope" install-shims "$scratch/programs"
+    PATH=$scratch/programs:$PATH SLOTSCOPE_UNIVERSE=$scratch/universe "$tools/python/bin/python" tests/programs/chapter.py
+}
+
+step_clients() {
+    install_redis
+    install_node
+    install_python
+    build_release
+    tests/packages/clients/run "$slotscope"
+}
+
+# ---- packages ------------------------------------------------------------------------------------
+
+try_archive() {
+    mkdir "$scratch/archive"
+    tar -xzf "$scratch"/files/slotscope-*.tar.gz -C "$scratch/archive" --strip-components=1
+    .ci/first-steps "$scratch/archive/bin/slotscope"
+}
+
+try_wheel() { # installs without a package index
+    python3 -m venv "$scratch/wheel"
+    "$scratch/wheel/bin/pip" install --no-index "$scratch"/files/slotscope-*.whl
+    .ci/first-steps "$scratch/wheel/bin/slotscope"
+}
+
+try_debian_package() {
+    apt install -q -y "$scratch"/files/slotscope_*.deb
+    .ci/first-steps /usr/bin/slotscope
+    bash -c 'source /usr/share/bash-completion/completions/slotscope
+        COMP_WORDS=(slotscope run chapter-cl) COMP_CWORD=2
+        _slotscope slotscope chapter-cl run
+        [ "${COMPREPLY[*]}" = chapter-cluster ]'
+    apt-get purge -q -y slotscope
+}
+
+step_packages() {
+    from_debian tmux tmux
+    from_debian dpkg-shlibdeps dpkg-dev
+    install_node
+    install_python
+    .ci/release "$scratch/files" release
+    tests/packages/examples/run "$scratch/files"
+    try_archive
+    try_wheel
+    try_debian_package
+}

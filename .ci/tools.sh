@@ -1,0 +1,102 @@
+# shellcheck shell=bash
+# Installs what the steps of .ci/run need. Each function returns at once if its tool is there.
+
+MDBOOK=0.5.2 # used to build the book
+REDIS=7.0.15 # the version that the simulator models
+VALKEY=9.1.0 # the second program that runs in virtual time
+
+target=$(realpath -m "${CARGO_TARGET_DIR:-target}")
+tools=$target/tools
+PATH=$tools/mdbook/bin:${CARGO_HOME:-$HOME/.cargo}/bin:$PATH
+
+from_debian() { # from_debian PROGRAM PACKAGE...: installs the packages if the program is missing
+    ! command -v "$1" >/dev/null || return 0
+    shift
+    if [ "$(id -u)" -ne 0 ]; then
+        echo "only root can install the missing tools: apt-get install $*" >&2
+        return 1
+    fi
+    apt-get update -q &&
+        DEBIAN_FRONTEND=noninteractive apt-get install -q -y --no-install-recommends "$@"
+}
+
+from_conda_forge() { # from_conda_forge NAME VERSION: installs it in $tools/NAME, or returns false
+    type micromamba >/dev/null 2>&1 && micromamba create --quiet --yes --prefix "$tools/$1" -c conda-forge "$1=$2"
+}
+
+standard_library() { # standard_library TRIPLE: installs it for another target, or returns false
+    [ -d "$(rustc --print sysroot)/lib/rustlib/$1/lib" ] || timeout 300 rustup target add "$1" ||
+        { echo "the standard library for $1 is not available"; return 1; }
+}
+
+redis_pid_file=/run/redis/redis-server.pid
+
+stop_packaged_redis() { # the package starts a service, which is not needed
+    [ -e "$redis_pid_file" ] || return 0
+    local pid
+    pid=$(cat "$redis_pid_file")
+    [ "$(cat "/proc/$pid/comm" 2>/dev/null)" = redis-server ] || return 0
+    if [ -d /run/systemd/system ]; then
+        systemctl stop redis-server
+    else
+        kill "$pid"
+    fi
+    for _ in $(seq 50); do
+        [ -e "/proc/$pid" ] || return 0
+        sleep 0.1
+    done
+    echo "the redis-server started by its package (process $pid) does not stop" >&2
+    return 1
+}
+
+install_redis() {
+    local was_running=no
+    [ ! -e "$redis_pid_file" ] || was_running=yes
+    from_debian redis-server redis-server
+    [ $was_running = yes ] || stop_packaged_redis
+    if [[ $(redis-server --version) != *"v=$REDIS "* ]]; then
+        echo "the model is Redis $REDIS: install that version of redis-server" >&2
+        return 1
+    fi
+}
+
+install_valkey() { # also tells the tests about it
+    type micromamba >/dev/null 2>&1 || { echo "skipped: without micromamba, only Redis runs in virtual time"; return 0; }
+    local valkey=$tools/valkey-server/bin/valkey-server
+    [[ $("$valkey" --version 2>/dev/null) = *"v=$VALKEY "* ]] || from_conda_forge valkey-server "$VALKEY"
+    export SLOTSCOPE_SERVERS=redis-server:$valkey
+}
+
+install_mdbook() {
+    if [ "$(mdbook --version 2>/dev/null)" != "mdbook v$MDBOOK" ] && ! from_conda_forge mdbook "$MDBOOK"; then
+        # A debug build, which compiles faster and is fast enough for this book.
+        cargo install --quiet --locked --debug --force --root "$tools/mdbook" \
+            --no-default-features --features search --version "$MDBOOK" mdbook
+    fi
+}
+
+install_node() {
+    from_debian npm nodejs npm
+}
+
+install_python() { # install_python PACKAGE...: installs them in $tools/python
+    python3 -c 'import ensurepip' 2>/dev/null || from_debian python3-venv python3-venv
+    [ -x "$tools/python/bin/pip" ] || python3 -m venv "$tools/python"
+    [ $# -eq 0 ] || "$tools/python/bin/pip" install --quiet "$@"
+}
+
+install_test_tools() { # afterwards, no test may be skipped
+    install_redis
+    install_valkey
+    from_debian chromium chromium
+    from_debian python3 python3
+    from_debian shellcheck shellcheck
+    export SLOTSCOPE_REQUIRE_TOOLS=1
+}
+
+install_windows_tools() {
+    from_debian x86_64-w64-mingw32-gcc gcc-mingw-w64-x86-64-win32
+    from_debian wine wine wine64
+    install_redis
+    standard_library x86_64-pc-windows-gnu
+}
