@@ -11,6 +11,7 @@ pub mod inspect;
 pub mod lanes;
 pub mod messages;
 mod no_cluster;
+mod owners;
 pub(crate) mod promotions;
 pub(crate) mod ready;
 pub mod sentinels;

@@ -383,16 +383,19 @@ impl World {
     fn true_view(&self, lang: Lang) -> ClusterView {
         let mut nodes: Vec<NodeView> = self.node_hosts().map(|h| self.true_node(h)).collect();
         fill_lags(&mut nodes);
-        let owners = self.true_owners();
-        let slots = slot_runs(|slot| {
-            let owner = owners[usize::from(slot)].map(|h| h.index()).filter(|&i| i < nodes.len());
+        let mut slots: Vec<SlotRun> = Vec::new();
+        for (run, owner) in self.true_owners() {
+            let owner = owner.map(|h| h.index()).filter(|&i| i < nodes.len());
             let state = match owner.map(|i| nodes[i].process) {
                 None => SlotState::Unassigned,
                 Some(Process::Up) => SlotState::Served,
                 Some(_) => SlotState::Failed,
             };
-            (owner, state)
-        });
+            match slots.last_mut() {
+                Some(before) if before.owner == owner => before.last = run.end - 1,
+                _ => slots.push(SlotRun { first: run.start, last: run.end - 1, owner, state }),
+            }
+        }
         let mut up = 0;
         let mut failing = 0;
         let mut epoch = 0;
@@ -447,35 +450,6 @@ impl World {
         node.master = bus.master_row(me).map(|master| self.names.nick(master.id));
         node
     }
-
-    /// Returns the owner of each slot according to the running node with the highest
-    /// `currentEpoch`. A running master that claims the slot takes precedence if its `configEpoch`
-    /// is higher, or if that node knows no owner.
-    fn true_owners(&self) -> Vec<Option<HostId>> {
-        let mut owners = vec![None; usize::from(SLOTS)];
-        let mut epochs = vec![0; usize::from(SLOTS)];
-        let buses: Vec<(HostId, &Bus)> =
-            self.servers().filter_map(|(h, s)| Some((h, s.bus.as_ref()?))).collect();
-        let best = buses.iter().max_by_key(|(h, b)| (b.current_epoch, std::cmp::Reverse(*h)));
-        let Some((_, best)) = best else { return owners };
-        for (run, owner) in best.owners.runs() {
-            if let Some(row) = owner.and_then(|id| best.find(id)).map(|r| best.row(r)) {
-                let run = usize::from(*run.start())..=usize::from(*run.end());
-                owners[run.clone()].fill(self.names.owner(row.id));
-                epochs[run].fill(row.config_epoch);
-            }
-        }
-        for (host, bus) in buses.iter().filter(|(_, b)| b.me().is_master()) {
-            for slot in self.names.slots(bus.me().slots).iter() {
-                let i = usize::from(slot);
-                if owners[i].is_none() || bus.me().config_epoch > epochs[i] {
-                    owners[i] = Some(*host);
-                    epochs[i] = bus.me().config_epoch;
-                }
-            }
-        }
-        owners
-    }
 }
 
 /// Fills in the replication lag of each replica whose master is running.
@@ -508,18 +482,6 @@ pub(super) fn role(flags: Flags) -> Role {
     } else {
         Role::Unknown
     }
-}
-
-fn slot_runs(owner_of: impl Fn(u16) -> (Option<usize>, SlotState)) -> Vec<SlotRun> {
-    let mut out: Vec<SlotRun> = Vec::new();
-    for slot in 0..SLOTS {
-        let (owner, state) = owner_of(slot);
-        match out.last_mut() {
-            Some(run) if run.owner == owner && run.state == state => run.last = slot,
-            _ => out.push(SlotRun { first: slot, last: slot, owner, state }),
-        }
-    }
-    out
 }
 
 fn health(
