@@ -694,7 +694,7 @@ echo "The defect occurred:"
 echo "$found"
 "#;
 
-#[cfg(test)]
+#[cfg(all(test, unix))]
 mod tests {
     use super::*;
     use crate::scenario::parse;

@@ -492,7 +492,7 @@ pub fn write_home(path: &Path, home: &Home) -> Result<(), String> {
     Ok(())
 }
 
-#[cfg(test)]
+#[cfg(all(test, unix))]
 mod tests {
     use super::*;
 
