@@ -57,9 +57,10 @@ fn embed_page(out: &Path) {
     let list: String = page.lines().filter_map(script).collect();
     fs::write(out.join("scripts.rs"), format!("&[\n{list}]")).expect("OUT_DIR is writable");
     println!("cargo::rustc-check-cfg=cfg(has_engine)");
-    // Debug builds leave the engine out. Otherwise, the crate would be rebuilt whenever the engine
-    // changes.
-    if env::var("PROFILE").is_ok_and(|profile| profile == "release") {
+    // Debug builds and the engine itself leave the engine out. Otherwise, they would be rebuilt
+    // whenever it changes.
+    let is_engine = env::var("TARGET").is_ok_and(|target| target.starts_with("wasm"));
+    if !is_engine && env::var("PROFILE").is_ok_and(|profile| profile == "release") {
         println!("cargo::rerun-if-changed=src/web/page");
         if Path::new("src/web/page/engine.js").exists() {
             println!("cargo::rustc-cfg=has_engine");
