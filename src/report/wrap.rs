@@ -83,9 +83,7 @@ fn split(
 ) -> Box<dyn Iterator<Item = Word<'_>> + '_> {
     let mut words = Vec::new();
     let mut start = 0;
-    let mut end = 0;
-    for word in WordSeparator::UnicodeBreakProperties.find_words(line) {
-        end += word.word.len() + word.whitespace.len();
+    for (end, _) in unicode_linebreak::linebreaks(line) {
         if end == line.len() || is_allowed(&line[..end], &line[end..]) {
             words.push(Word::from(&line[start..end]));
             start = end;
@@ -109,7 +107,12 @@ fn may_break(before: &str, after: &str) -> bool {
     let is_last_character =
         after.starts_with(is_wide) && !after.chars().skip(1).any(char::is_alphanumeric);
     let splits_a_label = before.trim_end_matches(is_wide).ends_with('[') && !before.ends_with('：');
-    is_between_words && !splits_a_quantity && !splits_a_label && !is_last_character
+    let splits_a_name = before.ends_with('-');
+    is_between_words
+        && !splits_a_quantity
+        && !splits_a_label
+        && !splits_a_name
+        && !is_last_character
 }
 
 #[cfg(test)]
