@@ -125,6 +125,7 @@
 //! | L1 | `real` | the interface to real programs that run on a simulated clock |
 //! | L2 | `redis` | Redis, Sentinel, redis-cli and clients as pure state machines |
 //! | L3 | [`world`] | a deterministic world: hosts, network, plan, time travel |
+//! | L4 | `service` | when slots accepted writes, and otherwise why not |
 //! | L4 | [`check`] | expectations of a scenario, and invariants of every run |
 //! | L4 | [`explain`] | the phases, causes and votes of each failover |
 //! | L5 | [`scenario`] | scenario files |
@@ -208,6 +209,9 @@ pub mod scenario;
 #[doc(hidden)]
 #[allow(clippy::disallowed_types, clippy::disallowed_methods)] // sockets and the wall clock
 pub mod serve;
+#[cfg(feature = "engine")]
+#[deny(clippy::disallowed_types, clippy::disallowed_methods)]
+mod service;
 #[deny(clippy::disallowed_types, clippy::disallowed_methods)]
 pub mod slot;
 #[cfg(feature = "engine")]

@@ -117,7 +117,7 @@ pub(super) fn load(source: &Source, settings: &[Setting]) -> Result<Scenario, St
 }
 
 /// Like [`run_length`], after these settings.
-pub(super) fn run_length_with(scenario: &str, settings: &[Setting]) -> RunLength {
+pub(crate) fn run_length_with(scenario: &str, settings: &[Setting]) -> RunLength {
     match settings.iter().rfind(|setting| setting.key == "end") {
         Some(end) if end.value == OFF => RunLength::UntilRecovered,
         Some(_) => RunLength::Fixed,

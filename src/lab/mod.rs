@@ -69,3 +69,8 @@ pub use samples::{Samples, Unit, VariantSamples};
 
 #[doc(hidden)]
 pub use deprecated::*;
+
+#[cfg(test)]
+mod tests {
+    mod judge_of_account;
+}

@@ -39,6 +39,14 @@ impl World {
     }
 
     pub(super) fn perform(&mut self, action: &Action) {
+        self.apply(action);
+        if matches!(action, Action::Cut { .. } | Action::Heal { .. }) {
+            self.note_cuts();
+        }
+        self.note_all_stances();
+    }
+
+    fn apply(&mut self, action: &Action) {
         let world = HostId(u32::MAX);
         match action {
             Action::Kill { node } => {

@@ -49,6 +49,7 @@ impl World {
             boot_model: plan.host.boot,
             neighbour_time: Dur::ZERO,
             mishaps: Vec::new(),
+            stances: Default::default(),
             plan,
         };
         w.names.lost_lookup = w.plan.network.lost_names;

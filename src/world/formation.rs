@@ -119,6 +119,7 @@ impl World {
         self.formed_at = Some(self.now);
         let fact = if self.plan.formation == Formation::None { Fact::Begun } else { Fact::Formed };
         self.emit(HostId(u32::MAX), FactId::NONE, fact);
+        self.note_first_stances();
         self.schedule_steps();
         for host in self.hosts.ids() {
             if let Some(Program::Client(_) | Program::SentinelClient(_) | Program::Outside(_)) =

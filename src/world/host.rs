@@ -185,7 +185,7 @@ impl Clock {
         }
     }
     /// Returns a lower bound on the simulation time at which this clock reaches `t`.
-    fn earliest_time_at(&self, t: NodeTime) -> SimTime {
+    pub(super) fn earliest_time_at(&self, t: NodeTime) -> SimTime {
         let left = t.0.saturating_sub(self.base_clock);
         let drift = if self.drift_ppm > 0 {
             (left / 1_000_000 + 1).saturating_mul(self.drift_ppm as u64)

@@ -137,6 +137,7 @@ pub struct World {
     neighbour_time: Dur,
     /// What has ended real processes against the plan.
     pub(crate) mishaps: Vec<real::Mishap>,
+    pub(crate) stances: probe::stances::Stances,
 }
 
 /// File names on a node's disk.

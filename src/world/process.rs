@@ -70,6 +70,7 @@ impl World {
         self.power_up(host);
         self.apply_effects(host);
         self.schedule_cron(host);
+        self.note_stance(host);
     }
 
     pub(super) fn listen(&mut self, host: HostId) {
@@ -136,6 +137,7 @@ impl World {
         self.operator_conns.remove(&host);
         self.asked.retain(|(of, ..)| *of != host);
         self.listeners.retain(|_, &mut (at, _)| at != host);
+        self.note_stance(host);
     }
 
     pub(super) fn persist(&mut self, host: HostId, write: DiskWrite) {

@@ -60,6 +60,7 @@ impl World {
         if h.power == Power::Up && until > h.busy_until {
             h.busy_until = until;
             self.queue.push(until, Ev::Free { host, life: h.life });
+            self.note_stance(host);
         }
     }
 
@@ -243,6 +244,7 @@ impl World {
         if cron.event_at > cron.wakes_at {
             self.schedule_cron(host);
         }
+        self.note_stance(host);
     }
 
     /// Applies the effects of a turn.

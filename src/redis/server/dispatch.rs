@@ -327,11 +327,28 @@ impl Server {
     }
 
     /// Returns the error if the server, in its current state, must refuse a command with these
-    /// flags.
+    /// flags from this client.
     pub(crate) fn state_error(
         &self,
         texts: &Texts,
         conn: ConnId,
+        flags: CombinedFlags,
+    ) -> Option<&'static str> {
+        if let Some(error) = self.server_state_error(texts, flags) {
+            return Some(error);
+        }
+        let keyspace = flags.has(CommandFlags::WRITE | CommandFlags::READONLY);
+        let is_replica = || {
+            self.repl.replicas.iter().any(|replica| replica.conn == conn)
+                || self.sessions.monitors.contains(&conn)
+        };
+        (keyspace && is_replica()).then_some("ERR Replica can't interact with the keyspace")
+    }
+
+    /// Like [`Server::state_error`], for the errors that every client gets.
+    pub(super) fn server_state_error(
+        &self,
+        texts: &Texts,
         flags: CombinedFlags,
     ) -> Option<&'static str> {
         let write = flags.has(CommandFlags::WRITE);
@@ -353,35 +370,12 @@ impl Server {
         if self.is_loading_async() && flags.has(CommandFlags::NO_ASYNC_LOADING) {
             return Some(texts.loading_error);
         }
-        let keyspace = flags.has(CommandFlags::WRITE | CommandFlags::READONLY);
-        let is_replica = || {
-            self.repl.replicas.iter().any(|replica| replica.conn == conn)
-                || self.sessions.monitors.contains(&conn)
-        };
-        if keyspace && is_replica() {
-            return Some("ERR Replica can't interact with the keyspace");
-        }
         None
     }
 
     fn lacks_good_replicas(&self) -> bool {
         self.conf.min_replicas_max_lag > 0
             && self.good_replicas < self.conf.min_replicas_to_write as usize
-    }
-
-    /// Returns the error with which this master would reject a write to its own slots, if any.
-    pub(crate) fn write_error(&self, texts: &Texts) -> Option<&'static str> {
-        if self.bus.as_ref().is_some_and(|bus| !bus.state_ok) {
-            Some("CLUSTERDOWN The cluster is down")
-        } else if self.is_out_of_memory() {
-            Some(super::memory::OOM)
-        } else if let Some(error) = self.disk_error() {
-            Some(error)
-        } else if self.lacks_good_replicas() {
-            Some(NOREPLICAS)
-        } else {
-            self.loading.then_some(texts.loading_error)
-        }
     }
 
     /// Returns whether this replica has lost its link to the master and is configured not to serve

@@ -18,6 +18,7 @@ mod move_steps;
 pub mod persist;
 pub(crate) mod portrait;
 mod redirect;
+pub(crate) mod refusal;
 mod sessions;
 mod shutdown;
 mod slot_migration;
@@ -235,12 +236,13 @@ impl Server {
     }
 
     pub fn is_paused(&self, now_ms: u64) -> bool {
-        let until = self
-            .sessions
-            .paused_until
-            .max(self.sessions.client_pause.until_ms)
-            .max(self.slot_migrations.paused_until);
-        until.is_some_and(|until| now_ms < until)
+        self.paused_until_ms().is_some_and(|until| now_ms < until)
+    }
+
+    /// Returns the end of the pause that ends last.
+    pub(crate) fn paused_until_ms(&self) -> Option<u64> {
+        let asked = self.sessions.client_pause.until_ms;
+        asked.max(self.sessions.paused_until).max(self.slot_migrations.paused_until)
     }
 
     /// Describes the pause that ends last: its reason, the commands it delays (`all` or `write`),

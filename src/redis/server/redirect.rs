@@ -8,6 +8,7 @@ use crate::redis::{data::keyspace::Keyspace, registry::EndpointId};
 use crate::resp::integer;
 use crate::trace::{ConnId, NodeId};
 
+pub(super) const CLUSTER_DOWN: &str = "CLUSTERDOWN The cluster is down";
 const TRY_AGAIN: &str = "TRYAGAIN Multiple keys request during rehashing of slot";
 
 impl Server {
@@ -96,7 +97,7 @@ impl Server {
                 self.conf.cluster_allow_reads_when_down
             };
             if !served {
-                return error("CLUSTERDOWN The cluster is down");
+                return error(CLUSTER_DOWN);
             }
             // Redis checks only EXEC's own flags here, not the queued commands' flags, so a
             // transaction with writes gets through.
@@ -143,7 +144,7 @@ impl Server {
     ) -> Option<Value> {
         let bus = self.bus.as_ref()?;
         if !bus.state_ok {
-            return Some(Value::error("CLUSTERDOWN The cluster is down"));
+            return Some(Value::error(CLUSTER_DOWN));
         }
         match bus.owners.get(slot) {
             _ if bus.importing_from.contains_key(&slot) => None,

@@ -15,6 +15,7 @@ mod owners;
 pub(crate) mod promotions;
 pub(crate) mod ready;
 pub mod sentinels;
+pub(crate) mod stances;
 pub mod view;
 pub mod waits;
 

@@ -94,6 +94,7 @@ impl World {
         // While the deployment forms, there is much change and nobody who looks.
         let is_watched = self.formed_at.is_some();
         process.needs_portrait |= has_changed || has_saved && !(is_in_file && is_watched);
+        process.is_answer_old |= has_changed;
         let needs_portrait = process.needs_portrait && is_watched;
         if is_alive && (needs_portrait || self.hosts[host].program.is_none()) {
             add_unlogged(&mut facts, self.repaint(host));

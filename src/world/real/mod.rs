@@ -12,9 +12,11 @@ mod bridge;
 mod files;
 mod log;
 mod portrait;
+mod writes;
 
 use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 
+use super::probe::stances::Answer;
 use super::turn::{First, context, note_read, still_open};
 use super::{World, host::Program};
 use crate::base::{Dur, Id as _, NodeTime, Rng, SimTime};
@@ -64,6 +66,10 @@ struct Process {
     is_portrait_old: bool,
     /// Whether the portrait is known to be wrong.
     needs_portrait: bool,
+    /// What it would do with a write, if it is a master and has been asked.
+    answer: Option<Answer>,
+    /// Whether `answer` may have changed.
+    is_answer_old: bool,
     /// The deadline that ended the latest turn, on the monotonic clock.
     wakes_at: u64,
     /// From when on it may suspect a node without logging that.
@@ -172,6 +178,8 @@ impl World {
             clocks: Note::Run { wall_clock: 0, monotonic_clock: 0, sync_time: 0 },
             is_portrait_old: true,
             needs_portrait: true,
+            answer: None,
+            is_answer_old: true,
             wakes_at: 0,
             may_suspect_from: NEVER_SUSPECTS,
             data: OnceLock::new(),
@@ -223,6 +231,7 @@ impl World {
         process.is_portrait_old = true;
         let runs_cron = process.wakes_at <= (self.now + UPTIME).0;
         process.needs_portrait |= runs_cron && process.may_suspect_from <= h.clock.read(self.now);
+        process.is_answer_old |= runs_cron && process.may_change_answer_silently();
         if let Some(data) = process.data.take() {
             process.earlier_data = data;
         }
@@ -241,6 +250,10 @@ impl World {
             self.release_connection(conn);
         }
         self.schedule_cron(host);
+        if self.formed_at.is_some() && self.real_process(host).is_some_and(|p| p.is_answer_old) {
+            self.ask_real_master(host);
+        }
+        self.note_stance(host);
     }
 
     /// Returns the inputs of a turn with their causes, and the connections that they end.
@@ -314,6 +327,7 @@ impl World {
                 server.note_real_reply(cx, request, reply);
             }
             if !reply.is_error() {
+                process.is_answer_old |= writes::may_change_answer(request);
                 has_changed_silently |=
                     files::follow_config(&mut process.conf, &mut h.disk.conf, request);
             }

@@ -22,7 +22,7 @@ use crate::world::{NODES_CONF, World, host::Program, turn::context};
 impl RealHost {
     /// Returns a copy's replies. There are none while the process is in a call that blocks, unless
     /// the copy `hurries`.
-    fn ask(&self, commands: &[&[&str]], hurries: bool) -> Vec<Value> {
+    pub(super) fn ask(&self, commands: &[&[&str]], hurries: bool) -> Vec<Value> {
         let Some(process) = &self.process else { return Vec::new() };
         let mut notes = vec![Note::OnCopy];
         notes.extend(hurries.then_some(Note::Hurry));

@@ -8,7 +8,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use super::discovery::Discovery;
-use super::history::{self, History};
+use super::history::{self, History, LONG_WAIT, Setback, Struggle};
 use super::library::{Backoff, LibraryRules, OnBusy, OnFailure, OnMoved};
 use super::links::{Expected, Links};
 use super::topology::{NO_INDEX, Node, Topology};
@@ -113,6 +113,21 @@ pub(super) const NEVER: NodeTime = NodeTime(u64::MAX);
 impl Lane {
     fn idle() -> Lane {
         Lane { node: NO_INDEX, deadline: NEVER, ..Lane::default() }
+    }
+
+    /// Returns what has held up a command that ends now.
+    fn setback(&self, ok: bool, now: NodeTime) -> Option<Setback> {
+        if !ok && self.stage == Stage::WaitSent {
+            Some(Setback::Unconfirmed)
+        } else if now.since(self.began) >= LONG_WAIT {
+            Some(Setback::Waited)
+        } else {
+            (!ok).then_some(Setback::Failed)
+        }
+    }
+
+    fn is_in_flight(&self) -> bool {
+        !matches!(self.stage, Stage::Free | Stage::Thinking)
     }
 
     /// Returns whether the command is waiting for `link` to connect.
@@ -242,6 +257,18 @@ impl App {
         self.lanes.iter().filter(|lane| lane.stage == Stage::Sent).map(|lane| lane.node)
     }
 
+    /// Returns the longest time in which the client tried in vain to write to a shard.
+    pub(crate) fn longest_struggle(&self, now: NodeTime) -> Option<Struggle> {
+        let writes = self.lanes.iter().filter(|lane| lane.is_write && lane.is_in_flight());
+        let waiting = writes.filter(|lane| now.since(lane.began) >= LONG_WAIT);
+        let waiting = waiting.map(|lane| (self.outage_group(lane.slot), lane.began));
+        self.history.longest_struggle(waiting, now)
+    }
+
+    fn outage_group(&self, slot: u16) -> u16 {
+        self.first_map.as_ref().map_or(0, |map| map.outage_group(slot))
+    }
+
     /// Stops sending new commands.
     pub fn stop(&mut self) {
         self.running = false;
@@ -290,7 +317,7 @@ impl App {
         }
         match self.take_free_lane() {
             Some(lane) => self.start_command(cx, lane),
-            None => self.history.counts.dropped += 1,
+            None => self.history.record_drop(cx.now),
         }
         // If the process was paused, skip the commands it missed instead of catching up.
         self.next_due =
@@ -308,7 +335,7 @@ impl App {
                 .map(|step| (key + step) % key_count)
                 .find(|&k| !self.history.register(k).in_flight);
             let Some(free) = free else {
-                self.history.counts.dropped += 1;
+                self.history.record_drop(cx.now);
                 self.release_lane(cx, at, true);
                 return;
             };
@@ -669,13 +696,18 @@ impl App {
             outcome
         };
         let ok = outcome == Outcome::Acked;
+        let began = lane.began;
+        let setback = lane.setback(ok, cx.now);
         if lane.is_write {
             match outcome {
                 Outcome::Acked => self.history.record_ack(key, version, node),
                 Outcome::Refused => self.history.record_refusal(key, version),
                 Outcome::Unknown => self.history.record_unknown(key, version),
             }
-            let group = self.first_map.as_ref().map_or(0, |map| map.outage_group(slot));
+            let group = self.outage_group(slot);
+            if let Some(setback) = setback {
+                self.history.record_setback(group, setback, began, cx.now);
+            }
             let has_changed = self.history.record_availability(group, ok, cx.now);
             let by = cx.host;
             if outcome == Outcome::Acked {

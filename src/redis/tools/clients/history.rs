@@ -60,6 +60,36 @@ pub struct Change {
     pub node: Node,
 }
 
+/// A command that takes this long has been waiting for something.
+pub(super) const LONG_WAIT: Dur = Dur::secs(1);
+
+/// What kept a client from writing.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Setback {
+    /// Commands failed at once.
+    Failed,
+    /// Commands waited for a connection or a reply.
+    Waited,
+    /// WAIT reported too few replicas.
+    Unconfirmed,
+}
+
+/// The part of a gap in which a client tried to write, and was not just idle.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct Struggle {
+    pub from: NodeTime,
+    pub to: NodeTime,
+    pub is_over: bool,
+    /// The last one.
+    pub setback: Setback,
+}
+
+impl Struggle {
+    pub fn length(&self) -> Dur {
+        self.to.since(self.from)
+    }
+}
+
 /// Tracks how long a group of slots has gone without a successful write.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Outage {
@@ -68,6 +98,38 @@ pub struct Outage {
     pub longest: Dur,
     /// Whether the last write succeeded. `None` before the first one.
     pub ok: Option<bool>,
+    /// The struggle since `last_ok`.
+    struggle: Option<Struggle>,
+    last_setback_at: NodeTime,
+    longest_struggle: Option<Struggle>,
+}
+
+impl Outage {
+    fn note_setback(&mut self, setback: Setback, began: NodeTime, now: NodeTime) {
+        let from = self.last_ok.or(self.first_failure).unwrap_or(began);
+        let previous = std::mem::replace(&mut self.last_setback_at, now);
+        // Any client needs one failure to find out that its map is outdated.
+        let to = if setback == Setback::Failed { previous.max(from) } else { now };
+        self.struggle = Some(Struggle { from, to, is_over: false, setback });
+    }
+
+    /// Returns the struggle since the last success. Dropped commands prolong that of every group.
+    fn current_struggle(&self, last_drop: NodeTime) -> Option<Struggle> {
+        if let Some(struggle) = self.struggle {
+            return Some(Struggle { to: struggle.to.max(last_drop), ..struggle });
+        }
+        let from = self.last_ok.filter(|&at| at < last_drop)?;
+        Some(Struggle { from, to: last_drop, is_over: false, setback: Setback::Waited })
+    }
+
+    fn end_struggle(&mut self, last_drop: NodeTime) {
+        if let Some(struggle) = self.current_struggle(last_drop)
+            && self.longest_struggle.is_none_or(|longest| longest.length() < struggle.length())
+        {
+            self.longest_struggle = Some(Struggle { is_over: true, ..struggle });
+        }
+        self.struggle = None;
+    }
 }
 
 #[derive(Clone, Debug, Default)]
@@ -81,6 +143,8 @@ pub struct History {
     pub changes: Vec<Change>,
     /// The outages of each group of slots.
     pub outages: Vec<Outage>,
+    /// When a command was last dropped.
+    last_drop: NodeTime,
 }
 
 impl History {
@@ -136,15 +200,56 @@ impl History {
         self.counts.unknown += 1;
     }
 
-    /// Records whether a write to a group of slots succeeded. Returns true if it is the first write
-    /// to the group, or if the result differs from the previous one.
-    pub fn record_availability(&mut self, group: u16, ok: bool, now: NodeTime) -> bool {
+    pub(super) fn record_drop(&mut self, now: NodeTime) {
+        self.counts.dropped += 1;
+        self.last_drop = now;
+    }
+
+    /// Records what has held up a write that `began` earlier.
+    pub(super) fn record_setback(
+        &mut self,
+        group: u16,
+        setback: Setback,
+        began: NodeTime,
+        now: NodeTime,
+    ) {
+        self.outage_mut(group).note_setback(setback, began, now);
+    }
+
+    fn outage_mut(&mut self, group: u16) -> &mut Outage {
         let group = usize::from(group);
         if self.outages.len() <= group {
             self.outages.resize_with(group + 1, Outage::default);
         }
-        let outage = &mut self.outages[group];
+        &mut self.outages[group]
+    }
+
+    /// Returns the longest struggle of any group. `waiting` has the group and the start of each
+    /// write that has been in flight for long.
+    pub(super) fn longest_struggle(
+        &self,
+        waiting: impl Iterator<Item = (u16, NodeTime)>,
+        now: NodeTime,
+    ) -> Option<Struggle> {
+        let mut outages = self.outages.clone();
+        for (group, began) in waiting {
+            if let Some(outage) = outages.get_mut(usize::from(group)) {
+                let setback = outage.struggle.map_or(Setback::Waited, |known| known.setback);
+                outage.note_setback(setback, began, now);
+            }
+        }
+        let both =
+            |outage: &Outage| [outage.longest_struggle, outage.current_struggle(self.last_drop)];
+        outages.iter().flat_map(both).flatten().max_by_key(Struggle::length)
+    }
+
+    /// Records whether a write to a group of slots succeeded. Returns true if it is the first write
+    /// to the group, or if the result differs from the previous one.
+    pub fn record_availability(&mut self, group: u16, ok: bool, now: NodeTime) -> bool {
+        let last_drop = self.last_drop;
+        let outage = self.outage_mut(group);
         if ok {
+            outage.end_struggle(last_drop);
             if let Some(last) = outage.last_ok.or(outage.first_failure) {
                 outage.longest = outage.longest.max(now.since(last));
             }

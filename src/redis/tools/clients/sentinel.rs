@@ -7,6 +7,7 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
 
 use super::discovery::host_and_port;
+use super::history::{Setback, Struggle};
 
 use crate::base::{Address, Dur, NodeTime};
 use crate::redis::pubsub::message_reply;
@@ -258,6 +259,19 @@ impl SentinelClient {
     pub fn longest_gap(&self, now: NodeTime) -> Option<Dur> {
         let times = || self.acks.iter().map(|(_, at, _)| *at);
         times().zip(times().skip(1).chain([now])).map(|(last, next)| next.since(last)).max()
+    }
+
+    /// Returns the longest gap. The client is never idle for longer than its interval.
+    pub(crate) fn longest_struggle(&self, now: NodeTime) -> Option<Struggle> {
+        let times = || self.acks.iter().map(|(_, at, _)| *at);
+        let ends = times().skip(1).map(|at| (at, true)).chain([(now, false)]);
+        let struggles = times().zip(ends).map(|(last, (to, is_over))| Struggle {
+            from: last + self.spec.interval,
+            to,
+            is_over,
+            setback: Setback::Failed,
+        });
+        struggles.max_by_key(Struggle::length)
     }
 
     /// Records an event in the trace when writes start or stop being acknowledged.

@@ -1,0 +1,193 @@
+//! The history of the service: the outages of a run, and its times with two masters.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use super::replay::Replay;
+use super::{Cause, SHORTEST_OUTAGE, Service};
+use crate::base::{Dur, SimTime};
+use crate::slot::SlotSet;
+use crate::trace::HostId;
+use crate::world::World;
+
+/// A stretch of time. One that is not over ends at the present.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct Span {
+    pub from: SimTime,
+    pub to: SimTime,
+    pub is_over: bool,
+}
+
+impl Span {
+    fn beginning_at(now: SimTime) -> Span {
+        Span { from: now, to: now, is_over: false }
+    }
+
+    pub fn length(self) -> Dur {
+        self.to.since(self.from)
+    }
+
+    /// Returns how much of it lies between two times.
+    pub fn overlap(self, from: SimTime, to: SimTime) -> Dur {
+        self.to.min(to).since(self.from.max(from))
+    }
+
+    /// Returns whether it is over, and was too short to count.
+    fn is_latency(self) -> bool {
+        self.is_over && self.length() < SHORTEST_OUTAGE
+    }
+}
+
+/// An unbroken time in which some slot was not served at some place.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Outage {
+    pub span: Span,
+    /// The slots that were affected at any time. Outside a cluster, these are all.
+    pub slots: SlotSet,
+    /// The clients that were affected at any time.
+    pub clients: BTreeSet<HostId>,
+    /// In the order in which they began. They may overlap.
+    pub causes: Vec<(Cause, Span)>,
+}
+
+/// An unbroken time in which two masters accepted writes to one slot.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct TwoMasters {
+    pub span: Span,
+    pub masters: BTreeSet<HostId>,
+}
+
+/// What happened to the service from time zero until now. The last outage and the last time with
+/// two masters may not be over, and then count however short they are so far.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(crate) struct Account {
+    /// In chronological order.
+    pub outages: Vec<Outage>,
+    /// In chronological order.
+    pub two_masters: Vec<TwoMasters>,
+}
+
+impl Account {
+    pub fn of(w: &World) -> Account {
+        let mut replay = Replay::new(w);
+        let mut book = Bookkeeper::default();
+        loop {
+            let change = replay.next_change();
+            let deadline = replay.next_deadline().filter(|&deadline| deadline <= w.now());
+            // A deadline comes first, so that two pieces of work in a row are not one long one.
+            let now = match (deadline, change) {
+                (Some(deadline), _) if change.is_none_or(|change| deadline <= change) => deadline,
+                (_, Some(change)) => {
+                    replay.apply_next_changes();
+                    change
+                }
+                (_, None) => break,
+            };
+            let mut service = replay.service_at(now);
+            replay.keep_counted(&mut service.unserved);
+            book.note(now, &service);
+        }
+        book.finish(w.now())
+    }
+
+    /// Returns the longest outage. One that is not over counts with its length so far.
+    pub fn longest_outage(&self) -> Option<&Outage> {
+        self.outages.iter().max_by_key(|outage| outage.span.length())
+    }
+
+    /// Returns the outage that has not ended.
+    pub fn open_outage(&self) -> Option<&Outage> {
+        self.outages.last().filter(|outage| !outage.span.is_over)
+    }
+
+    /// Returns the sum of all outages.
+    pub fn downtime(&self) -> Dur {
+        Dur(self.outages.iter().map(|outage| outage.span.length().0).sum())
+    }
+
+    pub fn time_with_two_masters(&self) -> Dur {
+        Dur(self.two_masters.iter().map(|time| time.span.length().0).sum())
+    }
+
+    /// Returns the outage that a failover explains: the last one that its old master had caused
+    /// from the failover's beginning to its promotion.
+    pub fn outage_of(&self, master: HostId, began: SimTime, promoted: SimTime) -> Option<&Outage> {
+        self.outages.iter().rfind(|outage| {
+            let mut own = outage.causes.iter().filter(|(cause, _)| cause.master == master);
+            own.any(|(_, span)| span.from <= promoted && began < span.to)
+        })
+    }
+}
+
+/// Turns the states of the service into an [`Account`].
+#[derive(Default)]
+struct Bookkeeper {
+    account: Account,
+    outage: Option<Outage>,
+    /// The causes that still hold, each with its index in `outage`.
+    open_causes: BTreeMap<Cause, usize>,
+    two_masters: Option<TwoMasters>,
+}
+
+impl Bookkeeper {
+    fn note(&mut self, now: SimTime, service: &Service) {
+        if service.is_up() {
+            self.close_outage(now, true);
+        } else {
+            self.continue_outage(now, service);
+        }
+        if service.has_two_masters() {
+            let new = || TwoMasters { span: Span::beginning_at(now), masters: BTreeSet::new() };
+            self.two_masters.get_or_insert_with(new).masters.extend(&service.rivals);
+        } else {
+            self.close_two_masters(now, true);
+        }
+    }
+
+    fn continue_outage(&mut self, now: SimTime, service: &Service) {
+        let outage = self.outage.get_or_insert_with(|| Outage {
+            span: Span::beginning_at(now),
+            slots: SlotSet::default(),
+            clients: BTreeSet::new(),
+            causes: Vec::new(),
+        });
+        outage.slots.insert_all(&service.unserved);
+        outage.clients.extend(&service.clients);
+        let ended = self.open_causes.extract_if(.., |cause, _| !service.causes.contains(cause));
+        for (_, index) in ended {
+            let span = &mut outage.causes[index].1;
+            *span = Span { from: span.from, to: now, is_over: true };
+        }
+        for &cause in &service.causes {
+            self.open_causes.entry(cause).or_insert_with(|| {
+                outage.causes.push((cause, Span::beginning_at(now)));
+                outage.causes.len() - 1
+            });
+        }
+    }
+
+    fn close_outage(&mut self, now: SimTime, is_over: bool) {
+        let Some(mut outage) = self.outage.take() else { return };
+        outage.span = Span { from: outage.span.from, to: now, is_over };
+        for index in std::mem::take(&mut self.open_causes).into_values() {
+            let span = &mut outage.causes[index].1;
+            *span = Span { from: span.from, to: now, is_over };
+        }
+        if !outage.span.is_latency() {
+            self.account.outages.push(outage);
+        }
+    }
+
+    fn close_two_masters(&mut self, now: SimTime, is_over: bool) {
+        let Some(mut time) = self.two_masters.take() else { return };
+        time.span = Span { from: time.span.from, to: now, is_over };
+        if !time.span.is_latency() {
+            self.account.two_masters.push(time);
+        }
+    }
+
+    fn finish(mut self, now: SimTime) -> Account {
+        self.close_outage(now, false);
+        self.close_two_masters(now, false);
+        self.account
+    }
+}

@@ -1,0 +1,112 @@
+//! L4: the account of the service. When could nobody write, and why?
+//!
+//! [`Service`] is the state at one moment, and [`Account`] the history of a run. All commands and
+//! screens take their outages from here. This module has facts only; `explain` has the words.
+//!
+//! | term | meaning |
+//! | --- | --- |
+//! | served | A slot is served at a place while a master that can be reached from there would accept a write of a new key to it. Outside a cluster, a master and its replicas have one slot. With sentinels, the master must be one that a reachable sentinel names, or the one that the place already uses. |
+//! | place | Where a client is. Without clients, it is the side of a partition with the most voters. |
+//! | outage | An unbroken time in which some slot is not served at some place. A slot counts if it had a master at time zero, or has accepted writes since. |
+//! | two masters | A time in which two masters accept writes to one slot, and clients may know of both. |
+//!
+//! The world records what each node would do with a write (`world::probe::stances`). `replay` goes
+//! through that record, `places` decides who can reach whom, and `cluster` and `replication` say
+//! what is served. `stuck` compares the clients' gaps with the outages.
+
+mod account;
+mod cluster;
+mod places;
+mod replay;
+mod replication;
+mod stuck;
+
+use std::collections::BTreeSet;
+
+pub(crate) use crate::redis::server::refusal::Refusal;
+pub(crate) use crate::world::probe::stances::SHORTEST_OUTAGE;
+pub(crate) use account::{Account, Outage, Span};
+pub(crate) use stuck::StuckClient;
+
+use crate::slot::SlotSet;
+use crate::trace::HostId;
+use crate::world::World;
+use replay::Replay;
+
+/// The state of the service at one moment.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Service {
+    /// The slots that are not served at some place. Outside a cluster, these are all or none.
+    pub unserved: SlotSet,
+    /// Why they are not. A slot that has never had a master has no cause.
+    pub causes: BTreeSet<Cause>,
+    /// The clients at the places concerned.
+    pub clients: BTreeSet<HostId>,
+    /// The masters that accept writes, and that clients may know of.
+    pub writers: Vec<HostId>,
+    /// The writers that share a slot with another one.
+    pub rivals: BTreeSet<HostId>,
+    /// The slots of a cluster that rivals share.
+    pub contested: SlotSet,
+}
+
+/// Why the slots of a master are not served.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) struct Cause {
+    pub reason: Reason,
+    /// The node that was last their master.
+    pub master: HostId,
+}
+
+/// What is wrong with a master. A reason that often follows from others comes after them.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Reason {
+    Down,
+    Frozen,
+    /// Its event loop is blocked.
+    Busy,
+    /// The network keeps the place from it.
+    CutOff,
+    /// It has become a replica or has given the slots up, and nobody has taken them.
+    Resigned,
+    /// It holds writes back, for a handover or after CLIENT PAUSE.
+    Paused,
+    /// It sends new keys of an open slot to a node that does not take them.
+    BrokenMigration,
+    Refuses(Refusal),
+    /// No sentinel that the place can reach names it.
+    Unannounced,
+}
+
+impl Reason {
+    /// Returns whether only the master's return or a failover can end it.
+    pub fn is_absence(self) -> bool {
+        matches!(self, Reason::Down | Reason::Frozen | Reason::Busy | Reason::CutOff)
+    }
+}
+
+impl Service {
+    /// Returns the present state. Before time zero, nothing is recorded, so nothing is served.
+    pub fn of(w: &World) -> Service {
+        let mut replay = Replay::new(w);
+        while replay.next_change().is_some() {
+            replay.apply_next_changes();
+        }
+        replay.service_at(w.now())
+    }
+
+    /// Returns whether every slot is served at every place.
+    pub fn is_up(&self) -> bool {
+        self.unserved.is_empty()
+    }
+
+    pub fn has_two_masters(&self) -> bool {
+        !self.rivals.is_empty()
+    }
+
+    /// Returns the masters that are down, frozen, busy or cut off, and have not been replaced.
+    pub fn absent_masters(&self) -> BTreeSet<HostId> {
+        let absences = self.causes.iter().filter(|cause| cause.reason.is_absence());
+        absences.map(|cause| cause.master).collect()
+    }
+}

@@ -1,0 +1,179 @@
+//! Whether the masters outside a cluster are served, with sentinels or without.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::net::Ipv4Addr;
+
+use super::places::{Place, Places};
+use super::replay::Nodes;
+use super::{Cause, Reason, Service};
+use crate::base::IdVec;
+use crate::slot::{SLOTS, SlotSet};
+use crate::trace::HostId;
+use crate::world::World;
+use crate::world::probe::stances::Role;
+
+/// Servers that share their data. It is named after the node that was its first master.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+struct Shard(HostId);
+
+pub(super) struct Replication {
+    shard_of: IdVec<HostId, Shard>,
+    /// For each shard that has had a master, the latest one.
+    latest_master: BTreeMap<Shard, HostId>,
+    /// The servers that a sentinel has ever named.
+    monitored: BTreeSet<HostId>,
+    /// The masters that a sentinel has named since they became masters or started.
+    announced: BTreeSet<HostId>,
+    /// The master that a place, by its index, was last sent to, with the address that it had then.
+    in_use: BTreeMap<(usize, Shard), (HostId, Ipv4Addr)>,
+}
+
+impl Replication {
+    pub fn new(w: &World) -> Replication {
+        Replication {
+            shard_of: w.node_hosts().map(Shard).collect(),
+            latest_master: BTreeMap::new(),
+            monitored: BTreeSet::new(),
+            announced: BTreeSet::new(),
+            in_use: BTreeMap::new(),
+        }
+    }
+
+    pub fn has_had_master(&self) -> bool {
+        !self.latest_master.is_empty()
+    }
+
+    /// Notes that a node has gone from one role to another.
+    pub fn note(&mut self, node: HostId, previous: &Role, role: &Role) {
+        if !matches!(role, Role::Master(_)) {
+            self.announced.remove(&node);
+        }
+        let shard = self.shard_of[node];
+        match (previous, role) {
+            (Role::Replica { .. }, Role::Master(_)) => _ = self.latest_master.insert(shard, node),
+            (_, Role::Master(_)) => _ = self.latest_master.entry(shard).or_insert(node),
+            (_, Role::Replica { master: Some(master) }) => self.join(node, self.shard_of[*master]),
+            _ => {}
+        }
+    }
+
+    /// Moves a replica to the shard of its master. If it led its own shard, the rest comes along.
+    fn join(&mut self, replica: HostId, new: Shard) {
+        let old = self.shard_of[replica];
+        if old == new {
+            return;
+        }
+        self.shard_of[replica] = new;
+        if self.latest_master.get(&old).is_none_or(|&master| master == replica) {
+            self.latest_master.remove(&old);
+            for shard in self.shard_of.iter_mut().filter(|shard| **shard == old) {
+                *shard = new;
+            }
+        }
+    }
+
+    /// Lets each place whose master does not serve it move on to one that a sentinel names.
+    pub fn follow_sentinels(&mut self, nodes: &Nodes<'_>, places: &Places) {
+        for sentinel in nodes.all() {
+            for &named in named_by(nodes, sentinel) {
+                self.monitored.insert(named);
+                if nodes.master(named).is_some() {
+                    self.announced.insert(named);
+                }
+            }
+        }
+        for (index, place) in places.all.iter().enumerate() {
+            for named in named_at(nodes, places, place) {
+                let shard = self.shard_of[named];
+                let is_serving = |node| nodes.accepts_writes(node) && places.can_reach(place, node);
+                if is_serving(named)
+                    && !self.used_master(nodes, index, shard).is_some_and(is_serving)
+                    && let Some(master) = nodes.master(named)
+                {
+                    self.in_use.insert((index, shard), (named, master.ip));
+                }
+            }
+        }
+    }
+
+    /// Returns the master that a place uses, if it still is one, and at the same address.
+    fn used_master(&self, nodes: &Nodes<'_>, place: usize, shard: Shard) -> Option<HostId> {
+        let &(node, ip) = self.in_use.get(&(place, shard))?;
+        (nodes.master(node)?.ip == ip).then_some(node)
+    }
+
+    pub fn service(&self, nodes: &Nodes<'_>, places: &Places) -> Service {
+        let mut service = Service::default();
+        for &shard in self.latest_master.keys() {
+            self.add_shard(&mut service, shard, nodes, places);
+        }
+        if !service.causes.is_empty() || !self.has_had_master() {
+            service.unserved = SlotSet::from_range(0..=SLOTS - 1);
+        }
+        service
+    }
+
+    fn add_shard(&self, service: &mut Service, shard: Shard, nodes: &Nodes<'_>, places: &Places) {
+        let members = Vec::from_iter(nodes.all().filter(|&node| self.shard_of[node] == shard));
+        let is_monitored = members.iter().any(|member| self.monitored.contains(member));
+        let masters = Vec::from_iter(members.into_iter().filter(|&m| nodes.accepts_writes(m)));
+        let mut writers = BTreeSet::new();
+        for &master in &masters {
+            if !is_monitored || self.announced.contains(&master) {
+                writers.insert(master);
+            }
+        }
+        for (index, place) in places.all.iter().enumerate() {
+            let used = self.used_master(nodes, index, shard);
+            let named = named_at(nodes, places, place);
+            let mut known = masters.clone();
+            known.retain(|master| !is_monitored || named.contains(master) || used == Some(*master));
+            writers.extend(&known);
+            if known.iter().any(|&master| places.can_reach(place, master)) {
+                continue;
+            }
+            let reachable = used.filter(|&master| places.can_reach(place, master));
+            let master = self.master_to_blame(nodes, shard, reachable);
+            let reason = reason(nodes, master, places.can_reach(place, master));
+            service.causes.insert(Cause { reason, master });
+            service.clients.extend(&place.clients);
+        }
+        if writers.len() > 1 {
+            service.rivals.extend(&writers);
+        }
+        service.writers.extend(writers);
+    }
+
+    /// A place that still talks to its master suffers from that one, and others from the latest.
+    fn master_to_blame(&self, nodes: &Nodes<'_>, shard: Shard, used: Option<HostId>) -> HostId {
+        used.filter(|&master| nodes.silence(master).is_none()).unwrap_or(self.latest_master[&shard])
+    }
+}
+
+fn reason(nodes: &Nodes<'_>, master: HostId, is_reachable: bool) -> Reason {
+    if let Some(reason) = nodes.silence(master) {
+        reason
+    } else if !is_reachable {
+        Reason::CutOff
+    } else {
+        nodes.hindrance(master).unwrap_or(Reason::Unannounced)
+    }
+}
+
+fn named_by<'a>(nodes: &Nodes<'a>, sentinel: HostId) -> &'a [HostId] {
+    match nodes.role(sentinel) {
+        Role::Sentinel { masters } => masters,
+        _ => &[],
+    }
+}
+
+/// Returns the servers that the sentinels name which would reply to a place.
+fn named_at(nodes: &Nodes<'_>, places: &Places, place: &Place) -> BTreeSet<HostId> {
+    let mut named = BTreeSet::new();
+    for node in nodes.all() {
+        if nodes.silence(node).is_none() && places.can_reach(place, node) {
+            named.extend(named_by(nodes, node));
+        }
+    }
+    named
+}

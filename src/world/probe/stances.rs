@@ -1,0 +1,208 @@
+//! The record of what each node would have done with a write, from time zero on.
+//!
+//! The world notes a node's [`Stance`] after everything that can change it, and keeps only the
+//! changes. So idle time costs nothing, and a world that is cloned or rewound has its own record.
+//! `service` turns the record into outages.
+
+use std::collections::BTreeSet;
+use std::net::Ipv4Addr;
+use std::sync::Arc;
+
+use smallvec::SmallVec;
+
+use crate::base::{Dur, Id as _, NodeTime, SimTime};
+use crate::redis::bus::Bus;
+use crate::redis::registry::ClaimId;
+use crate::redis::sentinel::Sentinel;
+use crate::redis::server::{Server, refusal::Refusal};
+use crate::trace::HostId;
+use crate::world::World;
+use crate::world::host::{Host, Program};
+
+/// An interruption that is shorter than this is latency, and no outage.
+pub(crate) const SHORTEST_OUTAGE: Dur = Dur::ms(50);
+
+/// What a node would do with a client's request.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(crate) struct Stance {
+    pub role: Role,
+    pub is_frozen: bool,
+    /// Whether the process is in a call that blocks, such as MIGRATE.
+    pub is_blocked: bool,
+    /// The end of the latest work that took at least [`SHORTEST_OUTAGE`].
+    pub busy_until: SimTime,
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(crate) enum Role {
+    /// The process does not run.
+    #[default]
+    Down,
+    Master(Master),
+    /// `master` is only known outside a cluster.
+    Replica {
+        master: Option<HostId>,
+    },
+    /// `masters` are those that it sends clients to.
+    Sentinel {
+        masters: SmallVec<[HostId; 2]>,
+    },
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Master {
+    pub ip: Ipv4Addr,
+    pub answer: Answer,
+    /// `None` outside a cluster.
+    pub slots: Option<ClaimId>,
+    pub open_slots: Option<Arc<OpenSlots>>,
+}
+
+/// What a master does with a write to a slot of its own.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Answer {
+    Accepts,
+    Refuses(Refusal),
+    /// It holds the write back until then at most, and accepts it afterwards.
+    PausesUntil(SimTime),
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct OpenSlots {
+    /// Each slot with the node that gets its new keys.
+    pub migrating: Vec<(u16, Option<HostId>)>,
+    pub importing: Vec<u16>,
+}
+
+/// The links that are cut, each from one host to another.
+pub(crate) type Cuts = BTreeSet<(HostId, HostId)>;
+
+#[derive(Clone, Debug)]
+pub(crate) enum Change {
+    Stance(HostId, Stance),
+    Cuts(Arc<Cuts>),
+}
+
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Stances {
+    /// In chronological order.
+    pub changes: Vec<(SimTime, Change)>,
+    /// The latest stance of each node. Empty before time zero.
+    latest: Vec<Stance>,
+}
+
+impl Stances {
+    fn record(&mut self, now: SimTime, host: HostId, stance: Stance) {
+        let previous = std::mem::replace(&mut self.latest[host.index()], stance.clone());
+        // A reshard makes a blocking call for every few keys.
+        let is_end_of_call = Stance { is_blocked: true, ..stance.clone() } == previous;
+        if !is_end_of_call || !self.forget_short_call(now, host, &stance) {
+            self.changes.push((now, Change::Stance(host, stance)));
+        }
+    }
+
+    /// Removes the start of a short blocking call, if the node had this stance before it.
+    fn forget_short_call(&mut self, now: SimTime, host: HostId, stance: &Stance) -> bool {
+        let mut own = self.changes.iter().enumerate().rev().filter_map(|(i, (at, change))| {
+            let Change::Stance(of, stance) = change else { return None };
+            (*of == host).then_some((i, *at, stance))
+        });
+        let (Some((call, began, _)), Some((_, _, before))) = (own.next(), own.next()) else {
+            return false;
+        };
+        let is_short = before == stance && now.since(began) < SHORTEST_OUTAGE;
+        if is_short {
+            self.changes.remove(call);
+        }
+        is_short
+    }
+}
+
+impl World {
+    /// Begins the record.
+    pub(in crate::world) fn note_first_stances(&mut self) {
+        self.stances.latest = vec![Stance::default(); self.plan.nodes.len()];
+        for host in self.node_hosts() {
+            self.ask_real_master(host);
+        }
+        self.note_all_stances();
+        self.note_cuts();
+    }
+
+    pub(in crate::world) fn note_all_stances(&mut self) {
+        for host in self.node_hosts() {
+            self.note_stance(host);
+        }
+    }
+
+    pub(in crate::world) fn note_stance(&mut self, host: HostId) {
+        let Some(latest) = self.stances.latest.get(host.index()) else { return };
+        let h = &self.hosts[host];
+        let is_long_busy = h.busy_until >= self.now + SHORTEST_OUTAGE;
+        let busy_until = if is_long_busy { h.busy_until } else { latest.busy_until };
+        let stance = Stance {
+            role: self.role_of(h),
+            is_frozen: h.paused,
+            is_blocked: h.waits_for.is_some(),
+            busy_until: busy_until.min(h.busy_until),
+        };
+        if stance != *latest {
+            self.stances.record(self.now, host, stance);
+        }
+    }
+
+    pub(in crate::world) fn note_cuts(&mut self) {
+        if self.formed_at.is_some() {
+            let cuts = Arc::new(self.net.cuts.keys().copied().collect());
+            self.stances.changes.push((self.now, Change::Cuts(cuts)));
+        }
+    }
+
+    fn role_of(&self, host: &Host) -> Role {
+        match &host.program {
+            Some(Program::Server(server)) if host.is_up() => self.role_of_server(host, server),
+            Some(Program::Sentinel(sentinel)) if host.is_up() => self.role_of_sentinel(sentinel),
+            _ => Role::Down,
+        }
+    }
+
+    fn role_of_server(&self, host: &Host, server: &Server) -> Role {
+        let bus = server.bus.as_ref();
+        if !server.is_master() {
+            let address = if bus.is_some() { None } else { server.repl.masterhost };
+            return Role::Replica { master: address.and_then(|at| self.host_at(at)) };
+        }
+        Role::Master(Master {
+            ip: host.ip,
+            answer: host.real_answer().unwrap_or_else(|| self.answer_of(host, server)),
+            slots: bus.map(|bus| bus.me().slots),
+            open_slots: bus.and_then(|bus| self.open_slots(bus)),
+        })
+    }
+
+    fn role_of_sentinel(&self, sentinel: &Sentinel) -> Role {
+        let addresses = sentinel.group_order.iter().map(|&group| sentinel.current_address(group));
+        Role::Sentinel { masters: addresses.filter_map(|at| self.host_at(at)).collect() }
+    }
+
+    fn answer_of(&self, host: &Host, server: &Server) -> Answer {
+        if let Some(refusal) = server.refusal_of_set(&host.rules.texts) {
+            return Answer::Refuses(refusal);
+        }
+        match server.paused_until_ms() {
+            Some(ms) if server.is_paused(host.clock.read(self.now).ms()) => {
+                Answer::PausesUntil(host.clock.earliest_time_at(NodeTime(ms.saturating_mul(1000))))
+            }
+            _ => Answer::Accepts,
+        }
+    }
+
+    fn open_slots(&self, bus: &Bus) -> Option<Arc<OpenSlots>> {
+        if bus.migrating_to.is_empty() && bus.importing_from.is_empty() {
+            return None;
+        }
+        let targets = bus.migrating_to.iter().map(|(&slot, &to)| (slot, self.names.owner(to)));
+        let importing = bus.importing_from.keys().copied().collect();
+        Some(Arc::new(OpenSlots { migrating: targets.collect(), importing }))
+    }
+}
