@@ -152,7 +152,7 @@ pub(crate) fn run_for_people(
     level: Level,
 ) -> Outcome {
     let mut run = Run::new(plan, seed, level);
-    run.wording = Wording::People(Lang::current());
+    run.word_for_people();
     run.complete(script)
 }
 
@@ -183,6 +183,11 @@ impl Run {
         let mut monitor = Monitor::default();
         form(&mut world, &mut monitor);
         Run { world, monitor, verdicts: Vec::new(), wording: Wording::Stored, is_search: false }
+    }
+
+    /// Words the verdicts for people from now on, in the current language.
+    pub(crate) fn word_for_people(&mut self) {
+        self.wording = Wording::People(Lang::current());
     }
 
     /// Starts a run and advances it only as far as other seeds share it. See [`Plan::formations`].

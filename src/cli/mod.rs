@@ -33,6 +33,7 @@ pub mod lab;
 pub mod lessons;
 pub mod limits;
 mod new;
+mod outages;
 mod output;
 mod overrides;
 pub mod play;

@@ -5,6 +5,7 @@ use std::{path::Path, sync::Arc};
 use super::output;
 use crate::base::tr;
 use crate::files::shell_quote;
+use crate::lab::{experiment::run_length_with, recovery::RunLength};
 use crate::redis::rules::Version;
 use crate::scenario::{self, Scenario, Source, vary::Setting, vary::varied_text, vary::vary};
 
@@ -67,6 +68,12 @@ impl Overrides {
             words += &format!(" --version {version}");
         }
         words
+    }
+
+    /// Returns when a run of the scenario ends: at its `end`, or else once it has recovered.
+    pub fn run_length(&self, file: &Path) -> Result<RunLength, String> {
+        let source = scenario::source(file).map_err(|errors| errors.to_string())?;
+        Ok(run_length_with(&source.text, &self.set))
     }
 
     /// Loads a file or a built-in scenario, and applies the options.

@@ -33,6 +33,7 @@ pub(crate) mod gate;
 mod lost;
 mod mechanism;
 pub(crate) mod obstacle;
+pub(crate) mod outage;
 pub(crate) mod recap;
 pub mod sentinel;
 mod steps;

@@ -4,7 +4,9 @@ use std::collections::BTreeMap;
 
 use crate::base::{Dur, SimTime, tr};
 use crate::report::{Cell, Column, Report, Table, Tone, bar, counted};
+use crate::service::{Account, SHORTEST_OUTAGE, Span};
 use crate::trace::phase::{Milestones, Phase, PhaseTime};
+use crate::world::World;
 
 /// The width of the longest bar, in columns.
 const BAR_WIDTH: usize = 20;
@@ -14,6 +16,8 @@ const BAR_WIDTH: usize = 20;
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Recap {
     pub milestones: Milestones,
+    /// The outage that this failover explains, from the account of a run.
+    pub outage: Option<Span>,
     /// The master that was to be replaced.
     pub master: String,
     /// The replica that was promoted.
@@ -36,8 +40,6 @@ pub(crate) struct Recap {
     pub votes_needed: Option<u32>,
     /// Whether `milestones.writable` is the time of a write.
     pub has_first_write: bool,
-    /// Whether the new master spent most of the time before its first write with the cluster down.
-    pub stayed_down: bool,
     /// The client whose write reached the new master first.
     pub client: Option<String>,
     /// When the old master became a replica.
@@ -59,67 +61,105 @@ pub(crate) struct KeyMoment {
 }
 
 impl Recap {
-    /// Says who replaced whom, and how long the outage was.
-    pub fn sentence(&self) -> String {
-        let old = &self.master;
-        let Some(new) = &self.successor else {
-            return tr!("{old} was not replaced.", "{old} 没有被接替。");
+    /// Finds the outage that a failover of this world explains. Without a client's write, the new
+    /// master counts as ready when that outage ends.
+    pub fn link_to(&mut self, w: &World, account: &Account) {
+        let times = &mut self.milestones;
+        let (Some(master), Some(began), Some(promoted)) =
+            (w.host(&self.master), times.outage_start(), times.promoted)
+        else {
+            return;
         };
-        let Some(outage) = self.outage().map(Dur::rounded) else {
-            return tr!(
-                "{new} replaced {old}, but the cluster was still down.",
-                "{new} 接替了 {old}，但集群仍不可用。"
-            );
-        };
-        let times = &self.milestones;
-        if !times.is_manual {
-            tr!(
-                "{new} replaced {old}. Outage: {outage}.",
-                "{new} 接替了 {old}，不可用时间 {outage}。"
-            )
-        } else if times.down_since.is_some() {
-            tr!(
-                "{new} replaced {old} by command. Outage: {outage}.",
-                "{new} 按命令接替了 {old}，不可用时间 {outage}。"
-            )
-        } else if self.has_first_write {
-            tr!(
-                "{new} took over from {old} by command. Its first write came after {outage}.",
-                "{new} 按命令接替了 {old}，{outage} 后接受第一次写入。"
-            )
-        } else {
-            tr!(
-                "{new} took over from {old} by command in {outage}.",
-                "{new} 按命令接替了 {old}，用时 {outage}。"
-            )
+        self.outage = account.outage_of(master, began, promoted).map(|outage| outage.span);
+        if let Some(outage) = self.outage
+            && self.client.is_none()
+        {
+            times.writable = outage.is_over.then_some(outage.to.max(promoted));
+            self.has_first_write = false;
         }
     }
 
-    pub fn outage(&self) -> Option<Dur> {
-        self.milestones.outage()
+    /// Says who replaced whom, in a clause. `None` if no replica was promoted.
+    pub fn replacement(&self) -> Option<String> {
+        let old = &self.master;
+        let new = self.successor.as_ref()?;
+        Some(if self.milestones.is_planned() {
+            tr!("{new} took over from {old} by command", "{new} 按命令接替了 {old}")
+        } else if self.milestones.is_manual {
+            tr!("{new} replaced {old} by command", "{new} 按命令接替了 {old}")
+        } else {
+            tr!("{new} replaced {old}", "{new} 接替了 {old}")
+        })
     }
 
-    /// Adds a table of the phases of the outage, with a bar and a few words for each.
+    /// Says who replaced whom, and how long that took.
+    pub fn sentence(&self) -> String {
+        let Some((replacement, time)) = self.replacement().zip(self.duration()) else {
+            return tr!("{} was not replaced.", "{} 没有被接替。", self.master);
+        };
+        let time = time.rounded();
+        if self.milestones.is_planned() {
+            tr!("{replacement} in {time}.", "{replacement}，用时 {time}。")
+        } else {
+            tr!("{replacement} after {time}.", "{replacement}，用时 {time}。")
+        }
+    }
+
+    /// Returns the time from the fault or command to the promotion.
+    pub fn duration(&self) -> Option<Dur> {
+        Some(self.milestones.promoted?.since(self.milestones.outage_start()?))
+    }
+
+    /// Returns for how long the outage went on after the promotion, if that is more than latency.
+    pub fn aftermath(&self) -> Option<Dur> {
+        let time = self.outage?.to.since(self.milestones.promoted?);
+        (time >= SHORTEST_OUTAGE).then_some(time)
+    }
+
+    /// Adds a table of the phases, with a bar and a few words for each.
     pub fn add_phases(&self, report: &mut Report) {
-        let phases = self.shown_phases();
-        let longest = phases.iter().map(|time| time.length().0).max().unwrap_or(0);
+        let mut rows = Vec::new();
+        for time in self.shown_phases() {
+            let note = self.phase_note(time).unwrap_or_default();
+            rows.push((time.phase.name().to_string(), time.length(), note));
+        }
+        if let Some(time) = self.aftermath() {
+            let note = tr!("the outage goes on", "仍然不可用");
+            rows.push((tr!("afterwards", "此后"), time, note));
+        }
+        rows.extend(self.first_write_row());
+        let longest = rows.iter().map(|(_, length, _)| length.0).max().unwrap_or(0);
         let left = || Column::left("");
         let mut table = Table::new([left(), Column::right(""), left(), left()]);
-        for time in phases {
+        for (name, length, note) in rows {
             table.row([
-                Cell::from(time.phase.name().to_string()),
-                Cell::from(time.length().rounded()),
-                Cell::new(Tone::Accent, bar(time.length().0, longest, BAR_WIDTH)),
-                Cell::new(Tone::Dim, self.phase_note(time).unwrap_or_default()),
+                Cell::from(name),
+                Cell::from(length.rounded()),
+                Cell::new(Tone::Accent, bar(length.0, longest, BAR_WIDTH)),
+                Cell::new(Tone::Dim, note),
             ]);
         }
         report.table(table);
     }
 
-    /// Returns the phases of the outage that took any time.
+    /// Returns the client's part: from the end of the outage to its first write.
+    fn first_write_row(&self) -> Option<(String, Dur, String)> {
+        let client = self.client.as_ref()?;
+        let new = self.successor.as_ref()?;
+        let served = self.milestones.promoted.max(self.outage.map(|outage| outage.to))?;
+        let write = self.milestones.writable.filter(|&write| write > served)?;
+        let note = tr!("then {client} reaches {new}", "随后 {client} 写入 {new}");
+        Some((Phase::FirstWrite.name().to_string(), write.since(served), note))
+    }
+
+    /// Returns the phases that took any time, up to the promotion. Logs have no account, so there
+    /// they go on until the new master is ready.
     pub fn shown_phases(&self) -> Vec<PhaseTime> {
         let mut phases = self.milestones.outage_phases();
         phases.retain(|time| time.length() > Dur::ZERO);
+        if self.has_first_write || self.outage.is_some() {
+            phases.retain(|time| time.phase != Phase::FirstWrite);
+        }
         phases
     }
 
@@ -168,9 +208,6 @@ impl Recap {
             Phase::Instruction => tr!("{} is told to take over", "通知 {} 接替", new?),
             Phase::Promotion if is_given_up => tr!("the promotion times out", "提升超时"),
             Phase::Promotion => tr!("INFO shows {} as a master", "INFO 显示 {} 已是主节点", new?),
-            Phase::FirstWrite if self.stayed_down => {
-                tr!("the cluster is still down", "集群仍不可用")
-            }
             Phase::FirstWrite => match &self.client {
                 Some(client) => tr!("{client} reaches {}", "{client} 写入 {}", new?),
                 None => tr!("{} serves the data", "{} 开始提供服务", new?),

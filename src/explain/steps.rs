@@ -21,8 +21,6 @@ pub(super) fn recap(story: Story<'_>, failover: &Failover) -> Recap {
     };
     if let Some((winner, won)) = failover.winner.zip(failover.times.won) {
         recap.client = failover.times.slots_served.and_then(|at| story.client_of_write(winner, at));
-        recap.stayed_down =
-            failover.times.slots_served.is_some_and(|at| stayed_down(story, winner, won, at));
         recap.rejoined = story.demoted_at(failover.victim, won);
     }
     match failover.kind {
@@ -57,14 +55,6 @@ pub(super) fn recap(story: Story<'_>, failover: &Failover) -> Recap {
         [(Phase::Votes, votes), (Phase::FirstWrite, serves), (Phase::Propagation, spreads)];
     recap.reasons.extend(reasons);
     recap
-}
-
-/// Returns whether the cluster came up in the second half of the time from `won` to `served`.
-fn stayed_down(story: Story<'_>, winner: HostId, won: SimTime, served: SimTime) -> bool {
-    let halfway = won + Dur(served.since(won).0 / 2 + 1);
-    story
-        .events(halfway, served)
-        .any(|e| e.host == winner && e.fact == Fact::StateChanged { ok: true })
 }
 
 fn milestones(story: Story<'_>, failover: &Failover) -> Milestones {

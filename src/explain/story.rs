@@ -281,11 +281,12 @@ impl<'a> Story<'a> {
         }
     }
 
-    /// Returns the host's most recent fault at or before `until`. If several happened at the same
-    /// time, returns the first.
+    /// Returns the host's most recent fault at or before `until`. If the host was already down or
+    /// frozen then, or if several faults happened at the same time, returns the first.
     pub fn last_fault(self, host: HostId, until: SimTime) -> Option<FactId> {
         let story = self.without_peer_reports();
         let at = story.events(SimTime::ZERO, until).rfind(|e| self.is_fault_of(e, host))?.at;
+        let at = self.down_since(host, at).unwrap_or(at);
         story.between(at, at).find(|(_, e)| self.is_fault_of(e, host)).map(|(id, _)| id)
     }
 

@@ -4,16 +4,17 @@
 //! language. The world must have recorded its trace at `Scenario::explained_at` or in more detail,
 //! and need not have finished.
 //!
-//! - [`Summary::verdict`] is one or two short sentences, such as "n4 replaced n1. Outage: 19.4 s."
+//! - [`Summary::verdict`] is a few short sentences, such as "n4 replaced n1. Outage: 19.4 s."
 //! - [`Summary::key_moments`] tells the story in a few timed sentences.
 //! - [`Summary::lost`] says why masters were not replaced.
 //! - [`Summary::failovers`] has a [`Recap`] of each failover. [`Recap::add_phases`] adds its phases
 //!   to a report, as a table with bars. A reader of logs fills in a `Recap` itself, as far as it
 //!   can.
 //!
-//! The phases, their names and the outage are defined in [`crate::trace::phase`].
+//! Outages come from [`crate::service`]. The phases are defined in [`crate::trace::phase`].
 
 use super::obstacle::Obstacle;
+use super::outage::{outages_sentence, stuck_sentence, two_masters_sentence};
 use super::recap::{KeyMoment, Recap};
 use super::story::stops_process;
 use super::{
@@ -21,6 +22,7 @@ use super::{
 };
 use crate::base::{Id as _, SimTime, listed, tr};
 use crate::report::{Report, counted};
+use crate::service::{Account, Span, StuckClient};
 use crate::trace::{Event, Fact, HostId, NodeId};
 use crate::world::World;
 
@@ -31,6 +33,9 @@ const MAX_NAMES: usize = 4;
 pub(crate) struct Summary {
     /// What the deployment is waiting for, if it did not form.
     pub unformed: Option<Vec<String>>,
+    pub account: Account,
+    /// The worst comes first.
+    pub stuck: Vec<StuckClient>,
     /// The failovers that promoted a replica, in the order of their promotions.
     pub failovers: Vec<Recap>,
     /// The last attempt to replace each master that was not replaced.
@@ -71,6 +76,11 @@ impl Summary {
             summary.add_cluster_failovers(w);
         }
         summary.failovers.sort_by_key(|recap| recap.milestones.promoted);
+        summary.account = Account::of(w);
+        summary.stuck = summary.account.stuck_clients(w);
+        for recap in &mut summary.failovers {
+            recap.link_to(w, &summary.account);
+        }
         summary
     }
 
@@ -181,41 +191,52 @@ impl Summary {
         self.lost.iter().any(|lost| lost.masters.iter().any(|name| name == master))
     }
 
-    /// Returns the failover with the longest outage. One whose outage did not end comes first.
+    /// Returns the failover with the longest outage, and among those the one that took longest.
     pub fn slowest(&self) -> Option<&Recap> {
-        self.failovers.iter().max_by_key(|recap| (recap.outage().is_none(), recap.outage()))
+        self.failovers.iter().max_by_key(|recap| (recap.outage.map(Span::length), recap.duration()))
     }
 
-    /// Says in one or two short sentences who replaced whom, or who was not replaced.
-    pub fn verdict(&self) -> String {
+    /// Returns the failover that is the whole story: the only one, and from the beginning to the
+    /// end of the only outage.
+    pub fn clean_failover(&self) -> Option<&Recap> {
+        let ([recap], [outage]) = (&self.failovers[..], &self.account.outages[..]) else {
+            return None;
+        };
+        let is_whole = outage.span.is_over
+            && recap.milestones.outage_start() == Some(outage.span.from)
+            && recap.aftermath().is_none();
+        (is_whole && recap.outage.is_some() && self.account.two_masters.is_empty()).then_some(recap)
+    }
+
+    /// Says in a few short sentences who replaced whom, and what users suffered.
+    pub fn verdict(&self, w: &World) -> String {
         if self.unformed.is_some() {
             return tr!("The deployment did not form.", "部署没有组建完成。");
         }
-        let sentences: Vec<String> =
-            self.replaced_text().into_iter().chain(self.unreplaced_text()).collect();
+        let mut sentences = Vec::from_iter(self.replaced_text());
+        sentences.extend(self.unreplaced_text());
         if sentences.is_empty() {
-            return self.no_failover_text();
+            sentences.push(self.no_failover_text());
         }
+        sentences.extend(outages_sentence(&self.account));
+        if self.account.outages.is_empty() && !self.failovers.is_empty() {
+            sentences.push(tr!("There was no outage.", "服务没有中断。"));
+        }
+        sentences.extend(two_masters_sentence(&self.account));
+        sentences.extend(self.stuck.first().map(|stuck| stuck_sentence(w, stuck)));
         sentences.join(&tr!(" ", ""))
     }
 
     fn replaced_text(&self) -> Option<String> {
-        let slowest = self.slowest()?;
-        if self.failovers.len() == 1 {
-            return Some(slowest.sentence());
-        }
         let failovers = counted(self.failovers.len(), "failover", "次故障转移");
-        let is_planned = |recap: &Recap| recap.milestones.is_planned();
-        Some(match slowest.outage().map(|outage| outage.rounded()) {
-            Some(longest) if self.failovers.iter().all(is_planned) => tr!(
-                "{failovers} by command. The slowest took {longest}.",
-                "按命令进行了 {failovers}，最慢的一次用时 {longest}。"
-            ),
-            Some(longest) => tr!(
-                "{failovers}. Longest outage: {longest}.",
-                "发生了 {failovers}，最长的不可用时间为 {longest}。"
-            ),
-            None => tr!("{failovers} took place.", "发生了 {failovers}。"),
+        Some(match &self.failovers[..] {
+            [] => return None,
+            [only] if only.milestones.is_planned() => only.sentence(),
+            [only] => tr!("{}.", "{}。", only.replacement()?),
+            all if all.iter().all(|recap| recap.milestones.is_planned()) => {
+                tr!("{failovers} by command.", "按命令进行了 {failovers}。")
+            }
+            _ => tr!("{failovers}.", "发生了 {failovers}。"),
         })
     }
 

@@ -248,7 +248,7 @@ fn push_if_changed<T: PartialEq>(all: &mut Vec<(SimTime, T)>, now: SimTime, valu
 
 fn takeovers(w: &World) -> Vec<Takeover> {
     let takeover = |recap: Recap| {
-        let outage = recap.outage();
+        let outage = recap.milestones.outage();
         Some(Takeover {
             at: recap.milestones.promoted?,
             by: recap.successor?,

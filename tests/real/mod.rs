@@ -4,6 +4,7 @@
 
 mod experiments;
 mod failures;
+mod outages;
 mod same_logs;
 mod search;
 mod stories;

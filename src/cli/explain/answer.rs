@@ -3,10 +3,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use crate::base::{Dur, SimTime, tr};
-use crate::cli::ending::Ending;
+use crate::cli::{ending::Ending, outages};
 use crate::explain::recap::Recap;
 use crate::explain::summary::{Summary, abbreviated_names};
-use crate::report::{Column, Report, Table, Tone, counted, percent};
+use crate::report::{Column, Report, Table, Tone, percent};
 use crate::trace::phase::{Phase, PhaseTime};
 use crate::world::World;
 
@@ -24,7 +24,6 @@ enum Share {
     Election,
     HandOver,
     Promotion,
-    FirstWrite,
 }
 
 /// Adds everything but the details. `scenario` is the scenario with its options, as the words of a
@@ -36,20 +35,24 @@ pub(super) fn add(
     ending: &Ending<'_>,
     scenario: &str,
 ) {
-    let headline = match (&summary.failovers[..], &summary.lost[..]) {
-        ([only], []) if !ending.is_alarming() => headline(only),
-        _ => None,
-    };
-    let history = headline.unwrap_or_else(|| summary.verdict());
+    let mut history = summary.verdict(w);
+    let clean_failover = summary.clean_failover();
+    if let Some(share) = clean_failover.and_then(share_sentence)
+        && summary.stuck.is_empty()
+    {
+        history = tr!("{history} {share}", "{history}{share}");
+    }
     report.answer(ending.tone(Tone::Strong), ending.append_verdict(history));
     report.blank();
+    if clean_failover.is_none() {
+        outages::add_table(report, w, summary);
+    }
     let has_room = !ending.is_alarming() || report.is_verbose();
     match summary.slowest() {
         Some(slowest) if has_room => {
             add_failovers(report, w, summary, slowest);
             add_causes(report, summary, slowest);
-            // A lower timeout would cause more failovers without a fault.
-            if summary.failovers.iter().all(|recap| recap.trigger.is_some()) {
+            if is_timeout_to_blame(summary, slowest) {
                 add_remedy(report, w, slowest, scenario);
             }
         }
@@ -57,28 +60,25 @@ pub(super) fn add(
         _ => {}
     }
     report.blank();
+    outages::add_stuck_clients(report, w, summary);
     add_restarts(report, summary);
     summary.add_remarks(report);
     ending.add_state(report, &summary.lost, true);
 }
 
-/// Says how long a failover took, and what took the longest.
-fn headline(recap: &Recap) -> Option<String> {
-    let old = &recap.master;
-    let new = recap.successor.as_ref()?;
-    let outage = recap.outage()?;
+/// Returns whether a lower timeout would have helped most.
+fn is_timeout_to_blame(summary: &Summary, slowest: &Recap) -> bool {
+    let longest = summary.account.longest_outage().map(|outage| outage.span);
+    let is_main_part = slowest.aftermath() <= slowest.duration();
+    // A lower timeout would cause more failovers without a fault.
+    let have_faults = summary.failovers.iter().all(|recap| recap.trigger.is_some());
+    let explains_longest = longest.is_some() && slowest.outage == longest;
+    explains_longest && is_main_part && have_faults && summary.stuck.is_empty()
+}
+
+/// Says what took the longest in the outage of a failover.
+fn share_sentence(recap: &Recap) -> Option<String> {
     let (share, length) = largest_share(recap)?;
-    let total = outage.rounded();
-    // If the first write comes late, the promotion was much earlier than the end of the outage.
-    let is_late = phase_length(recap, Phase::FirstWrite).0 * 10 > outage.0;
-    let first = if is_late || recap.milestones.is_manual {
-        recap.sentence()
-    } else {
-        tr!("{new} replaced {old} after {total}.", "{new} 在 {total} 后接替了 {old}。")
-    };
-    if share == Share::FirstWrite && recap.milestones.is_planned() {
-        return Some(first);
-    }
     let what = match share {
         Share::Command => tr!("Waiting for the command", "等待命令"),
         Share::Detection => tr!("Detecting the failure", "发现故障"),
@@ -86,10 +86,10 @@ fn headline(recap: &Recap) -> Option<String> {
         Share::Election => tr!("The election", "选举"),
         Share::HandOver => tr!("Handing over", "交接"),
         Share::Promotion => tr!("The promotion", "提升从节点"),
-        Share::FirstWrite => tr!("Waiting for the first write", "等待首次写入"),
     };
-    let percent = percent(length.0, outage.0);
-    Some(tr!("{first} {what} took {percent} of that.", "{first}其中 {percent} 的时间用于{what}。"))
+    let outage = recap.outage?.length();
+    let percent = percent(length.min(outage).0, outage.0);
+    Some(tr!("{what} took {percent} of that.", "其中 {percent} 的时间用于{what}。"))
 }
 
 fn phase_length(recap: &Recap, phase: Phase) -> Dur {
@@ -108,8 +108,9 @@ fn largest_share(recap: &Recap) -> Option<(Share, Dur)> {
             Phase::ElectionDelay | Phase::Votes => Share::Election,
             Phase::Request | Phase::Offset | Phase::CatchUp | Phase::Start => Share::HandOver,
             Phase::Selection | Phase::Instruction | Phase::Promotion => Share::Promotion,
-            Phase::FirstWrite => Share::FirstWrite,
-            Phase::Unknown | Phase::Reconfiguration | Phase::Propagation => continue,
+            Phase::FirstWrite | Phase::Unknown | Phase::Reconfiguration | Phase::Propagation => {
+                continue;
+            }
         };
         *shares.entry(share).or_default() += time.length();
     }
@@ -137,18 +138,20 @@ fn add_failovers(report: &mut Report, w: &World, summary: &Summary, slowest: &Re
             "最慢的一次，从 {} 到 {new}：",
             slowest.master
         ));
+    } else if summary.clean_failover().is_none() && !slowest.milestones.is_planned() {
+        report.heading(slowest.sentence());
     }
     slowest.add_phases(report);
 }
 
-/// Returns the shortest, median and longest outage of many failovers, and the same for each phase.
+/// Returns the shortest, median and longest duration of many failovers, and the same for each phase.
 fn phase_spread_table(failovers: &[Recap]) -> Table {
     let mut phases: BTreeMap<Phase, Vec<Dur>> = BTreeMap::new();
     for time in failovers.iter().flat_map(Recap::shown_phases) {
         phases.entry(time.phase).or_default().push(time.length());
     }
-    let outages =
-        (tr!("outage", "不可用时间"), failovers.iter().filter_map(Recap::outage).collect());
+    let whole =
+        (tr!("failover", "故障转移"), failovers.iter().filter_map(Recap::duration).collect());
     let phases =
         phases.into_iter().map(|(phase, lengths)| (format!("  {}", phase.name()), lengths));
     let mut table = Table::new([
@@ -158,7 +161,7 @@ fn phase_spread_table(failovers: &[Recap]) -> Table {
         Column::right(tr!("longest", "最长")),
         Column::right(tr!("failovers", "次数")),
     ]);
-    for (name, mut lengths) in [outages].into_iter().chain(phases) {
+    for (name, mut lengths) in [whole].into_iter().chain(phases) {
         lengths.sort();
         let Some(last) = lengths.len().checked_sub(1) else { continue };
         let median = Dur((lengths[last / 2] + lengths[lengths.len() / 2]).0 / 2);
@@ -171,14 +174,6 @@ fn phase_spread_table(failovers: &[Recap]) -> Table {
 /// Adds what made the failovers worse than usual.
 fn add_causes(report: &mut Report, summary: &Summary, slowest: &Recap) {
     report.blank();
-    let unserved = summary.failovers.iter().filter(|recap| recap.outage().is_none()).count();
-    if unserved > 0 && summary.failovers.len() > MAX_ROWS {
-        let failovers = counted(unserved, "failover", "次故障转移");
-        report.text(tr!(
-            "After {failovers}, the cluster was still down.",
-            "有 {failovers}之后，集群仍不可用。"
-        ));
-    }
     let unusual = [slowest].into_iter().chain(&summary.failovers).find(|r| !r.remarks.is_empty());
     match unusual {
         // The details have them all.

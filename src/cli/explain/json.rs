@@ -5,12 +5,13 @@ use serde_json::{Value, json};
 use super::cluster::{explain_event, mechanisms};
 use super::plan::Rehearsed;
 use crate::base::{Dur, SimTime};
-use crate::cli::ending::Ending;
+use crate::cli::{ending::Ending, outages::ServiceJson};
 use crate::explain::recap::Recap;
 use crate::explain::sentinel::{self, Attempt, Placement, placements_now};
 use crate::explain::summary::{Lost, other_lost_masters};
 use crate::explain::{self, Failover, Phase};
 use crate::scenario::Scenario;
+use crate::service::Account;
 use crate::trace::HostId;
 use crate::trace::text::{denied, headline};
 use crate::world::World;
@@ -24,13 +25,19 @@ pub(super) fn of(
     let directory = &ending.directory;
     let mut all = json!({ "scenario": scenario.title, "seed": scenario.seed });
     all["verdict"] = json!(ending.json());
+    all["service"] = json!(ServiceJson::of(w));
     all["advice"] = json!(rehearsed.map(|rehearsed| rehearsed.advice.json(directory)));
     if w.plan.has_sentinels() {
         all["sentinel"] = sentinel_json(w);
         return all;
     }
     let outlook = rehearsed.map(|rehearsed| rehearsed.sentences(directory)).unwrap_or_default();
-    let (failovers, recaps): (Vec<Failover>, Vec<Recap>) = explain::analyse(w).into_iter().unzip();
+    let (failovers, mut recaps): (Vec<Failover>, Vec<Recap>) =
+        explain::analyse(w).into_iter().unzip();
+    let account = Account::of(w);
+    for recap in &mut recaps {
+        recap.link_to(w, &account);
+    }
     let described = failovers.iter().zip(&recaps);
     all["failovers"] =
         described.map(|(failover, recap)| failover_json(failover, recap, w, &outlook)).collect();
@@ -48,8 +55,12 @@ fn ms(us: i64) -> Value {
     json!((us as f64 / 1000.0 * 10.0).round() / 10.0)
 }
 
+/// Returns the outage that a failover explains: 0 if there was none, and nothing if it is not over.
 fn outage(recap: &Recap) -> Option<Value> {
-    recap.outage().map(|Dur(us)| ms(us as i64))
+    match recap.outage {
+        Some(outage) => outage.is_over.then(|| ms(outage.length().0 as i64)),
+        None => recap.successor.is_some().then(|| ms(0)),
+    }
 }
 
 /// Returns why the master was not replaced and the `outlook`, or nothing if it was replaced.
@@ -164,6 +175,7 @@ fn attempt_json(attempt: &Attempt, recap: &Recap, w: &World) -> Value {
         "phases": attempt.phases.iter().map(phase).collect::<Vec<_>>(),
         "votes": votes.collect::<Vec<_>>(),
         "replicas": choice.collect::<Vec<_>>(), "clocks": clocks.collect::<Vec<_>>(),
-        "seen_here": attempt.mechanisms, "outage": outage(recap),
+        "seen_here": attempt.mechanisms,
+        "outage": recap.milestones.outage().map(|Dur(us)| ms(us as i64)),
     })
 }

@@ -15,6 +15,7 @@ use std::{process::ExitCode, sync::Arc, sync::atomic::Ordering};
 use super::servers::{self, Servers};
 use super::{Format, ending::Ending, finish, output, overrides::Overrides, stop_on_ctrl_c};
 use crate::base::{Lang, tr};
+use crate::check::Run;
 use crate::explain::recap::Recap;
 use crate::explain::summary::{Summary, abbreviated_names};
 use crate::fidelity::real::folder;
@@ -105,7 +106,9 @@ fn try_run(args: &ExplainArgs) -> Result<ExitCode, String> {
         crate::files::check_writable(path)?;
     }
     args.servers.install(&mut scenario)?;
-    let outcome = scenario.run(scenario.seed, scenario.explained_at());
+    let mut run = Run::new(&scenario.plan, scenario.seed, scenario.explained_at());
+    run.advance_to_end(&scenario.script, args.overrides.run_length(&args.file)?);
+    let outcome = run.finish(&scenario.script);
     let w = &outcome.world;
     if let Some(dir) = &args.log {
         servers::write_logs(dir, w)?;

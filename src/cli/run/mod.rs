@@ -14,12 +14,14 @@ use serde_json::{Value, json};
 use super::{
     Format,
     ending::Ending,
-    finish, output,
+    finish,
+    outages::ServiceJson,
+    output,
     overrides::Overrides,
     servers::{self, Servers},
 };
 use crate::base::{Lang, tr};
-use crate::check::{self, Finding, Outcome, Verdict};
+use crate::check::{self, Finding, Outcome, Run, Verdict};
 use crate::explain::{self, Failover};
 use crate::files::{check_writable, path_error, write_by};
 use crate::scenario::Scenario;
@@ -89,10 +91,17 @@ fn try_run(args: &RunArgs) -> Result<ExitCode, String> {
     let seed = args.seed.unwrap_or(scenario.seed);
     let has_files = args.trace.is_some() || args.log.is_some();
     let level = if has_files { Level::Debug } else { scenario.explained_at() };
-    let outcome = match args.format {
-        Format::Text => check::run_for_people(&scenario.plan, &scenario.script, seed, level),
-        Format::Json => Lang::En.scope(|| scenario.run(seed, level)),
-    };
+    let length = args.overrides.run_length(&args.file)?;
+    let mut run = Run::new(&scenario.plan, seed, level);
+    let mut lang = Lang::En;
+    if matches!(args.format, Format::Text) {
+        run.word_for_people();
+        lang = Lang::current();
+    }
+    let outcome = lang.scope(|| {
+        run.advance_to_end(&scenario.script, length);
+        run.finish(&scenario.script)
+    });
     // The result is printed even if the files cannot be written.
     let written = write_files(args, &outcome.world);
     match args.format {
@@ -193,6 +202,7 @@ fn as_json(scenario: &Scenario, seed: u64, outcome: &Outcome) -> Value {
         "events": w.dispatched(),
         "ok": outcome.ok(),
         "verdict": Ending::of(w).json(),
+        "service": ServiceJson::of(w),
         "failovers": failovers.iter().map(failover).collect::<Value>(),
         "writes": writes_json(w, outcome),
         "expectations": outcome.verdicts.iter().map(expectation).collect::<Value>(),

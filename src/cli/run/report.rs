@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use super::{checks, story::Story, timeline, writes::Writes};
 use crate::base::{Lang, tr};
 use crate::check::Outcome;
-use crate::cli::{ending::Ending, output};
+use crate::cli::{ending::Ending, outages, output};
 use crate::explain::summary::{Summary, abbreviated_names};
 
 use crate::report::{DEFAULT_WIDTH, Report, Screen, Tone, counted, wrap};
@@ -110,9 +110,14 @@ impl RunReport<'_> {
             }
         }
         report.table(story.table(moments));
+        // The story tells one outage well enough.
+        if self.summary.account.outages.len() > 1 {
+            outages::add_table(&mut report, &self.outcome.world, &self.summary);
+        }
         self.writes.add_clients(&mut report);
+        outages::add_stuck_clients(&mut report, &self.outcome.world, &self.summary);
         self.writes.add_losses(&mut report);
-        self.ending.add_state(&mut report, &self.summary.lost, false);
+        self.ending.add_state(&mut report, &self.summary.lost, true);
         checks::add_result(&mut report, self.outcome);
         self.add_next_command(&mut report);
         report
@@ -122,11 +127,13 @@ impl RunReport<'_> {
         let w = &self.outcome.world;
         let mut report = self.start_report();
         timeline::add(&mut report, w);
+        outages::add_table(&mut report, w, &self.summary);
         self.add_failovers(&mut report);
         self.summary.add_remarks(&mut report);
         self.ending.add_state(&mut report, &self.summary.lost, true);
         report.blank();
         self.writes.add_clients(&mut report);
+        outages::add_stuck_clients(&mut report, w, &self.summary);
         self.writes.add_losses(&mut report);
         add_health(&mut report, w);
         checks::add_all(&mut report, self.outcome);
@@ -151,8 +158,8 @@ impl RunReport<'_> {
         let title = title(self.scenario, self.outcome.world.seed);
         let failure = checks::failure(self.outcome);
         let writes = self.writes.sentence().unwrap_or_default();
-        let verdict =
-            tr!("{} {writes}", "{}{writes}", self.ending.append_verdict(self.summary.verdict()));
+        let verdict = self.ending.append_verdict(self.summary.verdict(&self.outcome.world));
+        let verdict = tr!("{verdict} {writes}", "{verdict}{writes}");
         let height = |text: &str| wrap::wrap(text, DEFAULT_WIDTH).len();
         let lines = height(&title) + usize::from(failure.is_some()) + height(&verdict);
         if lines <= VERDICT_LINES {
@@ -179,7 +186,7 @@ impl RunReport<'_> {
         let mut recaps: Vec<_> =
             self.summary.failovers.iter().chain(&self.summary.attempts).collect();
         if recaps.len() > MAX_FAILOVERS {
-            recaps.sort_by_key(|recap| std::cmp::Reverse(recap.outage()));
+            recaps.sort_by_key(|recap| std::cmp::Reverse(recap.duration()));
             report.heading(tr!(
                 "The {MAX_FAILOVERS} slowest of {} failovers:",
                 "{} 次故障转移中最慢的 {MAX_FAILOVERS} 次：",
@@ -204,6 +211,7 @@ impl RunReport<'_> {
             && failovers.is_empty()
             && attempts.is_empty()
             && lost.is_empty()
+            && self.summary.account.outages.is_empty()
             && remarks.is_empty();
         let (lead, command) = if self.can_rehearse() {
             (

@@ -93,18 +93,14 @@ impl Story {
 
 /// Returns the end of a failover in one line, if a replica was promoted.
 pub(in crate::cli) fn takeover_moment(recap: &Recap) -> Option<KeyMoment> {
-    let at = recap.milestones.outage_end().or(recap.milestones.promoted)?;
-    let old = &recap.master;
-    let new = recap.successor.as_ref()?;
-    let is_planned = recap.milestones.is_planned();
-    let text = match recap.outage().map(Dur::rounded) {
-        Some(outage) if !is_planned => {
-            tr!(
-                "{new} replaced {old} (outage: {outage})",
-                "{new} 接替了 {old}（不可用时间 {outage}）"
-            )
+    let at = recap.milestones.promoted?;
+    let replacement = recap.replacement()?;
+    let text = match recap.outage.filter(|outage| outage.is_over) {
+        Some(outage) => {
+            let outage = outage.length().rounded();
+            tr!("{replacement} (outage: {outage})", "{replacement}（不可用时间 {outage}）")
         }
-        _ => tr!("{new} replaced {old}", "{new} 接替了 {old}"),
+        None => replacement,
     };
     Some(KeyMoment { at, text })
 }

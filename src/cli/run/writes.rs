@@ -9,31 +9,65 @@ use crate::report::{Cell, Column, Report, Table, counted, grouped};
 /// The number of clients that get a row without `-v`.
 const MAX_CLIENTS: usize = 3;
 
-/// When a column of counts is shown without `-v`.
+/// When a column of counts is shown.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Visibility {
     Always,
     UnlessZero,
-    Never,
+    Verbose,
 }
 
-type Count = fn(&Ledger) -> u64;
+/// What became of the commands of one client or of all.
+#[derive(Default)]
+struct Commands {
+    ledger: Ledger,
+    dropped: u64,
+    failed_reads: u64,
+}
 
-const COLUMNS: [(Localized, Visibility, Count); 9] = [
-    (localized("sent", "发送"), Visibility::Always, |l| l.sent),
-    (localized("acknowledged", "已确认"), Visibility::Always, |l| l.acked),
-    (localized("kept", "保留"), Visibility::Never, |l| l.kept),
-    (localized("lost", "丢失"), Visibility::Always, |l| l.lost),
-    (localized("unavailable", "无法访问"), Visibility::UnlessZero, |l| l.unserved),
-    (localized("refused", "被拒绝"), Visibility::Always, |l| l.refused),
-    (localized("unknown", "结果不明"), Visibility::UnlessZero, |l| l.unknown),
-    (localized("reads", "读取"), Visibility::Never, |l| l.reads),
-    (localized("stale reads", "读到旧值"), Visibility::UnlessZero, |l| l.stale_reads),
+impl Commands {
+    fn of(outcome: &Outcome, name: Option<&str>) -> Commands {
+        let w = &outcome.world;
+        let ledger = check::ledger(w, &outcome.book, name);
+        let mut commands = Commands { ledger, ..Commands::default() };
+        for (host, client) in check::ledger::clients(w) {
+            if let Some(app) = client.app()
+                && name.is_none_or(|name| name == w.names.host_name(host))
+            {
+                commands.dropped += app.history.counts.dropped;
+                commands.failed_reads += app.history.counts.reads_failed;
+            }
+        }
+        commands
+    }
+
+    /// Returns the number of writes that have no outcome yet.
+    fn pending(&self) -> u64 {
+        let Ledger { sent, acked, refused, unknown, .. } = self.ledger;
+        sent.saturating_sub(acked + refused + unknown)
+    }
+}
+
+type Count = fn(&Commands) -> u64;
+
+const COLUMNS: [(Localized, Visibility, Count); 12] = [
+    (localized("sent", "发送"), Visibility::Always, |c| c.ledger.sent),
+    (localized("acknowledged", "已确认"), Visibility::Always, |c| c.ledger.acked),
+    (localized("kept", "保留"), Visibility::Verbose, |c| c.ledger.kept),
+    (localized("lost", "丢失"), Visibility::Always, |c| c.ledger.lost),
+    (localized("unavailable", "无法访问"), Visibility::UnlessZero, |c| c.ledger.unserved),
+    (localized("refused", "被拒绝"), Visibility::Always, |c| c.ledger.refused),
+    (localized("unknown", "结果不明"), Visibility::UnlessZero, |c| c.ledger.unknown),
+    (localized("pending", "等待中"), Visibility::UnlessZero, Commands::pending),
+    (localized("dropped", "未发出"), Visibility::UnlessZero, |c| c.dropped),
+    (localized("reads", "读取"), Visibility::UnlessZero, |c| c.ledger.reads),
+    (localized("failed reads", "读取失败"), Visibility::UnlessZero, |c| c.failed_reads),
+    (localized("stale reads", "读到旧值"), Visibility::UnlessZero, |c| c.ledger.stale_reads),
 ];
 
 struct ClientWrites {
     name: String,
-    ledger: Ledger,
+    commands: Commands,
     /// `None` if no write has succeeded.
     longest_gap: Option<Dur>,
 }
@@ -46,7 +80,7 @@ struct Loss {
 }
 
 pub(super) struct Writes {
-    all: Ledger,
+    all: Commands,
     clients: Vec<ClientWrites>,
     /// The largest comes first.
     losses: Vec<Loss>,
@@ -55,17 +89,17 @@ pub(super) struct Writes {
 impl Writes {
     pub fn of(outcome: &Outcome) -> Writes {
         let w = &outcome.world;
-        let all = check::ledger(w, &outcome.book, None);
+        let all = Commands::of(outcome, None);
         let mut clients = Vec::new();
         for (host, longest_gap) in check::ledger::longest_gaps(w) {
             let name = w.names.host_name(host);
-            let ledger = check::ledger(w, &outcome.book, Some(name));
-            if ledger.sent > 0 || ledger.reads > 0 {
-                clients.push(ClientWrites { name: name.into(), ledger, longest_gap });
+            let commands = Commands::of(outcome, Some(name));
+            if commands.ledger.sent > 0 || commands.ledger.reads > 0 {
+                clients.push(ClientWrites { name: name.into(), commands, longest_gap });
             }
         }
         let mut losses = Vec::new();
-        for (&cause, &writes) in &all.lost_by_cause {
+        for (&cause, &writes) in &all.ledger.lost_by_cause {
             let prevention = outcome.book.prevention(w, cause);
             // Some of the writes on another replica may have come back.
             let on_other_replica = outcome.book.on_other_replica.min(writes);
@@ -87,12 +121,12 @@ impl Writes {
     }
 
     pub fn has_losses(&self) -> bool {
-        self.all.lost > 0
+        self.all.ledger.lost > 0
     }
 
     /// Says whether acknowledged writes were lost. `None` if no client writes.
     pub fn sentence(&self) -> Option<String> {
-        let Ledger { sent, acked, lost, unserved, .. } = self.all;
+        let Ledger { sent, acked, lost, unserved, .. } = self.all.ledger;
         let writes = |n: u64| counted(n, "acknowledged write", "次已确认的写入");
         if sent == 0 {
             return None;
@@ -115,33 +149,34 @@ impl Writes {
         let mut clients: Vec<&ClientWrites> = self.clients.iter().collect();
         let is_capped = !report.is_verbose() && clients.len() > MAX_CLIENTS + 1;
         if is_capped {
-            clients
-                .sort_by_key(|c| Reverse((c.ledger.lost, c.longest_gap.is_none(), c.longest_gap)));
+            clients.sort_by_key(|c| {
+                Reverse((c.commands.ledger.lost, c.longest_gap.is_none(), c.longest_gap))
+            });
             clients.truncate(MAX_CLIENTS);
         }
         let mut counts = COLUMNS.to_vec();
         counts.retain(|(_, shown, count)| match shown {
             Visibility::Always => true,
-            Visibility::UnlessZero => report.is_verbose() || count(&self.all) > 0,
-            Visibility::Never => report.is_verbose(),
+            Visibility::UnlessZero => count(&self.all) > 0,
+            Visibility::Verbose => report.is_verbose(),
         });
         let mut columns = vec![Column::left(tr!("client", "客户端"))];
         columns.extend(counts.iter().map(|(title, ..)| Column::right(title.to_string())));
         columns.push(Column::right(tr!("longest gap", "最长中断")));
         let mut table = Table::new(columns);
-        let mut add = |name: &str, ledger: &Ledger, gap: String| {
+        let mut add = |name: &str, commands: &Commands, gap: String| {
             let mut row = vec![Cell::from(name)];
-            row.extend(counts.iter().map(|(.., count)| Cell::from(grouped(count(ledger)))));
+            row.extend(counts.iter().map(|(.., count)| Cell::from(grouped(count(commands)))));
             row.push(gap.into());
             table.row(row);
         };
-        for ClientWrites { name, ledger, longest_gap } in clients {
+        for ClientWrites { name, commands, longest_gap } in clients {
             let gap = match longest_gap {
                 Some(gap) => gap.rounded(),
-                None if ledger.sent > 0 => tr!("whole run", "全程"),
+                None if commands.ledger.sent > 0 => tr!("whole run", "全程"),
                 None => String::new(),
             };
-            add(name, ledger, gap);
+            add(name, commands, gap);
         }
         if is_capped || report.is_verbose() && self.clients.len() > 1 {
             add(

@@ -162,7 +162,7 @@ impl EventFeed {
         self.is_waiting = false;
         for recap in explain::summary::Summary::of(w).failovers {
             let promotion = (recap.milestones.promoted, recap.master.clone());
-            if recap.outage().is_none() {
+            if recap.outage.is_some_and(|outage| !outage.is_over) {
                 self.is_waiting = true;
             } else if !self.printed.contains(&promotion) {
                 self.printed.push(promotion);

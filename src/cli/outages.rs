@@ -1,0 +1,209 @@
+//! The outages of a run, as `run` and `explain` print them for people and for programs.
+
+use std::cmp::Reverse;
+
+use serde::Serialize;
+
+use crate::base::{Dur, SimTime, tr};
+use crate::explain::outage::{extent, story, why_stuck};
+use crate::explain::summary::{Summary, abbreviated_names};
+use crate::report::{Cell, Column, Report, Table, Tone, counted};
+use crate::service::{Account, Outage, Reason, Span};
+use crate::trace::HostId;
+use crate::world::World;
+
+/// The number of outages, and of times with two masters, that get a row without `-v`.
+const MAX_ROWS: usize = 3;
+/// The same with `-v`.
+const MAX_VERBOSE_ROWS: usize = 50;
+
+/// Adds a row for each of the longest outages and times with two masters.
+pub(super) fn add_table(report: &mut Report, w: &World, summary: &Summary) {
+    let mut rows: Vec<(Span, String)> = Vec::new();
+    for outage in &summary.account.outages {
+        rows.push((outage.span, describe(w, outage, summary)));
+    }
+    for time in &summary.account.two_masters {
+        let names = Vec::from_iter(time.masters.iter().map(|&master| w.names.host_name(master)));
+        let names = abbreviated_names(&names);
+        rows.push((time.span, tr!("two masters: {names}", "两个主节点：{names}")));
+    }
+    let most = if report.is_verbose() { MAX_VERBOSE_ROWS } else { MAX_ROWS };
+    let others = rows.len().saturating_sub(most);
+    rows.sort_by_key(|(span, _)| (span.is_over, Reverse(span.length())));
+    rows.truncate(most);
+    rows.sort_by_key(|(span, _)| span.from);
+
+    let mut table = Table::new([
+        Column::right(tr!("from", "开始")),
+        Column::right(tr!("lasted", "时长")),
+        Column::left(tr!("cause", "原因")),
+    ]);
+    for (span, text) in rows {
+        let from = span.from.since(w.formed_at.unwrap_or_default()).rounded();
+        let length = span.length().rounded();
+        let length = if span.is_over { length } else { format!("≥{length}") };
+        table.row([Cell::new(Tone::Dim, from), length.into(), text.into()]);
+    }
+    if others > 0 {
+        let others = counted(others, "shorter one", "次较短的");
+        table.row([
+            "".into(),
+            "".into(),
+            Cell::new(Tone::Dim, tr!("and {others}", "另有 {others}")),
+        ]);
+    }
+    report.blank();
+    report.table(table);
+    report.blank();
+}
+
+fn describe(w: &World, outage: &Outage, summary: &Summary) -> String {
+    let story = story(w, outage, &summary.failovers);
+    match extent(w, outage) {
+        slots if slots.is_empty() => story,
+        slots => tr!("{story} ({slots})", "{story}（{slots}）"),
+    }
+}
+
+/// Adds why clients were stuck. Without `-v`, only for the one that suffered most.
+pub(super) fn add_stuck_clients(report: &mut Report, w: &World, summary: &Summary) {
+    let most = if report.is_verbose() { MAX_VERBOSE_ROWS } else { 1 };
+    for stuck in summary.stuck.iter().take(most) {
+        report.text(why_stuck(w, stuck));
+    }
+}
+
+/// When the service was down. Times are ms since the deployment was formed.
+#[derive(Serialize)]
+pub(super) struct ServiceJson<'a> {
+    /// The longest outage so far, or 0.
+    outage_ms: f64,
+    /// The sum of all outages.
+    downtime_ms: f64,
+    /// The outages, in chronological order.
+    outages: Vec<OutageJson<'a>>,
+    /// The times in which two masters accepted writes to one slot.
+    two_masters: Vec<TwoMastersJson<'a>>,
+    /// The clients that went without writes for much longer than the servers were down.
+    stuck_clients: Vec<StuckJson<'a>>,
+}
+
+#[derive(Serialize)]
+struct OutageJson<'a> {
+    /// When it began.
+    from_ms: f64,
+    /// When it ended; null if it had not when the run ended.
+    to_ms: Option<f64>,
+    /// The slots that were affected at any time, as ranges. Outside a cluster, these are all.
+    slots: String,
+    /// The clients that were affected at any time.
+    clients: Vec<&'a str>,
+    /// What was wrong with each master, in the order in which it began.
+    causes: Vec<CauseJson<'a>>,
+}
+
+#[derive(Serialize)]
+struct CauseJson<'a> {
+    /// The node that was last the master of the slots.
+    master: &'a str,
+    /// `down`, `frozen`, `busy`, `cut-off`, `resigned`, `paused`, `broken-migration`, `refuses` or
+    /// `unannounced`.
+    reason: &'static str,
+    /// With `refuses`, the code of the error, such as `NOREPLICAS`.
+    error: Option<&'static str>,
+    /// When it began.
+    from_ms: f64,
+    /// When it ended; null if it had not when the run ended.
+    to_ms: Option<f64>,
+}
+
+#[derive(Serialize)]
+struct TwoMastersJson<'a> {
+    /// When it began.
+    from_ms: f64,
+    /// When it ended; null if it had not when the run ended.
+    to_ms: Option<f64>,
+    /// The masters.
+    masters: Vec<&'a str>,
+}
+
+#[derive(Serialize)]
+struct StuckJson<'a> {
+    /// The client.
+    client: &'a str,
+    /// Its last acknowledged write to the shard.
+    from_ms: f64,
+    /// When its commands stopped failing; null if they had not when the run ended.
+    to_ms: Option<f64>,
+    /// For how much of that time the servers accepted writes.
+    own_part_ms: f64,
+    /// Why, as a sentence that names the setting.
+    why: String,
+}
+
+impl ServiceJson<'_> {
+    /// Must be called in English.
+    pub fn of(w: &World) -> ServiceJson<'_> {
+        let account = Account::of(w);
+        let mut two_masters = Vec::new();
+        for time in &account.two_masters {
+            let (from_ms, to_ms) = ends(w, time.span);
+            two_masters.push(TwoMastersJson { from_ms, to_ms, masters: names(w, &time.masters) });
+        }
+        let mut stuck_clients = Vec::new();
+        for stuck in account.stuck_clients(w) {
+            let (from_ms, to_ms) = ends(w, stuck.span);
+            stuck_clients.push(StuckJson {
+                client: w.names.host_name(stuck.client),
+                from_ms,
+                to_ms,
+                own_part_ms: ms(stuck.own_part),
+                why: why_stuck(w, &stuck),
+            });
+        }
+        ServiceJson {
+            outage_ms: account.longest_outage().map_or(0.0, |outage| ms(outage.span.length())),
+            downtime_ms: ms(account.downtime()),
+            outages: account.outages.iter().map(|outage| outage_json(w, outage)).collect(),
+            two_masters,
+            stuck_clients,
+        }
+    }
+}
+
+fn outage_json<'a>(w: &'a World, outage: &Outage) -> OutageJson<'a> {
+    let mut causes = Vec::new();
+    for &(cause, span) in &outage.causes {
+        let (from_ms, to_ms) = ends(w, span);
+        let (reason, error) = match cause.reason {
+            Reason::Down => ("down", None),
+            Reason::Frozen => ("frozen", None),
+            Reason::Busy => ("busy", None),
+            Reason::CutOff => ("cut-off", None),
+            Reason::Resigned => ("resigned", None),
+            Reason::Paused => ("paused", None),
+            Reason::BrokenMigration => ("broken-migration", None),
+            Reason::Refuses(refusal) => ("refuses", refusal.code()),
+            Reason::Unannounced => ("unannounced", None),
+        };
+        let master = w.names.host_name(cause.master);
+        causes.push(CauseJson { master, reason, error, from_ms, to_ms });
+    }
+    let (from_ms, to_ms) = ends(w, outage.span);
+    let slots = outage.slots.to_string();
+    OutageJson { from_ms, to_ms, slots, clients: names(w, &outage.clients), causes }
+}
+
+fn names<'a, 'b>(w: &'a World, hosts: impl IntoIterator<Item = &'b HostId>) -> Vec<&'a str> {
+    hosts.into_iter().map(|&host| w.names.host_name(host)).collect()
+}
+
+fn ends(w: &World, span: Span) -> (f64, Option<f64>) {
+    let since_formed = |at: SimTime| ms(at.since(w.formed_at.unwrap_or_default()));
+    (since_formed(span.from), span.is_over.then(|| since_formed(span.to)))
+}
+
+fn ms(time: Dur) -> f64 {
+    time.0 as f64 / 1000.0
+}

@@ -1,0 +1,191 @@
+//! The words for the account of the service.
+
+use std::collections::BTreeMap;
+
+use super::recap::Recap;
+use super::summary::abbreviated_names;
+use crate::base::{Dur, Lang, localized, tr};
+use crate::redis::tools::clients::history::Setback;
+use crate::report::counted;
+use crate::service::{Account, Outage, Reason, Refusal, SHORTEST_OUTAGE, StuckClient};
+use crate::slot::SLOTS;
+use crate::trace::HostId;
+use crate::world::World;
+
+/// The number of reasons that the story of an outage names.
+const MAX_REASONS: usize = 3;
+
+/// Says how long writes were down. `None` if they never were.
+pub(crate) fn outages_sentence(account: &Account) -> Option<String> {
+    let longest = account.longest_outage()?.span.length().rounded();
+    let count = account.outages.len();
+    let total = account.downtime().rounded();
+    Some(match (count, account.open_outage()) {
+        (1, None) => tr!("Outage: {longest}.", "不可用时间 {longest}。"),
+        (1, Some(_)) => {
+            tr!("Outage: {longest}, and not over.", "不可用时间已有 {longest}，仍未结束。")
+        }
+        (_, None) => tr!(
+            "Longest outage: {longest} ({count} outages, {total} in all).",
+            "最长不可用时间 {longest}（共 {count} 次，合计 {total}）。"
+        ),
+        (_, Some(_)) => tr!(
+            "Longest outage: {longest} ({count} outages, {total} in all). The last is not over.",
+            "最长不可用时间 {longest}（共 {count} 次，合计 {total}），最后一次仍未结束。"
+        ),
+    })
+}
+
+/// Says for how long two masters accepted writes. `None` if they never did.
+pub(crate) fn two_masters_sentence(account: &Account) -> Option<String> {
+    let last = account.two_masters.last()?;
+    let total = account.time_with_two_masters().rounded();
+    Some(if last.span.is_over {
+        tr!("Two masters accepted writes for {total}.", "有 {total} 两个主节点同时接受写入。")
+    } else {
+        tr!("Two masters have accepted writes for {total}.", "两个主节点已同时接受写入 {total}。")
+    })
+}
+
+/// Names the client that was stuck for the longest time.
+pub(crate) fn stuck_sentence(w: &World, stuck: &StuckClient) -> String {
+    let client = w.names.host_name(stuck.client);
+    let time = stuck.span.length().rounded();
+    if stuck.span.is_over {
+        tr!("{client} was stuck for {time}.", "{client} 有 {time} 无法写入。")
+    } else {
+        tr!("{client} is still stuck after {time}.", "{client} 已有 {time} 无法写入，仍未恢复。")
+    }
+}
+
+/// Says why a client was stuck, and names the setting that is to blame.
+pub(crate) fn why_stuck(w: &World, stuck: &StuckClient) -> String {
+    let client = w.names.host_name(stuck.client);
+    let time = stuck.own_part.rounded();
+    let blame = blame(w, stuck);
+    tr!(
+        "For {time}, the servers accepted writes, but {client} could not write: {blame}.",
+        "有 {time} 服务器可以接受写入，{client} 却写不进去：{blame}。"
+    )
+}
+
+fn blame(w: &World, stuck: &StuckClient) -> String {
+    let Some(app) = w.client(stuck.client).and_then(|client| client.app()) else {
+        return tr!(
+            "it did not find the new master (see `library`)",
+            "它没有找到新的主节点（见 `library`）"
+        );
+    };
+    let spec = app.spec();
+    let library = spec.rules.name;
+    match (stuck.setback, spec.rules.timeout) {
+        (Setback::Unconfirmed, _) => {
+            let replicas = spec.wait.map_or(0, |(replicas, _)| replicas);
+            tr!(
+                "too few replicas confirmed its writes (`wait` = {replicas})",
+                "确认写入的从节点不够（`wait` = {replicas}）"
+            )
+        }
+        (Setback::Waited, timeout) => {
+            let timeout = timeout.map_or_else(|| tr!("none", "无"), Dur::rounded);
+            let waited = tr!(
+                "its commands waited for replies that did not come (`timeout` = {timeout} with \
+                 {library})",
+                "它的命令一直在等待回复（{library}，`timeout` = {timeout}）"
+            );
+            if app.history.counts.dropped == 0 {
+                return waited;
+            }
+            let limit = spec.load.max_in_flight();
+            tr!(
+                "{waited}, and new ones were dropped (`in-flight` = {limit})",
+                "{waited}，新的命令则被丢弃（`in-flight` = {limit}）"
+            )
+        }
+        (Setback::Failed, _) => tr!(
+            "its commands kept failing, because it did not find the master (`library` = {library})",
+            "它没有找到主节点，命令一直失败（`library` = {library}）"
+        ),
+    }
+}
+
+/// Says which slots an outage affected. Empty outside a cluster.
+pub(crate) fn extent(w: &World, outage: &Outage) -> String {
+    match outage.slots.len() {
+        _ if !w.is_cluster() => String::new(),
+        SLOTS => tr!("up to all slots", "最多涉及全部槽"),
+        slots => counted(slots, "slot", "个槽"),
+    }
+}
+
+/// Says what caused an outage, and which of the `failovers` it led to.
+pub(crate) fn story(w: &World, outage: &Outage, failovers: &[Recap]) -> String {
+    let mut clauses = Vec::new();
+    for (reason, masters) in main_reasons(outage).into_iter().take(MAX_REASONS) {
+        clauses.push(describe_reason(w, reason, &masters));
+    }
+    let own = Vec::from_iter(failovers.iter().filter(|recap| recap.outage == Some(outage.span)));
+    match &own[..] {
+        [] => {}
+        [only] => clauses.extend(only.replacement()),
+        several => clauses.push(counted(several.len(), "failover", "次故障转移")),
+    }
+    clauses.join(&tr!("; ", "；"))
+}
+
+/// Returns the reasons in the order in which they began, each with its masters. Leaves out the
+/// brief ones, and those that follow from the absence of a master.
+fn main_reasons(outage: &Outage) -> Vec<(Reason, Vec<HostId>)> {
+    let mut lengths: BTreeMap<Reason, Dur> = BTreeMap::new();
+    for (cause, span) in &outage.causes {
+        *lengths.entry(cause.reason).or_default() += span.length();
+    }
+    let longest = lengths.values().copied().max().unwrap_or_default();
+    let absences = outage.causes.iter().filter(|(cause, _)| cause.reason.is_absence());
+    let absent_until = absences.map(|(_, span)| span.to).max();
+    let mut reasons: Vec<(Reason, Vec<HostId>)> = Vec::new();
+    for (cause, span) in &outage.causes {
+        let is_brief = lengths[&cause.reason] < SHORTEST_OUTAGE.min(longest);
+        let is_consequence = match cause.reason {
+            Reason::Refuses(Refusal::ClusterDown) | Reason::Unannounced => {
+                absent_until.is_some_and(|until| span.to <= until + Dur::secs(1))
+            }
+            _ => false,
+        };
+        if is_brief || is_consequence {
+            continue;
+        }
+        match reasons.iter_mut().find(|(reason, _)| *reason == cause.reason) {
+            Some((_, masters)) if masters.contains(&cause.master) => {}
+            Some((_, masters)) => masters.push(cause.master),
+            None => reasons.push((cause.reason, vec![cause.master])),
+        }
+    }
+    reasons
+}
+
+/// Describes what was wrong with some masters, in a clause.
+fn describe_reason(w: &World, reason: Reason, masters: &[HostId]) -> String {
+    let text = match reason {
+        Reason::Down => localized("{0} {1} down", "{0} 下线"),
+        Reason::Frozen => localized("{0} {1} frozen", "{0} 被暂停"),
+        Reason::Busy => localized("{0} {1} blocked", "{0} 被阻塞"),
+        Reason::CutOff => localized("{0} {1} cut off", "{0} 的网络不通"),
+        Reason::Resigned if w.is_cluster() => localized("{0} gave up slots", "{0} 放弃了槽"),
+        Reason::Resigned => localized("{0} stopped being the master", "{0} 不再是主节点"),
+        Reason::Paused => localized("{0} paused writes", "{0} 暂停了写入"),
+        Reason::BrokenMigration => localized(
+            "{0} sent new keys to a node that did not take them",
+            "{0} 把新的键转给了不接收它们的节点",
+        ),
+        Reason::Refuses(Refusal::Other) => localized("{0} replied with errors", "{0} 返回错误"),
+        Reason::Refuses(_) => localized("{0} replied {2}", "{0} 返回 {2}"),
+        Reason::Unannounced => {
+            localized("no sentinel in reach named {0}", "连得上的哨兵都没有指向 {0}")
+        }
+    };
+    let names = Vec::from_iter(masters.iter().map(|&master| w.names.host_name(master)));
+    let was = if masters.len() == 1 { "was" } else { "were" };
+    let code = if let Reason::Refuses(refusal) = reason { refusal.code() } else { None };
+    text.with(Lang::current(), &[&abbreviated_names(&names), &was, &code.unwrap_or_default()])
+}
