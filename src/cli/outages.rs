@@ -5,7 +5,7 @@ use std::cmp::Reverse;
 use serde::Serialize;
 
 use crate::base::{Dur, SimTime, tr};
-use crate::explain::outage::{extent, story, why_stuck};
+use crate::explain::outage::{extent, spared_sentence, story, why_stuck};
 use crate::explain::summary::{Summary, abbreviated_names};
 use crate::report::{Cell, Column, Report, Table, Tone, counted};
 use crate::service::{Account, Outage, Reason, Span};
@@ -66,8 +66,12 @@ fn describe(w: &World, outage: &Outage, summary: &Summary) -> String {
     }
 }
 
-/// Adds why clients were stuck. Without `-v`, only for the one that suffered most.
-pub(super) fn add_stuck_clients(report: &mut Report, w: &World, summary: &Summary) {
+/// Adds what differed between clients: for whom the outage was shorter, and why some were stuck.
+/// Without `-v`, only for the one that was stuck for the longest time.
+pub(super) fn add_clients(report: &mut Report, w: &World, summary: &Summary) {
+    if let Some(sentence) = summary.account.longest_outage().and_then(|o| spared_sentence(w, o)) {
+        report.text(sentence);
+    }
     let most = if report.is_verbose() { MAX_VERBOSE_ROWS } else { 1 };
     for stuck in summary.stuck.iter().take(most) {
         report.text(why_stuck(w, stuck));
@@ -192,7 +196,7 @@ fn outage_json<'a>(w: &'a World, outage: &Outage) -> OutageJson<'a> {
     }
     let (from_ms, to_ms) = ends(w, outage.span);
     let slots = outage.slots.to_string();
-    OutageJson { from_ms, to_ms, slots, clients: names(w, &outage.clients), causes }
+    OutageJson { from_ms, to_ms, slots, clients: names(w, outage.clients.keys()), causes }
 }
 
 fn names<'a, 'b>(w: &'a World, hosts: impl IntoIterator<Item = &'b HostId>) -> Vec<&'a str> {

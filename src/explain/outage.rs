@@ -109,6 +109,39 @@ fn blame(w: &World, stuck: &StuckClient) -> String {
     }
 }
 
+/// Says for which clients an outage was much shorter than for the others, if it was for any.
+pub(crate) fn spared_sentence(w: &World, outage: &Outage) -> Option<String> {
+    let mut hit = Vec::new();
+    let mut spared = Vec::new();
+    let mut longest = Dur::ZERO;
+    for client in &w.plan.clients {
+        let span = w.host(&client.name).and_then(|host| outage.clients.get(&host));
+        let length = span.map_or(Dur::ZERO, |span| span.length());
+        if length + Dur::secs(1) < outage.span.length() {
+            spared.push(&client.name);
+            longest = longest.max(length);
+        } else {
+            hit.push(&client.name);
+        }
+    }
+    if hit.is_empty() || spared.is_empty() {
+        return None;
+    }
+    let hit = abbreviated_names(&hit);
+    let spared = abbreviated_names(&spared);
+    if longest == Dur::ZERO {
+        return Some(tr!(
+            "The outage affected {hit}, but not {spared}.",
+            "不可用只影响了 {hit}，没有影响 {spared}。"
+        ));
+    }
+    let longest = longest.rounded();
+    Some(tr!(
+        "The outage lasted that long for {hit}, and {longest} for {spared}.",
+        "对 {hit} 来说不可用时间有这么长，对 {spared} 来说只有 {longest}。"
+    ))
+}
+
 /// Says which slots an outage affected. Empty outside a cluster.
 pub(crate) fn extent(w: &World, outage: &Outage) -> String {
     match outage.slots.len() {
@@ -171,7 +204,9 @@ fn describe_reason(w: &World, reason: Reason, masters: &[HostId]) -> String {
         Reason::Frozen => localized("{0} {1} frozen", "{0} 被暂停"),
         Reason::Busy => localized("{0} {1} blocked", "{0} 被阻塞"),
         Reason::CutOff => localized("{0} {1} cut off", "{0} 的网络不通"),
-        Reason::Resigned if w.is_cluster() => localized("{0} gave up slots", "{0} 放弃了槽"),
+        Reason::Resigned if w.is_cluster() => {
+            localized("{0} no longer claimed slots", "{0} 不再持有这些槽")
+        }
         Reason::Resigned => localized("{0} stopped being the master", "{0} 不再是主节点"),
         Reason::Paused => localized("{0} paused writes", "{0} 暂停了写入"),
         Reason::BrokenMigration => localized(

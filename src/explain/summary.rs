@@ -22,7 +22,7 @@ use super::{
 };
 use crate::base::{Id as _, SimTime, listed, tr};
 use crate::report::{Report, counted};
-use crate::service::{Account, Span, StuckClient};
+use crate::service::{Account, Service, Span, StuckClient};
 use crate::trace::{Event, Fact, HostId, NodeId};
 use crate::world::World;
 
@@ -77,6 +77,9 @@ impl Summary {
         }
         summary.failovers.sort_by_key(|recap| recap.milestones.promoted);
         summary.account = Account::of(w);
+        if Service::of(w).is_up() {
+            summary.lost.clear();
+        }
         summary.stuck = summary.account.stuck_clients(w);
         for recap in &mut summary.failovers {
             recap.link_to(w, &summary.account);

@@ -22,6 +22,14 @@ impl Span {
         Span { from: now, to: now, is_over: false }
     }
 
+    /// Ends it, unless it is over already.
+    fn end_at(&mut self, now: SimTime) {
+        if !self.is_over {
+            self.to = now;
+            self.is_over = true;
+        }
+    }
+
     pub fn length(self) -> Dur {
         self.to.since(self.from)
     }
@@ -43,8 +51,8 @@ pub(crate) struct Outage {
     pub span: Span,
     /// The slots that were affected at any time. Outside a cluster, these are all.
     pub slots: SlotSet,
-    /// The clients that were affected at any time.
-    pub clients: BTreeSet<HostId>,
+    /// The clients that were affected, each with the part of the outage in which it was.
+    pub clients: BTreeMap<HostId, Span>,
     /// In the order in which they began. They may overlap.
     pub causes: Vec<(Cause, Span)>,
 }
@@ -147,15 +155,19 @@ impl Bookkeeper {
         let outage = self.outage.get_or_insert_with(|| Outage {
             span: Span::beginning_at(now),
             slots: SlotSet::default(),
-            clients: BTreeSet::new(),
+            clients: BTreeMap::new(),
             causes: Vec::new(),
         });
         outage.slots.insert_all(&service.unserved);
-        outage.clients.extend(&service.clients);
+        for span in outage.clients.values_mut() {
+            span.end_at(now);
+        }
+        for &client in &service.clients {
+            outage.clients.entry(client).or_insert(Span::beginning_at(now)).is_over = false;
+        }
         let ended = self.open_causes.extract_if(.., |cause, _| !service.causes.contains(cause));
         for (_, index) in ended {
-            let span = &mut outage.causes[index].1;
-            *span = Span { from: span.from, to: now, is_over: true };
+            outage.causes[index].1.end_at(now);
         }
         for &cause in &service.causes {
             self.open_causes.entry(cause).or_insert_with(|| {
@@ -167,10 +179,12 @@ impl Bookkeeper {
 
     fn close_outage(&mut self, now: SimTime, is_over: bool) {
         let Some(mut outage) = self.outage.take() else { return };
-        outage.span = Span { from: outage.span.from, to: now, is_over };
-        for index in std::mem::take(&mut self.open_causes).into_values() {
-            let span = &mut outage.causes[index].1;
-            *span = Span { from: span.from, to: now, is_over };
+        self.open_causes.clear();
+        let causes = outage.causes.iter_mut().map(|(_, span)| span);
+        for span in causes.chain(outage.clients.values_mut()).chain([&mut outage.span]) {
+            if !span.is_over {
+                *span = Span { from: span.from, to: now, is_over };
+            }
         }
         if !outage.span.is_latency() {
             self.account.outages.push(outage);

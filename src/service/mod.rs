@@ -3,12 +3,16 @@
 //! [`Service`] is the state at one moment, and [`Account`] the history of a run. All commands and
 //! screens take their outages from here. This module has facts only; `explain` has the words.
 //!
-//! | term | meaning |
-//! | --- | --- |
-//! | served | A slot is served at a place while a master that can be reached from there would accept a write of a new key to it. Outside a cluster, a master and its replicas have one slot. With sentinels, the master must be one that a reachable sentinel names, or the one that the place already uses. |
-//! | place | Where a client is. Without clients, it is the side of a partition with the most voters. |
-//! | outage | An unbroken time in which some slot is not served at some place. A slot counts if it had a master at time zero, or has accepted writes since. |
-//! | two masters | A time in which two masters accept writes to one slot, and clients may know of both. |
+//! - A slot is **served** at a place while a master that can be reached from there would accept a
+//!   write of a new key to it. Outside a cluster, a master and its replicas have one slot. With
+//!   sentinels, the master must be one that a reachable sentinel names, or the one that the place
+//!   already uses.
+//! - A **place** is where a client is. Without clients, it is the side of a partition with the most
+//!   voters.
+//! - An **outage** is an unbroken time in which some slot is not served at some place. A slot
+//!   counts if it had a master at time zero, or has accepted writes since.
+//! - **Two masters** is a time in which two masters accept writes to one slot, and clients may know
+//!   of both.
 //!
 //! The world records what each node would do with a write (`world::probe::stances`). `replay` goes
 //! through that record, `places` decides who can reach whom, and `cluster` and `replication` say
@@ -28,6 +32,7 @@ pub(crate) use crate::world::probe::stances::SHORTEST_OUTAGE;
 pub(crate) use account::{Account, Outage, Span};
 pub(crate) use stuck::StuckClient;
 
+use crate::base::SimTime;
 use crate::slot::SlotSet;
 use crate::trace::HostId;
 use crate::world::World;
@@ -88,11 +93,7 @@ impl Reason {
 impl Service {
     /// Returns the present state. Before time zero, nothing is recorded, so nothing is served.
     pub fn of(w: &World) -> Service {
-        let mut replay = Replay::new(w);
-        while replay.next_change().is_some() {
-            replay.apply_next_changes();
-        }
-        replay.service_at(w.now())
+        Replay::to_end(w).service_at(w.now())
     }
 
     /// Returns whether every slot is served at every place.
@@ -104,9 +105,37 @@ impl Service {
         !self.rivals.is_empty()
     }
 
+    /// Returns what is wrong with a master, if its slots are not served.
+    pub fn reason_of(&self, master: HostId) -> Option<Reason> {
+        self.causes.iter().find(|cause| cause.master == master).map(|cause| cause.reason)
+    }
+
     /// Returns the masters that are down, frozen, busy or cut off, and have not been replaced.
     pub fn absent_masters(&self) -> BTreeSet<HostId> {
         let absences = self.causes.iter().filter(|cause| cause.reason.is_absence());
         absences.map(|cause| cause.master).collect()
+    }
+}
+
+/// Follows the service of one run for a caller that looks often. It only works when something has
+/// changed.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Watch {
+    service: Service,
+    revision: u64,
+    /// When `service` may be outdated without a change, because a pause or some work ends.
+    expires: SimTime,
+}
+
+impl Watch {
+    /// Returns the state at a time that is not before the world's latest event.
+    pub fn look(&mut self, w: &World, now: SimTime) -> &Service {
+        if self.revision != w.stances.revision || now >= self.expires {
+            let mut replay = Replay::to_end(w);
+            self.service = replay.service_at(now);
+            self.revision = w.stances.revision;
+            self.expires = replay.next_deadline().unwrap_or(SimTime::MAX);
+        }
+        &self.service
     }
 }

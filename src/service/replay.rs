@@ -107,6 +107,15 @@ impl<'a> Replay<'a> {
         }
     }
 
+    /// Returns a replay that has applied all changes.
+    pub fn to_end(world: &'a World) -> Replay<'a> {
+        let mut replay = Replay::new(world);
+        while replay.next_change().is_some() {
+            replay.apply_next_changes();
+        }
+        replay
+    }
+
     pub fn next_change(&self) -> Option<SimTime> {
         self.changes.first().map(|(at, _)| *at)
     }

@@ -37,8 +37,8 @@ impl Account {
         let from = true_time(struggle.from);
         let to = true_time(struggle.to);
         let mut servers_part = Dur::ZERO;
-        for outage in self.outages.iter().filter(|outage| outage.clients.contains(&client)) {
-            servers_part += outage.span.overlap(from, to);
+        for span in self.outages.iter().filter_map(|outage| outage.clients.get(&client)) {
+            servers_part += span.overlap(from, to);
         }
         let span = Span { from, to, is_over: struggle.is_over };
         let own_part = span.length().saturating_sub(servers_part);

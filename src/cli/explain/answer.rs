@@ -36,15 +36,14 @@ pub(super) fn add(
     scenario: &str,
 ) {
     let mut history = summary.verdict(w);
-    let clean_failover = summary.clean_failover();
-    if let Some(share) = clean_failover.and_then(share_sentence)
+    if let Some(share) = summary.clean_failover().and_then(share_sentence)
         && summary.stuck.is_empty()
     {
         history = tr!("{history} {share}", "{history}{share}");
     }
     report.answer(ending.tone(Tone::Strong), ending.append_verdict(history));
     report.blank();
-    if clean_failover.is_none() {
+    if needs_table_of_outages(summary) {
         outages::add_table(report, w, summary);
     }
     let has_room = !ending.is_alarming() || report.is_verbose();
@@ -60,10 +59,24 @@ pub(super) fn add(
         _ => {}
     }
     report.blank();
-    outages::add_stuck_clients(report, w, summary);
+    outages::add_clients(report, w, summary);
     add_restarts(report, summary);
     summary.add_remarks(report);
     ending.add_state(report, &summary.lost, true);
+}
+
+/// Returns whether the headline and the story leave open when and why writes were down.
+fn needs_table_of_outages(summary: &Summary) -> bool {
+    if summary.account.outages.len() != 1 || !summary.account.two_masters.is_empty() {
+        return true;
+    }
+    match &summary.failovers[..] {
+        [] => summary.lost.is_empty(),
+        [only] if only.milestones.is_planned() => {
+            only.outage.is_none() || only.aftermath().is_some()
+        }
+        _ => summary.clean_failover().is_none(),
+    }
 }
 
 /// Returns whether a lower timeout would have helped most.
@@ -144,7 +157,7 @@ fn add_failovers(report: &mut Report, w: &World, summary: &Summary, slowest: &Re
     slowest.add_phases(report);
 }
 
-/// Returns the shortest, median and longest duration of many failovers, and the same for each phase.
+/// Returns the shortest, median and longest time of many failovers, and of each phase.
 fn phase_spread_table(failovers: &[Recap]) -> Table {
     let mut phases: BTreeMap<Phase, Vec<Dur>> = BTreeMap::new();
     for time in failovers.iter().flat_map(Recap::shown_phases) {

@@ -115,7 +115,7 @@ impl RunReport<'_> {
             outages::add_table(&mut report, &self.outcome.world, &self.summary);
         }
         self.writes.add_clients(&mut report);
-        outages::add_stuck_clients(&mut report, &self.outcome.world, &self.summary);
+        outages::add_clients(&mut report, &self.outcome.world, &self.summary);
         self.writes.add_losses(&mut report);
         self.ending.add_state(&mut report, &self.summary.lost, true);
         checks::add_result(&mut report, self.outcome);
@@ -133,7 +133,7 @@ impl RunReport<'_> {
         self.ending.add_state(&mut report, &self.summary.lost, true);
         report.blank();
         self.writes.add_clients(&mut report);
-        outages::add_stuck_clients(&mut report, w, &self.summary);
+        outages::add_clients(&mut report, w, &self.summary);
         self.writes.add_losses(&mut report);
         add_health(&mut report, w);
         checks::add_all(&mut report, self.outcome);

@@ -56,8 +56,8 @@ table! {
     shortcuts: Option<bool> = "true or false", "true",
         "With `false`, every cron runs and loops over all nodes as in Redis, and the simulator checks its caches. The run is the same, but slower.";
     end: Option<Spanned<Time>> = TIME, "10s after the last step",
-        "The length of the run, counted from the moment the cluster is formed. Without it, the \
-         trials of `lab` go on until the deployment has recovered.";
+        "The length of the run, counted from the moment the cluster is formed. Without it, \
+         `run`, `explain` and `lab` go on until the deployment has recovered.";
     breaks: Vec<Spanned<String>> = "list of invariants", "none",
         "[Invariants](#invariants) that the run must violate, because it shows a known defect. The run fails if one of them holds.";
     cluster: Option<Spanned<Cluster>> = "table", "this or `replication`", "The nodes of a cluster; see `[cluster]`.";

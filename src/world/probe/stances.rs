@@ -87,12 +87,15 @@ pub(crate) enum Change {
 pub(crate) struct Stances {
     /// In chronological order.
     pub changes: Vec<(SimTime, Change)>,
+    /// Grows whenever `changes` is edited.
+    pub revision: u64,
     /// The latest stance of each node. Empty before time zero.
     latest: Vec<Stance>,
 }
 
 impl Stances {
     fn record(&mut self, now: SimTime, host: HostId, stance: Stance) {
+        self.revision += 1;
         let previous = std::mem::replace(&mut self.latest[host.index()], stance.clone());
         // A reshard makes a blocking call for every few keys.
         let is_end_of_call = Stance { is_blocked: true, ..stance.clone() } == previous;
@@ -155,6 +158,7 @@ impl World {
         if self.formed_at.is_some() {
             let cuts = Arc::new(self.net.cuts.keys().copied().collect());
             self.stances.changes.push((self.now, Change::Cuts(cuts)));
+            self.stances.revision += 1;
         }
     }
 
