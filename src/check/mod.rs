@@ -161,7 +161,7 @@ pub(crate) fn run_for_search(plan: &Arc<Plan>, script: &Script, seed: u64) -> (O
     let mut run = Run::new(plan, seed, Level::Headline);
     run.is_search = true;
     run.advance(script, script.over());
-    let downtime = run.monitor.downtime();
+    let downtime = run.monitor.downtime(&run.world);
     (run.finish(script), downtime)
 }
 

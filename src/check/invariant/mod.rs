@@ -13,7 +13,7 @@ mod slots;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use super::service::{Downtime, Service};
+use super::service::{Downtime, ServiceCheck};
 use super::{ledger::Book, shards::Shards, violation};
 use crate::base::{Dur, SimTime};
 use crate::redis::{bus::Bus, registry::ClaimId, rules::SubReplica};
@@ -93,7 +93,7 @@ pub struct Monitor {
     /// or been promoted.
     unsynced: BTreeSet<HostId>,
     /// Set if the invariants [for searches](Invariant::is_for_searches) are checked.
-    pub(super) service: Option<Box<Service>>,
+    pub(super) service: Option<Box<ServiceCheck>>,
 }
 
 impl Monitor {
@@ -118,8 +118,8 @@ impl Monitor {
         }
     }
 
-    pub(super) fn downtime(&self) -> Downtime {
-        self.service.as_ref().map(|service| service.downtime).unwrap_or_default()
+    pub(super) fn downtime(&self, w: &World) -> Downtime {
+        self.service.as_ref().map(|service| service.downtime(w)).unwrap_or_default()
     }
 
     fn check_service(&mut self, w: &World) {

@@ -132,7 +132,7 @@ impl Ideal {
             Outage::Paused(_) if faults.degraded_at > SimTime::ZERO => {
                 return self.down_until.max(faults.degraded_at + LONGEST_PAUSE + ELECTION_DELAY);
             }
-            Outage::AsConfigured => self.allow_until(now),
+            Outage::Imposed => self.allow_until(now),
             Outage::Unclaimed(_) if w.plan.has_sentinels() => {
                 self.allow_until(faults.faulty_at + recovery);
             }

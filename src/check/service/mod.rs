@@ -1,9 +1,9 @@
 //! Every second without service needs an excuse.
 //!
-//! A [`Service`] looks at a deployment ten times a second. `faults` knows what has been done to it.
-//! `ideal` derives from that how long an ideal deployment with the same timeouts could be down. If
-//! the real one is down for clearly longer, `outage` says what it is waiting for. `commands` holds
-//! it to the commands that it has accepted while it was healthy.
+//! A [`ServiceCheck`] looks at the service ten times a second. `faults` knows what has been done to
+//! the deployment. `ideal` derives from that how long an ideal one with the same timeouts could be
+//! down. If the real one is down for clearly longer, `outage` says what it is waiting for.
+//! `commands` holds it to the commands that it has accepted while it was healthy.
 //!
 //! Only `outage` knows of particular defects, and it only chooses the words.
 
@@ -14,6 +14,7 @@ mod outage;
 
 use super::ledger::owners::{Owners, Process};
 use crate::base::{Dur, SimTime};
+use crate::service::{Account, Watch};
 use crate::trace::{Event, Fact, FactId};
 use crate::world::World;
 use commands::Commands;
@@ -34,7 +35,8 @@ pub(crate) struct Downtime {
 }
 
 #[derive(Clone, Debug, Default)]
-pub(super) struct Service {
+pub(super) struct ServiceCheck {
+    service: Watch,
     owners: Owners,
     /// The processes that own slots.
     masters: Vec<Process>,
@@ -46,10 +48,11 @@ pub(super) struct Service {
     /// The first outage that was too long: from when on, and why.
     overdue: Option<(SimTime, Cause)>,
     is_overdue_now: bool,
-    pub downtime: Downtime,
+    /// For how long that outage lasted beyond its excuse.
+    needless: Dur,
 }
 
-impl Service {
+impl ServiceCheck {
     pub fn watch(&mut self, w: &World, id: FactId, e: &Event) {
         self.has_news = true;
         if matches!(e.fact, Fact::MasterModeEnabled { .. }) {
@@ -68,7 +71,7 @@ impl Service {
         }
         self.faults.look(w, now, &self.masters);
         self.ideal.look(w, now, &self.faults, &self.masters);
-        let outage = Outage::find(w, now, &self.masters);
+        let outage = Outage::find(w, now, self.service.look(w, now), &self.masters);
         let is_healthy = outage.is_none() && self.faults.is_calm(w, now);
         self.commands.look(w, now, is_healthy, &self.faults, &self.owners);
 
@@ -77,15 +80,14 @@ impl Service {
             self.is_overdue_now = false;
             return;
         };
-        self.downtime.total += LOOK_PERIOD;
         let down_since = *self.down_since.get_or_insert(now);
         let due = down_since.max(self.ideal.excuse(w, now, &self.faults, &self.masters, outage));
         if self.overdue.is_none() && now > due + MARGIN {
             self.overdue = Some((due, outage.cause(w, down_since)));
             self.is_overdue_now = true;
-            self.downtime.needless = now.since(due);
+            self.needless = now.since(due);
         } else if self.is_overdue_now && now > due {
-            self.downtime.needless += LOOK_PERIOD;
+            self.needless += LOOK_PERIOD;
         }
     }
 
@@ -102,10 +104,14 @@ impl Service {
         }
     }
 
+    pub fn downtime(&self, w: &World) -> Downtime {
+        Downtime { total: Account::of(w).downtime(), needless: self.needless }
+    }
+
     /// Returns when the deployment first lost time, and how.
     pub fn lost_time(&self) -> Option<(SimTime, String)> {
         let (at, cause) = self.overdue.as_ref()?;
-        Some((*at, cause.describe(self.downtime.needless)))
+        Some((*at, cause.describe(self.needless)))
     }
 
     /// Returns when an accepted command first came to nothing, and how.

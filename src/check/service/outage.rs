@@ -1,15 +1,16 @@
-//! Whether every slot accepts writes, and if not, what the deployment is waiting for.
+//! Sorts the causes of an outage by their excuses, and says what the deployment is waiting for.
 
 use std::fmt::Display;
 
 use crate::base::{Dur, SimTime};
 use crate::check::ledger::owners::Process;
 use crate::check::violation::{self, Description};
+use crate::service::{Reason, Refusal, Service};
 use crate::trace::{DenyReason, Event, Fact, HostId, sentinel};
 use crate::world::World;
 
-/// Why some slots accept no writes. Each host is their master.
-#[derive(Clone, Copy, Debug)]
+/// Why some slots accept no writes, the most telling first. Each host is their master.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Outage {
     Down(HostId),
     /// It runs, but is no longer their master, and nobody else is.
@@ -18,8 +19,9 @@ pub(super) enum Outage {
     Refuses(HostId),
     /// It holds writes back. This may also be a former master.
     Paused(HostId),
-    /// A master is loading, or lacks the replicas, the memory or the disk that it is told to need.
-    AsConfigured,
+    /// The protocol cannot end it. For example, a client is cut off, or a master lacks the
+    /// replicas, the memory or the disk that it is told to need.
+    Imposed,
 }
 
 /// A description, and the nodes in it.
@@ -43,28 +45,24 @@ pub(super) fn is_running(w: &World, master: Process) -> bool {
 }
 
 impl Outage {
-    pub fn find(w: &World, now: SimTime, masters: &[Process]) -> Option<Outage> {
-        let is_down =
-            |master: &&Process| !is_running(w, **master) || !w.hosts[master.host].is_running(now);
-        if let Some(master) = masters.iter().find(is_down) {
-            return Some(Outage::Down(master.host));
+    pub fn find(w: &World, now: SimTime, service: &Service, masters: &[Process]) -> Option<Outage> {
+        let mut found = Vec::new();
+        for cause in &service.causes {
+            let is_gone = |old: &Process| old.host == cause.master && !is_running(w, *old);
+            found.push(match cause.reason {
+                // It has come back without its disk.
+                Reason::Resigned if masters.iter().any(is_gone) => Outage::Down(cause.master),
+                Reason::Down | Reason::Frozen | Reason::Busy => Outage::Down(cause.master),
+                Reason::Resigned => Outage::Unclaimed(cause.master),
+                Reason::Refuses(Refusal::ClusterDown) => Outage::Refuses(cause.master),
+                Reason::Paused => Outage::Paused(cause.master),
+                Reason::Refuses(_)
+                | Reason::CutOff
+                | Reason::BrokenMigration
+                | Reason::Unannounced => Outage::Imposed,
+            });
         }
-        let mut found = None;
-        for (host, server) in w.servers().filter(|&(host, _)| w.hosts[host].is_active()) {
-            let is_master = masters.iter().any(|master| master.host == host);
-            let has_slots = server.bus.as_ref().is_none_or(|bus| bus.me().may_vote());
-            let is_paused = server.is_paused(w.hosts[host].clock.read(now).ms());
-            if is_master && !(server.is_master() && has_slots) {
-                return Some(Outage::Unclaimed(host));
-            } else if is_master && server.bus.as_ref().is_some_and(|bus| !bus.state_ok) {
-                found = Some(Outage::Refuses(host));
-            } else if is_master && server.write_error(&w.hosts[host].rules.texts).is_some() {
-                found = found.or(Some(Outage::AsConfigured));
-            } else if is_paused && (is_master || !server.sessions.postponed.is_empty()) {
-                found = found.or(Some(Outage::Paused(host)));
-            }
-        }
-        found
+        found.into_iter().min().or_else(|| node_that_holds_clients(w, now).map(Outage::Paused))
     }
 
     pub fn may_need_election(self) -> bool {
@@ -81,9 +79,21 @@ impl Outage {
             Outage::Refuses(host) => why_refusing(w, host, since),
             Outage::Unclaimed(host) => Cause(&violation::NO_MASTER, vec![name(host)]),
             Outage::Paused(host) => Cause(&violation::LONG_PAUSE, vec![name(host)]),
-            Outage::AsConfigured => unreachable!("this is always excused"),
+            Outage::Imposed => unreachable!("this is always excused"),
         }
     }
+}
+
+/// Returns a node whose pause holds requests back. A former master can do that while its successor
+/// serves, which is no outage, but as needless.
+fn node_that_holds_clients(w: &World, now: SimTime) -> Option<HostId> {
+    for (host, server) in w.servers().filter(|&(host, _)| w.hosts[host].is_active()) {
+        let is_paused = server.is_paused(w.hosts[host].clock.read(now).ms());
+        if is_paused && !server.sessions.postponed.is_empty() {
+            return Some(host);
+        }
+    }
+    None
 }
 
 /// Returns the events from a time on, the latest first.
