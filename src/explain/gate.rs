@@ -1,8 +1,8 @@
-//! The gates that a failover has to pass, in a cluster and with sentinels alike.
+//! The steps at which a failover can be stuck, in a cluster and with sentinels alike.
 
 use crate::base::{Localized, localized, tr};
 
-/// An outage lasts for as long as one of these stays closed. They open in this order.
+/// A step that a failover has to pass, in this order.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Gate {
     /// Somebody notices that the master does not reply.
@@ -20,23 +20,42 @@ pub(crate) enum Gate {
 }
 
 impl Gate {
-    /// Says that this gate is closed, and quotes the line of a process that shows it.
+    /// Says that a failover is stuck here, and quotes the line of a process that shows it.
     pub fn cite(self, witness: &str, line: &str) -> String {
-        let gate = self.name();
-        tr!(
-            "first closed gate: {gate} ({witness} says `{line}`)",
-            "卡在“{gate}”这一关（{witness} 的原话：`{line}`）"
-        )
+        let why = self.failure();
+        tr!("{why} ({witness} says `{line}`)", "{why}（{witness} 的原话：`{line}`）")
     }
 
-    pub fn name(self) -> Localized {
+    /// Says in a clause what is missing while a failover is stuck here.
+    pub fn failure(self) -> Localized {
         match self {
-            Gate::Suspicion => localized("suspicion", "怀疑"),
-            Gate::Agreement => localized("agreement", "达成一致"),
-            Gate::Candidate => localized("candidate", "候选者"),
-            Gate::Votes => localized("votes", "选票"),
-            Gate::Promotion => localized("promotion", "提升"),
-            Gate::Clients => localized("clients", "客户端"),
+            Gate::Suspicion => localized("nobody suspects the master yet", "还没有节点怀疑主节点"),
+            Gate::Agreement => localized(
+                "too few nodes agree that the master has failed",
+                "认定主节点故障的节点不够",
+            ),
+            Gate::Candidate => localized("no replica is ready to take over", "没有从节点能够接替"),
+            Gate::Votes => localized("no candidate has a majority", "没有候选者得到多数票"),
+            Gate::Promotion => localized(
+                "the selected replica has not become a master",
+                "选中的从节点没有成为主节点",
+            ),
+            Gate::Clients => localized(
+                "clients find no master that takes writes",
+                "客户端找不到接受写入的主节点",
+            ),
+        }
+    }
+
+    /// Returns the name in JSON.
+    pub fn name(self) -> &'static str {
+        match self {
+            Gate::Suspicion => "suspicion",
+            Gate::Agreement => "agreement",
+            Gate::Candidate => "candidate",
+            Gate::Votes => "votes",
+            Gate::Promotion => "promotion",
+            Gate::Clients => "clients",
         }
     }
 }

@@ -4,7 +4,8 @@
 use std::collections::BTreeSet;
 
 use super::obstacle::Obstacle;
-use crate::base::{Dur, listed, tr};
+use crate::base::{Dur, Lang, listed, localized, tr};
+use crate::trace::thought::Unfit;
 
 /// A master as seen by its sentinels.
 #[derive(Clone, Debug, Default)]
@@ -60,7 +61,47 @@ pub(crate) struct Peer {
 pub(crate) struct KnownReplica {
     pub name: String,
     /// Why the replica cannot be promoted, or `None` if it can.
-    pub unfit_reason: Option<&'static str>,
+    pub drawback: Option<Drawback>,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Drawback {
+    /// The deployment has no node at its address.
+    Missing,
+    Down,
+    CutOff,
+    Unfit(Unfit),
+}
+
+impl Drawback {
+    /// Says in a clause that these replicas have it.
+    fn describe(self, replicas: &[&str]) -> String {
+        let text = match self {
+            Drawback::Missing => localized("{0} {1} not there", "{0} 不存在"),
+            Drawback::Down | Drawback::Unfit(Unfit::Down) => {
+                localized("{0} {1} down", "{0} 已下线")
+            }
+            Drawback::CutOff => localized("{0} {1} cut off", "{0} 的网络不通"),
+            Drawback::Unfit(Unfit::Disconnected) => {
+                localized("{0} {1} not connected", "与 {0} 的连接已断开")
+            }
+            Drawback::Unfit(Unfit::Silent) => {
+                localized("{0} {2} not answered a PING for 5 s", "{0} 已有 5 s 没有回应 PING")
+            }
+            Drawback::Unfit(Unfit::PriorityZero) => {
+                localized("{0} {2} replica-priority 0", "{0} 的 replica-priority 是 0")
+            }
+            Drawback::Unfit(Unfit::OldInfo) => {
+                localized("the last INFO of {0} is too old", "{0} 上一次的 INFO 太旧")
+            }
+            Drawback::Unfit(Unfit::LinkDownTooLong) => localized(
+                "{0} {2} been cut off from the master for too long",
+                "{0} 与主节点断开太久",
+            ),
+        };
+        let (is, has) = if replicas.len() == 1 { ("is", "has") } else { ("are", "have") };
+        text.with(Lang::current(), &[&listed(replicas), &is, &has])
+    }
 }
 
 /// The prospects of a failover led by one sentinel, given the nodes that it can reach.
@@ -181,7 +222,7 @@ impl MonitoredMaster {
             eligible_replicas: by
                 .replicas
                 .iter()
-                .filter(|r| r.unfit_reason.is_none() && reaches(&by.name, &r.name))
+                .filter(|r| r.drawback.is_none() && reaches(&by.name, &r.name))
                 .count(),
         }
     }
@@ -262,19 +303,28 @@ impl MonitoredMaster {
         }
         if best.by.replicas.is_empty() && strangers.is_empty() {
             out.push(Obstacle::NoReplica { master: master.clone() }.describe());
-        } else if best.eligible_replicas == 0 {
-            let unfit = |r: &KnownReplica| {
-                let why = match r.unfit_reason {
-                    Some(why) => why.to_string(),
-                    None if reaches(&r.name, &r.name) => tr!("it is cut off", "它的网络不通"),
-                    None => tr!("it is down", "它已下线"),
-                };
-                tr!("{} cannot be promoted: {why}", "{} 不能被提升：{why}", r.name)
-            };
-            out.extend(best.by.replicas.iter().map(unfit));
+        } else if best.eligible_replicas == 0 && !best.by.replicas.is_empty() {
+            out.push(describe_drawbacks(&best.by.replicas, reaches));
         }
         out
     }
+}
+
+/// Explains why none of these replicas can be promoted.
+fn describe_drawbacks(replicas: &[KnownReplica], reaches: &dyn Fn(&str, &str) -> bool) -> String {
+    let mut groups: Vec<(Drawback, Vec<&str>)> = Vec::new();
+    for replica in replicas {
+        let name = replica.name.as_str();
+        let absence = if reaches(name, name) { Drawback::CutOff } else { Drawback::Down };
+        let drawback = replica.drawback.unwrap_or(absence);
+        match groups.iter_mut().find(|(known, _)| *known == drawback) {
+            Some((_, names)) => names.push(name),
+            None => groups.push((drawback, vec![name])),
+        }
+    }
+    let clauses = Vec::from_iter(groups.iter().map(|(drawback, names)| drawback.describe(names)));
+    let why = clauses.join(&tr!("; ", "；"));
+    tr!("no replica can take over: {why}", "没有从节点可以接替：{why}")
 }
 
 fn names<'a>(sentinels: &[&'a Sentinel]) -> Vec<&'a str> {

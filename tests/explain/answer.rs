@@ -10,7 +10,7 @@ const PLAIN: &str = "[replication]\nreplicas = 1\nconfig = { repl-diskless-sync-
 fn names_the_outage_its_largest_share_and_the_setting_behind_it() {
     let args = ["explain", "--set", "cluster-node-timeout=3s", "--version", "valkey-9.1"];
     let report = with_cluster(&args, SAVED, &[KILL]);
-    assert!(report.out.starts_with("n4 replaced n1 after "), "{}", report.out);
+    assert!(report.out.starts_with("n4 replaced n1. Outage: "), "{}", report.out);
     report.has(&[
         "Detecting the failure took ",
         "lower cluster-node-timeout (now 3 s):\n  slotscope lab budget ",
@@ -36,9 +36,13 @@ fn runs_without_a_failover_have_a_verdict() {
     let verdict = |steps: &[(&str, &str)]| with_cluster(&["explain", "-q"], SAVED, steps).out;
     assert_eq!(verdict(&[("5s", "kill = \"n4\"")]), "No failover took place.\n");
     let back = verdict(&[KILL, ("6s", "start = \"n1\"")]);
-    assert_eq!(back, "No failover took place: n1 was back after 1 s.\n");
+    assert_eq!(back, "No failover took place: n1 was back after 1 s. Outage: 3.03 s.\n");
     let steps = [("4s", "kill = \"n4\""), ("5s", "pause = \"n1\""), ("12s", "resume = \"n1\"")];
-    assert_eq!(verdict(&steps), "n1 was considered down, but was not replaced.\n");
+    let paused = verdict(&steps);
+    assert!(
+        paused.starts_with("n1 was considered down, but was not replaced. Outage: 7"),
+        "{paused}"
+    );
     let failover = ("5.1s", "command = { node = \"n4\", run = \"CLUSTER FAILOVER\" }");
     let steps = [("5s", "cut = { from = \"n1\", to = \"n4\" }"), failover];
     with_cluster(&["explain"], SAVED, &steps).has(&["CLUSTER FAILOVER on n4 timed out"]);

@@ -98,7 +98,11 @@ const INCIDENTS: &[Incident] = &[
     ),
     ("sentinel/no-master", &[OUTAGE, "there is no master"], &[]),
     ("sentinel/noreplicas", &[OUTAGE, "NOREPLICAS", "min-replicas-to-write"], &[]),
-    ("sentinel/not-promoted", &[OUTAGE, "SLAVEOF", "gate: promotion", STUCK, "acl setuser"], &[]),
+    (
+        "sentinel/not-promoted",
+        &[OUTAGE, "SLAVEOF", "has not become a master", STUCK, "acl setuser"],
+        &[],
+    ),
     (
         "sentinel/rotated",
         &["At the end, clients can write", "NOAUTH", "sentinel set orders auth-pass"],
@@ -116,7 +120,7 @@ const INCIDENTS: &[Incident] = &[
     ),
     (
         "sentinel/renamed",
-        &[OUTAGE, "CONFIG", "gate: promotion"],
+        &[OUTAGE, "CONFIG", "has not become a master"],
         &["without effect", "n2 replaced n1"],
     ),
     ("sentinel/no-channels", &[OUTAGE, "__sentinel__:hello", "no-good-slave", "acl setuser"], &[]),

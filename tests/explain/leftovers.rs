@@ -73,7 +73,7 @@ fn sentinels_with_a_copied_id_do_not_count_each_other() {
         "[\"n1\", \"s3\"]",
     );
     text.has(&["s1 and s2 have the same myid, so neither knows the other: each knows 2 sentinels"]);
-    text.has(&["clients cannot write", "gate: agreement"]);
+    text.has(&["clients cannot write", "too few nodes agree"]);
 }
 
 #[test]

@@ -46,7 +46,7 @@ fn says_that_masters_refuse_to_vote() {
         ("8s", "crash = \"n1\""),
     ];
     let output = with_cluster(&["explain"], SAVED, &steps);
-    output.has(&["the masters refuse to vote for n4", "first closed gate: votes"]);
+    output.has(&["the masters refuse to vote for n4", "no candidate has a majority"]);
 }
 
 #[test]
@@ -144,9 +144,10 @@ fn explains_who_stands_in_the_way() {
 fn a_failover_after_a_delay_is_measured_from_the_delay() {
     let sentinels = "[sentinel]\ndown-after-milliseconds = 2000\n[replication]\nreplicas = 1";
     let slow = [("2s", "slow = { from = \"n1\", extra = \"4s\" }")];
-    for output in
-        [with_cluster(&["explain"], SAVED, &slow), with_scenario(&["explain"], sentinels, &slow)]
-    {
+    for output in [
+        with_cluster(&["explain"], SAVED, &slow),
+        with_scenario(&["explain", "-v"], sentinels, &slow),
+    ] {
         let silence = output.out.lines().find(|line| line.starts_with("  silence"));
         let words: Vec<&str> = silence.expect("a phase").split_whitespace().collect();
         let length = Dur::parse(&words[1..3].concat()).expect("a time");

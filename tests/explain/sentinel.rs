@@ -95,7 +95,7 @@ fn explains_why_no_sentinel_acts() {
     let text = explain_steps("", &[("1s", "kill = [\"n1\", \"s2\", \"s3\"]")]);
     text.has(&[
         "s1 knows 3 sentinels, itself included, of which 1 is running",
-        "first closed gate: agreement",
+        "too few nodes agree that the master has failed",
     ]);
     explain_steps("", &[("1s", "kill = [\"n1\", \"s1\", \"s2\", \"s3\"]")])
         .has(&["no sentinel of mymaster is running"]);
@@ -119,7 +119,7 @@ fn explains_a_replica_that_was_loading() {
     ];
     let text = explain_steps(slow, &[steps[0], steps[1], ("7s", "kill = \"n1\"")]);
     text.has(&["n2 was loading its dump and answered LOADING to REPLICAOF NO ONE"]);
-    text.lacks(&["first write"]);
+    assert_eq!(text.out.matches("first write").count(), 1, "only the second attempt has one");
 }
 
 #[test]

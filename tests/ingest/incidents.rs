@@ -24,7 +24,11 @@ const CASES: &[Case] = &[
     (
         "cluster/6-master-restarted-empty",
         "Writes fail when the logs end. n1 came back as a new node",
-        &["n4 copied the empty master", "gate: suspicion", "No cluster configuration found"],
+        &[
+            "n4 copied the empty master",
+            "nobody suspects the master yet",
+            "No cluster configuration found",
+        ],
         &[],
     ),
     (
@@ -36,7 +40,7 @@ const CASES: &[Case] = &[
     (
         "cluster/7-stale-replica",
         "Writes fail when the logs end. n1 is marked FAIL",
-        &["n1 was not replaced", "gate: candidate", "Ask before you start a master"],
+        &["n1 was not replaced", "no replica is ready", "Ask before you start a master"],
         &["log is missing"],
     ),
     (
@@ -54,19 +58,25 @@ const CASES: &[Case] = &[
     (
         "sentinel/contradiction",
         "Writes fail when the logs end.",
-        &["gate: candidate", "-failover-abort-no-good-slave"],
+        &["no replica is ready", "-failover-abort-no-good-slave"],
         &["no sentinel says", "other outage"],
     ),
     (
         "sentinel/reset",
         "Writes fail when the logs end.",
-        &["gate: agreement", "After +reset-master, s1, s2 and s3 found no other sentinel to ask"],
+        &[
+            "too few nodes agree",
+            "After +reset-master, s1, s2 and s3 found no other sentinel to ask",
+        ],
         &["3 of 2"],
     ),
     (
         "sentinel/one-of-one.log",
         "Writes fail when the logs end.",
-        &["gate: votes", "1 vote, and it needed at least 2 (it knows at least 2 sentinels)"],
+        &[
+            "no candidate has a majority",
+            "1 vote, and it needed at least 2 (it knows at least 2 sentinels)",
+        ],
         &[],
     ),
     (
@@ -84,7 +94,7 @@ const CASES: &[Case] = &[
     (
         "sentinel/slave-timeout.log",
         "Writes fail when the logs end.",
-        &["gate: promotion", "CONFIG or SLAVEOF is renamed there, or denied by an ACL"],
+        &["has not become a master", "CONFIG or SLAVEOF is renamed there, or denied by an ACL"],
         &[],
     ),
     (
@@ -157,7 +167,8 @@ fn a_master_with_a_full_disk_refuses_writes() {
         ("09.000", "# Error writing to the AOF file: No space left on device"),
     ];
     let full = log("1:M", &full);
-    ingest(&[("n1.log", &full)], &[]).has(&["Writes fail when the logs end.", "gate: clients"]);
+    ingest(&[("n1.log", &full)], &[])
+        .has(&["Writes fail when the logs end.", "clients find no master"]);
     let solved = "# AOF write error looks solved, Redis can write again.";
     let solved = full + &log("1:M", &[("20.000", solved)]);
     ingest(&[("n1.log", &solved)], &[]).has(&["Clients can write", "No space left on device"]);

@@ -48,7 +48,7 @@ fn sentinels_in_tilt_do_not_notice_that_the_master_is_gone() {
     output.has(&[
         "s1 and s2 are in TILT",
         "cache-0.test does not resolve any more",
-        "First closed gate: suspicion.",
+        "What holds it up: nobody suspects the master yet.",
     ]);
     // Without a sentinel, too.
     let output = ingest(&[("n2.log", &replica)], &["--brief"]);
@@ -154,9 +154,10 @@ fn says_why_a_replica_does_not_take_over() {
         "in epoch 9",
         "n3 refused: slot 0 is served under configEpoch 7",
     ]);
-    output.has(&["The data of n2 is too old", "First closed gate: candidate."]);
+    output
+        .has(&["The data of n2 is too old", "What holds it up: no replica is ready to take over."]);
     output.has(&["Ask before you start a master."]);
-    of(&[("06.000", asks)], &[]).has(&["First closed gate: votes."]);
+    of(&[("06.000", asks)], &[]).has(&["What holds it up: no candidate has a majority."]);
 }
 
 #[test]

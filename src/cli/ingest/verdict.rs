@@ -86,7 +86,7 @@ pub(super) fn add_ending(report: &mut Report, analysis: &Analysis, room: Room) {
     };
     report.text(answers);
     if let Some(gate) = verdict.gate() {
-        report.text(tr!("First closed gate: {}.", "第一道未通过的关卡：{}。", gate.name()));
+        report.text(tr!("What holds it up: {}.", "未能恢复的原因：{}。", gate.failure()));
     }
     let shown = max_shown(report, room, MAX_PROBLEMS);
     for problem in verdict.problems.iter().take(shown) {
@@ -172,7 +172,7 @@ pub(super) fn to_json(analysis: &Analysis) -> Value {
     let problem = |problem: &Problem| {
         json!({
             "text": problem_text(problem),
-            "gate": problem.gate.map(|gate| gate.name().en),
+            "gate": problem.gate.map(|gate| gate.name()),
             "line": quote_json(&problem.evidence, analysis),
         })
     };
@@ -180,7 +180,7 @@ pub(super) fn to_json(analysis: &Analysis) -> Value {
         "writable": verdict.writable(),
         "replicas_follow": verdict.replicas_follow(),
         "all_agree": verdict.all_agree(),
-        "gate": verdict.gate().map(|gate| gate.name().en),
+        "gate": verdict.gate().map(|gate| gate.name()),
         "problems": verdict.problems.iter().map(problem).collect::<Vec<_>>(),
         "command": verdict.command(),
     })

@@ -1,9 +1,11 @@
 //! Extracts the sentinels' view of each master from a simulated world.
 
 use super::attempt::sentinel_event;
-use crate::base::{Address, Id as _, Lang, localized};
+use crate::base::{Address, Id as _};
 use crate::explain::summary::{Lost, stopped_at};
-use crate::explain::watch::{KnownReplica, MonitoredMaster, Peer, Sentinel, UnresolvedName};
+use crate::explain::watch::{
+    Drawback, KnownReplica, MonitoredMaster, Peer, Sentinel, UnresolvedName,
+};
 use crate::params::{MonitorConf, SentinelConf};
 use crate::redis::Addr;
 use crate::redis::sentinel::state::InstanceFlags;
@@ -99,13 +101,13 @@ fn sentinel_view(
         let priority = node.map(|h| {
             w.server(h).map_or(&w.plan.nodes[h.index()].conf, |s| &s.conf).replica_priority
         });
-        let why_not = match priority {
-            _ if unfit.is_some() => unfit.map(|unfit| unfit.text()),
-            None => Some(localized("it does not exist", "它不存在").get(Lang::current())),
-            Some(0) => Some(Unfit::PriorityZero.text()),
+        let drawback = match priority {
+            _ if unfit.is_some() => unfit.map(Drawback::Unfit),
+            None => Some(Drawback::Missing),
+            Some(0) => Some(Drawback::Unfit(Unfit::PriorityZero)),
             Some(_) => None,
         };
-        KnownReplica { name: name_at(w, host, *port), unfit_reason: why_not }
+        KnownReplica { name: name_at(w, host, *port), drawback }
     };
     let is_reset = |x: &SentinelEvent| x.event == Kind::Reset && x.group() == Some(&*monitor.name);
     let reset = w

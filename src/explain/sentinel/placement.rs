@@ -146,7 +146,7 @@ fn placement(w: &World, watch: &MonitoredMaster) -> Placement {
             .as_ref()
             .is_some_and(|best| best.has_quorum() && !can_reach(w, &best.by.name, &watch.master));
         let heirs = |s: &Sentinel| {
-            s.replicas.iter().filter(|r| r.unfit_reason.is_none() && is_left(&r.name)).count()
+            s.replicas.iter().filter(|r| r.drawback.is_none() && is_left(&r.name)).count()
         };
         Row {
             sentinels_left: watch.sentinels.iter().filter(|s| is_left(&s.name)).count(),

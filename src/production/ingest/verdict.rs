@@ -38,7 +38,7 @@ pub(crate) enum Harm {
 #[derive(Clone, Debug)]
 pub(crate) struct Problem {
     pub harm: Harm,
-    /// The first gate of the protocol that stays closed.
+    /// The step at which the failover is stuck.
     pub gate: Option<Gate>,
     /// One short sentence.
     pub text: String,
@@ -105,7 +105,7 @@ impl Verdict {
         (self.shows_agreement && !self.has(Harm::Doubt)).then_some(true)
     }
 
-    /// Returns the first closed gate of the worst problem.
+    /// Returns the step at which the worst problem is stuck.
     pub fn gate(&self) -> Option<Gate> {
         self.problems.first()?.gate
     }
