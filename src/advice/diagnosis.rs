@@ -8,6 +8,7 @@ use super::{cluster, replication};
 use crate::base::{Dur, Id as _, Lang, localized, tr};
 use crate::explain::gate::Gate;
 use crate::report::counted;
+use crate::service::{Reason, Service};
 use crate::slot::{SLOTS, SlotSet};
 use crate::trace::HostId;
 use crate::world::World;
@@ -52,7 +53,11 @@ pub(crate) enum ProblemKind {
     NoMaster,
     /// The nodes are masters that reject writes with this error.
     Refusing(&'static str),
-    /// The nodes are masters that no client can reach or find.
+    /// The nodes are masters that hold writes back.
+    Paused,
+    /// The nodes are masters that send the new keys of an open slot to a node that refuses them.
+    BrokenMigration,
+    /// The nodes are masters that some clients cannot reach or find.
     OutOfReach,
     Stopped,
     Frozen,
@@ -89,7 +94,7 @@ pub(crate) struct Problem {
     pub slots: SlotSet,
 }
 
-/// The first gate that is closed.
+/// The step of a failover at which an outage is stuck.
 #[derive(Clone, Debug)]
 pub(crate) struct Stall {
     pub gate: Gate,
@@ -103,10 +108,8 @@ pub(crate) struct Stall {
 pub(crate) struct Diagnosis {
     /// The nodes that belong to the deployment.
     pub members: Vec<HostId>,
-    /// The masters that accept writes.
-    pub writers: Vec<HostId>,
-    /// The slots of a cluster to which clients cannot write.
-    pub unserved: SlotSet,
+    /// Whether clients can write, and to which masters.
+    pub service: Service,
     /// Most severe first.
     pub problems: Vec<Problem>,
 }
@@ -120,7 +123,7 @@ fn checks(w: &World) -> &'static [Check] {
 
 impl Diagnosis {
     pub fn of(w: &World) -> Diagnosis {
-        let mut diagnosis = Diagnosis::default();
+        let mut diagnosis = Diagnosis { service: Service::of(w), ..Diagnosis::default() };
         for check in checks(w) {
             check(w, &mut diagnosis);
         }
@@ -130,9 +133,9 @@ impl Diagnosis {
 
     /// Like [`Diagnosis::of`], but stops at the first problems. They determine the standing.
     pub(super) fn first_problems(w: &World) -> Diagnosis {
-        let mut diagnosis = Diagnosis::default();
+        let mut diagnosis = Diagnosis { service: Service::of(w), ..Diagnosis::default() };
         for check in checks(w) {
-            if diagnosis.standing() == Standing::Healthy {
+            if diagnosis.problems.is_empty() {
                 check(w, &mut diagnosis);
             }
         }
@@ -141,7 +144,7 @@ impl Diagnosis {
 
     pub fn standing(&self) -> Standing {
         let worst = self.problems.iter().map(|problem| problem.kind.standing()).min();
-        let best = if self.unserved.is_empty() { Standing::Healthy } else { Standing::Outage };
+        let best = if self.service.is_up() { Standing::Healthy } else { Standing::Outage };
         worst.unwrap_or(best).min(best)
     }
 
@@ -188,11 +191,11 @@ impl Diagnosis {
                     "两个主节点都在接受同一批键的写入。"
                 )
             }
-            Standing::Outage if matches!(self.unserved.len(), 0 | SLOTS) => {
+            Standing::Outage if self.service.unserved.len() == SLOTS => {
                 tr!("Clients cannot write.", "客户端无法写入。")
             }
             Standing::Outage => {
-                let slots = counted(self.unserved.len(), "slot", "个槽");
+                let slots = counted(self.service.unserved.len(), "slot", "个槽");
                 tr!("Clients cannot write to {slots}.", "客户端无法写入 {slots}。")
             }
             Standing::Degraded => tr!("Clients can write.", "客户端可以写入。"),
@@ -205,6 +208,20 @@ impl Diagnosis {
 }
 
 impl ProblemKind {
+    /// Returns the problem of a master whose slots are not served.
+    pub(super) fn of_master(w: &World, master: HostId, reason: Reason) -> ProblemKind {
+        match reason {
+            Reason::Down | Reason::Frozen | Reason::Busy => ProblemKind::LostMaster,
+            Reason::Resigned => ProblemKind::NoMaster,
+            Reason::CutOff | Reason::Unannounced => ProblemKind::OutOfReach,
+            Reason::Paused => ProblemKind::Paused,
+            Reason::BrokenMigration => ProblemKind::BrokenMigration,
+            Reason::Refuses(refusal) => {
+                ProblemKind::Refusing(write_error(w, master).or(refusal.code()).unwrap_or("ERR"))
+            }
+        }
+    }
+
     fn standing(self) -> Standing {
         if self == ProblemKind::TwoMasters {
             Standing::Split
@@ -246,6 +263,14 @@ impl Problem {
             ProblemKind::Refusing(_) => {
                 ("{0} rejects writes with {1}", "{0} reject writes with {1}", "{0} 以 {1} 拒绝写入")
             }
+            ProblemKind::Paused => {
+                ("{0} has paused writes", "{0} have paused writes", "{0} 暂停了写入")
+            }
+            ProblemKind::BrokenMigration => (
+                "{0} sends new keys of an open slot to a node that does not take them",
+                "{0} send new keys of open slots to nodes that do not take them",
+                "{0} 把迁移中的槽的新键转给了不接收它们的节点",
+            ),
             ProblemKind::OutOfReach => (
                 "clients cannot reach the master {0}",
                 "clients cannot reach the masters {0}",
@@ -359,12 +384,6 @@ pub(super) fn is_responsive(w: &World, host: HostId) -> bool {
 /// Returns whether a node has been part of the run so far.
 pub(super) fn has_run(w: &World, host: HostId) -> bool {
     w.hosts[host].boots > 0
-}
-
-/// Returns whether the run has clients, and the network keeps all of them from a node.
-pub(super) fn is_out_of_reach(w: &World, node: HostId) -> bool {
-    let mut clients = w.plan.clients.iter().filter_map(|client| w.host(&client.name)).peekable();
-    clients.peek().is_some() && clients.all(|client| w.is_cut_between(client, node))
 }
 
 /// Adds the problems of machines and of the network.

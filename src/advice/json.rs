@@ -16,7 +16,7 @@ impl Diagnosis {
         json!({
             "standing": self.standing().name(),
             "problems": self.findings(directory, true),
-            "gate": stall.as_ref().map(|stall| stall.gate.name().en),
+            "gate": stall.as_ref().map(|stall| stall.gate.name()),
             "evidence": stall.as_ref().map(|stall| evidence(stall.witness, &stall.line)),
         })
     }

@@ -29,7 +29,7 @@ pub(super) fn discards(
     let before = &case.world;
     // During an outage, it is still open whose data will count.
     let is_decided = diagnosis.standing().is_writable();
-    let keepers = if is_decided { &diagnosis.writers } else { &diagnosis.members };
+    let keepers = if is_decided { &diagnosis.service.writers } else { &diagnosis.members };
     let kept: Vec<Dataset<'_>> = keepers.iter().map(|&keeper| after.dataset(keeper)).collect();
     let mut discards = BTreeMap::new();
     for (&node, holders) in &case.unchecked {

@@ -33,7 +33,7 @@ const LONGEST_TIMER: Dur = Dur::secs(60);
 #[derive(Clone, Debug)]
 pub(crate) struct Outcome {
     pub standing: Standing,
-    /// The first gate that is closed in the end.
+    /// The step at which the failover is stuck in the end.
     pub gate: Option<Gate>,
     /// Whether all waits of the remedy ended.
     pub is_finished: bool,
@@ -253,7 +253,7 @@ impl Rehearsal {
         let rivals =
             Diagnosis::first_problems(&case.world).nodes(ProblemKind::TwoMasters).into_iter();
         Outcome {
-            demoted: rivals.filter(|master| !diagnosis.writers.contains(master)).collect(),
+            demoted: rivals.filter(|master| !diagnosis.service.writers.contains(master)).collect(),
             standing: diagnosis.standing(),
             gate: diagnosis.stall(&self.world).map(|stall| stall.gate),
             is_finished,
@@ -263,8 +263,8 @@ impl Rehearsal {
                 lost(&self.world, after).saturating_sub(lost(&case.world, before))
             }),
             discards: loss::discards(case, &self.world, &diagnosis),
-            restarted: diagnosis.writers.iter().copied().filter(was_down).collect(),
-            resets: loss::count_resets(&case.world, &self.world, &diagnosis.writers),
+            restarted: diagnosis.service.writers.iter().copied().filter(was_down).collect(),
+            resets: loss::count_resets(&case.world, &self.world, &diagnosis.service.writers),
             problems: diagnosis.problems,
         }
     }

@@ -25,7 +25,7 @@ impl Diagnosis {
         root_causes(&self.problems).into_iter().take(most).map(|p| p.describe(directory)).collect()
     }
 
-    /// Names the first closed gate, and cites the line that shows it.
+    /// Says where the failover is stuck, and cites the line that shows it.
     pub fn stall_text(&self, w: &World, directory: &Directory) -> Option<String> {
         let stall = self.stall(w)?;
         Some(stall.gate.cite(&directory.entry(stall.witness).name, &stall.line))
@@ -74,11 +74,10 @@ impl Advice {
                 "Left alone, two masters go on accepting writes (simulated for {patience}).",
                 "如果不干预，两个主节点会一直接受写入（模拟了 {patience}）。"
             ),
-            None => match self.idle.gate.map(Gate::name) {
-                Some(gate) => tr!(
-                    "Left alone, it does not recover: the gate \"{gate}\" stays closed (simulated for \
-                     {patience}).",
-                    "如果不干预，它不会恢复，一直卡在“{gate}”这一关（模拟了 {patience}）。"
+            None => match self.idle.gate.map(Gate::failure) {
+                Some(why) => tr!(
+                    "Left alone, it does not recover: {why} (simulated for {patience}).",
+                    "如果不干预，它不会恢复：{why}（模拟了 {patience}）。"
                 ),
                 None => tr!(
                     "Left alone, it does not recover (simulated for {patience}).",

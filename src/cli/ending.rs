@@ -2,11 +2,12 @@
 
 use serde_json::Value;
 
-use crate::advice::diagnosis::{Diagnosis, ProblemKind, Standing};
+use crate::advice::diagnosis::{Diagnosis, ProblemKind};
 use crate::advice::directory::Directory;
 use crate::base::tr;
 use crate::explain::summary::{Lost, Summary, abbreviated_names};
 use crate::report::{Report, Tone, counted};
+use crate::service::Account;
 use crate::trace::HostId;
 use crate::world::World;
 
@@ -28,13 +29,12 @@ impl<'a> Ending<'a> {
         Ending { world, diagnosis, directory: Directory::of_run(world) }
     }
 
-    /// Returns what became of the masters. A master only counts as lost if the diagnosis agrees.
+    /// Returns what became of the masters. One that has only moved does not count as lost.
     pub fn summary(&self) -> Summary {
         let mut summary = Summary::of(self.world);
         let Some(diagnosis) = &self.diagnosis else { return summary };
         let has = |kind: ProblemKind| !diagnosis.nodes(kind).is_empty();
-        let has_only_moved = has(ProblemKind::Moved) && !has(ProblemKind::LostMaster);
-        if diagnosis.standing() != Standing::Outage || has_only_moved {
+        if has(ProblemKind::Moved) && !has(ProblemKind::LostMaster) {
             summary.lost.clear();
         }
         summary
@@ -60,7 +60,7 @@ impl<'a> Ending<'a> {
     pub fn append_verdict(&self, history: String) -> String {
         match &self.diagnosis {
             Some(diagnosis) if self.is_alarming() => {
-                tr!("{history} {}", "{history}{}", final_verdict(diagnosis))
+                tr!("{history} {}", "{history}{}", self.final_verdict(diagnosis))
             }
             _ => history,
         }
@@ -71,8 +71,8 @@ impl<'a> Ending<'a> {
         if self.diagnosis.is_none() || self.is_alarming() { Tone::Bad } else { usual }
     }
 
-    /// Adds what the answer leaves out: one line if clients can write, or else the findings and the
-    /// closed gate. `lost` are the masters that the answer names as not replaced.
+    /// Adds what the answer leaves out: one line if clients can write, or else the findings and
+    /// where the failover is stuck. `lost` are the masters that the answer names as not replaced.
     pub fn add_state(&self, report: &mut Report, lost: &[Lost], with_causes: bool) {
         let Some(diagnosis) = &self.diagnosis else { return };
         let mut findings = self.new_findings(diagnosis, lost);
@@ -85,7 +85,7 @@ impl<'a> Ending<'a> {
             findings.truncate(MAX_FINDINGS);
         }
         if !self.is_alarming() {
-            report.text(one_line_verdict(diagnosis, &findings));
+            report.text(one_line_verdict(self.final_verdict(diagnosis), &findings));
             return;
         }
         findings.extend(diagnosis.stall_text(self.world, &self.directory));
@@ -97,6 +97,15 @@ impl<'a> Ending<'a> {
         }
         add_causes(report, &explained);
         report.blank();
+    }
+
+    fn final_verdict(&self, diagnosis: &Diagnosis) -> String {
+        let stuck = Account::of(self.world).stuck_clients(self.world);
+        if !self.is_alarming() && stuck.iter().any(|client| !client.span.is_over) {
+            return tr!("At the end, the servers accept writes.", "结束时，服务器可以接受写入。");
+        }
+        let verdict = diagnosis.verdict().to_lowercase();
+        tr!("At the end, {verdict}", "结束时，{verdict}")
     }
 
     /// Returns the findings, except that the `lost` masters have not been replaced.
@@ -120,13 +129,7 @@ impl<'a> Ending<'a> {
     }
 }
 
-fn final_verdict(diagnosis: &Diagnosis) -> String {
-    let verdict = diagnosis.verdict().to_lowercase();
-    tr!("At the end, {verdict}", "结束时，{verdict}")
-}
-
-fn one_line_verdict(diagnosis: &Diagnosis, findings: &[String]) -> String {
-    let verdict = final_verdict(diagnosis);
+fn one_line_verdict(verdict: String, findings: &[String]) -> String {
     if findings.is_empty() {
         return verdict;
     }

@@ -8,6 +8,7 @@ mod encodings;
 mod large;
 mod layouts;
 mod memory;
+mod outages;
 mod report;
 
 use crate::support::program::{Output, in_inputs};
@@ -165,7 +166,7 @@ fn counts_sentinels_that_no_longer_exist() {
         "2 votes are needed, but s1 knows 2 sentinels, and only 1 can vote",
         "s1 knows 2 sentinels, itself included, of which 1 is running and connected",
         "s1 remembers a sentinel at 127.0.0.1:26399",
-        "first closed gate: votes",
+        "no candidate has a majority",
     ]);
     output.lacks(&["  failover\n", "a failover is possible\n", "1 of 1"]);
 }
@@ -201,7 +202,7 @@ fn explains_why_a_deployment_does_not_form() {
 #[test]
 fn explains_why_a_master_was_not_replaced() {
     for output in [explain("ends-too-soon.toml"), run("ends-too-soon.toml")] {
-        output.has(&["n1 failed and was not replaced. At the end, clients cannot write"]);
+        output.has(&["n1 failed and was not replaced. Outage: 10 s, and not over."]);
         output.lacks(&["No failover took place"]);
     }
     run("back-at-once.toml").has(&["No failover took place: n1 restarted at once"]);
@@ -219,7 +220,7 @@ fn explains_why_a_replica_waits() {
 #[test]
 fn explains_a_missing_candidate() {
     let output = explain("no-candidate.toml");
-    output.has(&["given up", "its replica-priority is 0", "first closed gate: candidate"]);
+    output.has(&["given up", "replica-priority 0", "no replica is ready to take over"]);
     output.lacks(&["  failover\n", "a failover is possible\n"]);
 }
 

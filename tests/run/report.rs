@@ -20,7 +20,7 @@ fn the_verdict_names_the_successor_and_the_outage_that_json_has() {
     let report = run(&[CLUSTER, APP, KILL], &[]);
     let json = run(&[CLUSTER, APP, KILL], &["--format", "json"]).out;
     let json: serde_json::Value = serde_json::from_str(&json).expect("JSON");
-    let ms = json["failovers"][0]["metrics"]["slots_served"].as_f64().expect("an outage");
+    let ms = json["service"]["outage_ms"].as_f64().expect("an outage");
     let verdict =
         format!("n4 replaced n1. Outage: {:.2} s. No acknowledged write was lost.", ms / 1000.0);
     let top: Vec<&str> = report.out.lines().take(3).collect();
@@ -38,11 +38,11 @@ fn every_run_ends_with_a_verdict() {
     degraded.lacks(&["rehearsed plan"]);
 
     let outage = [CLUSTER, "[[step]]\nat = \"1s\"\ndo.pause = [\"n1\", \"n2\"]\n"];
-    run(&outage, &["-q"]).has(&["At the end, clients cannot write."]);
+    run(&outage, &["-q"]).has(&["Outage: 7 s, and not over.", "clients cannot write."]);
     let report = run(&outage, &[]);
     report.has(&[
         "n1 and n2 are frozen",
-        "first closed gate: agreement (n3 says `",
+        "too few nodes agree that the master has failed (n3 says `",
         "A rehearsed plan: slotscope explain s.toml\n",
     ]);
     report.lacks(&["have not been replaced", "Left alone"]);

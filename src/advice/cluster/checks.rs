@@ -3,21 +3,19 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::{has_slots, master_of, node_with_id, views};
-use crate::advice::diagnosis::{
-    Check, Diagnosis, ProblemKind, check_machines, has_run, is_out_of_reach, is_responsive,
-    write_error,
-};
+use crate::advice::diagnosis::{Check, Diagnosis, ProblemKind, check_machines, has_run};
 use crate::explain::last_owners;
 use crate::redis::Addr;
 use crate::redis::bus::Bus;
 use crate::redis::bus::node::Flags;
 use crate::redis::repl::LinkState;
-use crate::slot::{SLOTS, SlotSet};
+use crate::service::Reason;
+use crate::slot::SlotSet;
 use crate::trace::{HostId, NodeId};
 use crate::world::World;
 
 pub(in crate::advice) const CHECKS: &[Check] =
-    &[find_members, check_service, explain_outage, check_machines, check_replicas, check_views];
+    &[find_members, check_two_masters, explain_outage, check_machines, check_replicas, check_views];
 
 /// A node is a member unless it has been removed, or has never joined.
 fn find_members(w: &World, diagnosis: &mut Diagnosis) {
@@ -50,46 +48,25 @@ fn claims_free_slots(w: &World, node: HostId, nodes: &[HostId]) -> bool {
     w.names.slots(own.slots).ranges().iter().any(|range| is_free(*range.start()))
 }
 
-fn check_service(w: &World, diagnosis: &mut Diagnosis) {
-    let mut accepted = SlotSet::default();
-    let mut contested = SlotSet::default();
-    let mut unserved = SlotSet::from_range(0..=SLOTS - 1);
-    for &node in &diagnosis.members {
-        let Some(slots) = w.claimed(node).filter(|slots| !slots.is_empty()) else { continue };
-        if !is_responsive(w, node) || write_error(w, node).is_some() {
-            continue;
-        }
-        diagnosis.writers.push(node);
-        contested.insert_all(&slots.without(&slots.without(&accepted)));
-        accepted.insert_all(slots);
-        if !is_out_of_reach(w, node) {
-            unserved.remove_all(slots);
-        }
+fn check_two_masters(_: &World, diagnosis: &mut Diagnosis) {
+    let service = &diagnosis.service;
+    if service.has_two_masters() {
+        let rivals = service.rivals.clone();
+        diagnosis.add_slots(ProblemKind::TwoMasters, rivals, service.contested.clone());
     }
-    if !contested.is_empty() {
-        let rivals = diagnosis.writers.iter().copied().filter(|&n| claims_any(w, n, &contested));
-        diagnosis.add_slots(ProblemKind::TwoMasters, rivals.collect(), contested);
-    }
-    diagnosis.unserved = unserved;
-}
-
-fn claims_any(w: &World, node: HostId, slots: &SlotSet) -> bool {
-    w.claimed(node).is_some_and(|claimed| claimed.without(slots) != *claimed)
 }
 
 fn explain_outage(w: &World, diagnosis: &mut Diagnosis) {
-    if diagnosis.unserved.is_empty() {
+    if diagnosis.service.is_up() {
         return;
     }
     let (owners, free) = last_owners(w);
     let mut found: BTreeMap<ProblemKind, Vec<HostId>> = BTreeMap::new();
     for (node, id) in owners {
-        let kind = if w.node_id(node) != Some(id) || !is_responsive(w, node) {
-            ProblemKind::LostMaster
-        } else if !claims_any(w, node, &diagnosis.unserved) {
-            continue;
-        } else {
-            write_error(w, node).map_or(ProblemKind::OutOfReach, ProblemKind::Refusing)
+        let kind = match diagnosis.service.reason_of(node) {
+            _ if w.node_id(node) != Some(id) => ProblemKind::LostMaster,
+            None | Some(Reason::Resigned) => continue,
+            Some(reason) => ProblemKind::of_master(w, node, reason),
         };
         found.entry(kind).or_default().push(node);
     }
@@ -102,7 +79,8 @@ fn explain_outage(w: &World, diagnosis: &mut Diagnosis) {
         diagnosis.add(kind, nodes);
     }
     if diagnosis.problems.is_empty() {
-        diagnosis.add_slots(ProblemKind::Unassigned, BTreeSet::new(), diagnosis.unserved.clone());
+        let slots = diagnosis.service.unserved.clone();
+        diagnosis.add_slots(ProblemKind::Unassigned, BTreeSet::new(), slots);
     }
 }
 

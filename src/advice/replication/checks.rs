@@ -4,10 +4,9 @@ use std::collections::BTreeMap;
 
 use super::set::{ReplicationSet, active_nodes, master_of, node_at};
 use crate::advice::diagnosis::{
-    Check, Diagnosis, ProblemKind, check_machines, has_run, is_out_of_reach, is_responsive,
-    write_error,
+    Check, Diagnosis, ProblemKind, check_machines, has_run, is_responsive,
 };
-use crate::advice::remedy::{is_cut, password};
+use crate::advice::remedy::password;
 use crate::redis::access::NOAUTH;
 use crate::redis::repl::LinkState;
 use crate::redis::sentinel::Sentinel;
@@ -30,37 +29,22 @@ pub(super) const SENTINEL_PERMISSIONS: [(&str, &[&str], &[&str]); 2] = [
 fn check_service(w: &World, diagnosis: &mut Diagnosis) {
     diagnosis.members = w.node_hosts().filter(|&node| has_run(w, node)).collect();
     for set in ReplicationSet::all(w) {
+        let is_member = |node: &HostId| set.servers.contains(node);
+        let service = &diagnosis.service;
+        let rivals = Vec::from_iter(service.rivals.iter().copied().filter(is_member));
+        let cause = service.causes.iter().find(|cause| is_member(&cause.master)).copied();
+        diagnosis.add(ProblemKind::TwoMasters, rivals);
+        let Some(cause) = cause else { continue };
         let head = set.expected_master(w);
-        let masters: Vec<HostId> = set.masters(w).filter(|&m| is_responsive(w, m)).collect();
-        let mut writers = masters.clone();
-        writers.retain(|&master| write_error(w, master).is_none());
-        // Clients only know of a master that a sentinel names, or has named before a partition.
-        let is_watched = set.monitoring_sentinels(w).next().is_some();
-        let is_named = |master: HostId| {
-            set.monitoring_sentinels(w).any(|(_, sentinel, group)| {
-                w.host_at(sentinel.current_address(group)) == Some(master)
-            })
-        };
-        let is_known = |master: HostId| !is_watched || is_named(master);
-        let serves = |master: &HostId| is_known(*master) && !is_out_of_reach(w, *master);
-        let mut in_use = writers.clone();
-        in_use.retain(|&master| is_known(master) || is_cut(w, master));
-        if in_use.len() > 1 {
-            diagnosis.add(ProblemKind::TwoMasters, in_use.clone());
-        } else if !in_use.iter().any(serves) {
-            let (kind, nodes) = if !is_responsive(w, head) {
-                (ProblemKind::LostMaster, vec![head])
-            } else if masters.is_empty() {
-                (ProblemKind::NoMaster, set.replicas(w))
-            } else if writers.is_empty() {
-                let error = masters.iter().find_map(|&master| write_error(w, master));
-                (ProblemKind::Refusing(error.unwrap_or_default()), masters)
-            } else {
-                (ProblemKind::OutOfReach, writers)
-            };
-            diagnosis.add(kind, nodes);
+        match ProblemKind::of_master(w, cause.master, cause.reason) {
+            _ if !is_responsive(w, head) => diagnosis.add(ProblemKind::LostMaster, [head]),
+            _ if set.masters(w).next().is_none() => {
+                diagnosis.add(ProblemKind::NoMaster, set.replicas(w))
+            }
+            // Another master runs, but clients are not sent to it.
+            ProblemKind::NoMaster => diagnosis.add(ProblemKind::OutOfReach, set.masters(w)),
+            kind => diagnosis.add(kind, [cause.master]),
         }
-        diagnosis.writers.extend(in_use);
     }
 }
 
@@ -70,7 +54,7 @@ fn check_links(w: &World, diagnosis: &mut Diagnosis) {
         let head = set.expected_master(w);
         let mut add = |kind: ProblemKind, node: HostId| found.entry(kind).or_default().push(node);
         for master in set.masters(w).filter(|&master| master != head) {
-            if !diagnosis.writers.contains(&master) && !set.group.is_empty() {
+            if !diagnosis.service.writers.contains(&master) && !set.group.is_empty() {
                 add(ProblemKind::Stray, master);
             }
         }

@@ -54,7 +54,7 @@ impl Trouble {
         let Some(worst) = self.standing() else {
             return sentence(&self.facts().into_iter().next().unwrap_or_default());
         };
-        let mildest = self.diagnoses().min_by_key(|diagnosis| diagnosis.unserved.len());
+        let mildest = self.diagnoses().min_by_key(|diagnosis| diagnosis.service.unserved.len());
         let is_unanimous = self.diagnoses().all(|diagnosis| diagnosis.standing() == worst);
         let mildest = if is_unanimous { mildest } else { None };
         match mildest {
@@ -64,7 +64,9 @@ impl Trouble {
                     "所有的键都有主节点负责，但部署并不健康。"
                 )
             }
-            Some(mildest) if self.diagnoses().all(|d| d.unserved == mildest.unserved) => {
+            Some(mildest)
+                if self.diagnoses().all(|d| d.service.unserved == mildest.service.unserved) =>
+            {
                 mildest.verdict()
             }
             Some(_) => tr!(
@@ -104,7 +106,7 @@ impl Trouble {
         facts
     }
 
-    /// Returns the first gate that is closed in the most likely case.
+    /// Returns the step at which the failover is stuck in the most likely case.
     fn gate(&self) -> Option<Gate> {
         let ((_, diagnosis), case) = self.histories.iter().zip(&self.cases).next()?;
         // A recent failure is simulated from its start, so its gate is not the real one.
@@ -260,7 +262,7 @@ impl Trouble {
             "standing": self.standing().map(Standing::name),
             "facts": self.facts(),
             "promise": self.promise(),
-            "gate": self.gate().map(|gate| gate.name().en),
+            "gate": self.gate().map(|gate| gate.name()),
             "evidence": self.picture.citation.as_ref().map(|(witness, line)| {
                 json!({ "from": self.picture.nodes[*witness].entry.name, "line": line })
             }),

@@ -136,6 +136,12 @@ fn add_open_slots(picture: &mut Picture, roster: &Roster<'_>, shards: &Shards) {
             for line in lines {
                 picture.last_actions.push(picture.command(master, &line));
             }
+            // Only the target's own line shows its half, without which new keys would go nowhere.
+            if owns && roster.own_line(other).is_none() {
+                let line =
+                    format!("CLUSTER SETSLOT {slot} IMPORTING {{{}.id}}", picture.name(master));
+                picture.last_actions.push(picture.command(other, &line));
+            }
         }
     }
     add_problem(picture, ProblemKind::OpenSlots, &nodes, slots);
