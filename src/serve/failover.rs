@@ -2,6 +2,7 @@
 
 use crate::base::{Dur, SimTime};
 use crate::redis::sentinel::Sentinel;
+use crate::service::{Reason, Service};
 use crate::trace::HostId;
 use crate::world::{World, probe::view::Process};
 
@@ -33,7 +34,9 @@ impl FailoverWait {
     /// Checks whether one of the `candidates` has become a master that clients can find.
     pub(super) fn look(&mut self, world: &World, candidates: &[HostId]) -> Progress {
         if self.new_master.is_none() {
-            self.new_master = candidates.iter().copied().find(|&host| has_taken_over(world, host));
+            let service = Service::of(world);
+            self.new_master =
+                candidates.iter().copied().find(|&host| has_taken_over(world, &service, host));
             if self.new_master.is_some() {
                 self.deadline = world.now() + SPREAD_TIME;
             }
@@ -90,11 +93,13 @@ fn monitored_masters(world: &World, sentinel: &Sentinel) -> Vec<(u64, HostId)> {
     masters
 }
 
-fn has_taken_over(world: &World, host: HostId) -> bool {
-    let is_master = world.server(host).is_some_and(|server| !server.repl.is_replica());
+fn has_taken_over(world: &World, service: &Service, host: HostId) -> bool {
+    // A successor that refuses writes has taken over all the same.
+    let is_refusing = matches!(service.reason_of(host), Some(Reason::Refuses(_)));
+    let is_master = service.writers.contains(&host) || is_refusing;
     let guides = guides(world);
     let agreeing = guides.iter().filter(|&&guide| sends_clients_to(world, guide, host)).count();
-    is_master && answers(world, host) && 2 * agreeing > guides.len()
+    is_master && 2 * agreeing > guides.len()
 }
 
 fn all_agree(world: &World, master: HostId) -> bool {

@@ -1,17 +1,19 @@
 //! What `slotscope serve` prints: how to connect, each fault and failover, and a summary.
 
+use std::collections::BTreeSet;
 use std::io::{self, IsTerminal as _};
 use std::sync::atomic::AtomicBool;
 use std::sync::mpsc::{self, Receiver, SyncSender};
 use std::time::Duration;
 
-use crate::base::{Lang, SimTime, tr};
+use crate::base::{Dur, Lang, SimTime, tr};
 use crate::cli::run::{story, version_names};
 use crate::cli::{ending::Ending, output};
-use crate::explain::{self, recap::KeyMoment};
+use crate::explain::{self, recap::KeyMoment, recap::Recap};
 use crate::files::shell_quote;
 use crate::report::{Cell, Column, Report, Table, Tone, counted, grouped};
 use crate::serve::{Server, Summary};
+use crate::service::{Account, Watch};
 use crate::trace::{Fact, sentinel::Kind};
 use crate::world::{World, plan::NodeSpec};
 
@@ -19,6 +21,8 @@ use crate::world::{World, plan::NodeSpec};
 const BACKLOG: usize = 1000;
 /// How long the program waits at its end for a reader who has stopped reading.
 const FLUSH_TIMEOUT: Duration = Duration::from_secs(1);
+/// How long a promotion waits to be printed together with the end of its outage.
+const SPREAD_TIME: Dur = Dur::secs(1);
 /// The times of all lines are aligned to this many columns.
 const TIME_WIDTH: usize = 7;
 
@@ -105,7 +109,7 @@ fn connection_lines(w: &World) -> Vec<String> {
     lines
 }
 
-/// Finds the faults and failovers that have not been printed yet.
+/// Finds the faults, failovers and outages that have not been printed yet.
 #[derive(Default)]
 struct EventFeed {
     /// Whether failovers are analysed. Programs that come and go share hosts, which defeats that.
@@ -116,7 +120,11 @@ struct EventFeed {
     delays: usize,
     /// The promotions that have been printed, each with the master that was replaced.
     printed: Vec<(Option<SimTime>, String)>,
-    /// Whether a replica has been promoted that does not serve yet.
+    /// The beginnings of the outages that have been printed.
+    printed_outages: BTreeSet<SimTime>,
+    service: Watch,
+    was_down: bool,
+    /// Whether a promotion has not been printed, because its outage is about to end.
     is_waiting: bool,
 }
 
@@ -133,15 +141,19 @@ impl EventFeed {
             let known = std::mem::replace(&mut self.delays, delays.len());
             moments.extend(delays.into_iter().skip(known));
         }
+        let is_down = !self.service.look(w, w.now()).is_up();
+        let is_back = std::mem::replace(&mut self.was_down, is_down) && !is_down;
         // The analysis reads the whole trace, so it runs only when an outage may have ended.
         let may_end_outage = |fact: &Fact| match fact {
-            Fact::Promoted { .. } => true,
+            Fact::Promoted { .. } | Fact::Ready { .. } | Fact::Resumed => true,
             Fact::Sentinel(event) => event.event == Kind::Promoted,
-            Fact::StateChanged { ok: true } | Fact::WriteAccepted { .. } => self.is_waiting,
             _ => false,
         };
-        if self.analyses_failovers && events.iter().any(|e| may_end_outage(&e.fact)) {
-            moments.extend(self.new_failovers(w));
+        let has_news = is_back || self.is_waiting || events.iter().any(|e| may_end_outage(&e.fact));
+        if self.analyses_failovers && has_news {
+            let summary = explain::summary::Summary::of(w);
+            moments.extend(self.new_failovers(w, &summary.failovers));
+            moments.extend(self.new_outages(w, &summary.account));
         }
         if moments.is_empty() {
             return None;
@@ -157,16 +169,36 @@ impl EventFeed {
         Some(report)
     }
 
-    fn new_failovers(&mut self, w: &World) -> Vec<KeyMoment> {
+    fn new_failovers(&mut self, w: &World, failovers: &[Recap]) -> Vec<KeyMoment> {
         let mut moments = Vec::new();
         self.is_waiting = false;
-        for recap in explain::summary::Summary::of(w).failovers {
+        for recap in failovers {
             let promotion = (recap.milestones.promoted, recap.master.clone());
-            if recap.outage.is_some_and(|outage| !outage.is_over) {
+            let is_open = recap.outage.is_some_and(|outage| !outage.is_over);
+            if is_open && promotion.0.is_some_and(|at| w.now() < at + SPREAD_TIME) {
                 self.is_waiting = true;
             } else if !self.printed.contains(&promotion) {
                 self.printed.push(promotion);
-                moments.extend(story::takeover_moment(&recap));
+                let ended = recap.outage.filter(|outage| outage.is_over);
+                self.printed_outages.extend(ended.map(|outage| outage.from));
+                moments.extend(story::takeover_moment(recap));
+            }
+        }
+        moments
+    }
+
+    /// Returns the ends of the outages that were not printed with a failover.
+    fn new_outages(&mut self, w: &World, account: &Account) -> Vec<KeyMoment> {
+        let mut moments = Vec::new();
+        for outage in &account.outages {
+            if outage.span.is_over && self.printed_outages.insert(outage.span.from) {
+                let length = outage.span.length().rounded();
+                let story = explain::outage::story(w, outage, &[]);
+                let text = tr!(
+                    "writes are back (outage: {length}; {story})",
+                    "写入恢复（不可用时间 {length}；{story}）"
+                );
+                moments.push(KeyMoment { at: outage.span.to, text });
             }
         }
         moments

@@ -16,7 +16,8 @@ use crate::params::{Config, MonitorConf, ReplicaOf, SentinelConf};
 use crate::production::evidence::{Address, is_about_sentinels};
 use crate::redis::rules::{Rules, Version};
 use crate::report::counted;
-use crate::trace::{HostId, Level};
+use crate::service::{Account, Service};
+use crate::trace::Level;
 use crate::world::plan::{Action, Formation, NodeSpec, Plan, Start};
 use crate::world::{World, net::NetModel};
 
@@ -297,8 +298,8 @@ impl Watch {
         Reason::same(general)
     }
 
-    /// Simulates the loss of these processes. Returns the time in ms until a sentinel reports a new
-    /// master (the earliest that clients could discover it), or `None` on timeout.
+    /// Simulates the loss of these processes. Returns the outage in ms, which ends when a sentinel
+    /// names a new master. `None` if no master has replaced the old one in time.
     pub fn outage(&self, lost: &BTreeSet<usize>, seed: u64) -> Option<f64> {
         let mut w = World::new(Arc::new(self.plan()), seed, Level::Headline);
         if !w.run_until_formed() {
@@ -312,22 +313,11 @@ impl Watch {
         }
         let limit = at
             + Dur::ms((self.down_after_ms + 2 * self.failover_timeout_ms).max(0) as u64 + 30_000);
-        let named = |w: &World, i: usize| {
-            if gone(i) {
-                return None;
-            }
-            let sentinel = w.sentinel(HostId(i as u32))?;
-            Some(sentinel.current_address(sentinel.group(&self.name)?))
-        };
-        let all = 0..self.processes.len();
-        let old = all.clone().find_map(|i| named(&w, i));
-        while w.now() < limit {
-            w.run_for(Dur::ms(10));
-            if all.clone().filter_map(|i| named(&w, i)).any(|addr| Some(addr) != old) {
-                return Some(w.now().since(at).0 as f64 / 1000.0);
-            }
+        while w.now() < limit && !Service::of(&w).is_up() {
+            w.run_for(Dur::ms(500));
         }
-        None
+        let outage = Account::of(&w).longest_outage()?.span;
+        outage.is_over.then(|| outage.length().0 as f64 / 1000.0)
     }
 
     /// Returns a plan of the deployment on a local network, with a separate address for each

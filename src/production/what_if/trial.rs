@@ -6,12 +6,12 @@ use std::{collections::BTreeSet, net::Ipv4Addr};
 
 use super::{extract::extracts, layout::Layout, shards::Shards, survey::Observer};
 use crate::base::{Dur, SimTime, tr};
-use crate::explain;
 use crate::lab::parallel::{par_map, try_par_map};
 use crate::lab::stats::sorted;
 use crate::params::Config;
 use crate::redis::rules::Rules;
-use crate::slot::{SLOTS, SlotSet};
+use crate::service::{Account, Service};
+use crate::slot::SlotSet;
 use crate::trace::Level;
 use crate::world::plan::{Action, Formation, NodeLayout, NodeSpec, Plan, Start};
 use crate::world::{FORMATION_LIMIT, World, net::NetModel};
@@ -140,7 +140,7 @@ impl Base {
         // Allow time for failure detection, an election, and one retry after 4 x node-timeout.
         let limit = at + Dur(self.timeout.0 * 8) + Dur::secs(10);
         let mut t = at;
-        while served_slots(&w) < SLOTS.into() {
+        while !Service::of(&w).is_up() {
             if t >= limit {
                 return Some(f64::MAX);
             }
@@ -150,10 +150,8 @@ impl Base {
             t += Dur::ms(500);
             w.run_until(t);
         }
-        let served = explain::failovers(&w.trace, &w.names, &w.plan);
-        let last =
-            served.iter().filter_map(|f| f.times.slots_served).max().unwrap_or(SimTime::ZERO);
-        Some(last.since(at).0 as f64 / 1000.0)
+        let outage = Account::of(&w).longest_outage().map(|outage| outage.span.length());
+        Some(outage.unwrap_or_default().0 as f64 / 1000.0)
     }
 }
 
@@ -223,16 +221,6 @@ pub(super) fn outages(
     }
     let known = known.into_inner().unwrap_or_else(PoisonError::into_inner);
     Ok(known.iter().map(|outages| sorted(outages)).collect())
-}
-
-/// Returns the number of slots served by running masters whose cluster state is `ok`.
-fn served_slots(w: &World) -> usize {
-    let buses = w.servers().filter_map(|(_, s)| s.bus.as_ref());
-    let mut all = SlotSet::default();
-    for b in buses.filter(|b| b.state_ok && b.me().is_master()) {
-        all.insert_all(w.names.slots(b.me().slots));
-    }
-    all.len().into()
 }
 
 #[cfg(test)]
