@@ -86,7 +86,9 @@ fn a_full_synchronisation_of_valkey_brings_the_open_slots() {
         15s n6 CLUSTER FAILOVER
         17s n6 GET {aga}x => ";
     holds(&["valkey-9.1"], &scenario(CLUSTER, "", &format!("{story}ASK 609")));
-    holds(&["redis-7.0"], &scenario(CLUSTER, "", &format!("{story}nil")));
+    // In Redis 7.0, the cluster never agrees on this slot again.
+    let until_the_reply = scenario(CLUSTER, "", &format!("{story}nil"));
+    holds(&["redis-7.0"], &format!("end = '18s'\n{until_the_reply}"));
 }
 
 /// Real servers in virtual time can always send, so only the model shows this and the next.
