@@ -49,7 +49,7 @@ impl std::str::FromStr for Sweep {
 
     fn from_str(text: &str) -> Result<Sweep, String> {
         let Setting { key, value } = text.parse()?;
-        let values: Vec<String> = value.split(',').map(|v| v.trim().to_string()).collect();
+        let values = split_values(&value);
         if values.iter().any(String::is_empty) {
             return Err(tr!(
                 "`{text}` has an empty value; write, for example, {0}=1000,2000",
@@ -63,6 +63,20 @@ impl std::str::FromStr for Sweep {
         }
         Ok(Sweep { key, values })
     }
+}
+
+/// Splits a text at its commas, except for those in a list such as `["n1","n4"]`.
+fn split_values(text: &str) -> Vec<String> {
+    let mut depth = 0_usize;
+    let values = text.split(|c| {
+        match c {
+            '[' => depth += 1,
+            ']' => depth = depth.saturating_sub(1),
+            _ => {}
+        }
+        c == ',' && depth == 0
+    });
+    values.map(|value| value.trim().to_string()).collect()
 }
 
 /// The scenario and the options that determine the trials of an experiment. [`Provenance`] adds the

@@ -289,8 +289,13 @@ fn off_value(path: &[&str]) -> Result<Option<&'static str>, String> {
     }
 }
 
-/// Converts a string to an integer or boolean if possible.
+/// Converts a string to an integer, a boolean or a list if possible.
 fn value_of(text: &str) -> Value {
+    if text.starts_with('[')
+        && let Ok(list) = text.parse()
+    {
+        return list;
+    }
     match (text.parse::<i64>(), text) {
         (Ok(n), _) => Value::Integer(n),
         (_, "true") => Value::Boolean(true),
