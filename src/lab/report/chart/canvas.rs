@@ -80,8 +80,12 @@ pub(super) fn fit(text: &str, font: Font, room: f64) -> String {
     cut(text, font.columns(room))
 }
 
+/// Returns the colour of a series. Each further round through the palette is paler.
 pub(super) fn colour(series: usize) -> RGBColor {
-    COLOURS[series % COLOURS.len()]
+    let RGBColor(red, green, blue) = COLOURS[series % COLOURS.len()];
+    let round = 1 + series / COLOURS.len();
+    let pale = |channel: u8| 255 - (usize::from(255 - channel) / round) as u8;
+    RGBColor(pale(red), pale(green), pale(blue))
 }
 
 /// An axis that is placed on the page.
