@@ -10,7 +10,7 @@ use super::compare::{self, Comparison, Exceptions, Options, Row};
 use super::report::text;
 use crate::base::tr;
 use crate::lab::experiment::samples;
-use crate::lab::metric::{HELD, LOST_BY, MECHANISM, NOT_VIOLATED, VIOLATED};
+use crate::lab::metric::{self, HELD, LOST_BY, MECHANISM, NOT_VIOLATED, VIOLATED};
 use crate::lab::report::rows::TrialRow;
 use crate::lab::samples::{Samples, Unit};
 use crate::lab::stats::{self, Bootstrap};
@@ -44,6 +44,13 @@ pub(crate) fn short_times(real: &Samples) -> Exceptions {
 
 /// Compares trials of the model with trials of a real program.
 pub(crate) fn compare(mut simulated: Vec<TrialRow>, mut real: Vec<TrialRow>) -> Comparison {
+    // Real trials that an earlier release stored lack some metrics.
+    let has_account = |row: &TrialRow| metric::has_account(&row.metrics);
+    if simulated.iter().any(has_account) && !real.iter().all(has_account) {
+        for row in simulated.iter_mut().chain(&mut real) {
+            row.metrics.retain(|name, _| !metric::needs_account(name) && !metric::is_bound(name));
+        }
+    }
     // A trial only has these if they are not zero.
     let is_sparse = |name: &&String| {
         [VIOLATED, NOT_VIOLATED, LOST_BY].iter().any(|prefix| name.starts_with(prefix))

@@ -16,7 +16,7 @@ use std::{ops::RangeInclusive, sync::Arc};
 use super::bounds::{Sample, Value};
 use super::formed::ClusterCache;
 use super::measure::{Metrics, measure};
-use super::metric::{self, PHASE};
+use super::metric::{self, FAILOVERS, NEW_MASTER, OUTAGE, PHASE, SLOTS_SERVED};
 use super::parallel::par_map_while;
 use super::recovery::RunLength;
 use super::{stats::wilson, steps::is_fault};
@@ -107,10 +107,9 @@ pub struct Cost {
     /// The name of each phase of the first failover, and its sorted durations across all runs, in
     /// ms.
     pub phases: Vec<(String, Vec<f64>)>,
-    /// Sorted outage durations in ms, from the fault until the new master serves the slots or a
-    /// sentinel announces it.
+    /// The longest outage of each run in ms, sorted.
     pub outage: Vec<f64>,
-    /// Number of runs whose outage was not measured, because no new master began to serve.
+    /// Number of runs whose outage was not measured, because it did not end.
     pub unserved: usize,
     /// Number of simulated pauses.
     pub paused: usize,
@@ -121,7 +120,7 @@ pub struct Cost {
 }
 
 impl Cost {
-    /// Returns the quantile `q` of the outage in ms. Runs in which no new master took over count as
+    /// Returns the quantile `q` of the outage in ms. Runs whose outage did not end count as
     /// the longest, and the result is `None` if it depends on them.
     pub fn outage_at(&self, q: f64) -> Option<f64> {
         let longest = Value::AtLeast(*self.outage.last()?);
@@ -137,8 +136,12 @@ pub(crate) struct Measured {
     pub cost: Cost,
     pub runs: usize,
     pub not_recovered: usize,
-    /// Whether a replica took over in any run.
-    pub has_failover: bool,
+    /// The number of runs in which a replica took over.
+    pub with_failover: usize,
+    /// The number of runs in which a new master began to serve.
+    pub with_new_master: usize,
+    /// Whether any run had a failover, or an outage that ended without one.
+    pub has_result: bool,
     /// The upper end of the 95% interval of [`Cost::false_per_week`].
     pub false_per_week_at_most: f64,
     pub outage: Sample,
@@ -146,6 +149,25 @@ pub(crate) struct Measured {
 }
 
 impl Measured {
+    /// Returns the rate of unnecessary failovers with the digits that the simulated pauses support.
+    /// It has more if rounding would move it to the other side of `limit`.
+    pub(crate) fn rounded_failover_rate(&self, limit: f64) -> f64 {
+        let rate = self.cost.false_per_week;
+        let fewest = if self.cost.failovers < 100 { 1 } else { 2 };
+        for digits in fewest..=3 {
+            let rounded: f64 = format!("{rate:.*e}", digits - 1).parse().unwrap_or(rate);
+            if (rounded > limit) == (rate > limit) {
+                return rounded;
+            }
+        }
+        rate
+    }
+
+    /// Returns whether no run saw the end of its outage.
+    pub(crate) fn never_recovers(&self) -> bool {
+        self.cost.unserved == self.runs
+    }
+
     /// Returns whether the p99 of the outage is known to be at most `limit`.
     pub(crate) fn is_within(&self, limit: Dur) -> bool {
         let p99 = self.outage.quantile(0.99).and_then(Value::exact);
@@ -293,7 +315,8 @@ fn measure_timeout(
     }
     let sample =
         |name: &str| -> Sample { runs.iter().filter_map(|run| metric::value(run, name)).collect() };
-    let outage = sample(metric::outage_of(&scenario));
+    let outage = sample(OUTAGE);
+    let new_master = if scenario.plan.has_sentinels() { NEW_MASTER } else { SLOTS_SERVED };
     let mut phases: Vec<(&str, Sample)> = metric::phase_keys()
         .into_iter()
         .map(|name| (name, sample(&format!("{PHASE}{name}"))))
@@ -318,7 +341,9 @@ fn measure_timeout(
         cost,
         runs: runs.len(),
         not_recovered: runs.iter().filter(|run| !metric::has_recovered(run)).count(),
-        has_failover: runs.iter().any(|run| metric::get(run, "n_failovers") > Some(0.0)),
+        with_failover: runs.iter().filter(|run| metric::get(run, FAILOVERS) > Some(0.0)).count(),
+        with_new_master: sample(new_master).exact().len(),
+        has_result: runs.iter().any(metric::has_failover_or_ended_outage),
         false_per_week_at_most: long_pauses_per_week * wilson(failovers, paused).high,
         outage,
         phases,

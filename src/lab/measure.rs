@@ -3,13 +3,15 @@
 use std::collections::BTreeMap;
 
 use super::metric::{self, HELD, LOST_BY, MECHANISM, NEW_MASTER, NOT_VIOLATED, PHASE};
+use super::metric::{DOWNTIME, OUTAGE, OUTAGES, STUCK, TWO_MASTERS, Unsettled};
+use super::metric::{FAILOVER_AT_LEAST, RECOVERED, SLOTS_SERVED, VIOLATED};
 use super::metric::{FIRST_WRITE, GAP_AT_LEAST, GAP_OF, LOST_OF};
-use super::metric::{OUTAGE_AT_LEAST, RECOVERED, SLOTS_SERVED, VIOLATED};
 use super::recovery::{Recovery, recovery};
 use crate::base::{Dur, SimTime};
 use crate::check::{self, ledger};
 use crate::explain::sentinel::{Outcome, analyse};
-use crate::explain::{self, Failover, Phase, is_trouble};
+use crate::explain::{self, Failover, Phase, is_trouble, summary::Summary};
+use crate::service::{Account, Reason, Span};
 use crate::trace::phase::{self, Milestones};
 use crate::trace::{Fact, HostId, sentinel};
 use crate::world::World;
@@ -24,11 +26,19 @@ pub fn measure(outcome: &check::Outcome) -> Metrics {
     let state = recovery(w);
     let mut m = Metrics::new();
     m.insert(RECOVERED.into(), Some(f64::from(state == Recovery::Complete)));
-    let (won, tried) = if w.plan.has_sentinels() {
-        add_sentinel_failovers(&mut m, w, state)
+    let (account, won, tried) = if w.plan.has_sentinels() {
+        let (won, tried) = add_sentinel_failovers(&mut m, w, state);
+        (Account::of(w), won, tried)
+    } else if w.is_cluster() {
+        let account = Account::of(w);
+        let (won, tried) = add_cluster_failovers(&mut m, w, state, &account);
+        (account, won, tried)
     } else {
-        add_cluster_failovers(&mut m, w, state)
+        // Only commands promote a replica here.
+        let summary = Summary::of(w);
+        (summary.account, summary.failovers.len(), summary.failovers.len())
     };
+    add_service_metrics(&mut m, w, state, &account);
     let mut count = |name: &str, n: u64| m.insert(name.to_string(), Some(n as f64));
     count("n_failovers", won as u64);
     count("n_elections_without_winner", (tried - won) as u64);
@@ -69,6 +79,41 @@ pub fn measure(outcome: &check::Outcome) -> Metrics {
         m.insert(format!("{prefix}{}", finding.invariant.name), Some(1.0));
     }
     m
+}
+
+/// Adds the metrics that come from the account of the service.
+fn add_service_metrics(metrics: &mut Metrics, w: &World, state: Recovery, account: &Account) {
+    if w.formed_at.is_none() {
+        metrics.extend([OUTAGE, DOWNTIME, OUTAGES, TWO_MASTERS].map(|name| (name.into(), None)));
+        return;
+    }
+    let is_served = account.open_outage().is_none();
+    let longest = account.longest_outage().map_or(Dur::ZERO, |outage| outage.span.length());
+    add_time(metrics, OUTAGE, longest, is_served);
+    add_time(metrics, DOWNTIME, account.downtime(), is_served);
+    metrics.insert(OUTAGES.into(), Some(account.outages.len() as f64));
+    let has_one_master = account.two_masters.last().is_none_or(|time| time.span.is_over);
+    add_time(metrics, TWO_MASTERS, account.time_with_two_masters(), has_one_master);
+    if is_served && let Some(unsettled) = Unsettled::of(state) {
+        metrics.insert(unsettled.metric(), Some(1.0));
+    }
+    let stuck = account.stuck_clients(w);
+    if stuck.is_empty() {
+        return;
+    }
+    for (group, names) in client_groups(&w.plan) {
+        if stuck.iter().any(|stuck| names.contains(&w.names.host_name(stuck.client))) {
+            metrics.insert(format!("{STUCK}{group}"), Some(1.0));
+        }
+    }
+}
+
+/// Adds a time. One that is not over is stored as a lower bound.
+fn add_time(metrics: &mut Metrics, name: &str, time: Dur, is_over: bool) {
+    metrics.insert(name.into(), is_over.then(|| ms(time)));
+    if !is_over {
+        metrics.insert(metric::bound_name(name), Some(ms(time)));
+    }
 }
 
 /// Returns the names under which clients are reported, each with its clients. Those that `count`
@@ -118,13 +163,13 @@ fn add_client_metrics(metrics: &mut Metrics, outcome: &check::Outcome) {
     }
 }
 
-/// Returns how long the masters that are down have been down at least, in ms. `None` unless only a
-/// failover can end that.
-pub(super) fn downtime_lower_bound(w: &World, state: Recovery) -> Option<f64> {
+/// Returns how long a failover that has no winner yet has taken at least, in ms. `None` unless one
+/// is due.
+fn failover_lower_bound(w: &World, state: Recovery) -> Option<f64> {
     if !matches!(state, Recovery::MastersDown(_)) {
         return None;
     }
-    // An outage may also be measured from a delay, for which the trace has no event.
+    // A failover may also be measured from a delay, for which the trace has no event.
     let delays = w.step_times().filter(|(_, step)| matches!(step.action, Action::Slow { .. }));
     let last_fault = delays.map(|(at, _)| at).chain(last_trouble(w)).max()?;
     Some(ms(w.now().since(last_fault)))
@@ -140,15 +185,23 @@ fn ms(time: Dur) -> f64 {
 
 /// Adds the metrics of a cluster's failovers. Returns how many had a winner, and how many there
 /// were.
-fn add_cluster_failovers(metrics: &mut Metrics, w: &World, state: Recovery) -> (usize, usize) {
+fn add_cluster_failovers(
+    metrics: &mut Metrics,
+    w: &World,
+    state: Recovery,
+    account: &Account,
+) -> (usize, usize) {
     let failovers = explain::failovers(&w.trace, &w.names, &w.plan);
     let last_trouble = last_trouble(w);
     for (i, f) in failovers.iter().enumerate() {
         let mut times = Metrics::new();
         moments(&mut times, f, i);
+        let refusal = refusal_of_winner(f, account);
         if i == 0 && f.winner.is_some() {
-            let bound = metric::get(&times, SLOTS_SERVED).or(metric::get(&times, "won"));
-            metrics.insert(OUTAGE_AT_LEAST.into(), bound);
+            let refused = refusal.map(|span| ms(span.to.since(f.injected_at)));
+            let bound =
+                refused.or(metric::get(&times, SLOTS_SERVED)).or(metric::get(&times, "won"));
+            metrics.insert(FAILOVER_AT_LEAST.into(), bound);
         }
         // What follows the next fault is not part of this failover.
         let is_over = f.times.won.is_some_and(|won| last_trouble > Some(won));
@@ -160,6 +213,9 @@ fn add_cluster_failovers(metrics: &mut Metrics, w: &World, state: Recovery) -> (
                 }
             }
         }
+        if let Some(refusal) = refusal {
+            wait_for_end_of_refusal(&mut times, f, refusal);
+        }
         metrics.extend(times);
         for mechanism in &f.mechanisms {
             metrics.insert(format!("{MECHANISM}{}", mechanism.name()), Some(1.0));
@@ -167,16 +223,43 @@ fn add_cluster_failovers(metrics: &mut Metrics, w: &World, state: Recovery) -> (
     }
     let won = failovers.iter().filter(|f| f.winner.is_some()).count();
     if won == 0
-        && w.is_cluster()
-        && let Some(bound) = downtime_lower_bound(w, state)
+        && let Some(bound) = failover_lower_bound(w, state)
     {
-        metrics.insert(OUTAGE_AT_LEAST.into(), Some(bound));
+        metrics.insert(FAILOVER_AT_LEAST.into(), Some(bound));
         metrics.insert(SLOTS_SERVED.into(), None);
         metrics.insert("won".into(), None);
     } else if metric::get(metrics, SLOTS_SERVED).is_some() {
-        metrics.remove(OUTAGE_AT_LEAST);
+        metrics.remove(FAILOVER_AT_LEAST);
     }
     (won, failovers.len())
+}
+
+/// Returns the time in which a failover's winner refused writes, although it had taken over.
+fn refusal_of_winner(failover: &Failover, account: &Account) -> Option<Span> {
+    let ready = failover.times.slots_served?;
+    for (cause, span) in account.outages.iter().flat_map(|outage| &outage.causes) {
+        let is_refusing = matches!(cause.reason, Reason::Refuses(_));
+        let is_current = span.from <= ready && (ready < span.to || !span.is_over);
+        if Some(cause.master) == failover.winner && is_refusing && is_current {
+            return Some(*span);
+        }
+    }
+    None
+}
+
+/// Corrects the times that end when the winner serves its slots.
+fn wait_for_end_of_refusal(times: &mut Metrics, failover: &Failover, refusal: Span) {
+    let end = refusal.is_over.then_some(refusal.to);
+    for (name, time) in times {
+        let start = if metric::without_number(name) == SLOTS_SERVED {
+            Some(failover.injected_at)
+        } else if metric::phase_of(name) == Some(phase::Phase::FirstWrite) {
+            failover.times.won
+        } else {
+            continue;
+        };
+        *time = end.zip(start).map(|(end, start)| ms(end.since(start)));
+    }
 }
 
 /// Returns whether a time of a failover would stay the same if the run went on. `is_only_one` says
@@ -220,18 +303,19 @@ fn add_sentinel_failovers(metrics: &mut Metrics, w: &World, state: Recovery) -> 
             metrics.remove(&format!("{PHASE}switch"));
             metrics.remove(&format!("{PHASE}first write"));
         }
-    } else if let Some(bound) = downtime_lower_bound(w, state)
+    } else if let Some(bound) = failover_lower_bound(w, state)
         && !w.trace.events.iter().any(|event| is_promotion(&event.fact))
     {
-        metrics.insert(OUTAGE_AT_LEAST.into(), Some(bound));
+        metrics.insert(FAILOVER_AT_LEAST.into(), Some(bound));
         metrics.insert(NEW_MASTER.into(), None);
     }
     (done.len(), attempts.len())
 }
 
-/// Adds the outage that the clients of sentinels have, and its last phase.
+/// Adds the time until the first write after a promotion by sentinels, and its last phase.
 fn add_first_write(metrics: &mut Metrics, milestones: &Milestones, state: Recovery) {
-    let is_pending = milestones.writable.is_none() && state == Recovery::ClientsWaiting;
+    let is_waiting = matches!(state, Recovery::ClientsWaiting | Recovery::Refusing);
+    let is_pending = milestones.writable.is_none() && is_waiting;
     metrics.insert(FIRST_WRITE.into(), if is_pending { None } else { milestones.outage().map(ms) });
     for time in milestones.phases() {
         if time.phase == phase::Phase::FirstWrite {

@@ -33,7 +33,7 @@
 //! let rows: Vec<_> = (0..6).map(|i| experiment.trial(i / 3, i as u64 % 3)).collect();
 //! let results = Results::new(&experiment.grid, rows, Bootstrap { seed: 0, resamples: 100 });
 //! // NaN if it depends on trials that have not recovered.
-//! let median = |point: &str| results.summary[point]["slots_served"].median;
+//! let median = |point: &str| results.summary[point]["outage"].median;
 //! assert!(median("cluster-node-timeout=1000") < median("cluster-node-timeout=2000"));
 //! ```
 

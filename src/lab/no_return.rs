@@ -146,6 +146,10 @@ impl Ending {
                     None => (Some(false), tr!("it did not happen", "没有发生")),
                 }
             }
+            Ending::Never { name } if metric::is_service_time(name) => {
+                let name = name.clone();
+                Ending::Metric { name, operator: Operator::AtMost, value: 0.0 }.evaluate(outcome)
+            }
             Ending::Never { name } => match metric::get(&measure(outcome), name) {
                 Some(got) => (Some(false), tr!("it happened at {got} ms", "发生在 {got} ms")),
                 None => (

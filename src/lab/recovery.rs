@@ -1,9 +1,9 @@
 //! Decides whether a deployment has recovered from its faults, so that experiments know which of
 //! their measurements are final.
 //!
-//! A deployment has recovered when a running master serves every slot, the nodes that can reach
-//! each other agree on it, no failover is under way, and clients have written to each new master.
-//! A dead replica, or a minority that is cut off and refuses writes, does not prevent that.
+//! A deployment has recovered when [`Service`] says that writes are served, and all has settled:
+//! the nodes that can reach each other agree, no failover is due or under way, and clients have
+//! written to each new master. A dead replica does not prevent that.
 
 use std::collections::BTreeSet;
 
@@ -16,6 +16,7 @@ use crate::redis::sentinel::Sentinel;
 use crate::redis::sentinel::state::{FailoverState, GroupId, InstanceFlags};
 use crate::redis::server::Server;
 use crate::redis::tools::clients::{ClientSpec, Discovery, sentinel::Preset};
+use crate::service::Service;
 use crate::slot::{SlotSet, key_slot};
 use crate::trace::{Fact, HostId, NodeId};
 use crate::world::plan::{Action, Plan};
@@ -24,9 +25,15 @@ use crate::world::{World, host::Power};
 /// How far a deployment has recovered.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Recovery {
+    /// A step, a tool or a process has begun something that ends by itself.
+    WorkUnderWay,
     /// This many masters are dead, frozen or cut off, and stay so unless they are replaced.
     MastersDown(usize),
-    /// The servers disagree, or something is under way that may still cause a failover.
+    /// All masters run and can be reached, but some writes are not served.
+    Refusing,
+    /// Writes are served, and two masters accept them.
+    TwoMasters,
+    /// Writes are served, but the servers disagree, or may still begin a failover.
     Unsettled,
     /// The servers have recovered, but a new master has not accepted a write yet.
     ClientsWaiting,
@@ -90,19 +97,37 @@ impl Run {
 /// Returns how far the deployment has recovered. All steps with a fixed time must be over.
 pub(crate) fn recovery(w: &World) -> Recovery {
     if w.formed_at.is_none() || is_work_under_way(w) {
-        return Recovery::Unsettled;
+        return Recovery::WorkUnderWay;
     }
-    let servers = if w.is_cluster() {
-        cluster(w)
-    } else if w.node_hosts().any(|host| live_sentinel(w, host).is_some()) {
-        sentinels(w)
+    let service = Service::of(w);
+    let absent = service.absent_masters().len();
+    if absent > 0 {
+        Recovery::MastersDown(absent)
+    } else if !service.causes.is_empty() {
+        Recovery::Refusing
+    } else if service.has_two_masters() && is_rivalry_relevant(w, &service) {
+        Recovery::TwoMasters
+    } else if !are_servers_settled(w) {
+        Recovery::Unsettled
+    } else if is_new_master_unused(w) {
+        Recovery::ClientsWaiting
     } else {
-        replication(w)
-    };
-    if servers == Recovery::Complete && is_new_master_unused(w) {
-        return Recovery::ClientsWaiting;
+        Recovery::Complete
     }
-    servers
+}
+
+/// Returns whether it is worth waiting for one of two masters to step down. Outside a cluster, one
+/// that is cut off never does, and without clients it loses no writes.
+fn is_rivalry_relevant(w: &World, service: &Service) -> bool {
+    if w.is_cluster() || !w.plan.clients.is_empty() {
+        return true;
+    }
+    let rivals = &service.rivals;
+    rivals.iter().any(|&a| rivals.iter().any(|&b| a != b && are_connected(w, a, b)))
+}
+
+fn are_servers_settled(w: &World) -> bool {
+    if w.is_cluster() { is_cluster_settled(w) } else { are_sentinels_settled(w) }
 }
 
 /// Returns whether a step, a tool or a process has begun something that ends by itself.
@@ -164,9 +189,9 @@ fn is_ping_delayed(w: &World, host: HostId, sent_ms: u64, timeout_ms: u64) -> bo
 
 // ---- Cluster ------------------------------------------------------------------------------------
 
-fn cluster(w: &World) -> Recovery {
+fn is_cluster_settled(w: &World) -> bool {
     if running_nodes(w).next().is_none() {
-        return Recovery::Unsettled;
+        return false;
     }
     let voters: Vec<HostId> =
         running_nodes(w).filter(|(_, bus)| bus.me().may_vote()).map(|(host, _)| host).collect();
@@ -179,21 +204,16 @@ fn cluster(w: &World) -> Recovery {
     // A node that knows no master with slots is not part of a cluster.
     let members = running_nodes(w).filter(|(_, bus)| bus.rows().any(|row| row.may_vote()));
     let (majority, minority): (Vec<_>, Vec<_>) = members.partition(reaches_majority);
-    let Some(&(_, reference)) = majority.first().or(minority.first()) else {
-        return Recovery::Complete;
-    };
+    let Some(&(_, reference)) = majority.first().or(minority.first()) else { return true };
 
-    let mut served = SlotSet::default();
+    // A master that has lost the majority may serve its clients, but is about to be replaced.
+    let mut held = SlotSet::default();
     for slots in majority.iter().filter_map(|&(host, _)| w.claimed(host)) {
-        served.insert_all(slots);
+        held.insert_all(slots);
     }
-    let masters = reference.rows().filter(|row| row.may_vote());
-    let down = masters.filter(|row| !w.names.slots(row.slots).without(&served).is_empty()).count();
-    if down > 0 {
-        // Without a cut or a stopped node, only the news of a change is missing.
-        let is_damaged =
-            !w.net.cuts.is_empty() || w.node_hosts().any(|host| !w.hosts[host].is_active());
-        return if is_damaged { Recovery::MastersDown(down) } else { Recovery::Unsettled };
+    let mut masters = reference.rows().filter(|row| row.may_vote());
+    if masters.any(|row| !w.names.slots(row.slots).without(&held).is_empty()) {
+        return false;
     }
 
     // After a forced failover, the nodes have yet to notice that the old master is dead.
@@ -207,12 +227,7 @@ fn cluster(w: &World) -> Recovery {
             && bus.owners.same_as(&reference.owners)
             && !suspects_a_master(w, host, bus)
     };
-    let takes_writes = |(_, bus): &(HostId, &Bus)| bus.me().may_vote() && bus.state_ok;
-    if majority.iter().all(is_calm) && !minority.iter().any(takes_writes) {
-        Recovery::Complete
-    } else {
-        Recovery::Unsettled
-    }
+    majority.iter().all(is_calm)
 }
 
 /// Returns the masters that were replaced after the last fault or failover command.
@@ -246,7 +261,7 @@ fn suspects_a_master(w: &World, host: HostId, bus: &Bus) -> bool {
     false
 }
 
-// ---- Sentinel and plain replication -------------------------------------------------------------
+// ---- Sentinel -----------------------------------------------------------------------------------
 
 /// A sentinel's record of one monitored master.
 #[derive(Clone, Copy)]
@@ -260,35 +275,32 @@ fn live_sentinel(w: &World, host: HostId) -> Option<&Sentinel> {
     if w.hosts[host].is_active() { w.sentinel(host) } else { None }
 }
 
-fn sentinels(w: &World) -> Recovery {
+fn are_sentinels_settled(w: &World) -> bool {
     let live: Vec<(HostId, &Sentinel)> =
         w.node_hosts().filter_map(|host| Some((host, live_sentinel(w, host)?))).collect();
     let mut names = BTreeSet::new();
     for (_, sentinel) in &live {
         names.extend(sentinel.group_order.iter().map(|&group| &sentinel.groups[group].name));
     }
-    let mut states = Vec::new();
     for name in names {
         let watcher = |&(host, sentinel)| {
             Some(Watcher { host, sentinel, group: Sentinel::group(sentinel, name)? })
         };
         let watchers: Vec<Watcher<'_>> = live.iter().filter_map(watcher).collect();
-        states.push(monitored_master(w, &watchers));
+        if !is_monitored_master_settled(w, &watchers) {
+            return false;
+        }
     }
-    match states.iter().filter(|state| matches!(state, Recovery::MastersDown(_))).count() {
-        0 if states.contains(&Recovery::Unsettled) => Recovery::Unsettled,
-        0 => Recovery::Complete,
-        down => Recovery::MastersDown(down),
-    }
+    true
 }
 
-fn monitored_master(w: &World, watchers: &[Watcher<'_>]) -> Recovery {
+fn is_monitored_master_settled(w: &World, watchers: &[Watcher<'_>]) -> bool {
     let newest =
         watchers.iter().max_by_key(|watcher| watcher.sentinel.groups[watcher.group].config_epoch);
-    let Some(&Watcher { sentinel, group, .. }) = newest else { return Recovery::Complete };
+    let Some(&Watcher { sentinel, group, .. }) = newest else { return true };
     let address = sentinel.current_address(group);
     let Some(master) = w.host_at(address).filter(|&host| w.hosts[host].is_active()) else {
-        return Recovery::MastersDown(1);
+        return false;
     };
 
     let config = &sentinel.groups[group];
@@ -299,7 +311,7 @@ fn monitored_master(w: &World, watchers: &[Watcher<'_>]) -> Recovery {
         voters.count() > config.sentinels.len().div_ceil(2)
     };
     if cut_off.len() as i64 >= config.quorum && cut_off.iter().any(can_be_elected) {
-        return Recovery::MastersDown(1);
+        return false;
     }
 
     let is_calm = |watcher: &Watcher<'_>| {
@@ -314,24 +326,10 @@ fn monitored_master(w: &World, watchers: &[Watcher<'_>]) -> Recovery {
     };
     let is_master =
         |host| w.hosts[host].is_active() && w.server(host).is_some_and(|s| !s.repl.is_replica());
-    // A replaced master loses writes until it is demoted. If it is cut off, that takes forever.
-    let is_rival =
-        |host| is_master(host) && (are_connected(w, host, master) || !w.plan.clients.is_empty());
+    let awaits_demotion = |host| is_master(host) && are_connected(w, host, master);
     let mut replicas =
         config.replicas.iter().filter_map(|&r| w.host_at(sentinel.instances[r].addr));
-    if is_master(master) && near.iter().all(is_calm) && !replicas.any(is_rival) {
-        Recovery::Complete
-    } else {
-        Recovery::Unsettled
-    }
-}
-
-fn replication(w: &World) -> Recovery {
-    if w.servers().any(|(host, server)| w.hosts[host].is_active() && !server.repl.is_replica()) {
-        Recovery::Complete
-    } else {
-        Recovery::MastersDown(1)
-    }
+    is_master(master) && near.iter().all(is_calm) && !replicas.any(awaits_demotion)
 }
 
 // ---- clients ------------------------------------------------------------------------------------

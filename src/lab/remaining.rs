@@ -79,8 +79,8 @@ impl<'a> Remaining<'a> {
 
     /// Returns the metric's values for each point as `(trial number, value)`, sorted by trial.
     fn values(&self, rows: &[TrialRow], name: &str) -> Vec<Vec<(u64, Value)>> {
-        // The default is stored as `slots_served`, also with sentinels.
-        let name = if name == metric::SLOTS_SERVED { metric::OUTAGE } else { name };
+        // Earlier releases stored their default as `slots_served`, also with sentinels.
+        let name = if name == metric::SLOTS_SERVED { metric::FIRST_FAILOVER } else { name };
         let numbers = self.grid.numbers();
         let mut values = vec![Vec::new(); self.checks.len()];
         for row in rows {

@@ -142,6 +142,8 @@ const COUNT_PREFIXES: &[&str] = &[
     "keys_",
     "mechanism: ",
     "held: ",
+    "stuck: ",
+    "unsettled: ",
     "violated: ",
     "not violated: ",
 ];

@@ -10,6 +10,7 @@ use std::path::{Path, PathBuf};
 
 use super::experiment::{Experiment, FORMAT, Identity, Shard};
 use super::journal::{Journal, Lines};
+use super::metric::{NEW_MASTER, SLOTS_SERVED};
 use super::provenance::{
     Differences, MODEL, Provenance, read_saved, refuse_if_different, use_a_new_folder,
 };
@@ -286,6 +287,13 @@ pub fn merge_with_notes(dirs: &[PathBuf]) -> Result<Merged, String> {
         is_sharded,
         mixed_dir,
     })
+}
+
+/// Returns the metric that a folder's `--precision` refers to, if earlier releases stored the
+/// outage under this name.
+pub(crate) fn earlier_precision_metric(dir: &Path) -> Option<&'static str> {
+    let (saved, _) = Provenance::read(&dir.join(PROVENANCE)).ok()?.identity.precision?;
+    [SLOTS_SERVED, NEW_MASTER].into_iter().find(|name| *name == saved)
 }
 
 /// Returns the warning for a folder that is marked as mixed.

@@ -11,9 +11,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use super::bounds::{Differences, Sample, Value};
-use super::measure::{downtime_lower_bound, measure};
-use super::metric::{self, NEW_MASTER, PHASE};
-use super::recovery::{Recovery, RunLength, recovery};
+use super::measure::measure;
+use super::metric::{self, OUTAGE, PHASE};
+use super::recovery::RunLength;
 use super::report::conclusion::SIGNIFICANCE;
 use super::{budget::Trials, formed::ClusterCache, parallel::try_par_map};
 use crate::redis::rules::{Rule, Rules, Version, all};
@@ -33,15 +33,17 @@ type BySeed = Vec<Option<Value>>;
 /// Measurements of one version.
 #[derive(Clone, Debug, Default)]
 pub struct Figures {
-    /// For each run, the longest time in ms from a master's failure to its replacement, sorted in
-    /// ascending order. With sentinels, only the first replacement counts. Omits runs in which a
-    /// failed master is never replaced.
+    /// The longest outage of each run in ms, sorted in ascending order. Omits runs that end during
+    /// an outage.
     pub outage: Vec<f64>,
-    /// The outage of each run in the order of the seeds. `None` if a run recovered without a
-    /// failover.
+    /// The outage of each run in the order of the seeds.
     by_seed: BySeed,
-    /// The phases of the first outage.
+    /// The phases of the first failover.
     phases: BTreeMap<Phase, BySeed>,
+    /// The number of runs that recovered without a failover.
+    pub(crate) without_failover: usize,
+    /// Whether any run had a failover, or an outage that ended without one.
+    pub(crate) has_result: bool,
     /// The lost writes of each run.
     pub(crate) losses: Sample,
     pub(crate) not_recovered: usize,
@@ -61,8 +63,12 @@ impl Figures {
     pub(crate) fn outages(&self) -> Sample {
         self.by_seed.iter().copied().flatten().collect()
     }
-    /// Returns the quantile `q` of the outage in ms. `None` if there was no outage, or if runs that
-    /// did not recover could change it.
+    /// Returns whether all runs were still down at the time limit.
+    pub(crate) fn never_recovers(&self) -> bool {
+        self.length == RunLength::UntilRecovered && self.outage.is_empty()
+    }
+    /// Returns the quantile `q` of the outage in ms. `None` if runs that did not recover could
+    /// change it.
     pub fn outage_at(&self, q: f64) -> Option<f64> {
         self.outages().quantile(q)?.exact()
     }
@@ -156,9 +162,16 @@ struct RunFigures {
     phases: BTreeMap<Phase, Value>,
     lost: Option<Value>,
     has_recovered: bool,
+    has_result: bool,
     elections: usize,
     replaced: usize,
     messages: f64,
+}
+
+impl RunFigures {
+    fn is_unserved(&self) -> bool {
+        self.replaced == 0 || self.outage.and_then(Value::exact).is_none()
+    }
 }
 
 /// Measures the scenario under these rules. `tick` is called after each run; if it returns false,
@@ -200,7 +213,9 @@ pub(crate) fn figures_of_length(
     let phases: BTreeSet<Phase> = phases.collect();
     let replaced: usize = all.iter().map(|run| run.replaced).sum();
     Some(Figures {
-        unserved: all.len() - outages.exact().len(),
+        unserved: all.iter().filter(|run| run.is_unserved()).count(),
+        without_failover: all.iter().filter(|run| run.has_recovered && run.replaced == 0).count(),
+        has_result: all.iter().any(|run| run.has_result),
         outage: outages.exact().to_vec(),
         by_seed,
         phases: phases.into_iter().map(|phase| (phase, by_seed_of(phase))).collect(),
@@ -223,25 +238,12 @@ fn run_figures(
     let outcome = formed.run(scenario, seed, Level::Notice, length);
     let w = &outcome.world;
     let metrics = measure(&outcome);
-    let is_won = |name: &str| name == "won" || name.starts_with('#') && name.ends_with(" won");
-    let won = metrics.iter().filter(|(name, _)| is_won(name)).filter_map(|(_, ms)| *ms);
-    let won: Vec<f64> = won.collect();
     let get = |name: &str| metric::get(&metrics, name);
     let replaced = get("n_failovers").unwrap_or_default() as usize;
-    let latest = won.iter().copied().reduce(f64::max);
-    let outage = match recovery(w) {
-        // With sentinels, the outage ends when the leader sees that a replica was promoted.
-        _ if w.plan.has_sentinels() => metric::value(&metrics, NEW_MASTER),
-        Recovery::Complete | Recovery::ClientsWaiting => latest.map(Value::Exact),
-        state => {
-            let waiting = downtime_lower_bound(w, state).unwrap_or_default();
-            Some(Value::AtLeast(waiting.max(latest.unwrap_or_default())))
-        }
-    };
     let elections =
         w.trace.events.iter().filter(|e| matches!(e.fact, Fact::ElectionStarted { .. })).count();
     let mut phases = BTreeMap::new();
-    // This outage ends with the promotion.
+    // Later phases are not part of the outage.
     for phase in Phase::ALL.into_iter().filter(|&phase| phase <= Phase::Promotion) {
         let name = format!("{PHASE}{}", phase.key(w.plan.has_sentinels()));
         if let Some(length) = metric::value(&metrics, &name) {
@@ -249,7 +251,8 @@ fn run_figures(
         }
     }
     RunFigures {
-        outage,
+        outage: metric::value(&metrics, OUTAGE),
+        has_result: metric::has_failover_or_ended_outage(&metrics),
         phases,
         lost: metric::value(&metrics, "n_writes_lost"),
         has_recovered: metric::has_recovered(&metrics),

@@ -5,7 +5,7 @@ use super::recovery::{CLUSTER, KILL, lab_in};
 use super::unwrapped;
 
 /// Returns the texts of a chart as one line.
-fn texts(svg: &str) -> String {
+pub(super) fn texts(svg: &str) -> String {
     unwrapped(&svg.lines().filter(|line| !line.starts_with('<')).collect::<Vec<_>>().join(" "))
 }
 

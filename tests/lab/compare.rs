@@ -17,10 +17,10 @@ fn one_scenario_begins_with_its_outage_and_ends_with_its_slowest_trial() {
     let scenario = format!("{CLUSTER}{APP}{KILL}");
     let words = "t.toml --trials 5 --seed 3 --set hz=20";
     let report = json(&lab(&scenario, &format!("{words} --format json")).out);
-    let outage = &report["summary"]["t"]["slots_served"];
+    let outage = &report["summary"]["t"]["outage"];
     let seconds = |name: &str| outage[name].as_f64().expect("a time") / 1000.0;
     let mut trials = report["trials"].as_array().expect("trials").iter();
-    let slowest = trials.find(|trial| trial["metrics"]["slots_served"] == outage["max"]);
+    let slowest = trials.find(|trial| trial["metrics"]["outage"] == outage["max"]);
     let seed = &slowest.expect("a trial")["seed"];
 
     let printed = lab(&scenario, words);
@@ -36,13 +36,17 @@ fn one_scenario_begins_with_its_outage_and_ends_with_its_slowest_trial() {
 }
 
 #[test]
-fn the_outage_has_one_name_and_its_old_ones() {
-    for deployment in [CLUSTER, SENTINELS] {
+fn the_outage_is_not_a_time_of_the_first_failover() {
+    for (deployment, metric, label) in [
+        (CLUSTER, "slots_served", "time until the new master serves"),
+        (SENTINELS, "new_master", "time to the promotion"),
+    ] {
         let scenario = format!("end = '6s'\n{deployment}{KILL}");
         let report = |name| lab(&scenario, &format!("t.toml --trials 1 --metric {name}")).out;
         let outage = report("outage");
         assert!(outage.starts_with("The median outage is "), "{outage}");
-        assert_eq!([report("slots_served"), report("new_master")], [outage.clone(), outage]);
+        let own = report(metric);
+        assert!(own.starts_with(&format!("The median {label} is ")), "{own}");
         assert!(report("'phase: votes'").starts_with("The median time in the phase \"votes\" is"));
     }
 }
@@ -83,7 +87,10 @@ fn a_difference_is_only_claimed_if_it_is_significant() {
     answer("--trials 10 --sweep hz=10,11").has(&["no significant difference"]);
     answer("--trials 2 --sweep repl-timeout=60,61").has(&["in each case"]);
     // Neither variant recovers, so the bounds say nothing about which is better.
-    answer("--trials 8 --set cluster-node-timeout=9s --sweep end=3s,4s").has(&["cannot be ranked"]);
+    answer("--trials 8 --set cluster-node-timeout=9s --sweep end=3s,4s")
+        .has(&["No trial recovers before its end"]);
+    answer("--trials 8 --set cluster-node-timeout=9s --sweep end=3s,4s --metric won")
+        .has(&["cannot be ranked"]);
 }
 
 #[test]
@@ -100,7 +107,7 @@ fn each_client_has_its_own_lost_writes_and_longest_gap() {
     lab(&scenario, "t.toml --trials 1 --sweep hz=10,20").has(&["  client  ", "  app-eu  "]);
 
     let csv = lab(&scenario, "t.toml --trials 1 --format csv").out;
-    let added = ",won,longest_gap: app,longest_gap: app-eu,lost_writes: app,lost_writes: app-eu\n";
+    let added = ",won,longest_gap: app,longest_gap: app-eu,lost_writes: app,lost_writes: app-eu,n_outages,outage,";
     assert!(csv.contains(added), "{csv}");
 }
 

@@ -55,7 +55,12 @@ fn check_random_ends(name: &str, scenario: &str, last_step_ms: u64, within_ms: u
         for (metric, seen) in metrics.as_object().expect("metrics") {
             let is_total = TOTALS.iter().any(|suffix| metric.ends_with(suffix));
             let is_bound = metric.contains("_at_least");
-            if is_total || is_bound || ["recovered", "n_writes_unknown"].contains(&&**metric) {
+            let is_about_end = metric.starts_with("unsettled: ") || metric.starts_with("stuck: ");
+            if is_total
+                || is_bound
+                || is_about_end
+                || ["recovered", "n_writes_unknown"].contains(&&**metric)
+            {
                 continue;
             }
             for statistic in ["min", "p10", "median", "p90", "p99", "max", "mean"] {
@@ -63,7 +68,11 @@ fn check_random_ends(name: &str, scenario: &str, last_step_ms: u64, within_ms: u
                 let place = format!("{name}, {end}: {statistic} of {metric}");
                 // A slow client's longest gap can be between two ordinary writes, at any time.
                 let is_gap = metric.starts_with("longest_gap");
-                if is_gap && let Some(value) = seen[statistic].as_f64() {
+                // An outage that has ended is exact, but what has not settled may cause another.
+                let is_of_service =
+                    ["outage", "total_downtime", "two_masters"].contains(&&**metric);
+                let may_grow = is_gap || is_of_service && seen["not_recovered"] != 0;
+                if may_grow && let Some(value) = seen[statistic].as_f64() {
                     assert!(Some(value - 1e-6) <= truth, "{place}: {value}");
                 } else if let Some(value) = seen[statistic].as_f64() {
                     assert_eq!(Some(value), truth, "{place}");
@@ -79,7 +88,7 @@ fn check_random_ends(name: &str, scenario: &str, last_step_ms: u64, within_ms: u
     assert!(exact > 0 && bounds > 0, "{name}: {exact} exact, {bounds} bounds\n{}", printed.out);
 
     // In the table, the late end is the last row.
-    let table = lab_in(dir.path(), scenario, "merge out --metric outage").out;
+    let table = lab_in(dir.path(), scenario, "merge out --metric first_failover").out;
     let table = table.split("\n\n").nth(1).expect("a table");
     let cells = |row: &'_ str| -> Vec<String> {
         row.split("  ").map(str::trim).filter(|cell| !cell.is_empty()).map(String::from).collect()
@@ -173,14 +182,14 @@ fn every_format_shows_the_trials_that_did_not_recover() {
         let mut cells = rows.next()?.zip(rows.next()?);
         cells.find(|(head, _)| *head == name).map(|(_, cell)| cell)
     };
-    let cells = ["recovered", "outage_at_least", "slots_served"].map(cell);
-    assert_eq!(cells, [Some("0"), Some("3000"), Some("")]);
+    let cells = ["recovered", "outage_at_least", "outage", "slots_served"].map(cell);
+    assert_eq!(cells, [Some("0"), Some("3000"), Some(""), Some("")]);
     let read = |name: &str| std::fs::read_to_string(dir.path().join("out").join(name)).expect(name);
     for report in [read("report.txt"), read("report.html"), lab_in(dir.path(), "", "merge out").out]
     {
         assert!(unwrapped(&report).contains(warning) && report.contains("≥3 s"), "{report}");
     }
-    let outage = &json(&read("report.json"))["summary"]["t"]["slots_served"];
+    let outage = &json(&read("report.json"))["summary"]["t"]["outage"];
     assert!(outage["max"].is_null() && outage["not_recovered"] == 3, "{outage}");
     assert_eq!(outage["at_least"]["max"], 3000.0);
 }
@@ -225,7 +234,8 @@ fn trials_that_an_older_version_cut_short_count_as_not_recovered() {
         let mut row = json(line);
         let metrics = row["metrics"].as_object_mut().expect("metrics");
         metrics.retain(|name, value| {
-            !value.is_null() && name != "recovered" && name != "outage_at_least"
+            let is_later = name.contains("outage") || name.ends_with("_at_least");
+            !value.is_null() && name != "recovered" && !is_later
         });
         older += &format!("{row}\n");
     }
@@ -238,7 +248,7 @@ fn trials_that_an_older_version_cut_short_count_as_not_recovered() {
 fn precision_is_not_reached_by_leaving_out_slow_trials() {
     let scenario = format!("end = '3s'\n{CLUSTER}{KILL}");
     let printed = lab(&scenario, "t.toml --trials 60 --precision 50% --format json");
-    let outage = &json(&printed.out)["summary"]["t"]["slots_served"];
+    let outage = &json(&printed.out)["summary"]["t"]["outage"];
     assert!(outage["n"].as_u64() > Some(0) && outage["median"].is_null(), "{outage}");
     assert_eq!(outage["trials"], 60);
 }
@@ -284,10 +294,12 @@ fn budget_admits_what_it_does_not_know() {
     let words = "budget t.toml --trials 2 --timeouts 1000 --pauses '100 p50=600ms'";
     let printed = lab(&format!("{CLUSTER}{KILL}"), &format!("{words} -v"));
     printed.has(&[" 0 of 2 pauses", "could be as high as"]);
-    // The replica takes over, but this client never finds it.
+    // The replica takes over. That this client never finds it does not lengthen the outage.
     let stuck = lab(&format!("{CLUSTER}{APP}library = 'lettuce'\n{KILL}"), words);
     assert_eq!(stuck.code, Some(0), "{}", stuck.text());
-    stuck.has(&["2 of 2 trials did not recover", "the p99 outage is unknown"]);
+    stuck.has(&["Use cluster-node-timeout 1000"]);
+    let refusing = CLUSTER.replace("= 1000", "= 1000, min-replicas-to-write = 1");
+    lab(&format!("{refusing}{KILL}"), words).has(&["with each one, no trial recovers"]);
 }
 
 #[test]
@@ -350,7 +362,7 @@ fn an_unexpected_violation_is_named() {
 fn a_wrong_metric_is_rejected_before_any_trial() {
     for (scenario, metric, help) in [
         (CLUSTER, "outgae", "did you mean `outage`?"),
-        (SENTINELS, "won", "the metrics are `outage`, `phase: PHASE`"),
+        (SENTINELS, "won", "the metrics are `outage`, `total_downtime`"),
         (CLUSTER, "pfail_frist", "did you mean `pfail_first`?"),
         (CLUSTER, "'phase: vote'", "did you mean `phase: votes`?"),
         (CLUSTER, "n_writes_lost", "it needs a [[client]]"),

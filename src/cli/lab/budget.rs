@@ -5,7 +5,7 @@ use std::{path::PathBuf, process::ExitCode};
 
 use serde_json::{Value, json};
 
-use super::{quantiles_json, write_chart};
+use super::{Threads, quantiles_json, write_chart};
 use crate::base::{Dur, Lang, tr};
 use crate::cli::{Format, Job, finish, format_progress, output, parse_milliseconds};
 use crate::cli::{explain::explain_missing_failover, overrides::Overrides};
@@ -84,6 +84,8 @@ pub struct BudgetArgs {
     seed: u64,
     #[command(flatten)]
     overrides: Overrides,
+    #[command(flatten)]
+    threads: Threads,
     #[arg(long, value_name = "FILE", help = tr!(
         "Write a chart of the outage against the timeout",
         "写出不可用时间随超时时间变化的图表"
@@ -119,6 +121,7 @@ pub fn run(args: &BudgetArgs) -> ExitCode {
 }
 
 fn try_run(args: &BudgetArgs) -> Result<ExitCode, String> {
+    args.threads.apply();
     let mut scenario = args.overrides.load(&args.file)?;
     let source = args.overrides.source(&args.file)?;
     let detector = Detector::of(&source)?;
@@ -128,7 +131,7 @@ fn try_run(args: &BudgetArgs) -> Result<ExitCode, String> {
     }
     let killed = add_missing_fault(&mut scenario);
     let (measured, stopped) = measure(args, &source)?;
-    if stopped.is_none() && !measured.iter().any(|m| m.has_failover) {
+    if stopped.is_none() && !measured.iter().any(|m| m.has_result) {
         return Err(explain_missing_failover(&scenario, args.seed));
     }
     let title = scenario.title_in(Lang::current());
@@ -265,6 +268,12 @@ impl Budget<'_> {
                 "已中止：还没有比较完所有超时时间，因此不做推荐。"
             );
         }
+        if self.measured.iter().all(Measured::never_recovers) {
+            return tr!(
+                "No timeout is recommended: with each one, no trial recovers.",
+                "不做推荐：无论使用哪个超时时间，都没有一次试验恢复。"
+            );
+        }
         if let Some(limit) = self.args.max_outage {
             let limit = limit.rounded();
             let known = |m: &'_ Measured| m.outage.quantile(0.99)?.exact();
@@ -304,8 +313,15 @@ impl Budget<'_> {
         report.answer(if choice.is_some() { Tone::Good } else { Tone::Bad }, self.verdict());
         if let Some(choice) = choice {
             self.write_cost(report, choice);
+            if choice.with_failover == 0 {
+                report.warning(tr!(
+                    "no replica took over with this timeout, so the result says nothing about a \
+                     master that stays down",
+                    "使用这个超时时间时没有从节点接替，所以结果不能说明主节点一直不恢复时的情况"
+                ));
+            }
         }
-        let not_recovered: usize = self.measured.iter().map(|m| m.not_recovered).sum();
+        let not_recovered: usize = self.measured.iter().map(|m| m.cost.unserved).sum();
         if not_recovered > 0 {
             let trials: usize = self.measured.iter().map(|m| m.runs).sum();
             let trials = counted(trials, "trial", "次试验");
@@ -329,12 +345,6 @@ impl Budget<'_> {
                 "场景中没有故障，所以每次试验都杀死主节点 {node}。"
             ));
         }
-        if self.detector == Detector::Sentinels {
-            report.aside(tr!(
-                "The outage ends at the promotion. Clients may need longer to follow.",
-                "不可用时间计算到从节点被提升为止，客户端跟上可能还需要一些时间。"
-            ));
-        }
         report.aside(tr!(
             "{} Describe your own pauses with --pauses.",
             "{}用 --pauses 可以描述你自己的暂停情况。",
@@ -348,17 +358,17 @@ impl Budget<'_> {
     /// Says what the recommended timeout costs in unnecessary failovers, where the verdict doesn't.
     fn write_cost(&self, report: &mut Report, choice: &Measured) {
         let limit = self.args.limit;
-        let cost = failover_rate_text(choice.cost.false_per_week);
+        let cost = failover_rate_text(choice.rounded_failover_rate(self.args.limit));
         if choice.cost.false_per_week > limit {
             report.warning(tr!(
-                "with the pauses assumed below, this costs {cost}, which is more than --limit \
-                 {limit} accepts",
-                "按下面假设的暂停情况，代价是{cost}，超过了 --limit {limit} 允许的范围"
+                "with the pauses assumed below, this costs about {cost}, which is more than \
+                 --limit {limit} accepts",
+                "按下面假设的暂停情况，代价约为{cost}，超过了 --limit {limit} 允许的范围"
             ));
             return;
         }
         if self.args.max_outage.is_some() {
-            report.text(tr!("This costs {cost}.", "代价是{cost}。"));
+            report.text(tr!("This costs about {cost}.", "代价约为{cost}。"));
         }
         if choice.false_per_week_at_most > limit {
             report.note(tr!(
@@ -405,8 +415,8 @@ impl Budget<'_> {
                 timeout_text(measured),
                 outage_text(measured, 0.5),
                 outage_text(measured, 0.99),
-                if has_open_trials { grouped(measured.not_recovered) } else { String::new() },
-                Scale::Number.exact(measured.cost.false_per_week),
+                if has_open_trials { grouped(measured.cost.unserved) } else { String::new() },
+                Scale::Number.exact(measured.rounded_failover_rate(self.args.limit)),
             ];
             let tone = if is_choice { Tone::Good } else { Tone::Plain };
             table.row(cells.map(|text| Cell::new(tone, text)));
@@ -438,7 +448,7 @@ impl Budget<'_> {
             let count = times.exact().len();
             let remark = if 2 * count <= measured.cost.outage.len() {
                 tr!("in {count} of {trials}", "{trials}中出现 {count} 次")
-            } else if phase.is_part_of_outage() {
+            } else if phase.is_part_of_outage() && phase != Phase::FirstWrite {
                 bar(median(times), median(&measured.outage), 24)
             } else {
                 tr!("after the outage", "不计入不可用时间")
@@ -447,11 +457,11 @@ impl Budget<'_> {
         }
         add(tr!("outage", "不可用时间"), &measured.outage, String::new());
         report.table(table);
-        if measured.outage.len() < measured.runs {
-            let count = measured.runs - measured.outage.len();
+        if measured.with_failover < measured.runs {
+            let count = measured.runs - measured.with_failover;
             report.item(tr!(
-                "{count} of {trials} recovered without a failover.",
-                "{trials}中有 {count} 次未经故障转移就恢复了。"
+                "{count} of {trials} had no failover.",
+                "{trials}中有 {count} 次没有发生故障转移。"
             ));
         }
         let least = Dur::ms(measured.cost.timeout / 2).rounded();
@@ -473,7 +483,11 @@ impl Budget<'_> {
                 let estimate = Estimate::of(m.outage.quantile(quantile)?);
                 Some((
                     m.cost.timeout as f64,
-                    Estimate { not_recovered: m.not_recovered, ..estimate },
+                    Estimate {
+                        not_recovered: m.cost.unserved,
+                        never_recovers: m.never_recovers(),
+                        ..estimate
+                    },
                 ))
             };
             Line { name, points: self.sorted().into_iter().filter_map(point).collect() }
@@ -484,7 +498,7 @@ impl Budget<'_> {
             guides.push(Guide::Horizontal(limit.as_ms() as f64, label));
         }
         if let Some(choice) = self.recommendation() {
-            let cost = failover_rate_text(choice.cost.false_per_week);
+            let cost = failover_rate_text(choice.rounded_failover_rate(self.args.limit));
             let label = tr!("{}: {cost}", "{}：{cost}", timeout_text(choice));
             guides.push(Guide::Vertical(choice.cost.timeout as f64, label));
         }
@@ -499,7 +513,8 @@ impl Budget<'_> {
                 legend_title: String::new(),
                 lines: vec![line(tr!("median", "中位数"), 0.5), line("p99".into(), 0.99)],
                 guides,
-            }),
+            })
+            .with_room_for_no_recovery(),
         }
     }
 
@@ -517,7 +532,7 @@ impl Budget<'_> {
                 "timeout_ms": measured.cost.timeout,
                 "phases_ms": phases,
                 "outage_ms": spread(&measured.outage),
-                "unserved": measured.cost.unserved,
+                "unserved": measured.runs - measured.with_new_master,
                 "not_recovered": measured.not_recovered,
                 "pauses_run": measured.cost.paused,
                 "pauses_that_failed_over": measured.cost.failovers,

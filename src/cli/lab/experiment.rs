@@ -12,7 +12,7 @@ use crate::cli::{Job, output, overrides::Overrides};
 use crate::lab::experiment::{
     Experiment, FORMAT, Grid, Identity, SCENARIO, SERVER, Shard, Sweep, VERSION_OPTION,
 };
-use crate::lab::metric::{self, FAILED, GAP, GAP_OF, NEW_MASTER, OUTAGE, SLOTS_SERVED};
+use crate::lab::metric::{self, FAILED, FIRST_FAILOVER, GAP, GAP_OF, NEW_MASTER, OUTAGE};
 use crate::lab::parallel::par_filter_map;
 use crate::lab::remaining::{Progress, Remaining, missing, share};
 use crate::lab::report::{rows::TrialRow, verdict};
@@ -169,7 +169,7 @@ fn stored_metrics(names: &[String], rows: &[TrialRow]) -> Result<Vec<String>, St
     if known.iter().any(|metric| metric.starts_with(GAP_OF)) {
         known.push(GAP.into());
     }
-    known.extend([OUTAGE, FAILED].map(String::from));
+    known.extend([OUTAGE, FIRST_FAILOVER, FAILED].map(String::from));
     let mut metrics = Vec::new();
     for name in names {
         let name = metric::canonical(name, has_sentinels);
@@ -227,12 +227,12 @@ fn prepare(args: &LabArgs, sources: Vec<Source>) -> Result<(Experiment, Vec<Stri
         names.iter().map(|name| experiment.metric(name)).collect::<Result<Vec<_>, _>>()?;
     if let Some(precision) = &options.precision {
         share(precision)?;
-        // Folders of earlier releases have these names for the outage.
-        let metric = match metrics.first().map(String::as_str) {
-            Some(OUTAGE) if names[0] == NEW_MASTER => NEW_MASTER,
-            Some(OUTAGE) | None => SLOTS_SERVED,
-            Some(metric) => metric,
-        };
+        let mut metric = metrics.first().map_or(OUTAGE, String::as_str);
+        if [OUTAGE, metric::FIRST_WRITE].contains(&metric)
+            && let Some(earlier) = options.out.as_deref().and_then(store::earlier_precision_metric)
+        {
+            metric = earlier;
+        }
         experiment.grid.identity.precision = Some((metric.into(), precision.clone()));
     }
     for note in experiment.notes() {

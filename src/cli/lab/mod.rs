@@ -44,12 +44,8 @@ pub struct LabArgs {
     seed: u64,
     #[command(flatten)]
     experiment: experiment::ExperimentArgs,
-    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u16).range(1..=1024))]
-    #[arg(help = tr!(
-        "Number of worker threads. Does not change the results [default: one per core]",
-        "工作线程数，不影响结果 [默认：每个核心一个]"
-    ))]
-    threads: Option<u16>,
+    #[command(flatten)]
+    threads: Threads,
     #[arg(long, value_name = "RECORDING", hide_short_help = true, help = tr!(
         "Same as `slotscope verify --compare`",
         "同 `slotscope verify --compare`"
@@ -60,6 +56,24 @@ pub struct LabArgs {
         "同 `slotscope verify --report`"
     ))]
     report: Option<PathBuf>,
+}
+
+#[derive(clap::Args, Debug)]
+struct Threads {
+    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u16).range(1..=1024))]
+    #[arg(help = tr!(
+        "Number of worker threads. Does not change the results [default: one per core]",
+        "工作线程数，不影响结果 [默认：每个核心一个]"
+    ))]
+    threads: Option<u16>,
+}
+
+impl Threads {
+    fn apply(&self) {
+        if let Some(count) = self.threads {
+            set_threads(count);
+        }
+    }
 }
 
 #[derive(clap::Subcommand, Debug)]
@@ -90,9 +104,7 @@ pub fn run(args: &LabArgs) -> ExitCode {
 }
 
 fn try_run(args: &LabArgs) -> Result<ExitCode, String> {
-    if let Some(n) = args.threads {
-        set_threads(n);
-    }
+    args.threads.apply();
     let mut sources = Vec::new();
     for file in &args.files {
         let mut source = scenario::source(file).map_err(|e| e.to_string())?;

@@ -10,7 +10,7 @@ use crate::files;
 use crate::lab::experiment::Grid;
 use crate::lab::provenance::{Provenance, shared_clusters};
 use crate::lab::remaining::RESAMPLES;
-use crate::lab::report::experiment::{Results, full_text, mark_older_trials, older_trials_note};
+use crate::lab::report::experiment::{Results, full_text, mark_older_trials, older_trials_notes};
 use crate::lab::report::rows::{self, TrialRow};
 use crate::lab::report::verdict::{self, Failures};
 use crate::lab::report::{html, json, plots, study::Study, terminal};
@@ -74,15 +74,17 @@ impl Outputs {
     pub fn write(&self, finished: Finished<'_>, folder: Option<&Path>) -> Result<ExitCode, String> {
         let Finished { grid, provenance, mut rows, metrics, mixed_warning: mixed } = finished;
         let older = mark_older_trials(&mut rows);
-        let notes = |mixed: Option<String>| -> Vec<String> {
-            let all = [older_trials_note(older), shared_clusters(provenance.formations), mixed];
-            all.into_iter().flatten().collect()
-        };
         let (mixed_in_english, mixed) = mixed.unzip();
         let mut results = Results::new(grid, rows, RESAMPLES);
-        results.notes = Lang::En.scope(|| notes(mixed_in_english));
+        let notes = |rows: &[TrialRow], mixed: Option<String>| {
+            let mut notes = older_trials_notes(rows, older);
+            notes.extend(shared_clusters(provenance.formations));
+            notes.extend(mixed);
+            notes
+        };
+        results.notes = Lang::En.scope(|| notes(&results.rows, mixed_in_english));
         let mut study = Study::new(&results, provenance, &metrics);
-        study.notes = notes(mixed);
+        study.notes = notes(&results.rows, mixed);
 
         let mut errors = Vec::new();
         if let Some(dir) = folder {
@@ -115,7 +117,7 @@ impl Outputs {
             Format::Jsonl => output::stream_json(|out| rows::write_json_lines(out, &results.rows)),
             Format::Csv => output::print(|out| rows::write_csv(out, &results.rows)),
         };
-        if let Some(warning) = verdict::warning(study) {
+        for warning in verdict::warnings(study) {
             output::warn(warning);
         }
         if let Some(failures) = Failures::of(study) {

@@ -6,9 +6,10 @@ use std::{path::PathBuf, process::ExitCode};
 
 use serde_json::{Value, json};
 
-use super::{quantiles_json, write_chart};
+use super::{Threads, quantiles_json, write_chart};
 use crate::base::{Lang, listed, tr};
 use crate::cli::{Job, explain::explain_missing_failover, finish, output, overrides::Overrides};
+use crate::explain::summary::abbreviated_names;
 use crate::files::check_writable;
 use crate::lab::bounds;
 use crate::lab::budget::Trials;
@@ -74,6 +75,8 @@ pub struct VersionsArgs {
     seed: u64,
     #[command(flatten)]
     overrides: Overrides,
+    #[command(flatten)]
+    threads: Threads,
     #[arg(long, value_name = "FILE", help = tr!(
         "Write a chart of the outage of each version",
         "写出各版本不可用时间的图表"
@@ -99,6 +102,7 @@ pub fn run(args: &VersionsArgs) -> ExitCode {
 }
 
 fn try_run(args: &VersionsArgs) -> Result<ExitCode, String> {
+    args.threads.apply();
     if args.overrides.version.is_some() {
         return Err(with_help(
             tr!(
@@ -128,7 +132,7 @@ fn try_run(args: &VersionsArgs) -> Result<ExitCode, String> {
     let not_recovered = all().map(|figures| figures.not_recovered).sum();
     // A later `end` might help. Otherwise, the scenario has no failover to compare.
     let is_cut_short = length == RunLength::Fixed && not_recovered > 0;
-    if !is_stopped && !is_cut_short && all().all(|figures| figures.outage.is_empty()) {
+    if !is_stopped && !is_cut_short && !all().any(|figures| figures.has_result) {
         return Err(explain_missing_failover(&scenario, args.seed));
     }
     let trials = counted(all().count() as u64 * args.trials, "trial", "次试验");
@@ -328,6 +332,14 @@ impl Case {
     }
 
     fn verdict(&self) -> String {
+        let down = self.rows.iter().filter(|row| row.figures.never_recovers());
+        let down: Vec<String> = down.map(|row| row.version.name()).collect();
+        if !down.is_empty() && down.len() == self.rows.len() {
+            return tr!("No trial recovers with any version.", "所有版本都没有一次试验恢复。");
+        } else if !down.is_empty() {
+            let versions = abbreviated_names(&down);
+            return tr!("No trial recovers with {versions}.", "{versions} 没有一次试验恢复。");
+        }
         let known = |row: &VersionRow| Some((row.outage(0.5)?.exact()?, row.version));
         let medians: Option<Vec<(f64, Version)>> = self.rows.iter().map(known).collect();
         let Some(mut medians) = medians else {
@@ -470,11 +482,11 @@ impl Case {
         }
     }
 
-    /// Returns a sentence for each version in which some trials had no outage to measure.
+    /// Returns a sentence for each version in which some trials recovered without a failover.
     fn no_failover_remarks(&self, trials: u64) -> Vec<String> {
         let mut remarks = Vec::new();
         for VersionRow { version, figures, .. } in &self.rows {
-            let quiet = trials - figures.outages().len() as u64;
+            let quiet = figures.without_failover;
             if quiet > 0 {
                 remarks.push(tr!(
                     "{version}: {quiet} of {} recovered without a failover.",
@@ -576,7 +588,10 @@ impl Comparison<'_> {
 
     fn chart(&self) -> Chart {
         let bar = |row: &VersionRow| {
-            let estimate = Estimate::median(&row.figures.outages(), row.figures.not_recovered);
+            let outages = row.figures.outages();
+            let never_recovers = row.figures.never_recovers();
+            let estimate = Estimate::median(&outages, outages.len() - outages.exact().len());
+            let estimate = estimate.map(|estimate| Estimate { never_recovers, ..estimate });
             Bar::new(row.version.name(), estimate)
         };
         Chart {
@@ -592,7 +607,8 @@ impl Comparison<'_> {
                 legend_title: String::new(),
                 legend: Vec::new(),
                 bars: self.last_case().rows.iter().take(MAX_BARS).map(bar).collect(),
-            }),
+            })
+            .with_room_for_no_recovery(),
         }
     }
 

@@ -1,6 +1,6 @@
 //! The meaning of each metric. Reports and the reference page of outputs are made from this table.
 
-use super::{LOST_BY, MECHANISM, phase_of, without_number};
+use super::{LOST_BY, MECHANISM, Unsettled, phase_of, without_number};
 use crate::base::{Lang, Localized, localized};
 use crate::check::Cause;
 use crate::explain::Mechanism;
@@ -31,45 +31,33 @@ pub(super) enum Needs {
 pub(super) const METRICS: &[Definition] = &[
     Definition {
         name: "outage",
-        needs: Needs::Failovers,
+        needs: Needs::Nothing,
         label: localized("outage", "不可用时间"),
         meaning: localized(
-            "The time from the fault until clients can write to the slots again, in the first \
-             failover.",
-            "第一次故障转移中，从故障发生到客户端能再次写入这些槽的时间。",
+            "The longest unbroken time in which some slot accepted no writes, or 0. It does not \
+             depend on how often clients write, or on their library.",
+            "有槽无法写入的最长连续时间，没有则为 0。它与客户端的写入频率和所用的库无关。",
         ),
     },
     Definition {
-        name: "slots_served",
-        needs: Needs::Cluster,
-        label: localized("outage", "不可用时间"),
-        meaning: localized(
-            "The outage in a cluster. It ends when the new master accepts its first write or, \
-             without clients, when it is ready to.",
-            "集群的不可用时间：到新的主节点接受第一次写入为止；没有客户端时，\
-             到它可以接受写入为止。",
-        ),
+        name: "total_downtime",
+        needs: Needs::Nothing,
+        label: localized("total downtime", "不可用总时长"),
+        meaning: localized("The sum of all outages.", "所有不可用时间之和。"),
     },
     Definition {
-        name: "first_write",
-        needs: Needs::Sentinels,
-        label: localized("outage", "不可用时间"),
-        meaning: localized(
-            "The outage with sentinels and clients. It ends when the new master accepts its \
-             first write or, if no client writes to it, with `new_master`.",
-            "有客户端时哨兵部署的不可用时间：到新的主节点接受第一次写入为止；\
-             没有客户端向它写入时，与 `new_master` 相同。",
-        ),
+        name: "n_outages",
+        needs: Needs::Nothing,
+        label: localized("outages", "不可用次数"),
+        meaning: localized("The number of outages.", "出现不可用的次数。"),
     },
     Definition {
-        name: "new_master",
-        needs: Needs::Sentinels,
-        label: localized("outage", "不可用时间"),
+        name: "two_masters",
+        needs: Needs::Nothing,
+        label: localized("time with two masters", "双主时长"),
         meaning: localized(
-            "From the fault until the leader sees the promotion, and names the new master to \
-             clients. Without clients, this is the outage.",
-            "从故障发生到领头哨兵确认提升完成、开始把新的主节点告诉客户端。\
-             没有客户端时，这就是不可用时间。",
+            "The total time in which two masters accepted writes to one slot, or 0.",
+            "两个主节点同时接受同一个槽的写入的总时长，没有则为 0。",
         ),
     },
     Definition {
@@ -77,8 +65,77 @@ pub(super) const METRICS: &[Definition] = &[
         needs: Needs::Nothing,
         label: localized("lower bound of the outage", "不可用时间的下界"),
         meaning: localized(
-            "A lower bound for an outage whose end was not seen.",
-            "没有等到恢复时，不可用时间的下界。",
+            "A lower bound for `outage`, if the trial ended during an outage.",
+            "试验结束时仍不可用，则为 `outage` 的下界。",
+        ),
+    },
+    Definition {
+        name: "total_downtime_at_least",
+        needs: Needs::Nothing,
+        label: localized("lower bound of the total downtime", "不可用总时长的下界"),
+        meaning: localized(
+            "A lower bound for `total_downtime`, if the trial ended during an outage.",
+            "试验结束时仍不可用，则为 `total_downtime` 的下界。",
+        ),
+    },
+    Definition {
+        name: "two_masters_at_least",
+        needs: Needs::Nothing,
+        label: localized("lower bound of the time with two masters", "双主时长的下界"),
+        meaning: localized(
+            "A lower bound for `two_masters`, if the trial ended with two masters.",
+            "试验结束时仍有两个主节点，则为 `two_masters` 的下界。",
+        ),
+    },
+    Definition {
+        name: "first_failover",
+        needs: Needs::Failovers,
+        label: localized("length of the first failover", "第一次故障转移的时长"),
+        meaning: localized(
+            "`slots_served` in a cluster. With sentinels, `first_write` or, without clients, \
+             `new_master`.",
+            "集群中即 `slots_served`。哨兵部署中即 `first_write`，没有客户端时为 `new_master`。",
+        ),
+    },
+    Definition {
+        name: "slots_served",
+        needs: Needs::Cluster,
+        label: localized("time until the new master serves", "新主节点开始服务的用时"),
+        meaning: localized(
+            "In the first failover, from the fault until the new master accepts its first write \
+             or, without clients, until it is ready to.",
+            "第一次故障转移中，从故障发生到新的主节点接受第一次写入；没有客户端时，\
+             到它可以接受写入为止。",
+        ),
+    },
+    Definition {
+        name: "first_write",
+        needs: Needs::Sentinels,
+        label: localized("time to the first write", "第一次写入的用时"),
+        meaning: localized(
+            "In the first failover, from the fault until the new master accepts its first write. \
+             If no client writes to it, this is `new_master`.",
+            "第一次故障转移中，从故障发生到新的主节点接受第一次写入；\
+             没有客户端向它写入时，与 `new_master` 相同。",
+        ),
+    },
+    Definition {
+        name: "new_master",
+        needs: Needs::Sentinels,
+        label: localized("time to the promotion", "完成提升的用时"),
+        meaning: localized(
+            "In the first failover, from the fault until the leader sees the promotion, and names \
+             the new master to clients.",
+            "第一次故障转移中，从故障发生到领头哨兵确认提升完成、开始把新的主节点告诉客户端。",
+        ),
+    },
+    Definition {
+        name: "failover_at_least",
+        needs: Needs::Failovers,
+        label: localized("lower bound of the first failover", "第一次故障转移时长的下界"),
+        meaning: localized(
+            "A lower bound for `slots_served` or `new_master`, if its end was not seen.",
+            "没有等到故障转移结束时，`slots_served` 或 `new_master` 的下界。",
         ),
     },
     Definition {
@@ -252,7 +309,10 @@ pub(super) const METRICS: &[Definition] = &[
         name: "n_failovers",
         needs: Needs::Nothing,
         label: localized("failovers", "故障转移次数"),
-        meaning: localized("Failovers that ended with a new master.", "产生了新主节点的故障转移。"),
+        meaning: localized(
+            "Failovers that ended with a new master, also those by command.",
+            "产生了新主节点的故障转移，包括由命令完成的。",
+        ),
     },
     Definition {
         name: "n_elections_without_winner",
@@ -295,8 +355,10 @@ pub(super) const METRICS: &[Definition] = &[
         needs: Needs::Clients,
         label: localized("refused writes", "被拒绝的写入数"),
         meaning: localized(
-            "Writes that got an error or were never sent, so were certainly not executed.",
-            "收到错误或未能发出、因而肯定没有执行的写入。",
+            "Writes that got an error or found no server, so were certainly not executed. \
+             Commands that a client dropped at its `in-flight` limit are not counted.",
+            "收到错误或连不上服务器、因而肯定没有执行的写入。\
+             不包括客户端达到 `in-flight` 上限后丢弃的命令。",
         ),
     },
     Definition {
@@ -348,6 +410,25 @@ pub(super) const METRICS: &[Definition] = &[
         meaning: localized(
             "1 if the deployment had recovered when the trial ended, otherwise 0.",
             "试验结束时，部署已经恢复。",
+        ),
+    },
+    Definition {
+        name: "unsettled: WHAT",
+        needs: Needs::Nothing,
+        label: localized("trials in which, at the end, {0}", "结束时{0}的试验"),
+        meaning: localized(
+            "1 if writes were served at the end, but the trial had not recovered because of \
+             `work`, `two masters`, `servers` or `clients`.",
+            "试验结束时可以写入，但因为 `work`、`two masters`、`servers` 或 `clients` 还不算恢复。",
+        ),
+    },
+    Definition {
+        name: "stuck: CLIENT",
+        needs: Needs::Clients,
+        label: localized("trials in which {0} was stuck", "{0} 卡住的试验"),
+        meaning: localized(
+            "1 if the client tried in vain to write for much longer than the servers were down.",
+            "客户端写不进去的时间远长于服务器不可用的时间。",
         ),
     },
     Definition {
@@ -448,6 +529,9 @@ fn placeholder(metric: &str) -> String {
     let is_cause = |cause: &Cause| metric.strip_prefix(LOST_BY) == Some(cause.name());
     if let Some(cause) = Cause::ALL.into_iter().find(is_cause) {
         return cause.text().to_string();
+    }
+    if let Some(unsettled) = Unsettled::ALL.into_iter().find(|known| known.metric() == metric) {
+        return unsettled.text().to_string();
     }
     let is_mechanism = |name: &&str| metric.strip_prefix(MECHANISM) == Some(name);
     if let Some(i) = Mechanism::NAMES.iter().position(is_mechanism) {

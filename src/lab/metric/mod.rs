@@ -4,8 +4,9 @@ mod definitions;
 
 use super::bounds::Value;
 use super::measure::{Metrics, client_groups};
+use super::recovery::Recovery;
 use super::samples::Unit;
-use crate::base::tr;
+use crate::base::{Localized, localized, tr};
 use crate::check::Cause;
 use crate::check::invariant::{INVARIANTS, Kind as InvariantKind};
 use crate::explain::{Mechanism, Times};
@@ -16,9 +17,14 @@ use crate::trace::phase::Phase;
 use definitions::{METRICS, Needs};
 pub(crate) use definitions::{label, meaning, position};
 
-/// The outage of any deployment. It is stored as [`SLOTS_SERVED`], [`FIRST_WRITE`] or
-/// [`NEW_MASTER`].
+/// The longest outage. Trials of earlier releases lack it.
 pub(crate) const OUTAGE: &str = "outage";
+pub(crate) const DOWNTIME: &str = "total_downtime";
+pub(crate) const OUTAGES: &str = "n_outages";
+pub(crate) const TWO_MASTERS: &str = "two_masters";
+/// What earlier releases called the outage. It is stored as [`SLOTS_SERVED`], [`FIRST_WRITE`] or
+/// [`NEW_MASTER`].
+pub(crate) const FIRST_FAILOVER: &str = "first_failover";
 /// The longest gap of all clients. It is not stored.
 pub(crate) const GAP: &str = "longest_gap";
 /// Whether a trial is not [`ok`](super::report::rows::TrialRow::ok). Only reports have it.
@@ -27,12 +33,15 @@ pub(crate) const LOST: &str = "n_writes_lost";
 pub(crate) const FAILOVERS: &str = "n_failovers";
 pub(crate) const RECOVERED: &str = "recovered";
 pub(crate) const OUTAGE_AT_LEAST: &str = "outage_at_least";
-/// The outage in a cluster.
+/// A lower bound for the end of the first failover. Earlier releases stored it as
+/// [`OUTAGE_AT_LEAST`].
+pub(crate) const FAILOVER_AT_LEAST: &str = "failover_at_least";
 pub(crate) const SLOTS_SERVED: &str = "slots_served";
-/// The outage with sentinels, but without clients.
 pub(crate) const NEW_MASTER: &str = "new_master";
-/// The outage with sentinels and clients.
 pub(crate) const FIRST_WRITE: &str = "first_write";
+/// The times from the account of the service. Each is exact unless it has a [`bound_name`].
+const SERVICE_TIMES: [&str; 3] = [OUTAGE, DOWNTIME, TWO_MASTERS];
+const AT_LEAST: &str = "_at_least";
 
 pub(crate) const PHASE: &str = "phase: ";
 pub(crate) const MECHANISM: &str = "mechanism: ";
@@ -43,6 +52,58 @@ pub(crate) const LOST_BY: &str = "n_writes_lost: ";
 pub(crate) const LOST_OF: &str = "lost_writes: ";
 pub(crate) const GAP_OF: &str = "longest_gap: ";
 pub(crate) const GAP_AT_LEAST: &str = "longest_gap_at_least: ";
+pub(crate) const STUCK: &str = "stuck: ";
+const UNSETTLED: &str = "unsettled: ";
+
+/// Why a trial has not recovered, although writes were served when it ended.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Unsettled {
+    Work,
+    TwoMasters,
+    Servers,
+    Clients,
+}
+
+impl Unsettled {
+    pub(crate) const ALL: [Unsettled; 4] =
+        [Unsettled::Work, Unsettled::TwoMasters, Unsettled::Servers, Unsettled::Clients];
+
+    pub(super) fn of(state: Recovery) -> Option<Unsettled> {
+        match state {
+            Recovery::WorkUnderWay => Some(Unsettled::Work),
+            Recovery::TwoMasters => Some(Unsettled::TwoMasters),
+            Recovery::MastersDown(_) | Recovery::Refusing | Recovery::Unsettled => {
+                Some(Unsettled::Servers)
+            }
+            Recovery::ClientsWaiting => Some(Unsettled::Clients),
+            Recovery::Complete => None,
+        }
+    }
+
+    pub(crate) fn metric(self) -> String {
+        let key = match self {
+            Unsettled::Work => "work",
+            Unsettled::TwoMasters => "two masters",
+            Unsettled::Servers => "servers",
+            Unsettled::Clients => "clients",
+        };
+        format!("{UNSETTLED}{key}")
+    }
+
+    /// Returns a clause about the end of a trial.
+    pub(crate) fn text(self) -> Localized {
+        match self {
+            Unsettled::Work => localized("a step was still under way", "还有步骤正在进行"),
+            Unsettled::TwoMasters => localized("there were two masters", "存在两个主节点"),
+            Unsettled::Servers => {
+                localized("the servers did not agree yet", "各服务器尚未达成一致")
+            }
+            Unsettled::Clients => {
+                localized("no client had written to a new master", "还没有客户端写入新的主节点")
+            }
+        }
+    }
+}
 
 /// Returns what follows [`PHASE`] in the metrics of all kinds of failovers, in order.
 pub(crate) fn phase_keys() -> Vec<&'static str> {
@@ -66,12 +127,12 @@ pub(crate) enum Kind {
 
 impl Kind {
     pub(crate) fn of(metric: &str) -> Kind {
-        let flags = [HELD, VIOLATED, NOT_VIOLATED, MECHANISM];
+        let flags = [HELD, VIOLATED, NOT_VIOLATED, MECHANISM, STUCK, UNSETTLED];
         if [RECOVERED, FAILED].contains(&metric)
             || flags.iter().any(|prefix| metric.starts_with(prefix))
         {
             Kind::Flag
-        } else if [FAILOVERS, "n_elections_without_winner", LOST].contains(&metric)
+        } else if [FAILOVERS, OUTAGES, "n_elections_without_winner", LOST].contains(&metric)
             || metric.starts_with(LOST_BY)
             || metric.starts_with(LOST_OF)
         {
@@ -86,7 +147,63 @@ impl Kind {
 
 /// Returns whether a metric only holds the lower bound of another one.
 pub(crate) fn is_bound(metric: &str) -> bool {
-    metric == OUTAGE_AT_LEAST || metric.starts_with(GAP_AT_LEAST)
+    metric.strip_suffix(AT_LEAST).is_some_and(is_service_time)
+        || metric == FAILOVER_AT_LEAST
+        || metric.starts_with(GAP_AT_LEAST)
+}
+
+/// Returns whether a metric is a time from the account of the service, which is 0 if its event does
+/// not occur.
+pub(crate) fn is_service_time(metric: &str) -> bool {
+    SERVICE_TIMES.contains(&metric)
+}
+
+/// Returns the metric that holds the lower bound of a [time of the service](is_service_time).
+pub(super) fn bound_name(metric: &str) -> String {
+    format!("{metric}{AT_LEAST}")
+}
+
+/// Returns false for a trial of an earlier release, which only measured failovers.
+pub(crate) fn has_account(metrics: &Metrics) -> bool {
+    metrics.contains_key(OUTAGE)
+}
+
+/// Returns whether only trials that [have the account](has_account) can have a metric.
+pub(crate) fn needs_account(metric: &str) -> bool {
+    let is_new_bound = metric.ends_with(AT_LEAST) && is_bound(metric) && metric != OUTAGE_AT_LEAST;
+    is_service_time(metric)
+        || is_new_bound
+        || metric == OUTAGES
+        || metric.starts_with(STUCK)
+        || metric.starts_with(UNSETTLED)
+}
+
+/// Returns whether trials without the account may have another value for the same run.
+pub(crate) fn is_corrected_by_account(metric: &str) -> bool {
+    [RECOVERED, OUTAGE_AT_LEAST, FAILOVERS, SLOTS_SERVED].contains(&without_number(metric))
+        || phase_of(metric) == Some(Phase::FirstWrite)
+}
+
+/// Returns whether a trial ended during an outage.
+pub(crate) fn is_down_at_end(metrics: &Metrics) -> bool {
+    has_account(metrics) && metrics.contains_key(OUTAGE_AT_LEAST)
+}
+
+/// Returns whether a trial ended with writes served, but before all had settled.
+pub(crate) fn is_only_unsettled(metrics: &Metrics) -> bool {
+    metrics.keys().any(|name| name.starts_with(UNSETTLED))
+}
+
+/// Returns whether a trial had a failover, or an outage that ended without one.
+pub(crate) fn has_failover_or_ended_outage(metrics: &Metrics) -> bool {
+    get(metrics, FAILOVERS) > Some(0.0) || get(metrics, OUTAGE) > Some(0.0)
+}
+
+/// Returns whether the first failover accounts for the longest outage, to within a tenth.
+pub(crate) fn is_outage_first_failover(metrics: &Metrics) -> bool {
+    let promotion = get(metrics, NEW_MASTER).or(get(metrics, "won"));
+    let (Some(outage), Some(promotion)) = (get(metrics, OUTAGE), promotion) else { return false };
+    (outage - promotion).abs() <= outage / 10.0
 }
 
 /// Returns whether trials of earlier releases lack a metric: those of single clients, and those of
@@ -100,9 +217,9 @@ pub(crate) fn is_missing_in_old_releases(metric: &str) -> bool {
 /// Returns the name under which a trial stores a metric.
 fn stored_name<'a>(metrics: &Metrics, name: &'a str) -> &'a str {
     match name {
-        OUTAGE if metrics.contains_key(FIRST_WRITE) => FIRST_WRITE,
-        OUTAGE if metrics.contains_key(NEW_MASTER) => NEW_MASTER,
-        OUTAGE => SLOTS_SERVED,
+        FIRST_FAILOVER if metrics.contains_key(FIRST_WRITE) => FIRST_WRITE,
+        FIRST_FAILOVER if metrics.contains_key(NEW_MASTER) => NEW_MASTER,
+        FIRST_FAILOVER => SLOTS_SERVED,
         _ => name,
     }
 }
@@ -125,17 +242,22 @@ pub(crate) fn value(metrics: &Metrics, name: &str) -> Option<Value> {
     if name.starts_with(GAP_OF) {
         return gap(metrics, name);
     }
+    if is_service_time(name) {
+        let bound = || Value::AtLeast(get(metrics, &bound_name(name)).unwrap_or(0.0));
+        return Some(metrics.get(name)?.map_or_else(bound, Value::Exact));
+    }
     let name = stored_name(metrics, name);
     let mut measured = get(metrics, name);
     if name.starts_with(LOST_BY) && metrics.contains_key(LOST) {
         measured = measured.or(Some(0.0));
     }
-    // The election is part of the outage, so an outage without a winner is a bound for both.
+    // A failover without a winner is a bound for its election, too.
     let is_bounded =
         [SLOTS_SERVED, NEW_MASTER, "won"].contains(&name) && metrics.contains_key(name);
+    let failover_bound = if has_account(metrics) { FAILOVER_AT_LEAST } else { OUTAGE_AT_LEAST };
     let bound = match name {
-        FIRST_WRITE => get(metrics, NEW_MASTER).or(get(metrics, OUTAGE_AT_LEAST)),
-        _ if is_bounded => get(metrics, OUTAGE_AT_LEAST),
+        FIRST_WRITE => get(metrics, NEW_MASTER).or(get(metrics, failover_bound)),
+        _ if is_bounded => get(metrics, failover_bound),
         _ => None,
     };
     let is_open = !has_recovered(metrics);
@@ -165,7 +287,7 @@ pub(crate) fn phase_of(metric: &str) -> Option<Phase> {
 /// Returns the metric that a name on the command line means.
 pub(crate) fn canonical(name: &str, has_sentinels: bool) -> String {
     match (name, phase_of(name)) {
-        (SLOTS_SERVED | NEW_MASTER | FIRST_WRITE | "downtime", _) => OUTAGE.into(),
+        ("downtime", _) => OUTAGE.into(),
         ("lost_writes", _) => LOST.into(),
         ("failovers", _) => FAILOVERS.into(),
         (_, Some(phase)) if phase != Phase::FirstWrite => {
@@ -177,17 +299,11 @@ pub(crate) fn canonical(name: &str, has_sentinels: bool) -> String {
 
 /// Returns the name that people are shown for a stored metric. [`canonical`] accepts it.
 pub(crate) fn display_name(metric: &str) -> String {
-    match (metric, phase_of(metric)) {
-        (SLOTS_SERVED | NEW_MASTER | FIRST_WRITE, _) => OUTAGE.into(),
+    match phase_of(metric) {
         // With sentinels, two metrics measure the first write.
-        (_, Some(phase)) if phase != Phase::FirstWrite => format!("{PHASE}{}", phase.name().en),
+        Some(phase) if phase != Phase::FirstWrite => format!("{PHASE}{}", phase.name().en),
         _ => metric.into(),
     }
-}
-
-/// Returns the name of the metric that measures the outage in this scenario.
-pub(crate) fn outage_of(scenario: &Scenario) -> &'static str {
-    if scenario.plan.has_sentinels() { NEW_MASTER } else { SLOTS_SERVED }
 }
 
 /// Checks that a trial of at least one of the scenarios can have a metric with this name.
@@ -273,8 +389,11 @@ fn possible_metrics(scenario: &Scenario) -> Vec<String> {
         names.extend(Cause::ALL.map(|cause| format!("{LOST_BY}{}", cause.name())));
     }
     for client in client_groups(plan).keys() {
-        names.extend([LOST_OF, GAP_OF, GAP_AT_LEAST].map(|prefix| format!("{prefix}{client}")));
+        for prefix in [LOST_OF, GAP_OF, GAP_AT_LEAST, STUCK] {
+            names.push(format!("{prefix}{client}"));
+        }
     }
+    names.extend(Unsettled::ALL.map(Unsettled::metric));
     names.extend(scenario.script.expectations.iter().map(|e| format!("{HELD}{}", e.expect)));
     let checks = INVARIANTS.iter().filter(|check| check.kind != InvariantKind::Sometimes);
     names.extend(checks.map(|check| format!("{VIOLATED}{}", check.name)));

@@ -8,7 +8,9 @@ use super::study::{Measured, Study, scale};
 use super::{Scale, format::cut, verdict::trials};
 use crate::base::{Lang, Localized, localized, tr};
 use crate::lab::bounds::Value;
-use crate::lab::metric::{FAILOVERS, GAP, Kind, LOST, OUTAGE};
+use crate::lab::metric::{FAILOVERS, FIRST_FAILOVER, GAP, GAP_OF, Kind, LOST, OUTAGE};
+use crate::lab::metric::{OUTAGES, STUCK, TWO_MASTERS};
+use crate::lab::recovery::RunLength;
 use crate::report::{grouped, wrap::width};
 
 /// A difference is significant if its p-value is below this.
@@ -23,26 +25,124 @@ pub(super) struct Finding {
     is_significant: bool,
 }
 
-/// The main finding, and the one that a reader would ask for next.
+/// The main finding, and what a reader must know besides.
 pub(super) struct Conclusion {
     pub main: Finding,
-    pub second: Option<Finding>,
+    /// The most important first.
+    pub others: Vec<String>,
 }
 
 impl Conclusion {
     pub fn of(study: &Study<'_>) -> Conclusion {
         let mut findings = findings(study).into_iter();
         let main = findings.next().unwrap_or_else(|| finding(study, FAILOVERS));
-        Conclusion { main, second: findings.next() }
+        let mut others = Vec::new();
+        if study.asked_metrics.is_empty() {
+            others.extend(describe_two_masters(study));
+            others.extend(describe_stuck_client(study));
+        }
+        if let Some(second) = findings.next() {
+            let is_urgent =
+                second.is_significant || second.metric != LOST || study.has_occurred(LOST);
+            others.insert(if is_urgent { 0 } else { others.len() }, second.sentence);
+        }
+        Conclusion { main, others }
     }
 
-    pub fn text(&self) -> String {
-        let main = &self.main.sentence;
-        match &self.second {
-            Some(Finding { sentence, .. }) => tr!("{main} {sentence}", "{main}{sentence}"),
-            None => main.clone(),
+    /// Returns the main sentence, followed by this many of the others.
+    pub fn text(&self, count: usize) -> String {
+        let mut text = self.main.sentence.clone();
+        for sentence in &self.others[..count] {
+            text = tr!("{text} {sentence}", "{text}{sentence}");
+        }
+        text
+    }
+}
+
+/// Returns the variant in which the most trials have a metric above zero, if any do.
+fn most_affected(study: &Study<'_>, metric: &str) -> Option<usize> {
+    let points = study.points().into_iter().rev();
+    let point = points.max_by_key(|&point| study.count(point, metric))?;
+    (study.count(point, metric) > 0).then_some(point)
+}
+
+/// Begins a sentence about the trials of a variant that have a metric: `In 3 of 10 trials`.
+fn in_trials(study: &Study<'_>, point: usize, metric: &str) -> String {
+    let some = grouped(study.count(point, metric));
+    let all = trials(study.trials(point).len());
+    if !study.is_comparison() {
+        return tr!("In {some} of {all}", "{all}中有 {some} 次");
+    }
+    let name = variant_name(study, point);
+    tr!("In {some} of {all} with {name}", "{name} 的 {all}中有 {some} 次")
+}
+
+fn describe_two_masters(study: &Study<'_>) -> Option<String> {
+    let point = most_affected(study, TWO_MASTERS)?;
+    let trials = in_trials(study, point, TWO_MASTERS);
+    let time = Scale::Time.cell(study.sample(point, TWO_MASTERS).quantile(1.0));
+    Some(tr!(
+        "{trials}, two masters accepted writes (at worst for {time}).",
+        "{trials}出现两个主节点同时接受写入（最长 {time}）。"
+    ))
+}
+
+/// Names the client that was stuck in the most trials of one variant.
+fn describe_stuck_client(study: &Study<'_>) -> Option<String> {
+    let mut cases = Vec::new();
+    for metric in study.results.known() {
+        if let Some(client) = metric.strip_prefix(STUCK)
+            && let Some(point) = most_affected(study, metric)
+        {
+            cases.push((client, metric, point));
         }
     }
+    let (client, metric, point) =
+        cases.into_iter().rev().max_by_key(|&(_, metric, point)| study.count(point, metric))?;
+    let trials = in_trials(study, point, metric);
+    let gap = Scale::Time.cell(study.sample(point, &format!("{GAP_OF}{client}")).quantile(1.0));
+    Some(tr!(
+        "{trials}, {client} was stuck much longer than the servers (at worst for {gap}).",
+        "{trials}，{client} 写不进去的时间远长于服务器不可用的时间（最长 {gap}）。"
+    ))
+}
+
+/// Describes the outage if no trial of some variant sees it end.
+fn describe_no_recovery(study: &Study<'_>) -> Option<String> {
+    let (down, others): (Vec<usize>, Vec<usize>) =
+        study.points().into_iter().partition(|&point| study.stays_down(point));
+    let &first = down.first()?;
+    let text = if down.iter().all(|&point| study.run_length(point) == RunLength::UntilRecovered) {
+        localized("recovers", "恢复")
+    } else {
+        localized("recovers before its end", "在结束前恢复")
+    };
+    let recovers = text.to_string();
+    if others.is_empty() {
+        let lows = down.iter().filter_map(|&point| study.sample(point, OUTAGE).quantile(0.0));
+        let time = Scale::Time.exact(lows.map(Value::low).fold(f64::INFINITY, f64::min));
+        return Some(tr!(
+            "No trial {recovers}: the outage lasts at least {time}.",
+            "没有一次试验{recovers}：不可用时间至少为 {time}。"
+        ));
+    }
+    let mut worst = variant_name(study, first);
+    if down.len() > 1 {
+        worst = tr!("{worst} and {} more", "{worst} 及另外 {} 种取值", down.len() - 1);
+    }
+    let measured = study.measured(OUTAGE).into_iter().filter(|at| others.contains(&at.point));
+    let best = measured.min_by(|a, b| a.value.low().total_cmp(&b.value.low()))?;
+    let time = Scale::Time.value(best.value);
+    let best = variant_name(study, best.point);
+    Some(tr!(
+        "With {worst}, no trial {recovers}. With {best}, the median outage is {time}.",
+        "{worst}：没有一次试验{recovers}。{best}：不可用时间的中位数是 {time}。"
+    ))
+}
+
+fn variant_name(study: &Study<'_>, point: usize) -> String {
+    let name = study.name(point);
+    if width(&name) <= LONGEST_NAME { name } else { cut(&study.short_name(point), LONGEST_NAME) }
 }
 
 /// Returns the findings that are worth telling, the most important first.
@@ -50,19 +150,24 @@ fn findings(study: &Study<'_>) -> Vec<Finding> {
     if !study.asked_metrics.is_empty() {
         return study.asked_metrics.iter().take(2).map(|metric| finding(study, metric)).collect();
     }
-    let has_outage = study.has_metric(OUTAGE);
+    let has_outage = study.shows_outage();
+    let outage = study.outage;
     let mut metrics = Vec::new();
     if study.is_comparison() {
         let traffic = if has_outage { None } else { Some("bytes_bus_per_s") };
-        metrics.extend([LOST, FAILOVERS, OUTAGE, GAP].into_iter().chain(traffic));
+        let mut order = [LOST, FAILOVERS, outage, GAP];
+        if study.points().into_iter().any(|point| study.stays_down(point)) {
+            order = [outage, LOST, FAILOVERS, GAP];
+        }
+        metrics.extend(order.into_iter().chain(traffic));
     }
     let mut findings: Vec<Finding> = metrics.iter().map(|metric| finding(study, metric)).collect();
     findings.retain(|finding| finding.is_significant);
     // The longest gap usually only repeats the outage.
-    if findings.iter().any(|finding| finding.metric == OUTAGE) {
+    if findings.iter().any(|finding| finding.metric == outage) {
         findings.retain(|finding| finding.metric != GAP);
     }
-    for metric in [if has_outage { OUTAGE } else { FAILOVERS }, LOST] {
+    for metric in [if has_outage { outage } else { FAILOVERS }, LOST] {
         if study.has_metric(metric) && findings.iter().all(|finding| finding.metric != metric) {
             findings.push(finding(study, metric));
         }
@@ -71,12 +176,20 @@ fn findings(study: &Study<'_>) -> Vec<Finding> {
 }
 
 pub(super) fn finding(study: &Study<'_>, metric: &str) -> Finding {
+    if metric == OUTAGE
+        && let Some(sentence) = describe_no_recovery(study)
+    {
+        return Finding { metric: metric.into(), sentence, is_significant: true };
+    }
     let measured = study.measured(metric);
     let by_value = |a: &&Measured, b: &&Measured| a.value.low().total_cmp(&b.value.low());
     let extremes = measured.iter().min_by(by_value).zip(measured.iter().max_by(by_value));
     let mut is_significant = false;
     let sentence = match extremes {
         None => tr!("No trial has a value for `{metric}`.", "没有任何试验测到 `{metric}`。"),
+        Some(_) if metric == OUTAGE && !study.has_occurred(OUTAGES) => {
+            tr!("No trial had an outage.", "所有试验都没有出现不可用。")
+        }
         Some(_) if let Some(sentence) = describe_zero(metric, &measured) => sentence,
         Some((only, _)) if !study.is_comparison() => describe_single(study, metric, only.value),
         Some((low, high)) => {
@@ -152,7 +265,14 @@ fn describe_single(study: &Study<'_>, metric: &str, typical: Value) -> String {
         Scale::Share => localized("The {0} is {1}.", "{0}是 {1}。"),
     };
     let sentence = fill_in(text, &[&quantity(study, metric), &scale.value(typical), &highest]);
-    if metric == OUTAGE && sample.len() < count {
+    if metric == OUTAGE && study.count(0, OUTAGES) < count {
+        let some = grouped(study.count(0, OUTAGES));
+        return tr!(
+            "{some} of {all} had an outage. {sentence}",
+            "{all}中有 {some} 次出现了不可用。{sentence}"
+        );
+    }
+    if metric == FIRST_FAILOVER && sample.len() < count {
         let some = grouped(study.count(0, FAILOVERS));
         return tr!(
             "{some} of {all} had a failover. {sentence}",

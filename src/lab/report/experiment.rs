@@ -9,7 +9,7 @@ use super::{terminal, verdict};
 use crate::base::{Lang, tr};
 use crate::lab::bounds::{Differences, Sample};
 use crate::lab::experiment::{Grid, Point, Shard, samples};
-use crate::lab::metric::{self, Kind, NEW_MASTER, RECOVERED, SLOTS_SERVED};
+use crate::lab::metric::{self, Kind, NEW_MASTER, OUTAGE, RECOVERED, SLOTS_SERVED};
 use crate::lab::provenance::Provenance;
 use crate::lab::samples::Samples;
 use crate::lab::stats::{Bootstrap, Summary};
@@ -33,6 +33,7 @@ pub struct Results<'a> {
 /// The metrics that get their own table in a detailed report, if they have any values. Bus traffic
 /// is only shown if there is no outage, because it depends on how long the run goes on after one.
 pub const MAIN: &[&str] = &[
+    "outage",
     "slots_served",
     "new_master",
     "pfail_first",
@@ -48,7 +49,7 @@ impl<'a> Results<'a> {
     pub fn new(grid: &'a Grid, mut rows: Vec<TrialRow>, bootstrap: Bootstrap) -> Results<'a> {
         grid.in_order(&mut rows);
         let marked = mark_older_trials(&mut rows);
-        let notes = Lang::En.scope(|| older_trials_note(marked)).into_iter().collect();
+        let notes = Lang::En.scope(|| older_trials_notes(&rows, marked));
         let samples = samples(&rows);
         let mut results = Results { grid, rows, samples, summary: SummaryTable::new(), notes };
         results.summary = results.summarise(bootstrap);
@@ -113,10 +114,22 @@ impl<'a> Results<'a> {
             return asked.to_vec();
         }
         let has = |metric: &str| self.summary.values().any(|table| table.contains_key(metric));
-        let has_outage = has(SLOTS_SERVED) || has(NEW_MASTER);
-        let is_shown =
-            |metric: &str| has(metric) && !(has_outage && Kind::of(metric) == Kind::Total);
+        let has_outage = has(SLOTS_SERVED) || has(NEW_MASTER) || self.has_outage();
+        let is_shown = |metric: &str| match metric {
+            OUTAGE => has_outage && self.has_account(),
+            _ => has(metric) && !(has_outage && Kind::of(metric) == Kind::Total),
+        };
         MAIN.iter().filter(|metric| is_shown(metric)).map(|metric| metric.to_string()).collect()
+    }
+
+    /// Returns false if an earlier release stored some of the trials.
+    pub(super) fn has_account(&self) -> bool {
+        self.rows.iter().all(|row| metric::has_account(&row.metrics))
+    }
+
+    /// Returns whether any trial had an outage.
+    pub(super) fn has_outage(&self) -> bool {
+        self.rows.iter().any(|row| metric::get(&row.metrics, metric::OUTAGES) > Some(0.0))
     }
 
     /// Returns the names of all metrics, sorted.
@@ -180,8 +193,26 @@ pub(crate) fn mark_older_trials(rows: &mut [TrialRow]) -> usize {
     marked
 }
 
-/// Says that [`mark_older_trials`] has marked this many. `None` if it has marked none.
-pub(crate) fn older_trials_note(marked: usize) -> Option<String> {
+/// Returns what a report must say about trials of earlier releases. [`mark_older_trials`] has
+/// `marked` some of them.
+pub(crate) fn older_trials_notes(rows: &[TrialRow], marked: usize) -> Vec<String> {
+    missing_outage_note(rows).into_iter().chain(unfinished_trials_note(marked)).collect()
+}
+
+fn missing_outage_note(rows: &[TrialRow]) -> Option<String> {
+    let older = rows.iter().filter(|row| !metric::has_account(&row.metrics)).count();
+    let trials = verdict::trials(older);
+    (older > 0).then(|| {
+        tr!(
+            "an older version stored {trials} without the outage, so the report has the length of \
+             the first failover in its place. Repeat the experiment in a new folder to measure it",
+            "旧版本保存的 {trials}没有测量不可用时间，所以报告改用第一次故障转移的时长。\
+             要测量它，请换一个新目录重做实验"
+        )
+    })
+}
+
+fn unfinished_trials_note(marked: usize) -> Option<String> {
     let trials = verdict::trials(marked);
     (marked > 0).then(|| {
         tr!(

@@ -12,7 +12,7 @@ use super::verdict::{self, Failures};
 use super::{format::capitalised, plots};
 use crate::base::{Lang, tr};
 use crate::files::printable;
-use crate::lab::metric::{self, FAILOVERS, GAP, Kind, LOST, OUTAGE};
+use crate::lab::metric::{self, FAILOVERS, GAP, Kind, LOST, TWO_MASTERS};
 use crate::lab::provenance::Provenance;
 use crate::lab::stats::Bootstrap;
 
@@ -29,15 +29,16 @@ pub(crate) fn render(study: &Study<'_>) -> String {
     let main = &conclusion.main;
     let mut page = Page::default();
     page.element("h1", "", &main.sentence);
-    if let Some(second) = &conclusion.second {
-        page.element("p", "second", &second.sentence);
+    for sentence in &conclusion.others {
+        page.element("p", "second", sentence);
     }
     page.element("p", "aside", &study.subject());
     let failures = Failures::of(study);
     if let Some(failures) = &failures {
         page.element("p", "failed", &failures.summary);
     }
-    for warning in verdict::warning(study).iter().chain(&study.notes) {
+    let idle_sweeps = verdict::sweeps_without_effect(study);
+    for warning in verdict::warnings(study).iter().chain(&study.notes).chain(&idle_sweeps) {
         page.element("p", "warning", warning);
     }
     page.figure(&plots::chart(study, &main.metric, main.sentence.clone()), &main.metric);
@@ -75,7 +76,9 @@ fn sections(page: &mut Page, study: &Study<'_>, main: &str) {
             let is_varied = measured.windows(2).any(|pair| pair[0].value != pair[1].value);
             measured.iter().any(|at| at.value.low() > 0.0) && (*metric != FAILOVERS || is_varied)
         };
-        let others = [OUTAGE, LOST, GAP, FAILOVERS].into_iter().filter(|metric| *metric != main);
+        let others = [study.outage, TWO_MASTERS, LOST, GAP, FAILOVERS]
+            .into_iter()
+            .filter(|metric| *metric != main);
         metrics.extend(others.filter(is_telling).map(String::from));
     }
     for metric in &metrics {
@@ -88,7 +91,7 @@ fn sections(page: &mut Page, study: &Study<'_>, main: &str) {
         }
         page.sheet(&sheets::details(study, metric));
         page.sheet(&sheets::differences(study, metric));
-        if metric == OUTAGE {
+        if metric == study.outage {
             let cumulative = study.is_comparison().then(|| plots::cumulative(study, metric));
             for (chart, name) in
                 [(plots::phases(study), "phases"), (cumulative.flatten(), "distribution")]
@@ -121,6 +124,11 @@ fn appendix(page: &mut Page, study: &Study<'_>) {
         let source = study.provenance.source(index);
         page.element("h2", "", &tr!("Scenario {}", "场景 {}", source.shown));
         page.element("pre", "", &source.text);
+    }
+    page.element("h2", "", &tr!("Repeat the experiment", "重做实验"));
+    page.element("pre", "", &study.lab_command());
+    if let Some(model) = study.provenance.model {
+        page.element("p", "", &tr!("Version of the model: {model}", "模型的版本：{model}"));
     }
     let seed = study.results.grid.identity.first_seed;
     let footer = tr!(

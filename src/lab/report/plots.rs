@@ -9,7 +9,8 @@ use super::sheets::usual_phases;
 use super::study::{Numeric, Study, scale};
 use crate::base::tr;
 use crate::lab::bounds::Value;
-use crate::lab::metric::{GAP, GAP_OF, Kind, LOST, LOST_OF};
+use crate::lab::metric::{self, DOWNTIME, GAP, GAP_OF, Kind, LOST, LOST_OF, OUTAGE};
+use crate::lab::recovery::RunLength;
 use crate::lab::stats::wilson;
 use crate::report::wrap::width;
 
@@ -39,6 +40,7 @@ pub(super) fn chart(study: &Study<'_>, metric: &str, title: String) -> Chart {
 }
 
 pub(super) fn with_titles(study: &Study<'_>, metric: &str, title: String, plot: Plot) -> Chart {
+    let plot = plot.with_room_for_no_recovery();
     Chart { title, subtitle: study.subject(), caption: caption(study, metric, &plot), plot }
 }
 
@@ -93,7 +95,14 @@ fn estimate(study: &Study<'_>, point: usize, metric: &str) -> Option<Estimate> {
             ..Estimate::of(value)
         });
     }
-    Some(Estimate { value, ..Estimate::median(&sample, study.not_recovered(point))? })
+    let mut not_recovered = study.not_recovered(point);
+    if metric::is_service_time(metric) {
+        not_recovered = sample.len() - sample.exact().len();
+    }
+    let never_recovers = [OUTAGE, DOWNTIME].contains(&metric)
+        && study.stays_down(point)
+        && study.run_length(point) == RunLength::UntilRecovered;
+    Some(Estimate { value, never_recovers, ..Estimate::median(&sample, not_recovered)? })
 }
 
 /// The values of one sweep, in one colour for each client or for each value of another sweep.

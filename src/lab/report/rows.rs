@@ -1,7 +1,8 @@
 //! One row per trial as JSON, JSON lines or CSV, and a summary over all trials.
 //!
 //! The CSV has a column for each field of a [`TrialRow`]. Instead of `metrics` there is one column
-//! per metric, sorted by name. The metrics of single clients come last.
+//! per metric, sorted by name. Those of single clients follow, and those of the account of the
+//! service come last.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::{self, Write};
@@ -12,7 +13,7 @@ use super::sheets::{all_statistics, statistics_sheet};
 use super::{Scale, spark::Glyphs, verdict::trials};
 use crate::base::tr;
 use crate::lab::bounds::Value;
-use crate::lab::metric::is_missing_in_old_releases;
+use crate::lab::metric::{self, is_missing_in_old_releases};
 use crate::lab::samples::{Samples, Unit, VariantSamples};
 use crate::lab::stats::{Bootstrap, Summary};
 use crate::lab::{parallel::par_filter_map, remaining::Progress};
@@ -24,7 +25,7 @@ pub struct TrialRow {
     /// Zero-based index of the trial.
     pub trial: u64,
     /// Seed of the trial. `slotscope run FILE --seed SEED` with the same settings repeats the
-    /// trial, but does not wait for recovery.
+    /// trial.
     pub seed: u64,
     /// The label of the grid point, such as `key=value key=value`. Without a sweep, this is the
     /// scenario's name. For a recording, it is the variant.
@@ -43,13 +44,23 @@ impl TrialRow {
     /// Returns whether two rows have the same results. Earlier releases measured less, so one
     /// row may lack some metrics.
     pub(crate) fn agrees_with(&self, other: &TrialRow) -> bool {
-        let is_in = |row: &TrialRow, (name, value): (&String, &Option<f64>)| {
-            row.metrics.get(name).map_or(is_missing_in_old_releases(name), |theirs| theirs == value)
-        };
         (self.trial, self.seed, self.ok) == (other.trial, other.seed, other.ok)
             && (&self.variant, &self.digest) == (&other.variant, &other.digest)
-            && self.metrics.iter().all(|metric| is_in(other, metric))
-            && other.metrics.iter().all(|metric| is_in(self, metric))
+            && self.confirms_metrics_of(other)
+            && other.confirms_metrics_of(self)
+    }
+
+    fn confirms_metrics_of(&self, other: &TrialRow) -> bool {
+        let are_alike = metric::has_account(&self.metrics) == metric::has_account(&other.metrics);
+        other.metrics.iter().all(|(name, theirs)| match self.metrics.get(name) {
+            Some(mine) if are_alike => mine == theirs,
+            None if are_alike => is_missing_in_old_releases(name),
+            Some(Some(mine)) if !metric::is_corrected_by_account(name) => {
+                theirs.is_none_or(|theirs| theirs == *mine)
+            }
+            // The releases differ in which values they consider final.
+            _ => true,
+        })
     }
 }
 
@@ -147,7 +158,7 @@ pub fn write_csv(out: &mut impl Write, trials: &[TrialRow]) -> io::Result<()> {
     let metrics: BTreeSet<&String> = trials.iter().flat_map(|trial| trial.metrics.keys()).collect();
     // The columns of earlier releases keep their positions.
     let mut metrics: Vec<&String> = metrics.into_iter().collect();
-    metrics.sort_by_key(|metric| is_missing_in_old_releases(metric));
+    metrics.sort_by_key(|name| (metric::needs_account(name), is_missing_in_old_releases(name)));
     write!(out, "trial,seed,variant,ok,digest")?;
     for metric in &metrics {
         write!(out, ",{}", csv_field(metric))?;

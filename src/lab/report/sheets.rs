@@ -6,7 +6,8 @@ use super::{Scale, verdict::trials};
 use crate::base::{Lang, tr};
 use crate::lab::bounds::{Sample, Value};
 use crate::lab::metric::{self, FAILED, FAILOVERS, GAP, GAP_OF, Kind, LOST, LOST_OF};
-use crate::lab::metric::{FIRST_WRITE, NEW_MASTER, OUTAGE, PHASE, SLOTS_SERVED};
+use crate::lab::metric::{DOWNTIME, OUTAGE, OUTAGES, PHASE, TWO_MASTERS};
+use crate::lab::metric::{FIRST_FAILOVER, FIRST_WRITE, NEW_MASTER, SLOTS_SERVED};
 use crate::lab::remaining::RESAMPLES;
 use crate::lab::stats::{Interval, Summary};
 use crate::report::{Column, Table, grouped};
@@ -111,11 +112,18 @@ fn main_rows(study: &Study<'_>, most: usize) -> Vec<(String, String)> {
         return numbers.map(|metric| row(metric)).collect();
     }
     let mut rows = Vec::new();
-    if study.has_metric(OUTAGE) {
-        rows.push(row(OUTAGE));
+    if study.shows_outage() {
+        rows.push(row(study.outage));
     }
     for (phase, metric) in usual_phases(study, 0) {
         rows.push((format!("  {}", phase.name()), metric));
+    }
+    rows.extend(first_write_row(study));
+    if has_several_outages(study) {
+        rows.extend([row(OUTAGES), row(DOWNTIME)]);
+    }
+    if study.has_occurred(TWO_MASTERS) {
+        rows.push(row(TWO_MASTERS));
     }
     let failovers = study.sample(0, FAILOVERS);
     if let [fewest, .., most] = failovers.exact()
@@ -135,22 +143,45 @@ fn main_rows(study: &Study<'_>, most: usize) -> Vec<(String, String)> {
     rows
 }
 
+fn has_several_outages(study: &Study<'_>) -> bool {
+    study.results.rows.iter().any(|row| metric::get(&row.metrics, OUTAGES) > Some(1.0))
+}
+
+/// Returns the row for the clients' part of the first failover, which follows the outage.
+fn first_write_row(study: &Study<'_>) -> Option<(String, String)> {
+    if study.outage != OUTAGE || study.clients().is_empty() || usual_phases(study, 0).is_empty() {
+        return None;
+    }
+    let metric = usual_phase(study, 0, Phase::FirstWrite)?;
+    Some((tr!("then first write", "随后首次写入"), metric))
+}
+
 /// Returns the phases of the outage that most failovers of a point have, each with its metric.
-/// Empty unless the median outage is known.
+/// Empty unless the median outage is known, and is that of the first failover in most trials.
 pub(super) fn usual_phases(study: &Study<'_>, point: usize) -> Vec<(Phase, String)> {
-    if study.typical(point, OUTAGE).and_then(Value::exact).is_none() {
+    if study.typical(point, study.outage).and_then(Value::exact).is_none() {
         return Vec::new();
     }
-    let by_sentinels = study.has_sentinels(point);
-    let outages = study.sample(point, OUTAGE).exact().len();
-    let mut phases = Vec::new();
-    for phase in Phase::ALL.into_iter().filter(|phase| phase.is_part_of_outage()) {
-        let metric = format!("{PHASE}{}", phase.key(by_sentinels));
-        if 2 * study.sample(point, &metric).exact().len() > outages {
-            phases.push((phase, metric));
+    let rows = study.trials(point);
+    let explained = rows.iter().filter(|row| metric::is_outage_first_failover(&row.metrics));
+    let mut phases = Vec::from_iter(Phase::ALL.into_iter().filter(|p| p.is_part_of_outage()));
+    if study.outage == OUTAGE {
+        if 2 * explained.count() <= rows.len() {
+            return Vec::new();
         }
+        phases.retain(|&phase| phase != Phase::FirstWrite);
     }
     phases
+        .into_iter()
+        .filter_map(|phase| Some((phase, usual_phase(study, point, phase)?)))
+        .collect()
+}
+
+/// Returns the metric of a phase, if most trials of a point have it.
+fn usual_phase(study: &Study<'_>, point: usize, phase: Phase) -> Option<String> {
+    let metric = format!("{PHASE}{}", phase.key(study.has_sentinels(point)));
+    let outages = study.sample(point, study.outage).exact().len();
+    (2 * study.sample(point, &metric).exact().len() > outages).then_some(metric)
 }
 
 /// One column of [`variants`].
@@ -207,8 +238,9 @@ fn statistics(study: &Study<'_>) -> Vec<Statistic> {
         let failovers = study.measured(FAILOVERS);
         let is_varied = failovers.windows(2).any(|pair| pair[0].value.low() != pair[1].value.low());
         let is_telling = is_varied && points.iter().all(|&point| study.not_recovered(point) == 0);
-        let first = if study.has_metric(OUTAGE) { OUTAGE } else { "bytes_bus_per_s" };
-        let names = [Some(first), is_telling.then_some(FAILOVERS), Some(LOST), Some(GAP)];
+        let first = if study.shows_outage() { study.outage } else { "bytes_bus_per_s" };
+        let downtime = has_several_outages(study).then_some(DOWNTIME);
+        let names = [Some(first), downtime, is_telling.then_some(FAILOVERS), Some(LOST), Some(GAP)];
         metrics =
             names.into_iter().flatten().filter(|m| study.has_metric(m)).map(String::from).collect();
     }
@@ -310,9 +342,9 @@ fn statistics_at(study: &Study<'_>, point: usize, metric: &str) -> Vec<String> {
 /// Returns the name of a metric in JSON. It seeds the bootstrap, so both get the same intervals.
 fn stored_name<'m>(study: &Study<'_>, point: usize, metric: &'m str) -> &'m str {
     match metric {
-        OUTAGE if study.results.summary_of(point, FIRST_WRITE).is_some() => FIRST_WRITE,
-        OUTAGE if study.has_sentinels(point) => NEW_MASTER,
-        OUTAGE => SLOTS_SERVED,
+        FIRST_FAILOVER if study.results.summary_of(point, FIRST_WRITE).is_some() => FIRST_WRITE,
+        FIRST_FAILOVER if study.has_sentinels(point) => NEW_MASTER,
+        FIRST_FAILOVER => SLOTS_SERVED,
         _ => metric,
     }
 }
@@ -399,9 +431,7 @@ pub(super) fn typical_values(study: &Study<'_>, most: usize) -> Sheet {
 pub(super) fn detailed_metrics(study: &Study<'_>) -> Vec<String> {
     let mut metrics = study.asked_metrics.clone();
     if metrics.is_empty() {
-        let main = study.results.metrics(&[]);
-        metrics.extend(main.iter().map(|metric| metric::canonical(metric, false)));
-        metrics.dedup();
+        metrics = study.results.metrics(&[]);
         if study.has_metric(GAP) {
             metrics.push(GAP.into());
         }

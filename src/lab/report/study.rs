@@ -9,9 +9,10 @@ use super::{Scale, format::cut};
 use crate::base::{Lang, tr};
 use crate::files::shell_quote;
 use crate::lab::bounds::{Differences, Sample, Value};
-use crate::lab::experiment::{SCENARIO, SERVER, VERSION_OPTION, load};
-use crate::lab::metric::{self, FAILED, HELD, Kind, LOST_OF};
+use crate::lab::experiment::{SCENARIO, SERVER, VERSION_OPTION, load, run_length_with};
+use crate::lab::metric::{self, FAILED, FAILOVERS, FIRST_FAILOVER, HELD, Kind, LOST_OF, OUTAGE};
 use crate::lab::provenance::Provenance;
+use crate::lab::recovery::RunLength;
 use crate::report::counted;
 use crate::scenario::vary::Setting;
 
@@ -23,6 +24,8 @@ pub(crate) struct Study<'a> {
     pub provenance: &'a Provenance,
     /// The metrics of `--metric`.
     pub asked_metrics: Vec<String>,
+    /// [`OUTAGE`] or, if an earlier release stored some trials without it, [`FIRST_FAILOVER`].
+    pub(super) outage: &'static str,
     /// The notes of the results, which a caller may translate.
     pub notes: Vec<String>,
     /// The trials of each point of the grid.
@@ -66,10 +69,13 @@ impl<'a> Study<'a> {
             }
         }
         let notes = results.notes.clone();
+        let outage = if results.has_account() { OUTAGE } else { FIRST_FAILOVER };
+        let asked = asked.iter().map(|metric| if metric == OUTAGE { outage } else { metric });
         Study {
             results,
             provenance,
-            asked_metrics: asked.to_vec(),
+            asked_metrics: asked.map(String::from).collect(),
+            outage,
             notes,
             trials,
             title,
@@ -101,6 +107,33 @@ impl<'a> Study<'a> {
 
     pub(super) fn not_recovered(&self, point: usize) -> usize {
         super::verdict::not_recovered(self.trials[point])
+    }
+
+    /// Returns whether all trials of a point ended during an outage.
+    pub(super) fn stays_down(&self, point: usize) -> bool {
+        let rows = self.trials[point];
+        !rows.is_empty() && rows.iter().all(|row| metric::is_down_at_end(&row.metrics))
+    }
+
+    pub(super) fn run_length(&self, point: usize) -> RunLength {
+        let grid = self.results.grid;
+        run_length_with(
+            &self.provenance.source(grid.scenario_of(point)).text,
+            &grid.settings(point),
+        )
+    }
+
+    /// Returns whether the outage is worth showing: some trial had one, or had a failover.
+    pub(super) fn shows_outage(&self) -> bool {
+        if self.outage != OUTAGE {
+            return self.has_metric(self.outage);
+        }
+        self.results.has_outage() || self.has_occurred(FAILOVERS)
+    }
+
+    /// Returns whether a metric is above zero in any trial.
+    pub(super) fn has_occurred(&self, metric: &str) -> bool {
+        self.points().into_iter().any(|point| self.count(point, metric) > 0)
     }
 
     /// Returns the number of a point's trials in which a metric is above zero.
@@ -145,13 +178,8 @@ impl<'a> Study<'a> {
 
     /// Returns the names of all metrics that have values, in the order of reports.
     pub(super) fn metrics(&self) -> Vec<String> {
-        let mut names = BTreeSet::new();
-        for metric in self.results.known().into_iter().filter(|name| !metric::is_bound(name)) {
-            let is_outage = metric::display_name(metric) == metric::OUTAGE;
-            names.insert(if is_outage { metric::OUTAGE } else { metric });
-        }
-        let mut names: Vec<String> = names.into_iter().map(String::from).collect();
-        names.retain(|metric| self.has_metric(metric));
+        let mut names: Vec<String> = self.results.known().into_iter().map(String::from).collect();
+        names.retain(|metric| !metric::is_bound(metric) && self.has_metric(metric));
         names.sort_by_cached_key(|metric| metric::position(metric));
         names
     }
@@ -227,28 +255,61 @@ impl<'a> Study<'a> {
         self.results.grid.swept_settings(point).map(word).collect::<Vec<_>>().join(" ")
     }
 
+    /// Returns the command that repeats the experiment.
+    pub(super) fn lab_command(&self) -> String {
+        let grid = self.results.grid;
+        let identity = &grid.identity;
+        let mut command = "slotscope lab".to_string();
+        for index in 0..grid.scenario_count() {
+            command += &format!(" {}", shell_quote(&self.provenance.source(index).shown));
+        }
+        command += &format!(" --trials {} --seed {}", identity.trials, identity.first_seed);
+        for setting in identity.settings.iter().filter_map(|setting| setting.parse().ok()) {
+            command += &self.option(&setting);
+        }
+        for sweep in identity.sweeps.iter().filter(|sweep| sweep.key != SCENARIO) {
+            if sweep.key == SERVER {
+                command.extend(sweep.settings().iter().map(|server| self.option(server)));
+            } else {
+                let values = sweep.values.join(",");
+                command +=
+                    &format!(" --sweep {}={}", shell_quote(&sweep.key), shell_quote(&values));
+            }
+        }
+        if let Some((metric, share)) = &identity.precision {
+            if metric != OUTAGE {
+                command += &format!(" --metric {}", shell_quote(metric));
+            }
+            command += &format!(" --precision {}", shell_quote(share));
+        }
+        command
+    }
+
     /// Returns the command that shows a trial: in the player, unless it ran on real servers.
     pub(super) fn replay_command(&self, point: usize, row: &TrialRow) -> String {
         let grid = self.results.grid;
         let file = self.provenance.source(grid.scenario_of(point)).shown;
         let verb = if self.provenance.programs.is_empty() { "play" } else { "run" };
         let mut command = format!("slotscope {verb} {} --seed {}", shell_quote(&file), row.seed);
-        for Setting { key, value } in grid.settings(point) {
-            if key == SERVER {
-                for path in self.provenance.programs.get(&value).into_iter().flatten() {
-                    command += &format!(" --server {}", shell_quote(path));
-                }
-                continue;
-            }
-            // Quoting the whole setting would put quotes around every `=`.
-            let value = shell_quote(&value);
-            command += &if key == VERSION_OPTION {
-                format!(" {key} {value}")
-            } else {
-                format!(" --set {}={value}", shell_quote(&key))
-            };
+        for setting in grid.settings(point) {
+            command += &self.option(&setting);
         }
         command
+    }
+
+    /// Returns the options that apply a setting, with a space before each.
+    fn option(&self, Setting { key, value }: &Setting) -> String {
+        if key == SERVER {
+            let paths = self.provenance.programs.get(value).into_iter().flatten();
+            return paths.map(|path| format!(" --server {}", shell_quote(path))).collect();
+        }
+        // Quoting the whole setting would put quotes around every `=`.
+        let value = shell_quote(value);
+        if key == VERSION_OPTION {
+            format!(" {key} {value}")
+        } else {
+            format!(" --set {}={value}", shell_quote(key))
+        }
     }
 }
 

@@ -7,7 +7,7 @@ use super::sheets::{self, Sheet};
 use super::study::{Study, value};
 use super::verdict::{self, Failures, trials};
 use crate::base::tr;
-use crate::lab::metric::{self, FAILED, GAP, Kind, LOST, OUTAGE};
+use crate::lab::metric::{self, FAILED, GAP, Kind, LOST};
 use crate::report::{DEFAULT_WIDTH, Report, Tone, wrap::wrap};
 
 /// The numbers of rows and of reasons for failures that fit on one screen with the rest.
@@ -20,9 +20,11 @@ pub(crate) fn describe(report: &mut Report, study: &Study<'_>) {
     let conclusion = Conclusion::of(study);
     let failures = Failures::of(study);
     let lines = if failures.is_some() { 2 } else { 3 };
-    let has_room = wrap(&conclusion.text(), DEFAULT_WIDTH).len() <= lines;
-    let answer = if has_room { conclusion.text() } else { conclusion.main.sentence.clone() };
-    report.answer(Tone::Strong, answer);
+    let mut shown = conclusion.others.len();
+    while shown > 0 && wrap(&conclusion.text(shown), DEFAULT_WIDTH).len() > lines {
+        shown -= 1;
+    }
+    report.answer(Tone::Strong, conclusion.text(shown));
     if let Some(failures) = &failures {
         report.answer(Tone::Bad, &failures.summary);
     }
@@ -38,10 +40,8 @@ pub(crate) fn describe(report: &mut Report, study: &Study<'_>) {
         report.table(sheets::flags(study, &flags).table());
     }
     report.blank();
-    if let Some(second) = &conclusion.second
-        && !has_room
-    {
-        report.text(&second.sentence);
+    for sentence in &conclusion.others[shown..] {
+        report.text(sentence);
     }
     remarks(report, study);
     if let Some(failures) = &failures {
@@ -76,10 +76,10 @@ fn remarks(report: &mut Report, study: &Study<'_>) {
     if shows_gaps && let Some(remark) = verdict::waiting_clients(study) {
         report.text(remark);
     }
-    if let Some(warning) = verdict::warning(study) {
+    for warning in verdict::warnings(study) {
         report.warning(warning);
     }
-    for note in &study.notes {
+    for note in study.notes.iter().chain(&verdict::sweeps_without_effect(study)) {
         report.note(note);
     }
 }
@@ -151,7 +151,7 @@ pub(super) fn all_metrics_heading() -> String {
 /// Returns the command that replays the worst trial, after the words that introduce it.
 pub(super) fn worst_trial(study: &Study<'_>, main: &str) -> Option<(String, String)> {
     let mut candidates = vec![
-        (OUTAGE, tr!("Replay the slowest trial:", "回放最慢的一次试验：")),
+        (study.outage, tr!("Replay the slowest trial:", "回放最慢的一次试验：")),
         (FAILED, tr!("Replay the first trial that failed:", "回放第一次未通过的试验：")),
     ];
     if main == FAILED {

@@ -3,13 +3,12 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::experiment::Results;
 use super::rows::TrialRow;
 use super::sheets::Sheet;
 use super::study::Study;
 use crate::base::{listed, tr};
-use crate::lab::experiment::run_length_with;
-use crate::lab::metric::{self, GAP_AT_LEAST, HELD, NOT_VIOLATED, VIOLATED};
+use crate::lab::experiment::{SCENARIO, SERVER};
+use crate::lab::metric::{self, GAP_AT_LEAST, HELD, NOT_VIOLATED, Unsettled, VIOLATED};
 use crate::lab::recovery::RunLength;
 use crate::report::{counted, grouped};
 
@@ -45,13 +44,78 @@ pub(crate) fn recovery_warning(open: usize, all: &str, length: RunLength) -> Opt
     })
 }
 
-/// Returns the [`recovery_warning`] of an experiment.
-pub(crate) fn warning(study: &Study<'_>) -> Option<String> {
-    let point = study.points().into_iter().find(|&point| study.not_recovered(point) > 0)?;
-    let Results { grid, rows, .. } = study.results;
-    let text = study.provenance.source(grid.scenario_of(point)).text;
-    let length = run_length_with(&text, &grid.settings(point));
-    recovery_warning(not_recovered(rows), &trials(rows.len()), length)
+/// Says how many trials did not recover, and what has not settled in those that serve writes.
+pub(crate) fn warnings(study: &Study<'_>) -> Vec<String> {
+    let all = trials(study.results.rows.len());
+    let mut warnings = Vec::from_iter(outage_warning(study, &all));
+    for unsettled in Unsettled::ALL {
+        let metric = unsettled.metric();
+        let count: usize = study.points().iter().map(|&point| study.count(point, &metric)).sum();
+        if count > 0 {
+            let count = grouped(count);
+            let what = unsettled.text();
+            warnings.push(tr!(
+                "{count} of {all} ended with writes served, but {what}. Their outage is exact, and \
+                 figures with ≥ are lower bounds.",
+                "{all}中有 {count} 次结束时可以写入，但{what}。它们的不可用时间是准确的，\
+                 带 ≥ 的数字只是下界。"
+            ));
+        }
+    }
+    warnings
+}
+
+/// Returns the [`recovery_warning`] for the trials whose outage is not known.
+fn outage_warning(study: &Study<'_>, all: &str) -> Option<String> {
+    let is_open = |row: &&TrialRow| {
+        !metric::has_recovered(&row.metrics) && !metric::is_only_unsettled(&row.metrics)
+    };
+    let point =
+        study.points().into_iter().find(|&p| study.trials(p).iter().any(|r| is_open(&r)))?;
+    recovery_warning(
+        study.results.rows.iter().filter(is_open).count(),
+        all,
+        study.run_length(point),
+    )
+}
+
+/// Names each sweep whose values all gave the same runs.
+pub(super) fn sweeps_without_effect(study: &Study<'_>) -> Vec<String> {
+    let mut notes = Vec::new();
+    for (index, sweep) in study.results.grid.identity.sweeps.iter().enumerate() {
+        let key = sweep.key.as_str();
+        if [SCENARIO, SERVER].contains(&key) || !is_without_effect(study, index) {
+            continue;
+        }
+        notes.push(if key.ends_with("cluster-node-timeout") && study.has_sentinels(0) {
+            tr!(
+                "`{key}` has no effect without a cluster. Sentinels use `down-after-milliseconds`",
+                "`{key}` 只对集群有效，哨兵使用的是 `down-after-milliseconds`"
+            )
+        } else {
+            tr!(
+                "`{key}` had no effect: all of its values gave the same runs",
+                "`{key}` 没有起作用：它的各个取值得到的运行完全相同"
+            )
+        });
+    }
+    notes
+}
+
+/// Returns whether trials that differ only in this sweep were compared, and were all the same.
+fn is_without_effect(study: &Study<'_>, sweep: usize) -> bool {
+    let mut first_rows: BTreeMap<(Vec<usize>, u64), &TrialRow> = BTreeMap::new();
+    for point in study.points() {
+        let mut others = study.results.grid.points[point].at.clone();
+        others.remove(sweep);
+        for row in study.trials(point) {
+            let first = first_rows.entry((others.clone(), row.trial)).or_insert(row);
+            if first.digest != row.digest || first.metrics != row.metrics {
+                return false;
+            }
+        }
+    }
+    first_rows.len() < study.results.rows.len() && study.results.stopped_at().is_none()
 }
 
 /// Says which clients were still waiting when a trial ended, although the servers had recovered.

@@ -92,7 +92,7 @@ impl Bars {
         let mut room: f64 = 0.0;
         for estimate in self.bars.iter().filter_map(|bar| bar.estimate) {
             high = high.max(estimate.top());
-            let value = Font::new(size, INK).bold().width(&self.axis.scale.value(estimate.value));
+            let value = Font::new(size, INK).bold().width(&estimate.label(self.axis.scale));
             let warning = estimate.warning().unwrap_or_default();
             room = room.max(value + Font::new(SMALL, WARNING).width(&warning) + 36.0);
         }
@@ -129,7 +129,7 @@ impl Bars {
             }
         }
         let font = Font::new(size, INK).bold();
-        let value = self.axis.scale.value(estimate.value);
+        let value = estimate.label(self.axis.scale);
         let x = ruler.pixel_of(estimate.top()) + 16.0;
         canvas.text(&value, font, (x, y));
         if let Some(warning) = estimate.warning() {

@@ -4,6 +4,7 @@ use plotters::style::{Color as _, RGBColor, WHITE};
 
 use super::Estimate;
 use super::canvas::{Area, Canvas, Font, TEXT, WARNING, X_AXIS_HEIGHT, fit};
+use crate::base::tr;
 use crate::lab::report::Scale;
 use crate::lab::report::charts::{INK, SOFT};
 
@@ -57,7 +58,10 @@ impl Grid {
                 canvas.polygon(&corner, WARNING.to_rgba());
             }
             let ink = Font::new(size, if share > 0.55 { WHITE } else { INK }).centred();
-            canvas.text(&self.scale.cell(value), ink, (x + width / 2.0, y + height / 2.0));
+            let is_endless = cell.is_some_and(|cell| cell.never_recovers);
+            let text =
+                if is_endless { tr!("no end", "无法恢复") } else { self.scale.cell(value) };
+            canvas.text(&text, ink, (x + width / 2.0, y + height / 2.0));
         }
     }
 }

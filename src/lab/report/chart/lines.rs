@@ -78,7 +78,7 @@ impl Lines {
         {
             for (at, estimate) in &line.points {
                 let (left, top) = place(*at, estimate.value.low());
-                let value = self.y.scale.value(estimate.value);
+                let value = estimate.label(self.y.scale);
                 let size = if room > 100.0 { TEXT } else { SMALL };
                 canvas.text(&value, Font::new(size, INK).bold().centred(), (left, top - 30.0));
                 let font = Font::new(SMALL, WARNING).centred();
@@ -88,6 +88,10 @@ impl Lines {
                     canvas.text(line, font, (left, top - 55.0 - 20.0 * i as f64));
                 }
             }
+        } else if let Some((at, estimate)) = self.points().find(|(_, point)| point.never_recovers) {
+            let (left, top) = place(*at, estimate.value.low());
+            let font = Font::new(TEXT, INK).bold().centred();
+            canvas.text(&estimate.label(self.y.scale), font, (left, top - 30.0));
         }
     }
 

@@ -55,18 +55,24 @@ pub(crate) struct Estimate {
     /// The ends of a whisker or a band.
     pub spread: Option<(f64, f64)>,
     pub not_recovered: usize,
+    /// Whether all trials were still down at the time limit, so that `value` only shows the limit.
+    pub never_recovers: bool,
 }
 
 impl Estimate {
     /// Returns a value without a spread.
     pub fn of(value: Value) -> Estimate {
-        Estimate { value, spread: None, not_recovered: 0 }
+        Estimate { value, spread: None, not_recovered: 0, never_recovers: false }
     }
 
     /// Returns the median of a sample, with its 5th and 95th percentile.
     pub fn median(sample: &Sample, not_recovered: usize) -> Option<Estimate> {
         let spread = (sample.quantile(0.05)?.low(), sample.quantile(0.95)?.low());
-        Some(Estimate { value: sample.quantile(0.5)?, spread: Some(spread), not_recovered })
+        Some(Estimate {
+            spread: Some(spread),
+            not_recovered,
+            ..Estimate::of(sample.quantile(0.5)?)
+        })
     }
 
     fn top(self) -> f64 {
@@ -78,9 +84,44 @@ impl Estimate {
         self.not_recovered > 0 || self.value.exact().is_none()
     }
 
+    fn label(self, scale: Scale) -> String {
+        if self.never_recovers {
+            tr!("never recovers", "无法恢复")
+        } else {
+            scale.value(self.value)
+        }
+    }
+
     fn warning(self) -> Option<String> {
         let count = grouped(self.not_recovered);
-        (self.not_recovered > 0).then(|| tr!("{count} not recovered", "{count} 次未恢复"))
+        (self.not_recovered > 0 && !self.never_recovers)
+            .then(|| tr!("{count} not recovered", "{count} 次未恢复"))
+    }
+}
+
+impl Plot {
+    /// Draws what never recovers a little above all other values, which its lower bound would
+    /// dwarf.
+    pub fn with_room_for_no_recovery(mut self) -> Plot {
+        let estimates: Vec<&mut Estimate> = match &mut self {
+            Plot::Lines(plot) => {
+                let points = plot.lines.iter_mut().flat_map(|line| &mut line.points);
+                points.map(|(_, estimate)| estimate).collect()
+            }
+            Plot::Bars(plot) => plot.bars.iter_mut().flat_map(|bar| &mut bar.estimate).collect(),
+            Plot::Grid(plot) => plot.cells.iter_mut().flatten().collect(),
+            Plot::Histogram(_) => Vec::new(),
+        };
+        let (endless, others): (Vec<_>, Vec<_>) =
+            estimates.into_iter().partition(|estimate| estimate.never_recovers);
+        let highest = others.iter().map(|estimate| estimate.top()).fold(0.0, f64::max);
+        if highest > 0.0 {
+            for estimate in endless {
+                estimate.value = Value::AtLeast(highest * 1.4);
+                estimate.spread = None;
+            }
+        }
+        self
     }
 }
 
