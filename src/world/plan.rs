@@ -10,7 +10,8 @@ use crate::params::{Config, DisklessLoad, HUMAN_NODENAME, MonitorConf, SentinelC
 use crate::real::Executable;
 use crate::redis::rules::{Rules, Version};
 use crate::redis::server::command;
-use crate::redis::{Addr, Disk, access::Access, machine::Machine, tools::clients::ClientSpec};
+use crate::redis::tools::clients::{ClientSpec, Discovery, ReadFrom};
+use crate::redis::{Addr, ClusterShape as _, Disk, access::Access, machine::Machine};
 use crate::trace::MODEL;
 
 #[doc(hidden)]
@@ -55,7 +56,17 @@ impl Plan {
     pub(crate) fn runs_as_in_model(&self, model: u32) -> bool {
         // Model 9 approximated gossip from 200 nodes on.
         let is_as_in_10 = model == 10 || model == 9 && self.nodes.len() < 200;
-        model == MODEL || MODEL == 11 && is_as_in_10 && !self.is_corrected_in_model_11()
+        let is_as_in_11 = model == 11 || is_as_in_10 && !self.is_corrected_in_model_11();
+        model == MODEL || MODEL == 12 && is_as_in_11 && !self.is_corrected_in_model_12()
+    }
+
+    /// Model 12 corrected applications that read from replicas outside a cluster.
+    fn is_corrected_in_model_12(&self) -> bool {
+        let reads_from_replicas = |client: &ClientPlan| match &client.spec {
+            ClientSpec::App(app) => app.reads > 0 && app.read_from == ReadFrom::Replica,
+            _ => false,
+        };
+        self.clients.iter().any(reads_from_replicas) && self.discovery() != Discovery::Cluster
     }
 
     /// Model 11 corrected Valkey, Redis from 8.4 on, pauses of replicas, stalled transfers, expired
@@ -200,8 +211,7 @@ impl crate::redis::ClusterShape for Plan {
         self.nodes.iter().map(NodeSpec::addr).collect()
     }
 
-    fn discovery(&self) -> crate::redis::tools::clients::Discovery {
-        use crate::redis::tools::clients::Discovery;
+    fn discovery(&self) -> Discovery {
         if self.nodes.iter().any(|n| n.conf.cluster_enabled) {
             return Discovery::Cluster;
         }

@@ -46,11 +46,7 @@ fn digest(run: &str) -> u64 {
         precision: None,
     };
     let experiment = Experiment::new(&source.dir, identity).unwrap_or_else(|e| panic!("{e}"));
-    let mut row = experiment.trial(0, 0);
-    // Stored trials of this model may lack these metrics.
-    let recent = ["lost_writes", "longest_gap", "first_write", "phase: first write after"];
-    row.metrics.retain(|name, _| !recent.iter().any(|start| name.starts_with(start)));
-    let row = serde_json::to_vec(&row).expect("a row");
+    let row = serde_json::to_vec(&experiment.trial(0, 0)).expect("a row");
     Crc::<u64>::new(&CRC_64_XZ).checksum(&row)
 }
 

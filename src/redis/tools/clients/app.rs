@@ -196,6 +196,8 @@ pub struct App {
     pub(super) refreshed_at: NodeTime,
     /// When the map was last requested in the background.
     pub(super) background_refresh_at: Option<NodeTime>,
+    /// When the client last looked for a replica to read from.
+    pub(super) replica_search_at: NodeTime,
     /// The node of the latest command that got no reply.
     pub(super) last_failed: Node,
     moved_since_refresh: u32,
@@ -229,6 +231,7 @@ impl App {
             refresh: None,
             refreshed_at: cx.now,
             background_refresh_at: None,
+            replica_search_at: cx.now,
             last_failed: NO_INDEX,
             moved_since_refresh: 0,
             next_due: cx.now,
@@ -397,13 +400,12 @@ impl App {
         }
         let lane = &self.lanes[at as usize];
         let slot = lane.slot;
-        let read = !lane.is_write;
+        let wants_replica = !lane.is_write && self.spec.read_from == ReadFrom::Replica;
+        if wants_replica {
+            self.look_for_replicas(cx, slot);
+        }
         let node = match self.topology.shard(slot) {
-            Some(shard)
-                if read
-                    && self.spec.read_from == ReadFrom::Replica
-                    && !shard.replicas.is_empty() =>
-            {
+            Some(shard) if wants_replica && !shard.replicas.is_empty() => {
                 shard.replicas[self.retry_rng.below(shard.replicas.len() as u32) as usize]
             }
             Some(shard) => shard.master,

@@ -13,6 +13,9 @@ use crate::redis::{Addr, Cx, Timer};
 use crate::resp::Value;
 use crate::trace::ConnId;
 
+/// Minimum interval between searches for a replica to read from, while none is known.
+const REPLICA_SEARCH: Dur = Dur::secs(1);
+
 impl App {
     fn addr(&self, node: Node) -> Addr {
         self.topology.nodes[usize::from(node)]
@@ -227,6 +230,23 @@ impl App {
         {
             self.refresh_in_background(cx, age);
         }
+    }
+
+    /// Asks again for the replicas of a master that listed none. ROLE leaves out a replica until it
+    /// is in sync, and outside a cluster no redirect would ever cause a refresh.
+    pub(super) fn look_for_replicas(&mut self, cx: &mut Cx<'_>, slot: u16) {
+        if self.discovery == Discovery::Cluster || self.refresh.is_some() {
+            return;
+        }
+        let Some(shard) = self.topology.shard(slot) else { return };
+        let asked_at = self.refreshed_at.max(self.replica_search_at);
+        if !shard.replicas.is_empty() || cx.now.since(asked_at) < REPLICA_SEARCH {
+            return;
+        }
+        // Without sentinels, another server that claims to be a master would win the client over.
+        let first = (self.discovery == Discovery::Replication).then_some(shard.master);
+        self.replica_search_at = cx.now;
+        self.start_refresh(cx, first);
     }
 
     /// Asks each node in turn for the slot map until one replies, starting with `first` if given.
