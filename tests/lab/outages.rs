@@ -1,0 +1,230 @@
+//! All of `lab` has the outage that `run` has, also where one clean failover does not explain it.
+
+use serde_json::Value;
+
+use super::charts::texts;
+use super::recovery::{APP, CLUSTER, KILL, SENTINELS, json, lab, lab_in};
+use crate::support::program::{Output, in_inputs};
+use crate::support::sweep;
+
+/// No pause is long enough to be simulated.
+const NO_PAUSES: &str = "--pauses '1 p50=1ms'";
+
+/// Runs a command among the scenarios in `tests/fixtures/inputs/outage`.
+fn slotscope(command: &str) -> Output {
+    let words = shlex::split(command).expect("balanced quotes");
+    in_inputs("outage", &Vec::from_iter(words.iter().map(String::as_str)))
+}
+
+/// Returns the metrics of the trial with seed 1.
+fn metrics(scenario: &str) -> Value {
+    json(&slotscope(&format!("lab {scenario} --trials 1 --format jsonl")).out)["metrics"].take()
+}
+
+#[track_caller]
+fn number(value: &Value) -> f64 {
+    value.as_f64().unwrap_or_else(|| panic!("{value} is not a number"))
+}
+
+#[test]
+fn every_command_has_the_outage_of_run() {
+    // Each scenario with its timeout, and the range of its longest outage in seconds.
+    let cases = [
+        ("handover-then-kill.toml", 3000, 3.0..7.0),
+        ("sentinel-crash.toml", 3000, 3.0..6.0),
+        ("back-after-12s.toml", 15_000, 14.0..14.5),
+        ("hang-then-kill.toml", 15_000, 15.0..25.0),
+        ("successor-dies.toml", 3000, 19.0..19.5),
+        ("late-set.toml", 3000, 3.0..7.0),
+        ("master-and-replica-cut.toml", 5000, 5.0..8.0),
+        ("sentinel-split.toml", 3000, 0.0..0.5),
+        ("no-end.toml", 15_000, 15.0..25.0),
+        ("kill.toml --set client.rate=1", 3000, 3.0..7.0),
+        ("kill.toml --set client.library=lettuce-7", 3000, 3.0..7.0),
+    ];
+    for (scenario, timeout, seconds) in sweep::choose(&cases[..3], &cases) {
+        let report = |command: &str, options: &str| {
+            json(&slotscope(&format!("{command} {scenario} --seed 1 --format json {options}")).out)
+        };
+        let service = report("run", "")["service"].take();
+        let outage = &service["outage_ms"];
+        assert!(seconds.contains(&(number(outage) / 1000.0)), "{scenario}: {outage}");
+        let metrics = metrics(scenario);
+        assert_eq!(&metrics["outage"], outage, "{scenario}");
+        assert_eq!(metrics["total_downtime"], service["downtime_ms"], "{scenario}");
+        let budget = report("lab budget", &format!("--trials 1 --timeouts {timeout} {NO_PAUSES}"));
+        assert_eq!(&budget["prices"][0]["outage_ms"]["max"], outage, "{scenario}");
+        let versions = report("lab versions", "--trials 1 --versions redis-7.0 --threads 1");
+        assert_eq!(&versions["cases"][0]["versions"][0]["outage_ms"]["median"], outage);
+        let no_return = report("lab no-return", "'outage >= 0' --branches 2 --points 2");
+        assert_eq!(no_return["seen"], number(outage).to_string(), "{scenario}");
+    }
+}
+
+#[test]
+fn lab_confirms_what_budget_recommends() {
+    let handover = "[[step]]\nat = '1s'\ndo.command = { node = 'n4', run = 'CLUSTER FAILOVER' }\n";
+    let later_kill = "[[step]]\nat = '3s'\ndo.kill = 'n2'\n";
+    let crash = KILL.replace("kill", "crash");
+    let patient = APP.replace("'1s'", "'10s'");
+    for (scenario, key) in [
+        (format!("{CLUSTER}{APP}{handover}{later_kill}"), "cluster-node-timeout"),
+        (format!("{SENTINELS}{patient}{crash}"), "down-after-milliseconds"),
+    ] {
+        let trials = "t.toml --trials 2 --seed 7 --threads 1 --format json";
+        let budget = lab(&scenario, &format!("budget {trials} --max-outage 3s {NO_PAUSES}"));
+        let budget = json(&budget.out);
+        let timeout = &budget["recommended_ms"];
+        assert!(number(timeout) < 3000.0, "{budget}");
+        let mut prices = budget["prices"].as_array().expect("rows").iter();
+        let promised = prices.find(|row| row["timeout_ms"] == *timeout).expect("it was measured");
+        let report = json(&lab(&scenario, &format!("{trials} --set {key}={timeout}")).out);
+        let p99 = &report["summary"]["t"]["outage"]["p99"];
+        assert_eq!(*p99, promised["outage_ms"]["p99"]);
+        assert!(number(p99) <= 3000.0, "{p99}");
+    }
+}
+
+#[test]
+fn a_second_fault_does_not_restart_the_clock() {
+    let words = "lab hang-then-kill.toml --trials 1 --sweep cluster-node-timeout=5s,15s";
+    let report = json(&slotscope(&format!("{words} --set client.rate=5 --format json")).out);
+    let outage = |trial: usize| number(&report["trials"][trial]["metrics"]["outage"]);
+    assert!(outage(1) > outage(0) + 5000.0, "{report}");
+}
+
+#[test]
+fn an_outage_without_a_failover_counts() {
+    let printed = slotscope("lab back-after-12s.toml --trials 1");
+    assert!(printed.out.starts_with("The median outage is 14."), "{}", printed.out);
+    slotscope(&format!("lab budget back-after-12s.toml --timeouts 15s --trials 1 {NO_PAUSES}"))
+        .has(&["no replica took over with this timeout"]);
+}
+
+#[test]
+fn several_outages_have_a_number_and_a_total_but_no_phases() {
+    let printed = slotscope("lab successor-dies.toml --trials 1");
+    printed.has(&["The median outage is 19.", "\n  outages  ", "\n  total downtime  "]);
+    printed.lacks(&["election delay"]);
+}
+
+#[test]
+fn a_promotion_by_command_is_a_failover() {
+    let metrics = metrics("promote-by-hand.toml");
+    assert_eq!(metrics["n_failovers"], 1.0);
+    assert!((10_000.0..10_100.0).contains(&number(&metrics["outage"])), "{metrics}");
+}
+
+#[test]
+fn a_new_master_that_refuses_writes_has_not_recovered() {
+    for scenario in ["refuses.toml --set end=15s", "refuses-client.toml --set end=15s"] {
+        let metrics = metrics(scenario);
+        assert_eq!(metrics["recovered"], 0.0, "{metrics}");
+        assert!(metrics["outage"].is_null() && metrics["slots_served"].is_null(), "{metrics}");
+        assert_eq!(metrics["outage_at_least"], 12_000.0);
+        assert!(metrics["won"].is_number(), "{metrics}");
+    }
+    slotscope("lab refuses.toml --set end=15s --trials 1")
+        .has(&["No trial recovers before its end: the outage lasts at least 12 s."]);
+}
+
+#[test]
+fn slots_are_served_when_the_new_master_stops_refusing() {
+    let cluster = CLUSTER.replace("= 1000", "= 1000, min-replicas-to-write = 1");
+    let relax = "[[step]]\nat = '8s'\n\
+                 do.command = { node = 'n4', run = 'CONFIG SET min-replicas-to-write 0' }\n";
+    let row =
+        json(&lab(&format!("{cluster}{KILL}{relax}"), "t.toml --trials 1 --format jsonl").out);
+    assert!((7000.0..7100.0).contains(&number(&row["metrics"]["slots_served"])), "{row}");
+}
+
+#[test]
+fn an_outage_that_has_ended_is_exact_although_something_has_not_settled() {
+    let printed = slotscope("lab master-and-replica-cut.toml --trials 1 --set end=50s");
+    printed.has(&["1 of 1 trial ended with writes served, but ", "Their outage is exact"]);
+    let is_exact = ["6.", "7."].map(|start| format!("The median outage is {start}"));
+    assert!(is_exact.iter().any(|start| printed.out.starts_with(start)), "{}", printed.out);
+}
+
+#[test]
+fn no_recovery_is_said_in_words_and_drawn() {
+    for values in ["0,1", "0,1,2"] {
+        let dir = tempfile::tempdir().expect("a folder");
+        let words = format!("t.toml --trials 1 --sweep replicas-per-master={values} --svg o.svg");
+        let printed = lab_in(dir.path(), &format!("{CLUSTER}{KILL}"), &words);
+        let start = "With replicas-per-master=0, no trial recovers. With replicas-per-master=";
+        assert!(printed.out.starts_with(start), "{}", printed.out);
+        let chart = texts(&std::fs::read_to_string(dir.path().join("o.svg")).expect("a chart"));
+        assert!(chart.contains("never recovers") && !chart.contains('≥'), "{chart}");
+    }
+}
+
+#[test]
+fn the_conclusion_has_two_masters_and_a_stuck_client() {
+    slotscope("lab sentinel-split.toml --trials 1 -q")
+        .has(&["In 1 of 1 trial, two masters accepted writes (at worst for "]);
+    slotscope("lab kill.toml --trials 1 --set client.library=lettuce-7 --set end=25s -q")
+        .has(&["The median outage is 5.", "shop was stuck much longer than the servers"]);
+    slotscope("lab kill.toml --trials 1 --set end=15s").lacks(&["stuck", "two masters"]);
+}
+
+#[test]
+fn a_report_with_trials_of_an_earlier_release_has_one_meaning() {
+    let dir = tempfile::tempdir().expect("a folder");
+    let scenario = format!("end = '6s'\n{CLUSTER}{KILL}");
+    let words = "t.toml --trials 2 --out out --resume --threads 1";
+    lab_in(dir.path(), &scenario, &format!("{words} --precision 1% --metric slots_served"));
+    let path = dir.path().join("out/trials-0-of-1.jsonl");
+    let rows = std::fs::read_to_string(&path).expect("trials");
+    let mut older = json(rows.lines().next().expect("a trial"));
+    for added in ["outage", "total_downtime", "n_outages", "two_masters"] {
+        older["metrics"].as_object_mut().expect("metrics").remove(added).expect(added);
+    }
+    std::fs::write(path, format!("{older}\n")).expect("a file");
+    for words in [&format!("{words} --precision 1%"), "merge out --metric outage"] {
+        let printed = lab_in(dir.path(), &scenario, words);
+        printed.has(&["The median length of the first failover is", "1 trial without the outage"]);
+        printed.lacks(&["median outage"]);
+    }
+}
+
+#[test]
+fn a_client_finds_a_replica_that_was_not_in_sync_at_first() {
+    let stale_reads = number(&metrics("far-replica.toml --set end=4s")["n_stale_reads"]);
+    assert!(stale_reads > 300.0, "{stale_reads}");
+}
+
+#[test]
+fn a_value_can_be_a_list() {
+    let words = r#"t.toml --trials 1 --format json --sweep 'step.0.do.kill=["n1","n4"],n1'"#;
+    let printed = lab(&format!("end = '6s'\n{CLUSTER}{KILL}"), words);
+    let trials = json(&printed.out)["trials"].take();
+    assert_eq!([0, 1].map(|i| number(&trials[i]["metrics"]["n_failovers"])), [0.0, 1.0]);
+}
+
+#[test]
+fn a_sweep_without_effect_gets_a_note() {
+    let scenario = format!("end = '6s'\n{SENTINELS}{KILL}");
+    let printed =
+        lab(&scenario, "t.toml --trials 1 --sweep cluster-node-timeout=2s,5s --sweep hz=5,9");
+    printed.has(&["`cluster-node-timeout` has no effect without a cluster"]);
+    printed.lacks(&["`hz`"]);
+}
+
+#[test]
+fn the_page_says_how_to_repeat_the_experiment() {
+    let dir = tempfile::tempdir().expect("a folder");
+    let words = "t.toml --trials 1 --seed 4 --set end=2s --sweep hz='10,20'";
+    lab_in(dir.path(), CLUSTER, &format!("{words} --html page.html"));
+    let page = std::fs::read_to_string(dir.path().join("page.html")).expect("a page");
+    assert!(page.contains(&format!("<pre>slotscope lab {words}</pre>")), "{page}");
+    assert!(page.contains(&format!("model: {}<", slotscope::lab::provenance::MODEL)));
+}
+
+#[test]
+fn budget_prints_one_digit_of_a_rate_from_few_pauses() {
+    let words = "budget t.toml --trials 2 --timeouts 500 --pauses '7.7 p50=3s min=3s'";
+    let printed = lab(&format!("{CLUSTER}{KILL}"), words);
+    printed.has(&["  20\n"]);
+    printed.lacks(&["23.1"]);
+}
