@@ -130,7 +130,7 @@ fn verify_dial(checks: &mut Checks, scenario: &Scenario, staging: &Staging, dial
     let start = &dial.notches[dial.start];
     if let ([setting], Ok(plan)) = (&start.settings[..], staging.plan_of_notch(start)) {
         let (w, book) = replay(&plan, scenario.seed, &[], dial.until);
-        if dial.readings.iter().map(|r| r.measure.value(&w, &book)).ne(runs[dial.start].clone()) {
+        if dial.readings.iter().map(|r| r.value(&w, &book)).ne(runs[dial.start].clone()) {
             checks.add(
                 false,
                 tr!(

@@ -10,8 +10,11 @@ use super::panel::Panel;
 use super::pointer::Pointer;
 use super::{Exercise, Lesson, Measure, Shown, Text};
 use crate::base::{Dur, Lang, localized};
+use crate::check::Book;
 use crate::scenario::vary::{Setting, vary};
 use crate::scenario::{self, Scenario, Source, library};
+use crate::service::Account;
+use crate::world::World;
 use crate::world::plan::{Plan, Step};
 
 #[derive(Clone, Debug, Default)]
@@ -84,9 +87,16 @@ pub(crate) struct NotchRun {
 #[derive(Clone, Debug)]
 pub(crate) struct Reading {
     pub label: Text,
-    pub measure: Measure,
+    pub quantity: Quantity,
     /// What to show if the run has no such number.
     pub none: Option<Text>,
+}
+
+#[derive(Clone, Debug)]
+pub(crate) enum Quantity {
+    Number(Measure),
+    /// The longest outage, in microseconds.
+    Outage,
 }
 
 /// A script with a mistake, and its possible fixes.
@@ -190,7 +200,7 @@ impl Staging {
             self.plan_of_notch(&dial.notches[notch])?
         };
         let (w, book) = replay(&plan, seed, &[], dial.until);
-        let numbers = dial.readings.iter().map(|r| r.measure.value(&w, &book)).collect();
+        let numbers = dial.readings.iter().map(|r| r.value(&w, &book)).collect();
         Ok(NotchRun { plan, numbers })
     }
 }
@@ -244,12 +254,21 @@ impl Bug {
 }
 
 impl Reading {
+    /// Returns the result of a run, if it has one.
+    pub fn value(&self, w: &World, book: &Book) -> Option<u64> {
+        match &self.quantity {
+            Quantity::Number(measure) => measure.value(w, book),
+            Quantity::Outage => Some(Account::of(w).longest_outage()?.span.length().0),
+        }
+    }
+
     /// Formats the result of a run.
     pub fn text(&self, number: Option<u64>, lang: Lang) -> String {
-        match (number, &self.none) {
-            (Some(n), _) => self.measure.with_unit(&n, lang),
-            (None, Some(none)) => none.get(lang).into(),
-            (None, None) => localized("did not happen", "没有发生").get(lang).into(),
+        match (number, &self.quantity, &self.none) {
+            (Some(n), Quantity::Number(measure), _) => measure.with_unit(&n, lang),
+            (Some(n), Quantity::Outage, _) => Dur(n).rounded(),
+            (None, _, Some(none)) => none.get(lang).into(),
+            (None, _, None) => localized("did not happen", "没有发生").get(lang).into(),
         }
     }
 }

@@ -7,7 +7,7 @@ use serde_spanned::Spanned;
 use super::super::lesson::Text;
 use super::super::lesson::goal::{Goal, Sent};
 use super::super::lesson::pointer::Pointer;
-use super::super::lesson::staging::{Dial, Keys, Mistake, Notch, Reading, Task};
+use super::super::lesson::staging::{Dial, Keys, Mistake, Notch, Quantity, Reading, Task};
 use super::super::schema::{self, Words};
 use super::super::vary::{Setting, check_key};
 use super::Lower;
@@ -119,9 +119,19 @@ impl Lower {
         let table = spanned.get_ref();
         let label = self.text(table.label.as_ref(), &spanned.span(), "label");
         let none = self.optional_text(&table.none, "none");
+        if table.outage {
+            if let Some(number) = &table.number {
+                let problem = tr!(
+                    "a measure has `outage` or `number`, not both",
+                    "`outage` 和 `number` 只能二选一"
+                );
+                self.report(number.span(), problem, "");
+            }
+            return Some(Reading { label, quantity: Quantity::Outage, none });
+        }
         let number =
             self.require(&table.number, spanned.span(), "number.writes = { count = \"lost\" }")?;
-        Some(Reading { label, measure: self.measure(number)?, none })
+        Some(Reading { label, quantity: Quantity::Number(self.measure(number)?), none })
     }
 
     pub(super) fn task(&mut self, exercise: &schema::Exercise, end: Dur) -> Task {

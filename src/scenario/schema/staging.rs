@@ -44,7 +44,8 @@ table! {
 table! {
     Reading = "[[lesson.dial.measure]]", "";
     label: Option<Spanned<Text>> = TEXTS, "required", "Its name, in a few words.";
-    number: Option<Spanned<Measure>> = "one measure", "required", "How to measure it; see `number`.";
+    number: Option<Spanned<Measure>> = "one measure", "required without `outage`", "How to measure it; see `number`.";
+    outage: bool = "true or false", "false", "Whether to show the longest outage, as `run` reports it, instead of a `number`.";
     none: Option<Spanned<Text>> = TEXTS, "did not happen", "What to show if the run has no such number, such as `no failover`.";
 }
 
