@@ -5,10 +5,12 @@
 
 use std::sync::Arc;
 
-use crate::base::{Dur, Localized, SimTime};
-use crate::check::ledger::{WriteSet, longest_gaps};
+use super::service_cache::ServiceCache;
+use crate::base::{Dur, Lang, Localized, SimTime};
+use crate::check::ledger::WriteSet;
 use crate::check::{Book, Cause, Ledger, ledger};
-use crate::explain::{self, recap::Recap};
+use crate::explain::{self, recap::Recap, summary::Lost};
+use crate::service::{Account, Service, Span};
 use crate::trace::{Event, Fact, Level, sentinel::Kind};
 use crate::world::{World, plan::Plan, timeline::Timeline};
 
@@ -29,7 +31,8 @@ pub struct Takeover {
     pub from: String,
     /// The name of the new master.
     pub by: String,
-    /// How long clients could not write to the master's keys, if known.
+    /// The length of the outage that it explains: zero if there was none, and `None` if that
+    /// outage has not ended.
     pub outage: Option<Dur>,
 }
 
@@ -48,10 +51,14 @@ pub struct Accounts {
     by_client: Vec<(SimTime, Vec<Ledger>)>,
     /// The lost writes, recorded whenever their number changes.
     lost: Vec<(SimTime, WriteSet)>,
-    /// The longest outage so far, recorded whenever it changes.
-    outages: Vec<(SimTime, Dur)>,
+    /// The outages of the counting run.
+    outages: Vec<Span>,
+    counted_service: ServiceCache,
+    /// The service of the run on the screen, which may be at another time than the counting run.
+    shown_service: ServiceCache,
+    promotions: Vec<Recap>,
     takeovers: Vec<Takeover>,
-    /// The length of the trace when it was last searched for takeovers.
+    /// The length of the trace when it was last searched for promotions.
     searched_events: usize,
     /// When the last write count snapshot was taken, and when the next one is due.
     last_snapshot: SimTime,
@@ -69,6 +76,9 @@ impl Accounts {
             by_client: Vec::new(),
             lost: Vec::new(),
             outages: Vec::new(),
+            counted_service: ServiceCache::default(),
+            shown_service: ServiceCache::default(),
+            promotions: Vec::new(),
             takeovers: Vec::new(),
             searched_events: 0,
             last_snapshot: SimTime::ZERO,
@@ -110,10 +120,26 @@ impl Accounts {
         last_before(&self.by_client, t).map(Vec::as_slice)
     }
 
-    /// Returns the longest gap between successful writes that any client has seen up to `t`. In a
-    /// cluster, gaps are measured separately for each group of slots.
+    /// Returns the length of the longest outage up to `t`, or `None` if there has been none.
     pub fn outage(&self, t: SimTime) -> Option<Dur> {
-        last_before(&self.outages, t).copied()
+        let begun = self.outages.iter().filter(|span| span.from <= t);
+        begun.map(|span| span.overlap(span.from, t)).max()
+    }
+
+    /// Returns whether an outage is under way at `t`.
+    pub(crate) fn is_down(&self, t: SimTime) -> bool {
+        self.outages.iter().any(|span| span.from <= t && (t < span.to || !span.is_over))
+    }
+
+    /// Returns the state and the history of the service at the current time of the timeline. They
+    /// do not depend on how far writes have been counted.
+    pub(crate) fn service(&self, timeline: &Timeline) -> (Service, Account) {
+        self.shown_service.read(timeline.world())
+    }
+
+    /// Returns the masters that have not been replaced at the current time of the timeline.
+    pub(crate) fn lost_masters(&self, timeline: &Timeline, lang: Lang) -> Vec<Lost> {
+        self.shown_service.lost_masters(timeline.world(), lang)
     }
 
     pub fn takeovers(&self, t: SimTime) -> &[Takeover] {
@@ -151,7 +177,7 @@ impl Accounts {
             if world.next_time().is_none_or(|next| next > to) {
                 world.run_until(to);
                 self.take_snapshot(&world, &book);
-                self.update_takeovers(&world);
+                self.update_promotions(&world);
                 break;
             }
             let before = world.trace.events.len();
@@ -166,6 +192,7 @@ impl Accounts {
                 self.take_snapshot(&world, &book);
             }
         }
+        self.update_outages(&world);
         self.counting_run = Some((world, book));
     }
 
@@ -180,24 +207,24 @@ impl Accounts {
             let each = self.plan.clients.iter().map(|c| ledger(world, book, Some(&c.name)));
             push_if_changed(&mut self.by_client, world.now(), each.collect());
         }
-        if let Some(longest) = longest_gaps(world).filter_map(|(_, gap)| gap).max() {
-            push_if_changed(&mut self.outages, world.now(), longest);
-        }
     }
 
-    fn update_takeovers(&mut self, world: &World) {
+    fn update_promotions(&mut self, world: &World) {
         let events = &world.trace.events;
-        let may_change_takeovers = |e: &Event| match &e.fact {
-            Fact::Promoted { .. } => true,
-            Fact::Sentinel(told) => told.event == Kind::Promoted,
-            // A server's first write may end an outage.
-            Fact::WriteAccepted { by, .. } => *by != e.host,
-            _ => false,
-        };
-        if events[self.searched_events..].iter().any(may_change_takeovers) {
-            self.takeovers = takeovers(world);
+        if events[self.searched_events..].iter().any(is_promotion) {
+            self.promotions = explain::promotions(&world.trace, &world.names, &world.plan);
         }
         self.searched_events = events.len();
+    }
+
+    fn update_outages(&mut self, world: &World) {
+        let (_, account) = self.counted_service.read(world);
+        self.outages = account.outages.iter().map(|outage| outage.span).collect();
+        self.takeovers.clear();
+        for mut recap in self.promotions.iter().cloned() {
+            recap.link_to(world, &account);
+            self.takeovers.extend(takeover(recap));
+        }
     }
 
     /// Returns the times at which acknowledged writes were lost, with the number of lost writes.
@@ -246,15 +273,19 @@ fn push_if_changed<T: PartialEq>(all: &mut Vec<(SimTime, T)>, now: SimTime, valu
     }
 }
 
-fn takeovers(w: &World) -> Vec<Takeover> {
-    let takeover = |recap: Recap| {
-        let outage = recap.milestones.outage();
-        Some(Takeover {
-            at: recap.milestones.promoted?,
-            by: recap.successor?,
-            from: recap.master,
-            outage,
-        })
+fn is_promotion(event: &Event) -> bool {
+    match &event.fact {
+        Fact::Promoted { .. } => true,
+        Fact::Sentinel(told) => told.event == Kind::Promoted,
+        _ => false,
+    }
+}
+
+fn takeover(recap: Recap) -> Option<Takeover> {
+    let outage = match recap.outage {
+        Some(span) => span.is_over.then_some(span.length()),
+        None => Some(Dur::ZERO),
     };
-    explain::promotions(&w.trace, &w.names, &w.plan).into_iter().filter_map(takeover).collect()
+    let at = recap.milestones.promoted?;
+    Some(Takeover { at, by: recap.successor?, from: recap.master, outage })
 }

@@ -6,6 +6,7 @@
 //! - [`steps`] writes actions as scenario steps, and [`save`] writes a whole run as a scenario
 //!   file.
 //! - `branches` keeps the unmodified run, and [`accounts`] counts writes, outages and takeovers.
+//! - `service_cache` keeps the account of the service between frames.
 //! - `adviser` rehearses remedies for a moment of the run, and follows the user through the plan.
 //! - `failovers` has the phases that pictures draw, and `speed` the type of playback speeds.
 //! - `path` leads through a lesson, stop by stop.
@@ -30,6 +31,7 @@ pub(crate) mod panels;
 pub(crate) mod path;
 pub(crate) mod pending;
 pub mod save;
+mod service_cache;
 pub(crate) mod speed;
 pub(crate) mod stage;
 pub mod steps;

@@ -25,6 +25,11 @@ pub fn about(duration: Dur) -> String {
     duration.rounded()
 }
 
+/// Like [`about`], with an ellipsis if the time is still growing.
+pub(crate) fn length_text(length: Dur, is_over: bool) -> String {
+    if is_over { about(length) } else { about(length) + "…" }
+}
+
 /// Formats a time within a run in seconds, such as `13` or `21.7`.
 pub fn moment(since: Dur) -> String {
     let tenths = since.0.saturating_add(50_000) / 100_000;

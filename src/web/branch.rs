@@ -15,7 +15,7 @@ use crate::player::{accounts::Accounts, steps, transcript::transcript};
 use crate::scenario::lesson::panel::Panel;
 use crate::trace::Level;
 use crate::world::plan::{Action, Plan};
-use crate::world::probe::view::{HealthLevel, Observer, Role};
+use crate::world::probe::view::{Observer, Role};
 use crate::world::{probe::lanes::Lanes, timeline::Timeline};
 
 /// The largest deployment for which every write is recorded, in nodes.
@@ -272,12 +272,6 @@ impl Branch {
         self.ahead.now()
     }
 
-    /// Returns whether the deployment serves all its keys at time `t`.
-    pub fn is_available(&mut self, t: SimTime) -> bool {
-        let view = self.seek(t).world().view_in(Observer::Truth, Lang::En);
-        view.health.level != HealthLevel::Unhealthy
-    }
-
     /// Returns the totals of the branch up to time `t`, for comparison with other branches.
     pub fn totals(&mut self, t: SimTime, lang: Lang) -> Value {
         self.count_to(t);
@@ -285,17 +279,12 @@ impl Branch {
         let writes =
             ledger.map(|l| json!({"acked": l.acked, "lost": l.lost, "refused": l.refused}));
         let takeovers = self.accounts.takeovers(t).iter();
-        let gap = self.accounts.outage(t);
-        // Prefer the failover's outage so that the value matches the chart. `gap` differs slightly,
-        // because it is measured between two client writes.
-        let outage = takeovers.clone().filter_map(|o| o.outage).max();
-        let outage =
-            outage.filter(|outage| gap.is_none_or(|gap| gap < *outage + Dur::secs(1))).or(gap);
         let takeovers = takeovers.map(|o| json!({"from": o.from, "by": o.by}));
         json!({
             "name": self.name(lang),
             "writes": writes,
-            "outage": outage.map(|d| d.0),
+            "outage": self.accounts.outage(t).map(|d| d.0),
+            "isOver": !self.accounts.is_down(t),
             "takeovers": takeovers.collect::<Vec<_>>(),
         })
     }

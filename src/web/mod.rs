@@ -147,11 +147,7 @@ impl Session {
             }
             "beliefs" => Ok(json!(frame::beliefs(self.branch_mut().seek(t).world()))),
             "totals" => Ok(self.branches.iter_mut().map(|b| b.totals(t, lang)).collect()),
-            "outage" => {
-                let branch = self.branch_mut();
-                let outage = branch.totals(t, lang)["outage"].take();
-                Ok(json!({"outage": outage, "isOver": branch.is_available(t)}))
-            }
+            "outage" => Ok(self.branch_mut().totals(t, lang)),
             "line" => self.run_line(t, line(), selected),
             "complete" => {
                 let all = console::completions(line(), &self.plan);

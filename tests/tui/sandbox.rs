@@ -6,6 +6,7 @@ use std::sync::Arc;
 use ratatui::crossterm::event::KeyCode;
 use slotscope::base::{Dur, SimTime};
 use slotscope::check;
+use slotscope::player::text::about;
 use slotscope::scenario::lesson::Lang;
 use slotscope::scenario::load;
 use slotscope::trace::{Fact, HostId, Level};
@@ -82,9 +83,11 @@ fn compares_branches_by_outage_and_lost_writes() {
             "{}",
             m.future_name(i)
         );
-        let longest = check::ledger::longest_gaps(&alone.world).filter_map(|(_, gap)| gap).max();
-        assert_eq!(sum.outage, longest, "{}", m.future_name(i));
     }
+    assert_eq!((m.totals(0).outage, m.totals(2).outage), (None, None));
+    let outage = m.totals(1).outage.expect("an outage");
+    assert_eq!(m.totals(1).takeovers[0].outage, Some(outage));
+    assert!(killed.contains(&format!(" {} ", about(outage))), "{killed}");
     assert!(
         m.totals(1).outage > Some(Dur::secs(5))
             && m.totals(1).writes.is_some_and(|w| w.refused > 100)

@@ -12,8 +12,7 @@ use crate::world::{plan::Action, timeline::Timeline};
 pub struct Totals<'a> {
     /// The write counts. `None` if no client writes, or if nothing has been counted yet.
     pub writes: Option<&'a Ledger>,
-    /// The longest time that a client went without a successful write. In a cluster, this is
-    /// measured per group of slots.
+    /// The longest outage. `None` if there has been none.
     pub outage: Option<Dur>,
     /// The replicas that replaced their masters, sorted by time.
     pub takeovers: &'a [Takeover],
@@ -28,13 +27,17 @@ impl Model {
         let accounts = self.accounts_of(branch);
         let now = self.now();
         let writes = accounts.filter(|a| a.clients() > 0).and_then(|a| a.at(now));
-        let outage = if writes.is_some() { accounts.and_then(|a| a.outage(now)) } else { None };
         Totals {
             writes,
-            outage,
+            outage: accounts.and_then(|a| a.outage(now)),
             takeovers: accounts.map_or(&[], |a| a.takeovers(now)),
             is_counted: self.is_counted(branch),
         }
+    }
+
+    /// Returns whether a branch has an outage at the current time.
+    pub(crate) fn is_down(&self, branch: usize) -> bool {
+        self.accounts_of(branch).is_some_and(|accounts| accounts.is_down(self.now()))
     }
 
     /// Returns the user's actions that are in `branch` but not in `other`, excluding read-only

@@ -4,8 +4,7 @@ use ratatui::text::{Line, Span};
 use ratatui::{Frame, layout::Rect};
 
 use super::{events, health_ink, padded, put, put_line, shorten};
-use crate::base::Dur;
-use crate::player::accounts::Takeover;
+use crate::player::{accounts::Takeover, text::length_text};
 use crate::trace::Event;
 use crate::tui::lesson::wrap::{width, wrap};
 use crate::tui::model::{Model, Row, merged};
@@ -24,7 +23,7 @@ const ONLY_ONE: Localized = localized(
 
 /// The numeric columns, as (heading, width, minimum panel width at which the column is shown).
 const COLUMNS: [(Localized, usize, u16); 5] = [
-    (localized("outage", "中断"), 8, 0),
+    (localized("outage", "中断"), 12, 0),
     (localized("lost", "丢失"), 7, 0),
     (localized("refused", "被拒绝"), 8, 0),
     (localized("unknown", "未知"), 8, 76),
@@ -63,8 +62,9 @@ fn totals_table(m: &Model, frame: &mut Frame<'_>, area: Rect) -> u16 {
         let gone = shown.iter().position(|&i| i != 0 && i != m.future && Some(i) != m.other);
         shown.remove(gone.unwrap_or(0));
     }
-    let writes = m.accounts.clients() > 0;
-    let columns = || COLUMNS.iter().filter(|c| writes && c.2 <= area.width);
+    // All columns but the outage count writes.
+    let known = if m.accounts.clients() > 0 { &COLUMNS[..] } else { &COLUMNS[..1] };
+    let columns = || known.iter().filter(|c| c.2 <= area.width);
     // Limit the width of names, to leave space for one failover in the last column.
     let numbers: usize = columns().map(|c| c.1).sum();
     let room = usize::from(area.width).saturating_sub(numbers + 24).clamp(12, LONGEST_NAME);
@@ -89,13 +89,14 @@ fn totals_table(m: &Model, frame: &mut Frame<'_>, area: Rect) -> u16 {
         let counts = totals.writes.map(|w| [w.lost, w.refused, w.unknown, w.unserved]);
         for (column, (_, wide, _)) in columns().enumerate() {
             let (text, ink) = match (column.checked_sub(1), counts) {
+                (None, _) => outage(m, i),
                 (_, None) => ("…".to_string(), Ink::Faint),
-                (None, _) => outage(m, totals.outage),
                 (Some(_), Some(counts)) if counts[column - 1] == 0 => ("0".into(), Ink::Text),
                 (Some(0), Some(counts)) => (counts[0].to_string(), Ink::Bad),
                 (Some(i), Some(counts)) => (counts[i].to_string(), Ink::Warn),
             };
-            spans.push(theme.span(format!("{text:>wide$}"), ink));
+            let padding = " ".repeat(wide.saturating_sub(width(&text)));
+            spans.push(theme.span(padding + &text, ink));
         }
         let describe =
             |o: &Takeover| format!("{} → {} {}", o.from, o.by, seconds(m.relative(o.at), 1));
@@ -114,13 +115,14 @@ fn totals_table(m: &Model, frame: &mut Frame<'_>, area: Rect) -> u16 {
     (shown.len() as u16 + 1).min(area.height)
 }
 
-/// Formats the longest outage. Gaps under a second are normal between writes, so they are shown as
-/// no outage.
-fn outage(m: &Model, longest: Option<Dur>) -> (String, Ink) {
-    match longest {
-        None => ("-".into(), Ink::Faint),
-        Some(d) if d < Dur::secs(1) => (m.say(localized("none", "无")).into(), Ink::Text),
-        Some(d) => (format!("{}.{} s", d.0 / 1_000_000, d.0 / 100_000 % 10), Ink::Warn),
+/// Formats the longest outage of a branch, with an ellipsis while the branch has an outage.
+fn outage(m: &Model, branch: usize) -> (String, Ink) {
+    let totals = m.totals(branch);
+    match totals.outage {
+        Some(longest) if m.is_down(branch) => (length_text(longest, false), Ink::Bad),
+        Some(longest) => (length_text(longest, true), Ink::Warn),
+        None if totals.is_counted => (m.say(localized("none", "无")).into(), Ink::Text),
+        None => ("…".into(), Ink::Faint),
     }
 }
 

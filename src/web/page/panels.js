@@ -94,8 +94,6 @@ function drawNode() {
 
 /** Larger deployments take too long to repeat for every timeout. */
 const MOST_REPEATED = 30;
-/** A shorter outage is only the time between two writes. */
-const LEAST_OUTAGE = 1e6;
 
 /** The outage for each timeout. It is Infinity if it never ended. */
 const tried = {
@@ -159,7 +157,7 @@ function compareTimeouts(key, value, actions) {
 function outageText(outage) {
   if (outage === undefined) return "…";
   if (outage === Infinity) return say("endless");
-  return outage < LEAST_OUTAGE ? say("none") : about(outage);
+  return outage === 0 ? say("none") : about(outage);
 }
 
 /** Compares the outage for different timeouts. In a run without faults, a master is killed. */
@@ -222,6 +220,11 @@ function drawBranches() {
 }
 drawBranches.at = 0;
 
+/** Ends with an ellipsis while an outage is under way. @param {Totals} branch */
+function longestOutageText(branch) {
+  return outageText(branch.outage ?? 0) + (branch.isOver ? "" : "…");
+}
+
 /** @param {Totals[]} totals */
 function branchRows(totals) {
   const row = (/** @type {string} */ word, /** @type {(branch: Totals) => string} */ cell) =>
@@ -234,8 +237,8 @@ function branchRows(totals) {
   const takeovers = (/** @type {Totals} */ branch) =>
     branch.takeovers.map(({ by, from }) => say("replaced", by, from));
   const rows = [row("failovers", (branch) => takeovers(branch).join(", ") || say("none"))];
+  rows.push(row("outage", longestOutageText));
   if (!totals.some((branch) => branch.writes)) return rows;
-  rows.push(row("outage", (branch) => outageText(branch.outage ?? 0)));
   for (const kind of /** @type {const} */ (["acked", "lost", "refused"])) {
     rows.push(row(kind, (branch) => count(branch.writes?.[kind] ?? 0)));
   }

@@ -24,7 +24,7 @@ interface Requests {
   branch: [{ branch: number }, Info];
   totals: [{ t: Micros }, Totals[]];
   save: [{}, { text: string; file: string; error?: string }];
-  outage: [{ t: Micros }, { outage: Micros | null; isOver: boolean }];
+  outage: [{ t: Micros }, Totals];
   teach: [{ t?: Micros; stop?: number; picture?: boolean; exercise?: boolean }, Move];
   press: [{ input: Input | null; t: Micros }, Move];
   digest: [{}, { digest: string; events: number; ok: boolean }];
@@ -258,7 +258,10 @@ interface Chart {
 interface Totals {
   name: string;
   writes: { acked: number; lost: number; refused: number } | null;
+  /** The longest outage so far, or null if there has been none. */
   outage: Micros | null;
+  /** False while an outage is under way. */
+  isOver: boolean;
   takeovers: { from: string; by: string }[];
 }
 
