@@ -1,13 +1,15 @@
 //! The failovers that the stage and the chart draw.
 //!
 //! The lanes follow a failover while it is under way. Once a replica has been promoted, its
-//! milestones come from [`explain`], so that every screen and report has the same numbers.
+//! milestones come from [`explain`], so that every screen and report has the same numbers. The
+//! outage that it explains comes from the [`Account`].
 
 use super::panels::Ink;
-use crate::base::{Localized, localized};
+use crate::base::{Localized, SimTime, localized};
 use crate::explain;
+use crate::service::{Account, Outage, Span};
 use crate::trace::phase::{Milestones, Phase, PhaseTime};
-use crate::trace::{Event, Fact, Level, Trace, sentinel::Kind};
+use crate::trace::{Event, Fact, HostId, Level, Trace, sentinel::Kind};
 use crate::world::probe::lanes::Lanes;
 use crate::world::timeline::Timeline;
 
@@ -27,8 +29,8 @@ pub(crate) fn update_lanes(lanes: &mut Lanes, timeline: &Timeline) {
     let plan = &timeline.world().plan;
     lanes.explained.clear();
     for mut recap in explain::promotions(&trace, timeline.names(), plan) {
-        // The first write may still be to come.
-        if !recap.has_first_write && !plan.clients.is_empty() {
+        // Only a client's write is drawn as the first write.
+        if recap.client.is_none() {
             recap.milestones.writable = None;
         }
         if let Some(name) = recap.successor
@@ -39,24 +41,56 @@ pub(crate) fn update_lanes(lanes: &mut Lanes, timeline: &Timeline) {
     }
 }
 
-/// Returns whether an event may be a promotion, or the end of the outage that follows one.
+/// Returns whether an event may be a promotion, or the first write that follows one.
 fn ends_a_phase(lanes: &Lanes, event: &Event) -> bool {
     match &event.fact {
         Fact::Promoted { .. } => true,
         Fact::Sentinel(told) => told.event == Kind::Promoted,
-        Fact::WriteAccepted { .. } | Fact::StateChanged { ok: true } => {
+        Fact::WriteAccepted { .. } => {
             lanes.failovers.iter().any(|failover| failover.winner == Some(event.host))
         }
         _ => false,
     }
 }
 
-/// Returns the phases of the outage for a picture, which has no room for all names. The steps of a
-/// hand-over are drawn as one phase, and so are those of a sentinel from its election on.
+/// Returns the outage that the replacement of `victim` explains. `None` before the promotion.
+pub(crate) fn outage_of<'a>(
+    account: &'a Account,
+    victim: HostId,
+    milestones: &Milestones,
+) -> Option<&'a Outage> {
+    let promoted = milestones.promoted?;
+    account.outage_of(victim, milestones.outage_start().unwrap_or(promoted), promoted)
+}
+
+/// Returns when a master that is absent at `at` became so. It may have hung before it was killed.
+pub(crate) fn absent_since(outage: &Outage, master: HostId, at: SimTime) -> SimTime {
+    let mut since = at;
+    for (cause, span) in outage.causes.iter().rev() {
+        if cause.master == master && cause.reason.is_absence() && span.to >= since {
+            since = since.min(span.from);
+        }
+    }
+    since
+}
+
+/// Returns the client's part, from the end of the outage to its first write to the new master.
+pub(crate) fn first_write(milestones: &Milestones, outage: Option<Span>) -> Option<PhaseTime> {
+    if outage.is_some_and(|span| !span.is_over) {
+        return None;
+    }
+    let from = milestones.promoted?.max(outage.map_or(SimTime::ZERO, |span| span.to));
+    let to = milestones.writable.filter(|&write| write > from)?;
+    Some(PhaseTime { phase: Phase::FirstWrite, from, to })
+}
+
+/// Returns the phases up to the promotion for a picture, which has no room for all names. The steps
+/// of a hand-over are drawn as one phase, and so are those of a sentinel from its election on.
 pub(crate) fn drawn_phases(milestones: &Milestones) -> Vec<PhaseTime> {
     let mut drawn: Vec<PhaseTime> = Vec::new();
     for time in milestones.outage_phases() {
         let phase = match time.phase {
+            Phase::FirstWrite => continue,
             Phase::Request | Phase::Offset | Phase::CatchUp => Phase::Start,
             Phase::Selection | Phase::Instruction | Phase::Promotion => Phase::Votes,
             Phase::Detection => Phase::Agreement,

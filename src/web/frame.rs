@@ -89,7 +89,7 @@ impl Session {
 fn situation_name(scene: &Scene<'_>) -> &'static str {
     match scene.situation {
         _ if scene.is_stuck() => "stuck",
-        Situation::Healthy => "calm",
+        Situation::Healthy | Situation::Restored => "calm",
         Situation::Recovered { .. } | Situation::Returned { .. } => "recovered",
         _ => "",
     }

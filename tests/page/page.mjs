@@ -115,6 +115,7 @@ step("the page starts by itself, and the first kill leads to a failover", async 
   await page.locator("#arrows .label", { hasText: "yes" }).first().waitFor();
   await page.getByText("n5 replaces n2").waitFor();
   await page.keyboard.press("Escape");
+  await buttonNamed(page, "Lesson 18 explains this").waitFor();
   assert.ok(await isInSight(page, buttonNamed(page, "Lesson 18 explains this")));
   const phases = await page.locator(".phase b").allInnerTexts();
   assert.deepEqual(phases, ["silence", "agreement", "delay", "votes", "first write"]);

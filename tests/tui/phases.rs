@@ -1,4 +1,4 @@
-//! The stage, the details behind Tab, `explain` and `lab` show the same outage and phases.
+//! The stage, the details behind Tab, `explain` and `lab` show the same phases.
 
 #![allow(clippy::disallowed_types)] // metrics are floats
 
@@ -28,7 +28,6 @@ const CLUSTER: &[Names] = &[
     ("catch-up", "catch-up", "hand-over"),
     ("start", "start", "hand-over"),
     ("votes", "votes", "votes"),
-    ("first write", "first write", "first write"),
 ];
 
 const SENTINEL: &[Names] = &[
@@ -40,19 +39,15 @@ const SENTINEL: &[Names] = &[
     ("selection", "selection", "votes, promotion"),
     ("instruction", "order", "votes, promotion"),
     ("promotion", "promotion", "votes, promotion"),
-    ("first write", "first write after promotion", "first write"),
 ];
 
-/// Checks a scenario with one failover. `outage` is the metric that stores its outage.
-fn assert_same_numbers(name: &str, names: &[Names], outage: &str) {
+/// Checks a scenario with one failover.
+fn assert_same_numbers(name: &str, names: &[Names]) {
     let scenario = scenario::load(Path::new(name)).unwrap_or_else(|e| panic!("{e}"));
     let metrics = measure(&scenario.run(scenario.seed, scenario.explained_at()));
     let time = |metric: &str| Some(Dur((metrics.get(metric).copied()?? * 1000.0).round() as u64));
-    let outage = time(outage).expect("an outage");
 
     let (_, explained) = slotscope(["explain", name]);
-    let verdict = explained.lines().next().unwrap_or_default();
-    assert!(verdict.contains(&format!(" {}.", about(outage))), "{name}: {outage}\n{explained}");
     let mut drawn: Vec<(&str, Dur)> = Vec::new();
     for (phase, key, label) in names {
         let length = time(&format!("phase: {key}")).unwrap_or(Dur::ZERO);
@@ -67,7 +62,16 @@ fn assert_same_numbers(name: &str, names: &[Names], outage: &str) {
             _ => drawn.push((label, length)),
         }
     }
-    assert_eq!(drawn.iter().map(|(_, length)| length.0).sum::<u64>(), outage.0, "{name}");
+    let mut texts = Vec::new();
+    for (label, length) in &drawn {
+        texts.push(format!("{label} {}", about(*length)));
+    }
+    // The first write counts from the end of the outage, unlike the metric of that name.
+    if let Some(row) = explained.lines().find_map(|line| line.strip_prefix("  first write  ")) {
+        let length = Vec::from_iter(row.split_whitespace().take(2));
+        texts.push(format!("first write {}", length.join(" ")));
+    }
+    assert!(texts.len() > 1, "{name}\n{explained}");
 
     let mut m = built_in(name);
     // The chart leaves out labels that have no room.
@@ -76,11 +80,7 @@ fn assert_same_numbers(name: &str, names: &[Names], outage: &str) {
     let stage = screen(&m);
     key(&mut m, KeyCode::Tab);
     let details = screen(&m);
-    assert!(stage.contains(&format!(": {} ", about(outage))), "{name}: {outage}\n{stage}");
-    let totals = ["outage", "took"].map(|word| format!("{word} {}", about(outage)));
-    assert!(totals.iter().any(|total| details.contains(total)), "{name}: {outage}\n{details}");
-    for (label, length) in drawn {
-        let text = format!("{label} {}", about(length));
+    for text in texts {
         assert!(stage.contains(&text), "{name}: {text}\n{stage}");
         assert!(details.contains(&text), "{name}: {text}\n{details}");
     }
@@ -89,12 +89,12 @@ fn assert_same_numbers(name: &str, names: &[Names], outage: &str) {
 #[test]
 fn a_failover_in_a_cluster_has_the_same_numbers_everywhere() {
     for name in sweep::every(3, ["two-replicas", "chapter-cluster", "frozen-master"]) {
-        assert_same_numbers(name, CLUSTER, "slots_served");
+        assert_same_numbers(name, CLUSTER);
     }
 }
 
 #[test]
 fn a_failover_by_sentinels_has_the_same_numbers_everywhere() {
-    assert_same_numbers("sentinel/split-vote", SENTINEL, "new_master");
-    assert_same_numbers("13-sentinel", SENTINEL, "first_write");
+    assert_same_numbers("sentinel/split-vote", SENTINEL);
+    assert_same_numbers("13-sentinel", SENTINEL);
 }

@@ -125,7 +125,8 @@ fn the_phases_of_a_failover_add_up_to_its_outage() {
         let time: String = row.split(name).nth(1).expect(name).split_whitespace().take(2).collect();
         Dur::parse(&time).expect(row).0
     };
-    let phases = ["silence", "agreement", "delay", "votes", "first write"].map(|p| after(names, p));
+    let phases = ["silence", "agreement", "delay", "votes"].map(|p| after(names, p));
+    assert!(after(names, "first write") > 30_000, "it would spoil the sum:\n{}", screen(&m));
     assert!(phases.iter().sum::<u64>().abs_diff(after(bar, "n1→n4")) < 30_000, "{}", screen(&m));
     // The bar is to scale: the silence is longer than the rest, and the vote is a single column.
     let widths: Vec<usize> = bar.split('╋').map(|part| part.matches('━').count()).collect();

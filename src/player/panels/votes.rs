@@ -1,9 +1,11 @@
 //! Each failover with its phases and votes, and why the other candidates lost.
 
 use super::{Ink, Line, PanelContext};
-use crate::base::{Lang, localized};
+use crate::base::{Dur, Lang, localized};
 use crate::explain::{self, Ballot, Failover, Loser, LoserWhy};
 use crate::player::{text::about, words};
+use crate::service::{Account, Span};
+use crate::trace::phase::Phase;
 use crate::trace::{FailoverKind, Level, Trace, text::denied_in};
 use crate::world::timeline::Timeline;
 
@@ -19,8 +21,9 @@ pub(super) fn lines(cx: &PanelContext<'_>) -> Vec<Line> {
     let mut out = Vec::new();
     let mut all: Vec<&Failover> = cx.details.failovers.iter().collect();
     all.sort_by_key(|failover| failover.injected_at);
+    let (_, account) = cx.accounts.service(cx.timeline);
     for failover in all {
-        push_failover(cx, failover, &mut out);
+        push_failover(cx, failover, &account, &mut out);
         out.push(Vec::new());
     }
     if out.is_empty() {
@@ -33,7 +36,12 @@ pub(super) fn lines(cx: &PanelContext<'_>) -> Vec<Line> {
     out
 }
 
-fn push_failover(cx: &PanelContext<'_>, failover: &Failover, out: &mut Vec<Line>) {
+fn push_failover(
+    cx: &PanelContext<'_>,
+    failover: &Failover,
+    account: &Account,
+    out: &mut Vec<Line>,
+) {
     let kind = match failover.kind {
         FailoverKind::Automatic => localized("failover", "故障转移"),
         FailoverKind::Manual => localized("manual failover", "手动故障转移"),
@@ -41,23 +49,23 @@ fn push_failover(cx: &PanelContext<'_>, failover: &Failover, out: &mut Vec<Line>
         FailoverKind::Takeover => localized("takeover", "接管（TAKEOVER）"),
     };
     let winner = failover.winner.map_or("?", |w| cx.name(w));
-    let outage = match failover.outage() {
-        Some(d) => {
-            localized("served again after {0}", "{0} 后恢复服务").with(cx.lang, &[&about(d)])
-        }
-        None => cx.localize(localized("not served yet", "还没有恢复服务")),
-    };
+    let promoted = failover.times.won.unwrap_or(cx.now());
+    let outage = account.outage_of(failover.victim, failover.injected_at, promoted);
+    let outage = outage.map(|outage| outage.span);
     let title = localized(" {0} {1}: {2} → {3} ", " {0} {1}：{2} → {3} ").with(
         cx.lang,
         &[&cx.time(failover.injected_at), &cx.localize(kind), &cx.name(failover.victim), &winner],
     );
     out.push(vec![
         (title, if failover.injected_at > cx.now() { Ink::Faint } else { Ink::Accent }),
-        (outage, if failover.winner.is_some() { Ink::Good } else { Ink::Bad }),
+        describe_outage(cx, outage),
     ]);
-    let phase =
-        |p: &explain::Phase| format!("{} {}", cx.localize(words::phase(p.name)), about(p.length()));
-    let phases: Vec<String> = failover.phases.iter().map(phase).collect();
+    let mut phases = Vec::new();
+    for phase in &failover.phases {
+        if let Some(length) = phase_length(phase, outage) {
+            phases.push(format!("{} {}", cx.localize(words::phase(phase.name)), about(length)));
+        }
+    }
     out.push(vec![(format!("   {}", phases.join(" · ")), Ink::Text)]);
     let is_open = failover.winner.is_none();
     for ballot in &failover.ballots {
@@ -70,6 +78,27 @@ fn push_failover(cx: &PanelContext<'_>, failover: &Failover, out: &mut Vec<Line>
     for loser in failover.losers.iter().filter(|loser| !asks(loser)) {
         let (mark, ink) = if is_open { ('·', Ink::Text) } else { ('↓', Ink::Warn) };
         out.push(vec![(format!("   {mark} {}", describe_loser(cx, loser, is_open)), ink)]);
+    }
+}
+
+fn describe_outage(cx: &PanelContext<'_>, outage: Option<Span>) -> (String, Ink) {
+    match outage {
+        None => (cx.localize(localized("no outage", "没有中断")), Ink::Good),
+        Some(span) if span.is_over => {
+            let text = localized("served again after {0}", "{0} 后恢复服务");
+            (text.with(cx.lang, &[&about(span.length())]), Ink::Good)
+        }
+        Some(_) => (cx.localize(localized("not served yet", "还没有恢复服务")), Ink::Bad),
+    }
+}
+
+/// The first write counts from the end of the outage, and is left out if it came earlier.
+fn phase_length(phase: &explain::Phase, outage: Option<Span>) -> Option<Dur> {
+    match outage {
+        Some(span) if phase.name == Phase::FirstWrite.key(false) => {
+            (phase.to > span.to).then(|| phase.to.since(span.to.max(phase.from)))
+        }
+        _ => Some(phase.length()),
     }
 }
 

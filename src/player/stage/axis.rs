@@ -1,9 +1,10 @@
 //! The timeline: the phases of a failover or, if there is none, the faults and repairs so far.
 
-use super::{Axis, Cue, PhaseSpan, Phrase, Scene, Span, TimeMark, failover::Failover};
+use super::{Axis, Cue, PhaseSpan, Phrase, Scene, Situation, Span, TimeMark, failover::Failover};
 use crate::base::{Dur, Localized, localized};
-use crate::player::{failovers, panels::Ink, steps, text::about};
+use crate::player::{failovers, panels::Ink, steps, text::length_text};
 use crate::scenario::lesson::pointer::Pointer;
+use crate::service::SHORTEST_OUTAGE;
 use crate::trace::phase::Phase;
 use crate::world::plan::Action;
 
@@ -27,7 +28,9 @@ impl Scene<'_> {
     }
 
     fn phase_name(&self, phase: Phase, is_over: bool) -> Localized {
+        let is_blocked = !is_over && matches!(self.situation, Situation::ShardLost(_));
         match phase {
+            Phase::ElectionDelay | Phase::Votes if is_blocked => localized("stuck", "无法接替"),
             Phase::Agreement if !is_over => localized(phase.name().en, "等待共识"),
             _ => failovers::label(phase, !self.is_cluster()),
         }
@@ -37,7 +40,7 @@ impl Scene<'_> {
         let span = |phase: Phase, length: Dur, is_over: bool| PhaseSpan {
             name: self.localize(self.phase_name(phase, is_over), &[]),
             length: length.0,
-            took: if is_over { about(length) } else { about(length) + "…" },
+            took: length_text(length, is_over),
             is_over,
             ink: failovers::ink(phase),
             lit: cue.has(&Pointer::Phase(phase)),
@@ -49,40 +52,71 @@ impl Scene<'_> {
                 phases.push(span(time.phase, time.length(), true));
             }
         }
+        if phases.is_empty() && failover.winner.is_some() {
+            // TAKEOVER takes no time at all.
+            phases.push(span(Phase::Start, Dur::ZERO, true));
+        }
         let mut end = failover.last_phase_end();
+        if failover.winner.is_some() {
+            phases.extend(self.aftermath(failover));
+            end = failover.served_at();
+        }
+        if let Some(time) = failover.first_write {
+            phases.push(span(time.phase, time.length(), true));
+            end = time.to;
+        }
         if let Some(phase) = failover.current {
             phases.push(span(phase, self.now().since(end), false));
             end = self.now().max(
                 failover.began + if failover.is_manual { Dur::ZERO } else { MIN_FAILOVER_AXIS },
             );
         }
-        if phases.is_empty() {
-            // TAKEOVER takes no time at all.
-            phases.push(span(Phase::Start, Dur::ZERO, true));
-        }
-        let victim = self.name(failover.victim);
-        let title = match failover.winner {
-            Some(winner) if failover.current.is_some() => {
-                Phrase::new(format!("{victim}→{}", self.name(winner)), Ink::Strong)
-            }
-            Some(winner) => {
-                let winner = self.name(winner);
-                let took = about(end.since(failover.began));
-                let forms = [localized("{1} replaces {0}: {2}", "{1} 接替 {0}：{2}")];
-                let title = self.phrase(&forms, &[&victim, &winner, &took], Ink::Strong);
-                title.or(format!("{victim}→{winner} {took}")).or(took)
-            }
-            None => self
-                .phrase(&[localized("failover of {0}", "{0} 的故障转移")], &[&victim], Ink::Strong)
-                .or(victim),
-        };
         Axis {
             from: self.relative(failover.began),
             to: self.relative(end),
-            title: Some(title),
+            title: Some(self.failover_title(failover)),
             phases,
             ..self.empty_axis(cue)
         }
+    }
+
+    /// Returns the part of the outage that follows the promotion, if it is more than latency.
+    fn aftermath(&self, failover: &Failover) -> Option<PhaseSpan> {
+        let outage = failover.outage?;
+        let length = outage.to.since(failover.last_phase_end());
+        (length >= SHORTEST_OUTAGE).then(|| PhaseSpan {
+            name: self.localize(localized("afterwards", "此后"), &[]),
+            length: length.0,
+            took: length_text(length, outage.is_over),
+            is_over: outage.is_over,
+            ink: Ink::Bad,
+            lit: false,
+        })
+    }
+
+    /// Names the nodes. A time in the title is always the length of the outage.
+    fn failover_title(&self, failover: &Failover) -> Phrase {
+        let victim = self.name(failover.victim);
+        let outage = failover.outage.map(|span| length_text(span.length(), span.is_over));
+        let Some(winner) = failover.winner else {
+            if let Some(outage) = outage
+                && self.is_stuck()
+            {
+                let forms = [localized("outage {0}", "不可用 {0}")];
+                return self.phrase(&forms, &[&outage], Ink::Strong).or(outage);
+            }
+            let forms = [localized("failover of {0}", "{0} 的故障转移")];
+            return self.phrase(&forms, &[&victim], Ink::Strong).or(victim);
+        };
+        let winner = self.name(winner);
+        let pair = format!("{victim}→{winner}");
+        let Some(outage) = outage else {
+            let forms = [localized("{1} replaces {0}: no outage", "{1} 接替 {0}：没有中断")];
+            return self.phrase(&forms, &[&victim, &winner], Ink::Strong).or(pair);
+        };
+        let forms = [localized("{1} replaces {0}: {2}", "{1} 接替 {0}：{2}")];
+        let title = self.phrase(&forms, &[&victim, &winner, &outage], Ink::Strong);
+        title.or(format!("{pair} {outage}")).or(outage)
     }
 
     /// Returns a mark for each fault or repair that the scenario or the user has caused so far.

@@ -2,7 +2,8 @@
 
 use super::Scene;
 use crate::base::{Dur, Id, SimTime};
-use crate::player::failovers::drawn_phases;
+use crate::player::failovers::{absent_since, drawn_phases, first_write, outage_of};
+use crate::service::Span;
 use crate::trace::phase::{Milestones, Phase, PhaseTime};
 use crate::trace::{Event, Fact, HostId};
 use crate::world::probe::lanes::{FailoverPhases, MarkKind};
@@ -11,8 +12,8 @@ use crate::world::probe::lanes::{FailoverPhases, MarkKind};
 const LAST_FIRST_WRITE: Dur = Dur::secs(120);
 
 /// The phases of an automatic failover whose first election succeeds.
-pub(super) const USUAL_PHASES: [Phase; 5] =
-    [Phase::Silence, Phase::Agreement, Phase::ElectionDelay, Phase::Votes, Phase::FirstWrite];
+pub(super) const USUAL_PHASES: [Phase; 4] =
+    [Phase::Silence, Phase::Agreement, Phase::ElectionDelay, Phase::Votes];
 
 /// A failover as far as it has come.
 #[derive(Clone, Debug)]
@@ -22,9 +23,13 @@ pub(super) struct Failover {
     /// The time of the fault or, in a manual failover, of the command.
     pub began: SimTime,
     pub is_manual: bool,
-    /// The phases that are over. A forced failover skips some.
+    /// The outage that it explains, which may go on after the promotion.
+    pub outage: Option<Span>,
+    /// The phases up to the promotion that are over. A forced failover skips some.
     pub done: Vec<PhaseTime>,
     pub current: Option<Phase>,
+    /// The client's part, once it is over. It follows the outage.
+    pub first_write: Option<PhaseTime>,
 }
 
 impl Failover {
@@ -36,10 +41,16 @@ impl Failover {
     pub fn last_phase_end(&self) -> SimTime {
         self.done.last().map_or(self.began, |time| time.to)
     }
+
+    /// Returns the promotion or, if that is later, the end of the outage so far.
+    pub fn served_at(&self) -> SimTime {
+        self.last_phase_end().max(self.outage.map_or(SimTime::ZERO, |span| span.to))
+    }
 }
 
 impl Scene<'_> {
-    /// Returns the failover that is under way or, if there is none, the last one.
+    /// Returns the failover that is under way or, if there is none, the last one, unless another
+    /// outage has begun since.
     pub(super) fn find_failover(&self) -> Option<Failover> {
         if !self.is_cluster() && !self.world.plan.has_sentinels() {
             return None;
@@ -52,14 +63,25 @@ impl Scene<'_> {
         let is_done = |f: &&FailoverPhases| f.won.is_some_and(|won| won <= self.now());
         let last = self.lanes.failovers.iter().filter(is_done).max_by_key(|f| f.won);
         let handover = self.open_handover(last.and_then(|failover| failover.won));
-        handover.or_else(|| self.finished_failover(last?))
+        if handover.is_some() {
+            return handover;
+        }
+        let finished = self.finished_failover(last?)?;
+        let last_outage = self.account.outages.last();
+        let is_outdated = last_outage.is_some_and(|outage| outage.span.from > finished.served_at());
+        (!is_outdated).then_some(finished)
     }
 
-    /// Whether a master is down, cut off, or has been declared failed.
+    /// Whether a master is cut off or has been declared failed, or is down and missed.
     pub(super) fn needs_replacing(&self, master: usize) -> bool {
         let is_failed = self.lanes.at(master, self.now()).failed_by > 0;
-        self.was_started(master)
-            && (!self.is_responsive(master) || self.is_cut_off(master) || is_failed)
+        if self.is_responsive(master) {
+            return is_failed || self.is_cut_off(master);
+        }
+        // A promoted replica takes the blame before the sentinels name it.
+        let is_being_replaced = self.is_down() && (is_failed || self.world.plan.has_sentinels());
+        let is_missed = self.service.absent_masters().contains(&HostId::new(master));
+        self.was_started(master) && (is_missed || is_being_replaced)
     }
 
     /// Returns when a node last went down, was paused, or was cut off by a wall that still stands.
@@ -89,6 +111,9 @@ impl Scene<'_> {
         let known = self.lanes.failovers.iter().find(is_open);
         let suspected = known.and_then(|f| f.suspected).filter(|at| *at <= self.now());
         let began = fault.or(known.and_then(|f| f.fault)).or(suspected)?.min(self.now());
+        let host = HostId::new(victim);
+        let outage = self.account.outage_of(host, began, self.now()).or(self.account.open_outage());
+        let began = outage.map_or(began, |outage| absent_since(outage, host, began));
         let asked = self.first_vote_request(victim, began);
         let done = drawn_phases(&Milestones {
             began: Some(began),
@@ -102,7 +127,16 @@ impl Scene<'_> {
             Some(_) => Some(Phase::Votes),
             None => USUAL_PHASES.into_iter().find(|phase| Some(*phase) > last),
         };
-        Some(Failover { victim, winner: None, began, is_manual: false, done, current })
+        Some(Failover {
+            victim,
+            winner: None,
+            began,
+            is_manual: false,
+            outage: outage.map(|outage| outage.span),
+            done,
+            current,
+            first_write: None,
+        })
     }
 
     /// Returns a manual failover whose votes are being collected.
@@ -113,8 +147,16 @@ impl Scene<'_> {
             return None;
         }
         let victim = self.master_of(candidate)?;
-        let current = Some(Phase::Votes);
-        Some(Failover { victim, winner: None, began, is_manual: true, done: Vec::new(), current })
+        Some(Failover {
+            victim,
+            winner: None,
+            began,
+            is_manual: true,
+            outage: None,
+            done: Vec::new(),
+            current: Some(Phase::Votes),
+            first_write: None,
+        })
     }
 
     fn finished_failover(&self, known: &FailoverPhases) -> Option<Failover> {
@@ -126,9 +168,11 @@ impl Scene<'_> {
         }
         let mut milestones = self.lanes.milestones(known);
         milestones.writable = milestones.writable.filter(|at| *at <= self.now());
+        let outage = outage_of(&self.account, known.victim, &milestones).map(|outage| outage.span);
         let done = drawn_phases(&milestones);
         let began = done.first().map_or(won, |time| time.from);
         let waits = milestones.writable.is_none()
+            && outage.is_none_or(|span| span.is_over)
             && self.has_writers_for(winner, began)
             && !self.has_written(winner, won);
         Some(Failover {
@@ -136,8 +180,10 @@ impl Scene<'_> {
             winner: Some(winner),
             began,
             is_manual: milestones.is_planned(),
+            outage,
             done,
             current: waits.then_some(Phase::FirstWrite),
+            first_write: first_write(&milestones, outage),
         })
     }
 

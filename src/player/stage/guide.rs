@@ -2,12 +2,11 @@
 
 use super::failover::USUAL_PHASES;
 use super::{Figure, FigureRow, Scene, Situation, Span, format_clock};
-use crate::advice::diagnosis::write_error;
 use crate::base::{Dur, Id, Localized, localized};
 use crate::player::{panels::Ink, text::about};
 use crate::redis::bus::failover::Election;
-use crate::trace::{CantFailover, HostId, phase::Phase};
-use crate::world::probe::view::HealthLevel;
+use crate::trace::{HostId, phase::Phase};
+use crate::world::probe::view::{HealthLevel, Process};
 
 impl Scene<'_> {
     /// Returns a sentence on what is going on, and one on what to watch for, if there is anything.
@@ -20,20 +19,17 @@ impl Scene<'_> {
 
     /// Whether a master is lost, and something stands in the way of a failover.
     pub fn is_stuck(&self) -> bool {
-        match self.situation {
-            Situation::ShardLost(_) | Situation::NoMajority { .. } => true,
-            Situation::Failed(master) => self.stale_replica(master).is_some(),
-            _ => false,
-        }
+        matches!(self.situation, Situation::ShardLost(_) | Situation::NoMajority { .. })
     }
 
     /// Whether something is wrong that the user may want advice on.
     pub fn has_trouble(&self) -> bool {
         match self.situation {
             Situation::Forming => false,
-            Situation::Healthy | Situation::Recovered { .. } | Situation::Returned { .. } => {
-                self.view.health.level == HealthLevel::Unhealthy
-            }
+            Situation::Healthy
+            | Situation::Restored
+            | Situation::Recovered { .. }
+            | Situation::Returned { .. } => self.view.health.level == HealthLevel::Unhealthy,
             _ => true,
         }
     }
@@ -64,6 +60,13 @@ impl Scene<'_> {
                 localized(
                     "{0} is cut off from most nodes. It still acts as a master.",
                     "{0} 与多数节点断开了。它仍在充当主节点。",
+                ),
+                node,
+            ),
+            Situation::Silent(node) if self.node(node).process == Process::Paused => about_one(
+                localized(
+                    "{0} is frozen, but nobody suspects it yet. Writes to it get no reply.",
+                    "{0} 被暂停了，但还没有节点怀疑它。发给它的写入得不到响应。",
                 ),
                 node,
             ),
@@ -111,13 +114,9 @@ impl Scene<'_> {
                 victim,
                 winner,
             ),
-            Situation::ReplicaDown(node) if self.any_master_rejects_writes() => about_one(
-                localized(
-                    "The replica {0} is down, and a master rejects writes.",
-                    "从节点 {0} 宕机了，有主节点拒绝写入。",
-                ),
-                node,
-            ),
+            Situation::Unserved => self.explain_unserved(),
+            Situation::Restored => self.explain_restoration(),
+            Situation::TwoMasters => self.explain_two_masters(),
             Situation::ReplicaDown(node) => about_one(
                 localized(
                     "{0} is down. It is only a replica, so writes still succeed.",
@@ -125,13 +124,7 @@ impl Scene<'_> {
                 ),
                 node,
             ),
-            Situation::ShardLost(node) => about_one(
-                localized(
-                    "{0} is down, and nothing can replace it.",
-                    "{0} 宕机了，没有节点能自动接替它。",
-                ),
-                node,
-            ),
+            Situation::ShardLost(node) => self.explain_lost_master(node),
             Situation::NoMajority { left, needed } => {
                 let cluster = localized(
                     "No replica can take over: it needs the votes of {1} masters, and can get {0}.",
@@ -166,13 +159,6 @@ impl Scene<'_> {
 
     fn explain_failure(&self, master: usize) -> String {
         let name = self.name(master);
-        if let Some(replica) = self.stale_replica(master) {
-            let text = localized(
-                "{0} has failed. {1} does not take over, because its data is too old.",
-                "{0} 已下线。{1} 不会接管，因为它的数据太旧。",
-            );
-            return self.localize(text, &[&name, &replica]);
-        }
         let cluster = localized(
             "A majority of the masters agrees that {0} has failed (FAIL).",
             "多数主节点达成一致：{0} 已下线（FAIL）。",
@@ -184,49 +170,21 @@ impl Scene<'_> {
         self.localize(self.cluster_or_sentinel(cluster, sentinel), &[&name])
     }
 
-    /// Returns the running replicas of a cluster's master, each with the state of its election.
-    fn elections(&self, master: usize) -> impl Iterator<Item = (usize, &Election)> {
+    /// Returns the state of the election of each running replica of a cluster's master.
+    fn elections(&self, master: usize) -> impl Iterator<Item = &Election> {
         let nodes = self.shard_of(master).into_iter().flat_map(|shard| shard.nodes.iter().copied());
         let replicas = nodes.filter(move |&node| node != master && self.is_responsive(node));
-        replicas.filter_map(|node| Some((node, &self.world.bus(HostId::new(node))?.election)))
-    }
-
-    /// Returns a replica of this master, if all of them have found their data too old.
-    fn stale_replica(&self, master: usize) -> Option<&str> {
-        let (replica, _) = self.elections(master).next()?;
-        let are_stale = self.elections(master).all(|(_, e)| e.cant == Some(CantFailover::DataAge));
-        are_stale.then(|| self.name(replica))
+        replicas.filter_map(|node| Some(&self.world.bus(HostId::new(node))?.election))
     }
 
     fn has_scheduled_election(&self, master: usize) -> bool {
-        self.elections(master).any(|(_, election)| election.time.is_some() && !election.sent)
+        self.elections(master).any(|election| election.time.is_some() && !election.sent)
     }
 
     fn all_masters_refuse(&self) -> bool {
         self.voting_nodes()
             .into_iter()
             .all(|node| !self.is_responsive(node) || self.is_refusing(node))
-    }
-
-    fn any_master_rejects_writes(&self) -> bool {
-        self.shards.iter().any(|shard| {
-            let master = HostId::new(shard.master);
-            self.is_refusing(shard.master) || write_error(self.world, master).is_some()
-        })
-    }
-
-    fn explain_recovery(&self, victim: usize, winner: usize) -> String {
-        let Some(failover) = &self.failover else { return String::new() };
-        let took = about(failover.last_phase_end().since(failover.began));
-        let text = if failover.end_of(Phase::FirstWrite).is_some() && !failover.is_manual {
-            localized(
-                "{1} took over from {0}. Writes succeeded again after {2}.",
-                "{1} 接替了 {0}。{2} 之后恢复写入。",
-            )
-        } else {
-            localized("{1} took over from {0} in {2}.", "{1} 接替了 {0}，用时 {2}。")
-        };
-        self.localize(text, &[&self.name(victim), &self.name(winner), &took])
     }
 
     fn what_to_watch(&self) -> Option<String> {
@@ -302,9 +260,14 @@ impl Scene<'_> {
                 rows.push(step(end, self.end_of_phase(phase)));
             }
         }
+        if let Some(outage) = failover.outage {
+            let end = outage.is_over.then_some(outage.to);
+            rows.push(step(end, localized("writes succeed again", "恢复写入")));
+        }
         Some(Figure { rows, lit: false })
     }
 
+    /// Describes the end of one of the [`USUAL_PHASES`].
     fn end_of_phase(&self, phase: Phase) -> Localized {
         match phase {
             Phase::Silence => self.cluster_or_sentinel(
@@ -334,11 +297,10 @@ impl Scene<'_> {
                     "一个哨兵请求投票，竞选领头哨兵",
                 ),
             ),
-            Phase::Votes => self.cluster_or_sentinel(
+            _ => self.cluster_or_sentinel(
                 localized("the other masters elect it", "其他主节点选它当主节点"),
                 localized("the leader promotes a replica", "领头哨兵把一个从节点升为主节点"),
             ),
-            _ => localized("writes succeed again", "恢复写入"),
         }
     }
 }

@@ -14,6 +14,7 @@ mod figures;
 mod guide;
 mod map;
 mod meters;
+mod outage;
 mod pace;
 mod parts;
 mod shards;
@@ -32,11 +33,10 @@ use self::{failover::Failover, shards::Shard, writes::AtRisk};
 use super::{accounts::Accounts, panels::Ink, words};
 use crate::base::{Dur, Id, Lang, Localized, SimTime, localized};
 use crate::scenario::lesson::pointer::Pointer;
+use crate::service::{Account, Service};
 use crate::trace::{Event, HostId};
 use crate::world::probe::lanes::Lanes;
-use crate::world::probe::view::{
-    ClusterView, HealthLevel, NodeView, Observer, Process, Role, SlotRun, SlotState,
-};
+use crate::world::probe::view::{ClusterView, HealthLevel, NodeView, Observer, Process, Role};
 use crate::world::{World, timeline::Timeline};
 
 /// The largest deployment that the stage shows, in nodes.
@@ -85,6 +85,8 @@ pub(crate) struct Scene<'a> {
     lang: Lang,
     message_time: Dur,
     view: ClusterView,
+    service: Service,
+    account: Account,
     shards: Vec<Shard>,
     /// The groups of hosts that can reach each other, the one with the most nodes first.
     sides: Vec<Vec<usize>>,
@@ -95,6 +97,7 @@ pub(crate) struct Scene<'a> {
 impl<'a> Scene<'a> {
     pub fn new(moment: Moment<'a>) -> Scene<'a> {
         let world = moment.timeline.world();
+        let (service, account) = moment.accounts.service(moment.timeline);
         let mut scene = Scene {
             timeline: moment.timeline,
             world,
@@ -103,6 +106,8 @@ impl<'a> Scene<'a> {
             lang: moment.lang,
             message_time: moment.message_time,
             view: world.view_in(Observer::Truth, moment.lang),
+            service,
+            account,
             shards: Vec::new(),
             sides: Vec::new(),
             failover: None,
@@ -144,11 +149,7 @@ impl<'a> Scene<'a> {
 
     fn status(&self) -> Vec<Span> {
         // A node that has not joined yet reports a failure, although the cluster works.
-        let is_served = |run: &SlotRun| {
-            run.state == SlotState::Served
-                && run.owner.is_some_and(|owner| !self.is_refusing(owner))
-        };
-        let is_working = self.is_cluster() && self.view.slots.iter().all(is_served);
+        let is_working = self.is_cluster() && self.service.is_up();
         let level = if is_working { HealthLevel::Healthy } else { self.view.health.level };
         let is_missing = |node: &usize| !self.is_responsive(*node) && self.was_started(*node);
         let missing = (0..self.node_count()).filter(is_missing).count();
@@ -158,6 +159,10 @@ impl<'a> Scene<'a> {
             self.span(localized("no cluster yet", "尚未组成集群"), &[], Ink::Faint)
         } else if self.world.servers().any(|(_, server)| server.is_out_of_memory()) {
             self.span(localized("memory full", "内存已满"), &[], Ink::Bad)
+        } else if self.service.has_two_masters() {
+            self.span(localized("two masters", "两个主节点"), &[], Ink::Bad)
+        } else if level != HealthLevel::Unhealthy && self.is_down() {
+            self.span(localized("writes down", "无法写入"), &[], Ink::Bad)
         } else if level != HealthLevel::Unhealthy && missing == 1 {
             self.span(localized("1 node down", "1 个节点不可用"), &[], Ink::Warn)
         } else if level != HealthLevel::Unhealthy && missing > 1 {

@@ -1,6 +1,7 @@
 //! The state of the deployment in one word, from which the guide and the playback speed follow.
 
 use super::{Scene, shards::Shard};
+use crate::service::SHORTEST_OUTAGE;
 use crate::trace::phase::Phase;
 use crate::world::probe::view::Process;
 
@@ -37,9 +38,15 @@ pub(crate) enum Situation {
         victim: usize,
         winner: usize,
     },
+    /// Writes are not served, and no failover is about to change that.
+    Unserved,
+    /// The last outage has ended without a failover.
+    Restored,
+    /// Two masters accept writes to the same keys.
+    TwoMasters,
     /// Only replicas are down. This one went down last.
     ReplicaDown(usize),
-    /// This master is down, and nothing is left to replace it.
+    /// This master is down or cut off, and nothing can replace it.
     ShardLost(usize),
     /// Too few masters or sentinels are running to elect anyone.
     NoMajority {
@@ -50,21 +57,45 @@ pub(crate) enum Situation {
 
 impl Scene<'_> {
     pub(super) fn find_situation(&self) -> Situation {
+        match self.failover_situation() {
+            Some(Situation::CutOff(_)) | None if self.service.has_two_masters() => {
+                Situation::TwoMasters
+            }
+            Some(situation) => situation,
+            None if self.is_down() => Situation::Unserved,
+            None => self.served_situation(),
+        }
+    }
+
+    /// Returns `None` unless a master is being replaced, or would have to be.
+    fn failover_situation(&self) -> Option<Situation> {
         let is_troubled = |shard: &&Shard| self.needs_replacing(shard.master);
         if let Some(shard) = self.shards.iter().find(is_troubled) {
             return self.shard_situation(shard);
         }
+        let failover = self.failover.as_ref()?;
+        let victim = failover.victim;
+        let Some(winner) = failover.winner else { return Some(self.voting(victim)) };
+        // The other nodes need a moment to learn of the promotion.
+        let is_spreading = self.now() < failover.last_phase_end() + SHORTEST_OUTAGE;
+        (is_spreading && self.is_down()).then_some(Situation::Won { victim, winner })
+    }
+
+    fn served_situation(&self) -> Situation {
         let gone = (0..self.node_count()).filter(|&node| {
             !self.is_responsive(node)
                 && self.successor(node).is_none()
-                && self.shard_of(node).is_some()
+                && self.shard_of(node).is_some_and(|shard| shard.master != node)
         });
         let last_gone = gone.filter_map(|node| Some((self.fault_time(node)?, node))).max();
-        let reached = self.failover.as_ref().map(|failover| failover.last_phase_end());
-        if let Some((_, node)) = last_gone.filter(|(at, _)| Some(*at) > reached) {
+        let promoted = self.failover.as_ref().map(|failover| failover.last_phase_end());
+        if let Some((_, node)) = last_gone.filter(|(at, _)| Some(*at) > promoted) {
             return Situation::ReplicaDown(node);
         }
-        let Some(failover) = &self.failover else { return Situation::Healthy };
+        let Some(failover) = &self.failover else {
+            let was_down = !self.account.outages.is_empty();
+            return if was_down { Situation::Restored } else { Situation::Healthy };
+        };
         let victim = failover.victim;
         match failover.winner {
             None => self.voting(victim),
@@ -78,29 +109,30 @@ impl Scene<'_> {
         }
     }
 
-    fn shard_situation(&self, shard: &Shard) -> Situation {
+    fn shard_situation(&self, shard: &Shard) -> Option<Situation> {
         let (left, voters) = self.voter_counts();
         if left * 2 <= voters && voters > 1 {
-            return Situation::NoMajority { left, needed: voters / 2 + 1 };
+            return Some(Situation::NoMajority { left, needed: voters / 2 + 1 });
         }
         let Some(failover) = &self.failover else {
             let master = shard.master;
             let is_back =
                 self.is_responsive(master) || self.node(master).process == Process::Starting;
             return match (self.is_cut_off(master), is_back) {
-                (true, true) => Situation::CutOff(master),
-                (false, true) => Situation::Healthy,
-                (_, false) => Situation::ShardLost(master),
+                (true, true) => Some(Situation::CutOff(master)),
+                (false, true) => None,
+                (_, false) => Some(Situation::ShardLost(master)),
             };
         };
         let victim = failover.victim;
-        match failover.current {
+        Some(match failover.current {
             Some(Phase::Silence) if self.is_responsive(victim) => Situation::CutOff(victim),
             Some(Phase::Silence) => Situation::Silent(victim),
+            _ if self.is_down() && self.obstacle(victim).is_some() => Situation::ShardLost(victim),
             Some(Phase::Agreement) => Situation::Suspected(victim),
             Some(Phase::ElectionDelay) => Situation::Failed(victim),
             _ => self.voting(victim),
-        }
+        })
     }
 
     fn voting(&self, victim: usize) -> Situation {

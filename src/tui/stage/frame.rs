@@ -105,7 +105,9 @@ fn invitation(m: &Model, scene: &Scene<'_>) -> Option<String> {
             "Press H to rehearse remedies, and see what to do.",
             "按 H 演练各种办法，看看该怎么做。",
         ),
-        Situation::Healthy => localized("Press K to kill a master.", "按 K 杀死一个主节点。"),
+        Situation::Healthy | Situation::Restored => {
+            localized("Press K to kill a master.", "按 K 杀死一个主节点。")
+        }
         Situation::ReplicaDown(_) => localized(
             "Now select a master with the arrow keys, and press K.",
             "再用方向键选一个主节点，按 K。",
@@ -124,13 +126,15 @@ fn offer(m: &Model, situation: Situation) -> Option<String> {
             "Press Enter to see why in lesson {0}, or l to begin with lesson 1.",
             "按 Enter 到第 {0} 课看看为什么，或者按 l 从第 1 课学起。",
         ),
-        Situation::Healthy | Situation::ReplicaDown(_) if m.navigation.offers.has_begun => {
+        Situation::Healthy | Situation::Restored | Situation::ReplicaDown(_)
+            if m.navigation.offers.has_begun =>
+        {
             localized(
                 "Or press Enter to continue with lesson {0}, “{1}”.",
                 "或者按 Enter 继续学习第 {0} 课《{1}》。",
             )
         }
-        Situation::Healthy | Situation::ReplicaDown(_) => localized(
+        Situation::Healthy | Situation::Restored | Situation::ReplicaDown(_) => localized(
             "Or press Enter to start lesson {0}, “{1}”.",
             "或者按 Enter 从头学起，第 {0} 课《{1}》。",
         ),

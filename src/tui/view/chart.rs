@@ -6,7 +6,9 @@ use ratatui::{Frame, layout::Rect, text::Span};
 
 use super::put;
 use crate::base::{Dur, SimTime};
-use crate::player::failovers::{self, drawn_phases};
+use crate::player::failovers::{self, drawn_phases, first_write, outage_of};
+use crate::player::text::length_text;
+use crate::service::{self, Account};
 use crate::trace::phase::PhaseTime;
 use crate::tui::text::{about, seconds};
 use crate::tui::words::{Localized, localized};
@@ -216,33 +218,58 @@ fn failovers(m: &Model, frame: &mut Frame<'_>, areas: &Areas, scale: &Scale) {
         .filter(|failover| failover.extent().is_some_and(|(from, _)| from <= m.now()))
         .count();
     let first = begun.saturating_sub(rows).min(all.len().saturating_sub(rows));
+    let (_, account) = m.accounts.service(m.timeline());
     for (row, failover) in all[first..].iter().copied().take(rows).enumerate() {
+        let outage = outage_so_far(m, &account, failover);
         let area = Rect { y: areas.phases.y + row as u16, height: 1, ..areas.phases };
         let left = Rect { x: area.x + 1, width: areas.chart.x.saturating_sub(2), ..area };
-        put(frame, left, 0, &summary(m, failover), m.theme.style(Ink::Text));
+        put(frame, left, 0, &summary(m, failover, outage), m.theme.style(Ink::Text));
         let bar = Rect { x: areas.chart.x, width: areas.chart.width, ..area };
-        bars(m, frame, bar, failover, scale);
+        bars(m, frame, bar, failover, outage, scale);
     }
 }
 
-fn summary(m: &Model, failover: &FailoverPhases) -> String {
+/// Returns the outage of a failover. The account ends at the present, so a failover whose promotion
+/// is still to come has none.
+fn outage_so_far(m: &Model, account: &Account, failover: &FailoverPhases) -> Option<service::Span> {
+    if failover.won? > m.now() {
+        return None;
+    }
+    Some(outage_of(account, failover.victim, &m.lanes.milestones(failover))?.span)
+}
+
+fn summary(m: &Model, failover: &FailoverPhases, outage: Option<service::Span>) -> String {
     let victim = m.host_name(failover.victim);
     let Some(winner) = failover.winner else { return format!("{victim} → ?") };
     let pair = format!("{victim} → {}", m.host_name(winner));
     let times = m.lanes.milestones(failover);
-    let (text, end) = match times.outage_end() {
-        Some(end) if times.is_planned() => (localized("took {0}", "用时 {0}"), Some(end)),
-        Some(end) => (localized("outage {0}", "不可用 {0}"), Some(end)),
-        None => (localized("{0} until promotion", "{0} 后成为主节点"), times.promoted),
-    };
-    match times.outage_start().zip(end) {
+    if let Some(outage) = outage {
+        let length = length_text(outage.length(), outage.is_over);
+        return format!(
+            "{pair}  {}",
+            localized("outage {0}", "不可用 {0}").with(m.lang, &[&length])
+        );
+    }
+    let text = localized("took {0}", "用时 {0}");
+    match times.outage_start().zip(times.promoted) {
         Some((from, to)) => format!("{pair}  {}", text.with(m.lang, &[&about(to.since(from))])),
         None => pair,
     }
 }
 
-fn bars(m: &Model, frame: &mut Frame<'_>, area: Rect, failover: &FailoverPhases, scale: &Scale) {
-    let phases = drawn_phases(&m.lanes.milestones(failover));
+fn bars(
+    m: &Model,
+    frame: &mut Frame<'_>,
+    area: Rect,
+    failover: &FailoverPhases,
+    outage: Option<service::Span>,
+    scale: &Scale,
+) {
+    let milestones = m.lanes.milestones(failover);
+    let mut phases = drawn_phases(&milestones);
+    if failover.won <= Some(m.now()) {
+        phases.extend(first_write(&milestones, outage));
+    }
     let by_sentinels = m.timeline().world().plan.has_sentinels();
     let mut beside = Vec::new();
     for &PhaseTime { phase, from, to } in &phases {
