@@ -9,6 +9,7 @@ mod futures;
 mod keys;
 mod lesson;
 mod moments;
+mod outages;
 mod outputs;
 mod phases;
 mod sandbox;
