@@ -122,7 +122,7 @@ fn a_successor_that_refuses_writes_does_not_end_the_outage() {
 
 #[test]
 fn says_why_no_replica_takes_over() {
-    let stuck = "n1 is down, and nothing can replace it, because";
+    let stuck = "n1 is down, and no replica can take over:";
     let mut m = wide_player(&fixture("no-failover"));
     assert_shows(&mut m, 20_000, &[stuck, "cluster-replica-no-failover", "outage 17 s…"]);
     let mut m = wide_player(&fixture("priority-0"));

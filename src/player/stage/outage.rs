@@ -30,11 +30,7 @@ impl Scene<'_> {
             let text = localized("{0}, and nothing can replace it.", "{0}，没有节点能自动接替它。");
             return self.localize(text, &[&state]);
         };
-        let text = localized(
-            "{0}, and nothing can replace it, because {1}.",
-            "{0}，没有节点能自动接替它，因为 {1}。",
-        );
-        self.localize(text, &[&state, &obstacle])
+        self.localize(localized("{0}, and {1}.", "{0}，而且 {1}。"), &[&state, &obstacle])
     }
 
     pub(super) fn explain_unserved(&self) -> String {
