@@ -55,17 +55,17 @@
 //!
 //! let scenario = scenario::load(Path::new("cluster/chapter-cluster"))
 //!     .unwrap_or_else(|e| panic!("{e}"));
-//! let outage = |seed| {
+//! let failover = |seed| {
 //!     let world = scenario.run(seed, Level::Headline).world;
 //!     explain::failovers(&world.trace, &world.names, &world.plan)
 //!         .first()?
 //!         .outage()
 //!         .map(|t| t.0 as f64 / 1e6)
 //! };
-//! let seconds: Vec<f64> = (1..=5).filter_map(outage).collect();
-//! let summary = Summary::of("outage", &seconds, 5, Bootstrap { seed: 0, resamples: 100 })
-//!     .expect("five outages");
-//! println!("median outage: {:.1} s", summary.median);
+//! let seconds: Vec<f64> = (1..=5).filter_map(failover).collect();
+//! let summary = Summary::of("failover", &seconds, 5, Bootstrap { seed: 0, resamples: 100 })
+//!     .expect("five failovers");
+//! println!("median failover: {:.1} s", summary.median);
 //! ```
 //!
 //! With `terminal`, render the player's screen as an image:

@@ -191,8 +191,8 @@ impl Failover {
         t.0 as i64 - self.injected_at.0 as i64
     }
 
-    /// Returns how long the victim's slots were unavailable for writes, or `None` if the trace does
-    /// not show it.
+    /// Returns the time from the fault to [`Times::slots_served`], or `None` if the trace does not
+    /// show it. The outage that `run` reports belongs to the whole run, and can differ.
     pub fn outage(&self) -> Option<Dur> {
         self.times.slots_served.map(|t| t.since(self.injected_at))
     }
