@@ -135,7 +135,7 @@ fn a_failover_that_will_succeed_is_never_called_stuck() {
         let mut m = wide_player(&fixture(name));
         for ms in (7_500..11_500).step_by(sweep::choose(250, 20)) {
             let screen = screen_at(&mut m, ms);
-            assert!(!screen.contains("nothing can replace"), "{name} at {ms} ms:\n{screen}");
+            assert!(!screen.contains("n1 is down, and"), "{name} at {ms} ms:\n{screen}");
         }
         assert_shows(&mut m, 13_000, &["replaces n1"]);
     }

@@ -150,7 +150,7 @@ fn explains_the_first_kill_step_by_step() {
 fn explains_each_kind_of_kill() {
     let mut v = Visitor::new(Lang::En, (120, 36));
     v.press(KeyCode::Down).type_in("K").wait(1.0).sees("n4 is down. It is only a replica");
-    v.press(KeyCode::Up).type_in("K").wait(1.0).sees("nothing can replace it").sees("K start");
+    v.press(KeyCode::Up).type_in("K").wait(1.0).sees("n1 is down, and n4").sees("K start");
     // The arrows move as the boxes lie, and `k` only moves up.
     v.press(KeyCode::Right)
         .press(KeyCode::Down)
@@ -261,7 +261,7 @@ fn says_why_a_replica_does_not_take_over() {
     for line in ["kill n4", "kill n1", "start n4"] {
         v.type_in(":").type_in(line).press(KeyCode::Enter).press(KeyCode::Esc).press(KeyCode::Esc);
     }
-    v.until("n1 is down, and nothing can replace it").sees("too old");
+    v.until("n1 is down, and n4").sees("too old");
     v.sees("Press H to rehearse remedies");
     v.type_in(":start n1")
         .press(KeyCode::Enter)
