@@ -136,7 +136,7 @@ struct TwoMastersJson<'a> {
 struct StuckJson<'a> {
     /// The client.
     client: &'a str,
-    /// Its last acknowledged write to the shard.
+    /// When its writes to the shard began to fail or wait.
     from_ms: f64,
     /// When its commands stopped failing; null if they had not when the run ended.
     to_ms: Option<f64>,

@@ -13,8 +13,8 @@ const SHORTEST_OWN_PART: Dur = Dur::secs(2);
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct StuckClient {
     pub client: HostId,
-    /// From its last acknowledged write to a shard, for as long as its commands kept failing. A
-    /// client that is only idle is not stuck.
+    /// For how long its writes to a shard kept failing or waiting. A client that is only idle is
+    /// not stuck.
     pub span: Span,
     /// The part of `span` in which the servers accepted writes.
     pub own_part: Dur,

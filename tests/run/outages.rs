@@ -64,6 +64,13 @@ fn an_outage_that_has_ended_depends_on_neither_the_end_nor_later_writes() {
 }
 
 #[test]
+fn a_client_is_not_stuck_while_it_thinks() {
+    let line = "run thinking-client.toml";
+    assert_eq!(seconds(line), [(5, Some(9))]);
+    assert_eq!(service(line)["stuck_clients"], Value::Array(Vec::new()));
+}
+
+#[test]
 fn an_idle_client_is_neither_an_outage_nor_stuck() {
     let line = "run kill.toml --set client.rate=1";
     assert_eq!(seconds(line), [(5, Some(10))]);

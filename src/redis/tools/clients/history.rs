@@ -106,10 +106,12 @@ pub struct Outage {
 
 impl Outage {
     fn note_setback(&mut self, setback: Setback, began: NodeTime, now: NodeTime) {
-        let from = self.last_ok.or(self.first_failure).unwrap_or(began);
-        let previous = std::mem::replace(&mut self.last_setback_at, now);
-        // Any client needs one failure to find out that its map is outdated.
-        let to = if setback == Setback::Failed { previous.max(from) } else { now };
+        let began = began.max(self.last_ok.unwrap_or(began));
+        let from = self.struggle.map_or(began, |struggle| struggle.from);
+        let previous = std::mem::replace(&mut self.last_setback_at, now).max(from);
+        // Any client needs one more command to find out that its map is outdated, so the idle time
+        // before the last one does not count.
+        let to = previous + now.since(began.max(previous));
         self.struggle = Some(Struggle { from, to, is_over: false, setback });
     }
 

@@ -261,13 +261,13 @@ impl SentinelClient {
         times().zip(times().skip(1).chain([now])).map(|(last, next)| next.since(last)).max()
     }
 
-    /// Returns the longest gap. The client is never idle for longer than its interval.
+    /// Returns the longest gap, without the idle time at both of its ends.
     pub(crate) fn longest_struggle(&self, now: NodeTime) -> Option<Struggle> {
         let times = || self.acks.iter().map(|(_, at, _)| *at);
         let ends = times().skip(1).map(|at| (at, true)).chain([(now, false)]);
         let struggles = times().zip(ends).map(|(last, (to, is_over))| Struggle {
             from: last + self.spec.interval,
-            to,
+            to: NodeTime(to.0.saturating_sub(self.spec.interval.0)),
             is_over,
             setback: Setback::Failed,
         });
