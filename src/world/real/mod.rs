@@ -231,7 +231,7 @@ impl World {
         process.is_portrait_old = true;
         let runs_cron = process.wakes_at <= (self.now + UPTIME).0;
         process.needs_portrait |= runs_cron && process.may_suspect_from <= h.clock.read(self.now);
-        process.is_answer_old |= runs_cron && process.may_change_answer_silently();
+        process.is_answer_old |= process.may_change_answer_silently(runs_cron);
         if let Some(data) = process.data.take() {
             process.earlier_data = data;
         }

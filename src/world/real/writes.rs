@@ -19,10 +19,10 @@ impl Host {
 }
 
 impl Process {
-    /// Returns whether the cron can change the answer without logging anything.
-    pub(super) fn may_change_answer_silently(&self) -> bool {
+    /// Returns whether a turn can change the answer without logging anything.
+    pub(super) fn may_change_answer_silently(&self, runs_cron: bool) -> bool {
         let has_limits = self.conf.min_replicas_to_write > 0 || self.conf.maxmemory > 0;
-        has_limits || matches!(self.answer, Some(Answer::PausesUntil(_)))
+        runs_cron && has_limits || matches!(self.answer, Some(Answer::PausesUntil(_)))
     }
 }
 
