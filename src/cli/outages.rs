@@ -5,10 +5,11 @@ use std::cmp::Reverse;
 use serde::Serialize;
 
 use crate::base::{Dur, SimTime, tr};
-use crate::explain::outage::{extent, spared_sentence, story, why_stuck};
-use crate::explain::summary::{Summary, abbreviated_names};
-use crate::report::{Cell, Column, Report, Table, Tone, counted};
+use crate::explain::outage::{self, spared_sentence, story, why_stuck};
+use crate::explain::summary::Summary;
+use crate::report::{Cell, Column, Report, Table, Tone, counted, grouped};
 use crate::service::{Account, Outage, Reason, Span};
+use crate::slot::SLOTS;
 use crate::trace::HostId;
 use crate::world::World;
 
@@ -19,50 +20,55 @@ const MAX_VERBOSE_ROWS: usize = 50;
 
 /// Adds a row for each of the longest outages and times with two masters.
 pub(super) fn add_table(report: &mut Report, w: &World, summary: &Summary) {
-    let mut rows: Vec<(Span, String)> = Vec::new();
+    let mut rows: Vec<(Span, String, String)> = Vec::new();
     for outage in &summary.account.outages {
-        rows.push((outage.span, describe(w, outage, summary)));
+        rows.push((outage.span, extent(outage), story(w, outage, &summary.failovers)));
     }
     for time in &summary.account.two_masters {
-        let names = Vec::from_iter(time.masters.iter().map(|&master| w.names.host_name(master)));
-        let names = abbreviated_names(&names);
-        rows.push((time.span, tr!("two masters: {names}", "两个主节点：{names}")));
+        let masters = outage::names(w, &time.masters);
+        let text = tr!("two masters: {masters}", "两个主节点：{masters}");
+        rows.push((time.span, String::new(), text));
     }
     let most = if report.is_verbose() { MAX_VERBOSE_ROWS } else { MAX_ROWS };
     let others = rows.len().saturating_sub(most);
-    rows.sort_by_key(|(span, _)| (span.is_over, Reverse(span.length())));
+    rows.sort_by_key(|(span, ..)| (span.is_over, Reverse(span.length())));
     rows.truncate(most);
-    rows.sort_by_key(|(span, _)| span.from);
+    rows.sort_by_key(|(span, ..)| span.from);
 
-    let mut table = Table::new([
-        Column::right(tr!("from", "开始")),
-        Column::right(tr!("lasted", "时长")),
-        Column::left(tr!("cause", "原因")),
-    ]);
-    for (span, text) in rows {
+    let mut columns =
+        vec![Column::right(tr!("from", "开始")), Column::right(tr!("lasted", "时长"))];
+    if w.is_cluster() {
+        columns.push(Column::right(tr!("slots", "槽")));
+    }
+    columns.push(Column::left(tr!("cause", "原因")));
+    let mut table = Table::new(columns);
+    let mut add_row = |from: String, length: String, slots: String, text: Cell| {
+        let mut cells = vec![Cell::new(Tone::Dim, from), length.into()];
+        cells.extend(w.is_cluster().then(|| slots.into()));
+        cells.push(text);
+        table.row(cells);
+    };
+    for (span, slots, text) in rows {
         let from = span.from.since(w.formed_at.unwrap_or_default()).rounded();
         let length = span.length().rounded();
         let length = if span.is_over { length } else { format!("≥{length}") };
-        table.row([Cell::new(Tone::Dim, from), length.into(), text.into()]);
+        add_row(from, length, slots, text.into());
     }
     if others > 0 {
         let others = counted(others, "shorter one", "次较短的");
-        table.row([
-            "".into(),
-            "".into(),
-            Cell::new(Tone::Dim, tr!("and {others}", "另有 {others}")),
-        ]);
+        let text = Cell::new(Tone::Dim, tr!("and {others}", "另有 {others}"));
+        add_row(String::new(), String::new(), String::new(), text);
     }
     report.blank();
     report.table(table);
     report.blank();
 }
 
-fn describe(w: &World, outage: &Outage, summary: &Summary) -> String {
-    let story = story(w, outage, &summary.failovers);
-    match extent(w, outage) {
-        slots if slots.is_empty() => story,
-        slots => tr!("{story} ({slots})", "{story}（{slots}）"),
+/// Says how many slots an outage affected at any time.
+fn extent(outage: &Outage) -> String {
+    match outage.slots.len() {
+        SLOTS => tr!("all", "全部"),
+        slots => grouped(slots),
     }
 }
 

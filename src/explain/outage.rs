@@ -1,14 +1,13 @@
 //! The words for the account of the service.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use super::recap::Recap;
 use super::summary::abbreviated_names;
-use crate::base::{Dur, Lang, localized, tr};
+use crate::base::{Dur, Lang, SimTime, localized, tr};
 use crate::redis::tools::clients::history::Setback;
 use crate::report::counted;
-use crate::service::{Account, Outage, Reason, Refusal, SHORTEST_OUTAGE, StuckClient};
-use crate::slot::SLOTS;
+use crate::service::{Account, Cause, Outage, Reason, Refusal, SHORTEST_OUTAGE, StuckClient};
 use crate::trace::HostId;
 use crate::world::World;
 
@@ -136,39 +135,67 @@ pub(crate) fn spared_sentence(w: &World, outage: &Outage) -> Option<String> {
         ));
     }
     let longest = longest.rounded();
+    let whole = outage.span.length().rounded();
     Some(tr!(
-        "The outage lasted that long for {hit}, and {longest} for {spared}.",
-        "对 {hit} 来说不可用时间有这么长，对 {spared} 来说只有 {longest}。"
+        "The outage lasted {whole} for {hit}, and {longest} for {spared}.",
+        "对 {hit} 来说不可用时间有 {whole}，对 {spared} 来说只有 {longest}。"
     ))
 }
 
-/// Says which slots an outage affected. Empty outside a cluster.
-pub(crate) fn extent(w: &World, outage: &Outage) -> String {
-    match outage.slots.len() {
-        _ if !w.is_cluster() => String::new(),
-        SLOTS => tr!("up to all slots", "最多涉及全部槽"),
-        slots => counted(slots, "slot", "个槽"),
+/// Says what caused an outage, and which of the `failovers` took place in it.
+pub(crate) fn story(w: &World, outage: &Outage, failovers: &[Recap]) -> String {
+    let mut clauses: Vec<(SimTime, String)> = Vec::new();
+    let mut own = Vec::new();
+    for recap in failovers.iter().filter(|recap| recap.outage == Some(outage.span)) {
+        own.push((recap.milestones.promoted.unwrap_or(outage.span.to), recap));
     }
+    match own[..] {
+        [] => {}
+        [(at, only)] => clauses.extend(only.replacement().map(|clause| (at, clause))),
+        [.., (at, _)] => clauses.push((at, counted(own.len(), "failover", "次故障转移"))),
+    }
+    for group in main_reasons(outage).into_iter().take(MAX_REASONS) {
+        let clause = if group.reason == Reason::CutOff && !outage.out_of_reach.is_empty() {
+            describe_cuts(w, outage)
+        } else {
+            describe_reason(w, group.reason, &group.masters)
+        };
+        clauses.push((group.began, clause));
+    }
+    clauses.sort_by_key(|(at, _)| *at);
+    Vec::from_iter(clauses.into_iter().map(|(_, clause)| clause)).join(&tr!("; ", "；"))
 }
 
-/// Says what caused an outage, and which of the `failovers` it led to.
-pub(crate) fn story(w: &World, outage: &Outage, failovers: &[Recap]) -> String {
-    let mut clauses = Vec::new();
-    for (reason, masters) in main_reasons(outage).into_iter().take(MAX_REASONS) {
-        clauses.push(describe_reason(w, reason, &masters));
+/// Says which clients could not reach which masters.
+fn describe_cuts(w: &World, outage: &Outage) -> String {
+    let mut groups: BTreeMap<&BTreeSet<HostId>, Vec<HostId>> = BTreeMap::new();
+    for (&client, masters) in &outage.out_of_reach {
+        groups.entry(masters).or_default().push(client);
     }
-    let own = Vec::from_iter(failovers.iter().filter(|recap| recap.outage == Some(outage.span)));
-    match &own[..] {
-        [] => {}
-        [only] => clauses.extend(only.replacement()),
-        several => clauses.push(counted(several.len(), "failover", "次故障转移")),
+    let mut clauses = Vec::new();
+    for (masters, clients) in groups.into_iter().take(MAX_REASONS) {
+        let clients = names(w, &clients);
+        let masters = names(w, masters);
+        clauses.push(tr!("{clients} could not reach {masters}", "{clients} 连不上 {masters}"));
     }
     clauses.join(&tr!("; ", "；"))
 }
 
-/// Returns the reasons in the order in which they began, each with its masters. Leaves out the
-/// brief ones, and those that follow from the absence of a master.
-fn main_reasons(outage: &Outage) -> Vec<(Reason, Vec<HostId>)> {
+/// Lists the first few of some hosts, and counts the rest.
+pub(crate) fn names<'a>(w: &World, hosts: impl IntoIterator<Item = &'a HostId>) -> String {
+    abbreviated_names(&Vec::from_iter(hosts.into_iter().map(|&host| w.names.host_name(host))))
+}
+
+/// The masters that had the same thing wrong with them during an outage.
+struct SharedReason {
+    reason: Reason,
+    began: SimTime,
+    masters: Vec<HostId>,
+}
+
+/// Returns the reasons in the order in which they began. Leaves out the brief ones, and those that
+/// follow from the absence of a master.
+fn main_reasons(outage: &Outage) -> Vec<SharedReason> {
     let mut lengths: BTreeMap<Reason, Dur> = BTreeMap::new();
     for (cause, span) in &outage.causes {
         *lengths.entry(cause.reason).or_default() += span.length();
@@ -176,7 +203,7 @@ fn main_reasons(outage: &Outage) -> Vec<(Reason, Vec<HostId>)> {
     let longest = lengths.values().copied().max().unwrap_or_default();
     let absences = outage.causes.iter().filter(|(cause, _)| cause.reason.is_absence());
     let absent_until = absences.map(|(_, span)| span.to).max();
-    let mut reasons: Vec<(Reason, Vec<HostId>)> = Vec::new();
+    let mut reasons: Vec<SharedReason> = Vec::new();
     for (cause, span) in &outage.causes {
         let is_brief = lengths[&cause.reason] < SHORTEST_OUTAGE.min(longest);
         let is_consequence = match cause.reason {
@@ -188,10 +215,11 @@ fn main_reasons(outage: &Outage) -> Vec<(Reason, Vec<HostId>)> {
         if is_brief || is_consequence {
             continue;
         }
-        match reasons.iter_mut().find(|(reason, _)| *reason == cause.reason) {
-            Some((_, masters)) if masters.contains(&cause.master) => {}
-            Some((_, masters)) => masters.push(cause.master),
-            None => reasons.push((cause.reason, vec![cause.master])),
+        let &Cause { reason, master } = cause;
+        match reasons.iter_mut().find(|known| known.reason == reason) {
+            Some(known) if known.masters.contains(&master) => {}
+            Some(known) => known.masters.push(master),
+            None => reasons.push(SharedReason { reason, began: span.from, masters: vec![master] }),
         }
     }
     reasons
@@ -214,13 +242,27 @@ fn describe_reason(w: &World, reason: Reason, masters: &[HostId]) -> String {
             "{0} 把新的键转给了不接收它们的节点",
         ),
         Reason::Refuses(Refusal::Other) => localized("{0} replied with errors", "{0} 返回错误"),
-        Reason::Refuses(_) => localized("{0} replied {2}", "{0} 返回 {2}"),
+        Reason::Refuses(Refusal::OutOfMemory) => {
+            localized("{0} {1} at maxmemory ({2})", "{0} 的内存达到 maxmemory（{2}）")
+        }
+        Reason::Refuses(Refusal::DiskError) => {
+            localized("{0} could not save to disk ({2})", "{0} 的数据存不到磁盘上（{2}）")
+        }
+        Reason::Refuses(Refusal::TooFewReplicas) => localized(
+            "{0} had fewer replicas than min-replicas-to-write ({2})",
+            "{0} 的从节点少于 min-replicas-to-write（{2}）",
+        ),
+        Reason::Refuses(Refusal::Loading) => {
+            localized("{0} {1} loading data ({2})", "{0} 在加载数据（{2}）")
+        }
+        Reason::Refuses(Refusal::ClusterDown) => {
+            localized("{0} considered the cluster down ({2})", "{0} 认为集群不可用（{2}）")
+        }
         Reason::Unannounced => {
             localized("no sentinel in reach named {0}", "连得上的哨兵都没有指向 {0}")
         }
     };
-    let names = Vec::from_iter(masters.iter().map(|&master| w.names.host_name(master)));
     let was = if masters.len() == 1 { "was" } else { "were" };
     let code = if let Reason::Refuses(refusal) = reason { refusal.code() } else { None };
-    text.with(Lang::current(), &[&abbreviated_names(&names), &was, &code.unwrap_or_default()])
+    text.with(Lang::current(), &[&names(w, masters), &was, &code.unwrap_or_default()])
 }

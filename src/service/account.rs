@@ -55,6 +55,8 @@ pub(crate) struct Outage {
     pub clients: BTreeMap<HostId, Span>,
     /// In the order in which they began. They may overlap.
     pub causes: Vec<(Cause, Span)>,
+    /// The masters that each client could not reach when it needed them.
+    pub out_of_reach: BTreeMap<HostId, BTreeSet<HostId>>,
 }
 
 /// An unbroken time in which two masters accepted writes to one slot.
@@ -157,7 +159,11 @@ impl Bookkeeper {
             slots: SlotSet::default(),
             clients: BTreeMap::new(),
             causes: Vec::new(),
+            out_of_reach: BTreeMap::new(),
         });
+        for &(client, master) in &service.cut_pairs {
+            outage.out_of_reach.entry(client).or_default().insert(master);
+        }
         outage.slots.insert_all(&service.unserved);
         for span in outage.clients.values_mut() {
             span.end_at(now);

@@ -79,7 +79,7 @@ impl Cluster {
             for (&master, owner) in &self.owners {
                 if let Some(slot) = first_common_slot(&owner.slots, &unserved) {
                     let reason = reason(w, nodes, master, slot, places.can_reach(place, master));
-                    service.causes.insert(Cause { reason, master });
+                    service.add_cause(Cause { reason, master }, &place.clients);
                 }
             }
         }

@@ -47,6 +47,8 @@ pub(crate) struct Service {
     pub causes: BTreeSet<Cause>,
     /// The clients at the places concerned.
     pub clients: BTreeSet<HostId>,
+    /// For each cause that is [`Reason::CutOff`], pairs of a client and the master.
+    pub cut_pairs: BTreeSet<(HostId, HostId)>,
     /// The masters that accept writes, and that clients may know of.
     pub writers: Vec<HostId>,
     /// The writers that share a slot with another one.
@@ -94,6 +96,13 @@ impl Service {
     /// Returns the present state. Before time zero, nothing is recorded, so nothing is served.
     pub fn of(w: &World) -> Service {
         Replay::to_end(w).service_at(w.now())
+    }
+
+    fn add_cause(&mut self, cause: Cause, clients: &[HostId]) {
+        self.causes.insert(cause);
+        if cause.reason == Reason::CutOff {
+            self.cut_pairs.extend(clients.iter().map(|&client| (client, cause.master)));
+        }
     }
 
     /// Returns whether every slot is served at every place.

@@ -135,7 +135,7 @@ impl Replication {
             let reachable = used.filter(|&master| places.can_reach(place, master));
             let master = self.master_to_blame(nodes, shard, reachable);
             let reason = reason(nodes, master, places.can_reach(place, master));
-            service.causes.insert(Cause { reason, master });
+            service.add_cause(Cause { reason, master }, &place.clients);
             service.clients.extend(&place.clients);
         }
         if writers.len() > 1 {

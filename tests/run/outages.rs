@@ -119,5 +119,11 @@ fn says_why_no_replica_takes_over() {
 #[test]
 fn says_for_which_clients_a_partition_was_over_sooner() {
     let output = slotscope("run minority-partition");
-    output.has(&["Outage: 39 s.", "The outage lasted that long for "]);
+    output.has(&["Outage: 39 s.", "The outage lasted 39 s for "]);
+}
+
+#[test]
+fn says_who_could_not_reach_whom() {
+    let output = slotscope("explain both-sides.toml --no-plan");
+    output.has(&["inside could not reach n2, n3 and n4", "outside could not reach n1"]);
 }

@@ -103,7 +103,7 @@ fn describe_stuck_client(study: &Study<'_>) -> Option<String> {
     let gap = Scale::Time.cell(study.sample(point, &format!("{GAP_OF}{client}")).quantile(1.0));
     Some(tr!(
         "{trials}, {client} was stuck much longer than the servers (longest gap: {gap}).",
-        "{trials}，{client} 写不进去的时间远长于服务器不可用的时间（最长间隔 {gap}）。"
+        "{trials}，{client} 写不进去的时间远长于服务器不可用的时间（最长中断 {gap}）。"
     ))
 }
 
