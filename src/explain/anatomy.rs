@@ -242,8 +242,9 @@ fn build(
     failover.chain = causal_chain(story, &failover, promoted, served);
     failover.mechanisms = mechanisms(story, &failover, to);
     let rules = failover.rules(story.trace, story.plan);
-    let costly = failover.mechanisms.iter().filter(|mechanism| mechanism.is_costly());
-    recap.remarks = costly.map(|mechanism| mechanism.text_by(story.names, &rules)).collect();
+    let mut costly = Vec::from_iter(failover.mechanisms.iter().filter(|each| each.is_costly()));
+    costly.dedup_by_key(|mechanism| std::mem::discriminant(*mechanism));
+    recap.remarks = costly.iter().map(|mechanism| mechanism.text_by(story.names, &rules)).collect();
     if failover.winner.is_none() {
         let losers = failover.losers.iter().map(|loser| loser.text(story.names));
         recap.remarks.extend(losers.map(|loser| tr!("{loser}.", "{loser}。")));
