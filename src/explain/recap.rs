@@ -100,6 +100,11 @@ impl Recap {
         let time = time.rounded();
         if self.milestones.is_planned() {
             tr!("{replacement} in {time}.", "{replacement}，用时 {time}。")
+        } else if self.milestones.suspected == self.milestones.outage_start() {
+            tr!(
+                "{replacement}, {time} after the first suspicion.",
+                "{replacement}，距第一次怀疑 {time}。"
+            )
         } else {
             tr!("{replacement} after {time}.", "{replacement}，用时 {time}。")
         }
