@@ -257,7 +257,7 @@ impl Problem {
             ProblemKind::Unassigned => return unassigned(&self.slots),
             ProblemKind::NoMaster => (
                 "there is no master: {0} is a replica",
-                "there is no master: {0} are all replicas",
+                "there is no master: {0} are replicas",
                 "没有主节点：{0} 都是从节点",
             ),
             ProblemKind::Refusing(_) => {

@@ -102,6 +102,14 @@ fn an_outage_without_a_failover_counts() {
 }
 
 #[test]
+fn an_outage_that_no_failover_could_end_is_named() {
+    let full =
+        "[[step]]\nat = '1s'\ndo.command = { node = 'n1', run = 'CONFIG SET maxmemory 1' }\n";
+    lab(&format!("{CLUSTER}{full}"), "versions t.toml --versions redis-7.0 --trials 1")
+        .has(&["no run recovers", "n1 was at maxmemory (OOM)"]);
+}
+
+#[test]
 fn several_outages_have_a_number_and_a_total_but_no_phases() {
     let printed = slotscope("lab successor-dies.toml --trials 1");
     printed.has(&["The median outage is 19.", "\n  outages  ", "\n  total downtime  "]);

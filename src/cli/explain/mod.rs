@@ -16,6 +16,7 @@ use super::servers::{self, Servers};
 use super::{Format, ending::Ending, finish, output, overrides::Overrides, stop_on_ctrl_c};
 use crate::base::{Lang, tr};
 use crate::check::Run;
+use crate::explain::outage::story;
 use crate::explain::recap::Recap;
 use crate::explain::summary::{Summary, abbreviated_names};
 use crate::fidelity::real::folder;
@@ -279,7 +280,8 @@ fn write_bug_report(
 /// Explains why no replica took over in any run: the deployment did not form, no master was lost,
 /// or a failover was impossible.
 pub(super) fn explain_missing_failover(scenario: &Scenario, seed: u64) -> String {
-    let summary = Summary::of(&scenario.run(seed, scenario.explained_at()).world);
+    let world = scenario.run(seed, scenario.explained_at()).world;
+    let summary = Summary::of(&world);
     if let Some(conditions) = &summary.unformed {
         return tr!(
             "the deployment does not form. It is waiting for:\n{}",
@@ -303,9 +305,16 @@ pub(super) fn explain_missing_failover(scenario: &Scenario, seed: u64) -> String
                 ),
             )
         }
-        None => tr!(
-            "no replica took over in any run: the scenario must lose a master",
-            "每次运行都没有从节点接替：场景中必须有主节点发生故障"
-        ),
+        None => match summary.account.open_outage() {
+            Some(outage) => tr!(
+                "no run recovers, so there is nothing to compare: {}",
+                "每次运行都没有恢复，所以无法比较不可用时间：{}",
+                story(&world, outage, &[])
+            ),
+            None => tr!(
+                "no replica took over in any run: the scenario must lose a master",
+                "每次运行都没有从节点接替：场景中必须有主节点发生故障"
+            ),
+        },
     }
 }
