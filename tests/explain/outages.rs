@@ -39,6 +39,23 @@ fn a_dead_master_that_a_command_replaced_is_no_lasting_outage() {
 }
 
 #[test]
+fn says_what_held_up_a_failover_that_came_in_the_end() {
+    let refusing = "[[node]]\nname = 'n4'\nconfig = { cluster-replica-no-failover = 'yes' }";
+    let force = "command = { node = 'n4', run = 'CLUSTER FAILOVER FORCE' }";
+    let steps = [("5s", "kill = 'n1'"), ("25s", force)];
+    with_cluster(&["explain"], &format!("{SAVED}\n{refusing}"), &steps)
+        .has(&["What holds up the failover at 15 s:", "cluster-replica-no-failover"]);
+
+    let sentinels = "[replication]\nreplicas = 2\n\
+                     [sentinel]\ndown-after-milliseconds = 3000\nfailover-timeout = 10000\n\
+                     [[node]]\nname = 'n2'\nconfig = { replica-priority = 0 }";
+    let steps = [("3s", "kill = 'n3'"), ("10s", "kill = 'n1'"), ("30s", "start = 'n3'")];
+    let explained = with_scenario(&["explain"], sentinels, &steps);
+    explained.has(&["n3 replaced n1.", "no replica can take over: ", "n2 has replica-priority 0"]);
+    explained.lacks(&["lower failover-timeout"]);
+}
+
+#[test]
 fn says_that_masters_refuse_to_vote() {
     let steps = [
         ("5s", "cut = { from = \"n1\", to = \"n4\" }"),

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use crate::base::{Dur, SimTime, tr};
 use crate::cli::{ending::Ending, outages};
 use crate::explain::recap::Recap;
-use crate::explain::summary::{Summary, abbreviated_names};
+use crate::explain::summary::{Lost, Summary, abbreviated_names};
 use crate::report::{Column, Report, Table, Tone, percent};
 use crate::trace::phase::{Phase, PhaseTime};
 use crate::world::World;
@@ -51,7 +51,7 @@ pub(super) fn add(
         Some(slowest) if has_room => {
             add_failovers(report, w, summary, slowest);
             add_causes(report, summary, slowest);
-            if is_timeout_to_blame(summary, slowest) {
+            if !add_obstacles(report, w, slowest) && is_timeout_to_blame(summary, slowest) {
                 add_remedy(report, w, slowest, scenario);
             }
         }
@@ -198,6 +198,37 @@ fn add_causes(report: &mut Report, summary: &Summary, slowest: &Recap) {
         )),
         None => {}
     }
+}
+
+/// Adds what stood in the way of a failover that had to wait, and returns whether anything did.
+/// That is gone when the run ends, so this repeats the run up to the middle of the longest phase.
+fn add_obstacles(report: &mut Report, w: &World, recap: &Recap) -> bool {
+    let Some(longest) = recap.shown_phases().into_iter().max_by_key(|time| time.length()) else {
+        return false;
+    };
+    let has_waited = match longest.phase {
+        Phase::Agreement | Phase::FailedAttempt | Phase::Wait => true,
+        Phase::ElectionDelay => recap.is_retry,
+        _ => false,
+    };
+    if !has_waited {
+        return false;
+    }
+    let middle = longest.from + Dur(longest.length().0 / 2);
+    let mut earlier = World::new(w.plan.clone(), w.seed, w.trace.level);
+    earlier.run_until_formed();
+    earlier.run_until(middle);
+    let mut lost = Summary::of(&earlier).lost;
+    lost.retain(|lost| lost.masters.contains(&recap.master));
+    let Some(Lost { causes, .. }) = lost.first().filter(|lost| !lost.causes.is_empty()) else {
+        return false;
+    };
+    let time = time_since_formed(w, middle);
+    report.heading(tr!("What holds up the failover at {time}:", "{time} 时阻碍故障转移的原因："));
+    for cause in causes {
+        report.item(cause);
+    }
+    true
 }
 
 /// Names the setting that determines the largest share of the outage, if one does.
