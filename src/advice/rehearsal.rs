@@ -7,7 +7,7 @@ use super::diagnosis::{Diagnosis, Problem, ProblemKind, Standing};
 use super::loss::{self, Discard};
 use super::remedy::{Condition, Remedy, Step};
 use crate::base::{Dur, SimTime};
-use crate::check::{Book, ledger};
+use crate::check::Book;
 use crate::explain::gate::Gate;
 use crate::trace::HostId;
 use crate::world::World;
@@ -246,7 +246,7 @@ impl Rehearsal {
     fn outcome(mut self, case: &Case, is_finished: bool) -> Outcome {
         self.diagnose();
         let diagnosis = Diagnosis::of(&self.world);
-        let lost = |w: &World, book: &Book| ledger(w, book, None).lost;
+        let lost = |w: &World, book: &Book| book.closed_copy(w).lost_writes(w);
         let has_clients = !case.world.plan.clients.is_empty();
         let books = if has_clients { case.book.as_ref().zip(self.book.as_ref()) } else { None };
         let was_down = |master: &HostId| !case.world.hosts[*master].is_up();
@@ -260,7 +260,7 @@ impl Rehearsal {
             writable_after: self.writable_since.map(|at| at.since(self.began)),
             healthy_after: self.healthy_since.map(|at| at.since(self.began)),
             lost: books.map(|(before, after)| {
-                lost(&self.world, after).saturating_sub(lost(&case.world, before))
+                lost(&self.world, after).count_not_in(&lost(&case.world, before), &self.world)
             }),
             discards: loss::discards(case, &self.world, &diagnosis),
             restarted: diagnosis.service.writers.iter().copied().filter(was_down).collect(),

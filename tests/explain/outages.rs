@@ -3,7 +3,7 @@
 
 use slotscope::base::Dur;
 
-use crate::support::program::{Output, output, program};
+use crate::support::program::{Output, in_inputs, output, program};
 
 /// Runs a subcommand with a scenario: three masters with a replica each, and these settings and
 /// steps.
@@ -53,6 +53,13 @@ fn says_what_held_up_a_failover_that_came_in_the_end() {
     let explained = with_scenario(&["explain"], sentinels, &steps);
     explained.has(&["n3 replaced n1.", "no replica can take over: ", "n2 has replica-priority 0"]);
     explained.lacks(&["lower failover-timeout"]);
+}
+
+/// The old master still has the writes that it lost, but going back to it loses the newer ones.
+#[test]
+fn writes_that_a_plan_brings_back_do_not_hide_those_that_it_loses() {
+    in_inputs("outage", &["explain", "needless-failover.toml"])
+        .lacks(&["No further write is lost", "REPLICAOF NO ONE"]);
 }
 
 #[test]

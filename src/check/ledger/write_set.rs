@@ -27,6 +27,21 @@ impl WriteSet {
         ranges.is_some_and(|ranges| ranges.iter().any(|&(a, b)| a < number && number <= b))
     }
 
+    /// Returns how many of these writes of a world the other set lacks.
+    pub fn count_not_in(&self, other: &WriteSet, w: &World) -> u64 {
+        let mut count = 0;
+        for (&(client, key), ranges) in &self.ranges {
+            let app = w.client(client).and_then(|client| client.app());
+            for number in ranges.iter().flat_map(|&(a, b)| a + 1..=b) {
+                if !other.contains(client, key, number) {
+                    count +=
+                        app.map_or(1, |app| app.history.acked_between(key, number - 1, number));
+                }
+            }
+        }
+        count
+    }
+
     /// Adds a range of a key's writes, of which `acked` were acknowledged.
     pub(super) fn add(&mut self, client: HostId, key: u32, (a, b): (u32, u32), acked: u64) {
         self.len += acked;
