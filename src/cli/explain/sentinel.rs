@@ -4,17 +4,21 @@
 use super::{MAX_IN_DETAIL, add_mechanisms, add_reasons};
 use crate::base::{SimTime, listed, tr};
 use crate::explain::recap::Recap;
-use crate::explain::sentinel::{Attempt, Clock, Placement, analyse, placements_now};
+use crate::explain::sentinel::{Attempt, Clock, Outcome, Placement, analyse, placements_now};
 use crate::redis::Addr;
 use crate::report::{Cell, Column, Report, Table, Tone, counted};
 use crate::world::World;
 
 /// The width of a timer's bar, in columns.
 const BAR_WIDTH: u64 = 20;
+/// The number of attempts in a row that are shown if they fail in the same way.
+const MAX_ALIKE: usize = 3;
 
 pub(super) fn add(report: &mut Report, w: &World) {
     let all = analyse(&w.trace, &w.names, &w.plan);
-    for (attempt, recap) in all.iter().take(MAX_IN_DETAIL) {
+    let rounds = all.chunk_by(|(a, _), (b, _)| has_failed_alike(a, b));
+    let shown = Vec::from_iter(rounds.flat_map(|r| r.iter().take(MAX_ALIKE)).take(MAX_IN_DETAIL));
+    for (attempt, recap) in &shown {
         add_heading(report, w, attempt, recap);
         add_reasons(report, recap);
         add_votes(report, w, attempt);
@@ -22,10 +26,14 @@ pub(super) fn add(report: &mut Report, w: &World) {
         add_timers(report, w, attempt);
         add_mechanisms(report, &attempt.mechanisms);
     }
-    if all.len() > MAX_IN_DETAIL {
-        let attempts = counted(all.len() - MAX_IN_DETAIL, "more attempt", "次尝试");
+    if all.len() > shown.len() {
+        let attempts = counted(all.len() - shown.len(), "more attempt", "次尝试");
         report.heading(tr!("{attempts}: --format json", "另有 {attempts}：--format json"));
     }
+}
+
+fn has_failed_alike(a: &Attempt, b: &Attempt) -> bool {
+    a.master == b.master && a.outcome == b.outcome && !matches!(a.outcome, Outcome::Promoted(_))
 }
 
 pub(super) fn add_placements(report: &mut Report, w: &World) {
