@@ -304,7 +304,13 @@ impl MonitoredMaster {
         if best.by.replicas.is_empty() && strangers.is_empty() {
             out.push(Obstacle::NoReplica { master: master.clone() }.describe());
         } else if best.eligible_replicas == 0 && !best.by.replicas.is_empty() {
-            out.push(describe_drawbacks(&best.by.replicas, reaches));
+            // Until a failover begins, a sentinel asks its replicas too rarely to judge them.
+            let may_be_fit = |replica: &KnownReplica| {
+                matches!(replica.drawback, Some(Drawback::Unfit(Unfit::OldInfo | Unfit::Silent)))
+            };
+            if is_agreed || !best.by.replicas.iter().any(may_be_fit) {
+                out.push(describe_drawbacks(&best.by.replicas, reaches));
+            }
         }
         out
     }

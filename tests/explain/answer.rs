@@ -24,7 +24,7 @@ fn names_the_outage_its_largest_share_and_the_setting_behind_it() {
 fn a_lower_timeout_is_not_advised_if_something_else_took_the_time() {
     let steps = [("5s", "kill = [\"n1\", \"n2\"]"), ("15s", "start = \"n2\"")];
     let report = with_cluster(&["explain"], SAVED, &steps);
-    report.has(&["too few masters reported the failure", "n2 restarted without being replaced"]);
+    report.has(&["1 of 3 masters with slots can vote", "n2 restarted without being replaced"]);
     report.lacks(&["To shorten"]);
     let report = output(&mut program(["explain", "needless-second-failover"]));
     report.has(&["2 failovers.", "Unnecessary failover"]);
@@ -53,7 +53,7 @@ fn a_promotion_by_hand_replaces_a_plain_master() {
     let promote = ("8s", "command = { node = \"n2\", run = \"REPLICAOF NO ONE\" }");
     let report = with_scenario(&["explain"], PLAIN, &[KILL, promote]);
     report.has(&["n2 replaced n1 by command. Outage: 3 s. Waiting for the command took 100%"]);
-    report.lacks(&["nobody watches"]);
+    report.lacks(&["nobody replaced"]);
     with_scenario(&["explain"], PLAIN, &[promote])
         .has(&["No failover took place.", "a command made n2 a master while n1 was running"]);
     with_scenario(&["explain"], PLAIN, &[KILL, promote, ("9s", "kill = \"n2\"")])

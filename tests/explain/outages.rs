@@ -44,7 +44,7 @@ fn says_what_held_up_a_failover_that_came_in_the_end() {
     let force = "command = { node = 'n4', run = 'CLUSTER FAILOVER FORCE' }";
     let steps = [("5s", "kill = 'n1'"), ("25s", force)];
     with_cluster(&["explain"], &format!("{SAVED}\n{refusing}"), &steps)
-        .has(&["What holds up the failover at 15 s:", "cluster-replica-no-failover"]);
+        .has(&["What holds up the failover at 10 s:", "cluster-replica-no-failover"]);
 
     let sentinels = "[replication]\nreplicas = 2\n\
                      [sentinel]\ndown-after-milliseconds = 3000\nfailover-timeout = 10000\n\
@@ -53,13 +53,18 @@ fn says_what_held_up_a_failover_that_came_in_the_end() {
     let explained = with_scenario(&["explain"], sentinels, &steps);
     explained.has(&["n3 replaced n1.", "no replica can take over: ", "n2 has replica-priority 0"]);
     explained.lacks(&["lower failover-timeout"]);
+
+    let steps = [("3s", "kill = ['s1', 's2']"), ("9s", "kill = 'n1'"), ("40s", "start = 's2'")];
+    let explained = with_scenario(&["explain"], sentinels, &steps);
+    explained.has(&["s3 knows 3 sentinels, itself included, of which 1 is running"]);
+    explained.lacks(&["no replica can take over"]);
 }
 
 /// The old master still has the writes that it lost, but going back to it loses the newer ones.
 #[test]
 fn writes_that_a_plan_brings_back_do_not_hide_those_that_it_loses() {
     in_inputs("outage", &["explain", "needless-failover.toml"])
-        .lacks(&["No further write is lost", "REPLICAOF NO ONE"]);
+        .has(&["Nothing needs to be done.", "REPLICAOF NO ONE on n1 now. That loses "]);
 }
 
 #[test]

@@ -201,7 +201,7 @@ fn add_causes(report: &mut Report, summary: &Summary, slowest: &Recap) {
 }
 
 /// Adds what stood in the way of a failover that had to wait, and returns whether anything did.
-/// That is gone when the run ends, so this repeats the run up to the middle of the longest phase.
+/// That is gone when the run ends, so this repeats the run up to a quarter of the longest phase.
 fn add_obstacles(report: &mut Report, w: &World, recap: &Recap) -> bool {
     let Some(longest) = recap.shown_phases().into_iter().max_by_key(|time| time.length()) else {
         return false;
@@ -214,16 +214,16 @@ fn add_obstacles(report: &mut Report, w: &World, recap: &Recap) -> bool {
     if !has_waited {
         return false;
     }
-    let middle = longest.from + Dur(longest.length().0 / 2);
+    let moment = longest.from + Dur(longest.length().0 / 4);
     let mut earlier = World::new(w.plan.clone(), w.seed, w.trace.level);
     earlier.run_until_formed();
-    earlier.run_until(middle);
+    earlier.run_until(moment);
     let mut lost = Summary::of(&earlier).lost;
     lost.retain(|lost| lost.masters.contains(&recap.master));
     let Some(Lost { causes, .. }) = lost.first().filter(|lost| !lost.causes.is_empty()) else {
         return false;
     };
-    let time = time_since_formed(w, middle);
+    let time = time_since_formed(w, moment);
     report.heading(tr!("What holds up the failover at {time}:", "{time} 时阻碍故障转移的原因："));
     for cause in causes {
         report.item(cause);
