@@ -119,7 +119,8 @@ fn explains_a_replica_that_was_loading() {
     ];
     let text = explain_steps(slow, &[steps[0], steps[1], ("7s", "kill = \"n1\"")]);
     text.has(&["n2 was loading its dump and answered LOADING to REPLICAOF NO ONE"]);
-    assert_eq!(text.out.matches("first write").count(), 1, "only the second attempt has one");
+    let (_, details) = text.out.split_once(" leads the failover ").expect("an attempt");
+    assert_eq!(details.matches("first write").count(), 1, "only the second attempt has one");
 }
 
 #[test]

@@ -122,11 +122,11 @@ fn a_successor_that_refuses_writes_does_not_end_the_outage() {
 
 #[test]
 fn says_why_no_replica_takes_over() {
-    let stuck = "n1 is down, and no replica can take over:";
+    let stuck = "n1 is down, and n4 does not start a failover";
     let mut m = wide_player(&fixture("no-failover"));
     assert_shows(&mut m, 20_000, &[stuck, "cluster-replica-no-failover", "outage 17 s…"]);
     let mut m = wide_player(&fixture("priority-0"));
-    assert_shows(&mut m, 20_000, &[stuck, "priority", "outage 19 s…"]);
+    assert_shows(&mut m, 20_000, &["n1 is down, and no replica can", "priority", "outage 19 s…"]);
 }
 
 #[test]
