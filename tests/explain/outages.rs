@@ -54,7 +54,7 @@ fn says_what_held_up_a_failover_that_came_in_the_end() {
     explained.has(&["n3 replaced n1.", "no replica can take over: ", "n2 has replica-priority 0"]);
     explained.lacks(&["lower failover-timeout"]);
 
-    let steps = [("3s", "kill = ['s1', 's2']"), ("9s", "kill = 'n1'"), ("40s", "start = 's2'")];
+    let steps = [("3s", "kill = ['s1', 's2']"), ("9s", "kill = 'n1'"), ("25s", "start = 's2'")];
     let explained = with_scenario(&["explain"], sentinels, &steps);
     explained.has(&["s3 knows 3 sentinels, itself included, of which 1 is running"]);
     explained.lacks(&["no replica can take over"]);
