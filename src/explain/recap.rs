@@ -97,6 +97,9 @@ impl Recap {
         let Some((replacement, time)) = self.replacement().zip(self.duration()) else {
             return tr!("{} was not replaced.", "{} 没有被接替。", self.master);
         };
+        if time == Dur::ZERO {
+            return tr!("{replacement}.", "{replacement}。");
+        }
         let time = time.rounded();
         if self.milestones.is_planned() {
             tr!("{replacement} in {time}.", "{replacement}，用时 {time}。")
