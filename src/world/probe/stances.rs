@@ -141,6 +141,10 @@ impl World {
     pub(in crate::world) fn note_stance(&mut self, host: HostId) {
         let Some(latest) = self.stances.latest.get(host.index()) else { return };
         let h = &self.hosts[host];
+        // While a cluster node stays a replica, nothing about it decides who can write.
+        if matches!(latest.role, Role::Replica { .. }) && is_cluster_replica(h) {
+            return;
+        }
         let is_long_busy = h.busy_until >= self.now + SHORTEST_OUTAGE;
         let busy_until = if is_long_busy { h.busy_until } else { latest.busy_until };
         let stance = Stance {
@@ -209,4 +213,9 @@ impl World {
         let importing = bus.importing_from.keys().copied().collect();
         Some(Arc::new(OpenSlots { migrating: targets.collect(), importing }))
     }
+}
+
+fn is_cluster_replica(host: &Host) -> bool {
+    let Some(Program::Server(server)) = &host.program else { return false };
+    host.is_up() && server.bus.is_some() && !server.is_master()
 }
