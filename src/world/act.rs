@@ -334,7 +334,7 @@ impl World {
 
     /// Gives up the operator's connection if a blocking command holds it up, so that the next
     /// command opens a new one.
-    fn leave_blocked_connection(&mut self, host: HostId) {
+    pub(crate) fn leave_blocked_connection(&mut self, host: HostId) {
         let Some(&conn) = self.operator_conns.get(&host) else { return };
         let is_unanswered = self.asked.iter().any(|&(asked, on, _)| asked == host && on == conn);
         if is_unanswered && self.hosts[host].is_reading(self.now) {

@@ -18,6 +18,7 @@ use crate::trace::{HostId, Level};
 use crate::world::{World, plan::Formation};
 
 const MOMENTS: usize = 30;
+const ROUND_TRIP: Dur = Dur::ms(1);
 
 /// What the replies show about a slot, from best to worst.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -58,9 +59,23 @@ fn node_at(w: &World, ip: &str, port: &str) -> Option<HostId> {
     w.host_at(Addr { ip: Address::parse(ip), port: port.parse().ok()? })
 }
 
+/// Sends a SET to a node. It has a round trip to reply, because its cron may come first.
+fn reply_to_set(copy: &mut World, node: HostId, key: &str) -> Option<Value> {
+    copy.leave_blocked_connection(node);
+    let earlier = copy.replies.len();
+    let reply = copy.ask(node, &["SET", key, "x"]);
+    if reply.is_some() || !copy.hosts[node].is_active() {
+        return reply;
+    }
+    let mut later = copy.clone();
+    later.run_for(ROUND_TRIP);
+    let mut replies = later.replies[earlier..].iter();
+    replies.find(|(_, by, ..)| *by == node).map(|(.., reply)| reply.clone())
+}
+
 /// Sends a SET to a node, and follows an ASK.
 fn says_ok(copy: &mut World, from: Option<HostId>, node: HostId, key: &str) -> bool {
-    let Some(reply) = copy.ask(node, &["SET", key, "x"]) else { return false };
+    let Some(reply) = reply_to_set(copy, node, key) else { return false };
     let text = reply.as_str().unwrap_or_default();
     let Some(redirection) = text.strip_prefix("ASK ") else { return text == "OK" };
     let address = redirection.split_once(' ').and_then(|(_, at)| at.rsplit_once(':'));
@@ -69,7 +84,7 @@ fn says_ok(copy: &mut World, from: Option<HostId>, node: HostId, key: &str) -> b
         return false;
     };
     copy.ask(target, &["ASKING"]);
-    copy.ask(target, &["SET", key, "x"]).is_some_and(|reply| reply.as_str() == Some("OK"))
+    reply_to_set(copy, target, key).is_some_and(|reply| reply.as_str() == Some("OK"))
 }
 
 fn masters_that_say_ok(w: &World, from: Option<HostId>, slot: u16) -> BTreeSet<HostId> {
