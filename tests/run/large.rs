@@ -28,7 +28,7 @@ fn summarises_the_loss_of_many_masters() {
     let tell = |words: &[&str]| output(program(words).arg(&file));
 
     let run = tell(&["run"]);
-    run.has(&["21 failovers. Longest outage: ", "n1, n2, n3 and 18 more are killed"]);
+    run.has(&["21 failovers. Outage: ", "n1, n2, n3 and 18 more are killed"]);
     assert!(run.out.lines().count() <= 24, "{}", run.out);
     assert_eq!(run.out.matches("wins the election").count(), 1, "only the slowest is told whole");
 
@@ -37,7 +37,7 @@ fn summarises_the_loss_of_many_masters() {
     assert!(all.out.lines().count() < 300, "{} lines", all.out.lines().count());
 
     let explained = tell(&["explain", "--no-plan"]).out;
-    for name in ["outage", "silence"] {
+    for name in ["failover", "silence"] {
         let is_row = |line: &str| line.trim_start().starts_with(name) && line.ends_with(" 21");
         assert!(explained.lines().any(is_row), "no row {name} in {explained}");
     }
