@@ -183,7 +183,7 @@ fn reads_or_names_lookalikes_in_replies_of_sentinels() {
 
 #[test]
 fn reads_or_names_lookalikes_in_scenarios() {
-    let text = "title = \"测试：一\"\nend = \"2s\"\n[«cluster»]\nform = \"«nodes.conf»\"\n\
+    let text = "title = \"测试：一\"\nend = \"1500ms\"\n[«cluster»]\nform = \"«nodes.conf»\"\n\
         «hosts» = [\"«h1»\", \"h2\", \"h3\", \"«h1»\"]\nzones = [\"一区1\", \"二区\", \"«一区1»\"]\n\
         config = { \"«cluster-node-timeout»\" = 500, cluster-announce-hostname = \"«db»\" }\n\
         [[node]]\nname = \"«n2»\"\nrack = \"«r1»\"\n\
