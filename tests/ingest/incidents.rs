@@ -46,7 +46,7 @@ const CASES: &[Case] = &[
     (
         "cluster/7-three-failures.log",
         "The logs do not show whether clients can write",
-        &["no log says who won, or who replaced whom"],
+        &["the logs end before the result"],
         &["~ replaced"],
     ),
     (

@@ -3,6 +3,7 @@
 #![allow(clippy::disallowed_types, clippy::disallowed_methods)] // processes run on real time
 
 mod broken;
+mod evidence;
 mod formats;
 mod incidents;
 mod lasting;

@@ -56,7 +56,11 @@ fn overview(args: &IngestArgs, analysis: &Analysis, room: Room) -> Report {
     let mut report = output::report();
     let incidents = &analysis.incidents;
     let unresolved: Vec<&Incident> = unresolved(incidents).iter().map(|&i| &incidents[i]).collect();
-    let is_wrong = verdict::add_headline(&mut report, &analysis.verdict);
+    let is_wrong = !analysis.verdict.problems.is_empty();
+    if is_wrong {
+        verdict::add_verdict(&mut report, analysis, room);
+        report.blank();
+    }
     if !is_wrong || !incidents.is_empty() {
         report.answer(Tone::Strong, summary(incidents, &unresolved));
     }
@@ -72,7 +76,9 @@ fn overview(args: &IngestArgs, analysis: &Analysis, room: Room) -> Report {
     } else {
         add_several(&mut report, incidents, &unresolved, room);
     }
-    report.blank();
+    if room == Room::Enough {
+        report.blank();
+    }
     verdict::add_warnings(&mut report, analysis, room);
     for finding in &analysis.all.findings {
         report.text(finding);
@@ -80,8 +86,14 @@ fn overview(args: &IngestArgs, analysis: &Analysis, room: Room) -> Report {
     let unused = args.fault.iter().filter(|fault| is_unused(fault, incidents));
     let notes = unused.map(unused_note).chain(analysis.all.notes.iter().cloned());
     report.notes(&notes.collect::<Vec<_>>());
-    report.blank();
-    verdict::add_ending(&mut report, analysis, room);
+    if room == Room::Enough {
+        report.blank();
+    }
+    if is_wrong {
+        verdict::add_advice(&mut report, &analysis.verdict);
+    } else {
+        verdict::add_verdict(&mut report, analysis, room);
+    }
     if room == Room::Tight {
         report.aside(tr!(
             "More details, and the merged timeline: -v",

@@ -14,14 +14,6 @@ const MAX_PROBLEMS: usize = 2;
 const MAX_WARNINGS: usize = 4;
 const DAY_US: u64 = 86_400_000_000;
 
-/// Adds the first sentences if something is still wrong, and returns whether that is so.
-pub(super) fn add_headline(report: &mut Report, verdict: &Verdict) -> bool {
-    let Some(worst) = verdict.problems.first() else { return false };
-    let tone = if verdict.writable() == Some(false) { Tone::Bad } else { Tone::Warning };
-    report.answer(tone, tr!("{} {}", "{}{}", writes_sentence(verdict), worst.text));
-    true
-}
-
 /// Returns how many entries of a list to show, if there is normally room for `most`.
 fn max_shown(report: &Report, room: Room, most: usize) -> usize {
     match room {
@@ -66,37 +58,76 @@ fn agreement_sentence(verdict: &Verdict) -> String {
     }
 }
 
-/// Adds the three answers, the problems with their evidence, and the command that settles them.
-pub(super) fn add_ending(report: &mut Report, analysis: &Analysis, room: Room) {
-    let verdict = &analysis.verdict;
-    let answers = match (verdict.writable(), verdict.replicas_follow(), verdict.all_agree()) {
-        (None, None, None) => writes_sentence(verdict),
-        (_, None, None) => tr!(
-            "{} The logs do not show whether the replicas follow, or whether all agree.",
-            "{}日志中看不出从节点是否在跟随，也看不出各方看法是否一致。",
-            writes_sentence(verdict)
-        ),
-        _ => tr!(
-            "{} {} {}",
-            "{}{}{}",
-            writes_sentence(verdict),
-            replicas_sentence(verdict),
-            agreement_sentence(verdict)
-        ),
-    };
-    report.text(answers);
-    if let Some(gate) = verdict.gate() {
-        report.text(tr!("What holds it up: {}.", "未能恢复的原因：{}。", gate.failure()));
+fn other_answers(verdict: &Verdict) -> String {
+    if verdict.replicas_follow().is_none() && verdict.all_agree().is_none() {
+        return tr!(
+            "The logs do not show whether the replicas follow, or whether all agree.",
+            "日志中看不出从节点是否在跟随，也看不出各方看法是否一致。"
+        );
     }
+    tr!("{} {}", "{}{}", replicas_sentence(verdict), agreement_sentence(verdict))
+}
+
+/// Adds the three answers and the problems, each with its evidence.
+pub(super) fn add_verdict(report: &mut Report, analysis: &Analysis, room: Room) {
+    let verdict = &analysis.verdict;
+    let writes = writes_sentence(verdict);
+    let has_other_answers = verdict.writable().is_some()
+        || verdict.replicas_follow().is_some()
+        || verdict.all_agree().is_some();
+    if let Some(worst) = verdict.problems.first() {
+        let tone = if verdict.writable() == Some(false) { Tone::Bad } else { Tone::Warning };
+        report.answer(tone, tr!("{writes} {}", "{writes}{}", worst.text));
+        add_writes_evidence(report, analysis);
+        add_problems(report, analysis, room);
+        if has_other_answers {
+            report.text(other_answers(verdict));
+        }
+        return;
+    }
+    if has_other_answers {
+        report.text(tr!("{writes} {}", "{writes}{}", other_answers(verdict)));
+    } else {
+        report.text(writes);
+    }
+    add_writes_evidence(report, analysis);
+}
+
+/// Quotes the line that shows a working master, or says that there is none.
+fn add_writes_evidence(report: &mut Report, analysis: &Analysis) {
+    if let Some(line) = analysis.verdict.writes_evidence() {
+        report.item(format_quote(line, analysis));
+    } else if !analysis.verdict.affects_writes() {
+        report.item(tr!(
+            "No line shows that a master is down, but none shows that all of them work.",
+            "没有哪行日志表明有主节点下线，但也没有哪行表明主节点都在正常工作。"
+        ));
+    }
+}
+
+/// Adds the problems. The headline has already named the first one.
+fn add_problems(report: &mut Report, analysis: &Analysis, room: Room) {
+    let verdict = &analysis.verdict;
     let shown = max_shown(report, room, MAX_PROBLEMS);
-    for problem in verdict.problems.iter().take(shown) {
-        report.item(problem_text(problem));
+    for (i, problem) in verdict.problems.iter().take(shown).enumerate() {
+        if i > 0 {
+            report.item(problem_text(problem));
+        } else if !problem.details.is_empty() {
+            report.item(joined(&problem.details));
+        }
         report.item(format_quote(&problem.evidence, analysis));
     }
     if verdict.problems.len() > shown {
         let more = counted(verdict.problems.len() - shown, "more problem", "个问题");
         report.aside(tr!("{more}: -v", "另有 {more}：-v"));
     }
+    if let Some(gate) = verdict.gate() {
+        report.text(tr!("What holds it up: {}.", "未能恢复的原因：{}。", gate.failure()));
+    }
+}
+
+/// Adds the command that settles the problems, and the warning.
+pub(super) fn add_advice(report: &mut Report, verdict: &Verdict) {
     if let Some(command) = verdict.command() {
         report.text(tr!(
             "To find out more and get a rehearsed plan, run this read-only command:",
@@ -110,11 +141,12 @@ pub(super) fn add_ending(report: &mut Report, analysis: &Analysis, room: Room) {
 }
 
 fn problem_text(problem: &Problem) -> String {
-    let mut text = problem.text.clone();
-    for detail in &problem.details {
-        text = tr!("{text} {detail}", "{text}{detail}");
-    }
-    text
+    joined([&problem.text].into_iter().chain(&problem.details))
+}
+
+fn joined<'a>(sentences: impl IntoIterator<Item = &'a String>) -> String {
+    let sentences = sentences.into_iter().cloned();
+    sentences.reduce(|text, next| tr!("{text} {next}", "{text}{next}")).unwrap_or_default()
 }
 
 /// Formats a line with its log and its time. Ids are shortened.
@@ -127,10 +159,14 @@ fn format_quote(line: &Quote, analysis: &Analysis) -> String {
     format!("> {log} {time} {}", words.join(" "))
 }
 
-/// Adds one line of each kind that reports trouble and that nothing else explains.
+/// Adds one line of each kind that reports trouble. Symptoms and routine lines need `-v`.
 pub(super) fn add_warnings(report: &mut Report, analysis: &Analysis, room: Room) {
     let mut warnings: Vec<&Warning> = analysis.warnings.iter().collect();
-    warnings.retain(|warning| report.is_verbose() || !warning.is_routine);
+    if !report.is_verbose() {
+        let quoted = analysis.verdict.problems.first().map(|worst| &worst.evidence);
+        warnings.retain(|warning| !warning.is_routine && !warning.is_explained);
+        warnings.retain(|warning| Some(&warning.first) != quoted);
+    }
     if warnings.is_empty() {
         return;
     }
@@ -178,6 +214,7 @@ pub(super) fn to_json(analysis: &Analysis) -> Value {
     };
     json!({
         "writable": verdict.writable(),
+        "writable_line": verdict.writes_evidence().map(|line| quote_json(line, analysis)),
         "replicas_follow": verdict.replicas_follow(),
         "all_agree": verdict.all_agree(),
         "gate": verdict.gate().map(|gate| gate.name()),
@@ -195,5 +232,5 @@ pub(super) fn warnings_json(analysis: &Analysis) -> Value {
             "routine": warning.is_routine,
         })
     };
-    analysis.warnings.iter().map(entry).collect()
+    analysis.warnings.iter().filter(|warning| !warning.is_explained).map(entry).collect()
 }

@@ -513,10 +513,40 @@ impl Reader<'_> {
             }
             self.unattributed_faults.iter().copied().rfind(is_near).map(|at| (at, Sign::Fault))
         };
-        let lost =
-            || self.hosts.get(&winner?)?.link_lost_at.filter(is_near).map(|at| (at, Sign::Link));
-        let last = || Some((self.signs.last_silence_before(owner?, failed)?, Sign::LastLine));
+        let lost = || {
+            let broke = self.hosts.get(&winner?)?.link_lost_at?;
+            let silent = self.servers.get(winner?)?.contact.master_lost_at(broke, failed);
+            silent.filter(is_near).map(|at| (at, Sign::Link))
+        };
+        let last = || {
+            if self.kept_logging(node, failed) {
+                return None;
+            }
+            Some((self.signs.last_silence_before(owner?, failed)?, Sign::LastLine))
+        };
         down().or_else(loose).or_else(lost).or_else(last)
+    }
+
+    /// Returns whether a node logged when it must have been unreachable already, because it was
+    /// marked FAIL less than a node timeout later.
+    fn kept_logging(&self, node: NodeId, failed: u64) -> bool {
+        // A tenth allows for clocks that differ.
+        let from = failed.saturating_sub(self.node_timeout / 10 * 9);
+        self.names.owner(node).is_some_and(|host| self.signs.has_logged_between(host, from, failed))
+    }
+
+    /// Says why the log of a failed node does not date its outage, if nothing else does.
+    fn add_cut_off_remark(&self, incident: &mut Incident, node: NodeId, failed: u64) {
+        if incident.sign.is_none() && self.kept_logging(node, failed) {
+            incident.remarks.push(tr!(
+                "{} kept logging, as a node that is cut off does. It became unreachable at least \
+                 one node timeout ({}) before it was marked FAIL",
+                "{} 一直在写日志，被隔离的节点就是这样。它在被标记为 FAIL 之前，\
+                 至少已失联一个节点超时（{}）",
+                self.name(node),
+                Dur(self.node_timeout).rounded()
+            ));
+        }
     }
 
     /// Adds the milestones up to the point where the node is marked FAIL.
@@ -588,6 +618,9 @@ impl Reader<'_> {
             if let Some(failed) = watched.failed {
                 self.add_detection(&mut incident, &watched.suspected, failed);
             }
+            if let Some((node, (at, _))) = from.zip(watched.failed) {
+                self.add_cut_off_remark(&mut incident, node, at);
+            }
             let delay = said.describe_delay(&winner, !self.signs.ranks_shards.contains(&host));
             if let Some(why) = delay {
                 incident.recap.reasons.insert(Phase::ElectionDelay, why);
@@ -623,6 +656,7 @@ impl Reader<'_> {
         let mut incident = Incident::new(Some(self.name(node)), began);
         if let Some(failed) = watched.failed {
             self.add_detection(&mut incident, &watched.suspected, failed);
+            self.add_cut_off_remark(&mut incident, node, failed.0);
         }
         incident.ended = (end != End::Unknown).then_some(now);
         incident.lasted_until = Some(now);

@@ -1,15 +1,17 @@
 //! The verdict for a master that sentinels monitor, together with its replicas.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 
-use super::process::{Link, Process};
+use super::link::Link;
+use super::process::Process;
 use super::servers::{Servers, stopped};
-use super::verdict::{Harm, Problem, Quote, Verdict};
+use super::verdict::{Harm, Problem, Quote, Verdict, latest};
 use super::views::{Peer, View, Views, unreachable_sentinels};
 use crate::base::{listed, tr};
 use crate::explain::gate::Gate;
 use crate::explain::watch::votes_needed;
-use crate::trace::{HostId, sentinel::Kind};
+use crate::trace::HostId;
 
 pub(super) struct Judge<'a> {
     pub servers: Servers<'a>,
@@ -23,15 +25,16 @@ pub(super) struct Judge<'a> {
     pub tilts: &'a BTreeMap<HostId, Quote>,
     /// Sentences about why sentinels do not act.
     pub idleness: &'a [String],
+    /// The host names that a sentinel could not resolve.
+    pub unresolved: &'a BTreeSet<Arc<str>>,
 }
 
-type Sentinel<'a> = (HostId, &'a View);
+pub(super) type Sentinel<'a> = (HostId, &'a View);
 
 impl<'a> Judge<'a> {
     pub fn verdict(&self) -> Verdict {
         let running = self.views.running();
         let mut verdict = Verdict {
-            shows_writes: !running.is_empty(),
             shows_agreement: running.len() > 1,
             running: self.running_address(&running),
             ..Verdict::default()
@@ -50,6 +53,7 @@ impl<'a> Judge<'a> {
             None => verdict.problems.extend(unfit),
             Some(_) if named.len() > 1 => verdict.problems.extend(self.two_masters(&named)),
             Some(master) => {
+                verdict.witness = self.witness(master, &named[master]);
                 self.add_dissenters(master, &named[master], &running, &mut verdict);
                 self.add_other_masters(master, &named[master], &mut verdict);
                 self.add_replica_problems(master, &named[master], &mut verdict);
@@ -66,7 +70,16 @@ impl<'a> Judge<'a> {
         verdict
     }
 
-    fn server_at(&self, address: &str) -> Option<&'a Process> {
+    /// Returns the latest line that shows `master` answering a sentinel or a replica.
+    fn witness(&self, master: &str, supporters: &[Sentinel<'a>]) -> Option<Quote> {
+        let lost = supporters.iter().map(|(_, view)| view.last_loss).min()?;
+        let follows = |server: &&Process| server.ties.upstream.address.as_deref() == Some(master);
+        let syncs = self.members().filter(follows).filter_map(|server| server.run.link.synced());
+        let answers = supporters.iter().filter_map(|(_, view)| view.up.as_ref());
+        latest(answers.chain(syncs.filter(|line| line.clock > lost)))
+    }
+
+    pub(super) fn server_at(&self, address: &str) -> Option<&'a Process> {
         let known = self.servers.directory.host_at(address);
         self.servers.get(known.or(self.promoted.get(address).copied())?)
     }
@@ -119,112 +132,8 @@ impl<'a> Judge<'a> {
         Some(problem)
     }
 
-    fn idle_sentences(&self) -> Vec<String> {
+    pub(super) fn idle_sentences(&self) -> Vec<String> {
         self.idleness.iter().map(|reason| tr!("{reason}.", "{reason}。")).collect()
-    }
-
-    fn master_down(&self, running: &[Sentinel<'a>]) -> Option<Problem> {
-        let views = || running.iter().map(|(_, view)| *view);
-        let Some(first) =
-            views().filter_map(View::announced_master_down).min_by_key(|line| line.clock)
-        else {
-            let text = tr!("No sentinel in these logs is running.", "这些日志中没有哨兵在运行。");
-            let last = self.views.by_host.values().filter_map(|view| view.last.as_ref());
-            return Some(Problem::new(Harm::Doubt, text, last.max_by_key(|line| line.clock)?));
-        };
-        let address = self.views.by_host[&first.host].announced_master();
-        let name = self.name;
-        let text = tr!(
-            "The sentinels consider the master of {name}, {address}, down.",
-            "哨兵认为 {name} 的主节点 {address} 已下线。"
-        );
-        let mut problem = Problem::new(Harm::Outage, text, first);
-        problem.is_master_down = true;
-        let agreed = views().find_map(|view| view.agreed.as_ref());
-        if agreed.is_none() {
-            problem.gate = Some(Gate::Agreement);
-            problem.details = self.views.without_agreement(self.servers.names);
-            problem.evidence = views().find_map(View::reset_without_peers).unwrap_or(first).clone();
-            if self.lacks_logs(running) {
-                problem.harm = Harm::Doubt;
-            }
-        } else {
-            self.explain_failed_attempts(running, &mut problem);
-        }
-        problem.details.extend(self.idle_sentences());
-        if let Some(server) = self.server_at(address).filter(|server| server.run.is_replica) {
-            problem.is_master_down = false;
-            problem.details.push(tr!(
-                "According to its log, {} is a replica.",
-                "根据 {} 的日志，它是从节点。",
-                self.servers.name(server.host)
-            ));
-        }
-        Some(problem)
-    }
-
-    /// Returns whether a sentinel without a log may see things differently.
-    fn lacks_logs(&self, running: &[Sentinel<'a>]) -> bool {
-        let known = running.iter().map(|(_, view)| view.sentinels.len() + 1).max().unwrap_or(0);
-        self.views.by_host.len() < known.max(2)
-    }
-
-    /// Sets the gate at which the attempt that came furthest has stopped.
-    fn explain_failed_attempts(&self, running: &[Sentinel<'a>], problem: &mut Problem) {
-        const FURTHEST_LAST: [Kind; 6] = [
-            Kind::TryFailover,
-            Kind::AbortNotElected,
-            Kind::Elected,
-            Kind::AbortNoGoodSlave,
-            Kind::AbortMasterTimeout,
-            Kind::AbortSlaveTimeout,
-        ];
-        problem.gate = Some(Gate::Votes);
-        let steps = running.iter().filter_map(|(_, view)| view.progress.as_ref());
-        let rank = |kind: &Kind| FURTHEST_LAST.iter().position(|other| other == kind);
-        let Some((kind, line)) = steps.max_by_key(|(kind, line)| (rank(kind), line.clock)) else {
-            problem.details.push(tr!(
-                "A quorum agrees, but no sentinel in these logs has begun a failover.",
-                "已达到 quorum，但这些日志中没有哨兵发起故障转移。"
-            ));
-            return;
-        };
-        problem.evidence = line.clone();
-        let view = &self.views.by_host[&line.host];
-        let details = &mut problem.details;
-        match kind {
-            Kind::TryFailover | Kind::AbortNotElected => {
-                details.push(tr!("No sentinel has been elected.", "没有哨兵当选。"));
-                details.extend(unreachable_sentinels(view.sentinels.values()));
-            }
-            Kind::AbortNoGoodSlave => {
-                problem.gate = Some(Gate::Candidate);
-                details.push(tr!("No replica is suitable.", "没有合格的从节点。"));
-                for down in view.replicas.values().filter_map(|peer| self.replica_down(peer)) {
-                    details.push(down.text);
-                    details.extend(down.details);
-                }
-                if view.replicas.values().any(|replica| replica.down.is_none()) {
-                    details.push(tr!(
-                        "Check the replicas' replica-priority, and how long their links were down.",
-                        "请检查各从节点的 replica-priority，以及它们与主节点断开了多久。"
-                    ));
-                }
-            }
-            Kind::AbortSlaveTimeout => {
-                problem.gate = Some(Gate::Promotion);
-                details.push(tr!(
-                    "The selected replica did not become a master. Check whether CONFIG or SLAVEOF \
-                     is renamed there, or denied by an ACL.",
-                    "选中的从节点没有成为主节点。请检查它的 CONFIG 或 SLAVEOF 是否被重命名，\
-                     或者被 ACL 禁止。"
-                ));
-            }
-            _ => {
-                problem.gate = Some(Gate::Promotion);
-                details.push(tr!("No replica has been promoted.", "还没有从节点被提升。"));
-            }
-        }
     }
 
     fn two_masters(&self, named: &BTreeMap<&str, Vec<Sentinel<'a>>>) -> Option<Problem> {
@@ -335,7 +244,7 @@ impl<'a> Judge<'a> {
     }
 
     /// Returns the replicas that none of these sentinels reaches.
-    fn down_replicas(&self, sentinels: &[Sentinel<'a>]) -> Vec<&'a Peer> {
+    pub(super) fn down_replicas(&self, sentinels: &[Sentinel<'a>]) -> Vec<&'a Peer> {
         let peers = || sentinels.iter().flat_map(|&(_, view)| view.replicas.values());
         let mut down: BTreeMap<&str, &Peer> = peers().map(|p| (p.address.as_str(), p)).collect();
         for peer in peers().filter(|peer| peer.down.is_none()) {
@@ -344,7 +253,7 @@ impl<'a> Judge<'a> {
         down.into_values().collect()
     }
 
-    fn replica_down(&self, replica: &Peer) -> Option<Problem> {
+    pub(super) fn replica_down(&self, replica: &Peer) -> Option<Problem> {
         let at = &replica.address;
         let text = tr!("The replica {at} is unreachable.", "从节点 {at} 连不上。");
         let mut problem = Problem::new(Harm::Replica, text, replica.down.as_ref()?);
@@ -384,7 +293,7 @@ impl<'a> Judge<'a> {
                 );
                 verdict.problems.push(Problem::new(Harm::Replica, text, line));
             }
-            verdict.shows_replicas |= matches!(server.run.link, Link::Up);
+            verdict.shows_replicas |= server.run.link.synced().is_some();
         }
     }
 

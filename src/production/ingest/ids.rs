@@ -12,6 +12,7 @@ use std::collections::BTreeSet;
 /// - the id supplied by the user
 /// - the id that the process logged as its own
 /// - the id that others voted for in an epoch that the process won
+/// - for a master that stepped down, the only id that others marked FAIL unknown to it
 /// - the only unassigned id that other logs mention and this log does not, unless the same holds
 ///   for another log
 pub(super) fn find(
@@ -40,6 +41,16 @@ pub(super) fn find(
     for (k, own) in own.iter_mut().enumerate().filter(|(_, own)| own.is_none()) {
         *own = elected(looks, k);
     }
+    let open = (0..own.len()).filter(|&k| own[k].is_none());
+    let guesses: Vec<(usize, &String)> =
+        open.filter_map(|k| Some((k, replaced(looks, k, &own)?))).collect();
+    for &(k, id) in &guesses {
+        if guesses.iter().filter(|(_, other)| *other == id).count() == 1 {
+            own[k] = Some(id.clone());
+        }
+    }
+    let successors: Vec<&str> =
+        looks.iter().filter_map(|l| l.stepped_down.as_ref()).map(|(_, id)| id.as_str()).collect();
     let all: BTreeSet<&str> =
         looks.iter().flat_map(|l| l.mentioned.keys()).map(String::as_str).collect();
     let can_tell = looks.iter().all(|l| l.mentioned.len() <= MAX_IDS);
@@ -47,7 +58,11 @@ pub(super) fn find(
         let former = looks.iter().flat_map(|look| &look.former_ids);
         let taken: Vec<&str> = own.iter().flatten().chain(former).map(String::as_str).collect();
         let free = |k: usize| -> Vec<&str> {
-            let is_free = |id: &&str| !taken.contains(id) && !looks[k].mentioned.contains_key(*id);
+            let is_free = |id: &&str| {
+                // Only a replica can have become a successor.
+                let fits = looks[k].was_replica || !successors.contains(id);
+                fits && !taken.contains(id) && !looks[k].mentioned.contains_key(*id)
+            };
             all.iter().copied().filter(is_free).take(2).collect()
         };
         let open = (0..logs.len()).filter(|&k| can_tell && own[k].is_none() && looks[k].is_server);
@@ -67,6 +82,22 @@ pub(super) fn find(
         ));
     }
     own
+}
+
+/// Returns the only node that others marked FAIL between the beginning of log `k` and the moment
+/// its writer stepped down, and that this log never mentions. Every node is told about a FAIL mark,
+/// except the one that has failed.
+fn replaced<'a>(looks: &[&'a ProcessScan], k: usize, own: &[Option<String>]) -> Option<&'a String> {
+    let (stepped_down, _) = looks[k].stepped_down.as_ref()?;
+    let span = looks[k].earliest?..=*stepped_down;
+    let mut ids = BTreeSet::new();
+    for (id, at) in looks.iter().flat_map(|look| &look.marked) {
+        let is_taken = own.iter().flatten().any(|taken| taken == id);
+        if span.contains(at) && !is_taken && !looks[k].mentioned.contains_key(id) {
+            ids.insert(id);
+        }
+    }
+    if ids.len() == 1 { ids.pop_first() } else { None }
 }
 
 /// Returns the node that others voted for in the epochs won by the writer of log `k`.

@@ -3,6 +3,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use super::failed_starts::FailedStarts;
 use super::{Source, numbered::has_line_numbers};
 use crate::base::{listed, tr};
 use crate::report::with_help;
@@ -47,6 +48,14 @@ pub(super) struct ProcessScan {
     pub won: Vec<String>,
     /// The votes that the process cast, as (epoch, candidate) pairs.
     pub granted: Vec<(String, String)>,
+    /// When it first marked each node FAIL, by id.
+    pub marked: BTreeMap<String, u64>,
+    /// When it last gave up being a master, and the id of its successor.
+    pub stepped_down: Option<(u64, String)>,
+    /// The time of its earliest line.
+    pub earliest: Option<u64>,
+    pub was_replica: bool,
+    pub failed_starts: FailedStarts,
     pub is_server: bool,
     pub is_sentinel: bool,
     /// The pids seen so far, for detecting interleaved output from several processes.
@@ -247,6 +256,9 @@ impl ProcessScan {
     fn process_line(&mut self, line: &Line<'_>) -> bool {
         self.is_server |= matches!(line.role, 'M' | 'S');
         self.is_sentinel |= line.role == 'X';
+        self.was_replica |= line.role == 'S';
+        self.earliest = Some(self.earliest.map_or(line.clock, |at| at.min(line.clock)));
+        self.failed_starts.process_line(line);
         if let Some(id) = own_id_in(line)
             && let Some(before) = self.own_id.replace(id.to_string())
             && before != id
@@ -264,6 +276,9 @@ impl ProcessScan {
         if self.granted.len() + self.won.len() < MAX_IDS {
             self.record_elections(line.text);
         }
+        if self.marked.len() < MAX_IDS {
+            self.record_failure(line);
+        }
         let is_start = is_start(line.text);
         self.starts |= is_start;
         if line.role == 'C' {
@@ -277,6 +292,18 @@ impl ProcessScan {
         self.last_pid = line.pid;
         self.starts = is_start || says_bye;
         self.returned_pids.len() > 1
+    }
+
+    fn record_failure(&mut self, line: &Line<'_>) {
+        let text = line.text;
+        let subject = || mentioned(text).last().map(|(id, _)| id.to_string());
+        if text.starts_with("Marking node ") || text.starts_with("FAIL message received from ") {
+            if let Some(id) = subject() {
+                self.marked.entry(id).or_insert(line.clock);
+            }
+        } else if line.role == 'M' && text.starts_with("Configuration change detected. ") {
+            self.stepped_down = subject().map(|successor| (line.clock, successor));
+        }
     }
 
     fn record_elections(&mut self, text: &str) {

@@ -13,14 +13,17 @@
 //!
 //! The `verdict` comes from the state at the end. `process` and `views` follow each server and each
 //! sentinel, `ties` finds out who replicates whom, and `shards`, `groups` and `servers` judge a
-//! cluster, sentinels and plain replication. `warnings` counts the lines that nothing explains.
+//! cluster, sentinels and plain replication. `stuck` says why sentinels have not replaced a
+//! master, and `warnings` counts the lines that report trouble.
 
 mod causes;
 mod cluster;
+mod failed_starts;
 mod groups;
 mod gunzip;
 mod ids;
 pub(crate) mod incident;
+mod link;
 mod look;
 mod numbered;
 pub mod outage;
@@ -30,6 +33,7 @@ pub mod sentinel_metrics;
 mod servers;
 mod shards;
 mod source;
+mod stuck;
 mod ties;
 pub(crate) mod verdict;
 mod views;
@@ -121,7 +125,7 @@ pub(crate) struct Analysis {
     /// The outages in chronological order.
     pub incidents: Vec<Incident>,
     pub verdict: Verdict,
-    /// The lines that report trouble which neither an incident nor the verdict explains.
+    /// The lines that report trouble, by kind.
     pub warnings: Vec<Warning>,
     /// Number of processes that wrote the logs.
     pub logs: usize,
@@ -240,6 +244,9 @@ fn merge_logs<S: Source>(
         writers.iter().map(|writer| &looked[writer.log].processes[writer.index_in_log]).collect();
     let mut notes: Vec<String> =
         (logs.iter().zip(&looked)).filter_map(|(log, l)| l.note(log.name())).collect();
+    for (name, look) in called.iter().zip(&looks) {
+        notes.extend(look.failed_starts.first().map(|pid| second_process_note(name, pid)));
+    }
     let own = ids::find(&called, &looks, known, &mut wrong, &mut notes);
     for (k, own) in own.iter().enumerate() {
         for name in own.iter().chain(&looks[k].former_ids).filter_map(|id| NodeName::from_hex(id)) {
@@ -261,6 +268,7 @@ fn merge_logs<S: Source>(
     let mut reading = Collector::default();
     let mut signs = LogActivity::default();
     let mut zero = u64::MAX;
+    let mut last = 0;
     let mut processes: Vec<Process> =
         (0..writers.len()).map(|k| Process::new(HostId::new(k), year)).collect();
     for (k, log) in logs.iter().enumerate() {
@@ -272,6 +280,14 @@ fn merge_logs<S: Source>(
             let Some(mut line) = read::line(unwrapped.text) else { return Ok(()) };
             let process = &mut processes[first + shared.index_of(unwrapped.from, line.pid)];
             line.clock = process.years.put(line.clock);
+            if looks[process.host.index()].failed_starts.contains(line.pid) {
+                if within.contains(&line.clock) {
+                    zero = zero.min(line.clock);
+                    last = last.max(line.clock);
+                    reading.warnings.process_line(process.host, &line, None, None);
+                }
+                return Ok(());
+            }
             if line.clock < *within.start() && line.is_notice() {
                 // Only earlier lines say whose replica a node is.
                 process.ties.process_line(&line, fact_of(&line, &mut names).as_ref());
@@ -300,7 +316,8 @@ fn merge_logs<S: Source>(
     name_nodes_without_logs(&events, &looks, &mut names);
     let directory = Directory::new(&processes, &names);
     let servers = Servers { processes: &processes, directory: &directory, names: &names };
-    let span = (zero <= signs.end()).then(|| (zero, signs.end()));
+    let last = last.max(signs.end());
+    let span = (zero <= last).then_some((zero, last));
     let zero = events.iter().map(|e| e.clock.min(zero)).min().unwrap_or(0);
     let trace = Trace {
         level: Level::Debug,
@@ -309,8 +326,7 @@ fn merge_logs<S: Source>(
     };
     let plan = plan(&called, known);
     let (incidents, verdict) = outage::find(&trace, servers, &signs, known.node_timeout);
-    let warnings =
-        reading.warnings.unexplained(&explained_periods(&incidents, &verdict, signs.end()));
+    let warnings = reading.warnings.by_kind(&outage_periods(&incidents, signs.end()), &verdict);
     let outages = incidents.iter().map(Incident::outage).collect();
     let findings = watched::shared_ids(&trace);
     let all = Ingested { trace, names, plan, zero, notes, outages, findings };
@@ -318,7 +334,7 @@ fn merge_logs<S: Source>(
 }
 
 /// Returns the periods whose symptoms the report accounts for. The logs end at `end`.
-fn explained_periods(incidents: &[Incident], verdict: &Verdict, end: u64) -> Vec<(u64, u64)> {
+fn outage_periods(incidents: &[Incident], end: u64) -> Vec<(u64, u64)> {
     let mut periods = Vec::new();
     for incident in incidents {
         let (first, last) = incident.span();
@@ -329,10 +345,15 @@ fn explained_periods(incidents: &[Incident], verdict: &Verdict, end: u64) -> Vec
     for i in incident::unresolved(incidents) {
         periods[i].1 = end;
     }
-    for problem in &verdict.problems {
-        periods.push((problem.evidence.clock, problem.evidence.clock));
-    }
     periods
+}
+
+fn second_process_note(log: &str, pid: u32) -> String {
+    tr!(
+        "{log}: process {pid} failed to start while another one was running, so it does not count \
+         as a restart",
+        "{log}: 进程 {pid} 启动失败，当时另一个进程正在运行，因此不算重启"
+    )
 }
 
 fn too_many_events() -> String {

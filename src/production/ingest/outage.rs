@@ -2,6 +2,7 @@
 //! `notice`-level logs have fewer events than a simulated run, so some values remain unknown.
 
 use super::incident::{Incident, unresolved};
+use super::views::USUAL_DETECTION;
 use super::{cluster, servers::Servers, verdict::Verdict, watched};
 use crate::trace::{HostId, Trace, log::Date};
 use std::collections::{BTreeMap, BTreeSet};
@@ -84,6 +85,7 @@ pub(super) struct LogActivity {
 
 #[derive(Debug, Default)]
 struct Activity {
+    first: u64,
     last: u64,
     /// For each gap in the log, the time of the last line before it and the gap's length.
     gaps: Vec<(u64, u64)>,
@@ -97,7 +99,8 @@ impl LogActivity {
         /// at least a node timeout matter.
         const MAX_GAPS: usize = 1 << 16;
         const MIN_GAP: u64 = 500_000;
-        let life = self.hosts.entry(host).or_default();
+        let life =
+            self.hosts.entry(host).or_insert(Activity { first: clock, ..Activity::default() });
         let pause = clock.saturating_sub(life.last);
         if pause > life.min_gap.max(MIN_GAP) && life.last > 0 {
             life.gaps.push((life.last, pause));
@@ -117,6 +120,13 @@ impl LogActivity {
     /// Returns whether the host has a log.
     pub fn has_log(&self, host: HostId) -> bool {
         self.hosts.contains_key(&host)
+    }
+
+    /// Returns whether the host logged a line after `from`, and no later than `to`.
+    pub fn has_logged_between(&self, host: HostId, from: u64, to: u64) -> bool {
+        let Some(life) = self.hosts.get(&host) else { return false };
+        let covers = |&(start, length): &(u64, u64)| start <= from && to < start + length;
+        from < to && life.first <= to && from < life.last && !life.gaps.iter().any(covers)
     }
 
     /// Returns the last time, at or before `missed`, that the host's log went silent, temporarily
@@ -148,6 +158,8 @@ pub(super) fn find(
     all.sort_by_key(|incident| incident.span().0);
     let parts = of_cluster.into_iter().chain(of_sentinels);
     let mut verdict = parts.reduce(Verdict::and).unwrap_or_else(|| servers.verdict());
+    let detection = (2 * node_timeout * 1000).max(USUAL_DETECTION.0);
+    servers.doubt_unnoticed_losses(&mut verdict, end, detection);
     verdict.sort();
     for i in unresolved(&all) {
         all[i].advice = verdict.advice();

@@ -3,6 +3,7 @@
 
 use std::collections::BTreeMap;
 
+use super::link::{Contact, Link, is_sync_error};
 use super::look::{is_start, is_start_up};
 use super::ties::{Ties, Upstream, connects_to};
 use super::verdict::{Harm, Problem, Quote};
@@ -10,16 +11,6 @@ use crate::base::tr;
 use crate::explain::gate::Gate;
 use crate::trace::read::{Line, Years, captures};
 use crate::trace::{CantFailover, Fact, FailClearReason, HostId, NodeId};
-
-/// A replica's connection to its master.
-#[derive(Default)]
-pub(super) enum Link {
-    #[default]
-    Unknown,
-    Up,
-    /// With the latest error, or else the line that shows the loss.
-    Down(Quote),
-}
 
 /// The part of the state that a restart resets.
 #[derive(Default)]
@@ -79,6 +70,7 @@ pub(super) struct Process {
     pub copies: BTreeMap<String, u64>,
     is_copying: bool,
     pub ties: Ties,
+    pub contact: Contact,
     pub run: Run,
 }
 
@@ -105,6 +97,7 @@ impl Process {
             copies: BTreeMap::new(),
             is_copying: false,
             ties: Ties::default(),
+            contact: Contact::default(),
             run: Run::default(),
         }
     }
@@ -114,12 +107,28 @@ impl Process {
     }
 
     pub fn says_ok(&self) -> bool {
-        matches!(self.run.state, Some((true, _)))
+        self.ok_line().is_some()
+    }
+
+    /// Returns the line in which it reported `cluster_state:ok`, if that is its last state.
+    pub fn ok_line(&self) -> Option<&Quote> {
+        self.run.state.as_ref().filter(|(ok, _)| *ok).map(|(_, line)| line)
+    }
+
+    /// Returns whether it gave up being a master after this time.
+    pub fn has_stepped_down_since(&self, clock: u64) -> bool {
+        self.has_no_slots && self.demotions.last().is_some_and(|(at, _)| *at > clock)
     }
 
     /// Returns the line in which it reported `cluster_state:fail`, if that is its last state.
     pub fn says_fail(&self) -> Option<&Quote> {
         self.run.state.as_ref().filter(|(ok, _)| !ok).map(|(_, line)| line)
+    }
+
+    /// Returns whether it restarted so shortly before this time that the restart may be a cause.
+    pub fn has_just_restarted(&self, clock: u64) -> bool {
+        const SOON: u64 = 300_000_000;
+        self.run.is_restart && self.run.started.is_some_and(|at| clock < at + SOON)
     }
 
     pub fn has_marked(&self, node: Option<NodeId>) -> bool {
@@ -161,6 +170,7 @@ impl Process {
             return;
         }
         self.ties.process_line(line, fact);
+        self.contact.process_line(line, fact);
         match fact {
             Some(fact) => {
                 self.apply_server_fact(line, fact);
@@ -209,7 +219,7 @@ impl Process {
                 {
                     self.copies.entry(replid.clone()).or_insert(line.clock);
                 }
-                self.run.link = Link::Up;
+                self.run.link = Link::Up(self.quote(line));
                 self.run.has_data = true;
                 self.run.election = None;
             }
@@ -302,6 +312,8 @@ impl Process {
             }
         } else if is("Node configuration loaded") || is("Running mode=cluster") {
             self.is_cluster_node = true;
+        } else if is("Failed listening on port") {
+            self.run.exit = Some(self.quote(line));
         } else if is("DB loaded from") {
             self.run.has_data = true;
         } else if is("Ready to accept connections") {
@@ -345,24 +357,8 @@ impl Process {
     pub fn link_problem(&self, name: &str) -> Option<Problem> {
         let Link::Down(line) = &self.run.link else { return None };
         let text = tr!("{name} is not in sync with a master.", "{name} 没有与主节点保持同步。");
-        self.run.is_replica.then(|| Problem::new(Harm::Replica, text, line))
+        let mut problem = Problem::new(Harm::Replica, text, line);
+        problem.details.extend(self.contact.describe_rejection(name));
+        self.run.is_replica.then_some(problem)
     }
-}
-
-/// Returns whether a replica says in this line why it could not sync with its master.
-pub(super) fn is_sync_error(text: &str) -> bool {
-    const ERRORS: [&str; 11] = [
-        "Error condition on socket for SYNC",
-        "Unable to connect to master",
-        "Timeout connecting to the master",
-        "Timeout receiving bulk data from master",
-        "Error reply to PING from master",
-        "Unable to AUTH to master",
-        "Unexpected reply to PSYNC from master",
-        "Master is currently unable to PSYNC",
-        "Master did not respond to command during SYNC handshake",
-        "Master aborted replication with an error",
-        "I/O error trying to sync with master",
-    ];
-    ERRORS.iter().any(|phrase| captures(phrase, text).is_some())
 }

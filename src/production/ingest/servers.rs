@@ -4,11 +4,12 @@ use std::collections::BTreeMap;
 
 use super::causes::node_of;
 use super::incident::Incident;
+use super::link::Link;
 use super::outage::{Sign, time_of_day};
-use super::process::{Link, Process};
+use super::process::Process;
 use super::ties::Directory;
-use super::verdict::{Harm, Problem, Quote, Verdict};
-use crate::base::{Id, listed, tr};
+use super::verdict::{Harm, Problem, Quote, Verdict, latest};
+use crate::base::{Dur, Id, listed, tr};
 use crate::redis::registry::Registry;
 use crate::trace::{HostId, NodeId};
 
@@ -100,21 +101,44 @@ impl<'a> Servers<'a> {
                 verdict.problems.push(problem);
             } else if server.run.is_replica {
                 verdict.problems.extend(server.link_problem(name));
-                verdict.shows_replicas |= matches!(server.run.link, Link::Up);
+                verdict.shows_replicas |= server.run.link.synced().is_some();
             } else {
                 verdict.problems.extend(server.disk_problem(name));
                 running.push(server);
             }
         }
         if let [master] = running[..] {
-            let is_followed = |replica: &Process| {
-                matches!(replica.run.link, Link::Up) && self.master_of(replica) == Some(master.host)
-            };
-            verdict.shows_agreement = self.all().any(is_followed);
-            verdict.shows_writes = verdict.shows_agreement;
+            let replicas = self.all().filter(|server| self.master_of(server) == Some(master.host));
+            verdict.witness = latest(replicas.filter_map(|replica| replica.run.link.synced()));
+            verdict.shows_agreement = verdict.witness.is_some();
             verdict.running = self.directory.address_of(master.host).map(str::to_string);
         }
         verdict
+    }
+
+    /// Withdraws "clients can write" if a replica has lost its master after the witness, and the
+    /// logs `end` before others could notice. That takes up to `detection` microseconds.
+    pub fn doubt_unnoticed_losses(self, verdict: &mut Verdict, end: u64, detection: u64) {
+        let Some(witnessed) = verdict.writes_evidence().map(|line| line.clock) else { return };
+        for replica in self.all().filter(|replica| !replica.run.is_isolated) {
+            let Link::Down(line) = &replica.run.link else { continue };
+            let Some(since) = replica.contact.silent_since else { continue };
+            let master = self.master_of(replica).and_then(|host| self.get(host));
+            let has_logged_since = master.is_some_and(|master| master.last >= since);
+            let silence = end.saturating_sub(since);
+            if since < witnessed || silence > detection || has_logged_since {
+                continue;
+            }
+            if let Some(problem) = verdict.problems.iter_mut().find(|p| p.evidence == *line) {
+                problem.harm = Harm::Doubt;
+                problem.details.push(tr!(
+                    "Its master has been silent for {}. If it has failed, the others may not have \
+                     noticed yet.",
+                    "它的主节点已有 {} 没有回应。如果主节点发生了故障，其他节点可能还没有察觉。",
+                    Dur(silence).rounded()
+                ));
+            }
+        }
     }
 
     /// Returns an incident for each master that restarted without data and was then copied.

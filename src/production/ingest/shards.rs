@@ -4,9 +4,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::causes::node_of;
-use super::process::{Link, Process};
+use super::link::Link;
+use super::process::Process;
 use super::servers::{Servers, stopped};
-use super::verdict::{Harm, Problem, Quote, Verdict};
+use super::verdict::{Harm, Problem, Quote, Verdict, latest};
 use crate::base::tr;
 use crate::explain::gate::Gate;
 use crate::trace::HostId;
@@ -62,7 +63,7 @@ pub(super) fn judge(servers: Servers<'_>, history: &History) -> (Verdict, BTreeS
         lost: BTreeSet::new(),
         verdict: Verdict::default(),
     };
-    judge.verdict.shows_writes = judge.witnesses.iter().any(|node| node.says_ok());
+    judge.verdict.witness = latest(judge.witnesses.iter().filter_map(|node| node.ok_line()));
     for shard in judge.shards().values() {
         judge.judge_shard(shard);
     }
@@ -112,12 +113,24 @@ fn failed(servers: Servers<'_>) -> BTreeMap<HostId, &Quote> {
         }
         let lines = marks.iter().filter(|(is_failed, _)| *is_failed).map(|(_, line)| line);
         if is_failed(&marks)
+            && !has_rejoined(host, &marks, servers)
             && let Some(first) = lines.min_by_key(|line| line.clock)
         {
             failed.insert(host, first);
         }
     }
     failed
+}
+
+/// Returns whether a node has become a replica in a working cluster after the logs that mark it
+/// FAIL have ended.
+fn has_rejoined(host: HostId, marks: &[&(bool, Quote)], servers: Servers<'_>) -> bool {
+    let Some(node) = servers.get(host) else { return false };
+    let Some(ok) = node.ok_line() else { return false };
+    marks.iter().all(|(_, mark)| {
+        let has_ended = servers.get(mark.host).is_some_and(|observer| observer.last < ok.clock);
+        has_ended && node.has_stepped_down_since(mark.clock)
+    })
 }
 
 impl<'a> Judge<'a> {
@@ -213,7 +226,7 @@ impl<'a> Judge<'a> {
             self.verdict.problems.extend(node.disk_problem(self.servers.name(host)));
             // A master starts in the state `fail`, and does not log that.
             if node.run.started.is_some() && node.run.state.is_none() {
-                self.verdict.shows_writes = false;
+                self.verdict.witness = None;
             }
         }
     }
@@ -302,15 +315,13 @@ impl<'a> Judge<'a> {
         };
         problem.is_master_down = true;
         let says_fail_too = is_cluster_down && self.failed.contains_key(&host);
-        let mut candidates = self.history.unlogged_candidates.clone();
-        candidates.retain(|_, voted| *voted >= line.clock);
-        if !candidates.is_empty() && !says_fail_too {
+        let has_candidate = replicas.iter().any(|replica| replica.run.election.is_some());
+        if let Some(sign) = self.sign_of_successor(host, line)
+            && !(says_fail_too && has_candidate)
+        {
             let text = tr!("{name} is marked FAIL.", "{name} 被标记为 FAIL。");
-            let who = self.servers.listed(candidates.into_keys());
-            problem = Problem::new(Harm::Doubt, text, line).because(tr!(
-                "Votes went to {who}, but no log says who won, or who replaced whom.",
-                "{who} 得到了选票，但日志没有说明谁获胜，也没有说明谁接替了谁。"
-            ));
+            let harm = if says_fail_too { Harm::Outage } else { Harm::Doubt };
+            problem = Problem::new(harm, text, line).because(sign);
             problem.is_master_down = true;
         } else if replicas.is_empty() && !is_cluster_down {
             // It may have no slots, or a successor whose log is missing.
@@ -320,12 +331,50 @@ impl<'a> Judge<'a> {
         problem
     }
 
+    /// Describes the lines after a master's `loss` that suggest a failover whose log is missing.
+    fn sign_of_successor(&self, host: HostId, loss: &Quote) -> Option<String> {
+        const ELECTION: u64 = 2_000_000;
+        let may_be_it = |node: &&Process| {
+            node_of(node.host, self.servers.names).is_none()
+                && node.has_stepped_down_since(loss.clock)
+        };
+        if self.servers.get(host).is_none()
+            && let Some(node) = self.servers.all().find(may_be_it)
+        {
+            return Some(tr!(
+                "{} became a replica after that. If it is the same node, it has been replaced.",
+                "此后 {} 成为了从节点。如果它们是同一个节点，那么它已被接替。",
+                self.servers.name(node.host)
+            ));
+        }
+        let mut candidates = self.history.unlogged_candidates.clone();
+        candidates.retain(|_, voted| *voted >= loss.clock);
+        let last_vote = *candidates.values().max()?;
+        let who = self.servers.listed(candidates.into_keys());
+        if self.servers.all().all(|node| node.last < last_vote + ELECTION) {
+            return Some(tr!(
+                "Votes went to {who}, and the logs end before the result.",
+                "{who} 得到了选票，但日志在结果出来之前就结束了。"
+            ));
+        }
+        Some(tr!(
+            "Votes went to {who}, but no log says who won, or who replaced whom.",
+            "{who} 得到了选票，但日志没有说明谁获胜，也没有说明谁接替了谁。"
+        ))
+    }
+
     /// Says why no replica has replaced a master that is marked FAIL.
     fn not_elected(&self, name: &str, marked: &Quote, replicas: &[&Process]) -> Problem {
         let text = tr!(
             "{name} is marked FAIL, and no log shows a successor.",
             "{name} 被标记为 FAIL，日志中没有节点接替它。"
         );
+        if !self.servers.all().any(|node| node.was_ever_replica) {
+            return Problem::new(Harm::Outage, text, marked).because(tr!(
+                "None of these logs is from a replica, so they do not show why.",
+                "这些日志都不是从节点的，因此看不出原因。"
+            ));
+        }
         let elections = replicas.iter().filter_map(|replica| replica.run.election.as_ref());
         let Some((gate, line)) = elections.max_by_key(|(gate, _)| *gate == Gate::Votes) else {
             return Problem::new(Harm::Outage, text, marked).at(Gate::Candidate).because(tr!(
@@ -333,19 +382,25 @@ impl<'a> Judge<'a> {
                 "这些日志中没有正在运行的从节点尝试接替。"
             ));
         };
-        Problem::new(Harm::Outage, text, line).at(*gate).because(self.obstacle(*gate, line.host))
+        self.stuck_election(text, *gate, line)
     }
 
-    fn obstacle(&self, gate: Gate, replica: HostId) -> String {
-        let replica = self.servers.name(replica);
-        if gate == Gate::Candidate {
-            tr!(
-                "The data of {replica} is too old for cluster-replica-validity-factor.",
-                "{replica} 的数据太旧，超出了 cluster-replica-validity-factor 的限制。"
-            )
-        } else {
-            tr!("{replica} has not won an election.", "{replica} 还没有赢得选举。")
+    /// Returns the outage of a shard whose replica says in `line` that it is stuck at `gate`.
+    fn stuck_election(&self, text: String, gate: Gate, line: &Quote) -> Problem {
+        let replica = self.servers.name(line.host);
+        let problem = Problem::new(Harm::Outage, text, line).at(gate);
+        if gate != Gate::Candidate {
+            return problem
+                .because(tr!("{replica} has not won an election.", "{replica} 还没有赢得选举。"));
         }
+        let mut problem = problem.because(tr!(
+            "The data of {replica} is too old for cluster-replica-validity-factor.",
+            "{replica} 的数据太旧，超出了 cluster-replica-validity-factor 的限制。"
+        ));
+        if let Some(node) = self.servers.get(line.host) {
+            problem.details.extend(node.contact.describe_rejection(replica));
+        }
+        problem
     }
 
     /// Adds the replicas that try to replace a master whose failure is not in the logs.
@@ -357,9 +412,9 @@ impl<'a> Judge<'a> {
             {
                 let name = self.servers.name(replica.host);
                 let text = tr!("The master of {name} has failed.", "{name} 的主节点发生了故障。");
-                let mut problem = Problem::new(Harm::Outage, text, line).at(*gate);
+                let mut problem = self.stuck_election(text, *gate, line);
                 problem.is_master_down = true;
-                self.verdict.problems.push(problem.because(self.obstacle(*gate, replica.host)));
+                self.verdict.problems.push(problem);
             }
         }
     }
@@ -392,15 +447,17 @@ impl<'a> Judge<'a> {
         let harm = if refusing.is_some() || is_everywhere { Harm::Outage } else { Harm::Doubt };
         let mut problem = Problem::new(harm, text, refusing.unwrap_or(first));
         if self.lost.is_empty() {
-            problem = problem.at(Gate::Agreement).because(tr!(
+            problem.gate = (harm == Harm::Outage).then_some(Gate::Agreement);
+            problem = problem.because(tr!(
                 "No master is marked FAIL. Either a majority of the masters is out of reach, or \
                  some slots have no owner.",
                 "没有主节点被标记为 FAIL。要么连不上多数主节点，要么有些槽没有归属。"
             ));
         }
-        let is_restarted =
-            |line: &&Quote| self.servers.get(line.host).is_some_and(|node| node.run.is_restart);
-        if failing.iter().all(is_restarted) {
+        let follows_restart = |line: &&Quote| {
+            self.servers.get(line.host).is_some_and(|node| node.has_just_restarted(line.clock))
+        };
+        if failing.iter().all(follows_restart) {
             problem = problem.because(tr!(
                 "This follows a restart. Check whether the addresses of the nodes have changed.",
                 "这发生在重启之后。请检查节点的地址是否变了。"
@@ -430,7 +487,7 @@ impl<'a> Judge<'a> {
                 }
             }
             self.verdict.problems.extend(problem);
-            self.verdict.shows_replicas |= matches!(node.run.link, Link::Up);
+            self.verdict.shows_replicas |= node.run.link.synced().is_some();
         }
     }
 

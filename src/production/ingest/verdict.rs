@@ -19,6 +19,10 @@ impl Quote {
     }
 }
 
+pub(super) fn latest<'a>(lines: impl IntoIterator<Item = &'a Quote>) -> Option<Quote> {
+    lines.into_iter().max_by_key(|line| line.clock).cloned()
+}
+
 /// What a problem means for the deployment. The worst comes first.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Harm {
@@ -70,8 +74,9 @@ impl Problem {
 pub(crate) struct Verdict {
     /// The worst problem comes first.
     pub problems: Vec<Problem>,
-    /// Whether the logs have positive evidence for each answer. Silence is not enough.
-    pub(super) shows_writes: bool,
+    /// The line that shows a working master. Silence is not enough.
+    pub(super) witness: Option<Quote>,
+    /// Whether the logs have positive evidence for the other two answers.
     pub(super) shows_replicas: bool,
     pub(super) shows_agreement: bool,
     /// `HOST:PORT` of a node or sentinel that was running when the logs end.
@@ -88,7 +93,17 @@ impl Verdict {
         if self.has(Harm::Outage) || self.has(Harm::TwoMasters) {
             return Some(false);
         }
-        (self.shows_writes && !self.has(Harm::Doubt)).then_some(true)
+        self.writes_evidence().map(|_| true)
+    }
+
+    /// Returns the line that shows that clients can write, unless a problem casts doubt on it.
+    pub fn writes_evidence(&self) -> Option<&Quote> {
+        if self.affects_writes() { None } else { self.witness.as_ref() }
+    }
+
+    /// Returns whether a problem keeps clients from writing to exactly one master, or may do so.
+    pub fn affects_writes(&self) -> bool {
+        self.problems.iter().any(|problem| problem.harm <= Harm::Doubt)
     }
 
     pub fn replicas_follow(&self) -> Option<bool> {
@@ -118,7 +133,9 @@ impl Verdict {
     /// Combines the verdicts for two parts of a deployment.
     pub(super) fn and(mut self, other: Verdict) -> Verdict {
         self.problems.extend(other.problems);
-        self.shows_writes &= other.shows_writes;
+        // Each part needs a witness, and the whole is only as recent as the older one.
+        let both = self.witness.zip(other.witness);
+        self.witness = both.map(|(a, b)| std::cmp::min_by_key(a, b, |line| line.clock));
         self.shows_replicas &= other.shows_replicas;
         self.shows_agreement &= other.shows_agreement;
         self.running = self.running.or(other.running);

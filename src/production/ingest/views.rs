@@ -10,6 +10,9 @@ use crate::report::counted;
 use crate::trace::HostId;
 use crate::trace::sentinel::{Detail, Kind, Place, SentinelEvent, Subject, Watched};
 
+/// A little more than the default `down-after-milliseconds`.
+pub(super) const USUAL_DETECTION: Dur = Dur::secs(35);
+
 /// A replica or another sentinel.
 #[derive(Default)]
 pub(super) struct Peer {
@@ -29,8 +32,24 @@ pub(super) struct View {
     master: String,
     /// The replica that it has promoted, until it switches to it.
     promoted: Option<String>,
+    /// When it began to monitor the master, if the log shows that.
+    pub watching_since: Option<u64>,
+    /// The last line that it could only log because the master answered, unless it has lost the
+    /// master since.
+    pub up: Option<Quote>,
+    /// The first line that shows that it considers the master down.
     pub down: Option<Quote>,
+    /// The time of `down` if that is the `+sdown` itself, and not one of its consequences.
+    suspected_at: Option<u64>,
+    last_answer: u64,
+    /// When it last lost a master, or voted to replace one.
+    /// A restart or a reset keeps this.
+    pub last_loss: u64,
+    /// Whether a quorum considers the master down. The log may lack the line for that, `agreed`.
+    pub has_quorum: bool,
     pub agreed: Option<Quote>,
+    /// Its votes in each election that it has lost since the master went down.
+    pub defeats: Vec<usize>,
     /// The number of sentinels that considered the master down at `agreed`.
     pub agreeing: Option<u32>,
     /// The last step of its attempts to replace the master.
@@ -38,6 +57,7 @@ pub(super) struct View {
     /// The last event, of any kind.
     pub last: Option<Quote>,
     pub rebooted: Option<u64>,
+    switched_at: Option<u64>,
     reset: Option<Quote>,
     /// The other sentinels, by id.
     pub sentinels: BTreeMap<Arc<str>, Peer>,
@@ -72,10 +92,8 @@ pub(super) fn switched_to(detail: &Detail) -> Option<String> {
 impl Peer {
     /// Returns how soon after its discovery it went down, if it may never have answered.
     pub fn down_from_the_start(&self) -> Option<Dur> {
-        /// A little more than the default `down-after-milliseconds`.
-        const SOON: Dur = Dur::secs(35);
         let after = Dur(self.down.as_ref()?.clock.checked_sub(self.discovered_at?)?);
-        (!self.has_recovered && after <= SOON).then_some(after)
+        (!self.has_recovered && after <= USUAL_DETECTION).then_some(after)
     }
 }
 
@@ -109,9 +127,53 @@ impl View {
 
     fn forget_master(&mut self) {
         self.promoted = None;
+        self.clear_failure();
+    }
+
+    fn clear_failure(&mut self) {
         self.down = None;
+        self.suspected_at = None;
+        self.has_quorum = false;
         self.agreed = None;
         self.progress = None;
+        self.defeats.clear();
+    }
+
+    fn lose_master(&mut self, line: Quote) {
+        self.up = None;
+        self.last_loss = line.clock;
+        self.down = Some(line);
+    }
+
+    /// Records a line that a sentinel only logs once a quorum considers the master down.
+    pub fn record_quorum(&mut self, line: Quote) {
+        self.has_quorum = true;
+        if self.down.is_none() {
+            self.lose_master(line);
+        }
+    }
+
+    /// Returns how soon after its start it lost the master, if that may never have answered.
+    pub fn down_from_the_start(&self) -> Option<Dur> {
+        let since = self.watching_since?;
+        let after = Dur(self.suspected_at?.checked_sub(since)?);
+        (self.last_answer < since && after <= USUAL_DETECTION).then_some(after)
+    }
+
+    /// Records a vote. Some sentinel wants to replace the master, so earlier answers are outdated.
+    pub fn record_vote(&mut self, now: u64) {
+        self.up = None;
+        self.last_loss = now;
+    }
+
+    fn record_answer(&mut self, line: Quote) {
+        self.last_answer = line.clock;
+        self.up = Some(line);
+    }
+
+    /// Returns whether it switched masters a moment ago. It then lists the replicas from memory.
+    fn has_just_switched(&self, now: u64) -> bool {
+        self.switched_at.is_some_and(|at| now < at + 1_000_000)
     }
 
     fn sees_down(&self, other: &View) -> bool {
@@ -125,14 +187,23 @@ impl View {
 
     fn apply_master_event(&mut self, kind: Kind, line: Quote) {
         match kind {
-            Kind::Sdown => self.down = Some(line),
-            Kind::SdownCleared => {
-                self.down = None;
-                self.agreed = None;
-                self.progress = None;
+            Kind::Monitor => self.watching_since = Some(line.clock),
+            Kind::Sdown => {
+                self.suspected_at = Some(line.clock);
+                self.lose_master(line);
             }
-            Kind::Odown => self.agreed = Some(line),
-            Kind::OdownCleared => self.agreed = None,
+            Kind::SdownCleared => {
+                self.clear_failure();
+                self.record_answer(line);
+            }
+            Kind::Odown => {
+                self.record_quorum(line.clone());
+                self.agreed = Some(line);
+            }
+            Kind::OdownCleared => {
+                self.has_quorum = false;
+                self.agreed = None;
+            }
             Kind::Reboot => self.rebooted = Some(line.clock),
             Kind::Reset => {
                 self.forget_master();
@@ -162,6 +233,11 @@ impl View {
             self.replicas.entry(at.as_str().into()).or_default()
         };
         peer.address.clone_from(&at);
+        // A sentinel learns of replicas from the master, and corrects them only while it answers.
+        let needs_master =
+            matches!(kind, Kind::Slave | Kind::ConvertToSlave | Kind::FixSlaveConfig);
+        let is_answer = kind == Kind::Promoted || needs_master && self.down.is_none();
+        let answer = is_answer.then(|| line.clone());
         match kind {
             Kind::Slave | Kind::Sentinel => {
                 *peer = Peer { address: at, discovered_at: Some(line.clock), ..Peer::default() };
@@ -173,6 +249,11 @@ impl View {
             }
             Kind::Promoted => self.promoted = Some(at),
             _ => {}
+        }
+        if let Some(line) = answer
+            && !(kind == Kind::Slave && self.has_just_switched(line.clock))
+        {
+            self.record_answer(line);
         }
     }
 }
@@ -194,6 +275,8 @@ impl Views {
             self.former_masters.insert(std::mem::replace(&mut view.master, to));
             view.forget_master();
             view.replicas.clear();
+            view.switched_at = Some(line.clock);
+            view.record_answer(line);
         } else if about.kind == Watched::Master {
             view.apply_master_event(event.event, line);
         } else {
@@ -227,7 +310,7 @@ impl Views {
     /// Returns when the master was first considered down, and by which sentinel.
     pub fn first_down(&self, master: &str) -> Option<(u64, HostId)> {
         let views = self.by_host.iter().filter(|(_, view)| view.master == master);
-        views.filter_map(|(&by, view)| Some((view.down.as_ref()?.clock, by))).min()
+        views.filter_map(|(&by, view)| Some((view.suspected_at?, by))).min()
     }
 
     /// Says why the sentinels that consider the master down have not agreed on that.

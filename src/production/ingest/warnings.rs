@@ -1,17 +1,22 @@
 //! Groups and counts the lines that report trouble, so that none is passed over in silence.
+//!
+//! An outage explains only what the loss of a master causes by itself, such as refused connections.
+//! A line that may be a cause, such as an error reply, is always reported.
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::process::is_sync_error;
-use super::verdict::Quote;
+use super::link::{is_sync_error, rejection_code};
+use super::verdict::{Quote, Verdict};
 use crate::trace::read::{Line, captures};
 use crate::trace::sentinel::{Kind, SentinelNote};
 use crate::trace::{CantFailover, Fact, HostId, LogLevel};
 
 const SECOND: u64 = 1_000_000;
 
-/// Lines that older servers log as warnings, although nothing is wrong.
-const HARMLESS: [&str; 20] = [
+/// Lines that look like trouble, although nothing is wrong.
+const HARMLESS: [&str; 21] = [
+    // Redis 8 closes this second connection after every full sync.
+    "Connection with replica (rdbchannel)",
     "oO0OoO0OoO0Oo",
     "Redis version=",
     "Configuration loaded",
@@ -35,7 +40,9 @@ const HARMLESS: [&str; 20] = [
 ];
 
 /// Advice about the machine that servers give at every start.
-const AT_START: [&str; 9] = [
+const AT_START: [&str; 12] = [
+    "WARNING: Redis does not require authentication",
+    "WARNING supervised by",
     "WARNING Memory overcommit",
     "WARNING overcommit_memory",
     "WARNING: The TCP backlog",
@@ -44,6 +51,7 @@ const AT_START: [&str; 9] = [
     "WARNING: Changing databases number",
     "Warning: no config file specified",
     "You requested maxclients",
+    "Server can't set maximum open files",
     "Current maximum open files",
 ];
 
@@ -68,6 +76,8 @@ enum Class {
     Trouble,
     /// Trouble that an outage at the same time explains.
     Symptom,
+    /// A symptom that the timeline shows too.
+    Event,
     Routine,
 }
 
@@ -80,6 +90,8 @@ pub(crate) struct Warning {
     pub hosts: BTreeSet<HostId>,
     /// Whether such lines are usual while servers start.
     pub is_routine: bool,
+    /// Whether they are symptoms of an outage or a problem that the report describes.
+    pub is_explained: bool,
     last: u64,
 }
 
@@ -102,7 +114,8 @@ impl Warnings {
         const PAUSE: u64 = 10 * SECOND;
         let Some(mut class) = classify(line, fact) else { return };
         // Replicas often start a moment before their masters.
-        if is_sync_error(line.text) && started.is_some_and(|at| line.clock < at + 2 * SECOND) {
+        let is_early = started.is_some_and(|at| line.clock < at + 2 * SECOND);
+        if is_early && class == Class::Symptom && is_sync_error(line.text) {
             class = Class::Routine;
         }
         let mut key = (class, kind_of(line.text));
@@ -124,37 +137,51 @@ impl Warnings {
                 count: 1,
                 hosts: BTreeSet::from([host]),
                 is_routine: class == Class::Routine,
+                is_explained: false,
                 last: line.clock,
             }),
         }
     }
 
-    /// Returns one entry for each kind, without the symptoms of outages at these times. Trouble
-    /// that no outage can explain comes first.
-    pub fn unexplained(self, outages: &[(u64, u64)]) -> Vec<Warning> {
-        const MARGIN: u64 = 2 * SECOND;
+    /// Returns one entry for each kind, and another for its lines that the `outages` or the verdict
+    /// explain. Trouble that no outage can explain comes first.
+    pub fn by_kind(self, outages: &[(u64, u64)], verdict: &Verdict) -> Vec<Warning> {
         let mut all = Vec::new();
-        for ((class, _), mut bursts) in self.0 {
-            if class == Class::Symptom {
-                bursts.retain(|burst| {
-                    let overlaps = |&(from, to): &(u64, u64)| {
-                        burst.first.clock <= to + MARGIN && from <= burst.last + MARGIN
-                    };
-                    !outages.iter().any(overlaps)
-                });
+        for ((class, _), bursts) in self.0 {
+            let is_symptom = matches!(class, Class::Symptom | Class::Event);
+            let (explained, others): (Vec<Warning>, Vec<Warning>) = bursts
+                .into_iter()
+                .partition(|burst| is_symptom && is_explained(burst, outages, verdict));
+            all.extend(sum(others).map(|warning| (class, warning)));
+            if class == Class::Symptom
+                && let Some(warning) = sum(explained)
+            {
+                all.push((class, Warning { is_explained: true, ..warning }));
             }
-            bursts.sort_by_key(|burst| burst.first.clock);
-            let mut bursts = bursts.into_iter();
-            let Some(mut sum) = bursts.next() else { continue };
-            for burst in bursts {
-                sum.count += burst.count;
-                sum.hosts.extend(burst.hosts);
-            }
-            all.push((class, sum));
         }
-        all.sort_by_key(|(class, warning)| (*class, warning.first.clock));
+        all.sort_by_key(|(class, w)| (w.is_routine, *class != Class::Trouble, w.first.clock));
         all.into_iter().map(|(_, warning)| warning).collect()
     }
+}
+
+/// Returns whether a burst begins during an outage, or comes with a line that the verdict quotes.
+fn is_explained(burst: &Warning, outages: &[(u64, u64)], verdict: &Verdict) -> bool {
+    const MARGIN: u64 = 2 * SECOND;
+    let first = burst.first.clock;
+    let begins_in = |&(from, to): &(u64, u64)| from <= first + MARGIN && first <= to + MARGIN;
+    let is_near = |at: u64| first <= at + MARGIN && at <= burst.last + MARGIN;
+    outages.iter().any(begins_in) || verdict.problems.iter().any(|p| is_near(p.evidence.clock))
+}
+
+fn sum(mut bursts: Vec<Warning>) -> Option<Warning> {
+    bursts.sort_by_key(|burst| burst.first.clock);
+    let mut bursts = bursts.into_iter();
+    let mut sum = bursts.next()?;
+    for burst in bursts {
+        sum.count += burst.count;
+        sum.hosts.extend(burst.hosts);
+    }
+    Some(sum)
 }
 
 fn classify(line: &Line<'_>, fact: Option<&Fact>) -> Option<Class> {
@@ -165,11 +192,13 @@ fn classify(line: &Line<'_>, fact: Option<&Fact>) -> Option<Class> {
         return classify_fact(fact);
     }
     let is_in = |phrases: &[&str]| phrases.iter().any(|p| captures(p, line.text).is_some());
-    if is_in(&SYMPTOMS) || is_sync_error(line.text) {
-        Some(Class::Symptom)
-    } else if is_in(&NOTICES) {
+    if is_in(&HARMLESS) {
+        None
+    } else if is_in(&NOTICES) || rejection_code(line.text).is_some() {
         Some(Class::Trouble)
-    } else if line.level != LogLevel::Warning || is_in(&HARMLESS) {
+    } else if is_in(&SYMPTOMS) || is_sync_error(line.text) {
+        Some(Class::Symptom)
+    } else if line.level != LogLevel::Warning {
         None
     } else if is_in(&AT_START) {
         Some(Class::Routine)
@@ -183,9 +212,9 @@ fn classify_fact(fact: &Fact) -> Option<Class> {
         Fact::Exited { .. }
         | Fact::FailoverAborted { .. }
         | Fact::FailoverForced { .. }
-        | Fact::SentinelNote(SentinelNote::SaveFailed | SentinelNote::Crash) => {
-            Some(Class::Trouble)
-        }
+        | Fact::SentinelNote(
+            SentinelNote::SaveFailed | SentinelNote::Crash | SentinelNote::Unresolved { .. },
+        ) => Some(Class::Trouble),
         Fact::CantFailover { why: CantFailover::WaitingDelay } => None,
         Fact::ShutdownRequested
         | Fact::FailQuorum { .. }
@@ -196,24 +225,23 @@ fn classify_fact(fact: &Fact) -> Option<Class> {
         | Fact::CantFailover { .. }
         | Fact::ManualTimedOut
         | Fact::MasterLinkLost
-        | Fact::MasterTimedOut
-        | Fact::SentinelNote(SentinelNote::Unresolved { .. }) => Some(Class::Symptom),
+        | Fact::MasterTimedOut => Some(Class::Event),
         Fact::Sentinel(event) => match event.event {
             Kind::ScriptFailed
             | Kind::ScriptTimedOut
             | Kind::InvalidAddress
+            | Kind::Reset
+            | Kind::Tilt
             | Kind::EndForTimeout
             | Kind::ReconfTimeout => Some(Class::Trouble),
             Kind::Sdown
             | Kind::Odown
             | Kind::Reboot
-            | Kind::Reset
-            | Kind::Tilt
             | Kind::FixSlaveConfig
             | Kind::AbortNotElected
             | Kind::AbortNoGoodSlave
             | Kind::AbortSlaveTimeout
-            | Kind::AbortMasterTimeout => Some(Class::Symptom),
+            | Kind::AbortMasterTimeout => Some(Class::Event),
             _ => None,
         },
         _ => None,
@@ -222,7 +250,7 @@ fn classify_fact(fact: &Fact) -> Option<Class> {
 
 /// Returns the first words of a line, without those that contain numbers, ids or addresses.
 fn kind_of(text: &str) -> String {
-    const WORDS: usize = 9;
+    const WORDS: usize = 14;
     let words = text.split(' ').filter(|word| !word.contains(|c: char| c.is_ascii_digit()));
     words.take(WORDS).collect::<Vec<_>>().join(" ")
 }

@@ -4,8 +4,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use super::groups::Judge;
+use super::link::Link;
 use super::outage::{Sign, time_of_day};
-use super::process::{Link, Process};
+use super::process::Process;
 use super::servers::Servers;
 use super::verdict::{Harm, Problem, Quote, Verdict};
 use super::views::{View, Views, address, switched_to};
@@ -96,13 +97,15 @@ struct Order {
     follow: Option<String>,
 }
 
-/// A failover attempt that a sentinel aborted at time `given_up`. `at` is the index of the outage
-/// in `Reader::incidents`.
+/// A failover attempt that a sentinel aborted at time `given_up`. `incident` is an index
+/// into `Reader::incidents`.
 struct AbortedAttempt {
     group: Arc<str>,
     by: HostId,
     incident: usize,
     given_up: u64,
+    /// The time of day from which the sentinel said it would try again.
+    next_attempt: Option<String>,
 }
 
 struct Reader<'a> {
@@ -273,29 +276,28 @@ impl Reader<'_> {
         }
     }
 
+    /// Returns a sentinel's view if there is only one group. Votes do not name their group.
+    fn only_view(&mut self, host: HostId) -> Option<&mut View> {
+        if self.groups.len() != 1 {
+            return None;
+        }
+        self.groups.values_mut().next()?.views.by_host.get_mut(&host)
+    }
+
     fn process_note(&mut self, host: HostId, now: u64, note: &SentinelNote) {
         match note {
             SentinelNote::Manual { group } => {
                 self.groups.entry(group.clone()).or_default().commanded_at = Some(now)
             }
             SentinelNote::VoteHeard { by, .. } => {
-                let mut groups = self.groups.values_mut();
-                if let (Some(only), None) = (groups.next(), groups.next())
-                    && let Some(view) = only.views.by_host.get_mut(&host)
-                {
+                if let Some(view) = self.only_view(host) {
                     view.sentinels.entry(by.clone()).or_default();
                 }
             }
             SentinelNote::Delay { until, .. } => {
                 let at = &time_of_day(until * 1_000_000)[..8];
-                let next = tr!("next attempt at {at}", "下一次尝试在 {at}");
-                let last = self
-                    .failed
-                    .iter()
-                    .rfind(|f| f.by == host)
-                    .and_then(|f| self.incidents.get_mut(f.incident));
-                if let Some(out) = last.filter(|out| !out.remarks.contains(&next)) {
-                    out.remarks.push(next);
+                if let Some(last) = self.failed.iter_mut().rfind(|failed| failed.by == host) {
+                    last.next_attempt = Some(at.into());
                 }
             }
             SentinelNote::Unresolved { host } => {
@@ -317,6 +319,9 @@ impl Reader<'_> {
             let mut attempts = self.groups.values_mut().flat_map(|group| &mut group.attempts);
             if let Some(attempt) = attempts.find(|a| a.by == host && a.vote.is_none()) {
                 attempt.vote = Some((id.unwrap_or_else(|| leader.clone()), *epoch));
+            }
+            if let Some(view) = self.only_view(host) {
+                view.record_vote(now);
             }
             return;
         }
@@ -361,6 +366,9 @@ impl Reader<'_> {
                 milestones.is_manual = milestones.began.is_some();
                 milestones.failed = agreed.map(SimTime);
                 milestones.asked = Some(SimTime(now));
+                if !milestones.is_manual {
+                    view.record_quorum(line());
+                }
                 group.attempts.retain(|earlier| earlier.by != host);
                 group.attempts.push(attempt);
             }
@@ -368,6 +376,11 @@ impl Reader<'_> {
             | Kind::AbortNoGoodSlave
             | Kind::AbortSlaveTimeout
             | Kind::AbortMasterTimeout => {
+                let has_begun = group.attempts.iter().any(|attempt| attempt.by == host);
+                if !has_begun && view.up.is_none() {
+                    // The log begins in the middle of the attempt.
+                    view.record_quorum(line());
+                }
                 self.record_abort(host, now, &about.group, e);
                 return;
             }
@@ -429,19 +442,18 @@ impl Reader<'_> {
             return;
         }
         let first = views.first_down(&address(&about.at));
-        let length = now.saturating_sub(first.map_or(now, |(at, _)| at));
-        if !views.is_down() || length < LONG && view.agreed.is_none() {
+        let length = now.saturating_sub(first.map_or(down.clock, |(at, _)| at));
+        if !views.is_down() || length < LONG && !view.has_quorum {
             return;
         }
-        let mut incident =
-            self.incident(&about.group, group, &Attempt::new(host, master, first, now));
+        let mut incident = self.untried_incident(&about.group, group, host, now);
         incident.title = Some(tr!(
             "{} was considered down for {}, and was not replaced",
             "{} 被认为下线了 {}，没有被接替",
             incident.recap.master,
             Dur(length).rounded()
         ));
-        if view.agreed.is_none() {
+        if !view.has_quorum {
             incident.remarks = views.without_agreement(self.names);
         }
         incident.remarks.push(back);
@@ -467,8 +479,16 @@ impl Reader<'_> {
             near()
                 .find(|(_, host)| !self.groups.values().any(|g| g.views.by_host.contains_key(host)))
         };
-        let lost =
-            || self.lost.values().copied().filter(|&at| is_near(at) && self.groups.len() < 2).min();
+        let silent = |(&host, &broke): (&HostId, &u64)| {
+            self.servers.get(host)?.contact.master_lost_at(broke, until)
+        };
+        let lost = || {
+            self.lost
+                .iter()
+                .filter_map(silent)
+                .filter(|&at| is_near(at) && self.groups.len() < 2)
+                .min()
+        };
         let fault = fault.or_else(other).map(|(at, _)| (*at, Sign::Fault));
         fault.or_else(|| lost().map(|at| (at, Sign::Link)))
     }
@@ -490,6 +510,29 @@ impl Reader<'_> {
             recap.votes = self.votes_for(attempt).filter(|votes| *votes > 1).map(|n| n as u32);
         }
         incident
+    }
+
+    /// Returns the outage of a master that the sentinel `host` considers down, up to `now`.
+    fn untried_incident(&self, name: &str, group: &Group, host: HostId, now: u64) -> Incident {
+        let view = &group.views.by_host[&host];
+        let master = format!("{name} ({})", view.announced_master());
+        let first = group.views.first_down(view.announced_master());
+        let mut attempt = Attempt::new(host, master, first, now);
+        if first.is_none() {
+            attempt.milestones.failed = view.down.as_ref().map(|line| SimTime(line.clock));
+        }
+        self.incident(name, group, &attempt)
+    }
+
+    /// Returns the incident of earlier attempts that an attempt continues, because they overlap or
+    /// because the master has been down ever since.
+    fn continued_incident(&self, name: &str, group: &Group, attempt: &Attempt) -> Option<usize> {
+        let earlier = self.failed.iter().rfind(|failed| *failed.group == *name)?;
+        let mut downs = group.views.by_host.values().filter_map(|view| view.down.as_ref());
+        let is_same_outage = earlier.given_up > group.last_failover_end
+            && !self.incidents[earlier.incident].is_over()
+            && downs.any(|line| line.clock <= earlier.given_up);
+        (is_same_outage || earlier.given_up >= attempt.began).then_some(earlier.incident)
     }
 
     fn votes_for(&self, attempt: &Attempt) -> Option<usize> {
@@ -521,24 +564,34 @@ impl Reader<'_> {
             milestones.given_up = Some(SimTime(now));
         }
         let by = self.names.host_name(host);
-        let why = if event.event == Kind::AbortNotElected {
-            not_elected(by, self.votes_for(&attempt).unwrap_or(0), view, group.views.quorum)
+        let votes = self.votes_for(&attempt);
+        let is_defeat = event.event == Kind::AbortNotElected;
+        let why = if is_defeat {
+            not_elected(by, votes.unwrap_or(0), view, group.views.quorum)
         } else {
             format!("{by} {}", event.localized(self.names, Lang::current()))
         };
-        // Several sentinels may attempt a failover at the same time and all fail. Report this as
-        // one outage.
-        let other = self.failed.iter().rfind(|f| f.group == *name && f.given_up >= attempt.began);
-        let at = other.map_or(self.incidents.len(), |f| f.incident);
-        match self.incidents.get_mut(at) {
-            Some(other) => other.remarks.push(why),
-            None => self.incidents.push(Incident { remarks: vec![why], ..incident }),
+        let at = self.continued_incident(name, group, &attempt).unwrap_or(self.incidents.len());
+        if at == self.incidents.len() {
+            self.incidents.push(incident);
+        }
+        let incident = &mut self.incidents[at];
+        if !incident.is_over() {
+            incident.lasted_until = Some(now);
+        }
+        if !incident.remarks.contains(&why) {
+            incident.remarks.push(why);
+        }
+        let group = self.groups.get_mut(name);
+        if is_defeat && let Some(view) = group.and_then(|g| g.views.by_host.get_mut(&host)) {
+            view.defeats.extend(votes);
         }
         self.failed.push(AbortedAttempt {
             group: name.clone(),
             by: host,
             incident: at,
             given_up: now,
+            next_attempt: None,
         });
     }
 
@@ -619,6 +672,7 @@ impl Reader<'_> {
 
     /// Returns the verdicts, and adds the outages that go on when the logs end.
     fn finish(&mut self) -> Vec<Verdict> {
+        self.summarise_attempts();
         let idleness = self.idle_sentinels();
         let mut verdicts = Vec::new();
         for (name, group) in &self.groups {
@@ -630,6 +684,7 @@ impl Reader<'_> {
                 promoted: &self.promoted,
                 tilts: &self.tilts,
                 idleness: &idleness,
+                unresolved: &self.unresolved,
             };
             let mut verdict = judge.verdict();
             let mut open = self.unfinished(name, group);
@@ -645,11 +700,32 @@ impl Reader<'_> {
         verdicts
     }
 
+    /// Says for each incident how many attempts failed, and when the next one is due.
+    fn summarise_attempts(&mut self) {
+        let mut by_incident: BTreeMap<usize, Vec<&AbortedAttempt>> = BTreeMap::new();
+        for failed in &self.failed {
+            by_incident.entry(failed.incident).or_default().push(failed);
+        }
+        for (incident, attempts) in by_incident {
+            let remarks = &mut self.incidents[incident].remarks;
+            let count = attempts.len();
+            if count > 1 {
+                remarks.insert(0, tr!("{count} attempts failed", "{count} 次尝试均告失败"));
+            }
+            if let Some(at) = attempts.last().and_then(|last| last.next_attempt.as_ref()) {
+                remarks.push(tr!("next attempt at {at}", "下一次尝试在 {at}"));
+            }
+        }
+    }
+
+    /// Returns the outages of attempts that are under way, unless they continue an earlier one.
     fn unfinished(&self, name: &str, group: &Group) -> Vec<Incident> {
         let running = group.views.running();
         let mut open = Vec::new();
         for attempt in group.attempts.iter().filter(|a| group.last_failover_end < a.began) {
-            if attempt.outage.is_none() && running.iter().any(|(host, _)| *host == attempt.by) {
+            let is_running = running.iter().any(|(host, _)| *host == attempt.by);
+            let is_retry = self.continued_incident(name, group, attempt).is_some();
+            if attempt.outage.is_none() && is_running && !is_retry {
                 let mut incident = self.incident(name, group, attempt);
                 incident.remarks.push(tr!(
                     "the logs end before the failover does",
@@ -672,10 +748,8 @@ impl Reader<'_> {
             return None;
         }
         let (host, view) = *group.views.running().first()?;
-        let master = format!("{name} ({})", view.announced_master());
         let mut out = if group.views.is_down() {
-            let first = group.views.first_down(view.announced_master());
-            self.incident(name, group, &Attempt::new(host, master, first, self.logs_end))
+            self.untried_incident(name, group, host, self.logs_end)
         } else {
             let is_orphan = |replica: &&Process| {
                 let its = replica.ties.upstream.address.as_deref();
@@ -687,6 +761,7 @@ impl Reader<'_> {
             if since < group.last_failover_end || self.tilts.is_empty() {
                 return None;
             }
+            let master = format!("{name} ({})", view.announced_master());
             Incident::new(Some(master), Some((since, Sign::Link)))
         };
         out.lasted_until = Some(self.logs_end);
