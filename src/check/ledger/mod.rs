@@ -181,10 +181,8 @@ impl Cause {
                 "写入后执行 WAIT 1：已被取代的主节点没有从节点，所以会失败",
             ),
             Cause::LeftBehind => localized(
-                "move every key with MIGRATE, or run redis-cli --cluster fix, before CLUSTER \
-                 SETSLOT NODE",
-                "在 CLUSTER SETSLOT NODE 之前执行 redis-cli --cluster fix，或用 MIGRATE \
-                 迁完所有的键",
+                "move every key with MIGRATE, and only then run CLUSTER SETSLOT NODE",
+                "先用 MIGRATE 迁完所有的键，再执行 CLUSTER SETSLOT NODE",
             ),
             Cause::Resynced => localized(
                 "use FAILOVER instead of REPLICAOF, so that the master pauses writes and hands \
