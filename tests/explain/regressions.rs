@@ -98,6 +98,17 @@ fn commands_to_sentinels_have_side_effects() {
 }
 
 #[test]
+fn fix_loses_keys_where_a_new_epoch_is_broadcast() {
+    assert_shows("fix-deletes-keys", &[]);
+    let text = include_str!("../../scenarios/regressions/fix-deletes-keys.toml")
+        .replace("[cluster]", "[cluster]\nrules = { 'config-epoch.broadcast' = 'no' }")
+        .replace(r#"name = "{bar}d""#, r#"name = "{bar}d", value = "4""#)
+        .replace(">= 30", "0");
+    let kept = scenario::parse("kept", &text, Path::new("")).unwrap_or_else(|e| panic!("{e}"));
+    assert!(shows(&kept, kept.seed, &[]));
+}
+
+#[test]
 fn reports_masters_that_were_not_replaced() {
     for (file, victim, loser) in [
         ("incidents/one-shard-down", "n3", None),

@@ -237,6 +237,8 @@ fn the_reported_defects_happen_with_a_fixed_seed() {
         ("reset-keeps-old-master", "7.0.", "3"),
         ("needless-takeover", "9.1.", "35"),
         ("coordinated-pause", "9.1.", "1"),
+        ("fix-deletes-keys", "8.8.", "1"),
+        ("fix-deletes-keys", "9.1.", "1"),
     ];
     for server in servers() {
         for (name, version, seed) in defects {

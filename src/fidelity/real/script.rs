@@ -12,7 +12,7 @@ use super::loopback::{is_talk, placed};
 use super::scratch::Scratch;
 use super::servers::{Ports, sleep_until};
 use crate::base::Dur;
-use crate::check::{Invariant, Outcome, Role, ledger, role_of};
+use crate::check::{Expect, Invariant, Outcome, Role, ledger, role_of};
 use crate::files::{printable, shell_quote, write_soon};
 use crate::lab::hunt::{self, report::Cost, report::in_words};
 use crate::scenario::{Scenario, step_text};
@@ -64,7 +64,7 @@ pub(crate) fn script(scenario: &Scenario, broken: &[&Invariant], ports: &[u16]) 
         now = now.max(step.at);
     }
     body += &sleep_command(scenario.script.over().saturating_sub(now));
-    let mut left_out = steps.left_out;
+    let mut left_out = std::mem::take(&mut steps.left_out);
     let wrong = plan.nodes.iter().filter(|n| n.clock != ClockSpec::default());
     left_out.extend(wrong.map(|n| format!("the wrong clock of {}", one_line(&n.name))));
     let comment = |what: &String| {
@@ -73,8 +73,12 @@ pub(crate) fn script(scenario: &Scenario, broken: &[&Invariant], ports: &[u16]) 
     let all = ports.iter().map(u16::to_string).collect::<Vec<_>>().join(" ");
     let names: Vec<String> =
         plan.nodes.iter().map(|n| format!("{}={}", one_line(&n.name), n.conf.port)).collect();
-    let (mut criterion, question) = detection_code(scenario, broken, &outcome.world, ports);
     let Cost { lost, mut gap } = Cost::minimum(scenario, &outcome);
+    // Counters cannot show the loss of a single slot, so the script prefers keys that steps write.
+    let by_keys = if lost > 0 { lost_keys_code(scenario, &steps) } else { None };
+    let has_writers = by_keys.is_none() && !scenario.plan.clients.is_empty();
+    let (mut criterion, question) =
+        by_keys.unwrap_or_else(|| detection_code(scenario, broken, &outcome.world, ports));
     if broken.iter().any(|invariant| invariant.name == "no-lost-time") {
         // What an ideal deployment may take, but at least half of what was lost.
         gap = Cost::of(&outcome)
@@ -82,8 +86,8 @@ pub(crate) fn script(scenario: &Scenario, broken: &[&Invariant], ports: &[u16]) 
             .saturating_sub(downtime.needless)
             .max(Dur(downtime.needless.0 / 2));
     }
-    let mut cost = if scenario.plan.clients.is_empty() { String::new() } else { COST.into() };
-    if gap > Dur::ZERO {
+    let mut cost = if has_writers { COST.into() } else { String::new() };
+    if has_writers && gap > Dur::ZERO {
         let _ = writeln!(cost, r#"[ "$1" -ge {lost} ] && [ "$3" -ge {} ] || found="#, gap.0 / 1000);
         let loss = if lost > 0 {
             format!("lose at least {lost} acknowledged writes, and ")
@@ -96,6 +100,8 @@ pub(crate) fn script(scenario: &Scenario, broken: &[&Invariant], ports: &[u16]) 
             gap.0 / 1000
         );
     }
+    let writers =
+        if has_writers { writers(scenario, &plan, &formed, &outcome) } else { String::new() };
     let text = fill(
         SHELL,
         &[
@@ -107,7 +113,7 @@ pub(crate) fn script(scenario: &Scenario, broken: &[&Invariant], ports: &[u16]) 
             ("@CRITERION@", &criterion),
             ("@QUESTION@", &question),
             ("@FORM@", &formation_commands(&formed, &plan)),
-            ("@WRITERS@", &writers(scenario, &plan, &formed, &outcome)),
+            ("@WRITERS@", &writers),
             ("@STEPS@", &body),
             ("@ENDED@", if cost.is_empty() { "" } else { "ended=$(date +%s)\n" }),
             ("@COST@", &cost),
@@ -120,9 +126,6 @@ pub(crate) fn script(scenario: &Scenario, broken: &[&Invariant], ports: &[u16]) 
 /// that uses a key in its shard. The combined write rate to the masters matches that of the
 /// simulated clients.
 fn writers(scenario: &Scenario, plan: &Plan, formed: &World, outcome: &Outcome) -> String {
-    if scenario.plan.clients.is_empty() {
-        return String::new();
-    }
     let key = |n: &NodeSpec| {
         let master = if let Role::ReplicaOf(name) = role_of(formed, &n.name) {
             name
@@ -449,6 +452,30 @@ fn detection_code(
     (criterion.into(), fill(ROLES, &[("@SIMULATED@", &expected)]))
 }
 
+/// Like [`detection_code`], for a scenario that expects keys from its own commands to be missing at
+/// the end. Returns `None` if there are no such keys.
+fn lost_keys_code(scenario: &Scenario, steps: &Steps<'_>) -> Option<(String, String)> {
+    let is_in_command = |key: &String| {
+        let mut actions = scenario.plan.steps.iter().map(|step| &step.action);
+        actions.any(|action| matches!(action, Action::Command { words, .. } if words.contains(key)))
+    };
+    let mut lines = Vec::new();
+    for expectation in &scenario.script.expectations {
+        if let Expect::Key { node, key, value: None } = &expectation.expect
+            && expectation.at == scenario.script.over()
+            && is_in_command(key)
+        {
+            let port = steps.port(node)?;
+            let key = shell_quote(key);
+            lines.push(format!(
+                r#"    [ "$(ask {port} -c exists {key})" != 0 ] || printf 'the key %s is lost\n' {key}"#
+            ));
+        }
+    }
+    let criterion = "The script checks that the keys which the scenario expects to lose are gone.";
+    (!lines.is_empty()).then(|| (criterion.into(), lines.join("\n")))
+}
+
 const ROLES: &str = r#"    cat > "$dir/simulated" <<'END'
 @SIMULATED@END
     for p in $ports; do
@@ -752,6 +779,20 @@ mod tests {
         let text = script(&s, &s.script.breaks, &(21_001..21_007).collect::<Vec<u16>>()).text;
         let (_, after) = text.split_once("logged '[+]promoted-slave' '*'\n").expect("a wait");
         assert_eq!(after.lines().nth(2), Some("ask \"$who\" SENTINEL RESET mymaster"));
+    }
+
+    #[test]
+    fn keys_that_are_expected_to_be_lost_replace_the_counters() {
+        let mut s = crate::scenario::load("scenarios/regressions/fix-deletes-keys.toml".as_ref())
+            .expect("a scenario");
+        let text = script_of(&s);
+        assert!(
+            text.contains("ask 21002 -c exists '{bar}d'") && !text.contains("writer"),
+            "{text}"
+        );
+        s.script.expectations.retain(|e| !matches!(e.expect, Expect::Key { .. }));
+        let text = script_of(&s);
+        assert!(!text.contains("-c exists") && text.contains("writer 21001"), "{text}");
     }
 
     /// Returns the script for a scenario as `explain --report` writes it.

@@ -196,6 +196,11 @@ impl FixOpen {
         list.push(node);
     }
 
+    /// Gives the slot to the node with the most keys, before any key moves. If the former owner
+    /// hears of that before [`Self::remove_other_owners`] reaches it, it deletes its keys of the
+    /// slot, as in the scenario `fix-deletes-keys`.
+    ///
+    /// redis: redis-cli.c clusterManagerFixOpenSlot, clusterManagerSetSlotOwner @7.0.15
     fn assign_chosen_owner(&mut self, tool: &mut Tool, cx: &mut Cx<'_>) -> Flow {
         self.owner = tool.found;
         let Some(owner) = self.owner else {

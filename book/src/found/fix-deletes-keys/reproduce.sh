@@ -1,0 +1,142 @@
+#!/bin/sh
+# redis-cli --cluster fix deletes the keys that have not moved yet
+#
+# Usage: sh reproduce.sh PATH-OF-SERVER [FOLDER]
+# Starts real servers on 127.0.0.1, at the ports below and, for the cluster bus, at these plus 10000. Needs redis-cli or
+# valkey-cli. The logs stay in a new folder within FOLDER. Ends with 0 if the defect occurs, 1 if not, 2 after an error.
+#
+# shellcheck disable=SC2016 # a `$` in the scenario's commands and passwords must not expand
+ports="21001 21002 21003 21004 21005 21006" # n1=21001 n2=21002 n3=21003 n4=21004 n5=21005 n6=21006
+server=${1:?the path of redis-server or valkey-server is missing}
+cli=$(command -v redis-cli || command -v valkey-cli)
+[ -n "$cli" ] || { echo "redis-cli is not installed" >&2; exit 2; }
+dir=$(mktemp -d "${2:-${TMPDIR:-/tmp}}/reproduce.XXXXXX") && dir=$(cd "$dir" && pwd) || exit 2
+
+conf() { # conf PORT: print the configuration of a server
+    case $1 in
+    21001 | 21002 | 21003 | 21004 | 21005 | 21006) cat <<'END' ;;
+cluster-enabled yes
+cluster-node-timeout 5000
+save ""
+END
+    esac
+}
+start() { # start PORT
+    mkdir -p "$dir/$1"
+    [ -e "$dir/$1/conf" ] || conf "$1" > "$dir/$1/conf"
+    mode=
+    ! grep -q '^sentinel monitor' "$dir/$1/conf" || mode=--sentinel
+    "$server" "$dir/$1/conf" --port "$1" --bind 127.0.0.1 --dir "$dir/$1" --logfile "$dir/$1/log" $mode >> "$dir/$1/out" 2>&1 &
+    eval "pid_$1=$!"
+}
+signal() { # signal NAME PORT
+    eval "pid=\${pid_$2:-}"
+    [ -z "$pid" ] || kill "-$1" "$pid" 2>/dev/null
+}
+stop() { # stop PORT: kill a server
+    signal KILL "$1"
+    wait "$pid" 2>/dev/null
+    eval "pid_$1="
+}
+empty() { # empty PORT: delete the data and the configuration of a server
+    (cd "$dir/$1" && rm -rf conf nodes.conf dump.rdb appendonly*)
+}
+ask() { # ask PORT COMMAND...
+    port=$1
+    shift
+    timeout 60 "$cli" -p "$port" "$@"
+}
+await() { # await PORT TEXT COMMAND...: repeat a command until the reply contains the text
+    at=$1 text=$2
+    shift 2
+    for _ in $(seq 300); do
+        ! ask "$at" "$@" 2>/dev/null | grep -q "$text" || return 0
+        sleep 0.1
+    done
+    echo "port $at never replied $text to: $*. See $dir/$at" >&2
+    exit 2
+}
+logged() { # logged PATTERN PORT: wait until the server logs such a line. With the port '*', $who is the first one that does
+    for _ in $(seq 1500); do
+        # shellcheck disable=SC2086
+        who=$(cd "$dir" && grep -Els "$1" $2/log) && who=${who%%/*} && return 0
+        sleep 0.02
+    done
+    echo "$dir/$2/log has no line with: $1" >&2
+    exit 2
+}
+node_id() { # node_id PORT: print the id that a cluster node had at the start
+    cat "$dir/$1/id"
+}
+logs() { # print all logs in the order of time, with the port before each line
+    for p in $ports; do sed "s/^/$p /" "$dir/$p/log" 2>/dev/null; done | sort -s -k3,3n -k6,6
+}
+own() { # print how each cluster node describes itself
+    for p in $ports; do ask "$p" cluster nodes 2>/dev/null | grep myself; done
+}
+wins() { # print the epoch of each election that was won
+    for p in $ports; do
+        awk '/Starting a failover election/ { sub(/.*epoch /, ""); epoch = $0 + 0 }
+             /election won/ { print epoch }' "$dir/$p/log"
+    done
+}
+# The script checks that the keys which the scenario expects to lose are gone.
+violations() {
+    [ "$(ask 21002 -c exists '{bar}d')" != 0 ] || printf 'the key %s is lost\n' '{bar}d'
+}
+
+stop_all() {
+    for each in $ports; do signal KILL "$each"; done
+}
+trap stop_all EXIT
+trap 'exit 2' HUP INT TERM
+
+form() { # start the servers and connect them
+    started="21001 21002 21003 21004 21005 21006"
+    for p in $started; do start "$p"; done
+    for p in $started; do logged 'Ready to accept|Sentinel ID' "$p"; done
+    ask 21001 cluster set-config-epoch 1
+    ask 21001 cluster addslots $(seq 0 5460)
+    ask 21002 cluster set-config-epoch 2
+    ask 21002 cluster addslots $(seq 5461 10922)
+    ask 21003 cluster set-config-epoch 3
+    ask 21003 cluster addslots $(seq 10923 16383)
+    for p in $started; do ask "$p" cluster meet 127.0.0.1 21001; done
+    for p in $started; do await "$p" cluster_known_nodes:6 cluster info; done
+    for p in $started; do ask "$p" cluster myid > "$dir/$p/id"; done
+    await 21004 OK cluster replicate "$(node_id 21001)"
+    await 21005 OK cluster replicate "$(node_id 21002)"
+    await 21006 OK cluster replicate "$(node_id 21003)"
+    await 21004 master_link_status:up info replication
+    await 21005 master_link_status:up info replication
+    await 21006 master_link_status:up info replication
+    for p in $started; do await "$p" cluster_state:ok cluster info; done
+    sleep 5.5
+}
+form > "$dir/form.txt"
+
+sleep 1
+# 1s: send to n1: MSET {bar}a 1 {bar}b 2 {bar}c 3 {bar}d 4
+ask 21001 MSET '{bar}a' 1 '{bar}b' 2 '{bar}c' 3 '{bar}d' 4
+sleep 1
+# 2s: send to n2: CLUSTER SETSLOT 5061 IMPORTING {n1.id}
+ask 21002 CLUSTER SETSLOT 5061 IMPORTING "$(node_id 21001)"
+sleep 0.1
+# 2100ms: send to n1: CLUSTER SETSLOT 5061 MIGRATING {n2.id}
+ask 21001 CLUSTER SETSLOT 5061 MIGRATING "$(node_id 21002)"
+sleep 0.1
+# 2200ms: send to n1: MIGRATE 127.0.0.1 21002  0 5000 KEYS {bar}a {bar}b {bar}c
+ask 21001 MIGRATE 127.0.0.1 21002 '' 0 5000 KEYS '{bar}a' '{bar}b' '{bar}c'
+sleep 0.8
+# 3s: run `redis-cli --cluster fix 127.0.0.1:21001`
+"$cli" --cluster fix 127.0.0.1:21001
+sleep 2
+
+found=$(violations)
+echo "Logs: $dir"
+if [ -z "$found" ]; then
+    echo "The defect did not occur."
+    exit 1
+fi
+echo "The defect occurred:"
+echo "$found"
