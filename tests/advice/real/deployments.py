@@ -147,6 +147,9 @@ class Deployment:
         except (OSError, Refusal) as error:
             return str(error)
 
+    def lists_all_servers(self):
+        return True
+
     def serves(self):
         return "outage" not in self.standings()
 
@@ -295,6 +298,9 @@ class Sentinels(Deployment):
                 named = self.at(b":".join(address).decode())
                 views.append(dict(zip(words[::2], words[1::2]), named=named))
         return views
+
+    def lists_all_servers(self):
+        return any(int(view["num-slaves"]) >= len(self.servers) - 1 for view in self.views())
 
     def send(self, commands):
         """Uses the running server that most sentinels name."""

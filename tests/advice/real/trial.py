@@ -61,8 +61,8 @@ class Trial:
         before = deployment.census()
         try:
             trouble, ran = self.consult(1, [self.rng.choice(deployment.entry_points())])
-            if trouble and deployment.ailment():
-                if not ran:
+            if deployment.ailment():
+                if trouble and not ran:
                     sleep((trouble.get("ask_again_ms") or 0) / 1000)
                 _, ran = self.consult(2, deployment.processes)
             if not ran:
@@ -121,7 +121,9 @@ class Trial:
                 look()
         look()
         trouble = answer.result()
-        if trouble is None and all(ailments):
+        # No reply can show a server that was neither asked nor listed.
+        is_visible = len(processes) > 1 or deployment.lists_all_servers()
+        if trouble is None and all(ailments) and is_visible:
             self.fail("FALSE", f"no trouble is reported, but: {ailments[-1]}")
         if trouble and trouble.get("standing") not in {None, *standings}:
             self.fail("FALSE", f"it says {trouble['standing']}, SETs show {sorted(standings)}")
