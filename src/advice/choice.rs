@@ -2,12 +2,12 @@
 
 use std::cmp::Reverse;
 
+use super::clauses::is_alike;
 use super::diagnosis::{Diagnosis, ProblemKind, Standing};
 use super::operator::{Intent, approaches, propose};
 use super::rehearsal::{MANY_NODES, Outcome, recovery_limit, rehearse};
 use super::remedy::{Remedy, Step};
-use super::script::is_alike;
-use super::{Advice, Answer, Case, Plan, Warning, Workers, map_with};
+use super::{Advice, Answer, Case, Plan, Until, Warning, Workers, map_with};
 use crate::base::Dur;
 use crate::trace::HostId;
 
@@ -35,10 +35,6 @@ pub(crate) fn advise(cases: &[Case], workers: &dyn Workers) -> Option<Advice> {
             continue;
         }
         // More seeds can only make a remedy look worse, so only the winners need them.
-        let is_large = cases[0].world.plan.nodes.len() >= MANY_NODES;
-        if is_large && matches!(advice.answer, Answer::Depends(_)) {
-            return Some(advice);
-        }
         printed.push(IDLE);
         printed.sort_unstable();
         printed.dedup();
@@ -71,10 +67,10 @@ impl<'a> Trials<'a> {
     fn new(cases: &'a [Case], workers: &dyn Workers) -> Option<Trials<'a>> {
         let remedy = Remedy::default();
         let outcomes = map_with(workers, cases, |case| rehearse(case, &remedy, 0))?;
-        // Only a forecast of recovery has to hold with other seeds.
-        let is_confirmed = outcomes.iter().any(|outcome| outcome.writable_after.is_none());
+        // With a master for all keys, there is nothing to forecast.
+        let is_confirmed = outcomes.iter().all(|outcome| outcome.writable_after == Some(Dur::ZERO));
         let candidates = vec![Candidate { intent: Intent::Wait, remedy, outcomes, is_confirmed }];
-        let diagnoses = cases.iter().map(|case| Diagnosis::of(&case.world)).collect();
+        let diagnoses = cases.iter().map(|case| case.diagnose(&case.world)).collect();
         Some(Trials { cases, diagnoses, candidates })
     }
 
@@ -165,12 +161,10 @@ impl<'a> Trials<'a> {
                 Answer::Depends(plans)
             }
         };
-        let idle = &self.candidates[IDLE].outcomes;
         let advice = Advice {
             idle: self.worst_outcome(IDLE, &all),
-            may_recover: idle.iter().any(|outcome| outcome.standing.is_writable()),
             time_tried: recovery_limit(&self.cases[0].world),
-            warnings: self.warnings(&answer, &printed),
+            warnings: self.warnings(&answer, fallback.as_ref(), &printed),
             answer,
             fallback,
         };
@@ -192,7 +186,7 @@ impl<'a> Trials<'a> {
     fn findings(&self) -> Vec<(&str, Vec<usize>)> {
         let mut findings: Vec<(&str, Vec<usize>)> = Vec::new();
         for (index, case) in self.cases.iter().enumerate() {
-            let Some(finding) = case.finding.as_deref() else { continue };
+            let finding = case.finding.as_str();
             match findings.iter_mut().find(|(known, _)| *known == finding) {
                 Some((_, cases)) => cases.push(index),
                 None => findings.push((finding, vec![index])),
@@ -207,6 +201,7 @@ impl<'a> Trials<'a> {
             remedy: self.candidates[remedy].remedy.clone(),
             outcome: self.worst_outcome(remedy, cases),
             case: cases[0],
+            kept: self.cases[cases[0]].kept.clone(),
         }
     }
 
@@ -225,11 +220,17 @@ impl<'a> Trials<'a> {
             .filter(|&i| self.candidates[i].intent != Intent::Fallback && self.improves(i))
     }
 
+    /// Returns whether a remedy keeps the data that a case says to keep.
+    fn keeps_data(&self, remedy: usize, case: usize) -> bool {
+        let discards = &self.candidates[remedy].outcomes[case].discards;
+        self.cases[case].kept.iter().all(|node| !discards.contains_key(node))
+    }
+
     /// Returns the outcome of the best remedy for one case.
     fn best_outcome(&self, case: usize) -> &Outcome {
-        let outcomes =
-            self.helpful_remedies().map(|remedy| &self.candidates[remedy].outcomes[case]);
-        outcomes
+        let remedies = self.helpful_remedies().filter(|&remedy| self.keeps_data(remedy, case));
+        remedies
+            .map(|remedy| &self.candidates[remedy].outcomes[case])
             .min_by_key(|outcome| rank(outcome))
             .unwrap_or(&self.candidates[IDLE].outcomes[case])
     }
@@ -241,6 +242,7 @@ impl<'a> Trials<'a> {
             let outcome = &self.candidates[remedy].outcomes[case];
             let best = self.best_outcome(case);
             outcome.is_finished
+                && self.keeps_data(remedy, case)
                 && outcome.standing >= best.standing
                 && outcome.lost <= best.lost
                 && self.victims(remedy, case).is_empty()
@@ -302,7 +304,12 @@ impl<'a> Trials<'a> {
     }
 
     /// Returns a warning for each obvious remedy that does more harm than the best one.
-    fn warnings(&self, answer: &Answer, printed: &[usize]) -> Vec<Warning> {
+    fn warnings(
+        &self,
+        answer: &Answer,
+        fallback: Option<&Plan>,
+        printed: &[usize],
+    ) -> Vec<Warning> {
         let mut warnings = Vec::new();
         for intent in [Intent::Restore, Intent::Replace] {
             let has_intent = |&remedy: &usize| self.candidates[remedy].intent == intent;
@@ -313,6 +320,15 @@ impl<'a> Trials<'a> {
             warnings.extend(remedies.find_map(|remedy| {
                 (0..self.cases.len()).find_map(|case| self.warning(remedy, case))
             }));
+        }
+        for warning in &mut warnings {
+            let has_steps = |plan: &Plan| takes_any(&plan.remedy, &warning.steps);
+            warning.until = match answer {
+                Answer::Depends(_) => Until::CaseIsKnown,
+                Answer::Plan(plan) if has_steps(plan) => Until::TheirTurn,
+                _ if fallback.is_some_and(has_steps) => Until::PlanIsImpossible,
+                _ => Until::OutageIsOver,
+            };
         }
         warnings
     }
@@ -328,8 +344,20 @@ impl<'a> Trials<'a> {
         let steps = obvious_steps(*intent, steps, &self.cases[case], &self.diagnoses[case]);
         let case = &self.cases[case];
         let supposition = case.supposition.clone();
-        (is_harmful && !steps.is_empty()).then_some(Warning { steps, supposition, lost, victims })
+        let warning = Warning { steps, supposition, lost, victims, until: Until::OutageIsOver };
+        (is_harmful && !warning.steps.is_empty()).then_some(warning)
     }
+}
+
+/// Returns whether a remedy has one of these steps, or another repair of the same node.
+fn takes_any(remedy: &Remedy, steps: &[Step]) -> bool {
+    remedy.steps.iter().any(|taken| {
+        steps.iter().any(|step| {
+            let is_similar = step.is_repair() && taken.is_repair()
+                || step.is_promotion() && taken.is_promotion();
+            taken == step || is_similar && taken.subjects() == step.subjects()
+        })
+    })
 }
 
 /// Returns the steps that give a remedy its intent: the promotions, or the start of the masters.

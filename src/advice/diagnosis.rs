@@ -106,6 +106,7 @@ pub(crate) struct Stall {
 
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Diagnosis {
+    pub(super) scope: Scope,
     /// The nodes that belong to the deployment.
     pub members: Vec<HostId>,
     /// Whether clients can write, and to which masters.
@@ -121,9 +122,18 @@ fn checks(w: &World) -> &'static [Check] {
     if w.is_cluster() { cluster::CHECKS } else { replication::CHECKS }
 }
 
-impl Diagnosis {
-    pub fn of(w: &World) -> Diagnosis {
-        let mut diagnosis = Diagnosis { service: Service::of(w), ..Diagnosis::default() };
+/// What a diagnosis covers besides the members and the slots that the tables show.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Scope {
+    /// Whether a running node that nobody lists belongs to the cluster, too.
+    pub counts_loners: bool,
+    /// The slots in which to look for keys on other masters than their owner.
+    pub slots_in_doubt: SlotSet,
+}
+
+impl Scope {
+    pub fn diagnose(&self, w: &World) -> Diagnosis {
+        let mut diagnosis = self.empty_diagnosis(w);
         for check in checks(w) {
             check(w, &mut diagnosis);
         }
@@ -131,15 +141,25 @@ impl Diagnosis {
         diagnosis
     }
 
-    /// Like [`Diagnosis::of`], but stops at the first problems. They determine the standing.
-    pub(super) fn first_problems(w: &World) -> Diagnosis {
-        let mut diagnosis = Diagnosis { service: Service::of(w), ..Diagnosis::default() };
+    /// Like [`Scope::diagnose`], but stops at the first problems. They determine the standing.
+    pub fn first_problems(&self, w: &World) -> Diagnosis {
+        let mut diagnosis = self.empty_diagnosis(w);
         for check in checks(w) {
             if diagnosis.problems.is_empty() {
                 check(w, &mut diagnosis);
             }
         }
         diagnosis
+    }
+
+    fn empty_diagnosis(&self, w: &World) -> Diagnosis {
+        Diagnosis { scope: self.clone(), service: Service::of(w), ..Diagnosis::default() }
+    }
+}
+
+impl Diagnosis {
+    pub fn of(w: &World) -> Diagnosis {
+        Scope::default().diagnose(w)
     }
 
     pub fn standing(&self) -> Standing {

@@ -1,7 +1,9 @@
 //! What the operator calls the nodes of a rehearsal, and how to connect to them.
 
+use super::copies::Holding;
+use super::rehearsal::recovery_limit;
 use super::remedy::password;
-use crate::base::Id as _;
+use crate::base::{Dur, Id as _};
 use crate::explain::summary::abbreviated_names;
 use crate::trace::HostId;
 use crate::world::World;
@@ -13,8 +15,10 @@ pub(crate) const PASSWORD: &str = "REDISCLI_AUTH";
 pub(crate) struct Directory {
     /// One for each node of the plan.
     pub entries: Vec<Contact>,
-    /// Whether the nodes represent real servers, of which a rehearsal knows only a part.
-    pub is_real: bool,
+    /// The user with whom the operator logs in, unless it is the default user.
+    pub user: Option<String>,
+    /// How long a wait may take with a small dataset.
+    pub patience: Dur,
 }
 
 #[derive(Clone, Debug, Default)]
@@ -29,6 +33,21 @@ pub(crate) struct Contact {
     pub former_id: Option<String>,
     /// The environment variable with the node's password, unless it is [`PASSWORD`].
     pub password: Option<String>,
+    pub is_sentinel: bool,
+    /// Set for real servers that may have data.
+    pub holding: Option<Holding>,
+    /// What shows that a real process is still in the state on which a plan relies.
+    pub signs: Vec<Sign>,
+}
+
+#[derive(Clone, Debug)]
+pub(crate) enum Sign {
+    NoReply,
+    /// The reply to a read-only command has these lines.
+    Reply {
+        question: String,
+        lines: Vec<String>,
+    },
 }
 
 impl Directory {
@@ -46,17 +65,21 @@ impl Directory {
             entries.push(Contact {
                 name: w.names.host_name(node).into(),
                 address: Some((at.ip.to_string(), at.port)),
-                is_tls: false,
                 id: w.node_id(node).map(|id| w.names.node_name(id).to_string()),
-                former_id: None,
                 password: number.map(|i| format!("PASSWORD_{}", i + 1)),
+                is_sentinel: w.plan.nodes[node.index()].sentinel.is_some(),
+                ..Contact::default()
             });
         }
-        Directory { entries, is_real: false }
+        Directory { entries, user: None, patience: recovery_limit(w) }
     }
 
     pub fn entry(&self, node: HostId) -> &Contact {
         &self.entries[node.index()]
+    }
+
+    pub fn nodes(&self) -> impl Iterator<Item = (HostId, &Contact)> {
+        self.entries.iter().enumerate().map(|(index, entry)| (HostId::new(index), entry))
     }
 
     /// Names the first few nodes, and counts the rest. Leaves out a port that says nothing.

@@ -4,7 +4,8 @@ use serde_json::{Value, json};
 
 use super::diagnosis::Diagnosis;
 use super::directory::Directory;
-use super::{Advice, Answer, Plan, script};
+use super::script::Branch;
+use super::{Advice, Answer, Plan, clauses, script};
 use crate::base::Dur;
 use crate::trace::HostId;
 use crate::world::World;
@@ -35,6 +36,7 @@ impl Advice {
         json!({
             "answer": answer,
             "writable_by_itself_ms": self.idle.writable_after.map(Dur::as_ms),
+            "recovers_by_itself": self.recovers_by_itself(),
             "plans": plans,
             "fallback": self.fallback.as_ref().map(|plan| plan.json(directory)),
             "warnings": warnings,
@@ -47,8 +49,9 @@ impl Plan {
         let name = |node: &HostId| &directory.entry(*node).name;
         json!({
             "if": (!self.finding.is_empty()).then_some(&self.finding),
-            "summary": script::clauses(&self.remedy, directory),
-            "script": script::lines(&self.remedy, directory),
+            "summary": clauses::clauses(&self.remedy, directory),
+            "script": script::lines(&[Branch { condition: String::new(), ..self.branch(directory) }], directory),
+            "keeps": self.kept.iter().map(name).collect::<Vec<_>>(),
             "standing": self.outcome.standing.name(),
             "writable_ms": self.outcome.writable_after.map(Dur::as_ms),
             "healthy_ms": self.outcome.healthy_after.map(Dur::as_ms),

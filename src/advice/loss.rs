@@ -18,6 +18,8 @@ pub(super) struct Discard {
     /// the tail of a stopped node's files, which every failover gives up.
     pub is_serious: bool,
     pub keys: u64,
+    /// Whether the process was up, so that its files may lack some of the data.
+    pub was_in_memory: bool,
 }
 
 /// Returns the nodes that had data in the case, in memory or in files, that is gone `after`.
@@ -33,8 +35,10 @@ pub(super) fn discards(
     let kept: Vec<Dataset<'_>> = keepers.iter().map(|&keeper| after.dataset(keeper)).collect();
     let mut discards = BTreeMap::new();
     for (&node, holders) in &case.unchecked {
-        if !holders.iter().any(|holder| keepers.contains(holder)) {
-            discards.insert(node, Discard { is_serious: false, keys: 0 });
+        let is_held = holders.iter().any(|holder| keepers.contains(holder));
+        if !is_held && !has_passed_on(before, node, &kept) {
+            let was_in_memory = before.hosts[node].is_up();
+            discards.insert(node, Discard { is_serious: false, keys: 0, was_in_memory });
         }
     }
     for node in before.node_hosts() {
@@ -46,11 +50,20 @@ pub(super) fn discards(
         }
         let keys = missing_keys(data, &kept);
         if keys > 0 {
-            let is_grave = before.hosts[node].is_up() || keys == had.keys();
-            discards.insert(node, Discard { is_serious: is_grave, keys });
+            let was_in_memory = before.hosts[node].is_up();
+            let is_serious = was_in_memory || keys == had.keys();
+            discards.insert(node, Discard { is_serious, keys, was_in_memory });
         }
     }
     discards
+}
+
+/// Returns whether a node was the only one with some keys, and all its keys have been kept.
+fn has_passed_on(before: &World, node: HostId, kept: &[Dataset<'_>]) -> bool {
+    let Some(data) = before.dataset(node).data else { return false };
+    let others = before.node_hosts().filter(|&other| other != node);
+    let others = Vec::from_iter(others.map(|other| before.dataset(other)));
+    missing_keys(data, &others) > 0 && missing_keys(data, kept) == 0
 }
 
 /// Counts the keys without an expiry whose value none of the datasets includes.

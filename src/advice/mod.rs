@@ -8,13 +8,17 @@
 //! 2. A `rehearsal` follows each remedy blindly in every case, and measures the outcome.
 //! 3. `choice` ranks the remedies by their outcomes, and by nothing else.
 //!
-//! A mistake in an approach therefore costs a remedy, but cannot cause bad advice. `diagnosis` says
-//! what is wrong with a world. `cluster` and `replication` have the diagnosis and the approaches
-//! for each kind of deployment. `script` turns a remedy into shell commands, `report` words the
-//! advice, and `saved` writes it as a scenario.
+//! `diagnosis` says what is wrong with a world. `cluster` and `replication` have the diagnosis and
+//! the approaches for each kind of deployment. `clauses` and `report` word the advice, `script`
+//! turns it into shell commands, and `saved` writes it as a scenario.
+//!
+//! A real deployment can differ from all its cases. So `copies` puts a copy before every step that
+//! could overwrite data, whatever the rehearsals have shown.
 
 mod choice;
+pub(crate) mod clauses;
 mod cluster;
+pub(crate) mod copies;
 pub(crate) mod diagnosis;
 pub(crate) mod directory;
 mod json;
@@ -30,15 +34,19 @@ pub(crate) mod script;
 use std::collections::BTreeMap;
 use std::sync::OnceLock;
 
-use crate::base::Dur;
+use crate::base::{Dur, tr};
 use crate::check::Book;
+use crate::slot::SlotSet;
 use crate::trace::HostId;
 use crate::world::World;
 pub(crate) use choice::advise;
-
+use copies::Source;
+use diagnosis::{Diagnosis, Scope};
+use directory::Directory;
 pub(crate) use rehearsal::Outcome;
 use remedy::{Remedy, Step};
 pub(crate) use report::no_remedy;
+use script::Branch;
 
 /// The fewest nodes from which `redis-cli --cluster create` makes a cluster.
 pub(crate) const SMALLEST_CLUSTER: usize = 3;
@@ -49,6 +57,12 @@ pub(crate) struct Case {
     pub world: World,
     /// The record of the clients' writes, if the world is that of a run.
     pub book: Option<Book>,
+    /// Whether the world stands for real servers, whose operator needs time for each step.
+    pub is_real: bool,
+    /// The nodes whose data a remedy has to keep.
+    pub kept: Vec<HostId>,
+    /// The slots whose keys may be on a node that neither owns nor imports them.
+    pub slots_in_doubt: SlotSet,
     /// The nodes that did not reply, and may be stopped, frozen or cut off.
     pub silent: Vec<HostId>,
     /// The silent nodes that were masters when they were last seen.
@@ -60,12 +74,21 @@ pub(crate) struct Case {
     pub unchecked: BTreeMap<HostId, Vec<HostId>>,
     /// What this case assumes, as a clause such as "n1 has stopped, and its files are empty".
     pub supposition: String,
-    /// What the operator would find on looking, as a clause. Cases with the same finding get one
-    /// plan. A case without one can only rule plans out.
-    pub finding: Option<String>,
+    /// What the operator would find on looking, or would decide, as a clause. Cases with the same
+    /// finding get one plan.
+    pub finding: String,
 }
 
 impl Case {
+    /// Returns what is wrong with a later state of the case's world.
+    fn diagnose(&self, w: &World) -> Diagnosis {
+        self.scope().diagnose(w)
+    }
+
+    fn scope(&self) -> Scope {
+        Scope { counts_loners: self.is_real, slots_in_doubt: self.slots_in_doubt.clone() }
+    }
+
     /// Returns the only case of a run.
     pub fn of_run(world: &World, book: &Book) -> Case {
         Case { book: Some(book.clone()), ..Case::of_world(world.clone()) }
@@ -75,12 +98,15 @@ impl Case {
         Case {
             world,
             book: None,
+            is_real: false,
+            kept: Vec::new(),
+            slots_in_doubt: SlotSet::default(),
             silent: Vec::new(),
             masters: Vec::new(),
             dispensable: Vec::new(),
             unchecked: BTreeMap::new(),
             supposition: String::new(),
-            finding: Some(String::new()),
+            finding: String::new(),
         }
     }
 }
@@ -89,8 +115,6 @@ impl Case {
 pub(crate) struct Advice {
     /// The worst outcome of doing nothing.
     pub idle: Outcome,
-    /// Whether doing nothing lets clients write in at least one case.
-    pub may_recover: bool,
     /// For how long doing nothing was tried.
     pub time_tried: Dur,
     pub answer: Answer,
@@ -119,6 +143,8 @@ pub(crate) struct Plan {
     pub outcome: Outcome,
     /// The index of one of its cases.
     pub case: usize,
+    /// See [`Case::kept`].
+    pub kept: Vec<HostId>,
 }
 
 /// An obvious remedy that does more harm than the best one.
@@ -131,6 +157,19 @@ pub(crate) struct Warning {
     lost: Option<u64>,
     /// The nodes that lose data which the best remedy keeps.
     victims: Vec<HostId>,
+    until: Until,
+}
+
+/// For how long a warning holds.
+#[derive(Clone, Copy, Debug)]
+enum Until {
+    /// The plan takes these steps later.
+    TheirTurn,
+    /// They are part of the fallback.
+    PlanIsImpossible,
+    /// They are right in some cases.
+    CaseIsKnown,
+    OutageIsOver,
 }
 
 impl Advice {
@@ -140,6 +179,41 @@ impl Advice {
             Answer::Plan(plan) => std::slice::from_ref(plan),
             Answer::Depends(plans) => plans,
             Answer::NoRemedy => &[],
+        }
+    }
+
+    /// Returns one script for all plans and the fallback. Empty if there is nothing to do.
+    pub fn script(&self, directory: &Directory) -> Vec<String> {
+        let mut branches = Vec::from_iter(self.plans().iter().map(|plan| plan.branch(directory)));
+        if let (Some(fallback), [plan]) = (&self.fallback, &mut branches[..]) {
+            plan.condition =
+                tr!("the processes and the network can be repaired", "进程和网络能够修复");
+            let condition = tr!("they cannot be repaired", "无法修复");
+            branches.push(Branch { condition, ..fallback.branch(directory) });
+        }
+        script::lines(&branches, directory)
+    }
+}
+
+impl Plan {
+    /// Returns the processes that do not reply, and that lose what only their memory has.
+    fn abandoned(&self, directory: &Directory) -> Vec<HostId> {
+        let mut nodes = Vec::new();
+        for (&node, discard) in &self.outcome.discards {
+            let holding = directory.entry(node).holding.as_ref();
+            if discard.was_in_memory && holding.is_some_and(|h| h.source == Source::Files) {
+                nodes.push(node);
+            }
+        }
+        nodes
+    }
+
+    fn branch(&self, directory: &Directory) -> Branch<'_> {
+        Branch {
+            condition: self.finding.clone(),
+            remedy: &self.remedy,
+            roles: &self.outcome.roles,
+            abandoned: self.abandoned(directory),
         }
     }
 }

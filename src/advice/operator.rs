@@ -62,10 +62,10 @@ impl Operator<'_> {
     }
 
     pub fn diagnosis(&self) -> Diagnosis {
-        Diagnosis::of(self.world())
+        self.case.diagnose(self.world())
     }
 
-    /// Returns `None` if the step is a wait that does not end.
+    /// Returns `None` if the step gets an error, or is a wait that does not end.
     pub fn take_step(&mut self, step: Step) -> Option<()> {
         let is_over = self.rehearsal.take_step(&step);
         self.record(step);
@@ -73,7 +73,12 @@ impl Operator<'_> {
     }
 
     pub fn is_in_a_run(&self) -> bool {
-        self.case.book.is_some()
+        !self.case.is_real
+    }
+
+    /// Returns the one of these nodes whose data has to be kept, if there is one.
+    pub fn kept_among(&self, nodes: &[HostId]) -> Option<HostId> {
+        nodes.iter().copied().find(|node| self.case.kept.contains(node))
     }
 
     /// Returns the steps so far.
@@ -174,7 +179,7 @@ impl Operator<'_> {
         if is_running_master { Step::Reconnect(node) } else { Step::BringBack(node) }
     }
 
-    /// Repairs the network and the disks, and resumes frozen nodes. Starts nothing.
+    /// Repairs the network, disks and memory, and resumes frozen nodes. Starts nothing.
     pub fn repair_running_nodes(&mut self) -> Option<()> {
         let diagnosis = self.diagnosis();
         for node in diagnosis.nodes(ProblemKind::DiskFull) {
@@ -183,6 +188,10 @@ impl Operator<'_> {
             if self.world().server(node).is_some_and(|server| !server.persist.bgsave_ok) {
                 self.command(node, "BGSAVE", []);
             }
+        }
+        let full = self.world().servers().filter(|(_, server)| server.exceeds_maxmemory());
+        for node in Vec::from_iter(full.map(|(node, _)| node)) {
+            self.take_step(Step::FreeMemory(node));
         }
         let mut isolated = self.case.silent.clone();
         isolated.retain(|&node| self.world().hosts[node].is_active() && is_cut(self.world(), node));
@@ -196,15 +205,23 @@ impl Operator<'_> {
         for node in isolated {
             self.wait(Condition::Replies(node))?;
         }
-        self.bring_back(&diagnosis.nodes(ProblemKind::Frozen))
+        // A replica that woke up before its master could replace it.
+        let mut frozen = diagnosis.nodes(ProblemKind::Frozen);
+        frozen.sort_by_key(|&node| self.world().server(node).is_none_or(|s| !s.is_master()));
+        self.bring_back(&frozen)
     }
 
     /// Gives a replica the password of its master, unless it has it.
     pub fn share_password(&mut self, replica: HostId, master: HostId) {
         let w = self.world();
         let Some(conf) = w.server(replica).map(|server| &server.conf) else { return };
-        if conf.masteruser.is_empty() && conf.masterauth != password(w, master) {
-            self.command(replica, "CONFIG SET masterauth", [Word::Password(master)]);
+        if !conf.masteruser.is_empty() || conf.masterauth == password(w, master) {
+            return;
+        }
+        self.command(replica, "CONFIG SET masterauth", [Word::Password(master)]);
+        if !self.is_in_a_run() {
+            self.command(replica, "CONFIG SET masteruser", [Word::User(master)]);
+            self.command(replica, "CONFIG REWRITE", []);
         }
     }
 

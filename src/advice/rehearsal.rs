@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::Case;
-use super::diagnosis::{Diagnosis, Problem, ProblemKind, Standing};
+use super::diagnosis::{Diagnosis, Problem, ProblemKind, Scope, Standing, is_responsive};
 use super::loss::{self, Discard};
 use super::remedy::{Condition, Remedy, Step};
 use crate::base::{Dur, SimTime};
@@ -16,6 +16,8 @@ use crate::world::plan::Action;
 
 /// The time that a shell needs for one command.
 const COMMAND_TIME: Dur = Dur::ms(10);
+/// The time that the script allows for a reply.
+const REPLY_TIME: Dur = Dur::secs(15);
 /// The time between two looks at the deployment.
 const CHECK_INTERVAL: Dur = Dur::ms(500);
 /// The time between two attempts of a wait, as in the script.
@@ -29,17 +31,27 @@ pub(super) const MANY_NODES: usize = 50;
 /// The longest timer that does not depend on the configuration: the ban after CLUSTER FORGET.
 const LONGEST_TIMER: Dur = Dur::secs(60);
 
+/// How long a person takes before a remedy and for each manual step, by seed.
+const DELAYS: [Dur; 4] = [Dur::ZERO, Dur::secs(20), Dur::secs(180), Dur::secs(2)];
+
+/// Whether each running server is a master.
+pub(crate) type Roles = BTreeMap<HostId, bool>;
+
 /// What a remedy has achieved, and what it has cost.
 #[derive(Clone, Debug)]
 pub(crate) struct Outcome {
     pub standing: Standing,
     /// The step at which the failover is stuck in the end.
     pub gate: Option<Gate>,
-    /// Whether all waits of the remedy ended.
+    /// Whether all commands of the remedy were accepted, and all its waits ended.
     pub is_finished: bool,
     /// From when on clients could write without a break.
     pub writable_after: Option<Dur>,
     pub healthy_after: Option<Dur>,
+    /// Whether clients could write in the end in any of the merged rehearsals.
+    pub was_ever_writable: bool,
+    /// The roles before each step, as far as the merged rehearsals agree.
+    pub roles: Vec<Roles>,
     /// The number of acknowledged writes that were lost meanwhile. `None` without clients.
     pub lost: Option<u64>,
     /// The nodes that had data which the masters lack in the end.
@@ -69,11 +81,16 @@ impl Outcome {
         self.is_finished &= other.is_finished;
         self.writable_after = later(self.writable_after, other.writable_after);
         self.healthy_after = later(self.healthy_after, other.healthy_after);
+        self.was_ever_writable |= other.was_ever_writable;
+        for (known, roles) in self.roles.iter_mut().zip(&other.roles) {
+            known.retain(|node, role| roles.get(node) == Some(role));
+        }
         self.lost = self.lost.max(other.lost);
         self.resets = self.resets.max(other.resets);
         for (&node, &discard) in &other.discards {
             let known = self.discards.entry(node).or_insert(discard);
-            *known = discard.max(*known);
+            let was_in_memory = known.was_in_memory || discard.was_in_memory;
+            *known = Discard { was_in_memory, ..discard.max(*known) };
         }
         self.restarted.extend(&other.restarted);
         self.demoted.extend(&other.demoted);
@@ -90,6 +107,7 @@ pub(crate) fn rehearse(case: &Case, remedy: &Remedy, seed: u64) -> Outcome {
 pub(crate) struct Rehearsal {
     pub world: World,
     book: Option<Book>,
+    scope: Scope,
     began: SimTime,
     next_check: SimTime,
     /// The result of the latest look.
@@ -98,6 +116,11 @@ pub(crate) struct Rehearsal {
     healthy_since: Option<SimTime>,
     /// Whether the latest step has ordered a promotion.
     is_promoting: bool,
+    /// See [`DELAYS`].
+    delay: Dur,
+    /// The sum of the delays so far, which the times of the outcome leave out.
+    time_lost: Dur,
+    roles: Vec<Roles>,
     /// What has been done so far, and when.
     pub actions: Vec<(SimTime, Action)>,
 }
@@ -110,12 +133,16 @@ impl Rehearsal {
         }
         let mut rehearsal = Rehearsal {
             book: case.book.clone(),
+            scope: case.scope(),
             began: world.now(),
             next_check: world.now(),
             last_diagnosis: Diagnosis::default(),
             writable_since: None,
             healthy_since: None,
             is_promoting: false,
+            delay: if case.is_real { DELAYS[seed as usize % DELAYS.len()] } else { Dur::ZERO },
+            time_lost: Dur::ZERO,
+            roles: Vec::new(),
             actions: Vec::new(),
             world,
         };
@@ -123,10 +150,16 @@ impl Rehearsal {
         rehearsal
     }
 
-    /// Carries out the steps, and lets the deployment come to rest. Returns false if a wait never
-    /// ended.
+    /// Carries out the steps, and lets the deployment come to rest. Returns false if a step failed.
     pub fn follow(&mut self, remedy: &Remedy) -> bool {
-        for step in &remedy.steps {
+        for (index, step) in remedy.steps.iter().enumerate() {
+            let running =
+                self.world.servers().filter(|(node, _)| is_responsive(&self.world, *node));
+            self.roles.push(running.map(|(node, server)| (node, server.is_master())).collect());
+            if self.delay > Dur::ZERO && (index == 0 || step.is_repair()) {
+                self.run_for(self.delay);
+                self.time_lost += self.delay;
+            }
             if !self.take_step(step) {
                 return false;
             }
@@ -135,9 +168,12 @@ impl Rehearsal {
         true
     }
 
-    /// Carries out one step. Returns false if it is a wait that does not end.
+    /// Carries out one step. Returns false if it gets an error, or is a wait that does not end.
     pub fn take_step(&mut self, step: &Step) -> bool {
-        for action in step.actions(&self.world) {
+        let replies = self.world.replies.len();
+        let actions = step.actions(&self.world);
+        let expects_reply = !actions.is_empty() && !step.is_repair() && !step.may_fail();
+        for action in actions {
             self.run_for(COMMAND_TIME);
             self.world.act(&action);
             self.actions.push((self.world.now(), action));
@@ -153,14 +189,24 @@ impl Rehearsal {
             Step::Sleep(time) => self.run_for(*time),
             _ => {}
         }
-        true
+        !expects_reply || self.is_accepted(replies)
+    }
+
+    /// Waits for the reply with this index, and returns whether it is no error.
+    fn is_accepted(&mut self, reply: usize) -> bool {
+        let end = self.world.now() + REPLY_TIME;
+        while self.world.replies.len() <= reply && self.world.now() < end {
+            self.run_for(COMMAND_TIME);
+        }
+        self.world.replies.get(reply).is_some_and(|(.., value)| !value.is_error())
     }
 
     fn retry(&mut self, command: &Step, heirs: &[HostId]) -> bool {
         let end = self.world.now() + reaction_time(&self.world);
         let is_promoted = Condition::IsMaster(heirs.to_vec());
+        let mut is_accepted = false;
         while !is_promoted.holds_in(&self.world) && self.world.now() < end {
-            self.take_step(command);
+            is_accepted = is_accepted || self.take_step(command);
             self.run_for(RETRY);
         }
         is_promoted.holds_in(&self.world)
@@ -236,7 +282,7 @@ impl Rehearsal {
     fn diagnose(&mut self) {
         let now = self.world.now();
         self.next_check = now + CHECK_INTERVAL;
-        self.last_diagnosis = Diagnosis::first_problems(&self.world);
+        self.last_diagnosis = self.scope.first_problems(&self.world);
         let standing = self.last_diagnosis.standing();
         let since = |holds: bool, since: Option<SimTime>| holds.then(|| since.unwrap_or(now));
         self.writable_since = since(standing.is_writable(), self.writable_since);
@@ -245,20 +291,22 @@ impl Rehearsal {
 
     fn outcome(mut self, case: &Case, is_finished: bool) -> Outcome {
         self.diagnose();
-        let diagnosis = Diagnosis::of(&self.world);
+        let diagnosis = case.diagnose(&self.world);
         let lost = |w: &World, book: &Book| book.closed_copy(w).lost_writes(w);
         let has_clients = !case.world.plan.clients.is_empty();
         let books = if has_clients { case.book.as_ref().zip(self.book.as_ref()) } else { None };
         let was_down = |master: &HostId| !case.world.hosts[*master].is_up();
         let rivals =
-            Diagnosis::first_problems(&case.world).nodes(ProblemKind::TwoMasters).into_iter();
+            self.scope.first_problems(&case.world).nodes(ProblemKind::TwoMasters).into_iter();
+        let after = |at: SimTime| at.since(self.began).saturating_sub(self.time_lost);
         Outcome {
             demoted: rivals.filter(|master| !diagnosis.service.writers.contains(master)).collect(),
             standing: diagnosis.standing(),
             gate: diagnosis.stall(&self.world).map(|stall| stall.gate),
             is_finished,
-            writable_after: self.writable_since.map(|at| at.since(self.began)),
-            healthy_after: self.healthy_since.map(|at| at.since(self.began)),
+            writable_after: self.writable_since.map(after),
+            healthy_after: self.healthy_since.map(after),
+            was_ever_writable: diagnosis.standing().is_writable(),
             lost: books.map(|(before, after)| {
                 lost(&self.world, after).count_not_in(&lost(&case.world, before), &self.world)
             }),
@@ -266,12 +314,13 @@ impl Rehearsal {
             restarted: diagnosis.service.writers.iter().copied().filter(was_down).collect(),
             resets: loss::count_resets(&case.world, &self.world, &diagnosis.service.writers),
             problems: diagnosis.problems,
+            roles: self.roles,
         }
     }
 }
 
 /// Returns how long a deployment may take to recover by itself.
-pub(super) fn recovery_limit(w: &World) -> Dur {
+pub(crate) fn recovery_limit(w: &World) -> Dur {
     if w.plan.nodes.len() >= MANY_NODES && w.is_cluster() {
         return reaction_time(w);
     }

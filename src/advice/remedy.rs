@@ -5,18 +5,24 @@ use super::diagnosis::{broken_links, is_responsive};
 use crate::base::{Dur, Id as _};
 use crate::redis::repl::LinkState;
 use crate::redis::sentinel::state::InstanceFlags;
+use crate::redis::users::DEFAULT;
+use crate::slot::key_slot;
 use crate::trace::HostId;
 use crate::world::World;
 use crate::world::plan::Action;
 
 /// The commands that only prepare for another one, or make its effect last.
-const INCIDENTAL: [&str; 5] = [
+const INCIDENTAL: [&str; 6] = [
+    "CONFIG SET masteruser",
     "CONFIG REWRITE",
     "SENTINEL REMOVE",
     "CLUSTER BUMPEPOCH",
     "CLUSTER DELSLOTS",
     "CLUSTER DELSLOTSRANGE",
 ];
+
+/// The commands whose failure does not stop a remedy, because no later step depends on them.
+const OPTIONAL: [&str; 4] = ["CONFIG REWRITE", "CLUSTER FORGET", "BGSAVE", "SHUTDOWN"];
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Remedy {
@@ -38,6 +44,14 @@ pub(crate) enum Step {
     /// Repairs the whole network. The nodes are those that suffer from it.
     RepairNetwork(Vec<HostId>),
     FreeDisk(HostId),
+    /// Brings a server back below its `maxmemory`.
+    FreeMemory(HostId),
+    /// Migrates all keys that are left in an open slot.
+    MoveKeys {
+        slot: u16,
+        from: HostId,
+        to: HostId,
+    },
     /// Sends a command. `name` is its fixed part, such as `CLUSTER FAILOVER TAKEOVER`.
     Command {
         node: HostId,
@@ -50,7 +64,8 @@ pub(crate) enum Step {
         arguments: Vec<Word>,
     },
     Wait(Condition),
-    /// Sends a command once per second until one of these nodes is a master.
+    /// Sends a command once per second until it is accepted, and waits until one of these nodes is
+    /// a master.
     Retry(Box<Step>, Vec<HostId>),
     Sleep(Dur),
 }
@@ -68,6 +83,8 @@ pub(crate) enum Word {
     /// `HOST:PORT`.
     Address(HostId),
     Password(HostId),
+    /// The user whom that password belongs to.
+    User(HostId),
     /// The value that a setting of the node has before the first step.
     Setting(HostId, &'static str),
 }
@@ -126,6 +143,13 @@ impl Word {
         Word::Text(text.to_string())
     }
 
+    fn node(&self) -> Option<HostId> {
+        match *self {
+            Word::Id(node) | Word::Host(node) | Word::Address(node) => Some(node),
+            _ => None,
+        }
+    }
+
     fn text_in(&self, w: &World) -> String {
         let address = |node: &HostId| w.plan.nodes[node.index()].addr();
         match self {
@@ -135,6 +159,7 @@ impl Word {
             Word::Port(node) => address(node).port.to_string(),
             Word::Address(node) => address(node).to_string(),
             Word::Password(node) => password(w, *node).to_string(),
+            Word::User(_) => DEFAULT.into(),
             Word::Setting(node, name) => w.saved_config(*node).value(name).unwrap_or_default(),
         }
     }
@@ -199,6 +224,17 @@ impl Step {
                 actions
             }
             Step::FreeDisk(node) => vec![Action::DiskFull { node: name(node), full: false }],
+            Step::FreeMemory(node) => {
+                let words = words(vec!["CONFIG", "SET", "maxmemory", "0"], &[]);
+                vec![Action::Command { node: name(node), words }]
+            }
+            Step::MoveKeys { slot, from, to } => match migrate_arguments(w, *slot, *from, *to) {
+                Some(arguments) => {
+                    let words = words(vec!["MIGRATE"], &arguments);
+                    vec![Action::Command { node: name(from), words }]
+                }
+                None => Vec::new(),
+            },
             Step::Command { node, name: command, arguments } => {
                 let words = words(command.split(' ').collect(), arguments);
                 vec![Action::Command { node: name(node), words }]
@@ -209,6 +245,46 @@ impl Step {
             }
             Step::Wait(_) | Step::Retry(..) | Step::Sleep(_) => Vec::new(),
         }
+    }
+
+    /// Returns the nodes on which the step is taken.
+    pub fn subjects(&self) -> Vec<HostId> {
+        match self.without_retry() {
+            Step::RepairNetwork(cut_off) => cut_off.clone(),
+            Step::Start(node)
+            | Step::StartConnected(node)
+            | Step::Resume(node)
+            | Step::Restart(node)
+            | Step::BringBack(node)
+            | Step::Reconnect(node)
+            | Step::FreeDisk(node)
+            | Step::FreeMemory(node)
+            | Step::MoveKeys { from: node, .. }
+            | Step::Command { node, .. } => vec![*node],
+            Step::Tool { .. } | Step::Wait(_) | Step::Retry(..) | Step::Sleep(_) => Vec::new(),
+        }
+    }
+
+    /// Returns the subjects, and the other nodes that the step names.
+    pub fn nodes(&self) -> Vec<HostId> {
+        let mut nodes = self.subjects();
+        match self.without_retry() {
+            Step::Command { arguments, .. } | Step::Tool { arguments, .. } => {
+                nodes.extend(arguments.iter().filter_map(Word::node));
+            }
+            Step::MoveKeys { to, .. } => nodes.push(*to),
+            _ => {}
+        }
+        nodes
+    }
+
+    pub fn is_wait(&self) -> bool {
+        matches!(self, Step::Wait(_) | Step::Sleep(_))
+    }
+
+    /// Returns whether the remedy goes on if the step gets an error.
+    pub fn may_fail(&self) -> bool {
+        matches!(self, Step::Command { name, .. } if OPTIONAL.contains(name))
     }
 
     /// Returns whether a summary of the remedy has to mention the step.
@@ -232,11 +308,26 @@ impl Step {
 
     /// Returns whether the step is done on a machine or in the network, not with redis-cli.
     pub fn is_repair(&self) -> bool {
-        !matches!(
-            self.without_retry(),
-            Step::Command { .. } | Step::Tool { .. } | Step::Wait(_) | Step::Sleep(_)
-        )
+        let step = self.without_retry();
+        let is_sent =
+            matches!(step, Step::Command { .. } | Step::Tool { .. } | Step::MoveKeys { .. });
+        !is_sent && !step.is_wait()
     }
+}
+
+/// Returns the arguments of a MIGRATE for all keys of a slot. `None` if there is no key.
+fn migrate_arguments(w: &World, slot: u16, from: HostId, to: HostId) -> Option<Vec<Word>> {
+    let mut keys = Vec::new();
+    for (key, _) in w.server(from)?.db.iter().filter(|(key, _)| key_slot(key) == slot) {
+        keys.push(Word::of(String::from_utf8_lossy(key)));
+    }
+    let mut arguments = vec![Word::Host(to), Word::Port(to)];
+    arguments.extend(["", "0", "10000", "REPLACE"].map(Word::of));
+    if !password(w, to).is_empty() {
+        arguments.extend([Word::of("AUTH"), Word::Password(to)]);
+    }
+    arguments.push(Word::of("KEYS"));
+    (!keys.is_empty()).then(|| [arguments, keys].concat())
 }
 
 /// Returns whether any link of a node is cut.

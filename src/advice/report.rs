@@ -1,12 +1,13 @@
 //! The words for a diagnosis and for advice.
 
+use super::clauses::{self, sentence};
+use super::copies::{Copies, Source};
 use super::diagnosis::{Diagnosis, Problem, ProblemKind, Standing};
-use super::directory::Directory;
-
+use super::directory::{Contact, Directory};
 use super::rehearsal::Outcome;
 use super::remedy::Step;
-use super::script::{self, sentence};
-use super::{Advice, Answer, Plan, Warning};
+use super::script::listing;
+use super::{Advice, Answer, Plan, Until, Warning};
 use crate::base::{Dur, Lang, tr};
 use crate::explain::gate::Gate;
 use crate::report::{Report, Tone, counted};
@@ -54,6 +55,15 @@ fn root_causes(problems: &[Problem]) -> Vec<&Problem> {
 }
 
 impl Advice {
+    /// Returns whether an outage ends if nobody does anything. `None` if there is no outage, or if
+    /// the rehearsals disagree.
+    pub fn recovers_by_itself(&self) -> Option<bool> {
+        match self.idle.writable_after {
+            Some(time) => (time > Dur::ZERO).then_some(true),
+            None => (!self.idle.was_ever_writable).then_some(false),
+        }
+    }
+
     /// Says what happens if nobody does anything. `None` if clients can write, and that stays so.
     pub fn forecast(&self) -> Option<String> {
         let patience = self.time_tried.rounded();
@@ -66,9 +76,9 @@ impl Advice {
                     "即使不干预，它也会在 {time} 内恢复写入。"
                 )
             }
-            None if self.may_recover => tr!(
-                "Whether it recovers by itself depends on what is not known.",
-                "它能否自行恢复，取决于还不清楚的情况。"
+            None if self.idle.was_ever_writable => tr!(
+                "Left alone, it recovers in some simulations, and not in others.",
+                "如果不干预，它在有的模拟中能恢复，在有的模拟中不能。"
             ),
             None if self.idle.standing == Standing::Split => tr!(
                 "Left alone, two masters go on accepting writes (simulated for {patience}).",
@@ -87,16 +97,11 @@ impl Advice {
         })
     }
 
-    /// Adds the plans and the warnings. Without `with_scripts`, plans are only summarised.
-    pub fn add_to(&self, report: &mut Report, directory: &Directory, with_scripts: bool) {
+    /// Adds the plans and the warnings.
+    pub fn add_to(&self, report: &mut Report, directory: &Directory) {
         for plan in self.plans() {
             report.blank();
-            if matches!(self.answer, Answer::Depends(_)) && plan.finding.is_empty() {
-                let finding = tr!("the replicas have the data", "从节点存有数据");
-                Plan { finding, ..plan.clone() }.add_to(report, directory, with_scripts);
-            } else {
-                plan.add_to(report, directory, with_scripts);
-            }
+            plan.add_to(report, directory);
         }
         if matches!(self.answer, Answer::NoRemedy) {
             report.blank();
@@ -111,7 +116,7 @@ impl Advice {
                 "如果做不到，就{summary}。{effect}"
             ));
             if report.is_verbose() {
-                fallback.add_script(report, directory);
+                listing::add_to(report, &fallback.remedy, directory);
                 report.blank();
             } else {
                 report.aside(tr!("The commands for that: -v", "相应的命令：-v"));
@@ -123,6 +128,11 @@ impl Advice {
             }
         }
     }
+
+    /// Says what the copies of the first plan cost. `None` if it makes none of a known size.
+    pub fn cost_of_copies(&self, directory: &Directory) -> Option<String> {
+        Copies::of(&self.plans().first()?.remedy, directory).cost(directory)
+    }
 }
 
 pub(crate) fn no_remedy() -> String {
@@ -130,19 +140,17 @@ pub(crate) fn no_remedy() -> String {
 }
 
 impl Plan {
-    fn add_to(&self, report: &mut Report, directory: &Directory, with_script: bool) {
-        report.paragraph(Tone::Strong, self.headline(directory));
-        if with_script {
-            report.text(self.effect(directory));
-            report.blank();
-            self.add_script(report, directory);
+    fn add_to(&self, report: &mut Report, directory: &Directory) {
+        if self.remedy.steps.is_empty() {
+            report.paragraph(Tone::Strong, self.headline(directory));
+        } else if self.finding.is_empty() {
+            report.paragraph(Tone::Strong, tr!("Plan:", "方案："));
+        } else {
+            let condition = tr!("If {}:", "如果{}：", self.finding);
+            report.paragraph(Tone::Strong, space_latin_words(&condition));
         }
-    }
-
-    fn add_script(&self, report: &mut Report, directory: &Directory) {
-        for line in script::lines(&self.remedy, directory) {
-            report.command(line);
-        }
+        listing::add_to(report, &self.remedy, directory);
+        report.text(self.effect(directory));
     }
 
     /// Says what to do, and under which condition.
@@ -159,11 +167,12 @@ impl Plan {
     }
 
     fn summary(&self, directory: &Directory) -> String {
-        let mut clauses = script::clauses(&self.remedy, directory);
+        let mut clauses = clauses::clauses(&self.remedy, directory);
         if clauses.is_empty() {
             return tr!("wait", "等待");
         }
-        let most = MAX_CLAUSES + usize::from(script::needs_copy(&self.remedy, directory));
+        let has_copies = Copies::of(&self.remedy, directory).clause(directory).is_some();
+        let most = MAX_CLAUSES + usize::from(has_copies);
         if clauses.len() > most {
             clauses.truncate(most - 1);
             clauses.push(tr!("tidy up", "收尾"));
@@ -173,7 +182,12 @@ impl Plan {
 
     /// Says what the rehearsals have shown: the time to recover, and the cost.
     pub fn effect(&self, directory: &Directory) -> String {
-        let mut sentences = vec![describe_recovery(&self.outcome)];
+        // No reply shows the settings and the files with which a silent server would come back.
+        let is_silent = |entry: &Contact| {
+            entry.holding.as_ref().is_some_and(|holding| holding.source == Source::Files)
+        };
+        let shows_health = !directory.entries.iter().any(is_silent);
+        let mut sentences = vec![describe_recovery(&self.outcome, shows_health)];
         let has_failed_repair = self.outcome.standing != Standing::Healthy
             && self.remedy.steps.iter().any(Step::is_repair);
         let needs_repair = self.outcome.problems.iter().any(|problem| problem.kind.needs_repair());
@@ -183,10 +197,12 @@ impl Plan {
                 .extend(left.map(|left| space_latin_words(&tr!("Still, {left}.", "但{left}。"))));
         }
         sentences.extend(describe_cost(&self.outcome, directory));
-        if script::needs_copy(&self.remedy, directory) {
+        let abandoned = self.abandoned(directory);
+        if !abandoned.is_empty() {
+            let names = directory.names(&abandoned);
             sentences.push(tr!(
-                "Real servers can lose data that a rehearsal keeps.",
-                "演练中保住的数据，在真实服务器上仍可能丢失。"
+                "The memory of {names} cannot be copied.",
+                "{names} 内存中的数据无法备份。"
             ));
         }
         sentences.join(&tr!(" ", ""))
@@ -208,9 +224,10 @@ fn space_latin_words(text: &str) -> String {
     spaced
 }
 
-fn describe_recovery(outcome: &Outcome) -> String {
+fn describe_recovery(outcome: &Outcome, shows_health: bool) -> String {
+    let healthy_after = if shows_health { outcome.healthy_after } else { None };
     let is_outage = outcome.writable_after > Some(Dur::ZERO);
-    match (outcome.writable_after.map(whole_seconds), outcome.healthy_after.map(whole_seconds)) {
+    match (outcome.writable_after.map(whole_seconds), healthy_after.map(whole_seconds)) {
         (None, _) => {
             tr!("In rehearsal, that does not end the outage.", "演练中，这样做不能恢复服务。")
         }
@@ -254,8 +271,8 @@ fn describe_cost(outcome: &Outcome, directory: &Directory) -> Vec<String> {
             sentences.push(tr!("It loses up to {writes}.", "最多丢失 {writes}。"));
         }
         None if !losers.is_empty() => sentences.push(tr!(
-            "Writes that only {names} had may be lost.",
-            "只有 {names} 才有的写入可能丢失。"
+            "The deployment gives up any writes that are only on {names}.",
+            "只存在于 {names} 上的写入会被放弃。"
         )),
         None => {}
     }
@@ -269,8 +286,8 @@ fn describe_cost(outcome: &Outcome, directory: &Directory) -> Vec<String> {
     if outcome.lost.is_none() && !outcome.restarted.is_empty() {
         let names = directory.names(&Vec::from_iter(outcome.restarted.clone()));
         sentences.push(tr!(
-            "Any writes that are not in the files of {names} are lost.",
-            "{names} 的文件里没有的写入会丢失。"
+            "Only what {names} can load is kept, so check `dir` and `appendonly` in redis.conf first.",
+            "只有 {names} 启动时加载的数据会保留，请先检查 redis.conf 里的 `dir` 和 `appendonly`。"
         ));
     }
     sentences
@@ -278,7 +295,7 @@ fn describe_cost(outcome: &Outcome, directory: &Directory) -> Vec<String> {
 
 impl Warning {
     pub fn text(&self, directory: &Directory) -> Option<String> {
-        let step = script::clause(&self.steps, directory)?;
+        let step = clauses::clause(&self.steps, directory)?;
         let harm = match self.lost {
             Some(lost) => {
                 let writes = counted(lost, "write", "次写入");
@@ -286,7 +303,17 @@ impl Warning {
             }
             None => {
                 let victims = directory.names(&self.victims);
-                tr!("that destroys data on {victims}", "那样会毁掉 {victims} 上的数据")
+                let holdings = self.victims.iter().map(|&v| directory.entry(v).holding.as_ref());
+                match holdings.filter_map(|holding| holding?.keys).max() {
+                    Some(keys) => {
+                        let keys = counted(keys, "key", "个键");
+                        tr!(
+                            "that destroys up to {keys} on {victims}",
+                            "那样会毁掉 {victims} 上多达 {keys}"
+                        )
+                    }
+                    None => tr!("that destroys data on {victims}", "那样会毁掉 {victims} 上的数据"),
+                }
             }
         };
         let supposition = &self.supposition;
@@ -295,6 +322,22 @@ impl Warning {
         } else {
             tr!("If {supposition}, {harm}.", "如果{supposition}，{harm}。")
         };
-        Some(space_latin_words(&tr!("Do not {step} now. {reason}", "现在不要{step}。{reason}")))
+        let ban = match self.until {
+            Until::TheirTurn => {
+                tr!("Do not {step} before the plan says so.", "方案没走到那一步之前，不要{step}。")
+            }
+            Until::PlanIsImpossible => tr!(
+                "Do not {step} unless the plan is impossible.",
+                "除非方案无法执行，否则不要{step}。"
+            ),
+            Until::CaseIsKnown => tr!(
+                "Do not {step} before you know which case applies.",
+                "弄清是哪种情况之前，不要{step}。"
+            ),
+            Until::OutageIsOver => {
+                tr!("Do not {step} while this lasts.", "故障消除之前，不要{step}。")
+            }
+        };
+        Some(space_latin_words(&tr!("{ban} {reason}", "{ban}{reason}")))
     }
 }

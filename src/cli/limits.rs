@@ -8,7 +8,7 @@ use crate::files::{size, table};
 use crate::keys::{groups::MAX_GROUP_BYTES, read::MAX_KEY_BYTES};
 use crate::lab::experiment;
 use crate::lab::recovery;
-use crate::production::{compose, ingest, what_if};
+use crate::production::{compose, ingest, trouble, what_if};
 use crate::report::grouped;
 use crate::resp::RequestLimits;
 use crate::tui::{cast, html};
@@ -43,6 +43,11 @@ fn input_limits() -> Vec<Limit> {
             "nodes of a cluster for double failures in `what-if`",
             grouped(what_if::survey::MOST_NODES),
             "only single failures are tried",
+        ),
+        (
+            "processes for a forecast or a plan of `what-if`",
+            grouped(trouble::MOST_REBUILT),
+            "only the facts are printed",
         ),
         ("compose file for `new --from`", size(compose::MAX_BYTES), REJECTED),
         ("a file that it refers to", size(compose::MAX_BYTES), "counts as not found"),
@@ -127,7 +132,8 @@ fn output_limits() -> Vec<Limit> {
 pub fn reference_markdown() -> String {
     let mut out = String::from(
         "# Limits\n\nInput beyond these limits is rejected immediately, with an error that says \
-         where and what is allowed. Below the\nlimits, time and memory grow linearly: see \
+         where and what is allowed. Below the\nlimits, time and memory grow linearly with the input, \
+         but gossip grows faster than the number of simulated nodes: see\n\
          [performance](../internals/performance.md#input-size). Missing features are listed \
          under\n[What is not simulated](../not-simulated.md).\n",
     );

@@ -380,6 +380,25 @@ fn format_progress(done: u64, all: u64) -> String {
     tr!("{} of {}", "{}/{}", grouped(done), grouped(all))
 }
 
+/// While this exists, Ctrl-C and SIGTERM end the program at once.
+struct ExitOnCtrlC(Arc<AtomicBool>);
+
+impl ExitOnCtrlC {
+    fn new() -> ExitOnCtrlC {
+        let is_armed = Arc::new(AtomicBool::new(true));
+        for signal in [signal_hook::consts::SIGINT, signal_hook::consts::SIGTERM] {
+            let _ = signal_hook::flag::register_conditional_shutdown(signal, 130, is_armed.clone());
+        }
+        ExitOnCtrlC(is_armed)
+    }
+}
+
+impl Drop for ExitOnCtrlC {
+    fn drop(&mut self) {
+        self.0.store(false, Ordering::Relaxed);
+    }
+}
+
 /// Returns a flag that Ctrl-C or SIGTERM sets. Once it is set, another Ctrl-C ends the program.
 fn stop_on_ctrl_c() -> Arc<AtomicBool> {
     let stop = Arc::new(AtomicBool::new(false));

@@ -113,6 +113,15 @@ impl Report {
         self.detail == Detail::Full
     }
 
+    /// Returns whether the reader has asked for nothing but the answer.
+    pub fn is_quiet(&self) -> bool {
+        self.detail == Detail::Answer
+    }
+
+    pub fn is_empty(&self) -> bool {
+        self.blocks.is_empty()
+    }
+
     /// Adds the verdict, which is all that `-q` prints.
     pub fn answer(&mut self, tone: Tone, text: impl Into<String>) {
         self.blocks.push(Block::Paragraph { indent: "", tone, text: text.into() });

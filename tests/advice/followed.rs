@@ -57,8 +57,11 @@ fn optimised_advice_holds_when_it_is_followed() {
         println!("{tool:>10} {at_once:>5} {after_question:>5}");
     }
     assert!(untrue.is_empty(), "{}", untrue.join("\n"));
-    let healthy: usize = counts.values().flatten().sum();
-    assert!(healthy * 100 >= states * counts.len() * 90, "too few plans restore health");
+    // `explain` knows the true world. The others refuse a plan where their simulation does not fit.
+    for (tool, least_percent) in [("run", 90), ("all nodes", 60), ("one node", 50), ("logs", 40)] {
+        let healthy: usize = counts[tool].iter().sum();
+        assert!(healthy * 100 >= states * least_percent, "{tool}: too few plans restore health");
+    }
 }
 
 #[test]
@@ -84,9 +87,9 @@ fn follow_all(seed: u64) -> Vec<(&'static str, Ending)> {
     std::fs::write(folder.path().join("run.toml"), &text).expect("a file");
     let case = Case { folder: folder.path(), truth: Truth::after(&scenario), seed };
     let mut ends = vec![("run", case.with_the_run())];
-    if let Some((witness, replies)) = case.one_view() {
-        let all = case.with_all_views(witness);
-        ends.push(("one node", case.with_one_view(witness, &replies)));
+    if let Some(replies) = case.one_view() {
+        let all = case.with_all_views();
+        ends.push(("one node", case.with_one_view(&replies)));
         ends.push(("logs", case.with_the_logs(&all)));
         ends.push(("all nodes", all));
     }
@@ -127,7 +130,7 @@ impl Case<'_> {
         let advice = &self.json("explain run.toml")["advice"];
         let mut truth = self.truth.clone();
         let plan = &advice["plans"][0];
-        let followed = Shell { truth: &mut truth, asked: None }.follow(&lines(&plan["script"]));
+        let followed = Shell::new(&mut truth).follow(&lines(&plan["script"]));
         let end = judge(advice, plan, "health", followed, &self.truth, &mut truth);
         let lost = truth.lost().saturating_sub(self.truth.lost());
         match plan["lost_writes"].as_u64() {
@@ -136,8 +139,8 @@ impl Case<'_> {
         }
     }
 
-    /// Returns a random node or sentinel that replies, and what it says about the others.
-    fn one_view(&self) -> Option<(HostId, String)> {
+    /// Returns what a random node or sentinel says about the others.
+    fn one_view(&self) -> Option<String> {
         let mut truth = self.truth.clone();
         let is_cluster = truth.world.is_cluster();
         let mut nodes: Vec<HostId> = truth.world.node_hosts().collect();
@@ -145,7 +148,7 @@ impl Case<'_> {
         let witness =
             *nodes.get(Rng::named(self.seed, "witness").below(nodes.len() as u32) as usize)?;
         let replies = self.view_of(&mut truth, witness);
-        (!replies.is_empty()).then_some((witness, replies))
+        (!replies.is_empty()).then_some(replies)
     }
 
     fn view_of(&self, truth: &mut Truth, witness: HostId) -> String {
@@ -155,34 +158,30 @@ impl Case<'_> {
     }
 
     /// Asks every node, follows the plan, and does both again if the answer says so.
-    fn with_all_views(&self, witness: HostId) -> Ending {
+    fn with_all_views(&self) -> Ending {
         let mut truth = self.truth.clone();
         let answer = self.what_if("all.txt", &truth.transcript(""));
-        let end = self.follow(&answer, &mut truth, witness);
+        let end = self.follow(&answer, &mut truth);
         if !matches!(end, Ending::NotHealthy(_)) {
             return end;
         }
+        truth.advance(Dur::ms(answer["trouble"]["ask_again_ms"].as_u64().unwrap_or(0)));
         let again = self.what_if("again.txt", &truth.transcript(""));
-        after_question(self.follow(&again, &mut truth, witness))
+        after_question(self.follow(&again, &mut truth))
     }
 
-    /// Follows the plan if there is one. If that is not enough, runs the printed question, and
-    /// gives `what-if` its output together with the first text.
-    fn with_one_view(&self, witness: HostId, replies: &str) -> Ending {
+    /// Runs the printed question, and gives `what-if` its output together with the first text.
+    fn with_one_view(&self, replies: &str) -> Ending {
         let mut truth = self.truth.clone();
         let answer = self.what_if("one.txt", replies);
-        let mut text = replies.to_string();
-        if answer["trouble"]["advice"]["answer"] == "plan" {
-            let end = self.follow(&answer, &mut truth, witness);
-            if !matches!(end, Ending::NotHealthy(_)) {
-                return end;
-            }
-            text = self.view_of(&mut truth, witness);
+        if answer["trouble"]["advice"]["plans"][0].is_object() {
+            return Ending::Untrue("a plan from one view".into());
         }
+        let mut text = replies.to_string();
         let question = lines(&answer["question"]["script"]);
-        text += &Shell { truth: &mut truth, asked: None }.ask(&question);
+        text += &Shell::new(&mut truth).ask(&question);
         text += &truth.transcript(&question.join(" "));
-        after_question(self.follow(&self.what_if("more.txt", &text), &mut truth, witness))
+        after_question(self.follow(&self.what_if("more.txt", &text), &mut truth))
     }
 
     fn with_the_logs(&self, after_asking_all: &Ending) -> Ending {
@@ -201,7 +200,7 @@ impl Case<'_> {
     }
 
     /// Follows the plan of `what-if` whose condition is true.
-    fn follow(&self, answer: &Value, truth: &mut Truth, witness: HostId) -> Ending {
+    fn follow(&self, answer: &Value, truth: &mut Truth) -> Ending {
         truth.stop_clients();
         let before = truth.clone();
         let advice = &answer["trouble"]["advice"];
@@ -212,10 +211,12 @@ impl Case<'_> {
             promise => promise.unwrap_or("nothing"),
         };
         let script = lines(&plan["script"]);
-        let followed = Shell { truth, asked: Some(witness) }.follow(&script);
+        let followed = Shell::new(truth).follow(&script);
         let end = judge(advice, plan, promise, followed, &before, truth);
         if script.is_empty() {
-            return end;
+            let trouble = &answer["trouble"];
+            let reason = format!("no plan: {} {}", trouble["differences"], trouble["facts"]);
+            return if let Ending::NotHealthy(_) = end { Ending::NotHealthy(reason) } else { end };
         }
         let given_up =
             [lines(&plan["discards_data_of"]), lines(&plan["restarts_from_files"])].concat();
@@ -271,9 +272,14 @@ fn after_question(end: Ending) -> Ending {
 /// Returns whether an operator who looks at the hosts finds the condition of a plan to be true.
 fn is_true(truth: &Truth, condition: &Value) -> bool {
     let Some(condition) = condition.as_str() else { return true };
+    // Either choice of data is the operator's to make.
+    let (condition, _) = condition.split_once("you keep").unwrap_or((condition, ""));
+    if condition.is_empty() {
+        return true;
+    }
     let nodes = condition.split([' ', ',']).filter_map(|word| truth.node(word));
     let running: Vec<bool> = nodes.map(|node| truth.world.hosts[node].is_up()).collect();
-    !running.is_empty() && running.contains(&true) == condition.ends_with("still running")
+    !running.is_empty() && running.contains(&true) == condition.contains("still running")
 }
 
 fn lines(array: &Value) -> Vec<&str> {

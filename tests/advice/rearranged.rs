@@ -14,7 +14,7 @@ use slotscope::base::{Dur, Rng};
 use slotscope::params::{Config, MonitorConf, ReplicaOf, SentinelConf};
 use slotscope::scenario::{self, Scenario};
 use slotscope::trace::HostId;
-use slotscope::world::plan::{Action, Formation, NodeSpec, Plan, Start};
+use slotscope::world::plan::{Formation, NodeSpec, Plan, Start};
 
 use super::shell::Shell;
 use super::truth::Truth;
@@ -42,12 +42,12 @@ fn rearrange(seed: u64) -> String {
     let mut site = Site::new(seed, folder.path());
     let keys = site.truth.all_keys();
     assert_eq!(keys.len(), KEYS);
-    let report = site.what_if(&["--save", "saved.toml"]);
+    let report = site.what_if(&["--save", "saved.toml", "--script", "plan.sh"]);
     let context = format!("seed {seed}: {:?}\n{report}", site.hosts);
     assert!(!single_spaced(&report).contains("failed its rehearsal"), "{context}");
-    let mut lines = report.lines().skip_while(|line| !is_heading(line));
-    let Some(heading) = lines.next() else { return String::new() };
-    let script: Vec<&str> = lines.take_while(|line| !line.is_empty()).map(str::trim).collect();
+    let Some(heading) = report.lines().find(|line| is_heading(line)) else { return String::new() };
+    let text = std::fs::read_to_string(folder.path().join("plan.sh")).expect("a script");
+    let script: Vec<&str> = text.lines().collect();
 
     assert_eq!(site.follow(&script), Ok(()), "{context}");
     site.truth.advance(Dur::secs(20));
@@ -142,38 +142,22 @@ impl Site<'_> {
         printed.out
     }
 
-    /// Sets the variables, starts the new processes, and leaves the other lines to a shell.
+    /// Sets the variables for the processes without a known address, and runs the script.
     fn follow(&mut self, script: &[&str]) -> Result<(), String> {
         let asked = self.witness();
-        let mut variables: Vec<(String, String)> = Vec::new();
-        let mut named = BTreeMap::new();
-        for line in script {
-            if let Some(rest) = line.strip_prefix("# Set HOST") {
-                let (number, _) = rest.split_once(' ').expect("a number");
-                let (_, name) = rest.split_once("address of ").expect("a name");
-                let node = if name.starts_with("new ") { self.reserve(name) } else { asked };
-                named.insert(name, node);
-                let address = self.truth.address(node);
-                let (host, port) = address.split_once(':').expect("an address");
-                variables.push((format!("${{HOST{number}:?}}"), host.into()));
-                variables.push((format!("${{PORT{number}:?}}"), port.into()));
-            } else if let Some(name) = line.strip_prefix("# Start ") {
-                let node = self.truth.world.names.host_name(named[name]).to_string();
-                self.truth.world.act(&Action::Start { node, wipe: false });
-            } else if let Some((variable, command)) = line.split_once("=$(") {
-                let words: Vec<&str> = command.split(' ').collect();
-                let node = self.truth.node(words[2]).expect("a node");
-                let reply = self.truth.reply(node, &words[5..8]);
-                variables.push((format!("${variable}"), reply.lines().last().unwrap_or("").into()));
-            } else {
-                let mut line = line.to_string();
-                for (variable, value) in &variables {
-                    line = line.replace(variable, value);
-                }
-                Shell { truth: &mut self.truth, asked: None }.follow(&[&line])?;
-            }
+        let mut processes = Vec::new();
+        for rest in script.iter().filter_map(|line| line.strip_prefix("# Set HOST")) {
+            let (number, _) = rest.split_once(' ').expect("a number");
+            let (_, name) = rest.split_once("address of ").expect("a name");
+            let node = if name.starts_with("new ") { self.reserve(name) } else { asked };
+            processes.push((number, name.trim_end_matches('.'), node));
         }
-        Ok(())
+        let mut shell = Shell::new(&mut self.truth);
+        for (number, name, node) in processes {
+            shell.set_address(number, node);
+            shell.aliases.push((name.into(), node));
+        }
+        shell.follow(script)
     }
 
     /// Picks the spare process that becomes, for example, "new sentinel 1 on h2."

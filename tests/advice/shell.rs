@@ -1,4 +1,5 @@
-//! An operator who pastes a printed script into a shell, and does what its comments say.
+//! An operator who runs a script against a simulated deployment, and takes its manual steps. The
+//! functions of the script are imitated here. `real/judge.py` runs them in a real shell.
 
 use slotscope::base::Dur;
 use slotscope::trace::HostId;
@@ -11,15 +12,30 @@ const PATIENCE: u32 = 200;
 
 pub struct Shell<'a> {
     pub truth: &'a mut Truth,
-    /// The sentinel whose replies were pasted without its address.
-    pub asked: Option<HostId>,
+    /// Variables such as `${HOST1:?}`, with their values.
+    pub variables: Vec<(String, String)>,
+    /// The processes that the script knows by another name than their address.
+    pub aliases: Vec<(String, HostId)>,
 }
 
 impl Shell<'_> {
-    /// Follows a plan. The error is the line at which the operator gave up.
+    pub fn new(truth: &mut Truth) -> Shell<'_> {
+        Shell { truth, variables: Vec::new(), aliases: Vec::new() }
+    }
+
+    /// Gives a process the variables with this number.
+    pub fn set_address(&mut self, number: &str, node: HostId) {
+        let address = self.truth.address(node);
+        let (host, port) = address.split_once(':').expect("an address");
+        self.variables.push((format!("${{HOST{number}:?}}"), host.into()));
+        self.variables.push((format!("${{PORT{number}:?}}"), port.into()));
+    }
+
+    /// Follows the only plan of a script. The error is the line at which it stopped.
     pub fn follow(&mut self, script: &[&str]) -> Result<(), String> {
-        for line in script.join("\n").replace("\ndo ", "; do ").lines() {
-            if self.run(line).is_none() {
+        let body = script.iter().skip_while(|line| **line != "plan_1() {").skip(1);
+        for line in body.take_while(|line| **line != "}") {
+            if self.run(line.trim()).is_none() {
                 return Err(line.to_string());
             }
         }
@@ -45,101 +61,126 @@ impl Shell<'_> {
     }
 
     fn run(&mut self, line: &str) -> Option<()> {
-        if let Some(comment) = line.strip_prefix("# ") {
-            return self.follow_comment(comment.trim_end_matches('.'));
-        }
-        if line.starts_with("wait_for()") || line.starts_with("echo ") || ["(", ")"].contains(&line)
-        {
+        if let Some((variable, value)) = line.split_once("=$(") {
+            let value = self.words(&format!("\"$({value}\""))?.concat();
+            self.variables.push((format!("${variable}"), value));
             return Some(());
         }
-        if let Some(rest) = line.strip_prefix("until { ") {
-            let (commands, rest) = rest.split_once(" } | grep -q ")?;
-            let (text, body) = rest.strip_suffix("sleep 1; done")?.split_once("; do ")?;
-            let commands = self.commands(commands)?;
-            let body = self.commands(body)?;
-            return self.wait(text, &commands, &body);
-        }
         let words = self.words(line)?;
-        match &*words[0] {
-            "sleep" => self.truth.advance(Dur::secs(words[1].parse().ok()?)),
-            "wait_for" => self.wait(&words[1], &[words[2..].to_vec()], &[])?,
-            _ => drop(self.redis_cli(&words)?),
+        match Vec::from_iter(words.iter().map(String::as_str))[..] {
+            ["check_state" | "step" | "copy_memory" | "copy_files" | "give_up_memory", ..] => {}
+            ["manually", instruction] => {
+                self.take_manual_step(instruction.trim_end_matches('.'))?
+            }
+            ["pause", seconds, _] => self.truth.advance(Dur::secs(seconds.parse().ok()?)),
+            ["run", address, ref command @ ..] => drop(self.send(address, command)?),
+            ["try", address, ref command @ ..] => drop(self.send(address, command)),
+            ["wait_for", _, ref condition @ ..] => self.wait(|shell| shell.holds(condition))?,
+            ["expect_role", role, ref addresses @ ..] => {
+                let role = format!("role:{role}");
+                for address in addresses {
+                    self.wait(|shell| shell.holds(&["shows", address, &role, "info"]))?;
+                }
+            }
+            ["fail_over", heirs, address, ref command @ ..] => {
+                let condition = Vec::from_iter(["any_master"].into_iter().chain(heirs.split(' ')));
+                self.wait(|shell| {
+                    shell.holds(&condition) || shell.send(address, command).is_some()
+                })?;
+            }
+            ["move_keys", slot, from, to] => self.move_keys(slot, from, to)?,
+            ["tool", _, ref arguments @ ..] => {
+                let words = ["--cluster"].iter().chain(arguments).map(|w| w.to_string()).collect();
+                self.truth.world.act(&Action::RedisCli { words, answers: Vec::new() });
+                let is_done = |truth: &Truth| truth.world.tools().all(|tool| tool.is_done());
+                self.truth.wait_until(is_done).then_some(())?;
+            }
+            _ => panic!("an unknown line: {line}"),
         }
         Some(())
     }
 
     /// Expands and splits a line.
     fn words(&mut self, line: &str) -> Option<Vec<String>> {
-        let mut line = line.replace("$REDISCLI_AUTH", "");
-        if let Some(address) = self.asked.map(|sentinel| self.truth.address(sentinel)) {
-            let (host, port) = address.split_once(':')?;
-            line = line.replace("${HOST1:?}", host).replace("${PORT1:?}", port);
+        let mut line = line.to_string();
+        for (variable, value) in &self.variables {
+            line = line.replace(variable, value);
         }
         while let Some((before, rest)) = line.split_once("$(") {
             let (command, after) = rest.split_once(')')?;
-            line = format!("{before}{}{after}", self.redis_cli(&shlex::split(command)?)?.trim());
+            let words = shlex::split(command)?;
+            let value = match Vec::from_iter(words.iter().map(String::as_str))[..] {
+                ["password_of", _] => String::new(),
+                ["user_of", _] => "default".into(),
+                ["value_of", address, ref question @ ..] => {
+                    self.send(address, question)?.lines().last()?.into()
+                }
+                _ => panic!("an unknown function: {command}"),
+            };
+            line = format!("{before}{value}{after}");
         }
         shlex::split(&line)
     }
 
-    fn commands(&mut self, list: &str) -> Option<Vec<Vec<String>>> {
-        let commands = list.split(';').filter(|command| !command.trim().is_empty());
-        commands.map(|command| self.words(command)).collect()
+    /// Returns `None` if there is no reply, or if it is an error.
+    fn send(&mut self, address: &str, command: &[&str]) -> Option<String> {
+        self.truth.advance(Dur::ms(10));
+        let node = self.truth.node(address)?;
+        self.truth.send(node, command)
     }
 
-    /// Repeats `body` until one of the commands prints `text`.
-    fn wait(&mut self, text: &str, commands: &[Vec<String>], body: &[Vec<String>]) -> Option<()> {
-        for _ in 0..PATIENCE {
-            for command in commands {
-                if self.redis_cli(command)?.lines().any(|line| matches(text, line)) {
-                    return Some(());
-                }
+    fn holds(&mut self, condition: &[&str]) -> bool {
+        match *condition {
+            ["shows", address, text, ref question @ ..] => {
+                self.send(address, question).is_some_and(|reply| reply.contains(text))
             }
-            for command in body {
-                self.redis_cli(command)?;
+            ["any_master", ref addresses @ ..] => {
+                addresses.iter().any(|at| self.holds(&["shows", at, "role:master", "info"]))
+            }
+            ["lists_master", address, id] => {
+                let table = self.send(address, &["cluster", "nodes"]).unwrap_or_default();
+                table.lines().any(|line| line.starts_with(id) && line.contains("master"))
+            }
+            _ => panic!("an unknown condition: {condition:?}"),
+        }
+    }
+
+    fn wait(&mut self, mut is_over: impl FnMut(&mut Self) -> bool) -> Option<()> {
+        for _ in 0..PATIENCE {
+            if is_over(self) {
+                return Some(());
             }
             self.truth.advance(Dur::secs(1));
         }
         None
     }
 
-    fn redis_cli(&mut self, words: &[String]) -> Option<String> {
-        self.truth.advance(Dur::ms(10));
-        let words: Vec<&str> = words.iter().map(String::as_str).collect();
-        match words[..] {
-            ["redis-cli", "-h", host, "-p", port, ref command @ ..] => {
-                let node = self.truth.node(&format!("{host}:{port}"))?;
-                Some(self.truth.reply(node, command))
-            }
-            ["redis-cli", ref arguments @ ..] => {
-                let words = arguments.iter().map(|word| word.to_string()).collect();
-                self.truth.world.act(&Action::RedisCli { words, answers: Vec::new() });
-                let is_done = |truth: &Truth| truth.world.tools().all(|tool| tool.is_done());
-                self.truth.wait_until(is_done).then(String::new)
-            }
-            _ => None,
+    fn move_keys(&mut self, slot: &str, from: &str, to: &str) -> Option<()> {
+        let keys = self.send(from, &["cluster", "getkeysinslot", slot, "100000"])?;
+        let (host, port) = to.split_once(':')?;
+        let mut command = vec!["migrate", host, port, "", "0", "10000", "replace", "keys"];
+        command.extend(keys.split_whitespace());
+        if !keys.trim().is_empty() {
+            self.send(from, &command)?;
         }
+        Some(())
     }
 
-    fn follow_comment(&mut self, comment: &str) -> Option<()> {
+    fn take_manual_step(&mut self, instruction: &str) -> Option<()> {
         let w = &self.truth.world;
         let mut everybody: Vec<String> = w.hosts.iter().map(|host| host.name.clone()).collect();
         everybody.retain(|name| !name.starts_with("redis-cli"));
         let name = |verb: &str| {
-            let node = match comment.strip_prefix(verb)?.split(',').next()?.split(" if ").next()? {
-                "the sentinel that was asked" => self.asked?,
-                name => self.truth.node(name)?,
-            };
+            let name = instruction.strip_prefix(verb)?.split(',').next()?.split(" if ").next()?;
+            let alias = self.aliases.iter().find(|(alias, _)| alias == name);
+            let node = alias.map(|(_, node)| *node).or(self.truth.node(name))?;
             Some(w.names.host_name(node).to_string())
         };
         let reconnect = |from: Vec<String>| {
             let slow = Action::Slow { from: from.clone(), to: everybody.clone(), extra: Dur::ZERO };
             vec![Action::Heal { from, to: everybody.clone() }, slow]
         };
-        let preparations = ["Copy the data ", "Export ", "Set HOST1 "];
-        let actions = if preparations.iter().any(|start| comment.starts_with(start)) {
-            Vec::new()
-        } else if comment.starts_with("Repair the network of ") {
+        let actions = if instruction.starts_with("Repair the network of ") {
             reconnect(everybody.clone())
         } else if let Some(node) = name("Start, resume or reconnect ") {
             let revive = [
@@ -157,12 +198,15 @@ impl Shell<'_> {
             [actions, reconnect(vec![node])].concat()
         } else if let Some(node) = name("Start ") {
             let mut actions = vec![Action::Start { node: node.clone(), wipe: false }];
-            if comment.ends_with("its network works") {
+            if instruction.ends_with("its network works") {
                 actions.extend(reconnect(vec![node]));
             }
             actions
         } else if let Some(node) = name("Resume ") {
             vec![Action::Resume { node }]
+        } else if let Some(node) = name("Free memory on ") {
+            let words = ["CONFIG", "SET", "maxmemory", "0"].map(String::from).into();
+            vec![Action::Command { node, words }]
         } else {
             vec![Action::DiskFull { node: name("Free disk space on ")?, full: false }]
         };
@@ -172,9 +216,4 @@ impl Shell<'_> {
         }
         Some(())
     }
-}
-
-/// Returns whether grep finds a pattern whose only special part is `.*`.
-fn matches(pattern: &str, line: &str) -> bool {
-    pattern.split(".*").try_fold(line, |rest, part| Some(rest.split_once(part)?.1)).is_some()
 }

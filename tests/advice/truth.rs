@@ -11,7 +11,7 @@ use slotscope::trace::HostId;
 use slotscope::world::host::Power;
 use slotscope::world::{World, probe};
 
-pub const NODE: [&str; 3] = ["cluster nodes", "info", "config get cluster-*"];
+pub const NODE: [&str; 4] = ["cluster nodes", "info", "cluster info", "config get cluster-*"];
 pub const SENTINEL: [&str; 4] =
     ["sentinel masters", "sentinel replicas mymaster", "sentinel sentinels mymaster", "info"];
 
@@ -79,16 +79,32 @@ impl Truth {
             let address = self.address(node);
             return format!("Could not connect to Redis at {address}: Connection refused\n");
         }
+        self.ask(node, words).map(|value| raw(&value)).unwrap_or_default()
+    }
+
+    /// Returns the reply to a command. `None` if there is none, or if it is an error.
+    pub fn send(&mut self, node: HostId, words: &[&str]) -> Option<String> {
+        self.ask(node, words).filter(|value| !value.is_error()).map(|value| raw(&value))
+    }
+
+    fn ask(&mut self, node: HostId, words: &[&str]) -> Option<Value> {
+        let replies = self.world.replies.len();
+        let mut is_sent = false;
         for _ in 0..50 {
             if !self.is_running(node) {
                 break;
             }
-            if self.world.hosts[node].is_reading(self.world.now()) {
-                return self.world.ask(node, words).map(|value| raw(&value)).unwrap_or_default();
+            if !is_sent && self.world.hosts[node].is_reading(self.world.now()) {
+                self.world.ask(node, words);
+                is_sent = true;
+            }
+            let mut new = self.world.replies[replies..].iter();
+            if is_sent && let Some((.., value)) = new.rfind(|reply| reply.1 == node) {
+                return Some(value.clone());
             }
             self.advance(Dur::ms(100));
         }
-        String::new()
+        None
     }
 
     /// Asks every process that `asked` does not name, as an operator with a list of them would.
@@ -103,12 +119,33 @@ impl Truth {
                 (_, true) => &SENTINEL,
                 _ => &["info"],
             };
-            for question in questions {
+            let counts =
+                self.unsettled_slots().map(|slot| format!("cluster countkeysinslot {slot}"));
+            let counts = Vec::from_iter(counts);
+            for question in questions.iter().copied().chain(counts.iter().map(String::as_str)) {
                 text += &format!("{}> {question}\n", self.address(node));
                 text += &self.reply(node, &Vec::from_iter(question.split(' ')));
             }
         }
         text
+    }
+
+    /// Returns the slots that a running node has open, or lists without an owner.
+    fn unsettled_slots(&self) -> impl Iterator<Item = u16> {
+        let w = &self.world;
+        let mut tables = Vec::from_iter(w.node_hosts().filter_map(|node| w.bus(node)));
+        tables.retain(|table| table.nodes.len() > 1);
+        (0..SLOTS).filter(move |slot| {
+            tables.iter().any(|table| {
+                let is_open = table.migrating_to.contains_key(slot)
+                    || table.importing_from.contains_key(slot);
+                let owner = table.owners.get(*slot).and_then(|id| w.names.owner(id));
+                let is_given_up = owner
+                    .and_then(|owner| w.claimed(owner))
+                    .is_some_and(|slots| !slots.contains(*slot));
+                is_open || owner.is_none() || is_given_up
+            })
+        })
     }
 
     /// Returns whether a node is not in the table of any other, and so not part of the cluster.

@@ -105,9 +105,9 @@ fn asks_every_node_of_a_cluster() {
     for n in 0..6 {
         let calls = calls(&mut servers, n);
         let commands: Vec<&str> = calls.keys().map(String::as_str).collect();
-        let read_only = ["auth", "cluster|nodes", "config|get", "info"];
+        let read_only = ["auth", "cluster|info", "cluster|nodes", "config|get", "info"];
         assert_eq!(commands, read_only[usize::from(n == 1)..], "node {n}");
-        assert_eq!([&calls["cluster|nodes"], &calls["config|get"]], ["2", "4"], "node {n}");
+        assert_eq!([&calls["cluster|nodes"], &calls["config|get"]], ["2", "6"], "node {n}");
     }
     what_if(&[&url(0), "--node-timeout", "1s"], &login).has(&["\"node_timeout_ms\": 1000"]);
     what_if(&[&url(0)], &[("REDISCLI_AUTH", "wrong")]).has(&["WRONGPASS", "REDISCLI_AUTH"]);
@@ -155,10 +155,11 @@ fn asks_every_sentinel_and_server() {
     // These users may run nothing but the questions. The ACL log would show any other command.
     for n in 0..6 {
         let user = if n < 3 {
-            format!("reader >{PASSWORD} +config|get")
+            format!("reader >{PASSWORD} +config|get +pubsub|numsub")
         } else {
             format!(
-                "guest >{SENTINEL_PASSWORD} +sentinel|master +sentinel|replicas +sentinel|sentinels"
+                "guest >{SENTINEL_PASSWORD} +sentinel|master +sentinel|replicas \
+                 +sentinel|sentinels +sentinel|myid"
             )
         };
         ask(&mut servers, n, &format!("acl setuser {user} +info on"));
@@ -180,7 +181,7 @@ fn asks_every_sentinel_and_server() {
         assert_eq!(ask(&mut servers, n, "acl log"), "", "process {n}");
     }
     for n in 0..3 {
-        assert_eq!(calls(&mut servers, n)["config|get"], "2", "server {n}");
+        assert_eq!(calls(&mut servers, n)["config|get"], "4", "server {n}");
     }
 
     servers.kill(2);

@@ -22,10 +22,10 @@ const INCIDENTS: &[Incident] = &[
         "cluster/1-no-persistence",
         &[
             OUTAGE,
-            NO_LOSS,
             "7003 cluster failover takeover",
             "7004 cluster failover takeover",
-            "# Start n1",
+            "2. Start n1",
+            NO_LOSS,
             "Do not start n1 and n2",
             "124 writes",
         ],
@@ -33,7 +33,7 @@ const INCIDENTS: &[Incident] = &[
     ),
     (
         "cluster/2-even-split",
-        &[OUTAGE, STUCK, "Plan: repair the network", NO_LOSS],
+        &[OUTAGE, STUCK, "1. Repair the network", NO_LOSS],
         &["cluster failover takeover", "n5, n6, n7 and n8"],
     ),
     (
@@ -51,25 +51,25 @@ const INCIDENTS: &[Incident] = &[
     ),
     (
         "cluster/3-forgotten-master",
-        &[OUTAGE, "no running node knows", "# Start n1", "cluster meet 10.0.0.1 7000"],
+        &[OUTAGE, "no running node knows", "1. Start n1", "cluster meet 10.0.0.1 7000"],
         &["no other node is running", "addslots"],
     ),
-    ("cluster/3-frozen", &[OUTAGE, "frozen", "Plan: resume n1 and n2", NO_LOSS], &["# Start"]),
+    ("cluster/3-frozen", &[OUTAGE, "frozen", "1. Resume n1 and n2", NO_LOSS], &["Start n"]),
     (
         "cluster/4-stale-replica",
-        &[OUTAGE, NO_LOSS, "7006 cluster failover takeover"],
+        &[OUTAGE, "7006 cluster failover takeover", NO_LOSS],
         &["7003 cluster failover"],
     ),
     (
         "cluster/6-disk-full",
-        &[OUTAGE, "the disk of n1 is full", STUCK, "free disk space on n1"],
+        &[OUTAGE, "the disk of n1 is full", STUCK, "Free disk space on n1"],
         &["cluster failover"],
     ),
     ("cluster/8-new-address", &["At the end, clients can write, the replicas follow"], &["Plan:"]),
     (
         "sentinel/restart-wipes",
-        &[OUTAGE, NO_LOSS, "# Start n1", "Do not start n1", "25 writes"],
-        &["Plan: start n1"],
+        &[OUTAGE, "2. Start n1", NO_LOSS, "Do not start n1", "25 writes"],
+        &["1. Start n1"],
     ),
     (
         "sentinel/by-hand-password",
@@ -85,15 +85,15 @@ const INCIDENTS: &[Incident] = &[
     ),
     (
         "sentinel/by-hand-stale",
-        &[OUTAGE, NO_LOSS, "7002 replicaof no one"],
+        &[OUTAGE, "7002 replicaof no one", NO_LOSS],
         &["7001 replicaof no one"],
     ),
     ("sentinel/later-end", &[OUTAGE, "NOAUTH", STUCK, "Plan:"], &[]),
-    ("sentinel/tilt-ends", &[OUTAGE, "TILT", RECOVERS, "Plan: wait"], &[STUCK]),
+    ("sentinel/tilt-ends", &[OUTAGE, "TILT", RECOVERS, "1. Wait"], &[STUCK]),
     ("sentinel/valkey9-failover", &[OUTAGE, STUCK, "all is healthy"], &["sentinel failover"]),
     (
         "sentinel/two-masters",
-        &["At the end, two masters accept writes", "n1 and n3", "repair the network", "n1 accepts"],
+        &["At the end, two masters accept writes", "n1 and n3", "Repair the network", "n1 accepts"],
         &[],
     ),
     ("sentinel/no-master", &[OUTAGE, "there is no master"], &[]),
@@ -116,7 +116,7 @@ const INCIDENTS: &[Incident] = &[
             "replicaof 10.0.9.1 7000",
             "sentinel monitor mymaster 10.0.9.1 7000",
         ],
-        &["failed and was not replaced", "# Start"],
+        &["failed and was not replaced", ". Start"],
     ),
     (
         "sentinel/renamed",
@@ -190,7 +190,7 @@ fn a_saved_rehearsal_ends_healthy_and_loses_what_the_plan_said() {
     assert_eq!(explained["advice"]["plans"][0]["lost_writes"], lost(&after) - lost(&before));
 
     let hindrances = explained["failovers"][0]["hindrances"].as_array().expect("a list");
-    let starts = ["1 of 3 masters", "n4, its replica", "Left alone", "Plan: "];
+    let starts = ["1 of 3 masters", "n4, its replica", "Left alone", "Plan:"];
     assert_eq!(hindrances.len(), starts.len(), "{hindrances:?}");
     for (sentence, start) in hindrances.iter().zip(starts) {
         assert!(sentence.as_str().is_some_and(|text| text.starts_with(start)), "{sentence}");

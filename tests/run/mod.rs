@@ -41,7 +41,7 @@ fn count_lines_with_level(log: &str, mark: &str) -> usize {
 #[test]
 fn recommends_force_if_a_majority_can_vote() {
     let output = explain_with_plan("takeover-advice.toml");
-    output.has(&["n3 was not replaced", "run CLUSTER FAILOVER FORCE on n6"]);
+    output.has(&["n3 was not replaced", "1. Run CLUSTER FAILOVER FORCE on n6"]);
     output.lacks(&["TAKEOVER"]);
     // The advice works.
     let followed = run("force-helps.toml");

@@ -119,14 +119,14 @@ fn assumes_the_worst_host_for_the_sentinel_that_was_asked() {
             "--hosts",
             "FATAL host 10.0.0.1 ",
             // Three sentinels need three machines.
-            "# Start new sentinel 1 on another host.",
+            "2. Start new sentinel 1 on another host.",
             "sentinel monitor cache 10.0.0.1 6379 1\n",
             "No new single point of failure appears after a failover",
         ]);
         output.lacks(&[SURVIVES]);
     }
     let output = what_if(&["--single", "two-machines.txt", "--hosts", "two-machines.hosts"]);
-    output.has(&["FATAL host A ", "# Start new sentinel 1 on another host."]);
+    output.has(&["FATAL host A ", "2. Start new sentinel 1 on another host."]);
     output.lacks(&["is unknown"]);
     // The prompt shows which sentinel was asked.
     let output = what_if(&["--single", "three-machines.txt"]);
@@ -139,7 +139,7 @@ fn accepts_empty_replies_and_values() {
     what_if(&["--single", "no-replicas.txt"])
         .has(&["cache: 0 replicas, 2 sentinels", "no replica can be promoted"]);
     what_if(&["--single", "empty-runid.raw"])
-        .has(&["No reply from 10.0.0.1", "no replica is listed"]);
+        .has(&["The master 10.0.0.1 does not reply", "no replica is listed"]);
     what_if(&["--single", "masters.json"]).has(&["cache: 0 replicas, 1 sentinel, quorum 1"]);
 }
 

@@ -5,6 +5,7 @@ use std::process::Command;
 
 use serde_json::Value;
 
+use super::trouble::assert_report;
 use crate::support::program::{Output, optimised, output};
 
 const ASK_FIRST: &str = "Change nothing yet";
@@ -17,117 +18,118 @@ struct Incident {
     never: &'static [&'static str],
 }
 
-const INCIDENTS: &[Incident] = &[
-    Incident {
-        arguments: "cluster/1-two-masters-down.txt",
-        says: &[
-            "have stopped: copy every node's data, then run CLUSTER FAILOVER TAKEOVER on 10.1.0.4 \
-             and 10.1.0.5, then bring back",
-            "Do not start 10.1.0.1 and 10.1.0.2 now",
-            "destroys data on 10.1.0.4 and 10.1.0.5",
-        ],
-        never: &["cluster failover takeover"],
-    },
+/// What only a forecast or a plan says.
+const ADVICE: &[&str] = &["Left alone", "Plan:", "1. Copy", "would survive"];
+
+const fn facts(arguments: &'static str, says: &'static [&'static str]) -> Incident {
+    Incident { arguments, says, never: ADVICE }
+}
+
+const fn plan(arguments: &'static str, says: &'static [&'static str]) -> Incident {
+    Incident { arguments, says, never: &["--cluster fix", "would survive"] }
+}
+
+/// Texts from which processes are missing.
+const PARTIAL: &[Incident] = &[
+    facts("cluster/1-two-masters-down.txt", &["needs 2 of the 3 masters", ASK_FIRST]),
+    facts("cluster/2-all-peers-silent.txt", &["10.2.0.4 reaches no other node", ASK_FIRST]),
+    facts("cluster/2-minority-side.txt", &["at least 5,461 slots", "only 1 can vote", ASK_FIRST]),
+    facts("cluster/2-one-link.txt", &["do not show whether clients can write", ASK_FIRST]),
+    facts("cluster/3-noaddr.txt", &["lost its nodes.conf or has moved", "start nothing"]),
+    facts("cluster/4-all-masters-down.txt", &["do not show", "but none can vote", ASK_FIRST]),
+    facts("cluster/5-never-created.txt", &["No slot was ever assigned", "--cluster create"]),
+    facts("cluster/5-one-slot-missing.txt", &["Slot 42 has no owner", "countkeysinslot 42"]),
+    facts("cluster/5-masters-forgotten.txt", &["10.5.2.4 and 10.5.2.5", "the only copy"]),
+    facts("cluster/6-nodes-disagree.txt", &["Nodes don't agree", ASK_FIRST, "ask cluster nodes"]),
+    facts("cluster/6-replica-unreachable.txt", &["No reply from 10.6.1.6", ASK_FIRST]),
+    facts("cluster/8-short-names.txt", &["10.8.0.1 does not reply"]),
+    facts("cluster/open-slot.txt", &["slot 777", "ask cluster countkeysinslot 777", "1 slot is"]),
+    facts("cluster/unowned-slots.txt", &["Slots 5061-5460 have no owner", ASK_FIRST]),
+    facts("cluster/source-died.txt", &["10.20.0.2 refuses commands", "failed node 10.20.0.1"]),
+    facts("cluster/met-without-slots.txt", &["the nodes know each other", "ADDSLOTSRANGE"]),
+    facts("cluster/new-addresses-one.txt", &["may run at new addresses", "start nothing"]),
+    facts("cluster/join-hangs.txt", &["has not formed", "bus port"]),
+    facts("cluster/shard-emptied.txt", &["the data of this shard is gone", "backup"]),
+    facts("sentinel/restart-wipes.txt", &["10.20.0.1 does not reply", ASK_FIRST]),
+    facts("sentinel/master-is-replica.txt", &["10.20.0.1 runs as a replica", "ask info"]),
+    facts("sentinel/master-refuses.txt", &["auth-pass", "protected mode"]),
+    facts("sentinel/disconnected.txt", &["`disconnected`", "__sentinel__:hello"]),
+    facts("sentinel/same-myid.txt", &["probably more sentinels", "`myid`", "start nothing"]),
+    facts("sentinel/reset.txt", &["the only copy of the data", "start nothing"]),
     Incident {
         arguments: "cluster/1-two-masters-down.txt --lang zh",
-        says: &[
-            "客户端可能无法写入",
-            "先不要改动",
-            "10.1.0.4 和 10.1.0.5",
-            "现在不要启动 10.1.0.1",
-        ],
+        says: &["客户端", "先不要改动"],
         never: &["Clients", "stopped", "first"],
     },
     Incident {
-        arguments: "cluster/2-all-peers-silent.txt",
-        says: &[
-            "10.2.0.4 reaches no other node",
-            ASK_FIRST,
-            "Do not run CLUSTER FAILOVER TAKEOVER",
-        ],
-        never: &["cluster failover takeover", "Plan:"],
-    },
-    Incident {
-        arguments: "cluster/2-minority-side.txt",
-        says: &[
-            "may be unable",
-            ASK_FIRST,
-            "still running",
-            "Do not run CLUSTER FAILOVER TAKEOVER",
-        ],
-        never: &["cluster failover takeover", "Plan:", "FATAL"],
-    },
-    Incident {
-        arguments: "cluster/2-one-link.txt",
-        says: &["they probably reach it", "check the link"],
-        never: &["cluster failover", "too old", "FATAL", "single point"],
-    },
-    Incident {
-        arguments: "cluster/3-noaddr.txt",
-        says: &["come back empty or has moved", "DBSIZE", "10.3.0.5", "CLUSTER MEET"],
-        never: &["start 52637ca8"],
-    },
-    Incident {
-        arguments: "cluster/4-all-masters-down.txt",
-        says: &["run CLUSTER FAILOVER TAKEOVER on 10.4.2.1, 10.4.2.2 and 10.4.2.3"],
-        never: &[],
-    },
-    Incident {
-        arguments: "cluster/5-never-created.txt",
-        says: &["No slot was ever assigned", "redis-cli --cluster create"],
-        never: &["probably down"],
-    },
-    Incident {
-        arguments: "cluster/5-one-slot-missing.txt",
-        says: &["slot 42 has no owner", "cluster addslots 42"],
-        never: &["probably down", "Do not"],
-    },
-    Incident {
-        arguments: "cluster/5-masters-forgotten.txt",
-        says: &["10.5.2.4 and 10.5.2.5", "the only copy", "TAKEOVER on 10.5.2.4 and 10.5.2.5"],
-        never: &["cut off"],
-    },
-    Incident {
-        arguments: "cluster/6-nodes-disagree.txt",
-        says: &["Nodes don't agree about configuration", ASK_FIRST, "ask cluster nodes"],
-        never: &["would survive"],
-    },
-    Incident {
-        arguments: "cluster/6-replica-unreachable.txt",
-        says: &["no reply from 10.6.1.6", "bring back 10.6.1.6"],
-        never: &["needs more hosts"],
-    },
-    Incident {
-        arguments: "cluster/8-short-names.txt",
-        says: &["no reply from 10.8.0.1", "TAKEOVER on 10.8.0.2"],
-        never: &["not a node name"],
-    },
-    Incident {
-        arguments: "sentinel/restart-wipes.txt",
-        says: &["Do not start 10.20.0.1 now", "destroys data on 10.20.0.2 and 10.20.0.3"],
-        never: &[
-            "Plan: copy every node's data, then start",
-            "Plan: copy every node's data, then bring back 10.20.0.1.",
-        ],
-    },
-    Incident {
-        arguments: "sentinel/master-is-replica.txt",
-        says: &["10.20.0.1 runs as a replica", "names its own master", "ask info"],
-        never: &["start 10.20.0.1", "bring back"],
-    },
-    Incident {
-        arguments: "sentinel/master-refuses.txt",
-        says: &["get an error from 10.20.0.1", "auth-pass", "protected mode"],
-        never: &["start 10.20.0.1", "bring back"],
-    },
-    Incident {
-        arguments: "sentinel/disconnected.txt",
-        says: &["`disconnected`", "__sentinel__:hello", "do not promote", "acl setuser"],
-        never: &["would survive", "no single point", "ask again in some seconds"],
+        arguments: "sentinel/unannounced.txt --single --trials 1",
+        says: &["By its layout", "1 replica,", "Not all nodes were asked"],
+        never: &["add the reply"],
     },
 ];
 
-fn folder() -> PathBuf {
+/// Texts with replies that rule out a forecast.
+const UNFIT: &[Incident] = &[
+    facts("sentinel/busy.txt", &["cannot write", "`BUSY Redis is busy", "SCRIPT KILL ends"]),
+    facts("sentinel/maxclients.txt", &["cannot write", "`ERR max number of clients reached`"]),
+    facts("sentinel/no-password.txt", &["`NOAUTH Authentication required`", "REDISCLI_AUTH"]),
+    facts("sentinel/no-config-healthy.txt", &["no promotion works", "unknown command 'config'"]),
+    facts("sentinel/no-config-down.txt", &["cannot promote a replica without CONFIG"]),
+    facts("sentinel/loading.txt", &["cannot write", "loading its data (10.92%)", "ask again in"]),
+    facts("sentinel/syncing.txt", &["can write", "A full sync is running", "ask again in"]),
+    facts(
+        "cluster/replication-refused.txt",
+        &["although the master runs", "log", "no simulation gives", "master_link_status `down`"],
+    ),
+];
+
+const PLANNED: &[Incident] = &[
+    plan(
+        "cluster/link-down-for-hours.txt",
+        &[
+            "its data is too old",
+            "10,000 no link for 2 h AOF",
+            "probably has an append-only file",
+            "If you keep the data of 10.20.0.1: 1. Copy the files of 10.20.0.1 and 10.20.0.4, then",
+            "If you keep the data of 10.20.0.4: 1. Copy",
+            "Do not start 10.20.0.1 before you know which case applies",
+        ],
+    ),
+    plan("cluster/replica-restarted.txt", &["never linked", "of 10.20.0.1:", "of 10.20.0.4:"]),
+    plan("cluster/replica-died-first.txt", &["of 10.20.0.1: 1. Copy the files", "of 10.20.0.4:"]),
+    plan("cluster/failover-never-comes.txt", &["Clients cannot write.", "does not recover"]),
+    plan("cluster/new-addresses-all.txt", &["old address", "cluster meet 10.20.0.10"]),
+    Incident {
+        arguments: "cluster/out-of-memory.txt",
+        says: &["cannot write to 5,461 slots", "out of memory", "1. Free memory on 10.20.0.1"],
+        never: &["Copy", "warning", "gives up"],
+    },
+    plan("sentinel/oom.txt", &["Clients cannot write.", "out of memory"]),
+    plan("sentinel/priority.txt", &["`replica-priority 0`", "1. Copy", "still be set not to"]),
+    plan(
+        "sentinel/no-quorum.txt",
+        &[
+            "needs 2 of the 3 sentinels, but only 1 can vote",
+            "1. Copy",
+            "2. Run SENTINEL FAILOVER",
+            "Do not start 10.40.2.11 before the plan says so",
+            "will never return",
+        ],
+    ),
+    plan("sentinel/no-quorum.txt -q", &["Plan: copy", "warning: Do not start"]),
+    plan("sentinel/frozen.txt", &["2. Resume 10.40.2.11", "unless the plan is impossible"]),
+    plan(
+        "sentinel/empty-replica.txt",
+        &["up 0 never linked", "2. Run SENTINEL REMOVE", "3. Start", "NO ONE on 10.40.2.13"],
+    ),
+    plan(
+        "sentinel/stale-replicas.txt",
+        &["`masterauth`", "may each have writes", "data of 10.40.2.11:", "data of 10.40.2.13:"],
+    ),
+    plan("sentinel/masterauth.txt", &["`masterauth` is probably wrong", "config set masterauth"]),
+];
+
+pub(super) fn folder() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/fixtures/incidents")
 }
 
@@ -154,10 +156,61 @@ fn mistake(incident: &Incident, output: &Output) -> Option<String> {
 }
 
 #[test]
+fn a_text_that_lacks_processes_gets_the_facts_and_a_question() {
+    assert_answers(PARTIAL);
+}
+
+#[test]
+fn a_reply_that_no_simulation_gives_ends_the_answer() {
+    assert_answers(UNFIT);
+}
+
+#[test]
 #[ignore = "slow: .ci/run reports"]
-fn optimised_incidents_get_the_right_answer() {
+fn optimised_plans_begin_with_copies_and_leave_choices_to_the_operator() {
+    assert_answers(PLANNED);
+}
+
+/// Each change is to a field that no rule of the diagnosis names.
+#[test]
+fn an_unforeseen_difference_ends_the_answer() {
+    let text = std::fs::read_to_string(folder().join("cluster/out-of-memory.txt")).expect("a file");
+    for line in ["aof_last_bgrewrite_status:err", "master_failover_state:waiting-for-sync"] {
+        let changed = text.replacen("role:master\n", &format!("role:master\n{line}\n"), 1);
+        let (name, value) = line.split_once(':').expect("a field");
+        assert_report(&changed, 0, &["out of memory", &format!("has {name} `{value}`")], ADVICE);
+    }
+    assert_report(&text, 0, &["Plan:"], &["no simulation"]);
+}
+
+#[test]
+fn a_replica_that_would_evict_its_keys_is_not_promoted() {
+    let text = std::fs::read_to_string(folder().join("sentinel/no-quorum.txt")).expect("a file");
+    let with_limit = |limit: u32| {
+        let limit = format!("maxmemory:{limit}\nmaxmemory_policy:allkeys-lru");
+        text.replace("maxmemory:0\nmaxmemory_policy:noeviction", &limit)
+    };
+    assert_report(&with_limit(500_000), 0, &["would evict keys", "Raise the limit"], ADVICE);
+    assert_report(&with_limit(1_300_000), 0, &["Plan:", "would evict keys"], &["all is healthy"]);
+}
+
+#[test]
+fn keys_that_no_slot_accounts_for_are_named() {
+    let read = |name: &str| std::fs::read_to_string(folder().join(name)).expect("a file");
+    let mut text = read("cluster/link-down-for-hours.txt");
+    for slot in 5461..=10922 {
+        text += &format!("10.20.0.2:6379> cluster countkeysinslot {slot}\n5\n");
+    }
+    let copy = "-h 10.20.0.2 -p 6379 --rdb";
+    assert_report(&text, 0, &["10.20.0.2 has 2,690 keys that clients cannot read", copy], &[]);
+
+    let text = read("cluster/open-slot.txt").replacen("db0:", "db2:keys=15,expires=0\ndb0:", 1);
+    assert_report(&text, 0, &["outside database 0"], ADVICE);
+}
+
+fn assert_answers(incidents: &[Incident]) {
     let mut mistakes = Vec::new();
-    for incident in INCIDENTS {
+    for incident in incidents {
         let output = slotscope(["what-if"].into_iter().chain(incident.arguments.split(' ')));
         if let Some(mistake) = mistake(incident, &output) {
             mistakes.push(format!("{} {mistake}:\n{}", incident.arguments, output.text()));
@@ -184,7 +237,7 @@ fn optimised_saved_rehearsals_end_well() {
         assert_eq!(output.code, Some(0), "{}", output.text());
         run["verdict"]["standing"].clone()
     };
-    for incident in ["cluster/1-two-masters-down.txt", "sentinel/restart-wipes.txt"] {
+    for incident in ["cluster/link-down-for-hours.txt", "sentinel/no-quorum.txt"] {
         slotscope(["what-if", incident, "--save", &path]).has(&["slotscope play"]);
         assert_eq!(standing(), "healthy", "{incident}");
         // The plan begins with its caption. Without it, the outage goes on.

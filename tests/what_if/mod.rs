@@ -6,6 +6,7 @@ mod cut_off;
 mod formats;
 mod incidents;
 mod live;
+mod script;
 mod trouble;
 
 use std::io::Write as _;
@@ -206,7 +207,7 @@ fn judges_replies_of_a_sentinel() {
     // master back.
     assert!(text.contains("This change removes the only single point of failure:"), "{text}");
     assert!(
-        text.contains("# Start new sentinel 1 on b.")
+        text.contains("2. Start new sentinel 1 on b.")
             && text.contains("sentinel monitor mymaster 10.0.0.1 6379 2"),
         "{text}"
     );

@@ -55,18 +55,15 @@ fn without_a_slot() -> String {
 fn an_outage_is_the_whole_report_and_fails_every_gate() {
     let (code, text) = what_if(&quick(&["-", "--gate", "fatal = 9"]), &without_a_slot());
     assert_eq!(code, Some(1), "{text}");
-    assert!(text.starts_with("Clients cannot write."), "{text}");
-    assert!(text.contains("cluster addslots 42") && !text.contains("single"), "{text}");
+    assert!(text.starts_with("Clients cannot write to at least 5,461 slots."), "{text}");
+    assert!(text.contains("cluster countkeysinslot 42") && !text.contains("single"), "{text}");
     assert!(text.contains("`fatal = 9` failed: the deployment is already in trouble"), "{text}");
 }
 
 #[test]
-fn a_plan_begins_with_a_copy_and_does_not_promise_that_data_is_safe() {
-    let says = [
-        "Plan: copy every node's data, then",
-        "Real servers can lose data that a rehearsal keeps.\n\n # Copy the data of every node",
-    ];
-    assert_report(&without_a_slot(), 0, &says, &["destroys no data", "No write is lost"]);
+fn one_table_gets_the_facts_and_a_question_but_no_plan() {
+    let says = ["Slot 42 has no owner.", "10.0.0.2:6379 master not asked", "Change nothing yet"];
+    assert_report(&without_a_slot(), 0, &says, &["Plan", "addslots", "Left alone"]);
 }
 
 #[test]
@@ -78,11 +75,7 @@ fn json_has_the_trouble_and_the_question_in_english() {
     };
     let troubled = of(&without_a_slot());
     assert_eq!(troubled["trouble"]["standing"], "outage");
-    let notes = [
-        "Clients cannot write.",
-        "slot 42 has no owner",
-        "Plan: copy every node's data, then run CLUSTER ADDSLOTS on 10.0.0.1.",
-    ];
+    let notes = ["Clients cannot write to at least 5,461 slots.", "slot 42 has no owner"];
     assert_eq!(troubled["notes"], json!(notes));
     let healthy = of(NODES);
     assert_eq!(healthy.get("trouble"), Some(&Value::Null));
@@ -113,20 +106,11 @@ fn down(flags: &str, seconds: i64) -> String {
 }
 
 #[test]
-#[ignore = "slow: .ci/run reports"]
-fn optimised_one_view_of_a_lost_master_leads_to_the_question() {
+fn one_view_of_a_lost_master_leads_to_the_question() {
     let watched = super::sentinels().replacen("\"master\"", "\"s_down,o_down,master\"", 1);
-    let cases = [
-        (down("master", 1), "Do not start"),
-        (down("master,fail", 2), "Do not start"),
-        (down("master,fail", 60), "Do not start"),
-        // These sentinels have their quorum, and replace a stopped master before it is back.
-        (watched, "Do not run SENTINEL FAILOVER"),
-    ];
-    for (input, warning) in cases {
-        let output = rehearsed(&input, &[]);
-        output.has(&["no reply from 10.0.0.", "slotscope what-if redis://", warning]);
-        output.lacks(&["--cluster fix", "takeover", "single"]);
+    for input in [down("master", 1), down("master,fail", 2), down("master,fail", 60), watched] {
+        let says = ["The master 10.0.0.", "does not reply", "slotscope what-if redis://"];
+        assert_report(&input, 0, &says, &["Plan", "takeover", "single", "Left alone"]);
     }
 }
 
@@ -134,7 +118,7 @@ fn optimised_one_view_of_a_lost_master_leads_to_the_question() {
 #[ignore = "slow: .ci/run reports"]
 fn optimised_survey_in_an_outage_counts_the_lost_master() {
     let input = down("master,fail", 2);
-    rehearsed(&input, &["-v"]).has(&["no reply from 10.0.0.2", "5 single failures: 3 fatal"]);
+    rehearsed(&input, &["-v"]).has(&["10.0.0.2 does not reply", "5 single failures: 3 fatal"]);
     let output = rehearsed(&input, &["--format", "json"]);
     let all: Value = serde_json::from_str(&output.out).expect("JSON");
     assert_eq!(all["already_failing"], json!(["10.0.0.2:6379"]));
@@ -214,7 +198,7 @@ fn asks_the_masters_about_a_slot_that_is_open_on_a_replica() {
 fn optimised_open_slots_are_left_alone_while_a_master_cannot_be_reached() {
     let open = " 0-5460 [100->-0202020202020202020202020202020202020202]\n";
     let output = rehearsed(&down("master,fail", 2).replacen(" 0-5460\n", open, 1), &[]);
-    output.has(&["no reply from 10.0.0.2", "open migration of slot 100"]);
+    output.has(&["10.0.0.2 does not reply", "open migration of slot 100"]);
     output.lacks(&["--cluster fix", "cluster setslot"]);
 }
 
@@ -266,7 +250,7 @@ fn optimised_incomplete_replies_of_a_sentinel_get_a_warning() {
     rehearsed(&new, &[]).has(&["only begun to watch 10.0.0.1:6379", "Ask it again in 10 s"]);
     let lost = super::sentinels().replacen("\"master\"", "\"s_down,master\"", 1);
     let (lone, _) = lost.split_once("name\n10.0.0.2").expect("a replica");
-    rehearsed(lone, &[]).has(&["No reply from 10.0.0.1", "add the reply to `sentinel sentinels"]);
+    rehearsed(lone, &[]).has(&["10.0.0.1 does not reply", "add the reply to `sentinel sentinels"]);
 }
 
 #[test]

@@ -21,6 +21,7 @@ pub(in crate::advice) const CHECKS: &[Check] =
 fn find_members(w: &World, diagnosis: &mut Diagnosis) {
     let nodes: Vec<HostId> = w.node_hosts().filter(|&node| has_run(w, node)).collect();
     let has_cluster = nodes.iter().any(|&node| has_slots(w, node));
+    let counts_loners = diagnosis.scope.counts_loners;
     let is_member = |&node: &HostId| {
         // A running node that is listed under an earlier id is expected back.
         let is_it = |id: NodeId| {
@@ -30,7 +31,7 @@ fn find_members(w: &World, diagnosis: &mut Diagnosis) {
         let lists = |bus: &Bus| bus.in_order().any(|row| is_it(row.id));
         let is_listed = || views(w, &nodes).any(|(other, bus)| other != node && lists(bus));
         match w.bus(node) {
-            Some(bus) => bus.nodes.len() > 1 || bus.me().may_vote() || is_listed(),
+            Some(bus) => counts_loners || bus.nodes.len() > 1 || bus.me().may_vote() || is_listed(),
             None => is_listed() || claims_free_slots(w, node, &nodes),
         }
     };
@@ -143,7 +144,7 @@ fn check_views(w: &World, diagnosis: &mut Diagnosis) {
                 outdated.push(node);
             }
         }
-        for &slot in bus.migrating_to.keys().chain(bus.importing_from.keys()) {
+        for slot in unfinished_slots(w, node, &diagnosis.scope.slots_in_doubt) {
             open.insert(slot);
             migrating.insert(node);
         }
@@ -159,6 +160,17 @@ fn check_views(w: &World, diagnosis: &mut Diagnosis) {
     }
     let ghosts = views(w, &members).flat_map(|(_, bus)| stale_ids(w, bus));
     diagnosis.add(ProblemKind::Ghosts, ghosts.filter_map(|id| w.names.owner(id)));
+}
+
+/// Returns the open slots of a node, and those of `doubtful` in which it has another master's keys.
+pub(super) fn unfinished_slots(w: &World, node: HostId, doubtful: &SlotSet) -> Vec<u16> {
+    let Some((server, bus)) = w.server(node).zip(w.bus(node)) else { return Vec::new() };
+    let mut slots =
+        Vec::from_iter(bus.migrating_to.keys().chain(bus.importing_from.keys()).copied());
+    if let Some(own) = w.claimed(node) {
+        slots.extend(doubtful.without(own).iter().filter(|&slot| server.db.has_keys_in_slot(slot)));
+    }
+    slots
 }
 
 /// Returns whether a table has a node under its current id and address.

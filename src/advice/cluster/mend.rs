@@ -2,8 +2,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::checks::{knows, replica_counts, stale_ids};
-use super::{has_slots, master_of, views};
+use super::checks::{knows, replica_counts, stale_ids, unfinished_slots};
+use super::{has_slots, master_of, node_with_id, views};
 use crate::advice::SMALLEST_CLUSTER;
 use crate::advice::diagnosis::{Diagnosis, ProblemKind};
 use crate::advice::operator::Operator;
@@ -36,7 +36,7 @@ pub(super) fn mend(operator: &mut Operator<'_>) -> Option<()> {
     assign_slots(operator, members);
     attach_replicas(operator, &diagnosis)?;
     forget_stale_ids(operator, members);
-    close_slots(operator, members)
+    close_slots(operator, &diagnosis)
 }
 
 fn create_cluster(operator: &mut Operator<'_>, nodes: &[HostId]) -> Option<()> {
@@ -86,8 +86,7 @@ fn meet_all(operator: &mut Operator<'_>, members: &[HostId]) -> Option<()> {
         }
         let now = w.hosts[node].clock.read(w.now()).ms();
         for &(id, until) in bus.blacklist.iter().filter(|(_, until)| *until > now) {
-            let Some(other) = super::node_with_id(w, id).filter(|other| members.contains(other))
-            else {
+            let Some(other) = node_with_id(w, id).filter(|other| members.contains(other)) else {
                 continue;
             };
             if w.hosts[node].rules.cluster.forget_gossiped {
@@ -154,9 +153,10 @@ fn assign_slots(operator: &mut Operator<'_>, members: &[HostId]) {
         let w = operator.world();
         let is_owned = |bus: &Bus| slots.iter().any(|slot| bus.owners.get(slot).is_some());
         let is_contested = views(w, members).any(|(_, bus)| is_owned(bus));
-        if is_contested {
-            change_slots(operator, master, &slots, DELETE);
-        }
+        let is_taken =
+            |slot: &u16| w.bus(master).is_some_and(|bus| bus.owners.get(*slot).is_some());
+        let taken: SlotSet = slots.iter().filter(is_taken).collect();
+        change_slots(operator, master, &taken, DELETE);
         change_slots(operator, master, &slots, ["CLUSTER ADDSLOTS", "CLUSTER ADDSLOTSRANGE"]);
         if is_contested {
             doubted.insert(master);
@@ -246,28 +246,68 @@ fn forget_stale_ids(operator: &mut Operator<'_>, members: &[HostId]) {
     }
 }
 
-/// Ends all migrations. redis-cli is only needed if keys have to move.
-fn close_slots(operator: &mut Operator<'_>, members: &[HostId]) -> Option<()> {
-    let w = operator.world();
+/// Ends all migrations.
+fn close_slots(operator: &mut Operator<'_>, diagnosis: &Diagnosis) -> Option<()> {
+    let members = &diagnosis.members;
     let mut open = BTreeSet::new();
-    for (node, bus) in views(w, members) {
+    for (node, _) in views(operator.world(), members) {
+        open.extend(unfinished_slots(operator.world(), node, &diagnosis.scope.slots_in_doubt));
+    }
+    for slot in open {
+        finish_migration(operator, members, slot)?;
+        let w = operator.world();
+        let is_open = |(_, bus): &(HostId, &Bus)| {
+            bus.migrating_to.contains_key(&slot) || bus.importing_from.contains_key(&slot)
+        };
         // A replica has the open slots of its master.
-        let master = master_of(w, node).unwrap_or(node);
-        for &slot in bus.migrating_to.keys().chain(bus.importing_from.keys()) {
-            open.insert((slot, master));
+        let nodes = views(w, members).filter(is_open);
+        let masters = nodes.map(|(node, _)| master_of(w, node).unwrap_or(node));
+        for master in BTreeSet::from_iter(masters) {
+            operator.command(master, "CLUSTER SETSLOT", [Word::of(slot), Word::of("stable")]);
         }
     }
-    let has_stray_keys = |&&(slot, node): &&(u16, HostId)| {
-        let owns = w.claimed(node).is_some_and(|slots| slots.contains(slot));
-        !owns && w.server(node).is_some_and(|server| server.db.has_keys_in_slot(slot))
-    };
-    if let Some(&(_, node)) = open.iter().find(has_stray_keys) {
-        operator.wait(Condition::ClusterOk(node))?;
-        return operator
-            .take_step(Step::Tool { name: "fix", arguments: vec![Word::Address(node)] });
-    }
-    for (slot, node) in open {
-        operator.command(node, "CLUSTER SETSLOT", [Word::of(slot), Word::of("stable")]);
-    }
     Some(())
+}
+
+/// Moves a slot to the master that has some of its keys, or may get some at any moment. Closing
+/// the slot in any other way would strand these keys. Returns `None` if two masters have some.
+fn finish_migration(operator: &mut Operator<'_>, members: &[HostId], slot: u16) -> Option<()> {
+    let w = operator.world();
+    let owns = |node: &HostId| w.claimed(*node).is_some_and(|slots| slots.contains(slot));
+    let source = members.iter().copied().find(owns)?;
+    let mut holders = Vec::new();
+    let mut importer = None;
+    for (node, bus) in views(w, members) {
+        if node == source || !bus.me().is_master() {
+            continue;
+        }
+        if w.server(node).is_some_and(|server| server.db.has_keys_in_slot(slot)) {
+            holders.push(node);
+        } else if bus.importing_from.contains_key(&slot) {
+            importer = Some(node);
+        }
+    }
+    // A target that was replaced has passed its keys on, but not the open slot.
+    let destination = w.bus(source).and_then(|bus| node_with_id(w, *bus.migrating_to.get(&slot)?));
+    let successor = destination.map(|node| master_of(w, node).unwrap_or(node));
+    let target = match (&holders[..], importer.or(successor).filter(|&node| node != source)) {
+        (&[holder], _) => holder,
+        ([], Some(importer)) => importer,
+        ([], None) => return Some(()),
+        _ => return None,
+    };
+    let set = |state: &str, node: HostId| [Word::of(slot), Word::of(state), Word::Id(node)];
+    if !operator.steps().is_empty() {
+        operator.wait(Condition::KnowsMaster { node: target, master: source })?;
+        operator.wait(Condition::KnowsMaster { node: source, master: target })?;
+        operator.wait(Condition::ClusterOk(source))?;
+        operator.wait(Condition::ClusterOk(target))?;
+    }
+    operator.command(target, "CLUSTER SETSLOT", set("importing", source));
+    operator.command(source, "CLUSTER SETSLOT", set("migrating", target));
+    operator.take_step(Step::MoveKeys { slot, from: source, to: target })?;
+    operator.command(target, "CLUSTER SETSLOT", set("node", target));
+    operator.command(source, "CLUSTER SETSLOT", set("node", target));
+    // Replicas close the slot when their masters' commands reach them.
+    operator.wait(Condition::ClusterOk(source))
 }

@@ -2,10 +2,10 @@
 
 use super::checks::saved_masters;
 use super::mend::mend;
-use super::views;
+use super::{has_slots, master_of, views};
 use crate::advice::diagnosis::ProblemKind;
 use crate::advice::operator::{Approach, Intent, Operator, partitions};
-use crate::advice::remedy::{Condition, Step};
+use crate::advice::remedy::Condition;
 use crate::explain::copies::{cluster_holders, has_all_of};
 use crate::explain::last_owners;
 use crate::trace::{HostId, NodeId};
@@ -46,6 +46,12 @@ impl Shard {
         let observer = buses.find(|bus| bus.find(self.id).is_some_and(|r| bus.row(r).may_vote()));
         let holders = cluster_holders(w, self.master, self.id, observer);
         holders.iter().map(|holder| holder.host).collect()
+    }
+
+    /// Returns the candidate whose data has to be kept, or else the one with the most.
+    fn heir(&self, operator: &Operator<'_>) -> Option<HostId> {
+        let candidates = self.candidates(operator.world());
+        operator.kept_among(&candidates).or(candidates.first().copied())
     }
 }
 
@@ -96,8 +102,7 @@ fn replace_stopped_masters(operator: &mut Operator<'_>, command: &'static str) -
     operator.repair_running_nodes()?;
     let w = operator.world();
     let gone = Shard::all(w).into_iter().filter(|shard| shard.is_gone(w));
-    let heirs: Vec<HostId> =
-        gone.filter_map(|shard| shard.candidates(w).first().copied()).collect();
+    let heirs: Vec<HostId> = gone.filter_map(|shard| shard.heir(operator)).collect();
     promote(operator, &heirs, command)?;
     restore(operator)
 }
@@ -108,9 +113,14 @@ fn replace_masters_that_lack_data(operator: &mut Operator<'_>) -> Option<()> {
     let w = operator.world();
     let mut heirs = Vec::new();
     for shard in Shard::all(w) {
-        let best = shard.candidates(w).first().copied();
-        let is_new_node = w.node_id(shard.master) != Some(shard.id);
-        heirs.extend(best.filter(|&heir| is_new_node || !has_all_of(w, shard.master, heir)));
+        let Some(heir) = shard.heir(operator) else { continue };
+        let is_better = match operator.kept_among(&[shard.master, heir]) {
+            Some(kept) => kept == heir,
+            None => !has_all_of(w, shard.master, heir),
+        };
+        if is_better || w.node_id(shard.master) != Some(shard.id) {
+            heirs.push(heir);
+        }
     }
     promote(operator, &heirs, TAKEOVER)?;
     restore(operator)
@@ -160,13 +170,22 @@ fn promote(operator: &mut Operator<'_>, heirs: &[HostId], command: &'static str)
     }
     for &heir in heirs {
         if command == FORCE && unconfirmed.contains(&heir) {
-            // Masters deny their votes until they, too, have learned that it is a replica.
-            let attempt = Step::Command { node: heir, name: FORCE, arguments: Vec::new() };
-            operator.take_step(Step::Retry(Box::new(attempt), vec![heir]))?;
-            continue;
+            wait_for_the_voters(operator, heir)?;
         }
         operator.command(heir, command, []);
         operator.wait_briefly(Condition::IsMaster(vec![heir]))?;
+    }
+    Some(())
+}
+
+/// Masters deny their votes until they have learned that a node is a replica.
+fn wait_for_the_voters(operator: &mut Operator<'_>, replica: HostId) -> Option<()> {
+    let w = operator.world();
+    let master = master_of(w, replica)?;
+    let mut voters = operator.diagnosis().members;
+    voters.retain(|&node| w.hosts[node].is_active() && has_slots(w, node));
+    for node in voters {
+        operator.wait_briefly(Condition::KnowsReplica { node, master, replica })?;
     }
     Some(())
 }

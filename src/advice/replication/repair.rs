@@ -136,14 +136,21 @@ fn promote_by_hand(
     let mut promoted = Vec::new();
     for set in ReplicationSet::all(operator.world()) {
         let w = operator.world();
-        let Some(heir) = choose(w, &set, &set.servers) else { continue };
-        if heir == set.expected_master(w) && set.masters(w).eq([heir]) {
+        let kept = operator.kept_among(&set.servers);
+        let Some(heir) = kept.or_else(|| choose(w, &set, &set.servers)) else { continue };
+        if heir == set.expected_master(w) && set.masters(w).all(|master| master == heir) {
             continue;
         }
-        // A sentinel that comes back later would undo the promotion.
-        operator.bring_back(&set.sentinels)?;
         authorize_sentinels(operator, &set);
-        let settings = stop_monitoring(operator, &set, &set.sentinels);
+        let mut settings = stop_monitoring(operator, &set, &set.sentinels);
+        // A sentinel that came back later would undo the promotion, and two that are back at the
+        // same time could promote another replica.
+        for &sentinel in &set.sentinels {
+            if !operator.world().hosts[sentinel].is_active() {
+                operator.bring_back(&[sentinel])?;
+                settings.extend(stop_monitoring(operator, &set, &[sentinel]));
+            }
+        }
         operator.bring_back(&[heir])?;
         // The sentinels may have demoted a second master since the evidence was taken.
         if !operator.is_in_a_run() && master_of(operator.world(), heir).is_none() {
@@ -176,7 +183,8 @@ fn serve_on_one_side(operator: &mut Operator<'_>, number: usize) -> Option<()> {
     };
     for set in sets_without_master(operator) {
         let servers = here(&set.servers);
-        let heir = best_candidate(operator.world(), &set, &servers)?;
+        let kept = operator.kept_among(&servers);
+        let heir = kept.or_else(|| best_candidate(operator.world(), &set, &servers))?;
         authorize_sentinels(operator, &set);
         let settings = stop_monitoring(operator, &set, &here(&set.sentinels));
         make_master(operator, heir)?;
@@ -265,7 +273,7 @@ fn authorize_sentinels(operator: &mut Operator<'_>, set: &ReplicationSet) {
         let wanted = password(operator.world(), head);
         let is_wrong = !wanted.is_empty() && settings.auth_pass.as_deref() != Some(wanted);
         if is_wrong && settings.auth_user.is_none() {
-            let words = [Word::of(&set.group), Word::of("auth-pass"), Word::Password(head)];
+            let words = [vec![Word::of(&set.group)], login(operator, head)].concat();
             operator.command(sentinel, "SENTINEL SET", words);
         }
         user = Some(settings.auth_user.unwrap_or_else(|| DEFAULT.into()));
@@ -290,8 +298,10 @@ fn stop_monitoring(
     let w = operator.world();
     let with_settings = |sentinel: HostId| Some((sentinel, set.settings(w, sentinel)?));
     let settings: Vec<_> = active_nodes(w, sentinels).filter_map(with_settings).collect();
-    for (sentinel, _) in &settings {
-        operator.command(*sentinel, "SENTINEL REMOVE", [Word::of(&set.group)]);
+    let mut watchers = Vec::from_iter(set.monitoring_sentinels(w).map(|(sentinel, ..)| sentinel));
+    watchers.retain(|sentinel| sentinels.contains(sentinel));
+    for sentinel in watchers {
+        operator.command(sentinel, "SENTINEL REMOVE", [Word::of(&set.group)]);
     }
     settings
 }
@@ -308,7 +318,7 @@ fn start_monitoring(
         operator.command(*sentinel, "SENTINEL MONITOR", words);
     }
     for (sentinel, old) in settings {
-        let words = forgotten_settings(operator.world(), old, master);
+        let words = forgotten_settings(operator, old, master);
         if !words.is_empty() {
             operator.command(
                 *sentinel,
@@ -328,7 +338,7 @@ fn start_monitoring(
 }
 
 /// Returns the arguments of SENTINEL SET for the settings that differ from the defaults.
-fn forgotten_settings(w: &World, old: &MonitorConf, master: HostId) -> Vec<Word> {
+fn forgotten_settings(operator: &Operator<'_>, old: &MonitorConf, master: HostId) -> Vec<Word> {
     let new = MonitorConf::new("", "", 0, 0);
     let mut words = Vec::new();
     for (name, value, default) in [
@@ -347,8 +357,18 @@ fn forgotten_settings(w: &World, old: &MonitorConf, master: HostId) -> Vec<Word>
     if let Some(user) = &old.auth_user {
         words.extend(["auth-user", user].map(Word::of));
     }
-    if !password(w, master).is_empty() {
-        words.extend([Word::of("auth-pass"), Word::Password(master)]);
+    if !password(operator.world(), master).is_empty() {
+        words.extend(login(operator, master));
+    }
+    words
+}
+
+/// Returns the arguments of SENTINEL SET with which sentinels log in to a server. Of real servers,
+/// only the operator's own login is known.
+fn login(operator: &Operator<'_>, server: HostId) -> Vec<Word> {
+    let mut words = vec![Word::of("auth-pass"), Word::Password(server)];
+    if !operator.is_in_a_run() {
+        words.extend([Word::of("auth-user"), Word::User(server)]);
     }
     words
 }

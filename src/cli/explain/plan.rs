@@ -30,7 +30,7 @@ impl Rehearsed {
         if let Some(forecast) = self.advice.forecast() {
             report.text(forecast);
         }
-        self.advice.add_to(report, directory, true);
+        self.advice.add_to(report, directory);
     }
 
     /// Returns the forecast and the headline of the plan, as far as they exist.

@@ -11,7 +11,7 @@ use super::rows::{CLASSES, FailedUnit, FailureRow, Noun};
 use super::{
     Format, Input, Job, MAX_MOVES, WhatIfArgs, already_down_note, conclude, join_errors, output,
 };
-use super::{outage_json, start_job, version_json};
+use super::{outage_json, version_json};
 use crate::base::{Dur, tr};
 use crate::production::what_if::grow::{add_host, add_masters};
 use crate::production::what_if::procedure::Rehearsed;
@@ -60,20 +60,21 @@ pub(super) fn run(
     args: &WhatIfArgs,
     paste: &Input,
     hosts: Option<&Input>,
+    mut present: CurrentState,
+    job: Job,
 ) -> Result<ExitCode, String> {
     let read = || Layout::read(&paste.name, paste.text.as_bytes()).map_err(join_errors);
     let mut layout = match args.format.read_localized(read) {
         Ok(layout) => layout,
-        Err(error) => return present::report_without_layout(args, paste, error),
+        Err(error) => return present::report_without_layout(args, paste, present, error),
     };
     layout.version = args.version_of(&paste.text);
     if let Some(hosts) = hosts {
         layout = args.format.read_localized(|| with_hosts(layout.clone(), hosts))?;
     }
-    let job = start_job();
-    let present = CurrentState::of(args, paste, is_master_down(&layout), &job);
+    present.lacks_master = is_master_down(&layout);
     if !present.needs_survey(args) {
-        return present.show_without_survey(args, &job);
+        return present.conclude(args, Vec::new(), job.is_stopped(), None);
     }
     let mut survey = Survey::new(&layout, !args.single, &job);
     survey.simulate(args.node_timeout, args.trials, &job)?;
@@ -87,7 +88,7 @@ pub(super) fn run(
     let findings = Findings { args, survey, present, advice, stopped };
     let summary = findings.summary();
     match args.format {
-        Format::Text => output::show(&summary.report(args.show))?,
+        Format::Text => summary.present.show_next(&summary.report(args))?,
         Format::Json => args.format.lang().scope(|| output::json(&findings.json()))?,
     }
     conclude(args, &summary)

@@ -20,6 +20,7 @@ use crate::redis::rules::Version;
 use crate::report::with_help;
 use gate::Gate;
 use live::Target;
+use present::CurrentState;
 use report::Summary;
 
 mod cluster;
@@ -51,15 +52,17 @@ mod sentinels;
 pub struct WhatIfArgs {
     #[arg(value_name = "NODES", required_unless_present = "collect", help = tr!(
         "The address of a node or a sentinel, as `redis://HOST:PORT`, to ask all processes with \
-         read-only commands. The password is read from REDISCLI_AUTH. Or a file with the output of \
+         read-only commands. Further addresses add processes that nobody lists. The password is \
+         read from REDISCLI_AUTH. Or a file with the output of \
          CLUSTER NODES or `redis-cli --cluster check`, a nodes.conf, or the replies to SENTINEL \
          MASTERS, REPLICAS and SENTINELS for one master; `-` reads standard input",
-        "某个节点或哨兵的地址，写成 `redis://HOST:PORT`，将用只读命令询问所有进程，密码取自 \
+        "某个节点或哨兵的地址，写成 `redis://HOST:PORT`，将用只读命令询问所有进程。\
+         没有被任何进程列出的进程，可以再追加地址。密码取自 \
          REDISCLI_AUTH。也可以是文件，内容为 CLUSTER NODES 或 `redis-cli --cluster check` 的输出、\
          nodes.conf，或针对一个主节点的 SENTINEL MASTERS、REPLICAS 和 SENTINELS 回复；\
          `-` 表示标准输入"
     ))]
-    nodes: Option<PathBuf>,
+    nodes: Vec<PathBuf>,
     #[arg(long, help = tr!(
         "Print a shell script that asks all processes with redis-cli, for pods or TLS. NODES is \
          the first address to ask [default: 127.0.0.1:6379]",
@@ -118,6 +121,11 @@ pub struct WhatIfArgs {
         "把方案的演练保存为场景文件"
     ))]
     save: Option<PathBuf>,
+    #[arg(long, value_name = "FILE", conflicts_with = "collect", help = tr!(
+        "Write the plan as a shell script that copies the data first, and checks each step",
+        "把方案写成 shell 脚本：先备份数据，并检查每一步"
+    ))]
+    script: Option<PathBuf>,
     #[arg(long, value_name = "VERSION", value_parser = output::parse_version, help = tr!(
         "Redis or Valkey version to simulate, such as valkey-9.1 [default: detected from the \
          input, or redis-7.0]",
@@ -129,6 +137,10 @@ pub struct WhatIfArgs {
 }
 
 impl WhatIfArgs {
+    fn targets(&self) -> Result<Vec<Target>, String> {
+        self.nodes.iter().map(|url| Target::parse(&url.to_string_lossy())).collect()
+    }
+
     /// Returns the version to simulate: `--version` if given, else the one detected in the input,
     /// else the default.
     fn version_of(&self, text: &str) -> Version {
@@ -160,21 +172,33 @@ fn parse_node_timeout(text: &str) -> Result<u64, String> {
 struct Input {
     name: String,
     text: String,
+    /// The user with whom a live deployment was asked.
+    user: Option<String>,
 }
 
 impl Input {
     fn read(path: &Path) -> Result<Input, String> {
-        Ok(Input { name: path.display().to_string(), text: read_paste(path)? })
+        Ok(Input { name: path.display().to_string(), text: read_paste(path)?, user: None })
     }
 
-    /// Reads the replies from a file, or asks the deployment if NODES is a URL.
+    /// Reads the replies from a file, or asks the deployment if NODES are URLs.
     fn read_or_collect(args: &WhatIfArgs) -> Result<Input, String> {
-        let path = args.nodes.clone().unwrap_or_default();
+        let path = args.nodes.first().cloned().unwrap_or_default();
         let name = path.to_string_lossy();
         if name.contains("://") {
-            let target = Target::parse(&name)?;
-            let text = live::collect(&target, args.master.as_deref())?;
-            return Ok(Input { name: target.address.to_string(), text });
+            let targets = args.targets()?;
+            let text = live::collect(&targets, args.master.as_deref())?;
+            let user = targets.iter().find_map(|target| target.user.clone());
+            return Ok(Input { name: targets[0].address.to_string(), text, user });
+        }
+        if args.nodes.len() > 1 {
+            return Err(with_help(
+                tr!("only one file can be read", "只能读取一个文件"),
+                tr!(
+                    "join the files with `cat`, or write addresses as `redis://HOST:PORT`",
+                    "请用 `cat` 合并文件；如果是地址，请写成 `redis://HOST:PORT`"
+                ),
+            ));
         }
         if args.master.is_some() {
             output::warn(tr!("--master has no effect on a file", "--master 对文件不起作用"));
@@ -190,36 +214,33 @@ impl Input {
             _ => error,
         })
     }
+}
 
-    /// Returns the nodes' `cluster-node-timeout` in ms. If they differ, it warns and returns the
-    /// longest.
-    fn node_timeout(&self) -> Option<u64> {
-        const SETTING: &str = "cluster-node-timeout";
-        if !self.text.contains(SETTING) || is_sentinel(&self.text) {
-            return None;
-        }
-        let mut timeouts = BTreeSet::new();
-        for witness in Evidence::read(&self.name, &self.text).ok()?.witnesses {
-            timeouts.extend(witness.fields.get(SETTING).and_then(|ms| ms.parse::<u64>().ok()));
-        }
-        let shortest = *timeouts.first()?;
-        let longest = *timeouts.last()?;
-        let simulated = longest.clamp(*NODE_TIMEOUTS_MS.start(), *NODE_TIMEOUTS_MS.end());
-        if shortest != longest {
-            output::warn(tr!(
-                "the nodes' {SETTING} ranges from {shortest} to {longest}, but {simulated} is \
-                 simulated for all",
-                "各节点的 {SETTING} 从 {shortest} 到 {longest} 不等，模拟时统一使用 {simulated}"
-            ));
-        } else if simulated != longest {
-            output::warn(tr!(
-                "the nodes' {SETTING} is {longest}, but {simulated} is simulated, which is the \
-                 limit",
-                "节点的 {SETTING} 是 {longest}，超出了可模拟的范围，模拟时使用 {simulated}"
-            ));
-        }
-        Some(simulated)
+/// Returns the nodes' `cluster-node-timeout` in ms. If they differ, it warns and returns the
+/// longest.
+fn node_timeout(evidence: &Evidence) -> Option<u64> {
+    const SETTING: &str = "cluster-node-timeout";
+    let mut timeouts = BTreeSet::new();
+    for witness in &evidence.witnesses {
+        timeouts.extend(witness.fields.get(SETTING).and_then(|ms| ms.parse::<u64>().ok()));
     }
+    let shortest = *timeouts.first()?;
+    let longest = *timeouts.last()?;
+    let simulated = longest.clamp(*NODE_TIMEOUTS_MS.start(), *NODE_TIMEOUTS_MS.end());
+    if shortest != longest {
+        output::warn(tr!(
+            "the nodes' {SETTING} ranges from {shortest} to {longest}, but {simulated} is \
+                 simulated for all",
+            "各节点的 {SETTING} 从 {shortest} 到 {longest} 不等，模拟时统一使用 {simulated}"
+        ));
+    } else if simulated != longest {
+        output::warn(tr!(
+            "the nodes' {SETTING} is {longest}, but {simulated} is simulated, which is the \
+                 limit",
+            "节点的 {SETTING} 是 {longest}，超出了可模拟的范围，模拟时使用 {simulated}"
+        ));
+    }
+    Some(simulated)
 }
 
 pub fn run(args: &WhatIfArgs) -> ExitCode {
@@ -231,35 +252,34 @@ fn try_run(args: &WhatIfArgs) -> Result<ExitCode, String> {
         return print_script(args);
     }
     let paste = Input::read_or_collect(args)?;
-    let node_timeout = args.given_node_timeout.or_else(|| paste.node_timeout());
+    // Whatever is wrong with the text, the survey says it better.
+    let evidence = args.format.lang().scope(|| Evidence::read(&paste.name, &paste.text));
+    let evidence = evidence.unwrap_or_default();
+    let node_timeout = args.given_node_timeout.or_else(|| node_timeout(&evidence));
     let args =
         &WhatIfArgs { node_timeout: node_timeout.unwrap_or(NODE_TIMEOUT_MS), ..args.clone() };
     let hosts = args.hosts.as_deref().map(Input::read).transpose()?;
-    if let Some(path) = &args.save {
+    for path in args.save.iter().chain(&args.script) {
         check_writable(path)?;
     }
-    if let Some(Input { name, text }) = &hosts
+    if let Some(Input { name, text, .. }) = &hosts
         && !args.gate.is_empty()
     {
         host_map::check_for_gate(text).map_err(|e| format!("{name}: {e}"))?;
     }
+    let job = Job::new(0, &tr!("trials", "次试验"));
+    let present = CurrentState::examine(args, &paste, &evidence, &job)?;
     if is_sentinel(&paste.text) {
-        sentinels::run(args, &paste, hosts.as_ref())
+        sentinels::run(args, &paste, hosts.as_ref(), present, job)
     } else {
-        cluster::run(args, &paste, hosts.as_ref())
+        cluster::run(args, &paste, hosts.as_ref(), present, job)
     }
 }
 
 fn print_script(args: &WhatIfArgs) -> Result<ExitCode, String> {
-    let target =
-        args.nodes.as_ref().map(|url| Target::parse(&url.to_string_lossy())).transpose()?;
-    let script = live::script(target.as_ref(), args.master.as_deref());
+    let script = live::script(&args.targets()?, args.master.as_deref());
     output::print(|out| out.write_all(script.as_bytes()))?;
     Ok(ExitCode::SUCCESS)
-}
-
-fn start_job() -> Job {
-    Job::new(0, &tr!("trials", "次试验"))
 }
 
 /// Ends a report that has a survey, and returns the exit code.

@@ -1,28 +1,30 @@
 //! The state that the deployment is in now. Trouble comes before the survey of further failures.
 
+use std::io::Write as _;
 use std::path::Path;
 use std::process::ExitCode;
 
 use serde::Serialize;
 use serde_json::{Value, json};
 
-use super::{Format, Input, Job, WhatIfArgs, output, start_job, version_json};
+use super::{Format, Input, Job, WhatIfArgs, output, version_json};
 use crate::base::tr;
+use crate::cli::{ExitOnCtrlC, progress_bar};
 use crate::files::{shell_quote, write_whole};
 use crate::production::evidence::{Evidence, Witness};
-use crate::production::trouble::{Assumptions, Question, Trouble, question};
+use crate::production::trouble::{Assumptions, Calm, Present, Question, Trouble};
 use crate::production::what_if::{procedure::Rehearsed, sentinels::is_sentinel};
-use crate::report::{Report, Tone, split_help};
+use crate::report::{Report, split_help};
 use crate::scenario;
 
 pub(super) struct CurrentState {
-    trouble: Option<Trouble>,
+    trouble: Option<Box<Trouble>>,
     /// `None` if all processes have been asked.
     question: Option<Question>,
+    /// See [`Calm::doubts`].
+    doubts: Vec<String>,
     /// Whether the survey would start from a deployment that lacks a master.
-    lacks_master: bool,
-    /// Whether Ctrl-C has interrupted the rehearsals.
-    is_stopped: bool,
+    pub lacks_master: bool,
 }
 
 /// The fields that the present state adds to the JSON of a report.
@@ -33,24 +35,71 @@ pub(super) struct Fields<'a> {
 }
 
 impl CurrentState {
-    /// Reads the evidence, and rehearses the remedies for any trouble that it shows.
-    pub fn of(args: &WhatIfArgs, paste: &Input, lacks_master: bool, job: &Job) -> CurrentState {
+    /// Prints the facts about any trouble at once. Then rehearses the remedies, and prints the
+    /// result.
+    pub fn examine(
+        args: &WhatIfArgs,
+        paste: &Input,
+        evidence: &Evidence,
+        job: &Job,
+    ) -> Result<CurrentState, String> {
+        let lang = args.format.lang();
         let assumed = Assumptions {
             version: args.version_of(&paste.text),
             node_timeout_ms: args.node_timeout,
+            user: paste.user.clone(),
         };
-        let mut present =
-            CurrentState { trouble: None, question: None, lacks_master, is_stopped: false };
-        args.format.lang().scope(|| {
-            if let Ok(evidence) = Evidence::read(&paste.name, &paste.text)
-                && !evidence.witnesses.iter().any(names_several_masters)
-            {
-                present.trouble = Trouble::of(&evidence, assumed, job);
-                present.question = question(&evidence, assumed);
+        let present = if evidence.witnesses.iter().any(names_several_masters) {
+            Present::Calm(Calm::default())
+        } else {
+            lang.scope(|| Present::of(evidence, &assumed))
+        };
+        let mut trouble = match present {
+            Present::Troubled(trouble) => trouble,
+            Present::Calm(Calm { question, doubts }) => {
+                return Ok(CurrentState { trouble: None, question, doubts, lacks_master: false });
             }
-        });
-        present.is_stopped = job.is_stopped();
-        present
+        };
+        let is_text = args.format == Format::Text;
+        if is_text {
+            let mut report = output::report();
+            trouble.add_facts(&mut report);
+            output::show(&report)?;
+        }
+        lang.scope(|| rehearse(&mut trouble, evidence, job));
+        let mut report = output::report();
+        trouble.add_outlook(&mut report);
+        if !trouble.script().is_empty() {
+            add_script_hint(&mut report, args);
+        }
+        let question = trouble.question();
+        let state = CurrentState {
+            trouble: Some(trouble),
+            question,
+            doubts: Vec::new(),
+            lacks_master: false,
+        };
+        if is_text {
+            state.show_next(&report)?;
+        }
+        Ok(state)
+    }
+
+    /// Prints a report, apart from what has been printed about the trouble.
+    pub fn show_next(&self, report: &Report) -> Result<(), String> {
+        if self.has_trouble() && !report.is_quiet() && !report.is_empty() {
+            output::print(|out| writeln!(out))?;
+        }
+        output::show(report)
+    }
+
+    /// Returns whether all processes have been asked, and a simulation gives the same replies.
+    pub fn is_verified(&self) -> bool {
+        self.question.is_none() && self.doubts.is_empty()
+    }
+
+    pub fn doubts(&self) -> &[String] {
+        &self.doubts
     }
 
     /// Returns whether nothing is known to be wrong, so that the deployment may be rearranged.
@@ -60,23 +109,11 @@ impl CurrentState {
 
     /// Returns whether the trouble is so serious that further failures hardly matter.
     pub fn is_urgent(&self) -> bool {
-        self.trouble.as_ref().is_some_and(|trouble| trouble.is_outage() || self.lacks_master)
+        self.trouble.as_ref().is_some_and(|trouble| trouble.is_urgent() || self.lacks_master)
     }
 
     pub fn needs_survey(&self, args: &WhatIfArgs) -> bool {
         !self.is_urgent() || args.format == Format::Json || output::report().is_verbose()
-    }
-
-    /// Adds the trouble and what to do about it, if there is any.
-    pub fn add_trouble(&self, report: &mut Report) {
-        let Some(trouble) = &self.trouble else { return };
-        if self.is_stopped {
-            report.answer(Tone::Warning, trouble.verdict());
-            report.warning(tr!("stopped during the rehearsals", "演练被中断"));
-        } else {
-            trouble.add_to(report);
-        }
-        report.blank();
     }
 
     pub fn has_trouble(&self) -> bool {
@@ -93,35 +130,17 @@ impl CurrentState {
     pub fn json(&self) -> Fields<'_> {
         Fields {
             question: self.question.as_ref(),
-            trouble: self.trouble.as_ref().map(Trouble::json),
+            trouble: self.trouble.as_deref().map(Trouble::json),
         }
     }
 
     /// Returns the first entries of `notes` in JSON: the verdict, the facts and the plans.
     pub fn json_notes(&self) -> Vec<String> {
-        let Some(trouble) = &self.trouble else { return Vec::new() };
-        let mut notes = vec![trouble.verdict()];
-        notes.extend(trouble.facts());
-        notes.extend(
-            trouble.json()["advice"]["plans"].as_array().into_iter().flatten().map(plan_headline),
-        );
-        notes
+        let Some(trouble) = &self.trouble else { return self.doubts.clone() };
+        [vec![trouble.verdict()], trouble.facts().to_vec(), trouble.headlines()].concat()
     }
 
-    /// Prints a report that has no survey.
-    pub fn show_without_survey(&self, args: &WhatIfArgs, job: &Job) -> Result<ExitCode, String> {
-        job.bar.finish_and_clear();
-        self.show()?;
-        self.conclude(args, Vec::new(), false, None)
-    }
-
-    fn show(&self) -> Result<(), String> {
-        let mut report = output::report();
-        self.add_trouble(&mut report);
-        output::show(&report)
-    }
-
-    /// Saves the rehearsal, prints the gates that have failed, and returns the exit code.
+    /// Writes the files, prints the gates that have failed, and returns the exit code.
     /// `failures`, `is_stopped` and `plan` are the results of the survey.
     pub fn conclude(
         &self,
@@ -136,20 +155,41 @@ impl CurrentState {
         for failure in &failures {
             output::error(failure);
         }
-        if let Some(path) = &args.save
-            && !self.is_stopped
-        {
+        if let Some(path) = &args.save {
             self.save(path, plan)?;
         }
-        if is_stopped || self.is_stopped {
+        if let Some(path) = &args.script {
+            self.write_script(path, plan)?;
+        }
+        if is_stopped {
             return Ok(ExitCode::from(130));
         }
         Ok(ExitCode::from(u8::from(!failures.is_empty())))
     }
 
+    fn write_script(&self, path: &Path, plan: Option<&Rehearsed>) -> Result<(), String> {
+        let name = path.to_string_lossy();
+        let repair = self.trouble.as_deref().map(Trouble::script);
+        let lines = repair.or_else(|| plan.map(Rehearsed::script)).unwrap_or_default();
+        if lines.is_empty() {
+            output::warn(tr!(
+                "there is no plan, so {name} was not written",
+                "没有方案，所以没有写入 {name}"
+            ));
+            return Ok(());
+        }
+        write_whole(path, (lines.join("\n") + "\n").as_bytes())?;
+        let file = shell_quote(&name);
+        output::note(tr!(
+            "the script is saved. To run it: `sh {file}`",
+            "脚本已保存。运行：`sh {file}`"
+        ));
+        Ok(())
+    }
+
     fn save(&self, path: &Path, plan: Option<&Rehearsed>) -> Result<(), String> {
         let name = path.to_string_lossy();
-        let repair = self.trouble.as_ref().and_then(Trouble::scenario);
+        let repair = self.trouble.as_deref().and_then(Trouble::scenario);
         let Some(scenario) = repair.or_else(|| Some(plan?.scenario.clone())) else {
             output::warn(tr!(
                 "there is nothing to rehearse, so {name} was not written",
@@ -158,7 +198,7 @@ impl CurrentState {
             return Ok(());
         };
         let mut text = String::new();
-        for (node, real) in self.trouble.iter().flat_map(Trouble::names) {
+        for (node, real) in self.trouble.iter().flat_map(|trouble| trouble.names()) {
             text += &format!("# {node}: {}\n", real.escape_debug());
         }
         text += &scenario::write(&scenario)?;
@@ -172,16 +212,34 @@ impl CurrentState {
     }
 }
 
-/// Reports the trouble that a text shows, although it does not describe a whole deployment.
+/// Shows the progress of the rehearsals. Ctrl-C ends the program, because there is nothing to save
+/// and a single rehearsal can take seconds.
+fn rehearse(trouble: &mut Trouble, evidence: &Evidence, job: &Job) {
+    let _exit = ExitOnCtrlC::new();
+    let bar = progress_bar(0, &tr!("rehearsals", "次演练"));
+    let rehearsals = Job { bar, stop: job.stop.clone() };
+    trouble.rehearse(evidence, &rehearsals);
+    rehearsals.bar.finish_and_clear();
+}
+
+pub(super) fn add_script_hint(report: &mut Report, args: &WhatIfArgs) {
+    if args.script.is_none() {
+        report.aside(tr!(
+            "For a script that takes these steps and checks each one: --script FILE",
+            "生成逐步执行并检查的脚本：--script FILE"
+        ));
+    }
+}
+
+/// Ends the report on a text that shows trouble, but not a whole deployment.
 /// `error` says what it lacks, and is returned if there is no trouble.
 pub(super) fn report_without_layout(
     args: &WhatIfArgs,
     paste: &Input,
+    mut present: CurrentState,
     error: String,
 ) -> Result<ExitCode, String> {
-    let job = start_job();
-    let present = CurrentState::of(args, paste, true, &job);
-    job.bar.finish_and_clear();
+    present.lacks_master = true;
     let Some(trouble) = &present.trouble else { return Err(error) };
     let has_sentinels = is_sentinel(&paste.text);
     if args.format == Format::Json {
@@ -196,8 +254,6 @@ pub(super) fn report_without_layout(
             page["rules"] = json!(version_json(args.version_of(&paste.text)));
             page
         }))?;
-    } else {
-        present.show()?;
     }
     // With sentinels, replies are missing, and the advice may be different with them.
     if has_sentinels || output::report().is_verbose() {
@@ -213,17 +269,4 @@ pub(super) fn report_without_layout(
 /// Returns whether a sentinel's replies are about several deployments, which must not be mixed.
 fn names_several_masters(witness: &Witness) -> bool {
     witness.records.iter().filter(|record| record.contains_key("quorum")).count() > 1
-}
-
-/// Summarises the JSON of a plan in one sentence.
-fn plan_headline(plan: &Value) -> String {
-    let clauses = plan["summary"].as_array().into_iter().flatten().filter_map(Value::as_str);
-    let mut summary = Vec::from_iter(clauses).join(", then ");
-    if summary.is_empty() {
-        summary = "wait".into();
-    }
-    match plan["if"].as_str() {
-        Some(finding) => format!("If {finding}: {summary}."),
-        None => format!("Plan: {summary}."),
-    }
 }

@@ -1,6 +1,7 @@
 //! The report of `slotscope what-if`, which is the same for clusters and for Sentinel.
 
-use super::present::CurrentState;
+use super::WhatIfArgs;
+use super::present::{CurrentState, add_script_hint};
 use super::rows::{CLASSES, FailureRow, detailed_table, grouped_singles_table};
 use crate::base::tr;
 use crate::cli::{format_progress, output};
@@ -67,11 +68,10 @@ pub(super) struct Repair<'a> {
 }
 
 impl Summary<'_> {
-    /// `show` is the maximum number of rows for each class.
-    pub fn report(&self, show: Option<usize>) -> Report {
+    pub fn report(&self, args: &WhatIfArgs) -> Report {
+        let show = args.show;
         let mut report = output::report();
         let present = self.present;
-        present.add_trouble(&mut report);
         if !present.is_urgent() {
             self.add_verdict(&mut report);
         }
@@ -99,10 +99,10 @@ impl Summary<'_> {
                 report.text(doubles);
             }
         }
-        report.notes(&self.notes);
+        report.notes(&[present.doubts(), &self.notes].concat());
         report.blank();
         if present.is_healthy() {
-            self.add_repair(&mut report);
+            self.add_repair(&mut report, args);
         }
         report.blank();
         present.add_question(&mut report);
@@ -140,6 +140,13 @@ impl Summary<'_> {
                     tr!(
                         "Apart from that, the {subject} has no single point of failure.",
                         "除此之外，{subject}没有单点。"
+                    ),
+                ),
+                None if !self.present.is_verified() => (
+                    Tone::Plain,
+                    tr!(
+                        "By its layout, the {subject} would survive any single failure.",
+                        "单看布局，{subject}能承受任何单个故障。"
                     ),
                 ),
                 None => (
@@ -193,7 +200,7 @@ impl Summary<'_> {
         report.blank();
     }
 
-    fn add_repair(&self, report: &mut Report) {
+    fn add_repair(&self, report: &mut Report, args: &WhatIfArgs) {
         let repair = &self.repair;
         if self.fatal_rows().is_empty() && repair.requirements.is_empty() {
             return;
@@ -206,9 +213,8 @@ impl Summary<'_> {
             return;
         };
         report.paragraph(Tone::Strong, repair.heading(plan.changes));
-        for line in &plan.script {
-            report.command(line);
-        }
+        plan.add_steps(report);
+        add_script_hint(report, args);
         report.blank();
         report.text(plan.remarks.join(&tr!(" ", "")));
         if self.stopped.is_some() {

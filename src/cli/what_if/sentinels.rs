@@ -10,7 +10,7 @@ use super::rows::{CLASSES, FailedUnit, FailureRow, Noun};
 use super::{
     Format, Input, Job, MAX_MOVES, WhatIfArgs, already_down_note, conclude, join_errors, output,
 };
-use super::{outage_json, start_job, version_json};
+use super::{outage_json, version_json};
 use crate::base::{Dur, tr};
 use crate::lab::parallel::par_map;
 use crate::lab::stats::sorted;
@@ -58,12 +58,14 @@ pub(super) fn run(
     args: &WhatIfArgs,
     paste: &Input,
     hosts: Option<&Input>,
+    mut present: CurrentState,
+    job: Job,
 ) -> Result<ExitCode, String> {
     let lang = args.format.lang();
     let read = || Watch::read_asked(&paste.name, &paste.text).map_err(join_errors);
     let (mut watch, asked) = match args.format.read_localized(read) {
         Ok(read) => read,
-        Err(error) => return present::report_without_layout(args, paste, error),
+        Err(error) => return present::report_without_layout(args, paste, present, error),
     };
     watch.version = args.version_of(&paste.text);
     if let Some(hosts) = hosts {
@@ -75,10 +77,9 @@ pub(super) fn run(
             "--node-timeout 对哨兵不起作用，哨兵使用自己的 down-after-milliseconds"
         ));
     }
-    let job = start_job();
-    let present = CurrentState::of(args, paste, watch.is_master_down(), &job);
+    present.lacks_master = watch.is_master_down();
     if !present.needs_survey(args) {
-        return present.show_without_survey(args, &job);
+        return present.conclude(args, Vec::new(), job.is_stopped(), None);
     }
     let down = watch.down();
     let unplaced = watch.unplaced();
@@ -135,7 +136,7 @@ pub(super) fn run(
     let findings = Findings { watch: &watch, present, singles, doubles, advice, stopped };
     let summary = findings.summary(args.show);
     match args.format {
-        Format::Text => output::show(&summary.report(args.show))?,
+        Format::Text => summary.present.show_next(&summary.report(args))?,
         Format::Json => output::json(&lang.scope(|| findings.json()))?,
     }
     conclude(args, &summary)

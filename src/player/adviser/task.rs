@@ -1,5 +1,6 @@
 //! The steps of a remedy as lines for the console, and as waits.
 
+use crate::advice::clauses::describe_wait;
 use crate::advice::directory::Directory;
 use crate::advice::rehearsal::RETRY;
 use crate::advice::remedy::{Condition, Remedy, Step, Word};
@@ -137,48 +138,6 @@ impl Task {
                 tr!("repeat that if it is refused, and {wait}", "如果被拒绝就再试，并{wait}")
             }
             Task::Sleep(time) => tr!("wait for {}", "等待 {}", time.rounded()),
-        }
-    }
-}
-
-fn describe_wait(condition: &Condition, directory: &Directory) -> String {
-    let name = |node: &HostId| &directory.entry(*node).name;
-    match condition {
-        Condition::Replies(node) => tr!("wait until {} replies", "等到 {} 有响应", name(node)),
-        Condition::IsMaster(nodes) if nodes.len() == 1 => {
-            tr!("wait until {} is a master", "等到 {} 成为主节点", name(&nodes[0]))
-        }
-        Condition::IsMaster(nodes) => {
-            let names = directory.names(nodes);
-            tr!("wait until one of {names} is a master", "等到 {names} 之一成为主节点")
-        }
-        Condition::IsReplica(node) => {
-            tr!("wait until {} is a replica", "等到 {} 成为从节点", name(node))
-        }
-        Condition::InSync(node) => tr!("wait until {} is in sync", "等到 {} 完成同步", name(node)),
-        Condition::ClusterOk(node) => {
-            tr!("wait until {} says cluster_state:ok", "等到 {} 报告 cluster_state:ok", name(node))
-        }
-        Condition::Knows { node, other }
-        | Condition::Finds { node, other }
-        | Condition::KnowsMaster { node, master: other }
-        | Condition::KnowsReplica { node, replica: other, .. }
-        | Condition::Lists { sentinel: node, replica: other, .. } => {
-            tr!("wait until {} knows {}", "等到 {} 认识 {}", name(node), name(other))
-        }
-        Condition::Counts { sentinel, count, .. } => tr!(
-            "wait until {} counts {count} usable sentinels",
-            "等到 {} 看到 {count} 个可用的哨兵",
-            name(sentinel)
-        ),
-        Condition::Monitors { sentinel, master: Some(master), .. } => tr!(
-            "wait until {} names {} as the master",
-            "等到 {} 把 {} 当作主节点",
-            name(sentinel),
-            name(master)
-        ),
-        Condition::Monitors { sentinel, master: None, .. } => {
-            tr!("wait until {} sees a working master", "等到 {} 看到正常的主节点", name(sentinel))
         }
     }
 }

@@ -11,7 +11,7 @@ use crate::resp::{ReplyReader, Value, encode_command};
 /// Maximum size of a reply. CLUSTER NODES of 1,000 nodes has a fraction of this.
 const MAX_REPLY_BYTES: usize = 2 << 20;
 
-/// Sends one command at a time. It is unusable after an error.
+/// It is unusable after an error.
 #[derive(Debug)]
 pub(crate) struct Connection {
     stream: TcpStream,
@@ -33,9 +33,18 @@ impl Connection {
     /// # Errors
     /// The kind is [`ErrorKind::TimedOut`] if the reply is late.
     pub fn ask(&mut self, words: &[&str]) -> io::Result<Value> {
+        self.send(words)?;
+        self.receive()
+    }
+
+    pub fn send(&mut self, words: &[&str]) -> io::Result<()> {
         let mut request = Vec::new();
         encode_command(words, &mut request);
-        self.stream.write_all(&request)?;
+        self.stream.write_all(&request)
+    }
+
+    /// Returns the reply to the oldest command that has none yet.
+    pub fn receive(&mut self) -> io::Result<Value> {
         let deadline = Instant::now() + self.timeout;
         let mut bytes = [0; 16_384];
         let mut size = 0;

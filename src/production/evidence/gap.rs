@@ -28,12 +28,14 @@ pub(crate) enum Gap {
     OpenEnd(usize),
     /// The text ends with the question in this line, as it also does if the process hangs.
     Unanswered(usize),
+    /// `redis-cli --cluster create` has listed the slots that it intends, and is still waiting.
+    NotJoined,
 }
 
 impl Gap {
     /// Returns whether the nodes and their slots are not known.
     pub fn hides_nodes(&self) -> bool {
-        matches!(self, Gap::PartialRow(_) | Gap::MissingRows(_))
+        matches!(self, Gap::PartialRow(_) | Gap::MissingRows(_) | Gap::NotJoined)
     }
 
     /// Returns whether trouble in the text may be due to the gap, so that no plan may rely on it.
@@ -44,6 +46,14 @@ impl Gap {
     /// Returns a sentence without a full stop.
     pub fn describe(&self) -> String {
         let sign = match self {
+            Gap::NotJoined => {
+                return tr!(
+                    "the cluster has not formed: redis-cli is still waiting for the nodes to join. \
+                     Check that they reach each other's bus port, usually the port plus 10000",
+                    "集群还没有组建起来：redis-cli 仍在等待各节点加入。\
+                     请检查节点之间的总线端口是否连通，它通常是服务端口加 10000"
+                );
+            }
             Gap::PartialRow(line) => tr!("line {line} is cut off", "第 {line} 行被截断了"),
             Gap::MissingRows(line) => tr!(
                 "the table that ends in line {line} lacks nodes",
@@ -115,12 +125,20 @@ pub(super) fn in_replies(
     if let Some(name) = witnesses.iter().find_map(unreadable_setting) {
         return Some(Gap::BadValue(name.clone()));
     }
+    if exchanges.last().is_some_and(waits_for_join) {
+        return Some(Gap::NotJoined);
+    }
     let replies = witnesses.iter().filter(|witness| !witness.is_check);
     let tables: Vec<&NodesText> = replies.filter_map(|witness| witness.table.as_ref()).collect();
     if !tables.is_empty() && tables.iter().all(|table| table.myself().is_none()) {
         return Some(Gap::NoMyself);
     }
     at_end(witnesses, exchanges, open_line)
+}
+
+fn waits_for_join(exchange: &Exchange<'_>) -> bool {
+    let last = |part: &str| exchange.output.iter().rposition(|(_, text)| text.contains(part));
+    last("Waiting for the cluster to join") > last(">>> Performing Cluster Check")
 }
 
 fn at_end(

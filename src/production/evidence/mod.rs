@@ -6,6 +6,7 @@ mod gap;
 mod read;
 mod records;
 mod roll;
+mod slots;
 #[cfg(test)]
 mod tests;
 mod trouble;
@@ -17,15 +18,20 @@ use super::what_if::is_loopback;
 use crate::base::tr;
 use crate::report::with_help;
 use crate::text::paste::host_and_port;
-use crate::text::{NodeLine, NodeName, NodesText};
+use crate::text::{NodeLine, NodeName, NodesText, subfields};
 pub(crate) use connection::Connection;
 pub(crate) use gap::Gap;
 pub(crate) use read::{Reading, is_about_sentinels, missing_replies_error};
 pub(crate) use records::Record;
+pub(crate) use slots::{Claims, count_field, counted_keys};
 pub(crate) use trouble::HUNG;
 
 /// The fields of a reply, by name.
 pub(crate) type Fields = BTreeMap<String, String>;
+
+/// The channel to which each sentinel subscribes on each server. It is also the name of the field
+/// that holds the number of its subscribers.
+pub(crate) const HELLO: &str = "__sentinel__:hello";
 
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Evidence {
@@ -102,17 +108,24 @@ pub(crate) enum Asked<'a> {
 pub(crate) fn questions(asked: Asked<'_>) -> Vec<Vec<&str>> {
     let info = vec!["info"];
     let min_replicas = vec!["config", "get", "min-replicas-*"];
+    let save = vec!["config", "get", "save"];
     match asked {
-        Asked::ClusterNode => {
-            vec![vec!["cluster", "nodes"], info, vec!["config", "get", "cluster-*"], min_replicas]
-        }
+        Asked::ClusterNode => vec![
+            vec!["cluster", "nodes"],
+            info,
+            vec!["cluster", "info"],
+            vec!["config", "get", "cluster-*"],
+            min_replicas,
+            save,
+        ],
         Asked::Sentinel(group) => vec![
             vec!["sentinel", "master", group],
             vec!["sentinel", "replicas", group],
             vec!["sentinel", "sentinels", group],
+            vec!["sentinel", "myid"],
             info,
         ],
-        Asked::Server => vec![info, min_replicas],
+        Asked::Server => vec![info, min_replicas, save, vec!["pubsub", "numsub", HELLO]],
     }
 }
 
@@ -134,6 +147,8 @@ pub(crate) struct Witness {
     pub records: Vec<Fields>,
     /// The line on which each of `records` begins.
     pub record_lines: Vec<usize>,
+    /// The errors in reply to the questions that only add details, by command.
+    pub refusals: BTreeMap<&'static str, String>,
 }
 
 impl Witness {
@@ -142,8 +157,19 @@ impl Witness {
         self.table.is_some() || !self.fields.is_empty() || !self.records.is_empty()
     }
 
+    /// Returns the addresses of the replicas that a master lists in INFO. `redis-cli --rdb` is
+    /// listed too, but without a port.
+    pub fn connected_replicas(&self) -> Vec<Address> {
+        let lines = (0..).map_while(|number| self.fields.get(&format!("slave{number}")));
+        let address = |line: &String| {
+            let pairs = subfields(line).into_iter().map(|(k, v)| (k.to_string(), v.to_string()));
+            Address::of_record(&pairs.collect()).filter(|address| address.port > 0)
+        };
+        lines.filter_map(address).collect()
+    }
+
     /// Returns whether the process is a sentinel that does not monitor the master in question.
-    fn lacks_the_master(&self) -> bool {
+    pub fn lacks_the_master(&self) -> bool {
         matches!(&self.silence, Some(Silence::Error(error)) if error.contains("No such master"))
             || self.fields.get("sentinel_masters").is_some_and(|count| count == "0")
     }

@@ -4,7 +4,7 @@ use super::gap::{self, Gap, last_line};
 use super::records::{self, ANSWERS, Record, has_records};
 use super::roll::{Source, WitnessMerger};
 use super::trouble::{Trouble, looks_like_trouble, shown, trouble};
-use super::{Address, Complaint, Evidence, Fields, Silence, Witness};
+use super::{Address, Complaint, Evidence, Fields, HELLO, Silence, Witness, count_field};
 use crate::base::tr;
 use crate::files::lookalike;
 use crate::text::paste::{Exchange, Kind, LeftOut, Pasted, Question, Transcript, Views};
@@ -28,6 +28,10 @@ const ALWAYS_ANSWERED: [&str; 8] = [
 
 /// The commands whose reply is a list of records, which may be empty.
 const LISTS: [&str; 3] = ["sentinel replicas", "sentinel slaves", "sentinel sentinels"];
+
+/// The commands that only add details. A process that refuses them has still replied.
+const DETAILS: [&str; 5] =
+    ["config get", "sentinel myid", "cluster info", "cluster countkeysinslot", "pubsub"];
 
 /// Evidence, with what only reports about the text itself need.
 pub(crate) struct Reading {
@@ -197,6 +201,7 @@ impl Reader<'_> {
     ) -> bool {
         let question = &exchange.question;
         let source = Source::of(question);
+        let detail = DETAILS.into_iter().find(|command| question.starts_with(command));
         let mut found = false;
         let mut follows_trouble = false;
         for (line, text) in std::mem::take(lines) {
@@ -215,10 +220,10 @@ impl Reader<'_> {
                 Trouble::NoConnection(address, silence) => {
                     self.roll.add_silence(&source.at(address), line, silence);
                 }
-                Trouble::NoReply(Silence::Error(error)) if question.starts_with("config get") => {
-                    self.roll.add_settings_error(&source, error);
+                Trouble::NoReply(Silence::Error(error)) if detail.is_some() => {
+                    self.roll.add_refusal(&source, detail.unwrap_or_default(), error);
                 }
-                Trouble::NoReply(silence) if is_question || question.starts_with("config get") => {
+                Trouble::NoReply(silence) if is_question || detail.is_some() => {
                     self.roll.add_silence(&source, line, silence);
                 }
                 Trouble::NoReply(silence) if question.command.is_empty() => {
@@ -348,7 +353,7 @@ fn take_info(question: &Question, lines: &mut Vec<Line<'_>>) -> Vec<Fields> {
     replies
 }
 
-/// Reads the reply to CONFIG GET, DBSIZE, ROLE or PING as the fields that INFO would have.
+/// Reads a reply such as that to CONFIG GET, DBSIZE or ROLE as fields, like those of INFO.
 fn short_reply(question: &Question, lines: &[Line<'_>]) -> Option<Fields> {
     if question.starts_with("config get") {
         let mut settings = records::settings(lines).ok()?;
@@ -357,9 +362,16 @@ fn short_reply(question: &Question, lines: &[Line<'_>]) -> Option<Fields> {
     }
     let words = records::words(lines);
     let words: Vec<&str> = words.iter().map(String::as_str).collect();
+    if question.starts_with("cluster countkeysinslot") {
+        let slot = question.command.get(2)?.parse().ok()?;
+        let [count] = words[..] else { return None };
+        return Some(Fields::from([(count_field(slot), count.parse::<u64>().ok()?.to_string())]));
+    }
     let keys;
     let pairs = match (question.command.first()?.as_str(), &words[..]) {
         ("ping", ["PONG"]) => Vec::new(),
+        ("sentinel", [id]) if question.starts_with("sentinel myid") => vec![("myid", *id)],
+        ("pubsub", [HELLO, count]) => vec![(HELLO, *count)],
         ("dbsize", [count]) => {
             keys = format!("keys={}", count.parse::<u64>().ok()?);
             vec![("db0", keys.as_str())]

@@ -37,8 +37,6 @@ struct Entry {
     sources: Vec<Source>,
     /// The line that shows the witness's silence.
     silence_line: usize,
-    /// The error in reply to CONFIG GET.
-    refused_settings: Option<String>,
     /// When the process was last mentioned.
     last_mention: usize,
 }
@@ -67,6 +65,7 @@ impl Entry {
             witness.is_check = later.witness.is_check;
         }
         witness.fields.extend(later.witness.fields);
+        witness.refusals.extend(later.witness.refusals);
         let lines = later.witness.record_lines;
         replace_records(witness, lines.into_iter().zip(later.witness.records).collect());
         self.sources.extend(later.sources);
@@ -90,9 +89,9 @@ impl WitnessMerger {
         self.entries[at].silence_line = line;
     }
 
-    pub fn add_settings_error(&mut self, source: &Source, error: String) {
+    pub fn add_refusal(&mut self, source: &Source, command: &'static str, error: String) {
         let at = self.find_or_add(source, |_| false);
-        self.entries[at].refused_settings = Some(error);
+        self.entries[at].witness.refusals.insert(command, error);
     }
 
     pub fn add_fields(&mut self, source: &Source, fields: Fields) {
@@ -146,13 +145,13 @@ impl WitnessMerger {
         complaints.append(&mut self.passed_errors);
         self.identify_by_records();
         let mut witnesses = Vec::new();
-        for Entry { mut witness, sources, refused_settings, .. } in self.entries {
+        for Entry { mut witness, sources, .. } in self.entries {
             let mut addresses: Vec<Address> =
                 sources.into_iter().filter_map(|s| s.address).collect();
             addresses.sort_by_key(|address| (address.is_loopback(), !address.is_remote_ip()));
             witness.address = addresses.into_iter().next();
             if !witness.has_replied() && witness.silence.is_none() {
-                witness.silence = refused_settings.map(Silence::Error);
+                witness.silence = witness.refusals.values().next().cloned().map(Silence::Error);
             }
             if witness.has_replied() || witness.silence.is_some() || witness.address.is_some() {
                 witnesses.push(witness);

@@ -9,7 +9,7 @@ use std::collections::BTreeSet;
 use super::evidence::{Address, Evidence, Fields, Witness};
 use super::what_if::Layout;
 use super::what_if::sentinels::{Watch, is_sentinel};
-use crate::advice::script::sentence;
+use crate::advice::clauses::sentence;
 use crate::base::tr;
 use crate::params::{directive, later};
 use crate::redis::rules::Version;

@@ -1,32 +1,25 @@
 //! A deployment as the evidence shows it: how it was when it was healthy, and what has changed.
 
 use std::collections::BTreeSet;
-use std::net::Ipv4Addr;
-use std::sync::Arc;
 
+use super::node::{LONG_SILENCE, Node, Presence};
 use crate::advice::SMALLEST_CLUSTER;
-use crate::advice::directory::{Contact, Directory};
+use crate::advice::directory::Directory;
 use crate::base::{Dur, Id as _, tr};
-use crate::params::{Config, Source};
-use crate::production::evidence::{Address, Fields, Silence, Witness};
-use crate::redis::rules::{Rules, Version};
+use crate::params::Source;
+use crate::production::evidence::Fields;
+use crate::slot::SlotSet;
 use crate::trace::HostId;
-use crate::world::plan::{Action, Formation, NodeSpec, Start};
+use crate::world::plan::{Action, Formation};
 
-pub(super) const PORT: u16 = 6379;
-
-/// A master pings its replicas every 10 s.
-const LONG_SILENCE_S: i64 = 12;
-
-/// The settings that matter in an outage, and that CONFIG GET may have shown.
-const SETTINGS: [&str; 7] = [
-    "cluster-require-full-coverage",
-    "cluster-replica-no-failover",
-    "cluster-replica-validity-factor",
-    "cluster-allow-replica-migration",
-    "cluster-migration-barrier",
-    "min-replicas-to-write",
-    "min-replicas-max-lag",
+/// The beginnings of the settings that a rebuilt server does not take over, because they say where
+/// it runs or can be given as options.
+pub(super) const OWN_SETTINGS: [&str; 5] = [
+    "cluster-announce",
+    "cluster-preferred-endpoint",
+    "cluster-port",
+    "cluster-config-file",
+    "cluster-node-timeout",
 ];
 
 pub(super) struct Picture {
@@ -34,207 +27,38 @@ pub(super) struct Picture {
     pub formation: Formation,
     /// The sentinels' name for the master. `None` for a cluster.
     pub group: Option<String>,
+    /// The most sentinels that one of them knows, including itself.
+    pub acquainted: Option<usize>,
+    /// The user with whom the operator has logged in.
+    pub user: Option<String>,
     /// Pairs of running nodes, the first of which cannot reach the second.
     pub cuts: BTreeSet<(usize, usize)>,
     /// For how long the trouble has to be simulated.
     pub age: Dur,
-    /// What the witnesses think of lost masters, if the others have had time to agree.
-    pub opinions: Vec<Opinion>,
+    /// What happens before the faults, each with the time that it needs.
+    pub preparations: Vec<(Action, Dur)>,
     /// What happens right after the faults.
     pub consequences: Vec<Action>,
-    /// What happens just before the evidence is taken.
+    /// What happens shortly before the evidence is taken.
     pub last_actions: Vec<Action>,
-    /// Whether a failover is under way, so that the evidence is already outdated.
-    pub is_changing: bool,
+    /// The time after which to ask again, if the deployment is still reacting.
+    pub ask_again: Option<Dur>,
     /// Whether the text may lack nodes that matter, so that no plan can be based on it.
     pub is_cut_short: bool,
+    /// The slots that are open or have no owner.
+    pub slots_in_doubt: SlotSet,
+    /// Whether a master has not been asked for its keys in these slots.
+    pub lacks_counts: bool,
+    /// Whether nodes have keys whose slots are not known.
+    pub hides_keys: bool,
+    /// Whether two silent masters may have an open slot, and their replicas were not asked.
+    pub may_hide_migration: bool,
     /// The trouble that the evidence shows, as sentences without a full stop.
     pub facts: Vec<String>,
+    /// The signs of processes whose addresses are not known, in the same form.
+    pub signs_of_others: Vec<String>,
     /// A line of the evidence about the first lost master, and the node that wrote it.
     pub citation: Option<(usize, String)>,
-}
-
-pub(super) struct Opinion {
-    pub witness: usize,
-    pub master: usize,
-    /// Whether the master is marked FAIL, or objectively down.
-    pub is_agreed: bool,
-}
-
-#[derive(Clone)]
-pub(super) struct Node {
-    pub entry: Contact,
-    pub spec: NodeSpec,
-    pub presence: Presence,
-    /// Whether its own view of the others is known.
-    pub is_witness: bool,
-    /// Whether the node has been asked everything that there is to ask.
-    pub was_asked: bool,
-    /// The node that it followed when all was well.
-    pub master: Option<usize>,
-    /// For a master, a hash tag of keys that it serves.
-    pub tag: Option<String>,
-    /// What INFO has shown, or what a sentinel knows of it.
-    pub fields: Fields,
-    /// Whether it may be frozen, and will only copy the data of a running master when it is back.
-    pub is_dispensable: bool,
-    /// Whether it came back without its files.
-    pub is_emptied: bool,
-    /// Whether the others know it by an old address.
-    pub has_moved: bool,
-    /// Whether it answers the sentinels with an error.
-    pub is_rejecting: bool,
-    /// Whether it is a master that may have to yield its keys to another one at any moment.
-    pub is_contested: bool,
-}
-
-/// What is known about a process.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Presence {
-    /// It has replied, to the operator or to another process.
-    Running,
-    Stopped,
-    Frozen,
-    /// Its host is off, or cut off.
-    Unreachable,
-    /// It is stopped, frozen or cut off.
-    Silent,
-    /// Only its id is left in the tables of others.
-    Gone,
-}
-
-impl Presence {
-    /// Returns what the operator's own question has shown, if it was asked.
-    pub fn of(witness: &Witness) -> Option<Presence> {
-        match &witness.silence {
-            None if witness.has_replied() => Some(Presence::Running),
-            None => None,
-            Some(Silence::Error(_)) => Some(Presence::Running),
-            Some(Silence::Refused) => Some(Presence::Stopped),
-            Some(Silence::Hung) => Some(Presence::Frozen),
-            Some(Silence::Unreachable) => Some(Presence::Unreachable),
-            Some(Silence::TimedOut) => Some(Presence::Silent),
-        }
-    }
-
-    pub fn is_unsure(self) -> bool {
-        matches!(self, Presence::Unreachable | Presence::Silent)
-    }
-}
-
-impl Node {
-    /// Creates a running master. `number` is its position in the plan.
-    pub fn new(number: usize, address: Option<&Address>, version: Version) -> Node {
-        let mut conf = Config::default();
-        conf.port = PORT;
-        conf.save.clear();
-        // The files are current, unless a history removes them.
-        for (name, value) in [("appendonly", "yes"), ("appendfsync", "always")] {
-            conf.set(name, &[value], Source::File).expect("the setting is valid");
-        }
-        let spec = NodeSpec {
-            ip: ip(0, number),
-            start: Start::Random(Dur::secs(1)),
-            rules: Arc::new(Rules::of(version)),
-            ..NodeSpec::new(format!("n{}", number + 1), conf)
-        };
-        let entry = Contact {
-            name: address.map(Address::to_string).unwrap_or_default(),
-            address: address.map(|address| (address.host.clone(), address.port)),
-            ..Contact::default()
-        };
-        Node {
-            entry,
-            spec,
-            presence: Presence::Running,
-            is_witness: false,
-            was_asked: false,
-            master: None,
-            tag: None,
-            fields: Fields::new(),
-            is_dispensable: false,
-            is_emptied: false,
-            has_moved: false,
-            is_rejecting: false,
-            is_contested: false,
-        }
-    }
-
-    /// Takes over what the node has replied, or how it has failed to.
-    pub fn apply_replies(&mut self, witness: &Witness) {
-        self.presence = Presence::of(witness).unwrap_or(self.presence);
-        self.was_asked = witness.silence.is_some() || !witness.fields.is_empty();
-        if self.presence == Presence::Running {
-            self.is_witness = witness.table.is_some() || !witness.records.is_empty();
-            if witness.fields.contains_key("role") {
-                self.fields.clear();
-            }
-            self.fields.extend(witness.fields.clone());
-        }
-    }
-
-    pub fn conf(&mut self) -> &mut Config {
-        Arc::make_mut(&mut self.spec.conf)
-    }
-
-    pub fn is_running(&self) -> bool {
-        self.presence == Presence::Running
-    }
-
-    pub fn is_sentinel(&self) -> bool {
-        self.spec.sentinel.is_some()
-    }
-
-    pub fn field(&self, name: &str) -> Option<&str> {
-        self.fields.get(name).map(String::as_str)
-    }
-
-    pub fn number(&self, name: &str) -> Option<i64> {
-        self.field(name)?.parse().ok()
-    }
-
-    /// Returns the number of keys, if the node was asked for it.
-    pub fn keys(&self) -> Option<u64> {
-        let databases = self.fields.iter().filter(|(name, _)| name.starts_with("db"));
-        let count = |text: &str| text.strip_prefix("keys=")?.split(',').next()?.parse::<u64>().ok();
-        let counts: Vec<u64> = databases.filter_map(|(_, text)| count(text)).collect();
-        // The full reply to INFO has no line for an empty database.
-        let is_known = !counts.is_empty() || self.fields.contains_key("uptime_in_seconds");
-        is_known.then(|| counts.iter().sum())
-    }
-
-    pub fn offset(&self) -> Option<i64> {
-        self.number("slave_repl_offset").or(self.number("master_repl_offset"))
-    }
-
-    /// Returns whether a replica has not had a link to its master since it started.
-    pub fn has_restarted(&self) -> bool {
-        self.number("master_link_down_since_seconds").is_some_and(|seconds| seconds < 0)
-    }
-
-    pub fn is_link_down(&self) -> bool {
-        self.field("master_link_status") == Some("down")
-    }
-
-    pub fn has_disk_error(&self) -> bool {
-        let statuses = ["aof_last_write_status", "rdb_last_bgsave_status"];
-        statuses.iter().any(|status| self.field(status) == Some("err"))
-    }
-
-    /// Returns whether a replica has not heard from its master for longer than a reconnection or a
-    /// heartbeat takes.
-    fn has_lost_touch(&self) -> bool {
-        let down = self.number("master_link_down_since_seconds");
-        let down = if self.has_restarted() { self.number("uptime_in_seconds") } else { down };
-        let silence =
-            if self.is_link_down() { down } else { self.number("master_last_io_seconds_ago") };
-        silence > Some(LONG_SILENCE_S) && self.field("master_sync_in_progress") != Some("1")
-    }
-}
-
-/// Returns an address for the simulated node with this position.
-pub(super) fn ip(network: u8, number: usize) -> Ipv4Addr {
-    Ipv4Addr::new(10, network, (number / 250) as u8, (number % 250 + 1) as u8)
 }
 
 impl Picture {
@@ -243,14 +67,21 @@ impl Picture {
             nodes,
             formation,
             group: None,
+            acquainted: None,
+            user: None,
             cuts: BTreeSet::new(),
             age: Dur::ZERO,
-            opinions: Vec::new(),
+            preparations: Vec::new(),
             consequences: Vec::new(),
             last_actions: Vec::new(),
-            is_changing: false,
+            ask_again: None,
             is_cut_short: false,
+            slots_in_doubt: SlotSet::default(),
+            lacks_counts: false,
+            hides_keys: false,
+            may_hide_migration: false,
             facts: Vec::new(),
+            signs_of_others: Vec::new(),
             citation: None,
         };
         picture.copy_settings();
@@ -259,14 +90,15 @@ impl Picture {
 
     /// Gives each server its own settings, or else those of the first one that has shown them.
     fn copy_settings(&mut self) {
-        for name in SETTINGS {
-            let Some(usual) = self.nodes.iter().find_map(|node| node.fields.get(name)).cloned()
-            else {
-                continue;
-            };
-            for node in self.nodes.iter_mut().filter(|node| !node.is_sentinel()) {
-                let value = node.fields.get(name).unwrap_or(&usual).clone();
-                // A value that the simulator does not accept leaves the default.
+        let mut usual = Fields::new();
+        for node in self.nodes.iter().rev() {
+            let settings = node.fields.iter().filter(|(name, _)| is_shared_setting(name));
+            usual.extend(settings.map(|(name, value)| (name.clone(), value.clone())));
+        }
+        for node in self.nodes.iter_mut().filter(|node| !node.is_sentinel()) {
+            for (name, value) in &usual {
+                let value = node.fields.get(name).unwrap_or(value).clone();
+                // A value that the simulator does not accept shows up as a difference.
                 let _ = node.conf().set(name, &[&value], Source::File);
             }
         }
@@ -284,15 +116,27 @@ impl Picture {
         self.indices_where(|node| node.master == Some(master))
     }
 
+    pub fn slots_of_silent_masters(&self) -> SlotSet {
+        let mut slots = SlotSet::default();
+        for node in self.nodes.iter().filter(|node| node.tag.is_some() && !node.is_running()) {
+            slots.insert_all(&node.claims);
+        }
+        slots
+    }
+
+    /// Returns a master and its replicas.
+    pub fn shard(&self, master: usize) -> Vec<usize> {
+        [vec![master], self.replicas(master)].concat()
+    }
+
     /// Returns the running masters under sentinels, if there are several.
     pub fn rivals(&self) -> Vec<usize> {
-        let masters =
-            self.indices_where(|node| node.is_running() && node.field("role") == Some("master"));
+        let masters = self.indices_where(|node| node.is_running() && node.is_master());
         if self.group.is_some() && masters.len() > 1 { masters } else { Vec::new() }
     }
 
     /// Returns the node that a replica names as its master.
-    fn followed(&self, replica: usize) -> Option<usize> {
+    pub fn followed(&self, replica: usize) -> Option<usize> {
         let node = &self.nodes[replica];
         let address = (node.field("master_host")?.into(), node.field("master_port")?.parse().ok()?);
         self.nodes.iter().position(|master| master.entry.address.as_ref() == Some(&address))
@@ -306,61 +150,15 @@ impl Picture {
                 || node.is_emptied
                 || node.has_moved
                 || node.is_contested
+                || node.stray_keys > 0
                 || node.is_link_down()
                 || self.is_cut(member)
         };
-        self.group.is_some()
-            || is_troubled(master)
-            || self.replicas(master).into_iter().any(is_troubled)
+        self.group.is_some() || self.shard(master).into_iter().any(is_troubled)
     }
 
-    /// Returns whether others cannot reach a master that may be running.
-    pub fn is_suspected(&self, master: usize) -> bool {
-        match self.nodes[master].presence {
-            Presence::Running => self.is_cut(master),
-            presence => presence != Presence::Stopped,
-        }
-    }
-
-    fn is_cut(&self, node: usize) -> bool {
+    pub fn is_cut(&self, node: usize) -> bool {
         self.cuts.iter().any(|&(from, to)| from == node || to == node)
-    }
-
-    /// Returns whether the evidence shows that one server of a shard has all writes of another.
-    pub fn has_all_writes_of(&self, holder: usize, other: usize) -> bool {
-        let has = &self.nodes[holder];
-        let had = &self.nodes[other];
-        if holder == other || had.keys() == Some(0) {
-            return true;
-        }
-        if had.is_emptied && !had.was_asked {
-            return false;
-        }
-        if !has.is_running() || !had.is_running() {
-            // A master that has stopped had whatever it sent to its replicas.
-            // A replica that has had no link to it may still have the writes of an earlier master.
-            let has_others = had.field("role") == Some("master")
-                || had.has_restarted()
-                || self.followed(other).is_some_and(|master| master != holder);
-            return had.is_running() && had.master == Some(holder) && !has_others;
-        }
-        let (Some(history), Some(_)) = (had.field("master_replid"), has.field("master_replid"))
-        else {
-            let is_apart = |i: usize| {
-                let node = &self.nodes[i];
-                let has_master = node.master.is_some_and(|master| self.nodes[master].is_running());
-                self.is_cut(i)
-                    || has_master && (node.is_link_down() || node.field("role") == Some("master"))
-            };
-            return !is_apart(holder) && !is_apart(other) && !has.is_emptied;
-        };
-        if has.field("master_replid") == Some(history) {
-            // The replies were not written at the same moment.
-            let follows = has.field("master_link_status") == Some("up") && !self.is_cut(holder);
-            return follows || has.field("role") == Some("master") || has.offset() >= had.offset();
-        }
-        has.field("master_replid2") == Some(history)
-            && has.number("second_repl_offset") > had.offset()
     }
 
     pub fn name(&self, node: usize) -> String {
@@ -372,9 +170,22 @@ impl Picture {
         Action::Command { node: self.name(node), words: line.split(' ').map(Into::into).collect() }
     }
 
+    /// Sends a command to a node before the faults.
+    pub fn prepare(&mut self, node: usize, line: &str) {
+        // Valkey waits for its replicas before it changes a slot.
+        let time = if line.contains("SETSLOT") { Dur::ms(100) } else { Dur::ZERO };
+        self.preparations.push((self.command(node, line), time));
+    }
+
+    /// Returns whether every known process has been asked everything.
     pub fn is_complete(&self) -> bool {
-        !self.is_cut_short
-            && self.nodes.iter().all(|node| node.was_asked || node.entry.address.is_none())
+        let is_done = |node: &Node| node.was_asked || node.entry.address.is_none();
+        !self.is_cut_short && !self.lacks_counts && self.nodes.iter().all(is_done)
+    }
+
+    /// Says that the deployment needs this much time before its state means anything.
+    pub fn wait_for(&mut self, time: Dur) {
+        self.ask_again = self.ask_again.max(Some(Dur::secs(time.as_ms().div_ceil(1000))));
     }
 
     /// Returns whether the nodes are not a cluster yet, and too few to become one.
@@ -382,14 +193,10 @@ impl Picture {
         self.formation == Formation::None && self.nodes.len() < SMALLEST_CLUSTER
     }
 
-    pub fn directory(&self) -> Directory {
-        let entries = self.nodes.iter().map(|node| node.entry.clone()).collect();
-        Directory { entries, is_real: true }
-    }
-
     /// Names the first few of these nodes as the operator knows them.
     pub fn names(&self, nodes: &[usize]) -> String {
-        self.directory().names(&hosts(nodes))
+        let entries = self.nodes.iter().map(|node| node.entry.clone()).collect();
+        Directory { entries, ..Directory::default() }.names(&hosts(nodes))
     }
 
     /// Adds a fact about the nodes that pass a test, if there are any.
@@ -400,18 +207,13 @@ impl Picture {
         }
     }
 
-    /// Adds the cuts and facts that do not depend on the kind of deployment.
+    /// Adds the facts that do not depend on the kind of deployment.
     pub fn add_common_facts(&mut self) {
-        for replica in self.indices_where(|node| node.is_running() && node.has_lost_touch()) {
-            if let Some(master) = self.followed(replica)
-                && self.nodes[master].is_running()
-                && self.nodes[master].field("role") != Some("slave")
-            {
-                self.cuts.insert((replica, master));
-            }
-        }
+        // The causes say what has become of the masters.
         let is = |presence: Presence| {
-            move |node: &Node| node.presence == presence && node.entry.address.is_some()
+            move |node: &Node| {
+                node.presence == presence && node.entry.address.is_some() && node.tag.is_none()
+            }
         };
         self.add_fact(is(Presence::Stopped), |names| {
             tr!("nothing listens at {names}", "{names} 上没有进程在监听")
@@ -419,8 +221,11 @@ impl Picture {
         self.add_fact(is(Presence::Frozen), |names| {
             tr!("connections to {names} get no reply", "{names} 能连上，但没有回复")
         });
-        let is_unsure = |node: &Node| node.presence.is_unsure() && node.entry.address.is_some();
-        self.add_fact(is_unsure, |names| tr!("no reply from {names}", "{names} 没有回复"));
+        self.add_fact(
+            |node| is(Presence::Silent)(node) || is(Presence::Unreachable)(node),
+            |names| tr!("no reply from {names}", "{names} 没有回复"),
+        );
+        self.add_broken_replication();
         if let Some(&(from, to)) = self.cuts.first() {
             let from = self.names(&[from]);
             let to = self.names(&[to]);
@@ -433,18 +238,85 @@ impl Picture {
                 ),
             });
         }
-        self.add_fact(Node::has_disk_error, |names| {
-            tr!("writes to disk fail on {names}", "{names} 写磁盘失败")
-        });
-        let is_apart = |node: &Node| {
-            node.is_link_down() && node.master.is_some_and(|master| self.nodes[master].is_running())
-        };
-        let apart = self.indices_where(is_apart);
-        if !apart.is_empty() {
-            let names = self.names(&apart);
-            self.facts.push(tr!("replication is down on {names}", "{names} 的复制已中断"));
+    }
+
+    /// A replica that its master turns away also reports a full sync, for a moment each time.
+    fn correct_sync(&mut self, replica: usize, master: usize) {
+        let is_linked =
+            |&other: &usize| self.is_in_sync(other) && self.followed(other) == Some(master);
+        if self.nodes[replica].is_syncing() {
+            let linked = (0..self.nodes.len()).filter(is_linked).count() as i64;
+            if self.nodes[master].number("connected_slaves") == Some(linked) {
+                self.nodes[replica].fields.remove("master_sync_in_progress");
+            }
         }
     }
+
+    /// Describes the replicas that are not connected to their master, although it runs.
+    fn add_broken_replication(&mut self) {
+        let mut syncing = Vec::new();
+        let mut apart = Vec::new();
+        for replica in self.indices_where(|node| node.is_running() && !node.is_sentinel()) {
+            let Some(master) = self.followed(replica).or(self.nodes[replica].master) else {
+                continue;
+            };
+            self.correct_sync(replica, master);
+            let node = &self.nodes[replica];
+            let head = &self.nodes[master];
+            let is_down = node.is_link_down() || node.has_lost_touch();
+            let is_explained = !head.is_running()
+                || head.error.is_some()
+                || head.is_loading()
+                || head.has_moved
+                || head.is_emptied;
+            if !is_down || is_explained {
+                continue;
+            }
+            if node.is_syncing() {
+                syncing.push(replica);
+                self.wait_for(LONG_SILENCE);
+            } else if node.time_apart().is_some() && !node.has_lost_touch() {
+                let time = node.time_apart().unwrap_or_default();
+                apart.push(replica);
+                self.wait_for(LONG_SILENCE + Dur::secs(1) - time);
+            } else if self.is_cut(replica) || self.is_cut(master) {
+                self.cuts.insert((replica, master));
+            } else {
+                let errors = ["errorstat_WRONGPASS", "errorstat_NOAUTH"];
+                let has_errors = errors.iter().any(|name| self.nodes[master].field(name).is_some());
+                self.nodes[replica].is_locked_out = has_errors;
+                apart.push(replica);
+            }
+        }
+        if !syncing.is_empty() {
+            let names = self.names(&syncing);
+            self.facts.push(tr!("a full sync is running on {names}", "{names} 正在全量同步"));
+        }
+        if apart.is_empty() {
+            return;
+        }
+        let names = self.names(&apart);
+        self.facts.push(if apart.iter().any(|&replica| self.nodes[replica].is_locked_out) {
+            tr!(
+                "replication is down on {names}, and the master has refused logins, so `masterauth` \
+                 is probably wrong. The replica's log has the reason",
+                "{names} 的复制已中断，而主节点拒绝过登录，所以多半是 `masterauth` 不对。\
+                 从节点的日志里有具体原因"
+            )
+        } else {
+            tr!(
+                "replication is down on {names}, although the master runs. The replica's log has \
+                 the reason, such as a wrong `masterauth` or a newer master",
+                "{names} 的复制已中断，而主节点仍在运行。从节点的日志里有具体原因，\
+                 比如 `masterauth` 不对，或主节点的版本更新"
+            )
+        });
+    }
+}
+
+fn is_shared_setting(name: &str) -> bool {
+    let matters = name.starts_with("cluster-") || name.starts_with("min-");
+    matters && !OWN_SETTINGS.iter().any(|start| name.starts_with(start))
 }
 
 pub(super) fn hosts(nodes: &[usize]) -> Vec<HostId> {

@@ -1,6 +1,7 @@
 //! The read-only commands that settle what the evidence leaves open.
 
-use super::picture::{Node, Picture};
+use super::node::Node;
+use super::picture::Picture;
 use crate::base::tr;
 use crate::files::shell_quote;
 use crate::production::evidence::{Address, Asked, questions};
@@ -11,6 +12,8 @@ const ASK: &str = r#"ask() { echo "$n> $*"; timeout 5 redis-cli -u "redis://$n" 
 const ANY_ADDRESS: &str = "HOST:PORT";
 /// With more nodes, a script that discovers them is shorter.
 const MOST_NODES: usize = 12;
+/// The same goes for more slots whose keys have to be counted.
+const MOST_SLOTS: u16 = 8;
 /// The length of a line that fits into a report.
 const WIDTH: usize = 76;
 
@@ -25,6 +28,16 @@ pub(crate) struct Question {
 impl Question {
     pub(super) fn about(picture: &Picture) -> Question {
         Question { url: url(picture), script: script(picture) }
+    }
+
+    pub(super) fn if_incomplete(picture: &Picture) -> Option<Question> {
+        (!picture.is_complete()).then(|| Question::about(picture))
+    }
+
+    pub(super) fn add_command_with_others(&self, report: &mut Report) {
+        let known =
+            if self.url.ends_with(ANY_ADDRESS) { String::new() } else { format!(" {}", self.url) };
+        report.command(format!("slotscope what-if{known} redis://{ANY_ADDRESS} ..."));
     }
 
     /// Adds the command that asks all processes, as the last part of a report.
@@ -58,14 +71,14 @@ impl Question {
         self.add_command(report);
         if self.script.is_empty() {
             report.text(tr!(
-                "Or run the script of `--collect` there, and add its output to this text.",
-                "也可以在那里运行 `--collect` 给出的脚本，再把输出追加到这段文本后面。"
+                "If they cannot be reached from here, use the script of `--collect`.",
+                "如果从这里连不上它们，请使用 `--collect` 给出的脚本。"
             ));
             return;
         }
         report.text(tr!(
-            "Or run this, with any node that it lacks, and add its output to the text:",
-            "也可以运行下面的命令（如有遗漏的节点请补上），再把输出追加到这段文本后面："
+            "Or run these lines where they reach the nodes, and append their output to the text:",
+            "也可以在能连上各节点的地方运行下面的命令，再把输出追加到这段文本后面："
         ));
         for line in &self.script {
             report.command(line);
@@ -83,11 +96,13 @@ fn url(picture: &Picture) -> String {
     nodes.retain(|node| node.is_sentinel() == picture.group.is_some());
     nodes.sort_by_key(|node| !node.is_witness);
     let address = nodes.into_iter().find_map(address);
-    format!("redis://{}", address.as_deref().unwrap_or(ANY_ADDRESS))
+    let user = picture.user.as_ref().map(|user| format!("{}@", shell_quote(user)));
+    format!("redis://{}{}", user.unwrap_or_default(), address.as_deref().unwrap_or(ANY_ADDRESS))
 }
 
 fn script(picture: &Picture) -> Vec<String> {
-    if picture.nodes.len() > MOST_NODES || picture.nodes.iter().any(|node| node.entry.is_tls) {
+    let is_long = picture.nodes.len() > MOST_NODES || picture.slots_in_doubt.len() > MOST_SLOTS;
+    if is_long || picture.nodes.iter().any(|node| node.entry.is_tls) {
         return Vec::new();
     }
     let kinds = match &picture.group {
@@ -108,7 +123,11 @@ fn script(picture: &Picture) -> Vec<String> {
                 words.into_iter().map(|w| shell_quote(w).to_string()).collect();
             format!("ask {};", words.join(" "))
         };
-        lines.extend(wrapped(" ", &Vec::from_iter(questions(asked).into_iter().map(ask)), " "));
+        let mut asks = Vec::from_iter(questions(asked).into_iter().map(ask));
+        for slot in picture.slots_in_doubt.iter() {
+            asks.push(format!("ask cluster countkeysinslot {slot};"));
+        }
+        lines.extend(wrapped(" ", &asks, " "));
         lines.push("done".into());
     }
     lines

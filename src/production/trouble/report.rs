@@ -1,20 +1,23 @@
 //! The words for the trouble of a real deployment.
 
+use std::collections::BTreeSet;
+
 use serde_json::{Value, json};
 
-use super::picture::Node;
-use super::{Question, Trouble};
-use crate::advice::diagnosis::{Diagnosis, ProblemKind, Standing};
-use crate::advice::remedy::Step;
-use crate::advice::script::sentence;
-use crate::advice::{Advice, Answer};
-use crate::base::tr;
-use crate::explain::gate::Gate;
-use crate::production::evidence::Complaint;
+use super::fit::Difference;
+use super::node::Node;
+use super::{MOST_REBUILT, Obstacle, Outlook, Question, Rehearsed, Trouble, causes, table};
+use crate::advice::clauses::sentence;
+use crate::advice::diagnosis::Standing;
+use crate::advice::remedy::{Step, Word};
+use crate::advice::{Answer, Plan};
+use crate::base::{Id as _, tr};
+use crate::files::shell_quote;
 use crate::report::{Report, Tone};
 
-/// The number of facts that a report lists without `-v`.
-const MOST_FACTS: usize = 4;
+/// The numbers of further facts and of differences that a report lists without `-v`.
+const MOST_FACTS: usize = 8;
+const MOST_DIFFERENCES: usize = 3;
 
 /// What a rehearsal shows for certain.
 #[derive(Clone, Copy, PartialEq, Eq, serde::Serialize)]
@@ -30,224 +33,272 @@ enum Promise {
     Health,
 }
 
-pub(super) fn complaint(Complaint { line, text }: &Complaint) -> String {
-    tr!("line {line} says: `{text}`", "第 {line} 行的原话：`{text}`")
-}
-
 impl Trouble {
-    fn diagnoses(&self) -> impl Iterator<Item = &Diagnosis> {
-        self.histories.iter().map(|(_, diagnosis)| diagnosis)
+    /// Returns whether clients may be unable to write, so that further failures hardly matter.
+    pub fn is_urgent(&self) -> bool {
+        let is_lost = |node: &Node| node.tag.is_some() && !node.is_running();
+        self.verdict.standing().is_some_and(|standing| !standing.is_writable())
+            || self.has_errors
+            || self.picture.nodes.iter().any(is_lost)
+            || !self.picture.signs_of_others.is_empty()
     }
 
-    /// Returns the worst standing that fits the evidence. `None` if nothing was simulated.
-    fn standing(&self) -> Option<Standing> {
-        self.advice.as_ref().and(self.diagnoses().map(Diagnosis::standing).min())
-    }
-
-    /// Returns whether clients may be unable to write, or may write to two masters.
-    pub fn is_outage(&self) -> bool {
-        self.standing().is_some_and(|standing| !standing.is_writable())
-    }
-
-    /// Says whether clients can write, as far as all cases agree.
     pub fn verdict(&self) -> String {
-        let Some(worst) = self.standing() else {
-            return sentence(&self.facts().into_iter().next().unwrap_or_default());
-        };
-        let mildest = self.diagnoses().min_by_key(|diagnosis| diagnosis.service.unserved.len());
-        let is_unanimous = self.diagnoses().all(|diagnosis| diagnosis.standing() == worst);
-        let mildest = if is_unanimous { mildest } else { None };
-        match mildest {
-            _ if worst.is_writable() => {
-                tr!(
-                    "All keys have a master, but the deployment is not healthy.",
-                    "所有的键都有主节点负责，但部署并不健康。"
-                )
-            }
-            Some(mildest)
-                if self.diagnoses().all(|d| d.service.unserved == mildest.service.unserved) =>
-            {
-                mildest.verdict()
-            }
-            Some(_) => tr!(
-                "Clients cannot write to some slots, or to any.",
-                "客户端无法写入部分或全部的槽。"
-            ),
-            None => tr!(
-                "Clients may be unable to write. This text does not settle that.",
-                "客户端可能无法写入，仅凭这段文本无法确定。"
-            ),
+        self.verdict.sentence()
+    }
+
+    pub fn facts(&self) -> &[String] {
+        &self.facts
+    }
+
+    /// Adds what needs no simulation: the verdict, the cause, the processes and the other facts.
+    pub fn add_facts(&self, report: &mut Report) {
+        let is_outage = self.verdict.standing().is_some_and(|standing| !standing.is_writable());
+        report.answer(if is_outage { Tone::Bad } else { Tone::Warning }, self.verdict());
+        report.answer(Tone::Plain, sentence(&self.facts[0]));
+        report.blank();
+        table::add_to(report, table::rows(&self.picture));
+        report.blank();
+        add_list(report, &self.facts[1..], MOST_FACTS);
+    }
+
+    /// Adds the forecast and the plans, or the reason why there are none and the next question.
+    pub fn add_outlook(&self, report: &mut Report) {
+        match &self.outlook {
+            Outlook::Pending => report.warning(tr!("stopped during the rehearsals", "演练被中断")),
+            Outlook::Blocked(obstacle) => self.add_obstacle(report, obstacle),
+            Outlook::Rehearsed(rehearsed) => self.add_advice(report, rehearsed),
         }
     }
 
-    /// Returns what the evidence shows, and what follows from it in every case.
-    pub fn facts(&self) -> Vec<String> {
-        let mut facts = self.picture.facts.clone();
-        if self.is_link_only {
-            facts.push(tr!(
-                "the others would have agreed by now if it were down, so they probably reach it: \
-                 check the link from the node that was asked",
-                "如果它真的宕机了，其他节点早该达成一致，所以它们多半连得上它：\
-                 请检查被询问的节点到它的链路"
+    fn add_obstacle(&self, report: &mut Report, obstacle: &Obstacle) {
+        let question = Question::about(&self.picture);
+        let mut say = |text: String| report.paragraph(Tone::Strong, text);
+        match obstacle {
+            Obstacle::Unasked => question.add_to(report),
+            Obstacle::TooSmall => {}
+            Obstacle::UnknownProcesses => {
+                say(tr!(
+                    "Change nothing yet, and start nothing. Ask again with the address of every \
+                     process, which only reads:",
+                    "先不要改动，也不要启动任何进程。请带上每个进程的地址再问一次（只读）："
+                ));
+                question.add_command_with_others(report);
+            }
+            Obstacle::Errors => {
+                say(tr!(
+                    "There is no forecast and no plan while a process replies with an error. Once \
+                     that is fixed, ask again:",
+                    "只要还有进程回复错误，就不给出预测和方案。解决之后请再问一次："
+                ));
+                question.add_command(report);
+            }
+            Obstacle::Changing(time) => {
+                say(tr!(
+                    "It is too early to tell whether this will last. Change nothing, and ask again \
+                     in {}:",
+                    "现在还无法判断这个状态会不会持续。请不要改动，{} 后再问一次：",
+                    time.rounded()
+                ));
+                question.add_command(report);
+            }
+            Obstacle::Eviction => {
+                say(tr!(
+                    "There is no plan while a failover could evict keys. Raise the limit with \
+                     CONFIG SET maxmemory, and ask again:",
+                    "故障转移可能导致键被淘汰，所以不给出方案。\
+                     请先用 CONFIG SET maxmemory 调高上限，再问一次："
+                ));
+                question.add_command(report);
+            }
+            Obstacle::HiddenKeys => {
+                say(tr!(
+                    "There is no plan, because it could strand these keys. A dump of such a node \
+                     lists them, and `slotscope slot` gives their slots.",
+                    "任何方案都可能让这些键无法访问，所以不给出方案。\
+                     这些键可以在节点的转储文件里找到，再用 `slotscope slot` 算出它们的槽。"
+                ));
+            }
+            Obstacle::TooLarge => say(tr!(
+                "There is no forecast and no plan, because at most {MOST_REBUILT} processes are \
+                 simulated.",
+                "最多只模拟 {MOST_REBUILT} 个进程，所以不给出预测和方案。"
+            )),
+            Obstacle::Differences(differences) => self.add_differences(report, differences),
+        }
+    }
+
+    fn add_differences(&self, report: &mut Report, differences: &[Difference]) {
+        let text = tr!(
+            "There is no forecast and no plan, because no simulation gives these replies.",
+            "没有哪个模拟能得出同样的回复，所以不给出预测和方案。"
+        );
+        report.paragraph(Tone::Strong, text);
+        add_list(report, &self.differences(), MOST_DIFFERENCES);
+        let mut nodes = Vec::from_iter(differences.iter().map(|difference| difference.node));
+        nodes.dedup();
+        if !nodes.is_empty() {
+            let names = self.picture.names(&nodes);
+            report.text(tr!(
+                "The logs may explain it, above all those of {names}:",
+                "日志里可能有答案，尤其是 {names} 的日志："
+            ));
+            report.command("slotscope ingest LOG...");
+        }
+        report.text(tr!(
+            "Before you change anything, copy the files and then the memory of the servers.",
+            "做任何改动之前，请先备份各服务器的文件，再备份内存中的数据。"
+        ));
+        report.text(tr!("If the state was changing, ask again:", "如果状态还在变化，请再问一次："));
+        Question::about(&self.picture).add_command(report);
+    }
+
+    fn differences(&self) -> Vec<String> {
+        let Outlook::Blocked(Obstacle::Differences(differences)) = &self.outlook else {
+            return Vec::new();
+        };
+        differences.iter().map(|difference| difference.describe(&self.picture)).collect()
+    }
+
+    fn add_advice(&self, report: &mut Report, Rehearsed { advice, directory, .. }: &Rehearsed) {
+        if let Some(forecast) = advice.forecast() {
+            report.text(forecast);
+        }
+        if matches!(advice.answer, Answer::Depends(_)) {
+            report.text(match advice.plans() {
+                [] => tr!("No plan is safe in every case.", "没有哪个方案在所有情况下都安全。"),
+                _ => tr!(
+                    "No plan is safe in every case, so you have to look, or to choose.",
+                    "没有哪个方案在所有情况下都安全，需要你去查看或做出选择。"
+                ),
+            });
+        }
+        // The warnings refer to the plans, so `-q` has to name them.
+        if report.is_quiet() {
+            for headline in self.headlines() {
+                report.answer(Tone::Strong, headline);
+            }
+        }
+        advice.add_to(report, directory);
+        report.notes(&self.remarks(advice.plans()));
+        report.blank();
+        if let Some(cost) = advice.cost_of_copies(directory) {
+            let cache = tr!(
+                "For a cache, pass --no-copy to the script.",
+                "如果只是缓存，可以给脚本加上 --no-copy。"
+            );
+            report.aside(tr!("{cost} {cache}", "{cost}{cache}"));
+        }
+    }
+
+    /// Returns what the plans leave to the operator.
+    fn remarks(&self, plans: &[Plan]) -> Vec<String> {
+        let picture = &self.picture;
+        let steps = Vec::from_iter(plans.iter().flat_map(|plan| &plan.remedy.steps));
+        let mut remarks = Vec::new();
+        let mut commands = Vec::new();
+        for step in &steps {
+            if let Step::Command { name, arguments, .. } = step {
+                commands.push((*name, arguments));
+            }
+        }
+        if commands.iter().any(|(_, words)| words.iter().any(|w| matches!(w, Word::User(_)))) {
+            remarks.push(tr!(
+                "where a process needs a login, the plan gives it yours",
+                "需要登录信息的进程，方案会把你的登录信息交给它"
             ));
         }
-        let directory = self.picture.directory();
-        for problem in self.diagnoses().next().iter().flat_map(|first| &first.problems) {
-            let is_news = match problem.kind {
-                ProblemKind::TwoMasters | ProblemKind::NoMaster => true,
-                ProblemKind::Refusing(error) => !error.starts_with("CLUSTERDOWN"),
-                _ => false,
-            };
-            if is_news && self.diagnoses().all(|diagnosis| diagnosis.problems.contains(problem)) {
-                facts.push(problem.describe(&directory));
+        if commands.iter().any(|(name, _)| *name == "SENTINEL REMOVE") {
+            remarks.push(tr!(
+                "SENTINEL REMOVE also removes rename-command and scripts, which no reply shows. If \
+                 sentinel.conf has these, restore them afterwards",
+                "SENTINEL REMOVE 会一并删除 rename-command 和脚本配置，而回复里看不到它们。\
+                 如果 sentinel.conf 里有这些配置，请事后恢复"
+            ));
+        }
+        if steps.iter().any(|step| matches!(step, Step::MoveKeys { .. })) {
+            remarks.push(tr!(
+                "if both ends of a migration have a key, the plan keeps the source's value",
+                "如果迁移的两端有同一个键，方案保留源节点的值"
+            ));
+        }
+        let promotes = steps.iter().any(|step| step.is_promotion());
+        let full = picture.indices_where(|node| node.share_to_evict().is_some());
+        if promotes && !full.is_empty() {
+            let names = picture.names(&full);
+            remarks.push(tr!(
+                "as a master, {names} would evict keys to get below maxmemory",
+                "{names} 成为主节点后会淘汰一些键，直到低于 maxmemory"
+            ));
+        }
+        let releases = BTreeSet::from_iter(picture.nodes.iter().filter_map(Node::release));
+        if promotes && releases.len() > 1 {
+            remarks.push(tr!(
+                "the servers have different versions, and an older one may fail to sync from a newer",
+                "各服务器的版本不同，旧版本可能无法从新版本同步"
+            ));
+        }
+        if picture.may_hide_migration && promotes {
+            remarks.push(tr!(
+                "if a slot was being migrated between the silent masters, the keys that had moved \
+                 will be unreachable. Asking the deployment directly rules that out",
+                "如果没有回复的主节点之间正在迁移槽，已迁走的键将无法访问。直接询问部署可以排除这种情况"
+            ));
+        }
+        let declining = picture.indices_where(|node| node.is_running() && causes::declines(node));
+        if !declining.is_empty() && !steps.is_empty() {
+            let names = picture.names(&declining);
+            remarks.push(tr!(
+                "after the plan, {names} will still be set not to take over",
+                "方案执行后，{names} 仍然设置为不参与接替"
+            ));
+        }
+        let is_stopped = |step: &Step| matches!(step, Step::StartConnected(_) | Step::BringBack(_));
+        let last = steps.iter().rfind(|step| !step.is_wait());
+        if let ([plan], Some(step)) = (plans, last)
+            && is_stopped(step)
+            && !plan.outcome.restarted.contains(&step.subjects()[0])
+        {
+            remarks.push(self.how_to_forget(step.subjects()[0].index()));
+        }
+        remarks
+    }
+
+    fn how_to_forget(&self, process: usize) -> String {
+        let name = self.picture.names(&[process]);
+        let id = self.picture.nodes[process].entry.id.as_deref().unwrap_or("ID");
+        match &self.picture.group {
+            Some(group) => {
+                let group = shell_quote(group);
+                tr!(
+                    "if {name} will never return, leave it out. Once the master works, run `SENTINEL \
+                     RESET {group}` on one sentinel after the other, 30 s apart",
+                    "如果 {name} 不会再回来，就跳过它。等主节点正常后，\
+                     每隔 30 秒在一个哨兵上执行 `SENTINEL RESET {group}`"
+                )
             }
+            None => tr!(
+                "if {name} will never return, leave it out, and run `CLUSTER FORGET {id}` on all \
+                 other nodes",
+                "如果 {name} 不会再回来，就跳过它，并在其他所有节点上执行 `CLUSTER FORGET {id}`"
+            ),
         }
-        facts.extend(self.complaints.iter().cloned());
-        facts
-    }
-
-    /// Returns the step at which the failover is stuck in the most likely case.
-    fn gate(&self) -> Option<Gate> {
-        let ((_, diagnosis), case) = self.histories.iter().zip(&self.cases).next()?;
-        // A recent failure is simulated from its start, so its gate is not the real one.
-        let is_current = self.picture.citation.is_none() || !self.picture.opinions.is_empty();
-        if !is_current {
-            return None;
-        }
-        diagnosis.stall(&case.world).map(|stall| stall.gate)
-    }
-
-    fn citation(&self) -> Option<String> {
-        let (witness, line) = self.picture.citation.as_ref()?;
-        let witness = self.picture.names(&[*witness]);
-        Some(match self.gate() {
-            Some(gate) => gate.cite(&witness, line),
-            None => tr!("{witness} says: `{line}`", "{witness} 的原话：`{line}`"),
-        })
-    }
-
-    /// Returns whether more evidence would change the answer, or is needed to be sure of it.
-    fn is_open(&self) -> bool {
-        !self.picture.is_complete()
-    }
-
-    /// Returns the masters of a cluster whose slots are only known from the tables of others.
-    fn unseen_owners(&self) -> Vec<usize> {
-        let is_cluster = self.picture.group.is_none();
-        self.picture.indices_where(|node| is_cluster && node.tag.is_some() && !node.is_running())
     }
 
     /// Returns how much of a rehearsal must also hold in the real deployment.
     fn promise(&self) -> Promise {
         let picture = &self.picture;
         let is_untidy = !picture.cuts.is_empty() || !picture.last_actions.is_empty();
-        let has_silent_nodes = !picture.nodes.iter().all(Node::is_running);
-        if is_untidy || self.is_open() {
+        let is_unseen_owner = |node: &Node| node.tag.is_some() && !node.is_running();
+        if is_untidy || self.rehearsed().is_none() {
             Promise::Nothing
-        } else if !self.unseen_owners().is_empty() {
+        } else if picture.group.is_none() && picture.nodes.iter().any(is_unseen_owner) {
             Promise::WritesIfSlotsAreKept
-        } else if has_silent_nodes {
+        } else if !picture.nodes.iter().all(Node::is_running) {
             Promise::Writes
         } else {
             Promise::Health
         }
-    }
-
-    /// Adds the verdict, the facts, and the plan or the question.
-    pub fn add_to(&self, report: &mut Report) {
-        report.answer(if self.is_outage() { Tone::Bad } else { Tone::Warning }, self.verdict());
-        report.blank();
-        let mut facts = self.facts();
-        if self.standing().is_none() {
-            facts.remove(0);
-        }
-        let most = if report.is_verbose() { facts.len() } else { MOST_FACTS };
-        for fact in facts.iter().take(most).cloned().chain(self.citation()) {
-            report.item(fact);
-        }
-        if facts.len() > most {
-            report.aside(tr!("{} more findings: -v", "另有 {} 项发现：-v", facts.len() - most));
-        }
-        report.blank();
-        match &self.advice {
-            Some(advice) => self.add_advice(report, advice),
-            None if self.picture.is_too_small() => {}
-            None if self.picture.is_changing => {
-                report.text(tr!(
-                    "Change nothing, and ask again when it has ended.",
-                    "请不要改动，等它结束后再问一次。"
-                ));
-            }
-            None if self.is_open() => Question::about(&self.picture).add_to(report),
-            None => report.text(tr!(
-                "No simulation reproduces this, so there is no plan. The logs may say more: \
-                 slotscope ingest",
-                "模拟无法重现这种情况，所以没有方案。日志里可能有更多线索：slotscope ingest"
-            )),
-        }
-    }
-
-    fn add_advice(&self, report: &mut Report, advice: &Advice) {
-        let directory = self.picture.directory();
-        let depends = matches!(advice.answer, Answer::Depends(_));
-        let promises_too_much = advice.may_recover && self.promise() == Promise::Nothing;
-        if let Some(forecast) = advice.forecast()
-            && !depends
-            && !promises_too_much
-        {
-            report.text(forecast);
-        }
-        if depends && self.is_open() {
-            Question::about(&self.picture).add_to(report);
-            advice.add_to(report, &directory, false);
-            return;
-        }
-        if depends {
-            let unsure =
-                self.picture.indices_where(|node| node.tag.is_some() && node.presence.is_unsure());
-            let names = self.picture.names(&unsure);
-            report.text(tr!(
-                "No plan is safe in every case, so first log in to {names} and look.",
-                "没有哪个方案在所有情况下都安全，请先登录 {names} 看一看。"
-            ));
-        }
-        advice.add_to(report, &directory, true);
-        let removes = |step: &Step| matches!(step, Step::Command { name: "SENTINEL REMOVE", .. });
-        if advice.plans().iter().flat_map(|plan| &plan.remedy.steps).any(removes) {
-            report.note(tr!(
-                "sentinels do not show auth-user and rename-command, and do not let scripts be \
-                 set. If sentinel.conf has these, copy it first, and restore them afterwards",
-                "哨兵不显示 auth-user 和 rename-command，也不允许设置脚本。\
-                 如果 sentinel.conf 里有这些配置，请先备份，事后再恢复"
-            ));
-        }
-        let reason = match self.promise() {
-            Promise::Health => return,
-            _ if self.is_open() => {
-                tr!(
-                    "Not all nodes were asked, so ask them afterwards:",
-                    "还有节点没有问过，所以事后请询问全部节点："
-                )
-            }
-            Promise::WritesIfSlotsAreKept => {
-                let names = self.picture.names(&self.unseen_owners());
-                tr!(
-                    "Slots may have been given up on {names} unnoticed, so ask again afterwards:",
-                    "{names} 可能已经放弃了一些槽而其他节点并不知道，所以事后请再问一次："
-                )
-            }
-            Promise::Writes => tr!(
-                "A node that did not reply may hide more, so ask again afterwards:",
-                "没有回复的节点可能还有别的问题，所以事后请再问一次："
-            ),
-            Promise::Nothing => tr!(
-                "The rehearsal only approximates this state, so ask again afterwards:",
-                "演练只是近似地重现了这个状态，所以事后请再问一次："
-            ),
-        };
-        report.blank();
-        report.aside(reason);
-        Question::about(&self.picture).add_command(report);
     }
 
     /// Returns the addresses of the nodes that do not run, or may not.
@@ -256,18 +307,37 @@ impl Trouble {
         failing.map(|node| node.entry.name.as_str()).collect()
     }
 
+    /// Returns the headline of each plan.
+    pub fn headlines(&self) -> Vec<String> {
+        let Some(Rehearsed { advice, directory, .. }) = self.rehearsed() else { return Vec::new() };
+        advice.plans().iter().map(|plan| plan.headline(directory)).collect()
+    }
+
     pub fn json(&self) -> Value {
         json!({
             "verdict": self.verdict(),
-            "standing": self.standing().map(Standing::name),
-            "facts": self.facts(),
+            "standing": self.verdict.standing().map(Standing::name),
+            "cause": self.facts[0],
+            "facts": self.facts,
+            "processes": table::rows(&self.picture),
+            "differences": self.differences(),
+            "ask_again_ms": self.picture.ask_again.map(|time| time.as_ms()),
             "promise": self.promise(),
-            "gate": self.gate().map(|gate| gate.name()),
+            "gate": self.gate.map(|gate| gate.name()),
             "evidence": self.picture.citation.as_ref().map(|(witness, line)| {
                 json!({ "from": self.picture.nodes[*witness].entry.name, "line": line })
             }),
-
-            "advice": self.advice.as_ref().map(|advice| advice.json(&self.picture.directory())),
+            "advice": self.rehearsed().map(|it| it.advice.json(&it.directory)),
         })
+    }
+}
+
+fn add_list(report: &mut Report, items: &[String], most: usize) {
+    let most = if report.is_verbose() { items.len() } else { most };
+    for item in items.iter().take(most) {
+        report.item(item);
+    }
+    if items.len() > most {
+        report.aside(tr!("{} more: -v", "另有 {} 项：-v", items.len() - most));
     }
 }

@@ -4,10 +4,13 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use super::Assumptions;
-use super::picture::{Node, Opinion, PORT, Picture, Presence, ip};
+use super::causes::is_stuck;
+use super::node::{LONG_SILENCE, Node, PORT, Presence, ip};
+use super::picture::Picture;
 use crate::base::{Dur, tr};
 use crate::params::{Config, MonitorConf, ReplicaOf, SENTINEL_PORT, SentinelConf};
-use crate::production::evidence::{Address, Evidence, Fields, Witness};
+use crate::production::evidence::{Address, Evidence, Fields, HELLO, Witness};
+use crate::slot::{SLOTS, SlotSet};
 use crate::world::plan::{Action, Formation};
 
 /// Stands for the real password, so that plans pass it on wherever it would be needed.
@@ -23,12 +26,25 @@ struct View<'a> {
     master: &'a Fields,
 }
 
+impl View<'_> {
+    /// Returns whether all servers that reply to the sentinel do so with an error.
+    fn is_rejected_by_all(&self) -> bool {
+        let servers = self.witness.records.iter().filter(|record| !has_flag(record, "sentinel"));
+        let replying = Vec::from_iter(servers.filter(|record| gets_replies(record)));
+        !replying.is_empty() && replying.into_iter().all(is_rejected)
+    }
+}
+
 fn has_flag(record: &Fields, flag: &str) -> bool {
     record.get("flags").is_some_and(|flags| flags.split(',').any(|set| set == flag))
 }
 
 fn number(record: &Fields, name: &str) -> Option<i64> {
     record.get(name)?.parse().ok()
+}
+
+fn time(record: &Fields, name: &str) -> Dur {
+    Dur::ms(number(record, name).unwrap_or(0).clamp(0, u32::MAX.into()) as u64)
 }
 
 fn address(fields: &Fields, host: &str, port: &str) -> Option<Address> {
@@ -89,7 +105,8 @@ impl<'a> Roster<'a> {
         let records = || views.iter().flat_map(|view| &view.witness.records);
         let mut addresses = vec![Some(Address::of_record(views.first()?.master)?)];
         let add = |addresses: &mut Vec<Option<Address>>, address: Option<Address>| {
-            if address.is_some() && !addresses.contains(&address) {
+            // Sentinels take `redis-cli --rdb` for a replica with port 0.
+            if address.as_ref().is_some_and(|at| at.port > 0) && !addresses.contains(&address) {
                 addresses.push(address);
             }
         };
@@ -98,19 +115,27 @@ impl<'a> Roster<'a> {
         }
         for witness in evidence.witnesses.iter().filter(|w| w.fields.contains_key("role")) {
             add(&mut addresses, witness.address.clone());
+            for replica in witness.connected_replicas() {
+                add(&mut addresses, Some(replica));
+            }
             if witness.fields.get("master_link_status").is_some_and(|status| status == "up") {
                 add(&mut addresses, address(&witness.fields, "master_host", "master_port"));
             }
         }
-        // Of a process that nobody lists and that does not reply, only the port says what it is.
+        // Of a process that nobody lists and that does not reply, only the port and the quorum say
+        // what it is.
         let sentinels =
             records().filter(|record| has_flag(record, "sentinel")).filter_map(Address::of_record);
         let asked = views.iter().filter_map(|view| view.witness.address.clone());
         let ports: BTreeSet<u16> = sentinels.chain(asked).map(|at| at.port).collect();
         let silent = evidence.witnesses.iter().filter(|witness| witness.silence.is_some());
-        let (silent_sentinels, silent_servers): (Vec<Address>, Vec<Address>) = silent
-            .filter_map(|witness| witness.address.clone())
-            .partition(|at| ports.contains(&at.port) || at.port >= SENTINEL_PORT);
+        let quorum = number(views[0].master, "quorum").unwrap_or(0);
+        let has_peers = records().any(|record| has_flag(record, "sentinel"));
+        let lacks_sentinels = !has_peers && quorum > views.len() as i64;
+        let (silent_sentinels, silent_servers): (Vec<Address>, Vec<Address>) =
+            silent.filter_map(|witness| witness.address.clone()).partition(|at| {
+                lacks_sentinels || ports.contains(&at.port) || at.port >= SENTINEL_PORT
+            });
         for address in silent_servers {
             add(&mut addresses, Some(address));
         }
@@ -160,10 +185,17 @@ fn owner(view: &View<'_>, sentinels: &[Option<Address>]) -> Option<usize> {
     (lists_peers && unlisted.len() == 1).then(|| unlisted[0])
 }
 
-pub(super) fn picture(evidence: &Evidence, assumed: Assumptions) -> Option<Picture> {
+pub(super) fn picture(evidence: &Evidence, assumed: &Assumptions) -> Option<Picture> {
     let roster = Roster::of(evidence)?;
     let nodes = (0..roster.addresses.len()).map(|i| node(i, &roster, assumed)).collect();
     let mut picture = Picture::new(nodes, Formation::Sentinel);
+    picture.acquainted = roster
+        .views
+        .iter()
+        .filter_map(|view| number(view.master, "num-other-sentinels"))
+        .max()
+        .map(|others| others.max(0) as usize + 1);
+    add_shared_ids(&mut picture);
     picture.group = roster.views[0].master.get("name").cloned();
     let is_promoted =
         |record: &Fields| has_flag(record, "promoted") && !is_replica(record, evidence);
@@ -176,13 +208,15 @@ pub(super) fn picture(evidence: &Evidence, assumed: Assumptions) -> Option<Pictu
     {
         let name = picture.names(&[server]);
         picture.facts.push(tr!("a failover to {name} is under way", "正在向 {name} 进行故障转移"));
-        picture.is_changing = true;
+        picture.wait_for(SETTLED);
     }
     let count = |view: &View<'_>, kind: &str| {
         view.witness.records.iter().filter(|r| has_flag(r, kind)).count() as i64
     };
     picture.is_cut_short = roster.views.iter().all(|view| {
-        number(view.master, "num-slaves") > Some(count(view, "slave"))
+        // A replica with `replica-announced no` is counted, but only its master lists it.
+        number(view.master, "num-slaves")
+            > Some(count(view, "slave").max(roster.servers as i64 - 1))
             || number(view.master, "num-other-sentinels") > Some(count(view, "sentinel"))
     });
     add_links(&mut picture, &roster);
@@ -191,20 +225,92 @@ pub(super) fn picture(evidence: &Evidence, assumed: Assumptions) -> Option<Pictu
     add_denials(&mut picture, &roster);
     add_roles(&mut picture, &roster);
     add_resets(&mut picture, &roster);
-    // A sentinel only learns of replicas from their master.
-    if roster.servers == 1 && !picture.nodes[0].is_running() {
-        picture.is_cut_short |= !picture.is_complete();
-        picture.facts.push(tr!(
-            "no replica is listed, as after SENTINEL RESET. If there is one, ask it too: it may \
-             have the only copy of the data",
-            "没有列出任何从节点，执行 SENTINEL RESET 之后就会这样。如果有从节点，请一并询问：\
-             它可能存有唯一的一份数据"
-        ));
-    }
+    picture.add_fact(
+        |node| node.field("sentinel_tilt") == Some("1"),
+        |names| {
+            tr!("TILT mode keeps {names} from acting", "{names} 处于 TILT 模式，不会采取任何行动")
+        },
+    );
+    add_signs_of_others(&mut picture, &roster);
     Some(picture)
 }
 
-fn node(i: usize, roster: &Roster<'_>, assumed: Assumptions) -> Node {
+/// Sentinels with the same id take each other's messages for their own, and so never meet.
+fn add_shared_ids(picture: &mut Picture) {
+    let twins = twins(picture);
+    let id = twins.iter().find_map(|&twin| picture.nodes[twin].field("myid")).map(String::from);
+    if id.is_none() {
+        return;
+    }
+    picture.formation = Formation::Replicas;
+    for &twin in &twins {
+        if let Some(conf) = &mut picture.nodes[twin].spec.sentinel {
+            Arc::make_mut(conf).myid.clone_from(&id);
+        }
+    }
+    if twins.iter().filter(|&&twin| picture.nodes[twin].is_running()).count() < 2 {
+        return;
+    }
+    let names = picture.names(&twins);
+    picture.facts.push(tr!(
+        "{names} have the same `myid`, as if sentinel.conf had been copied, so they do not know each \
+         other. Remove that line, and restart them one after the other",
+        "{names} 的 `myid` 相同（多半是复制了 sentinel.conf），所以互不认识。\
+         请删掉这一行，再逐个重启它们"
+    ));
+}
+
+/// Returns the sentinels that share their id with another one. So may the silent ones that a
+/// sentinel has never met, although it has found the replicas.
+fn twins(picture: &Picture) -> Vec<usize> {
+    let ids = Vec::from_iter(picture.nodes.iter().filter_map(|node| node.field("myid")));
+    let is_shared = |id: &str| ids.iter().filter(|other| **other == id).count() > 1;
+    let has_strangers = picture.nodes.iter().any(|node| node.may_be_server);
+    if has_strangers && ids.len() == 1 && picture.nodes.iter().any(|node| node.was_following) {
+        return picture.indices_where(Node::is_sentinel);
+    }
+    picture.indices_where(|node| node.field("myid").is_some_and(is_shared))
+}
+
+fn add_signs_of_others(picture: &mut Picture, roster: &Roster<'_>) {
+    // A sentinel only learns of replicas from their master.
+    if roster.servers == 1 && !picture.nodes[0].is_running() && !picture.is_cut_short {
+        picture.signs_of_others.push(tr!(
+            "sentinels forget the replicas after SENTINEL RESET. If there is one, it may have the \
+             only copy of the data",
+            "执行 SENTINEL RESET 之后，哨兵会忘掉从节点。如果有从节点，它可能存有唯一的一份数据"
+        ));
+    }
+    let known = roster.addresses.len() - roster.servers;
+    let is_stopped = |node: &&Node| node.is_sentinel() && node.presence == Presence::Stopped;
+    let connected = known - picture.nodes.iter().filter(is_stopped).count();
+    let subscribers = picture.nodes.iter().filter_map(|node| node.number(HELLO)).max().unwrap_or(0);
+    let quorum = number(roster.views[0].master, "quorum").unwrap_or(0);
+    if subscribers > connected as i64 {
+        picture.signs_of_others.push(tr!(
+            "{subscribers} sentinels are connected to the servers, but only {connected} can be \
+             found. `CLIENT LIST TYPE pubsub` on a server shows their hosts",
+            "有 {subscribers} 个哨兵连着服务器，却只找得到 {connected} 个。\
+             在服务器上执行 `CLIENT LIST TYPE pubsub` 可以看到它们所在的主机"
+        ));
+    } else if quorum > known as i64 && !picture.is_cut_short {
+        picture.signs_of_others.push(tr!(
+            "the quorum is {quorum}, but only {known} can be found, so there are probably more \
+             sentinels",
+            "quorum 是 {quorum}，却只找得到 {known} 个哨兵，所以多半还有别的哨兵"
+        ));
+    }
+    if picture.acquainted == Some(1) && quorum.max(subscribers) > 1 && twins(picture).is_empty() {
+        picture.facts.push(tr!(
+            "the sentinels do not know each other, as after SENTINEL RESET, or if sentinel.conf was \
+             copied with its `myid`",
+            "哨兵之间互不认识。执行过 SENTINEL RESET，或者复制 sentinel.conf 时带上了 `myid`，\
+             都会这样"
+        ));
+    }
+}
+
+fn node(i: usize, roster: &Roster<'_>, assumed: &Assumptions) -> Node {
     let mut node = Node::new(i, roster.addresses[i].as_ref(), assumed.version);
     let records = || roster.records(i).map(|(_, record)| record);
     let greets =
@@ -221,18 +327,35 @@ fn node(i: usize, roster: &Roster<'_>, assumed: Assumptions) -> Node {
     for witness in &roster.evidence.witnesses {
         let is_there = witness.address.is_some() && witness.address == roster.addresses[i];
         if is_there || own.is_some_and(|view| std::ptr::eq(view.witness, witness)) {
-            node.apply_replies(witness);
+            node.apply_replies(witness, roster.evidence);
         }
     }
     if i >= roster.servers {
         make_sentinel(&mut node, i - roster.servers, own.unwrap_or(&roster.views[0]).master);
+        node.named_master = own.and_then(|view| Address::of_record(view.master));
+        node.is_rejecting = own.is_some_and(View::is_rejected_by_all);
+        node.may_be_server = own.is_none() && records().next().is_none();
         return node;
     }
     if node.is_running() && node.field("role").is_none() && records().next().is_none() {
-        // It is only known because a replica follows it.
-        node.fields.insert("role".into(), "master".into());
+        // It is only known because a master lists it, or because a replica follows it.
+        let mut listed = roster.evidence.witnesses.iter().flat_map(Witness::connected_replicas);
+        let is_listed = listed.any(|at| Some(at) == roster.addresses[i]);
+        node.fields.insert("role".into(), if is_listed { "slave" } else { "master" }.into());
     }
-    node.is_rejecting = records().any(is_rejected) && !node.has_disk_error();
+    let is_in_trouble = node.has_disk_error() || node.error.is_some();
+    let is_explained = is_in_trouble || roster.views.iter().all(View::is_rejected_by_all);
+    node.is_rejecting = records().next().is_some() && records().all(is_rejected) && !is_explained;
+    let is_named = |view: &View<'_>| Address::of_record(view.master) == roster.addresses[i];
+    if roster.views.iter().any(is_named) {
+        node.claims = SlotSet::from_range(0..=SLOTS - 1);
+    }
+    node.is_marked_down = records().any(|record| has_flag(record, "o_down"));
+    node.unheard = records().map(|record| time(record, "last-ping-reply")).min();
+    node.was_following = records().any(|record| {
+        address(record, "master-host", "master-port")
+            .is_some_and(|at| Some(at) == roster.addresses[0])
+    });
     node.master = (i > 0).then_some(0);
     node.tag = (i == 0).then(|| "key".into());
     let priority =
@@ -241,9 +364,10 @@ fn node(i: usize, roster: &Roster<'_>, assumed: Assumptions) -> Node {
         let is_own = |record: &&Fields| Address::of_record(record) == roster.addresses[i];
         view.witness.records.iter().find(is_own).is_some_and(|own| is_too_old(own, view.master))
     };
-    // No sentinel promotes such a replica, and waiting does not change that.
-    let priority = if roster.views.iter().any(is_stale) { Some(0) } else { priority };
+    node.is_too_old = i > 0 && node.is_running() && roster.views.iter().any(is_stale);
+    let is_announced = node.field("replica_announced") != Some("0");
     let conf = node.conf();
+    conf.replica_announced = is_announced;
     conf.requirepass = PASSWORD.into();
     conf.masterauth = PASSWORD.into();
     conf.replica_priority =
@@ -334,9 +458,6 @@ fn add_age(picture: &mut Picture, roster: &Roster<'_>) {
     let down_after = Dur::ms(
         number(master, "down-after-milliseconds").unwrap_or(30_000).clamp(1, 3_600_000) as u64,
     );
-    let time = |record: &Fields, name: &str| {
-        Dur::ms(number(record, name).unwrap_or(0).clamp(0, u32::MAX.into()) as u64)
-    };
     let opinions = roster.records(0).filter(|(_, record)| has_flag(record, "master"));
     let Some((witness, record)) =
         opinions.max_by_key(|(_, r)| (has_flag(r, "o_down"), time(r, "s-down-time")))
@@ -347,29 +468,50 @@ fn add_age(picture: &mut Picture, roster: &Roster<'_>) {
         picture.citation = record.get("flags").map(|flags| (witness, format!("flags {flags}")));
     }
     let down = time(record, "s-down-time");
-    if down >= SETTLED {
-        // After ten times down-after-milliseconds, replicas may count as too old.
-        picture.age = down_after + down.min(down_after * 11 + SETTLED);
-        picture.opinions.push(Opinion {
-            witness,
-            master: 0,
-            is_agreed: has_flag(record, "o_down"),
-        });
-    } else if picture.nodes[0].is_running() && !picture.cuts.iter().any(|&(_, to)| to == 0) {
-        picture.age = down_after + SETTLED;
-    } else {
-        // A recent failure is simulated from before its detection, so that no forecast is early.
-        picture.age = time(record, "last-ok-ping-reply").min(Dur(down_after.0 / 2));
+    // After ten times down-after-milliseconds, replicas may count as too old.
+    picture.age = down_after + down.clamp(SETTLED, down_after * 11 + SETTLED);
+    let is_failing = !picture.nodes[0].is_running() || !gets_replies(record) || is_rejected(record);
+    let is_noticed = roster.records(0).all(|(_, record)| has_flag(record, "s_down"));
+    let is_final = is_noticed && !picture.nodes[0].is_running() && is_stuck(picture, 0);
+    if is_failing && down < SETTLED && !is_final {
+        let undetected = down_after.saturating_sub(time(record, "last-ok-ping-reply"));
+        picture.wait_for(undetected + SETTLED - down);
     }
 }
 
-fn add_denials(picture: &mut Picture, roster: &Roster<'_>) {
-    picture.add_fact(|node| node.is_rejecting, |names| {
+fn add_refused_logins(picture: &mut Picture) {
+    picture.add_fact(
+        |node| node.is_rejecting && node.is_sentinel(),
+        |names| {
+            tr!(
+                "the servers reply to {names} with an error, as with a wrong auth-pass or in \
+                 protected mode",
+                "服务器对 {names} 回复的是错误，auth-pass 不对或开启了保护模式时就会这样"
+            )
+        },
+    );
+    picture.add_fact(|node| node.is_rejecting && !node.is_sentinel(), |names| {
         tr!(
             "the sentinels get an error from {names}, as with a wrong auth-pass or in protected mode",
             "哨兵从 {names} 收到的是错误回复，auth-pass 不对或开启了保护模式时就会这样"
         )
     });
+}
+
+fn add_denials(picture: &mut Picture, roster: &Roster<'_>) {
+    picture.add_fact(
+        |node| node.lacks_the_master,
+        |names| {
+            tr!(
+                "the master is not monitored by {names}, as after SENTINEL REMOVE",
+                "{names} 没有监控这个主节点，执行 SENTINEL REMOVE 之后就会这样"
+            )
+        },
+    );
+    // A server that cannot save replies to PING with MISCONF, which is a fact of its own.
+    if !picture.nodes.iter().any(Node::has_disk_error) {
+        add_refused_logins(picture);
+    }
     // A sentinel that gets its PONG, but has no connection for Pub/Sub, was refused the channel.
     let is_deaf = |record: &Fields| {
         let is_answered = number(record, "last-ping-sent") == Some(0) && !is_rejected(record);
@@ -377,9 +519,6 @@ fn add_denials(picture: &mut Picture, roster: &Roster<'_>) {
     };
     let mut deaf = picture.indices_where(|node| node.is_running() && !node.is_sentinel());
     deaf.retain(|&server| roster.records(server).any(|(_, record)| is_deaf(record)));
-    for &server in &deaf {
-        picture.consequences.push(picture.command(server, "ACL SETUSER default resetchannels"));
-    }
     if !deaf.is_empty() {
         let names = picture.names(&deaf);
         picture.facts.push(tr!(
@@ -412,11 +551,13 @@ fn add_roles(picture: &mut Picture, roster: &Roster<'_>) {
         if master == 0 || master == named {
             continue;
         }
-        picture.opinions.clear();
         if is_newer && named == 0 {
             named = master;
-            picture.nodes[named].conf().replica_priority = 1;
+            let priority = picture.nodes[named].spec.conf.replica_priority;
+            picture.prepare(named, "CONFIG SET replica-priority 1");
             picture.consequences.push(order(sentinel, "FAILOVER", &[]));
+            let line = format!("CONFIG SET replica-priority {priority}");
+            picture.last_actions.push(picture.command(named, &line));
             picture.age = picture.age.max(SETTLED);
             continue;
         }
@@ -469,8 +610,17 @@ fn add_roles(picture: &mut Picture, roster: &Roster<'_>) {
         let upstream = followed(picture, roster, server);
         let role = picture.nodes[server].field("role");
         if role == Some("master") && server != 0 && server != named {
-            picture.last_actions.push(picture.command(server, "REPLICAOF NO ONE"));
-            picture.facts.push(tr!("{name} is a master, too", "{name} 也是主节点"));
+            let promotion = picture.command(server, "REPLICAOF NO ONE");
+            // Sentinels soon demote a second master, unless they have forgotten it.
+            if roster.records(server).next().is_some() {
+                picture.last_actions.push(promotion);
+            } else {
+                picture.consequences.push(promotion);
+            }
+            picture.facts.push(tr!(
+                "{name} runs as a master, but the sentinels name another one",
+                "{name} 以主节点身份运行，哨兵认定的却是另一个"
+            ));
         } else if role == Some("slave")
             && (server == named || upstream.is_some_and(|m| m != named && m != 0))
         {
@@ -485,7 +635,6 @@ fn add_roles(picture: &mut Picture, roster: &Roster<'_>) {
                 let line = format!("REPLICAOF {} {PORT}", picture.nodes[master].spec.address());
                 picture.last_actions.push(picture.command(server, &line));
             }
-            picture.opinions.clear();
         }
     }
 }
@@ -493,6 +642,7 @@ fn add_roles(picture: &mut Picture, roster: &Roster<'_>) {
 /// Resets the sentinels that do not know all running processes.
 fn add_resets(picture: &mut Picture, roster: &Roster<'_>) {
     let mut forgetful = Vec::new();
+    let twins = twins(picture);
     for (view, &sentinel) in roster.views.iter().zip(&roster.owners) {
         let is_unknown = |process: usize| {
             let count = if process < roster.servers { "num-slaves" } else { "num-other-sentinels" };
@@ -500,14 +650,24 @@ fn add_resets(picture: &mut Picture, roster: &Roster<'_>) {
             let listed =
                 view.witness.records.iter().filter(|record| has_flag(record, kind)).count();
             let is_listed = roster.records(process).any(|(owner, _)| owner == sentinel);
-            process != sentinel && !is_listed && number(view.master, count) == Some(listed as i64)
+            let is_twin = twins.contains(&process) && twins.contains(&sentinel);
+            process != sentinel
+                && !is_twin
+                && !is_listed
+                && number(view.master, count) == Some(listed as i64)
         };
-        if picture
-            .indices_where(|node| node.is_running() && node.entry.address.is_some())
-            .into_iter()
-            .any(is_unknown)
-        {
-            picture.last_actions.push(picture.command(sentinel, "SENTINEL RESET *"));
+        let mut unknown = picture.indices_where(|node| node.entry.address.is_some());
+        unknown.retain(|&process| is_unknown(process));
+        // A master that works tells the sentinels about these again.
+        let is_found = |&other: &usize| {
+            other >= roster.servers && picture.nodes[other].is_running()
+                || picture.is_in_sync(other)
+        };
+        if gets_replies(view.master) && !is_rejected(view.master) && unknown.iter().any(is_found) {
+            picture.wait_for(LONG_SILENCE);
+        }
+        if !unknown.is_empty() {
+            picture.consequences.push(picture.command(sentinel, "SENTINEL RESET *"));
             forgetful.push(sentinel);
         }
     }

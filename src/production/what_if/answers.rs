@@ -8,7 +8,7 @@ use super::sentinels::{ASKED, Part, Process, Watch};
 use crate::base::tr;
 use crate::files::lookalike;
 use crate::production::evidence::{
-    Address, Fields, Gap, Reading, Record, Witness, missing_replies_error,
+    Address, Evidence, Fields, Gap, Reading, Record, Witness, missing_replies_error,
 };
 use crate::redis::rules::Version;
 use crate::text::paste::clean;
@@ -54,6 +54,7 @@ pub(super) fn read(file: &str, text: &str) -> Result<(Watch, Option<Address>), V
                 address = address.or(other.address.as_ref());
             }
         }
+        add_unannounced_replicas(&mut records, &evidence);
         match watch(file, &records) {
             Ok(mut watch) => {
                 watch.notes.splice(0..0, evidence.gap.as_ref().map(Gap::describe));
@@ -73,6 +74,31 @@ pub(super) fn read(file: &str, text: &str) -> Result<(Watch, Option<Address>), V
         ]
     });
     Err(lookalike::explain(errors, file, text))
+}
+
+/// Adds the replicas that a sentinel counts without listing them, from their master's INFO.
+fn add_unannounced_replicas(records: &mut Vec<Record>, evidence: &Evidence) {
+    let master = records.iter().find(|(_, record)| part(record) == Some(Part::Master));
+    let Some((line, master)) = master.cloned() else { return };
+    let at = |address: Option<Address>| evidence.witnesses.iter().find(|w| w.address == address);
+    let connected = at(Address::of_record(&master)).map(Witness::connected_replicas);
+    for address in connected.unwrap_or_default() {
+        let listed = records.iter().filter(|(_, record)| part(record) == Some(Part::Replica));
+        let listed = Vec::from_iter(listed.filter_map(|(_, record)| Address::of_record(record)));
+        let is_complete = get(&master, "num-slaves").parse() == Ok(listed.len());
+        if is_complete || listed.contains(&address) {
+            continue;
+        }
+        let priority = at(Some(address.clone())).map_or("", |w| get(&w.fields, "slave_priority"));
+        let port = address.port.to_string();
+        let fields = [
+            ("ip", &*address.host),
+            ("port", &port),
+            ("flags", "slave"),
+            ("slave-priority", priority),
+        ];
+        records.push((line, fields.into_iter().map(|(k, v)| (k.into(), v.into())).collect()));
+    }
 }
 
 fn record_of(witness: &Witness, wanted: Part) -> Option<&Fields> {
@@ -111,10 +137,10 @@ fn watch(file: &str, records: &[Record]) -> Result<Watch, Vec<String>> {
     }
     // After a restart or SENTINEL RESET, a sentinel's lists stay empty until it rediscovers the
     // replicas and other sentinels.
-    let is_new =
-        get(master, "role-reported-time").parse().is_ok_and(|ms: i64| ms < MAX_HELLO_AGE_MS)
-            && ["num-slaves", "num-other-sentinels"].iter().all(|key| get(master, key) == "0");
-    if is_unconnected(master) || is_new {
+    let is_young = get(master, "role-reported-time").parse().map(|ms: i64| ms < MAX_HELLO_AGE_MS);
+    let knows_nobody =
+        ["num-slaves", "num-other-sentinels"].iter().all(|key| get(master, key) == "0");
+    if is_unconnected(master) && is_young != Ok(false) || knows_nobody && is_young == Ok(true) {
         let master = format!("{}:{}", get(master, "ip"), get(master, "port"));
         return Err(vec![tr!(
             "{file}:{at}: the sentinel that was asked has only begun to watch {master}, as after \

@@ -81,8 +81,10 @@ fn leftover_note(node: &NodeLine) -> String {
     }
     tr!(
         "node {id}... has no slots, and no address or one that another node has now: it was \
-         replaced or reset, and is left out",
-        "节点 {id}... 没有槽，也没有地址，或地址已被别的节点占用：它已被替换或重置，已忽略"
+         replaced or reset. Such an entry breaks some clients, so run CLUSTER FORGET for it on \
+         every node",
+        "节点 {id}... 没有槽，也没有地址，或地址已被别的节点占用：它已被替换或重置。\
+         这样的记录会让一些客户端出错，请在每个节点上对它执行 CLUSTER FORGET"
     )
 }
 
@@ -201,11 +203,16 @@ fn open_slots(nodes: &[&NodeLine], members: &[Member]) -> Option<String> {
             tr!("{slot} (from {} to {me})", "{slot}（从 {} 到 {me}）", name(*from))
         }
     };
-    let all = nodes
-        .iter()
-        .zip(members)
-        .flat_map(|(node, m)| node.open.iter().map(|open| one(&m.addr, open)));
-    let all: Vec<String> = all.collect();
+    // Both ends of a migration list its slot, and their replicas may do so too.
+    let mut by_slot = BTreeMap::new();
+    for (node, member) in nodes.iter().zip(members) {
+        for open in &node.open {
+            if node.master.is_none() || !by_slot.contains_key(&open.slot()) {
+                by_slot.insert(open.slot(), one(&member.addr, open));
+            }
+        }
+    }
+    let all: Vec<String> = by_slot.into_values().collect();
     let (slot, verb, them) =
         if all.len() == 1 { ("slot", "is", "it") } else { ("slots", "are", "them") };
     let more = if all.len() > MAX_OPEN_SLOTS_SHOWN { ", ..." } else { "" };

@@ -24,10 +24,13 @@ impl Server {
     /// deviates: keys are never evicted, so policies other than noeviction set no limit. Memory is
     /// counted as in INFO, without overhead. Replicas always ignore the limit.
     pub fn is_out_of_memory(&self) -> bool {
+        !self.repl.is_replica() && !self.loading && self.exceeds_maxmemory()
+    }
+
+    /// Returns whether the server would be out of memory as a master.
+    pub(crate) fn exceeds_maxmemory(&self) -> bool {
         self.conf.maxmemory != 0
             && self.conf.maxmemory_policy == MaxmemoryPolicy::NoEviction
-            && !self.repl.is_replica()
-            && !self.loading
             && self.used_memory() > self.conf.maxmemory
     }
 

@@ -10,7 +10,7 @@
 # REDIS_CLI          the command to run, such as 'redis-cli --tls --cacert ca.crt'
 # PATIENCE           seconds to wait for a reply
 
-first='' group='' server_user='' options='' patience='' most='' hung=''
+first='' others='' group='' server_user='' options='' patience='' most='' most_counts='' hung=''
 
 ask_node() {
     : questions for a node
@@ -53,7 +53,7 @@ call() {
         [ -z "$password" ] || export REDISCLI_AUTH="$password"
         # shellcheck disable=SC2086 # a command with options
         exec $cli $options -h "$host" -p "$port" ${user:+--user "$user"} --raw "$@"
-    ) >"$reply" 2>&1 </dev/null &
+    ) >"$reply" 2>&1 <"${input:-/dev/null}" &
     pid=$!
     (sleep "$patience" && kill -9 "$pid") >/dev/null 2>&1 </dev/null &
     watchdog=$!
@@ -94,6 +94,10 @@ ask() {
         fi
         return 1
     fi
+    # Before Redis 5.0, the command had only its old name.
+    if [ "${2:-}" = replicas ] && grep -q '^ERR Unknown' "$reply"; then
+        call sentinel slaves "$3"
+    fi
     # The error for an unknown command quotes its arguments, even those of AUTH.
     awk '{ sub(/\r$/, ""); sub(/, with args beginning.*/, ""); print }
         /^(NOAUTH|DENIED)/ { refused = 1 }
@@ -116,7 +120,56 @@ visit() {
         node) ask_node ;;
         sentinel) ask_sentinel ;;
         server) ask_server ;;
+        counts) count_keys ;;
     esac >"$3"
+}
+
+# Counts the keys of the slots in the file $folder/counts, with one connection.
+count_keys() {
+    call_logged_in cluster countkeysinslot 0 || return
+    input=$folder/counts patience=$((patience * 10))
+    call && paste "$input" "$reply" | awk -F '\t' -v address="$address" '
+        $2 ~ /^[0-9]+$/ { print address "> " $1; print $2 }'
+}
+
+# Prints ADDRESS and a question for each slot whose keys that node has to count.
+counts_to_ask() {
+    awk '
+        function expand(range, set, value,    ends, last, slot) {
+            last = split(range, ends, "-")
+            for (slot = ends[1] + 0; slot <= ends[last] + 0; slot++) set[slot] = value
+        }
+        $1 ~ /:[0-9]+>$/ { source = substr($1, 1, length($1) - 1) }
+        /^db0:/ { has_keys[source] = 1 }
+        $8 !~ /connected$/ { next }
+        NR == FNR && $3 ~ /^myself/ { replied[$1] = 1; own_id[source] = $1; master[source] = $4 }
+        NR == FNR { next }
+        !($1 in replied) { has_silent_node = 1 }
+        $3 ~ /^myself/ || !($1 in replied) {
+            for (i = 9; i <= NF; i++) {
+                if ($i ~ /^\[/) open[substr($i, 2) + 0] = 1
+                else ranges[$i] = $1
+            }
+        }
+        END {
+            for (range in ranges) {
+                expand(range, owner, ranges[range])
+                if (!(ranges[range] in replied)) silent[ranges[range]] = 1
+            }
+            for (id in silent) silent_masters++
+            for (slot = 0; slot < 16384; slot++) if (!(slot in owner)) has_unclaimed = 1
+            counts_own = has_unclaimed || has_silent_node
+            for (node in has_keys) {
+                is_orphan = master[node] in silent
+                if (master[node] != "-" && !is_orphan) continue
+                for (slot = 0; slot < 16384; slot++) {
+                    if (slot in open || !(slot in owner)) is_wanted = 1
+                    else if (!is_orphan) is_wanted = counts_own && owner[slot] == own_id[node]
+                    else is_wanted = (has_unclaimed || silent_masters > 1) && owner[slot] in silent
+                    if (is_wanted) print node, "cluster countkeysinslot", slot
+                }
+            }
+        }' "$folder/all" "$folder/all"
 }
 
 # Asks processes in parallel. Each argument is NUMBER/KIND/ADDRESS, and the number names its file.
@@ -153,7 +206,15 @@ leads() {
             port = host; sub(/.*:/, "", port); sub(/:[0-9]*$/, "", host)
             add("node", host, port, $1)
         }
+        kind == "node" {
+            if ($3 ~ /^myself/) own_master[source] = $4
+            if ($3 ~ /noaddr/) lacks_address[source, $1] = 1
+            if (/^master_host:/) host = substr($1, 13)
+            if (/^master_port:/ && (source, own_master[source]) in lacks_address)
+                add("node", host, substr($1, 13), "")
+        }
         kind == "sentinel" {
+            if (/^slave[0-9]+:ip=/ && split($1, parts, /[=,]/)) add("server", parts[2], parts[4], "")
             if (previous == "ip") host = $1
             if (previous == "port") port = $1
             if (previous == "runid") id = $1
@@ -185,21 +246,30 @@ choose_group() {
     case $group in *' '*) fail "pass $first and one of these masters as arguments:$names" ;; esac
 }
 
-case $first in *:[0-9]*) ;; *) fail "write the address as HOST:PORT" ;; esac
-visit first "$first" "$folder/0"
-if grep -q '^sentinel_masters:' "$folder/0"; then
-    kind=sentinel
-    choose_group "$folder/0"
-elif grep -q '^cluster_enabled:1' "$folder/0"; then
-    kind=node
-elif grep -q '^run_id:' "$folder/0"; then
-    fail "$first is neither a cluster node nor a sentinel"
-else
-    cat "$folder/0" >&2
+# Finds out what each of the given processes is.
+kind='' queue='' silent='' count=0
+for given in $first $others; do
+    case $given in *:[0-9]*) ;; *) fail "write the address as HOST:PORT" ;; esac
+    count=$((count + 1)) probe=$folder/probe$count
+    visit first "$given" "$probe"
+    if grep -q '^sentinel_masters:' "$probe"; then
+        [ -n "$kind" ] || { first=$given && choose_group "$probe"; }
+        kind=sentinel queue="$queue sentinel/$given"
+    elif grep -q '^cluster_enabled:1' "$probe"; then
+        kind=node queue="$queue node/$given"
+    elif grep -q '^run_id:' "$probe"; then
+        queue="$queue server/$given"
+    else
+        silent="$silent $probe"
+    fi
+done
+if [ -z "$kind" ]; then
+    [ -z "$queue" ] || fail "$first is neither a cluster node nor a sentinel"
+    cat "$folder/probe1" >&2
     fail "$first gave no usable reply"
 fi
 
-queue=$kind/$first count=0
+count=0
 while [ -n "$queue" ] && [ "$count" -le "$most" ]; do
     set --
     for process in $queue; do
@@ -222,4 +292,15 @@ while [ -n "$queue" ] && [ "$count" -le "$most" ]; do
     queue=$(leads)
 done
 cat "$folder/all"
+for probe in $silent; do
+    grep -qF -e "$(head -n 1 "$probe" | cut -d ' ' -f 1)" "$folder/all" || cat "$probe"
+done
+if [ "$kind" = node ] && counts_to_ask >"$folder/asks" &&
+    [ $(($(wc -l <"$folder/asks"))) -le "$most_counts" ]; then
+    cut -d ' ' -f 1 "$folder/asks" | uniq | while read -r node; do
+        awk -v node="$node" '$1 == node { print $2, $3, $4 }' "$folder/asks" >"$folder/counts"
+        (visit counts "$node" "$folder/counted")
+        cat "$folder/counted"
+    done
+fi
 [ "$count" -le "$most" ] || echo "warning: only $most of $count processes were asked" >&2

@@ -9,10 +9,10 @@ use std::sync::Mutex;
 use super::output;
 use crate::base::{Lang, listed, tr};
 use crate::files::{printable, shell_quote};
-use crate::production::evidence::questions;
 use crate::production::evidence::{Address, Asked, Evidence, Fields, HUNG, Silence, Witness};
+use crate::production::evidence::{Claims, questions};
 use crate::report::with_help;
-use crate::text::{MAX_TEXT_BYTES, NodeFlags, subfields};
+use crate::text::{MAX_TEXT_BYTES, NodeFlags, NodesText, subfields};
 pub(super) use target::Target;
 use target::is_valid_address;
 use visit::{Login, query_process};
@@ -26,9 +26,13 @@ const TIMEOUT_S: u64 = 3;
 const MAX_PROCESSES: usize = 250;
 /// Maximum number of processes to ask at the same time.
 const MAX_PARALLEL: usize = 100;
+/// Maximum number of times that the keys of a slot are counted, on all nodes together.
+const MAX_COUNTS: usize = 100_000;
+/// The room that one count takes in a transcript, with a long address.
+const BYTES_PER_COUNT: usize = 90;
 
 /// Returns a shell script that writes the same transcript as [`collect`].
-pub(super) fn script(target: Option<&Target>, group: Option<&str>) -> String {
+pub(super) fn script(targets: &[Target], group: Option<&str>) -> String {
     const GROUP: &str = "\"$group\"";
     let commands = |asked| {
         let line = |words: Vec<&str>| {
@@ -37,16 +41,20 @@ pub(super) fn script(target: Option<&Target>, group: Option<&str>) -> String {
         };
         questions(asked).into_iter().map(line).collect::<Vec<_>>().join(" &&\n        ")
     };
-    let address = target.map_or("127.0.0.1:6379".into(), |target| target.address.to_string());
-    let user = target.and_then(|target| target.user.as_deref());
-    let options = if target.is_some_and(|target| target.uses_tls) { "--tls" } else { "" };
+    let addresses = Vec::from_iter(targets.iter().map(|target| target.address.to_string()));
+    let address = addresses.first().map_or("127.0.0.1:6379", String::as_str);
+    let others = addresses.get(1..).unwrap_or_default().join(" ");
+    let user = targets.iter().find_map(|target| target.user.as_deref());
+    let options = if targets.iter().any(|target| target.uses_tls) { "--tls" } else { "" };
     let settings = [
-        ("first", address.as_str()),
+        ("first", address),
+        ("others", &others),
         ("group", group.unwrap_or_default()),
         ("server_user", user.unwrap_or_default()),
         ("options", options),
         ("patience", &TIMEOUT_S.to_string()),
         ("most", &MAX_PROCESSES.to_string()),
+        ("most_counts", &MAX_COUNTS.to_string()),
         ("hung", HUNG),
     ]
     .map(|(name, value)| format!("{name}={}", shell_quote(value)));
@@ -55,51 +63,82 @@ pub(super) fn script(target: Option<&Target>, group: Option<&str>) -> String {
         .replace(": questions for a sentinel", &commands(Asked::Sentinel(GROUP)))
         .replace(": questions for a server", &commands(Asked::Server))
         .replace(
-            "first='' group='' server_user='' options='' patience='' most='' hung=''",
+            "first='' others='' group='' server_user='' options='' patience='' most='' most_counts='' hung=''",
             &settings.join("\n"),
         )
 }
 
-/// Asks all processes of the deployment that `target` belongs to. `group` selects one of the
-/// masters that a sentinel monitors.
+/// Asks the processes at these addresses, and all others of their deployment. `group` selects one
+/// of the masters that a sentinel monitors.
 ///
 /// # Errors
-/// If the first process does not reply, or is neither a cluster node nor a sentinel.
-pub(super) fn collect(target: &Target, group: Option<&str>) -> Result<String, String> {
-    let address = &target.address;
-    if target.uses_tls {
+/// If none of the addresses is that of a cluster node or a sentinel that replies.
+pub(super) fn collect(targets: &[Target], group: Option<&str>) -> Result<String, String> {
+    if let Some(Target { address, .. }) = targets.iter().find(|target| target.uses_tls) {
         return Err(with_help(
             tr!("Slotscope cannot connect with TLS", "Slotscope 不支持 TLS 连接"),
             script_hint(&format!("rediss://{address}")),
         ));
     }
-    let logins = Logins::from_environment(target)?;
-    let probe = Reply::of(address, &logins.of(None), &[vec!["info"]]);
-    let info = &probe.require_reply()?.fields;
-    let name;
-    let asked = if info.contains_key("sentinel_masters") {
-        name = group_name(address, info, group)?;
-        Asked::Sentinel(&name)
-    } else if info.get("cluster_enabled").is_some_and(|value| value == "1") {
-        Asked::ClusterNode
-    } else {
+    let logins = Logins::from_environment(targets.iter().find_map(|target| target.user.clone()))?;
+    let addresses = BTreeSet::from_iter(targets.iter().map(|target| &target.address));
+    let mut addresses = Vec::from_iter(addresses);
+    addresses.sort_by_key(|&address| targets.iter().position(|t| t.address == *address));
+    let probe = |address: &&Address| Reply::of(address, &logins.of(None), &[vec!["info"]]);
+    let probes = in_parallel(&addresses, probe);
+    let Some(leader) = probes.iter().find(|probe| probe.is_sentinel() || probe.is_cluster_node())
+    else {
+        probes[0].require_reply()?;
+        let address = &probes[0].address;
         return Err(with_help(
             tr!(
                 "{address} is neither a cluster node nor a sentinel",
                 "{address} 既不是集群节点，也不是哨兵"
             ),
             tr!(
-                "if sentinels monitor it, pass the address of one of them, usually with port 26379",
-                "如果有哨兵监控它，请改用其中一个哨兵的地址，端口通常是 26379"
+                "if sentinels monitor it, add the address of one of them, usually with port 26379",
+                "如果有哨兵监控它，请再加上其中一个哨兵的地址，端口通常是 26379"
             ),
         ));
+    };
+    let address = &leader.address.clone();
+    let name;
+    let asked = if leader.is_sentinel() {
+        // A sentinel that monitors nothing is part of the trouble, if another one does.
+        let mut sentinels = probes.iter().filter(|probe| probe.is_sentinel());
+        let watcher = sentinels.find(|probe| probe.witness.fields.contains_key("master0"));
+        let watcher = watcher.unwrap_or(leader);
+        name = group_name(&watcher.address, &watcher.witness.fields, group)?;
+        Asked::Sentinel(&name)
+    } else {
+        Asked::ClusterNode
     };
     if asked == Asked::ClusterNode && group.is_some() {
         output::warn(tr!("--master has no effect on a cluster", "--master 对集群不起作用"));
     }
-    let first = Reply::of(address, &logins.of(Some(asked)), &questions(asked));
-    first.require_reply()?;
-    let replies = ask_named_processes(first, asked, &logins);
+    let (replying, silent): (Vec<Reply>, Vec<Reply>) =
+        probes.into_iter().partition(|probe| probe.witness.has_replied());
+    let leads = replying.into_iter().map(|probe| {
+        let is_server = asked != Asked::ClusterNode && !probe.is_sentinel();
+        Lead {
+            address: probe.address,
+            id: None,
+            asked: if is_server { Asked::Server } else { asked },
+        }
+    });
+    let given = ask_all(&Vec::from_iter(leads), &logins);
+    if let [only] = &given[..] {
+        only.require_reply()?;
+    }
+    let mut replies = ask_named_processes(given, asked, &logins);
+    for probe in silent {
+        if replies.iter().all(|reply| reply.address != probe.address) {
+            replies.push(probe);
+        }
+    }
+    if asked == Asked::ClusterNode {
+        count_keys(&mut replies, &logins);
+    }
     let is_cut_off = |reply: &Reply| reply.witness.silence == Some(Silence::Unreachable);
     if replies.len() > 1 && replies[1..].iter().all(is_cut_off) {
         output::warn(with_help(
@@ -111,6 +150,30 @@ pub(super) fn collect(target: &Target, group: Option<&str>) -> Result<String, St
         ));
     }
     Ok(replies.into_iter().map(|reply| reply.transcript).collect())
+}
+
+/// Asks the nodes that have keys how many they have in the slots that may be on the wrong node.
+fn count_keys(replies: &mut [Reply], logins: &Logins) {
+    let claims = Claims::of(replies.iter().map(|reply| &reply.witness));
+    let used: usize = replies.iter().map(|reply| reply.transcript.len()).sum();
+    let most = MAX_COUNTS.min(MAX_TEXT_BYTES.saturating_sub(used) / BYTES_PER_COUNT);
+    let mut jobs = Vec::new();
+    for reply in replies {
+        let slots = claims.to_count(&reply.witness);
+        if !slots.is_empty() && reply.witness.fields.get("db0").is_some_and(|db| db != "keys=0") {
+            jobs.push((reply, slots));
+        }
+    }
+    if jobs.iter().map(|(_, slots)| usize::from(slots.len())).sum::<usize>() > most {
+        return;
+    }
+    let logins = logins.of(Some(Asked::ClusterNode));
+    let counts = in_parallel(&jobs, |(reply, slots)| {
+        visit::count_keys(&reply.address, &logins, slots).unwrap_or_default()
+    });
+    for ((reply, _), transcript) in jobs.into_iter().zip(counts) {
+        reply.transcript += &transcript;
+    }
 }
 
 fn script_hint(target: &str) -> String {
@@ -151,16 +214,16 @@ struct Logins {
 }
 
 impl Logins {
-    fn from_environment(target: &Target) -> Result<Logins, String> {
+    fn from_environment(user: Option<String>) -> Result<Logins, String> {
         let var = |name: &str| std::env::var(name).ok().filter(|value| !value.is_empty());
         let password = var("REDISCLI_AUTH").or_else(|| var("VALKEYCLI_AUTH"));
-        if target.user.is_some() && password.is_none() {
+        if user.is_some() && password.is_none() {
             return Err(with_help(
                 tr!("the URL has a user, but no password is set", "URL 中有用户名，但没有设置密码"),
                 password_hint(),
             ));
         }
-        let server = password.map(|password| Login { user: target.user.clone(), password });
+        let server = password.map(|password| Login { user, password });
         let sentinel = match var("SENTINEL_PASSWORD") {
             Some(password) => Some(Login { user: var("SENTINEL_USER"), password }),
             None => server.clone(),
@@ -202,6 +265,14 @@ impl Reply {
         let witnesses = Evidence::read("", &transcript).unwrap_or_default().witnesses;
         let witness = witnesses.into_iter().next().unwrap_or_default();
         Reply { address: address.clone(), transcript, witness }
+    }
+
+    fn is_sentinel(&self) -> bool {
+        self.witness.fields.contains_key("sentinel_masters")
+    }
+
+    fn is_cluster_node(&self) -> bool {
+        self.witness.fields.get("cluster_enabled").is_some_and(|value| value == "1")
     }
 
     /// Returns the witness, or an error that says why the process has given no reply at all.
@@ -256,11 +327,23 @@ impl Reply {
             let asked = if is_sentinel { first } else { Asked::Server };
             add(Address::of_record(record), record.get("runid").cloned(), asked);
         }
-        if first != Asked::ClusterNode
+        let is_cluster = first == Asked::ClusterNode;
+        // A table has no address for a master that has come back as another node.
+        let lacks_address = |table: &NodesText| {
+            let master = table.myself().and_then(|me| table.node(me.master?));
+            master.is_some_and(|master| master.flags.has(NodeFlags::NOADDR))
+        };
+        if (!is_cluster || table.as_ref().is_some_and(lacks_address))
             && let Some(host) = fields.get("master_host")
             && let Some(port) = fields.get("master_port")
         {
-            add(Address::parse(&format!("{host}:{port}")), None, Asked::Server);
+            let asked = if is_cluster { first } else { Asked::Server };
+            add(Address::parse(&format!("{host}:{port}")), None, asked);
+        }
+        if !is_cluster {
+            for replica in self.witness.connected_replicas() {
+                add(Some(replica), None, Asked::Server);
+            }
         }
         // Another host's loopback address would lead to this host.
         leads.retain(|lead| self.address.is_loopback() || !lead.address.is_loopback());
@@ -277,13 +360,13 @@ struct Lead<'a> {
     asked: Asked<'a>,
 }
 
-/// Returns `first`, and the replies of the processes that it names directly or indirectly.
-fn ask_named_processes(first: Reply, asked: Asked<'_>, logins: &Logins) -> Vec<Reply> {
+/// Adds the replies of the processes that these replies name, directly or indirectly.
+fn ask_named_processes(mut replies: Vec<Reply>, asked: Asked<'_>, logins: &Logins) -> Vec<Reply> {
+    let first = &replies[0];
     // The replies of a cluster's nodes are about equally long, and must fit into one text.
     let most = MAX_PROCESSES.min(MAX_TEXT_BYTES * 9 / 10 / first.transcript.len());
     let first_id = first.witness.table.as_ref().and_then(|t| t.myself()).map(|me| me.name);
-    let mut addresses = BTreeSet::from([first.address.clone()]);
-    let mut replies = vec![first];
+    let mut addresses = BTreeSet::from_iter(replies.iter().map(|reply| reply.address.clone()));
     let mut followed = 0;
     while followed < replies.len() {
         let answered: BTreeSet<String> = replies.iter().flat_map(Reply::ids).collect();
@@ -312,25 +395,31 @@ fn ask_named_processes(first: Reply, asked: Asked<'_>, logins: &Logins) -> Vec<R
     replies
 }
 
-/// Asks processes in parallel, and returns their replies in order.
 fn ask_all(leads: &[Lead<'_>], logins: &Logins) -> Vec<Reply> {
-    let mut replies: Vec<Option<Reply>> = leads.iter().map(|_| None).collect();
-    let waiting = Mutex::new(leads.iter().zip(&mut replies));
+    in_parallel(leads, |Lead { address, asked, .. }| {
+        Reply::of(address, &logins.of(Some(*asked)), &questions(*asked))
+    })
+}
+
+/// Asks many processes at the same time, and returns the results in order.
+fn in_parallel<I: Sync, T: Send>(items: &[I], ask: impl Fn(&I) -> T + Sync) -> Vec<T> {
+    let mut results: Vec<Option<T>> = items.iter().map(|_| None).collect();
+    let waiting = Mutex::new(items.iter().zip(&mut results));
     let next = || waiting.lock().ok()?.next();
     let work = || {
-        while let Some((Lead { address, asked, .. }, reply)) = next() {
-            *reply = Some(Reply::of(address, &logins.of(Some(*asked)), &questions(*asked)));
+        while let Some((item, result)) = next() {
+            *result = Some(ask(item));
         }
     };
     std::thread::scope(|scope| {
-        for _ in 1..leads.len().min(MAX_PARALLEL) {
+        for _ in 1..items.len().min(MAX_PARALLEL) {
             if std::thread::Builder::new().spawn_scoped(scope, work).is_err() {
                 break;
             }
         }
         work();
     });
-    replies.into_iter().flatten().collect()
+    results.into_iter().flatten().collect()
 }
 
 #[cfg(test)]
@@ -345,7 +434,8 @@ mod tests {
     fn answer(listener: &TcpListener, table: &str) {
         let (mut stream, _) = listener.accept().unwrap();
         let nothing = || Value::Array(Vec::new());
-        for reply in [Value::bulk(table), Value::bulk("role:master"), nothing(), nothing()] {
+        let replies = [table, "role:master", "cluster_state:ok"].map(Value::bulk);
+        for reply in replies.into_iter().chain([nothing(), nothing(), nothing()]) {
             assert!(stream.read(&mut [0; 100]).unwrap() > 0);
             stream.write_all(&reply.to_bytes(Protocol::Resp2)).unwrap();
         }
@@ -369,7 +459,11 @@ mod tests {
             scope.spawn(|| answer(&listeners[1], &table(&[1, 0, 2, 3])));
             let address = Address::parse(&places[0].to_string()).unwrap();
             let first = Reply::of(&address, &[], &questions(Asked::ClusterNode));
-            ask_named_processes(first, Asked::ClusterNode, &Logins { server: None, sentinel: None })
+            ask_named_processes(
+                vec![first],
+                Asked::ClusterNode,
+                &Logins { server: None, sentinel: None },
+            )
         });
         let transcript: String = replies.into_iter().map(|reply| reply.transcript).collect();
         let witnesses = Evidence::read("", &transcript).unwrap().witnesses;

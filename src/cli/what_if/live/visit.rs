@@ -8,10 +8,13 @@ use std::time::Duration;
 use super::TIMEOUT_S;
 use crate::production::evidence::{Address, Connection, HUNG};
 use crate::resp::Value;
+use crate::slot::SlotSet;
 
 const TIMEOUT: Duration = Duration::from_secs(TIMEOUT_S);
 /// Maximum number of IP addresses to try for a name.
 const MAX_IPS: usize = 3;
+/// The number of questions that are sent before their replies are read.
+const BATCH: usize = 500;
 
 #[derive(Clone, PartialEq, Eq)]
 pub(super) struct Login {
@@ -40,6 +43,15 @@ pub(super) fn query_process(
                 return transcript + &format!("Could not connect to Redis at {address}: {why}\n");
             }
         };
+        let reply = match (reply, &mut connection, &question[..]) {
+            // Before Redis 5.0, the command had only its old name.
+            (Ok(reply), Ok(connection), ["sentinel", "replicas", group])
+                if is_error(&reply, "ERR Unknown") =>
+            {
+                connection.ask(&["sentinel", "slaves", group])
+            }
+            (reply, ..) => reply,
+        };
         let reply = match reply {
             Ok(reply) => reply,
             Err(why) if why.kind() == ErrorKind::TimedOut => return transcript + HUNG + "\n",
@@ -52,6 +64,32 @@ pub(super) fn query_process(
         }
     }
     transcript
+}
+
+/// Returns the transcript of CLUSTER COUNTKEYSINSLOT for these slots. It ends with the first error.
+pub(super) fn count_keys(
+    address: &Address,
+    logins: &[&Login],
+    slots: &SlotSet,
+) -> io::Result<String> {
+    let mut connection = connect(address)?;
+    ask_first(&mut connection, logins, &["cluster", "countkeysinslot", "0"])?;
+    let slots = Vec::from_iter(slots.iter().map(|slot| slot.to_string()));
+    let mut transcript = String::new();
+    for batch in slots.chunks(BATCH) {
+        for slot in batch {
+            connection.send(&["cluster", "countkeysinslot", slot])?;
+        }
+        for slot in batch {
+            let reply = connection.receive()?;
+            let text = String::from_utf8_lossy(&reply.to_raw()).into_owned();
+            transcript += &format!("{address}> cluster countkeysinslot {slot}\n{text}\n");
+            if reply.is_error() {
+                return Ok(transcript);
+            }
+        }
+    }
+    Ok(transcript)
 }
 
 /// Asks the first question on a connection. A password is only sent if the process asks for one, or

@@ -1,20 +1,26 @@
 //! Reads the picture of a cluster from the tables of its nodes.
 
+mod keys;
 mod roster;
 mod shards;
 mod views;
 
 use super::Assumptions;
-use super::picture::{Node, Opinion, Picture, Presence};
+use super::causes::is_stuck;
+use super::node::{Node, Presence};
+use super::picture::Picture;
 use crate::base::{Dur, tr};
-use crate::production::evidence::{Address, Evidence};
+use crate::production::evidence::{Address, Claims, Evidence};
 use crate::redis::bus::failover::is_too_old;
+use crate::report::counted;
+use crate::slot::SLOTS;
 use crate::text::{NodeFlags, NodeLine};
 use crate::world::plan::Formation;
 use roster::{Member, Roster, View};
 use shards::Shards;
+pub(super) use shards::slots_of;
 
-pub(super) fn picture(evidence: &Evidence, assumed: Assumptions) -> Picture {
+pub(super) fn picture(evidence: &Evidence, assumed: &Assumptions) -> Picture {
     let mut roster = Roster::of(evidence);
     let shards = Shards::of(&mut roster);
     let mut nodes = Vec::new();
@@ -37,23 +43,39 @@ pub(super) fn picture(evidence: &Evidence, assumed: Assumptions) -> Picture {
     }
     if shards.claimed.is_empty() {
         let mut picture = Picture::new(nodes, Formation::None);
-        picture.facts.push(tr!(
-            "no slot was ever assigned: `redis-cli --cluster create` makes a cluster of three or \
-             more nodes",
-            "从未分配过槽：用 `redis-cli --cluster create` 可以把三个或更多节点组成集群"
-        ));
+        let has_met = roster.views.iter().any(|view| view.table.nodes.len() > 1);
+        picture.facts.push(if has_met {
+            tr!(
+                "no slot was ever assigned, but the nodes know each other, so `redis-cli --cluster \
+                 create` would refuse them. Use CLUSTER ADDSLOTSRANGE and CLUSTER REPLICATE",
+                "从未分配过槽，但各节点已经互相认识，所以 `redis-cli --cluster create` 会拒绝它们。\
+                 请使用 CLUSTER ADDSLOTSRANGE 和 CLUSTER REPLICATE"
+            )
+        } else {
+            tr!(
+                "no slot was ever assigned: `redis-cli --cluster create` makes a cluster of three \
+                 or more nodes",
+                "从未分配过槽：用 `redis-cli --cluster create` 可以把三个或更多节点组成集群"
+            )
+        });
         return picture;
     }
     let mut picture = Picture::new(nodes, Formation::Seats(shards.layout.clone()));
     if shards.has_gap {
         picture.is_cut_short = !picture.is_complete();
     }
+    picture.slots_in_doubt = Claims::of(evidence.witnesses.iter()).in_doubt();
+    add_eligibility(&mut picture, &roster);
     add_links(&mut picture, &roster);
     add_age(&mut picture, &roster, Dur::ms(assumed.node_timeout_ms));
+    add_stale_tables(&mut picture, &roster);
+    keys::add(&mut picture, &roster, &shards);
     picture.add_common_facts();
     add_facts(&mut picture, &roster);
     views::add(&mut picture, &roster, &shards);
-    if shards.has_gap {
+    add_signs_of_others(&mut picture, evidence);
+    let holds_keys = |node: &Node| picture.slots_in_doubt.iter().any(|s| node.keys_in(s) > Some(0));
+    if shards.has_gap && !picture.nodes.iter().any(holds_keys) && shards.hoarders.is_empty() {
         picture.facts.push(tr!(
             "a master that is not listed may have had these slots, and their keys",
             "这些槽和其中的键，可能原本属于一个没有列出的主节点"
@@ -71,8 +93,10 @@ pub(super) fn picture(evidence: &Evidence, assumed: Assumptions) -> Picture {
             |node| node.presence == Presence::Gone,
             |names| {
                 tr!(
-                    "the tables still list {names}, but no node has such an id",
-                    "节点表里还留着 {names}，但已经没有节点使用这样的 ID"
+                    "the tables still list {names}, but no node has such an id. That breaks some \
+                     clients, and CLUSTER FORGET removes it",
+                    "节点表里还留着 {names}，但已经没有节点使用这样的 ID。\
+                     这会让一些客户端出错，可以用 CLUSTER FORGET 删除"
                 )
             },
         );
@@ -85,7 +109,7 @@ fn node(
     member: &Member,
     roster: &Roster,
     evidence: &Evidence,
-    assumed: Assumptions,
+    assumed: &Assumptions,
 ) -> Node {
     let mut node = Node::new(i, member.address.as_ref(), assumed.version);
     node.conf().cluster_enabled = true;
@@ -97,7 +121,6 @@ fn node(
     if member.is_leftover {
         node.presence = Presence::Gone;
         node.entry.former_id = id;
-
         return node;
     }
     let lines = || roster.lines(i);
@@ -105,8 +128,20 @@ fn node(
         node.presence = Presence::Silent;
     }
     for witness in &member.witnesses {
-        node.apply_replies(witness);
+        // A node that has moved is silent at its old address.
+        if witness.has_replied() || node.replies.is_none() {
+            node.apply_replies(witness, evidence);
+        }
     }
+    node.claims = roster.best_line(i).map(slots_of).unwrap_or_default();
+    node.was_following = roster.best_line(i).is_some_and(|line| line.master.is_some());
+    node.is_marked_down = lines()
+        .any(|(view, line)| line.flags.has(NodeFlags::FAIL) && !view.gets_replies_from(line));
+    node.unheard = lines().filter_map(|(view, line)| view.time_since_pong(line)).min();
+    node.sees_cluster_down = match node.field("cluster_state") {
+        Some(state) => state != "ok",
+        None => roster.views.iter().any(|view| view.owner == Some(i) && is_down(view, &node)),
+    };
     node.is_emptied = member.is_replaced && member.new_id.is_some();
     if member.is_replaced && !node.was_asked && lines().any(|(_, l)| l.flags.has(NodeFlags::NOADDR))
     {
@@ -132,17 +167,77 @@ fn node(
     } else {
         node.entry.id = id;
     }
-    let own = roster.own_line(i).and_then(Address::of_node);
-    let is_elsewhere = |line: &NodeLine| Address::of_node(line).is_some_and(|at| Some(at) != own);
-    node.has_moved = own.is_some()
-        && lines().any(|(view, line)| !view.gets_replies_from(line) && is_elsewhere(line));
-
-    let age = node.number("master_link_down_since_seconds").unwrap_or(0).max(0) as u64;
-    let conf = node.conf();
-
-    let declines = lines().any(|(_, line)| line.flags.has(NodeFlags::NOFAILOVER));
-    conf.cluster_replica_no_failover = declines || is_too_old(conf, age);
+    let is_elsewhere =
+        |line: &NodeLine| Address::of_node(line).is_some_and(|at| Some(at) != member.address);
+    node.has_moved = roster.own_line(i).is_some()
+        && lines().any(|(view, line)| {
+            let is_doubted = line.flags.has(NodeFlags::MYSELF) || !view.gets_replies_from(line);
+            is_doubted && is_elsewhere(line)
+        });
     node
+}
+
+fn is_flagged(line: &NodeLine) -> bool {
+    line.flags.has(NodeFlags::PFAIL) || line.flags.has(NodeFlags::FAIL)
+}
+
+/// Returns whether a node with this table replies CLUSTERDOWN.
+fn is_down(view: &View<'_>, node: &Node) -> bool {
+    let served = view.table.nodes.iter().filter(|line| !line.flags.has(NodeFlags::FAIL));
+    let slots: u32 = served.map(|line| u32::from(slots_of(line).len())).sum();
+    let needs_all = node.field("cluster-require-full-coverage") != Some("no");
+    let masters = view.table.nodes.iter().filter(|line| !line.slots.is_empty());
+    let lacks_majority =
+        2 * masters.clone().filter(|line| is_flagged(line)).count() >= masters.count();
+    !view.is_check && (needs_all && slots < SLOTS.into() || lacks_majority)
+}
+
+/// Finds the replicas that will not take over by themselves.
+fn add_eligibility(picture: &mut Picture, roster: &Roster) {
+    let lost = picture.indices_where(|node| !node.is_running() || node.is_emptied);
+    for (i, node) in picture.nodes.iter_mut().enumerate() {
+        let declines = roster.lines(i).any(|(_, line)| line.flags.has(NodeFlags::NOFAILOVER));
+        node.conf().cluster_replica_no_failover = declines;
+        let age = node.number("master_link_down_since_seconds").unwrap_or(0);
+        let is_orphan = node.master.is_some_and(|master| lost.contains(&master));
+        node.is_too_old = is_orphan && is_too_old(&node.spec.conf, age.clamp(0, 1 << 32) as u64);
+    }
+}
+
+fn add_signs_of_others(picture: &mut Picture, evidence: &Evidence) {
+    let replaced = picture.indices_where(|node| node.is_emptied && node.entry.id.is_none());
+    if !replaced.is_empty() {
+        let names = picture.names(&replaced);
+        picture.signs_of_others.push(tr!(
+            "another node answers at the address of {names}, which has lost its nodes.conf or has \
+             moved. If it came back empty, its replicas may have copied that",
+            "{names} 的地址上是另一个节点在应答：它要么丢了 nodes.conf，要么换了地址。\
+             如果它是以空数据重启的，从节点可能已经照搬了空数据"
+        ));
+    }
+    let moved = picture.indices_where(|node| node.has_moved);
+    let silent =
+        picture.indices_where(|node| !node.is_running() && node.presence != Presence::Gone);
+    if !moved.is_empty() && !silent.is_empty() {
+        let moved = picture.names(&moved);
+        let silent = picture.names(&silent);
+        picture.signs_of_others.push(tr!(
+            "the address of {moved} has changed, so {silent} may run at new addresses too",
+            "{moved} 的地址变了，所以 {silent} 也可能在新的地址上运行"
+        ));
+    }
+    for master in picture.masters() {
+        let Some(replies) = picture.nodes[master].replies else { continue };
+        let connected = evidence.witnesses[replies].connected_replicas().len();
+        let listed = picture.replicas(master).len();
+        if connected > listed && picture.is_troubled(master) {
+            let name = picture.names(&[master]);
+            picture.signs_of_others.push(tr!(
+                "{connected} replicas are connected to {name}, but the tables list only {listed}",
+                "有 {connected} 个从节点连着 {name}，节点表里却只有 {listed} 个"
+            ));
+        }
+    }
 }
 
 fn add_links(picture: &mut Picture, roster: &Roster) {
@@ -160,11 +255,10 @@ fn add_links(picture: &mut Picture, roster: &Roster) {
     }
 }
 
-/// Determines for how long nodes have been silent, and what that must have led to.
+/// Finds out whether the cluster has had the time to replace its lost masters.
 fn add_age(picture: &mut Picture, roster: &Roster, timeout: Dur) {
     let silence = |(view, line): (&View, &NodeLine)| {
-        let is_flagged = line.flags.has(NodeFlags::PFAIL) || line.flags.has(NodeFlags::FAIL);
-        let least = if is_flagged { timeout } else { Dur::ZERO };
+        let least = if is_flagged(line) { timeout } else { Dur::ZERO };
         (!view.gets_replies_from(line)).then(|| view.silence(line).max(least))
     };
     let age_of = |node: usize| roster.lines(node).filter_map(silence).max();
@@ -172,20 +266,14 @@ fn add_age(picture: &mut Picture, roster: &Roster, timeout: Dur) {
     let settled = timeout * 2 + Dur::secs(5);
     let lost =
         picture.indices_where(|node| node.tag.is_some() && (!node.is_running() || node.is_emptied));
-    let ages: Vec<Dur> = lost.iter().map(|&master| age_of(master).unwrap_or_default()).collect();
-    let oldest = picture
-        .indices_where(|node| node.presence != Presence::Gone)
-        .into_iter()
-        .filter_map(age_of)
-        .max()
-        .unwrap_or_default();
-    let age = ages.iter().copied().min().unwrap_or(oldest);
-    // A more recent failure is simulated from before its detection, so that no forecast is early.
-    picture.age = if age >= settled { settled } else { age.min(Dur(timeout.0 / 2)) };
-    if lost.is_empty() && age >= timeout {
-        picture.age = settled;
-    }
+    picture.age = settled;
     for master in lost {
+        let age = age_of(master).unwrap_or_default();
+        let is_noticed = roster.lines(master).all(|(_, line)| is_flagged(line));
+        let is_listed = roster.members[master].id.is_some();
+        if age < settled && is_listed && !(is_noticed && is_stuck(picture, master)) {
+            picture.wait_for(settled - age);
+        }
         let owning = roster
             .lines(master)
             .filter(|(view, line)| !line.slots.is_empty() && !view.gets_replies_from(line));
@@ -196,15 +284,36 @@ fn add_age(picture: &mut Picture, roster: &Roster, timeout: Dur) {
         let Some(witness) = view.owner else { continue };
         let address = format!("{}:{}@{}", line.ip, line.port, line.cport);
         picture.citation.get_or_insert((witness, format!("{address} {}", line.flags)));
-        if age >= settled {
-            let is_agreed = line.flags.has(NodeFlags::FAIL);
-            picture.opinions.push(Opinion { witness, master, is_agreed });
+    }
+}
+
+/// Names the masters that are down only because their own table gives slots to a failed node.
+fn add_stale_tables(picture: &mut Picture, roster: &Roster) {
+    for view in &roster.views {
+        let Some(master) = view.owner.filter(|&i| picture.nodes[i].sees_cluster_down) else {
+            continue;
+        };
+        for line in &view.table.nodes {
+            let has_failed = line.flags.has(NodeFlags::FAIL) && !line.slots.is_empty();
+            let failed = if has_failed { roster.find(line.name) } else { None };
+            if let Some(failed) = failed.filter(|&i| picture.nodes[i].tag.is_none())
+                && picture.nodes[master].tag.is_some()
+            {
+                let master = picture.names(&[master]);
+                let failed = picture.names(&[failed]);
+                let slots = counted(slots_of(line).len(), "slot", "个槽");
+                picture.facts.push(tr!(
+                    "{master} refuses commands, because its table still gives {slots} to the failed \
+                     node {failed}",
+                    "{master} 拒绝执行命令，因为它的节点表仍把 {slots}分给已故障的 {failed}"
+                ));
+            }
         }
     }
 }
 
 fn add_facts(picture: &mut Picture, roster: &Roster) {
-    let witnesses = picture.witnesses();
+    let witnesses = picture.indices_where(|node| node.is_witness);
     if picture.indices_where(|node| node.presence.is_unsure()).len() > 1
         && picture.indices_where(Node::is_running) == witnesses
         && witnesses.len() == 1
@@ -213,23 +322,25 @@ fn add_facts(picture: &mut Picture, roster: &Roster) {
         picture.facts =
             vec![tr!("{witness} reaches no other node", "{witness} 连不上任何其他节点")];
     }
+    for master in picture.indices_where(|node| node.is_emptied && node.tag.is_some()) {
+        let replicas = picture.replicas(master);
+        if !replicas.is_empty() && replicas.iter().all(|&r| picture.nodes[r].keys() == Some(0)) {
+            let master = picture.names(&[master]);
+            let replicas = picture.names(&replicas);
+            picture.facts.push(tr!(
+                "{master} came back empty, and there are no keys on {replicas} either, so the data \
+                 of this shard is gone. It takes a backup to restore it",
+                "{master} 重启后没有数据，{replicas} 上也没有任何键，所以这个分片的数据已经丢失，\
+                 只能从备份恢复"
+            ));
+        }
+    }
     picture.add_fact(
         |node| node.is_emptied && node.entry.id.is_some(),
         |names| {
             tr!(
                 "{names} came back as a new node, without data",
                 "{names} 以新节点的身份回来了，没有数据"
-            )
-        },
-    );
-    picture.add_fact(
-        |node| node.is_emptied && node.entry.id.is_none(),
-        |names| {
-            tr!(
-                "another node answers at the address of {names}, which has come back empty or has \
-             moved. If it came back empty, its replicas may have copied that: compare DBSIZE",
-                "{names} 的地址上是另一个节点在应答：它要么以空数据重启了，要么换了地址。\
-             如果是前者，从节点可能已经照搬了空数据，请比较 DBSIZE"
             )
         },
     );

@@ -91,6 +91,12 @@ impl<'a> View<'a> {
         self.time.saturating_sub(line.pong_received) < Dur::secs(30).as_ms() as i64
     }
 
+    /// Returns for how long the writer of the table has not heard from another node.
+    pub fn time_since_pong(&self, line: &NodeLine) -> Option<Dur> {
+        let ms = self.time.saturating_sub(line.pong_received).clamp(0, u32::MAX.into());
+        (line.pong_received > 0).then_some(Dur::ms(ms as u64))
+    }
+
     /// Returns for how long the writer of the table has been waiting for a node.
     pub fn silence(&self, line: &NodeLine) -> Dur {
         let since = if line.ping_sent > 0 { line.ping_sent } else { line.pong_received };
@@ -108,6 +114,7 @@ impl<'a> Roster<'a> {
         for witness in &evidence.witnesses {
             roster.add_witness(witness);
         }
+        roster.correct_addresses();
         roster.merge_successors();
         roster.mark_leftovers();
         for i in 0..roster.views.len() {
@@ -143,7 +150,7 @@ impl<'a> Roster<'a> {
     pub fn best_line(&self, member: usize) -> Option<&'a NodeLine> {
         let lines = self.lines(member).map(|(_, line)| line);
         self.own_line(member)
-            .or(lines.max_by_key(|line| (line.epoch, Reverse(slots_of(line).len()))))
+            .or_else(|| lines.max_by_key(|line| (line.epoch, Reverse(slots_of(line).len()))))
     }
 
     fn add_members(&mut self) {
@@ -185,6 +192,26 @@ impl<'a> Roster<'a> {
                 });
             }
             None => {}
+        }
+    }
+
+    /// Believes the address at which a node has replied, unless other nodes reach it at theirs.
+    fn correct_addresses(&mut self) {
+        for i in 0..self.members.len() {
+            let replied = self.members[i].witnesses.iter().find(|witness| witness.table.is_some());
+            let Some(address) = replied.and_then(|witness| witness.address.clone()) else {
+                continue;
+            };
+            let is_reached = self.lines(i).any(|(view, line)| {
+                !line.flags.has(NodeFlags::MYSELF) && view.gets_replies_from(line)
+            });
+            let is_isolated = || {
+                let mut own = self.lines(i).filter(|(_, line)| line.flags.has(NodeFlags::MYSELF));
+                own.any(|(view, _)| !view.sees_majority())
+            };
+            if address.is_remote_ip() && !is_reached && is_isolated() {
+                self.members[i].address = Some(address);
+            }
         }
     }
 

@@ -1,15 +1,35 @@
 //! Works out the shards that a cluster had when it was healthy.
 
 use std::cmp::Reverse;
+use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
+use std::sync::LazyLock;
 
+use super::keys::unaccounted;
 use super::roster::{Member, Roster};
+use crate::production::evidence::count_field;
 use crate::slot::{SLOTS, SlotSet, key_slot};
 use crate::text::{NodeFlags, NodeLine};
 use crate::world::plan::NodeLayout;
 
-/// The number of hash tags to try. All but a few slots have one among them.
-const TAGS: u32 = 200_000;
+/// For each slot, the smallest number that hashes to it.
+static TAGS: LazyLock<Vec<u32>> = LazyLock::new(|| {
+    let mut tags = vec![None; SLOTS.into()];
+    let mut missing = tags.len();
+    let mut number = 0;
+    while missing > 0 {
+        let tag = &mut tags[usize::from(key_slot(format!("{number}").as_bytes()))];
+        missing -= usize::from(tag.is_none());
+        tag.get_or_insert(number);
+        number += 1;
+    }
+    tags.into_iter().flatten().collect()
+});
+
+/// Returns a hash tag of keys in a slot.
+pub(super) fn tag_of(slot: u16) -> String {
+    TAGS[usize::from(slot)].to_string()
+}
 
 pub(super) struct Shards {
     /// One entry for each member. Every slot has a master.
@@ -24,9 +44,11 @@ pub(super) struct Shards {
     pub disputed: SlotSet,
     /// Whether a range of slots that a whole master may have had is not in any table.
     pub has_gap: bool,
+    /// By master, a node of its shard with keys that no slot accounts for, and their number.
+    pub hoarders: BTreeMap<usize, (usize, u64)>,
 }
 
-pub(super) fn slots_of(line: &NodeLine) -> SlotSet {
+pub(in crate::production::trouble) fn slots_of(line: &NodeLine) -> SlotSet {
     let mut slots = SlotSet::default();
     for &(first, last) in &line.slots {
         slots.insert_range(first..=last);
@@ -45,9 +67,11 @@ impl Shards {
             losers: Vec::new(),
             disputed: SlotSet::default(),
             has_gap: false,
+            hoarders: BTreeMap::new(),
         };
         shards.assign_claims(roster);
         shards.assign_replicas(roster);
+        shards.find_hoarders(roster);
         shards.assign_free_slots(roster);
         shards.assign_strays(roster);
         shards.find_disputes(roster);
@@ -60,9 +84,7 @@ impl Shards {
         if self.layout[member].slots.is_empty() {
             return None;
         }
-        let tags = (0..TAGS).map(|number| number.to_string());
-        let mut fitting = tags.filter(|tag| slots.contains(key_slot(tag.as_bytes())));
-        Some(fitting.next().unwrap_or_default())
+        Some(slots.iter().next().map(tag_of).unwrap_or_default())
     }
 
     fn owner(&self, slot: u16) -> Option<usize> {
@@ -134,6 +156,17 @@ impl Shards {
         })
     }
 
+    fn find_hoarders(&mut self, roster: &Roster<'_>) {
+        for (i, member) in roster.members.iter().enumerate() {
+            let master = self.layout[i].master.map_or(i, |master| master as usize);
+            let served = &self.layout[master].slots;
+            let count = member.witnesses.iter().find_map(|witness| unaccounted(witness, served));
+            if let Some(count) = count.filter(|&count| count > 0) {
+                self.hoarders.insert(master, (i, count));
+            }
+        }
+    }
+
     /// Gives the slots that nobody claims to the masters that most probably had them.
     fn assign_free_slots(&mut self, roster: &Roster<'_>) {
         let mut free = SlotSet::from_range(0..=SLOTS - 1).without(&self.claimed);
@@ -144,6 +177,20 @@ impl Shards {
         let mut masters = Vec::from_iter(0..self.layout.len());
         masters.retain(|&i| self.layout[i].master.is_none());
         masters.sort_by_key(|&i| roster.own_line(i).is_none());
+        for i in 0..self.layout.len() {
+            let has_keys = |slot: &u16| {
+                let counts = roster.members[i].witnesses.iter();
+                counts.filter_map(|w| w.fields.get(&count_field(*slot))).any(|count| count != "0")
+            };
+            let held: SlotSet = free.iter().filter(has_keys).collect();
+            let master = self.layout[i].master.map_or(i, |master| master as usize);
+            self.layout[master].slots.insert_all(&held);
+            free.remove_all(&held);
+        }
+        if let Some(&master) = self.hoarders.keys().next() {
+            self.layout[master].slots.insert_all(&free);
+            return;
+        }
         for i in masters {
             for (_, line) in roster.lines(i) {
                 let believed = slots_of(line);
@@ -188,7 +235,10 @@ impl Shards {
             let epoch = |master: usize| roster.best_line(master).map(|line| line.epoch);
             let masters = (0..self.layout.len()).filter(|&m| !self.layout[m].slots.is_empty());
             let barest = masters.min_by_key(|&master| (replicas(master), Reverse(epoch(master))));
-            self.layout[i].master = barest.map(|master| master as u32);
+            // A table that is out of date still shows whose slots it had.
+            let slots = roster.lines(i).find_map(|(_, line)| line.slots.first());
+            let successor = slots.and_then(|&(first, _)| self.owner(first));
+            self.layout[i].master = successor.or(barest).map(|master| master as u32);
         }
     }
 

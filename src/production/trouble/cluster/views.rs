@@ -3,20 +3,22 @@
 use std::collections::BTreeSet;
 
 use super::roster::{Roster, View};
-use super::shards::{Shards, slots_of};
+use super::shards::{Shards, slots_of, tag_of};
 use crate::advice::diagnosis::{Problem, ProblemKind};
 use crate::base::{Dur, tr};
-use crate::production::trouble::picture::{Node, Picture, hosts};
+use crate::production::trouble::node::Node;
+use crate::production::trouble::picture::{Picture, hosts};
 use crate::slot::{SLOTS, SlotSet, key_slot};
 use crate::text::{NodeFlags, NodeLine, OpenSlot};
 use crate::world::plan::Action;
 
 /// The most slots of one node that are reassigned or opened one by one.
 const MOST_SLOTS: usize = 16;
+const TAKEOVER: &str = "CLUSTER FAILOVER TAKEOVER";
 
 pub(super) fn add(picture: &mut Picture, roster: &Roster<'_>, shards: &Shards) {
     for &usurper in &shards.usurpers {
-        picture.consequences.push(picture.command(usurper, "CLUSTER FAILOVER TAKEOVER"));
+        picture.consequences.push(picture.command(usurper, TAKEOVER));
         let new = picture.names(&[usurper]);
         let old = picture.names(picture.nodes[usurper].master.as_slice());
         picture.facts.push(tr!(
@@ -25,7 +27,13 @@ pub(super) fn add(picture: &mut Picture, roster: &Roster<'_>, shards: &Shards) {
         ));
     }
     add_slot_views(picture, roster, shards);
-    add_open_slots(picture, roster, shards);
+    add_keys(picture, shards);
+    let sources = replaced_sources(picture, roster);
+    for &(old, new) in &sources {
+        picture.preparations.push((picture.command(old, TAKEOVER), Dur::secs(3)));
+        picture.consequences.push(picture.command(new, TAKEOVER));
+    }
+    add_open_slots(picture, roster, shards, &sources);
     add_strangers(picture, roster);
     add_unknown_masters(picture, roster);
     let is_idle = |i: &usize| {
@@ -43,25 +51,29 @@ pub(super) fn add(picture: &mut Picture, roster: &Roster<'_>, shards: &Shards) {
 fn add_problem(picture: &mut Picture, kind: ProblemKind, nodes: &[usize], slots: SlotSet) {
     if !nodes.is_empty() || !slots.is_empty() {
         let problem = Problem { kind, nodes: hosts(nodes), slots };
-        picture.facts.push(problem.describe(&picture.directory()));
+        picture.facts.push(problem.describe(&picture.directory(Dur::ZERO)));
     }
 }
 
-/// Returns the table of a node. A node that was not asked is taken to agree with the first one.
-fn view_of<'r, 'a>(roster: &'r Roster<'a>, node: usize) -> Option<&'r View<'a>> {
-    roster.views.iter().find(|view| view.owner == Some(node)).or(roster.views.first())
+/// Returns the index of each node's table. A node that was not asked is taken to agree with the
+/// first one.
+fn views_by_node(roster: &Roster<'_>) -> Vec<usize> {
+    let view_of = |node| roster.views.iter().position(|view| view.owner == Some(node));
+    (0..roster.members.len()).map(|node| view_of(node).unwrap_or(0)).collect()
 }
 
-fn add_slot_views(picture: &mut Picture, roster: &Roster<'_>, shards: &Shards) {
-    let mut outdated = Vec::new();
-    // An owner has to give a slot up before the others, or they learn of it again.
-    let mut nodes = picture.indices_where(|node| node.is_running() && !node.is_emptied);
-    nodes.sort_by_key(|&node| picture.nodes[node].tag.is_none());
-    for node in nodes {
-        let Some(view) = view_of(roster, node).filter(|view| view.table.nodes.len() > 1) else {
-            continue;
-        };
+/// How a table differs from the layout.
+struct Beliefs {
+    unowned: SlotSet,
+    /// The members that it credits with slots which they do not have.
+    wrong: Vec<(usize, SlotSet)>,
+}
+
+impl Beliefs {
+    /// Returns `None` if the table has only its writer.
+    fn of(view: &View<'_>, roster: &Roster<'_>, shards: &Shards) -> Option<Beliefs> {
         let mut unowned = SlotSet::from_range(0..=SLOTS - 1);
+        let mut wrong = Vec::new();
         for (i, member) in roster.members.iter().enumerate() {
             let Some(line) = view.line(member.id) else {
                 unowned.remove_all(&shards.layout[i].slots);
@@ -69,7 +81,26 @@ fn add_slot_views(picture: &mut Picture, roster: &Roster<'_>, shards: &Shards) {
             };
             let believed = slots_of(line);
             unowned.remove_all(&believed);
-            let wrong = believed.without(&shards.layout[i].slots);
+            let slots = believed.without(&shards.layout[i].slots);
+            if !slots.is_empty() {
+                wrong.push((i, slots));
+            }
+        }
+        (view.table.nodes.len() > 1).then_some(Beliefs { unowned, wrong })
+    }
+}
+
+fn add_slot_views(picture: &mut Picture, roster: &Roster<'_>, shards: &Shards) {
+    let beliefs = Vec::from_iter(roster.views.iter().map(|view| Beliefs::of(view, roster, shards)));
+    let views = views_by_node(roster);
+    let mut outdated = Vec::new();
+    // An owner has to give a slot up before the others, or they learn of it again.
+    let mut nodes = picture.indices_where(|node| node.is_running() && !node.is_emptied);
+    nodes.sort_by_key(|&node| picture.nodes[node].tag.is_none());
+    for node in nodes {
+        let Some(Some(beliefs)) = beliefs.get(views[node]) else { continue };
+        let mut unowned = beliefs.unowned.clone();
+        for &(i, ref wrong) in &beliefs.wrong {
             let is_master = picture.nodes[node].master.is_none() && picture.nodes[i].tag.is_some();
             if is_master && usize::from(wrong.len()) <= MOST_SLOTS {
                 for slot in wrong.iter() {
@@ -103,7 +134,62 @@ fn add_slot_views(picture: &mut Picture, roster: &Roster<'_>, shards: &Shards) {
     add_problem(picture, ProblemKind::Unassigned, &[], free);
 }
 
-fn add_open_slots(picture: &mut Picture, roster: &Roster<'_>, shards: &Shards) {
+/// Returns the commands with which a master gets a key of a slot that `owner` has.
+fn import(picture: &Picture, slot: u16, owner: usize) -> [String; 3] {
+    [
+        format!("CLUSTER SETSLOT {slot} IMPORTING {{{}.id}}", picture.name(owner)),
+        "ASKING".into(),
+        format!("SET {{{}}}moved 1", tag_of(slot)),
+    ]
+}
+
+/// Gives a key to each master that has some, or may have, in a slot which is open or has no owner.
+fn add_keys(picture: &mut Picture, shards: &Shards) {
+    for slot in picture.slots_in_doubt.clone().iter() {
+        let owner = shards.layout.iter().position(|node| node.slots.contains(slot));
+        let Some(owner) = owner else { continue };
+        let holders = picture.indices_where(|node| node.keys_in(slot) > Some(0));
+        let masters = holders.iter().map(|&holder| picture.nodes[holder].master.unwrap_or(holder));
+        let mut masters = BTreeSet::from_iter(masters);
+        if !picture.nodes[owner].is_running() || shards.hoarders.contains_key(&owner) {
+            masters.insert(owner);
+        }
+        for node in masters {
+            let mut lines = vec![format!("SET {{{}}}left 1", tag_of(slot))];
+            if node != owner {
+                lines = import(picture, slot, owner).into();
+                lines.push(format!("CLUSTER SETSLOT {slot} STABLE"));
+            }
+            for line in lines {
+                picture.prepare(node, &line);
+            }
+        }
+    }
+}
+
+/// Returns the former masters that an importing node still takes for the owner of a slot, each with
+/// its successor. A node ignores what others say about a slot that it imports.
+fn replaced_sources(picture: &Picture, roster: &Roster<'_>) -> BTreeSet<(usize, usize)> {
+    let mut sources = BTreeSet::new();
+    for table in roster.views.iter().map(|view| view.table) {
+        for open in table.myself().iter().flat_map(|line| &line.open) {
+            let OpenSlot::Importing(slot, _) = *open else { continue };
+            let owner = table.nodes.iter().find(|line| slots_of(line).contains(slot));
+            let Some(old) = owner.and_then(|line| roster.find(line.name)) else { continue };
+            sources.extend(picture.nodes[old].master.map(|new| (old, new)));
+        }
+    }
+    sources
+}
+
+/// `sources` are from [`replaced_sources`]. The former masters lead their shards meanwhile.
+fn add_open_slots(
+    picture: &mut Picture,
+    roster: &Roster<'_>,
+    shards: &Shards,
+    sources: &BTreeSet<(usize, usize)>,
+) {
+    let leader = |master: usize| sources.iter().find(|s| s.1 == master).map_or(master, |s| s.0);
     let mut nodes = Vec::new();
     let mut slots = SlotSet::default();
     for node in 0..picture.nodes.len() {
@@ -125,22 +211,14 @@ fn add_open_slots(picture: &mut Picture, roster: &Roster<'_>, shards: &Shards) {
             // A slot that has changed hands stays open, but cannot be opened in the same way.
             let owns = shards.layout[master].slots.contains(slot) && slots_of(line).contains(slot);
             let state = if owns { "MIGRATING" } else { "IMPORTING" };
-            let mut lines =
-                vec![format!("CLUSTER SETSLOT {slot} {state} {{{}.id}}", picture.name(other))];
-            if matches!(open, OpenSlot::Importing(..)) && !owns {
-                // Some keys may have arrived already.
-                let mut keys = (0_u32..).map(|number| format!("moved-{number}"));
-                let key = keys.find(|key| key_slot(key.as_bytes()) == slot).unwrap_or_default();
-                lines.extend(["ASKING".into(), format!("SET {key} 1")]);
-            }
-            for line in lines {
-                picture.last_actions.push(picture.command(master, &line));
-            }
-            // Only the target's own line shows its half, without which new keys would go nowhere.
+            let line =
+                format!("CLUSTER SETSLOT {slot} {state} {{{}.id}}", picture.name(leader(other)));
+            picture.prepare(leader(master), &line);
+            // Only the target's own line shows its half. If it is silent, it may have keys.
             if owns && roster.own_line(other).is_none() {
-                let line =
-                    format!("CLUSTER SETSLOT {slot} IMPORTING {{{}.id}}", picture.name(master));
-                picture.last_actions.push(picture.command(other, &line));
+                for line in import(picture, slot, master) {
+                    picture.prepare(other, &line);
+                }
             }
         }
     }
@@ -184,9 +262,10 @@ fn reset_with_claims(picture: &mut Picture, roster: &Roster<'_>, node: usize) ->
 fn add_strangers(picture: &mut Picture, roster: &Roster<'_>) {
     let mut strangers = BTreeSet::new();
     let running = picture.indices_where(|node| node.is_running() && !node.is_emptied);
+    let views = views_by_node(roster);
     let lacks = |node: usize, other: usize| {
         let member = &roster.members[other];
-        view_of(roster, node).is_some_and(|view| {
+        roster.views.get(views[node]).is_some_and(|view| {
             node != other && view.line(member.id).is_none() && !member.is_leftover && !view.is_check
         })
     };

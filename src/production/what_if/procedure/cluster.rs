@@ -8,7 +8,7 @@ use super::super::moves::{Deed, Move};
 use super::super::survey::Observer;
 use super::super::trial::{self, SMALL};
 use super::order::{extract, ordered, orphans, running_replicas};
-use super::{Procedure, Rehearsed, entry, is_remote, new_entry};
+use super::{Procedure, Rehearsed, add_data, entry, is_remote, new_entry};
 use crate::advice::directory::Contact;
 use crate::advice::remedy::{Condition, Step, Word};
 use crate::base::{Dur, Id as _, tr};
@@ -108,6 +108,9 @@ fn empty_procedure(layout: &Layout, tasks: &[Task], node_timeout_ms: u64) -> Pro
         ..entry(&m.addr, has_remote)
     };
     let mut entries: Vec<Contact> = layout.members.iter().map(known).collect();
+    for (k, (entry, member)) in entries.iter_mut().zip(&layout.members).enumerate() {
+        add_data(entry, member.master.unwrap_or(k), member.master.is_none(), !member.failing);
+    }
     let old = entries.len();
     let is_tls = layout.members.iter().any(|m| m.tls);
     let mut all = layout.clone();

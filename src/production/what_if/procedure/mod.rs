@@ -14,15 +14,18 @@ use serde_json::{Value, json};
 use super::is_loopback;
 use super::rearrange::host_name;
 use super::survey::Observer;
-use crate::advice::directory::{Contact, Directory};
+use crate::advice::Case;
+use crate::advice::copies::{Holding, Source};
+use crate::advice::directory::{Contact, Directory, Sign};
 use crate::advice::rehearsal::Rehearsal;
 use crate::advice::remedy::{Condition, Remedy, Step, Word};
-use crate::advice::{Case, script};
+use crate::advice::script::{self, Branch, commands, listing};
 use crate::base::{Dur, Id as _, Lang, Localized, localized, tr};
 use crate::files::printable;
 use crate::production::evidence::Address;
 use crate::production::trouble::history::scenario;
 use crate::redis::repl::LinkState;
+use crate::report::Report;
 use crate::scenario::{EPOCH_US, Scenario};
 use crate::slot::key_slot;
 use crate::trace::{HostId, Level};
@@ -66,9 +69,8 @@ struct Goal {
 pub(crate) struct Rehearsed {
     /// The number of changes. Each may take several commands.
     pub changes: usize,
-    pub script: Vec<String>,
-    /// The lines of the script that change something.
-    commands: Vec<String>,
+    remedy: Remedy,
+    directory: Directory,
     time: Dur,
     /// What was rehearsed, and what the operator has to know, as sentences.
     pub remarks: Vec<String>,
@@ -76,11 +78,20 @@ pub(crate) struct Rehearsed {
 }
 
 impl Rehearsed {
+    pub fn script(&self) -> Vec<String> {
+        script::lines(&[Branch::of(&self.remedy)], &self.directory)
+    }
+
+    pub fn add_steps(&self, report: &mut Report) {
+        listing::add_to(report, &self.remedy, &self.directory);
+    }
+
     /// Returns the fields that a plan, or the lack of one, adds to the JSON of a report.
     pub fn json(plan: Option<&Rehearsed>) -> Value {
+        let commands = plan.map(|plan| commands::lines(&plan.remedy.steps, &plan.directory));
         json!({
-            "commands": plan.map_or(&[][..], |plan| &plan.commands),
-            "script": plan.map_or(&[][..], |plan| &plan.script),
+            "commands": commands.unwrap_or_default(),
+            "script": plan.map(Rehearsed::script).unwrap_or_default(),
             "rehearsal_ms": plan.map(|plan| plan.time.as_ms()),
         })
     }
@@ -93,8 +104,8 @@ impl Procedure {
         plan.translations = vec![translations_of(title), translations_of(CAPTION)];
         plan.epoch_us = EPOCH_US;
         Procedure {
+            directory: Directory { entries, user: None, patience: plan.recovery_time() },
             plan,
-            directory: Directory { entries, is_real: true },
             prologue: Vec::new(),
             steps: Vec::new(),
             changes: 0,
@@ -110,7 +121,7 @@ impl Procedure {
     /// Adds a wait, unless it has been waited for since the last change.
     fn wait(&mut self, sign: Condition) {
         let wait = Step::Wait(sign);
-        if !self.steps.iter().rev().take_while(|step| is_wait(step)).any(|step| *step == wait) {
+        if !self.steps.iter().rev().take_while(|step| step.is_wait()).any(|step| *step == wait) {
             self.steps.push(wait);
         }
     }
@@ -133,12 +144,7 @@ impl Procedure {
 
     /// Returns the lines of the script that change something.
     pub fn commands(&self) -> Vec<String> {
-        let steps = self.steps.iter().filter(|step| !is_wait(step)).cloned().collect();
-        script::lines_of_steps(&Remedy { steps }, &self.directory)
-    }
-
-    fn script(&self) -> Vec<String> {
-        script::lines(&Remedy { steps: self.steps.clone() }, &self.directory)
+        commands::lines(&self.steps, &self.directory)
     }
 
     /// Returns `None` if a wait does not end, a key is lost, the result is not the intended one,
@@ -157,8 +163,8 @@ impl Procedure {
         let remarks = [summary].into_iter().chain(self.remarks.iter().cloned()).collect();
         Rehearsed {
             changes: self.changes,
-            script: self.script(),
-            commands: self.commands(),
+            remedy: Remedy { steps: self.steps.clone() },
+            directory: self.directory.clone(),
             time,
             remarks,
             scenario,
@@ -212,10 +218,6 @@ const CAPTION: Localized = localized("The script starts here.", "脚本从这里
 
 fn translations_of(text: Localized) -> [String; 2] {
     Lang::ALL.map(|lang| text.get(lang).to_string())
-}
-
-fn is_wait(step: &Step) -> bool {
-    matches!(step, Step::Wait(_) | Step::Sleep(_))
 }
 
 /// Like [`Rehearsal::take_step`], with more patience for redis-cli.
@@ -280,6 +282,28 @@ fn entry(address: &str, has_remote: bool) -> Contact {
         address: known.map(|at| (at.host, at.port)),
         ..Contact::default()
     }
+}
+
+/// Tells the script what to copy of an existing server, and how to check its role. `shard` is its
+/// master, or the server itself.
+fn add_data(entry: &mut Contact, shard: usize, is_master: bool, is_well: bool) {
+    let (source, lines): (Source, &[&str]) = match (is_well, is_master) {
+        (true, true) => (Source::Memory, &["role:master"]),
+        (true, false) => (Source::Master, &["role:slave", "master_link_status:up"]),
+        (false, _) => (Source::Files, &[]),
+    };
+    if is_well {
+        let lines = lines.iter().map(|line| line.to_string()).collect();
+        entry.signs.push(Sign::Reply { question: "info replication".into(), lines });
+    }
+    entry.holding = Some(Holding {
+        shard: HostId::new(shard),
+        source,
+        is_troubled: false,
+        keys: None,
+        bytes: None,
+        is_unlinked: false,
+    });
 }
 
 fn is_remote(address: &str) -> bool {

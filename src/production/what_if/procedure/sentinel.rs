@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use super::super::rearrange::{Change, FIRST_PRIORITY, USUAL_PRIORITY};
 use super::super::sentinels::{ASKED, Part, Process, Watch};
-use super::{Procedure, entry, is_remote, new_entry};
+use super::{Procedure, add_data, entry, is_remote, new_entry};
 use crate::advice::directory::Contact;
 use crate::advice::remedy::{Condition, Step, Word};
 use crate::base::{Dur, Id as _, tr};
@@ -91,6 +91,10 @@ fn empty_procedure(all: &Watch, asked: Option<&Address>) -> Procedure {
             },
             (address, _) => entry(address, has_remote),
         });
+        entries[i].is_sentinel = is_sentinel;
+        if !is_sentinel && !p.addr.is_empty() {
+            add_data(&mut entries[i], 0, p.part == Part::Master, !p.down && !p.stale);
+        }
     }
     Procedure::new(plan, entries)
 }

@@ -1,0 +1,184 @@
+//! The steps of a remedy as plain commands of redis-cli, without waits and checks.
+
+use std::collections::BTreeMap;
+
+use crate::advice::clauses::instruction;
+use crate::advice::directory::{Directory, PASSWORD};
+use crate::advice::remedy::{Step, Word};
+use crate::base::{Id as _, tr};
+use crate::files::shell_quote;
+use crate::trace::HostId;
+
+/// Returns the commands of these steps. What redis-cli cannot do is a comment.
+pub(crate) fn lines(steps: &[Step], directory: &Directory) -> Vec<String> {
+    let mut commands = Commands::new(directory);
+    let body: Vec<String> = steps.iter().flat_map(|step| commands.lines(step)).collect();
+    [commands.preamble(), body].concat()
+}
+
+pub(super) struct Commands<'a> {
+    directory: &'a Directory,
+    /// The environment variables that the lines so far use, each with a comment that explains it.
+    variables: BTreeMap<String, String>,
+    /// The shell variables that hold a setting of a node from before the first step.
+    settings: BTreeMap<String, (HostId, &'static str)>,
+}
+
+impl<'a> Commands<'a> {
+    pub fn new(directory: &'a Directory) -> Commands<'a> {
+        Commands { directory, variables: BTreeMap::new(), settings: BTreeMap::new() }
+    }
+
+    pub fn comments(&self) -> Vec<String> {
+        self.variables.values().cloned().collect()
+    }
+
+    /// Returns the lines that end a script if an address has not been set.
+    pub fn address_checks(&self) -> Vec<String> {
+        let numbers = self.variables.keys().filter_map(|name| name.strip_prefix("HOST"));
+        numbers.map(|n| format!(": \"${{HOST{n}:?}}\" \"${{PORT{n}:?}}\"")).collect()
+    }
+
+    pub fn take_settings(&mut self) -> BTreeMap<String, (HostId, &'static str)> {
+        std::mem::take(&mut self.settings)
+    }
+
+    /// Returns the lines that explain or set the variables which have been used.
+    pub fn preamble(&mut self) -> Vec<String> {
+        let mut lookups = Vec::new();
+        for (variable, (node, name)) in self.take_settings() {
+            lookups.push(format!("{variable}=$({} config get {name} | tail -1)", self.cli(node)));
+        }
+        [self.comments(), lookups].concat()
+    }
+
+    /// Returns whether a line so far uses the variables for the unknown address of a node.
+    pub fn mentions(&self, node: HostId) -> bool {
+        self.variables.contains_key(&format!("HOST{}", self.variable_number(node)))
+    }
+
+    pub fn lines(&mut self, step: &Step) -> Vec<String> {
+        match step.without_retry() {
+            Step::Command { node, name, arguments } => {
+                let words = self.words(&name.to_lowercase(), arguments);
+                vec![format!("{} {words}", self.cli(*node))]
+            }
+            Step::Tool { name, arguments } => {
+                let has_tls = self.directory.entries.iter().any(|entry| entry.is_tls);
+                let tls = if has_tls { " --tls" } else { "" };
+                vec![format!("redis-cli{tls} --cluster {}", self.words(name, arguments))]
+            }
+            Step::MoveKeys { slot, from, to } => {
+                let cli = self.cli(*from);
+                let migrate = self.words("migrate", &[Word::Host(*to), Word::Port(*to)]);
+                vec![
+                    format!("{cli} cluster getkeysinslot {slot} 100"),
+                    format!("{cli} {migrate} '' 0 10000 replace keys ..."),
+                    tr!(
+                        "# Repeat both until no key is left.",
+                        "# 重复这两条命令，直到没有键为止。"
+                    ),
+                ]
+            }
+            step if step.is_wait() => Vec::new(),
+            step => vec![format!("# {}", instruction(step, self.directory))],
+        }
+    }
+
+    /// Returns the command with which `library.sh` begins the copy of a running server.
+    pub fn copy(&mut self, node: HostId) -> String {
+        let entries = &self.directory.entries;
+        let is_unlinked =
+            self.directory.entry(node).holding.as_ref().is_some_and(|h| h.is_unlinked);
+        if is_unlinked || entries.iter().any(|entry| entry.is_sentinel) {
+            let comment = tr!("then fetch its dump", "然后取回转储文件");
+            return format!("{} bgsave  # {comment}", self.cli(node));
+        }
+        let file = self.directory.entry(node).name.replace(':', "-") + ".rdb";
+        format!("{} --rdb {}", self.cli(node), shell_quote(&file))
+    }
+
+    /// Returns the command that connects to a node.
+    fn cli(&mut self, node: HostId) -> String {
+        let entry = self.directory.entry(node);
+        let mut cli = String::new();
+        if entry.password.is_some() {
+            cli += &format!("env {PASSWORD}={} ", self.word(&Word::Password(node)));
+        }
+        cli += if entry.is_tls { "redis-cli --tls" } else { "redis-cli" };
+        if let Some(user) = &self.directory.user
+            && !entry.is_sentinel
+        {
+            cli += &format!(" --user {}", shell_quote(user));
+        }
+        format!("{cli} -h {} -p {}", self.word(&Word::Host(node)), self.word(&Word::Port(node)))
+    }
+
+    fn words(&mut self, first: &str, arguments: &[Word]) -> String {
+        let mut words = vec![first.to_string()];
+        words.extend(arguments.iter().map(|word| self.word(word)));
+        words.join(" ")
+    }
+
+    /// Returns a word, quoted for the shell.
+    pub fn word(&mut self, word: &Word) -> String {
+        let directory = self.directory;
+        match word {
+            Word::Text(text) => shell_quote(text).to_string(),
+            Word::FormerId(node, id) => {
+                shell_quote(directory.entry(*node).former_id.as_ref().unwrap_or(id)).to_string()
+            }
+            Word::Id(node) => match &directory.entry(*node).id {
+                Some(id) => shell_quote(id).to_string(),
+                None => format!("\"$({} cluster myid)\"", self.cli(*node)),
+            },
+            Word::Host(node) => match &directory.entry(*node).address {
+                Some((host, _)) => shell_quote(host).to_string(),
+                None => self.address_variable(*node, "HOST"),
+            },
+            Word::Port(node) => match &directory.entry(*node).address {
+                Some((_, port)) => port.to_string(),
+                None => self.address_variable(*node, "PORT"),
+            },
+            Word::Address(node) => {
+                format!("{}:{}", self.word(&Word::Host(*node)), self.word(&Word::Port(*node)))
+            }
+            Word::Setting(node, name) => {
+                let variable = name.replace('-', "_");
+                self.settings.insert(variable.clone(), (*node, name));
+                format!("\"${variable}\"")
+            }
+            Word::User(_) => {
+                shell_quote(directory.user.as_deref().unwrap_or("default")).to_string()
+            }
+            Word::Password(node) => {
+                let entry = directory.entry(*node);
+                let variable = entry.password.as_deref().unwrap_or(PASSWORD);
+                let comment = tr!(
+                    "# Export {variable} with the password of {}, if it has one.",
+                    "# 如果 {} 有密码，请先把它导出到 {variable}。",
+                    entry.name
+                );
+                self.variables.entry(variable.into()).or_insert(comment);
+                format!("\"${variable}\"")
+            }
+        }
+    }
+
+    fn variable_number(&self, node: HostId) -> usize {
+        let earlier = self.directory.entries[..node.index()].iter();
+        1 + earlier.filter(|entry| entry.address.is_none()).count()
+    }
+
+    /// Returns the variable that stands for a part of an unknown address.
+    fn address_variable(&mut self, node: HostId, part: &str) -> String {
+        let number = self.variable_number(node);
+        let comment = tr!(
+            "# Set HOST{number} and PORT{number} to the address of {}.",
+            "# 请先把 HOST{number} 和 PORT{number} 设为 {} 的地址。",
+            self.directory.entry(node).name.replace('\n', " ")
+        );
+        self.variables.insert(format!("HOST{number}"), comment);
+        format!("\"${{{part}{number}:?}}\"")
+    }
+}

@@ -1,0 +1,116 @@
+//! Divides a remedy into numbered steps, and shows them with their commands.
+
+use std::ops::Range;
+
+use super::commands::Commands;
+use crate::advice::clauses::{clause, describe_wait, instruction, is_alike, sentence};
+use crate::advice::copies::Copies;
+use crate::advice::directory::Directory;
+use crate::advice::remedy::{Condition, Remedy, Step};
+use crate::base::tr;
+use crate::report::Report;
+
+/// The commands that belong to the step before them.
+const SEQUELS: [&str; 3] = ["CONFIG REWRITE", "CONFIG SET masteruser", "CLUSTER BUMPEPOCH"];
+/// The number of commands that a step shows without `-v`.
+const MAX_COMMANDS: usize = 12;
+
+pub(super) struct NumberedStep {
+    pub title: String,
+    pub content: Content,
+}
+
+pub(super) enum Content {
+    Copies,
+    /// Positions in the remedy.
+    Steps(Range<usize>),
+}
+
+pub(super) fn numbered_steps(remedy: &Remedy, directory: &Directory) -> Vec<NumberedStep> {
+    let steps = &remedy.steps;
+    let copies = Copies::of(remedy, directory);
+    let mut numbered = Vec::new();
+    let mut start = 0;
+    while start < steps.len() {
+        let mut end = steps.len();
+        if let Some(clause) = copies.clause(directory) {
+            if start == copies.position {
+                numbered.push(NumberedStep { title: sentence(&clause), content: Content::Copies });
+            } else if start < copies.position {
+                end = copies.position;
+            }
+        }
+        let first = steps[start].without_retry();
+        let is_part = |step: &Step| is_sequel(step) || is_alike(first, step.without_retry());
+        let length = 1 + steps[start + 1..end].iter().take_while(|step| is_part(step)).count();
+        let range = start..start + length;
+        let title = title(&steps[range.clone()], directory);
+        numbered.push(NumberedStep { title, content: Content::Steps(range) });
+        start += length;
+    }
+    numbered
+}
+
+fn is_sequel(step: &Step) -> bool {
+    step.is_wait() || matches!(step, Step::Command { name, .. } if SEQUELS.contains(name))
+}
+
+fn title(steps: &[Step], directory: &Directory) -> String {
+    let first = steps[0].without_retry();
+    let mut alike = Vec::from_iter(steps.iter().map(|step| step.without_retry().clone()));
+    alike.retain(|step| is_alike(first, step));
+    match &alike[..] {
+        [only] if only.is_repair() => instruction(only, directory),
+        _ => sentence(&clause(&alike, directory).unwrap_or_else(|| tr!("wait", "等待"))),
+    }
+}
+
+/// Adds the numbered steps of a remedy.
+pub(crate) fn add_to(report: &mut Report, remedy: &Remedy, directory: &Directory) {
+    let mut commands = Commands::new(directory);
+    let mut steps = Vec::new();
+    for step in numbered_steps(remedy, directory) {
+        let mut lines = match step.content {
+            Content::Copies => copy_lines(&Copies::of(remedy, directory), &mut commands),
+            Content::Steps(range) => step_lines(&remedy.steps[range], &mut commands, directory),
+        };
+        if lines.len() > MAX_COMMANDS && !report.is_verbose() {
+            let more = lines.len() + 1 - MAX_COMMANDS;
+            lines.truncate(MAX_COMMANDS - 1);
+            lines.push(tr!("# {more} more lines: -v", "# 另有 {more} 行：-v"));
+        }
+        steps.push((step.title, lines));
+    }
+    for line in commands.preamble() {
+        report.command(line);
+    }
+    for (number, (title, lines)) in (1..).zip(steps) {
+        report.item(format!("{number}. {title}"));
+        for line in lines {
+            report.command(format!("     {line}"));
+        }
+    }
+}
+
+fn copy_lines(copies: &Copies, commands: &mut Commands<'_>) -> Vec<String> {
+    copies.memories.iter().map(|&node| commands.copy(node)).collect()
+}
+
+fn step_lines(steps: &[Step], commands: &mut Commands<'_>, directory: &Directory) -> Vec<String> {
+    let comment = |clause: String| format!("# {}", sentence(&clause));
+    let mut lines = Vec::new();
+    for step in steps {
+        match step {
+            Step::Wait(Condition::Replies(_)) => {}
+            Step::Wait(condition) => lines.push(comment(describe_wait(condition, directory))),
+            Step::Sleep(time) => lines.push(format!("sleep {}", time.as_ms().div_ceil(1000))),
+            Step::Retry(_, heirs) => {
+                lines.extend(commands.lines(step));
+                lines.push(comment(describe_wait(&Condition::IsMaster(heirs.clone()), directory)));
+            }
+            _ if step.is_repair() => {}
+            _ => lines.extend(commands.lines(step)),
+        }
+    }
+    lines
+}

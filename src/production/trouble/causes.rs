@@ -1,0 +1,273 @@
+//! Why clients cannot write, as far as the replies show it. Each cause is a sentence without a
+//! full stop.
+
+use std::collections::BTreeMap;
+
+use super::node::{Node, Presence};
+use super::picture::Picture;
+use super::symptom::{Symptom, describe_memory};
+use crate::base::tr;
+use crate::explain::gate::Gate;
+use crate::report::counted;
+
+/// Returns what keeps masters from serving, and the step at which the first failover is stuck.
+pub(super) fn of_masters(picture: &Picture) -> (Vec<String>, Option<Gate>) {
+    let mut lost: Vec<(Presence, Blocker, Vec<usize>)> = Vec::new();
+    for master in picture.indices_where(|node| node.tag.is_some() && !node.is_running()) {
+        let presence = picture.nodes[master].presence;
+        let blocker = Blocker::of(picture, master);
+        match lost.iter_mut().find(|known| (known.0, known.1) == (presence, blocker)) {
+            Some((.., masters)) => masters.push(master),
+            None => lost.push((presence, blocker, vec![master])),
+        }
+    }
+    let gate = lost.first().and_then(|(_, blocker, _)| blocker.gate());
+    let mut causes = Vec::new();
+    for (presence, blocker, masters) in lost {
+        let loss = describe_loss(picture, presence, &masters);
+        causes.push(match blocker.describe(picture, &masters) {
+            Some(why) => tr!("{loss}, and {why}", "{loss}；{why}"),
+            None => loss,
+        });
+    }
+    causes.extend(symptoms(picture, |node| node.tag.is_some()));
+    (causes, gate)
+}
+
+/// Returns whether the replies show that no replica can replace a master, however long one waits.
+pub(super) fn is_stuck(picture: &Picture, master: usize) -> bool {
+    Blocker::of(picture, master) != Blocker::Unknown
+}
+
+/// Describes the symptoms of the running servers that pass a test.
+pub(super) fn symptoms(picture: &Picture, test: fn(&Node) -> bool) -> Vec<String> {
+    let mut texts = Vec::new();
+    for server in picture.indices_where(|node| node.is_running() && test(node)) {
+        let node = &picture.nodes[server];
+        let symptom =
+            Symptom::of(&node.fields).or(node.has_disk_error().then_some(Symptom::DiskError));
+        texts.extend(symptom.map(|it| it.describe(&picture.names(&[server]), &node.fields)));
+    }
+    texts
+}
+
+fn describe_loss(picture: &Picture, presence: Presence, masters: &[usize]) -> String {
+    let names = picture.names(masters);
+    let (s, is, does) = if masters.len() == 1 { ("", "is", "does") } else { ("s", "are", "do") };
+    match presence {
+        Presence::Stopped => tr!("the master{s} {names} {is} down", "主节点 {names} 没有运行"),
+        Presence::Frozen => tr!("the master{s} {names} {is} frozen", "主节点 {names} 卡住了"),
+        _ => tr!("the master{s} {names} {does} not reply", "主节点 {names} 没有回复"),
+    }
+}
+
+/// What keeps a replica from taking over.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Blocker {
+    NoReplica,
+    ReplicasDown,
+    /// The numbers of masters or sentinels: running, all, and needed.
+    NoMajority(usize, usize, usize),
+    Declining,
+    TooOld,
+    ConfigMissing,
+    Unknown,
+}
+
+impl Blocker {
+    fn of(picture: &Picture, master: usize) -> Blocker {
+        let replicas = Vec::from_iter(picture.replicas(master).iter().map(|&r| &picture.nodes[r]));
+        let running = Vec::from_iter(replicas.iter().filter(|replica| replica.is_running()));
+        let is_cluster = picture.group.is_none();
+        let is_too_old = |node: &Node| node.is_too_old || is_cluster && node.has_restarted();
+        if picture.is_cut_short {
+            Blocker::Unknown
+        } else if replicas.is_empty() {
+            Blocker::NoReplica
+        } else if running.is_empty() {
+            Blocker::ReplicasDown
+        } else if let Some(blocker) = lack_of_voters(picture) {
+            blocker
+        } else if running.iter().all(|replica| declines(replica)) {
+            Blocker::Declining
+        } else if running.iter().all(|replica| declines(replica) || is_too_old(replica)) {
+            Blocker::TooOld
+        } else if !is_cluster && running.iter().all(|replica| lacks_config(replica)) {
+            Blocker::ConfigMissing
+        } else {
+            Blocker::Unknown
+        }
+    }
+
+    fn gate(self) -> Option<Gate> {
+        match self {
+            Blocker::NoMajority(..) => Some(Gate::Agreement),
+            Blocker::ConfigMissing => Some(Gate::Promotion),
+            Blocker::Unknown => None,
+            _ => Some(Gate::Candidate),
+        }
+    }
+
+    fn describe(self, picture: &Picture, masters: &[usize]) -> Option<String> {
+        let mut replicas = Vec::from_iter(masters.iter().flat_map(|&m| picture.replicas(m)));
+        if self != Blocker::ReplicasDown {
+            replicas.retain(|&replica| picture.nodes[replica].is_running());
+        }
+        let names = picture.names(&replicas);
+        let is_cluster = picture.group.is_none();
+        let (has, its, does) =
+            if replicas.len() == 1 { ("has", "its", "does") } else { ("have", "their", "do") };
+        Some(match self {
+            Blocker::NoReplica => tr!("no replica is listed", "没有列出任何从节点"),
+            Blocker::ReplicasDown => tr!(
+                "{names}, which could take over, {does} not reply",
+                "本可接替的 {names} 也没有回复"
+            ),
+            Blocker::NoMajority(0, all, needed) if is_cluster => tr!(
+                "a failover needs {needed} of the {all} masters, but none can vote",
+                "故障转移需要 {all} 个主节点中的 {needed} 个投票，现在一个也不能投票"
+            ),
+            Blocker::NoMajority(running, all, needed) if is_cluster => tr!(
+                "a failover needs {needed} of the {all} masters, but only {running} can vote",
+                "故障转移需要 {all} 个主节点中的 {needed} 个投票，现在只有 {running} 个能投票"
+            ),
+            Blocker::NoMajority(running, all, needed) if needed > all => tr!(
+                "a failover needs {needed} sentinels that know each other, but there is only {running}",
+                "故障转移需要 {needed} 个互相认识的哨兵，现在只有 {running} 个"
+            ),
+            Blocker::NoMajority(running, all, needed) => tr!(
+                "a failover needs {needed} of the {all} sentinels, but only {running} can vote",
+                "故障转移需要 {all} 个哨兵中的 {needed} 个同意，现在只有 {running} 个能投票"
+            ),
+            Blocker::Declining if is_cluster => tr!(
+                "{names} {has} `cluster-replica-no-failover yes`",
+                "{names} 设置了 `cluster-replica-no-failover yes`"
+            ),
+            Blocker::Declining => {
+                tr!("{names} {has} `replica-priority 0`", "{names} 设置了 `replica-priority 0`")
+            }
+            Blocker::TooOld => tr!(
+                "{names} may not take over, because {its} data is too old",
+                "{names} 的数据太旧，不能接替"
+            ),
+            Blocker::ConfigMissing => tr!(
+                "sentinels cannot promote a replica without CONFIG",
+                "没有 CONFIG 命令，哨兵就无法提升从节点"
+            ),
+            Blocker::Unknown => return None,
+        })
+    }
+}
+
+/// Returns whether a replica is set never to take over.
+pub(super) fn declines(node: &Node) -> bool {
+    let conf = &node.spec.conf;
+    let is_set = conf.replica_priority == 0 || conf.cluster_replica_no_failover;
+    is_set && node.master.is_some()
+}
+
+pub(super) fn lacks_config(node: &Node) -> bool {
+    node.refusals.get("config get").is_some_and(|error| error.starts_with("ERR unknown command"))
+}
+
+fn lack_of_voters(picture: &Picture) -> Option<Blocker> {
+    let is_voter = |node: &&Node| match picture.group {
+        Some(_) => node.is_sentinel(),
+        None => node.tag.is_some(),
+    };
+    let voters = Vec::from_iter(picture.nodes.iter().filter(is_voter));
+    let running = voters.iter().filter(|node| node.is_running() && !node.is_emptied).count();
+    let quorums = voters.iter().filter_map(|node| node.spec.sentinel.as_ref()?.masters.first());
+    let quorum = quorums.map(|monitor| monitor.quorum as usize).min().unwrap_or(0);
+    let all = picture.acquainted.unwrap_or(voters.len());
+    let needed = quorum.max(all / 2 + 1);
+    let running = running.min(all);
+    (running < needed).then_some(Blocker::NoMajority(running, all, needed))
+}
+
+/// Quotes the errors with which processes have refused to answer.
+pub(super) fn errors(picture: &Picture) -> Vec<String> {
+    let mut by_error: BTreeMap<&str, Vec<usize>> = BTreeMap::new();
+    for (index, node) in picture.nodes.iter().enumerate() {
+        if let Some(error) = &node.error {
+            by_error.entry(error).or_default().push(index);
+        }
+    }
+    let mut texts = Vec::new();
+    for (error, nodes) in by_error {
+        let names = picture.names(&nodes);
+        let reply = if nodes.len() == 1 { "replies" } else { "reply" };
+        let error = error.trim_end_matches('.');
+        let quote = tr!("{names} {reply} `{error}`", "{names} 回复 `{error}`");
+        texts.push(match hint(error) {
+            Some(hint) => tr!("{quote}. {hint}", "{quote}。{hint}"),
+            None => quote,
+        });
+    }
+    texts
+}
+
+fn hint(error: &str) -> Option<String> {
+    Some(match error.split(' ').next()? {
+        "NOAUTH" | "WRONGPASS" => tr!(
+            "Put the password in REDISCLI_AUTH, and that of the sentinels in SENTINEL_PASSWORD",
+            "请把密码放在 REDISCLI_AUTH 中，哨兵的密码放在 SENTINEL_PASSWORD 中"
+        ),
+        "NOPERM" => tr!("Ask as a user who may run that command", "请换一个有权执行该命令的用户"),
+        "BUSY" => tr!(
+            "SCRIPT KILL ends a script that has not written yet",
+            "如果脚本还没有写入过数据，可以用 SCRIPT KILL 终止它"
+        ),
+        _ => return None,
+    })
+}
+
+/// Quotes the errors in reply to the questions that only add details.
+pub(super) fn refusals(picture: &Picture) -> Vec<String> {
+    let mut by_error: BTreeMap<(&str, &str), Vec<usize>> = BTreeMap::new();
+    for (index, node) in picture.nodes.iter().enumerate() {
+        for (command, error) in &node.refusals {
+            if node.error.as_ref() != Some(error) {
+                by_error.entry((command, error)).or_default().push(index);
+            }
+        }
+    }
+    let mut texts = Vec::new();
+    for ((command, error), nodes) in by_error {
+        let names = picture.names(&nodes);
+        let command = command.to_uppercase();
+        texts.push(tr!(
+            "{command} gets `{error}` from {names}",
+            "{names} 对 {command} 回复 `{error}`"
+        ));
+    }
+    texts
+}
+
+/// Describes the replicas that would lose much of their data as masters.
+pub(super) fn evictions(picture: &Picture) -> Vec<String> {
+    let mut texts = Vec::new();
+    for replica in picture.indices_where(Node::would_evict_much) {
+        let name = picture.names(&[replica]);
+        let usage = describe_memory(&picture.nodes[replica].fields);
+        texts.push(tr!(
+            "{name} would evict keys as a master: {usage}",
+            "{name} 成为主节点后会淘汰键：{usage}"
+        ));
+    }
+    texts
+}
+
+pub(super) fn stray_keys(picture: &Picture) -> Vec<String> {
+    let mut texts = Vec::new();
+    for master in picture.indices_where(|node| node.stray_keys > 0) {
+        let name = picture.names(&[master]);
+        let keys = counted(picture.nodes[master].stray_keys, "key", "个键");
+        texts.push(tr!(
+            "{name} has {keys} that clients cannot read, in slots that it does not serve, unless \
+             keys were deleted while they were counted",
+            "{name} 上有 {keys}位于它不负责的槽中，客户端读不到（除非统计期间恰好有键被删除）"
+        ));
+    }
+    texts
+}

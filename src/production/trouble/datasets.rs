@@ -1,0 +1,147 @@
+//! Which servers have which writes, and whose data a plan has to keep.
+
+use super::node::{Node, Presence};
+use super::picture::Picture;
+use crate::base::{Dur, tr};
+
+/// The times in the replies of different processes may be off by this much.
+const SLACK: Dur = Dur::secs(2);
+
+impl Picture {
+    /// Returns whether the evidence shows that one server of a shard has all writes of another.
+    pub fn has_all_writes_of(&self, holder: usize, other: usize) -> bool {
+        let has = &self.nodes[holder];
+        let had = &self.nodes[other];
+        if holder == other || had.keys() == Some(0) {
+            return true;
+        }
+        if !had.is_running() {
+            // A replica has only what its master sent, unless the master has restarted since.
+            let Some(unheard) = had.unheard else { return false };
+            let is_same_process = if has.is_running() {
+                has.seconds("uptime_in_seconds") > Some(unheard + SLACK)
+            } else {
+                has.unheard.is_some_and(|silence| unheard <= silence + SLACK)
+            };
+            return had.was_following && had.master == Some(holder) && is_same_process;
+        }
+        if !has.is_running() {
+            // A replica that has had no link to its master may have the writes of an earlier one.
+            let has_others = had.is_master()
+                || had.has_restarted()
+                || self.followed(other).is_some_and(|master| master != holder);
+            return had.master == Some(holder) && !has_others;
+        }
+        let (Some(history), Some(_)) = (had.field("master_replid"), has.field("master_replid"))
+        else {
+            return self.is_in_sync(other) && self.followed(other) == Some(holder);
+        };
+        if has.field("master_replid") == Some(history) {
+            // The replies were not written at the same moment.
+            return self.is_in_sync(holder) || has.is_master() || has.offset() >= had.offset();
+        }
+        has.field("master_replid2") == Some(history)
+            && has.number("second_repl_offset") > had.offset()
+    }
+
+    /// Returns whether a replica gets the stream of a master that replies.
+    pub fn is_in_sync(&self, replica: usize) -> bool {
+        let node = &self.nodes[replica];
+        let master = self.followed(replica).map(|master| &self.nodes[master]);
+        node.is_running()
+            && node.field("master_link_status") == Some("up")
+            && !node.has_lost_touch()
+            && master.is_some_and(|master| master.is_running() && master.is_master())
+    }
+
+    /// Returns whether a running replica had lost its master before that went silent.
+    pub fn is_stale(&self, replica: usize) -> bool {
+        let node = &self.nodes[replica];
+        let silence = node.master.and_then(|master| self.nodes[master].unheard);
+        let is_earlier = |(apart, silence): (Dur, Dur)| apart > silence + SLACK;
+        node.is_too_old
+            || node.has_restarted()
+            || node.is_link_down() && node.time_apart().zip(silence).is_some_and(is_earlier)
+    }
+
+    /// Returns the servers of a shard that may each have writes which all others lack. A silent
+    /// master is left out if a replica has followed it to the end.
+    pub fn rival_datasets(&self, master: usize) -> Vec<usize> {
+        let mut rivals: Vec<usize> = Vec::new();
+        for server in self.shard(master) {
+            let node = &self.nodes[server];
+            let is_covered = rivals.iter().any(|&rival| self.has_all_writes_of(rival, server));
+            if node.is_running() && node.keys() > Some(0) && !is_covered {
+                rivals.retain(|&rival| !self.has_all_writes_of(server, rival));
+                rivals.push(server);
+            }
+        }
+        let head = &self.nodes[master];
+        let is_current = |&server: &usize| self.nodes[server].is_master() || !self.is_stale(server);
+        if head.is_running() || head.entry.address.is_none() || rivals.iter().any(is_current) {
+            return rivals;
+        }
+        if head.presence == Presence::Frozen {
+            return vec![master];
+        }
+        if rivals.is_empty() {
+            let mut silent = self.replicas(master);
+            silent.retain(|&replica| !self.nodes[replica].is_running());
+            rivals.extend(silent.into_iter().min_by_key(|&replica| self.nodes[replica].unheard));
+        }
+        [vec![master], rivals].concat()
+    }
+
+    /// Describes the silent replicas of a master without keys.
+    fn last_copies(&self, master: usize) -> Option<String> {
+        let mut silent = self.replicas(master);
+        silent.retain(|&replica| !self.nodes[replica].is_running());
+        if silent.is_empty() || self.nodes[master].keys() != Some(0) {
+            return None;
+        }
+        let name = self.names(&[master]);
+        let names = self.names(&silent);
+        Some(tr!(
+            "{name} has no keys, so the files of {names} may be all that is left of the data. A \
+             start replaces them with the empty dataset",
+            "{name} 没有键，所以 {names} 的文件可能是仅存的数据。一旦启动，它们就会被空数据覆盖"
+        ))
+    }
+
+    /// Describes each shard in which the operator has to choose between datasets.
+    pub fn conflicts(&self) -> Vec<String> {
+        let mut conflicts = Vec::new();
+        for master in self.masters().into_iter().filter(|&master| self.is_troubled(master)) {
+            let rivals = self.rival_datasets(master);
+            if rivals.len() < 2 {
+                conflicts.extend(self.last_copies(master));
+                continue;
+            }
+            let names = self.names(&rivals);
+            let name = self.names(&[master]);
+            let has_aof = |node: &Node| node.field("aof_enabled") == Some("1");
+            conflicts.push(if self.nodes[master].is_running() {
+                tr!(
+                    "{names} may each have writes that the other lacks. More keys do not mean newer \
+                     data",
+                    "{names} 可能各有对方没有的写入。键多不等于数据更新"
+                )
+            } else if self.nodes.iter().any(has_aof) {
+                tr!(
+                    "{name} probably has an append-only file, with writes that no replica has. Look \
+                     at its files before you choose between {names}",
+                    "{name} 多半有 AOF 文件，里面有从节点没有的写入。\
+                     请先查看它的文件，再在 {names} 之间做选择"
+                )
+            } else {
+                tr!(
+                    "the files of {name} may have the newest data, or none. Look at them before you \
+                     choose between {names}",
+                    "{name} 的文件里可能有最新的数据，也可能什么都没有。\
+                     请先查看这些文件，再在 {names} 之间做选择"
+                )
+            });
+        }
+        conflicts
+    }
+}
