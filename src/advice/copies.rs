@@ -6,7 +6,7 @@
 
 use std::collections::BTreeSet;
 
-use super::directory::Directory;
+use super::directory::{Contact, Directory};
 use super::remedy::{Remedy, Step};
 use crate::base::tr;
 use crate::files::size;
@@ -28,10 +28,18 @@ pub(crate) struct Holding {
     pub source: Source,
     /// Whether something is wrong in the shard, so that any change may set off a failover there.
     pub is_troubled: bool,
+    /// Whether it is a master that the deployment may overwrite by itself.
+    pub is_contested: bool,
     pub keys: Option<u64>,
     pub bytes: Option<u64>,
     /// Whether it is a replica that is not connected to its master.
     pub is_unlinked: bool,
+}
+
+impl Contact {
+    pub fn is_contested(&self) -> bool {
+        self.holding.as_ref().is_some_and(|holding| holding.is_contested)
+    }
 }
 
 /// Where the data that a server serves is copied from.
@@ -58,7 +66,8 @@ pub(super) struct Copies {
 impl Copies {
     pub fn of(remedy: &Remedy, directory: &Directory) -> Copies {
         let harmful = Vec::from_iter(remedy.steps.iter().filter(|step| !is_harmless(step)));
-        if harmful.is_empty() {
+        // Sentinels may demote a second master while the operator only waits.
+        if harmful.is_empty() && !directory.entries.iter().any(Contact::is_contested) {
             return Copies::default();
         }
         let shard = |node: HostId| Some(directory.entry(node).holding.as_ref()?.shard);

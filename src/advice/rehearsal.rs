@@ -189,7 +189,11 @@ impl Rehearsal {
             Step::Sleep(time) => self.run_for(*time),
             _ => {}
         }
-        !expects_reply || self.is_accepted(replies)
+        if !expects_reply || self.is_accepted(replies) {
+            return true;
+        }
+        step.cluster_heir()
+            .is_some_and(|heir| Condition::IsMaster(vec![heir]).holds_in(&self.world))
     }
 
     /// Waits for the reply with this index, and returns whether it is no error.

@@ -306,6 +306,14 @@ impl Step {
         matches!(self.without_retry(), Step::Command { name, .. } if promotes(name))
     }
 
+    /// Returns the replica that a CLUSTER FAILOVER promotes. It may win an election just before.
+    pub fn cluster_heir(&self) -> Option<HostId> {
+        match self {
+            Step::Command { node, name, .. } if name.starts_with("CLUSTER FAILOVER") => Some(*node),
+            _ => None,
+        }
+    }
+
     /// Returns whether the step is done on a machine or in the network, not with redis-cli.
     pub fn is_repair(&self) -> bool {
         let step = self.without_retry();

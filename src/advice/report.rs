@@ -141,7 +141,7 @@ pub(crate) fn no_remedy() -> String {
 
 impl Plan {
     fn add_to(&self, report: &mut Report, directory: &Directory) {
-        if self.remedy.steps.is_empty() {
+        if listing::numbered_steps(&self.remedy, directory).is_empty() {
             report.paragraph(Tone::Strong, self.headline(directory));
         } else if self.finding.is_empty() {
             report.paragraph(Tone::Strong, tr!("Plan:", "方案："));
@@ -157,7 +157,7 @@ impl Plan {
     pub fn headline(&self, directory: &Directory) -> String {
         let summary = self.summary(directory);
         let finding = &self.finding;
-        if finding.is_empty() && self.remedy.steps.is_empty() {
+        if finding.is_empty() && listing::numbered_steps(&self.remedy, directory).is_empty() {
             return tr!("Nothing needs to be done.", "什么都不用做。");
         }
         if finding.is_empty() {

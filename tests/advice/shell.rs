@@ -68,7 +68,8 @@ impl Shell<'_> {
         }
         let words = self.words(line)?;
         match Vec::from_iter(words.iter().map(String::as_str))[..] {
-            ["check_state" | "step" | "copy_memory" | "copy_files" | "give_up_memory", ..] => {}
+            ["check_state" | "step", ..] => {}
+            ["rescue_memory" | "copy_memory" | "copy_files" | "give_up_memory", ..] => {}
             ["manually", instruction] => {
                 self.take_manual_step(instruction.trim_end_matches('.'))?
             }

@@ -65,6 +65,8 @@ const INCIDENTS: &[Incident] = &[
         &[OUTAGE, "the disk of n1 is full", STUCK, "Free disk space on n1"],
         &["cluster failover"],
     ),
+    // After the first takeover, the other replica wins its election at once.
+    ("cluster/valkey-two-masters", &[OUTAGE, "cluster failover takeover", NO_LOSS], &[]),
     ("cluster/8-new-address", &["At the end, clients can write, the replicas follow"], &["Plan:"]),
     (
         "sentinel/restart-wipes",

@@ -218,7 +218,12 @@ fail_over() {
     start_clock
     # shellcheck disable=SC2086 # a list of addresses
     until any_master $heirs || send "$@"; do
-        grep -Eq 'NOGOODSLAVE|INPROG' "$reply" || stop "The command failed on $1: $(last_reply)"
+        refusal=$(last_reply)
+        case $refusal in
+            *NOGOODSLAVE* | *INPROG*) ;;
+            # A replica may have won an election in the meantime.
+            *) any_master $heirs || stop "The command failed on $1: $refusal" ;;
+        esac
         check_clock
         sleep 1
     done
@@ -333,9 +338,20 @@ copy_memory() {
         dump=$(value_of "$1" config get dir)/$(value_of "$1" config get dbfilename)
         until manually "Copy $dump from the host of $1 into $folder." && has_dump; do
             say "  That folder has no complete copy."
+            check_state
         done
     fi
     say "  The copy is complete: $folder"
+}
+
+# rescue_memory ADDRESS: for a master that may be overwritten before a person can copy anything.
+rescue_memory() {
+    [ "$makes_copies" = yes ] || return 0
+    [ "$(value_of "$1" config get repl-diskless-sync)" = yes ] || return 0
+    make_folder "$1" rescued
+    if call "$patience" "$1" --rdb "$folder/dump.rdb" && has_dump; then
+        say "  The copy is complete: $folder"
+    fi
 }
 
 # copy_files ADDRESS: asks only once.

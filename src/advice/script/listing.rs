@@ -15,18 +15,18 @@ const SEQUELS: [&str; 3] = ["CONFIG REWRITE", "CONFIG SET masteruser", "CLUSTER 
 /// The number of commands that a step shows without `-v`.
 const MAX_COMMANDS: usize = 12;
 
-pub(super) struct NumberedStep {
+pub(crate) struct NumberedStep {
     pub title: String,
     pub content: Content,
 }
 
-pub(super) enum Content {
+pub(crate) enum Content {
     Copies,
     /// Positions in the remedy.
     Steps(Range<usize>),
 }
 
-pub(super) fn numbered_steps(remedy: &Remedy, directory: &Directory) -> Vec<NumberedStep> {
+pub(crate) fn numbered_steps(remedy: &Remedy, directory: &Directory) -> Vec<NumberedStep> {
     let steps = &remedy.steps;
     let copies = Copies::of(remedy, directory);
     let mut numbered = Vec::new();
@@ -47,6 +47,11 @@ pub(super) fn numbered_steps(remedy: &Remedy, directory: &Directory) -> Vec<Numb
         let title = title(&steps[range.clone()], directory);
         numbered.push(NumberedStep { title, content: Content::Steps(range) });
         start += length;
+    }
+    if let Some(clause) = copies.clause(directory)
+        && copies.position == steps.len()
+    {
+        numbered.push(NumberedStep { title: sentence(&clause), content: Content::Copies });
     }
     numbered
 }

@@ -39,7 +39,7 @@ impl Branch<'_> {
 
 /// Returns the lines of a script. With a condition, it asks which branch applies.
 pub(crate) fn lines(branches: &[Branch<'_>], directory: &Directory) -> Vec<String> {
-    if branches.iter().all(|branch| branch.remedy.steps.is_empty()) {
+    if branches.iter().all(|branch| numbered_steps(branch.remedy, directory).is_empty()) {
         return Vec::new();
     }
     let mut script = Script { directory, commands: Commands::new(directory), lines: Vec::new() };
@@ -174,6 +174,12 @@ impl Script<'_> {
     }
 
     fn add_copies(&mut self, copies: &Copies, branch: &Branch<'_>) {
+        for &node in &copies.memories {
+            if self.directory.entry(node).is_contested() {
+                let address = self.address(node);
+                self.add(format!("rescue_memory {address}"));
+            }
+        }
         for &node in &copies.files {
             let address = self.address(node);
             self.add(format!("copy_files {address}"));
@@ -205,6 +211,10 @@ impl Script<'_> {
     }
 
     fn add_step(&mut self, step: &Step) {
+        if let Some(heir) = step.cluster_heir() {
+            let line = format!("fail_over {} {}", self.address(heir), self.command(step));
+            return self.add(line);
+        }
         let line = match step {
             Step::Command { .. } if step.may_fail() => format!("try {}", self.command(step)),
             Step::Command { .. } => format!("run {}", self.command(step)),

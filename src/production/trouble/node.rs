@@ -283,6 +283,10 @@ impl Node {
         if evicts { share_over_limit(&self.fields) } else { None }
     }
 
+    pub fn evicts_when_full(&self) -> bool {
+        self.number("maxmemory") > Some(0) && can_evict(&self.fields)
+    }
+
     pub fn would_evict_much(&self) -> bool {
         self.share_to_evict() > Some(MOST_EVICTED_PERCENT)
     }

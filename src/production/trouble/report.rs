@@ -222,6 +222,22 @@ impl Trouble {
                 "如果迁移的两端有同一个键，方案保留源节点的值"
             ));
         }
+        let mut targets = Vec::new();
+        for step in &steps {
+            if let Step::MoveKeys { to, .. } = step {
+                targets.push(to.index());
+            }
+        }
+        targets.retain(|&target| picture.nodes[target].evicts_when_full());
+        targets.dedup();
+        if !targets.is_empty() {
+            let names = picture.names(&targets);
+            remarks.push(tr!(
+                "if the moved keys do not fit into the maxmemory of {names}, it evicts any of its \
+                 keys. Raise the limit first",
+                "如果迁入的键超出 {names} 的 maxmemory，它的任何键都可能被淘汰。请先调高上限"
+            ));
+        }
         let promotes = steps.iter().any(|step| step.is_promotion());
         let full = picture.indices_where(|node| node.share_to_evict().is_some());
         if promotes && !full.is_empty() {

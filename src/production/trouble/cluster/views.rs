@@ -22,8 +22,8 @@ pub(super) fn add(picture: &mut Picture, roster: &Roster<'_>, shards: &Shards) {
         let new = picture.names(&[usurper]);
         let old = picture.names(picture.nodes[usurper].master.as_slice());
         picture.facts.push(tr!(
-            "{new} has replaced {old}, which does not know that",
-            "{new} 已经接替了 {old}，而后者还不知道"
+            "{old} claims slots that {new} has with a higher epoch",
+            "{old} 声称拥有的槽，{new} 也以更高的纪元持有"
         ));
     }
     add_slot_views(picture, roster, shards);

@@ -300,6 +300,7 @@ fn add_data(entry: &mut Contact, shard: usize, is_master: bool, is_well: bool) {
         shard: HostId::new(shard),
         source,
         is_troubled: false,
+        is_contested: false,
         keys: None,
         bytes: None,
         is_unlinked: false,
