@@ -29,6 +29,7 @@ class Ledger:
     def __init__(self, rng):
         self.rng = rng
         self.values = {}
+        self.deleted = set()
 
     def invent(self, count, slot=None):
         """Returns the commands that write new keys."""
@@ -106,6 +107,14 @@ class Reader:
                 if aside.exists():
                     aside.rename(dump)
             return self.load(scratch, uses_aof=False)
+
+    def keys_in_dumps(self, servers):
+        keys = set()
+        for dump in (server.folder / "dump.rdb" for server in servers):
+            with self.scratch_folder() as scratch, suppress(FileNotFoundError):
+                shutil.copy(dump, scratch)
+                keys |= self.load(scratch, uses_aof=False)
+        return keys
 
     def keys_in_copies(self, working_folder):
         keys = set()

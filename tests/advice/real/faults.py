@@ -119,6 +119,17 @@ def interrupted_reshard(scene):
     yield
 
 
+def flushed_by_mistake(scene):
+    """Afterwards, only the dumps have the old keys."""
+    for server in scene.shard:
+        server.call("SAVE")
+    scene.deployment.ledger.deleted |= scene.deployment.reader.keys_of(scene.master)
+    scene.master.call("FLUSHDB")
+    scene.deployment.write(20)
+    scene.tell("SAVE, then FLUSHDB on {}", scene.master)
+    yield
+
+
 def priority_zero(scene):
     replicas = scene.rng.choice([scene.replicas, scene.some_replicas()])
     for replica in replicas:
@@ -230,6 +241,7 @@ FAULTS = {
 }
 # Mistakes are made in this order, because the later ones stop processes or refuse writes.
 MISTAKES = {
+    flushed_by_mistake: (1, 2),
     interrupted_reshard: (4, 0),
     priority_zero: (0, 2),
     no_failover: (2, 0),

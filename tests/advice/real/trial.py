@@ -47,6 +47,7 @@ class Trial:
         self.operator = Operator(deployment, rng, self.working_folder, self.product.environment)
         # The keys of each server just before the first script that changed something.
         self.before_changes = None
+        self.dumped_before_script = set()
         self.announced = set()
         self.finished = False
 
@@ -76,6 +77,7 @@ class Trial:
         self.outcome.fallback = self.operator.chose_fallback
         self.note(f"NOT HEALTHY: {ailment}" if ailment else "healthy")
         self.judge_keys(before)
+        self.judge_dumps()
 
     def consult(self, number, processes):
         """Asks, and runs the script if there is one. Returns the trouble and whether it ran."""
@@ -149,6 +151,8 @@ class Trial:
 
     def follow(self, script):
         census = self.deployment.census()
+        dumped = self.deployment.reader.keys_in_dumps(self.deployment.servers)
+        self.dumped_before_script |= dumped.difference(*census.values())
         shards = self.shard_of_each_process()
         failovers, changes = self.ordered_failovers(), self.signs_of_change()
         plan = self.operator.plan
@@ -218,6 +222,18 @@ class Trial:
             holders = [address for address, keys in at_stake.items() if keys & lost]
             self.fail("LOST", f"{len(lost)} keys of {', '.join(holders)}, such as {min(lost)}")
         for address, keys in at_stake.items():
-            unannounced = gone & keys & before[address]
+            # A replica that catches up repeats the deletions of clients, which needs no warning.
+            unannounced = (gone & keys & before[address]) - deployment.ledger.deleted
             if unannounced and address not in self.announced:
                 self.fail("UNANNOUNCED", f"{len(unannounced)} keys of {address}")
+
+    def judge_dumps(self):
+        """Checks the keys that only a dump had, such as those that somebody deleted by mistake."""
+        reader = self.deployment.reader
+        if not self.dumped_before_script:
+            return
+        lost = self.dumped_before_script - reader.keys_in_dumps(self.deployment.servers)
+        lost -= reader.keys_in_copies(self.working_folder)
+        lost = lost.difference(*self.deployment.census().values())
+        if lost:
+            self.fail("LOST", f"{len(lost)} keys that only dumps had, such as {min(lost)}")
