@@ -111,6 +111,16 @@ step_reports() {
     SLOTSCOPE_BIN=$slotscope cargo test --locked --profile thorough --test main -- --ignored book:: optimised_
 }
 
+step_plans() {
+    install_test_tools
+    build_release
+    local server servers=()
+    for server in $(tr : ' ' <<<"${SLOTSCOPE_SERVERS:-redis-server}"); do
+        servers+=(--server "$(command -v "$server")")
+    done
+    tests/advice/real/judge.py --slotscope "$slotscope" "${servers[@]}" --seeds 1..12 --jobs 12 --least-healthy 50
+}
+
 step_fuzz() {
     SLOTSCOPE_FUZZ_CASES=$FUZZ_CASES named_tests 4 --lib mutated
 }
