@@ -15,8 +15,9 @@ FORECAST_SLACK_SECONDS = 8
 ORDERED_FAILOVER = re.compile(
     r"failover user request accepted|Taking over the \w+ \(user request|user requested FAILOVER"
 )
+# Scripts send REPLICAOF. SLAVEOF comes from sentinels, whose logs show if somebody asked for it.
 CHANGING_COMMAND = re.compile(
-    r"cmdstat_(replicaof|slaveof|failover|migrate|restore|flush|del|unlink|config\|set|acl\|setuser"
+    r"cmdstat_(replicaof|failover|migrate|restore|flush|del|unlink|config\|set|acl\|setuser"
     r"|cluster\|(failover|setslot|addslots|delslots|replicate|reset|forget|meet|bumpepoch))"
 )
 CHANGE_OF_SENTINEL = re.compile(r"user requested|[#*] (\+set|[-+]monitor|\+reset-master) ")
