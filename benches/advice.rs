@@ -16,8 +16,11 @@ static MEMORY: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
 /// If this variable is set, the benchmark is the program `slotscope`.
 const AS_PROGRAM: &str = "SLOTSCOPE_BENCH_AS_PROGRAM";
-/// Numbers of nodes, each with the target for advice in seconds.
-const CLUSTERS: [(usize, u32); 2] = [(6, 2), (200, 20)];
+/// The numbers of nodes for which plans are rehearsed.
+const CLUSTERS: [usize; 3] = [6, 30, 100];
+/// The number of nodes for which only the facts are printed, and how many of them are asked.
+const MANY_NODES: usize = 500;
+const ASKED: usize = 252;
 const REPEATS: usize = 3;
 
 /// Returns a scenario in which just over half of the masters die.
@@ -32,13 +35,25 @@ fn lost_majority(masters: usize) -> String {
     text
 }
 
-/// Returns a node's reply to CLUSTER NODES at the end of a scenario.
-fn table(text: &str, node: &str) -> Vec<u8> {
+/// Returns the replies of the first nodes at the end of a scenario.
+fn transcript(text: &str, nodes: usize) -> String {
     let scenario = scenario::parse("bench", text, Path::new("")).expect("a valid scenario");
     let mut world = scenario.run(scenario.seed, Level::Headline).world;
-    let witness = world.host(node).expect("a node");
-    let reply = world.ask(witness, &["CLUSTER", "NODES"]).expect("a reply");
-    reply.as_bytes().expect("a text").to_vec()
+    let mut transcript = String::new();
+    for node in 0..nodes {
+        let host = world.host(&format!("n{}", node + 1)).expect("a node");
+        let address = format!("127.0.0.1:{}", 7000 + node);
+        for question in [&["cluster", "nodes"][..], &["info"]] {
+            transcript += &format!("{address}> {}\n", question.join(" "));
+            let Some(reply) = world.ask(host, question) else {
+                transcript += &format!("Could not connect to Redis at {address}: ");
+                transcript += "Connection refused\n";
+                break;
+            };
+            transcript += &String::from_utf8_lossy(reply.as_bytes().expect("a text"));
+        }
+    }
+    transcript
 }
 
 /// Returns the median time of a command, in seconds. Its report must contain `expected`.
@@ -59,18 +74,22 @@ fn seconds(command: &str, file: &Path, expected: &str) -> f64 {
     times[REPEATS / 2]
 }
 
-fn row(nodes: usize, target: u32) {
+fn row(nodes: usize, has_plans: bool) {
     let folder = tempfile::tempdir().expect("a folder");
     let scenario = folder.path().join("lost.toml");
-    let paste = folder.path().join("nodes.txt");
-    let masters = nodes / 2;
-    let text = lost_majority(masters);
+    let replies = folder.path().join("replies.txt");
+    let text = lost_majority(nodes / 2);
     std::fs::write(&scenario, &text).expect("a file");
-    std::fs::write(&paste, table(&text, &format!("n{masters}"))).expect("a file");
+    std::fs::write(&replies, transcript(&text, nodes.min(ASKED))).expect("a file");
+    if !has_plans {
+        let facts = seconds("what-if", &replies, "Clients cannot write");
+        println!("{nodes:>6} {:>9} {facts:>9.3} (facts only)", "");
+        return;
+    }
     let run = seconds("run", &scenario, "cannot write");
-    let what_if = seconds("what-if", &paste, "TAKEOVER");
+    let what_if = seconds("what-if", &replies, "In rehearsal");
     let explain = seconds("explain", &scenario, "In rehearsal");
-    println!("{nodes:>6} {run:>9.3} {what_if:>9.3} {explain:>9.3} {target:>9}");
+    println!("{nodes:>6} {run:>9.3} {what_if:>9.3} {explain:>9.3}");
 }
 
 fn main() -> ExitCode {
@@ -79,11 +98,15 @@ fn main() -> ExitCode {
     }
     // `cargo test --benches` only checks that it runs.
     let is_test = std::env::args().any(|argument| argument == "--test");
-    let clusters = if is_test { &CLUSTERS[..1] } else { &CLUSTERS[..] };
     println!("seconds after a lost majority, median of {REPEATS}");
-    println!("{:>6} {:>9} {:>9} {:>9} {:>9}", "nodes", "run", "what-if", "explain", "target");
-    for &(nodes, target) in clusters {
-        row(nodes, target);
+    println!("{:>6} {:>9} {:>9} {:>9}", "nodes", "run", "what-if", "explain");
+    if is_test {
+        row(CLUSTERS[0], true);
+        return ExitCode::SUCCESS;
     }
+    for nodes in CLUSTERS {
+        row(nodes, true);
+    }
+    row(MANY_NODES, false);
     ExitCode::SUCCESS
 }
