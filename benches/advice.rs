@@ -27,10 +27,11 @@ const REPEATS: usize = 3;
 fn lost_majority(masters: usize) -> String {
     let mut text = format!(
         "title = \"A lost majority\"\nend = \"60s\"\n\
-         [cluster]\nmasters = {masters}\nreplicas-per-master = 1\nform = \"nodes.conf\"\n"
+         [cluster]\nmasters = {masters}\nreplicas-per-master = 1\nform = \"nodes.conf\"\n\
+         [[client]]\nkind = \"app\"\nrate = 200\n"
     );
     for master in 1..=masters / 2 + 1 {
-        text += &format!("[[step]]\nat = \"1s\"\ndo.kill = \"n{master}\"\n");
+        text += &format!("[[step]]\nat = \"10s\"\ndo.kill = \"n{master}\"\n");
     }
     text
 }
