@@ -343,8 +343,24 @@ impl Trouble {
             "evidence": self.picture.citation.as_ref().map(|(witness, line)| {
                 json!({ "from": self.picture.nodes[*witness].entry.name, "line": line })
             }),
-            "advice": self.rehearsed().map(|it| it.advice.json(&it.directory)),
+            "advice": self.advice_json(),
         })
+    }
+
+    fn advice_json(&self) -> Option<Value> {
+        match &self.outlook {
+            Outlook::Rehearsed(rehearsed) => Some(rehearsed.advice.json(&rehearsed.directory)),
+            // Programs read `answer` to learn that they have to ask the other processes.
+            Outlook::Blocked(Obstacle::Unasked) => Some(json!({
+                "answer": "depends",
+                "writable_by_itself_ms": null,
+                "recovers_by_itself": null,
+                "plans": [],
+                "fallback": null,
+                "warnings": [],
+            })),
+            _ => None,
+        }
     }
 }
 
