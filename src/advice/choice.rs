@@ -366,7 +366,8 @@ fn obvious_steps(intent: Intent, remedy: &Remedy, case: &Case, diagnosis: &Diagn
         remedy.steps.iter().map(|step| step.without_retry().clone()).collect();
     if intent == Intent::Replace {
         steps.retain(Step::is_promotion);
-        return steps;
+        // An election may come first, only to prepare for a takeover.
+        return steps.chunk_by(is_alike).next_back().unwrap_or_default().to_vec();
     }
     let mut masters = diagnosis.nodes(ProblemKind::LostMaster);
     masters.retain(|&master| !case.world.hosts[master].is_up());

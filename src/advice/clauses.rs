@@ -118,6 +118,11 @@ pub(crate) fn describe_wait(condition: &Condition, directory: &Directory) -> Str
         Condition::ClusterOk(node) => {
             tr!("wait until {} says cluster_state:ok", "等到 {} 报告 cluster_state:ok", name(node))
         }
+        Condition::HasNewEpoch(node) => tr!(
+            "wait until {} has begun a new epoch, so that its old master cannot win the slots back",
+            "等到 {} 进入新的纪元，这样旧主节点就夺不回槽了",
+            name(node)
+        ),
         Condition::KnowsMaster { node, master } => {
             tr!(
                 "wait until {} lists {} as a master",

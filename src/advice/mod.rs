@@ -69,6 +69,8 @@ pub(crate) struct Case {
     pub masters: Vec<HostId>,
     /// The silent nodes that will only copy the data of a running master when they are back.
     pub dispensable: Vec<HostId>,
+    /// The nodes that may know no higher epoch than that of their shard.
+    pub may_lack_epoch: Vec<HostId>,
     /// The nodes that may have writes which the world lacks, each with the nodes that certainly
     /// have them too. Unless one of those ends as a master, the writes count as discarded.
     pub unchecked: BTreeMap<HostId, Vec<HostId>>,
@@ -104,6 +106,7 @@ impl Case {
             silent: Vec::new(),
             masters: Vec::new(),
             dispensable: Vec::new(),
+            may_lack_epoch: Vec::new(),
             unchecked: BTreeMap::new(),
             supposition: String::new(),
             finding: String::new(),

@@ -16,7 +16,6 @@ const ROUNDS: usize = 5;
 pub(super) enum Intent {
     /// Leaves them to the deployment.
     Wait,
-
     /// Brings them back as masters.
     Restore,
     /// Promotes replicas, and then brings them back.
@@ -74,6 +73,10 @@ impl Operator<'_> {
 
     pub fn is_in_a_run(&self) -> bool {
         !self.case.is_real
+    }
+
+    pub fn may_lack_epoch(&self, node: HostId) -> bool {
+        self.case.may_lack_epoch.contains(&node)
     }
 
     /// Returns the one of these nodes whose data has to be kept, if there is one.

@@ -98,6 +98,8 @@ pub(crate) enum Condition {
     IsReplica(HostId),
     InSync(HostId),
     ClusterOk(HostId),
+    /// A replica knows a higher epoch than that of its master, or has replaced it.
+    HasNewEpoch(HostId),
     Knows {
         node: HostId,
         other: HostId,
@@ -376,6 +378,9 @@ impl Condition {
                 server(*node).is_some_and(|server| server.repl.state == LinkState::Connected)
             }
             Condition::ClusterOk(node) => bus(*node).is_some_and(|bus| bus.state_ok),
+            Condition::HasNewEpoch(node) => bus(*node).is_some_and(|bus| {
+                bus.me().is_master() || bus.current_epoch > bus.shown_epoch(bus.me())
+            }),
             Condition::Knows { node, other } => {
                 bus(*node).zip(w.node_id(*other)).is_some_and(|(bus, id)| bus.find(id).is_some())
             }

@@ -97,6 +97,14 @@ const PLANNED: &[Incident] = &[
     ),
     plan("cluster/replica-restarted.txt", &["never linked", "of 10.20.0.1:", "of 10.20.0.4:"]),
     plan("cluster/replica-died-first.txt", &["of 10.20.0.1: 1. Copy the files", "of 10.20.0.4:"]),
+    plan(
+        "cluster/highest-epoch.txt",
+        &[
+            "2. Run CLUSTER FAILOVER FORCE on 127.0.0.1:13017.",
+            "has begun a new epoch",
+            "3. Run CLUSTER FAILOVER TAKEOVER on 127.0.0.1:13013 and 127.0.0.1:13017",
+        ],
+    ),
     plan("cluster/failover-never-comes.txt", &["Clients cannot write.", "does not recover"]),
     plan("cluster/new-addresses-all.txt", &["old address", "cluster meet 10.20.0.10"]),
     Incident {

@@ -168,12 +168,28 @@ fn promote(operator: &mut Operator<'_>, heirs: &[HostId], command: &'static str)
     for &heir in &unconfirmed {
         operator.wait_briefly(Condition::IsReplica(heir))?;
     }
+    if command == TAKEOVER {
+        begin_new_epochs(operator, heirs)?;
+    }
     for &heir in heirs {
         if command == FORCE && unconfirmed.contains(&heir) {
             wait_for_the_voters(operator, heir)?;
         }
         operator.command(heir, command, []);
         operator.wait_briefly(Condition::IsMaster(vec![heir]))?;
+    }
+    Some(())
+}
+
+/// TAKEOVER keeps a replica's epoch if that is the highest one, and a replica that has restarted
+/// has the epoch of its master. The master could then win its slots back, and overwrite the data.
+/// An election begins a new epoch even if nobody votes.
+fn begin_new_epochs(operator: &mut Operator<'_>, heirs: &[HostId]) -> Option<()> {
+    for &heir in heirs {
+        if operator.may_lack_epoch(heir) {
+            operator.command(heir, FORCE, []);
+            operator.wait_briefly(Condition::HasNewEpoch(heir))?;
+        }
     }
     Some(())
 }

@@ -173,6 +173,15 @@ any_master() {
     return 1
 }
 
+# has_new_epoch ADDRESS. A replica shows the epoch of its master as its own.
+has_new_epoch() {
+    any_master "$1" && return 0
+    query "$1" cluster info || return 1
+    own=$(tr -d '\r' <"$reply" | sed -n 's/^cluster_my_epoch://p')
+    current=$(tr -d '\r' <"$reply" | sed -n 's/^cluster_current_epoch://p')
+    [ "${current:-0}" -gt "${own:-0}" ]
+}
+
 start_clock() {
     began=$(date +%s)
     reported=$began

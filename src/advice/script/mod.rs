@@ -303,6 +303,9 @@ impl Script<'_> {
                 let addresses = Vec::from_iter(nodes.iter().map(|&node| self.address(node)));
                 return format!("any_master {}", addresses.join(" "));
             }
+            Condition::HasNewEpoch(node) => {
+                return format!("has_new_epoch {}", self.address(*node));
+            }
             Condition::KnowsMaster { node, master } => {
                 let id = self.word(&Word::Id(*master));
                 return format!("lists_master {} {id}", self.address(*node));

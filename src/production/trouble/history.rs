@@ -76,6 +76,7 @@ impl<'a> HealthyDeployment<'a> {
                 &picture.indices_where(|node| node.presence.is_unsure() && node.tag.is_some()),
             ),
             dispensable: hosts(&picture.indices_where(|node| node.is_dispensable)),
+            may_lack_epoch: hosts(&picture.indices_where(|node| !node.knows_higher_epoch())),
             unchecked: unchecked(picture, guess),
             supposition: guess.supposition(picture),
             finding: guess.finding(picture),

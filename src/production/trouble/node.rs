@@ -227,6 +227,12 @@ impl Node {
         self.number("master_link_down_since_seconds").is_some_and(|seconds| seconds < 0)
     }
 
+    /// Returns whether a node of a cluster has shown an epoch above that of its shard.
+    pub fn knows_higher_epoch(&self) -> bool {
+        let epochs = self.number("cluster_current_epoch").zip(self.number("cluster_my_epoch"));
+        epochs.is_some_and(|(current, own)| current > own)
+    }
+
     pub fn is_link_down(&self) -> bool {
         self.field("master_link_status") == Some("down")
     }

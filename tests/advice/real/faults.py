@@ -130,6 +130,19 @@ def flushed_by_mistake(scene):
     yield
 
 
+def highest_epoch(scene):
+    """A replica that restarts takes the epoch of its master, and TAKEOVER then keeps it."""
+    scene.master.call("CLUSTER", "BUMPEPOCH")
+    sleep(3)
+    for replica in scene.replicas:
+        replica.kill()
+        replica.start()
+    sleep(3)
+    scene.deployment.write(50)
+    scene.tell("highest epoch on {}, whose replicas restart", scene.master)
+    yield
+
+
 def priority_zero(scene):
     replicas = scene.rng.choice([scene.replicas, scene.some_replicas()])
     for replica in replicas:
@@ -241,6 +254,7 @@ FAULTS = {
 }
 # Mistakes are made in this order, because the later ones stop processes or refuse writes.
 MISTAKES = {
+    highest_epoch: (2, 0),
     flushed_by_mistake: (1, 2),
     interrupted_reshard: (4, 0),
     priority_zero: (0, 2),

@@ -47,7 +47,8 @@ def parse_options():
     add("--seeds", required=True, type=seeds, metavar="FIRST..LAST")
     add("--jobs", type=int, default=4, metavar="N")
     add("--keep", type=Path, metavar="DIR", help="store answers, scripts and logs in DIR/SEED")
-    add("--kind", choices=faults.KINDS, metavar="NAME", help="only states with: %(choices)s")
+    kinds = "only states with all of these: %(choices)s"
+    add("--kind", choices=faults.KINDS, nargs="+", default=[], metavar="NAME", help=kinds)
     add("--least-healthy", type=float, default=0, metavar="PERCENT")
     return parser.parse_args()
 
@@ -58,7 +59,7 @@ def recipes(seed, wanted):
     for attempt in itertools.count():
         rng = random.Random(f"{seed}/{attempt}")
         recipe = faults.draw(rng, rng.choice(["cluster", "sentinel"]) if wanted else kind)
-        if not wanted or recipe.has(wanted):
+        if all(recipe.has(name) for name in wanted):
             yield recipe, rng
 
 

@@ -15,6 +15,10 @@ FORECAST_SLACK_SECONDS = 8
 ORDERED_FAILOVER = re.compile(
     r"failover user request accepted|Taking over the \w+ \(user request|user requested FAILOVER"
 )
+# An election that nobody won, and the takeover for which it began an epoch, are one failover.
+ELECTION_BEFORE_TAKEOVER = re.compile(
+    r"Forced failover[^\n]*\n((?!election won|user request).)*Taking over the", re.DOTALL
+)
 # Scripts send REPLICAOF. SLAVEOF comes from sentinels, whose logs show if somebody asked for it.
 CHANGING_COMMAND = re.compile(
     r"cmdstat_(replicaof|failover|migrate|restore|flush|del|unlink|config\|set|acl\|setuser"
@@ -190,7 +194,9 @@ class Trial:
         )
 
     def ordered_failovers(self):
-        return self.count_in_logs(ORDERED_FAILOVER, self.deployment.processes)
+        processes = self.deployment.processes
+        orders = self.count_in_logs(ORDERED_FAILOVER, processes)
+        return orders - self.count_in_logs(ELECTION_BEFORE_TAKEOVER, processes)
 
     def signs_of_change(self):
         """Counters that grow when somebody changes the deployment."""
