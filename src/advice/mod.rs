@@ -211,12 +211,25 @@ impl Plan {
         nodes
     }
 
+    /// Returns the stopped masters whose files replace the keys of running servers.
+    fn restored(&self, directory: &Directory) -> Vec<HostId> {
+        let shard = |node: HostId| Some(directory.entry(node).holding.as_ref()?.shard);
+        let has_keys = |node: &HostId| {
+            directory.entry(*node).holding.as_ref().is_some_and(|holding| holding.keys > Some(0))
+        };
+        let losers = Vec::from_iter(self.outcome.discards.keys().copied().filter(has_keys));
+        let mut masters = Vec::from_iter(self.outcome.restarted.iter().copied());
+        masters.retain(|&master| losers.iter().any(|&loser| shard(loser) == shard(master)));
+        masters
+    }
+
     fn branch(&self, directory: &Directory) -> Branch<'_> {
         Branch {
             condition: self.finding.clone(),
             remedy: &self.remedy,
             roles: &self.outcome.roles,
             abandoned: self.abandoned(directory),
+            restored: self.restored(directory),
         }
     }
 }

@@ -25,14 +25,16 @@ esac
 "#;
 
 /// The master and two of three sentinels are down, and the plan is SENTINEL FAILOVER.
+const NO_QUORUM: &str = "sentinel/no-quorum.txt";
+
 struct Outage {
     folder: tempfile::TempDir,
     replies: String,
 }
 
 impl Outage {
-    fn new() -> Outage {
-        let text = fs::read_to_string(folder().join("sentinel/no-quorum.txt")).expect("a file");
+    fn new(incident: &str) -> Outage {
+        let text = fs::read_to_string(folder().join(incident)).expect("a file");
         let replies = text.replace("carts", "shop[eu]");
         let outage = Outage { folder: tempfile::tempdir().expect("a folder"), replies };
         outage.write("cli", CLI);
@@ -78,7 +80,7 @@ impl Outage {
 
 #[test]
 fn the_script_stops_before_it_can_do_harm() {
-    let outage = Outage::new();
+    let outage = Outage::new(NO_QUORUM);
     let no_copy = ["--no-copy"];
 
     let (printed, failovers) = outage.run(&no_copy, &[("WANTED", "secret")], "");
@@ -111,6 +113,23 @@ fn the_script_stops_before_it_can_do_harm() {
     assert_eq!(failovers, 1);
 }
 
+#[test]
+fn the_script_does_not_start_a_master_without_files_unasked() {
+    let outage = Outage::new("cluster/link-down-for-hours.txt");
+    let warning = "10.20.0.1:6379 would start empty";
+    let next_prompt = "> Copy the data files of 10.20.0.4";
+
+    let (printed, _) = outage.run(&[], &[], "1\nnone\nno\n");
+    printed.has(&[warning, "promote a replica", "Stopped in step 1"]);
+    printed.lacks(&[next_prompt]);
+    outage.run(&[], &[], "1\nnone\nlose\n").0.has(&[warning, next_prompt]);
+
+    // The other plan keeps the data of the replica.
+    let (printed, _) = outage.run(&[], &[], "2\nnone\n");
+    printed.has(&[next_prompt]);
+    printed.lacks(&[warning]);
+}
+
 /// The fields of INFO after a dump, in place of the name of another field.
 const SAVED: &str = "rdb_bgsave_in_progress:0\naof_rewrite_in_progress:0\naof_enabled";
 
@@ -120,7 +139,7 @@ fn shellcheck_accepts_the_script() {
         skip("shellcheck is not installed");
         return;
     }
-    let outage = Outage::new();
+    let outage = Outage::new(NO_QUORUM);
     // A plan uses only some of the functions.
     let mut command = Command::new("shellcheck");
     let printed =

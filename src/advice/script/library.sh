@@ -387,6 +387,14 @@ give_up_memory() {
     [ "$answer" = lose ] || stop "To save them, cut $1 off from the other processes, and let it run."
 }
 
+# expect_files ADDRESS: follows copy_files for a master whose files are to replace other data.
+expect_files() {
+    if [ "$makes_copies" = no ] || has_dump || has_append_only_file; then return 0; fi
+    say "  $1 would start empty, and its replicas would delete their keys."
+    ask "To keep these keys only in the copies, type lose."
+    [ "$answer" = lose ] || stop "To keep them in service, promote a replica before you start $1."
+}
+
 # choose CASE...: sets $answer to the number of one.
 choose() {
     number=0

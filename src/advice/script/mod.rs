@@ -29,11 +29,19 @@ pub(crate) struct Branch<'a> {
     pub roles: &'a [Roles],
     /// The silent processes that lose what only their memory has.
     pub abandoned: Vec<HostId>,
+    /// The stopped masters whose files replace the keys of running servers.
+    pub restored: Vec<HostId>,
 }
 
 impl Branch<'_> {
     pub fn of(remedy: &Remedy) -> Branch<'_> {
-        Branch { condition: String::new(), remedy, roles: &[], abandoned: Vec::new() }
+        Branch {
+            condition: String::new(),
+            remedy,
+            roles: &[],
+            abandoned: Vec::new(),
+            restored: Vec::new(),
+        }
     }
 }
 
@@ -185,6 +193,9 @@ impl Script<'_> {
             self.add(format!("copy_files {address}"));
             if branch.abandoned.contains(&node) {
                 self.add(format!("give_up_memory {address}"));
+            }
+            if branch.restored.contains(&node) {
+                self.add(format!("expect_files {address}"));
             }
         }
         for &node in &copies.memories {

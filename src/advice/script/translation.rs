@@ -4,7 +4,7 @@ use crate::base::{Lang, Localized, localized};
 
 const LIBRARY: &str = include_str!("library.sh");
 
-const MESSAGES: [Localized; 27] = [
+const MESSAGES: [Localized; 30] = [
     localized(
         "Nothing has been changed. Ask slotscope what-if again.",
         "没有做任何改动。请重新运行 slotscope what-if。",
@@ -51,6 +51,18 @@ const MESSAGES: [Localized; 27] = [
     localized(
         "To save them, cut $1 off from the other processes, and let it run.",
         "要保住它们，请先切断 $1 与其他进程的连接，再让它继续运行。",
+    ),
+    localized(
+        "$1 would start empty, and its replicas would delete their keys.",
+        "$1 启动后没有数据，它的从节点也会随之删掉自己的键。",
+    ),
+    localized(
+        "To keep these keys only in the copies, type lose.",
+        "如果可以接受这些键只留在备份里，请输入 lose。",
+    ),
+    localized(
+        "To keep them in service, promote a replica before you start $1.",
+        "要让这些键继续可用，请先提升一个从节点，再启动 $1 。",
     ),
     localized("Which case applies? Type its number.", "属于哪种情况？请输入编号。"),
     localized("There is no such case.", "没有这个编号。"),

@@ -55,10 +55,14 @@ def free_ports():
             return
 
 
+def data_files(folder):
+    return [folder / name for name in DATA_FILES if (folder / name).exists()]
+
+
 def copy_data_files(source, target):
     """Returns whether there were any."""
     target.mkdir(parents=True, exist_ok=True)
-    found = [source / name for name in DATA_FILES if (source / name).exists()]
+    found = data_files(source)
     for path in found:
         if path.is_dir():
             shutil.copytree(path, target / path.name, dirs_exist_ok=True)

@@ -10,7 +10,7 @@ import time
 from contextlib import suppress
 from pathlib import Path
 
-from processes import Process, copy_data_files
+from processes import Process, copy_data_files, data_files
 from waiting import sleep
 
 LONGEST_SILENCE = 90
@@ -56,10 +56,17 @@ class Operator:
             for process in self.named(addresses)
         )
 
+    def starts_empty_master(self, plan):
+        masters = [self.deployment.at(address) for address in plan["restarts_from_files"]]
+        return not all(data_files(master.folder) for master in masters)
+
     def choose(self, advice):
         """Picks the plan that the operator will ask for. Returns whether any applies."""
         self.advice = advice
         plans = [plan for plan in advice["plans"] if self.applies(plan)]
+        if self.plan:
+            # The first script has shown which masters have no files.
+            plans = [plan for plan in plans if not self.starts_empty_master(plan)] or plans
         if advice.get("fallback") and self.rng.random() < 0.08:
             plans = [advice["fallback"]]
         self.plan = self.rng.choice(plans) if plans else None
