@@ -216,6 +216,17 @@ fn keys_that_no_slot_accounts_for_are_named() {
     assert_report(&text, 0, &["outside database 0"], ADVICE);
 }
 
+#[test]
+fn a_cluster_without_keys_gets_a_plan() {
+    let mut text = String::new();
+    let full = std::fs::read_to_string(folder().join("cluster/highest-epoch.txt")).expect("a file");
+    for line in full.lines() {
+        text += if line.starts_with("db0:") { "db0:keys=0" } else { line };
+        text.push('\n');
+    }
+    assert_report(&text, 0, &["Plan:", "Do not run CLUSTER FAILOVER TAKEOVER"], &["0 keys"]);
+}
+
 fn assert_answers(incidents: &[Incident]) {
     let mut mistakes = Vec::new();
     for incident in incidents {

@@ -194,10 +194,19 @@ impl History<'_> {
 
     fn write_old_keys(&mut self, masters: &[usize]) {
         for &master in masters {
-            self.set(master, "old-1");
-            self.set(master, "old-2");
+            if !self.has_only_empty_replicas(master) {
+                self.set(master, "old-1");
+                self.set(master, "old-2");
+            }
         }
         self.wait(MOMENT);
+    }
+
+    /// Returns whether a silent master has replicas, which all show that they have no keys.
+    fn has_only_empty_replicas(&self, master: usize) -> bool {
+        let replicas = self.picture.replicas(master);
+        let is_empty = |&replica: &usize| self.node(replica).keys() == Some(0);
+        !self.node(master).is_running() && !replicas.is_empty() && replicas.iter().all(is_empty)
     }
 
     /// Writes a key that the replicas with less data do not receive.
