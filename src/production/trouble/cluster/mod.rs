@@ -17,8 +17,8 @@ use crate::slot::SLOTS;
 use crate::text::{NodeFlags, NodeLine};
 use crate::world::plan::Formation;
 use roster::{Member, Roster, View};
-use shards::Shards;
 pub(super) use shards::slots_of;
+use shards::{Shards, count_slots};
 
 pub(super) fn picture(evidence: &Evidence, assumed: &Assumptions) -> Picture {
     let mut roster = Roster::of(evidence);
@@ -184,7 +184,7 @@ fn is_flagged(line: &NodeLine) -> bool {
 /// Returns whether a node with this table replies CLUSTERDOWN.
 fn is_down(view: &View<'_>, node: &Node) -> bool {
     let served = view.table.nodes.iter().filter(|line| !line.flags.has(NodeFlags::FAIL));
-    let slots: u32 = served.map(|line| u32::from(slots_of(line).len())).sum();
+    let slots: u32 = served.map(count_slots).sum();
     let needs_all = node.field("cluster-require-full-coverage") != Some("no");
     let masters = view.table.nodes.iter().filter(|line| !line.slots.is_empty());
     let lacks_majority =
@@ -301,7 +301,7 @@ fn add_stale_tables(picture: &mut Picture, roster: &Roster) {
             {
                 let master = picture.names(&[master]);
                 let failed = picture.names(&[failed]);
-                let slots = counted(slots_of(line).len(), "slot", "个槽");
+                let slots = counted(count_slots(line), "slot", "个槽");
                 picture.facts.push(tr!(
                     "{master} refuses commands, because its table still gives {slots} to the failed \
                      node {failed}",

@@ -3,7 +3,7 @@
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::shards::slots_of;
+use super::shards::count_slots;
 use crate::base::Dur;
 use crate::production::evidence::{Address, Evidence, Witness};
 use crate::slot::SLOTS;
@@ -15,6 +15,8 @@ const OVERDUE: Dur = Dur::secs(2);
 pub(super) struct Roster<'a> {
     pub members: Vec<Member<'a>>,
     pub views: Vec<View<'a>>,
+    /// The lines about each id, with the position of their view.
+    lines: BTreeMap<NodeName, Vec<(usize, &'a NodeLine)>>,
 }
 
 #[derive(Default)]
@@ -83,7 +85,7 @@ impl<'a> View<'a> {
 
     /// Returns whether the table omits failing nodes, or the owner of some slots.
     fn may_lack_nodes(&self) -> bool {
-        let owned: u32 = self.table.nodes.iter().map(|line| u32::from(slots_of(line).len())).sum();
+        let owned: u32 = self.table.nodes.iter().map(count_slots).sum();
         self.is_check || owned < SLOTS.into()
     }
 
@@ -109,7 +111,14 @@ impl<'a> Roster<'a> {
     pub fn of(evidence: &'a Evidence) -> Roster<'a> {
         let tables =
             evidence.witnesses.iter().filter_map(|w| Some(View::new(w, w.table.as_ref()?)));
-        let mut roster = Roster { members: Vec::new(), views: tables.collect() };
+        let views = Vec::from_iter(tables);
+        let mut lines: BTreeMap<NodeName, Vec<(usize, &NodeLine)>> = BTreeMap::new();
+        for (position, view) in views.iter().enumerate() {
+            for (&id, &line) in &view.lines {
+                lines.entry(id).or_default().push((position, line));
+            }
+        }
+        let mut roster = Roster { members: Vec::new(), views, lines };
         roster.add_members();
         for witness in &evidence.witnesses {
             roster.add_witness(witness);
@@ -131,8 +140,8 @@ impl<'a> Roster<'a> {
 
     /// Returns what each table says about a member.
     pub fn lines(&self, member: usize) -> impl Iterator<Item = (&View<'a>, &'a NodeLine)> {
-        let id = self.members[member].id;
-        self.views.iter().filter_map(move |view| Some((view, view.line(id)?)))
+        let lines = self.members[member].id.and_then(|id| self.lines.get(&id));
+        lines.into_iter().flatten().map(|&(view, line)| (&self.views[view], line))
     }
 
     pub fn own_line(&self, member: usize) -> Option<&'a NodeLine> {
@@ -150,7 +159,7 @@ impl<'a> Roster<'a> {
     pub fn best_line(&self, member: usize) -> Option<&'a NodeLine> {
         let lines = self.lines(member).map(|(_, line)| line);
         self.own_line(member)
-            .or_else(|| lines.max_by_key(|line| (line.epoch, Reverse(slots_of(line).len()))))
+            .or_else(|| lines.max_by_key(|line| (line.epoch, Reverse(count_slots(line)))))
     }
 
     fn add_members(&mut self) {
@@ -182,7 +191,6 @@ impl<'a> Roster<'a> {
                 member.witnesses.push(witness);
                 member.address = member.address.take().or(witness.address.clone());
             }
-
             None if witness.silence.is_some() && self.views.iter().all(View::may_lack_nodes) => {
                 let address = witness.address.clone();
                 self.members.push(Member {

@@ -56,6 +56,10 @@ pub(in crate::production::trouble) fn slots_of(line: &NodeLine) -> SlotSet {
     slots
 }
 
+pub(super) fn count_slots(line: &NodeLine) -> u32 {
+    line.slots.iter().map(|&(first, last)| (first..=last).len() as u32).sum()
+}
+
 impl Shards {
     /// Adds a member to the roster for each master that only its replicas remember.
     pub fn of(roster: &mut Roster<'_>) -> Shards {
