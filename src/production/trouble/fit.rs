@@ -204,6 +204,8 @@ fn followed(fields: &Fields) -> Option<Address> {
 
 /// The topic that says that a process replies, or that another one lists it.
 const LISTED: &str = "";
+/// The topic that says what a write would get.
+const WRITES: &str = "SET";
 
 /// Returns what a process says, without what is harmless.
 fn statements(picture: &Picture, speaker: usize, witness: &Witness, names: &Names) -> Statements {
@@ -274,8 +276,8 @@ fn own_fields(
             kept.insert(name, if has_keys { "1+" } else { "0" }.into());
         }
     }
-    let symptom = Symptom::of(fields).map_or("OK".into(), |symptom| format!("{symptom:?}"));
-    kept.insert("SET".into(), symptom);
+    let reply = Symptom::of(fields).map_or("OK", |symptom| symptom.code().unwrap_or("-"));
+    kept.insert(WRITES.into(), reply.into());
     Vec::from_iter(kept)
 }
 
@@ -327,6 +329,10 @@ impl Difference {
         let subject = self.topic.subject.map(|subject| picture.names(&[subject.node]));
         let name = &self.topic.name;
         match (subject, &self.real, &self.simulated) {
+            (None, Some(real), Some(simulated)) if name == WRITES => tr!(
+                "{speaker} would answer a write with `{real}`, and the simulation with `{simulated}`",
+                "{speaker} 会对写入回复 `{real}`，模拟中却是 `{simulated}`"
+            ),
             (None, Some(real), Some(simulated)) => tr!(
                 "{speaker} has {name} `{real}`, and the simulation `{simulated}`",
                 "{speaker} 的 {name} 是 `{real}`，模拟中却是 `{simulated}`"

@@ -42,6 +42,17 @@ impl Symptom {
         }
     }
 
+    /// Returns the code of the error that a write gets. `None` if it only waits.
+    pub fn code(self) -> Option<&'static str> {
+        match self {
+            Symptom::Loading => Some("LOADING"),
+            Symptom::OutOfMemory => Some("OOM"),
+            Symptom::DiskError => Some("MISCONF"),
+            Symptom::TooFewReplicas => Some("NOREPLICAS"),
+            Symptom::Paused => None,
+        }
+    }
+
     /// Describes the symptom of the server with these fields, without a full stop.
     pub fn describe(self, name: &str, fields: &Fields) -> String {
         let field = |name: &str| fields.get(name).map_or("?", String::as_str);

@@ -120,11 +120,7 @@ fn trouble(node: &Node) -> Option<String> {
         Presence::Silent => tr!("no reply", "无回复"),
         Presence::Running => match (&node.error, Symptom::of(&node.fields)) {
             (Some(error), _) => error.split(' ').next().unwrap_or_default().into(),
-            (_, Some(Symptom::Loading)) => "LOADING".into(),
-            (_, Some(Symptom::OutOfMemory)) => "OOM".into(),
-            (_, Some(Symptom::DiskError)) => "MISCONF".into(),
-            (_, Some(Symptom::TooFewReplicas)) => "NOREPLICAS".into(),
-            (_, Some(Symptom::Paused)) => tr!("paused", "已暂停"),
+            (_, Some(symptom)) => symptom.code().map_or(tr!("paused", "已暂停"), String::from),
             _ if node.is_emptied => tr!("new id", "新 ID"),
             _ if node.sees_cluster_down && !node.claims.is_empty() => "CLUSTERDOWN".into(),
             _ => return None,
