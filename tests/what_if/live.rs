@@ -49,6 +49,16 @@ fn names_the_right_way_to_give_an_address() {
 }
 
 #[test]
+fn names_the_sentinel_that_does_not_reply() {
+    let (url, thread) = server(b"+cluster_enabled:0\r\n".to_vec());
+    let closed = TcpListener::bind("127.0.0.1:0").and_then(|listener| listener.local_addr());
+    let sentinel = closed.expect("an address");
+    let printed = output(&mut program(["what-if", &url, &format!("redis://{sentinel}")]));
+    printed.has(&[&format!("{sentinel} refused the connection")]);
+    thread.join().expect("the server ends");
+}
+
+#[test]
 fn says_why_the_first_process_is_of_no_use() {
     let endless = [&b"*2000000\r\n"[..], &b"$9\r\n123456789\r\n".repeat(200_000)].concat();
     for (reply, says) in [

@@ -88,7 +88,9 @@ pub(super) fn collect(targets: &[Target], group: Option<&str>) -> Result<String,
     let probes = in_parallel(&addresses, probe);
     let Some(leader) = probes.iter().find(|probe| probe.is_sentinel() || probe.is_cluster_node())
     else {
-        probes[0].require_reply()?;
+        for probe in &probes {
+            probe.require_reply()?;
+        }
         let address = &probes[0].address;
         return Err(with_help(
             tr!(
