@@ -17,6 +17,7 @@ case $1 in --*raw) shift ;; esac
 echo "$*${user:-}" >>commands
 replies=$(awk -v at="$address>" '$1 ~ /:[0-9]+>$/ { is_own = $1 == at; next } is_own' replies.txt)
 case $replies in Could*) exit 1 ;; esac
+replies=$(printf '%s\nrun_id:' "$replies")
 case "$*" in
     info*) if [ "${REDISCLI_AUTH:-}" = "$WANTED" ]; then echo "$replies"; else echo NOAUTH; fi ;;
     *get-master-addr-by-name*) printf '10.40.2.11\n6379\n' ;;
