@@ -49,7 +49,9 @@ pub(super) fn has_records(lines: &[(usize, &str)]) -> bool {
 pub(super) fn settings(lines: &[(usize, &str)]) -> Result<Fields, String> {
     // The empty line for the last value may be missing.
     let lines = [lines, &[(0, "")]].concat();
-    let mut found = parse(&lines, Records(vec![Record::default()]))?;
+    // No name of a setting has a space.
+    let is_spaced = lines[0].1.trim().contains(' ');
+    let mut found = parse(&lines, Records(vec![Record::default()]), is_spaced)?;
     Ok(found.swap_remove(0).1)
 }
 
@@ -64,10 +66,16 @@ pub(super) fn words(lines: &[(usize, &str)]) -> Vec<String> {
 /// # Errors
 /// Returns the first error, with its line number.
 pub(super) fn records(lines: &[(usize, &str)]) -> Result<Vec<Record>, String> {
-    parse(lines, Records(Vec::new()))
+    parse(lines, Records(Vec::new()), false)
 }
 
-fn parse(lines: &[(usize, &str)], mut found: Records) -> Result<Vec<Record>, String> {
+/// `is_spaced` says that lines are known to have the form `key value`, in which case a key on its
+/// own has an empty value.
+fn parse(
+    lines: &[(usize, &str)],
+    mut found: Records,
+    mut is_spaced: bool,
+) -> Result<Vec<Record>, String> {
     let text = join_lines(lines);
     if text.trim_start().starts_with(['[', '{']) {
         found.json(&text, lines)?;
@@ -75,8 +83,6 @@ fn parse(lines: &[(usize, &str)], mut found: Records) -> Result<Vec<Record>, Str
     }
     // A key whose value has not been read yet.
     let mut open: Option<(usize, String, bool)> = None;
-    // Whether lines have the form `key value`, in which case a key on its own has an empty value.
-    let mut is_spaced = false;
     for &(number, line) in lines {
         for said in tokenize(line, open.is_none(), &mut is_spaced) {
             match (said, open.take()) {
