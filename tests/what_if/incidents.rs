@@ -112,6 +112,8 @@ const PLANNED: &[Incident] = &[
         says: &["cannot write to 5,461 slots", "out of memory", "1. Free memory on 10.20.0.1"],
         never: &["Copy", "warning", "gives up"],
     },
+    plan("sentinel/no-replicas.txt", &["too few replicas in sync", "Plan:", "Start 127.0.0.1:214"]),
+    plan("sentinel/stale-master.txt", &["If you keep the data of", "If you keep the data of"]),
     plan("sentinel/oom.txt", &["Clients cannot write.", "out of memory"]),
     plan("sentinel/priority.txt", &["`replica-priority 0`", "1. Copy", "still be set not to"]),
     plan(

@@ -54,10 +54,15 @@ impl Picture {
             && master.is_some_and(|master| master.is_running() && master.is_master())
     }
 
-    /// Returns whether a running replica had lost its master before that went silent.
-    pub fn is_stale(&self, replica: usize) -> bool {
-        let node = &self.nodes[replica];
+    /// Returns whether a running server had lost the master of its shard before that went silent.
+    fn is_stale(&self, server: usize) -> bool {
+        let node = &self.nodes[server];
         let silence = node.master.and_then(|master| self.nodes[master].unheard);
+        if node.is_master() {
+            // An earlier master that has started since then has only its old files.
+            let times = node.seconds("uptime_in_seconds").zip(silence);
+            return times.is_some_and(|(uptime, silence)| uptime <= silence + SLACK);
+        }
         let is_earlier = |(apart, silence): (Dur, Dur)| apart > silence + SLACK;
         node.is_too_old
             || node.has_restarted()
@@ -77,7 +82,7 @@ impl Picture {
             }
         }
         let head = &self.nodes[master];
-        let is_current = |&server: &usize| self.nodes[server].is_master() || !self.is_stale(server);
+        let is_current = |&server: &usize| !self.is_stale(server);
         if head.is_running() || head.entry.address.is_none() || rivals.iter().any(is_current) {
             return rivals;
         }
