@@ -16,6 +16,12 @@ pub(crate) fn lines(steps: &[Step], directory: &Directory) -> Vec<String> {
     [commands.preamble(), body].concat()
 }
 
+/// Returns the commands that fetch the data of these servers over the network.
+pub(crate) fn downloads(nodes: &[HostId], directory: &Directory) -> Vec<String> {
+    let mut commands = Commands::new(directory);
+    nodes.iter().map(|&node| commands.download(node)).collect()
+}
+
 pub(super) struct Commands<'a> {
     directory: &'a Directory,
     /// The environment variables that the lines so far use, each with a comment that explains it.
@@ -94,6 +100,10 @@ impl<'a> Commands<'a> {
             let comment = tr!("then fetch its dump", "然后取回转储文件");
             return format!("{} bgsave  # {comment}", self.cli(node));
         }
+        self.download(node)
+    }
+
+    fn download(&mut self, node: HostId) -> String {
         let file = self.directory.entry(node).name.replace(':', "-") + ".rdb";
         format!("{} --rdb {}", self.cli(node), shell_quote(&file))
     }

@@ -6,12 +6,14 @@ use serde_json::{Value, json};
 
 use super::fit::Difference;
 use super::node::Node;
+use super::picture::hosts;
 use super::{MOST_REBUILT, Obstacle, Outlook, Question, Rehearsed, Trouble, causes, table};
 use crate::advice::clauses::sentence;
 use crate::advice::diagnosis::Standing;
 use crate::advice::remedy::{Step, Word};
+use crate::advice::script::commands;
 use crate::advice::{Answer, Plan};
-use crate::base::{Id as _, tr};
+use crate::base::{Dur, Id as _, tr};
 use crate::files::shell_quote;
 use crate::report::{Report, Tone};
 
@@ -60,6 +62,28 @@ impl Trouble {
         table::add_to(report, table::rows(&self.picture));
         report.blank();
         add_list(report, &self.facts[1..], MOST_FACTS);
+        self.add_rescue(report);
+    }
+
+    /// The deployment may overwrite a second master before there is a plan, or without one.
+    fn add_rescue(&self, report: &mut Report) {
+        let contested = self.picture.indices_where(|node| node.is_contested && node.is_running());
+        if contested.is_empty() {
+            return;
+        }
+        let names = self.picture.names(&contested);
+        report.blank();
+        report.answer(
+            Tone::Bad,
+            tr!(
+                "The data of {names} may be overwritten at any moment. Copy it now:",
+                "{names} 上的数据随时可能被覆盖，请立即备份："
+            ),
+        );
+        let directory = self.picture.directory(Dur::ZERO);
+        for line in commands::downloads(&hosts(&contested), &directory) {
+            report.command(line);
+        }
     }
 
     /// Adds the forecast and the plans, or the reason why there are none and the next question.
