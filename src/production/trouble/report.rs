@@ -108,6 +108,11 @@ impl Trouble {
                     "先不要改动，也不要启动任何进程。请带上每个进程的地址再问一次（只读）："
                 ));
                 question.add_command_with_others(report);
+                report.text(tr!(
+                    "If there is no other process, there is no plan.",
+                    "如果确实没有别的进程，就给不出方案。"
+                ));
+                report.text(copy_first());
             }
             Obstacle::Errors => {
                 say(tr!(
@@ -169,10 +174,7 @@ impl Trouble {
             ));
             report.command("slotscope ingest LOG...");
         }
-        report.text(tr!(
-            "Before you change anything, copy the files and then the memory of the servers.",
-            "做任何改动之前，请先备份各服务器的文件，再备份内存中的数据。"
-        ));
+        report.text(copy_first());
         report.text(tr!("If the state was changing, ask again:", "如果状态还在变化，请再问一次："));
         Question::about(&self.picture).add_command(report);
     }
@@ -386,6 +388,13 @@ impl Trouble {
             _ => None,
         }
     }
+}
+
+fn copy_first() -> String {
+    tr!(
+        "Before you change anything, copy the files and then the memory of the servers.",
+        "做任何改动之前，请先备份各服务器的文件，再备份内存中的数据。"
+    )
 }
 
 fn add_list(report: &mut Report, items: &[String], most: usize) {
