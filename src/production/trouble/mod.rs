@@ -138,6 +138,7 @@ impl Present {
             facts.extend(picture.conflicts());
         }
         facts.extend(causes::symptoms(&picture, |node| node.tag.is_none()));
+        facts.extend(picture.absences());
         facts.extend(causes::evictions(&picture));
         facts.extend(causes::stray_keys(&picture));
         facts.extend(evidence.complaints.iter().map(quote));
@@ -272,7 +273,7 @@ fn picture(evidence: &Evidence, assumed: &Assumptions) -> Option<Picture> {
             // Slots without an owner and replicas without a master are effects of the gap.
             picture.facts.clear();
             picture.signs_of_others.clear();
-            picture.add_common_facts();
+            picture.add_broken_links();
         }
     }
     if picture.nodes.iter().any(Node::is_loading) {

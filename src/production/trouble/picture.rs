@@ -207,24 +207,32 @@ impl Picture {
         }
     }
 
-    /// Adds the facts that do not depend on the kind of deployment.
-    pub fn add_common_facts(&mut self) {
-        // The causes say what has become of the masters.
-        let is = |presence: Presence| {
-            move |node: &Node| {
-                node.presence == presence && node.entry.address.is_some() && node.tag.is_none()
+    /// Describes the silent processes. The causes say what has become of the masters.
+    pub fn absences(&self) -> Vec<String> {
+        let mut facts = Vec::new();
+        let mut add = |presences: &[Presence], text: fn(&str) -> String| {
+            let nodes = self.indices_where(|node| {
+                let is_listed = node.entry.address.is_some() && node.tag.is_none();
+                is_listed && presences.contains(&node.presence)
+            });
+            if !nodes.is_empty() {
+                facts.push(text(&self.names(&nodes)));
             }
         };
-        self.add_fact(is(Presence::Stopped), |names| {
+        add(&[Presence::Stopped], |names| {
             tr!("nothing listens at {names}", "{names} 上没有进程在监听")
         });
-        self.add_fact(is(Presence::Frozen), |names| {
+        add(&[Presence::Frozen], |names| {
             tr!("connections to {names} get no reply", "{names} 能连上，但没有回复")
         });
-        self.add_fact(
-            |node| is(Presence::Silent)(node) || is(Presence::Unreachable)(node),
-            |names| tr!("no reply from {names}", "{names} 没有回复"),
-        );
+        add(&[Presence::Silent, Presence::Unreachable], |names| {
+            tr!("no reply from {names}", "{names} 没有回复")
+        });
+        facts
+    }
+
+    /// Adds the facts about links, which do not depend on the kind of deployment.
+    pub fn add_broken_links(&mut self) {
         self.add_broken_replication();
         if let Some(&(from, to)) = self.cuts.first() {
             let from = self.names(&[from]);

@@ -221,7 +221,7 @@ pub(super) fn picture(evidence: &Evidence, assumed: &Assumptions) -> Option<Pict
     });
     add_links(&mut picture, &roster);
     add_age(&mut picture, &roster);
-    picture.add_common_facts();
+    picture.add_broken_links();
     add_denials(&mut picture, &roster);
     add_roles(&mut picture, &roster);
     add_resets(&mut picture, &roster);

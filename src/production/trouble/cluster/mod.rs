@@ -70,7 +70,7 @@ pub(super) fn picture(evidence: &Evidence, assumed: &Assumptions) -> Picture {
     add_age(&mut picture, &roster, Dur::ms(assumed.node_timeout_ms));
     add_stale_tables(&mut picture, &roster);
     keys::add(&mut picture, &roster, &shards);
-    picture.add_common_facts();
+    picture.add_broken_links();
     add_facts(&mut picture, &roster);
     views::add(&mut picture, &roster, &shards);
     add_signs_of_others(&mut picture, evidence);
@@ -88,7 +88,7 @@ pub(super) fn picture(evidence: &Evidence, assumed: &Assumptions) -> Picture {
         ));
     }
     // Leftovers are common, and harmless enough not to get in the way of a quick look.
-    if picture.is_complete() || !picture.facts.is_empty() {
+    if picture.is_complete() || !picture.facts.is_empty() || !picture.absences().is_empty() {
         picture.add_fact(
             |node| node.presence == Presence::Gone,
             |names| {
