@@ -78,6 +78,12 @@ const UNFIT: &[Incident] = &[
     facts("sentinel/loading.txt", &["cannot write", "loading its data (10.92%)", "ask again in"]),
     facts("sentinel/syncing.txt", &["can write", "A full sync is running", "ask again in"]),
     facts(
+        "sentinel/two-masters-just-now.txt",
+        &["name different masters", "Copy it now", "-p 21301 --rdb", "ask again in"],
+    ),
+    facts("sentinel/names-a-replica.txt", &["do not show whether clients can write"]),
+    facts("sentinel/all-are-replicas.txt", &["follows 127.0.0.1:22008", "too early to tell"]),
+    facts(
         "cluster/replication-refused.txt",
         &["although the master runs", "log", "no simulation gives", "master_link_status `down`"],
     ),

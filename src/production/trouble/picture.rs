@@ -135,6 +135,12 @@ impl Picture {
         if self.group.is_some() && masters.len() > 1 { masters } else { Vec::new() }
     }
 
+    /// Returns whether some sentinel sends its clients to a server that runs as a replica.
+    pub fn has_misled_clients(&self) -> bool {
+        let is_false = |node: &Node| !node.claims.is_empty() && node.field("role") == Some("slave");
+        self.group.is_some() && self.nodes.iter().any(|node| node.is_running() && is_false(node))
+    }
+
     /// Returns the node that a replica names as its master.
     pub fn followed(&self, replica: usize) -> Option<usize> {
         let node = &self.nodes[replica];
@@ -275,6 +281,7 @@ impl Picture {
             let is_explained = !head.is_running()
                 || head.error.is_some()
                 || head.is_loading()
+                || head.field("role") == Some("slave") && !self.is_in_sync(master)
                 || head.has_moved
                 || head.is_emptied;
             if !is_down || is_explained {

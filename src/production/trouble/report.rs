@@ -41,6 +41,7 @@ impl Trouble {
         let is_lost = |node: &Node| node.tag.is_some() && !node.is_running();
         self.verdict.standing().is_some_and(|standing| !standing.is_writable())
             || self.has_errors
+            || self.picture.has_misled_clients()
             || self.picture.nodes.iter().any(is_lost)
             || !self.picture.signs_of_others.is_empty()
     }

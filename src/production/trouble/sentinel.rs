@@ -19,6 +19,8 @@ const PASSWORD: &str = "password";
 const FRESH_MS: i64 = 2000;
 /// After this time with the master down, a failover has either happened or failed.
 const SETTLED: Dur = Dur::secs(10);
+/// For how much longer than down-after-milliseconds a master may say that it is a replica.
+const WRONG_ROLE_GRACE: Dur = Dur::secs(20);
 
 /// What one sentinel has replied.
 struct View<'a> {
@@ -477,6 +479,12 @@ fn add_age(picture: &mut Picture, roster: &Roster<'_>) {
         let undetected = down_after.saturating_sub(time(record, "last-ok-ping-reply"));
         picture.wait_for(undetected + SETTLED - down);
     }
+    // The sentinels will mark a master down that runs as a replica, and may then replace it.
+    if is_replica(record, roster.evidence) && down < SETTLED {
+        let has_noticed = record.get("role-reported").is_some_and(|role| role == "slave");
+        let noticed = if has_noticed { time(record, "role-reported-time") } else { Dur::ZERO };
+        picture.wait_for((down_after + WRONG_ROLE_GRACE).saturating_sub(noticed) + SETTLED - down);
+    }
 }
 
 fn add_refused_logins(picture: &mut Picture) {
@@ -663,7 +671,10 @@ fn add_resets(picture: &mut Picture, roster: &Roster<'_>) {
             other >= roster.servers && picture.nodes[other].is_running()
                 || picture.is_in_sync(other)
         };
-        if gets_replies(view.master) && !is_rejected(view.master) && unknown.iter().any(is_found) {
+        let works = gets_replies(view.master)
+            && !is_rejected(view.master)
+            && !is_replica(view.master, roster.evidence);
+        if works && unknown.iter().any(is_found) {
             picture.wait_for(LONG_SILENCE);
         }
         if !unknown.is_empty() {

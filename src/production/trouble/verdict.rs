@@ -35,6 +35,10 @@ impl Verdict {
                 None => unknown.insert_all(&node.claims),
             }
         }
+        if picture.has_misled_clients() {
+            // It depends on the sentinel that a client asks.
+            unknown.insert_all(&std::mem::take(&mut accepted));
+        }
         let mut writing_rivals = picture.rivals();
         writing_rivals.retain(|&rival| accepts_writes(&picture.nodes[rival]) == Some(true));
         let unknown = if picture.is_cut_short && accepted.len() < SLOTS {
