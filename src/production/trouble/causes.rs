@@ -54,10 +54,17 @@ pub(super) fn symptoms(picture: &Picture, test: fn(&Node) -> bool) -> Vec<String
 fn describe_loss(picture: &Picture, presence: Presence, masters: &[usize]) -> String {
     let names = picture.names(masters);
     let (s, is, does) = if masters.len() == 1 { ("", "is", "does") } else { ("s", "are", "do") };
+    // A master that no table lists is already called "the old master of" its replica.
+    let is_forgotten = |node: &Node| node.entry.address.is_none() && node.entry.id.is_none();
+    let subject = if masters.iter().all(|&master| is_forgotten(&picture.nodes[master])) {
+        names
+    } else {
+        tr!("the master{s} {names}", "主节点 {names}")
+    };
     match presence {
-        Presence::Stopped => tr!("the master{s} {names} {is} down", "主节点 {names} 没有运行"),
-        Presence::Frozen => tr!("the master{s} {names} {is} frozen", "主节点 {names} 卡住了"),
-        _ => tr!("the master{s} {names} {does} not reply", "主节点 {names} 没有回复"),
+        Presence::Stopped => tr!("{subject} {is} down", "{subject} 没有运行"),
+        Presence::Frozen => tr!("{subject} {is} frozen", "{subject} 卡住了"),
+        _ => tr!("{subject} {does} not reply", "{subject} 没有回复"),
     }
 }
 
