@@ -5,6 +5,7 @@ use super::rehearsal::recovery_limit;
 use super::remedy::password;
 use crate::base::{Dur, Id as _};
 use crate::explain::summary::abbreviated_names;
+use crate::files::shell_quote;
 use crate::trace::HostId;
 use crate::world::World;
 
@@ -80,6 +81,17 @@ impl Directory {
 
     pub fn nodes(&self) -> impl Iterator<Item = (HostId, &Contact)> {
         self.entries.iter().enumerate().map(|(index, entry)| (HostId::new(index), entry))
+    }
+
+    /// Returns the URL of each process whose address is known.
+    pub fn urls(&self) -> Vec<String> {
+        let user = self.user.as_ref().map(|user| format!("{user}@")).unwrap_or_default();
+        let mut urls = Vec::new();
+        for (host, port) in self.entries.iter().filter_map(|entry| entry.address.as_ref()) {
+            let host = if host.contains(':') { format!("[{host}]") } else { host.clone() };
+            urls.push(shell_quote(&format!("redis://{user}{host}:{port}")).to_string());
+        }
+        urls
     }
 
     /// Names the first few nodes, and counts the rest. Leaves out a port that says nothing.

@@ -110,6 +110,7 @@ fn the_script_stops_before_it_can_do_harm() {
     let login = [("WANTED", "secret"), ("REDISCLI_AUTH", "secret"), ("REDIS_USER", "ops")];
     let (printed, failovers) = outage.run(&no_copy, &login, "");
     printed.has(&["Wait until one of", "has not happened within 2 s", "Stopped in step 2"]);
+    printed.has(&["slotscope what-if redis://10.40.2.11:6379 redis://"]);
     printed.lacks(&["> Start", "secret"]);
     assert_eq!(failovers, 1);
 }

@@ -22,6 +22,8 @@ stop() {
     else
         say "Stopped in step $last_step. Do not repeat this script. Ask slotscope what-if again."
     fi
+    # Sentinels may have forgotten some of the processes.
+    [ -z "${urls:-}" ] || say "  slotscope what-if $urls"
     exit 1
 }
 

@@ -115,6 +115,7 @@ impl Script<'_> {
         }
         if !sentinels.is_empty() {
             lines.push(format!("sentinels={}", sentinels.join("\\ ")));
+            lines.push(format!("urls={}", shell_quote(&directory.urls().join(" "))));
         }
         if !passwords.is_empty() {
             lines.push(format!("more_passwords='{}'", passwords.join(" ")));
