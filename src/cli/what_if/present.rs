@@ -180,10 +180,14 @@ impl CurrentState {
         }
         write_whole(path, (lines.join("\n") + "\n").as_bytes())?;
         let file = shell_quote(&name);
-        output::note(tr!(
-            "the script is saved. To run it: `sh {file}`",
-            "脚本已保存。运行：`sh {file}`"
-        ));
+        output::note(if self.has_trouble() {
+            tr!("the script is saved. To run it: `sh {file}`", "脚本已保存。运行：`sh {file}`")
+        } else {
+            tr!(
+                "the saved script is no repair, it changes the layout: `sh {file}`",
+                "保存的脚本不是用来修复的，而是调整布局：`sh {file}`"
+            )
+        });
         Ok(())
     }
 
