@@ -153,9 +153,15 @@ impl Rehearsal {
     /// Carries out the steps, and lets the deployment come to rest. Returns false if a step failed.
     pub fn follow(&mut self, remedy: &Remedy) -> bool {
         for (index, step) in remedy.steps.iter().enumerate() {
-            let running =
-                self.world.servers().filter(|(node, _)| is_responsive(&self.world, *node));
-            self.roles.push(running.map(|(node, server)| (node, server.is_master())).collect());
+            let mut roles = Roles::new();
+            for (node, server) in self.world.servers() {
+                // Real sentinels choose by run id, which no rehearsal knows.
+                let is_open = remedy.steps[..index].iter().any(|s| s.open_choice().contains(&node));
+                if is_responsive(&self.world, node) && !is_open {
+                    roles.insert(node, server.is_master());
+                }
+            }
+            self.roles.push(roles);
             if self.delay > Dur::ZERO && (index == 0 || step.is_repair()) {
                 self.run_for(self.delay);
                 self.time_lost += self.delay;

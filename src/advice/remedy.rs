@@ -316,6 +316,16 @@ impl Step {
         }
     }
 
+    /// Returns the replicas among which the deployment is free to choose a master.
+    pub fn open_choice(&self) -> &[HostId] {
+        match self {
+            Step::Wait(Condition::IsMaster(heirs)) | Step::Retry(_, heirs) if heirs.len() > 1 => {
+                heirs
+            }
+            _ => &[],
+        }
+    }
+
     /// Returns whether the step is done on a machine or in the network, not with redis-cli.
     pub fn is_repair(&self) -> bool {
         let step = self.without_retry();

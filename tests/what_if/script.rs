@@ -132,6 +132,14 @@ fn the_script_does_not_start_a_master_without_files_unasked() {
     printed.lacks(&[warning]);
 }
 
+#[test]
+fn the_script_expects_no_role_of_replicas_that_a_sentinel_chooses_from() {
+    let outage = Outage::new(NO_QUORUM);
+    let script = fs::read_to_string(outage.folder.path().join("plan.sh")).expect("a file");
+    let (_, steps) = script.split_once("\n    fail_over ").expect("a failover");
+    assert!(steps.contains("manually") && !steps.contains("expect_role"), "{steps}");
+}
+
 /// The fields of INFO after a dump, in place of the name of another field.
 const SAVED: &str = "rdb_bgsave_in_progress:0\naof_rewrite_in_progress:0\naof_enabled";
 

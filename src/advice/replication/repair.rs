@@ -198,11 +198,7 @@ fn serve_on_one_side(operator: &mut Operator<'_>, number: usize) -> Option<()> {
 /// Mends what is still wrong when all nodes run.
 fn mend(operator: &mut Operator<'_>) -> Option<()> {
     // No step may name a master that the sentinels were free to choose.
-    let is_choice = |step: &Step| match step {
-        Step::Wait(Condition::IsMaster(heirs)) | Step::Retry(_, heirs) => heirs.len() > 1,
-        _ => false,
-    };
-    if operator.steps().iter().any(is_choice) {
+    if operator.steps().iter().any(|step| !step.open_choice().is_empty()) {
         return Some(());
     }
     let outdated = operator.diagnosis().nodes(ProblemKind::Outdated);
