@@ -102,7 +102,7 @@ class Deployment:
         self.write(count * 4 // 5)
         if self.setup.persistence == "rdb":
             for server in self.servers:
-                server.call("SAVE")
+                server.save()
         self.write(count // 5)
 
     def write(self, count, slot=None):

@@ -122,7 +122,7 @@ def interrupted_reshard(scene):
 def flushed_by_mistake(scene):
     """Afterwards, only the dumps have the old keys."""
     for server in scene.shard:
-        server.call("SAVE")
+        server.save()
     scene.deployment.ledger.deleted |= scene.deployment.reader.keys_of(scene.master)
     scene.master.call("FLUSHDB")
     scene.deployment.write(20)

@@ -133,6 +133,10 @@ class Process:
             self.child.send_signal(signal.SIGCONT)
             self.frozen = False
 
+    def save(self):
+        """SAVE is refused while the child of a sync or of a rewrite runs."""
+        require(f"{self.address} has saved", lambda: self.call("SAVE"))
+
     def delete_data_files(self):
         (self.folder / "dump.rdb").unlink(missing_ok=True)
         shutil.rmtree(self.folder / "appendonlydir", ignore_errors=True)
