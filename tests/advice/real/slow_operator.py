@@ -110,7 +110,8 @@ class Operator:
             *lines, pending = (pending + chunk).split(b"\n")
             for line in (raw.decode(errors="replace") for raw in lines):
                 log.write(f"{time.monotonic() - began:6.1f}  {line}\n")
-                self.last_line = line.strip() or self.last_line
+                if line.strip() and "redis://" not in line:
+                    self.last_line = line.strip()
                 if line.startswith("> "):
                     self.dawdle()
                     reply = self.answer(line[2:])
