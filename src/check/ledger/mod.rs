@@ -119,8 +119,8 @@ impl Cause {
                 localized("a master was replaced while it was cut off", "主节点在被隔离期间被接替")
             }
             Cause::Superseded => localized(
-                "a master accepted writes for slots that it had lost",
-                "主节点失去槽之后仍在接受写入",
+                "a master accepted writes after it had been replaced",
+                "主节点被接替之后仍在接受写入",
             ),
             Cause::LeftBehind => {
                 localized("a slot moved without its keys", "槽迁走了，键却没有迁走")
