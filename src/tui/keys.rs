@@ -312,7 +312,7 @@ pub const KEYMAP: &[Binding] = keymap! {
         Acts ['!'] localized("open the menu of actions on the selected node", "打开对选中节点的操作菜单"), footer 8 localized("act", "操作");
         Console [':'] localized("open the console for Redis commands, redis-cli and faults", "打开控制台：Redis 命令、redis-cli、故障"), footer 9 localized("console", "控制台");
         LessonHint ['H'] localized("rehearse remedies, and show the best plan; in an exercise, show the next hint", "演练各种办法，给出最好的方案；在练习中显示下一条提示");
-        Undo [Backspace] localized("go back to just before your last action", "回到你上一次操作之前");
+        Undo [Backspace] localized("go back to just before your last action, and pause", "回到你上一次操作之前并暂停");
     }
     Futures {
         NextFuture ['X'] localized("switch to the next branch", "切换到下一个分支");

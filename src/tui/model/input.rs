@@ -284,11 +284,7 @@ impl Model {
             Action::PauseOrResume => self.pause_or_resume(),
             Action::Acts => self.overlay = Overlay::Acts,
             Action::Console => self.open_console(String::new()),
-            Action::Undo => {
-                let plays = self.playing;
-                self.undo();
-                self.playing = plays;
-            }
+            Action::Undo => self.undo(),
             Action::NextFuture => self.next_future(),
             Action::Compare if self.panel == Panel::Futures => self.show_panel(Panel::Events),
             Action::Compare => self.show_panel(Panel::Futures),
