@@ -336,7 +336,7 @@ pub const KEYMAP: &[Binding] = keymap! {
         Everything [(CTRL 'p')] localized("open the command palette: search keys, panels, nodes, faults, lessons and scenarios", "打开命令面板：搜索按键、面板、节点、故障、课程、场景");
         Help ['?' 'h'] localized("help: keys and symbols", "帮助：按键与符号"), footer 0 localized("help", "帮助");
         Back [Esc] localized("close the open panel or menu, then clear the search and the filter", "关闭打开的面板或菜单，再清除搜索和过滤");
-        Quit ['q' (CTRL 'c')] localized("quit; q returns to the list first", "退出；q 先回到列表"), footer 13 localized("quit", "退出");
+        Quit ['q' (CTRL 'c')] localized("quit; first q returns to the list, and ctrl c ends a wait", "退出；q 先回到列表，ctrl c 先结束等待"), footer 13 localized("quit", "退出");
     }
 };
 

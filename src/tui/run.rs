@@ -124,11 +124,12 @@ fn event_loop(session: &mut Session, terminal: &mut ratatui::DefaultTerminal) ->
         let mut wait = if moving { FRAME.saturating_sub(start.elapsed()) } else { IDLE };
         while !session.has_quit() && poll(wait)? {
             let event = read_event()?;
-            // In raw mode, Ctrl-C arrives as a key rather than a signal. It quits the whole
-            // program, not just the current screen.
-            quit_flag().fetch_or(is_ctrl_c(&event), Ordering::Relaxed);
+            let is_interrupt = is_ctrl_c(&event);
             let received = Instant::now();
             session.update(Msg::Term(event));
+            // In raw mode, Ctrl-C arrives as a key rather than a signal. Unless it cancels a
+            // command, it quits the whole program, not just the current screen.
+            quit_flag().fetch_or(is_interrupt && session.has_quit(), Ordering::Relaxed);
             wait = Duration::ZERO;
             if received.elapsed() > WORK {
                 // Redraw before handling the next key.

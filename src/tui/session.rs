@@ -196,11 +196,11 @@ impl Session {
     pub fn update(&mut self, msg: Msg) {
         match &msg {
             Msg::Term(Event::Resize(w, h)) => self.size = (*w, *h),
+            Msg::Term(Event::Key(key)) if key.kind == KeyEventKind::Release => return,
             Msg::Term(event) if is_ctrl_c(event) => {
-                self.quit = true;
+                self.quit |= !self.top_mut().player().is_some_and(Model::cancel_command);
                 return;
             }
-            Msg::Term(Event::Key(key)) if key.kind == KeyEventKind::Release => return,
             Msg::Term(Event::Key(key)) if self.palette.is_some() => {
                 self.palette_key(*key);
                 return;

@@ -300,7 +300,7 @@ fn the_learner_chooses_the_keys_of_an_exercise() {
 fn replies_look_as_redis_cli_prints_them() {
     let mut learner = Learner::of(SMALL);
     learner.type_in("LCONFIG GET appendonly\n").sees("1) \"appendonly\"").sees("2) \"no\"");
-    learner.type_in("CLUSTER INFO\n").sees("\n cluster_stats_messages_sent:").sees_no("\\r\\n");
+    learner.type_in("CLUSTER INFO\n").sees("\n cluster_state:ok").sees_no("\\r\\n");
 }
 
 #[test]

@@ -170,6 +170,39 @@ fn enter_continues_with_the_next_lesson() {
 }
 
 #[test]
+fn rewinding_pauses() {
+    let mut v = Visitor::new(Lang::En, (80, 24));
+    v.wait(1.0).type_in("K").wait(1.0).sees("n1 is down");
+    v.press(KeyCode::Backspace).wait(2.0).sees("‖").sees_no("n1 is down");
+}
+
+#[test]
+fn a_long_reply_shows_from_its_first_line() {
+    let mut v = Visitor::new(Lang::En, (80, 24));
+    v.wait(1.0).type_in(":cluster info").press(KeyCode::Enter).wait(0.5);
+    v.sees("cluster_state:ok").sees("pgdn shows more");
+    v.press(KeyCode::PageDown).sees_no("cluster_state:ok");
+}
+
+#[test]
+fn ctrl_c_cancels_a_command_before_it_quits() {
+    let mut v = Visitor::new(Lang::En, (80, 24));
+    let ctrl_c = |v: &mut Visitor| {
+        v.press_with(KeyCode::Char('c'), KeyModifiers::CONTROL).session.has_quit()
+    };
+    v.wait(1.0)
+        .type_in(" :blpop user:1000 0")
+        .press(KeyCode::Enter)
+        .wait(0.5)
+        .sees("Time runs until");
+    assert!(!ctrl_c(&mut v));
+    v.sees("Not done after").type_in("a typo").sees("a typo");
+    assert!(!ctrl_c(&mut v));
+    v.sees_no("a typo");
+    assert!(ctrl_c(&mut v));
+}
+
+#[test]
 fn a_solved_lesson_leads_to_the_next() {
     let mut v = Visitor::new(Lang::En, (80, 24));
     v.type_in("l6").sees("Hash slots (§5.3.1)").press(KeyCode::Enter).sees("Lesson 6 of 23");

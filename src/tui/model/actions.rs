@@ -115,6 +115,8 @@ impl Model {
         match asked {
             Ok(Request::Do(actions)) => {
                 self.follow_command(&actions);
+                // The output of `--cluster` ends with its result.
+                self.playback.is_reply_due = !line.contains("--cluster");
                 self.apply_checked(actions);
             }
             Ok(Request::GoTo(time)) => self.go_to(&time),

@@ -137,6 +137,7 @@ impl Model {
         };
         self.update_list();
         self.load_details();
+        self.scroll_to_reply();
     }
 
     /// Loads the data that the current panel displays.

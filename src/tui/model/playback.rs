@@ -13,6 +13,8 @@ pub(super) struct Playback {
     pub(super) goal: Goal,
     /// The command whose result the user is waiting for.
     pub(super) awaited: Option<AwaitedCommand>,
+    /// Whether the reply to the latest command has yet to be shown from its first line.
+    pub(super) is_reply_due: bool,
     /// The multiple of real time at which a lesson plays to its next stop, apart from slow motion.
     pub(super) lesson_speed: Option<u64>,
     /// Whether playback resumes when the popup closes.

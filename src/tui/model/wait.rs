@@ -6,8 +6,9 @@ use ratatui::crossterm::event::{KeyCode, KeyEvent};
 use super::{Ask, Model, Overlay, REAL_TIME, SPEEDS, time::Goal};
 use crate::base::{Dur, SimTime};
 use crate::player::adviser;
-use crate::player::pending::{MAX_WAIT, MAX_WAIT_IN_LESSON};
+use crate::player::pending::{MAX_WAIT, MAX_WAIT_IN_LESSON, is_pending};
 use crate::player::speed::Speed;
+use crate::tui::stage;
 use crate::tui::text::about;
 use crate::tui::words::{Localized, localized};
 
@@ -137,6 +138,30 @@ impl Model {
         let waits = self.playback.awaited.is_some();
         self.end_wait(NOT_DONE);
         waits && matches!(key.code, KeyCode::Esc | KeyCode::Char(' ') | KeyCode::Enter)
+    }
+
+    /// Stops waiting for a command or else empties the console's line, as Ctrl-C does in a shell.
+    /// Returns false if there was neither.
+    pub(crate) fn cancel_command(&mut self) -> bool {
+        self.derived.invalidate();
+        if self.playback.awaited.is_some() {
+            self.end_wait(NOT_DONE);
+            return true;
+        }
+        match &mut self.overlay {
+            Overlay::Asking(Ask::Console, line) => !std::mem::take(line).is_empty(),
+            _ => false,
+        }
+    }
+
+    /// Scrolls to the first line of a long reply, once it has arrived.
+    pub(super) fn scroll_to_reply(&mut self) {
+        if self.playback.is_reply_due && !is_pending(&self.timeline) {
+            self.playback.is_reply_due = false;
+            if self.shows_stage() {
+                self.scroll = stage::overflow(self);
+            }
+        }
     }
 
     /// Adds wall-clock time to the time spent waiting.
