@@ -206,12 +206,8 @@ fn main_reasons(outage: &Outage) -> Vec<SharedReason> {
     let mut reasons: Vec<SharedReason> = Vec::new();
     for (cause, span) in &outage.causes {
         let is_brief = lengths[&cause.reason] < SHORTEST_OUTAGE.min(longest);
-        let is_consequence = match cause.reason {
-            Reason::Refuses(Refusal::ClusterDown) | Reason::Unannounced => {
-                absent_until.is_some_and(|until| span.to <= until + Dur::secs(1))
-            }
-            _ => false,
-        };
+        let is_consequence = cause.reason.may_follow_absence()
+            && absent_until.is_some_and(|until| span.to <= until + Dur::secs(1));
         if is_brief || is_consequence {
             continue;
         }

@@ -235,6 +235,24 @@ impl Accounts {
             (counts.lost > before).then(|| (*at, counts.lost - before))
         })
     }
+
+    /// Returns when writes were last lost up to `t`, and why most of them were.
+    pub(crate) fn latest_cause_of_loss(&self, t: SimTime) -> Option<(SimTime, Cause)> {
+        let past = &self.snapshots[..self.snapshots.partition_point(|(at, _)| *at <= t)];
+        for (index, (at, counts)) in past.iter().enumerate().rev() {
+            let earlier = past[..index].last().map(|(_, counts)| &counts.lost_by_cause);
+            let growth = |cause: &Cause| {
+                let before = earlier.and_then(|lost| lost.get(cause)).copied().unwrap_or(0);
+                counts.lost_by_cause[cause].saturating_sub(before)
+            };
+            let grown = counts.lost_by_cause.keys().copied().filter(|cause| growth(cause) > 0);
+            if let Some(cause) = grown.max_by_key(growth) {
+                return Some((*at, cause));
+            }
+        }
+        None
+    }
+
     pub fn next_loss(&self, after: SimTime) -> Option<SimTime> {
         self.losses().map(|(t, _)| t).find(|t| *t > after)
     }

@@ -9,6 +9,7 @@
 //! - `service_cache` keeps the account of the service between frames.
 //! - `adviser` rehearses remedies for a moment of the run, and follows the user through the plan.
 //! - `failovers` has the phases that pictures draw, and `speed` the type of playback speeds.
+//! - `landmarks` are the events that matter most, and `narration` ends a scenario's lines by them.
 //! - `path` leads through a lesson, stop by stop.
 //! - `panels` builds the contents of the text-only panels.
 //! - [`answers`], [`text`] and [`words`] contain user-facing text in every language.
@@ -27,6 +28,8 @@ pub mod console;
 mod deprecated;
 pub(crate) mod failovers;
 pub(crate) mod files;
+pub(crate) mod landmarks;
+pub(crate) mod narration;
 pub(crate) mod panels;
 pub(crate) mod path;
 pub(crate) mod pending;

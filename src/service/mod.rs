@@ -90,6 +90,11 @@ impl Reason {
     pub fn is_absence(self) -> bool {
         matches!(self, Reason::Down | Reason::Frozen | Reason::Busy | Reason::CutOff)
     }
+
+    /// Returns whether the absence of another master is enough to explain it.
+    pub fn may_follow_absence(self) -> bool {
+        matches!(self, Reason::Refuses(Refusal::ClusterDown) | Reason::Unannounced)
+    }
 }
 
 impl Service {

@@ -1,14 +1,8 @@
 //! The home screen. It shows a running cluster to experiment with, and suggests the learner's next
-//! lesson or, after a failover, the failover lesson.
+//! lesson or, after a failover or a loss, the lesson about that.
 
 use super::model::Model;
 use super::picker::Entry;
-use crate::player::stage::Situation;
-
-/// Name of the lesson about automatic failover.
-const FAILOVER_LESSON: &str = "lessons/18-automatic-failover";
-/// Name of the lesson about a failover by sentinels.
-const SENTINEL_LESSON: &str = "lessons/13-sentinel";
 
 /// A suggested lesson, which the user can open with Enter.
 #[derive(Clone, Debug)]
@@ -23,9 +17,7 @@ pub(crate) struct Offer {
 pub(crate) struct Offers {
     /// The learner's next lesson.
     next: Option<Offer>,
-    /// The lesson about automatic failover.
-    failover: Option<Offer>,
-    sentinel: Option<Offer>,
+    all: Vec<Offer>,
     /// Whether the learner has started any lesson.
     pub has_begun: bool,
     /// Lesson counts, as (finished, total).
@@ -34,16 +26,15 @@ pub(crate) struct Offers {
 
 impl Offers {
     pub fn new(entries: &[Entry]) -> Offers {
-        let offer = |is: &dyn Fn(&Entry) -> bool| {
-            let entry = entries.iter().position(is)?;
-            Some(Offer { entry, lesson: entries[entry].clone() })
-        };
-        let lessons = || entries.iter().filter(|e| e.number.is_some());
+        let mut all = Vec::new();
+        for (entry, lesson) in entries.iter().enumerate().filter(|(_, e)| e.number.is_some()) {
+            all.push(Offer { entry, lesson: lesson.clone() });
+        }
+        let finished = all.iter().filter(|offer| !offer.lesson.is_unfinished()).count();
         Offers {
-            finished: (lessons().filter(|e| !e.is_unfinished()).count(), lessons().count()),
-            next: offer(&Entry::is_unfinished),
-            failover: offer(&|e| e.name == FAILOVER_LESSON),
-            sentinel: offer(&|e| e.name == SENTINEL_LESSON),
+            finished: (finished, all.len()),
+            next: all.iter().find(|offer| offer.lesson.is_unfinished()).cloned(),
+            all,
             has_begun: entries.iter().any(|e| e.mark.is_some()),
         }
     }
@@ -53,14 +44,8 @@ impl Model {
     /// Returns the lesson that the Enter key currently opens.
     pub(crate) fn offer(&self) -> Option<&Offer> {
         let offers = &self.navigation.offers;
-        let explains = match self.situation() {
-            Situation::Recovered { .. } | Situation::Returned { .. } => {
-                let has_sentinels = self.timeline().world().plan.has_sentinels();
-                if has_sentinels { &offers.sentinel } else { &offers.failover }
-            }
-            _ => &None,
-        };
-        explains.as_ref().or(offers.next.as_ref())
+        let explains = |offer: &&Offer| Some(&*offer.lesson.name) == self.lesson_on_the_run();
+        offers.all.iter().find(explains).or(offers.next.as_ref())
     }
 }
 

@@ -11,7 +11,7 @@ use crate::player::adviser::{Consultation, needs_time};
 use crate::player::failovers;
 use crate::player::panels::{self, Details};
 use crate::player::stage::{self, rewind_to_vote};
-use crate::player::{accounts::Accounts, steps, transcript::transcript};
+use crate::player::{accounts::Accounts, narration, steps, transcript::transcript};
 use crate::scenario::lesson::panel::Panel;
 use crate::trace::Level;
 use crate::world::plan::{Action, Plan};
@@ -211,6 +211,11 @@ impl Branch {
             lang,
             message_time: on_screen,
         }
+    }
+
+    /// Returns the scenario's line for that moment.
+    pub fn narration(&self) -> Option<&str> {
+        narration::current(self.present(), &self.accounts).map(|(_, text)| text)
     }
 
     /// Returns a panel's lines at time `t`. Each line is a list of texts with their inks.

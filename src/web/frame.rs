@@ -4,13 +4,12 @@ use serde_json::{Value, json};
 
 use super::Session;
 use crate::base::{Id, Lang, Localized, SimTime, localized};
-use crate::player::panels::Ink;
 use crate::player::speed::Speed;
 use crate::player::stage::{Scene, Situation, Span, visible_time};
 use crate::scenario::lesson::pointer::Pointer;
-use crate::trace::{Fact, HostId};
+use crate::trace::HostId;
+use crate::world::World;
 use crate::world::probe::view::{Observer, Opinion, Process, Role};
-use crate::world::{World, plan::Action};
 
 /// The largest deployment for which the page shows how each node sees the others, in nodes.
 const MAX_OBSERVERS: usize = 12;
@@ -53,7 +52,7 @@ impl Session {
         };
         let (guide, situation) = match card {
             Some(_) => (Vec::new(), ""),
-            None => (self.narration().unwrap_or_else(|| scene.guide()), situation_name(&scene)),
+            None => (self.guide(&scene), situation_name(&scene)),
         };
         json!({
             "t": branch.relative(t),
@@ -63,25 +62,19 @@ impl Session {
             "card": card,
             "guide": guide,
             "situation": situation,
+            "lesson": scene.lesson(),
             "hasTrouble": card.is_none() && scene.has_trouble(),
             "advice": self.consultation.as_ref().map(|advice| advice.sheet(lang)),
             "actions": actions,
         })
     }
 
-    /// Returns the scenario's latest text, unless the reader has changed the run.
-    fn narration(&self) -> Option<Vec<Span>> {
-        let narrates = self.plan.steps.iter().any(|step| matches!(step.action, Action::Say { .. }));
-        if !narrates || self.branch().forked_at.is_some() {
-            return None;
-        }
-        let events = &self.branch().present().world().trace.events;
-        events.iter().rev().find_map(|event| match &event.fact {
-            Fact::Say { text } => {
-                Some(vec![Span::new(self.plan.text_in(text, self.lang), Ink::Text)])
-            }
-            _ => None,
-        })
+    /// The scenario's narration is left out once the reader has changed the run.
+    fn guide(&self, scene: &Scene<'_>) -> Vec<Span> {
+        let branch = self.branch();
+        let said = if branch.forked_at.is_none() { branch.narration() } else { None };
+        let guide = scene.guide(said.map(|text| self.plan.text_in(text, self.lang)));
+        guide.facts.into_iter().chain(guide.hint).collect()
     }
 }
 
@@ -90,7 +83,6 @@ fn situation_name(scene: &Scene<'_>) -> &'static str {
     match scene.situation {
         _ if scene.is_stuck() => "stuck",
         Situation::Healthy | Situation::Restored => "calm",
-        Situation::Recovered { .. } | Situation::Returned { .. } => "recovered",
         _ => "",
     }
 }

@@ -1,5 +1,7 @@
 //! Tests that send the same requests as the browser page.
 
+mod captions;
+
 use serde_json::{Value, json};
 
 use super::{Session, library, recording, source};

@@ -113,7 +113,7 @@ fn the_stage_has_the_outages_of_run() {
 #[test]
 fn a_successor_that_refuses_writes_does_not_end_the_outage() {
     let mut m = wide_player(&fixture("refuses"));
-    let caption = ["n4 refuses writes", "NOREPLICAS", "down for 17 s", "writes down"];
+    let caption = ["n4 is refusing writes", "NOREPLICAS", "down for 17 s", "writes down"];
     assert_shows(&mut m, 20_000, &caption);
     assert_shows(&mut m, 21_000, &["n4 replaces n1: 18 s…"]);
     key(&mut m, KeyCode::Tab);
@@ -154,9 +154,9 @@ fn a_pause_of_writes_is_an_outage_that_ends_by_itself() {
     let mut m = wide_player(&fixture("late-set"));
     go(&mut m, 1_000);
     line(&mut m, "n2> CLIENT PAUSE 2000 WRITE");
-    assert_shows(&mut m, 2_000, &["n2 has paused writes"]);
+    assert_shows(&mut m, 2_000, &["n2 is holding writes back"]);
     assert_shows(&mut m, 4_000, &["Writes succeeded again after 2.00 s: n2 paused writes."]);
-    assert_shows(&mut m, 2_500, &["n2 has paused writes", "down for 1.50 s"]);
+    assert_shows(&mut m, 2_500, &["n2 is holding writes back", "down for 1.50 s"]);
 }
 
 #[test]
@@ -164,7 +164,7 @@ fn a_master_that_was_replaced_by_hand_is_not_blamed_for_a_later_outage() {
     let mut m = wide_player(&fixture("promote-by-hand"));
     go(&mut m, 16_000);
     line(&mut m, "n2> CLIENT PAUSE 2000 WRITE");
-    assert_shows(&mut m, 17_000, &["n2 has paused writes"]);
+    assert_shows(&mut m, 17_000, &["n2 is holding writes back"]);
 }
 
 #[test]

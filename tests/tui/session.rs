@@ -147,6 +147,14 @@ fn explains_the_first_kill_step_by_step() {
 }
 
 #[test]
+fn explains_an_empty_restart_and_offers_its_lesson() {
+    let mut v = Visitor::new(Lang::En, (80, 24));
+    v.wait(3.0).type_in("K").wait(0.5).type_in("K").until("Writes succeeded again");
+    v.until("The cause: a master restarted without data").sees_no("Press K to kill");
+    v.sees("lesson 22").press(KeyCode::Enter).sees_lesson(22);
+}
+
+#[test]
 fn explains_each_kind_of_kill() {
     let mut v = Visitor::new(Lang::En, (120, 36));
     v.press(KeyCode::Down).type_in("K").wait(1.0).sees("n4 is down. It is only a replica");
@@ -159,14 +167,6 @@ fn explains_each_kind_of_kill() {
         .sees_no("it needs the votes");
     v.type_in("K").wait(1.0).sees("it needs the votes of 2 masters");
     v.type_in("K").type_in("1K").until("n4 is down. It is only a replica");
-}
-
-#[test]
-fn enter_continues_with_the_next_lesson() {
-    let mut v = Visitor::after(&["01-one-node", "02-architecture"], Lang::En, (80, 24));
-    v.sees("enter lesson 3").sees("lessons 2/23").press(KeyCode::Enter).sees_lesson(3);
-    v.type_in("q").sees("2/").sees("✓").press(KeyCode::Enter).sees_lesson(3);
-    assert!(v.home.path().join("lessons").exists());
 }
 
 #[test]
@@ -200,6 +200,14 @@ fn ctrl_c_cancels_a_command_before_it_quits() {
     assert!(!ctrl_c(&mut v));
     v.sees_no("a typo");
     assert!(ctrl_c(&mut v));
+}
+
+#[test]
+fn enter_continues_with_the_next_lesson() {
+    let mut v = Visitor::after(&["01-one-node", "02-architecture"], Lang::En, (80, 24));
+    v.sees("enter lesson 3").sees("lessons 2/23").press(KeyCode::Enter).sees_lesson(3);
+    v.type_in("q").sees("2/").sees("✓").press(KeyCode::Enter).sees_lesson(3);
+    assert!(v.home.path().join("lessons").exists());
 }
 
 #[test]

@@ -246,7 +246,38 @@ fn says_why_no_replica_takes_over() {
     go(&mut m, 1_000);
     line(&mut m, "kill n1 n2");
     go(&mut m, 12_000);
-    place(&m, "it needs the votes of 2 masters, and can get 1");
+    place(&m, "n1 and n2 are down. No replica can take over: it needs the votes of 2");
+    place(&m, "masters, and can get 1");
+}
+
+#[test]
+fn names_what_is_wrong_although_writes_succeed() {
+    for (sandbox, action, says) in [
+        ("cluster", "n4> CLUSTER RESET HARD", "n4 has no slots and copies no master"),
+        ("cluster", "slow n2 100ms", "The network of n2 is slow"),
+        ("cluster", "cut n1 from n2", "The link between n1 and n2 is cut"),
+        ("cluster", "pause n4", "n4 is frozen. It is only a replica"),
+        ("sentinel", "n2> REPLICAOF NO ONE", "n2 acts as a master and copies nobody"),
+        ("sentinel", "kill s1", "s1 is down. It is only a sentinel"),
+        ("sentinel", "kill s1 s2 s3", "a failover would need 2 sentinels, and can get 0"),
+    ] {
+        let mut m = built_in(&format!("@/{sandbox}/sandbox.toml"));
+        go(&mut m, 1_000);
+        line(&mut m, action);
+        go(&mut m, 3_000);
+        place(&m, says);
+    }
+}
+
+#[test]
+fn a_narration_ends_when_the_state_changes() {
+    let mut m = built_in("takeover-conflict");
+    go(&mut m, 8_000);
+    place(&m, "Now both sides accept writes");
+    go(&mut m, 20_000);
+    assert!(!screen(&m).contains("Now both sides"), "{}", screen(&m));
+    place(&m, "Lost: 161 acknowledged writes, 111 of them because a master was replaced");
+    place(&m, "left writes only to n1, and fails there.");
 }
 
 #[test]

@@ -1,20 +1,48 @@
-//! Explains the situation in words, where no lesson or scenario does.
+//! The caption: what is wrong now, what the deployment is waiting for, and what it has cost.
 
-use super::failover::USUAL_PHASES;
-use super::{Figure, FigureRow, Scene, Situation, Span, format_clock};
+use super::{Scene, Situation, Span};
 use crate::base::{Dur, Id, Localized, localized};
 use crate::player::{panels::Ink, text::about};
 use crate::redis::bus::failover::Election;
-use crate::trace::{HostId, phase::Phase};
+use crate::trace::HostId;
 use crate::world::probe::view::{HealthLevel, Process};
 
+/// No sentence names a key or a button.
+pub(crate) struct Guide {
+    /// The sentences that a screen has to show.
+    pub facts: Vec<Span>,
+    /// What to watch for. A small screen may leave it out.
+    pub hint: Option<Span>,
+}
+
+const CLUSTER_LESSON: &str = "lessons/18-automatic-failover";
+const SENTINEL_LESSON: &str = "lessons/13-sentinel";
+
 impl Scene<'_> {
-    /// Returns a sentence on what is going on, and one on what to watch for, if there is anything.
-    /// Neither names a key or a button.
-    pub fn guide(&self) -> Vec<Span> {
-        let mut sentences = vec![Span::new(self.explanation(), Ink::Text)];
-        sentences.extend(self.what_to_watch().map(|text| Span::new(text, Ink::Voice)));
-        sentences
+    /// The scenario's own narration stands alone only while no write fails, is at risk or is lost.
+    pub fn guide(&self, narration: Option<&str>) -> Guide {
+        let harm = self.harm();
+        let is_harmless = harm.is_empty() && !self.is_down() && !self.service.has_two_masters();
+        let mut facts = Vec::from_iter(narration.map(|text| Span::new(text, Ink::Voice)));
+        if narration.is_none() || !is_harmless {
+            let state = self.explanation().into_iter().chain(self.further_trouble());
+            facts.extend(state.map(|text| Span::new(text, Ink::Text)));
+            facts.extend(harm);
+        }
+        let hint = if narration.is_none() { self.what_to_watch() } else { None };
+        Guide { facts, hint: hint.map(|text| Span::new(text, Ink::Voice)) }
+    }
+
+    /// Returns the name of the lesson about what has just happened, once that is over.
+    pub fn lesson(&self) -> Option<&'static str> {
+        let has_recovered =
+            matches!(self.situation, Situation::Recovered { .. } | Situation::Returned { .. });
+        if !has_recovered && !self.situation.is_calm() {
+            return None;
+        }
+        let of_failover =
+            if self.world.plan.has_sentinels() { SENTINEL_LESSON } else { CLUSTER_LESSON };
+        self.lesson_on_loss().or(has_recovered.then_some(of_failover))
     }
 
     /// Whether a master is lost, and something stands in the way of a failover.
@@ -28,6 +56,7 @@ impl Scene<'_> {
             Situation::Forming => false,
             Situation::Healthy
             | Situation::Restored
+            | Situation::Damaged
             | Situation::Recovered { .. }
             | Situation::Returned { .. } => self.view.health.level == HealthLevel::Unhealthy,
             _ => true,
@@ -39,66 +68,27 @@ impl Scene<'_> {
         if self.is_cluster() { cluster } else { sentinel }
     }
 
-    fn explanation(&self) -> String {
-        let about_one = |text: Localized, node: usize| self.localize(text, &[&self.name(node)]);
+    fn explanation(&self) -> Option<String> {
         let about_two = |text: Localized, victim: usize, other: usize| {
             self.localize(text, &[&self.name(victim), &self.name(other)])
         };
-        match self.situation {
+        Some(match self.situation {
             Situation::Forming => {
                 self.localize(localized("The nodes are starting…", "节点正在启动……"), &[])
             }
             Situation::Healthy => self.introduction(),
-            Situation::CutOff(node) if self.is_refusing(node) => about_one(
-                localized(
-                    "{0} is cut off from most nodes. It has noticed, and refuses writes.",
-                    "{0} 与多数节点断开了。它已经发现，于是拒绝写入。",
-                ),
-                node,
-            ),
-            Situation::CutOff(node) => about_one(
-                localized(
-                    "{0} is cut off from most nodes. It still acts as a master.",
-                    "{0} 与多数节点断开了。它仍在充当主节点。",
-                ),
-                node,
-            ),
-            Situation::Silent(node) if self.node(node).process == Process::Paused => about_one(
-                localized(
-                    "{0} is frozen, but nobody suspects it yet. Writes to it get no reply.",
-                    "{0} 被暂停了，但还没有节点怀疑它。发给它的写入得不到响应。",
-                ),
-                node,
-            ),
-            Situation::Silent(node) => about_one(
-                localized(
-                    "{0} is down, but nobody suspects it yet. Writes to it fail.",
-                    "{0} 宕机了，但还没有节点怀疑它。发给它的写入会失败。",
-                ),
-                node,
-            ),
-            Situation::Suspected(node) => {
-                let cluster = localized(
-                    "{0} has been silent for too long, so others suspect it (PFAIL).",
-                    "{0} 太久没有响应，其他节点怀疑它已下线（PFAIL）。",
-                );
-                let sentinel = localized(
-                    "{0} has been silent for too long, so a sentinel finds it down (SDOWN).",
-                    "{0} 太久没有响应，有哨兵认为它主观下线（SDOWN）。",
-                );
-                about_one(self.cluster_or_sentinel(cluster, sentinel), node)
-            }
+            Situation::Damaged => return None,
+            Situation::CutOff(node) => self.explain_isolation(node),
+            Situation::Silent(node) => self.explain_silence(node),
+            Situation::Suspected(node) => self.explain_suspicion(node),
             Situation::Failed(node) => self.explain_failure(node),
-            Situation::Voting { victim, candidate } => {
-                let cluster = localized(
-                    "{1} asks the masters to vote for it in place of {0}.",
-                    "{1} 请求主节点投票，由它接替 {0}。",
+            Situation::Voting { victim, candidate } => self.explain_election(victim, candidate),
+            Situation::Promoting { victim, leader } => {
+                let text = localized(
+                    "{0} leads the failover of {1}, and promotes a replica.",
+                    "{0} 主持 {1} 的故障转移，正在提升一个从节点。",
                 );
-                let sentinel = localized(
-                    "{1} asks the other sentinels to let it lead the failover of {0}.",
-                    "{1} 请求其他哨兵投票，由它主持 {0} 的故障转移。",
-                );
-                about_two(self.cluster_or_sentinel(cluster, sentinel), victim, candidate)
+                self.after_state_of(victim, about_two(text, leader, victim))
             }
             Situation::Won { victim, winner } => about_two(
                 localized("{1} is now the master in place of {0}.", "{1} 接替 {0}，成为主节点。"),
@@ -114,30 +104,136 @@ impl Scene<'_> {
                 victim,
                 winner,
             ),
-            Situation::Unserved => self.explain_unserved(),
-            Situation::Restored => self.explain_restoration(),
+            Situation::Unserved => self.explain_unserved()?,
+            Situation::Restored => self.explain_restoration()?,
             Situation::TwoMasters => self.explain_two_masters(),
-            Situation::ReplicaDown(node) => about_one(
-                localized(
-                    "{0} is down. It is only a replica, so writes still succeed.",
-                    "{0} 宕机了。它是从节点，所以写入照常成功。",
-                ),
-                node,
-            ),
-            Situation::ShardLost(node) => self.explain_lost_master(node),
-            Situation::NoMajority { left, needed } => {
+            Situation::SpareMissing(node) => self.explain_missing_spare(node),
+            Situation::Idle(node) => {
                 let cluster = localized(
-                    "No replica can take over: it needs the votes of {1} masters, and can get {0}.",
-                    "没有从节点能接管：当选需要 {1} 个主节点的票，现在最多能得到 {0} 票。",
+                    "{0} has no slots and copies no master, so it cannot take over from one.",
+                    "{0} 没有槽，也不复制任何主节点，所以无法接替它们。",
                 );
                 let sentinel = localized(
-                    "No failover can begin: its leader needs the votes of {1} sentinels, and can \
-                     get {0}.",
-                    "故障转移无法开始：领头哨兵需要 {1} 票，现在最多能得到 {0} 票。",
+                    "{0} acts as a master and copies nobody, but the sentinels name another one.",
+                    "{0} 在充当主节点，不再复制别人，但哨兵认定的主节点不是它。",
                 );
-                self.localize(self.cluster_or_sentinel(cluster, sentinel), &[&left, &needed])
+                self.localize(self.cluster_or_sentinel(cluster, sentinel), &[&self.name(node)])
             }
+            Situation::BadLink(from, to) => self.explain_bad_link(from, to),
+            Situation::Unguarded { left, needed } => {
+                let text = localized(
+                    "Writes still succeed, but a failover would need {1} sentinels, and can get {0}.",
+                    "写入照常成功，但故障转移需要 {1} 个哨兵，现在最多只有 {0} 个。",
+                );
+                self.localize(text, &[&left, &needed])
+            }
+            Situation::ShardLost(node) => self.explain_lost_master(node),
+            Situation::NoMajority { victim, left, needed } => {
+                self.explain_missing_majority(victim, left, needed)
+            }
+        })
+    }
+
+    /// Puts what is wrong with a node, if anything is, before a sentence.
+    fn after_state_of(&self, node: usize, sentence: String) -> String {
+        match self.absence_of(node) {
+            Some(state) => self.localize(localized("{0}. {1}", "{0}。{1}"), &[&state, &sentence]),
+            None => sentence,
         }
+    }
+
+    fn explain_isolation(&self, master: usize) -> String {
+        let text = if self.is_refusing(master) {
+            localized("It has noticed, and refuses writes.", "它已经发现，于是拒绝写入。")
+        } else {
+            localized("It still acts as a master.", "它仍在充当主节点。")
+        };
+        self.after_state_of(master, self.localize(text, &[]))
+    }
+
+    fn explain_silence(&self, master: usize) -> String {
+        let text = if self.node(master).process == Process::Paused {
+            localized(
+                "{0}, but nobody suspects it yet. Writes to it get no reply.",
+                "{0}，但还没有节点怀疑它。发给它的写入得不到响应。",
+            )
+        } else {
+            localized(
+                "{0}, but nobody suspects it yet. Writes to it fail.",
+                "{0}，但还没有节点怀疑它。发给它的写入会失败。",
+            )
+        };
+        self.localize(text, &[&self.absence_of(master).unwrap_or_default()])
+    }
+
+    fn explain_suspicion(&self, master: usize) -> String {
+        let cluster = localized(
+            "{0}. It has been silent too long, so others suspect it (PFAIL).",
+            "{0}。它太久没有响应，其他节点怀疑它已下线（PFAIL）。",
+        );
+        let sentinel = localized(
+            "{0}. It has been silent too long, so a sentinel finds it down (SDOWN).",
+            "{0}。它太久没有响应，有哨兵认为它主观下线（SDOWN）。",
+        );
+        self.localize(self.cluster_or_sentinel(cluster, sentinel), &[&self.state_of(master)])
+    }
+
+    fn explain_election(&self, victim: usize, candidate: usize) -> String {
+        let cluster = localized(
+            "{1} asks the masters to vote for it in place of {0}.",
+            "{1} 请求主节点投票，由它接替 {0}。",
+        );
+        let sentinel = localized(
+            "{1} asks the other sentinels to let it lead the failover of {0}.",
+            "{1} 请求其他哨兵投票，由它主持 {0} 的故障转移。",
+        );
+        let text = self.cluster_or_sentinel(cluster, sentinel);
+        let request = self.localize(text, &[&self.name(victim), &self.name(candidate)]);
+        self.after_state_of(victim, request)
+    }
+
+    fn explain_missing_spare(&self, node: usize) -> String {
+        let text = if self.is_sentinel(node) {
+            localized(
+                "{0}. It is only a sentinel, so writes still succeed.",
+                "{0}。它是哨兵，所以写入照常成功。",
+            )
+        } else {
+            localized(
+                "{0}. It is only a replica, so writes still succeed.",
+                "{0}。它是从节点，所以写入照常成功。",
+            )
+        };
+        self.localize(text, &[&self.state_of(node)])
+    }
+
+    fn explain_bad_link(&self, from: usize, to: usize) -> String {
+        let slow_links = |host: usize| {
+            self.world.net.slow.keys().filter(|(sender, _)| sender.index() == host).count()
+        };
+        let slowest = if slow_links(to) > slow_links(from) { to } else { from };
+        let text = if self.is_cut(from, to) {
+            localized("The link between {0} and {1} is cut.", "{0} 和 {1} 之间的链路断开了。")
+        } else if slow_links(slowest) > 1 {
+            localized("The network of {2} is slow.", "{2} 的网络很慢。")
+        } else {
+            localized("The link between {0} and {1} is slow.", "{0} 和 {1} 之间的链路很慢。")
+        };
+        self.localize(text, &[&self.name(from), &self.name(to), &self.name(slowest)])
+    }
+
+    fn explain_missing_majority(&self, victim: usize, left: usize, needed: usize) -> String {
+        let cluster = localized(
+            "{2}. No replica can take over: it needs the votes of {1} masters, and can get {0}.",
+            "{2}。没有从节点能接管：当选需要 {1} 个主节点的票，现在最多能得到 {0} 票。",
+        );
+        let sentinel = localized(
+            "{2}. No failover can begin: its leader needs the votes of {1} sentinels, and can get \
+             {0}.",
+            "{2}。故障转移无法开始：领头哨兵需要 {1} 票，现在最多能得到 {0} 票。",
+        );
+        let state = self.describe_causes(None).unwrap_or_else(|| self.state_of(victim));
+        self.localize(self.cluster_or_sentinel(cluster, sentinel), &[&left, &needed, &state])
     }
 
     fn introduction(&self) -> String {
@@ -158,16 +254,31 @@ impl Scene<'_> {
     }
 
     fn explain_failure(&self, master: usize) -> String {
-        let name = self.name(master);
-        let cluster = localized(
-            "A majority of the masters agrees that {0} has failed (FAIL).",
-            "多数主节点达成一致：{0} 已下线（FAIL）。",
-        );
-        let sentinel = localized(
-            "Enough sentinels agree that {0} is down (ODOWN).",
-            "足够多的哨兵达成一致：{0} 客观下线（ODOWN）。",
-        );
-        self.localize(self.cluster_or_sentinel(cluster, sentinel), &[&name])
+        let is_back = self.absence_of(master).is_none() && self.nodes_apart_from(master).is_empty();
+        let text = if is_back {
+            self.cluster_or_sentinel(
+                localized(
+                    "{0}, but is still marked as failed (FAIL).",
+                    "{0}，但仍被标记为下线（FAIL）。",
+                ),
+                localized(
+                    "{0}, but still counts as down (ODOWN).",
+                    "{0}，但仍被判定为客观下线（ODOWN）。",
+                ),
+            )
+        } else {
+            self.cluster_or_sentinel(
+                localized(
+                    "{0}. A majority of the masters agrees that it has failed (FAIL).",
+                    "{0}。多数主节点达成一致：它已下线（FAIL）。",
+                ),
+                localized(
+                    "{0}. Enough sentinels agree that it has failed (ODOWN).",
+                    "{0}。足够多的哨兵达成一致：它客观下线（ODOWN）。",
+                ),
+            )
+        };
+        self.localize(text, &[&self.state_of(master)])
     }
 
     /// Returns the state of the election of each running replica of a cluster's master.
@@ -225,82 +336,12 @@ impl Scene<'_> {
                 "Time runs slowly now, because the votes take about a millisecond.",
                 "现在放慢了时间，因为投票只要大约一毫秒。",
             ),
-            Situation::Won { .. } => localized(
+            Situation::Won { .. } if self.service.cut_pairs.is_empty() => localized(
                 "Watch: the clients have to find the new master.",
                 "注意看：客户端还得找到新的主节点。",
             ),
             _ => return None,
         };
         Some(self.localize(text, &[]))
-    }
-
-    /// Returns the steps of an automatic failover, with a tick for those that are done.
-    pub(super) fn checklist(&self) -> Option<Figure> {
-        let failover = self.failover.as_ref().filter(|failover| !failover.is_manual)?;
-        // The steps describe a master that has gone silent, and a failover that was not forced.
-        let silence = failover.end_of(Phase::Silence);
-        let is_forced = failover.current.is_none_or(|phase| phase >= Phase::Votes)
-            && failover.end_of(Phase::Agreement).is_none();
-        if is_forced || silence == Some(failover.began) {
-            return None;
-        }
-        let victim = self.name(failover.victim);
-        let step = |at: Option<_>, text: Localized| {
-            let (label, ink) = match at {
-                Some(at) => (format!("✓ {:>7}", format_clock(self.relative(at))), Ink::Text),
-                None => (format!("· {:>7}", ""), Ink::Faint),
-            };
-            FigureRow { label, gauge: None, text: vec![self.span(text, &[&victim], ink)] }
-        };
-        let fault = localized("{0} stops answering", "{0} 不再响应");
-        let mut rows = vec![step(Some(failover.began), fault)];
-        for phase in USUAL_PHASES {
-            let end = failover.end_of(phase);
-            if end.is_some() || failover.current.is_some_and(|current| phase >= current) {
-                rows.push(step(end, self.end_of_phase(phase)));
-            }
-        }
-        if let Some(outage) = failover.outage {
-            let end = outage.is_over.then_some(outage.to);
-            rows.push(step(end, localized("writes succeed again", "恢复写入")));
-        }
-        Some(Figure { rows, lit: false })
-    }
-
-    /// Describes the end of one of the [`USUAL_PHASES`].
-    fn end_of_phase(&self, phase: Phase) -> Localized {
-        match phase {
-            Phase::Silence => self.cluster_or_sentinel(
-                localized(
-                    "no reply, so others suspect {0} (PFAIL)",
-                    "没有响应，其他节点怀疑 {0}（PFAIL）",
-                ),
-                localized(
-                    "no reply, so a sentinel finds {0} down (SDOWN)",
-                    "没有响应，一个哨兵认为 {0} 主观下线（SDOWN）",
-                ),
-            ),
-            Phase::Agreement => self.cluster_or_sentinel(
-                localized("most masters agree (FAIL)", "多数主节点认定下线（FAIL）"),
-                localized(
-                    "a quorum of sentinels agrees (ODOWN)",
-                    "达到 quorum，判定客观下线（ODOWN）",
-                ),
-            ),
-            Phase::ElectionDelay => self.cluster_or_sentinel(
-                localized(
-                    "after a delay, a replica asks for votes",
-                    "等待片刻后，一个从节点请求投票",
-                ),
-                localized(
-                    "a sentinel asks for votes, to be the leader",
-                    "一个哨兵请求投票，竞选领头哨兵",
-                ),
-            ),
-            _ => self.cluster_or_sentinel(
-                localized("the other masters elect it", "其他主节点选它当主节点"),
-                localized("the leader promotes a replica", "领头哨兵把一个从节点升为主节点"),
-            ),
-        }
     }
 }

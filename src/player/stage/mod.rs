@@ -9,9 +9,11 @@ mod actors;
 mod arrows;
 mod axis;
 mod blind;
+mod checklist;
 mod failover;
 mod figures;
 mod guide;
+mod harm;
 mod map;
 mod meters;
 mod outage;
@@ -24,6 +26,7 @@ mod writes;
 
 use std::fmt::Display;
 
+pub(crate) use guide::Guide;
 pub(crate) use pace::{look_ahead, rewind_to_vote, visible_time};
 pub(crate) use parts::*;
 pub(crate) use shards::successor;

@@ -1,9 +1,12 @@
 //! The state of the deployment in one word, from which the guide and the playback speed follow.
 
+use super::actors::is_leading;
 use super::{Scene, shards::Shard};
+use crate::base::{Id, SimTime};
 use crate::service::SHORTEST_OUTAGE;
-use crate::trace::phase::Phase;
-use crate::world::probe::view::Process;
+use crate::trace::{CantFailover, HostId};
+use crate::world::probe::sentinels::GroupView;
+use crate::world::probe::view::{Opinion, Process};
 
 /// The numbers are nodes.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -23,6 +26,11 @@ pub(crate) enum Situation {
     Voting {
         victim: usize,
         candidate: usize,
+    },
+    /// A sentinel has been elected, and is promoting a replica.
+    Promoting {
+        victim: usize,
+        leader: usize,
     },
     /// A replica has been promoted, but no write has reached it yet.
     Won {
@@ -44,15 +52,58 @@ pub(crate) enum Situation {
     Restored,
     /// Two masters accept writes to the same keys.
     TwoMasters,
-    /// Only replicas are down. This one went down last.
-    ReplicaDown(usize),
+    /// Writes have been lost without an outage.
+    Damaged,
+    /// Only replicas or sentinels are down, frozen or cut off. This one went last.
+    SpareMissing(usize),
+    /// This server runs as a master, but gets no writes.
+    Idle(usize),
+    /// Only links are cut or slow, such as this one.
+    BadLink(usize, usize),
+    /// The master works, but too few sentinels are left to replace it.
+    Unguarded {
+        left: usize,
+        needed: usize,
+    },
     /// This master is down or cut off, and nothing can replace it.
     ShardLost(usize),
     /// Too few masters or sentinels are running to elect anyone.
     NoMajority {
+        victim: usize,
         left: usize,
         needed: usize,
     },
+}
+
+impl Situation {
+    /// Returns the master that is being replaced, or would have to be.
+    pub(super) fn victim(self) -> Option<usize> {
+        match self {
+            Situation::CutOff(victim)
+            | Situation::Silent(victim)
+            | Situation::Suspected(victim)
+            | Situation::Failed(victim)
+            | Situation::Voting { victim, .. }
+            | Situation::Promoting { victim, .. }
+            | Situation::ShardLost(victim)
+            | Situation::NoMajority { victim, .. } => Some(victim),
+            _ => None,
+        }
+    }
+
+    /// Whether writes are served, and nothing is under way.
+    pub fn is_calm(self) -> bool {
+        matches!(
+            self,
+            Situation::Healthy
+                | Situation::Restored
+                | Situation::Damaged
+                | Situation::SpareMissing(_)
+                | Situation::Idle(_)
+                | Situation::BadLink(..)
+                | Situation::Unguarded { .. }
+        )
+    }
 }
 
 impl Scene<'_> {
@@ -75,44 +126,87 @@ impl Scene<'_> {
         }
         let failover = self.failover.as_ref()?;
         let victim = failover.victim;
-        let Some(winner) = failover.winner else { return Some(self.voting(victim)) };
+        let Some(winner) = failover.winner else { return self.election(victim) };
         // The other nodes need a moment to learn of the promotion.
         let is_spreading = self.now() < failover.last_phase_end() + SHORTEST_OUTAGE;
         (is_spreading && self.is_down()).then_some(Situation::Won { victim, winner })
     }
 
     fn served_situation(&self) -> Situation {
-        let gone = (0..self.node_count()).filter(|&node| {
-            !self.is_responsive(node)
-                && self.successor(node).is_none()
-                && self.shard_of(node).is_some_and(|shard| shard.master != node)
-        });
-        let last_gone = gone.filter_map(|node| Some((self.fault_time(node)?, node))).max();
-        let promoted = self.failover.as_ref().map(|failover| failover.last_phase_end());
-        if let Some((_, node)) = last_gone.filter(|(at, _)| Some(*at) > promoted) {
-            return Situation::ReplicaDown(node);
+        let failover = self.failover.as_ref();
+        let promoted = failover.map(|failover| failover.last_phase_end());
+        if let Some(weakness) = self.weakness_since(promoted) {
+            return weakness;
         }
-        let Some(failover) = &self.failover else {
-            let was_down = !self.account.outages.is_empty();
-            return if was_down { Situation::Restored } else { Situation::Healthy };
+        let Some((failover, winner)) = failover.and_then(|it| Some((it, it.winner?))) else {
+            if !self.account.outages.is_empty() {
+                return Situation::Restored;
+            }
+            if let Some(node) = (0..self.node_count()).find(|&node| self.is_idle(node)) {
+                return Situation::Idle(node);
+            }
+            return if self.loss().is_some() { Situation::Damaged } else { Situation::Healthy };
         };
         let victim = failover.victim;
-        match failover.winner {
-            None => self.voting(victim),
-            Some(winner) if failover.current.is_some() => Situation::Won { victim, winner },
-            Some(winner)
-                if !failover.is_manual && self.is_responsive(victim) && !self.is_master(victim) =>
-            {
-                Situation::Returned { victim, winner }
-            }
-            Some(winner) => Situation::Recovered { victim, winner },
+        let is_master = self.is_master(winner);
+        let is_back = self.is_responsive(victim) && !self.is_master(victim);
+        if is_master && failover.current.is_some() {
+            Situation::Won { victim, winner }
+        } else if is_master && is_back && !failover.is_manual {
+            Situation::Returned { victim, winner }
+        } else {
+            Situation::Recovered { victim, winner }
         }
     }
 
+    /// Returns what is wrong although writes are served, unless it is older than the promotion.
+    fn weakness_since(&self, promoted: Option<SimTime>) -> Option<Situation> {
+        if self.world.plan.has_sentinels()
+            && let Some((left, needed)) = self.missing_majority()
+        {
+            return Some(Situation::Unguarded { left, needed });
+        }
+        let spares = (0..self.node_count()).filter(|&node| self.is_spare(node));
+        let last_gone = spares.filter_map(|node| Some((self.fault_time(node)?, node))).max();
+        if let Some((_, node)) = last_gone.filter(|(at, _)| Some(*at) > promoted) {
+            return Some(Situation::SpareMissing(node));
+        }
+        let net = &self.world.net;
+        let mut links = Vec::new();
+        for (link, fact) in &net.cuts {
+            if self.timeline.record().get(fact.index()).map(|event| event.at) > promoted {
+                links.push(link);
+            }
+        }
+        if promoted.is_none() {
+            links.extend(net.slow.keys());
+        }
+        links.first().map(|(from, to)| Situation::BadLink(from.index(), to.index()))
+    }
+
+    /// Whether a master is left out of a deployment that works without it.
+    fn is_idle(&self, node: usize) -> bool {
+        let writers = &self.service.writers;
+        let is_left_out = if self.is_cluster() {
+            self.shard_of(node).is_none()
+        } else {
+            self.world.plan.has_sentinels() && self.watchers_of(node).is_empty()
+        };
+        is_left_out && self.is_responsive(node) && self.is_master(node) && !writers.is_empty()
+    }
+
+    /// Whether a node is a sentinel or a replica. A replaced master is neither until it rejoins.
+    fn is_spare(&self, node: usize) -> bool {
+        let follows = self.shard_of(node).is_some_and(|shard| shard.master != node);
+        let has_rejoined = self.successor(node).is_none() || self.master_of(node).is_some();
+        self.is_sentinel(node) || follows && has_rejoined
+    }
+
+    /// Reads the step of a failover from what the nodes think now. Its history would mislead,
+    /// because suspicions are withdrawn and elections expire.
     fn shard_situation(&self, shard: &Shard) -> Option<Situation> {
-        let (left, voters) = self.voter_counts();
-        if left * 2 <= voters && voters > 1 {
-            return Some(Situation::NoMajority { left, needed: voters / 2 + 1 });
+        if let Some((left, needed)) = self.missing_majority() {
+            return Some(Situation::NoMajority { victim: shard.master, left, needed });
         }
         let Some(failover) = &self.failover else {
             let master = shard.master;
@@ -125,20 +219,64 @@ impl Scene<'_> {
             };
         };
         let victim = failover.victim;
-        Some(match failover.current {
-            Some(Phase::Silence) if self.is_responsive(victim) => Situation::CutOff(victim),
-            Some(Phase::Silence) => Situation::Silent(victim),
-            _ if self.is_down() && self.obstacle(victim).is_some() => Situation::ShardLost(victim),
-            Some(Phase::Agreement) => Situation::Suspected(victim),
-            Some(Phase::ElectionDelay) => Situation::Failed(victim),
-            _ => self.voting(victim),
+        let verdict = self.verdict_on(victim);
+        if verdict != Opinion::Fine && self.is_down() && self.obstacle(victim).is_some() {
+            return Some(Situation::ShardLost(victim));
+        }
+        self.election(victim).or(match verdict {
+            Opinion::Failed => Some(Situation::Failed(victim)),
+            Opinion::Suspected => Some(Situation::Suspected(victim)),
+            _ if !self.is_responsive(victim) => Some(Situation::Silent(victim)),
+            _ => self.is_cut_off(victim).then_some(Situation::CutOff(victim)),
         })
     }
 
-    fn voting(&self, victim: usize) -> Situation {
-        let request = self.latest_request_about(victim);
-        let candidate = request.map_or(victim, |(candidate, _)| candidate);
-        Situation::Voting { victim, candidate }
+    /// Returns the worst that a running node thinks of a master.
+    fn verdict_on(&self, master: usize) -> Opinion {
+        let mut opinions = Vec::new();
+        for node in (0..self.node_count()).filter(|&node| self.is_responsive(node)) {
+            opinions.push(self.opinion(node, master));
+        }
+        for (_, group) in self.watchers_of(master) {
+            opinions.extend(group.master.s_down.then_some(Opinion::Suspected));
+            opinions.extend(group.master.o_down.then_some(Opinion::Failed));
+        }
+        let mut verdicts = [Opinion::Failed, Opinion::Suspected].into_iter();
+        verdicts.find(|verdict| opinions.contains(verdict)).unwrap_or(Opinion::Fine)
+    }
+
+    /// Returns the running sentinels that name this master, with what they know of it.
+    fn watchers_of(&self, master: usize) -> Vec<(usize, GroupView)> {
+        let mut watchers = Vec::new();
+        for view in self.world.sentinel_views() {
+            let sentinel = view.host.index();
+            for group in view.groups {
+                if self.is_responsive(sentinel) && group.master.name == self.name(master) {
+                    watchers.push((sentinel, group));
+                }
+            }
+        }
+        watchers
+    }
+
+    /// Returns the election that is under way, or the promotion that follows a sentinel's.
+    fn election(&self, victim: usize) -> Option<Situation> {
+        let watchers = self.watchers_of(victim);
+        if let Some(&(leader, _)) = watchers.iter().find(|(_, group)| is_leading(group)) {
+            return Some(Situation::Promoting { victim, leader });
+        }
+        if let Some(&(candidate, _)) = watchers.iter().find(|(_, group)| group.in_failover) {
+            return Some(Situation::Voting { victim, candidate });
+        }
+        let failover = self.failover.as_ref()?;
+        let (candidate, asked) = self.latest_request_about(victim)?;
+        let election = &self.world.bus(HostId::new(candidate))?.election;
+        let is_open = asked >= failover.began
+            && election.sent
+            && election.cant != Some(CantFailover::Expired)
+            && self.is_responsive(candidate)
+            && !self.is_master(candidate);
+        is_open.then_some(Situation::Voting { victim, candidate })
     }
 
     /// Returns the nodes that have a vote: the sentinels, or the masters that own slots.
@@ -149,8 +287,8 @@ impl Scene<'_> {
         (0..self.node_count()).filter(has_vote).collect()
     }
 
-    /// Returns how many voters can take part in an election, and how many there are.
-    fn voter_counts(&self) -> (usize, usize) {
+    /// If too few voters can take part in an election, returns how many can, and how many must.
+    fn missing_majority(&self) -> Option<(usize, usize)> {
         let electorate = self.voting_nodes();
         let present = |side: &Vec<usize>| {
             electorate
@@ -158,6 +296,8 @@ impl Scene<'_> {
                 .filter(|node| side.contains(node) && self.is_responsive(**node))
                 .count()
         };
-        (self.sides.iter().map(present).max().unwrap_or(0), electorate.len())
+        let left = self.sides.iter().map(present).max().unwrap_or(0);
+        let needed = electorate.len() / 2 + 1;
+        (left < needed && electorate.len() > 1).then_some((left, needed))
     }
 }

@@ -51,6 +51,12 @@ impl AtRisk {
         self.by_master.values().map(WriteSet::len).sum()
     }
 
+    /// Returns the master with the most such writes, and their number.
+    pub fn largest(&self) -> Option<(usize, u64)> {
+        let counts = self.by_master.iter().map(|(&master, writes)| (master, writes.len()));
+        counts.filter(|(_, count)| *count > 0).max_by_key(|(_, count)| *count)
+    }
+
     fn contains(&self, client: HostId, key: u32, number: u32) -> bool {
         self.by_master.values().any(|writes| writes.contains(client, key, number))
     }

@@ -10,7 +10,7 @@ table! {
         "Steps are ordered by time. The text comes first, then the action. Expectations are checked after everything that happens at that time.";
     at: Option<Spanned<Time>> = TIME, "required without `after`, otherwise the previous step's time", "The time, counted from the moment the cluster is formed.";
     after: Option<Spanned<After>> = "table", "none", "An event to wait for, from `at` on; see `after`.";
-    say: Option<Spanned<Translatable>> = TRANSLATABLE, "none", "A comment for the reader. Like `title`, one text or one per language.";
+    say: Option<Spanned<Translatable>> = TRANSLATABLE, "none", "A comment for the reader, shown until the deployment changes, but for at least 2 s. Like `title`, one text or one per language.";
     r#do: Option<Spanned<Do>> = "one action", "none", "The action; see `do`.";
     expect: Option<Spanned<Expect>> = "expectations", "none", "Conditions that must hold; see `expect`.";
     ask: Option<Spanned<Ask>> = "table", "none", "A question for the reader; see `ask`.";

@@ -36,13 +36,13 @@ use crate::world::probe::view::{ClusterView, Observer};
 use crate::world::{plan::Plan, timeline::Timeline};
 
 pub use crate::player::accounts::{Accounts, Takeover};
+pub use crate::player::landmarks::is_landmark;
 pub use crate::player::panels::Details;
 pub use crate::scenario::lesson::shown::SPEEDS;
 pub use actions::{Future, Row, merged};
 pub use events::Filter;
 pub use messages::{Msg, press, update};
 pub use overlay::{Ask, Overlay};
-pub use time::is_landmark;
 pub use totals::Totals;
 
 use advice::AdviceState;

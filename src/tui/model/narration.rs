@@ -1,12 +1,11 @@
 //! The scenario's narration, and the time that the user has had to read it.
 
-use super::{Model, is_landmark};
+use super::Model;
 use crate::base::Dur;
+use crate::player::narration;
 use crate::scenario::lesson::text::reading_time;
-use crate::trace::Fact;
 
-/// Minimum simulated time for which narration stays visible. Also the wall-clock playback time
-/// after which a note disappears.
+/// The wall-clock playback time after which a note disappears.
 pub(super) const MIN_READING_TIME: Dur = Dur::secs(5);
 
 #[derive(Default)]
@@ -29,19 +28,8 @@ impl Model {
         }
     }
 
-    /// Returns the latest narration, unless it has timed out and a landmark event has happened
-    /// since.
     fn current_narration(&self) -> Option<String> {
-        let past = self.past();
-        let (i, text) = past.iter().enumerate().rev().find_map(|(i, e)| match &e.fact {
-            Fact::Say { text } => Some((i, text)),
-            _ => None,
-        })?;
-        let at = past[i].at;
-        let is_old = || past[i..].iter().any(|e| e.at > at && is_landmark(&e.fact));
-        if self.now() >= at + MIN_READING_TIME && is_old() {
-            return None;
-        }
+        let (at, text) = narration::current(&self.timeline, &self.accounts)?;
         Some(self.marked(at, self.translated(text).to_string()))
     }
 

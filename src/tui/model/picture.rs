@@ -4,7 +4,7 @@ use super::{Model, REAL_TIME, is_landmark};
 use crate::base::{Dur, Id, SimTime};
 use crate::player::path;
 use crate::player::speed::Speed;
-use crate::player::stage::{self, Exchange, Moment, ReplyLine, Scene, Situation, Stage};
+use crate::player::stage::{self, Exchange, Moment, ReplyLine, Scene, Stage};
 use crate::trace::HostId;
 use crate::tui::{panel::Panel, theme::Ink};
 use crate::world::{plan::Action, probe::view::Observer};
@@ -16,7 +16,8 @@ const IDLE_SPEED: Speed = Speed::times(5);
 pub(super) struct Picture {
     /// Whether the user wants the stage rather than the details.
     is_wanted: bool,
-    situation: Situation,
+    /// See [`Scene::lesson`].
+    lesson: Option<&'static str>,
     /// The playback speed that suits the situation.
     speed: Speed,
 }
@@ -25,7 +26,7 @@ impl Model {
     /// Starts the player with the stage shown.
     pub(crate) fn with_stage(mut self) -> Model {
         let speed = Speed::REAL_TIME;
-        self.picture = Some(Picture { is_wanted: true, situation: Situation::Forming, speed });
+        self.picture = Some(Picture { is_wanted: true, lesson: None, speed });
         self
     }
 
@@ -93,8 +94,9 @@ impl Model {
         stage
     }
 
-    pub(crate) fn situation(&self) -> Situation {
-        self.picture.as_ref().map_or(Situation::Forming, |picture| picture.situation)
+    /// Returns the name of the lesson about what has just happened.
+    pub(crate) fn lesson_on_the_run(&self) -> Option<&'static str> {
+        self.picture.as_ref()?.lesson
     }
 
     /// Returns the title in several lengths, the longest first.
@@ -124,13 +126,13 @@ impl Model {
         self.is_split() && master.is_some_and(|of| world.is_cut_between(HostId::new(node), of))
     }
 
-    /// Works out the situation, and the speed that suits it.
+    /// Works out the lesson and the speed that suit the situation.
     pub(super) fn update_picture(&mut self) {
         if self.picture.is_none() || self.nodes() > stage::MAX_NODES {
             return;
         }
         let scene = self.scene();
-        let situation = scene.situation;
+        let lesson = scene.lesson();
         let ordinary = if self.is_quiet() { IDLE_SPEED } else { Speed::REAL_TIME };
         // The speed would give away what a blind stage hides.
         let mut speed =
@@ -141,7 +143,7 @@ impl Model {
             speed = Speed::times(factor);
         }
         if let Some(picture) = &mut self.picture {
-            picture.situation = situation;
+            picture.lesson = lesson;
             picture.speed = speed;
         }
     }

@@ -3,9 +3,9 @@
 
 use super::{Model, narration::MIN_READING_TIME};
 use crate::base::{Dur, Id, SimTime};
+use crate::player::landmarks::{is_election, is_failure, is_landmark};
 use crate::player::stage::{look_ahead, rewind_to_vote};
 use crate::player::text::parse_time;
-use crate::trace::sentinel::Kind as Sentinel;
 use crate::trace::{Event, Fact, FactId, HostId};
 use crate::tui::console;
 use crate::tui::words::{Localized, localized};
@@ -506,52 +506,4 @@ fn changed_opinion(event: &Event) -> Option<(crate::trace::NodeId, Opinion)> {
         Fact::PfailCleared { node } | Fact::FailCleared { node, .. } => Some((node, Opinion::Fine)),
         _ => None,
     }
-}
-
-/// Returns whether an event is a landmark: a key event for following the run.
-pub fn is_landmark(fact: &Fact) -> bool {
-    is_failure(fact)
-        || is_election(fact)
-        || matches!(
-            fact,
-            Fact::Formed
-                | Fact::Begun
-                | Fact::Started { .. }
-                | Fact::Resumed
-                | Fact::LinkHealed { .. }
-                | Fact::Command { .. }
-                | Fact::Say { .. }
-                | Fact::StateChanged { .. }
-        )
-}
-
-fn is_fault(fact: &Fact) -> bool {
-    matches!(
-        fact,
-        Fact::Killed
-            | Fact::Exited { .. }
-            | Fact::Crashed
-            | Fact::Paused
-            | Fact::Busy { .. }
-            | Fact::LinkCut { .. }
-            | Fact::ClockJumped { .. }
-    )
-}
-
-/// Returns whether an event is a fault, a detected failure or an election.
-fn is_failure(fact: &Fact) -> bool {
-    is_fault(fact)
-        || matches!(fact, Fact::FailQuorum { .. } | Fact::ElectionStarted { .. })
-        || matches!(fact, Fact::ElectionWon { .. } | Fact::Promoted { .. })
-        || is_sentinel_event(fact, &[Sentinel::Odown, Sentinel::Switch])
-}
-
-/// Whether an event is an election or its result.
-fn is_election(fact: &Fact) -> bool {
-    matches!(fact, Fact::ElectionStarted { .. } | Fact::ElectionWon { .. } | Fact::Promoted { .. })
-        || is_sentinel_event(fact, &[Sentinel::TryFailover, Sentinel::Elected])
-}
-
-fn is_sentinel_event(fact: &Fact, kinds: &[Sentinel]) -> bool {
-    matches!(fact, Fact::Sentinel(told) if kinds.contains(&told.event))
 }

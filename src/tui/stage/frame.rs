@@ -4,7 +4,7 @@ use ratatui::layout::Rect;
 
 use super::{Canvas, columns};
 use crate::base::localized;
-use crate::player::stage::{Scene, Situation, Span, Stage, format_clock};
+use crate::player::stage::{Guide, Scene, Situation, Span, Stage, format_clock};
 use crate::tui::lesson::wrap::wrap;
 use crate::tui::model::{Model, Overlay};
 use crate::tui::{theme::Ink, view::advice, view::shorten};
@@ -12,13 +12,34 @@ use crate::tui::{theme::Ink, view::advice, view::shorten};
 /// The rows of the guide. Lessons have their own texts instead.
 const GUIDE_ROWS: u16 = 3;
 
-/// Returns the rows of the guide. Advice may take up to `most`.
-pub(super) fn guide_rows(m: &Model, width: u16, most: u16) -> u16 {
+/// Returns the lines of the advice or, if there is none, of the caption. Advice may take up to
+/// `most` rows.
+pub(super) fn guide_lines(m: &Model, width: u16, most: u16) -> Vec<Span> {
     if m.muted {
-        return 0;
+        return Vec::new();
     }
-    let advice = advice::lines(m, text_width(width), usize::from(most));
-    GUIDE_ROWS.max(advice.len() as u16)
+    let width = text_width(width);
+    let rows = usize::from(GUIDE_ROWS);
+    let wrapped = |sentence: Span| {
+        let lines = wrap(&sentence.text.replace('`', ""), width).into_iter();
+        Vec::from_iter(lines.map(|line| Span::new(line, sentence.ink)))
+    };
+    let (facts, hints) = sentences(m);
+    let mut lines = advice::lines(m, width, usize::from(most).max(rows));
+    lines.extend(facts.into_iter().flat_map(wrapped));
+    // A long caption may take one more row for a hint. A hint is left out rather than cut off.
+    let rows = rows.max(usize::from(most).min(lines.len() + 1));
+    for hint in hints.into_iter().map(wrapped) {
+        if lines.len() + hint.len() <= rows {
+            lines.extend(hint);
+        }
+    }
+    lines
+}
+
+/// Returns the rows that the stage leaves for these lines.
+pub(super) fn guide_rows(m: &Model, lines: &[Span], most: u16) -> u16 {
+    if m.muted { 0 } else { (lines.len() as u16).min(most).max(GUIDE_ROWS) }
 }
 
 /// Returns the columns that the guide's margin leaves free.
@@ -59,44 +80,37 @@ pub(super) fn header(m: &Model, stage: &Stage, canvas: &mut Canvas<'_>, area: Re
     }
 }
 
-/// Draws the advice or the scenario's narration. If there is neither, explains the situation.
-pub(super) fn guide(m: &Model, canvas: &mut Canvas<'_>, area: Rect) {
+pub(super) fn guide(lines: &[Span], canvas: &mut Canvas<'_>, area: Rect) {
     if area.height == 0 {
         return;
     }
-    let mut lines = advice::lines(m, text_width(area.width), usize::from(area.height));
-    for sentence in sentences(m) {
-        let wrapped = wrap(&sentence.text, text_width(area.width));
-        // Leave out a later sentence instead of cutting it off.
-        if lines.is_empty() || lines.len() + wrapped.len() <= usize::from(area.height) {
-            lines.extend(wrapped.into_iter().map(|line| Span::new(line, sentence.ink)));
-        }
-    }
-    // A long narration grows upwards.
+    // A long caption grows upwards.
     let top = area.bottom().saturating_sub((lines.len() as u16).max(area.height));
-    for (y, line) in (top..).zip(&lines) {
+    for (y, line) in (top..).zip(lines) {
         canvas.repeat(area.x, y, ' ', area.width, Ink::Text);
         canvas.sign(area.x, y, '┃', Ink::Voice);
         canvas.text(area.x + 2, y, &line.text, line.ink);
     }
 }
 
-fn sentences(m: &Model) -> Vec<Span> {
+/// Returns the sentences that have to be shown, and those that are shown if there is room.
+fn sentences(m: &Model) -> (Vec<Span>, Vec<Span>) {
     if m.has_advice() {
-        return Vec::new();
-    }
-    if let Some(said) = m.narration() {
-        return vec![Span::new(said.replace('`', ""), Ink::Voice)];
+        return (Vec::new(), Vec::new());
     }
     let scene = m.scene();
-    if scene.situation == Situation::Healthy && !m.is_sandbox() {
-        return Vec::new();
+    let Guide { mut facts, hint } = scene.guide(m.narration());
+    if m.narration().is_some() {
+        return (facts, Vec::new());
     }
-    let mut sentences = scene.guide();
-    let next = invitation(m, &scene);
-    let invitations = next.into_iter().chain(offer(m, scene.situation));
-    sentences.extend(invitations.map(|text| Span::new(text, Ink::Voice)));
-    sentences
+    if scene.situation == Situation::Healthy && !m.is_sandbox() {
+        // Only a sandbox introduces itself.
+        facts.remove(0);
+        return (facts, Vec::new());
+    }
+    let invitations = invitation(m, &scene).into_iter().chain(offer(m, &scene));
+    let hints = hint.into_iter().chain(invitations.map(|text| Span::new(text, Ink::Voice)));
+    (facts, hints.collect())
 }
 
 fn invitation(m: &Model, scene: &Scene<'_>) -> Option<String> {
@@ -105,10 +119,11 @@ fn invitation(m: &Model, scene: &Scene<'_>) -> Option<String> {
             "Press H to rehearse remedies, and see what to do.",
             "按 H 演练各种办法，看看该怎么做。",
         ),
-        Situation::Healthy | Situation::Restored => {
+        _ if scene.lesson().is_some() => return None,
+        Situation::Healthy | Situation::Restored | Situation::Damaged => {
             localized("Press K to kill a master.", "按 K 杀死一个主节点。")
         }
-        Situation::ReplicaDown(_) => localized(
+        situation if situation.is_calm() => localized(
             "Now select a master with the arrow keys, and press K.",
             "再用方向键选一个主节点，按 K。",
         ),
@@ -119,26 +134,25 @@ fn invitation(m: &Model, scene: &Scene<'_>) -> Option<String> {
 
 /// Returns a sentence suggesting the lesson that Enter opens. Returns `None` if there is no such
 /// lesson, or while the cluster is forming or has a failure that needs the user's attention.
-fn offer(m: &Model, situation: Situation) -> Option<String> {
+fn offer(m: &Model, scene: &Scene<'_>) -> Option<String> {
     let offer = m.offer()?;
-    let text = match situation {
-        Situation::Recovered { .. } | Situation::Returned { .. } => localized(
+    let text = if scene.lesson().is_some() {
+        localized(
             "Press Enter to see why in lesson {0}, or l to begin with lesson 1.",
             "按 Enter 到第 {0} 课看看为什么，或者按 l 从第 1 课学起。",
-        ),
-        Situation::Healthy | Situation::Restored | Situation::ReplicaDown(_)
-            if m.navigation.offers.has_begun =>
-        {
-            localized(
-                "Or press Enter to continue with lesson {0}, “{1}”.",
-                "或者按 Enter 继续学习第 {0} 课《{1}》。",
-            )
-        }
-        Situation::Healthy | Situation::Restored | Situation::ReplicaDown(_) => localized(
+        )
+    } else if !scene.situation.is_calm() {
+        return None;
+    } else if m.navigation.offers.has_begun {
+        localized(
+            "Or press Enter to continue with lesson {0}, “{1}”.",
+            "或者按 Enter 继续学习第 {0} 课《{1}》。",
+        )
+    } else {
+        localized(
             "Or press Enter to start lesson {0}, “{1}”.",
             "或者按 Enter 从头学起，第 {0} 课《{1}》。",
-        ),
-        _ => return None,
+        )
     };
     Some(text.with(m.lang, &[&offer.lesson.number.unwrap_or(0), &offer.lesson.title.get(m.lang)]))
 }

@@ -4,7 +4,7 @@
 use ratatui::layout::Rect;
 
 use super::{Line, cast::Cast, figure, frame, map, transcript};
-use crate::player::stage::Stage;
+use crate::player::stage::{Span, Stage};
 use crate::tui::model::{Ask, Model, Overlay};
 use crate::tui::panel::Panel;
 
@@ -33,6 +33,7 @@ pub(super) struct Layout {
     /// The rows of the latest command and its reply that do not fit.
     pub overflow: u16,
     pub guide: Rect,
+    pub guide_lines: Vec<Span>,
 }
 
 impl Layout {
@@ -47,8 +48,9 @@ impl Layout {
         let shared = footer.saturating_sub(top + TIMELINE_ROWS + 2 * air);
         let for_reply =
             if stage.transcript.last().is_some_and(|e| e.is_fresh) { REPLY_ROWS } else { 0 };
-        let guide_rows =
-            frame::guide_rows(m, width, shared.saturating_sub(FEWEST_CAST_ROWS + for_reply));
+        let for_guide = shared.saturating_sub(FEWEST_CAST_ROWS + for_reply);
+        let guide_lines = frame::guide_lines(m, width, for_guide);
+        let guide_rows = frame::guide_rows(m, &guide_lines, for_guide);
         let bottom = footer.saturating_sub(guide_rows);
         let spare = shared.saturating_sub(guide_rows);
 
@@ -86,6 +88,7 @@ impl Layout {
             notes,
             note_lines: note_lines(m, stage, notes, is_tight),
             guide: Rect { y: bottom, height: guide_rows, ..page },
+            guide_lines,
         }
     }
 }

@@ -39,7 +39,7 @@ pub(super) fn draw(m: &Model, buffer: &mut Buffer) {
     layout.cast.draw(m, &stage, &mut canvas);
     axis::draw(&stage.timeline, &mut canvas, layout.timeline);
     canvas.lines(layout.notes, &layout.note_lines);
-    frame::guide(m, &mut canvas, layout.guide);
+    frame::guide(&layout.guide_lines, &mut canvas, layout.guide);
 }
 
 /// Returns how far the transcript must scroll to show the beginning of the latest command.

@@ -3,10 +3,6 @@
 
 // ---- the guide ---------------------------------------------------------------------------------
 
-/** The lesson that is offered after a failover in a cluster, and in a deployment with sentinels. */
-const FAILOVER_LESSON = 18;
-const SENTINEL_LESSON = 13;
-
 /** Says what is happening, and offers a lesson. */
 function drawGuide() {
   const box = $("guide");
@@ -25,7 +21,7 @@ function drawGuide() {
   );
   const finished = finishedLessons();
   const next = info.lessons.findIndex((name) => !finished.includes(name)) + 1;
-  const key = [view.canRun, next, view.hasFailedOver, info.name, frame.hasTrouble, frame.situation];
+  const key = [view.canRun, next, view.lessonOnRun, info.name, frame.hasTrouble, frame.situation];
   render(inside(box, ".acts"), key, () => (view.canRun ? offers(next) : []));
 }
 
@@ -34,7 +30,7 @@ function drawGuide() {
  * @param {number} next The first unfinished lesson, or 0.
  */
 function offers(next) {
-  const { lesson, lessons, cluster, sentinels } = view.info;
+  const { lesson, lessons } = view.info;
   const offer = (/** @type {string} */ word, /** @type {number} */ order) =>
     button(say(word, order), () => choose(lessons[order - 1]));
   const restart = async () =>
@@ -43,9 +39,7 @@ function offers(next) {
   if (lesson) {
     all.push(button(say("thisLesson"), restart));
   } else {
-    if (view.hasFailedOver && (cluster || sentinels)) {
-      all.push(offer("failoverLesson", cluster ? FAILOVER_LESSON : SENTINEL_LESSON));
-    }
+    if (view.lessonOnRun) all.push(offer("lessonOnRun", lessons.indexOf(view.lessonOnRun) + 1));
     if (next) all.push(offer("startLesson", next));
   }
   if (view.frame.hasTrouble) {

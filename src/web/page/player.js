@@ -45,7 +45,8 @@ const view = {
   /** Where playback stops: at the next stop of a lesson, or at the end of a command. */
   goal: /** @type {Goal | null} */ (null),
   /** Whether the reader has seen a failover in this run. */
-  hasFailedOver: false,
+  /** The lesson about the latest failover or loss that the reader has seen. */
+  lessonOnRun: "",
   /** Whether the run is computed to its end, and whether the clients' writes are counted. */
   done: false,
   counted: false,
@@ -109,7 +110,7 @@ function openRun(place) {
 /** Starts a run from its beginning. @param {Info} info */
 function begin(info) {
   Object.assign(view, { t: 0, as: -1, node: -1, playing: false, goal: null });
-  Object.assign(view, { formed: false, hasFailedOver: false, chart: { ...EMPTY } });
+  Object.assign(view, { formed: false, lessonOnRun: "", chart: { ...EMPTY } });
   printText("");
   setInfo(info);
   work(100);
@@ -174,7 +175,7 @@ function loadFrame(since) {
   view.frame = ask({ do: "see", t, since, node, as, speed: view.speed });
   if (since != null && view.frame.t > since && (view.live ? view.frame.t < t : pace() < before))
     view.t = view.frame.t;
-  view.hasFailedOver ||= view.frame.situation === "recovered";
+  view.lessonOnRun = view.frame.lesson ?? view.lessonOnRun;
   view.version++;
   // Frames of large deployments are slow, so they leave time for input.
   const took = performance.now() - begin;

@@ -106,7 +106,9 @@ interface Frame {
   card: Card | null;
   /** What is going on. Empty in a lesson. */
   guide: Span[];
-  situation: "calm" | "recovered" | "stuck" | "";
+  situation: "calm" | "stuck" | "";
+  /** The name of the lesson about what has just happened. */
+  lesson: string | null;
   /** Whether the page offers to rehearse remedies. */
   hasTrouble: boolean;
   /** The advice that the reader has asked for, until it expires. */

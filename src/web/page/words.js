@@ -41,7 +41,7 @@ const WORDS = {
   invite: ["Select a master and kill it.", "点一个主节点，杀死它试试。"],
   isRecording: ["This is a recording. Press ▶ to play it.", "这是一段录像，点 ▶ 播放。"],
   startLesson: ["Start lesson {0}", "开始第 {0} 课"],
-  failoverLesson: ["Lesson {0} explains this", "第 {0} 课详解这个过程"],
+  lessonOnRun: ["Lesson {0} explains this", "第 {0} 课详解这个过程"],
   thisLesson: ["Start this lesson", "开始这一课"],
   allLessons: ["All lessons", "全部课程"],
   lesson: ["Lesson", "课程"],

@@ -1,0 +1,108 @@
+//! The captions about the clients' writes: those that are lost, at risk or stuck.
+
+use super::{Cue, Scene, Span};
+use crate::base::{Dur, SimTime, localized};
+use crate::check::Cause;
+use crate::explain::outage::why_stuck;
+use crate::player::panels::Ink;
+use crate::redis::tools::clients::ClientSpec;
+
+/// For this long, harm that is over is still news.
+const RECENT: Dur = Dur::secs(10);
+
+impl Scene<'_> {
+    pub(super) fn harm(&self) -> Vec<Span> {
+        let mut sentences = Vec::new();
+        if let Some((cause, count)) = self.loss() {
+            let total = self.accounts.at(self.now()).map_or(count, |ledger| ledger.lost);
+            let text = if total == count {
+                localized("Lost: {0}. The cause: {1}.", "丢失了 {0}。原因：{1}。")
+            } else {
+                localized(
+                    "Lost: {0}, {2} of them because {1}.",
+                    "丢失了 {0}，其中 {2} 次是因为{1}。",
+                )
+            };
+            let why = cause.explanation().get(self.lang);
+            sentences.push(self.span(
+                text,
+                &[&self.acknowledged_writes(total), &why, &count],
+                Ink::Bad,
+            ));
+        }
+        if let Some((master, count)) = self.writes_at_risk(&Cue::default()).largest() {
+            let text = localized(
+                "At risk: {0} that only {1} has. A failover would lose them.",
+                "有 {0}只在 {1} 上，一旦故障转移就会丢失。",
+            );
+            let writes = self.acknowledged_writes(count);
+            sentences.push(self.span(text, &[&writes, &self.name(master)], Ink::Warn));
+        }
+        if !self.is_down() {
+            let stuck = self.stuck_client().or_else(|| self.tied_client());
+            sentences.extend(stuck.map(|text| Span::new(text, Ink::Warn)));
+        }
+        sentences
+    }
+
+    /// Returns the cause of the latest loss, and how many writes it has cost. `None` if that loss
+    /// is old news.
+    pub(super) fn loss(&self) -> Option<(Cause, u64)> {
+        let (at, cause) = self.accounts.latest_cause_of_loss(self.now())?;
+        let count = *self.accounts.at(self.now())?.lost_by_cause.get(&cause)?;
+        let is_outdated = self.account.outages.last().is_some_and(|outage| outage.span.from > at);
+        (count > 0 && (at >= self.ago(RECENT) || !is_outdated)).then_some((cause, count))
+    }
+
+    pub(super) fn lesson_on_loss(&self) -> Option<&'static str> {
+        let (cause, _) = self.loss()?;
+        match cause {
+            Cause::DiedFirst | Cause::Frozen | Cause::Partitioned | Cause::Superseded => {
+                Some("lessons/20-lost-writes")
+            }
+            Cause::Forced => Some("lessons/12-manual-failover"),
+            Cause::LeftBehind => Some("lessons/11-reshard"),
+            Cause::EmptyRestart | Cause::OldFile | Cause::Deleted => Some("lessons/22-backup"),
+            Cause::Resynced | Cause::Overtaken | Cause::Unexplained => None,
+        }
+    }
+
+    /// Says why a client cannot write although the servers would let it, or could not around the
+    /// latest outage.
+    fn stuck_client(&self) -> Option<String> {
+        let all = self.account.stuck_clients(self.world);
+        let began = self.account.outages.last().map(|outage| outage.span.from);
+        let is_news =
+            |to: SimTime| began.is_some_and(|began| to >= began) && to >= self.ago(RECENT);
+        let stuck = all.iter().find(|stuck| !stuck.span.is_over || is_news(stuck.span.to))?;
+        Some(self.lang.scope(|| why_stuck(self.world, stuck)))
+    }
+
+    /// Names a client that fails because the scenario ties it to one node.
+    fn tied_client(&self) -> Option<String> {
+        let is_tied = |client: usize| {
+            let spec = &self.world.plan.clients[client - self.node_count()].spec;
+            matches!(spec, ClientSpec::Writer { .. })
+        };
+        let writes = self.writes_since(self.ago(Dur::secs(1)));
+        let client = self.client_hosts().filter(|&client| is_tied(client)).find(|&client| {
+            let latest = writes.iter().filter(|write| write.client == client).max_by_key(|w| w.at);
+            latest.is_some_and(|write| !write.succeeded())
+        })?;
+        let node = *self.write_targets(client).first()?;
+        let text = localized(
+            "{0} writes only to {1}, and fails there.",
+            "{0} 只往 {1} 写，所以一直失败。",
+        );
+        Some(self.localize(text, &[&self.name(client), &self.name(node)]))
+    }
+
+    fn acknowledged_writes(&self, count: u64) -> String {
+        let text = if count == 1 {
+            localized("{0} acknowledged write", "{0} 次已确认的写入")
+        } else {
+            localized("{0} acknowledged writes", "{0} 次已确认的写入")
+        };
+        self.localize(text, &[&count])
+    }
+}

@@ -1,0 +1,342 @@
+//! Judges the caption by the account of the service, the ledger, and what the nodes reply. The
+//! terminal and the page have the same caption.
+
+use std::collections::BTreeMap;
+
+use serde_json::{Value, json};
+
+use super::{ask, finish, items, open, see};
+use crate::base::{Dur, Id, Rng, SimTime, sweep};
+use crate::check::Ledger;
+use crate::redis::bus::time::Mstime;
+use crate::redis::sentinel::state::FailoverState;
+use crate::scenario::library;
+use crate::service::{Reason, Refusal, Service};
+use crate::trace::HostId;
+use crate::web::{Session, recording};
+use crate::world::World;
+use crate::world::probe::view::Opinion;
+
+const SANDBOXES: [&str; 2] = ["cluster/sandbox", "sentinel/sandbox"];
+/// What a caption says only while all slots are served.
+const ALL_CLEAR: [&str; 3] = ["succeeded again", "still succeed", "imulated Redis"];
+/// For this long, a loss has only just happened.
+const JUST_NOW: u64 = Dur::secs(3).0;
+/// The ranges of time between two looks. Most steps of a failover come just after the timeout.
+const PAUSES_MS: [(u64, u64); 4] = [(1, 1000), (4900, 5400), (5000, 8000), (1, 12_000)];
+
+/// What a learner can do. A and B stand for any nodes.
+const ACTIONS: [&str; 20] = [
+    "kill A",
+    "kill A",
+    "kill A B",
+    "start A",
+    "start A B",
+    "restart A",
+    "pause A",
+    "resume A",
+    "cut A",
+    "cut A app",
+    "cut A B",
+    "cut A from B",
+    "cut app",
+    "heal",
+    "slow A 500ms",
+    "A> CLUSTER FAILOVER FORCE",
+    "A> CLUSTER FAILOVER TAKEOVER",
+    "A> FLUSHALL",
+    "A> CONFIG SET maxmemory 1",
+    "A> CONFIG SET min-replicas-to-write 2",
+];
+
+/// What is so at one moment.
+struct Truth {
+    world: World,
+    service: Service,
+    /// The causes for which writes have just been lost.
+    losses: Vec<&'static str>,
+    has_risk: bool,
+}
+
+impl Truth {
+    /// `frame` is the latest one of the session.
+    fn of(session: &Session, frame: &Value) -> Truth {
+        let moment = session.branch().moment(session.lang, Dur::ZERO);
+        let world = moment.timeline.world().clone();
+        let lost = |ledger: Option<&Ledger>| ledger.map(|it| it.lost_by_cause.clone());
+        let before = SimTime(world.now().0.saturating_sub(JUST_NOW));
+        let earlier = lost(moment.accounts.at(before)).unwrap_or_default();
+        let mut losses = Vec::new();
+        for (cause, count) in lost(moment.accounts.at(world.now())).unwrap_or_default() {
+            if Some(&count) > earlier.get(&cause) {
+                losses.push(cause.explanation().en);
+            }
+        }
+        let has_risk = frame["stage"]["figures"].to_string().contains(" at risk");
+        Truth { service: Service::of(&world), world, losses, has_risk }
+    }
+
+    /// Returns what is wrong with a caption, if anything is.
+    fn mistake(&self, caption: &[String]) -> Option<String> {
+        let text = caption.join(" ");
+        if let Some(cause) = self.service.causes.first() {
+            let master = self.world.names.host_name(cause.master);
+            let words = words_for(cause.reason);
+            // A long list of names is cut short.
+            let is_named = text.contains(master) || text.contains(" more ");
+            if !is_named || !words.iter().any(|word| text.contains(word)) {
+                return Some(format!("it does not name {cause:?}"));
+            }
+            if ALL_CLEAR.iter().any(|words| text.contains(words)) {
+                return Some("it gives the all-clear in an outage".into());
+            }
+        }
+        if self.service.has_two_masters() && !text.contains("writes to the same keys") {
+            return Some("it does not name the two masters".into());
+        }
+        if !self.losses.is_empty() && !self.losses.iter().any(|cause| text.contains(cause)) {
+            return Some(format!("it does not name the loss: {:?}", self.losses));
+        }
+        if self.has_risk && !text.contains("At risk") {
+            return Some("it does not name the writes at risk".into());
+        }
+        let wrong = caption.iter().find(|sentence| !self.is_present(sentence))?;
+        Some(format!("this is not so now: {wrong}"))
+    }
+
+    /// Returns whether the state and the step that a sentence names are the present ones.
+    fn is_present(&self, sentence: &str) -> bool {
+        let w = &self.world;
+        let subject_of = |predicate: &str| {
+            let (before, _) = sentence.split_once(predicate)?;
+            w.host(before.rsplit(' ').next()?)
+        };
+        let first = sentence.split(' ').next().and_then(|name| w.host(name));
+        let has_verdict = |words: &[&str], verdict: Opinion| {
+            let is_claimed = words.iter().any(|word| sentence.contains(word));
+            !is_claimed || first.and_then(|node| self.verdict_on(node)).is_none_or(|v| v == verdict)
+        };
+        let is_master = |node| w.server(node).is_some_and(|server| server.is_master());
+        subject_of(" is down").is_none_or(|node| !w.hosts[node].is_up())
+            && subject_of(" is frozen").is_none_or(|node| w.hosts[node].paused)
+            && subject_of(" is now the master").is_none_or(is_master)
+            && subject_of(" remains the master").is_none_or(is_master)
+            && subject_of(" asks the masters").is_none_or(|node| self.asks_for_votes(node))
+            && subject_of(" asks the other sentinels").is_none_or(|node| self.asks_for_votes(node))
+            && subject_of(" leads the failover").is_none_or(|node| self.leads(node))
+            && has_verdict(&["nobody suspects it yet"], Opinion::Fine)
+            && has_verdict(&["(PFAIL)", "(SDOWN)"], Opinion::Suspected)
+            && has_verdict(&["(FAIL)", "(ODOWN)"], Opinion::Failed)
+    }
+
+    /// Asks all nodes for the flags of one. `None` if a running node is too busy to reply.
+    fn verdict_on(&self, node: HostId) -> Option<Opinion> {
+        let mut w = self.world.clone();
+        let address = w.plan.nodes[node.index()].addr();
+        let id = w.node_id(node).map(|id| w.names.node_name(id).to_string());
+        let mut flags = String::new();
+        for host in self.world.node_hosts().filter(|&host| self.world.hosts[host].is_active()) {
+            if w.sentinel(host).is_some() {
+                let reply = w.ask(host, &["sentinel", "masters"])?.to_raw();
+                let reply = String::from_utf8_lossy(&reply);
+                let words = Vec::from_iter(reply.split_whitespace()).join(" ");
+                let place = format!("ip {} port {} ", address.ip, address.port);
+                let record = words.split_once(&place).map_or("", |(_, rest)| rest);
+                flags.extend(record.split(' ').skip_while(|word| *word != "flags").nth(1));
+            } else if let Some(id) = &id {
+                let reply = w.ask(host, &["cluster", "nodes"])?.to_raw();
+                let reply = String::from_utf8_lossy(&reply);
+                let line = reply.lines().find(|line| line.starts_with(id));
+                flags.extend(line.and_then(|line| line.split(' ').nth(2)));
+            }
+            flags.push(',');
+        }
+        let has = |names: [&str; 2]| flags.split(',').any(|flag| names.contains(&flag));
+        Some(if has(["fail", "o_down"]) {
+            Opinion::Failed
+        } else if has(["fail?", "s_down"]) {
+            Opinion::Suspected
+        } else {
+            Opinion::Fine
+        })
+    }
+
+    fn steps_of_sentinel(&self, node: HostId) -> Vec<FailoverState> {
+        let Some(sentinel) = self.world.sentinel(node) else { return Vec::new() };
+        sentinel.group_order.iter().map(|&group| sentinel.groups[group].state).collect()
+    }
+
+    fn asks_for_votes(&self, node: HostId) -> bool {
+        let w = &self.world;
+        let Some(bus) = w.bus(node) else {
+            return self.steps_of_sentinel(node).contains(&FailoverState::WaitStart);
+        };
+        let now = Mstime::from(w.hosts[node].clock.read(w.now()));
+        // An election lasts twice the timeout, and a cron run passes before a replica notices.
+        let limit = (2 * w.plan.nodes[node.index()].conf.cluster_node_timeout).max(2000) + 200;
+        let is_running = bus.election.sent && now.since(bus.election.time) <= limit;
+        w.hosts[node].is_active() && !bus.me().is_master() && is_running
+    }
+
+    fn leads(&self, node: HostId) -> bool {
+        let is_elected = |state: &FailoverState| {
+            !matches!(state, FailoverState::None | FailoverState::WaitStart)
+        };
+        self.steps_of_sentinel(node).iter().any(is_elected)
+    }
+}
+
+/// Returns the words of which a caption needs one to name a reason.
+fn words_for(reason: Reason) -> Vec<&'static str> {
+    match reason {
+        Reason::Down => vec![" is down", " are down", " is starting"],
+        Reason::Frozen => vec!["frozen"],
+        Reason::Busy => vec!["blocked"],
+        Reason::CutOff => vec!["cut off"],
+        Reason::Resigned => vec!["no longer"],
+        Reason::Paused => vec!["holding writes back"],
+        Reason::BrokenMigration => vec!["new keys"],
+        Reason::Refuses(Refusal::Other) => vec!["error"],
+        Reason::Refuses(refusal) => Vec::from_iter(refusal.code()),
+        Reason::Unannounced => vec!["no sentinel in reach"],
+    }
+}
+
+/// Returns the sentences that come from the state, without narration and hints.
+fn caption(frame: &Value) -> Vec<String> {
+    let text = |span: &Value| span["text"].as_str().expect("a text").to_string();
+    items(&frame["guide"]).iter().filter(|span| span["ink"] != "voice").map(text).collect()
+}
+
+struct Look {
+    /// What the learner has done, and the time.
+    story: String,
+    caption: Vec<String>,
+    truth: Truth,
+}
+
+impl Look {
+    fn at(session: &mut Session, t: u64, story: &str) -> Look {
+        let frame = see(session, t);
+        let truth = Truth::of(session, &frame);
+        Look { story: format!("{story}at {}", Dur(t)), caption: caption(&frame), truth }
+    }
+
+    fn mistake(&self) -> Option<String> {
+        let mistake = self.truth.mistake(&self.caption)?;
+        Some(format!("{}: {mistake}\n    {}", self.story, self.caption.join(" ")))
+    }
+}
+
+fn formed(name: &str) -> Session {
+    let mut session = open(name);
+    while ask(&mut session, json!({"do": "work", "events": 1000}))["formed"] != true {}
+    session
+}
+
+/// Takes a few random actions in a sandbox, and looks twice after each.
+fn play(seed: u64) -> Vec<Look> {
+    let mut rng = Rng::named(seed, "captions");
+    let sandbox = SANDBOXES[seed as usize % SANDBOXES.len()];
+    let mut session = formed(sandbox);
+    let nodes = Vec::from_iter(session.plan.nodes.iter().map(|node| node.name.clone()));
+    let mut story = format!("{sandbox}, ");
+    let mut looks = Vec::new();
+    let mut t = Dur::secs(1).0;
+    for _ in 0..=rng.below(4) {
+        let mut words = Vec::new();
+        for word in ACTIONS[rng.below(ACTIONS.len() as u32) as usize].split(' ') {
+            let node = &nodes[rng.below(nodes.len() as u32) as usize];
+            words.push(match word {
+                "A" | "B" => node.clone(),
+                "A>" => format!("{node}>"),
+                _ => word.to_string(),
+            });
+        }
+        let line = words.join(" ");
+        // The console refuses what would do nothing, such as starting a node that runs.
+        let Ok(reply) = session.ask(&json!({"do": "line", "t": t, "line": line})) else { continue };
+        story += &format!("`{line}` at {}, ", Dur(t));
+        t = t.max(reply["done"].as_u64().unwrap_or(0));
+        for _ in 0..2 {
+            let (least, most) = PAUSES_MS[rng.below(PAUSES_MS.len() as u32) as usize];
+            t += Dur::ms(least + rng.below64(most - least)).0;
+            looks.push(Look::at(&mut session, t, &story));
+        }
+    }
+    looks
+}
+
+#[track_caller]
+fn assert_no_mistakes(mistakes: &[String]) {
+    assert!(mistakes.is_empty(), "{} captions are wrong:\n{}", mistakes.len(), mistakes.join("\n"));
+}
+
+#[test]
+fn the_caption_follows_random_actions() {
+    let mut mistakes = Vec::new();
+    for seed in 0..sweep::choose(10, 500) {
+        mistakes.extend(play(seed).iter().find_map(Look::mistake));
+    }
+    assert_no_mistakes(&mistakes);
+}
+
+#[test]
+fn the_judge_notices_the_caption_of_another_moment() {
+    let mut counts: BTreeMap<&str, usize> = BTreeMap::new();
+    let kinds = ["does not name Cause", "the loss", "at risk", "two masters", "not so now"];
+    let mut looks = Vec::new();
+    for line in ["cut n1 s1 app", "kill n1", "n1> FLUSHALL"] {
+        let mut session = formed(SANDBOXES[1]);
+        ask(&mut session, json!({"do": "line", "t": 1_000_000, "line": line}));
+        looks.extend([3, 12].map(|seconds| Look::at(&mut session, Dur::secs(seconds).0, "")));
+    }
+    for look in &looks {
+        for other in &looks {
+            let mistake = look.truth.mistake(&other.caption).unwrap_or_default();
+            for kind in kinds.into_iter().filter(|kind| mistake.contains(kind)) {
+                *counts.entry(kind).or_default() += 1;
+            }
+        }
+    }
+    assert_eq!(counts.len(), kinds.len(), "{counts:?}");
+}
+
+#[test]
+fn the_caption_follows_the_built_in_scenarios() {
+    let mut all = library::scenarios();
+    all.retain(|(_, it)| it.plan.nodes.len() <= 20 && !it.plan.steps.is_empty());
+    let mut mistakes = Vec::new();
+    for (path, scenario) in sweep::every(40, all) {
+        let name = library::inside(&path);
+        let mut rng = Rng::named(0, name);
+        let mut session = formed(name);
+        let end = scenario.script.end.min(Dur::secs(120));
+        let mut times = Vec::from_iter((0..8).map(|_| rng.below64(end.0 + 1)));
+        times.sort_unstable();
+        let story = format!("{name} ");
+        mistakes
+            .extend(times.into_iter().find_map(|t| Look::at(&mut session, t, &story).mistake()));
+    }
+    assert_no_mistakes(&mistakes);
+}
+
+#[test]
+#[ignore = "slow: .ci/run slow"]
+fn the_caption_of_a_recording_follows_the_run() {
+    let name = library::find("failover").expect("a scenario");
+    let mut session = open(library::inside(&name));
+    finish(&mut session);
+    let frames = recording::frames(&mut session, usize::MAX).expect("no limit");
+    let frames: Value = serde_json::from_str(&frames).expect("JSON");
+    let mut mistakes = Vec::new();
+    for frame in items(&frames) {
+        let t = frame["t"].as_u64().expect("a time");
+        let look = Look { caption: caption(frame), ..Look::at(&mut session, t, "") };
+        mistakes.extend(look.mistake());
+        let is_alive = frame["guide"].to_string().contains("still think that n1 is alive");
+        let n1 = look.truth.world.host("n1").expect("a node");
+        assert!(!is_alive || look.truth.verdict_on(n1) == Some(Opinion::Fine), "{}", look.story);
+    }
+    assert_no_mistakes(&mistakes);
+}
