@@ -69,7 +69,8 @@ impl Shell<'_> {
         let words = self.words(line)?;
         match Vec::from_iter(words.iter().map(String::as_str))[..] {
             ["check_state" | "step", ..] => {}
-            ["rescue_memory" | "copy_memory" | "copy_files" | "give_up_memory", ..] => {}
+            ["rescue_memory" | "copy_memory" | "copy_files", ..] => {}
+            ["give_up_memory" | "expect_files", ..] => {}
             ["manually", instruction] => {
                 self.take_manual_step(instruction.trim_end_matches('.'))?
             }
@@ -137,6 +138,14 @@ impl Shell<'_> {
             }
             ["any_master", ref addresses @ ..] => {
                 addresses.iter().any(|at| self.holds(&["shows", at, "role:master", "info"]))
+            }
+            ["has_new_epoch", address] => {
+                let info = self.send(address, &["cluster", "info"]).unwrap_or_default();
+                let epoch = |name: &str| {
+                    info.lines().find_map(|line| line.strip_prefix(name)?.parse::<u64>().ok())
+                };
+                epoch("cluster_current_epoch:") > epoch("cluster_my_epoch:")
+                    || self.holds(&["any_master", address])
             }
             ["lists_master", address, id] => {
                 let table = self.send(address, &["cluster", "nodes"]).unwrap_or_default();
