@@ -154,10 +154,10 @@ fn released_fields_and_columns_still_exist() {
                 Err(e) => mistakes.push(e),
                 Ok(now) => {
                     let names = now.iter().map(|(at, kinds)| line(at, kinds)).collect();
-                    // One node's view gets no plan, so its list of plans is empty, as it always
-                    // could be. The lists of the other outages have the fields of a plan.
-                    let is_optional =
-                        |name: &str| file.contains("one-view") && name.contains("advice.plans[]");
+                    // One node's view gets no plan, so its lists of plans and warnings are empty,
+                    // as they always could be. The other outages show what their entries have.
+                    let is_entry = |name: &str| name.contains(".advice.") && name.contains("[]");
+                    let is_optional = |name: &str| file.contains("one-view") && is_entry(name);
                     let is_kept = |name: &str| is_there(name, &now) || is_optional(name);
                     mistakes.extend(missing(&list, &names, is_kept));
                 }
