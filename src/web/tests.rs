@@ -112,7 +112,7 @@ fn repeats_a_changed_run_from_its_actions() {
     let outage = about(Dur(totals[1]["outage"].as_u64().expect("an outage")));
     let title = &after["stage"]["timeline"]["title"]["forms"][0];
     assert_eq!(*title, format!("n5 replaces n2: {outage}"), "the comparison agrees");
-    assert_eq!(after["situation"], "recovered");
+    assert_eq!(after["lesson"], "lessons/18-automatic-failover");
 
     // Playback stops where the vote begins, and is slow there.
     let vote = ask(&mut session, json!({"do": "see", "since": 2_000_000, "t": 60_000_000}));
