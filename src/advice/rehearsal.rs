@@ -152,16 +152,17 @@ impl Rehearsal {
 
     /// Carries out the steps, and lets the deployment come to rest. Returns false if a step failed.
     pub fn follow(&mut self, remedy: &Remedy) -> bool {
+        // Real sentinels choose by run id, which no rehearsal knows.
+        let mut open: BTreeSet<HostId> = BTreeSet::new();
         for (index, step) in remedy.steps.iter().enumerate() {
             let mut roles = Roles::new();
             for (node, server) in self.world.servers() {
-                // Real sentinels choose by run id, which no rehearsal knows.
-                let is_open = remedy.steps[..index].iter().any(|s| s.open_choice().contains(&node));
-                if is_responsive(&self.world, node) && !is_open {
+                if is_responsive(&self.world, node) && !open.contains(&node) {
                     roles.insert(node, server.is_master());
                 }
             }
             self.roles.push(roles);
+            open.extend(step.open_choice());
             if self.delay > Dur::ZERO && (index == 0 || step.is_repair()) {
                 self.run_for(self.delay);
                 self.time_lost += self.delay;

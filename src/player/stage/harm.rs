@@ -84,8 +84,12 @@ impl Scene<'_> {
             let spec = &self.world.plan.clients[client - self.node_count()].spec;
             matches!(spec, ClientSpec::Writer { .. })
         };
+        let tied = Vec::from_iter(self.client_hosts().filter(|&client| is_tied(client)));
+        if tied.is_empty() {
+            return None;
+        }
         let writes = self.writes_since(self.ago(Dur::secs(1)));
-        let client = self.client_hosts().filter(|&client| is_tied(client)).find(|&client| {
+        let client = tied.into_iter().find(|&client| {
             let latest = writes.iter().filter(|write| write.client == client).max_by_key(|w| w.at);
             latest.is_some_and(|write| !write.succeeded())
         })?;

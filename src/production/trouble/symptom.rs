@@ -3,6 +3,7 @@
 use crate::base::tr;
 use crate::files::size;
 use crate::production::evidence::Fields;
+use crate::service::Refusal;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Symptom {
@@ -45,10 +46,10 @@ impl Symptom {
     /// Returns the code of the error that a write gets. `None` if it only waits.
     pub fn code(self) -> Option<&'static str> {
         match self {
-            Symptom::Loading => Some("LOADING"),
-            Symptom::OutOfMemory => Some("OOM"),
-            Symptom::DiskError => Some("MISCONF"),
-            Symptom::TooFewReplicas => Some("NOREPLICAS"),
+            Symptom::Loading => Refusal::Loading.code(),
+            Symptom::OutOfMemory => Refusal::OutOfMemory.code(),
+            Symptom::DiskError => Refusal::DiskError.code(),
+            Symptom::TooFewReplicas => Refusal::TooFewReplicas.code(),
             Symptom::Paused => None,
         }
     }

@@ -44,7 +44,6 @@ const view = {
   speed: /** @type {Speed | null} */ (null),
   /** Where playback stops: at the next stop of a lesson, or at the end of a command. */
   goal: /** @type {Goal | null} */ (null),
-  /** Whether the reader has seen a failover in this run. */
   /** The lesson about the latest failover or loss that the reader has seen. */
   lessonOnRun: "",
   /** Whether the run is computed to its end, and whether the clients' writes are counted. */
