@@ -1,8 +1,8 @@
 //! Supported languages and localised strings.
 //!
-//! Reports and help are written with `tr!`, in the thread's current language. `text!` takes the
-//! same arguments and keeps both languages, for errors and whatever else is printed later. Screens
-//! can switch their language at any time, so they keep [`Localized`] strings.
+//! Every sentence with values in it is written with `tr!`, so the compiler checks its placeholders.
+//! `text!` takes the same arguments and keeps both languages, for errors and whatever else is
+//! printed later. A fixed text, such as a label in a table of constants, is a [`Localized`].
 
 use std::fmt::{self, Display};
 
@@ -26,14 +26,21 @@ mod current {
     }
 }
 
-/// Like `format!`, with an English and a Chinese text. [`Lang::current`] selects one.
+/// Like `format!`, with an English and a Chinese text. [`Lang::current`] selects one, unless a
+/// language is given first, as screens do. That language holds for the arguments too.
 macro_rules! tr {
     ($en:literal, $zh:literal $(, $($argument:tt)*)?) => {
         match $crate::base::Lang::current() {
             $crate::base::Lang::En => ::std::fmt::format(format_args!($en $(, $($argument)*)?)),
-            $crate::base::Lang::Zh => ::std::fmt::format(format_args!($zh $(, $($argument)*)?)),
+            $crate::base::Lang::Zh => {
+                $crate::base::lang::format_chinese(format_args!($zh $(, $($argument)*)?))
+            }
         }
     };
+    ($lang:expr, $en:literal, $zh:literal $(, $($argument:tt)*)?) => {{
+        let _scope = $crate::base::Lang::enter($lang);
+        $crate::base::tr!($en, $zh $(, $($argument)*)?)
+    }};
 }
 pub(crate) use tr;
 
@@ -106,10 +113,13 @@ impl Lang {
     /// Calls `work` with this language as the current one. JSON, CSV and stored files are made in
     /// English, because programs read them.
     pub(crate) fn scope<T>(self, work: impl FnOnce() -> T) -> T {
-        let before = current::LANG.replace(self);
-        let result = work();
-        before.make_current();
-        result
+        let _scope = self.enter();
+        work()
+    }
+
+    /// Makes this language the current one until the result is dropped.
+    pub(crate) fn enter(self) -> LangScope {
+        LangScope { before: current::LANG.replace(self) }
     }
 
     /// Returns the name that `--lang` and scenario files use.
@@ -133,7 +143,19 @@ impl Lang {
     }
 }
 
-/// A string in English and Chinese, with placeholders `{0}`, `{1}` and so on.
+/// See [`Lang::enter`].
+#[must_use]
+pub(crate) struct LangScope {
+    before: Lang,
+}
+
+impl Drop for LangScope {
+    fn drop(&mut self) {
+        self.before.make_current();
+    }
+}
+
+/// A fixed text in English and Chinese.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Localized {
     pub en: &'static str,
@@ -154,8 +176,7 @@ impl Localized {
         }
     }
 
-    /// Returns the string with its placeholders filled in. In Chinese, only Latin words and numbers
-    /// have spaces around them, so a space next to a Chinese value is dropped.
+    /// Returns the string with its placeholders `{0}`, `{1}` and so on filled in.
     pub fn with(&self, lang: Lang, parts: &[&dyn Display]) -> String {
         let add = if lang == Lang::Zh { add_chinese } else { String::push_str };
         let mut out = String::new();
@@ -186,9 +207,41 @@ pub(crate) fn listed(names: &[impl AsRef<str>]) -> String {
     match names.split_last() {
         Some((last, others)) if !others.is_empty() => {
             let others = others.join(&tr!(", ", "、"));
-            localized("{0} and {1}", "{0} 和 {1}").with(Lang::current(), &[&others, last])
+            tr!("{others} and {last}", "{others} 和 {last}")
         }
         _ => names.concat(),
+    }
+}
+
+/// Formats a Chinese sentence. Only Latin words and numbers have spaces around them, so the space
+/// next to a placeholder is dropped if its value is Chinese.
+pub(crate) fn format_chinese(sentence: fmt::Arguments<'_>) -> String {
+    let mut writer = ChineseWriter::default();
+    fmt::write(&mut writer, sentence).expect("a string takes any text");
+    writer.text
+}
+
+#[derive(Default)]
+struct ChineseWriter {
+    text: String,
+    /// Padding, which arrives character by character, aligns columns and must stay.
+    ends_with_padding: bool,
+}
+
+impl fmt::Write for ChineseWriter {
+    fn write_str(&mut self, piece: &str) -> fmt::Result {
+        if std::mem::take(&mut self.ends_with_padding) {
+            self.text.push_str(piece);
+        } else {
+            add_chinese(&mut self.text, piece);
+        }
+        Ok(())
+    }
+
+    fn write_char(&mut self, character: char) -> fmt::Result {
+        self.text.push(character);
+        self.ends_with_padding = character == ' ';
+        Ok(())
     }
 }
 
@@ -210,16 +263,24 @@ mod tests {
 
     #[test]
     fn chinese_has_spaces_only_around_latin_words() {
-        let text = localized("{0} of {1}", "把 {0} 交给 {1} 了");
-        let zh = |a: &str, b: &str| text.with(Lang::Zh, &[&a, &b]);
-        assert_eq!(zh("n1", "n2"), "把 n1 交给 n2 了");
-        assert_eq!(zh("哨兵 s1", "所有节点"), "把哨兵 s1 交给所有节点了");
-        assert_eq!(
-            localized("{0}  {1}", "{0}  {1}").with(Lang::Zh, &[&"甲", &"乙"]),
-            "甲  乙",
-            "two spaces are kept"
-        );
-        assert_eq!(text.with(Lang::En, &[&"甲", &"乙"]), "甲 of 乙");
+        let handover = |lang, a: &str, b: &str| tr!(lang, "{a} to {b}", "把 {a} 交给 {b} 了");
+        assert_eq!(handover(Lang::Zh, "n1", "n2"), "把 n1 交给 n2 了");
+        assert_eq!(handover(Lang::Zh, "哨兵 s1", "所有节点"), "把哨兵 s1 交给所有节点了");
+        assert_eq!(handover(Lang::En, "甲", "乙"), "甲 to 乙");
+    }
+
+    #[test]
+    fn chinese_columns_keep_their_spaces() {
+        let [a, b] = ["甲", "乙"];
+        assert_eq!(tr!(Lang::Zh, "{a}  {b}", "{a}  {b}"), "甲  乙");
+        assert_eq!(tr!(Lang::Zh, "{a:<2}{b}", "{a:<2}{b}"), "甲 乙");
+    }
+
+    #[test]
+    fn a_given_language_holds_for_the_arguments_and_no_longer() {
+        let master = localized("the master", "主节点");
+        assert_eq!(tr!(Lang::Zh, "{master} is down", "{master} 已宕机"), "主节点已宕机");
+        assert_eq!(Lang::current(), Lang::En);
     }
 
     #[test]
