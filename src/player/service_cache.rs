@@ -4,7 +4,7 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use crate::base::{Dur, Lang, SimTime};
 use crate::explain::summary::{Lost, Summary};
-use crate::service::{Account, Service, Span};
+use crate::service::{Account, RunningAccount, Service};
 use crate::world::World;
 
 /// Obstacles to a failover can arise from time alone, so they are looked for this often.
@@ -16,7 +16,10 @@ pub(super) struct ServiceCache(Mutex<CacheEntry>);
 
 #[derive(Clone, Debug, Default)]
 struct CacheEntry {
-    /// The length of the world's record of stances.
+    running: RunningAccount,
+    /// The time of the world that was read last, and the revision of its record of stances.
+    read_at: Option<(SimTime, u64)>,
+    /// The length of that record.
     changes: usize,
     service: Service,
     account: Account,
@@ -41,9 +44,7 @@ impl ServiceCache {
     /// Returns the same as [`Service::of`] and [`Account::of`].
     pub fn read(&self, w: &World) -> (Service, Account) {
         let entry = self.current_entry(w);
-        let mut account = entry.account.clone();
-        extend_open_spans(&mut account, w.now());
-        (entry.service.clone(), account)
+        (entry.service.clone(), entry.account.clone())
     }
 
     /// Returns [`Summary::lost`], as it was at most [`OBSTACLE_PERIOD`] away from now.
@@ -56,19 +57,11 @@ impl ServiceCache {
     }
 
     fn current_entry(&self, w: &World) -> MutexGuard<'_, CacheEntry> {
-        let changes = w.stances.changes.len();
-        let service = Service::of(w);
         let mut entry = self.lock();
-        // A pause ends without a change in the record.
-        let is_current = entry.changes == changes
-            && entry.service.causes == service.causes
-            && entry.service.rivals == service.rivals;
-        if !is_current {
-            entry.changes = changes;
-            entry.account = Account::of(w);
-            entry.lost = None;
+        let moment = (w.now(), w.stances.revision);
+        if entry.read_at.replace(moment) != Some(moment) {
+            entry.update(w);
         }
-        entry.service = service;
         entry
     }
 
@@ -77,16 +70,16 @@ impl ServiceCache {
     }
 }
 
-fn extend_open_spans(account: &mut Account, now: SimTime) {
-    let mut spans: Vec<&mut Span> = Vec::new();
-    if let Some(outage) = account.outages.last_mut() {
-        spans.push(&mut outage.span);
-        spans.extend(outage.causes.iter_mut().map(|(_, span)| span));
-    }
-    spans.extend(account.two_masters.last_mut().map(|time| &mut time.span));
-    for span in spans {
-        if !span.is_over {
-            span.to = now;
+impl CacheEntry {
+    fn update(&mut self, w: &World) {
+        let (service, account) = self.running.read(w);
+        let changes = w.stances.changes.len();
+        // A pause ends without a change in the record.
+        if self.changes != changes || self.service != service {
+            self.lost = None;
         }
+        self.changes = changes;
+        self.service = service;
+        self.account = account;
     }
 }

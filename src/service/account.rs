@@ -78,25 +78,9 @@ pub(crate) struct Account {
 
 impl Account {
     pub fn of(w: &World) -> Account {
-        let mut replay = StanceReplay::new(w);
-        let mut book = Bookkeeper::default();
-        loop {
-            let change = replay.next_change();
-            let deadline = replay.next_deadline().filter(|&deadline| deadline <= w.now());
-            // A deadline comes first, so that two pieces of work in a row are not one long one.
-            let now = match (deadline, change) {
-                (Some(deadline), _) if change.is_none_or(|change| deadline <= change) => deadline,
-                (_, Some(change)) => {
-                    replay.apply_next_changes();
-                    change
-                }
-                (_, None) => break,
-            };
-            let mut service = replay.service_at(now);
-            replay.keep_counted(&mut service.unserved);
-            book.note(now, &service);
-        }
-        book.finish(w.now())
+        let mut reader = RecordReader::new(w);
+        reader.read_until(w, w.now());
+        reader.book.finish(w.now())
     }
 
     /// Returns the longest outage. One that is not over counts with its length so far.
@@ -128,8 +112,69 @@ impl Account {
     }
 }
 
+/// Keeps the account of one run for a caller that asks often, such as for every frame. As long as
+/// the run goes forward, only the end of its record is read again.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct RunningAccount {
+    /// Has read the part of the record that the world no longer edits.
+    settled: Option<RecordReader>,
+}
+
+impl RunningAccount {
+    /// Returns the same as [`Service::of`] and [`Account::of`].
+    pub fn read(&mut self, w: &World) -> (Service, Account) {
+        self.settled.take_if(|reader| !reader.can_continue(w));
+        let settled = self.settled.get_or_insert_with(|| RecordReader::new(w));
+        if let Some(until) = w.stances_settled_until() {
+            settled.read_until(w, until);
+        }
+        let mut reader = settled.clone();
+        reader.read_until(w, w.now());
+        (reader.replay.service_at(w, w.now()), reader.book.finish(w.now()))
+    }
+}
+
+/// Enters the changes and deadlines of a record in an account.
+#[derive(Clone, Debug)]
+struct RecordReader {
+    replay: StanceReplay,
+    book: Bookkeeper,
+    /// The time of the latest entry.
+    position: Option<SimTime>,
+}
+
+impl RecordReader {
+    fn new(w: &World) -> RecordReader {
+        RecordReader { replay: StanceReplay::new(w), book: Bookkeeper::default(), position: None }
+    }
+
+    fn can_continue(&self, w: &World) -> bool {
+        self.position <= w.stances_settled_until() && self.replay.can_continue(w)
+    }
+
+    fn read_until(&mut self, w: &World, until: SimTime) {
+        loop {
+            let change = self.replay.next_change(w).filter(|&change| change <= until);
+            let deadline = self.replay.next_deadline().filter(|&deadline| deadline <= until);
+            // A deadline comes first, so that two pieces of work in a row are not one long one.
+            let now = match (deadline, change) {
+                (Some(deadline), _) if change.is_none_or(|change| deadline <= change) => deadline,
+                (_, Some(change)) => {
+                    self.replay.apply_next_changes(w);
+                    change
+                }
+                (_, None) => return,
+            };
+            let mut service = self.replay.service_at(w, now);
+            self.replay.keep_counted(&mut service.unserved);
+            self.book.note(now, &service);
+            self.position = Some(now);
+        }
+    }
+}
+
 /// Turns the states of the service into an [`Account`].
-#[derive(Default)]
+#[derive(Clone, Debug, Default)]
 struct Bookkeeper {
     account: Account,
     outage: Option<Outage>,

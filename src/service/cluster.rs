@@ -11,7 +11,7 @@ use crate::trace::HostId;
 use crate::world::World;
 use crate::world::probe::stances::Role;
 
-#[derive(Default)]
+#[derive(Clone, Debug, Default)]
 pub(super) struct ClusterState {
     /// The slots that had a master at time zero, or have accepted writes since.
     pub counted: SlotSet,
@@ -20,7 +20,7 @@ pub(super) struct ClusterState {
     owners: BTreeMap<HostId, Owner>,
 }
 
-#[derive(Default)]
+#[derive(Clone, Debug, Default)]
 struct Owner {
     /// What it claimed when it last ran.
     claim: Option<ClaimId>,
@@ -65,7 +65,7 @@ impl ClusterState {
         owner.slots.insert_all(&gained);
     }
 
-    pub fn service(&self, w: &World, nodes: &Nodes<'_>, places: &ClientPlaces) -> Service {
+    pub fn service(&self, w: &World, nodes: &Nodes, places: &ClientPlaces) -> Service {
         let writers = self.writers(w, nodes);
         let mut service = Service::default();
         add_rivals(&mut service, &writers);
@@ -86,7 +86,7 @@ impl ClusterState {
         service
     }
 
-    fn writers<'a>(&self, w: &World, nodes: &Nodes<'a>) -> Vec<WritableMaster<'a>> {
+    fn writers<'a>(&self, w: &World, nodes: &'a Nodes) -> Vec<WritableMaster<'a>> {
         let mut writers = Vec::new();
         for &node in self.owners.keys().filter(|&&node| nodes.accepts_writes(node)) {
             let Some(master) = nodes.master(node) else { continue };
@@ -125,7 +125,7 @@ fn unserved_at(
     w: &World,
     place: &ClientPlace,
     places: &ClientPlaces,
-    nodes: &Nodes<'_>,
+    nodes: &Nodes,
     writers: &[WritableMaster<'_>],
 ) -> SlotSet {
     let mut unserved = SlotSet::from_range(0..=SLOTS - 1);
@@ -146,7 +146,7 @@ fn unserved_at(
 }
 
 /// Returns why a slot is not served by its last owner.
-fn reason(w: &World, nodes: &Nodes<'_>, master: HostId, slot: u16, is_reachable: bool) -> Reason {
+fn reason(w: &World, nodes: &Nodes, master: HostId, slot: u16, is_reachable: bool) -> Reason {
     if let Some(reason) = nodes.silence(master) {
         reason
     } else if !is_reachable {
@@ -158,12 +158,12 @@ fn reason(w: &World, nodes: &Nodes<'_>, master: HostId, slot: u16, is_reachable:
     }
 }
 
-fn claims(w: &World, nodes: &Nodes<'_>, node: HostId, slot: u16) -> bool {
+fn claims(w: &World, nodes: &Nodes, node: HostId, slot: u16) -> bool {
     let claim = nodes.master(node).and_then(|master| master.slots);
     claim.is_some_and(|claim| w.names.slots(claim).contains(slot))
 }
 
-fn is_importing(nodes: &Nodes<'_>, node: HostId, slot: u16) -> bool {
+fn is_importing(nodes: &Nodes, node: HostId, slot: u16) -> bool {
     let open = nodes.master(node).and_then(|master| master.open_slots.as_ref());
     open.is_some_and(|open| open.importing.binary_search(&slot).is_ok())
 }

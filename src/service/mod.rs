@@ -29,7 +29,7 @@ use std::collections::BTreeSet;
 
 pub(crate) use crate::redis::server::refusal::Refusal;
 pub(crate) use crate::world::probe::stances::MIN_OUTAGE;
-pub(crate) use account::{Account, Outage, Span};
+pub(crate) use account::{Account, Outage, RunningAccount, Span};
 pub(crate) use stuck::StuckClient;
 
 use crate::base::SimTime;
@@ -39,7 +39,7 @@ use crate::world::World;
 use replay::StanceReplay;
 
 /// The state of the service at one moment.
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Service {
     /// The slots that are not served at some place. Outside a cluster, these are all or none.
     pub unserved: SlotSet,
@@ -100,7 +100,7 @@ impl Reason {
 impl Service {
     /// Returns the present state. Before time zero, nothing is recorded, so nothing is served.
     pub fn of(w: &World) -> Service {
-        StanceReplay::to_end(w).service_at(w.now())
+        StanceReplay::to_end(w).service_at(w, w.now())
     }
 
     fn add_cause(&mut self, cause: Cause, clients: &[HostId]) {
@@ -146,7 +146,7 @@ impl Watch {
     pub fn look(&mut self, w: &World, now: SimTime) -> &Service {
         if self.revision != w.stances.revision || now >= self.expires {
             let mut replay = StanceReplay::to_end(w);
-            self.service = replay.service_at(now);
+            self.service = replay.service_at(w, now);
             self.revision = w.stances.revision;
             self.expires = replay.next_deadline().unwrap_or(SimTime::MAX);
         }

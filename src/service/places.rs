@@ -10,6 +10,7 @@ use crate::trace::HostId;
 use crate::world::World;
 use crate::world::probe::stances::{Change, Cuts, Role};
 
+#[derive(Clone, Debug)]
 pub(super) struct ClientPlaces {
     /// There is at least one, and their number never changes.
     pub all: Vec<ClientPlace>,
@@ -17,6 +18,7 @@ pub(super) struct ClientPlaces {
     cuts: Arc<Cuts>,
 }
 
+#[derive(Clone, Debug)]
 pub(super) struct ClientPlace {
     /// Clients that every cut treats alike. Empty if the run has none.
     pub clients: Vec<HostId>,
@@ -55,7 +57,13 @@ impl ClientPlaces {
         ClientPlaces { all, has_sentinels: w.plan.has_sentinels(), cuts: Arc::default() }
     }
 
-    pub fn set_cuts(&mut self, cuts: Arc<Cuts>, nodes: &Nodes<'_>) {
+    /// Returns whether both group the clients in the same way. A new cut can divide a place.
+    pub fn has_same_clients(&self, other: &ClientPlaces) -> bool {
+        let others = other.all.iter().map(|place| &place.clients);
+        self.all.iter().map(|place| &place.clients).eq(others)
+    }
+
+    pub fn set_cuts(&mut self, cuts: Arc<Cuts>, nodes: &Nodes) {
         self.cuts = cuts;
         if self.all[0].clients.is_empty() {
             self.all[0].viewpoint = self.node_with_most_voters(nodes);
@@ -71,7 +79,7 @@ impl ClientPlaces {
     }
 
     /// Returns the node that reaches the most voters, and among those the most nodes.
-    fn node_with_most_voters(&self, nodes: &Nodes<'_>) -> Option<HostId> {
+    fn node_with_most_voters(&self, nodes: &Nodes) -> Option<HostId> {
         if self.cuts.is_empty() {
             return None;
         }

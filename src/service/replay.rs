@@ -12,36 +12,39 @@ use crate::trace::HostId;
 use crate::world::World;
 use crate::world::probe::stances::{Answer, Change, Master, Role, Stance};
 
-pub(super) struct StanceReplay<'a> {
-    world: &'a World,
-    /// The changes that are still to come.
-    changes: &'a [(SimTime, Change)],
-    nodes: Nodes<'a>,
+/// Its methods must be given worlds of one run.
+#[derive(Clone, Debug)]
+pub(super) struct StanceReplay {
+    /// The number of changes that have been applied.
+    applied: usize,
+    nodes: Nodes,
     places: ClientPlaces,
     deployment: ReplayedDeployment,
 }
 
+#[derive(Clone, Debug)]
 enum ReplayedDeployment {
     Cluster(Box<ClusterState>),
     Replication(Replication),
 }
 
 /// The stances of all nodes at one moment.
-pub(super) struct Nodes<'a> {
-    stances: IdVec<HostId, Option<&'a Stance>>,
+#[derive(Clone, Debug)]
+pub(super) struct Nodes {
+    stances: IdVec<HostId, Stance>,
     now: SimTime,
 }
 
-impl<'a> Nodes<'a> {
-    pub fn all(&self) -> impl Iterator<Item = HostId> + use<'a> {
+impl Nodes {
+    pub fn all(&self) -> impl Iterator<Item = HostId> + use<> {
         self.stances.ids()
     }
 
-    pub fn role(&self, node: HostId) -> &'a Role {
-        self.stances.get(node).copied().flatten().map_or(&Role::Down, |stance| &stance.role)
+    pub fn role(&self, node: HostId) -> &Role {
+        self.stances.get(node).map_or(&Role::Down, |stance| &stance.role)
     }
 
-    pub fn master(&self, node: HostId) -> Option<&'a Master> {
+    pub fn master(&self, node: HostId) -> Option<&Master> {
         match self.role(node) {
             Role::Master(master) => Some(master),
             _ => None,
@@ -50,11 +53,15 @@ impl<'a> Nodes<'a> {
 
     /// Returns why a process would not reply, if it would not.
     pub fn silence(&self, node: HostId) -> Option<Reason> {
-        match self.stances[node] {
-            None | Some(Stance { role: Role::Down, .. }) => Some(Reason::Down),
-            Some(stance) if stance.is_frozen => Some(Reason::Frozen),
-            Some(stance) if stance.is_blocked || self.now < stance.busy_until => Some(Reason::Busy),
-            Some(_) => None,
+        let stance = &self.stances[node];
+        if stance.role == Role::Down {
+            Some(Reason::Down)
+        } else if stance.is_frozen {
+            Some(Reason::Frozen)
+        } else if stance.is_blocked || self.now < stance.busy_until {
+            Some(Reason::Busy)
+        } else {
+            None
         }
     }
 
@@ -77,47 +84,43 @@ impl<'a> Nodes<'a> {
 
     /// Returns when the next pause or long piece of work ends by itself.
     fn next_deadline(&self) -> Option<SimTime> {
-        let mut deadlines = Vec::new();
-        for stance in self.stances.iter().flatten() {
-            deadlines.push(stance.busy_until);
-            if let Role::Master(Master { answer: Answer::PausesUntil(end), .. }) = stance.role {
-                deadlines.push(end);
-            }
-        }
-        deadlines.into_iter().filter(|&deadline| deadline > self.now).min()
+        let ends_of_work = self.stances.iter().map(|stance| stance.busy_until);
+        let ends_of_pauses = self.stances.iter().filter_map(|stance| match stance.role {
+            Role::Master(Master { answer: Answer::PausesUntil(end), .. }) => Some(end),
+            _ => None,
+        });
+        ends_of_work.chain(ends_of_pauses).filter(|&deadline| deadline > self.now).min()
     }
 }
 
-impl<'a> StanceReplay<'a> {
-    pub fn new(world: &'a World) -> StanceReplay<'a> {
-        let deployment = if world.is_cluster() {
+impl StanceReplay {
+    pub fn new(w: &World) -> StanceReplay {
+        let deployment = if w.is_cluster() {
             ReplayedDeployment::Cluster(Box::default())
         } else {
-            ReplayedDeployment::Replication(Replication::new(world))
+            ReplayedDeployment::Replication(Replication::new(w))
         };
-        StanceReplay {
-            world,
-            changes: &world.stances.changes,
-            nodes: Nodes {
-                stances: world.node_hosts().map(|_| None).collect(),
-                now: SimTime::ZERO,
-            },
-            places: ClientPlaces::new(world),
-            deployment,
-        }
+        let stances = w.node_hosts().map(|_| Stance::default()).collect();
+        let nodes = Nodes { stances, now: SimTime::ZERO };
+        StanceReplay { applied: 0, nodes, places: ClientPlaces::new(w), deployment }
     }
 
     /// Returns a replay that has applied all changes.
-    pub fn to_end(world: &'a World) -> StanceReplay<'a> {
-        let mut replay = StanceReplay::new(world);
-        while replay.next_change().is_some() {
-            replay.apply_next_changes();
+    pub fn to_end(w: &World) -> StanceReplay {
+        let mut replay = StanceReplay::new(w);
+        while replay.next_change(w).is_some() {
+            replay.apply_next_changes(w);
         }
         replay
     }
 
-    pub fn next_change(&self) -> Option<SimTime> {
-        self.changes.first().map(|(at, _)| *at)
+    /// Returns whether it can go on with the record of a later world.
+    pub fn can_continue(&self, w: &World) -> bool {
+        self.places.has_same_clients(&ClientPlaces::new(w))
+    }
+
+    pub fn next_change(&self, w: &World) -> Option<SimTime> {
+        w.stances.changes.get(self.applied).map(|(at, _)| *at)
     }
 
     pub fn next_deadline(&self) -> Option<SimTime> {
@@ -125,45 +128,40 @@ impl<'a> StanceReplay<'a> {
     }
 
     /// Applies all changes that happened at the time of the next one.
-    pub fn apply_next_changes(&mut self) {
-        let Some(now) = self.next_change() else { return };
-        let (due, later) =
-            self.changes.split_at(self.changes.partition_point(|(at, _)| *at <= now));
-        self.changes = later;
+    pub fn apply_next_changes(&mut self, w: &World) {
+        let Some(now) = self.next_change(w) else { return };
         self.nodes.now = now;
-        let is_time_zero = self.world.formed_at == Some(now);
-        for (_, change) in due {
+        let later = &w.stances.changes[self.applied..];
+        for (_, change) in later.iter().take_while(|(at, _)| *at == now) {
             match change {
-                Change::Stance(node, stance) => self.apply_stance(*node, stance, is_time_zero),
+                Change::Stance(node, stance) => self.apply_stance(w, *node, stance),
                 Change::Cuts(cuts) => self.places.set_cuts(Arc::clone(cuts), &self.nodes),
             }
+            self.applied += 1;
         }
         if let ReplayedDeployment::Replication(replication) = &mut self.deployment {
             replication.follow_sentinels(&self.nodes, &self.places);
         }
     }
 
-    fn apply_stance(&mut self, node: HostId, stance: &'a Stance, is_time_zero: bool) {
-        let previous = self.nodes.role(node);
-        self.nodes.stances[node] = Some(stance);
-        let counts = is_time_zero || self.nodes.accepts_writes(node);
+    fn apply_stance(&mut self, w: &World, node: HostId, stance: &Stance) {
+        let previous = std::mem::replace(&mut self.nodes.stances[node], stance.clone());
         match &mut self.deployment {
             ReplayedDeployment::Cluster(cluster) => {
-                cluster.note(self.world, node, &stance.role, counts)
+                let is_time_zero = w.formed_at == Some(self.nodes.now);
+                cluster.note(w, node, &stance.role, is_time_zero || self.nodes.accepts_writes(node))
             }
             ReplayedDeployment::Replication(replication) => {
-                replication.note(node, previous, &stance.role)
+                replication.note(node, &previous.role, &stance.role)
             }
         }
     }
 
     /// Returns the state at a time from the last applied change to the next one.
-    pub fn service_at(&mut self, now: SimTime) -> Service {
+    pub fn service_at(&mut self, w: &World, now: SimTime) -> Service {
         self.nodes.now = now;
         match &self.deployment {
-            ReplayedDeployment::Cluster(cluster) => {
-                cluster.service(self.world, &self.nodes, &self.places)
-            }
+            ReplayedDeployment::Cluster(cluster) => cluster.service(w, &self.nodes, &self.places),
             ReplayedDeployment::Replication(replication) => {
                 replication.service(&self.nodes, &self.places)
             }

@@ -16,6 +16,7 @@ use crate::world::probe::stances::Role;
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 struct ReplicationShard(HostId);
 
+#[derive(Clone, Debug)]
 pub(super) struct Replication {
     shard_of: IdVec<HostId, ReplicationShard>,
     /// For each shard that has had a master, the latest one.
@@ -73,7 +74,7 @@ impl Replication {
     }
 
     /// Lets each place whose master does not serve it move on to one that a sentinel names.
-    pub fn follow_sentinels(&mut self, nodes: &Nodes<'_>, places: &ClientPlaces) {
+    pub fn follow_sentinels(&mut self, nodes: &Nodes, places: &ClientPlaces) {
         for sentinel in nodes.all() {
             for &named in named_by(nodes, sentinel) {
                 self.monitored.insert(named);
@@ -97,17 +98,12 @@ impl Replication {
     }
 
     /// Returns the master that a place uses, if it still is one, and at the same address.
-    fn used_master(
-        &self,
-        nodes: &Nodes<'_>,
-        place: usize,
-        shard: ReplicationShard,
-    ) -> Option<HostId> {
+    fn used_master(&self, nodes: &Nodes, place: usize, shard: ReplicationShard) -> Option<HostId> {
         let &(node, ip) = self.in_use.get(&(place, shard))?;
         (nodes.master(node)?.ip == ip).then_some(node)
     }
 
-    pub fn service(&self, nodes: &Nodes<'_>, places: &ClientPlaces) -> Service {
+    pub fn service(&self, nodes: &Nodes, places: &ClientPlaces) -> Service {
         let mut service = Service::default();
         for &shard in self.latest_master.keys() {
             self.add_shard(&mut service, shard, nodes, places);
@@ -122,7 +118,7 @@ impl Replication {
         &self,
         service: &mut Service,
         shard: ReplicationShard,
-        nodes: &Nodes<'_>,
+        nodes: &Nodes,
         places: &ClientPlaces,
     ) {
         let members = Vec::from_iter(nodes.all().filter(|&node| self.shard_of[node] == shard));
@@ -158,7 +154,7 @@ impl Replication {
     /// A place that still talks to its master suffers from that one, and others from the latest.
     fn master_to_blame(
         &self,
-        nodes: &Nodes<'_>,
+        nodes: &Nodes,
         shard: ReplicationShard,
         used: Option<HostId>,
     ) -> HostId {
@@ -166,7 +162,7 @@ impl Replication {
     }
 }
 
-fn reason(nodes: &Nodes<'_>, master: HostId, is_reachable: bool) -> Reason {
+fn reason(nodes: &Nodes, master: HostId, is_reachable: bool) -> Reason {
     if let Some(reason) = nodes.silence(master) {
         reason
     } else if !is_reachable {
@@ -176,7 +172,7 @@ fn reason(nodes: &Nodes<'_>, master: HostId, is_reachable: bool) -> Reason {
     }
 }
 
-fn named_by<'a>(nodes: &Nodes<'a>, sentinel: HostId) -> &'a [HostId] {
+fn named_by(nodes: &Nodes, sentinel: HostId) -> &[HostId] {
     match nodes.role(sentinel) {
         Role::Sentinel { masters } => masters,
         _ => &[],
@@ -184,7 +180,7 @@ fn named_by<'a>(nodes: &Nodes<'a>, sentinel: HostId) -> &'a [HostId] {
 }
 
 /// Returns the servers that the sentinels name which would reply to a place.
-fn named_at(nodes: &Nodes<'_>, places: &ClientPlaces, place: &ClientPlace) -> BTreeSet<HostId> {
+fn named_at(nodes: &Nodes, places: &ClientPlaces, place: &ClientPlace) -> BTreeSet<HostId> {
     let mut named = BTreeSet::new();
     for node in nodes.all() {
         if nodes.silence(node).is_none() && places.can_reach(place, node) {

@@ -12,7 +12,7 @@ use crate::hunt::Hunt;
 use crate::redis::Addr;
 use crate::resp::Value;
 use crate::scenario::{self, Scenario, library};
-use crate::service::{Account, MIN_OUTAGE, Service};
+use crate::service::{Account, MIN_OUTAGE, RunningAccount, Service};
 use crate::slot::{SLOTS, key_slot};
 use crate::trace::{HostId, Level};
 use crate::world::{World, plan::Formation};
@@ -194,8 +194,12 @@ fn judge(scenario: &Scenario, seed: u64) -> Tally {
     let mut rng = Rng::named(seed, "judge");
     let times = BTreeSet::from_iter((0..MOMENTS).map(|_| formed + Dur(rng.below64(length.0))));
     let mut moments = Vec::new();
+    let mut running = RunningAccount::default();
     for at in times {
         w.run_until(at);
+        if running.read(&w) != (Service::of(&w), Account::of(&w)) {
+            tally.mistakes.push(format!("at {at:?}, the running account differs from a new one"));
+        }
         if is_work_ending(&w) {
             continue;
         }
@@ -319,4 +323,28 @@ fn the_judge_notices_a_change_that_the_record_has_missed() {
     assert_eq!(disagreement(&w, 0, verdict(&w, 0)), None);
     w.stances.changes.pop();
     assert!(disagreement(&w, 0, verdict(&w, 0)).is_some());
+}
+
+#[test]
+fn the_running_account_follows_a_reshard_forward_and_back() {
+    let scenario = scenario::load("lessons/11-reshard".as_ref()).expect("a scenario");
+    let mut w = World::new(scenario.plan, 1, Level::Headline);
+    assert!(w.run_until_formed());
+    let mut running = RunningAccount::default();
+    let mut earlier_worlds = Vec::new();
+    while w.stances.changes.len() < 500 {
+        let revision = w.stances.revision;
+        assert!(w.since_formed(w.now()) < scenario.script.over().0 as i64, "no reshard");
+        w.step();
+        if w.stances.revision != revision {
+            assert_eq!(running.read(&w), (Service::of(&w), Account::of(&w)));
+            if revision.is_multiple_of(50) {
+                earlier_worlds.push(w.clone());
+            }
+        }
+    }
+    assert!(!earlier_worlds.is_empty());
+    for w in earlier_worlds.iter().rev() {
+        assert_eq!(running.read(w), (Service::of(w), Account::of(w)));
+    }
 }

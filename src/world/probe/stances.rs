@@ -122,6 +122,11 @@ impl Stances {
 }
 
 impl World {
+    /// Returns the time up to which the record is final. Later changes may yet be forgotten.
+    pub(crate) fn stances_settled_until(&self) -> Option<SimTime> {
+        self.now.0.checked_sub(MIN_OUTAGE.0).map(SimTime)
+    }
+
     /// Begins the record.
     pub(in crate::world) fn note_first_stances(&mut self) {
         self.stances.latest = vec![Stance::default(); self.plan.nodes.len()];
