@@ -5,7 +5,7 @@ use std::fmt;
 
 use super::sentinel::{Kind, Place, SentinelEvent};
 use super::{EpochCause, Fact, HostId};
-use crate::base::{Lang, Localized, localized};
+use crate::base::{Lang, Localized, localized, tr};
 
 /// A kind of event.
 pub struct Happening {
@@ -17,9 +17,9 @@ pub struct Happening {
     pub(crate) on: Option<HostKind>,
     /// The hosts that `about` can name. `None` if the event involves no other host.
     pub(crate) about: Option<HostKind>,
-    /// The event as a clause, in which `{0}` is `on` and `{1}` is `about`. Events of sentinels have
-    /// none, because people know them by their names in the log.
-    clause: Option<Localized>,
+    /// Writes the event as a clause, in the current language. Events of sentinels have none,
+    /// because people know them by their names in the log.
+    clause: Option<fn(on: &str, about: &str) -> String>,
     pub(crate) read: fn(&Fact) -> Option<About>,
 }
 
@@ -64,18 +64,22 @@ fn subject_of(e: &SentinelEvent) -> About {
     e.about.as_ref().map_or(Nobody, |about| Address(about.at))
 }
 
+/// Declares the events. The first line names the two hosts for their clauses.
 macro_rules! happenings {
-    (@clause) => { None };
-    (@clause $en:literal $zh:literal) => { Some(localized($en, $zh)) };
+    (@clause $first:ident $second:ident) => { None };
+    (@clause $first:ident $second:ident $en:literal $zh:literal) => {
+        Some(|$first, $second| tr!($en, $zh))
+    };
     (@kind) => { None };
     (@kind $kind:ident) => { Some(HostKind::$kind) };
-    ($($name:literal $(on $on:ident)? $(about $other:ident)?,
+    ($first:ident, $second:ident;
+     $($name:literal $(on $on:ident)? $(about $other:ident)?,
        $doc:literal $(as $en:literal, $zh:literal)?,
        $pattern:pat $(if $only:expr)? => $about:expr;)*) => {
         &[$(Happening {
             name: $name,
             doc: $doc,
-            clause: happenings!(@clause $($en $zh)?),
+            clause: happenings!(@clause $first $second $($en $zh)?),
             on: happenings!(@kind $($on)?),
             about: happenings!(@kind $($other)?),
             read: |fact| match fact { $pattern $(if $only)? => Some($about), _ => None },
@@ -84,121 +88,123 @@ macro_rules! happenings {
 }
 
 /// All event names accepted by `after`, `expect.happened` and `expect.order`.
-pub const HAPPENINGS: &[Happening] = happenings! {
+#[allow(unused_variables)] // Not every clause names both hosts.
+pub const HAPPENINGS: &[Happening] = happenings! { on, about;
     "killed" on ServerOrSentinel, "The process was killed (kill -9)."
-        as "{0} is killed", "{0} 被杀死", Fact::Killed => Nobody;
+        as "{on} is killed", "{on} 被杀死", Fact::Killed => Nobody;
     "crashed" on ServerOrSentinel, "The machine lost power."
-        as "{0} loses power", "{0} 断电", Fact::Crashed => Nobody;
+        as "{on} loses power", "{on} 断电", Fact::Crashed => Nobody;
     "exited" on ServerOrSentinel, "The process exited by itself."
-        as "{0} exits", "{0} 退出", Fact::Exited { .. } => Nobody;
+        as "{on} exits", "{on} 退出", Fact::Exited { .. } => Nobody;
     "ready" on Server, "The process is up and accepts connections."
-        as "{0} accepts connections", "{0} 开始接受连接", Fact::Ready { .. } => Nobody;
+        as "{on} accepts connections", "{on} 开始接受连接", Fact::Ready { .. } => Nobody;
     "paused" on ServerOrSentinel, "The process was stopped (SIGSTOP)."
-        as "{0} is paused", "{0} 被暂停", Fact::Paused => Nobody;
+        as "{on} is paused", "{on} 被暂停", Fact::Paused => Nobody;
     "busy" on ServerOrSentinel, "One long task blocks the event loop of `on`."
-        as "{0} is blocked by a long task", "{0} 被耗时任务阻塞", Fact::Busy { .. } => Nobody;
+        as "{on} is blocked by a long task", "{on} 被耗时任务阻塞", Fact::Busy { .. } => Nobody;
     "resumed" on ServerOrSentinel, "The process runs again (SIGCONT)."
-        as "{0} resumes", "{0} 继续运行", Fact::Resumed => Nobody;
+        as "{on} resumes", "{on} 继续运行", Fact::Resumed => Nobody;
     "pfail" on ClusterNode about ClusterNode,
         "`on` suspects `about`, which did not reply within cluster-node-timeout."
-        as "{0} suspects {1}", "{0} 怀疑 {1} 下线", Fact::Pfail { node } => Node(*node);
+        as "{on} suspects {about}", "{on} 怀疑 {about} 下线", Fact::Pfail { node } => Node(*node);
     "pfail-cleared" on ClusterNode about ClusterNode, "`on` no longer suspects `about`."
-        as "{0} stops suspecting {1}", "{0} 不再怀疑 {1}",
+        as "{on} stops suspecting {about}", "{on} 不再怀疑 {about}",
         Fact::PfailCleared { node } => Node(*node);
     "report" on ClusterNode about ClusterNode, "`on` heard that another master suspects `about`."
-        as "{0} gets a failure report about {1}", "{0} 收到 {1} 的下线报告",
+        as "{on} gets a failure report about {about}", "{on} 收到 {about} 的下线报告",
         Fact::Reported { node, .. } => Node(*node);
     "fail" on ClusterNode about ClusterNode, "`on` marks `about` as FAIL because a majority agrees."
-        as "{0} marks {1} FAIL", "{0} 把 {1} 标记为 FAIL",
+        as "{on} marks {about} FAIL", "{on} 把 {about} 标记为 FAIL",
         Fact::FailQuorum { node, .. } => Node(*node);
     "fail-heard" on ClusterNode about ClusterNode,
         "`on` marks `about` as FAIL because another node said so."
-        as "{0} is told that {1} is FAIL", "{0} 得知 {1} 已被标记为 FAIL",
+        as "{on} is told that {about} is FAIL", "{on} 得知 {about} 已被标记为 FAIL",
         Fact::FailMessage { node, .. } => Node(*node);
     "fail-cleared" on ClusterNode about ClusterNode, "`on` removes the FAIL flag of `about`."
-        as "{0} clears the FAIL of {1}", "{0} 撤销 {1} 的 FAIL",
+        as "{on} clears the FAIL of {about}", "{on} 撤销 {about} 的 FAIL",
         Fact::FailCleared { node, .. } => Node(*node);
     "state-ok" on ClusterNode, "`on` reports cluster_state:ok."
-        as "{0} changes to cluster_state:ok", "{0} 变为 cluster_state:ok",
+        as "{on} changes to cluster_state:ok", "{on} 变为 cluster_state:ok",
         Fact::StateChanged { ok: true } => Nobody;
     "state-fail" on ClusterNode, "`on` reports cluster_state:fail."
-        as "{0} changes to cluster_state:fail", "{0} 变为 cluster_state:fail",
+        as "{on} changes to cluster_state:fail", "{on} 变为 cluster_state:fail",
         Fact::StateChanged { ok: false } => Nobody;
     "election-scheduled" on ClusterNode, "The replica `on` schedules an election."
-        as "{0} schedules an election", "{0} 安排选举",
+        as "{on} schedules an election", "{on} 安排选举",
         Fact::ElectionScheduled { .. } => Nobody;
     "election-started" on ClusterNode, "The replica `on` asks for votes."
-        as "{0} asks for votes", "{0} 请求投票", Fact::ElectionStarted { .. } => Nobody;
+        as "{on} asks for votes", "{on} 请求投票", Fact::ElectionStarted { .. } => Nobody;
     "vote-granted" on ClusterNode about ClusterNode, "The master `on` votes for `about`."
-        as "{0} votes for {1}", "{0} 投票给 {1}", Fact::VoteGranted { to, .. } => Node(*to);
+        as "{on} votes for {about}", "{on} 投票给 {about}",
+        Fact::VoteGranted { to, .. } => Node(*to);
     "vote-denied" on ClusterNode about ClusterNode, "The master `on` refuses its vote to `about`."
-        as "{0} refuses to vote for {1}", "{0} 拒绝投票给 {1}",
+        as "{on} refuses to vote for {about}", "{on} 拒绝投票给 {about}",
         Fact::VoteDenied { to, .. } => Node(*to);
     "election-won" on ClusterNode, "The replica `on` has a majority of the votes."
-        as "{0} wins an election", "{0} 赢得选举", Fact::ElectionWon { .. } => Nobody;
+        as "{on} wins an election", "{on} 赢得选举", Fact::ElectionWon { .. } => Nobody;
     "cannot-fail-over" on ClusterNode, "The replica `on` logs why it cannot fail over."
-        as "{0} logs that it cannot fail over", "{0} 记录自己无法故障转移",
+        as "{on} logs that it cannot fail over", "{on} 记录自己无法故障转移",
         Fact::CantFailover { .. } => Nobody;
     "promoted" on ClusterNode about ClusterNode,
         "`on` became a master and took the slots of `about`."
-        as "{0} replaces {1}", "{0} 取代 {1}", Fact::Promoted { from } => Node(*from);
+        as "{on} replaces {about}", "{on} 取代 {about}", Fact::Promoted { from } => Node(*from);
     "reconfigured" on ClusterNode about ClusterNode,
         "`on` became a replica of `about`, which now serves its slots."
-        as "{0} becomes a replica of {1}", "{0} 成为 {1} 的从节点",
+        as "{on} becomes a replica of {about}", "{on} 成为 {about} 的从节点",
         Fact::Reconfigured { master } => Node(*master);
     "migrating" on ClusterNode about ClusterNode,
         "The replica `on` moves to `about`, a master without replicas."
-        as "{0} migrates to {1}", "{0} 迁移到 {1}",
+        as "{on} migrates to {about}", "{on} 迁移到 {about}",
         Fact::MigratingTo { master } => Node(*master);
     "move-copies" on ClusterNode about ClusterNode,
         "`on` starts an atomic slot migration and copies the keys to `about`."
-        as "{0} starts to copy slots to {1}", "{0} 开始把槽复制给 {1}",
+        as "{on} starts to copy slots to {about}", "{on} 开始把槽复制给 {about}",
         Fact::SlotMoveCopies { to, .. } => Node(*to);
     "move-pauses" on ClusterNode about ClusterNode,
         "`on` pauses writes until `about` owns these slots."
-        as "{0} pauses writes to hand slots to {1}", "{0} 暂停写入，把槽交给 {1}",
+        as "{on} pauses writes to hand slots to {about}", "{on} 暂停写入，把槽交给 {about}",
         Fact::SlotMovePauses { to } => Node(*to);
     "move-taken" on ClusterNode about ClusterNode,
         "`on` has all keys and takes the slots from `about`."
-        as "{0} takes slots from {1}", "{0} 从 {1} 接管槽",
+        as "{on} takes slots from {about}", "{on} 从 {about} 接管槽",
         Fact::SlotMoveTaken { from, .. } => Node(*from);
     "move-done" on ClusterNode about ClusterNode,
         "`on` learns that `about` owns the slots, and accepts writes again."
-        as "{0} finishes moving slots to {1}", "{0} 完成向 {1} 的槽迁移",
+        as "{on} finishes moving slots to {about}", "{on} 完成向 {about} 的槽迁移",
         Fact::SlotMoveDone { to, .. } => Node(*to);
     "move-failed" on ClusterNode, "`on` aborts an atomic slot migration."
-        as "{0} aborts a slot migration", "{0} 放弃槽迁移",
+        as "{on} aborts a slot migration", "{on} 放弃槽迁移",
         Fact::SlotMoveFailed { .. } => Nobody;
     "epoch-taken" on ClusterNode,
         "`on` took a new configEpoch without a vote: for a slot, after a collision, or by CLUSTER BUMPEPOCH."
-        as "{0} takes a new configEpoch without a vote", "{0} 未经投票取得新的 configEpoch",
+        as "{on} takes a new configEpoch without a vote", "{on} 未经投票取得新的 configEpoch",
         Fact::EpochSet { cause: EpochCause::Bump | EpochCause::Import { .. } | EpochCause::Collision { .. }, .. } => Nobody;
     "epoch-collision" on ClusterNode about ClusterNode,
         "`on` and `about` had the same configEpoch; `on` took a new one."
-        as "{0} resolves an epoch collision with {1}", "{0} 解决与 {1} 的纪元冲突",
+        as "{on} resolves an epoch collision with {about}", "{on} 解决与 {about} 的纪元冲突",
         Fact::EpochSet { cause: EpochCause::Collision { with }, .. } => Node(*with);
     "handshake" on ClusterNode, "`on` starts a handshake with another node."
-        as "{0} starts a handshake", "{0} 开始握手", Fact::HandshakeStarted { .. } => Nobody;
+        as "{on} starts a handshake", "{on} 开始握手", Fact::HandshakeStarted { .. } => Nobody;
     "discovered" on ClusterNode about ClusterNode, "`on` learns of the node `about` through gossip."
-        as "{0} learns of {1}", "{0} 得知 {1} 的存在",
+        as "{on} learns of {about}", "{on} 得知 {about} 的存在",
         Fact::NodeDiscovered { node, .. } => Node(*node);
     "forgotten" on ClusterNode about ClusterNode, "`on` removes `about` from its table."
-        as "{0} forgets {1}", "{0} 忘记 {1}", Fact::NodeForgotten { node } => Node(*node);
+        as "{on} forgets {about}", "{on} 忘记 {about}", Fact::NodeForgotten { node } => Node(*node);
     "master-link-lost" on Server, "The replica `on` lost the connection to its master."
-        as "{0} loses the connection to its master", "{0} 与主节点断开",
+        as "{on} loses the connection to its master", "{on} 与主节点断开",
         Fact::MasterLinkLost => Nobody;
     "full-resync" on Server, "The replica `on` starts a full synchronisation."
-        as "{0} starts a full resync", "{0} 开始全量同步", Fact::FullResync { .. } => Nobody;
+        as "{on} starts a full resync", "{on} 开始全量同步", Fact::FullResync { .. } => Nobody;
     "partial-resync" on Server, "The replica `on` starts a partial synchronisation."
-        as "{0} starts a partial resync", "{0} 开始部分同步",
+        as "{on} starts a partial resync", "{on} 开始部分同步",
         Fact::PartialResync { .. } => Nobody;
     "write-accepted" on ServerOrClient about Client,
         "`on` accepts a client's writes (again), seen from the node or from the client `about`."
-        as "writes start to succeed on {0}", "{0} 上的写入开始成功",
+        as "writes start to succeed on {on}", "{on} 上的写入开始成功",
         Fact::WriteAccepted { by, .. } => Host(*by);
     "write-refused" on ServerOrClient about Client,
         "`on` starts to refuse a client's writes, seen from the node or from the client `about`."
-        as "writes start to fail on {0}", "{0} 上的写入开始失败",
+        as "writes start to fail on {on}", "{on} 上的写入开始失败",
         Fact::WriteRefused { by, .. } => Host(*by);
     "+sdown" on Sentinel about ServerOrSentinel, "The sentinel `on` considers an instance down.",
         Fact::Sentinel(e) if e.event == Kind::Sdown => subject_of(e);
@@ -263,7 +269,7 @@ pub const HAPPENINGS: &[Happening] = happenings! {
         as "a file to copy is missing", "要复制的文件不存在",
         Fact::FileCopied { found: false, .. } => Nobody;
     "clock-jumped" on ServerOrSentinel, "The clock of `on` was set."
-        as "the clock of {0} is set", "{0} 的时钟被调整", Fact::ClockJumped { .. } => Nobody;
+        as "the clock of {on} is set", "{on} 的时钟被调整", Fact::ClockJumped { .. } => Nobody;
 };
 
 /// Finds a kind of event by name.
@@ -294,13 +300,15 @@ impl Pattern {
         if let Some(clause) = happening(self.name).and_then(|what| what.clause) {
             let on = self.on.as_deref().unwrap_or(localized("a node", "某个节点").get(lang));
             let other = localized("another node", "另一个节点").get(lang);
-            return clause.with(lang, &[&on, &self.about.as_deref().unwrap_or(other)]);
+            return lang.scope(|| clause(on, self.about.as_deref().unwrap_or(other)));
         }
         let on = self.on.as_deref().unwrap_or(localized("a sentinel", "某个哨兵").get(lang));
+        let event = self.name;
         match &self.about {
-            Some(about) => localized("{0} logs {1} for {2}", "{0} 记录 {2} 的 {1}")
-                .with(lang, &[&on, &self.name, about]),
-            None => localized("{0} logs {1}", "{0} 记录 {1}").with(lang, &[&on, &self.name]),
+            Some(about) => {
+                tr!(lang, "{on} logs {event} for {about}", "{on} 记录 {about} 的 {event}")
+            }
+            None => tr!(lang, "{on} logs {event}", "{on} 记录 {event}"),
         }
     }
 }

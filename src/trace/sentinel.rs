@@ -6,7 +6,7 @@ use serde::Serialize;
 
 use super::text::{Names, Topic, sentences};
 use super::{Level, LogLevel, read::is_id};
-use crate::base::{Address, Lang, Localized, localized, placeholder};
+use crate::base::{Address, Lang, localized, placeholder, tr};
 
 /// Address and port of an instance. Port 0 means that the address is unknown.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
@@ -65,6 +65,21 @@ impl Subject {
     /// Returns the host's name, or its address.
     pub fn host(&self) -> String {
         self.host.as_ref().map_or_else(|| self.at.address().to_string(), |host| host.to_string())
+    }
+
+    fn describe(&self, names: &dyn Names, lang: Lang) -> String {
+        match self.kind {
+            Watched::Sentinel => {
+                tr!(lang, "sentinel {}", "哨兵 {}", sentinel_name(&self.name, names))
+            }
+            Watched::Master => {
+                let group = &self.group;
+                let host = self.host();
+                let port = self.at.port;
+                tr!(lang, "master {group} at {host}:{port}", "主节点 {group}（{host}:{port}）")
+            }
+            Watched::Slave => tr!(lang, "replica {}", "从节点 {}", self.name),
+        }
     }
 }
 
@@ -128,8 +143,12 @@ pub enum Detail {
     Words(Arc<str>),
 }
 
+/// Declares the events. The first line names the values that their sentences can use.
 macro_rules! kinds {
-    ($($(#[$doc:meta])* $name:ident = $text:literal $level:ident $keep:ident $topic:ident, $en:literal, $zh:literal;)*) => {
+    ($instance:ident, $group:ident, $detail:ident, $role:ident; $(
+        $(#[$doc:meta])* $name:ident = $text:literal $level:ident $keep:ident $topic:ident,
+        $en:literal, $zh:literal;
+    )*) => {
         /// The name of an event. Events at debug level are logged but not published.
         ///
         /// redis: sentinel.c sentinelEvent @7.0.15
@@ -153,94 +172,120 @@ macro_rules! kinds {
             pub fn topic(self) -> Topic {
                 match self { $(Kind::$name => Topic::$topic,)* }
             }
-            /// Returns the template for describing the event in words. `{0}` is the instance, `{1}`
-            /// the monitored master, `{2}` the detail, `{3}` a role.
-            fn localized(self) -> Localized {
-                match self { $(Kind::$name => localized($en, $zh),)* }
+            /// Describes the event in the current language.
+            fn describe(self, $instance: &str, $group: &str, $detail: &str, $role: &str) -> String {
+                match self { $(Kind::$name => tr!($en, $zh),)* }
             }
         }
     };
 }
 
-kinds! {
-    Monitor = "+monitor" Warning Notice Process, "watches {0}", "监控 {0}";
-    MonitorRemoved = "-monitor" Warning Headline Action, "no longer watches {0}", "不再监控 {0}";
-    Set = "+set" Warning Headline Action, "has a setting of {1} changed: {2}", "{1} 的设置被修改：{2}";
-    Reset = "+reset-master" Warning Headline Action, "forgets all it knew about {1}", "清除关于 {1} 的一切";
-    Slave = "+slave" Notice Notice Process, "learns of {0} of {1}", "得知 {1} 有 {0}";
-    Sentinel = "+sentinel" Notice Notice Process, "learns of {0}", "得知有 {0}";
+kinds! { instance, group, detail, role;
+    Monitor = "+monitor" Warning Notice Process, "watches {instance}", "监控 {instance}";
+    MonitorRemoved = "-monitor" Warning Headline Action,
+        "no longer watches {instance}", "不再监控 {instance}";
+    Set = "+set" Warning Headline Action,
+        "has a setting of {group} changed: {detail}", "{group} 的设置被修改：{detail}";
+    Reset = "+reset-master" Warning Headline Action,
+        "forgets all it knew about {group}", "清除关于 {group} 的一切";
+    Slave = "+slave" Notice Notice Process,
+        "learns of {instance} of {group}", "得知 {group} 有 {instance}";
+    Sentinel = "+sentinel" Notice Notice Process, "learns of {instance}", "得知有 {instance}";
     AddressSwitch = "+sentinel-address-switch" Notice Headline Process,
-        "learns that sentinel {2}", "得知哨兵 {2}";
+        "learns that sentinel {detail}", "得知哨兵 {detail}";
     AddressUpdate = "+sentinel-address-update" Notice Notice Process,
-        "corrects the address of {0} in {2}", "更正 {0} 的地址：{2}";
+        "corrects the address of {instance} in {detail}", "更正 {instance} 的地址：{detail}";
     InvalidAddress = "+sentinel-invalid-addr" Notice Headline Process,
-        "forgets {0}: another sentinel now has its address", "忘记 {0}：它的地址现在属于别的哨兵";
-    Reboot = "+reboot" Notice Headline Detection, "sees that {0} was restarted", "发现 {0} 重启过";
+        "forgets {instance}: another sentinel now has its address",
+        "忘记 {instance}：它的地址现在属于别的哨兵";
+    Reboot = "+reboot" Notice Headline Detection,
+        "sees that {instance} was restarted", "发现 {instance} 重启过";
     /// The instance reports the role that the sentinel expects.
-    RoleAsExpected = "+role-change" Verbose Headline Role, "sees that {0} is now a {3}", "看到 {0} 现在是{3}";
-    RoleUnexpected = "-role-change" Verbose Headline Role, "sees that {0} is now a {3}", "看到 {0} 现在是{3}";
-    Sdown = "+sdown" Warning Headline Detection, "sees {0} as down (SDOWN)", "认为 {0} 主观下线（SDOWN）";
-    SdownCleared = "-sdown" Warning Headline Detection, "sees {0} as up again", "认为 {0} 恢复上线";
-    Odown = "+odown" Warning Headline Detection, "declares {0} down (ODOWN): {2}", "判定 {0} 客观下线（ODOWN）：{2}";
+    RoleAsExpected = "+role-change" Verbose Headline Role,
+        "sees that {instance} is now a {role}", "看到 {instance} 现在是{role}";
+    RoleUnexpected = "-role-change" Verbose Headline Role,
+        "sees that {instance} is now a {role}", "看到 {instance} 现在是{role}";
+    Sdown = "+sdown" Warning Headline Detection,
+        "sees {instance} as down (SDOWN)", "认为 {instance} 主观下线（SDOWN）";
+    SdownCleared = "-sdown" Warning Headline Detection,
+        "sees {instance} as up again", "认为 {instance} 恢复上线";
+    Odown = "+odown" Warning Headline Detection,
+        "declares {instance} down (ODOWN): {detail}", "判定 {instance} 客观下线（ODOWN）：{detail}";
     OdownCleared = "-odown" Warning Headline Detection,
-        "no longer declares {0} down", "撤销 {0} 的客观下线";
-    NewEpoch = "+new-epoch" Warning Headline Election, "enters epoch {2}", "进入纪元 {2}";
-    TryFailover = "+try-failover" Warning Headline Election, "starts a failover of {1}", "开始 {1} 的故障转移";
-    Vote = "+vote-for-leader" Warning Headline Election, "{2}", "{2}";
+        "no longer declares {instance} down", "撤销 {instance} 的客观下线";
+    NewEpoch = "+new-epoch" Warning Headline Election, "enters epoch {detail}", "进入纪元 {detail}";
+    TryFailover = "+try-failover" Warning Headline Election,
+        "starts a failover of {group}", "开始 {group} 的故障转移";
+    Vote = "+vote-for-leader" Warning Headline Election, "{detail}", "{detail}";
     Elected = "+elected-leader" Warning Headline Election,
-        "is elected to lead the failover of {1}", "当选为领头哨兵，负责 {1} 的故障转移";
+        "is elected to lead the failover of {group}", "当选为领头哨兵，负责 {group} 的故障转移";
     SelectSlave = "+failover-state-select-slave" Warning Headline Role,
-        "looks for the best replica of {1}", "为 {1} 挑选最好的从节点";
+        "looks for the best replica of {group}", "为 {group} 挑选最好的从节点";
     AbortNotElected = "-failover-abort-not-elected" Warning Headline Election,
-        "gives up the failover of {1}: not elected in time", "放弃 {1} 的故障转移：没有及时当选";
+        "gives up the failover of {group}: not elected in time",
+        "放弃 {group} 的故障转移：没有及时当选";
     AbortNoGoodSlave = "-failover-abort-no-good-slave" Warning Headline Role,
-        "gives up the failover of {1}: no replica is suitable", "放弃 {1} 的故障转移：没有合格的从节点";
+        "gives up the failover of {group}: no replica is suitable",
+        "放弃 {group} 的故障转移：没有合格的从节点";
     AbortSlaveTimeout = "-failover-abort-slave-timeout" Warning Headline Role,
-        "gives up the failover of {1}: the replica was not promoted in time",
-        "放弃 {1} 的故障转移：从节点没有及时升为主节点";
+        "gives up the failover of {group}: the replica was not promoted in time",
+        "放弃 {group} 的故障转移：从节点没有及时升为主节点";
     AbortMasterTimeout = "-failover-abort-master-timeout" Warning Headline Role,
-        "gives up the failover of {1}: the master could not be asked in time to hand over",
-        "放弃 {1} 的故障转移：没能及时让主节点移交";
+        "gives up the failover of {group}: the master could not be asked in time to hand over",
+        "放弃 {group} 的故障转移：没能及时让主节点移交";
     Selected = "+selected-slave" Warning Headline Role,
-        "selects {0} to be the new master", "选中 {0} 作为新的主节点";
+        "selects {instance} to be the new master", "选中 {instance} 作为新的主节点";
     SendSlaveofNoOne = "+failover-state-send-slaveof-noone" Notice Headline Role,
-        "will tell {0} to become a master", "准备让 {0} 成为主节点";
+        "will tell {instance} to become a master", "准备让 {instance} 成为主节点";
     WaitPromotion = "+failover-state-wait-promotion" Notice Headline Role,
-        "has told {0} to become a master and waits for its INFO", "已让 {0} 成为主节点，等待它的 INFO";
+        "has told {instance} to become a master and waits for its INFO",
+        "已让 {instance} 成为主节点，等待它的 INFO";
     Promoted = "+promoted-slave" Warning Headline Role,
-        "sees that {0} is a master: the new configuration holds", "看到 {0} 已是主节点：新配置生效";
+        "sees that {instance} is a master: the new configuration holds",
+        "看到 {instance} 已是主节点：新配置生效";
     ReconfSlaves = "+failover-state-reconf-slaves" Warning Headline Role,
-        "points the other replicas of {1} to the new master", "让 {1} 的其他从节点改为跟随新的主节点";
+        "points the other replicas of {group} to the new master",
+        "让 {group} 的其他从节点改为跟随新的主节点";
     ReconfSent = "+slave-reconf-sent" Notice Headline Role,
-        "tells {0} to follow the new master", "让 {0} 跟随新的主节点";
+        "tells {instance} to follow the new master", "让 {instance} 跟随新的主节点";
     ReconfInprog = "+slave-reconf-inprog" Notice Headline Role,
-        "sees that {0} is about to follow the new master", "看到 {0} 即将跟随新的主节点";
+        "sees that {instance} is about to follow the new master",
+        "看到 {instance} 即将跟随新的主节点";
     ReconfDone = "+slave-reconf-done" Notice Headline Role,
-        "sees that {0} is in sync with the new master", "看到 {0} 已与新的主节点同步";
+        "sees that {instance} is in sync with the new master", "看到 {instance} 已与新的主节点同步";
     ReconfSentBestEffort = "+slave-reconf-sent-be" Notice Headline Role,
-        "tells {0} to follow the new master, without waiting", "让 {0} 跟随新的主节点，不再等待";
-    ReconfTimeout = "-slave-reconf-sent-timeout" Notice Headline Role, "stops waiting for {0}", "不再等待 {0}";
+        "tells {instance} to follow the new master, without waiting",
+        "让 {instance} 跟随新的主节点，不再等待";
+    ReconfTimeout = "-slave-reconf-sent-timeout" Notice Headline Role,
+        "stops waiting for {instance}", "不再等待 {instance}";
     EndForTimeout = "+failover-end-for-timeout" Warning Headline Role,
-        "ends the failover of {1}: it took too long", "结束 {1} 的故障转移：时间太长";
-    End = "+failover-end" Warning Headline Role, "completes the failover of {1}", "完成 {1} 的故障转移";
-    Switch = "+switch-master" Warning Headline Role, "switches the master of {1} {2}", "切换 {1} 的主节点：{2}";
+        "ends the failover of {group}: it took too long", "结束 {group} 的故障转移：时间太长";
+    End = "+failover-end" Warning Headline Role,
+        "completes the failover of {group}", "完成 {group} 的故障转移";
+    Switch = "+switch-master" Warning Headline Role,
+        "switches the master of {group} {detail}", "切换 {group} 的主节点：{detail}";
     ConfigUpdate = "+config-update-from" Warning Headline Role,
-        "takes a newer configuration of {1} from {0}", "从 {0} 得到 {1} 的更新的配置";
+        "takes a newer configuration of {group} from {instance}",
+        "从 {instance} 得到 {group} 的更新的配置";
     ConvertToSlave = "+convert-to-slave" Notice Headline Role,
-        "makes {0} a replica again", "让 {0} 重新成为从节点";
+        "makes {instance} a replica again", "让 {instance} 重新成为从节点";
     FixSlaveConfig = "+fix-slave-config" Notice Headline Role,
-        "makes {0} follow the right master", "让 {0} 跟随正确的主节点";
+        "makes {instance} follow the right master", "让 {instance} 跟随正确的主节点";
     Tilt = "+tilt" Warning Headline State,
-        "does not trust its own clock and stops acting for a while (TILT)", "发现自己的时钟异常，暂停行动（TILT）";
+        "does not trust its own clock and stops acting for a while (TILT)",
+        "发现自己的时钟异常，暂停行动（TILT）";
     TiltOver = "-tilt" Warning Headline State, "acts again after TILT", "TILT 结束，恢复行动";
-    ScriptStarted = "+script-child" Debug Notice Process, "runs {2}", "运行 {2}";
-    ScriptEnded = "-script-child" Debug Debug Process, "sees the end of script {2}", "脚本 {2} 已结束";
-    ScriptFailed = "-script-error" Warning Headline Process, "sees a script fail: {2}", "脚本执行失败：{2}";
+    ScriptStarted = "+script-child" Debug Notice Process, "runs {detail}", "运行 {detail}";
+    ScriptEnded = "-script-child" Debug Debug Process,
+        "sees the end of script {detail}", "脚本 {detail} 已结束";
+    ScriptFailed = "-script-error" Warning Headline Process,
+        "sees a script fail: {detail}", "脚本执行失败：{detail}";
     ScriptTimedOut = "-script-timeout" Warning Headline Process,
-        "kills a script that takes too long: {2}", "终止运行过久的脚本：{2}";
-    CmdLinkFailed = "-cmd-link-reconnection" Debug Debug Process, "cannot connect to {0}", "连不上 {0}";
+        "kills a script that takes too long: {detail}", "终止运行过久的脚本：{detail}";
+    CmdLinkFailed = "-cmd-link-reconnection" Debug Debug Process,
+        "cannot connect to {instance}", "连不上 {instance}";
     PubsubLinkFailed = "-pubsub-link-reconnection" Debug Debug Process,
-        "cannot connect to {0}", "连不上 {0}";
+        "cannot connect to {instance}", "连不上 {instance}";
 }
 
 impl Kind {
@@ -302,20 +347,13 @@ impl SentinelEvent {
 
     pub(crate) fn localized(&self, names: &dyn Names, lang: Lang) -> String {
         let group = self.group().unwrap_or("?");
-        let about = self.about.as_ref().map_or_else(String::new, |s| match s.kind {
-            Watched::Sentinel => {
-                localized("sentinel {0}", "哨兵 {0}").with(lang, &[&sentinel_name(&s.name, names)])
-            }
-            Watched::Master => localized("master {0} at {1}:{2}", "主节点 {0}（{1}:{2}）")
-                .with(lang, &[&group, &s.host(), &s.at.port]),
-            Watched::Slave => localized("replica {0}", "从节点 {0}").with(lang, &[&s.name]),
-        });
-        let rest = self.detail.localized(names, lang);
+        let instance = self.about.as_ref().map_or_else(String::new, |s| s.describe(names, lang));
+        let detail = self.detail.localized(names, lang);
         let role = match self.detail {
             Detail::Role { master: true } => localized("master", "主节点"),
             _ => localized("replica", "从节点"),
         };
-        self.event.localized().with(lang, &[&about, &group, &rest, &role.get(lang)])
+        lang.scope(|| self.event.describe(&instance, group, &detail, role.get(lang)))
     }
 }
 
@@ -339,34 +377,43 @@ impl SentinelNote {
 }
 
 sentences! { Detail, lang names;
-    Vote { leader, epoch } => "votes for {0} in epoch {1}", "在纪元 {1} 投票给 {0}" [sentinel_name(leader, names), epoch];
-    Agree { count, quorum } => "agreed by {0}, quorum {1}", "{0} 个哨兵同意，quorum 是 {1}" [count, quorum];
+    Vote { leader, epoch } =>
+        "votes for {leader} in epoch {epoch}", "在纪元 {epoch} 投票给 {leader}"
+        [leader = sentinel_name(leader, names)];
+    Agree { count, quorum } =>
+        "agreed by {count}, quorum {quorum}", "{count} 个哨兵同意，quorum 是 {quorum}";
     Switch { from, to } =>
-        "from {0}:{1} to {2}:{3}", "从 {0}:{1} 到 {2}:{3}" [from.address(), from.port, to.address(), to.port];
-    Moved { ip, port, id } => "{0} is now at {1}:{2}", "{0} 现在的地址是 {1}:{2}" [sentinel_name(id, names), ip, port];
-    Epoch(epoch) => "{0}", "{0}" [epoch];
-    Words(words) => "{0}", "{0}" [words];
-    Script { name, signal: 0, code } => "{0} returned {1}", "{0} 返回 {1}" [name, code];
-    Script { name, signal, .. } => "{0} was ended by signal {1}", "{0} 被信号 {1} 终止" [name, signal];
-    Matching(n) => "{0} more entries", "另有 {0} 项" [n];
+        "from {old}:{old_port} to {new}:{new_port}", "从 {old}:{old_port} 到 {new}:{new_port}"
+        [old = from.address(), old_port = from.port, new = to.address(), new_port = to.port];
+    Moved { ip, port, id } =>
+        "{sentinel} is now at {ip}:{port}", "{sentinel} 现在的地址是 {ip}:{port}"
+        [sentinel = sentinel_name(id, names)];
+    Epoch(epoch) => "{epoch}", "{epoch}";
+    Words(words) => "{words}", "{words}";
+    Script { name, signal: 0, code } => "{name} returned {code}", "{name} 返回 {code}";
+    Script { name, signal, .. } =>
+        "{name} was ended by signal {signal}", "{name} 被信号 {signal} 终止";
+    Matching(n) => "{n} more entries", "另有 {n} 项";
     None | Quorum(_) | Role { .. } => "", "";
 }
 
 sentences! { SentinelNote, lang names;
-    Running { port } => "accepts connections on port {0}", "开始在端口 {0} 接受连接" [port];
-    Id(id) => "has the id {0}", "ID 是 {0}" [id.chars().take(8).collect::<String>()];
+    Running { port } => "accepts connections on port {port}", "开始在端口 {port} 接受连接";
+    Id(id) => "has the id {id}", "ID 是 {id}" [id = id.chars().take(8).collect::<String>()];
     Saved => "saves its configuration", "保存配置";
     VoteHeard { by, leader, epoch } =>
-        "learns that {0} voted for {1} in epoch {2}", "得知 {0} 在纪元 {2} 投票给 {1}"
-        [sentinel_name(by, names), sentinel_name(leader, names), epoch];
+        "learns that {by} voted for {leader} in epoch {epoch}",
+        "得知 {by} 在纪元 {epoch} 投票给 {leader}"
+        [by = sentinel_name(by, names), leader = sentinel_name(leader, names)];
     Delay { group, until } =>
-        "will not start a failover of {0} before {1}: the last attempt was too recent",
-        "在 {1} 之前不再尝试 {0} 的故障转移：上次尝试才过去不久" [group, super::log::ctime(*until)];
-    Manual { group } => "is asked for a failover of {0}", "被要求对 {0} 执行故障转移" [group];
+        "will not start a failover of {group} before {until}: the last attempt was too recent",
+        "在 {until} 之前不再尝试 {group} 的故障转移：上次尝试才过去不久"
+        [until = super::log::ctime(*until)];
+    Manual { group } => "is asked for a failover of {group}", "被要求对 {group} 执行故障转移";
     WillCrash { after_promotion: false } => "will crash once it is elected", "一旦当选就崩溃";
     WillCrash { after_promotion: true } => "will crash once a replica is promoted", "一旦有从节点升为主节点就崩溃";
     Crash => "crashes, as it was told to", "按要求崩溃";
-    Unresolved { host } => "cannot resolve the name {0}", "无法解析主机名 {0}" [host];
+    Unresolved { host } => "cannot resolve the name {host}", "无法解析主机名 {host}";
     SaveFailed => "cannot save its configuration", "无法保存配置";
 }
 

@@ -6,19 +6,20 @@
 use std::net::Ipv4Addr;
 
 use super::{CantFailover, DenyReason, Fact, HostId, LogLevel, NodeId};
-use crate::base::{Lang, Localized, Release, localized};
+use crate::base::{Lang, Localized, Release, localized, tr};
 
-/// Describes each variant of an enum in words: `Pattern => "sentence", "句子" [arguments];`
+/// Describes each variant of an enum in words: `Pattern => "sentence", "句子" [name = value];`
+/// The sentences can name the pattern's fields, as in `format!`.
 macro_rules! sentences {
     ($of:ident, $lang:ident $($names:ident)?; $(
-        $pattern:pat => $en:literal, $zh:literal $([$($part:expr),*])?;
+        $pattern:pat => $en:literal, $zh:literal $([$($name:ident = $value:expr),*])?;
     )*) => {
         #[allow(unused_variables)]
         impl $of {
             pub(super) fn localized(&self, $($names: &dyn Names,)? $lang: Lang) -> String {
                 use $of::*;
                 match self {
-                    $($pattern => localized($en, $zh).with($lang, &[$($(&$part),*)?]),)*
+                    $($pattern => tr!($lang, $en, $zh $($(, $name = $value)*)?),)*
                 }
             }
         }
@@ -202,17 +203,19 @@ pub fn denied_in(why: &DenyReason, lang: Lang) -> String {
 
 sentences! { DenyReason, lang;
     OldEpoch { requested, current } =>
-        "the request is for epoch {0}, and epoch {1} has begun", "请求的是纪元 {0}，而纪元 {1} 已经开始" [requested, current];
-    AlreadyVoted { epoch } => "it has already voted in epoch {0}", "它在纪元 {0} 已经投过票" [epoch];
+        "the request is for epoch {requested}, and epoch {current} has begun",
+        "请求的是纪元 {requested}，而纪元 {current} 已经开始";
+    AlreadyVoted { epoch } =>
+        "it has already voted in epoch {epoch}", "它在纪元 {epoch} 已经投过票";
     IsMaster => "the candidate is a master", "候选者是主节点";
     UnknownMaster => "it does not know the candidate's master", "它不认识候选者的主节点";
     MasterIsUp => "it does not see the candidate's master as FAIL", "它不认为候选者的主节点已下线（FAIL）";
     VotedRecently { wait_ms } =>
-        "it voted for a replica of this master not long ago and will not vote again for {0} ms",
-        "它不久前为同一主节点的从节点投过票，{0} ms 之内不再投" [wait_ms];
+        "it voted for a replica of this master not long ago and will not vote again for {wait_ms} ms",
+        "它不久前为同一主节点的从节点投过票，{wait_ms} ms 之内不再投";
     SlotEpoch { slot, epoch, requested } =>
-        "slot {0} is served under configEpoch {1}, newer than the candidate's {2}",
-        "槽 {0} 的 configEpoch 是 {1}，比候选者的 {2} 新" [slot, epoch, requested];
+        "slot {slot} is served under configEpoch {epoch}, newer than the candidate's {requested}",
+        "槽 {slot} 的 configEpoch 是 {epoch}，比候选者的 {requested} 新";
     JustStarted => "it was started a moment ago", "它刚刚启动，暂时不投票";
 }
 

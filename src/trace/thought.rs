@@ -7,7 +7,7 @@ use serde::Serialize;
 
 use super::sentinel::{Place, Subject, sentinel_name};
 use super::text::{Names, Topic, sentences};
-use crate::base::{Lang, Localized, localized};
+use crate::base::{Lang, Localized, localized, tr};
 
 /// Why a sentinel considers an instance down.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
@@ -139,31 +139,42 @@ impl DownWhy {
 
 /// Lists the sentinels that agree that the master is down.
 fn list_opinions(all: &[Opinion], names: &dyn Names, lang: Lang) -> String {
-    let one = localized("{0} said so about {1} {2} ms ago", "{0} 在 {2} ms 前说过 {1} 已下线");
-    let all: Vec<String> = all
-        .iter()
-        .map(|o| one.with(lang, &[&sentinel_name(&o.of, names), &o.about, &o.age_ms]))
-        .collect();
+    let describe = |Opinion { of, age_ms, about }: &Opinion| {
+        let sentinel = sentinel_name(of, names);
+        tr!(
+            lang,
+            "{sentinel} said so about {about} {age_ms} ms ago",
+            "{sentinel} 在 {age_ms} ms 前说过 {about} 已下线"
+        )
+    };
+    let all: Vec<String> = all.iter().map(describe).collect();
     let nobody = localized("nobody else", "没有其他哨兵").get(lang);
     if all.is_empty() { nobody.into() } else { all.join(localized(", ", "，").get(lang)) }
 }
 
 sentences! { SentinelThought, lang names;
-    Down { about, for_ms, limit_ms, why } => "{0} {1} for {2} ms: more than {3}", "{0} {1}，已 {2} ms：超过 {3}"
-        [about.at, why.text().get(lang), for_ms, limit_ms];
+    Down { about, for_ms, limit_ms, why } =>
+        "{address} {behaviour} for {for_ms} ms: more than {limit_ms}",
+        "{address} {behaviour}，已 {for_ms} ms：超过 {limit_ms}"
+        [address = about.at, behaviour = why.text().get(lang)];
     Opinions { group, yes } =>
-        "counts who sees {0} as down: itself, {1}", "统计认为 {0} 已下线的哨兵：自己，{1}" [group, list_opinions(yes, names, lang)];
+        "counts who sees {group} as down: itself, {others}",
+        "统计认为 {group} 已下线的哨兵：自己，{others}" [others = list_opinions(yes, names, lang)];
     Candidate { group, epoch, voters, needed, .. } =>
-        "wants to lead the failover of {0} in epoch {1}: needs {2} of {3} votes",
-        "想在纪元 {1} 负责 {0} 的故障转移：需要 {3} 票中的 {2} 票" [group, epoch, needed, voters];
+        "wants to lead the failover of {group} in epoch {epoch}: needs {needed} of {voters} votes",
+        "想在纪元 {epoch} 负责 {group} 的故障转移：需要 {voters} 票中的 {needed} 票";
     VoteKept { by, epoch, given: Some(id), given_epoch, .. } =>
-        "does not vote for {0} in epoch {1}: it voted for {2} in epoch {3}",
-        "在纪元 {1} 不投票给 {0}：它在纪元 {3} 已投票给 {2}" [sentinel_name(by, names), epoch, sentinel_name(id, names), given_epoch];
+        "does not vote for {by} in epoch {epoch}: it voted for {sentinel} in epoch {given_epoch}",
+        "在纪元 {epoch} 不投票给 {by}：它在纪元 {given_epoch} 已投票给 {sentinel}"
+        [by = sentinel_name(by, names), sentinel = sentinel_name(id, names)];
     VoteKept { by, epoch, .. } =>
-        "does not vote for {0} in epoch {1}", "在纪元 {1} 不投票给 {0}" [sentinel_name(by, names), epoch];
+        "does not vote for {by} in epoch {epoch}", "在纪元 {epoch} 不投票给 {by}"
+        [by = sentinel_name(by, names)];
     HoldsBack { group, ms } =>
-        "will not start a failover of {0} itself for {1} ms", "{1} ms 之内不会自己发起 {0} 的故障转移" [group, ms];
+        "will not start a failover of {group} itself for {ms} ms",
+        "{ms} ms 之内不会自己发起 {group} 的故障转移";
     Choice { group, replicas } =>
-        "finds {0} of {1} replicas of {2} suitable", "{2} 的 {1} 个从节点中有 {0} 个合格"
-        [replicas.iter().filter(|r| r.unfit.is_none()).count(), replicas.len(), group];
+        "finds {suitable} of {all} replicas of {group} suitable",
+        "{group} 的 {all} 个从节点中有 {suitable} 个合格"
+        [suitable = replicas.iter().filter(|r| r.unfit.is_none()).count(), all = replicas.len()];
 }
