@@ -2,8 +2,9 @@
 
 use std::fmt;
 
-use super::{Wording, happening::Pattern, judge::list, ledger::Cause};
-use crate::base::{Dur, Lang, listed, localized, tr};
+use super::wording::{Wording, worded};
+use super::{happening::Pattern, judge::list, ledger::Cause};
+use crate::base::{Dur, Lang, Localized, listed, localized, tr};
 use crate::report::grouped;
 use crate::slot::SlotSet;
 use crate::trace::CantFailover;
@@ -67,38 +68,75 @@ impl Count {
     fn describe(self, lang: Lang) -> String {
         match self {
             Count::Exactly(n) => n.to_string(),
-            Count::AtLeast(n) => localized("at least {0}", "至少 {0}").with(lang, &[&n]),
-            Count::AtMost(n) => localized("at most {0}", "最多 {0}").with(lang, &[&n]),
+            Count::AtLeast(n) => tr!(lang, "at least {n}", "至少 {n}"),
+            Count::AtMost(n) => tr!(lang, "at most {n}", "最多 {n}"),
         }
     }
 }
 
-/// The English singular and plural of a noun, and the Chinese noun.
-type Noun = [&'static str; 3];
+/// A count of writes that a scenario can check.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum WriteCount {
+    Acknowledged,
+    Kept,
+    Lost,
+    Refused,
+    Unknown,
+    Unserved,
+    StaleReads,
+}
 
-const LOST_WRITE: Noun = ["lost write", "lost writes", "丢失的写入"];
+impl WriteCount {
+    /// In the order of [`WritesWanted::counts`].
+    pub const ALL: [WriteCount; 7] = [
+        WriteCount::Acknowledged,
+        WriteCount::Kept,
+        WriteCount::Lost,
+        WriteCount::Refused,
+        WriteCount::Unknown,
+        WriteCount::Unserved,
+        WriteCount::StaleReads,
+    ];
 
-/// What each of [`WRITE_COUNTS`] counts.
-const WRITE_NOUNS: [Noun; 7] = [
-    ["acknowledged write", "acknowledged writes", "已确认的写入"],
-    ["surviving write", "surviving writes", "保留的写入"],
-    LOST_WRITE,
-    ["refused write", "refused writes", "被拒绝的写入"],
-    ["unanswered write", "unanswered writes", "结果不明的写入"],
-    ["unavailable write", "unavailable writes", "无法访问的写入"],
-    ["stale read", "stale reads", "读到旧值的读取"],
-];
+    pub fn index(self) -> usize {
+        self as usize
+    }
 
-/// Returns a phrase such as "at least 1,000 lost writes".
-fn quantity(count: Count, [one, many, zh]: Noun, lang: Lang) -> String {
-    let (text, n) = match count {
-        Count::Exactly(0) | Count::AtMost(0) => (localized("no {1}", "0 次{1}"), 0),
-        Count::Exactly(n) => (localized("{0} {1}", "{0} 次{1}"), n),
-        Count::AtLeast(n) => (localized("at least {0} {1}", "至少 {0} 次{1}"), n),
-        Count::AtMost(n) => (localized("at most {0} {1}", "最多 {0} 次{1}"), n),
-    };
-    let noun = localized(if n == 1 { one } else { many }, zh);
-    text.with(lang, &[&grouped(n), &noun.get(lang)])
+    /// Returns the name in stored texts and in lessons.
+    pub fn name(self) -> &'static str {
+        WRITE_COUNTS[self.index()]
+    }
+
+    /// Returns the noun that follows the number `n`.
+    fn noun(self, n: u64) -> Localized {
+        let noun = |one, many, zh| localized(if n == 1 { one } else { many }, zh);
+        match self {
+            WriteCount::Acknowledged => {
+                noun("acknowledged write", "acknowledged writes", "已确认的写入")
+            }
+            WriteCount::Kept => noun("surviving write", "surviving writes", "保留的写入"),
+            WriteCount::Lost => noun("lost write", "lost writes", "丢失的写入"),
+            WriteCount::Refused => noun("refused write", "refused writes", "被拒绝的写入"),
+            WriteCount::Unknown => noun("unanswered write", "unanswered writes", "结果不明的写入"),
+            WriteCount::Unserved => {
+                noun("unavailable write", "unavailable writes", "无法访问的写入")
+            }
+            WriteCount::StaleReads => noun("stale read", "stale reads", "读到旧值的读取"),
+        }
+    }
+
+    /// Returns a phrase such as "at least 1,000 lost writes".
+    fn quantity(self, count: Count, lang: Lang) -> String {
+        let (Count::Exactly(n) | Count::AtLeast(n) | Count::AtMost(n)) = count;
+        let number = grouped(n);
+        let noun = self.noun(n);
+        match count {
+            Count::Exactly(0) | Count::AtMost(0) => tr!(lang, "no {noun}", "0 次{noun}"),
+            Count::Exactly(_) => tr!(lang, "{number} {noun}", "{number} 次{noun}"),
+            Count::AtLeast(_) => tr!(lang, "at least {number} {noun}", "至少 {number} 次{noun}"),
+            Count::AtMost(_) => tr!(lang, "at most {number} {noun}", "最多 {number} 次{noun}"),
+        }
+    }
 }
 
 impl fmt::Display for Count {
@@ -122,12 +160,12 @@ impl Role {
     /// verb.
     pub(super) fn text(&self, lang: Lang) -> String {
         match self {
-            Role::Master => localized("a master", "是主节点").get(lang).into(),
-            Role::Replica => localized("a replica", "是从节点").get(lang).into(),
+            Role::Master => tr!(lang, "a master", "是主节点"),
+            Role::Replica => tr!(lang, "a replica", "是从节点"),
             Role::ReplicaOf(master) => {
-                localized("a replica of {0}", "是 {0} 的从节点").with(lang, &[master])
+                tr!(lang, "a replica of {master}", "是 {master} 的从节点")
             }
-            Role::Down => localized("down", "没有运行").get(lang).into(),
+            Role::Down => tr!(lang, "down", "没有运行"),
         }
     }
 }
@@ -231,140 +269,153 @@ impl Expect {
 
     pub(super) fn describe(&self, wording: Wording) -> String {
         let lang = wording.lang();
-        let every = || localized("every running node", "每个运行中的节点").get(lang).to_string();
-        let who = |node: &Option<String>| node.clone().unwrap_or_else(every);
+        let every = localized("every running node", "每个运行中的节点").get(lang);
+        let who = |node: &Option<String>| node.as_deref().unwrap_or(every).to_string();
         match self {
             Expect::ClusterState { node, ok } => {
-                localized("{0} says cluster_state:{1}", "{0} 报告 cluster_state:{1}")
-                    .with(lang, &[&who(node), if *ok { &"ok" } else { &"fail" }])
+                let node = who(node);
+                let state = if *ok { "ok" } else { "fail" };
+                tr!(lang, "{node} says cluster_state:{state}", "{node} 报告 cluster_state:{state}")
             }
             Expect::Role { node, role } => {
-                localized("{0} is {1}", "{0} {1}").with(lang, &[node, &role.text(lang)])
+                let role = role.text(lang);
+                tr!(lang, "{node} is {role}", "{node} {role}")
             }
             Expect::Slots { node, want: SlotsWanted::Count(n) } => {
-                localized("{0} owns {1} slots", "{0} 负责 {1} 个槽")
-                    .with(lang, &[node, &n.describe(lang)])
+                let count = n.describe(lang);
+                tr!(lang, "{node} owns {count} slots", "{node} 负责 {count} 个槽")
             }
-            Expect::Slots { node, want: SlotsWanted::These(s) } => {
-                localized("{0} owns the slots {1}", "{0} 负责槽 {1}").with(lang, &[node, s])
+            Expect::Slots { node, want: SlotsWanted::These(slots) } => {
+                tr!(lang, "{node} owns the slots {slots}", "{node} 负责槽 {slots}")
             }
             Expect::Epoch { node, want } => {
-                localized("currentEpoch of {0} is {1}", "{0} 的 currentEpoch 是 {1}")
-                    .with(lang, &[&who(node), &want.describe(lang)])
+                let node = who(node);
+                let epoch = want.describe(lang);
+                tr!(lang, "currentEpoch of {node} is {epoch}", "{node} 的 currentEpoch 是 {epoch}")
             }
             Expect::Failover { of, by, within } => {
                 let by = if by.is_empty() {
-                    localized("a replica", "某个从节点").get(lang).into()
+                    tr!(lang, "a replica", "某个从节点")
                 } else {
                     by.join(localized(" or ", " 或 ").get(lang))
                 };
                 match within {
-                    Some(d) => wording.fill(
-                        "{0} takes over the slots of {1} within {2} of its fault",
-                        localized(
-                            "{0} replaces {1} within {2} of its fault",
-                            "{0} 在故障后 {2} 之内取代 {1}",
-                        ),
-                        &[&by, of, &wording.time(*d)],
-                    ),
-                    None => {
-                        let text = localized("{0} replaces {1}", "{0} 取代 {1}");
-                        wording.fill("{0} takes over the slots of {1}", text, &[&by, of])
+                    Some(limit) => {
+                        let limit = wording.time(*limit);
+                        worded!(
+                            wording,
+                            "{by} takes over the slots of {of} within {limit} of its fault",
+                            "{by} replaces {of} within {limit} of its fault",
+                            "{by} 在故障后 {limit} 之内取代 {of}"
+                        )
                     }
+                    None => worded!(
+                        wording,
+                        "{by} takes over the slots of {of}",
+                        "{by} replaces {of}",
+                        "{by} 取代 {of}"
+                    ),
                 }
             }
             Expect::NoFailover { of: Some(of) } => {
-                let text = localized("no replica replaces {0}", "没有从节点取代 {0}");
-                wording.fill("nobody takes over the slots of {0}", text, &[of])
+                worded!(
+                    wording,
+                    "nobody takes over the slots of {of}",
+                    "no replica replaces {of}",
+                    "没有从节点取代 {of}"
+                )
             }
             Expect::NoFailover { of: None } => {
-                localized("no failover happens", "不发生故障转移").get(lang).into()
+                tr!(lang, "no failover happens", "不发生故障转移")
             }
             Expect::Refused { node, why } => {
                 let why = refusal_name(*why);
-                let text = localized("{0} cannot fail over ({1})", "{0} 无法故障转移（{1}）");
-                wording.fill("{0} says that it cannot fail over: {1}", text, &[node, &why])
+                worded!(
+                    wording,
+                    "{node} says that it cannot fail over: {why}",
+                    "{node} cannot fail over ({why})",
+                    "{node} 无法故障转移（{why}）"
+                )
             }
             Expect::Migrated { node, to: Some(to) } => {
-                localized("{0} migrates to {1}", "{0} 迁移到 {1}").with(lang, &[node, to])
+                tr!(lang, "{node} migrates to {to}", "{node} 迁移到 {to}")
             }
             Expect::Migrated { node, to: None } => {
-                localized("{0} migrates to another master", "{0} 迁移到另一个主节点")
-                    .with(lang, &[node])
+                tr!(lang, "{node} migrates to another master", "{node} 迁移到另一个主节点")
             }
             Expect::Knows { who: observer, node, knows: true } => {
-                localized("{0} knows {1}", "{0} 认识 {1}").with(lang, &[&who(observer), node])
+                let observer = who(observer);
+                tr!(lang, "{observer} knows {node}", "{observer} 认识 {node}")
             }
             Expect::Knows { who: Some(observer), node, knows: false } => {
-                localized("{0} does not know {1}", "{0} 不认识 {1}").with(lang, &[observer, node])
+                tr!(lang, "{observer} does not know {node}", "{observer} 不认识 {node}")
             }
             Expect::Knows { who: None, node, knows: false } => {
-                localized("no running node knows {0}", "没有运行中的节点认识 {0}")
-                    .with(lang, &[node])
+                tr!(lang, "no running node knows {node}", "没有运行中的节点认识 {node}")
             }
             Expect::Writes(want) if wording == Wording::Stored => want.stored_text(),
             Expect::Writes(want) => want.clause(lang),
             Expect::Link { node, up: true } => {
-                localized("{0} is in sync with its master", "{0} 已与主节点同步")
-                    .with(lang, &[node])
+                tr!(lang, "{node} is in sync with its master", "{node} 已与主节点同步")
             }
             Expect::Link { node, up: false } => {
-                localized("{0} is not in sync with its master", "{0} 没有与主节点同步")
-                    .with(lang, &[node])
+                tr!(lang, "{node} is not in sync with its master", "{node} 没有与主节点同步")
             }
-            Expect::Key { node, key, value: Some(v) } => {
-                localized("{0} on {1} is {2}", "{1} 上的 {0} 是 {2}").with(lang, &[key, node, v])
+            Expect::Key { node, key, value: Some(value) } => {
+                tr!(lang, "{key} on {node} is {value}", "{node} 上的 {key} 是 {value}")
             }
             Expect::Key { node, key, value: None } => {
-                localized("{0} has no {1}", "{0} 没有 {1}").with(lang, &[node, key])
+                tr!(lang, "{node} has no {key}", "{node} 没有 {key}")
             }
-            Expect::Health { node, overall } => wording.fill(
-                "the cluster is {0} in the eyes of {1}",
-                localized("{1} sees the cluster as {0}", "{1} 认为集群{0}"),
-                &[&overall.text().get(lang), &who(node)],
-            ),
-            Expect::RedisCli { exit, prints } => {
-                let text = match (exit, prints) {
-                    (None, None) => localized("redis-cli is done", "redis-cli 已结束"),
-                    (Some(_), None) => localized(
-                        "redis-cli is done with exit code {0}",
-                        "redis-cli 已结束，退出码 {0}",
-                    ),
-                    (None, Some(_)) => localized(
-                        "redis-cli is done and printed {1}",
-                        "redis-cli 已结束，并打印 {1}",
-                    ),
-                    (Some(_), Some(_)) => localized(
-                        "redis-cli is done with exit code {0} and printed {1}",
-                        "redis-cli 已结束，退出码 {0}，并打印 {1}",
-                    ),
-                };
-                text.with(lang, &[&exit.unwrap_or(0), &prints.as_deref().unwrap_or("")])
+            Expect::Health { node, overall } => {
+                let node = who(node);
+                let health = overall.text().get(lang);
+                worded!(
+                    wording,
+                    "the cluster is {health} in the eyes of {node}",
+                    "{node} sees the cluster as {health}",
+                    "{node} 认为集群{health}"
+                )
             }
+            Expect::RedisCli { exit, prints } => match (exit, prints) {
+                (None, None) => tr!(lang, "redis-cli is done", "redis-cli 已结束"),
+                (Some(code), None) => tr!(
+                    lang,
+                    "redis-cli is done with exit code {code}",
+                    "redis-cli 已结束，退出码 {code}"
+                ),
+                (None, Some(text)) => tr!(
+                    lang,
+                    "redis-cli is done and printed {text}",
+                    "redis-cli 已结束，并打印 {text}"
+                ),
+                (Some(code), Some(text)) => tr!(
+                    lang,
+                    "redis-cli is done with exit code {code} and printed {text}",
+                    "redis-cli 已结束，退出码 {code}，并打印 {text}"
+                ),
+            },
             Expect::Reply { node, want } => {
                 let reply = match want {
                     ReplyWanted::Is(t) => t.clone(),
                     ReplyWanted::StartsWith(t) => format!("{t}..."),
                     ReplyWanted::Contains(t) => format!("...{t}..."),
                 };
-                localized("{0} replied {1}", "{0} 返回 {1}").with(lang, &[node, &reply])
+                tr!(lang, "{node} replied {reply}", "{node} 返回 {reply}")
             }
             Expect::Happened { what, times, since } => {
                 describe_happened(what, *times, *since, wording)
             }
             Expect::Order(patterns) => {
-                let events: Vec<String> =
-                    patterns.iter().map(|p| describe_event(p, wording)).collect();
-                let then = localized("{0}, then {1}", "{0}，然后 {1}");
-                let joined = events.into_iter().reduce(|a, b| then.with(lang, &[&a, &b]));
-                joined.unwrap_or_default()
+                let events = patterns.iter().map(|pattern| describe_event(pattern, wording));
+                let then = |first, next| tr!(lang, "{first}, then {next}", "{first}，然后 {next}");
+                events.reduce(then).unwrap_or_default()
             }
-            Expect::Agreement => localized(
+            Expect::Agreement => tr!(
+                lang,
                 "all running nodes agree on slots and roles",
-                "所有运行中的节点对槽和角色的视图一致",
-            )
-            .get(lang)
-            .into(),
+                "所有运行中的节点对槽和角色的视图一致"
+            ),
         }
     }
 }
@@ -377,30 +428,44 @@ pub(super) fn describe_event(pattern: &Pattern, wording: Wording) -> String {
 }
 
 fn describe_happened(what: &Pattern, times: Count, since: Option<Dur>, wording: Wording) -> String {
-    let (stored, text) = match times {
+    let event = describe_event(what, wording);
+    let count = times.describe(wording.lang());
+    let text = match times {
         Count::Exactly(0) | Count::AtMost(0) => {
-            ("never: {0}", localized("\"{0}\" never happens", "不会出现“{0}”"))
+            worded!(wording, "never: {event}", "\"{event}\" never happens", "不会出现“{event}”")
         }
-        Count::AtLeast(1) => ("{0}", localized("{0}", "{0}")),
-        Count::Exactly(1) => ("{0}, {1} times", localized("{0} (once)", "{0}（1 次）")),
-        Count::AtMost(1) => ("{0}, {1} times", localized("{0} (at most once)", "{0}（最多 1 次）")),
-        _ => ("{0}, {1} times", localized("{0} ({1} times)", "{0}（{1} 次）")),
+        Count::AtLeast(1) => event,
+        Count::Exactly(1) => {
+            worded!(wording, "{event}, {count} times", "{event} (once)", "{event}（1 次）")
+        }
+        Count::AtMost(1) => worded!(
+            wording,
+            "{event}, {count} times",
+            "{event} (at most once)",
+            "{event}（最多 1 次）"
+        ),
+        _ => worded!(
+            wording,
+            "{event}, {count} times",
+            "{event} ({count} times)",
+            "{event}（{count} 次）"
+        ),
     };
-    let text = wording.fill(
-        stored,
-        text,
-        &[&describe_event(what, wording), &times.describe(wording.lang())],
-    );
     let Some(since) = since else { return text };
-    let from = localized("from {1} on, {0}", "从 {1} 起，{0}");
-    wording.fill("{0}, since {1}", from, &[&text, &wording.time(since)])
+    let since = wording.time(since);
+    worded!(wording, "{text}, since {since}", "from {since} on, {text}", "从 {since} 起，{text}")
 }
 
 impl WritesWanted {
+    /// Returns the counts that have a condition, each with its condition.
+    pub(crate) fn conditions(&self) -> impl Iterator<Item = (WriteCount, Count)> {
+        WriteCount::ALL.into_iter().filter_map(|what| Some((what, self.counts[what.index()]?)))
+    }
+
     fn stored_text(&self) -> String {
         let mut parts = Vec::new();
-        for (name, count) in WRITE_COUNTS.iter().zip(self.counts) {
-            parts.extend(count.map(|count| format!("{name} {count}")));
+        for (what, count) in self.conditions() {
+            parts.push(format!("{} {count}", what.name()));
         }
         for (cause, count) in &self.lost_by {
             parts.push(format!("lost ({}) {count}", cause.name()));
@@ -412,18 +477,18 @@ impl WritesWanted {
     /// Returns a clause such as "shop has no lost writes".
     pub(super) fn clause(&self, lang: Lang) -> String {
         let mut parts = Vec::new();
-        for (noun, count) in WRITE_NOUNS.into_iter().zip(self.counts) {
-            parts.extend(count.map(|count| quantity(count, noun, lang)));
+        for (what, count) in self.conditions() {
+            parts.push(what.quantity(count, lang));
         }
         for (cause, count) in &self.lost_by {
-            let lost = quantity(*count, LOST_WRITE, lang);
-            let text = localized("{0} with the cause \"{1}\"", "{0}（原因：{1}）");
-            parts.push(text.with(lang, &[&lost, &cause.text().get(lang)]));
+            let lost = WriteCount::Lost.quantity(*count, lang);
+            let cause = cause.text();
+            parts.push(tr!(lang, "{lost} with the cause \"{cause}\"", "{lost}（原因：{cause}）"));
         }
         let counts = lang.scope(|| listed(&parts));
         match &self.client {
-            Some(client) => localized("{0} has {1}", "{0} 有 {1}").with(lang, &[client, &counts]),
-            None => localized("the clients have {0}", "客户端共有 {0}").with(lang, &[&counts]),
+            Some(client) => tr!(lang, "{client} has {counts}", "{client} 有 {counts}"),
+            None => tr!(lang, "the clients have {counts}", "客户端共有 {counts}"),
         }
     }
 }

@@ -3,7 +3,7 @@
 
 use std::sync::Arc;
 
-use super::expect::{Count, Expect, Role, SlotsWanted};
+use super::expect::{Count, Expect, Role, SlotsWanted, WriteCount};
 use super::judge::{evaluate, role_of, running_nodes};
 use super::ledger::{Book, ledger};
 use super::{Finding, Run, Script, Wording};
@@ -60,8 +60,9 @@ fn replacement(w: &World, book: &Book, expect: &Expect) -> Option<Expect> {
         }
         Expect::Writes(mut want) => {
             let counted = ledger(w, book, want.client.as_deref());
-            for (want, n) in want.counts.iter_mut().zip(counted.counts()) {
-                *want = want.map(|c| c.otherwise(n));
+            for what in WriteCount::ALL {
+                let count = &mut want.counts[what.index()];
+                *count = count.map(|count| count.otherwise(counted.count(what)));
             }
             for (cause, want) in &mut want.lost_by {
                 *want = want.otherwise(counted.lost_by_cause.get(cause).copied().unwrap_or(0));

@@ -1,13 +1,13 @@
 //! Checks whether an expectation holds in the current state of a world.
 
 use super::expect::{
-    Count, Expect, ReplyWanted, Role, SlotsWanted, WRITE_COUNTS, WritesWanted, describe_event,
+    Count, Expect, ReplyWanted, Role, SlotsWanted, WriteCount, WritesWanted, describe_event,
     refusal_name,
 };
 use super::ledger::{Book, ledger};
-use super::{Expectation, Verdict, Wording, happening::Pattern};
-use crate::base::{Dur, Lang, Localized, SimTime, localized};
-
+use super::wording::{Wording, worded};
+use super::{Expectation, Verdict, happening::Pattern};
+use crate::base::{Dur, Lang, Localized, SimTime, localized, tr};
 use crate::redis::{bus::Bus, data::keyspace::Object, repl::LinkState, server::Server};
 use crate::trace::{CantFailover, Event, Fact, HostId, NodeId};
 use crate::world::{World, probe::promotions::Promotion};
@@ -39,8 +39,6 @@ pub(crate) fn judge_in(
 pub(super) type Evaluation = (bool, String);
 
 const DOWN: Localized = localized("it is down", "它没有运行");
-const SAYS: Localized = localized("{0} says {1}", "{0} 报告 {1}");
-const DOES: Localized = localized("{0} {1}", "{0} {1}");
 /// A verdict for people names this many of the nodes that do not meet an expectation.
 const MAX_NAMED_NODES: usize = 3;
 /// The number of characters that a verdict quotes from a reply.
@@ -55,21 +53,20 @@ pub(super) fn list(items: &[String], lang: Lang) -> String {
 pub(super) fn evaluate(w: &World, book: &Book, expect: &Expect, wording: Wording) -> Evaluation {
     let lang = wording.lang();
     match expect {
-        Expect::ClusterState { node, ok } => judge_each_node(w, node, wording, SAYS, |_, bus| {
-            let says = if bus.state_ok { "ok" } else { "fail" };
-            (bus.state_ok == *ok, says.into())
+        Expect::ClusterState { node, ok } => judge_each_node(w, node, wording, says, |_, bus| {
+            let state = if bus.state_ok { "ok" } else { "fail" };
+            (bus.state_ok == *ok, state.into())
         }),
-        Expect::Epoch { node, want } => judge_each_node(w, node, wording, SAYS, |_, bus| {
+        Expect::Epoch { node, want } => judge_each_node(w, node, wording, says, |_, bus| {
             (want.holds(bus.current_epoch), bus.current_epoch.to_string())
         }),
-        Expect::Role { node, .. } if w.host(node).is_some_and(|h| w.sentinel(h).is_some()) => (
-            false,
-            localized("it is a running sentinel", "它是正在运行的哨兵").get(lang).to_string(),
-        ),
+        Expect::Role { node, .. } if w.host(node).is_some_and(|h| w.sentinel(h).is_some()) => {
+            (false, tr!(lang, "it is a running sentinel", "它是正在运行的哨兵"))
+        }
         Expect::Role { node, role } => {
             let is = role_of(w, node);
             let ok = *role == is || matches!((role, &is), (Role::Replica, Role::ReplicaOf(_)));
-            (ok, localized("it is {0}", "它{0}").with(lang, &[&is.text(lang)]))
+            (ok, tr!(lang, "it is {}", "它{}", is.text(lang)))
         }
         Expect::Slots { node, want } => judge_slots(w, node, want, lang),
         Expect::Failover { of, by, within } => judge_failover(w, of, by, *within, wording),
@@ -78,10 +75,10 @@ pub(super) fn evaluate(w: &World, book: &Book, expect: &Expect, wording: Wording
         Expect::Migrated { node, to } => judge_migration(w, node, to.as_deref(), lang),
         Expect::Knows { who, node, knows } => {
             let Some(id) = w.host(node).and_then(|h| w.node_id(h)) else {
-                let never = localized("{0} never had a node ID", "{0} 从未有过节点 ID");
-                return (!knows, never.with(lang, &[node]));
+                let seen = tr!(lang, "{node} never had a node ID", "{node} 从未有过节点 ID");
+                return (!knows, seen);
             };
-            judge_each_node(w, who, wording, DOES, |_, bus| {
+            judge_each_node(w, who, wording, does, |_, bus| {
                 let found = bus.find(id).is_some();
                 let seen = if found {
                     localized("knows it", "认识它")
@@ -95,10 +92,8 @@ pub(super) fn evaluate(w: &World, book: &Book, expect: &Expect, wording: Wording
         Expect::Link { node, up } => judge_link(w, node, *up, lang),
         Expect::Key { node, key, value } => judge_key(w, node, key, value.as_deref(), lang),
         Expect::Health { node, overall } => {
-            judge_each_node(w, node, wording, SAYS, |host, _| match w.health_in(host, lang) {
-                None => {
-                    (false, wording.fill("it does not answer", localized("nothing", "为空"), &[]))
-                }
+            judge_each_node(w, node, wording, says, |host, _| match w.health_in(host, lang) {
+                None => (false, worded!(wording, "it does not answer", "nothing", "为空")),
                 Some(health) => (health.overall == *overall, health.text(lang)),
             })
         }
@@ -114,11 +109,12 @@ fn judge_no_failover(w: &World, of: Option<&str>, wording: Wording) -> Evaluatio
     let lang = wording.lang();
     let found = promotions(w, of);
     let seen = match found.first() {
-        None => localized("there was none", "没有发生").get(lang).to_string(),
-        Some(first) => localized("{0} was promoted at {1}", "{0} 在 {1} 升为主节点").with(
-            lang,
-            &[&w.names.host_name(first.winner), &time_since_formed(w, first.at, wording)],
-        ),
+        None => tr!(lang, "there was none", "没有发生"),
+        Some(first) => {
+            let winner = w.names.host_name(first.winner);
+            let time = time_since_formed(w, first.at, wording);
+            tr!(lang, "{winner} was promoted at {time}", "{winner} 在 {time} 升为主节点")
+        }
     };
     (found.is_empty(), seen)
 }
@@ -133,9 +129,9 @@ fn judge_refusal(w: &World, node: &str, why: CantFailover, wording: Wording) -> 
     };
     let said: Vec<String> = events_on(w, node).filter_map(reason).map(name).collect();
     let seen = if said.is_empty() {
-        localized("it logged no reason", "它没有记录原因").get(lang).to_string()
+        tr!(lang, "it logged no reason", "它没有记录原因")
     } else {
-        localized("it logged {0}", "它记录了 {0}").with(lang, &[&list(&said, lang)])
+        tr!(lang, "it logged {}", "它记录了 {}", list(&said, lang))
     };
     (ok, seen)
 }
@@ -148,9 +144,9 @@ fn judge_migration(w: &World, node: &str, to: Option<&str>, lang: Lang) -> Evalu
         events_on(w, node).filter_map(target).map(|to| w.names.nick(to)).collect();
     let ok = to.map_or(!moves.is_empty(), |to| moves.iter().any(|moved| moved == to));
     let seen = if moves.is_empty() {
-        localized("it stayed", "它没有迁移").get(lang).to_string()
+        tr!(lang, "it stayed", "它没有迁移")
     } else {
-        localized("it moved to {0}", "它迁移到了 {0}").with(lang, &[&list(&moves, lang)])
+        tr!(lang, "it moved to {}", "它迁移到了 {}", list(&moves, lang))
     };
     (ok, seen)
 }
@@ -159,18 +155,17 @@ fn judge_link(w: &World, node: &str, up: bool, lang: Lang) -> Evaluation {
     match server(w, node) {
         None => (!up, DOWN.get(lang).to_string()),
         Some(_) if w.host(node).is_some_and(|h| w.hosts[h].paused) => {
-            (!up, localized("its process is paused", "它的进程已暂停").get(lang).to_string())
+            (!up, tr!(lang, "its process is paused", "它的进程已暂停"))
         }
         Some(s) => {
             let is = s.repl.is_replica() && s.repl.state == LinkState::Connected;
             let trouble = w.host(node).and_then(|h| w.trouble_of(h));
             let seen = match (s.repl.is_replica(), trouble) {
-                (false, _) => localized("it has no master", "它没有主节点").get(lang).to_string(),
-                (true, Some(trouble)) => {
-                    localized("it has {0}", "它有 {0}").with(lang, &[&trouble])
+                (false, _) => tr!(lang, "it has no master", "它没有主节点"),
+                (true, Some(trouble)) => tr!(lang, "it has {trouble}", "它有 {trouble}"),
+                (true, None) => {
+                    tr!(lang, "the state of the link is {:?}", "链路的状态是 {:?}", s.repl.state)
                 }
-                (true, None) => localized("the state of the link is {0}", "链路的状态是 {0}")
-                    .with(lang, &[&format!("{:?}", s.repl.state)]),
             };
             (is == up, seen)
         }
@@ -181,29 +176,19 @@ fn judge_key(w: &World, node: &str, key: &str, value: Option<&str>, lang: Lang) 
     match w.host(node).and_then(|host| w.db(host)) {
         None => (false, DOWN.get(lang).to_string()),
         Some(db) => match (db.get(key.as_bytes()), value) {
-            (None, want) => (
-                want.is_none(),
-                localized("there is no such key", "没有这个键").get(lang).to_string(),
-            ),
+            (None, want) => (want.is_none(), tr!(lang, "there is no such key", "没有这个键")),
             (Some(Object::String(is)), want) => {
                 let is = String::from_utf8_lossy(is);
-                (want == Some(&*is), localized("it is {0}", "它是 {0}").with(lang, &[&is]))
+                (want == Some(&*is), tr!(lang, "it is {is}", "它是 {is}"))
             }
-            (Some(other), _) => {
-                (false, localized("it is a {0}", "它是 {0}").with(lang, &[&other.kind().name()]))
-            }
+            (Some(other), _) => (false, tr!(lang, "it is a {}", "它是 {}", other.kind().name())),
         },
     }
 }
 
 fn judge_reply(w: &World, node: &str, want: &ReplyWanted, lang: Lang) -> Evaluation {
     let Some(text) = last_reply(w, node) else {
-        return (
-            false,
-            localized("it has not answered any command", "它还没有响应过任何命令")
-                .get(lang)
-                .to_string(),
-        );
+        return (false, tr!(lang, "it has not answered any command", "它还没有响应过任何命令"));
     };
     let ok = match want {
         ReplyWanted::Is(t) => t == text,
@@ -211,7 +196,7 @@ fn judge_reply(w: &World, node: &str, want: &ReplyWanted, lang: Lang) -> Evaluat
         ReplyWanted::Contains(t) => text.contains(t.as_str()),
     };
     let reply: String = text.chars().take(MAX_QUOTED_REPLY).collect();
-    (ok, localized("it replied {0}", "它返回 {0}").with(lang, &[&reply]))
+    (ok, tr!(lang, "it replied {reply}", "它返回 {reply}"))
 }
 
 fn judge_happened(
@@ -226,18 +211,23 @@ fn judge_happened(
     let found: Vec<&Event> =
         w.trace.events.iter().filter(|e| e.at >= from && what.matches(w, e)).collect();
     let seen = match found.first() {
-        None => localized("it did not happen", "没有发生").get(lang).to_string(),
+        None => tr!(lang, "it did not happen", "没有发生"),
         Some(e) => {
-            let text = if found.len() == 1 {
-                localized("it happened once, at {1}", "它在 {1} 发生了一次")
-            } else {
-                localized("it happened {0} times, first at {1}", "它发生了 {0} 次，第一次在 {1}")
-            };
-            wording.fill(
-                "{0} times, first at {1}",
-                text,
-                &[&found.len(), &time_since_formed(w, e.at, wording)],
-            )
+            let time = time_since_formed(w, e.at, wording);
+            match found.len() {
+                1 => worded!(
+                    wording,
+                    "1 times, first at {time}",
+                    "it happened once, at {time}",
+                    "它在 {time} 发生了一次"
+                ),
+                count => worded!(
+                    wording,
+                    "{count} times, first at {time}",
+                    "it happened {count} times, first at {time}",
+                    "它发生了 {count} 次，第一次在 {time}"
+                ),
+            }
         }
     };
     (times.holds(found.len() as u64), seen)
@@ -254,14 +244,16 @@ fn judge_writes(w: &World, book: &Book, want: &WritesWanted, wording: Wording) -
     // What people are told: the counts that differ from the expectation.
     let mut wrong = WritesWanted { client: want.client.clone(), ..WritesWanted::default() };
     let mut stored = Vec::new();
-    for (i, n) in ledger.counts().into_iter().enumerate() {
-        if want.counts[i].is_some_and(|count| !count.holds(n)) {
+    for what in WriteCount::ALL {
+        let n = ledger.count(what);
+        let condition = want.counts[what.index()];
+        if condition.is_some_and(|count| !count.holds(n)) {
             ok = false;
-            wrong.counts[i] = Some(Count::Exactly(n));
+            wrong.counts[what.index()] = Some(Count::Exactly(n));
         }
         // A breakdown of lost writes by cause means little without all counts.
-        if want.counts[i].is_some() || !want.lost_by.is_empty() {
-            stored.push(format!("{n} {}", WRITE_COUNTS[i]));
+        if condition.is_some() || !want.lost_by.is_empty() {
+            stored.push(format!("{n} {}", what.name()));
         }
     }
     for (cause, count) in &want.lost_by {
@@ -282,19 +274,28 @@ fn judge_writes(w: &World, book: &Book, want: &WritesWanted, wording: Wording) -
     (ok, seen)
 }
 
+fn says(node: &str, answer: &str, lang: Lang) -> String {
+    tr!(lang, "{node} says {answer}", "{node} 报告 {answer}")
+}
+
+fn does(node: &str, action: &str, lang: Lang) -> String {
+    tr!(lang, "{node} {action}", "{node} {action}")
+}
+
 /// Checks one node, or all running nodes. On failure, the answer names the offending nodes.
 /// `clause` joins the name of a node and its answer.
 fn judge_each_node(
     w: &World,
     node: &Option<String>,
     wording: Wording,
-    clause: Localized,
+    clause: fn(&str, &str, Lang) -> String,
     check: impl Fn(HostId, &Bus) -> Evaluation,
 ) -> Evaluation {
     let lang = wording.lang();
     if let Some(name) = node {
         return match w.host(name).and_then(|h| Some(check(h, w.bus(h)?))) {
-            Some((ok, seen)) => (ok, wording.fill("{1}", clause, &[name, &seen])),
+            Some(evaluation) if wording == Wording::Stored => evaluation,
+            Some((ok, seen)) => (ok, clause(name, &seen, lang)),
             None => (false, DOWN.get(lang).into()),
         };
     }
@@ -305,15 +306,23 @@ fn judge_each_node(
     for (host, bus) in running_nodes(w) {
         let (ok, seen) = check(host, bus);
         if !ok {
-            wrong.push(wording.fill("{0}: {1}", clause, &[&w.names.host_name(host), &seen]));
+            let name = w.names.host_name(host);
+            wrong.push(match wording {
+                Wording::Stored => format!("{name}: {seen}"),
+                Wording::People(lang) => clause(name, &seen, lang),
+            });
         }
     }
     if wrong.is_empty() {
-        return (true, localized("all of them", "全部如此").get(lang).into());
+        return (true, tr!(lang, "all of them", "全部如此"));
     }
     if wording != Wording::Stored && wrong.len() > MAX_NAMED_NODES {
-        let all = localized("{0} ({1} nodes differ)", "{0}（共 {1} 个节点不符）");
-        return (false, all.with(lang, &[&wrong[0], &wrong.len()]));
+        let first = &wrong[0];
+        let count = wrong.len();
+        return (
+            false,
+            tr!(lang, "{first} ({count} nodes differ)", "{first}（共 {count} 个节点不符）"),
+        );
     }
     (false, list(&wrong, lang))
 }
@@ -344,34 +353,37 @@ fn events_on<'a>(w: &'a World, node: &str) -> impl Iterator<Item = &'a Event> {
 /// Checks the exit code and the output of the last run of redis-cli.
 fn judge_redis_cli(w: &World, exit: Option<u8>, prints: Option<&str>, lang: Lang) -> Evaluation {
     let Some(tool) = w.tools().last() else {
-        return (false, localized("it was never run", "从未运行过").get(lang).into());
+        return (false, tr!(lang, "it was never run", "从未运行过"));
     };
-    let nothing = || localized("nothing", "没有输出").get(lang).to_string();
+    let nothing = || tr!(lang, "nothing", "没有输出");
     let last = tool.output().last().map_or_else(nothing, |l| l.to_string());
     let Some(code) = tool.exit_code() else {
-        let running =
-            localized("it is still running; its last line: {0}", "还在运行；最后一行：{0}");
-        return (false, running.with(lang, &[&last]));
+        let seen =
+            tr!(lang, "it is still running; its last line: {last}", "还在运行；最后一行：{last}");
+        return (false, seen);
     };
     if exit.is_some_and(|want| want != code) {
         // Search the whole output, because the error may be far above the last line.
         let wrong = |l: &&std::sync::Arc<str>| l.starts_with("[ERR]") || l.starts_with("[WARNING]");
         let seen = match tool.output().iter().find(wrong) {
-            Some(why) => localized("its exit code is {0}, because: {1}", "退出码是 {0}，因为：{1}")
-                .with(lang, &[&code, why]),
+            Some(why) => {
+                tr!(lang, "its exit code is {code}, because: {why}", "退出码是 {code}，因为：{why}")
+            }
             None => {
-                localized("its exit code is {0}; its last line: {1}", "退出码是 {0}；最后一行：{1}")
-                    .with(lang, &[&code, &last])
+                tr!(
+                    lang,
+                    "its exit code is {code}; its last line: {last}",
+                    "退出码是 {code}；最后一行：{last}"
+                )
             }
         };
         return (false, seen);
     }
     match prints {
-        Some(text) if !tool.output().iter().any(|l| l.contains(text)) => (
-            false,
-            localized("it did not; its last line: {0}", "没有；最后一行：{0}").with(lang, &[&last]),
-        ),
-        _ => (true, localized("its last line: {0}", "最后一行：{0}").with(lang, &[&last])),
+        Some(text) if !tool.output().iter().any(|l| l.contains(text)) => {
+            (false, tr!(lang, "it did not; its last line: {last}", "没有；最后一行：{last}"))
+        }
+        _ => (true, tr!(lang, "its last line: {last}", "最后一行：{last}")),
     }
 }
 
@@ -395,20 +407,20 @@ fn judge_slots(w: &World, node: &str, want: &SlotsWanted, lang: Lang) -> Evaluat
     let Some(bus) = w.host(node).and_then(|h| w.bus(h)) else {
         return (false, DOWN.get(lang).into());
     };
-    let owns = localized("it owns {0}", "它负责 {0}");
     let claim = bus.me().slots;
     match want {
         SlotsWanted::Count(n) => {
             let len = w.names.claim_len(claim);
-            (n.holds(len.into()), owns.with(lang, &[&len]))
+            (n.holds(len.into()), tr!(lang, "it owns {len}", "它负责 {len}"))
         }
         SlotsWanted::These(set) => {
-            let is = w.names.slots(claim);
-            let none = localized("it owns no slots", "它不负责任何槽");
-            (
-                **is == **set,
-                if is.is_empty() { none.get(lang).into() } else { owns.with(lang, &[&is]) },
-            )
+            let slots = w.names.slots(claim);
+            let seen = if slots.is_empty() {
+                tr!(lang, "it owns no slots", "它不负责任何槽")
+            } else {
+                tr!(lang, "it owns {slots}", "它负责 {slots}")
+            };
+            (**slots == **set, seen)
         }
     }
 }
@@ -435,23 +447,36 @@ fn judge_failover(
     for Promotion { at, winner, .. } in promotions(w, Some(of)) {
         let winner = w.names.host_name(winner);
         let took = last_fault(w, of, at).map(|t| at.since(t));
-        let (text, time) = match (took, first_fault(w, of, at)) {
+        seen.push(match (took, first_fault(w, of, at)) {
             (Some(took), _) => {
-                (localized("{0} took over {1} after the fault", "{0} 在故障后 {1} 接管"), took)
+                let time = wording.measured_time(took);
+                tr!(
+                    lang,
+                    "{winner} took over {time} after the fault",
+                    "{winner} 在故障后 {time} 接管"
+                )
             }
-            (None, Some(fault)) => (
-                localized("{0} took over {1} before the fault", "{0} 在故障前 {1} 接管"),
-                fault.since(at),
-            ),
-            (None, None) => (localized("{0} took over", "{0} 已接管"), Dur::ZERO),
-        };
-        seen.push(text.with(lang, &[&winner, &wording.measured_time(time)]));
+            (None, Some(fault)) => {
+                let time = wording.measured_time(fault.since(at));
+                tr!(
+                    lang,
+                    "{winner} took over {time} before the fault",
+                    "{winner} 在故障前 {time} 接管"
+                )
+            }
+            (None, None) => tr!(lang, "{winner} took over", "{winner} 已接管"),
+        });
         let in_time = within.is_none_or(|limit| took.is_some_and(|d| d <= limit));
         ok |= in_time && (by.is_empty() || by.iter().any(|b| b == winner));
     }
     if seen.is_empty() {
-        let none = localized("no replica replaced {0}", "没有从节点取代 {0}");
-        return (false, wording.fill("no replica took over the slots of {0}", none, &[&of]));
+        let none = worded!(
+            wording,
+            "no replica took over the slots of {of}",
+            "no replica replaced {of}",
+            "没有从节点取代 {of}"
+        );
+        return (false, none);
     }
     (ok, list(&seen, lang))
 }
@@ -493,15 +518,17 @@ fn judge_order(w: &World, patterns: &[Pattern], wording: Wording) -> Evaluation 
     let mut from = w.trace.events.partition_point(|e| e.at < formed);
     for pattern in patterns {
         let Some(i) = w.trace.events[from..].iter().position(|e| pattern.matches(w, e)) else {
-            let none = localized(
-                "there was no \"{0}\" after the events before it",
-                "前面的事件之后没有“{0}”",
+            let event = describe_event(pattern, wording);
+            let none = tr!(
+                lang,
+                "there was no \"{event}\" after the events before it",
+                "前面的事件之后没有“{event}”"
             );
-            return (false, none.with(lang, &[&describe_event(pattern, wording)]));
+            return (false, none);
         };
         from += i + 1;
     }
-    (true, localized("in this order", "顺序如此").get(lang).into())
+    (true, tr!(lang, "in this order", "顺序如此"))
 }
 
 fn judge_agreement(w: &World, lang: Lang) -> Evaluation {
@@ -512,21 +539,23 @@ fn judge_agreement(w: &World, lang: Lang) -> Evaluation {
         let a = w.names.host_name(first);
         let b = w.names.host_name(h);
         if !bus.owners.same_as(&reference.owners) {
-            let text = localized(
-                "{0} and {1} disagree about the owner of a slot",
-                "{0} 和 {1} 对某个槽由谁负责有分歧",
+            let text = tr!(
+                lang,
+                "{a} and {b} disagree about the owner of a slot",
+                "{a} 和 {b} 对某个槽由谁负责有分歧"
             );
-            return (false, text.with(lang, &[&a, &b]));
+            return (false, text);
         }
         if masters_by_node(w, bus) != wanted {
-            let text = localized(
-                "{0} and {1} disagree about who is a replica of whom",
-                "{0} 和 {1} 对谁是谁的从节点有分歧",
+            let text = tr!(
+                lang,
+                "{a} and {b} disagree about who is a replica of whom",
+                "{a} 和 {b} 对谁是谁的从节点有分歧"
             );
-            return (false, text.with(lang, &[&a, &b]));
+            return (false, text);
         }
     }
-    (true, localized("they do", "确实如此").get(lang).into())
+    (true, tr!(lang, "they do", "确实如此"))
 }
 
 /// Returns each running node and its master, as seen by `bus`.

@@ -29,7 +29,7 @@ pub(super) fn first_crash(w: &World) -> Option<(SimTime, Violation)> {
         return Some((mishap.at, Violation::Verbatim(seen)));
     }
     let crash = w.trace.events.iter().find(|e| matches!(e.fact, Fact::Exited { code: 128.. }))?;
-    Some((crash.at, violation::CRASHED.with(&[&w.names.host_name(crash.host)])))
+    Some((crash.at, violation::crashed(w.names.host_name(crash.host))))
 }
 
 impl Mishap {

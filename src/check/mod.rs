@@ -46,7 +46,7 @@ mod wording;
 
 use std::{fmt, sync::Arc};
 
-use crate::base::{Dur, Lang, SimTime, localized};
+use crate::base::{Dur, Lang, SimTime, tr};
 use crate::trace::Level;
 use crate::world::{FORMATION_LIMIT, World, plan::Plan, trigger::Waiting};
 
@@ -62,6 +62,7 @@ pub use ledger::{Book, Cause, Ledger, ledger};
 pub(crate) use service::Downtime;
 pub(crate) use violation::{SkipReason, Violation};
 pub(crate) use wording::Wording;
+use wording::worded;
 
 #[doc(hidden)]
 pub use deprecated::*;
@@ -114,14 +115,19 @@ pub struct Verdict {
 /// Describes the result in the current language.
 impl fmt::Display for Verdict {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let text = if self.ok {
-            localized("ok at {0}: {1}", "{0} 时满足：{1}")
-        } else if self.seen.is_empty() {
-            localized("FAILED at {0}: {1}", "{0} 时未满足：{1}")
+        let Verdict { text, seen, .. } = self;
+        let at = self.at.rounded();
+        let sentence = if self.ok {
+            tr!("ok at {at}: {text}", "{at} 时满足：{text}")
+        } else if seen.is_empty() {
+            tr!("FAILED at {at}: {text}", "{at} 时未满足：{text}")
         } else {
-            localized("FAILED at {0}: expected that {1}, but {2}", "{0} 时未满足：预期 {1}，但 {2}")
+            tr!(
+                "FAILED at {at}: expected that {text}, but {seen}",
+                "{at} 时未满足：预期 {text}，但 {seen}"
+            )
         };
-        f.write_str(&text.with(Lang::current(), &[&self.at.rounded(), &self.text, &self.seen]))
+        f.write_str(&sentence)
     }
 }
 
@@ -289,9 +295,14 @@ impl Run {
 /// Returns a failed verdict for the formation, and one for each expectation.
 fn never_formed_verdicts(script: &Script, wording: Wording) -> Vec<Verdict> {
     let lang = wording.lang();
-    let text = localized("the deployment is formed", "部署组建完成").get(lang).into();
-    let late = localized("it was not formed within {0}", "{0} 内没有完成");
-    let seen = wording.fill("not formed within {0}", late, &[&wording.time(FORMATION_LIMIT)]);
+    let text = tr!(lang, "the deployment is formed", "部署组建完成");
+    let limit = wording.time(FORMATION_LIMIT);
+    let seen = worded!(
+        wording,
+        "not formed within {limit}",
+        "it was not formed within {limit}",
+        "{limit} 内没有完成"
+    );
     let mut verdicts = vec![Verdict { at: Dur::ZERO, line: 0, text, ok: false, seen }];
     for expectation in &script.expectations {
         verdicts.push(Verdict {
@@ -313,33 +324,37 @@ fn trigger_verdicts(w: &World, wording: Wording) -> Vec<Verdict> {
     let verdict = |Waiting { step, trigger, due }: &Waiting| {
         let from = w.plan.steps[*step].at;
         let end = since(w.now());
+        let event = expect::describe_event(&trigger.event, wording);
+        let delay = wording.time(trigger.by);
         let text = if trigger.by == Dur::ZERO {
-            localized("the step after \"{0}\" is carried out", "“{0}”之后的步骤得到执行")
+            tr!(lang, "the step after \"{event}\" is carried out", "“{event}”之后的步骤得到执行")
         } else {
-            localized("the step {1} after \"{0}\" is carried out", "“{0}”之后 {1} 的步骤得到执行")
+            tr!(
+                lang,
+                "the step {delay} after \"{event}\" is carried out",
+                "“{event}”之后 {delay} 的步骤得到执行"
+            )
         };
-        let text = text.with(
-            lang,
-            &[&expect::describe_event(&trigger.event, wording), &wording.time(trigger.by)],
-        );
-        let (seen, time) = match *due {
-            None => (
-                localized(
-                    "that event did not happen between {0} and the end at {1}",
-                    "从 {0} 到运行结束（{1}），该事件没有发生",
-                ),
-                from,
-            ),
-            Some(due) if due > w.now() => (
-                localized(
-                    "it is due at {0}, after the end at {1}",
-                    "它要到 {0} 才执行，而运行在 {1} 就已结束",
-                ),
-                since(due),
-            ),
-            Some(due) => (localized("at {0}", "它在 {0} 执行"), since(due)),
+        let ended = wording.time(end);
+        let seen = match *due {
+            None => {
+                let from = wording.time(from);
+                tr!(
+                    lang,
+                    "that event did not happen between {from} and the end at {ended}",
+                    "从 {from} 到运行结束（{ended}），该事件没有发生"
+                )
+            }
+            Some(due) if due > w.now() => {
+                let due = wording.time(since(due));
+                tr!(
+                    lang,
+                    "it is due at {due}, after the end at {ended}",
+                    "它要到 {due} 才执行，而运行在 {ended} 就已结束"
+                )
+            }
+            Some(due) => tr!(lang, "at {}", "它在 {} 执行", wording.time(since(due))),
         };
-        let seen = seen.with(lang, &[&wording.time(time), &wording.time(end)]);
         let done = due.filter(|due| *due <= w.now());
         Verdict { at: done.map_or(end, since), line: 0, text, ok: done.is_some(), seen }
     };

@@ -6,7 +6,7 @@ use std::fmt;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
 use super::invariant::{Finding, InvariantResult, InvariantStatus, Judgement};
-use super::violation::{KINDS, SkipReason, Violation};
+use super::violation::{STORED_FORMS, SkipReason, StoredValues, Violation};
 
 impl Serialize for Violation {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
@@ -45,9 +45,9 @@ fn parse_skip_reason(stored: &str) -> Option<SkipReason> {
 }
 
 fn parse_violation(stored: &str) -> Violation {
-    for kind in KINDS {
-        if let Some(values) = values_in(stored, kind.stored) {
-            return Violation::Described(kind, values);
+    for form in STORED_FORMS {
+        if let Some(values) = values_in(stored, form.template) {
+            return (form.make)(&values);
         }
     }
     Violation::Verbatim(stored.into())
@@ -55,14 +55,17 @@ fn parse_violation(stored: &str) -> Violation {
 
 /// Returns the values of the placeholders, if `text` was made from `template`. No value contains a
 /// space.
-fn values_in(text: &str, template: &str) -> Option<Vec<String>> {
+fn values_in<'a>(text: &'a str, template: &'a str) -> Option<StoredValues<'a>> {
     if text.split(' ').count() != template.split(' ').count() {
         return None;
     }
-    let mut values = Vec::new();
+    let mut values = StoredValues::new();
     for (form, word) in template.split(' ').zip(text.split(' ')) {
         match form.split_once('}') {
-            Some((_, punctuation)) => values.push(word.strip_suffix(punctuation)?.into()),
+            Some((name, punctuation)) => {
+                let value = word.strip_suffix(punctuation)?;
+                values.entry(name.trim_start_matches('{')).or_insert(value);
+            }
             None if form == word => {}
             None => return None,
         }
@@ -77,8 +80,10 @@ mod tests {
 
     #[test]
     fn every_stored_violation_is_read_back_with_its_values() {
-        for kind in KINDS {
-            let violation = kind.with(&[&"n1", &"127.0.0.1:7000", &"7", &"主", &"a,"]);
+        for form in STORED_FORMS {
+            let names = form.template.split('{').filter_map(|part| Some(part.split_once('}')?.0));
+            let samples = ["n1", "127.0.0.1:7000", "7", "主", "a,"];
+            let violation = (form.make)(&names.zip(samples).collect());
             let read = parse_violation(&violation.stored());
             assert_eq!(read.stored(), violation.stored());
             for lang in Lang::ALL {

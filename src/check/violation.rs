@@ -4,15 +4,16 @@
 //! `stored` returns the English text by which `hunt` recognises a violation in its folders and in
 //! users' `--known` files. That text must not change.
 
+use std::collections::BTreeMap;
 use std::fmt::{self, Display};
 
-use crate::base::{Lang, Localized, localized};
+use crate::base::{Bilingual, Localized, localized, text};
 
 /// How a run violated an invariant.
 #[derive(Clone, Debug)]
 pub(crate) enum Violation {
-    /// A known kind, with the nodes and numbers for its placeholders.
-    Described(&'static ViolationKind, Vec<String>),
+    /// One of the kinds in this file.
+    Described { stored: String, shown: Bilingual, title: Option<&'static str> },
     /// A text without a translation, such as the failed assertion of a real server.
     Verbatim(String),
 }
@@ -20,17 +21,14 @@ pub(crate) enum Violation {
 impl Violation {
     pub fn stored(&self) -> String {
         match self {
-            Violation::Described(kind, values) => {
-                fill(localized(kind.stored, ""), Lang::En, values)
-            }
-            Violation::Verbatim(text) => text.clone(),
+            Violation::Described { stored, .. } | Violation::Verbatim(stored) => stored.clone(),
         }
     }
 
     /// Says in general what goes wrong, for the title of a bug report.
     pub fn title(&self) -> String {
         match self {
-            Violation::Described(ViolationKind { title: Some(title), .. }, _) => title.to_string(),
+            Violation::Described { title: Some(title), .. } => title.to_string(),
             _ => self.stored(),
         }
     }
@@ -39,232 +37,310 @@ impl Violation {
 impl Display for Violation {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Violation::Described(kind, values) => {
-                f.write_str(&fill(kind.shown, Lang::current(), values))
-            }
+            Violation::Described { shown, .. } => shown.fmt(f),
             Violation::Verbatim(text) => f.write_str(text),
         }
     }
 }
 
-fn fill(text: Localized, lang: Lang, values: &[String]) -> String {
-    let parts = Vec::from_iter(values.iter().map(|value| value as &dyn Display));
-    text.with(lang, &parts)
+/// The values in a stored text, by the names of their placeholders.
+pub(super) type StoredValues<'a> = BTreeMap<&'a str, &'a str>;
+
+/// How to read one kind of violation back.
+pub(super) struct StoredForm {
+    /// The stored text, with its placeholders.
+    pub template: &'static str,
+    pub make: fn(&StoredValues<'_>) -> Violation,
 }
 
-/// The texts of one kind of violation, with placeholders.
-#[derive(Debug)]
-pub(crate) struct ViolationKind {
-    pub(super) stored: &'static str,
-    shown: Localized,
-    /// The title of a bug report.
-    title: Option<&'static str>,
-}
-
-impl ViolationKind {
-    pub(super) fn with(&'static self, values: &[&dyn Display]) -> Violation {
-        Violation::Described(self, values.iter().map(ToString::to_string).collect())
-    }
-}
-
-/// Declares kinds: `NAME "stored" => "English", "中文", "Title";`. The English text may be
-/// left out if it is the stored one. The placeholders of a stored text first appear in the order of
-/// their numbers.
+/// Declares a function for each kind: `name(values) "stored" => "English", "中文", "Title";`. The
+/// English text may be left out if it is the stored one, which has to name all of the values.
 macro_rules! kinds {
-    ($($name:ident $stored:literal $(=> $en:literal)?, $zh:literal $(, $title:literal)?;)*) => {
-        $(pub(super) static $name: ViolationKind = ViolationKind {
-            stored: $stored,
-            shown: localized([$($en,)? $stored][0], $zh),
-            title: [$(Some($title),)? None][0],
-        };)*
-        pub(super) static KINDS: &[&ViolationKind] = &[$(&$name),*];
+    (@shown $en:literal, $zh:literal) => { text!($en, $zh) };
+    (@shown $stored:literal $en:literal, $zh:literal) => { text!($en, $zh) };
+    ($(
+        $name:ident($($value:ident),*)
+        $stored:literal $(=> $en:literal)?, $zh:literal $(, $title:literal)?;
+    )*) => {
+        $(pub(super) fn $name($($value: impl Display),*) -> Violation {
+            Violation::Described {
+                stored: format!($stored),
+                shown: kinds!(@shown $stored $($en)?, $zh),
+                title: [$(Some($title),)? None][0],
+            }
+        })*
+
+        #[allow(unused_variables)] // A kind may have no values.
+        pub(super) const STORED_FORMS: &[StoredForm] = &[$(StoredForm {
+            template: $stored,
+            make: |values| $name($(values[stringify!($value)]),*),
+        }),*];
     };
 }
 
 kinds! {
-    LOOP "{0} follows {1}, which follows {0}" =>
-        "{0} and {1} are replicas of each other", "{0} 和 {1} 互为对方的从节点",
+    replica_loop(node, master)
+        "{node} follows {master}, which follows {node}" =>
+        "{node} and {master} are replicas of each other",
+        "{node} 和 {master} 互为对方的从节点",
         "Two nodes are replicas of each other";
-    EPOCH_FELL "{0} went from {1} to {2}" =>
-        "the currentEpoch of {0} fell from {1} to {2}", "{0} 的 currentEpoch 从 {1} 退回到 {2}",
+    epoch_fell(node, before, after)
+        "{node} went from {before} to {after}" =>
+        "the currentEpoch of {node} fell from {before} to {after}",
+        "{node} 的 currentEpoch 从 {before} 退回到 {after}",
         "A node returns to an earlier currentEpoch";
-    TWO_VOTES "{0} voted for {1} and for {2} in epoch {3}" =>
-        "{0} voted for both {1} and {2} in epoch {3}", "{0} 在纪元 {3} 先后投票给 {1} 和 {2}",
+    two_votes(voter, first, second, epoch)
+        "{voter} voted for {first} and for {second} in epoch {epoch}" =>
+        "{voter} voted for both {first} and {second} in epoch {epoch}",
+        "{voter} 在纪元 {epoch} 先后投票给 {first} 和 {second}",
         "A master votes twice in one epoch";
-    ANOTHER_ELECTION "{0} needed another election to replace {1}, without a rival or a fault",
-        "既没有竞争者也没有故障，{0} 却要再选举一次才能取代 {1}",
+    another_election(replica, master)
+        "{replica} needed another election to replace {master}, without a rival or a fault",
+        "既没有竞争者也没有故障，{replica} 却要再选举一次才能取代 {master}",
         "A replica without a rival needs a second election";
-    WON_TWICE "{0} won with the votes of epoch {1} a second time" =>
-        "{0} won twice with the votes of epoch {1}", "{0} 凭纪元 {1} 的选票两次当选",
+    won_twice(winner, epoch)
+        "{winner} won with the votes of epoch {epoch} a second time" =>
+        "{winner} won twice with the votes of epoch {epoch}",
+        "{winner} 凭纪元 {epoch} 的选票两次当选",
         "A replica wins again with the votes of an earlier election";
-    TWO_WINNERS "{0} and {1} both won epoch {2}", "{0} 和 {1} 都赢得了纪元 {2} 的选举",
+    two_winners(first, second, epoch)
+        "{first} and {second} both won epoch {epoch}",
+        "{first} 和 {second} 都赢得了纪元 {epoch} 的选举",
         "Two replicas win the same epoch";
-    FEW_VOTES "{0} won epoch {1} with {2} of the {3} votes that it needed" =>
-        "{0} won epoch {1} with only {2} of the {3} required votes",
-        "需要 {3} 票，{0} 只得到 {2} 票就赢得了纪元 {1} 的选举",
+    few_votes(winner, epoch, votes, needed)
+        "{winner} won epoch {epoch} with {votes} of the {needed} votes that it needed" =>
+        "{winner} won epoch {epoch} with only {votes} of the {needed} required votes",
+        "需要 {needed} 票，{winner} 只得到 {votes} 票就赢得了纪元 {epoch} 的选举",
         "A replica wins without a majority";
-    HEALTHY_REPLACED "{0} replaced its master, which none of its {1} voters considered down" =>
-        "{0} replaced a master that all its voters considered healthy",
-        "{0} 取代了主节点，而所有投票者都认为该主节点正常",
+    healthy_replaced(winner, votes)
+        "{winner} replaced its master, which none of its {votes} voters considered down" =>
+        "{winner} replaced a master that all its voters considered healthy",
+        "{winner} 取代了主节点，而所有投票者都认为该主节点正常",
         "A healthy master is replaced";
-    WITHOUT_DATA "{0} took over {1} without the data of its shard" =>
-        "{0} replaced {1} without having its shard's data", "{0} 没有本分片的数据，却取代了 {1}",
+    without_data(winner, master)
+        "{winner} took over {master} without the data of its shard" =>
+        "{winner} replaced {master} without having its shard's data",
+        "{winner} 没有本分片的数据，却取代了 {master}",
         "A replica is promoted without its shard's data";
-    REPLACED_TWICE "{0} took over {1}, which {2} had already replaced" =>
-        "{0} replaced {1}, which {2} had already replaced", "{2} 已经取代了 {1}，{0} 又取代了一次",
+    replaced_twice(winner, master, other)
+        "{winner} took over {master}, which {other} had already replaced" =>
+        "{winner} replaced {master}, which {other} had already replaced",
+        "{other} 已经取代了 {master}，{winner} 又取代了一次",
         "A failed master is replaced twice";
-    MOVED_SLOTS "{0} took slots back that had moved to {1}" =>
-        "{0} took back slots that had moved to {1}", "{0} 夺回了已经迁移到 {1} 的槽",
+    moved_slots(node, owner)
+        "{node} took slots back that had moved to {owner}" =>
+        "{node} took back slots that had moved to {owner}",
+        "{node} 夺回了已经迁移到 {owner} 的槽",
         "Migrated slots go back to their old shard";
-    WITHOUT_VOTE "{0} took back slots of {1} with epoch {2}, without a vote" =>
-        "{0} took slots back from {1} in epoch {2}, without an election",
-        "{0} 未经选举，就以纪元 {2} 从 {1} 夺回了槽",
+    without_vote(node, owner, epoch)
+        "{node} took back slots of {owner} with epoch {epoch}, without a vote" =>
+        "{node} took slots back from {owner} in epoch {epoch}, without an election",
+        "{node} 未经选举，就以纪元 {epoch} 从 {owner} 夺回了槽",
         "A replaced master takes its slots back without an election";
-    TWO_LEADERS "{0} and {1} both lead in epoch {2}" =>
-        "{0} and {1} both lead a failover in epoch {2}", "{0} 和 {1} 都在纪元 {2} 主持故障转移",
+    two_leaders(first, second, epoch)
+        "{first} and {second} both lead in epoch {epoch}" =>
+        "{first} and {second} both lead a failover in epoch {epoch}",
+        "{first} 和 {second} 都在纪元 {epoch} 主持故障转移",
         "Two sentinels lead a failover in the same epoch";
-    UNSYNCED_CHOSEN "{0} chose {1}, which has not been in sync since its start" =>
-        "{0} selected {1}, which had not synchronised since it started",
-        "{0} 选中了启动后从未同步过的 {1}",
+    unsynced_chosen(sentinel, replica)
+        "{sentinel} chose {replica}, which has not been in sync since its start" =>
+        "{sentinel} selected {replica}, which had not synchronised since it started",
+        "{sentinel} 选中了启动后从未同步过的 {replica}",
         "A sentinel selects a replica without data";
-    OLDER_WON "{0}, which has epoch {1}, gave slots up to {2}, which has {3}" =>
-        "{0} (epoch {1}) gave slots to {2} (epoch {3})",
-        "{0}（纪元 {1}）把槽让给了 {2}（纪元 {3}）",
+    older_won(node, epoch, taker, old_epoch)
+        "{node}, which has epoch {epoch}, gave slots up to {taker}, which has {old_epoch}" =>
+        "{node} (epoch {epoch}) gave slots to {taker} (epoch {old_epoch})",
+        "{node}（纪元 {epoch}）把槽让给了 {taker}（纪元 {old_epoch}）",
         "A master gives slots up to an older claim";
-    SHARED_SLOTS "{0} and {1} share slots under epoch {2}" =>
-        "{0} and {1} claim the same slots in epoch {2}", "{0} 和 {1} 在纪元 {2} 声称负责相同的槽",
+    shared_slots(first, second, epoch)
+        "{first} and {second} share slots under epoch {epoch}" =>
+        "{first} and {second} claim the same slots in epoch {epoch}",
+        "{first} 和 {second} 在纪元 {epoch} 声称负责相同的槽",
         "Two masters claim the same slots in the same epoch";
-    FEW_REPORTS "{0} marked {1} with {2} of {3} masters suspecting it" =>
-        "{0} marked {1} FAIL with only {2} of the {3} required reports",
-        "需要 {3} 份下线报告，{0} 只有 {2} 份就把 {1} 标记为 FAIL",
+    few_reports(node, suspect, reports, needed)
+        "{node} marked {suspect} with {reports} of {needed} masters suspecting it" =>
+        "{node} marked {suspect} FAIL with only {reports} of the {needed} required reports",
+        "需要 {needed} 份下线报告，{node} 只有 {reports} 份就把 {suspect} 标记为 FAIL",
         "A node is marked FAIL without a majority";
-    PHANTOM "{0} knows the replica {1}, which does not exist" =>
-        "{0} lists the replica {1}, which does not exist", "{0} 记录着并不存在的从节点 {1}",
+    phantom(sentinel, replica)
+        "{sentinel} knows the replica {replica}, which does not exist" =>
+        "{sentinel} lists the replica {replica}, which does not exist",
+        "{sentinel} 记录着并不存在的从节点 {replica}",
         "A sentinel lists a replica that does not exist";
-    TWO_MASTERS "{0} says that {1} is {2}, {3} says {4}" =>
-        "{0} says that {2} is at {1}, but {3} says {4}", "{0} 认为 {2} 在 {1}，{3} 却认为在 {4}",
+    two_masters(first, address, group, second, other_address)
+        "{first} says that {address} is {group}, {second} says {other_address}" =>
+        "{first} says that {group} is at {address}, but {second} says {other_address}",
+        "{first} 认为 {group} 在 {address}，{second} 却认为在 {other_address}",
         "Sentinels keep naming different masters";
-    MASTER_IS_REPLICA "{0}, which they call {1}, is a replica" =>
-        "the sentinels say that {1} is at {0}, which is a replica",
-        "哨兵认为 {1} 在 {0}，但那是一个从节点",
+    master_is_replica(address, group)
+        "{address}, which they call {group}, is a replica" =>
+        "the sentinels say that {group} is at {address}, which is a replica",
+        "哨兵认为 {group} 在 {address}，但那是一个从节点",
         "Sentinels keep naming a replica as the master";
-    TWO_STATES "{0} says {1}, {2} says {3}" =>
-        "{0} says cluster_state:{1}, but {2} says cluster_state:{3}",
-        "{0} 报告 cluster_state:{1}，{2} 却报告 cluster_state:{3}",
+    two_states(first, state, second, other_state)
+        "{first} says {state}, {second} says {other_state}" =>
+        "{first} says cluster_state:{state}, but {second} says cluster_state:{other_state}",
+        "{first} 报告 cluster_state:{state}，{second} 却报告 cluster_state:{other_state}",
         "Nodes keep disagreeing about the state of the cluster";
-    EMPTY_MASTER "{0} is a master without slots, and {1} serves its shard" =>
-        "{0} is a master without slots, while {1} serves its shard",
-        "{0} 是没有槽的主节点，而它的分片由 {1} 负责",
+    empty_master(node, owner)
+        "{node} is a master without slots, and {owner} serves its shard" =>
+        "{node} is a master without slots, while {owner} serves its shard",
+        "{node} 是没有槽的主节点，而它的分片由 {owner} 负责",
         "A node stays a master without slots instead of following its shard";
-    WRONG_MASTER "{0} follows {1}, but {2} serves its shard", "{0} 跟随 {1}，而它的分片由 {2} 负责",
+    wrong_master(replica, master, owner)
+        "{replica} follows {master}, but {owner} serves its shard",
+        "{replica} 跟随 {master}，而它的分片由 {owner} 负责",
         "A replica keeps following a former master";
-    SUB_REPLICA "{0} follows {1}, which is a replica", "{0} 跟随的 {1} 也是从节点",
+    sub_replica(replica, master)
+        "{replica} follows {master}, which is a replica",
+        "{replica} 跟随的 {master} 也是从节点",
         "A replica keeps following another replica";
-    GHOST_KEYS "{0} holds keys of slot {1}" =>
-        "{0} holds keys of slot {1}, which its shard does not serve",
-        "{0} 存有槽 {1} 的键，而它的分片不负责这个槽",
+    ghost_keys(node, slot)
+        "{node} holds keys of slot {slot}" =>
+        "{node} holds keys of slot {slot}, which its shard does not serve",
+        "{node} 存有槽 {slot} 的键，而它的分片不负责这个槽",
         "Keys of a lost slot stay on a node";
-    STILL_DOWN "{0} says cluster_state:fail" =>
-        "{0} still says cluster_state:fail", "{0} 仍然报告 cluster_state:fail",
+    still_down(node)
+        "{node} says cluster_state:fail" =>
+        "{node} still says cluster_state:fail",
+        "{node} 仍然报告 cluster_state:fail",
         "The cluster stays down although all nodes run";
-    NOT_REPLACED "{0} does not replace {1}, which is down", "{1} 已下线，{0} 却没有取代它",
+    not_replaced(replica, master)
+        "{replica} does not replace {master}, which is down",
+        "{master} 已下线，{replica} 却没有取代它",
         "A failed master is never replaced";
-    UNEXPLAINED "{0} writes are gone without a cause" =>
-        "writes were lost without a known cause ({0} in all)", "{0} 次写入丢失，原因不明",
+    unexplained(count)
+        "{count} writes are gone without a cause" =>
+        "writes were lost without a known cause ({count} in all)",
+        "{count} 次写入丢失，原因不明",
         "Acknowledged writes are lost without a known cause";
-    TWO_OWNERS "{0} and {1} differ on the owner of some slot" =>
-        "{0} and {1} disagree about a slot's owner", "{0} 和 {1} 对某个槽由谁负责有分歧",
+    two_owners(first, second)
+        "{first} and {second} differ on the owner of some slot" =>
+        "{first} and {second} disagree about a slot's owner",
+        "{first} 和 {second} 对某个槽由谁负责有分歧",
         "Nodes keep disagreeing about a slot's owner";
-    SAME_EPOCH "{0} and {1} both have configEpoch {2}", "{0} 和 {1} 的 configEpoch 都是 {2}",
+    same_epoch(first, second, epoch)
+        "{first} and {second} both have configEpoch {epoch}",
+        "{first} 和 {second} 的 configEpoch 都是 {epoch}",
         "Two masters keep the same configEpoch";
-    CRASHED "{0} crashed",
-        "{0} 崩溃了",
+    crashed(node)
+        "{node} crashed",
+        "{node} 崩溃了",
         "A server crashes";
 
     // Lost time.
-    NOT_MARKED "{0} was not marked FAIL in time, which cost {1} ms",
-        "{0} 没有被及时标记为 FAIL，多停了 {1} ms",
+    not_marked(master, ms)
+        "{master} was not marked FAIL in time, which cost {ms} ms",
+        "{master} 没有被及时标记为 FAIL，多停了 {ms} ms",
         "A master that is gone is not marked FAIL";
-    EARLIER_ELECTION "the replica of {0} waited for its earlier election to expire, which cost {1} ms",
-        "{0} 的从节点一直在等自己上一次选举过期，多停了 {1} ms",
+    earlier_election(master, ms)
+        "the replica of {master} waited for its earlier election to expire, which cost {ms} ms",
+        "{master} 的从节点一直在等自己上一次选举过期，多停了 {ms} ms",
         "A replica waits for its earlier election to expire before it replaces its master";
-    NO_CANDIDATE "no replica of {0} stood for election, which cost {1} ms",
-        "{0} 的从节点都没有参选，多停了 {1} ms",
+    no_candidate(master, ms)
+        "no replica of {master} stood for election, which cost {ms} ms",
+        "{master} 的从节点都没有参选，多停了 {ms} ms",
         "No replica stands for election";
-    SLOW_ELECTION "the election to replace {0} took too long, which cost {1} ms",
-        "取代 {0} 的选举耗时过长，多停了 {1} ms",
+    slow_election(master, ms)
+        "the election to replace {master} took too long, which cost {ms} ms",
+        "取代 {master} 的选举耗时过长，多停了 {ms} ms",
         "An election takes too long";
-    SPLIT_VOTES "the votes to replace {0} were split, which cost {1} ms",
-        "取代 {0} 的选票被瓜分，多停了 {1} ms",
+    split_votes(master, ms)
+        "the votes to replace {master} were split, which cost {ms} ms",
+        "取代 {master} 的选票被瓜分，多停了 {ms} ms",
         "Candidates split the votes, and wait for their elections to expire";
-    OLD_CONFIG_EPOCH "the replica of {0} was refused for an old configEpoch, which cost {1} ms",
-        "{0} 的从节点因 configEpoch 过旧而得不到选票，多停了 {1} ms",
+    old_config_epoch(master, ms)
+        "the replica of {master} was refused for an old configEpoch, which cost {ms} ms",
+        "{master} 的从节点因 configEpoch 过旧而得不到选票，多停了 {ms} ms",
         "A replica that missed its master's new epoch gets no votes";
-    VOTED_RECENTLY "the masters would not vote about {0} again so soon, which cost {1} ms",
-        "主节点不肯这么快再次就 {0} 投票，多停了 {1} ms",
+    voted_recently(master, ms)
+        "the masters would not vote about {master} again so soon, which cost {ms} ms",
+        "主节点不肯这么快再次就 {master} 投票，多停了 {ms} ms",
         "Masters deny their votes because they have voted recently";
-    VOTERS_BEHIND "the voters had an outdated view of the shard of {0}, which cost {1} ms",
-        "投票者对 {0} 所在分片的认识已经过时，多停了 {1} ms",
+    voters_behind(master, ms)
+        "the voters had an outdated view of the shard of {master}, which cost {ms} ms",
+        "投票者对 {master} 所在分片的认识已经过时，多停了 {ms} ms",
         "Masters with an outdated view of a shard deny their votes";
-    UNOWNED_SLOTS "{0} refused requests because it knew no owner of some slots, which cost {1} ms",
-        "{0} 不知道某些槽由谁负责，因而拒绝请求，多停了 {1} ms",
+    unowned_slots(master, ms)
+        "{master} refused requests because it knew no owner of some slots, which cost {ms} ms",
+        "{master} 不知道某些槽由谁负责，因而拒绝请求，多停了 {ms} ms",
         "A master replies CLUSTERDOWN because it knows no owner of slots that are served";
-    STALE_FAIL "{0} refused requests because it took a serving shard for failed, which cost {1} ms",
-        "{0} 误以为一个正常的分片已下线，因而拒绝请求，多停了 {1} ms",
+    stale_fail(master, ms)
+        "{master} refused requests because it took a serving shard for failed, which cost {ms} ms",
+        "{master} 误以为一个正常的分片已下线，因而拒绝请求，多停了 {ms} ms",
         "A master replies CLUSTERDOWN because it takes a serving shard for failed";
-    LONG_REFUSAL "{0} kept refusing requests, which cost {1} ms",
-        "{0} 持续拒绝请求，多停了 {1} ms",
+    long_refusal(master, ms)
+        "{master} kept refusing requests, which cost {ms} ms",
+        "{master} 持续拒绝请求，多停了 {ms} ms",
         "A master keeps replying CLUSTERDOWN";
-    LONG_PAUSE "{0} kept writes paused, which cost {1} ms",
-        "{0} 一直暂停写入，多停了 {1} ms",
+    long_pause(master, ms)
+        "{master} kept writes paused, which cost {ms} ms",
+        "{master} 一直暂停写入，多停了 {ms} ms",
         "Writes stay paused after a handover has ended or failed";
-    NO_MASTER "{0} stepped down without a successor, which cost {1} ms",
-        "{0} 不再是主节点，却没有继任者，多停了 {1} ms",
+    no_master(master, ms)
+        "{master} stepped down without a successor, which cost {ms} ms",
+        "{master} 不再是主节点，却没有继任者，多停了 {ms} ms",
         "A master steps down without a successor";
-    NOT_ODOWN "the sentinels did not agree that {0} was down, which cost {1} ms",
-        "哨兵没能就 {0} 下线达成一致，多停了 {1} ms",
+    not_odown(master, ms)
+        "the sentinels did not agree that {master} was down, which cost {ms} ms",
+        "哨兵没能就 {master} 下线达成一致，多停了 {ms} ms",
         "Sentinels do not agree that a master is down";
-    NO_ATTEMPT "no sentinel tried to replace {0}, which cost {1} ms",
-        "没有哨兵尝试取代 {0}，多停了 {1} ms",
+    no_attempt(master, ms)
+        "no sentinel tried to replace {master}, which cost {ms} ms",
+        "没有哨兵尝试取代 {master}，多停了 {ms} ms",
         "No sentinel starts a failover of a master that is down";
-    NO_LEADER "the sentinels elected no leader to replace {0}, which cost {1} ms",
-        "哨兵没能选出取代 {0} 的领头者，多停了 {1} ms",
+    no_leader(master, ms)
+        "the sentinels elected no leader to replace {master}, which cost {ms} ms",
+        "哨兵没能选出取代 {master} 的领头者，多停了 {ms} ms",
         "Sentinels split their votes, and wait before they try again";
-    NO_GOOD_REPLICA "the sentinels accepted no replica of {0}, which cost {1} ms",
-        "哨兵认为 {0} 的从节点都不合格，多停了 {1} ms",
+    no_good_replica(master, ms)
+        "the sentinels accepted no replica of {master}, which cost {ms} ms",
+        "哨兵认为 {master} 的从节点都不合格，多停了 {ms} ms",
         "Sentinels reject a replica that has the data";
-    SLOW_PROMOTION "the leader took too long to replace {0}, which cost {1} ms",
-        "领头哨兵取代 {0} 耗时过长，多停了 {1} ms",
+    slow_promotion(master, ms)
+        "the leader took too long to replace {master}, which cost {ms} ms",
+        "领头哨兵取代 {master} 耗时过长，多停了 {ms} ms",
         "The leader of a failover takes too long to promote a replica";
 
     // Commands that came to nothing.
-    FAILOVER_FAILED "{0} accepted a failover, but the master stayed",
-        "{0} 接受了故障转移，主节点却没有变",
+    failover_failed(node)
+        "{node} accepted a failover, but the master stayed",
+        "{node} 接受了故障转移，主节点却没有变",
         "An accepted failover does nothing";
-    MANUAL_NEVER_ASKED "{0} accepted CLUSTER FAILOVER, but never asked for votes",
-        "{0} 接受了 CLUSTER FAILOVER，却始终没有请求投票",
+    manual_never_asked(node)
+        "{node} accepted CLUSTER FAILOVER, but never asked for votes",
+        "{node} 接受了 CLUSTER FAILOVER，却始终没有请求投票",
         "CLUSTER FAILOVER times out without an election";
-    MANUAL_VOTED_RECENTLY "{0} accepted CLUSTER FAILOVER, but the masters had voted too recently",
-        "{0} 接受了 CLUSTER FAILOVER，但主节点不久前刚投过票",
+    manual_voted_recently(node)
+        "{node} accepted CLUSTER FAILOVER, but the masters had voted too recently",
+        "{node} 接受了 CLUSTER FAILOVER，但主节点不久前刚投过票",
         "A repeated CLUSTER FAILOVER times out because the masters have voted recently";
-    MANUAL_SPLIT_VOTES "{0} accepted CLUSTER FAILOVER, but lost its epoch to another election",
-        "{0} 接受了 CLUSTER FAILOVER，但它的纪元被另一场选举占用",
+    manual_split_votes(node)
+        "{node} accepted CLUSTER FAILOVER, but lost its epoch to another election",
+        "{node} 接受了 CLUSTER FAILOVER，但它的纪元被另一场选举占用",
         "CLUSTER FAILOVER times out because another shard holds an election";
-    MANUAL_VOTERS_BEHIND "{0} accepted CLUSTER FAILOVER, but the voters had an outdated view",
-        "{0} 接受了 CLUSTER FAILOVER，但投票者的认识已经过时",
+    manual_voters_behind(node)
+        "{node} accepted CLUSTER FAILOVER, but the voters had an outdated view",
+        "{node} 接受了 CLUSTER FAILOVER，但投票者的认识已经过时",
         "CLUSTER FAILOVER times out because the voters have an outdated view";
-    MOVE_FAILED "{0} accepted a migration, but the slots stayed",
-        "{0} 接受了迁移，槽却没有迁走",
+    move_failed(node)
+        "{node} accepted a migration, but the slots stayed",
+        "{node} 接受了迁移，槽却没有迁走",
         "An accepted slot migration does nothing";
-    NOT_FOLLOWING "{0} agreed to follow a master, but got no data",
-        "{0} 同意跟随一个主节点，却没有得到数据",
+    not_following(node)
+        "{node} agreed to follow a master, but got no data",
+        "{node} 同意跟随一个主节点，却没有得到数据",
         "A new replica never gets the data of its master";
-    NOT_MET "{0} accepted CLUSTER MEET, but the nodes stayed strangers",
-        "{0} 接受了 CLUSTER MEET，两个节点却互不相识",
+    not_met(node)
+        "{node} accepted CLUSTER MEET, but the nodes stayed strangers",
+        "{node} 接受了 CLUSTER MEET，两个节点却互不相识",
         "CLUSTER MEET leaves two nodes strangers";
 
     // A rare event is missing.
-    DID_NOT_OCCUR "not in this run" => "it did not occur in this run", "本次运行中没有出现";
+    did_not_occur()
+        "not in this run" =>
+        "it did not occur in this run",
+        "本次运行中没有出现";
 }
 
 /// Why an invariant does not apply to a run.
@@ -299,9 +375,9 @@ impl SkipReason {
             SkipReason::TooSoon => "the last fault or command is too close to the end",
             SkipReason::FewMasters => "too few masters run",
             SkipReason::NodeDown => "a node does not run",
-            SkipReason::NeverFormed | SkipReason::NotLogged | SkipReason::NoSentinels => {
-                self.text().en
-            }
+            SkipReason::NeverFormed => "the deployment was never formed",
+            SkipReason::NotLogged => "real servers do not log the evidence",
+            SkipReason::NoSentinels => "there are no sentinels",
         }
     }
 

@@ -1,8 +1,17 @@
 //! The two wordings of an expectation: the stored one, and the one for people.
 
-use std::fmt::Display;
+use crate::base::{Dur, Lang};
 
-use crate::base::{Dur, Lang, Localized, localized};
+/// Like `tr!`, for a text that reads differently when it is stored. The stored text comes first.
+macro_rules! worded {
+    ($wording:expr, $stored:literal, $en:literal, $zh:literal $(,)?) => {
+        match $wording {
+            $crate::check::Wording::Stored => format!($stored),
+            $crate::check::Wording::People(lang) => $crate::base::tr!(lang, $en, $zh),
+        }
+    };
+}
+pub(super) use worded;
 
 /// Selects the words of a verdict.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -18,19 +27,6 @@ impl Wording {
         match self {
             Wording::Stored => Lang::En,
             Wording::People(lang) => lang,
-        }
-    }
-
-    /// Fills in a text that reads differently when it is stored.
-    pub(super) fn fill(
-        self,
-        stored: &'static str,
-        text: Localized,
-        parts: &[&dyn Display],
-    ) -> String {
-        match self {
-            Wording::Stored => localized(stored, "").with(Lang::En, parts),
-            Wording::People(lang) => text.with(lang, parts),
         }
     }
 

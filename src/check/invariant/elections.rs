@@ -26,7 +26,7 @@ impl Monitor {
             self.record_violation(
                 InvariantId::EpochGrows,
                 e.at,
-                violation::EPOCH_FELL.with(&[&who, &before, &epoch]),
+                violation::epoch_fell(who, before, epoch),
             );
         }
     }
@@ -44,7 +44,7 @@ impl Monitor {
             self.record_violation(
                 InvariantId::OneVote,
                 e.at,
-                violation::TWO_VOTES.with(&[&who, &a, &b, &epoch]),
+                violation::two_votes(who, a, b, epoch),
             );
         }
     }
@@ -82,7 +82,7 @@ impl Monitor {
             self.record_violation(
                 InvariantId::NeededElection,
                 e.at,
-                violation::ANOTHER_ELECTION.with(&[&who, &master]),
+                violation::another_election(who, master),
             );
         }
     }
@@ -96,9 +96,9 @@ impl Monitor {
             let a = w.names.host_name(before);
             let b = w.names.host_name(e.host);
             let seen = if a == b {
-                violation::WON_TWICE.with(&[&a, &epoch])
+                violation::won_twice(a, epoch)
             } else {
-                violation::TWO_WINNERS.with(&[&a, &b, &epoch])
+                violation::two_winners(a, b, epoch)
             };
             self.record_violation(InvariantId::OneWin, e.at, seen);
         }
@@ -123,10 +123,10 @@ impl Monitor {
         let is_automatic =
             kind == FailoverKind::Automatic && !self.manual_candidates.contains(&e.host);
         if votes < needed {
-            let seen = violation::FEW_VOTES.with(&[&who, &epoch, &votes, &needed]);
+            let seen = violation::few_votes(who, epoch, votes, needed);
             self.record_violation(InvariantId::WinMajority, e.at, seen);
         } else if votes > 0 && doubts == 0 && is_automatic {
-            let seen = violation::HEALTHY_REPLACED.with(&[&who, &votes]);
+            let seen = violation::healthy_replaced(who, votes);
             self.record_violation(InvariantId::NeededFailover, e.at, seen);
         }
     }

@@ -44,11 +44,7 @@ impl Monitor {
             if !x.owners.same_as(&y.owners) {
                 let a = w.names.host_name(*a);
                 let b = w.names.host_name(*b);
-                self.record_violation(
-                    InvariantId::ViewsConverge,
-                    at,
-                    violation::TWO_OWNERS.with(&[&a, &b]),
-                );
+                self.record_violation(InvariantId::ViewsConverge, at, violation::two_owners(a, b));
             }
         }
         let mut epochs: BTreeMap<u64, HostId> = BTreeMap::new();
@@ -60,7 +56,7 @@ impl Monitor {
                 self.record_violation(
                     InvariantId::EpochsUnique,
                     at,
-                    violation::SAME_EPOCH.with(&[&a, &b, &epoch]),
+                    violation::same_epoch(a, b, epoch),
                 );
             }
         }
@@ -90,8 +86,7 @@ impl Monitor {
         if let Some(&(b, other)) = nodes.iter().find(|(_, bus)| bus.state_ok != first.state_ok) {
             let a = w.names.host_name(a);
             let b = w.names.host_name(b);
-            let seen =
-                violation::TWO_STATES.with(&[&a, &cluster_state(first), &b, &cluster_state(other)]);
+            let seen = violation::two_states(a, cluster_state(first), b, cluster_state(other));
             self.record_violation(InvariantId::StatesAgree, w.now(), seen);
         }
     }
@@ -105,10 +100,10 @@ impl Monitor {
         let who = w.names.host_name(host);
         let owner = w.names.host_name(owner);
         if bus.me().is_master() {
-            let seen = violation::EMPTY_MASTER.with(&[&who, &owner]);
+            let seen = violation::empty_master(who, owner);
             self.record_violation(InvariantId::NoEmptyMasters, w.now(), seen);
         } else {
-            let seen = violation::WRONG_MASTER.with(&[&who, &w.names.nick(master), &owner]);
+            let seen = violation::wrong_master(who, w.names.nick(master), owner);
             self.record_violation(InvariantId::FollowOwner, w.now(), seen);
         }
     }
@@ -116,8 +111,7 @@ impl Monitor {
     fn check_sub_replica(&mut self, w: &World, host: HostId, bus: &Bus) {
         let Some(master) = w.names.owner(master_or_own_id(bus)) else { return };
         if master != host && w.bus(master).is_some_and(|bus| !bus.me().is_master()) {
-            let seen = violation::SUB_REPLICA
-                .with(&[&w.names.host_name(host), &w.names.host_name(master)]);
+            let seen = violation::sub_replica(w.names.host_name(host), w.names.host_name(master));
             self.record_violation(InvariantId::NoSubReplicas, w.now(), seen);
         }
     }
@@ -129,7 +123,7 @@ impl Monitor {
             bus.owners.get(*slot) != Some(master) && !importer.importing_from.contains_key(slot)
         });
         if let Some(slot) = ghost {
-            let seen = violation::GHOST_KEYS.with(&[&w.names.host_name(host), &slot]);
+            let seen = violation::ghost_keys(w.names.host_name(host), slot);
             self.record_violation(InvariantId::NoGhosts, w.now(), seen);
         }
     }
@@ -138,7 +132,7 @@ impl Monitor {
         if let Some((host, _)) =
             running_nodes(w).find(|(_, bus)| bus.nodes.len() > 1 && !bus.state_ok)
         {
-            let seen = violation::STILL_DOWN.with(&[&w.names.host_name(host)]);
+            let seen = violation::still_down(w.names.host_name(host));
             self.record_violation(InvariantId::CoverageReturns, w.now(), seen);
         }
     }
@@ -183,7 +177,7 @@ impl Monitor {
         if let Some((host, bus)) = waits {
             let who = w.names.host_name(host);
             let master = w.names.nick(master_or_own_id(bus));
-            let seen = violation::NOT_REPLACED.with(&[&who, &master]);
+            let seen = violation::not_replaced(who, master);
             self.record_violation(InvariantId::ReplicaServes, w.now(), seen);
         }
     }
@@ -194,11 +188,7 @@ impl Monitor {
         }
         let all = ledger(w, &self.book, None);
         if let Some(n) = all.lost_by_cause.get(&Cause::Unexplained) {
-            self.record_violation(
-                InvariantId::LossesExplained,
-                w.now(),
-                violation::UNEXPLAINED.with(&[&n]),
-            );
+            self.record_violation(InvariantId::LossesExplained, w.now(), violation::unexplained(n));
         }
     }
 }

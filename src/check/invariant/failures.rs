@@ -51,7 +51,7 @@ impl Monitor {
         if masters < needed {
             let who = w.names.host_name(e.host);
             let about = w.names.nick(node);
-            let seen = violation::FEW_REPORTS.with(&[&who, &about, &masters, &needed]);
+            let seen = violation::few_reports(who, about, masters, needed);
             self.record_violation(InvariantId::FailMajority, e.at, seen);
         }
     }

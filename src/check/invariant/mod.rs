@@ -214,7 +214,7 @@ impl Monitor {
 
         match (invariant.kind, self.violations.get(&invariant.id)) {
             (Kind::Sometimes, _) if self.rare_events.contains(&invariant.id) => Passed,
-            (Kind::Sometimes, _) => Violated(w.now(), violation::DID_NOT_OCCUR.with(&[])),
+            (Kind::Sometimes, _) => Violated(w.now(), violation::did_not_occur()),
             _ if w.is_real() && !invariant.shows_in_logs() => Skipped(SkipReason::NotLogged),
             (_, Some((at, violation))) => Violated(*at, violation.clone()),
             (Kind::Always, None) => Passed,
@@ -317,7 +317,7 @@ impl Monitor {
                 self.record_violation(
                     InvariantId::NoLoops,
                     e.at,
-                    violation::LOOP.with(&[&who, &whom]),
+                    violation::replica_loop(who, whom),
                 );
             }
             Fact::SlotsMoved { to, from, .. } => {

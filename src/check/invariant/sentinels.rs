@@ -25,7 +25,7 @@ impl Monitor {
                     self.record_violation(
                         InvariantId::OneLeader,
                         e.at,
-                        violation::TWO_LEADERS.with(&[&a, &b, &epoch]),
+                        violation::two_leaders(a, b, epoch),
                     );
                 }
             }
@@ -35,7 +35,7 @@ impl Monitor {
                 if let Some(chosen) = chosen.filter(|h| self.unsynced.contains(h)) {
                     let who = w.names.host_name(e.host);
                     let whom = w.names.host_name(chosen);
-                    let seen = violation::UNSYNCED_CHOSEN.with(&[&who, &whom]);
+                    let seen = violation::unsynced_chosen(who, whom);
                     self.record_violation(InvariantId::ChosenHasData, e.at, seen);
                 }
             }
@@ -77,7 +77,7 @@ impl Monitor {
                     w.last_host_at(at).is_some() || w.plan.nodes.iter().any(|n| n.listens_at(at))
                 };
                 if let Some(phantom) = known.find(|r| !exists(r.addr)) {
-                    let seen = violation::PHANTOM.with(&[&w.names.host_name(host), &phantom.name]);
+                    let seen = violation::phantom(w.names.host_name(host), &phantom.name);
                     self.record_violation(InvariantId::NoPhantoms, w.now(), seen);
                 }
                 let name = observer.groups[g].name.clone();
@@ -86,7 +86,7 @@ impl Monitor {
                 if other != addr {
                     let a = w.names.host_name(first);
                     let b = w.names.host_name(host);
-                    let seen = violation::TWO_MASTERS.with(&[&a, &other, &name, &b, &addr]);
+                    let seen = violation::two_masters(a, other, name, b, addr);
                     self.record_violation(InvariantId::SentinelsAgree, w.now(), seen);
                 }
             }
@@ -95,7 +95,7 @@ impl Monitor {
             let node = w.plan.nodes.iter().find(|n| n.addr() == addr).and_then(|n| w.host(&n.name));
             let Some(server) = node.and_then(|h| w.server(h)) else { continue };
             if server.repl.is_replica() {
-                let seen = violation::MASTER_IS_REPLICA.with(&[&addr, &name]);
+                let seen = violation::master_is_replica(addr, name);
                 self.record_violation(InvariantId::SentinelsAgree, w.now(), seen);
             }
         }

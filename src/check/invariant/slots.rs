@@ -14,7 +14,7 @@ impl Monitor {
         let who = w.names.host_name(e.host);
         let old = w.names.nick(from);
         if !has_data && matches!(how, FailoverKind::Automatic | FailoverKind::Manual) {
-            let seen = violation::WITHOUT_DATA.with(&[&who, &old]);
+            let seen = violation::without_data(who, &old);
             self.record_violation(InvariantId::PromotedHasData, e.at, seen);
         }
         let successor = self.successors.insert(from, (e.host, e.at));
@@ -23,7 +23,7 @@ impl Monitor {
             && self.is_healthy_since(w, other, at)
             && own_claim(w, other).is_some()
         {
-            let seen = violation::REPLACED_TWICE.with(&[&who, &old, &w.names.host_name(other)]);
+            let seen = violation::replaced_twice(who, old, w.names.host_name(other));
             self.record_violation(InvariantId::OneSuccessor, e.at, seen);
         }
         if let Some(bus) = w.bus(e.host) {
@@ -38,7 +38,7 @@ impl Monitor {
                 && let Some((other, _)) = rivals(w, e.host, &[slots])
                     .find(|(_, bus)| moved(bus) && bus.me().config_epoch <= epoch)
             {
-                let seen = violation::MOVED_SLOTS.with(&[&who, &w.names.host_name(other)]);
+                let seen = violation::moved_slots(who, w.names.host_name(other));
                 self.record_violation(InvariantId::MovedSlotsStay, e.at, seen);
             }
         }
@@ -74,7 +74,7 @@ impl Monitor {
         {
             let who = w.names.host_name(e.host);
             let other = w.names.host_name(other);
-            let seen = violation::WITHOUT_VOTE.with(&[&who, &other, &now]);
+            let seen = violation::without_vote(who, other, now);
             self.record_violation(InvariantId::ReturnsByVote, e.at, seen);
         }
     }
@@ -88,7 +88,7 @@ impl Monitor {
         if theirs <= mine {
             let me = w.names.host_name(e.host);
             let to = w.names.nick(to);
-            let seen = violation::OLDER_WON.with(&[&me, &mine, &to, &theirs]);
+            let seen = violation::older_won(me, mine, to, theirs);
             self.record_violation(InvariantId::NewerWins, e.at, seen);
         }
     }
@@ -114,7 +114,7 @@ impl Monitor {
             self.record_violation(
                 InvariantId::OneOwner,
                 e.at,
-                violation::SHARED_SLOTS.with(&[&a, &b, &epoch]),
+                violation::shared_slots(a, b, epoch),
             );
         }
     }

@@ -18,6 +18,7 @@ mod write_set;
 
 use std::{borrow::Cow, collections::BTreeMap};
 
+use super::expect::WriteCount;
 use crate::base::{Dur, Localized, localized};
 use crate::redis::tools::clients::{Client, Counts};
 use crate::trace::HostId;
@@ -240,18 +241,18 @@ pub struct Ledger {
 }
 
 impl Ledger {
-    /// Returns the counts in the order of [`WRITE_COUNTS`](super::expect::WRITE_COUNTS).
-    pub(crate) fn counts(&self) -> [u64; 7] {
-        [
-            self.acked,
-            self.kept,
-            self.lost,
-            self.refused,
-            self.unknown,
-            self.unserved,
-            self.stale_reads,
-        ]
+    pub(crate) fn count(&self, what: WriteCount) -> u64 {
+        match what {
+            WriteCount::Acknowledged => self.acked,
+            WriteCount::Kept => self.kept,
+            WriteCount::Lost => self.lost,
+            WriteCount::Refused => self.refused,
+            WriteCount::Unknown => self.unknown,
+            WriteCount::Unserved => self.unserved,
+            WriteCount::StaleReads => self.stale_reads,
+        }
     }
+
     fn add(&mut self, counts: &Counts) {
         self.sent += counts.sent;
         self.acked += counts.acked;

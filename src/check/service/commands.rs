@@ -5,7 +5,7 @@ use super::faults::Faults;
 use super::outage::{events_since, last_refusal};
 use crate::base::{Address, Dur, SimTime};
 use crate::check::ledger::owners::Owners;
-use crate::check::violation::{self, Violation, ViolationKind};
+use crate::check::violation::{self, Violation};
 use crate::redis::Addr;
 use crate::redis::repl::LinkState;
 use crate::trace::{DenyReason, Event, Fact, FactId, HostId};
@@ -125,8 +125,7 @@ impl AcceptedCommands {
         });
         for pending in self.pending.extract_if(.., |pending| now > pending.at + COMMAND_DEADLINE) {
             if self.failed.is_none() && pending.was_accepted(w) {
-                let name = w.names.host_name(pending.host);
-                self.failed = Some((now, pending.what_went_wrong(w).with(&[&name])));
+                self.failed = Some((now, pending.what_went_wrong(w)));
             }
         }
     }
@@ -139,26 +138,27 @@ impl PendingCommand {
             if !reply.is_empty() && !reply.starts_with("(error)"))
     }
 
-    fn what_went_wrong(&self, w: &World) -> &'static ViolationKind {
+    fn what_went_wrong(&self, w: &World) -> Violation {
+        let node = w.names.host_name(self.host);
         match self.goal {
-            CommandGoal::Moved(..) => return &violation::MOVE_FAILED,
-            CommandGoal::Following => return &violation::NOT_FOLLOWING,
-            CommandGoal::Met(_) => return &violation::NOT_MET,
+            CommandGoal::Moved(..) => return violation::move_failed(node),
+            CommandGoal::Following => return violation::not_following(node),
+            CommandGoal::Met(_) => return violation::not_met(node),
             CommandGoal::Replaced(..) if w.bus(self.host).is_none() => {
-                return &violation::FAILOVER_FAILED;
+                return violation::failover_failed(node);
             }
             CommandGoal::Replaced(..) => {}
         }
         let has_asked = events_since(w, self.at)
             .any(|e| e.host == self.host && matches!(e.fact, Fact::ElectionStarted { .. }));
         match last_refusal(w, &[self.host], self.at) {
-            _ if !has_asked => &violation::MANUAL_NEVER_ASKED,
-            Some(DenyReason::VotedRecently { .. }) => &violation::MANUAL_VOTED_RECENTLY,
+            _ if !has_asked => violation::manual_never_asked(node),
+            Some(DenyReason::VotedRecently { .. }) => violation::manual_voted_recently(node),
             Some(DenyReason::OldEpoch { .. } | DenyReason::AlreadyVoted { .. }) => {
-                &violation::MANUAL_SPLIT_VOTES
+                violation::manual_split_votes(node)
             }
-            Some(_) => &violation::MANUAL_VOTERS_BEHIND,
-            None => &violation::FAILOVER_FAILED,
+            Some(_) => violation::manual_voters_behind(node),
+            None => violation::failover_failed(node),
         }
     }
 }

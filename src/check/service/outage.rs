@@ -2,7 +2,7 @@
 
 use crate::base::{Dur, SimTime};
 use crate::check::ledger::owners::Process;
-use crate::check::violation::{self, Violation, ViolationKind};
+use crate::check::violation::{self, Violation};
 use crate::service::{Reason, Refusal, Service};
 use crate::trace::{DenyReason, Event, Fact, HostId, sentinel};
 use crate::world::World;
@@ -22,20 +22,23 @@ pub(super) enum OutageKind {
     Imposed,
 }
 
+/// Makes the violation that a delay amounts to.
+type DelayKind = fn(master: String, needless_ms: u64) -> Violation;
+
 /// What the deployment waits for, and the master that it concerns.
 #[derive(Clone, Debug)]
 pub(super) struct Delay {
-    kind: &'static ViolationKind,
+    kind: DelayKind,
     master: String,
 }
 
 impl Delay {
-    fn new(w: &World, kind: &'static ViolationKind, master: HostId) -> Delay {
+    fn new(w: &World, kind: DelayKind, master: HostId) -> Delay {
         Delay { kind, master: w.names.host_name(master).into() }
     }
 
     pub fn violation(&self, needless: Dur) -> Violation {
-        self.kind.with(&[&self.master, &needless.as_ms()])
+        (self.kind)(self.master.clone(), needless.as_ms())
     }
 }
 
@@ -83,8 +86,8 @@ impl OutageKind {
             }
             OutageKind::Down(master) => Delay::new(w, why_not_replaced(w, master, since), master),
             OutageKind::Refuses(host) => why_refusing(w, host, since),
-            OutageKind::Unclaimed(host) => Delay::new(w, &violation::NO_MASTER, host),
-            OutageKind::Paused(host) => Delay::new(w, &violation::LONG_PAUSE, host),
+            OutageKind::Unclaimed(host) => Delay::new(w, violation::no_master, host),
+            OutageKind::Paused(host) => Delay::new(w, violation::long_pause, host),
             OutageKind::Imposed => unreachable!("this is always excused"),
         }
     }
@@ -108,7 +111,7 @@ pub(super) fn events_since(w: &World, since: SimTime) -> impl Iterator<Item = &E
 }
 
 /// Finds the first gate of the failover that has not opened.
-fn why_not_replaced(w: &World, master: HostId, since: SimTime) -> &'static ViolationKind {
+fn why_not_replaced(w: &World, master: HostId, since: SimTime) -> DelayKind {
     let mut replicas = Vec::new();
     let mut is_marked = false;
     for (host, server) in w.servers() {
@@ -123,22 +126,20 @@ fn why_not_replaced(w: &World, master: HostId, since: SimTime) -> &'static Viola
     let is_scheduled =
         |e: &Event| replicas.contains(&e.host) && matches!(e.fact, Fact::ElectionScheduled { .. });
     if !is_marked {
-        &violation::NOT_MARKED
+        violation::not_marked
     } else if let Some(why) = last_refusal(w, &replicas, since) {
         match why {
-            DenyReason::OldEpoch { .. } | DenyReason::AlreadyVoted { .. } => {
-                &violation::SPLIT_VOTES
-            }
-            DenyReason::SlotEpoch { .. } => &violation::OLD_CONFIG_EPOCH,
-            DenyReason::VotedRecently { .. } => &violation::VOTED_RECENTLY,
-            _ => &violation::VOTERS_BEHIND,
+            DenyReason::OldEpoch { .. } | DenyReason::AlreadyVoted { .. } => violation::split_votes,
+            DenyReason::SlotEpoch { .. } => violation::old_config_epoch,
+            DenyReason::VotedRecently { .. } => violation::voted_recently,
+            _ => violation::voters_behind,
         }
     } else if events_since(w, since).any(is_scheduled) {
-        &violation::SLOW_ELECTION
+        violation::slow_election
     } else if w.trace.events.iter().any(is_scheduled) {
-        &violation::EARLIER_ELECTION
+        violation::earlier_election
     } else {
-        &violation::NO_CANDIDATE
+        violation::no_candidate
     }
 }
 
@@ -150,20 +151,20 @@ pub(super) fn last_refusal(w: &World, hosts: &[HostId], since: SimTime) -> Optio
     })
 }
 
-fn why_sentinels_wait(w: &World, since: SimTime) -> &'static ViolationKind {
+fn why_sentinels_wait(w: &World, since: SimTime) -> DelayKind {
     let has_happened = |kind| {
         events_since(w, since).any(|e| matches!(&e.fact, Fact::Sentinel(e) if e.event == kind))
     };
     if has_happened(sentinel::Kind::AbortNoGoodSlave) {
-        &violation::NO_GOOD_REPLICA
+        violation::no_good_replica
     } else if has_happened(sentinel::Kind::Elected) {
-        &violation::SLOW_PROMOTION
+        violation::slow_promotion
     } else if has_happened(sentinel::Kind::TryFailover) {
-        &violation::NO_LEADER
+        violation::no_leader
     } else if has_happened(sentinel::Kind::Odown) {
-        &violation::NO_ATTEMPT
+        violation::no_attempt
     } else {
-        &violation::NOT_ODOWN
+        violation::not_odown
     }
 }
 
@@ -175,8 +176,8 @@ fn why_refusing(w: &World, host: HostId, since: SimTime) -> Delay {
         Some(master) if w.net.is_cut(host, master) => {
             Delay::new(w, why_not_replaced(w, master, since), master)
         }
-        Some(_) => Delay::new(w, &violation::STALE_FAIL, host),
-        None if bus.owners.unowned() > 0 => Delay::new(w, &violation::UNOWNED_SLOTS, host),
-        None => Delay::new(w, &violation::LONG_REFUSAL, host),
+        Some(_) => Delay::new(w, violation::stale_fail, host),
+        None if bus.owners.unowned() > 0 => Delay::new(w, violation::unowned_slots, host),
+        None => Delay::new(w, violation::long_refusal, host),
     }
 }

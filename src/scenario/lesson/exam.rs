@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use super::{Answer, Exercise, Lang, Lesson, Measure, Prediction, TimeUnit};
 use crate::base::{Dur, Rng, SimTime, localized};
-use crate::check::expect::{ReplyWanted, SlotsWanted};
+use crate::check::expect::{ReplyWanted, SlotsWanted, WriteCount};
 use crate::check::ledger::{self, Book, ledger as count_writes};
 use crate::check::{
     Expect, Expectation, Monitor, Pattern, Verdict, Wording, advance, form, judge_in, last_reply,
@@ -282,7 +282,7 @@ impl Measure {
     pub fn of(expect: &Expect) -> Vec<Measure> {
         match expect {
             Expect::Writes(want) => {
-                let counts = (0..want.counts.len()).filter(|&i| want.counts[i].is_some());
+                let counts = want.conditions().map(|(what, _)| what.index());
                 counts.map(|count| Measure::Writes { client: want.client.clone(), count }).collect()
             }
             Expect::Happened { what, since: None, .. } => vec![Measure::Times(what.clone())],
@@ -339,7 +339,8 @@ impl Measure {
                 Some((client.app()?.history.longest_outage(now).0 + 500_000) / 1_000_000)
             }
             Measure::Writes { client, count } => {
-                count_writes(w, book, client.as_deref()).counts().get(*count).copied()
+                let what = *WriteCount::ALL.get(*count)?;
+                Some(count_writes(w, book, client.as_deref()).count(what))
             }
             Measure::Reply { node, field } => number_in(last_reply(w, node)?, field.as_deref()),
         }

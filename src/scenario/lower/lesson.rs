@@ -12,7 +12,7 @@ use super::super::lesson::{
 use super::super::schema;
 use super::Lower;
 use crate::base::{Dur, localized, tr};
-use crate::check::{Expectation, Pattern, expect::WRITE_COUNTS};
+use crate::check::{Expectation, Pattern, expect::WriteCount};
 use crate::world::plan::{Action, Step};
 
 impl Lower {
@@ -191,7 +191,7 @@ impl Lower {
             schema::Measure::Writes(w) => {
                 let client = w.client.as_ref().map(|c| self.node_or_client(c));
                 let count = self.require(&w.count, place, "count = \"lost\"")?;
-                let counts = WRITE_COUNTS.into_iter().zip(0..);
+                let counts = WriteCount::ALL.map(|what| (what.name(), what.index()));
                 Measure::Writes {
                     client,
                     count: self.look_up(count, localized("count of writes", "写入计数"), counts)?,

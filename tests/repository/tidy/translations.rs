@@ -139,14 +139,14 @@ fn walk(path: &str, tokens: TokenStream, mistakes: &mut Vec<String>) -> usize {
                 found += pairs(path, g.stream(), mistakes);
                 name.clear();
             }
-            // The compiler checks the placeholders of these macros. `fill` has a text for JSON
+            // The compiler checks the placeholders of these macros. `worded` has a text for JSON
             // beside the translated one.
-            TokenTree::Group(g) if name.ends_with('!') || name == "fill" => {
+            TokenTree::Group(g) if name.ends_with('!') || name == "worded" => {
                 let mut texts = Vec::new();
                 literals(g.stream(), &mut texts);
                 if texts.iter().any(|text| has_chinese(text)) {
                     found += 1;
-                } else if name != "fill" && texts.iter().any(|text| is_english(text)) {
+                } else if name != "worded" && texts.iter().any(|text| is_english(text)) {
                     mistakes.push(format!("{path}: the translation is not Chinese: {texts:?}"));
                 }
                 name.clear();
@@ -245,6 +245,7 @@ const TEXT_FUNCTIONS: [(&str, &[&str]); 9] = [
             "judge_happened",
             "judge_writes",
             "judge_each_node",
+            "says",
             "judge_redis_cli",
             "judge_slots",
             "judge_failover",
