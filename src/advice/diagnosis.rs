@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 
 use super::directory::Directory;
 use super::{cluster, replication};
-use crate::base::{Dur, Id as _, Lang, localized, tr};
+use crate::base::{Dur, Id as _, tr};
 use crate::explain::gate::Gate;
 use crate::report::counted;
 use crate::service::{Reason, Service};
@@ -268,141 +268,157 @@ impl Problem {
     /// Describes the problem in a sentence without a full stop.
     pub fn describe(&self, directory: &Directory) -> String {
         let is_one = self.nodes.len() == 1;
-        let text = match self.kind {
+        let nodes = directory.names(&self.nodes);
+        let slots = first_ranges(&self.slots);
+        match self.kind {
             ProblemKind::TwoMasters => {
-                localized("{0} are masters at the same time", "{0} 同时是主节点")
+                tr!("{nodes} are masters at the same time", "{nodes} 同时是主节点")
             }
-            ProblemKind::LostMaster if is_one => localized(
-                "the master {0} does not serve, and has not been replaced",
-                "主节点 {0} 不提供服务，也没有被接替",
+            ProblemKind::LostMaster if is_one => tr!(
+                "the master {nodes} does not serve, and has not been replaced",
+                "主节点 {nodes} 不提供服务，也没有被接替"
             ),
-            ProblemKind::LostMaster => localized(
-                "the masters {0} do not serve, and have not been replaced",
-                "主节点 {0} 不提供服务，也没有被接替",
+            ProblemKind::LostMaster => tr!(
+                "the masters {nodes} do not serve, and have not been replaced",
+                "主节点 {nodes} 不提供服务，也没有被接替"
             ),
-            ProblemKind::Unassigned => return unassigned(&self.slots),
+            ProblemKind::Unassigned => unassigned(&self.slots),
             ProblemKind::NoMaster if is_one => {
-                localized("there is no master: {0} is a replica", "没有主节点：{0} 都是从节点")
+                tr!("there is no master: {nodes} is a replica", "没有主节点：{nodes} 都是从节点")
             }
             ProblemKind::NoMaster => {
-                localized("there is no master: {0} are replicas", "没有主节点：{0} 都是从节点")
+                tr!("there is no master: {nodes} are replicas", "没有主节点：{nodes} 都是从节点")
             }
-            ProblemKind::Refusing(_) if is_one => {
-                localized("{0} rejects writes with {1}", "{0} 以 {1} 拒绝写入")
+            ProblemKind::Refusing(error) => {
+                let code = first_word(error);
+                if is_one {
+                    tr!("{nodes} rejects writes with {code}", "{nodes} 以 {code} 拒绝写入")
+                } else {
+                    tr!("{nodes} reject writes with {code}", "{nodes} 以 {code} 拒绝写入")
+                }
             }
-            ProblemKind::Refusing(_) => {
-                localized("{0} reject writes with {1}", "{0} 以 {1} 拒绝写入")
-            }
-            ProblemKind::Paused if is_one => localized("{0} has paused writes", "{0} 暂停了写入"),
-            ProblemKind::Paused => localized("{0} have paused writes", "{0} 暂停了写入"),
-            ProblemKind::BrokenMigration if is_one => localized(
-                "{0} sends new keys of an open slot to a node that does not take them",
-                "{0} 把迁移中的槽的新键转给了不接收它们的节点",
+            ProblemKind::Paused if is_one => tr!("{nodes} has paused writes", "{nodes} 暂停了写入"),
+            ProblemKind::Paused => tr!("{nodes} have paused writes", "{nodes} 暂停了写入"),
+            ProblemKind::BrokenMigration if is_one => tr!(
+                "{nodes} sends new keys of an open slot to a node that does not take them",
+                "{nodes} 把迁移中的槽的新键转给了不接收它们的节点"
             ),
-            ProblemKind::BrokenMigration => localized(
-                "{0} send new keys of open slots to nodes that do not take them",
-                "{0} 把迁移中的槽的新键转给了不接收它们的节点",
+            ProblemKind::BrokenMigration => tr!(
+                "{nodes} send new keys of open slots to nodes that do not take them",
+                "{nodes} 把迁移中的槽的新键转给了不接收它们的节点"
             ),
             ProblemKind::OutOfReach if is_one => {
-                localized("clients cannot reach the master {0}", "客户端连不上主节点 {0}")
+                tr!("clients cannot reach the master {nodes}", "客户端连不上主节点 {nodes}")
             }
             ProblemKind::OutOfReach => {
-                localized("clients cannot reach the masters {0}", "客户端连不上主节点 {0}")
+                tr!("clients cannot reach the masters {nodes}", "客户端连不上主节点 {nodes}")
             }
-            ProblemKind::Stopped if is_one => localized("{0} is down", "{0} 没有运行"),
-            ProblemKind::Stopped => localized("{0} are down", "{0} 没有运行"),
-            ProblemKind::Frozen if is_one => localized("{0} is frozen", "{0} 卡住了"),
-            ProblemKind::Frozen => localized("{0} are frozen", "{0} 卡住了"),
-            ProblemKind::CutOff => localized("links of {0} are down", "{0} 有链路不通"),
+            ProblemKind::Stopped if is_one => tr!("{nodes} is down", "{nodes} 没有运行"),
+            ProblemKind::Stopped => tr!("{nodes} are down", "{nodes} 没有运行"),
+            ProblemKind::Frozen if is_one => tr!("{nodes} is frozen", "{nodes} 卡住了"),
+            ProblemKind::Frozen => tr!("{nodes} are frozen", "{nodes} 卡住了"),
+            ProblemKind::CutOff => tr!("links of {nodes} are down", "{nodes} 有链路不通"),
             ProblemKind::DiskFull if is_one => {
-                localized("the disk of {0} is full", "{0} 的磁盘已满")
+                tr!("the disk of {nodes} is full", "{nodes} 的磁盘已满")
             }
-            ProblemKind::DiskFull => localized("the disks of {0} are full", "{0} 的磁盘已满"),
+            ProblemKind::DiskFull => tr!("the disks of {nodes} are full", "{nodes} 的磁盘已满"),
             ProblemKind::Moved if is_one => {
-                localized("{0} runs at a new address", "{0} 在新的地址上运行")
+                tr!("{nodes} runs at a new address", "{nodes} 在新的地址上运行")
             }
-            ProblemKind::Moved => localized("{0} run at new addresses", "{0} 在新的地址上运行"),
-            ProblemKind::Stray if is_one => localized(
-                "{0} is a second master, which no sentinel names",
-                "{0} 也是主节点，但没有哨兵指向它",
+            ProblemKind::Moved => tr!("{nodes} run at new addresses", "{nodes} 在新的地址上运行"),
+            ProblemKind::Stray if is_one => tr!(
+                "{nodes} is a second master, which no sentinel names",
+                "{nodes} 也是主节点，但没有哨兵指向它"
             ),
-            ProblemKind::Stray => localized(
-                "{0} are masters too, but no sentinel names them",
-                "{0} 也是主节点，但没有哨兵指向它",
+            ProblemKind::Stray => tr!(
+                "{nodes} are masters too, but no sentinel names them",
+                "{nodes} 也是主节点，但没有哨兵指向它"
             ),
-            ProblemKind::Denying(_) if is_one => {
-                localized("{0} does not allow the sentinels to use {1}", "{0} 不允许哨兵使用 {1}")
-            }
-            ProblemKind::Denying(_) => {
-                localized("{0} do not allow the sentinels to use {1}", "{0} 不允许哨兵使用 {1}")
+            ProblemKind::Denying(what) => {
+                let what = first_word(what);
+                if is_one {
+                    tr!(
+                        "{nodes} does not allow the sentinels to use {what}",
+                        "{nodes} 不允许哨兵使用 {what}"
+                    )
+                } else {
+                    tr!(
+                        "{nodes} do not allow the sentinels to use {what}",
+                        "{nodes} 不允许哨兵使用 {what}"
+                    )
+                }
             }
             ProblemKind::OutOfSync if is_one => {
-                localized("{0} is not in sync with the master", "{0} 没有与主节点保持同步")
+                tr!("{nodes} is not in sync with the master", "{nodes} 没有与主节点保持同步")
             }
             ProblemKind::OutOfSync => {
-                localized("{0} are not in sync with a master", "{0} 没有与主节点保持同步")
+                tr!("{nodes} are not in sync with a master", "{nodes} 没有与主节点保持同步")
             }
-            ProblemKind::Idle if is_one => localized(
-                "{0} is a master without slots, while a shard has no replica",
-                "{0} 是没有槽的主节点，而有的分片没有从节点",
+            ProblemKind::Idle if is_one => tr!(
+                "{nodes} is a master without slots, while a shard has no replica",
+                "{nodes} 是没有槽的主节点，而有的分片没有从节点"
             ),
-            ProblemKind::Idle => localized(
-                "{0} are masters without slots, while a shard has no replica",
-                "{0} 是没有槽的主节点，而有的分片没有从节点",
+            ProblemKind::Idle => tr!(
+                "{nodes} are masters without slots, while a shard has no replica",
+                "{nodes} 是没有槽的主节点，而有的分片没有从节点"
             ),
-            ProblemKind::Strangers if is_one => localized(
-                "not all nodes know {0}, or its address",
-                "有的节点不认识 {0}，或不知道其地址",
+            ProblemKind::Strangers if is_one => tr!(
+                "not all nodes know {nodes}, or its address",
+                "有的节点不认识 {nodes}，或不知道其地址"
             ),
-            ProblemKind::Strangers => localized(
-                "not all nodes know {0}, or their addresses",
-                "有的节点不认识 {0}，或不知道其地址",
+            ProblemKind::Strangers => tr!(
+                "not all nodes know {nodes}, or their addresses",
+                "有的节点不认识 {nodes}，或不知道其地址"
             ),
             ProblemKind::Outdated if is_one => {
-                localized("{0} has an outdated view", "{0} 的视图已经过时")
+                tr!("{nodes} has an outdated view", "{nodes} 的视图已经过时")
             }
-            ProblemKind::Outdated => localized("{0} have an outdated view", "{0} 的视图已经过时"),
+            ProblemKind::Outdated => tr!("{nodes} have an outdated view", "{nodes} 的视图已经过时"),
             ProblemKind::OpenSlots if is_one => {
-                localized("{0} has an open migration of slot {1}", "{0} 上槽 {1} 的迁移还没有结束")
+                tr!(
+                    "{nodes} has an open migration of slot {slots}",
+                    "{nodes} 上槽 {slots} 的迁移还没有结束"
+                )
             }
             ProblemKind::OpenSlots => {
-                localized("{0} have open migrations of slot {1}", "{0} 上槽 {1} 的迁移还没有结束")
+                tr!(
+                    "{nodes} have open migrations of slot {slots}",
+                    "{nodes} 上槽 {slots} 的迁移还没有结束"
+                )
             }
-            ProblemKind::Ghosts if is_one => localized(
-                "{0} has a new id, and its old one is still listed",
-                "{0} 换了新的 ID，而旧的 ID 还在节点表中",
+            ProblemKind::Ghosts if is_one => tr!(
+                "{nodes} has a new id, and its old one is still listed",
+                "{nodes} 换了新的 ID，而旧的 ID 还在节点表中"
             ),
-            ProblemKind::Ghosts => localized(
-                "{0} have new ids, and their old ones are still listed",
-                "{0} 换了新的 ID，而旧的 ID 还在节点表中",
+            ProblemKind::Ghosts => tr!(
+                "{nodes} have new ids, and their old ones are still listed",
+                "{nodes} 换了新的 ID，而旧的 ID 还在节点表中"
             ),
-            ProblemKind::Tilt if is_one => localized("{0} is in TILT", "{0} 处于 TILT 模式"),
-            ProblemKind::Tilt => localized("{0} are in TILT", "{0} 处于 TILT 模式"),
-            ProblemKind::Unwatched(Some(_)) if is_one => localized(
-                "{0} runs, but replies {1} to the sentinels",
-                "{0} 在运行，但对哨兵回复 {1}",
-            ),
-            ProblemKind::Unwatched(Some(_)) => {
-                localized("{0} run, but reply {1} to the sentinels", "{0} 在运行，但对哨兵回复 {1}")
+            ProblemKind::Tilt if is_one => tr!("{nodes} is in TILT", "{nodes} 处于 TILT 模式"),
+            ProblemKind::Tilt => tr!("{nodes} are in TILT", "{nodes} 处于 TILT 模式"),
+            ProblemKind::Unwatched(Some(error)) => {
+                let code = first_word(error);
+                if is_one {
+                    tr!(
+                        "{nodes} runs, but replies {code} to the sentinels",
+                        "{nodes} 在运行，但对哨兵回复 {code}"
+                    )
+                } else {
+                    tr!(
+                        "{nodes} run, but reply {code} to the sentinels",
+                        "{nodes} 在运行，但对哨兵回复 {code}"
+                    )
+                }
             }
-            ProblemKind::Unwatched(None) if is_one => localized(
-                "{0} runs, but not all sentinels are connected to it",
-                "{0} 在运行，但有的哨兵没有连上",
+            ProblemKind::Unwatched(None) if is_one => tr!(
+                "{nodes} runs, but not all sentinels are connected to it",
+                "{nodes} 在运行，但有的哨兵没有连上"
             ),
-            ProblemKind::Unwatched(None) => localized(
-                "{0} run, but not all sentinels are connected to them",
-                "{0} 在运行，但有的哨兵没有连上",
+            ProblemKind::Unwatched(None) => tr!(
+                "{nodes} run, but not all sentinels are connected to them",
+                "{nodes} 在运行，但有的哨兵没有连上"
             ),
-        };
-        let detail = match self.kind {
-            ProblemKind::Refusing(error)
-            | ProblemKind::Denying(error)
-            | ProblemKind::Unwatched(Some(error)) => {
-                error.split(' ').next().unwrap_or(error).to_string()
-            }
-            _ => first_ranges(&self.slots),
-        };
-        text.with(Lang::current(), &[&directory.names(&self.nodes), &detail])
+        }
     }
 }
 
@@ -423,6 +439,10 @@ fn first_ranges(slots: &SlotSet) -> String {
         ranges[MOST] = "...";
     }
     ranges.join(", ")
+}
+
+fn first_word(text: &str) -> &str {
+    text.split(' ').next().unwrap_or(text)
 }
 
 fn first_sentence(error: &str) -> &str {

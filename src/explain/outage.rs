@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::recap::Recap;
 use super::summary::abbreviated_names;
-use crate::base::{Dur, Lang, SimTime, localized, tr};
+use crate::base::{Dur, SimTime, tr};
 use crate::redis::tools::clients::history::Setback;
 use crate::report::counted;
 use crate::service::{Account, Cause, MIN_OUTAGE, Outage, Reason, Refusal, StuckClient};
@@ -223,42 +223,53 @@ fn main_reasons(outage: &Outage) -> Vec<SharedReason> {
 
 /// Describes what was wrong with some masters, in a clause.
 fn describe_reason(w: &World, reason: Reason, masters: &[HostId]) -> String {
-    let text = match reason {
-        Reason::Down => localized("{0} {1} down", "{0} 下线"),
-        Reason::Frozen => localized("{0} {1} frozen", "{0} 被暂停"),
-        Reason::Busy => localized("{0} {1} blocked", "{0} 被阻塞"),
-        Reason::CutOff => localized("{0} {1} cut off", "{0} 的网络不通"),
+    let was = if masters.len() == 1 { "was" } else { "were" };
+    let masters = names(w, masters);
+    let code = match reason {
+        Reason::Refuses(refusal) => refusal.code().unwrap_or_default(),
+        _ => "",
+    };
+    match reason {
+        Reason::Down => tr!("{masters} {was} down", "{masters} 下线"),
+        Reason::Frozen => tr!("{masters} {was} frozen", "{masters} 被暂停"),
+        Reason::Busy => tr!("{masters} {was} blocked", "{masters} 被阻塞"),
+        Reason::CutOff => tr!("{masters} {was} cut off", "{masters} 的网络不通"),
         Reason::Resigned if w.is_cluster() => {
-            localized("{0} no longer claimed slots", "{0} 不再持有这些槽")
+            tr!("{masters} no longer claimed slots", "{masters} 不再持有这些槽")
         }
-        Reason::Resigned => localized("{0} stopped being the master", "{0} 不再是主节点"),
-        Reason::Paused => localized("{0} paused writes", "{0} 暂停了写入"),
-        Reason::BrokenMigration => localized(
-            "{0} sent new keys to a node that did not take them",
-            "{0} 把新的键转给了不接收它们的节点",
+        Reason::Resigned => tr!("{masters} stopped being the master", "{masters} 不再是主节点"),
+        Reason::Paused => tr!("{masters} paused writes", "{masters} 暂停了写入"),
+        Reason::BrokenMigration => tr!(
+            "{masters} sent new keys to a node that did not take them",
+            "{masters} 把新的键转给了不接收它们的节点"
         ),
-        Reason::Refuses(Refusal::Other) => localized("{0} replied with errors", "{0} 返回错误"),
+        Reason::Refuses(Refusal::Other) => {
+            tr!("{masters} replied with errors", "{masters} 返回错误")
+        }
         Reason::Refuses(Refusal::OutOfMemory) => {
-            localized("{0} {1} at maxmemory ({2})", "{0} 的内存达到 maxmemory（{2}）")
+            tr!("{masters} {was} at maxmemory ({code})", "{masters} 的内存达到 maxmemory（{code}）")
         }
         Reason::Refuses(Refusal::DiskError) => {
-            localized("{0} could not save to disk ({2})", "{0} 的数据存不到磁盘上（{2}）")
+            tr!(
+                "{masters} could not save to disk ({code})",
+                "{masters} 的数据存不到磁盘上（{code}）"
+            )
         }
-        Reason::Refuses(Refusal::TooFewReplicas) => localized(
-            "{0} had fewer replicas than min-replicas-to-write ({2})",
-            "{0} 的从节点少于 min-replicas-to-write（{2}）",
+        Reason::Refuses(Refusal::TooFewReplicas) => tr!(
+            "{masters} had fewer replicas than min-replicas-to-write ({code})",
+            "{masters} 的从节点少于 min-replicas-to-write（{code}）"
         ),
         Reason::Refuses(Refusal::Loading) => {
-            localized("{0} {1} loading data ({2})", "{0} 在加载数据（{2}）")
+            tr!("{masters} {was} loading data ({code})", "{masters} 在加载数据（{code}）")
         }
         Reason::Refuses(Refusal::ClusterDown) => {
-            localized("{0} considered the cluster down ({2})", "{0} 认为集群不可用（{2}）")
+            tr!(
+                "{masters} considered the cluster down ({code})",
+                "{masters} 认为集群不可用（{code}）"
+            )
         }
         Reason::Unannounced => {
-            localized("no sentinel in reach named {0}", "连得上的哨兵都没有指向 {0}")
+            tr!("no sentinel in reach named {masters}", "连得上的哨兵都没有指向 {masters}")
         }
-    };
-    let was = if masters.len() == 1 { "was" } else { "were" };
-    let code = if let Reason::Refuses(refusal) = reason { refusal.code() } else { None };
-    text.with(Lang::current(), &[&names(w, masters), &was, &code.unwrap_or_default()])
+    }
 }

@@ -4,7 +4,7 @@
 use std::collections::BTreeSet;
 
 use super::obstacle::Obstacle;
-use crate::base::{Dur, Lang, listed, localized, tr};
+use crate::base::{Dur, listed, tr};
 use crate::redis::rules::majority;
 use crate::trace::thought::Unfit;
 
@@ -77,31 +77,35 @@ pub(crate) enum Drawback {
 impl Drawback {
     /// Says in a clause that these replicas have it.
     fn describe(self, replicas: &[&str]) -> String {
-        let text = match self {
-            Drawback::Missing => localized("{0} {1} not there", "{0} 不存在"),
+        let is = if replicas.len() == 1 { "is" } else { "are" };
+        let has = if replicas.len() == 1 { "has" } else { "have" };
+        let replicas = listed(replicas);
+        match self {
+            Drawback::Missing => tr!("{replicas} {is} not there", "{replicas} 不存在"),
             Drawback::Down | Drawback::Unfit(Unfit::Down) => {
-                localized("{0} {1} down", "{0} 已下线")
+                tr!("{replicas} {is} down", "{replicas} 已下线")
             }
-            Drawback::CutOff => localized("{0} {1} cut off", "{0} 的网络不通"),
+            Drawback::CutOff => tr!("{replicas} {is} cut off", "{replicas} 的网络不通"),
             Drawback::Unfit(Unfit::Disconnected) => {
-                localized("{0} {1} not connected", "与 {0} 的连接已断开")
+                tr!("{replicas} {is} not connected", "与 {replicas} 的连接已断开")
             }
             Drawback::Unfit(Unfit::Silent) => {
-                localized("{0} {2} not answered a PING for 5 s", "{0} 已有 5 s 没有回应 PING")
+                tr!(
+                    "{replicas} {has} not answered a PING for 5 s",
+                    "{replicas} 已有 5 s 没有回应 PING"
+                )
             }
             Drawback::Unfit(Unfit::PriorityZero) => {
-                localized("{0} {2} replica-priority 0", "{0} 的 replica-priority 是 0")
+                tr!("{replicas} {has} replica-priority 0", "{replicas} 的 replica-priority 是 0")
             }
             Drawback::Unfit(Unfit::OldInfo) => {
-                localized("the last INFO of {0} is too old", "{0} 上一次的 INFO 太旧")
+                tr!("the last INFO of {replicas} is too old", "{replicas} 上一次的 INFO 太旧")
             }
-            Drawback::Unfit(Unfit::LinkDownTooLong) => localized(
-                "{0} {2} been cut off from the master for too long",
-                "{0} 与主节点断开太久",
+            Drawback::Unfit(Unfit::LinkDownTooLong) => tr!(
+                "{replicas} {has} been cut off from the master for too long",
+                "{replicas} 与主节点断开太久"
             ),
-        };
-        let (is, has) = if replicas.len() == 1 { ("is", "has") } else { ("are", "have") };
-        text.with(Lang::current(), &[&listed(replicas), &is, &has])
+        }
     }
 }
 

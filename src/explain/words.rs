@@ -139,20 +139,17 @@ pub fn why_by(fact: &Fact, rules: &Rules, node_timeout: u64) -> Option<String> {
 
 /// Breaks an election delay down into its components.
 pub(super) fn describe_delay(rules: &Rules, node_timeout: u64, delay_ms: i64) -> String {
-    let lang = Lang::current();
     if delay_ms == 0 && rules.cluster.best_replica_does_not_wait {
-        let text = localized(
+        return tr!(
             "it has the newest data, and all replicas know about the failure",
-            "它的数据最新，而且所有从节点都知道这次故障",
+            "它的数据最新，而且所有从节点都知道这次故障"
         );
-        return text.get(lang).into();
     }
     let DelayMs { fixed, random, per_rank, .. } = rules.cluster.election_delay_ms(node_timeout);
-    localized(
-        "{0}, a random 0 to {1}, and {2} for each replica with newer data",
-        "{0}，加上 0 到 {1} 的随机值，每有一个数据更新的从节点再加 {2}",
+    tr!(
+        "{fixed}, a random 0 to {random}, and {per_rank} for each replica with newer data",
+        "{fixed}，加上 0 到 {random} 的随机值，每有一个数据更新的从节点再加 {per_rank}"
     )
-    .with(lang, &[&fixed, &random, &per_rank])
 }
 
 fn list(hosts: &[HostId], names: &impl Names) -> String {
@@ -282,11 +279,11 @@ impl LoserWhy {
                 "它的选举还没开始，别的从节点已经当选",
             ),
             LoserWhy::TooFewVotes { granted, needed, denied } => {
-                let votes = localized(
-                    "{0} of {1} votes needed, {2} refused",
-                    "需要 {1} 票，得到 {0} 票，{2} 票被拒绝",
+                return tr!(
+                    lang,
+                    "{granted} of {needed} votes needed, {denied} refused",
+                    "需要 {needed} 票，得到 {granted} 票，{denied} 票被拒绝"
                 );
-                return votes.with(lang, &[granted, needed, denied]);
             }
             LoserWhy::Refused(why) => cannot_said(*why),
             LoserWhy::NeverPlanned => localized(

@@ -11,6 +11,9 @@ use super::{Diagnostics, diagnostics::line_of, parse, write::expectation};
 use crate::base::{Dur, Lang, Localized};
 use crate::check::{self, Expect, Expectation};
 
+/// Stands for the caption in [`Remarks::other_run`].
+const CAPTION: &str = "{0}";
+
 /// The comments and captions that mark changes in the file.
 #[derive(Clone, Copy, Debug)]
 pub struct Remarks {
@@ -20,7 +23,7 @@ pub struct Remarks {
     /// The comment placed above the list of invariants that the run violates.
     pub broken: Localized,
     /// The time at which the run diverges from the narration, and the template used to flag all
-    /// captions from then on.
+    /// captions from then on. `{0}` in it stands for the caption.
     pub other_run: Option<(Dur, Localized)>,
 }
 
@@ -98,8 +101,8 @@ fn as_array<'a, 'b>(all: Option<&'a Spanned<DeValue<'b>>>) -> Option<&'a DeArray
 /// Flags a caption, in every language, as no longer matching the run.
 fn mark_text(told: &Spanned<DeValue<'_>>, lang: Lang, mark: Localized, edits: &mut Vec<Edit>) {
     match told.get_ref() {
-        DeValue::String(text) if !text.starts_with(mark.get(lang).trim_end_matches("{0}")) => {
-            let marked = toml::Value::String(mark.with(lang, &[&text.trim()]));
+        DeValue::String(text) if !text.starts_with(mark.get(lang).trim_end_matches(CAPTION)) => {
+            let marked = toml::Value::String(mark.get(lang).replace(CAPTION, text.trim()));
             edits.push((told.span(), marked.to_string()));
         }
         DeValue::Table(texts) => {

@@ -169,14 +169,14 @@ impl Scenario {
 
     /// Returns a warning if the run was saved with a different version of the simulation model.
     pub(crate) fn model_warning(&self, lang: Lang) -> Option<String> {
-        let text = localized(
-            "Slotscope's model differs from when this run was saved (now {0}, then {1}), so the \
-             same seed may give a different run",
-            "Slotscope 的模型与保存这次运行时不同（现在是 {0}，当时是 {1}），\
-             同一个种子可能得到不同的运行",
-        );
         let saved = self.model.filter(|&saved| !self.plan.runs_as_in_model(saved))?;
-        Some(text.with(lang, &[&MODEL, &saved]))
+        Some(tr!(
+            lang,
+            "Slotscope's model differs from when this run was saved (now {MODEL}, then {saved}), \
+             so the same seed may give a different run",
+            "Slotscope 的模型与保存这次运行时不同（现在是 {MODEL}，当时是 {saved}），\
+             同一个种子可能得到不同的运行"
+        ))
     }
 
     /// Runs the scenario and checks its expectations.

@@ -276,13 +276,13 @@ fn describe_missing_majority(cx: &AttemptContext<'_>, votes: &[Vote]) -> Option<
     let up = votes.iter().filter(|v| running.contains(&v.of)).count();
     let needed = voters_and_needed(cx)?.1 as usize;
     (up < needed).then(|| {
+        let candidate = cx.name(cx.by);
+        let known = known_sentinels(cx, votes);
         tr!(
-            "No majority: {needed} votes are needed, but {1} knows {0} sentinels, and only {up} \
-             can vote. Those that are gone count until SENTINEL RESET.",
-            "达不到多数：需要 {needed} 票，但 {1} 知道的 {0} 个哨兵中只有 {up} 个能投票。\
-             已经不在的哨兵在 SENTINEL RESET 之前仍计入总数。",
-            known_sentinels(cx, votes),
-            cx.name(cx.by)
+            "No majority: {needed} votes are needed, but {candidate} knows {known} sentinels, and \
+             only {up} can vote. Those that are gone count until SENTINEL RESET.",
+            "达不到多数：需要 {needed} 票，但 {candidate} 知道的 {known} 个哨兵中\
+             只有 {up} 个能投票。已经不在的哨兵在 SENTINEL RESET 之前仍计入总数。"
         )
     })
 }

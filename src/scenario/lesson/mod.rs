@@ -18,7 +18,7 @@ pub mod shown;
 pub(crate) mod staging;
 pub mod text;
 
-use crate::base::{Dur, localized};
+use crate::base::{Dur, tr};
 use crate::check::{Expect, Pattern};
 use crate::world::plan::Step;
 
@@ -54,7 +54,7 @@ pub(crate) fn with_section(title: &str, section: &str, lang: Lang) -> String {
     if section.is_empty() {
         return title.into();
     }
-    localized("{0} (§{1})", "{0}（§{1}）").with(lang, &[&title, &section])
+    tr!(lang, "{title} (§{section})", "{title}（§{section}）")
 }
 
 impl Measure {
@@ -62,10 +62,10 @@ impl Measure {
     pub(crate) fn with_unit(&self, n: &dyn std::fmt::Display, lang: Lang) -> String {
         match self {
             Measure::Between { unit: TimeUnit::Seconds, .. } | Measure::Gap(_) => {
-                localized("{0} s", "{0} 秒").with(lang, &[n])
+                tr!(lang, "{n} s", "{n} 秒")
             }
             Measure::Between { unit: TimeUnit::Milliseconds, .. } => {
-                localized("{0} ms", "{0} 毫秒").with(lang, &[n])
+                tr!(lang, "{n} ms", "{n} 毫秒")
             }
             _ => n.to_string(),
         }

@@ -8,21 +8,13 @@ use super::goal::all_met;
 use super::staging::{Bug, Dial};
 use super::text::code_parts;
 use super::{Answer, Lang, Lesson, Prediction, exam::Truth, glossary::Term, with_section};
-use crate::base::{Dur, Localized, localized};
+use crate::base::{Dur, Localized, localized, tr};
 use crate::scenario::{Loaded, Scenario, library};
 
-const GOAL: Localized = localized("**Goal.** {0}", "**目标**：{0}");
 const PLAY: Localized = localized("▶ Play this lesson", "▶ 播放这一课");
-const OTHER_WAYS: Localized = localized(
-    "In a terminal: `slotscope play {0}`. Or read on, and guess before you open an answer.",
-    "在终端里：`slotscope --lang zh play {0}`。也可以接着读下去：先猜一猜，再展开答案。",
-);
 const WORDS: Localized = localized("New words", "新术语");
-const TERM: Localized = localized("- **{0}**: {1}", "- **{0}**：{1}");
 const OLD_WORDS: Localized = localized("Words from earlier lessons", "前面课程里的术语");
 const NARRATION: Localized = localized("What happens", "过程");
-const AT: Localized = localized("**{0} s** {1}", "**第 {0} 秒** {1}");
-const PREDICT: Localized = localized("**Predict.** {0}", "**先猜一猜**：{0}");
 const ANSWER: Localized = localized("Answer", "答案");
 const EXERCISE: Localized = localized("Exercise", "练习");
 const EXERCISE_HELP: Localized = localized(
@@ -35,7 +27,6 @@ pub(crate) const DIAL: Localized = localized("Turn the dial", "调一调");
 pub(crate) const BUG: Localized = localized("Spot the bug", "找出 bug");
 const PRINTS: Localized = localized("It prints:", "脚本输出：");
 const PICK: Localized = localized("What should replace this code?", "下面这段代码应该换成哪一个？");
-const FIX: Localized = localized("Fix {0}", "改法 {0}");
 const RUN: Localized = localized("The lesson, to play", "播放这一课");
 const OWN_WINDOW: Localized = localized("In a window of its own", "在新窗口中打开");
 const SUMMARY: Localized = localized("Summary", "小结");
@@ -63,8 +54,16 @@ pub fn markdown(
     let root = images.split("images").next().unwrap_or_default();
     let address = format!("{root}web/index.html#run=lessons/{name}&lesson=1&lang={}", lang.name());
     let _ = writeln!(out, "<a class=\"play\" href=\"{address}\">{}</a>\n", PLAY.get(lang));
-    let _ = writeln!(out, "{}\n", GOAL.with(lang, &[&escape(lesson.goal.get(lang))]));
-    let _ = writeln!(out, "{}\n", OTHER_WAYS.with(lang, &[&lesson.order]));
+    let goal = escape(lesson.goal.get(lang));
+    out += &tr!(lang, "**Goal.** {goal}\n\n", "**目标**：{goal}\n\n");
+    let number = lesson.order;
+    out += &tr!(
+        lang,
+        "In a terminal: `slotscope play {number}`. Or read on, and guess before you open an \
+         answer.\n\n",
+        "在终端里：`slotscope --lang zh play {number}`。也可以接着读下去：\
+         先猜一猜，再展开答案。\n\n"
+    );
     let (new, old) = lesson.terms();
     if !new.is_empty() {
         let _ = writeln!(out, "## {}\n\n{}", WORDS.get(lang), definitions(&new, lang));
@@ -164,7 +163,7 @@ fn bug_section(scenario: &Scenario, bug: &Bug, lang: Lang) -> String {
     let mut answers = String::new();
     for (position, version) in bug.order(scenario.seed).into_iter().enumerate() {
         let fix = &bug.variants[version];
-        let name = FIX.with(lang, &[&(position + 1)]);
+        let name = tr!(lang, "Fix {}", "改法 {}", position + 1);
         out += &format!("**{name}**\n\n{}", block("python", fix.snippet()));
         let passes = all_met(&bug.run(version, &scenario.plan, scenario.seed));
         let (sign, why) =
@@ -180,7 +179,9 @@ fn bug_section(scenario: &Scenario, bug: &Bug, lang: Lang) -> String {
 /// Formats terms with their definitions as a list.
 fn definitions(terms: &[&Term], lang: Lang) -> String {
     let row = |t: &&Term| {
-        TERM.with(lang, &[&escape(t.word.get(lang)), &escape(t.meaning.get(lang))]) + "\n"
+        let word = escape(t.word.get(lang));
+        let meaning = escape(t.meaning.get(lang));
+        tr!(lang, "- **{word}**: {meaning}\n", "- **{word}**：{meaning}\n")
     };
     terms.iter().map(row).collect()
 }
@@ -205,14 +206,16 @@ fn story(image: &str, lesson: &Lesson, truths: &[Option<Truth>], seed: u64, lang
 
 /// Formats an explanation with its timestamp, which is relative to when the deployment was formed.
 fn timed_text(at: Dur, text: &str, lang: Lang) -> String {
-    let ms = at.0 / 1000;
+    let ms = at.as_ms();
     let seconds = format!("{}.{:03}", ms / 1000, ms % 1000);
-    AT.with(lang, &[&seconds.trim_end_matches('0').trim_end_matches('.'), &text]) + "\n\n"
+    let seconds = seconds.trim_end_matches('0').trim_end_matches('.');
+    tr!(lang, "**{seconds} s** {text}\n\n", "**第 {seconds} 秒** {text}\n\n")
 }
 
 /// Formats a question with a collapsed answer.
 fn question(prediction: &Prediction, truth: Option<Truth>, seed: u64, lang: Lang) -> String {
-    let mut out = PREDICT.with(lang, &[&escape(prediction.question.get(lang))]) + "\n\n";
+    let question = escape(prediction.question.get(lang));
+    let mut out = tr!(lang, "**Predict.** {question}\n\n", "**先猜一猜**：{question}\n\n");
     if let Answer::Choice(choices) = &prediction.answer {
         for i in prediction.order(seed) {
             out += &format!("- {}\n", escape(choices[i].text.get(lang)));

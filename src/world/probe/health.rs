@@ -16,7 +16,7 @@
 use std::fmt;
 
 use super::super::World;
-use crate::base::{Lang, Localized, localized};
+use crate::base::{Lang, Localized, localized, tr};
 use crate::redis::server::commands::cluster::info_text;
 use crate::redis_output::{ClusterInfo, parse_cluster_info};
 use crate::slot::SLOTS;
@@ -68,20 +68,25 @@ impl Health {
         let mut issues = Vec::new();
         if !info.state_ok {
             overall = Overall::Unhealthy;
-            issues.push(
-                localized("cluster_state is not ok", "cluster_state 不是 ok").get(lang).to_string(),
-            );
+            issues.push(tr!(lang, "cluster_state is not ok", "cluster_state 不是 ok"));
         }
         if info.slots_assigned != u32::from(SLOTS) {
             overall = Overall::Degraded;
-            let text = localized("not all slots are assigned: {0}/{1}", "还有槽没有分配：{0}/{1}");
-            issues.push(text.with(lang, &[&info.slots_assigned, &SLOTS]));
+            let assigned = info.slots_assigned;
+            issues.push(tr!(
+                lang,
+                "not all slots are assigned: {assigned}/{SLOTS}",
+                "还有槽没有分配：{assigned}/{SLOTS}"
+            ));
         }
         if info.slots_fail > 0 {
             overall = Overall::Unhealthy;
-            let text =
-                localized("{0} slots belong to failed nodes", "{0} 个槽由已下线（FAIL）的节点负责");
-            issues.push(text.with(lang, &[&info.slots_fail]));
+            let failed = info.slots_fail;
+            issues.push(tr!(
+                lang,
+                "{failed} slots belong to failed nodes",
+                "{failed} 个槽由已下线（FAIL）的节点负责"
+            ));
         }
         Health { overall, issues, hides_a_failure: !info.state_ok && overall != Overall::Unhealthy }
     }
@@ -91,7 +96,7 @@ impl Health {
         let mut text = self.overall.text().get(lang).to_string();
         if !self.issues.is_empty() {
             let issues = self.issues.join(localized(", ", "，").get(lang));
-            text += &localized(": {0}", "：{0}").with(lang, &[&issues]);
+            text += &tr!(lang, ": {issues}", "：{issues}");
         }
         if self.hides_a_failure {
             let hidden =

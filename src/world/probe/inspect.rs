@@ -3,7 +3,7 @@
 use std::fmt::Display;
 
 use super::view::{HealthLevel, Process, Role, role};
-use crate::base::{Dur, Id, Lang, Localized, localized};
+use crate::base::{Dur, Id, Lang, Localized, localized, tr};
 use crate::redis::bus::{Bus, packet::Kind};
 use crate::redis::{repl::LinkState, server::Server};
 use crate::trace::{HostId, text::cannot_said};
@@ -140,12 +140,11 @@ impl World {
             }
         }
         out.field("pid", if h.boots > 0 { h.pid.to_string() } else { "-".into() });
-        let times = if h.boots == 1 {
-            localized("once", "1 次")
-        } else {
-            localized("{0} times", "{0} 次")
+        let times = match h.boots {
+            1 => tr!(lang, "once", "1 次"),
+            boots => tr!(lang, "{boots} times", "{boots} 次"),
         };
-        out.add(localized("started", "启动次数"), times.with(lang, &[&h.boots]));
+        out.add(localized("started", "启动次数"), times);
         let clock = h.clock.read(self.now()).0 as i64 - (self.plan.epoch_us + self.now().0) as i64;
         if clock != 0 {
             out.warn(localized("clock is off by", "时钟偏差"), format!("{} ms", clock / 1000));
@@ -155,7 +154,7 @@ impl World {
             out.add_with_level(HealthLevel::Unhealthy, localized("disk", "磁盘").get(lang), full);
         }
         if h.slow_disk > Dur::ZERO {
-            let more = localized("{0} longer", "多用 {0}").with(lang, &[&h.slow_disk]);
+            let more = tr!(lang, "{} longer", "多用 {}", h.slow_disk);
             out.add(localized("fsync takes", "fsync 耗时"), more);
         }
         if !h.inbox.is_empty() {
@@ -207,10 +206,9 @@ impl World {
         }
         for replica in &server.repl.replicas {
             let lag = (server.repl.announced_offset() - replica.ack_offset).max(0);
-            let who = localized("replica {0}:{1}", "从节点 {0}:{1}")
-                .with(lang, &[&replica.ip, &replica.port]);
-            let state = localized("{0}, {1} bytes behind", "{0}，落后 {1} 字节");
-            out.field(&who, state.with(lang, &[&replica.state.text(), &lag]));
+            let who = tr!(lang, "replica {}:{}", "从节点 {}:{}", replica.ip, replica.port);
+            let state = replica.state.text();
+            out.field(&who, tr!(lang, "{state}, {lag} bytes behind", "{state}，落后 {lag} 字节"));
         }
         if let Some(bus) = &server.bus {
             self.inspect_bus(bus, now_ms, out);
@@ -243,24 +241,25 @@ impl World {
             && me.is_replica()
         {
             let left = time.ms() as i64 - now_ms as i64;
+            let ms = left.unsigned_abs();
             let when = if left > 0 {
-                localized("in {0} ms", "{0} ms 之后")
+                tr!(lang, "in {ms} ms", "{ms} ms 之后")
             } else {
-                localized("{0} ms ago", "{0} ms 之前")
+                tr!(lang, "{ms} ms ago", "{ms} ms 之前")
             };
+            let rank = election.rank;
+            let votes = election.count;
             let value = if election.sent {
-                localized(
-                    "{0}, rank {1}, votes {2}, asked in epoch {3}",
-                    "{0}，排名 {1}，得票 {2}，在纪元 {3} 请求",
+                let epoch = election.epoch;
+                tr!(
+                    lang,
+                    "{when}, rank {rank}, votes {votes}, asked in epoch {epoch}",
+                    "{when}，排名 {rank}，得票 {votes}，在纪元 {epoch} 请求"
                 )
             } else {
-                localized("{0}, rank {1}, votes {2}", "{0}，排名 {1}，得票 {2}")
+                tr!(lang, "{when}, rank {rank}, votes {votes}", "{when}，排名 {rank}，得票 {votes}")
             };
-            let when = when.with(lang, &[&left.unsigned_abs()]);
-            out.warn(
-                localized("election", "选举"),
-                value.with(lang, &[&when, &election.rank, &election.count, &election.epoch]),
-            );
+            out.warn(localized("election", "选举"), value);
             if let Some(why) = election.cant {
                 out.warn(localized("cannot take over", "不能接管"), cannot_said(why).get(lang));
             }
@@ -268,17 +267,18 @@ impl World {
         if let Some(end) = bus.manual.end
             && end.ms() > now_ms
         {
-            let text = localized("expires in {0} ms", "{0} ms 之后超时");
             let left = end.ms() - now_ms;
-            out.warn(localized("manual failover", "手动故障转移"), text.with(lang, &[&left]));
+            let text = tr!(lang, "expires in {left} ms", "{left} ms 之后超时");
+            out.warn(localized("manual failover", "手动故障转移"), text);
         }
-        let slot = localized("slot {0}", "槽 {0}");
-        let migrating = (&bus.migrating_to, localized("migrating to {0}", "正在迁往 {0}"));
-        let importing = (&bus.importing_from, localized("importing from {0}", "正在从 {0} 导入"));
-        for (slots, text) in [migrating, importing] {
-            for (n, id) in slots {
-                out.field(&slot.with(lang, &[n]), text.with(lang, &[&self.names.nick(*id)]));
-            }
+        let label = |slot| tr!(lang, "slot {slot}", "槽 {slot}");
+        for (slot, target) in &bus.migrating_to {
+            let target = self.names.nick(*target);
+            out.field(&label(slot), tr!(lang, "migrating to {target}", "正在迁往 {target}"));
+        }
+        for (slot, source) in &bus.importing_from {
+            let source = self.names.nick(*source);
+            out.field(&label(slot), tr!(lang, "importing from {source}", "正在从 {source} 导入"));
         }
         out.heading(localized("packets sent, received", "报文：发出，收到"));
         for kind in Kind::ALL {

@@ -4,7 +4,7 @@
 use super::view::{
     ClusterView, Health, HealthLevel, NodeView, Observer, Opinion, Process, Role, fill_lags,
 };
-use crate::base::{Address, Id, Lang, localized};
+use crate::base::{Address, Id, Lang, tr};
 use crate::redis::sentinel::state::{Instance, InstanceFlags, InstanceId, Role as ReportedRole};
 use crate::redis::{Addr, repl::LinkState, sentinel::Sentinel, server::Server};
 use crate::trace::HostId;
@@ -170,13 +170,15 @@ impl World {
         let (mut level, issue) = match masters {
             _ if !runs => (
                 Unhealthy,
-                Some(localized("it is not running and cannot be asked", "它没有运行，无法询问")),
+                Some(tr!(lang, "it is not running and cannot be asked", "它没有运行，无法询问")),
             ),
-            0 => (Unhealthy, Some(localized("no master is available", "没有可用的主节点"))),
+            0 => (Unhealthy, Some(tr!(lang, "no master is available", "没有可用的主节点"))),
             1 => (Healthy, None),
-            _ => (Degraded, Some(localized("{0} nodes are masters", "有 {0} 个主节点"))),
+            _ => {
+                (Degraded, Some(tr!(lang, "{masters} nodes are masters", "有 {masters} 个主节点")))
+            }
         };
-        let mut issues = Vec::from_iter(issue.map(|text| text.with(lang, &[&masters])));
+        let mut issues = Vec::from_iter(issue);
         let down = nodes
             .iter()
             .filter(|n| matches!(n.opinion, Opinion::Suspected | Opinion::Failed))
@@ -184,10 +186,14 @@ impl World {
         if down > 0 {
             level = level.max(Degraded);
             let text = match down {
-                1 => localized("a sentinel sees 1 node as down", "有哨兵认为 1 个节点已下线"),
-                _ => localized("a sentinel sees {0} nodes as down", "有哨兵认为 {0} 个节点已下线"),
+                1 => tr!(lang, "a sentinel sees 1 node as down", "有哨兵认为 1 个节点已下线"),
+                _ => tr!(
+                    lang,
+                    "a sentinel sees {down} nodes as down",
+                    "有哨兵认为 {down} 个节点已下线"
+                ),
             };
-            issues.push(text.with(lang, &[&down]));
+            issues.push(text);
         }
         let epoch = self.sentinels().map(|(_, s)| s.current_epoch).max().unwrap_or(0);
         Health::without_slots(level, epoch, issues)

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use crate::base::{Dur, Id, Lang, Localized, SimTime, localized};
+use crate::base::{Dur, Id, Lang, Localized, SimTime, localized, tr};
 use crate::redis::bus::node::{Flags, Node, Row};
 use crate::redis::bus::time::Mstime;
 use crate::redis::bus::{Bus, nodes_conf::flags_text};
@@ -292,8 +292,12 @@ impl World {
     }
 
     fn view_of_stopped_node(&self, host: HostId, lang: Lang) -> ClusterView {
-        let issue = localized("{0} is not running and cannot be asked", "{0} 没有运行，无法询问");
-        let issues = vec![issue.with(lang, &[&self.hosts[host].name])];
+        let name = &self.hosts[host].name;
+        let issues = vec![tr!(
+            lang,
+            "{name} is not running and cannot be asked",
+            "{name} 没有运行，无法询问"
+        )];
         ClusterView {
             at: self.now(),
             observer: Observer::Node(host),
@@ -338,8 +342,7 @@ impl World {
             SlotRun { first: *run.start(), last: *run.end(), owner, state }
         };
         let slots: Vec<SlotRun> = bus.owners.runs().map(slot_run).collect();
-        let fail =
-            localized("cluster_state is fail", "cluster_state 是 fail").get(lang).to_string();
+        let fail = tr!(lang, "cluster_state is fail", "cluster_state 是 fail");
         let health = health(&slots, bus.state_ok, bus.current_epoch, fail, lang);
         let observer = Observer::Node(me);
         ClusterView { at: self.now(), observer, observer_runs: true, nodes, slots, health }
@@ -410,12 +413,12 @@ impl World {
         }
         let ok = failing == 0 && up > 0;
         let not_ok = match up {
-            0 => localized("no node is running", "没有节点在运行").get(lang).to_string(),
-            _ => localized(
-                "{0} of {1} running nodes report fail",
-                "{1} 个运行中的节点里有 {0} 个报告 fail",
-            )
-            .with(lang, &[&failing, &up]),
+            0 => tr!(lang, "no node is running", "没有节点在运行"),
+            _ => tr!(
+                lang,
+                "{failing} of {up} running nodes report fail",
+                "{up} 个运行中的节点里有 {failing} 个报告 fail"
+            ),
         };
         let health = health(&slots, ok, epoch, not_ok, lang);
         ClusterView {
@@ -497,33 +500,28 @@ fn health(
     let slots_pfail = count(SlotState::Suspected);
     let slots_fail = count(SlotState::Failed);
     let slots_assigned = SLOTS - count(SlotState::Unassigned);
-    let counts = [
-        (
-            slots_fail,
-            localized("the owner of 1 slot is down", "1 个槽的负责节点已下线"),
-            localized("the owner of {0} slots is down", "{0} 个槽的负责节点已下线"),
-        ),
-        (
-            SLOTS - slots_assigned,
-            localized("1 slot has no owner", "1 个槽没有负责节点"),
-            localized("{0} slots have no owner", "{0} 个槽没有负责节点"),
-        ),
-        (
-            slots_pfail,
-            localized("the owner of 1 slot is suspected", "1 个槽的负责节点疑似下线"),
-            localized("the owner of {0} slots is suspected", "{0} 个槽的负责节点疑似下线"),
-        ),
-    ];
     let mut issues = Vec::new();
     if !state_ok {
         issues.push(not_ok);
     }
-    for (count, one, many) in counts {
-        match count {
-            0 => {}
-            1 => issues.push(one.get(lang).into()),
-            _ => issues.push(many.with(lang, &[&count])),
-        }
+    match slots_fail {
+        0 => {}
+        1 => issues.push(tr!(lang, "the owner of 1 slot is down", "1 个槽的负责节点已下线")),
+        n => issues.push(tr!(lang, "the owner of {n} slots is down", "{n} 个槽的负责节点已下线")),
+    }
+    match SLOTS - slots_assigned {
+        0 => {}
+        1 => issues.push(tr!(lang, "1 slot has no owner", "1 个槽没有负责节点")),
+        n => issues.push(tr!(lang, "{n} slots have no owner", "{n} 个槽没有负责节点")),
+    }
+    match slots_pfail {
+        0 => {}
+        1 => issues.push(tr!(lang, "the owner of 1 slot is suspected", "1 个槽的负责节点疑似下线")),
+        n => issues.push(tr!(
+            lang,
+            "the owner of {n} slots is suspected",
+            "{n} 个槽的负责节点疑似下线"
+        )),
     }
     let level = if !state_ok || slots_fail > 0 {
         HealthLevel::Unhealthy
