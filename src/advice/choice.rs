@@ -239,28 +239,34 @@ impl<'a> Contest<'a> {
     /// Returns the best of the remedies that are safe in all these cases, and that achieve in each
     /// one as much as its own best remedy.
     fn choose(&self, cases: &[usize]) -> Option<usize> {
-        let suits = |remedy: usize, case: usize| {
-            let outcome = &self.candidates[remedy].outcomes[case];
-            let best = self.best_outcome(case);
-            outcome.is_finished
-                && self.keeps_data(remedy, case)
-                && outcome.standing >= best.standing
-                && outcome.lost <= best.lost
-                && self.victims(remedy, case).is_empty()
-        };
-        let suitable =
-            self.helpful_remedies().filter(|&r| cases.iter().all(|&case| suits(r, case)));
+        let suitable = self
+            .helpful_remedies()
+            .filter(|&remedy| cases.iter().all(|&case| self.suits(remedy, case)));
         // Of equal remedies, prefer the one that does least to a master that may be running.
-        let boldness = |remedy: usize| -> usize {
-            let masters = &self.cases[cases[0]].masters;
-            let of_step = |step: &RemedyStep| match step {
-                RemedyStep::BringBack(node) if masters.contains(node) => 1,
-                RemedyStep::Restart(node) if masters.contains(node) => 2,
-                _ => 0,
-            };
-            self.candidates[remedy].remedy.steps.iter().map(of_step).sum()
+        suitable.min_by_key(|&remedy| {
+            (rank(&self.worst_outcome(remedy, cases)), self.boldness(remedy, cases[0]))
+        })
+    }
+
+    fn suits(&self, remedy: usize, case: usize) -> bool {
+        let outcome = &self.candidates[remedy].outcomes[case];
+        let best = self.best_outcome(case);
+        outcome.is_finished
+            && self.keeps_data(remedy, case)
+            && outcome.standing >= best.standing
+            && outcome.lost <= best.lost
+            && self.victims(remedy, case).is_empty()
+    }
+
+    /// Returns how much a remedy does to the masters of a case.
+    fn boldness(&self, remedy: usize, case: usize) -> usize {
+        let masters = &self.cases[case].masters;
+        let of_step = |step: &RemedyStep| match step {
+            RemedyStep::BringBack(node) if masters.contains(node) => 1,
+            RemedyStep::Restart(node) if masters.contains(node) => 2,
+            _ => 0,
         };
-        suitable.min_by_key(|&remedy| (rank(&self.worst_outcome(remedy, cases)), boldness(remedy)))
+        self.candidates[remedy].remedy.steps.iter().map(of_step).sum()
     }
 
     /// Returns the nodes whose data a remedy destroys, although both the best remedy and doing

@@ -94,16 +94,20 @@ impl Directory {
         urls
     }
 
-    /// Names the first few nodes, and counts the rest. Leaves out a port that says nothing.
+    /// Names the first few nodes, and counts the rest.
     pub fn names(&self, nodes: &[HostId]) -> String {
-        let name = |&node: &HostId| {
-            let entry = self.entry(node);
-            let Some((host, _)) = &entry.address else { return &entry.name };
-            let is_there =
-                |other: &&Contact| other.address.as_ref().is_some_and(|(at, _)| at == host);
-            let is_alone = || self.entries.iter().filter(is_there).count() == 1;
-            if entry.name.contains(':') && is_alone() { host } else { &entry.name }
-        };
-        abbreviated_names(&nodes.iter().map(name).collect::<Vec<_>>())
+        abbreviated_names(&nodes.iter().map(|&node| self.short_name(node)).collect::<Vec<_>>())
+    }
+
+    /// Returns a node's name, without the port if no other node is on its host.
+    fn short_name(&self, node: HostId) -> &str {
+        let entry = self.entry(node);
+        let Some((host, _)) = &entry.address else { return &entry.name };
+        let addresses = self.entries.iter().filter_map(|other| other.address.as_ref());
+        if entry.name.contains(':') && addresses.filter(|(at, _)| at == host).count() == 1 {
+            host
+        } else {
+            &entry.name
+        }
     }
 }

@@ -302,12 +302,20 @@ impl Rehearsal {
         self.healthy_since = since(standing == Standing::Healthy, self.healthy_since);
     }
 
+    /// Counts the writes that have been lost since the rehearsal began. `None` without clients.
+    fn lost_writes(&self, case: &Case) -> Option<u64> {
+        if case.world.plan.clients.is_empty() {
+            return None;
+        }
+        let (before, after) = case.book.as_ref().zip(self.book.as_ref())?;
+        let lost = |w: &World, book: &Book| book.closed_copy(w).lost_writes(w);
+        Some(lost(&self.world, after).count_not_in(&lost(&case.world, before), &self.world))
+    }
+
     fn outcome(mut self, case: &Case, is_finished: bool) -> RehearsalOutcome {
         self.diagnose();
         let diagnosis = case.diagnose(&self.world);
-        let lost = |w: &World, book: &Book| book.closed_copy(w).lost_writes(w);
-        let has_clients = !case.world.plan.clients.is_empty();
-        let books = if has_clients { case.book.as_ref().zip(self.book.as_ref()) } else { None };
+        let lost = self.lost_writes(case);
         let was_down = |master: &HostId| !case.world.hosts[*master].is_up();
         let rivals =
             self.scope.first_problems(&case.world).nodes(ProblemKind::TwoMasters).into_iter();
@@ -320,9 +328,7 @@ impl Rehearsal {
             writable_after: self.writable_since.map(after),
             healthy_after: self.healthy_since.map(after),
             was_ever_writable: diagnosis.standing().is_writable(),
-            lost: books.map(|(before, after)| {
-                lost(&self.world, after).count_not_in(&lost(&case.world, before), &self.world)
-            }),
+            lost,
             discards: loss::discards(case, &self.world, &diagnosis),
             restarted: diagnosis.service.writers.iter().copied().filter(was_down).collect(),
             resets: loss::count_resets(&case.world, &self.world, &diagnosis.service.writers),

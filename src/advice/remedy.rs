@@ -183,18 +183,22 @@ pub(super) fn password(w: &World, node: HostId) -> &str {
     }
 }
 
+/// Returns the words of a command, with its arguments as they are in this world.
+fn words_in(w: &World, command: &[&str], arguments: &[StepArgument]) -> Vec<String> {
+    let command = command.iter().map(ToString::to_string);
+    command.chain(arguments.iter().map(|word| word.text_in(w))).collect()
+}
+
+/// Returns the names of all nodes and clients.
+fn everybody(w: &World) -> Vec<String> {
+    let nodes = w.plan.nodes.iter().map(|node| node.name.clone());
+    nodes.chain(w.plan.clients.iter().map(|client| client.name.clone())).collect()
+}
+
 impl RemedyStep {
     /// Returns what the step does to a world. Waits do nothing.
     pub fn actions(&self, w: &World) -> Vec<Action> {
         let name = |node: &HostId| w.names.host_name(*node).to_string();
-        let words = |first: Vec<&str>, arguments: &[StepArgument]| -> Vec<String> {
-            let first = first.into_iter().map(str::to_string);
-            first.chain(arguments.iter().map(|word| word.text_in(w))).collect()
-        };
-        let everybody = || {
-            let nodes = w.plan.nodes.iter().map(|node| node.name.clone());
-            nodes.chain(w.plan.clients.iter().map(|client| client.name.clone())).collect()
-        };
         match self {
             RemedyStep::Start(node) => vec![Action::Start { node: name(node), wipe: false }],
             RemedyStep::StartConnected(node) => RemedyStep::BringBack(*node).actions(w),
@@ -202,7 +206,7 @@ impl RemedyStep {
             RemedyStep::BringBack(node) | RemedyStep::Reconnect(node) => {
                 let mut actions = Vec::new();
                 if is_cut(w, *node) {
-                    actions.push(Action::Heal { from: vec![name(node)], to: everybody() });
+                    actions.push(Action::Heal { from: vec![name(node)], to: everybody(w) });
                 }
                 if w.hosts[*node].paused {
                     actions.extend(RemedyStep::Resume(*node).actions(w));
@@ -217,7 +221,7 @@ impl RemedyStep {
                     actions.push(Action::Restart { node: name(node), wipe: false });
                 }
                 if is_cut(w, *node) {
-                    actions.push(Action::Heal { from: vec![name(node)], to: everybody() });
+                    actions.push(Action::Heal { from: vec![name(node)], to: everybody(w) });
                 }
                 actions
             }
@@ -225,8 +229,8 @@ impl RemedyStep {
                 let mut actions = vec![Action::Heal { from: Vec::new(), to: Vec::new() }];
                 if broken_links(w).len() > w.net.cuts.len() {
                     actions.push(Action::Slow {
-                        from: everybody(),
-                        to: everybody(),
+                        from: everybody(w),
+                        to: everybody(w),
                         extra: Dur::ZERO,
                     });
                 }
@@ -234,24 +238,24 @@ impl RemedyStep {
             }
             RemedyStep::FreeDisk(node) => vec![Action::DiskFull { node: name(node), full: false }],
             RemedyStep::FreeMemory(node) => {
-                let words = words(vec!["CONFIG", "SET", "maxmemory", "0"], &[]);
+                let words = words_in(w, &["CONFIG", "SET", "maxmemory", "0"], &[]);
                 vec![Action::Command { node: name(node), words }]
             }
             RemedyStep::MoveKeys { slot, from, to } => {
                 match migrate_arguments(w, *slot, *from, *to) {
                     Some(arguments) => {
-                        let words = words(vec!["MIGRATE"], &arguments);
+                        let words = words_in(w, &["MIGRATE"], &arguments);
                         vec![Action::Command { node: name(from), words }]
                     }
                     None => Vec::new(),
                 }
             }
             RemedyStep::Command { node, name: command, arguments } => {
-                let words = words(command.split(' ').collect(), arguments);
+                let words = words_in(w, &Vec::from_iter(command.split(' ')), arguments);
                 vec![Action::Command { node: name(node), words }]
             }
             RemedyStep::Tool { name, arguments } => {
-                let words = words(vec!["--cluster", name], arguments);
+                let words = words_in(w, &["--cluster", name], arguments);
                 vec![Action::RedisCli { words, answers: Vec::new() }]
             }
             RemedyStep::Wait(_) | RemedyStep::Retry(..) | RemedyStep::Sleep(_) => Vec::new(),

@@ -35,23 +35,26 @@ impl Diagnosis {
 
 /// Leaves out the problems that are to be expected with the others.
 fn root_causes(problems: &[Problem]) -> Vec<&Problem> {
-    let any = |test: fn(ProblemKind) -> bool| problems.iter().any(|problem| test(problem.kind));
+    problems.iter().filter(|problem| !follows_from(problem, problems)).collect()
+}
+
+fn follows_from(problem: &Problem, problems: &[Problem]) -> bool {
+    let mut kinds = problems.iter().map(|other| other.kind);
     let is_lost = |node: &HostId| {
         problems.iter().any(|p| p.kind == ProblemKind::LostMaster && p.nodes.contains(node))
     };
-    let follows = |problem: &Problem| match problem.kind {
+    match problem.kind {
         ProblemKind::OutOfSync | ProblemKind::Outdated | ProblemKind::Unwatched(None) => {
-            any(|kind| {
+            kinds.any(|kind| {
                 kind.needs_repair() || kind <= ProblemKind::NoMaster || kind == ProblemKind::Moved
             })
         }
         ProblemKind::Refusing(error) if error.starts_with("CLUSTERDOWN") => {
-            any(|kind| kind == ProblemKind::LostMaster)
+            kinds.any(|kind| kind == ProblemKind::LostMaster)
         }
         ProblemKind::Stopped => problem.nodes.iter().all(is_lost),
         _ => false,
-    };
-    problems.iter().filter(|problem| !follows(problem)).collect()
+    }
 }
 
 impl Advice {

@@ -15,7 +15,7 @@ use crate::import::{compose, replies};
 use crate::redis::rules::Version;
 use crate::report::{Column, Report, Screen, Table, Tone, counted};
 use crate::scenario::MAX_NODES;
-use crate::scenario::draft::{Draft, Remarks, Sentinels};
+use crate::scenario::draft::{Draft, NodeGroup, Remarks, Sentinels};
 
 /// The lines of a screen, without those of the next commands.
 const LINES_BEFORE_COMMANDS: usize = 20;
@@ -251,7 +251,7 @@ fn report(draft: &Draft, name: &str) -> Report {
     }
     report.blank();
     let mut table = Table::new(["", "", ""].map(Column::left));
-    for (names, role, hosts) in draft.groups() {
+    for NodeGroup { names, role, hosts } in draft.groups() {
         let mut seen = BTreeSet::new();
         let hosts: Vec<&String> = hosts.iter().filter(|host| seen.insert(*host)).collect();
         table.row([names, role, abbreviated_names(&hosts)]);

@@ -60,6 +60,13 @@ pub(crate) struct KeyMoment {
     pub text: String,
 }
 
+/// A row in the table of phases.
+struct PhaseRow {
+    name: String,
+    length: Dur,
+    note: String,
+}
+
 impl Recap {
     /// Finds the outage that a failover of this world explains. Without a client's write, the new
     /// master counts as ready when that outage ends.
@@ -129,17 +136,21 @@ impl Recap {
         let mut rows = Vec::new();
         for time in self.shown_phases() {
             let note = self.phase_note(time).unwrap_or_default();
-            rows.push((time.phase.name().to_string(), time.length(), note));
+            rows.push(PhaseRow {
+                name: time.phase.name().to_string(),
+                length: time.length(),
+                note,
+            });
         }
-        if let Some(time) = self.aftermath() {
+        if let Some(length) = self.aftermath() {
             let note = tr!("the outage goes on", "仍然不可用");
-            rows.push((tr!("afterwards", "此后"), time, note));
+            rows.push(PhaseRow { name: tr!("afterwards", "此后"), length, note });
         }
         rows.extend(self.first_write_row());
-        let longest = rows.iter().map(|(_, length, _)| length.0).max().unwrap_or(0);
+        let longest = rows.iter().map(|row| row.length.0).max().unwrap_or(0);
         let left = || Column::left("");
         let mut table = Table::new([left(), Column::right(""), left(), left()]);
-        for (name, length, note) in rows {
+        for PhaseRow { name, length, note } in rows {
             table.row([
                 Cell::from(name),
                 Cell::from(length.rounded()),
@@ -151,13 +162,17 @@ impl Recap {
     }
 
     /// Returns the client's part: from the end of the outage to its first write.
-    fn first_write_row(&self) -> Option<(String, Dur, String)> {
+    fn first_write_row(&self) -> Option<PhaseRow> {
         let client = self.client.as_ref()?;
         let new = self.successor.as_ref()?;
         let served = self.milestones.promoted.max(self.outage.map(|outage| outage.to))?;
         let write = self.milestones.writable.filter(|&write| write > served)?;
         let note = tr!("then {client} reaches {new}", "随后 {client} 写入 {new}");
-        Some((Phase::FirstWrite.name().to_string(), write.since(served), note))
+        Some(PhaseRow {
+            name: Phase::FirstWrite.name().to_string(),
+            length: write.since(served),
+            note,
+        })
     }
 
     /// Returns the phases that took any time, up to the promotion. Logs have no account, so there

@@ -77,13 +77,7 @@ fn milestones(story: TraceStory<'_>, failover: &Failover) -> Milestones {
             ..common
         };
     }
-    let time_of = |test: fn(&Fact) -> bool| {
-        // Other shards may be handing over at the same time.
-        let is_own = |e: &&Event| e.host == failover.victim || Some(e.host) == failover.winner;
-        let mut own =
-            story.events(failover.injected_at, times.election_start.or(times.won)?).filter(is_own);
-        own.find(|e| test(&e.fact)).map(|e| e.at)
-    };
+    let time_of = |test: fn(&Fact) -> bool| handover_time(story, failover, test);
     Milestones {
         is_manual: true,
         paused: time_of(|fact| matches!(fact, Fact::ManualRequested { .. })),
@@ -91,6 +85,18 @@ fn milestones(story: TraceStory<'_>, failover: &Failover) -> Milestones {
         caught_up: time_of(|fact| matches!(fact, Fact::ManualReady)),
         ..common
     }
+}
+
+/// Returns the time of the first matching event on the old or the new master, up to the election.
+fn handover_time(
+    story: TraceStory<'_>,
+    failover: &Failover,
+    test: fn(&Fact) -> bool,
+) -> Option<SimTime> {
+    let until = failover.times.election_start.or(failover.times.won)?;
+    // Other shards may be handing over at the same time.
+    let is_own = |e: &&Event| e.host == failover.victim || Some(e.host) == failover.winner;
+    story.events(failover.injected_at, until).filter(is_own).find(|e| test(&e.fact)).map(|e| e.at)
 }
 
 /// Returns the first event matching `test`, starting at the fault or command that triggered the

@@ -34,10 +34,18 @@ pub(super) struct StoryIndex {
     /// Replicas that scheduled or started an election, or logged why they could not. Keyed by the
     /// node that they would replace, or by `None` if a command triggered the election.
     candidates: BTreeMap<Option<NodeId>, BTreeSet<HostId>>,
-    /// The times at which processes start or resume (true) and stop or pause (false).
-    running: Vec<(SimTime, HostId, bool)>,
-    /// The times at which nodes become (true) or cease to be (false) masters with slots.
-    masters: Vec<(SimTime, HostId, bool)>,
+    /// Changes to the set of processes that run and are not paused.
+    running: Vec<SetChange>,
+    /// Changes to the set of masters with slots.
+    masters: Vec<SetChange>,
+}
+
+/// A host joins or leaves a set.
+#[derive(Clone, Copy, Debug)]
+struct SetChange {
+    at: SimTime,
+    host: HostId,
+    joins: bool,
 }
 
 /// Returns the version rules in effect on a host at a given time, taking upgrades into account.
@@ -68,7 +76,7 @@ impl StoryIndex {
             let mut change = |host: HostId, owns: bool| {
                 let changed = if owns { masters.insert(host) } else { masters.remove(&host) };
                 if changed {
-                    index.masters.push((e.at, host, owns));
+                    index.masters.push(SetChange { at: e.at, host, joins: owns });
                 }
             };
             match e.fact {
@@ -85,10 +93,10 @@ impl StoryIndex {
                 }
                 Fact::Reconfigured { .. } => change(e.host, false),
                 Fact::Started { .. } | Fact::Resumed if running.insert(e.host) => {
-                    index.running.push((e.at, e.host, true));
+                    index.running.push(SetChange { at: e.at, host: e.host, joins: true });
                 }
                 ref fact if stops_process(fact) && running.remove(&e.host) => {
-                    index.running.push((e.at, e.host, false))
+                    index.running.push(SetChange { at: e.at, host: e.host, joins: false })
                 }
                 ref fact if is_candidacy(fact) => {
                     let failed = failed_node(trace, FactId::new(i));
@@ -97,7 +105,7 @@ impl StoryIndex {
                 _ => {}
             }
         }
-        index.running.retain(|(_, host, _)| host.index() < plan.nodes.len());
+        index.running.retain(|change| change.host.index() < plan.nodes.len());
         index
     }
 }
@@ -151,18 +159,17 @@ fn first_masters(plan: &Plan) -> BTreeSet<HostId> {
     }
 }
 
-/// Applies all changes up to and including time `t` to `set`. Each change adds (true) or removes
-/// (false) a host.
+/// Applies all changes up to and including `time` to `set`.
 fn apply_changes(
     mut set: BTreeSet<HostId>,
-    changes: &[(SimTime, HostId, bool)],
+    changes: &[SetChange],
     time: SimTime,
 ) -> BTreeSet<HostId> {
-    for &(_, host, comes) in changes.iter().take_while(|(at, ..)| *at <= time) {
-        if comes {
-            set.insert(host);
+    for change in changes.iter().take_while(|change| change.at <= time) {
+        if change.joins {
+            set.insert(change.host);
         } else {
-            set.remove(&host);
+            set.remove(&change.host);
         }
     }
     set
@@ -293,8 +300,8 @@ impl<'a> TraceStory<'a> {
     /// Returns when the host's process stopped or froze, if it is not running at `at`.
     pub fn down_since(self, host: HostId, at: SimTime) -> Option<SimTime> {
         let changes = &self.index.running;
-        let &(since, _, runs) = changes.iter().rfind(|(time, h, _)| *h == host && *time <= at)?;
-        (!runs).then_some(since)
+        let last = changes.iter().rfind(|change| change.host == host && change.at <= at)?;
+        (!last.joins).then_some(last.at)
     }
 
     /// Describes the fault or command that began a failover.

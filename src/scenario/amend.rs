@@ -63,13 +63,17 @@ pub fn amended(
         let line = line_of(text, expect.span().start);
         let of_step =
             scenario.script.expectations.iter().enumerate().filter(|(_, e)| e.line == line);
-        let now = |(i, e): (usize, &Expectation)| match untrue.iter().find(|(wrong, _)| *wrong == i)
-        {
-            Some((_, instead)) => (expectation(&e.expect).0, true, instead.clone()),
-            None => (expectation(&e.expect).0, false, Some(e.expect.clone())),
+        let now = |(i, e): (usize, &Expectation)| {
+            let key = expectation(&e.expect).0;
+            match untrue.iter().find(|(wrong, _)| *wrong == i) {
+                Some((_, instead)) => {
+                    Amendment { key, has_failed: true, to_write: instead.clone() }
+                }
+                None => Amendment { key, has_failed: false, to_write: Some(e.expect.clone()) },
+            }
         };
         let now: Vec<Amendment> = of_step.map(now).collect();
-        if now.iter().any(|(_, wrong, _)| *wrong) {
+        if now.iter().any(|amendment| amendment.has_failed) {
             amend_step(text, step, expect, &now, remarks.untrue.get(remarks.lang), &mut edits);
         }
     }
@@ -114,9 +118,13 @@ fn mark_text(told: &Spanned<DeValue<'_>>, lang: Lang, mark: Localized, edits: &m
     }
 }
 
-/// An expectation's key, whether it failed, and the expectation to write. That is the original if
-/// it passed, or else a passing replacement of the same kind, if one exists.
-type Amendment = (&'static str, bool, Option<Expect>);
+/// What becomes of an expectation.
+struct Amendment {
+    key: &'static str,
+    has_failed: bool,
+    /// The original if it passed, or else a passing replacement of the same kind, if one exists.
+    to_write: Option<Expect>,
+}
 
 type Edit = (Range<usize>, String);
 
@@ -145,8 +153,7 @@ fn amend_step(
         edits.push((expect.span(), "{}".into()));
         return;
     }
-    let is_replaced =
-        |key: &str| in_braces || now.iter().any(|(of, wrong, _)| *of == key && *wrong);
+    let is_replaced = |key: &str| in_braces || now.iter().any(|a| a.key == key && a.has_failed);
     let gone = table
         .iter()
         .filter(|(key, _)| is_replaced(key.get_ref()))
@@ -163,9 +170,7 @@ fn amend_step(
         together
     });
     let mut new: Vec<(&'static str, String)> = Vec::new();
-    for instead in
-        now.iter().filter(|(key, ..)| is_replaced(key)).filter_map(|(.., instead)| instead.as_ref())
-    {
+    for instead in now.iter().filter(|a| is_replaced(a.key)).filter_map(|a| a.to_write.as_ref()) {
         let (key, value) = expectation(instead);
         if is_replaced(key) || !table.contains_key(key) {
             add_expectation(&mut new, key, value);

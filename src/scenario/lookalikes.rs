@@ -61,26 +61,12 @@ pub(super) fn without_pasted_blanks(text: &str) -> String {
     out + &text[copied..]
 }
 
-/// Rewrites a syntax error to name the lookalike that caused it, if its line has one. A curly quote
-/// or full-width comma outside strings is the likely cause, then one that should end a string.
+/// Rewrites a syntax error to name the lookalike that caused it, if its line has one.
 pub(super) fn blame_syntax(text: &str, problems: &mut Vec<Problem>) {
     let bare: Vec<Range<usize>> =
         bare_words(text).filter(|w| !text[w.clone()].is_ascii()).collect();
     for problem in &mut *problems {
-        let at = text.floor_char_boundary(problem.span.start);
-        let start = text[..at].rfind('\n').map_or(0, |end| end + 1);
-        let line = text[start..].lines().next().unwrap_or_default();
-        let found = || lookalike::all(line).map(|(at, lookalike)| (start + at, lookalike));
-        let is_bare = |at: usize| {
-            bare.get(bare.partition_point(|word| word.end <= at)).is_some_and(|w| w.start <= at)
-        };
-        let is_unclosed = |character: Lookalike| {
-            character.ascii.is_some_and(|c| "\"'".contains(c) && line.matches(c).count() % 2 == 1)
-        };
-        let outside = found().find(|&(at, _)| is_bare(at));
-        if let Some((at, character)) =
-            outside.or_else(|| found().filter(|&(_, character)| is_unclosed(character)).last())
-        {
+        if let Some((at, character)) = likely_cause(text, &bare, problem.span.start) {
             *problem = unexpected(at..at + character.found.len_utf8(), character);
         }
     }
@@ -88,9 +74,33 @@ pub(super) fn blame_syntax(text: &str, problems: &mut Vec<Problem>) {
     problems.dedup();
 }
 
+/// Returns the lookalike that best explains a syntax error, with its offset. A curly quote or
+/// full-width comma in one of the `bare` words comes first, then one that should end a string.
+fn likely_cause(text: &str, bare: &[Range<usize>], error_at: usize) -> Option<(usize, Lookalike)> {
+    let before = &text[..text.floor_char_boundary(error_at)];
+    let start = before.rfind('\n').map_or(0, |end| end + 1);
+    let line = text[start..].lines().next().unwrap_or_default();
+    let found = Vec::from_iter(lookalike::all(line).map(|(at, character)| (start + at, character)));
+    let outside = found.iter().find(|(at, _)| is_within(bare, *at));
+    outside
+        .or_else(|| found.iter().rfind(|(_, character)| is_missing_quote(*character, line)))
+        .copied()
+}
+
+/// Returns whether an offset is in one of the sorted ranges.
+fn is_within(ranges: &[Range<usize>], at: usize) -> bool {
+    let next = ranges.partition_point(|range| range.end <= at);
+    ranges.get(next).is_some_and(|range| range.start <= at)
+}
+
+/// Returns whether a character looks like a quote of which the line has an odd number.
+fn is_missing_quote(character: Lookalike, line: &str) -> bool {
+    character.ascii.is_some_and(|c| "\"'".contains(c) && line.matches(c).count() % 2 == 1)
+}
+
 /// Adds help to an error that quotes a word with a lookalike, such as the name of a missing file.
-/// `text` is the file with the error. Only its words count, because a Chinese message has
-/// full-width punctuation of its own.
+/// `text` is the file with the error. The message is searched only for values, so its wording and
+/// its language do not matter: for the words of the file, and for the lookalike itself.
 pub(super) fn add_help(problem: &mut Problem, text: &str) {
     let marked = text.get(problem.span.clone()).unwrap_or_default();
     let words = marked.split(|c: char| c.is_ascii_whitespace() || "\"':".contains(c));
@@ -119,16 +129,22 @@ pub(super) struct Lookalikes<'a> {
     kept: Option<(usize, String)>,
     /// The spellings of each chosen name, by its normalised form.
     spellings: BTreeMap<String, BTreeSet<String>>,
-    /// The chosen names that contain a lookalike, in their normalised form.
-    unusual: Vec<(String, Range<usize>, Lookalike)>,
+    unusual: Vec<UnusualName>,
+}
+
+/// A chosen name that contains a lookalike.
+struct UnusualName {
+    normalized: String,
+    span: Range<usize>,
+    lookalike: Lookalike,
 }
 
 impl<'a> Lookalikes<'a> {
     pub fn of(text: &'a str, tree: &Value<'_>) -> Lookalikes<'a> {
         let mut found = Lookalikes { text, ..Lookalikes::default() };
         found.visit(&mut Vec::new(), tree);
-        for (name, span, lookalike) in std::mem::take(&mut found.unusual) {
-            if found.spellings[&name].len() > 1 {
+        for UnusualName { normalized, span, lookalike } in std::mem::take(&mut found.unusual) {
+            if found.spellings[&normalized].len() > 1 {
                 found.problems.push(unexpected(span, lookalike));
             } else {
                 found.keep(span.start, || {
@@ -193,8 +209,8 @@ impl<'a> Lookalikes<'a> {
     fn check_chosen_name(&mut self, name: &str, span: Range<usize>) {
         let normalized = lookalike::normalized(name);
         self.spellings.entry(normalized.clone()).or_default().insert(name.into());
-        if let Some(found) = self.find_stray(name, &span) {
-            self.unusual.push((normalized, span, found));
+        if let Some(lookalike) = self.find_stray(name, &span) {
+            self.unusual.push(UnusualName { normalized, span, lookalike });
         }
     }
 

@@ -235,13 +235,17 @@ fn known_keys(tables: &[&str]) -> Vec<String> {
     known
 }
 
-fn unknown_setting_error(key: &str, known: &[String]) -> Error {
-    let names = || known.iter().map(String::as_str);
-    // People shorten long names more often than they mistype them.
-    let is_end = |name: &&str| name.strip_suffix(key).is_some_and(|s| s.ends_with(['-', '.']));
+/// Guesses which setting `key` means. People shorten long names more often than they mistype them.
+fn meant_setting<'a>(key: &str, known: &'a [String]) -> Option<&'a str> {
+    let names = known.iter().map(String::as_str);
     let is_start = |name: &&str| name.strip_prefix(key).is_some_and(|s| s.starts_with('-'));
-    let meant = names().find(is_start).or(names().find(is_end)).or_else(|| nearest(key, names()));
-    let help = match meant {
+    let is_end = |name: &&str| name.strip_suffix(key).is_some_and(|s| s.ends_with(['-', '.']));
+    let shortened = names.clone().find(is_start).or(names.clone().find(is_end));
+    shortened.or_else(|| nearest(key, names))
+}
+
+fn unknown_setting_error(key: &str, known: &[String]) -> Error {
+    let help = match meant_setting(key, known) {
         Some(name) => did_you_mean(name),
         None => tr!(
             "a setting is a directive of redis.conf, a key of the scenario such as `masters` or \

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use super::host::{Host, Power, Program};
 use super::plan::Action;
-use super::{Ev, World, net};
+use super::{Ev, UnansweredCommand, World, net};
 use crate::base::{Address, Dur, Id, SimTime};
 use crate::redis::request::{Command, request};
 use crate::redis::{Addr, Disk, Input, Message, rules::Rules, tools::cli::Admin};
@@ -323,7 +323,7 @@ impl World {
         let fact = self.emit(host, FactId::NONE, Fact::Command { text, reply: "".into() });
         let message = Message::Request(request(words));
         let tag = self.net.conn(conn).tags[net::SERVER];
-        self.asked.push((host, conn, fact));
+        self.asked.push(UnansweredCommand { node: host, conn, fact });
         self.input(host, Input::Message { conn, tag, message }, fact);
     }
 
@@ -337,7 +337,7 @@ impl World {
     /// command opens a new one.
     pub(crate) fn leave_blocked_connection(&mut self, host: HostId) {
         let Some(&conn) = self.operator_conns.get(&host) else { return };
-        let is_unanswered = self.asked.iter().any(|&(asked, on, _)| asked == host && on == conn);
+        let is_unanswered = self.asked.iter().any(|asked| asked.node == host && asked.conn == conn);
         if is_unanswered && self.hosts[host].is_reading(self.now) {
             self.operator_conns.remove(&host);
         }
@@ -356,8 +356,8 @@ impl World {
         let command = Fact::Command { text: text.join(" ").into(), reply: "".into() };
         let fact = self.emit(server, FactId::NONE, command);
         // Connection ids are reused, and the previous connection may have closed without a reply.
-        self.asked.retain(|(_, earlier, _)| *earlier != conn);
-        self.asked.push((server, conn, fact));
+        self.asked.retain(|earlier| earlier.conn != conn);
+        self.asked.push(UnansweredCommand { node: server, conn, fact });
         self.send(tool, conn, Message::Request(words), fact, at);
     }
 

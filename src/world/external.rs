@@ -75,7 +75,7 @@ impl World {
 
     /// Returns whether the node may still reply to an operator command.
     pub(crate) fn awaits_reply(&self, command: FactId) -> bool {
-        self.asked.iter().any(|(.., asked)| *asked == command)
+        self.asked.iter().any(|asked| asked.fact == command)
     }
 
     /// Returns the reply to an operator command, if it is among [`World::replies`].

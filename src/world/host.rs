@@ -144,7 +144,7 @@ impl CronTimer {
     fn arm(&mut self, from: SimTime, period: Dur, random: u64, model: &HostModel) -> SimTime {
         // The timer is re-armed when the handler returns, so add the handler's run time.
         let end = SimTime(from.0 + model.cron.at(random as u32).0);
-        self.at = SimTime(end.0 + period.0);
+        self.at = end + period;
         self.period = period;
         self.wake = model.wake.at((random >> 32) as u32);
         self.wakes_at = self.fires(end, period);

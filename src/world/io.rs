@@ -227,14 +227,12 @@ impl World {
     ) {
         let (value, asked) = match message {
             // Replies on a connection arrive in the same order as the commands.
-            Message::Reply(value) => {
-                (value, self.asked.iter().position(|(_, conn, _)| *conn == id))
-            }
+            Message::Reply(value) => (value, self.asked.iter().position(|asked| asked.conn == id)),
             Message::Published(words) => (message_reply(&words), None),
             _ => return,
         };
         let command = match asked {
-            Some(i) => self.asked.remove(i).2,
+            Some(i) => self.asked.remove(i).fact,
             None => self.root_command(cause),
         };
         self.operator_reply(host, command, value);

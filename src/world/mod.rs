@@ -118,8 +118,7 @@ pub struct World {
     pub(crate) waiting: Vec<trigger::Waiting>,
     admin: Option<HostId>,
     operator_conns: BTreeMap<HostId, ConnId>,
-    /// Operator commands still awaiting a reply, as (node, connection, trace event).
-    asked: Vec<(HostId, ConnId, FactId)>,
+    asked: Vec<UnansweredCommand>,
     outbox: Vec<Effect>,
     /// Sequence number of the current write. On an outgoing bus link, all messages of a write share
     /// a TCP segment.
@@ -150,6 +149,14 @@ pub struct World {
 /// File names on a node's disk.
 pub const DUMP: &str = "dump.rdb";
 pub const NODES_CONF: &str = "nodes.conf";
+
+/// An operator's command that still awaits its reply.
+#[derive(Clone, Copy, Debug)]
+struct UnansweredCommand {
+    node: HostId,
+    conn: ConnId,
+    fact: FactId,
+}
 
 impl World {
     pub fn now(&self) -> SimTime {

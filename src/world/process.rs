@@ -135,7 +135,7 @@ impl World {
         }
         self.names.set_unresolvable(host, true);
         self.operator_conns.remove(&host);
-        self.asked.retain(|(of, ..)| *of != host);
+        self.asked.retain(|asked| asked.node != host);
         self.listeners.retain(|_, &mut (at, _)| at != host);
         self.note_stance(host);
     }

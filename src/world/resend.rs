@@ -116,7 +116,7 @@ impl Resend {
     pub fn note_sent(&mut self, now: SimTime) {
         self.sent += 1;
         self.probes = true;
-        let probe = Dur(2 * self.rtt.0) + TIMEOUT_MIN;
+        let probe = self.rtt * 2 + TIMEOUT_MIN;
         let left = (self.first + rto(self.rtt)).0.saturating_sub(now.0);
         let wait = if left > 0 { probe.min(Dur(left)) } else { probe };
         self.due = kernel_timer_expiry(now, wait);
@@ -127,7 +127,7 @@ impl Resend {
     pub fn fire(&mut self, now: SimTime) -> bool {
         if !self.probes {
             self.lost = true;
-            self.rto = Dur((self.rto.0 * 2).min(RTO_MAX.0));
+            self.rto = (self.rto * 2).min(RTO_MAX);
             self.due = kernel_timer_expiry(now, self.rto);
             return true;
         }

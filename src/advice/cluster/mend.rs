@@ -155,11 +155,8 @@ fn assign_slots(operator: &mut Operator<'_>, members: &[HostId]) {
     }
     for (master, slots) in assignments {
         let w = operator.world();
-        let is_owned = |bus: &Bus| slots.iter().any(|slot| bus.owners.get(slot).is_some());
-        let is_contested = views(w, members).any(|(_, bus)| is_owned(bus));
-        let is_taken =
-            |slot: &u16| w.bus(master).is_some_and(|bus| bus.owners.get(*slot).is_some());
-        let taken: SlotSet = slots.iter().filter(is_taken).collect();
+        let is_contested = views(w, members).any(|(_, bus)| !with_owner(bus, &slots).is_empty());
+        let taken = w.bus(master).map(|bus| with_owner(bus, &slots)).unwrap_or_default();
         change_slots(operator, master, &taken, DELETE);
         change_slots(operator, master, &slots, ["CLUSTER ADDSLOTS", "CLUSTER ADDSLOTSRANGE"]);
         if is_contested {
@@ -169,6 +166,11 @@ fn assign_slots(operator: &mut Operator<'_>, members: &[HostId]) {
     for master in doubted {
         operator.command(master, "CLUSTER BUMPEPOCH", []);
     }
+}
+
+/// Returns those of the slots for which a node knows an owner.
+fn with_owner(bus: &Bus, slots: &SlotSet) -> SlotSet {
+    slots.iter().filter(|&slot| bus.owners.get(slot).is_some()).collect()
 }
 
 /// Returns the master that has keys of a slot, or else the one that is thought to own it, or else

@@ -19,11 +19,27 @@ pub(in crate::advice) const CHECKS: &[ProblemCheck] = &[check_service, check_mac
 
 pub(super) const HELLO: &str = "__sentinel__:hello";
 
-/// What sentinels have to do on a server, each with an example of the command and with the ACL
-/// rules that allow it.
-pub(super) const SENTINEL_PERMISSIONS: [(&str, &[&str], &[&str]); 2] = [
-    ("SLAVEOF", &["slaveof", "no", "one"], &["+slaveof", "+replicaof"]),
-    (HELLO, &["subscribe", HELLO], &["+subscribe", "+publish", "&__sentinel__:hello"]),
+/// Something that sentinels have to do on a server.
+pub(super) struct Permission {
+    /// The command or channel.
+    name: &'static str,
+    /// A command that needs the permission.
+    pub example: &'static [&'static str],
+    /// The ACL rules that grant it.
+    pub rules: &'static [&'static str],
+}
+
+pub(super) const SENTINEL_PERMISSIONS: [Permission; 2] = [
+    Permission {
+        name: "SLAVEOF",
+        example: &["slaveof", "no", "one"],
+        rules: &["+slaveof", "+replicaof"],
+    },
+    Permission {
+        name: HELLO,
+        example: &["subscribe", HELLO],
+        rules: &["+subscribe", "+publish", "&__sentinel__:hello"],
+    },
 ];
 
 fn check_service(w: &World, diagnosis: &mut Diagnosis) {
@@ -134,9 +150,9 @@ fn sentinel_problems(
         } else if !is_connected && node != host && !is_chained {
             troubles.push((ProblemKind::Unwatched(ping_error(w, set, host, node)), node));
         }
-        for (need, example, _) in SENTINEL_PERMISSIONS {
+        for Permission { name, example, .. } in SENTINEL_PERMISSIONS {
             if denies(w, node, group.auth_user.as_deref(), example) {
-                troubles.push((ProblemKind::Denying(need), node));
+                troubles.push((ProblemKind::Denying(name), node));
             }
         }
         for command in ["CONFIG", "SLAVEOF"] {

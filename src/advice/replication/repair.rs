@@ -1,6 +1,6 @@
 //! The approaches to masters with replicas, and to their sentinels.
 
-use super::checks::{SENTINEL_PERMISSIONS, denies, is_in_sync};
+use super::checks::{Permission, SENTINEL_PERMISSIONS, denies, is_in_sync};
 use super::set::{ReplicationSet, active_nodes, master_of};
 use crate::advice::diagnosis::{ProblemKind, Standing};
 use crate::advice::operator::{Approach, Intent, Operator, partitions};
@@ -277,7 +277,7 @@ fn authorize_sentinels(operator: &mut Operator<'_>, set: &ReplicationSet) {
     }
     let Some(user) = user else { return };
     for &server in &set.servers {
-        for (_, example, rules) in SENTINEL_PERMISSIONS {
+        for Permission { example, rules, .. } in SENTINEL_PERMISSIONS {
             if denies(operator.world(), server, Some(&user), example) {
                 let words =
                     [user.as_str()].into_iter().chain(rules.iter().copied()).map(StepArgument::of);

@@ -9,7 +9,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::owners::{Move, Owners, Process};
-use super::record::WriteRecord;
+use super::record::{AckedWrites, WriteRecord};
 use super::{Cause, Ledger, WriteSet, clients};
 use crate::base::SimTime;
 use crate::check::shards::ShardHistory;
@@ -375,7 +375,7 @@ impl Book {
         if acked <= settled.upto {
             return;
         }
-        for (from, to, by) in record.writes_by_node(key, settled.upto, acked) {
+        for AckedWrites { from, to, by } in record.writes_by_node(key, settled.upto, acked) {
             let is_owner = |o: Process| o.host == by || self.is_being_merged(w, by, o.host);
             let stale = !owner.is_some_and(is_owner) && next != Some(by);
             // Writes up to `base` are safe, because the current owner already had them when it

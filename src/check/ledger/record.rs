@@ -46,6 +46,13 @@ pub(super) struct WriteRecord {
     changes_read: usize,
 }
 
+/// The writes of a key after `from`, up to and including `to`, which one node acknowledged.
+pub(super) struct AckedWrites {
+    pub from: u32,
+    pub to: u32,
+    pub by: HostId,
+}
+
 impl WriteRecord {
     /// Reads the new entries of the client's history.
     pub fn read_history(&mut self, w: &World, app: &App) {
@@ -59,12 +66,7 @@ impl WriteRecord {
 
     /// Groups the writes after `from`, up to and including `to`, by the node that acknowledged
     /// them.
-    pub fn writes_by_node(
-        &self,
-        key: u32,
-        from: u32,
-        to: u32,
-    ) -> SmallVec<[(u32, u32, HostId); 1]> {
+    pub fn writes_by_node(&self, key: u32, from: u32, to: u32) -> SmallVec<[AckedWrites; 1]> {
         let changes = self.changes.get(key).map_or(&[][..], SmallVec::as_slice);
         let mut out = SmallVec::new();
         for (i, &(version, by)) in changes.iter().enumerate() {
@@ -72,7 +74,7 @@ impl WriteRecord {
             let first = from.max(version - 1);
             let last = to.min(end);
             if first < last {
-                out.push((first, last, by));
+                out.push(AckedWrites { from: first, to: last, by });
             }
         }
         out
@@ -90,12 +92,13 @@ impl WriteRecord {
         back: bool,
     ) {
         let acked = history.register(key).acked;
-        let by = self.writes_by_node(key, 0, u32::MAX).iter().rfind(|r| r.0 < has).map(|r| r.2);
+        let all = self.writes_by_node(key, 0, u32::MAX);
+        let by = all.iter().rfind(|writes| writes.from < has).map(|writes| writes.by);
         if back && by == Some(change.to.host) {
             // The returning owner has the writes that it accepted itself, but none that others
             // accepted in the meantime.
             let base = self.keys.entry(key).base;
-            for (from, to, by) in self.writes_by_node(key, base, has.min(acked)) {
+            for AckedWrites { from, to, by } in self.writes_by_node(key, base, has.min(acked)) {
                 if by != change.to.host {
                     self.mark_lost(history, key, from, to, change.cause);
                 }

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use super::book::{is_member, version_on};
 use super::clients;
+use crate::redis::data::keyspace::Object;
 use crate::redis::tools::clients::ClientSpec;
 use crate::trace::HostId;
 use crate::world::World;
@@ -58,6 +59,11 @@ impl WriteSet {
     }
 }
 
+/// Returns the values that these nodes have for a key.
+fn values_on<'a>(w: &'a World, nodes: &[HostId], key: &[u8]) -> Vec<&'a Object> {
+    nodes.iter().filter_map(|&node| w.db(node)?.get(key)).collect()
+}
+
 /// Returns the writes that `master` has acknowledged, but none of `replicas` has. `owns` tells
 /// whether a slot is still the master's.
 pub(crate) fn unreplicated(
@@ -68,9 +74,6 @@ pub(crate) fn unreplicated(
 ) -> WriteSet {
     let mut set = WriteSet::default();
     let is_master = |address| w.last_host_at(address) == Some(master);
-    let values = |key: &[u8]| -> Vec<_> {
-        replicas.iter().filter_map(|&replica| w.db(replica)?.get(key)).collect()
-    };
     for (host, client) in clients(w) {
         if let Some(app) = client.app() {
             let via = app.topology.nodes.iter().position(|address| is_master(*address));
@@ -88,7 +91,7 @@ pub(crate) fn unreplicated(
         } else if let ClientSpec::Writer { node, key, .. } = &client.spec
             && is_master(*node)
         {
-            let copies = values(key.as_bytes());
+            let copies = values_on(w, replicas, key.as_bytes());
             for index in client.acked() {
                 if !copies.iter().any(|copy| is_member(copy, index)) {
                     set.add_one(host, index);
@@ -101,7 +104,7 @@ pub(crate) fn unreplicated(
         // Replication keeps the order of writes, so the missing ones are the last.
         let is_missing = |(_, (number, _, by)): &(usize, &(u64, _, usize))| {
             let key = format!("{}:{number}", client.spec.prefix);
-            is_master(client.addrs[*by]) && values(key.as_bytes()).is_empty()
+            is_master(client.addrs[*by]) && values_on(w, replicas, key.as_bytes()).is_empty()
         };
         let missing = client.acks.iter().enumerate().rev().take_while(is_missing).count();
         for index in client.acks.len() - missing..client.acks.len() {

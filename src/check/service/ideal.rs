@@ -14,7 +14,6 @@ use super::outage::{OutageKind, is_running};
 use crate::base::{Dur, SimTime};
 use crate::check::ledger::owners::Process;
 use crate::redis::bus::failover::is_too_old;
-use crate::redis::server::Server;
 use crate::trace::{Event, Fact, HostId, sentinel};
 use crate::world::World;
 
@@ -160,29 +159,27 @@ fn is_sending_to_a_node(w: &World, now: SimTime, host: HostId) -> bool {
 
 /// Returns whether a master is plainly gone, and the nodes that are left could elect a replica.
 fn can_be_replaced(w: &World, now: SimTime, faults: &Faults, master: Process) -> bool {
-    let gone = master.host;
     let has_voters = w.plan.has_sentinels() || w.plan.nodes.iter().any(|n| n.conf.cluster_enabled);
     let healthy =
-        Vec::from_iter(w.node_hosts().filter(|&h| h != gone && faults.is_healthy(h, now)));
-    let is_cut_off = |&host: &HostId| w.net.is_cut(gone, host) && w.net.is_cut(host, gone);
-    let is_gone =
-        !is_running(w, master) || !w.hosts[gone].is_running(now) || healthy.iter().all(is_cut_off);
-    let are_in_touch = |&a: &HostId| healthy.iter().all(|&b| faults.are_in_touch(a, b, now));
-    let is_candidate = |&host: &HostId| {
-        w.server(host).is_some_and(|server| can_take_over(w, now, faults, host, server, master))
-    };
-    has_voters && is_gone && healthy.iter().any(is_candidate) && healthy.iter().all(are_in_touch)
+        Vec::from_iter(w.node_hosts().filter(|&h| h != master.host && faults.is_healthy(h, now)));
+    has_voters
+        && is_gone(w, now, master, &healthy)
+        && healthy.iter().any(|&host| can_take_over(w, now, faults, host, master))
+        && healthy.iter().all(|&a| healthy.iter().all(|&b| faults.are_in_touch(a, b, now)))
+}
+
+/// Returns whether a master does not run, or is cut off from all of the `healthy` nodes.
+fn is_gone(w: &World, now: SimTime, master: Process, healthy: &[HostId]) -> bool {
+    let is_cut_off =
+        |&host: &HostId| w.net.is_cut(master.host, host) && w.net.is_cut(host, master.host);
+    !is_running(w, master)
+        || !w.hosts[master.host].is_running(now)
+        || healthy.iter().all(is_cut_off)
 }
 
 /// Returns whether a server follows this master, may take over, and has data that is recent enough.
-fn can_take_over(
-    w: &World,
-    now: SimTime,
-    faults: &Faults,
-    host: HostId,
-    server: &Server,
-    master: Process,
-) -> bool {
+fn can_take_over(w: &World, now: SimTime, faults: &Faults, host: HostId, master: Process) -> bool {
+    let Some(server) = w.server(host) else { return false };
     let Some(followed) = server.repl.masterhost else { return false };
     let unix = w.hosts[host].clock.read(now).unix();
     // What is known of a real server is not refreshed for each write that it gets.
@@ -193,7 +190,7 @@ fn can_take_over(
     };
     let is_eligible = match &server.bus {
         Some(_) => !server.conf.cluster_replica_no_failover && !is_too_old(&server.conf, age),
-        None => server.conf.replica_priority > 0 && Dur::secs(age).0 < 10 * faults.timeout.0,
+        None => server.conf.replica_priority > 0 && Dur::secs(age) < faults.timeout * 10,
     };
     is_eligible && w.last_host_at(followed) == Some(master.host)
 }
@@ -213,11 +210,11 @@ fn lacks_news(w: &World, now: SimTime, faults: &Faults, masters: &[Process], hos
 /// to ping, one to suspect, and half of one to agree.
 fn failover_time(w: &World, faults: &Faults, master: HostId) -> Dur {
     let timeouts = if w.plan.has_sentinels() { 1 } else { 2 };
-    Dur(timeouts * faults.timeout.0) + election_time(w, faults, master)
+    faults.timeout * timeouts + election_time(w, faults, master)
 }
 
 fn election_time(w: &World, faults: &Faults, master: HostId) -> Dur {
-    let travel = Dur(SEQUENTIAL_MESSAGES * faults.latency().0);
+    let travel = faults.latency() * SEQUENTIAL_MESSAGES;
     if w.plan.has_sentinels() {
         return SENTINEL_FAILOVER_TIME + travel;
     }
@@ -228,7 +225,7 @@ fn election_time(w: &World, faults: &Faults, master: HostId) -> Dur {
             replicas = replicas.max(bus.nodes.replicas_of(node).count() as u64);
         }
     }
-    Dur(ELECTION_DELAY.0 * replicas) + CLUSTER_SLACK + travel
+    ELECTION_DELAY * replicas + CLUSTER_SLACK + travel
 }
 
 /// The time after which a master that is back serves again, or has been replaced after all. FAIL is

@@ -68,6 +68,15 @@ pub(super) fn name_at(story: TraceStory<'_>, at: Place) -> String {
     name.unwrap_or_else(|| format!("{}:{}", at.address(), at.port))
 }
 
+/// A sentinel has marked the master as down (SDOWN).
+#[derive(Clone, Copy)]
+pub(super) struct Suspicion {
+    pub by: HostId,
+    pub at: SimTime,
+    /// How long the master had been silent by then.
+    pub silent_ms: i64,
+}
+
 /// The context needed to analyse one failover attempt.
 pub(super) struct AttemptContext<'a> {
     pub story: TraceStory<'a>,
@@ -77,9 +86,8 @@ pub(super) struct AttemptContext<'a> {
     pub epoch: u64,
     /// Time of the candidate's first event of each kind.
     pub steps: BTreeMap<Kind, SimTime>,
-    /// For each sentinel, when it marked the master as down and how long the master had been silent
-    /// by then, in ms.
-    pub sdown_times: Vec<(HostId, SimTime, i64)>,
+    /// Earliest first.
+    pub suspicions: Vec<Suspicion>,
     pub injected_at: SimTime,
     pub began: SimTime,
     pub ended: SimTime,
@@ -114,12 +122,11 @@ fn attempt(story: TraceStory<'_>, id: FactId, e: &Event) -> Option<(Attempt, Rec
             .map(|(_, x)| x)
     };
     let epoch = earlier().find_map(|x| epoch_of(sentinel_event(x)?))?;
-    let (outcome, ended, steps, promoted) = follow_attempt(story, id, by, &group);
-    let is_manual = |x: &Event| matches!(x.fact, Fact::SentinelNote(SentinelNote::Manual { .. }));
-    let manual = earlier().take_while(|x| x.at == e.at).any(is_manual);
-    let seen_down = sdown_times(story, &group, master, e.at, ended);
+    let AttemptCourse { outcome, ended, steps, chosen } = follow_attempt(story, id, by, &group);
+    let manual = earlier().take_while(|x| x.at == e.at).any(is_manual_request);
+    let suspicions = suspicions(story, &group, master, e.at, ended);
     let host = node_at(story, master);
-    let first = seen_down.first().map_or(e.at, |d| d.1);
+    let first = suspicions.first().map_or(e.at, |suspicion| suspicion.at);
     let injected = if manual {
         story.find_cause(id, |fact| matches!(fact, Fact::Command { .. }))
     } else {
@@ -130,7 +137,7 @@ fn attempt(story: TraceStory<'_>, id: FactId, e: &Event) -> Option<(Attempt, Rec
     };
     let began = e.at;
     let delayed = || {
-        let &(_, at, silent_ms) = seen_down.first()?;
+        let &Suspicion { at, silent_ms, .. } = suspicions.first()?;
         story.delayed_since(host?, at, u64::try_from(silent_ms).ok()?)
     };
     let injected_at =
@@ -142,11 +149,11 @@ fn attempt(story: TraceStory<'_>, id: FactId, e: &Event) -> Option<(Attempt, Rec
         master,
         epoch,
         steps,
-        sdown_times: seen_down,
+        suspicions,
         injected_at,
         began,
         ended,
-        promoted,
+        promoted: chosen,
     };
     let mut votes = collect_votes(&context);
     if manual && !votes.iter().any(|v| v.granted && v.of != by) {
@@ -205,9 +212,20 @@ pub(super) fn is_down(story: TraceStory<'_>, host: HostId, at: SimTime) -> bool 
     busy_until >= at || cuts.iter().any(|&(a, b)| a == host || b == host)
 }
 
-type AttemptCourse = (Outcome, SimTime, BTreeMap<Kind, SimTime>, Option<Place>);
+fn is_manual_request(e: &Event) -> bool {
+    matches!(e.fact, Fact::SentinelNote(SentinelNote::Manual { .. }))
+}
 
-/// Returns how and when the attempt ended, the time of each step, and the selected replica.
+/// How an attempt went.
+struct AttemptCourse {
+    outcome: Outcome,
+    ended: SimTime,
+    /// Time of the candidate's first event of each kind.
+    steps: BTreeMap<Kind, SimTime>,
+    /// The selected replica.
+    chosen: Option<Place>,
+}
+
 fn follow_attempt(story: TraceStory<'_>, id: FactId, by: HostId, group: &str) -> AttemptCourse {
     use Kind::*;
     let mut steps: BTreeMap<Kind, SimTime> = BTreeMap::new();
@@ -215,7 +233,7 @@ fn follow_attempt(story: TraceStory<'_>, id: FactId, by: HostId, group: &str) ->
     let began = story.time(id).unwrap_or(SimTime::ZERO);
     for (_, e) in story.between(began, story.end()).filter(|(i, e)| *i >= id && e.host == by) {
         if matches!(e.fact, Fact::Killed | Fact::Crashed | Fact::Exited { .. }) {
-            return (Outcome::Died, e.at, steps, chosen);
+            return AttemptCourse { outcome: Outcome::Died, ended: e.at, steps, chosen };
         }
         let Some(logged) =
             sentinel_event(e).filter(|logged| logged.group().is_none_or(|g| g == group))
@@ -240,22 +258,22 @@ fn follow_attempt(story: TraceStory<'_>, id: FactId, by: HostId, group: &str) ->
         };
         steps.entry(logged.event).or_insert(e.at);
         if let Some(outcome) = over {
-            return (outcome, e.at, steps, chosen);
+            return AttemptCourse { outcome, ended: e.at, steps, chosen };
         }
     }
-    (Outcome::Unfinished, story.end(), steps, chosen)
+    AttemptCourse { outcome: Outcome::Unfinished, ended: story.end(), steps, chosen }
 }
 
-/// Returns when each sentinel marked the master at this address as down, and how long the master
-/// had been silent by then, in ms. Ignores down states that were cleared before the attempt began.
-fn sdown_times(
+/// Returns each sentinel's suspicion of the master at this address, earliest first. Ignores those
+/// that were cleared before the attempt began.
+fn suspicions(
     story: TraceStory<'_>,
     group: &str,
     master: Place,
     began: SimTime,
     ended: SimTime,
-) -> Vec<(HostId, SimTime, i64)> {
-    let mut seen: BTreeMap<HostId, (SimTime, i64)> = BTreeMap::new();
+) -> Vec<Suspicion> {
+    let mut seen: BTreeMap<HostId, Suspicion> = BTreeMap::new();
     let mut silent: BTreeMap<HostId, i64> = BTreeMap::new();
     for (_, e) in story.between(SimTime::ZERO, ended) {
         if let Some(SentinelThought::Down { about, for_ms, why: DownWhy::Silent, .. }) = thought(e)
@@ -270,7 +288,8 @@ fn sdown_times(
         let about = logged.about_master() && logged.about.as_ref().is_some_and(|a| a.at == master);
         match logged.event {
             Kind::Sdown if about => {
-                seen.entry(e.host).or_insert((e.at, silent.get(&e.host).copied().unwrap_or(0)));
+                let silent_ms = silent.get(&e.host).copied().unwrap_or(0);
+                seen.entry(e.host).or_insert(Suspicion { by: e.host, at: e.at, silent_ms });
             }
             Kind::SdownCleared if about && e.at < began => {
                 seen.remove(&e.host);
@@ -283,8 +302,8 @@ fn sdown_times(
             _ => {}
         }
     }
-    let mut out: Vec<_> = seen.into_iter().map(|(h, (at, ms))| (h, at, ms)).collect();
-    out.sort_by_key(|d| d.1);
+    let mut out = Vec::from_iter(seen.into_values());
+    out.sort_by_key(|suspicion| suspicion.at);
     out
 }
 

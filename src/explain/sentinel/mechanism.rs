@@ -5,8 +5,8 @@ use std::collections::BTreeSet;
 
 use super::Vote;
 use super::attempt::{
-    AttemptContext, epoch_of, is_down, known_sentinels, ms_reported_as_replica, name_at, node_at,
-    sentinel_event, thought, voters_and_needed,
+    AttemptContext, Suspicion, epoch_of, is_down, known_sentinels, ms_reported_as_replica, name_at,
+    node_at, sentinel_event, thought, voters_and_needed,
 };
 use crate::base::{Dur, SimTime, listed, tr};
 use crate::explain::story::stops_process;
@@ -52,7 +52,7 @@ fn leader(cx: &AttemptContext<'_>) -> Option<HostId> {
 
 /// Names the sentinels that left TILT mode between the first suspicion and the attempt.
 fn describe_end_of_tilt(cx: &AttemptContext<'_>) -> Option<String> {
-    let &(_, suspected, _) = cx.sdown_times.first()?;
+    let suspected = cx.suspicions.first()?.at;
     let leaves = |e: &&Event| sentinel_event(e).is_some_and(|x| x.event == Kind::TiltOver);
     let names: BTreeSet<String> =
         cx.story.events(suspected, cx.began).filter(leaves).map(|e| cx.name(e.host)).collect();
@@ -70,7 +70,7 @@ fn describe_end_of_tilt(cx: &AttemptContext<'_>) -> Option<String> {
 fn describe_needless_failover(cx: &AttemptContext<'_>, master: Option<HostId>) -> Option<String> {
     let host = master?;
     let by = cx.name(cx.by);
-    let &(_, at, silent) = cx.sdown_times.iter().find(|d| d.0 == cx.by)?;
+    let &Suspicion { at, silent_ms: silent, .. } = cx.suspicions.iter().find(|s| s.by == cx.by)?;
     if is_down(cx.story, host, at) {
         return None;
     }

@@ -2,8 +2,8 @@
 
 use super::Vote;
 use super::attempt::{
-    AttemptContext, known_sentinels, ms_reported_as_replica, name_at, node_at, sentinel_event,
-    voters_and_needed,
+    AttemptContext, Suspicion, known_sentinels, ms_reported_as_replica, name_at, node_at,
+    sentinel_event, voters_and_needed,
 };
 use crate::base::{SimTime, tr};
 use crate::explain::{self, is_trouble, recap::Recap};
@@ -73,7 +73,7 @@ fn milestones(cx: &AttemptContext<'_>, is_manual: bool) -> Milestones {
         ..Milestones::default()
     };
     if !is_manual {
-        milestones.suspected = cx.sdown_times.first().map(|(_, at, _)| *at);
+        milestones.suspected = cx.suspicions.first().map(|suspicion| suspicion.at);
         milestones.failed = last_odown(cx).map(|(at, _)| at);
     }
     milestones
@@ -81,7 +81,7 @@ fn milestones(cx: &AttemptContext<'_>, is_manual: bool) -> Milestones {
 
 /// Describes the phases up to the election of an automatic failover.
 fn describe_detection(cx: &AttemptContext<'_>, recap: &mut Recap) {
-    if let Some(&(host, _, silent_ms)) = cx.sdown_times.first() {
+    if let Some(&Suspicion { by: host, silent_ms, .. }) = cx.suspicions.first() {
         let first = cx.name(host);
         let master = &recap.master;
         let reason = match ms_reported_as_replica(cx, host) {

@@ -113,6 +113,15 @@ impl Sentinels {
     }
 }
 
+/// The nodes of a draft that have the same role.
+pub(crate) struct NodeGroup<'a> {
+    /// The range of their names.
+    pub names: String,
+    /// A word for them, in the current language.
+    pub role: String,
+    pub hosts: &'a [String],
+}
+
 impl Draft {
     /// Returns a cluster whose masters all have the same number of replicas or, without `masters`,
     /// a single master with replicas.
@@ -233,9 +242,8 @@ impl Draft {
         parts.join(&tr!(", ", "、"))
     }
 
-    /// Returns the names and the hosts of the masters, the replicas and the sentinels, each with a
-    /// word for them. Groups without hosts are left out.
-    pub fn groups(&self) -> Vec<(String, String, &[String])> {
+    /// Returns the masters, the replicas and the sentinels. Groups without hosts are left out.
+    pub fn groups(&self) -> Vec<NodeGroup<'_>> {
         let hosts = &self.places.hosts;
         let (masters, replicas) = hosts.split_at(self.master_count().min(hosts.len()));
         let sentinels = self.sentinels.as_ref().map_or(&[][..], |s| &s.places.hosts);
@@ -247,7 +255,8 @@ impl Draft {
         ] {
             if !hosts.is_empty() {
                 let names = text::range(letter, before + 1, before + hosts.len());
-                groups.push((names, if hosts.len() == 1 { one } else { several }, hosts));
+                let role = if hosts.len() == 1 { one } else { several };
+                groups.push(NodeGroup { names, role, hosts });
             }
         }
         groups

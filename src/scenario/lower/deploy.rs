@@ -629,10 +629,7 @@ impl Lower {
     fn note_differences_from_real_servers(&mut self) {
         let Some(first) = self.nodes.first() else { return };
         let several = self.nodes.iter().any(|n| n.ip != first.ip);
-        let is_open =
-            |c: &Config| c.requirepass.is_empty() && c.replicaof.is_none() && !is_loopback_only(c);
-        let open = |n: &&NodeSpec| n.conf.protected_mode && !n.access.protected && is_open(&n.conf);
-        if several && let Some(n) = self.nodes.iter().find(open) {
+        if several && let Some(n) = self.nodes.iter().find(|n| would_reject_other_hosts(n)) {
             let text = tr!(
                 "there is no password and no `protected-mode` line, so a real server would reject \
                  other hosts. The simulator accepts them",
@@ -641,17 +638,7 @@ impl Lower {
             );
             self.notes.push(format!("{}: {text}", n.name));
         }
-        let elsewhere = |n: &&NodeSpec| {
-            let mut fixed =
-                n.conf.bind.iter().filter_map(|a| a.trim_start_matches('-').parse::<IpAddr>().ok());
-            let reaches = |ip: IpAddr| {
-                ip.is_unspecified() || ip.is_loopback() || Address::from_ip(ip) == n.address()
-            };
-            !n.conf.bind.iter().any(|a| a.contains('*'))
-                && fixed.clone().next().is_some()
-                && !fixed.any(reaches)
-        };
-        if let Some(n) = self.nodes.iter().find(elsewhere) {
+        if let Some(n) = self.nodes.iter().find(|n| binds_elsewhere(n)) {
             let bind = n.conf.bind.join(" ");
             let ip = n.address();
             let text = tr!(
@@ -768,4 +755,23 @@ fn read_conf_text(path: &Path) -> Result<files::Text, Error> {
         }
         read => read,
     }
+}
+
+/// Returns whether a real server would be in protected mode, while the simulated one is not.
+fn would_reject_other_hosts(node: &NodeSpec) -> bool {
+    let conf = &node.conf;
+    let is_open =
+        conf.requirepass.is_empty() && conf.replicaof.is_none() && !is_loopback_only(conf);
+    conf.protected_mode && !node.access.protected && is_open
+}
+
+/// Returns whether `bind` names addresses, but none at which the simulated node can be reached.
+fn binds_elsewhere(node: &NodeSpec) -> bool {
+    let bind = &node.conf.bind;
+    let fixed: Vec<IpAddr> =
+        bind.iter().filter_map(|a| a.trim_start_matches('-').parse().ok()).collect();
+    let reaches = |&ip: &IpAddr| {
+        ip.is_unspecified() || ip.is_loopback() || Address::from_ip(ip) == node.address()
+    };
+    !bind.iter().any(|a| a.contains('*')) && !fixed.is_empty() && !fixed.iter().any(reaches)
 }

@@ -167,27 +167,29 @@ impl Lower {
         }
     }
 
+    /// Makes one action for each of the nodes.
+    fn on_each(&mut self, nodes: &Words, make: impl Fn(String) -> Action) -> Vec<Action> {
+        self.expand_group(nodes, false).into_iter().map(make).collect()
+    }
+
     /// Converts a step's `do` key. Actions such as `kill` expand to one action per node. Returns
     /// `None` if a required key is missing or invalid.
     pub(super) fn action(&mut self, action: &Do, place: Range<usize>) -> Option<Vec<Action>> {
-        let each = |l: &mut Lower, words: &Words, make: fn(String) -> Action| -> Vec<Action> {
-            l.expand_group(words, false).into_iter().map(make).collect()
-        };
         Some(match action {
-            Do::Kill(targets) => each(self, targets, |node| Action::Kill { node }),
-            Do::Start(targets) => each(self, targets, |node| Action::Start { node, wipe: false }),
+            Do::Kill(targets) => self.on_each(targets, |node| Action::Kill { node }),
+            Do::Start(targets) => self.on_each(targets, |node| Action::Start { node, wipe: false }),
             Do::StartEmpty(targets) => {
-                each(self, targets, |node| Action::Start { node, wipe: true })
+                self.on_each(targets, |node| Action::Start { node, wipe: true })
             }
-            Do::Stop(targets) => each(self, targets, |node| Action::Terminate { node }),
+            Do::Stop(targets) => self.on_each(targets, |node| Action::Terminate { node }),
             Do::Crash(targets) | Do::PowerLoss(targets) => {
-                each(self, targets, |node| Action::Crash { node })
+                self.on_each(targets, |node| Action::Crash { node })
             }
             Do::FillDisk(targets) => {
-                each(self, targets, |node| Action::DiskFull { node, full: true })
+                self.on_each(targets, |node| Action::DiskFull { node, full: true })
             }
             Do::FreeDisk(targets) => {
-                each(self, targets, |node| Action::DiskFull { node, full: false })
+                self.on_each(targets, |node| Action::DiskFull { node, full: false })
             }
             Do::Restart(restart) => {
                 let node = self.require(&restart.node, place, NODE_EXAMPLE)?;
@@ -225,8 +227,7 @@ impl Lower {
             Do::SlowDisk(slow) => {
                 let node = self.require(&slow.node, place.clone(), NODE_EXAMPLE)?;
                 let extra = self.require(&slow.extra, place, "extra = \"3s\"")?;
-                let slow = |node| Action::SlowDisk { node, extra: extra.0 };
-                self.expand_group(node, false).into_iter().map(slow).collect()
+                self.on_each(node, |node| Action::SlowDisk { node, extra: extra.0 })
             }
             Do::Error(e) => {
                 let node = self.require(&e.node, place.clone(), NODE_EXAMPLE)?;
@@ -244,8 +245,8 @@ impl Lower {
                     |node| Action::Error { node, command: command.clone(), error: error.clone() };
                 self.expand_group(node, false).into_iter().map(one).collect()
             }
-            Do::Pause(targets) => each(self, targets, |node| Action::Pause { node }),
-            Do::Resume(targets) => each(self, targets, |node| Action::Resume { node }),
+            Do::Pause(targets) => self.on_each(targets, |node| Action::Pause { node }),
+            Do::Resume(targets) => self.on_each(targets, |node| Action::Resume { node }),
             Do::Heal(targets) => self.heal(targets),
             Do::Cut(cut) => vec![self.cut(cut, place)?],
             Do::Slow(slow) => vec![self.slow(slow, place)?],

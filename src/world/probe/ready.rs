@@ -32,6 +32,20 @@ pub(crate) enum Shortfall {
     Agreement { group: Arc<str>, with: HostId },
 }
 
+/// Another sentinel that monitors the same master.
+struct Peer<'a> {
+    host: HostId,
+    sentinel: &'a Sentinel,
+    group: GroupId,
+}
+
+/// Returns whether a sentinel has this id, or knows a sentinel of the group that has it.
+fn knows(sentinel: &Sentinel, g: GroupId, id: &Arc<str>) -> bool {
+    let mut others = sentinel.groups[g].sentinels.iter();
+    *id == sentinel.myid
+        || others.any(|&other| sentinel.instances[other].runid.as_ref() == Some(id))
+}
+
 impl World {
     /// Returns whether the node is expected to be running. False only if it needs a step to start
     /// it and is currently [`Power::Stopped`].
@@ -54,71 +68,84 @@ impl World {
 
     fn group_shortfalls(&self, sentinel: &Sentinel, g: GroupId, all: &[HostId]) -> Vec<Shortfall> {
         let group = &sentinel.groups[g];
-        let name = || group.name.clone();
-        let others: Vec<(HostId, &Sentinel, GroupId)> = all
-            .iter()
-            .filter_map(|&h| Some((h, self.sentinel(h)?)))
-            .filter(|(_, other)| !std::ptr::eq(*other, sentinel))
-            .filter_map(|(h, other)| Some((h, other, other.group(&group.name)?)))
-            .collect();
-        let mut out = Vec::new();
-        let with_id = |id: &Option<Arc<str>>| {
-            others.iter().filter(|(_, peer, _)| Some(&peer.myid) == id.as_ref()).count()
-        };
-        let sentinels = group.sentinels.iter().copied();
-        let sentinels =
-            sentinels.filter(|&instance| match with_id(&sentinel.instances[instance].runid) {
-                0 => self.is_deployed(sentinel, instance),
-                1 => true,
-                // Sentinels that share an id keep replacing each other, so connections to them are
-                // unstable.
-                _ => false,
-            });
-        let replicas = || {
-            group.replicas.iter().copied().filter(|&instance| self.is_deployed(sentinel, instance))
-        };
-        for instance in [group.master].into_iter().chain(replicas()).chain(sentinels) {
-            if sentinel.instances[instance].has_any(InstanceFlags::S_DOWN | InstanceFlags::O_DOWN)
-                || sentinel.link(instance).disconnected
-            {
-                out.push(Shortfall::Connection {
-                    group: name(),
-                    to: sentinel.instances[instance].addr,
-                });
-            } else if sentinel.instances[instance].info_refresh.is_none()
-                && !group.sentinels.contains(&instance)
-            {
-                out.push(Shortfall::Info(sentinel.instances[instance].addr));
-            }
-        }
-        let knows = |id: &Arc<str>| {
-            *id == sentinel.myid
-                || group
-                    .sentinels
-                    .iter()
-                    .any(|&instance| sentinel.instances[instance].runid.as_ref() == Some(id))
-        };
-        let of = 1 + others.len();
-        let known = 1 + others.iter().filter(|(_, peer, _)| knows(&peer.myid)).count();
+        let peers = self.peers(sentinel, g, all);
+        let mut out = self.link_shortfalls(sentinel, g, &peers);
+        let of = 1 + peers.len();
+        let known = 1 + peers.iter().filter(|peer| knows(sentinel, g, &peer.sentinel.myid)).count();
         if known < of {
-            out.push(Shortfall::Sentinels { group: name(), known, of });
+            out.push(Shortfall::Sentinels { group: group.name.clone(), known, of });
         }
         let at = sentinel.master(g).addr;
-        let known = replicas().count();
+        let known = self.deployed_replicas(sentinel, g).count();
         let master = self.host_at(at).and_then(|h| self.server(h)).filter(|m| !m.repl.is_replica());
         let of = master.map_or(known, |m| m.repl.replicas.len());
         if known != of {
             out.push(Shortfall::Replicas { master: at, known, of });
         }
-        let agrees = |(_, peer, g): &&(HostId, &Sentinel, GroupId)| {
-            let theirs = &peer.groups[*g].replicas;
-            peer.master(*g).addr == at
-                && theirs.iter().filter(|&&instance| self.is_deployed(peer, instance)).count()
-                    == known
+        let agrees = |peer: &Peer<'_>| {
+            peer.sentinel.master(peer.group).addr == at
+                && self.deployed_replicas(peer.sentinel, peer.group).count() == known
         };
-        let other = others.iter().find(|other| !agrees(other));
-        out.extend(other.map(|&(with, ..)| Shortfall::Agreement { group: name(), with }));
+        if let Some(peer) = peers.iter().find(|peer| !agrees(peer)) {
+            out.push(Shortfall::Agreement { group: group.name.clone(), with: peer.host });
+        }
         out
+    }
+
+    /// Returns the other running sentinels among `all` that monitor the same master.
+    fn peers(&self, sentinel: &Sentinel, g: GroupId, all: &[HostId]) -> Vec<Peer<'_>> {
+        let mut peers = Vec::new();
+        for &host in all {
+            if let Some(other) = self.sentinel(host)
+                && !std::ptr::eq(other, sentinel)
+                && let Some(group) = other.group(&sentinel.groups[g].name)
+            {
+                peers.push(Peer { host, sentinel: other, group });
+            }
+        }
+        peers
+    }
+
+    /// Returns the connections and the INFO replies that a sentinel still lacks.
+    fn link_shortfalls(
+        &self,
+        sentinel: &Sentinel,
+        g: GroupId,
+        peers: &[Peer<'_>],
+    ) -> Vec<Shortfall> {
+        let group = &sentinel.groups[g];
+        let sentinels = group.sentinels.iter().copied().filter(|&instance| {
+            let id = sentinel.instances[instance].runid.as_ref();
+            match peers.iter().filter(|peer| Some(&peer.sentinel.myid) == id).count() {
+                0 => self.is_deployed(sentinel, instance),
+                1 => true,
+                // Sentinels that share an id keep replacing each other, so connections to them are
+                // unstable.
+                _ => false,
+            }
+        });
+        let replicas = self.deployed_replicas(sentinel, g);
+        let mut out = Vec::new();
+        for id in [group.master].into_iter().chain(replicas).chain(sentinels) {
+            let instance = &sentinel.instances[id];
+            if instance.has_any(InstanceFlags::S_DOWN | InstanceFlags::O_DOWN)
+                || sentinel.link(id).disconnected
+            {
+                out.push(Shortfall::Connection { group: group.name.clone(), to: instance.addr });
+            } else if instance.info_refresh.is_none() && !group.sentinels.contains(&id) {
+                out.push(Shortfall::Info(instance.addr));
+            }
+        }
+        out
+    }
+
+    fn deployed_replicas(
+        &self,
+        sentinel: &Sentinel,
+        g: GroupId,
+    ) -> impl Iterator<Item = InstanceId> {
+        let replicas = sentinel.groups[g].replicas.iter().copied();
+        replicas.filter(move |&instance| self.is_deployed(sentinel, instance))
     }
 
     /// Returns whether an instance known to a sentinel is part of the running deployment.

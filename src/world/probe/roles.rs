@@ -6,6 +6,14 @@ use std::sync::Arc;
 use crate::trace::HostId;
 use crate::world::World;
 
+/// What a sentinel tells clients about a monitored master.
+pub(in crate::world) struct NamedMaster {
+    pub sentinel: HostId,
+    pub name: Arc<str>,
+    /// `None` if no node has the address.
+    pub master: Option<HostId>,
+}
+
 impl World {
     /// Returns the node that a running replica follows.
     pub(crate) fn followed_by(&self, replica: HostId) -> Option<HostId> {
@@ -27,18 +35,16 @@ impl World {
         self.true_owners().into_iter().find(|(slots, _)| slots.contains(&slot))?.1
     }
 
-    /// Returns each running sentinel with the name of its first master, and the node that it gives
-    /// to clients for it. Those with the newest configuration come first.
-    pub(in crate::world) fn masters_named_by_sentinels(
-        &self,
-    ) -> Vec<(HostId, Arc<str>, Option<HostId>)> {
+    /// Returns the first master of each running sentinel. The newest configuration comes first.
+    pub(in crate::world) fn masters_named_by_sentinels(&self) -> Vec<NamedMaster> {
         let mut named = Vec::new();
         for host in self.node_hosts().filter(|&host| self.hosts[host].is_active()) {
             let Some(sentinel) = self.sentinel(host) else { continue };
             let Some(&id) = sentinel.group_order.first() else { continue };
             let group = &sentinel.groups[id];
             let master = self.host_at(sentinel.current_address(id));
-            named.push((group.config_epoch, (host, group.name.clone(), master)));
+            let naming = NamedMaster { sentinel: host, name: group.name.clone(), master };
+            named.push((group.config_epoch, naming));
         }
         named.sort_by_key(|(epoch, _)| Reverse(*epoch));
         named.into_iter().map(|(_, naming)| naming).collect()
@@ -47,8 +53,8 @@ impl World {
     /// Returns the master outside a cluster: the one that the sentinels name, or else the one with
     /// the most replicas.
     pub(in crate::world) fn present_master(&self) -> Option<HostId> {
-        if let Some((.., master)) = self.masters_named_by_sentinels().first() {
-            return *master;
+        if let Some(newest) = self.masters_named_by_sentinels().first() {
+            return newest.master;
         }
         let masters = self.servers().filter(|(_, server)| server.is_master());
         masters.min_by_key(|(_, server)| Reverse(server.repl.replicas.len())).map(|(host, _)| host)

@@ -219,7 +219,7 @@ impl World {
     /// Has a replica take over, unless the node is no master or has none.
     fn hand_over(&mut self, roll: &mut Roll, host: HostId) -> Result<(), Holdup> {
         let named = self.masters_named_by_sentinels();
-        let asker = named.iter().find(|(.., master)| *master == Some(host));
+        let asker = named.iter().find(|named| named.master == Some(host));
         let has_slots = self.claimed(host).is_some_and(|slots| !slots.is_empty());
         let mut replicas = self.followers(host);
         if !has_slots && asker.is_none() || replicas.is_empty() && roll.asked_at.is_none() {
@@ -235,8 +235,8 @@ impl World {
         };
         if roll.may_ask(self.now) {
             match asker {
-                Some((sentinel, name, _)) => {
-                    self.tell(*sentinel, &format!("SENTINEL FAILOVER {name}"))
+                Some(asker) => {
+                    self.tell(asker.sentinel, &format!("SENTINEL FAILOVER {}", asker.name))
                 }
                 None => self.tell(successor, "CLUSTER FAILOVER"),
             }
