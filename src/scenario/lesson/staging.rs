@@ -11,7 +11,7 @@ use super::{Exercise, Measure, Shown, Text};
 use crate::base::{Dur, Error, Lang, localized};
 use crate::check::Book;
 use crate::scenario::Source;
-use crate::scenario::vary::{Setting, vary};
+use crate::scenario::vary::{Setting, vary_staged};
 use crate::service::Account;
 use crate::world::World;
 use crate::world::plan::{Plan, Step};
@@ -153,7 +153,8 @@ pub(crate) struct Mistake {
 impl Notch {
     /// Returns the plan of the lesson in `source` with the settings of this notch.
     pub(super) fn plan(&self, source: &Source) -> Result<Arc<Plan>, Error> {
-        Ok(vary(&source.shown, &source.text, &source.dir, &self.settings)?.plan)
+        let (scenario, _) = vary_staged(&source.shown, &source.text, &source.dir, &self.settings)?;
+        Ok(scenario.plan)
     }
 }
 
