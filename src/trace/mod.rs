@@ -25,6 +25,7 @@
 //! assert!(won.at > world.trace.time_zero());
 //! ```
 
+pub(crate) mod client_error;
 mod deprecated;
 mod digest;
 mod fact;

@@ -87,16 +87,32 @@ impl Phase {
 
     /// Returns the name that programs read, in JSON and in the metric `phase: KEY`.
     pub const fn key(self, by_sentinels: bool) -> &'static str {
-        match (self, by_sentinels) {
-            (Phase::ElectionDelay, true) => "epoch",
-            (Phase::Start, true) => "command",
-            (Phase::Votes, true) => "election",
-            (Phase::Instruction, _) => "order",
+        match self {
+            Phase::Silence => "silence",
+            Phase::Agreement => "agreement",
+            Phase::Detection => "detection",
+            Phase::FailedAttempt => "failed attempt",
+            Phase::ElectionDelay if by_sentinels => "epoch",
+            Phase::ElectionDelay => "election delay",
+            Phase::Wait => "wait",
+            Phase::Request => "request",
+            Phase::Offset => "offset",
+            Phase::CatchUp => "catch-up",
+            Phase::Start if by_sentinels => "command",
+            Phase::Start => "start",
+            Phase::Votes if by_sentinels => "election",
+            Phase::Votes => "votes",
+            Phase::Selection => "selection",
+            Phase::Instruction => "order",
+            Phase::Promotion => "promotion",
+            Phase::Unknown => "not recorded",
             // With sentinels, the key `first write` counts from the replica's REPLICAOF NO ONE,
             // and so overlaps the promotion.
-            (Phase::FirstWrite, true) => "first write after promotion",
-            (Phase::Propagation, true) => "switch",
-            _ => self.name().en,
+            Phase::FirstWrite if by_sentinels => "first write after promotion",
+            Phase::FirstWrite => "first write",
+            Phase::Reconfiguration => "reconfiguration",
+            Phase::Propagation if by_sentinels => "switch",
+            Phase::Propagation => "propagation",
         }
     }
 

@@ -5,7 +5,7 @@
 
 use std::net::Ipv4Addr;
 
-use super::{CantFailover, DenyReason, Fact, HostId, LogLevel, NodeId};
+use super::{CantFailover, DenyReason, Fact, HostId, LogLevel, NodeId, client_error};
 use crate::base::{Lang, Localized, Release, localized, tr};
 
 /// Describes each variant of an enum in words: `Pattern => "sentence", "句子" [name = value];`
@@ -211,7 +211,8 @@ sentences! { DenyReason, lang;
     UnknownMaster => "it does not know the candidate's master", "它不认识候选者的主节点";
     MasterIsUp => "it does not see the candidate's master as FAIL", "它不认为候选者的主节点已下线（FAIL）";
     VotedRecently { wait_ms } =>
-        "it voted for a replica of this master not long ago and will not vote again for {wait_ms} ms",
+        "it voted for a replica of this master not long ago and will not vote again for \
+         {wait_ms} ms",
         "它不久前为同一主节点的从节点投过票，{wait_ms} ms 之内不再投";
     SlotEpoch { slot, epoch, requested } =>
         "slot {slot} is served under configEpoch {epoch}, newer than the candidate's {requested}",
@@ -253,16 +254,16 @@ pub(super) fn first_line(text: &str) -> String {
 /// server's reply is only shortened.
 pub(crate) fn write_error(error: &str, lang: Lang) -> String {
     let text = match error {
-        "no node told the slots" => localized("no node returned a slot map", "没有节点返回槽表"),
-        "no node to ask for the slots" => {
+        client_error::NO_SLOT_MAP => localized("no node returned a slot map", "没有节点返回槽表"),
+        client_error::NOBODY_TO_ASK => {
             localized("there is no node to ask for the slot map", "没有可以查询槽表的节点")
         }
-        "too few replicas acknowledged" => {
+        client_error::TOO_FEW_REPLICAS => {
             localized("too few replicas acknowledged", "确认的从节点不够")
         }
-        "connection refused" => localized("connection refused", "连接被拒绝"),
-        "connection lost" => localized("connection lost", "连接断开"),
-        "timeout" => localized("timeout", "超时"),
+        client_error::CONNECTION_REFUSED => localized("connection refused", "连接被拒绝"),
+        client_error::CONNECTION_LOST => localized("connection lost", "连接断开"),
+        client_error::TIMEOUT => localized("timeout", "超时"),
         reply => return first_line(reply),
     };
     text.get(lang).into()

@@ -77,12 +77,25 @@ impl Cause {
         Cause::Unexplained,
     ];
 
-    /// Returns the name used in JSON output and tables.
+    /// Returns the name in JSON, in scenarios and in metrics. It must not change.
     pub fn name(self) -> &'static str {
-        self.text().en
+        match self {
+            Cause::DiedFirst => "died before its replica had it",
+            Cause::Forced => "forced failover",
+            Cause::Frozen => "frozen master",
+            Cause::Partitioned => "partitioned master",
+            Cause::Superseded => "superseded master",
+            Cause::LeftBehind => "slot moved without the key",
+            Cause::Resynced => "dropped by REPLICAOF",
+            Cause::EmptyRestart => "restart without data",
+            Cause::OldFile => "restart from an old file",
+            Cause::Deleted => "deleted by a command",
+            Cause::Overtaken => "older write arrived late",
+            Cause::Unexplained => "unexplained",
+        }
     }
 
-    /// Returns the name in every language.
+    /// Returns the name that people read.
     pub(crate) const fn text(self) -> Localized {
         match self {
             Cause::DiedFirst => {

@@ -15,7 +15,7 @@ mod steps;
 mod votes;
 
 use crate::base::{Dur, SimTime, tr};
-use crate::trace::{FactId, HostId, thought::Eligible};
+use crate::trace::{FactId, HostId, phase, thought::Eligible};
 
 pub(crate) use attempt::analyse;
 pub use attempt::attempts;
@@ -63,7 +63,8 @@ impl Attempt {
     /// promoted. `None` if the attempt failed.
     pub fn outage(&self) -> Option<Dur> {
         let promoted = matches!(self.outcome, Outcome::Promoted(_));
-        let end = self.phases.iter().find(|p| promoted && p.name == "promotion")?;
+        let promotion = phase::Phase::Promotion.key(true);
+        let end = self.phases.iter().find(|p| promoted && p.name == promotion)?;
         Some(end.to.since(self.injected_at))
     }
 

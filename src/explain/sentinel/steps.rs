@@ -170,7 +170,7 @@ pub(super) fn described_phases(cx: &AttemptContext<'_>, recap: &Recap) -> Vec<ex
     let mut phases = recap.described_phases();
     if let Some((from, to)) = first_write(cx) {
         let what = tr!("a client writes to {}", "客户端写入 {}", selected_replica_name(cx));
-        phases.push(explain::Phase { name: Phase::FirstWrite.name().en, from, to, what });
+        phases.push(explain::Phase { name: Phase::FirstWrite.key(false), from, to, what });
     }
     phases
 }

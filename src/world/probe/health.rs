@@ -33,8 +33,13 @@ pub enum Overall {
 impl Overall {
     pub const ALL: [Overall; 3] = [Overall::Healthy, Overall::Degraded, Overall::Unhealthy];
 
+    /// Returns the name in scenarios.
     pub fn name(self) -> &'static str {
-        self.text().en
+        match self {
+            Overall::Healthy => "healthy",
+            Overall::Degraded => "degraded",
+            Overall::Unhealthy => "unhealthy",
+        }
     }
 
     pub(crate) const fn text(self) -> Localized {

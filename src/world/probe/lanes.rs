@@ -91,7 +91,7 @@ impl FailoverPhases {
             Phase::ElectionDelay => "delay",
             Phase::Votes => "vote",
             Phase::Propagation => "spread",
-            _ => phase.name().en,
+            _ => phase.key(false),
         };
         let phases = self.milestones().phases().into_iter();
         phases.map(|time| (name(time.phase), time.from, time.to)).collect()

@@ -19,7 +19,7 @@ use crate::redis::request::{Command, request};
 use crate::redis::{Addr, Cx, Message, Timer};
 use crate::resp::Value;
 use crate::slot::key_slot;
-use crate::trace::{Fact, Level};
+use crate::trace::{Fact, Level, client_error};
 
 /// The nodes that reads are sent to.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -489,7 +489,7 @@ impl App {
                 .is_some_and(|(n, _)| reply.as_int().is_some_and(|got| got >= i64::from(n)));
             self.links.release(link);
             let outcome = if enough { Outcome::Acked } else { Outcome::Unknown };
-            self.finish_command(cx, at, outcome, "too few replicas acknowledged");
+            self.finish_command(cx, at, outcome, client_error::TOO_FEW_REPLICAS);
             return;
         }
         if !reply.is_error() {
@@ -618,11 +618,11 @@ impl App {
         let node = lane.node;
         self.last_failed = node;
         let text = match why {
-            Failure::Refused => "connection refused",
-            Failure::Closed => "connection lost",
+            Failure::Refused => client_error::CONNECTION_REFUSED,
+            Failure::Closed => client_error::CONNECTION_LOST,
             Failure::Timeout => {
                 self.history.counts.timeouts += 1;
-                "timeout"
+                client_error::TIMEOUT
             }
         };
         match rules.on_failure {

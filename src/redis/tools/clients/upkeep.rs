@@ -11,7 +11,7 @@ use super::{EXPIRE, Outcome, WAKE};
 use crate::base::{Dur, NodeTime};
 use crate::redis::{Addr, Cx, Timer};
 use crate::resp::Value;
-use crate::trace::ConnId;
+use crate::trace::{ConnId, client_error};
 
 /// Minimum interval between searches for a replica to read from, while none is known.
 const REPLICA_SEARCH: Dur = Dur::secs(1);
@@ -208,7 +208,7 @@ impl App {
         }
         match &mut self.refresh {
             Some(refresh) => refresh.waiting.push(lane),
-            None => self.finish_command(cx, lane, Outcome::Refused, "no node to ask for the slots"),
+            None => self.finish_command(cx, lane, Outcome::Refused, client_error::NOBODY_TO_ASK),
         }
     }
 
@@ -365,7 +365,7 @@ impl App {
             }
             let node = self.lanes[lane as usize].node;
             if !self.topology.is_known() || (!succeeded && self.spec.rules.needs_map) {
-                self.finish_command(cx, lane, Outcome::Refused, "no node told the slots");
+                self.finish_command(cx, lane, Outcome::Refused, client_error::NO_SLOT_MAP);
             } else if node == NO_INDEX {
                 self.route(cx, lane);
             } else {
