@@ -18,6 +18,7 @@ mod write_set;
 
 use std::{borrow::Cow, collections::BTreeMap};
 
+use super::expect::WriteCount;
 use crate::base::{Dur, Localized, localized};
 use crate::redis::tools::clients::{Client, Counts};
 use crate::trace::HostId;
@@ -76,12 +77,25 @@ impl Cause {
         Cause::Unexplained,
     ];
 
-    /// Returns the name used in JSON output and tables.
+    /// Returns the name in JSON, in scenarios and in metrics. It must not change.
     pub fn name(self) -> &'static str {
-        self.text().en
+        match self {
+            Cause::DiedFirst => "died before its replica had it",
+            Cause::Forced => "forced failover",
+            Cause::Frozen => "frozen master",
+            Cause::Partitioned => "partitioned master",
+            Cause::Superseded => "superseded master",
+            Cause::LeftBehind => "slot moved without the key",
+            Cause::Resynced => "dropped by REPLICAOF",
+            Cause::EmptyRestart => "restart without data",
+            Cause::OldFile => "restart from an old file",
+            Cause::Deleted => "deleted by a command",
+            Cause::Overtaken => "older write arrived late",
+            Cause::Unexplained => "unexplained",
+        }
     }
 
-    /// Returns the name in every language.
+    /// Returns the name that people read.
     pub(crate) const fn text(self) -> Localized {
         match self {
             Cause::DiedFirst => {
@@ -240,18 +254,18 @@ pub struct Ledger {
 }
 
 impl Ledger {
-    /// Returns the counts in the order of [`WRITE_COUNTS`](super::expect::WRITE_COUNTS).
-    pub(crate) fn counts(&self) -> [u64; 7] {
-        [
-            self.acked,
-            self.kept,
-            self.lost,
-            self.refused,
-            self.unknown,
-            self.unserved,
-            self.stale_reads,
-        ]
+    pub(crate) fn count(&self, what: WriteCount) -> u64 {
+        match what {
+            WriteCount::Acknowledged => self.acked,
+            WriteCount::Kept => self.kept,
+            WriteCount::Lost => self.lost,
+            WriteCount::Refused => self.refused,
+            WriteCount::Unknown => self.unknown,
+            WriteCount::Unserved => self.unserved,
+            WriteCount::StaleReads => self.stale_reads,
+        }
     }
+
     fn add(&mut self, counts: &Counts) {
         self.sent += counts.sent;
         self.acked += counts.acked;
