@@ -11,6 +11,7 @@
 
 use std::io::Read as _;
 use std::{
+    cell::Cell,
     collections::{BTreeMap, BTreeSet},
     fmt,
     path::Path,
@@ -145,35 +146,22 @@ impl Recording {
     /// finished trials.
     pub fn read(path: &Path) -> Result<Recording, RecordingError> {
         let file = path.display().to_string();
-        let fail = |what: String, help: &str| RecordingError::new(&file, what, help);
-        let io = |e: std::io::Error| {
-            fail(
-                tr!("cannot be read: {e}", "无法读取：{e}"),
-                &tr!("expected the path of a recording", "应当是录制文件的路径"),
-            )
+        let unreadable = |e: std::io::Error| {
+            RecordingError::wrong_path(&file, tr!("cannot be read: {e}", "无法读取：{e}"))
         };
-        let found = crate::files::open_input(path).map_err(io)?;
-        let meta = found.metadata().map_err(io)?;
+        let found = crate::files::open_input(path).map_err(unreadable)?;
+        let meta = found.metadata().map_err(unreadable)?;
         if meta.is_dir() {
-            return Err(fail(
-                tr!("is a directory", "这是目录"),
-                &tr!("expected the path of a recording", "应当是录制文件的路径"),
-            ));
+            return Err(RecordingError::wrong_path(&file, tr!("is a directory", "这是目录")));
         }
-        let too_big = |size: String| {
-            let limit = MAX_BYTES >> 20;
-            fail(
-                tr!("is too big for a recording ({size})", "太大，不像是录制文件（{size}）"),
-                &tr!("the limit is {limit} MiB", "上限为 {limit} MiB"),
-            )
-        };
         if meta.len() > MAX_BYTES {
-            return Err(too_big(format!("{} MiB", meta.len() >> 20)));
+            return Err(RecordingError::too_big(&file, &format!("{} MiB", meta.len() >> 20)));
         }
         let mut bytes = Vec::new();
-        found.take(MAX_BYTES + 1).read_to_end(&mut bytes).map_err(io)?;
+        found.take(MAX_BYTES + 1).read_to_end(&mut bytes).map_err(unreadable)?;
         if bytes.len() as u64 > MAX_BYTES {
-            return Err(too_big(tr!("endless or growing", "没有尽头或仍在增长")));
+            let size = tr!("endless or growing", "没有尽头或仍在增长");
+            return Err(RecordingError::too_big(&file, &size));
         }
         Recording::from_bytes(&file, &bytes)
     }
@@ -218,7 +206,7 @@ impl Recording {
                 "这是 JSON，但不是录制文件：缺少 `trials`"
             )));
         }
-        let (shape, head, params, items) = if probe.header.is_some() {
+        let (shape, head, params, outcomes) = if probe.header.is_some() {
             let doc: Document<ANY> = serde_json::from_str(text).map_err(json)?;
             (Shape::Sentinel, doc.header.unwrap_or_default(), None, doc.trials.0)
         } else if probe.scenario.is_some() {
@@ -232,14 +220,12 @@ impl Recording {
                 "这是 JSON，但不是录制文件：既没有 `scenario` 也没有 `header`"
             )));
         };
-        let total = items.len();
-        let failed: Vec<String> =
-            items.iter().filter_map(|item| item.as_ref().err().cloned()).collect();
-        let trials: Vec<Trial> = items.into_iter().flatten().collect();
+        let TrialOutcomes { finished: trials, failed } = outcomes;
         if trials.is_empty() {
             let what = match failed.first() {
                 None => tr!("has no trials", "没有任何试验"),
                 Some(why) => {
+                    let total = failed.len();
                     tr!(
                         "has no finished trial; all {total} failed, the first one with: {why}",
                         "没有完成的试验；{total} 次全部失败，第一次的原因是：{why}"
@@ -362,6 +348,17 @@ impl RecordingError {
         RecordingError { file: file.to_owned(), at: None, what, help: help.to_owned(), near: None }
     }
 
+    fn wrong_path(file: &str, what: String) -> RecordingError {
+        let help = tr!("expected the path of a recording", "应当是录制文件的路径");
+        RecordingError::new(file, what, &help)
+    }
+
+    fn too_big(file: &str, size: &str) -> RecordingError {
+        let limit = MAX_BYTES >> 20;
+        let what = tr!("is too big for a recording ({size})", "太大，不像是录制文件（{size}）");
+        RecordingError::new(file, what, &tr!("the limit is {limit} MiB", "上限为 {limit} MiB"))
+    }
+
     fn json(file: &str, text: &str, e: &serde_json::Error) -> RecordingError {
         let line = e.line();
         let column = e.column();
@@ -371,7 +368,9 @@ impl RecordingError {
         // The column points to the last byte that serde_json read.
         let before = place.get(..column.saturating_sub(1)).unwrap_or(place);
         let rest = place.get(before.len()..).unwrap_or_default();
-        let help = if ["NaN", "Infinity", "-Infinity"].iter().any(|w| {
+        let help = if let Some(help) = REJECTION_HELP.take() {
+            help.to_string()
+        } else if ["NaN", "Infinity", "-Infinity"].iter().any(|w| {
             let back = before.len().saturating_sub(w.len());
             place.get(back..).unwrap_or_default().contains(w)
         }) {
@@ -389,17 +388,28 @@ impl RecordingError {
         } else {
             tr!("from here on, it isn't valid JSON", "从这里开始不是有效的 JSON")
         };
-        let (what, help) = message.split_once(" || ").unwrap_or((message, &help));
         let tail = before.chars().skip(before.chars().count().saturating_sub(36));
         let near: String = tail.chain(rest.chars().take(24)).filter(|c| !c.is_control()).collect();
         RecordingError {
             file: file.to_owned(),
             at: Some((line, column)),
-            what: escape(&what.replace("expected f64", "expected a number")),
-            help: help.to_owned(),
+            what: escape(&message.replace("expected f64", "expected a number")),
+            help,
             near: (!near.is_empty()).then_some(near),
         }
     }
+}
+
+thread_local! {
+    /// The help for the error that [`reject`] has just made, until [`RecordingError::json`] takes
+    /// it. An error of serde_json gains a line and a column, but has room for only one sentence.
+    static REJECTION_HELP: Cell<Option<Localized>> = const { Cell::new(None) };
+}
+
+/// Makes an error that ends the parsing of a recording.
+fn reject<E: de::Error>(problem: &str, help: Localized) -> E {
+    REJECTION_HELP.set(Some(help));
+    E::custom(problem)
 }
 
 /// Makes text from a file safe to print, and truncates it to 200 characters.
@@ -495,8 +505,15 @@ fn sampling_delay(rows: &RawValue) -> Option<f64> {
     Some(stats::quantile(&gaps, 1.0)? - stats::quantile(&gaps, 0.5)?)
 }
 
-/// One entry per trial: the trial if it finished, or else its error.
-struct Items<const STRICT: bool>(Vec<Result<Trial, String>>);
+#[derive(Default)]
+struct TrialOutcomes {
+    finished: Vec<Trial>,
+    /// The recorder's error for each trial that it could not finish.
+    failed: Vec<String>,
+}
+
+/// The list of trials in a file.
+struct Items<const STRICT: bool>(TrialOutcomes);
 
 impl<'de, const STRICT: bool> Deserialize<'de> for Items<STRICT> {
     fn deserialize<D: Deserializer<'de>>(d: D) -> Result<Self, D::Error> {
@@ -510,11 +527,15 @@ impl<'de, const STRICT: bool> Deserialize<'de> for Items<STRICT> {
                 self,
                 mut seq: A,
             ) -> Result<Items<STRICT>, A::Error> {
-                let mut items = Vec::new();
+                let mut outcomes = TrialOutcomes::default();
                 while let Some(raw) = seq.next_element::<RawTrial<STRICT>>()? {
-                    items.push(raw.finish(items.len())?);
+                    let index = outcomes.finished.len() + outcomes.failed.len();
+                    match &raw.error {
+                        Some(why) => outcomes.failed.push(escape(&plain_text(why))),
+                        None => outcomes.finished.push(raw.into_trial(index)?),
+                    }
                 }
-                Ok(Items(items))
+                Ok(Items(outcomes))
             }
         }
         d.deserialize_seq(List::<STRICT>)
@@ -522,19 +543,19 @@ impl<'de, const STRICT: bool> Deserialize<'de> for Items<STRICT> {
 }
 
 impl<const STRICT: bool> RawTrial<STRICT> {
-    fn finish<E: de::Error>(self, index: usize) -> Result<Result<Trial, String>, E> {
-        if let Some(why) = self.error {
-            return Ok(Err(escape(&plain_text(&why))));
-        }
+    fn into_trial<E: de::Error>(self, index: usize) -> Result<Trial, E> {
         let Some(metrics) = self.metrics else {
-            return Err(E::custom(tr!(
-                "trial {index} has neither `metrics` nor `error` || a trial is an object with \
-                 `variant` and `metrics`",
-                "第 {index} 次试验既没有 `metrics` 也没有 `error` || 每次试验是一个包含 `variant` \
-                 和 `metrics` 的对象"
-            )));
+            let problem = tr!(
+                "trial {index} has neither `metrics` nor `error`",
+                "第 {index} 次试验既没有 `metrics` 也没有 `error`"
+            );
+            let help = localized(
+                "a trial is an object with `variant` and `metrics`",
+                "每次试验是一个包含 `variant` 和 `metrics` 的对象",
+            );
+            return Err(reject(&problem, help));
         };
-        Ok(Ok(Trial {
+        Ok(Trial {
             number: self.trial,
             variant: self.variant.unwrap_or_else(|| "default".to_owned()),
             victim: self.victim.as_deref().map(plain_text),
@@ -550,7 +571,7 @@ impl<const STRICT: bool> RawTrial<STRICT> {
             marks: self.marks_ms,
             events: self.events,
             loop_lag_ms: self.loop_lag_ms.or_else(|| sampling_delay(self.rows.as_deref()?)),
-        }))
+        })
     }
 }
 
@@ -601,11 +622,13 @@ impl<'de, const STRICT: bool> Deserialize<'de> for Metrics<STRICT> {
 
 fn wrong_metric<E: de::Error>(name: &str, what: Localized, value: &RawValue) -> E {
     let shown: String = value.get().chars().take(40).collect();
-    E::custom(tr!(
-        "metric `{}` is {what}: {shown} || a metric is a number, or null if it did not happen",
-        "指标 `{}` {what}：{shown} || 指标应当是数字，没有发生时为 null",
-        escape(name)
-    ))
+    let name = escape(name);
+    let problem = tr!("metric `{name}` is {what}: {shown}", "指标 `{name}` {what}：{shown}");
+    let help = localized(
+        "a metric is a number, or null if it did not happen",
+        "指标应当是数字，没有发生时为 null",
+    );
+    reject(&problem, help)
 }
 
 fn kind(first: Option<u8>) -> Localized {
@@ -813,6 +836,16 @@ mod tests {
             binary,
             "r.json: is not text: byte 6 is not UTF-8; a recording is JSON in UTF-8"
         );
+    }
+
+    #[test]
+    fn the_help_does_not_depend_on_the_wrong_value_or_an_earlier_error() {
+        let text = r#"{"scenario": "S1", "trials": [{"metrics": {"won": "a || b"}}]}"#;
+        let wrong = Recording::from_text("r", text).unwrap_err();
+        assert_eq!(wrong.what, r#"metric `won` is a string: "a || b""#);
+        assert_eq!(wrong.help, "a metric is a number, or null if it did not happen");
+        let next = Recording::from_text("r", "port 7000").unwrap_err();
+        assert_eq!(next.help, "from here on, it isn't valid JSON");
     }
 
     #[test]
