@@ -1,6 +1,5 @@
 //! redis-cli without `--cluster`: sends one command to one server and prints the reply.
 
-use super::connect_error;
 use super::step::{Event, Flow};
 use super::tool::Tool;
 use crate::base::{Address, Error, error};
@@ -34,8 +33,7 @@ impl Invocation {
             Invocation { addr: at, follows_redirects: false, database: 0, words: Vec::new() };
         let mut rest = words.iter().peekable();
         while let Some(option) = rest.next_if(|word| word.starts_with('-')) {
-            let missing = || super::line::unrecognized_option(option);
-            let mut value = || rest.next().ok_or_else(missing);
+            let mut value = || rest.next().ok_or_else(|| super::line::unrecognized_option(option));
             match option.as_str() {
                 "-c" => call.follows_redirects = true,
                 "-h" => match value()?.as_str() {
@@ -119,7 +117,10 @@ impl Issue {
     pub fn run(&mut self, tool: &mut Tool, cx: &mut Cx<'_>, event: Event) -> Flow {
         match event {
             Event::Go => Flow::Connect(self.node),
-            Event::Refused(error) => tool.fail(cx, connect_error(self.call.addr, error)),
+            Event::Refused(error) => {
+                tool.print_refusal(cx, self.call.addr, error);
+                Flow::Fail
+            }
             Event::Connected if self.call.database != 0 => {
                 self.phase = CommandStage::Selecting;
                 Flow::Issue(self.node, request(&["SELECT", &self.call.database.to_string()]))

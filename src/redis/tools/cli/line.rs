@@ -120,10 +120,7 @@ impl CommandLine {
         let mut rest = words.iter().peekable();
         let plain = |w: &&String| !w.starts_with('-');
         while let Some(word) = rest.next() {
-            let mut value = || {
-                let missing = || unrecognized_option(word);
-                rest.next().cloned().ok_or_else(missing)
-            };
+            let mut value = || rest.next().cloned().ok_or_else(|| unrecognized_option(word));
             match word.as_str() {
                 "--cluster" => {
                     name = Some(value()?);

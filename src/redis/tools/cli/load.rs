@@ -54,7 +54,8 @@ impl Load {
     pub fn run(&mut self, tool: &mut Tool, cx: &mut Cx<'_>, event: Event) -> Flow {
         match (self.stage, event) {
             (LoadStage::Connect, Event::Refused(error)) => {
-                tool.fail(cx, connect_error(tool.addr(self.seed), error))
+                tool.print_refusal(cx, tool.addr(self.seed), error);
+                Flow::Fail
             }
             (LoadStage::Connect, Event::Go) if tool.nodes[self.seed].conn.is_none() => {
                 Flow::Connect(self.seed)
@@ -93,7 +94,7 @@ impl Load {
                 self.connect_to_friend(tool, cx, 0)
             }
             (LoadStage::Friend(i), Event::Refused(error)) => {
-                tool.println(cx, connect_error(tool.addr(self.friends[i]), error));
+                tool.print_refusal(cx, tool.addr(self.friends[i]), error);
                 self.skip_friend(tool, cx, i)
             }
             (LoadStage::Friend(i), _) => {
@@ -195,7 +196,8 @@ impl Inspect {
             Event::Go | Event::Connected => return Flow::ask(node, "INFO"),
             Event::Refused(error) => {
                 tool.error = Some(error.to_string());
-                return tool.fail(cx, connect_error(tool.addr(node), error));
+                tool.print_refusal(cx, tool.addr(node), error);
+                return Flow::Fail;
             }
             _ => {}
         }

@@ -144,8 +144,7 @@ impl Admin {
     }
     /// Returns whether redis-cli has given up because it could not connect.
     pub fn was_refused(&self) -> bool {
-        let last = self.output().last();
-        self.exit == Some(1) && last.is_some_and(|line| line.starts_with("Could not connect"))
+        self.exit == Some(1) && self.tool.ends_with_refusal
     }
     /// Returns the redirections that `-c` has followed so far.
     pub fn redirects(&self) -> &[Redirect] {

@@ -42,6 +42,8 @@ pub(super) struct Tool {
     pub is_listening: bool,
     /// All complete lines of output so far.
     pub output: Vec<Arc<str>>,
+    /// Whether the last line of `output` reports a connection that failed.
+    pub ends_with_refusal: bool,
 }
 
 impl Tool {
@@ -165,6 +167,7 @@ impl Tool {
             let line: Arc<str> = line.into();
             self.current_line = rest.to_string();
             self.output.push(line.clone());
+            self.ends_with_refusal = false;
             let fact =
                 Fact::Printed { text: line, routine: std::mem::take(&mut self.is_routine_line) };
             let level = fact.level();
@@ -183,6 +186,12 @@ impl Tool {
     pub fn fail(&mut self, cx: &mut Cx<'_>, why: impl AsRef<str>) -> Flow {
         self.println(cx, why);
         Flow::Fail
+    }
+
+    /// Reports that a connection to `addr` has failed.
+    pub fn print_refusal(&mut self, cx: &mut Cx<'_>, addr: Addr, error: &str) {
+        self.println(cx, load::connect_error(addr, error));
+        self.ends_with_refusal = true;
     }
 
     /// Marks the current line as routine, repetitive output, so that it is traced at a lower level.
