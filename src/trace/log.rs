@@ -11,6 +11,7 @@ use std::{collections::BTreeMap, fmt, sync::Arc};
 
 use crate::base::{Hex, Release};
 
+use super::calendar::CalendarDate;
 use super::text::{Names, log_line, packet_kind};
 use super::{Event, Fact, HostId, Job, LogLevel, NodeId, wording::Writer};
 
@@ -35,9 +36,6 @@ impl fmt::Display for LogLine {
     }
 }
 
-pub(super) const MONTHS: [&str; 12] =
-    ["Jan", "Feb", "Mar", "Apr", "May", "Jun", "Jul", "Aug", "Sep", "Oct", "Nov", "Dec"];
-
 /// Microseconds since the epoch, displayed as in a Redis log: `02 Jan 2006 15:04:05.678`, in UTC.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Date(pub u64);
@@ -46,9 +44,8 @@ impl fmt::Display for Date {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let ms = self.0 / 1000 % 1000;
         let secs = self.0 / 1_000_000;
-        let (year, month, day) = civil_date(secs / 86_400);
+        let CalendarDate { year, month, day, .. } = CalendarDate::of(secs / 86_400);
         let of_day = secs % 86_400;
-        let month = MONTHS[month as usize - 1];
         write!(
             f,
             "{day:02} {month} {year} {:02}:{:02}:{:02}.{ms:03}",
@@ -59,31 +56,13 @@ impl fmt::Display for Date {
     }
 }
 
-/// Converts days since 1 January 1970 to (year, month, day), with months from 1 to 12. Internally,
-/// years start in March so that the leap day comes last, and a 400-year era has 146,097 days.
-fn civil_date(days: u64) -> (u64, u64, u64) {
-    let z = days + 719_468;
-    let era = z / 146_097;
-    let day_of_era = z % 146_097;
-    let year_of_era =
-        (day_of_era - day_of_era / 1460 + day_of_era / 36_524 - day_of_era / 146_096) / 365;
-    let day_of_year = day_of_era - (365 * year_of_era + year_of_era / 4 - year_of_era / 100);
-    let from_march = (5 * day_of_year + 2) / 153;
-    let day = day_of_year - (153 * from_march + 2) / 5 + 1;
-    let month = if from_march < 10 { from_march + 3 } else { from_march - 9 };
-    (year_of_era + era * 400 + u64::from(month <= 2), month, day)
-}
-
 /// Formats Unix seconds like C's `ctime`, in UTC and without the newline:
 /// `Mon Nov 23 09:49:26 2026`.
 pub fn ctime(secs: u64) -> String {
-    const DAYS: [&str; 7] = ["Thu", "Fri", "Sat", "Sun", "Mon", "Tue", "Wed"];
-    let day = DAYS[(secs / 86_400 % 7) as usize];
-    let (year, month, d) = civil_date(secs / 86_400);
+    let CalendarDate { year, month, day, weekday } = CalendarDate::of(secs / 86_400);
     let of_day = secs % 86_400;
-    let month = MONTHS[month as usize - 1];
     format!(
-        "{day} {month} {d:>2} {:02}:{:02}:{:02} {year}",
+        "{weekday} {month} {day:>2} {:02}:{:02}:{:02} {year}",
         of_day / 3600,
         of_day / 60 % 60,
         of_day % 60

@@ -25,6 +25,7 @@
 //! assert!(won.at > world.trace.time_zero());
 //! ```
 
+mod calendar;
 mod deprecated;
 mod digest;
 mod fact;

@@ -2,7 +2,7 @@
 
 use std::ops::Range;
 
-use crate::trace::log::MONTHS;
+use crate::trace::calendar::{CalendarDate, MONTHS, days_since_epoch};
 
 const SECOND: u64 = 1_000_000;
 const DAY: u64 = 86_400 * SECOND;
@@ -10,6 +10,9 @@ const DAY: u64 = 86_400 * SECOND;
 /// Placeholder year for timestamps that have none, as in logs up to Redis 4.0. It is a leap year
 /// and predates Redis.
 const NO_YEAR: u64 = 2000;
+/// The timestamps that are treated as having no year.
+const WITHOUT_YEAR: Range<u64> =
+    days_since_epoch(NO_YEAR, 1, 1) * DAY..days_since_epoch(NO_YEAR + 9, 1, 1) * DAY;
 
 /// Parses a timestamp into microseconds since the epoch. Supported formats are
 /// `23 Nov 2026 09:48:33.119`, the same without a year (up to Redis 4.0), ISO 8601 and milliseconds
@@ -93,13 +96,6 @@ fn since_epoch(year: u64, month: u64, day: u64) -> Option<u64> {
     is_date.then(|| days_since_epoch(year, month, day) * DAY)
 }
 
-/// Returns the number of days since 1 January 1970. Counts years from March, so that a leap day is
-/// the last day of its year.
-fn days_since_epoch(year: u64, month: u64, day: u64) -> u64 {
-    let (year, from_march) = if month > 2 { (year, month - 3) } else { (year - 1, month + 9) };
-    year * 365 + year / 4 - year / 100 + year / 400 + (153 * from_march + 2) / 5 + day - 1 - 719_468
-}
-
 /// Parses a time such as `09:48:33`, optionally with a fraction and a time zone. Returns
 /// microseconds since midnight, and ignores the time zone.
 fn time_of_day(text: &str) -> Option<u64> {
@@ -121,19 +117,12 @@ fn time_of_day(text: &str) -> Option<u64> {
 
 /// Returns whether the timestamp was logged without a year.
 pub fn is_without_year(clock: u64) -> bool {
-    (days_since_epoch(NO_YEAR, 1, 1) * DAY..days_since_epoch(NO_YEAR + 9, 1, 1) * DAY)
-        .contains(&clock)
+    WITHOUT_YEAR.contains(&clock)
 }
 
 /// Returns the year, if the timestamp had one.
 pub fn year(clock: u64) -> Option<u64> {
-    let about = 1970 + clock / DAY * 400 / 146_097;
-    let year = if clock < days_since_epoch(about, 1, 1) * DAY { about - 1 } else { about };
-    (!is_without_year(clock)).then_some(if clock < days_since_epoch(year + 1, 1, 1) * DAY {
-        year
-    } else {
-        year + 1
-    })
+    (!is_without_year(clock)).then(|| CalendarDate::of(clock / DAY).year)
 }
 
 /// Infers the year for timestamps that lack one. A large jump backwards is treated as a rollover
@@ -155,7 +144,7 @@ impl Years {
         if !is_without_year(clock) {
             return clock;
         }
-        let of_year = clock - days_since_epoch(NO_YEAR, 1, 1) * DAY;
+        let of_year = clock - WITHOUT_YEAR.start;
         let full = in_year(of_year, self.year);
         if full + 180 * DAY < self.last {
             self.year += 1;
