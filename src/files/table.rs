@@ -9,7 +9,7 @@ use std::io::{self, BufRead};
 use memchr::{memchr, memchr_iter, memchr3, memrchr};
 
 use super::{decode_lossy, lookalike};
-use crate::base::{Localized, localized, tr};
+use crate::base::{Error, Localized, error, localized, tr};
 
 /// Maximum length of a row in bytes. A spreadsheet allows 32,767 characters per cell.
 pub const MAX_ROW_BYTES: usize = 16 << 20;
@@ -425,47 +425,48 @@ pub(crate) fn normalized_name(cell: &str) -> String {
 pub fn whole_number(cell: &[u8]) -> Result<u64, String> {
     let typed = decode_lossy(cell);
     parse_plain_number(lookalike::plain(&typed).trim())
-        .map_err(|why| lookalike::with_fix(why, &typed))
+        .map_err(|why| lookalike::with_fix(why.into(), &typed))
 }
 
-fn parse_plain_number(text: &str) -> Result<u64, String> {
+fn parse_plain_number(text: &str) -> Result<u64, Error> {
     if let Ok(number) = text.parse() {
         return Ok(number);
     }
-    let no_number = || {
-        let rounded = text.starts_with(|c: char| c.is_ascii_digit()) && text.contains(['E', 'e']);
-        let text = text.escape_debug();
-        if rounded {
-            return tr!(
-                "'{text}' should be a whole number: a spreadsheet has rounded it, so give its \
-                 column a plain format",
-                "'{text}' 应为整数：它被电子表格舍入了，请把这一列设为普通数字格式"
-            );
-        }
-        tr!("'{text}' should be a whole number", "'{text}' 应为整数")
-    };
-    let zeros = |part: &str| matches!(part, "0" | "00");
-    let fraction = text.rsplit_once(['.', ',']).filter(|(_, part)| zeros(part));
+    let fraction = text.rsplit_once(['.', ',']).filter(|(_, part)| matches!(*part, "0" | "00"));
     let whole = fraction.map_or(text, |(whole, _)| whole);
     let Some(mark) = whole.chars().find(|c| !c.is_ascii_digit()) else {
-        return whole.parse().map_err(|_| no_number());
+        return whole.parse().map_err(|_| not_a_whole_number(text));
     };
     let mut groups = whole.split(mark);
     let first = groups.next().unwrap_or("");
-    let three = |group: &str| group.len() == 3 && group.bytes().all(|b| b.is_ascii_digit());
+    let has_three_digits =
+        |group: &str| group.len() == 3 && group.bytes().all(|b| b.is_ascii_digit());
     let known = matches!(mark, ' ' | '\'' | '.' | ',');
-    if !known || !(1..=3).contains(&first.len()) || !groups.all(three) {
-        return Err(no_number());
+    if !known || !(1..=3).contains(&first.len()) || !groups.all(has_three_digits) {
+        return Err(not_a_whole_number(text));
     }
     if matches!(mark, '.' | ',') && fraction.is_none() && whole.matches(mark).count() == 1 {
         let digits = whole.replace(mark, "");
-        return Err(tr!(
+        return Err(error!(
             "'{whole}' could be {digits}, or {first} and a fraction: write it without the \
              separator",
             "'{whole}' 既可能是 {digits}，也可能是整数部分为 {first} 的小数，请去掉分隔符"
         ));
     }
-    whole.replace(mark, "").parse().map_err(|_| no_number())
+    whole.replace(mark, "").parse().map_err(|_| not_a_whole_number(text))
+}
+
+fn not_a_whole_number(text: &str) -> Error {
+    let is_rounded = text.starts_with(|c: char| c.is_ascii_digit()) && text.contains(['E', 'e']);
+    let text = text.escape_debug();
+    if is_rounded {
+        return error!(
+            "'{text}' should be a whole number: a spreadsheet has rounded it, so give its \
+             column a plain format",
+            "'{text}' 应为整数：它被电子表格舍入了，请把这一列设为普通数字格式"
+        );
+    }
+    error!("'{text}' should be a whole number", "'{text}' 应为整数")
 }
 
 #[cfg(test)]

@@ -3,7 +3,7 @@
 
 use std::net::{Ipv4Addr, Ipv6Addr};
 
-use crate::base::{Dur, Localized, localized, tr};
+use crate::base::{Dur, Error, Localized, error, localized, tr};
 use crate::resp::integer;
 
 /// The type of a directive's value.
@@ -127,7 +127,7 @@ impl Kind {
 
     /// Converts a duration such as `5s` to the number that a directive in milliseconds or seconds
     /// takes. Returns any other value as it is. Only scenarios allow this; Redis does not.
-    pub(crate) fn duration_to_number(self, value: &str) -> Result<String, String> {
+    pub(crate) fn duration_to_number(self, value: &str) -> Result<String, Error> {
         let (Kind::Number(number), Ok(time)) = (self, Dur::parse(value)) else {
             return Ok(value.into());
         };
@@ -137,7 +137,7 @@ impl Kind {
                 Ok((time.0 / 1_000_000).to_string())
             }
             Unit::Seconds => {
-                Err(tr!("`{value}` is not a whole number of seconds", "`{value}` 不是整数秒"))
+                Err(error!("`{value}` is not a whole number of seconds", "`{value}` 不是整数秒"))
             }
             _ => Ok(value.into()),
         }

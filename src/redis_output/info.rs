@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use super::{TextError, split_lines};
+use super::{Line, TextError, split_lines};
 
 /// A section of INFO: its title and its `name:value` lines, in order.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -73,7 +73,7 @@ pub fn parse_cluster_info(text: impl AsRef<[u8]>) -> Result<ClusterInfo, TextErr
         let Some((name, value)) = line.text.split_once(':') else {
             return Err(line.error_at(line.text, "not 'name:value'"));
         };
-        if found.set_field(name, value).map_err(|why| line.error_at(value, why))? {
+        if found.set_field(&line, name, value)? {
             known.push(line);
         }
     }
@@ -92,7 +92,7 @@ pub fn parse_cluster_info(text: impl AsRef<[u8]>) -> Result<ClusterInfo, TextErr
             Err(last.error(last.text.len(), 0, format!("expected '{missing}' after this")))
         }
         (Some(_), None) => {
-            let nothing = super::Line { number: 1, start: 0, text: "" };
+            let nothing = Line { number: 1, start: 0, text: "" };
             Err(nothing.error(0, 0, "no field of CLUSTER INFO"))
         }
         _ => Ok(found),
@@ -100,18 +100,18 @@ pub fn parse_cluster_info(text: impl AsRef<[u8]>) -> Result<ClusterInfo, TextErr
 }
 
 impl ClusterInfo {
-    /// Stores a field. Returns `false` if the field does not exist in Redis 7.0.15.
-    fn set_field(&mut self, name: &str, value: &str) -> Result<bool, &'static str> {
+    /// Stores the field of a line. Returns `false` if it does not exist in Redis 7.0.15.
+    fn set_field(&mut self, line: &Line<'_>, name: &str, value: &str) -> Result<bool, TextError> {
         if name == "cluster_state" {
             self.state_ok = match value {
                 "ok" => true,
                 "fail" => false,
-                _ => return Err("not a state: ok or fail"),
+                _ => return Err(line.error_at(value, "not a state: ok or fail")),
             };
             return Ok(true);
         }
-        let number = || value.parse::<u64>().map_err(|_| "not a number");
-        let small = || value.parse::<u32>().map_err(|_| "not a number");
+        let number = || value.parse::<u64>().map_err(|_| line.error_at(value, "not a number"));
+        let small = || value.parse::<u32>().map_err(|_| line.error_at(value, "not a number"));
         match name {
             "cluster_slots_assigned" => self.slots_assigned = small()?,
             "cluster_slots_ok" => self.slots_ok = small()?,

@@ -43,7 +43,7 @@ impl NodeFolder {
             let path = folder.path_of(&conf.cluster_config_file);
             if let Some(text) = read(&path)?.filter(|text| !text.is_empty()) {
                 let image = NodesImage::read(&text, names)
-                    .map_err(|why| Error::from(why).at(path.display()))?;
+                    .map_err(|why| Error::new(why.to_string()).at(path.display()))?;
                 disk.nodes_conf = Some(NodesFile::Image(Arc::new(image)));
             }
         }
@@ -74,15 +74,14 @@ impl NodeFolder {
     /// Returns whether `words` is a SENTINEL SET command that names a missing or non-executable
     /// script.
     pub fn lacks_script(&self, words: &[Bytes]) -> bool {
-        let is = |word: &Bytes, name: &str| word.eq_ignore_ascii_case(name.as_bytes());
-        let names_script = |pair: &[Bytes]| {
-            is(&pair[0], "notification-script") || is(&pair[0], "client-reconfig-script")
-        };
-        let lacks = |pair: &[Bytes]| {
-            names_script(pair)
-                && !can_be_executed(&self.path_of(&String::from_utf8_lossy(&pair[1])))
-        };
-        words.first().is_some_and(|word| is(word, "sentinel")) && words.windows(2).any(lacks)
+        if !words.first().is_some_and(|word| word.eq_ignore_ascii_case(b"sentinel")) {
+            return false;
+        }
+        words.windows(2).any(|pair| {
+            let names_script = pair[0].eq_ignore_ascii_case(b"notification-script")
+                || pair[0].eq_ignore_ascii_case(b"client-reconfig-script");
+            names_script && !can_be_executed(&self.path_of(&String::from_utf8_lossy(&pair[1])))
+        })
     }
 
     fn path_of(&self, name: &str) -> PathBuf {

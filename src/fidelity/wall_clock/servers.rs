@@ -243,9 +243,9 @@ impl ChildProcess {
         let _ = self.0.wait();
     }
 
-    fn signal(&self, signal: Signal) -> Result<(), String> {
+    fn signal(&self, signal: Signal) -> std::io::Result<()> {
         // The pid can't have been reused, because the process has not been reaped.
-        process::signal(self.0.id(), signal).map_err(|e| e.to_string())
+        process::signal(self.0.id(), signal)
     }
 }
 
@@ -455,18 +455,22 @@ impl Servers {
     /// # Errors
     /// If reading fails.
     pub fn logs(&self) -> Result<Vec<Log>, String> {
-        let one = |n: &RealNode| {
-            let path = n.home.join("redis.log");
-            let mut bytes = Vec::new();
-            if path.exists() {
-                let fail = |e: std::io::Error| path_error(&path, &e);
-                let file = File::open(&path).map_err(fail)?;
-                file.take(MAX_LOG_BYTES).read_to_end(&mut bytes).map_err(fail)?;
+        let mut logs = Vec::new();
+        for node in &self.nodes {
+            let path = node.home.join("redis.log");
+            if !path.exists() {
+                continue;
             }
-            Ok(Log { name: n.name.clone(), text: String::from_utf8_lossy(&bytes).into_owned() })
-        };
-        let all: Result<Vec<Log>, String> = self.nodes.iter().map(one).collect();
-        Ok(all?.into_iter().filter(|log| !log.text.is_empty()).collect())
+            let mut bytes = Vec::new();
+            File::open(&path)
+                .and_then(|file| file.take(MAX_LOG_BYTES).read_to_end(&mut bytes))
+                .map_err(|e| path_error(&path, &e))?;
+            if !bytes.is_empty() {
+                let text = String::from_utf8_lossy(&bytes).into_owned();
+                logs.push(Log { name: node.name.clone(), text });
+            }
+        }
+        Ok(logs)
     }
 }
 

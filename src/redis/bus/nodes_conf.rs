@@ -19,6 +19,19 @@ use crate::trace::{Fact, NodeId};
 /// Slots being migrated or imported, each paired with its target or source node.
 pub type OpenList = Vec<(u16, NodeId)>;
 
+/// Why a nodes.conf cannot be loaded.
+#[derive(Debug, thiserror::Error)]
+#[non_exhaustive]
+pub enum NodesConfError {
+    #[error("{}", .0.iter().map(ToString::to_string).collect::<Vec<_>>().join("\n"))]
+    InvalidLines(Vec<redis_output::TextError>),
+    /// The message of [`redis_output::NodesText::check_loadable`].
+    #[error("{0}")]
+    NotLoadable(String),
+    #[error("{0} is not a node id: it must consist of 40 hexadecimal digits")]
+    InvalidId(redis_output::NodeName),
+}
+
 /// One node line of the file.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct NodeLine {
@@ -124,20 +137,15 @@ impl NodesImage {
     /// Parses a nodes.conf written by a simulated or real server.
     ///
     /// # Errors
-    /// Returns all errors in the file, one per line.
+    /// If the file has invalid lines or ids, or not exactly one line of the node itself.
     ///
     /// redis: clusterLoadConfig @7.0.15
-    pub fn read(file: &[u8], names: &mut Registry) -> Result<NodesImage, String> {
-        let lines = |all: Vec<redis_output::TextError>| {
-            all.iter().map(|e| e.to_string()).collect::<Vec<_>>().join("\n")
-        };
-        let found = parse_nodes(file).map_err(lines)?;
-        found.check_loadable()?;
+    pub fn read(file: &[u8], names: &mut Registry) -> Result<NodesImage, NodesConfError> {
+        let found = parse_nodes(file).map_err(NodesConfError::InvalidLines)?;
+        found.check_loadable().map_err(NodesConfError::NotLoadable)?;
         let mut node = |name: redis_output::NodeName| match NodeName::from_hex(name.as_str()) {
             Some(name) => Ok(names.node(name)),
-            None => {
-                Err(format!("{name} is not a node id: it must consist of 40 hexadecimal digits"))
-            }
+            None => Err(NodesConfError::InvalidId(name)),
         };
         let mut image = NodesImage::default();
         let mut ids = Vec::new();
@@ -378,7 +386,7 @@ mod tests {
         let image = NodesImage::read(later.as_bytes(), &mut names).unwrap();
         assert_eq!(image.text(&names), later);
         let nobody = NodesImage::read(FILE.replace("myself,", "").as_bytes(), &mut names);
-        assert_eq!(nobody.unwrap_err(), "no line has the flag 'myself'");
+        assert_eq!(nobody.unwrap_err().to_string(), "no line has the flag 'myself'");
     }
 
     proptest! {
@@ -391,7 +399,7 @@ mod tests {
                     let again = NodesImage::read(text.as_bytes(), &mut names).unwrap();
                     prop_assert_eq!(again.text(&names), text);
                 }
-                Err(mistakes) => prop_assert!(!mistakes.is_empty()),
+                Err(mistakes) => prop_assert!(!mistakes.to_string().is_empty()),
             }
         }
     }

@@ -9,7 +9,7 @@ use std::fmt::Write as _;
 use std::net::Ipv6Addr;
 use std::sync::Arc;
 
-use crate::base::{Address, Dur, NodeTime, tr};
+use crate::base::{Address, Bilingual, Dur, NodeTime, text};
 use crate::redis::request::Command;
 use crate::redis::{Addr, Cx, Input, Message, Timer};
 use crate::resp::{quote_if_odd, split_args};
@@ -63,11 +63,11 @@ impl Session {
     ///
     /// # Errors
     /// Returns the line number of the first invalid line and an error message.
-    pub fn read(text: &str) -> Result<Session, (usize, String)> {
+    pub(crate) fn read(text: &str) -> Result<Session, (usize, Bilingual)> {
         if text.lines().next().map(str::trim_end) != Some(HEADER) {
             return Err((
                 1,
-                tr!(
+                text!(
                     "a recorded session must begin with `{HEADER}`",
                     "录制的会话必须以 `{HEADER}` 开头"
                 ),
@@ -82,7 +82,7 @@ impl Session {
             let action = parse_action(line).ok_or_else(|| {
                 (
                     i + 1,
-                    tr!(
+                    text!(
                         "expected a line such as `12.345678 3 > SET key value`",
                         "这一行应写成 `12.345678 3 > SET key value` 这样"
                     ),
@@ -91,7 +91,7 @@ impl Session {
             if all.last().is_some_and(|last| last.at > action.at) {
                 return Err((
                     i + 1,
-                    tr!("the time is earlier than in the line before", "时间比上一行还早"),
+                    text!("the time is earlier than in the line before", "时间比上一行还早"),
                 ));
             }
             all.push(action);
@@ -254,10 +254,9 @@ mod tests {
         assert_eq!((session.0.len(), session.text().as_str()), (4, text));
         let wrong =
             |line: &str| Session::read(&format!("{HEADER}\n2.000000 1 -\n{line}\n")).unwrap_err();
-        assert_eq!(
-            wrong("1.000000 1 -"),
-            (3, "the time is earlier than in the line before".into())
-        );
+        let (line, problem) = wrong("1.000000 1 -");
+        assert_eq!(line, 3);
+        assert_eq!(problem.to_string(), "the time is earlier than in the line before");
         for line in [
             "3.0 1 -",
             "3.000000 1 > ",
