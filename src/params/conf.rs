@@ -1,9 +1,10 @@
 //! Parses redis.conf and sentinel.conf, and reports all errors with their positions.
 
+use std::ops::RangeInclusive;
 use std::{fmt, ops::Range};
 
 use super::effect::{self, ignored_sentinel_option, ignored_setting};
-use super::sentinel::{self, LINES, Mistake, SentinelConf, SentinelLine};
+use super::sentinel::{self, LINES, LineMistake, SentinelConf, SentinelLine};
 use super::{
     Config, DIRECTIVES, Directive, Kind, LATER, Source, did_you_mean, directive, later, nearest,
 };
@@ -200,15 +201,25 @@ impl fmt::Display for ConfError {
 const DEPRECATED: [&str; 3] =
     ["list-max-ziplist-entries", "list-max-ziplist-value", "lua-replicate-commands"];
 
-/// Directives with special parsing: (name, minimum arguments, maximum arguments, why it is not
-/// modelled).
-const SPECIAL: [(&str, usize, usize, Option<&str>); 5] = [
-    ("include", 1, 1, Some(effect::NO_INCLUDE.en)),
-    ("rename-command", 2, 2, None),
-    ("user", 1, usize::MAX, Some(effect::SOME_USERS.en)),
-    ("role", 1, usize::MAX, Some(effect::NO_ROLES.en)),
-    ("loadmodule", 1, usize::MAX, Some(effect::NO_MODULES.en)),
+/// A directive that is not in the table, because Redis parses it separately.
+struct Special {
+    name: &'static str,
+    arguments: RangeInclusive<usize>,
+    why_unmodelled: Option<&'static str>,
+}
+
+static SPECIAL: [Special; 5] = [
+    Special { name: "include", arguments: 1..=1, why_unmodelled: Some(effect::NO_INCLUDE.en) },
+    Special { name: "rename-command", arguments: 2..=2, why_unmodelled: None },
+    Special { name: "user", arguments: ONE_OR_MORE, why_unmodelled: Some(effect::SOME_USERS.en) },
+    Special { name: "role", arguments: ONE_OR_MORE, why_unmodelled: Some(effect::NO_ROLES.en) },
+    Special {
+        name: "loadmodule",
+        arguments: ONE_OR_MORE,
+        why_unmodelled: Some(effect::NO_MODULES.en),
+    },
 ];
+const ONE_OR_MORE: RangeInclusive<usize> = 1..=usize::MAX;
 
 /// Setting name prefixes of the modules that ship with Redis 8. Settings of other modules contain a
 /// dot.
@@ -323,7 +334,7 @@ impl<'a> ConfReader<'a> {
             if let Some(ignored) = ignored_sentinel_option(&values[0]) {
                 self.note_unmodelled(&ignored.name, line, ignored.why);
             }
-        } else if let Err((place, message, help)) =
+        } else if let Err(LineMistake { place, message, help }) =
             self.parse_special(&name, &values, name_place, place)
         {
             let nearest = nearest(name.trim_end_matches([':', '=']), suggestible_names());
@@ -344,36 +355,42 @@ impl<'a> ConfReader<'a> {
         values: &[String],
         name_place: Place,
         place: Place,
-    ) -> Result<(), Mistake> {
+    ) -> Result<(), LineMistake> {
         const BAD: &str = "Bad directive or wrong number of arguments";
         let of_module = is_module_setting(name);
-        let why = match SPECIAL.iter().find(|special| special.0 == name) {
-            Some(&(_, min, max, why)) if (min..=max).contains(&values.len()) => {
-                let Some(why) = why else { return Ok(()) };
+        let why = match SPECIAL.iter().find(|special| special.name == name) {
+            Some(special) if special.arguments.contains(&values.len()) => {
+                let Some(why) = special.why_unmodelled else { return Ok(()) };
                 why
             }
-            Some(&(_, min, max, _)) => {
-                return Err((place, BAD, Some(arity_help(name, min, max))));
+            Some(Special { arguments, .. }) => {
+                let help = arity_help(name, *arguments.start(), *arguments.end());
+                return Err(LineMistake { place, message: BAD, help: Some(help) });
             }
             None if DEPRECATED.contains(&name) && values.len() == 1 => effect::OBSOLETE.en,
             None if DEPRECATED.contains(&name) => {
-                return Err((place, BAD, Some(arity_help(name, 1, 1))));
+                return Err(LineMistake {
+                    place,
+                    message: BAD,
+                    help: Some(arity_help(name, 1, 1)),
+                });
             }
             None if of_module && values.is_empty() => {
-                return Err((name_place, "Module config specified without value", None));
+                let message = "Module config specified without value";
+                return Err(LineMistake { place: name_place, message, help: None });
             }
             None if of_module => effect::NO_MODULES.en,
             None if name == "sentinel" && values.is_empty() => effect::SENTINEL_MODE.en,
             None if name == "sentinel" => {
                 let help =
                     tr!("this line belongs in sentinel.conf", "这一行应写在 sentinel.conf 中");
-                return Err((
-                    name_place,
-                    "sentinel directive while not in sentinel mode",
-                    Some(help),
-                ));
+                let message = "sentinel directive while not in sentinel mode";
+                return Err(LineMistake { place: name_place, message, help: Some(help) });
             }
-            None => return Err((name_place, BAD, line_number_help(name))),
+            None => {
+                let help = line_number_help(name);
+                return Err(LineMistake { place: name_place, message: BAD, help });
+            }
         };
         self.note_unmodelled(name, place.line, why);
         Ok(())
@@ -409,9 +426,9 @@ impl<'a> ConfReader<'a> {
             }
         }
         mistakes.truncate(MAX_CONF_ERRORS.saturating_sub(self.errors.len()));
-        for (place, message, help) in mistakes {
+        for LineMistake { place, message, help } in mistakes {
             let word = String::from_utf8_lossy(&self.text[place.start..place.start + place.len]);
-            let name = nearest(&word, LINES.iter().map(|line| line.0));
+            let name = nearest(&word, LINES.iter().map(|line| line.name));
             let error = self.fail_like_redis(place, message);
             if help.is_none() {
                 error.nearest = name;
@@ -565,9 +582,11 @@ const MAX_QUOTED: usize = 120;
 /// Returns the names that an error message may suggest.
 fn suggestible_names() -> impl Iterator<Item = &'static str> {
     let table = DIRECTIVES.iter().flat_map(|d| [Some(d.name), d.alias]).flatten();
-    let later =
-        LATER.iter().map(|later| later.name).chain(super::later::NEW_NAMES.iter().map(|row| row.0));
-    table.chain(SPECIAL.iter().map(|special| special.0)).chain(later)
+    let later = LATER
+        .iter()
+        .map(|later| later.name)
+        .chain(super::later::NEW_NAMES.iter().map(|row| row.name));
+    table.chain(SPECIAL.iter().map(|special| special.name)).chain(later)
 }
 
 #[cfg(test)]

@@ -1,7 +1,7 @@
 //! Decides which settings have no effect in the simulator, and words the note about them. Every
 //! place that accepts a directive uses this module.
 
-use super::later::NEW_VALUES;
+use super::later::{NEW_VALUES, NewValue};
 use super::{Later, Unmodelled, directive, later};
 use crate::base::Lang;
 use crate::base::{Localized, localized, tr};
@@ -60,9 +60,9 @@ pub(crate) fn ignored_setting(name: &str, value: &str) -> Option<Unmodelled> {
     if known.name == "maxmemory-policy" && !value.eq_ignore_ascii_case("noeviction") {
         return Some(Unmodelled { name, line: 0, why: NO_EVICTION.en });
     }
-    for &(of, word, _, substitute) in NEW_VALUES {
+    for &NewValue { directive: of, value: word, substitute, .. } in NEW_VALUES {
         let is_given = value.split(' ').any(|given| given.eq_ignore_ascii_case(word));
-        if of == known.name && is_given && (substitute.is_empty() || substitute == known.default) {
+        if of == known.name && is_given && substitute.is_none_or(|used| used == known.default) {
             return Some(Unmodelled { name: format!("{name} {word}"), line: 0, why: NOT_MODELLED });
         }
     }

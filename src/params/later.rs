@@ -234,35 +234,70 @@ later! {
     }
 }
 
-/// Directives of Redis 7.0.15 that were renamed later. Each row has the new name, the old name, and
-/// the first releases with the new name.
-pub(super) const NEW_NAMES: &[(&str, &str, &str)] = &[
-    ("aof-rewrite-cpulist", "aof_rewrite_cpulist", "Redis 7.4, Valkey 8.0"),
-    ("bgsave-cpulist", "bgsave_cpulist", "Redis 7.4, Valkey 8.0"),
-    ("bio-cpulist", "bio_cpulist", "Redis 7.4, Valkey 8.0"),
-    ("server-cpulist", "server_cpulist", "Redis 7.4, Valkey 8.0"),
-    ("primaryauth", "masterauth", "Valkey 8.0"),
-    ("primaryuser", "masteruser", "Valkey 8.0"),
-    ("commandlog-execution-slower-than", "slowlog-log-slower-than", "Valkey 8.1"),
-    ("commandlog-slow-execution-max-len", "slowlog-max-len", "Valkey 8.1"),
+/// A later name for a directive of Redis 7.0.15.
+pub(super) struct NewName {
+    pub name: &'static str,
+    pub old: &'static str,
+    /// The first releases with the new name.
+    pub since: &'static str,
+}
+
+pub(super) const NEW_NAMES: &[NewName] = &[
+    NewName {
+        name: "aof-rewrite-cpulist",
+        old: "aof_rewrite_cpulist",
+        since: "Redis 7.4, Valkey 8.0",
+    },
+    NewName { name: "bgsave-cpulist", old: "bgsave_cpulist", since: "Redis 7.4, Valkey 8.0" },
+    NewName { name: "bio-cpulist", old: "bio_cpulist", since: "Redis 7.4, Valkey 8.0" },
+    NewName { name: "server-cpulist", old: "server_cpulist", since: "Redis 7.4, Valkey 8.0" },
+    NewName { name: "primaryauth", old: "masterauth", since: "Valkey 8.0" },
+    NewName { name: "primaryuser", old: "masteruser", since: "Valkey 8.0" },
+    NewName {
+        name: "commandlog-execution-slower-than",
+        old: "slowlog-log-slower-than",
+        since: "Valkey 8.1",
+    },
+    NewName {
+        name: "commandlog-slow-execution-max-len",
+        old: "slowlog-max-len",
+        since: "Valkey 8.1",
+    },
 ];
 
-/// New values for existing directives: (directive, new value, first release that accepts it,
-/// substitute that the simulator uses). An empty substitute means that the new value is ignored.
-pub(super) const NEW_VALUES: &[(&str, &str, &str, &str)] = &[
-    ("cluster-replica-no-failover", "if-empty", "Valkey 9.2", "no"),
-    ("loglevel", "nothing", "Redis 7.2", "nothing"),
-    ("maxmemory-policy", "allkeys-lrm", "Redis 8.6", "allkeys-lru"),
-    ("maxmemory-policy", "volatile-lrm", "Redis 8.6", "volatile-lru"),
-    ("rdbcompression", "lz4", "Valkey 9.2", "yes"),
-    ("rdbcompression", "lzf", "Valkey 9.2", "yes"),
-    ("rdbcompression", "zstd", "Valkey 9.2", "yes"),
-    ("repl-diskless-load", "flushdb", "Redis 8.6", "flush-before-load"),
-    ("repl-diskless-load", "flush-before-load", "Valkey 8.1", "flush-before-load"),
-    ("shutdown-on-sigint", "failover", "Valkey 9.0", ""),
-    ("shutdown-on-sigint", "safe", "Valkey 9.0", ""),
-    ("shutdown-on-sigterm", "failover", "Valkey 9.0", "failover"),
-    ("shutdown-on-sigterm", "safe", "Valkey 9.0", ""),
+/// A later value of a directive of Redis 7.0.15.
+pub(super) struct NewValue {
+    pub directive: &'static str,
+    pub value: &'static str,
+    /// The first release that accepts the value.
+    pub since: &'static str,
+    /// The value that the simulator uses instead. `None` if it ignores the new value.
+    pub substitute: Option<&'static str>,
+}
+
+const fn new_value(
+    directive: &'static str,
+    value: &'static str,
+    since: &'static str,
+    substitute: Option<&'static str>,
+) -> NewValue {
+    NewValue { directive, value, since, substitute }
+}
+
+pub(super) const NEW_VALUES: &[NewValue] = &[
+    new_value("cluster-replica-no-failover", "if-empty", "Valkey 9.2", Some("no")),
+    new_value("loglevel", "nothing", "Redis 7.2", Some("nothing")),
+    new_value("maxmemory-policy", "allkeys-lrm", "Redis 8.6", Some("allkeys-lru")),
+    new_value("maxmemory-policy", "volatile-lrm", "Redis 8.6", Some("volatile-lru")),
+    new_value("rdbcompression", "lz4", "Valkey 9.2", Some("yes")),
+    new_value("rdbcompression", "lzf", "Valkey 9.2", Some("yes")),
+    new_value("rdbcompression", "zstd", "Valkey 9.2", Some("yes")),
+    new_value("repl-diskless-load", "flushdb", "Redis 8.6", Some("flush-before-load")),
+    new_value("repl-diskless-load", "flush-before-load", "Valkey 8.1", Some("flush-before-load")),
+    new_value("shutdown-on-sigint", "failover", "Valkey 9.0", None),
+    new_value("shutdown-on-sigint", "safe", "Valkey 9.0", None),
+    new_value("shutdown-on-sigterm", "failover", "Valkey 9.0", Some("failover")),
+    new_value("shutdown-on-sigterm", "safe", "Valkey 9.0", None),
 ];
 
 /// New `notify-keyspace-events` letters, each with the release that added them. The simulator
@@ -278,26 +313,33 @@ pub(super) fn remove_later_values(
     words: &mut Vec<&str>,
     release: Option<Release>,
 ) -> Option<&'static str> {
-    let meaning = |word: &str| {
-        let mut rows = NEW_VALUES
-            .iter()
-            .filter(|row| row.0 == directive && release.is_none_or(|r| r.has(row.2)));
-        rows.find(|row| row.1.eq_ignore_ascii_case(word)).map(|row| row.3)
+    let row_of = |word: &str| {
+        NEW_VALUES.iter().find(|row| {
+            row.directive == directive
+                && release.is_none_or(|release| release.has(row.since))
+                && row.value.eq_ignore_ascii_case(word)
+        })
     };
-    let known = words.iter().filter_map(|word| meaning(word)).find(|meaning| !meaning.is_empty());
-    words.retain(|word| meaning(word).is_none());
-    known
+    let substitute = words.iter().find_map(|word| row_of(word)?.substitute);
+    words.retain(|word| row_of(word).is_none());
+    substitute
 }
 
-/// Changed defaults: directive, first release, new default.
-pub(super) const NEW_DEFAULTS: &[(&str, &str, &str)] = &[
-    ("hide-user-data-from-log", "Valkey 8.0", "yes"),
-    ("lazyfree-lazy-eviction", "Valkey 8.0", "yes"),
-    ("lazyfree-lazy-expire", "Valkey 8.0", "yes"),
-    ("lazyfree-lazy-server-del", "Valkey 8.0", "yes"),
-    ("lazyfree-lazy-user-del", "Valkey 8.0", "yes"),
-    ("lazyfree-lazy-user-flush", "Valkey 8.0", "yes"),
-    ("syslog-ident", "Valkey 8.0", "valkey"),
+/// A default that a later release has changed.
+pub(super) struct NewDefault {
+    pub directive: &'static str,
+    pub since: &'static str,
+    pub value: &'static str,
+}
+
+pub(super) const NEW_DEFAULTS: &[NewDefault] = &[
+    NewDefault { directive: "hide-user-data-from-log", since: "Valkey 8.0", value: "yes" },
+    NewDefault { directive: "lazyfree-lazy-eviction", since: "Valkey 8.0", value: "yes" },
+    NewDefault { directive: "lazyfree-lazy-expire", since: "Valkey 8.0", value: "yes" },
+    NewDefault { directive: "lazyfree-lazy-server-del", since: "Valkey 8.0", value: "yes" },
+    NewDefault { directive: "lazyfree-lazy-user-del", since: "Valkey 8.0", value: "yes" },
+    NewDefault { directive: "lazyfree-lazy-user-flush", since: "Valkey 8.0", value: "yes" },
+    NewDefault { directive: "syslog-ident", since: "Valkey 8.0", value: "valkey" },
 ];
 
 /// Directives that were added in Redis 7.0, separated by spaces.

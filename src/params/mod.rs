@@ -127,7 +127,7 @@ pub(crate) fn all_names() -> Vec<(&'static str, &'static Directive)> {
     names.extend(
         later::NEW_NAMES
             .iter()
-            .filter_map(|row| Some((row.0, directive_at(directive_index(row.0)?)))),
+            .filter_map(|row| Some((row.name, directive_at(directive_index(row.name)?)))),
     );
     names
 }
@@ -172,7 +172,7 @@ impl Config {
         if words.is_empty() || !words.len().is_multiple_of(2) {
             return Err(SetError::Syntax);
         }
-        let mut found: Vec<(usize, &'static str, &str)> = Vec::new();
+        let mut found: Vec<Assignment<'_>> = Vec::new();
         for pair in words.chunks_exact(2) {
             let name = &pair[0];
             let value = &pair[1];
@@ -189,14 +189,14 @@ impl Config {
             if context.loading && directive.is_denied_while_loading() {
                 return Err(SetError::Loading);
             }
-            if found.iter().any(|&(_, other, _)| other == canonical) {
+            if found.iter().any(|other| other.canonical == canonical) {
                 return refuse("duplicate parameter");
             }
-            found.push((index, canonical, value));
+            found.push(Assignment { index, canonical, value });
         }
         let mut next = self.clone();
         let mut changed = Vec::new();
-        for (index, canonical, value) in found {
+        for Assignment { index, canonical, value } in found {
             let directive = directive_at(index);
             let mut words: Vec<&str> = if !directive.kind.takes_many() {
                 vec![value]
@@ -395,9 +395,10 @@ impl Config {
     /// [`set_default`](Config::set_default).
     fn release_default(&self, index: usize) -> &'static str {
         let directive = directive_at(index);
-        let changed =
-            |row: &&(&str, &str, &str)| row.0 == directive.name && self.release.has(row.1);
-        later::NEW_DEFAULTS.iter().find(changed).map_or(directive.default, |row| row.2)
+        later::NEW_DEFAULTS
+            .iter()
+            .find(|row| row.directive == directive.name && self.release.has(row.since))
+            .map_or(directive.default, |row| row.value)
     }
 
     /// Returns whether the server's release recognises the directive. See [`adapt`](Config::adapt).
@@ -415,8 +416,11 @@ impl Config {
         let release = self.release;
         let later = later::NEW_NAMES
             .iter()
-            .filter(move |row| row.1 == directive.name && release.has(row.2));
-        [Some(directive.name), directive.alias].into_iter().flatten().chain(later.map(|row| row.0))
+            .filter(move |row| row.old == directive.name && release.has(row.since));
+        [Some(directive.name), directive.alias]
+            .into_iter()
+            .flatten()
+            .chain(later.map(|row| row.name))
     }
 
     /// Returns the index and canonical name of a directive, if the server's release recognises it.
@@ -427,7 +431,7 @@ impl Config {
 
     fn store_at(&mut self, index: usize, text: &str) {
         let directive = directive_at(index);
-        let default_varies = later::NEW_DEFAULTS.iter().any(|row| row.0 == directive.name);
+        let default_varies = later::NEW_DEFAULTS.iter().any(|row| row.directive == directive.name);
         match directive.field {
             Some(field) => (field.set)(self, text),
             None if text == directive.default && !default_varies => {
@@ -444,6 +448,14 @@ impl Config {
         // redis: config.c updateHZ @7.0.15
         self.hz = self.hz.clamp(1, 500);
     }
+}
+
+/// One directive of a CONFIG SET command, with its new value.
+struct Assignment<'a> {
+    index: usize,
+    /// The directive's name or alias that the command used, as the table spells it.
+    canonical: &'static str,
+    value: &'a str,
 }
 
 /// Splits the arguments of a line. A single quoted argument may contain several values.
@@ -495,8 +507,8 @@ fn directive_at(index: usize) -> &'static Directive {
 fn directive_index(name: &str) -> Option<usize> {
     let name = later::NEW_NAMES
         .iter()
-        .find(|row| row.0.eq_ignore_ascii_case(name))
-        .map_or(name, |row| row.1);
+        .find(|row| row.name.eq_ignore_ascii_case(name))
+        .map_or(name, |row| row.old);
     let is_name = |known: &str| known.eq_ignore_ascii_case(name);
     (0..DIRECTIVES.len() + LATER.len()).find(|&index| {
         let directive = directive_at(index);

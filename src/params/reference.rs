@@ -2,7 +2,7 @@
 
 use std::fmt::Write as _;
 
-use super::later::{MODELLED, NEW_EVENTS, NEW_NAMES, NEW_VALUES};
+use super::later::{MODELLED, NEW_EVENTS, NEW_NAMES, NEW_VALUES, NewName, NewValue};
 use super::{DIRECTIVES, Directive, LATER, MAX_CONF_BYTES, MAX_INCLUDE_DEPTH};
 
 /// Returns the reference as Markdown: first the directives that have an effect, then the others.
@@ -41,18 +41,18 @@ fn write_other_versions(out: &mut String) {
         "\nOther names for directives of the tables above:\n\n| name | since | the same as |\n| \
          --- | --- | --- |\n",
     );
-    for (name, known, since) in NEW_NAMES {
-        let _ = writeln!(out, "| `{name}` | {since} | `{known}` |");
+    for NewName { name, old, since } in NEW_NAMES {
+        let _ = writeln!(out, "| `{name}` | {since} | `{old}` |");
     }
     out.push_str(
         "\nValues that other versions added:\n\n| directive | value | since | here |\n| --- | --- \
          | --- | --- |\n",
     );
-    for (directive, value, since, here) in NEW_VALUES {
-        let here = match *here {
-            "" => "ignored".to_string(),
-            same if same == *value => "the same".to_string(),
-            other => format!("as `{other}`"),
+    for NewValue { directive, value, since, substitute } in NEW_VALUES {
+        let here = match substitute {
+            None => "ignored".to_string(),
+            Some(same) if same == value => "the same".to_string(),
+            Some(other) => format!("as `{other}`"),
         };
         let _ = writeln!(out, "| `{directive}` | `{value}` | {since} | {here} |");
     }

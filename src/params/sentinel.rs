@@ -108,52 +108,69 @@ pub(super) struct SentinelLine {
     pub whole: Place,
 }
 
-/// An error: its position, Sentinel's message, and a suggestion.
-pub(super) type Mistake = (Place, &'static str, Option<String>);
+/// An error in a configuration file.
+pub(super) struct LineMistake {
+    pub place: Place,
+    /// The message of Redis.
+    pub message: &'static str,
+    pub help: Option<String>,
+}
 
-/// A `sentinel` subdirective: its name, the allowed argument counts, and the argument names.
-type Subdirective = (&'static str, &'static [usize], &'static str);
+/// A word that may follow `sentinel`.
+pub(super) struct Subdirective {
+    pub name: &'static str,
+    argument_counts: &'static [usize],
+    usage: &'static str,
+}
+
+const fn subdirective(
+    name: &'static str,
+    argument_counts: &'static [usize],
+    usage: &'static str,
+) -> Subdirective {
+    Subdirective { name, argument_counts, usage }
+}
 
 /// Every `sentinel` subdirective. redis: sentinel.c sentinelHandleConfiguration @7.0.15
 pub(super) const LINES: &[Subdirective] = &[
-    ("monitor", &[4], "<master-name> <ip> <port> <quorum>"),
-    ("down-after-milliseconds", &[2], "<master-name> <milliseconds>"),
-    ("failover-timeout", &[2], "<master-name> <milliseconds>"),
-    ("parallel-syncs", &[2], "<master-name> <number of replicas>"),
-    ("notification-script", &[2], "<master-name> <path>"),
-    ("client-reconfig-script", &[2], "<master-name> <path>"),
-    ("auth-pass", &[2], "<master-name> <password>"),
-    ("auth-user", &[2], "<master-name> <user>"),
-    ("current-epoch", &[1], "<epoch>"),
-    ("myid", &[1], "<40 characters>"),
-    ("config-epoch", &[2], "<master-name> <epoch>"),
-    ("leader-epoch", &[2], "<master-name> <epoch>"),
-    ("known-slave", &[3], "<master-name> <ip> <port>"),
-    ("known-replica", &[3], "<master-name> <ip> <port>"),
-    ("known-sentinel", &[3, 4], "<master-name> <ip> <port> <id>"),
-    ("rename-command", &[3], "<master-name> <command> <new name>"),
-    ("announce-ip", &[1], "<ip>"),
-    ("announce-port", &[1], "<port>"),
-    ("deny-scripts-reconfig", &[1], "yes|no"),
-    ("sentinel-user", &[1], "<user>"),
-    ("sentinel-pass", &[1], "<password>"),
-    ("resolve-hostnames", &[1], "yes|no"),
-    ("announce-hostnames", &[1], "yes|no"),
-    ("master-reboot-down-after-period", &[2], "<master-name> <milliseconds>"),
+    subdirective("monitor", &[4], "<master-name> <ip> <port> <quorum>"),
+    subdirective("down-after-milliseconds", &[2], "<master-name> <milliseconds>"),
+    subdirective("failover-timeout", &[2], "<master-name> <milliseconds>"),
+    subdirective("parallel-syncs", &[2], "<master-name> <number of replicas>"),
+    subdirective("notification-script", &[2], "<master-name> <path>"),
+    subdirective("client-reconfig-script", &[2], "<master-name> <path>"),
+    subdirective("auth-pass", &[2], "<master-name> <password>"),
+    subdirective("auth-user", &[2], "<master-name> <user>"),
+    subdirective("current-epoch", &[1], "<epoch>"),
+    subdirective("myid", &[1], "<40 characters>"),
+    subdirective("config-epoch", &[2], "<master-name> <epoch>"),
+    subdirective("leader-epoch", &[2], "<master-name> <epoch>"),
+    subdirective("known-slave", &[3], "<master-name> <ip> <port>"),
+    subdirective("known-replica", &[3], "<master-name> <ip> <port>"),
+    subdirective("known-sentinel", &[3, 4], "<master-name> <ip> <port> <id>"),
+    subdirective("rename-command", &[3], "<master-name> <command> <new name>"),
+    subdirective("announce-ip", &[1], "<ip>"),
+    subdirective("announce-port", &[1], "<port>"),
+    subdirective("deny-scripts-reconfig", &[1], "yes|no"),
+    subdirective("sentinel-user", &[1], "<user>"),
+    subdirective("sentinel-pass", &[1], "<password>"),
+    subdirective("resolve-hostnames", &[1], "yes|no"),
+    subdirective("announce-hostnames", &[1], "yes|no"),
+    subdirective("master-reboot-down-after-period", &[2], "<master-name> <milliseconds>"),
     // Valkey's name for the previous directive, since 8.0.
-    ("primary-reboot-down-after-period", &[2], "<primary-name> <milliseconds>"),
+    subdirective("primary-reboot-down-after-period", &[2], "<primary-name> <milliseconds>"),
 ];
 
 /// Reads the lines in Redis's order. Redis stops at the first error, but this reports all of them.
 ///
 /// redis: sentinel.c queueSentinelConfig, loadSentinelConfigFromQueue @7.0.15
-pub(super) fn read(lines: &[SentinelLine]) -> Result<SentinelConf, Vec<Mistake>> {
+pub(super) fn read(lines: &[SentinelLine]) -> Result<SentinelConf, Vec<LineMistake>> {
     // Read the sentinel's own settings (those with one argument) first, then the `monitor` lines,
     // then the per-master settings.
     // redis: sentinel.c preMonitorCfgName @7.0.15
     let pass_of = |line: &SentinelLine| match find_subdirective(&line.words[0]) {
-        Some(("monitor", ..)) => 1,
-        Some((_, [1], _)) => 0,
+        Some(Subdirective { name: "monitor", .. }) => 1,
+        Some(Subdirective { argument_counts: [1], .. }) => 0,
         _ => 2,
     };
     let mut conf = SentinelConf::default();
@@ -171,11 +188,11 @@ pub(super) fn read(lines: &[SentinelLine]) -> Result<SentinelConf, Vec<Mistake>>
                 continue;
             }
             let place = word.and_then(|i| line.places.get(i)).copied().unwrap_or(line.whole);
-            mistakes.push((place, message, help(&line.words[0], message)));
+            mistakes.push(LineMistake { place, message, help: help(&line.words[0], message) });
         }
     }
     // Report the errors in file order.
-    mistakes.sort_by_key(|(place, ..)| place.start);
+    mistakes.sort_by_key(|mistake| mistake.place.start);
     if mistakes.is_empty() { Ok(conf) } else { Err(mistakes) }
 }
 
@@ -193,8 +210,8 @@ fn help(option: &str, message: &str) -> Option<String> {
             "请使用 `sentinel monitor` 一行中的名称"
         ));
     }
-    let (name, _, args) = find_subdirective(option)?;
-    Some(tr!("write `sentinel {name} {args}`", "应写成 `sentinel {name} {args}`"))
+    let Subdirective { name, usage, .. } = find_subdirective(option)?;
+    Some(tr!("write `sentinel {name} {usage}`", "应写成 `sentinel {name} {usage}`"))
 }
 
 /// Returns whether this word may follow `sentinel` in a sentinel.conf.
@@ -203,7 +220,7 @@ pub(crate) fn is_subdirective(name: &str) -> bool {
 }
 
 fn find_subdirective(name: &str) -> Option<&'static Subdirective> {
-    LINES.iter().find(|(known, ..)| known.eq_ignore_ascii_case(name))
+    LINES.iter().find(|known| known.name.eq_ignore_ascii_case(name))
 }
 
 const NO_MASTER: &str = "No such master with specified name.";
@@ -282,8 +299,9 @@ impl SentinelConf {
     /// redis: sentinel.c sentinelHandleConfiguration @7.0.15
     /// deviates: scripts need not exist on the disk.
     fn apply_line(&mut self, words: &[String]) -> Result<(), LineError> {
-        let &(name, counts, _) = find_subdirective(&words[0]).ok_or((Some(0), UNKNOWN))?;
-        if !counts.contains(&(words.len() - 1)) {
+        let &Subdirective { name, argument_counts, .. } =
+            find_subdirective(&words[0]).ok_or((Some(0), UNKNOWN))?;
+        if !argument_counts.contains(&(words.len() - 1)) {
             return Err((None, UNKNOWN));
         }
         let word = |i: usize| words[i].as_str();
@@ -409,36 +427,36 @@ impl SentinelConf {
         if self.announce_hostnames {
             lines.push("announce-hostnames yes".into());
         }
-        let text = |key: &str, value: &Option<String>| {
-            Some(format!("{key} {}", quote_if_needed(value.as_ref()?)))
-        };
-        let number = |key: &str, value: i64, default: i64| {
-            (value != default).then(|| format!("{key} {value}"))
-        };
         for master in &self.masters {
             let name = &master.name;
             let of = |key: &str| format!("{key} {name}");
             lines.push(format!("monitor {name} {} {} {}", master.host, master.port, master.quorum));
-            lines.extend(number(
+            lines.extend(number_line(
                 &of("down-after-milliseconds"),
                 master.down_after_ms,
                 DEFAULT_DOWN_AFTER_MS,
             ));
-            lines.extend(number(
+            lines.extend(number_line(
                 &of("failover-timeout"),
                 master.failover_timeout_ms,
                 DEFAULT_FAILOVER_TIMEOUT_MS,
             ));
-            lines.extend(number(
+            lines.extend(number_line(
                 &of("parallel-syncs"),
                 master.parallel_syncs,
                 DEFAULT_PARALLEL_SYNCS,
             ));
-            lines.extend(text(&of("notification-script"), &master.notification_script));
-            lines.extend(text(&of("client-reconfig-script"), &master.client_reconfig_script));
-            lines.extend(text(&of("auth-pass"), &master.auth_pass));
-            lines.extend(text(&of("auth-user"), &master.auth_user));
-            lines.extend(number(
+            lines.extend(text_line(
+                &of("notification-script"),
+                master.notification_script.as_deref(),
+            ));
+            lines.extend(text_line(
+                &of("client-reconfig-script"),
+                master.client_reconfig_script.as_deref(),
+            ));
+            lines.extend(text_line(&of("auth-pass"), master.auth_pass.as_deref()));
+            lines.extend(text_line(&of("auth-user"), master.auth_user.as_deref()));
+            lines.extend(number_line(
                 &of("master-reboot-down-after-period"),
                 master.reboot_down_after_ms,
                 0,
@@ -459,11 +477,21 @@ impl SentinelConf {
         if let Some(ip) = &self.announce_ip {
             lines.push(format!("announce-ip {}", quote(ip.as_bytes())));
         }
-        lines.extend(number("announce-port", self.announce_port, 0));
-        lines.extend(text("sentinel-user", &self.sentinel_user));
-        lines.extend(text("sentinel-pass", &self.sentinel_pass));
+        lines.extend(number_line("announce-port", self.announce_port, 0));
+        lines.extend(text_line("sentinel-user", self.sentinel_user.as_deref()));
+        lines.extend(text_line("sentinel-pass", self.sentinel_pass.as_deref()));
         lines.iter().flat_map(|line| ["sentinel ", line, "\n"]).collect()
     }
+}
+
+/// Returns the line of an option that is set.
+fn text_line(key: &str, value: Option<&str>) -> Option<String> {
+    Some(format!("{key} {}", quote_if_needed(value?)))
+}
+
+/// Returns the line of an option that differs from its default.
+fn number_line(key: &str, value: i64, default: i64) -> Option<String> {
+    (value != default).then(|| format!("{key} {value}"))
 }
 
 fn parse_positive(word: &str) -> Result<i64, LineError> {

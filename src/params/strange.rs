@@ -11,7 +11,7 @@ pub fn is_of_versions(name: &str) -> bool {
     if later(name).is_some_and(|later| later.is_modelled()) {
         return true;
     }
-    let is_new_name = NEW_NAMES.iter().any(|row| row.0.eq_ignore_ascii_case(name));
+    let is_new_name = NEW_NAMES.iter().any(|row| row.name.eq_ignore_ascii_case(name));
     !is_new_name && directive(name).is_some_and(|d| is_since_7_0(d.name) && d.is_modelled())
 }
 
@@ -47,9 +47,11 @@ impl Config {
         let text = self.text_at(index);
         let directive = directive_at(index);
         let is_unsupported = |word: &str| {
-            let mut rows = NEW_VALUES.iter().filter(|row| row.0 == directive.name && row.3 == word);
-            let is_new_value = rows.clone().any(|row| row.1 == word);
-            is_new_value && !rows.any(|row| self.release.has(row.2))
+            let mut rows = NEW_VALUES
+                .iter()
+                .filter(|row| row.directive == directive.name && row.substitute == Some(word));
+            let is_new_value = rows.clone().any(|row| row.value == word);
+            is_new_value && !rows.any(|row| self.release.has(row.since))
         };
         if text.split(' ').any(is_unsupported) { directive.default.into() } else { text }
     }

@@ -32,43 +32,72 @@ pub enum Kind {
     Monitor,
 }
 
-/// Each kind, with the command or file it comes from and the shell command that prints it (`None`
-/// for files).
-const KINDS: [(Kind, &str, Option<&str>); 16] = [
-    (Kind::ClusterNodes, "CLUSTER NODES", Some("redis-cli -h HOST -p PORT cluster nodes")),
-    (Kind::ClusterSlots, "CLUSTER SLOTS", Some("redis-cli -h HOST -p PORT cluster slots")),
-    (Kind::ClusterShards, "CLUSTER SHARDS", Some("redis-cli -h HOST -p PORT cluster shards")),
-    (Kind::ClusterInfo, "CLUSTER INFO", Some("redis-cli -h HOST -p PORT cluster info")),
-    (Kind::ClusterLinks, "CLUSTER LINKS", Some("redis-cli -h HOST -p PORT cluster links")),
-    (
+/// Where a kind of text comes from.
+struct Origin {
+    kind: Kind,
+    /// The name of the command, program or file.
+    name: &'static str,
+    /// The shell command that prints the text. `None` for files.
+    command: Option<&'static str>,
+}
+
+impl Origin {
+    const fn output(kind: Kind, name: &'static str, command: &'static str) -> Origin {
+        Origin { kind, name, command: Some(command) }
+    }
+
+    const fn file(kind: Kind, name: &'static str) -> Origin {
+        Origin { kind, name, command: None }
+    }
+}
+
+const KINDS: [Origin; 16] = [
+    Origin::output(Kind::ClusterNodes, "CLUSTER NODES", "redis-cli -h HOST -p PORT cluster nodes"),
+    Origin::output(Kind::ClusterSlots, "CLUSTER SLOTS", "redis-cli -h HOST -p PORT cluster slots"),
+    Origin::output(
+        Kind::ClusterShards,
+        "CLUSTER SHARDS",
+        "redis-cli -h HOST -p PORT cluster shards",
+    ),
+    Origin::output(Kind::ClusterInfo, "CLUSTER INFO", "redis-cli -h HOST -p PORT cluster info"),
+    Origin::output(Kind::ClusterLinks, "CLUSTER LINKS", "redis-cli -h HOST -p PORT cluster links"),
+    Origin::output(
         Kind::ClusterCheck,
         "`redis-cli --cluster check`",
-        Some("redis-cli --cluster check HOST:PORT"),
+        "redis-cli --cluster check HOST:PORT",
     ),
-    (Kind::ClusterTotals, "`redis-cli --cluster info`", Some("redis-cli --cluster info HOST:PORT")),
-    (Kind::Info, "INFO", Some("redis-cli -h HOST -p PORT info")),
-    (Kind::SentinelMasters, "SENTINEL MASTERS", Some("redis-cli -p 26379 sentinel masters")),
-    (
+    Origin::output(
+        Kind::ClusterTotals,
+        "`redis-cli --cluster info`",
+        "redis-cli --cluster info HOST:PORT",
+    ),
+    Origin::output(Kind::Info, "INFO", "redis-cli -h HOST -p PORT info"),
+    Origin::output(
+        Kind::SentinelMasters,
+        "SENTINEL MASTERS",
+        "redis-cli -p 26379 sentinel masters",
+    ),
+    Origin::output(
         Kind::SentinelReplicas,
         "SENTINEL REPLICAS",
-        Some("redis-cli -p 26379 sentinel replicas NAME"),
+        "redis-cli -p 26379 sentinel replicas NAME",
     ),
-    (
+    Origin::output(
         Kind::SentinelSentinels,
         "SENTINEL SENTINELS",
-        Some("redis-cli -p 26379 sentinel sentinels NAME"),
+        "redis-cli -p 26379 sentinel sentinels NAME",
     ),
-    (Kind::Log, "Redis", None),
-    (Kind::RedisConf, "redis.conf", None),
-    (Kind::SentinelConf, "sentinel.conf", None),
-    (Kind::Scenario, "scenario", None),
-    (Kind::Monitor, "MONITOR", Some("redis-cli -h HOST -p PORT monitor")),
+    Origin::file(Kind::Log, "Redis"),
+    Origin::file(Kind::RedisConf, "redis.conf"),
+    Origin::file(Kind::SentinelConf, "sentinel.conf"),
+    Origin::file(Kind::Scenario, "scenario"),
+    Origin::output(Kind::Monitor, "MONITOR", "redis-cli -h HOST -p PORT monitor"),
 ];
 
 impl Kind {
     /// Returns the shell command that prints this kind of text, or `None` if it comes from a file.
     pub fn command(self) -> Option<&'static str> {
-        self.row().2
+        self.origin().command
     }
 
     /// Returns the Slotscope command or scenario key that accepts this kind of text.
@@ -92,15 +121,15 @@ impl Kind {
         })
     }
 
-    fn row(self) -> &'static (Kind, &'static str, Option<&'static str>) {
-        KINDS.iter().find(|row| row.0 == self).unwrap_or(&KINDS[0])
+    fn origin(self) -> &'static Origin {
+        KINDS.iter().find(|row| row.kind == self).unwrap_or(&KINDS[0])
     }
 }
 
 /// Describes the kind, as in `the output of CLUSTER SLOTS`.
 impl fmt::Display for Kind {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let origin = self.row().1;
+        let origin = self.origin().name;
         f.write_str(&match self {
             Kind::Log => tr!("a log of {origin}", "一份 {origin} 日志"),
             Kind::RedisConf | Kind::SentinelConf => tr!("a {origin}", "一个 {origin} 文件"),
@@ -127,7 +156,7 @@ pub fn kind(text: &str) -> Option<Kind> {
         }
     }
     let most =
-        KINDS.iter().map(|row| row.0).max_by_key(|&k| (votes[k as usize], std::cmp::Reverse(k)));
+        KINDS.iter().map(|row| row.kind).max_by_key(|&k| (votes[k as usize], std::cmp::Reverse(k)));
     most.filter(|&k| votes[k as usize] > 0).or_else(|| kind_of_reply(text))
 }
 
@@ -390,7 +419,7 @@ mod tests {
     #[test]
     fn every_kind_has_a_row() {
         for (i, row) in KINDS.iter().enumerate() {
-            assert_eq!(row.0 as usize, i);
+            assert_eq!(row.kind as usize, i);
         }
     }
 }

@@ -84,12 +84,8 @@ fn foreign_format(text: &str) -> Option<&'static str> {
     let is_content = |line: &&str| !line.is_empty() && !line.starts_with('#') && *line != "---";
     let lines: Vec<&str> = text.lines().map(str::trim).filter(is_content).collect();
     let first = lines.first()?;
-    let is_key = |line: &str| {
-        let word = line.split(' ').next().unwrap_or_default();
-        word.len() > 2 && word.ends_with(':')
-    };
-    let opens_block = |line: &&str| is_key(line) && !line.contains(' ');
-    if is_key(first) && lines.iter().any(opens_block) {
+    let has_block = lines.iter().any(|line| starts_with_yaml_key(line) && !line.contains(' '));
+    if starts_with_yaml_key(first) && has_block {
         Some("YAML")
     } else if first.starts_with("<?xml") || first.to_lowercase().starts_with("<!doctype") {
         Some("XML/HTML")
@@ -98,6 +94,11 @@ fn foreign_format(text: &str) -> Option<&'static str> {
     } else {
         None
     }
+}
+
+fn starts_with_yaml_key(line: &str) -> bool {
+    let word = line.split(' ').next().unwrap_or_default();
+    word.len() > 2 && word.ends_with(':')
 }
 
 /// Words the errors of a text. If it is not a table of nodes at all, one error says so.
