@@ -6,7 +6,7 @@ use std::path::Path;
 use super::failover::{self, FailoverProgress, FailoverWait, LOOK_INTERVAL};
 use super::{Server, clock::Pace, text};
 use crate::base::{Dur, Error, Id as _, Lang, SimTime};
-use crate::player::checks::{self, NOT_RUNNING, PAUSED};
+use crate::player::checks;
 use crate::report::{Column, Report, Screen, Table};
 use crate::resp::{Protocol, Value, quote_if_odd};
 use crate::slot::key_slot;
@@ -29,37 +29,62 @@ pub struct PendingStep {
     failover: Option<FailoverWait>,
 }
 
-/// Commands specific to `slotscope serve`, as (name, arguments, description). All other commands
-/// are shared with the player's console.
-const SERVE_COMMANDS: [(&str, &str, &str); 10] = [
-    (
-        "nodes",
-        "[table]",
-        "list each node's name, address, role and state; `table` puts them on one line",
-    ),
-    ("time", "", "simulated seconds since the deployment was formed"),
-    ("step", "TIME", "advance simulated time as fast as possible, and reply when done"),
-    ("master-of", "[KEY]", "name the master that owns the key; only a cluster needs a key"),
-    (
-        "wait-for-failover",
-        "[TIME]",
-        "advance simulated time until clients can find a new master, and name it; give up after \
-         TIME, by default 10m",
-    ),
-    (
-        "speed",
-        "real|leap|stop|N",
-        "set the speed of simulated time; leap skips the time in which all clients wait",
-    ),
-    (
-        "push",
-        "NODE MESSAGE [FIELD...]",
-        "send a message of planned maintenance, such as `push n1 MOVING 15 n2`, to clients that \
-         asked for it",
-    ),
-    ("events", "[N]", "list the last N events"),
-    ("digest", "", "hash of all events so far; equal runs have the same digest"),
-    ("save", "FILE", "save the session as a scenario that you can run and play without clients"),
+/// A command that only `slotscope serve` has. All others are shared with the player's console.
+struct ServeCommand {
+    name: &'static str,
+    arguments: &'static str,
+    about: &'static str,
+}
+
+const SERVE_COMMANDS: [ServeCommand; 10] = [
+    ServeCommand {
+        name: "nodes",
+        arguments: "[table]",
+        about: "list each node's name, address, role and state; `table` puts them on one line",
+    },
+    ServeCommand {
+        name: "time",
+        arguments: "",
+        about: "simulated seconds since the deployment was formed",
+    },
+    ServeCommand {
+        name: "step",
+        arguments: "TIME",
+        about: "advance simulated time as fast as possible, and reply when done",
+    },
+    ServeCommand {
+        name: "master-of",
+        arguments: "[KEY]",
+        about: "name the master that owns the key; only a cluster needs a key",
+    },
+    ServeCommand {
+        name: "wait-for-failover",
+        arguments: "[TIME]",
+        about: "advance simulated time until clients can find a new master, and name it; give \
+                up after TIME, by default 10m",
+    },
+    ServeCommand {
+        name: "speed",
+        arguments: "real|leap|stop|N",
+        about: "set the speed of simulated time; leap skips the time in which all clients wait",
+    },
+    ServeCommand {
+        name: "push",
+        arguments: "NODE MESSAGE [FIELD...]",
+        about: "send a message of planned maintenance, such as `push n1 MOVING 15 n2`, to \
+                clients that asked for it",
+    },
+    ServeCommand { name: "events", arguments: "[N]", about: "list the last N events" },
+    ServeCommand {
+        name: "digest",
+        arguments: "",
+        about: "hash of all events so far; equal runs have the same digest",
+    },
+    ServeCommand {
+        name: "save",
+        arguments: "FILE",
+        about: "save the session as a scenario that you can run and play without clients",
+    },
 ];
 
 impl Server {
@@ -137,8 +162,8 @@ impl Server {
                     .save(&self.source, self.seed, end, Path::new(file))
                     .map(|()| Value::ok())
             }
-            _ => match SERVE_COMMANDS.iter().find(|(own, ..)| *own == verb) {
-                Some((_, form, _)) => Err(Error::new(format!("usage: {verb} {form}"))),
+            _ => match SERVE_COMMANDS.iter().find(|own| own.name == verb) {
+                Some(own) => Err(Error::new(format!("usage: {verb} {}", own.arguments))),
                 None if self.programs.is_some()
                     && ["start", "start-empty", "restart"].contains(&verb.as_str()) =>
                 {
@@ -229,8 +254,7 @@ impl Server {
         }
         let line = line.join(" ");
         let faults = VERBS.iter().filter(|verb| verb.is_fault()).map(|verb| verb.word);
-        let verbs: Vec<&str> =
-            SERVE_COMMANDS.iter().map(|(word, ..)| *word).chain(faults).collect();
+        let verbs: Vec<&str> = SERVE_COMMANDS.iter().map(|own| own.name).chain(faults).collect();
         match console::parse_among(&line, &verbs, &self.world.plan, node)
             .map_err(|why| why.to_string_in(Lang::En))?
         {
@@ -276,11 +300,13 @@ impl Server {
 
     /// Sends a Redis command to a node, and returns the node's reply.
     fn send_to_node(&mut self, name: &str, command: Action) -> Result<Value, Error> {
-        let not_running = || Error::new(NOT_RUNNING.with(Lang::En, &[&name]));
+        let not_running = || Error::new(format!("{name} is not running."));
         let host = self.world.host(name).ok_or_else(not_running)?;
         match self.world.process(host) {
             Process::Up | Process::Busy => {}
-            Process::Paused => return Err(Error::new(PAUSED.with(Lang::En, &[&name]))),
+            Process::Paused => {
+                return Err(Error::new(format!("{name} is paused. Resume it first.")));
+            }
             _ => return Err(not_running()),
         }
         let is_shutdown = command.request().is_some_and(|r| r[0].eq_ignore_ascii_case("shutdown"));
@@ -357,10 +383,12 @@ impl Server {
     }
 
     fn help(&self) -> Value {
-        let own = SERVE_COMMANDS.iter().map(|(word, form, what)| format!("{word} {form}: {what}"));
+        let own = SERVE_COMMANDS
+            .iter()
+            .map(|own| format!("{} {}: {}", own.name, own.arguments, own.about));
         let verbs = VERBS
             .iter()
-            .filter(|v| !SERVE_COMMANDS.iter().any(|(own, ..)| *own == v.word) && v.is_fault());
+            .filter(|v| !SERVE_COMMANDS.iter().any(|own| own.name == v.word) && v.is_fault());
         let faults = verbs.map(|v| format!("{} {}: {}", v.word, v.form, v.what.get(Lang::En)));
         Value::Array(own.chain(faults).map(|line| text(&line.replace(" :", ":"))).collect())
     }
