@@ -533,6 +533,11 @@ macro_rules! node_of {
 }
 
 impl Action {
+    /// Returns the action that removes a file. See [`Action::Copy`] for its name.
+    pub(crate) fn remove_file(name: String) -> Action {
+        Action::Copy { from: name, to: String::new() }
+    }
+
     /// Returns the name of the node, if the action is about a single one.
     pub(crate) fn node(&self) -> Option<&str> {
         node_of!(self).map(String::as_str)

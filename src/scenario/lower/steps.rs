@@ -264,7 +264,7 @@ impl Lower {
             Do::Copy(c) => vec![self.copy(c, place)?],
             Do::Remove(files) => {
                 let names = files.0.iter().map(|name| self.file_name(name, true));
-                names.map(|from| Action::Copy { from, to: String::new() }).collect()
+                names.map(Action::remove_file).collect()
             }
         })
     }

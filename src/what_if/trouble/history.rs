@@ -350,8 +350,7 @@ impl HistoryWriter<'_> {
 
     fn remove_data(&mut self, node: usize) {
         for file in [AOF_DIR, DUMP] {
-            let from = format!("{}:{file}", self.picture.name(node));
-            self.act(Action::Copy { from, to: String::new() });
+            self.act(Action::remove_file(format!("{}:{file}", self.picture.name(node))));
         }
     }
 
