@@ -74,40 +74,13 @@ const BAN_MARGIN: Dur = Dur::secs(2);
 /// Makes all nodes know each other. One node meets the others, and gossip does the rest.
 fn meet_all(operator: &mut Operator<'_>, members: &[HostId]) -> Option<()> {
     let w = operator.world();
-    let (hub, table) =
-        views(w, members).min_by_key(|(_, bus)| std::cmp::Reverse(bus.nodes.len()))?;
-    // Gossip does not always tell a replica the new address of its master.
-    let is_lost = |&(replica, master): &(HostId, HostId)| {
-        w.bus(replica).is_some_and(|bus| !knows(w, bus, master))
-    };
-    let pairs = views(w, members).filter_map(|(node, _)| Some((node, master_of(w, node)?)));
-    let orphans: Vec<(HostId, HostId)> = pairs.filter(is_lost).collect();
-    let mut meetings = Vec::new();
-    let mut longest_ban = 0;
-    for (node, bus) in views(w, members) {
-        if node != hub && !(knows(w, table, node) && knows(w, bus, hub)) {
-            meetings.push((hub, node));
-        }
-        let now = w.hosts[node].clock.read(w.now()).ms();
-        for &(id, until) in bus.blacklist.iter().filter(|(_, until)| *until > now) {
-            let Some(other) = node_with_id(w, id).filter(|other| members.contains(other)) else {
-                continue;
-            };
-            if w.hosts[node].rules.cluster.forget_gossiped {
-                longest_ban = longest_ban.max(until - now);
-            } else if node != hub {
-                // The ban after CLUSTER FORGET only applies to gossip.
-                meetings.push((node, other));
-            }
-        }
-    }
-    let all = meetings.clone();
-    meetings.retain(|&(node, other)| node != hub || !all.contains(&(other, hub)));
-
+    let Introductions { meetings, longest_ban_ms } = introductions(w, members)?;
+    let orphans = replicas_without_their_master(w, members);
     let mut strangers = meetings.clone();
     strangers.retain(|&(node, other)| !Condition::Knows { node, other }.holds_in(w));
-    if longest_ban > 0 {
-        operator.take_step(RemedyStep::Sleep(Dur::secs(longest_ban.div_ceil(1000)) + BAN_MARGIN));
+    if longest_ban_ms > 0 {
+        let ban = Dur::secs(longest_ban_ms.div_ceil(1000));
+        operator.take_step(RemedyStep::Sleep(ban + BAN_MARGIN));
     }
     for &(node, other) in &meetings {
         operator.command(node, "CLUSTER MEET", meet_arguments(operator.world(), other));
@@ -120,6 +93,57 @@ fn meet_all(operator: &mut Operator<'_>, members: &[HostId]) -> Option<()> {
         operator.command(replica, "CLUSTER REPLICATE", [StepArgument::Id(master)]);
     }
     Some(())
+}
+
+/// What it takes until all nodes know each other.
+struct Introductions {
+    /// The node that gets CLUSTER MEET, and the node that it meets.
+    meetings: Vec<(HostId, HostId)>,
+    /// How long to wait first for bans that the nodes gossip about.
+    longest_ban_ms: u64,
+}
+
+/// Lets the node that knows the most meet the others. `None` if no member runs.
+fn introductions(w: &World, members: &[HostId]) -> Option<Introductions> {
+    let (hub, table) =
+        views(w, members).min_by_key(|(_, bus)| std::cmp::Reverse(bus.nodes.len()))?;
+    let mut meetings = Vec::new();
+    let mut longest_ban_ms = 0;
+    for (node, bus) in views(w, members) {
+        if node != hub && !(knows(w, table, node) && knows(w, bus, hub)) {
+            meetings.push((hub, node));
+        }
+        let now = w.hosts[node].clock.read(w.now()).ms();
+        for &(id, until) in bus.blacklist.iter().filter(|(_, until)| *until > now) {
+            let Some(other) = node_with_id(w, id).filter(|other| members.contains(other)) else {
+                continue;
+            };
+            if w.hosts[node].rules.cluster.forget_gossiped {
+                longest_ban_ms = longest_ban_ms.max(until - now);
+            } else if node != hub {
+                // The ban after CLUSTER FORGET only applies to gossip.
+                meetings.push((node, other));
+            }
+        }
+    }
+    // The hub need not meet a node that meets the hub.
+    let all = meetings.clone();
+    meetings.retain(|&(node, other)| node != hub || !all.contains(&(other, hub)));
+    Some(Introductions { meetings, longest_ban_ms })
+}
+
+/// Returns each replica that does not know its master, with that master. Gossip does not always
+/// tell a replica the new address of its master.
+fn replicas_without_their_master(w: &World, members: &[HostId]) -> Vec<(HostId, HostId)> {
+    let mut pairs = Vec::new();
+    for (node, bus) in views(w, members) {
+        if let Some(master) = master_of(w, node)
+            && !knows(w, bus, master)
+        {
+            pairs.push((node, master));
+        }
+    }
+    pairs
 }
 
 fn meet_arguments(w: &World, node: HostId) -> Vec<StepArgument> {
