@@ -124,10 +124,9 @@ fn watch(file: &str, records: &[NumberedRecord]) -> Result<Watch, Vec<Error>> {
     if let Some((line, second)) = masters.get(1) {
         let a = get(master, "name");
         let b = get(second, "name");
-        let ask = |what| format!("sentinel {what} {a}");
-        let master = ask("master");
-        let replicas = ask("replicas");
-        let sentinels = ask("sentinels");
+        let master = format!("sentinel master {a}");
+        let replicas = format!("sentinel replicas {a}");
+        let sentinels = format!("sentinel sentinels {a}");
         return Err(vec![
             error!(
                 "a second master, {b}: give the replies for one at a time: `{master}`, \
@@ -210,14 +209,13 @@ fn watch(file: &str, records: &[NumberedRecord]) -> Result<Watch, Vec<Error>> {
             watch.add_process(part, addr, record, master);
         }
     }
-    let have = |part| watch.processes.iter().filter(|p| p.part == part).count();
     let replicas = get(master, "num-slaves").parse().unwrap_or(0);
     let name = &watch.name;
     for (known, part, what, command) in [
         (others, Part::Sentinel, text!("other sentinels", "其他哨兵"), "sentinels"),
         (replicas, Part::Replica, text!("replicas", "从节点"), "replicas"),
     ] {
-        let here = have(part);
+        let here = watch.processes.iter().filter(|process| process.part == part).count();
         if errors.is_empty() && (here < known || here != known && part == Part::Sentinel) {
             errors.push(
                 error!(

@@ -7,7 +7,7 @@
 
 use std::collections::BTreeSet;
 
-use super::layout::{Layout, Member};
+use super::layout::Layout;
 use super::{shards::Shards, survey::MANY_VOTES};
 
 /// A reduced cluster, and the sets of nodes whose failure is simulated on it.
@@ -77,15 +77,16 @@ fn extract(
         .collect();
     let kept: Vec<usize> = kept.into_iter().collect();
     let place = |k: &usize| kept.binary_search(k).ok();
-    let member = |&k: &usize| {
-        let m = &layout.members[k];
-        let mut m = Member { master: m.master.as_ref().and_then(place), ..m.clone() };
+    let mut members = Vec::new();
+    for &k in &kept {
+        let mut member = layout.members[k].clone();
+        member.master = member.master.as_ref().and_then(place);
+        // One master takes over the slots of those that are left out.
         if others.first() == Some(&k) {
-            m.slots.extend(left.iter().flat_map(|&l| layout.members[l].slots.iter().copied()));
+            member.slots.extend(left.iter().flat_map(|&l| layout.members[l].slots.iter().copied()));
         }
-        m
-    };
-    let members = kept.iter().map(member).collect();
+        members.push(member);
+    }
     let losses =
         group.into_iter().map(|k| (k, losses[k].iter().filter_map(place).collect())).collect();
     Extract { layout: Layout { members, notes: Vec::new(), version: layout.version }, losses }

@@ -175,31 +175,36 @@ impl ClassReason {
 }
 
 /// Why no replica takes over for a master, although there are enough votes.
-enum Orphan {
+enum OrphanCause {
     NoReplica,
     /// `cluster-replica-no-failover`.
     Forbidden,
     AllCopiesFail,
 }
 
-/// Returns the first failed master that no replica can replace, why, and the number of other such
-/// masters.
-fn orphan(
-    layout: &Layout,
-    shards: &Shards,
-    lost: &BTreeSet<usize>,
-) -> Option<(usize, Orphan, usize)> {
+/// The failed masters that no replica can replace.
+struct Orphans {
+    first: usize,
+    /// Why the first one cannot be replaced.
+    cause: OrphanCause,
+    /// The number of masters besides the first.
+    others: usize,
+}
+
+fn orphans(layout: &Layout, shards: &Shards, lost: &BTreeSet<usize>) -> Option<Orphans> {
     let gone = |k: usize| lost.contains(&k);
     let mut orphaned = lost
         .iter()
         .filter(|&&m| shards.is_voter(m) && shards.promotable_replica(m, gone).is_none());
-    let master = *orphaned.next()?;
-    let why = match shards.replicas(master) {
-        [] => Orphan::NoReplica,
-        all if all.iter().any(|&r| !gone(r) && !layout.members[r].failing) => Orphan::Forbidden,
-        _ => Orphan::AllCopiesFail,
+    let first = *orphaned.next()?;
+    let cause = match shards.replicas(first) {
+        [] => OrphanCause::NoReplica,
+        all if all.iter().any(|&r| !gone(r) && !layout.members[r].failing) => {
+            OrphanCause::Forbidden
+        }
+        _ => OrphanCause::AllCopiesFail,
     };
-    Some((master, why, orphaned.count()))
+    Some(Orphans { first, cause, others: orphaned.count() })
 }
 
 /// Explains in the reader's language what happens to the cluster when these nodes fail.
@@ -233,16 +238,16 @@ pub(super) fn reason(layout: &Layout, shards: &Shards, lost: &BTreeSet<usize>) -
         }
         Class::Fatal => {}
     }
-    let Some((master, why, others)) = orphan(layout, shards, lost) else {
+    let Some(Orphans { first, cause, others }) = orphans(layout, shards, lost) else {
         return ClassReason::default();
     };
-    let name = &layout.members[master].addr;
-    let mut reason = match why {
-        Orphan::NoReplica => ClassReason {
+    let name = &layout.members[first].addr;
+    let mut reason = match cause {
+        OrphanCause::NoReplica => ClassReason {
             general: tr!("a master fails that has no replica", "故障的主节点没有从节点"),
             specific: tr!("{name} has no replica", "{name} 没有从节点"),
         },
-        Orphan::Forbidden => ClassReason {
+        OrphanCause::Forbidden => ClassReason {
             general: tr!(
                 "cluster-replica-no-failover forbids the failover",
                 "cluster-replica-no-failover 禁止了故障转移"
@@ -252,19 +257,18 @@ pub(super) fn reason(layout: &Layout, shards: &Shards, lost: &BTreeSet<usize>) -
                 "cluster-replica-no-failover 禁止从节点接替 {name}"
             ),
         },
-        Orphan::AllCopiesFail => ClassReason {
+        OrphanCause::AllCopiesFail => ClassReason {
             general: tr!("a master and all of its replicas are down", "某个分片的主从节点全部故障"),
             specific: tr!("{name} and all of its replicas are down", "{name} 和它的从节点全部故障"),
         },
     };
     reason.specific += &match others {
         0 => tr!(" ({})", "（{}）", counted(stranded, "slot", "个槽")),
-        _ => tr!(
-            " ({1} slots in {0} shards)",
-            "（共 {0} 个分片、{1} 个槽）",
-            others + 1,
-            grouped(stranded)
-        ),
+        _ => {
+            let shards = others + 1;
+            let slots = grouped(stranded);
+            tr!(" ({slots} slots in {shards} shards)", "（共 {shards} 个分片、{slots} 个槽）")
+        }
     };
     reason
 }
@@ -287,16 +291,20 @@ fn why(layout: &Layout, shards: &Shards, lost: &BTreeSet<usize>, summary: &LossS
         }
         (Class::Fatal, _) => {}
     }
-    let Some((first, why, others)) = orphan(layout, shards, lost) else { return String::new() };
+    let Some(Orphans { first, cause, others }) = orphans(layout, shards, lost) else {
+        return String::new();
+    };
     let name = |k: usize| layout.members[k].addr.as_str();
     let master = name(first);
     let names = shards.replicas(first).iter().map(|&r| name(r)).collect::<Vec<_>>().join(", ");
-    let why = match why {
-        Orphan::NoReplica => format!("no replica: {master} has none"),
-        Orphan::Forbidden => {
+    let why = match cause {
+        OrphanCause::NoReplica => format!("no replica: {master} has none"),
+        OrphanCause::Forbidden => {
             format!("no replica may take over for {master}: cluster-replica-no-failover")
         }
-        Orphan::AllCopiesFail => format!("master and every replica lost: {master} and {names}"),
+        OrphanCause::AllCopiesFail => {
+            format!("master and every replica lost: {master} and {names}")
+        }
     };
     match others {
         0 => why,

@@ -27,6 +27,10 @@ pub enum Deed {
 }
 
 impl Move {
+    fn replicate(node: usize, master: usize) -> Move {
+        Move { node, deed: Deed::Replicate(master) }
+    }
+
     /// Returns the `redis-cli` command line for this move.
     pub fn command(&self, layout: &Layout) -> String {
         let ask = layout.members[self.node].cli_prefix();
@@ -295,6 +299,11 @@ impl Exposure {
     fn is_threatened(&self, k: usize) -> bool {
         self.units_of_node[k].iter().any(|&unit| self.stranded_if_lost(unit).is_some())
     }
+
+    /// Returns whether two nodes share a host, rack or zone.
+    fn share_a_unit(&self, a: usize, b: usize) -> bool {
+        self.units_of_node[a].iter().any(|unit| self.units_of_node[b].contains(unit))
+    }
 }
 
 /// How to undo a move.
@@ -318,47 +327,47 @@ impl SearchProblem for Exposure {
     /// Tries single commands first, then replica swaps in which one of the two replicas shares a
     /// host, rack or zone with its master.
     fn candidates(&mut self, each: CandidateVisitor<'_, Move>) {
-        let all = || (0..self.shards.len()).filter(|&k| !self.down[k]);
+        let running: Vec<usize> = (0..self.shards.len()).filter(|&k| !self.down[k]).collect();
         let replicas: Vec<(usize, usize)> =
-            all().filter_map(|k| self.shards.master(k).map(|m| (k, m))).collect();
-        let idle: Vec<usize> = all().filter(|&k| self.shards.is_idle(k)).collect();
+            running.iter().filter_map(|&k| Some((k, self.shards.master(k)?))).collect();
+        let idle: Vec<usize> = running.into_iter().filter(|&k| self.shards.is_idle(k)).collect();
         let masters: Vec<usize> = self.shards.voters().collect();
         let threatened: Vec<bool> = (0..self.shards.len()).map(|k| self.is_threatened(k)).collect();
-        let mut ask = |e: &mut Exposure, moves: &[Move]| each(moves, e.cost_after(moves));
-        let to = |node, m| Move { node, deed: Deed::Replicate(m) };
-        let down = self.down.clone();
-        let units_of_node = self.units_of_node.clone();
-        // Whether two nodes share a host, rack or zone.
-        let together = |a: usize, b: usize| {
-            units_of_node[a].iter().any(|unit| units_of_node[b].contains(unit))
-        };
+        let mut ask =
+            |exposure: &mut Exposure, moves: &[Move]| each(moves, exposure.cost_after(moves));
         let helps = |a: usize, b: usize| a != b && (threatened[a] || threatened[b]);
         for &(node, master) in &replicas {
-            let may_help = threatened[master] && !down[master];
+            let may_help = threatened[master] && !self.down[master];
             if may_help && !ask(self, &[Move { node, deed: Deed::Failover }]) {
                 return;
             }
         }
         for &node in &idle {
             for &master in &masters {
-                if threatened[master] && !ask(self, &[to(node, master)]) {
+                if threatened[master] && !ask(self, &[Move::replicate(node, master)]) {
                     return;
                 }
             }
         }
         for &(replica, old) in &replicas {
             for &master in &masters {
-                let may_help = helps(master, old) && !together(replica, master);
-                if may_help && !ask(self, &[to(replica, master)]) {
+                let may_help = helps(master, old) && !self.share_a_unit(replica, master);
+                if may_help && !ask(self, &[Move::replicate(replica, master)]) {
                     return;
                 }
             }
         }
-        for &(a, master_a) in replicas.iter().filter(|&&(a, master)| together(a, master)) {
+        for &(a, master_a) in &replicas {
+            if !self.share_a_unit(a, master_a) {
+                continue;
+            }
             for &(b, master_b) in &replicas {
-                let may_help =
-                    helps(master_a, master_b) && !together(a, master_b) && !together(b, master_a);
-                if may_help && !ask(self, &[to(a, master_b), to(b, master_a)]) {
+                let may_help = helps(master_a, master_b)
+                    && !self.share_a_unit(a, master_b)
+                    && !self.share_a_unit(b, master_a);
+                if may_help
+                    && !ask(self, &[Move::replicate(a, master_b), Move::replicate(b, master_a)])
+                {
                     return;
                 }
             }

@@ -118,27 +118,7 @@ pub(crate) fn after_failovers(watch: &Watch) -> Vec<Watch> {
 /// Returns all single changes, easiest first. If none of them is sufficient, also returns pairs of
 /// changes.
 fn candidates(watch: &Watch) -> Vec<Vec<Change>> {
-    let mut places: Vec<Place> = Vec::new();
-    // Without a host map, the host of the sentinel that replied is unknown, so nothing can be moved
-    // there.
-    for process in watch.processes.iter().filter(|process| process.host != ASKED) {
-        let at = Place {
-            host: process.host.clone(),
-            rack: process.rack.clone(),
-            zone: process.zone.clone(),
-        };
-        if !places.contains(&at) {
-            places.push(at);
-        }
-    }
-    // Always offer one new host, and a second if that still makes fewer than three. With only two
-    // hosts, one has at least half of the sentinels, so losing it prevents a failover.
-    for host in [NEW_HOST, THIRD_HOST] {
-        let is_wanted = host == NEW_HOST || places.len() < 3;
-        if is_wanted && !places.iter().any(|process| process.host == host) {
-            places.push(Place { host: host.into(), ..Place::default() });
-        }
-    }
+    let places = destinations(watch);
     let up = |part| {
         (0..watch.processes.len())
             .filter(move |&i| watch.processes[i].part == part && !watch.processes[i].down)
@@ -150,12 +130,11 @@ fn candidates(watch: &Watch) -> Vec<Vec<Change>> {
     if watch.processes.iter().any(Process::is_dead_sentinel) {
         out.push(vec![Change::Forget]);
     }
-    let dead = |process: &Process| process.part != Part::Sentinel && process.down;
-    out.extend(
-        (0..watch.processes.len())
-            .filter(|&i| dead(&watch.processes[i]))
-            .map(|i| vec![Change::Start(i)]),
-    );
+    for (i, process) in watch.processes.iter().enumerate() {
+        if process.part != Part::Sentinel && process.down {
+            out.push(vec![Change::Start(i)]);
+        }
+    }
     let majority =
         watch.processes.iter().filter(|process| process.part == Part::Sentinel).count() / 2 + 1;
     if watch.quorum > majority {
@@ -168,12 +147,11 @@ fn candidates(watch: &Watch) -> Vec<Vec<Change>> {
     );
     let heirs = up(Part::Replica).filter(|&i| watch.is_promotable(i));
     out.extend(heirs.map(|i| vec![Change::Failover(i)]));
-    let elsewhere = |i: usize| places.iter().filter(move |at| at.host != watch.processes[i].host);
     for part in [Part::Sentinel, Part::Replica] {
-        let movable = up(part).filter(|&i| watch.processes[i].maybe.is_empty());
-        out.extend(
-            movable.flat_map(|i| elsewhere(i).map(move |at| vec![Change::Go(i, at.clone())])),
-        );
+        for i in up(part).filter(|&i| watch.processes[i].maybe.is_empty()) {
+            let elsewhere = places.iter().filter(|at| at.host != watch.processes[i].host);
+            out.extend(elsewhere.map(|at| vec![Change::Go(i, at.clone())]));
+        }
     }
     for part in [Part::Sentinel, Part::Replica] {
         out.extend(places.iter().map(|at| vec![Change::Add(part, at.clone())]));
@@ -201,6 +179,32 @@ fn candidates(watch: &Watch) -> Vec<Vec<Change>> {
         );
     }
     out
+}
+
+/// Returns the places to which a process can move, or where a new one can start.
+fn destinations(watch: &Watch) -> Vec<Place> {
+    let mut places: Vec<Place> = Vec::new();
+    // Without a host map, the host of the sentinel that replied is unknown, so nothing can be moved
+    // there.
+    for process in watch.processes.iter().filter(|process| process.host != ASKED) {
+        let at = Place {
+            host: process.host.clone(),
+            rack: process.rack.clone(),
+            zone: process.zone.clone(),
+        };
+        if !places.contains(&at) {
+            places.push(at);
+        }
+    }
+    // Always offer one new host, and a second if that still makes fewer than three. With only two
+    // hosts, one has at least half of the sentinels, so losing it prevents a failover.
+    for host in [NEW_HOST, THIRD_HOST] {
+        let is_wanted = host == NEW_HOST || places.len() < 3;
+        if is_wanted && !places.iter().any(|place| place.host == host) {
+            places.push(Place { host: host.into(), ..Place::default() });
+        }
+    }
+    places
 }
 
 impl Change {

@@ -151,22 +151,20 @@ impl<'a> Survey<'a> {
 
     fn pairs(&self, goes_on: &(dyn Fn() -> bool + Sync)) -> Vec<Case> {
         let units = &self.units;
-        let all = 0..units.len();
-        let gone: Vec<bool> = all.clone().map(|u| self.is_gone(u)).collect();
-        let fits = |a: usize, b: usize| {
-            !gone[a] && !gone[b] && are_two(&units[a], &units[b], &self.unplaced)
-        };
+        let gone: Vec<bool> = (0..units.len()).map(|u| self.is_gone(u)).collect();
         // For each other unit, the effect of losing it after `a`, once the cluster has recovered.
-        let in_turn = |a: usize| -> Option<Vec<Option<Class>>> {
+        let in_turn: Vec<Vec<Option<Class>>> = par_filter_map(units.len(), |a| {
             if !goes_on() {
                 return None;
             }
             let end = Aftermath::new(&self.shards, self.down_nodes(a as u32, None));
-            Some(
-                all.clone().map(|b| fits(a, b).then(|| end.class_after(&units[b].nodes))).collect(),
-            )
-        };
-        let in_turn: Vec<Vec<Option<Class>>> = par_filter_map(units.len(), in_turn);
+            let mut classes = Vec::with_capacity(units.len());
+            for (b, unit) in units.iter().enumerate() {
+                let is_pair = !gone[a] && !gone[b] && are_two(&units[a], unit, &self.unplaced);
+                classes.push(is_pair.then(|| end.class_after(&unit.nodes)));
+            }
+            Some(classes)
+        });
         if in_turn.len() < units.len() {
             return Vec::new();
         }
@@ -174,10 +172,10 @@ impl<'a> Survey<'a> {
             let staggered = in_turn[a][b]?.max(in_turn[b][a]?);
             Some(self.judge_case(a as u32, Some(b as u32), Some(staggered)))
         };
-        let of_one = |a: usize| {
+        let cases = par_filter_map(units.len(), |a| {
             goes_on().then(|| (a + 1..units.len()).filter_map(|b| pair(a, b)).collect::<Vec<_>>())
-        };
-        par_filter_map(units.len(), of_one).into_iter().flatten().collect()
+        });
+        cases.into_iter().flatten().collect()
     }
 
     fn group_equivalent_cases(&mut self, goes_on: &dyn Fn() -> bool) {
@@ -332,13 +330,17 @@ impl<'a> Survey<'a> {
     }
 }
 
-/// Finds the node, host, rack or zone whose temporary failure weakens the cluster the most. The
-/// resulting failovers can make the loss of other units fatal. Returns the failed unit, the first
-/// unit whose loss is now fatal, and the number of such units.
-pub(crate) fn worst_weakening(
-    layout: &Layout,
-    observer: &impl Observer,
-) -> Option<(Unit, Unit, usize)> {
+/// A temporary failure whose failovers make the loss of other units fatal.
+pub(crate) struct Weakening {
+    pub failed: Unit,
+    /// The first unit whose loss has become fatal.
+    pub first_fatal: Unit,
+    /// The number of such units.
+    pub fatal_count: usize,
+}
+
+/// Finds the node, host, rack or zone whose temporary failure weakens the cluster the most.
+pub(crate) fn worst_weakening(layout: &Layout, observer: &impl Observer) -> Option<Weakening> {
     let shards = Shards::of(layout);
     let units = layout.units();
     let is_fatal = |s: &Shards, u: &Unit| s.summarise_loss(&u.nodes).class == Class::Fatal;
@@ -349,14 +351,14 @@ pub(crate) fn worst_weakening(
         }
         let s = shards.recovered(&units[i].nodes);
         let mut next = (0..units.len()).filter(|&k| !before[k] && is_fatal(&s, &units[k]));
-        next.next().map(|first| (first, 1 + next.count()))
+        Some(Weakening {
+            failed: units[i].clone(),
+            first_fatal: units[next.next()?].clone(),
+            fatal_count: 1 + next.count(),
+        })
     };
-    let found = par_map(units.len(), after)
-        .into_iter()
-        .enumerate()
-        .filter_map(|(i, f)| f.map(|(k, n)| (i, k, n)));
-    let (i, k, n) = found.max_by_key(|&(i, _, n)| (n, usize::MAX - i))?;
-    Some((units[i].clone(), units[k].clone(), n))
+    let found = par_map(units.len(), after).into_iter().flatten();
+    found.min_by_key(|weakening| std::cmp::Reverse(weakening.fatal_count))
 }
 
 /// Returns the [`EquivalenceKey`] of an outage. `lost` contains all nodes that are down, including

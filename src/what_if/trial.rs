@@ -186,16 +186,15 @@ pub(super) fn outages(
         }
     };
     if layout.members.len() <= SMALL {
-        let trial = |i: usize| -> Result<(), Error> {
+        let trials = if losses.is_empty() { 0 } else { trials };
+        try_par_map(trials as usize, |i| -> Result<(), Error> {
             let base = Base::new_cancellable(layout, node_timeout_ms, i as u64 + 1, true, &wanted)?;
             let Some(base) = base else { return Ok(()) };
             for (k, lost) in losses.iter().enumerate() {
                 lose(base.clone(), k, lost);
             }
             Ok(())
-        };
-        let trials = if losses.is_empty() { 0 } else { trials };
-        try_par_map(trials as usize, trial)?;
+        })?;
     } else {
         for part in extracts(layout, shards, losses).iter().filter(|part| !part.losses.is_empty()) {
             for first in (0..trials).step_by(TRIALS_PER_CLUSTER as usize) {

@@ -17,7 +17,7 @@ use crate::what_if::evidence::Reading;
 use crate::what_if::grow::{add_host, add_masters};
 use crate::what_if::procedure::cluster::{ClusterChange, rehearse};
 use crate::what_if::procedure::{ProcedureJson, RehearsedProcedure};
-use crate::what_if::survey::{Case, MOST_NODES, Observer as _, Survey, worst_weakening};
+use crate::what_if::survey::{Case, MOST_NODES, Observer as _, Survey, Weakening, worst_weakening};
 use crate::what_if::{
     Class, Layout,
     loss::{Kind, Unit},
@@ -49,7 +49,7 @@ struct ClusterAdvice {
     confirmed: Proof,
     /// The node, host, rack or zone whose temporary failure creates the most new single points of
     /// failure, followed by the first of those and their count.
-    relapse: Option<(Unit, Unit, usize)>,
+    relapse: Option<Weakening>,
 }
 
 pub(super) fn run(
@@ -266,7 +266,8 @@ impl ClusterFindings<'_> {
             )),
             _ => {}
         }
-        let after_failover = advice.relapse.as_ref().map(|(first, next, count)| {
+        let after_failover = advice.relapse.as_ref().map(|relapse| {
+            let Weakening { failed: first, first_fatal: next, fatal_count: count } = relapse;
             // The roles are those after the changes, so a node is named without one.
             let [first, next] = [first, next].map(|unit| FailedUnit::of(unit, |_| UnitNoun::Node));
             let others = match count - 1 {

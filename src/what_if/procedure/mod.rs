@@ -61,8 +61,37 @@ struct IntendedState {
     /// Each running replica, with its master.
     replicas: Vec<(HostId, HostId)>,
     signs: Vec<Condition>,
-    /// Each running sentinel, with its quorum and the most sentinels that it may know.
-    sentinels: Vec<(HostId, usize, usize)>,
+    /// The running sentinels.
+    sentinels: Vec<IntendedSentinel>,
+}
+
+struct IntendedSentinel {
+    host: HostId,
+    quorum: usize,
+    /// The most sentinels that it may know, including itself.
+    max_known: usize,
+}
+
+impl IntendedSentinel {
+    fn is_reached(&self, w: &World) -> bool {
+        let group = w.sentinel(self.host).and_then(|s| Some(&s.groups[*s.group_order.first()?]));
+        group.is_some_and(|group| {
+            group.quorum == self.quorum as i64 && group.sentinels.len() < self.max_known
+        })
+    }
+}
+
+fn keys_of(w: &World, node: HostId) -> BTreeSet<Vec<u8>> {
+    let keys = w.server(node).into_iter().flat_map(|server| server.db.iter());
+    keys.map(|(key, _)| key.to_vec()).collect()
+}
+
+/// Returns whether a replica is connected to this master, and has the same keys.
+fn follows(w: &World, replica: HostId, master: HostId) -> bool {
+    let is_connected = w.server(replica).zip(w.server(master)).is_some_and(|(replica, master)| {
+        replica.repl.state == LinkState::Connected && replica.repl.replid == master.repl.replid
+    });
+    is_connected && keys_of(w, replica) == keys_of(w, master)
 }
 
 /// A procedure that has reached its goal in a simulation, with all keys.
@@ -261,25 +290,12 @@ fn serving_masters(w: &World) -> Vec<HostId> {
 
 impl IntendedState {
     fn is_reached(&self, w: &World, written: &BTreeSet<Vec<u8>>) -> bool {
-        let keys = |node: HostId| -> BTreeSet<Vec<u8>> {
-            let keys = w.server(node).into_iter().flat_map(|server| server.db.iter());
-            keys.map(|(key, _)| key.to_vec()).collect()
-        };
-        let follows = |&(replica, master): &(HostId, HostId)| {
-            w.server(replica).zip(w.server(master)).is_some_and(|(replica, master)| {
-                replica.repl.state == LinkState::Connected
-                    && replica.repl.replid == master.repl.replid
-            }) && keys(replica) == keys(master)
-        };
-        let is_set = |&(sentinel, quorum, most): &(HostId, usize, usize)| {
-            let group = w.sentinel(sentinel).and_then(|s| Some(&s.groups[*s.group_order.first()?]));
-            group.is_some_and(|group| group.quorum == quorum as i64 && group.sentinels.len() < most)
-        };
-        let kept: BTreeSet<Vec<u8>> = self.masters.iter().flat_map(|&node| keys(node)).collect();
+        let kept: BTreeSet<Vec<u8>> =
+            self.masters.iter().flat_map(|&node| keys_of(w, node)).collect();
         serving_masters(w) == self.masters
             && kept == *written
-            && self.replicas.iter().all(follows)
-            && self.sentinels.iter().all(is_set)
+            && self.replicas.iter().all(|&(replica, master)| follows(w, replica, master))
+            && self.sentinels.iter().all(|sentinel| sentinel.is_reached(w))
             && self.signs.iter().all(|sign| sign.holds_in(w))
     }
 }

@@ -26,7 +26,6 @@ pub(super) fn ordered(layout: &Layout, tasks: &[ClusterChange]) -> Vec<ClusterCh
             }
         }
     }
-    let is_failover = |change: &Move| change.deed == Deed::Failover;
     for run in moves.chunk_by(|a, b| !is_failover(a) && !is_failover(b)) {
         let is_final = |&i: &usize| run[i + 1..].iter().all(|later| later.node != run[i].node);
         let mut left: Vec<&Move> = (0..run.len()).filter(is_final).map(|i| &run[i]).collect();
@@ -35,12 +34,8 @@ pub(super) fn ordered(layout: &Layout, tasks: &[ClusterChange]) -> Vec<ClusterCh
         });
         while !left.is_empty() {
             // A replica that another one has relieved goes first. Only a cycle has none.
-            let is_relieved = |change: &&Move| {
-                after.members[change.node]
-                    .master
-                    .is_none_or(|m| running_replicas(&after, m).len() > 1)
-            };
-            let next = left.remove(left.iter().position(is_relieved).unwrap_or(0));
+            let relieved = left.iter().position(|change| is_relieved(&after, change.node));
+            let next = left.remove(relieved.unwrap_or(0));
             next.apply(&mut after);
             ordered.push(ClusterChange::Move(next.clone()));
         }
@@ -52,6 +47,15 @@ pub(super) fn ordered(layout: &Layout, tasks: &[ClusterChange]) -> Vec<ClusterCh
         ordered.insert(failover.unwrap_or(ordered.len()), ClusterChange::Rebalance);
     }
     ordered
+}
+
+fn is_failover(change: &Move) -> bool {
+    change.deed == Deed::Failover
+}
+
+/// Returns whether a node can leave its shard without taking away the last running replica.
+fn is_relieved(layout: &Layout, node: usize) -> bool {
+    layout.members[node].master.is_none_or(|master| running_replicas(layout, master).len() > 1)
 }
 
 pub(super) fn running_replicas(layout: &Layout, master: usize) -> Vec<usize> {

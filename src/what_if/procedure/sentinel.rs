@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use super::super::rearrange::{Change, FIRST_PRIORITY, USUAL_PRIORITY};
 use super::super::sentinels::{ASKED, Part, Process, Watch};
-use super::{Procedure, add_data, entry, is_remote, new_entry};
+use super::{IntendedSentinel, Procedure, add_data, entry, is_remote, new_entry};
 use crate::advice::directory::Contact;
 use crate::advice::remedy::{Condition, RemedyStep, StepArgument};
 use crate::base::{Dur, Id as _, tr};
@@ -317,7 +317,8 @@ impl SentinelStepWriter {
         goal.replicas = replicas.iter().map(|&replica| (replica, master)).collect();
         for &sentinel in &sentinels {
             let group = || self.watch.name.clone();
-            goal.sentinels.push((sentinel, self.watch.quorum.max(1), known));
+            let quorum = self.watch.quorum.max(1);
+            goal.sentinels.push(IntendedSentinel { host: sentinel, quorum, max_known: known });
             goal.signs.push(Condition::Monitors { sentinel, group: group(), master: Some(master) });
             goal.signs.push(Condition::Counts { sentinel, group: group(), count: sentinels.len() });
             for &replica in &replicas {

@@ -107,22 +107,16 @@ impl<'a> SentinelRoster<'a> {
         });
         let records = || views.iter().flat_map(|view| &view.witness.records);
         let mut addresses = vec![Some(Address::of_record(views.first()?.master)?)];
-        let add = |addresses: &mut Vec<Option<Address>>, address: Option<Address>| {
-            // Sentinels take `redis-cli --rdb` for a replica with port 0.
-            if address.as_ref().is_some_and(|at| at.port > 0) && !addresses.contains(&address) {
-                addresses.push(address);
-            }
-        };
         for record in records().filter(|record| !has_flag(record, "sentinel")) {
-            add(&mut addresses, Address::of_record(record));
+            add_address(&mut addresses, Address::of_record(record));
         }
         for witness in evidence.witnesses.iter().filter(|w| w.fields.contains_key("role")) {
-            add(&mut addresses, witness.address.clone());
+            add_address(&mut addresses, witness.address.clone());
             for replica in witness.connected_replicas() {
-                add(&mut addresses, Some(replica));
+                add_address(&mut addresses, Some(replica));
             }
             if witness.fields.get("master_link_status").is_some_and(|status| status == "up") {
-                add(&mut addresses, address(&witness.fields, "master_host", "master_port"));
+                add_address(&mut addresses, address(&witness.fields, "master_host", "master_port"));
             }
         }
         // Of a process that nobody lists and that does not reply, only the port and the quorum say
@@ -140,11 +134,11 @@ impl<'a> SentinelRoster<'a> {
                 lacks_sentinels || ports.contains(&at.port) || at.port >= SENTINEL_PORT
             });
         for address in silent_servers {
-            add(&mut addresses, Some(address));
+            add_address(&mut addresses, Some(address));
         }
         let servers = addresses.len();
         for record in records().filter(|record| has_flag(record, "sentinel")) {
-            add(&mut addresses, Address::of_record(record));
+            add_address(&mut addresses, Address::of_record(record));
         }
         let mut owners = Vec::new();
         for view in &views {
@@ -155,7 +149,7 @@ impl<'a> SentinelRoster<'a> {
             }
         }
         for address in silent_sentinels {
-            add(&mut addresses, Some(address));
+            add_address(&mut addresses, Some(address));
         }
         Some(SentinelRoster { evidence, views, addresses, servers, owners })
     }
@@ -200,10 +194,11 @@ pub(super) fn picture(evidence: &Evidence, assumed: &Assumptions) -> Option<Pict
         .map(|others| others.max(0) as usize + 1);
     add_shared_ids(&mut picture);
     picture.group = roster.views[0].master.get("name").cloned();
-    let is_promoted =
-        |record: &Fields| has_flag(record, "promoted") && !is_replica(record, evidence);
-    let promoted = |&server: &usize| roster.records(server).any(|(_, record)| is_promoted(record));
-    if let Some(server) = (0..roster.servers).find(promoted)
+    let is_promoted = |&server: &usize| {
+        let mut records = roster.records(server);
+        records.any(|(_, record)| has_flag(record, "promoted") && !is_replica(record, evidence))
+    };
+    if let Some(server) = (0..roster.servers).find(is_promoted)
         && roster
             .views
             .iter()
@@ -213,15 +208,7 @@ pub(super) fn picture(evidence: &Evidence, assumed: &Assumptions) -> Option<Pict
         picture.facts.push(tr!("a failover to {name} is under way", "正在向 {name} 进行故障转移"));
         picture.wait_for(SETTLED);
     }
-    let count = |view: &SentinelReplies<'_>, kind: &str| {
-        view.witness.records.iter().filter(|r| has_flag(r, kind)).count() as i64
-    };
-    picture.is_cut_short = roster.views.iter().all(|view| {
-        // A replica with `replica-announced no` is counted, but only its master lists it.
-        number(view.master, "num-slaves")
-            > Some(count(view, "slave").max(roster.servers as i64 - 1))
-            || number(view.master, "num-other-sentinels") > Some(count(view, "sentinel"))
-    });
+    picture.is_cut_short = roster.views.iter().all(|view| lacks_records(view, roster.servers));
     add_links(&mut picture, &roster);
     add_age(&mut picture, &roster);
     picture.add_broken_links();
@@ -236,6 +223,23 @@ pub(super) fn picture(evidence: &Evidence, assumed: &Assumptions) -> Option<Pict
     );
     add_signs_of_others(&mut picture, &roster);
     Some(picture)
+}
+
+/// Adds an address that is not yet in the list.
+fn add_address(addresses: &mut Vec<Option<Address>>, address: Option<Address>) {
+    // Sentinels treat `redis-cli --rdb` as a replica with port 0.
+    if address.as_ref().is_some_and(|at| at.port > 0) && !addresses.contains(&address) {
+        addresses.push(address);
+    }
+}
+
+/// Returns whether a sentinel counts more replicas or sentinels than the text shows.
+fn lacks_records(view: &SentinelReplies<'_>, servers: usize) -> bool {
+    let count = |flag| view.witness.records.iter().filter(|r| has_flag(r, flag)).count() as i64;
+    // A replica with `replica-announced no` is counted, but only its master lists it.
+    let replicas = count("slave").max(servers as i64 - 1);
+    number(view.master, "num-slaves") > Some(replicas)
+        || number(view.master, "num-other-sentinels") > Some(count("sentinel"))
 }
 
 /// Sentinels with the same id take each other's messages for their own, and so never meet.

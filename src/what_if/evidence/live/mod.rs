@@ -32,14 +32,6 @@ const BYTES_PER_COUNT: usize = 90;
 
 /// Returns a shell script that writes the same transcript as [`collect`].
 pub(crate) fn script(targets: &[LiveTarget], group: Option<&str>) -> String {
-    const GROUP: &str = "\"$group\"";
-    let commands = |asked| {
-        let line = |words: Vec<&str>| {
-            let quoted = |word| if word == GROUP { GROUP.into() } else { shell_quote(word) };
-            format!("ask {}", words.into_iter().map(quoted).collect::<Vec<_>>().join(" "))
-        };
-        questions(asked).into_iter().map(line).collect::<Vec<_>>().join(" &&\n        ")
-    };
     let addresses = Vec::from_iter(targets.iter().map(|target| target.address.to_string()));
     let address = addresses.first().map_or("127.0.0.1:6379", String::as_str);
     let others = addresses.get(1..).unwrap_or_default().join(" ");
@@ -58,13 +50,28 @@ pub(crate) fn script(targets: &[LiveTarget], group: Option<&str>) -> String {
     ]
     .map(|(name, value)| format!("{name}={}", shell_quote(value)));
     include_str!("collect.sh")
-        .replace(": questions for a node", &commands(Asked::ClusterNode))
-        .replace(": questions for a sentinel", &commands(Asked::Sentinel(GROUP)))
-        .replace(": questions for a server", &commands(Asked::Server))
+        .replace(": questions for a node", &shell_questions(Asked::ClusterNode))
+        .replace(": questions for a sentinel", &shell_questions(Asked::Sentinel(GROUP_VARIABLE)))
+        .replace(": questions for a server", &shell_questions(Asked::Server))
         .replace(
             "first='' others='' group='' server_user='' options='' patience='' most='' most_counts='' hung=''",
             &settings.join("\n"),
         )
+}
+
+/// The script's variable with the sentinels' name for the master. The shell must expand it.
+const GROUP_VARIABLE: &str = "\"$group\"";
+
+/// Returns the script's commands that ask a process its questions.
+fn shell_questions(asked: Asked<'_>) -> String {
+    let quoted =
+        |word| if word == GROUP_VARIABLE { GROUP_VARIABLE.into() } else { shell_quote(word) };
+    let mut commands = Vec::new();
+    for question in questions(asked) {
+        let words: Vec<_> = question.into_iter().map(quoted).collect();
+        commands.push(format!("ask {}", words.join(" ")));
+    }
+    commands.join(" &&\n        ")
 }
 
 /// Asks the processes at these addresses, and all others of their deployment. `group` selects one

@@ -279,22 +279,29 @@ impl<'a> ClusterRoster<'a> {
 
     /// Finds the entries without slots or replicas for which there is no node any more.
     fn mark_leftovers(&mut self) {
-        let is_leftover = |i: usize| {
-            let member = &self.members[i];
-            let is_seen = |i: usize| self.lines(i).any(|(view, line)| view.gets_replies_from(line));
-            let has_successor = || {
-                (0..self.members.len())
-                    .any(|other| self.members[other].address == member.address && is_seen(other))
-            };
-            let is_gone = member.id.is_some() && !is_seen(i) && member.new_id.is_none();
-            is_gone && (member.is_replaced || has_successor()) && !self.has_slots_or_replicas(i)
-        };
-        for i in Vec::from_iter((0..self.members.len()).filter(|&i| is_leftover(i))) {
+        for i in Vec::from_iter((0..self.members.len()).filter(|&i| self.looks_left_over(i))) {
             self.members[i] = RosterMember {
                 id: self.members[i].id,
                 is_leftover: true,
                 ..RosterMember::default()
             };
         }
+    }
+
+    fn looks_left_over(&self, i: usize) -> bool {
+        let member = &self.members[i];
+        let is_gone = member.id.is_some() && !self.replies_to_anyone(i) && member.new_id.is_none();
+        is_gone && (member.is_replaced || self.has_successor(i)) && !self.has_slots_or_replicas(i)
+    }
+
+    fn replies_to_anyone(&self, i: usize) -> bool {
+        self.lines(i).any(|(view, line)| view.gets_replies_from(line))
+    }
+
+    /// Returns whether a node replies at this member's address.
+    fn has_successor(&self, i: usize) -> bool {
+        let address = &self.members[i].address;
+        (0..self.members.len())
+            .any(|other| self.members[other].address == *address && self.replies_to_anyone(other))
     }
 }

@@ -202,13 +202,10 @@ impl ShardLayout {
                 free.remove_all(&believed);
             }
         }
-        let is_unlisted = |&i: &usize| roster.members[i].id.is_none();
-        let unlisted: Vec<usize> = (0..self.layout.len()).filter(is_unlisted).collect();
-        let is_hole = |range: &RangeInclusive<u16>| {
-            let before = range.start().checked_sub(1).and_then(|slot| self.owner(slot));
-            before.is_some() && *range.end() < SLOTS - 1 && before == self.owner(range.end() + 1)
-        };
-        self.has_gap = unlisted.is_empty() && !free.ranges().iter().all(is_hole);
+        let unlisted: Vec<usize> =
+            (0..self.layout.len()).filter(|&i| roster.members[i].id.is_none()).collect();
+        self.has_gap =
+            unlisted.is_empty() && !free.ranges().iter().all(|range| self.is_hole(range));
         let count = usize::from(free.len());
         let mut last = self.layout.iter().position(|node| !node.slots.is_empty()).unwrap_or(0);
         for (number, slot) in free.iter().enumerate() {
@@ -220,6 +217,12 @@ impl ShardLayout {
                 .unwrap_or(last);
             self.layout[last].slots.insert(slot);
         }
+    }
+
+    /// Returns whether one master owns the slots on both sides of a range.
+    fn is_hole(&self, range: &RangeInclusive<u16>) -> bool {
+        let before = range.start().checked_sub(1).and_then(|slot| self.owner(slot));
+        before.is_some() && *range.end() < SLOTS - 1 && before == self.owner(range.end() + 1)
     }
 
     /// Makes the nodes without slots that do not reply replicas of the shards with the fewest.
