@@ -99,10 +99,14 @@ pub(crate) fn keep_repeatable_steps(scenario: &Scenario) -> Scenario {
 }
 
 impl Shrinker<'_> {
-    /// Returns the quantities to minimise, most important first.
-    fn size(&self) -> (usize, usize, usize, u64) {
+    fn size(&self) -> ScenarioSize {
         let plan = &self.best.plan;
-        (plan.steps.len(), plan.nodes.len(), plan.clients.len(), self.best.script.end.0)
+        ScenarioSize {
+            steps: plan.steps.len(),
+            nodes: plan.nodes.len(),
+            clients: plan.clients.len(),
+            end: self.best.script.end,
+        }
     }
 
     /// Applies `change` to a copy of the best scenario, and keeps the copy if it still violates the
@@ -259,12 +263,19 @@ fn round_up(time: Dur, unit_us: u64) -> Dur {
     Dur(time.0.div_ceil(unit_us) * unit_us)
 }
 
+/// The quantities to minimise, most important first.
+#[derive(PartialEq, PartialOrd)]
+struct ScenarioSize {
+    steps: usize,
+    nodes: usize,
+    clients: usize,
+    end: Dur,
+}
+
 /// Drops a range of steps, along with any faults that they undo and any steps that only undo
 /// dropped faults.
 fn drop_steps(steps: &mut Vec<Step>, dropped: Range<usize>) {
-    let undo =
-        |i: usize| (i + 1..steps.len()).find(|&j| is_undone_by(&steps[i].action, &steps[j].action));
-    let undos: Vec<Option<usize>> = (0..steps.len()).map(undo).collect();
+    let undos: Vec<Option<usize>> = (0..steps.len()).map(|i| undoing_step(steps, i)).collect();
     let stays = |i: usize| !dropped.contains(&i) && undos[i].is_none_or(|j| !dropped.contains(&j));
     let has_work = |j: usize| {
         let mut faults = (0..j).filter(|&i| undos[i] == Some(j)).peekable();
@@ -273,6 +284,11 @@ fn drop_steps(steps: &mut Vec<Step>, dropped: Range<usize>) {
     let kept: Vec<bool> = (0..steps.len()).map(|i| stays(i) && has_work(i)).collect();
     let mut kept = kept.into_iter();
     steps.retain(|_| kept.next().unwrap_or(true));
+}
+
+/// Returns the index of the first later step that undoes a step.
+fn undoing_step(steps: &[Step], fault: usize) -> Option<usize> {
+    (fault + 1..steps.len()).find(|&i| is_undone_by(&steps[fault].action, &steps[i].action))
 }
 
 /// Returns whether `undo` reverses `fault`.
@@ -394,13 +410,6 @@ fn rename_in_action(a: Action, to: &dyn Fn(&str) -> Option<String>) -> Option<Ac
         let all: Vec<String> = names.iter().filter_map(|n| to(n)).collect();
         (names.is_empty() || !all.is_empty()).then_some(all)
     };
-    let words = |words: Vec<String>| -> Option<Vec<String>> {
-        let word = |w: String| match w.strip_prefix('{').and_then(|w| w.strip_suffix(".id}")) {
-            Some(name) => to(name).map(|name| format!("{{{name}.id}}")),
-            None => Some(w),
-        };
-        words.into_iter().map(word).collect()
-    };
     if let Some(mut trigger) = Trigger::of(&a) {
         for name in [&mut trigger.event.on, &mut trigger.event.about].into_iter().flatten() {
             *name = to(name)?;
@@ -422,8 +431,8 @@ fn rename_in_action(a: Action, to: &dyn Fn(&str) -> Option<String>) -> Option<Ac
             Action::Slow { from: group(from)?, to: group(other)?, extra }
         }
         Action::ClockJump { node, by_us } => Action::ClockJump { node: to(&node)?, by_us },
-        Action::Command { node, words: w } => {
-            Action::Command { node: to(&node)?, words: words(w)? }
+        Action::Command { node, words } => {
+            Action::Command { node: to(&node)?, words: rename_in_words(words, to)? }
         }
         Action::Busy { node, time } => Action::Busy { node: to(&node)?, time },
         Action::DiskFull { node, full } => Action::DiskFull { node: to(&node)?, full },
@@ -436,10 +445,24 @@ fn rename_in_action(a: Action, to: &dyn Fn(&str) -> Option<String>) -> Option<Ac
         Action::Upgrade { node, version, wipe } => {
             Action::Upgrade { node: to(&node)?, version, wipe }
         }
-        Action::RedisCli { words: w, answers } => Action::RedisCli { words: words(w)?, answers },
+        Action::RedisCli { words, answers } => {
+            Action::RedisCli { words: rename_in_words(words, to)?, answers }
+        }
         Action::Copy { from, to } => Action::Copy { from, to },
         Action::Say { text } => Action::Say { text },
     })
+}
+
+/// Renames the nodes in placeholders such as `{n1.id}`. `None` if one of them has no new name.
+fn rename_in_words(words: Vec<String>, to: &dyn Fn(&str) -> Option<String>) -> Option<Vec<String>> {
+    let mut renamed = Vec::new();
+    for word in words {
+        renamed.push(match word.strip_prefix('{').and_then(|rest| rest.strip_suffix(".id}")) {
+            Some(name) => format!("{{{}.id}}", to(name)?),
+            None => word,
+        });
+    }
+    Some(renamed)
 }
 
 #[cfg(test)]

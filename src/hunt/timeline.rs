@@ -8,15 +8,26 @@ use crate::check::{InvariantResult, run_checked};
 use crate::files::printable;
 use crate::redis::registry::NodeName;
 use crate::scenario::Scenario;
-use crate::trace::{Fact, HostId, Level, LogLevel, Names as _, log::Logger, read};
-use crate::world::{World, plan::Step};
+use crate::trace::{Fact, Level, LogLevel, Names as _, log::Logger, read};
+use crate::world::World;
 
 /// Returns whether a log line about this fact belongs in a timeline.
 fn is_told(fact: &Fact) -> bool {
     fact.level() == Level::Headline && !matches!(fact, Fact::Started { .. } | Fact::Ready { .. })
 }
 
-fn simulated_lines(w: &World) -> Vec<(SimTime, HostId, String)> {
+/// Stands in the column of nodes for steps and violations.
+const NO_NODE: &str = "==>";
+
+/// A step, a violation, or a line in the logs of one or more nodes.
+struct TimelineRow<'a> {
+    at: SimTime,
+    /// Empty for steps and violations.
+    nodes: Vec<&'a str>,
+    text: String,
+}
+
+fn simulated_lines(w: &World) -> Vec<TimelineRow<'_>> {
     let mut all = Vec::new();
     let mut logger = Logger::default();
     let mut lines = Vec::new();
@@ -25,14 +36,15 @@ fn simulated_lines(w: &World) -> Vec<(SimTime, HostId, String)> {
         for line in
             lines.drain(..).filter(|line| is_told(&e.fact) && line.level >= LogLevel::Notice)
         {
-            all.push((e.at, e.host, line.text));
+            let nodes = vec![w.names.host_name(e.host)];
+            all.push(TimelineRow { at: e.at, nodes, text: line.text });
         }
     }
     all
 }
 
 /// Returns lines as real servers have written them, at the times of their own clocks.
-fn real_lines(w: &World) -> Vec<(SimTime, HostId, String)> {
+fn real_lines(w: &World) -> Vec<TimelineRow<'_>> {
     let mut all = Vec::new();
     let mut names = w.names.clone();
     let mut node = |hex: &str| NodeName::from_hex(hex).map(|name| names.node(name));
@@ -43,7 +55,8 @@ fn real_lines(w: &World) -> Vec<(SimTime, HostId, String)> {
             let fact = read::fact(line.text, &mut node);
             if is_crash || line.is_notice() && fact.is_some_and(|fact| is_told(&fact)) {
                 let at = SimTime(line.clock.saturating_sub(w.plan.epoch_us));
-                all.push((at, host, line.text.to_string()));
+                let nodes = vec![w.names.host_name(host)];
+                all.push(TimelineRow { at, nodes, text: line.text.to_string() });
             }
         }
     }
@@ -59,8 +72,32 @@ pub(super) fn timeline(scenario: &Scenario) -> String {
     let run = run_checked(&scenario.plan, &scenario.script, scenario.seed, Level::Debug);
     let w = &run.outcome.world;
     let formed = w.formed_at.unwrap_or_default();
-    let step = |(at, step): (SimTime, &Step)| (at, "==>", in_words(&scenario.plan, &step.action));
-    let mut rows: Vec<(SimTime, &str, String)> = w.step_times().map(step).collect();
+    let mut rows = Vec::new();
+    for (at, step) in w.step_times() {
+        let text = in_words(&scenario.plan, &step.action);
+        rows.push(TimelineRow { at, nodes: Vec::new(), text });
+    }
+    rows.extend(log_rows(w));
+    for (at, violation) in run.invariants.iter().filter_map(InvariantResult::violation) {
+        rows.push(TimelineRow { at, nodes: Vec::new(), text: format!("VIOLATION: {violation}") });
+    }
+    let begin = scenario.plan.steps.first().map_or(formed, |step| formed + step.at);
+    // Real logs have whole milliseconds. Steps come first within one, and violations last.
+    let millisecond = |at: SimTime| if w.is_real() { at.0 / 1000 * 1000 } else { at.0 };
+    rows.retain(|row| row.at.0 >= millisecond(begin));
+    rows.sort_by_key(|row| millisecond(row.at));
+    let mut out = String::new();
+    for TimelineRow { at, nodes, text } in merged(rows) {
+        let seconds = at.since(formed).0 as f64 / 1e6;
+        let nodes = if nodes.is_empty() { NO_NODE.into() } else { nodes.join(" ") };
+        let line = format!("{seconds:>8.3}  {nodes:<8}  {text}");
+        out += &format!("    {}\n", printable(&line).replace('\n', " "));
+    }
+    out
+}
+
+/// Returns the log lines of all nodes, with names instead of node ids.
+fn log_rows(w: &World) -> Vec<TimelineRow<'_>> {
     // A node that is down when the run ends has no bus state, so take its id from other nodes'
     // PFAIL events.
     let suspected = w.trace.events.iter().filter_map(|e| match e.fact {
@@ -69,47 +106,40 @@ pub(super) fn timeline(scenario: &Scenario) -> String {
     });
     let ids: BTreeSet<_> =
         w.node_hosts().filter_map(|h| Some((h, w.node_id(h)?))).chain(suspected).collect();
-    let named = |mut text: String| {
-        for &(host, id) in &ids {
-            let name = format!("<{}>", w.names.host_name(host));
-            text = text.replace(&w.names.node_hex(id).to_string(), &name);
+    let mut rows = if w.is_real() { real_lines(w) } else { simulated_lines(w) };
+    for (host, id) in ids {
+        let hex = w.names.node_hex(id).to_string();
+        let name = format!("<{}>", w.names.host_name(host));
+        for row in &mut rows {
+            row.text = row.text.replace(&hex, &name);
         }
-        text
-    };
-    for (at, host, text) in if w.is_real() { real_lines(w) } else { simulated_lines(w) } {
-        rows.push((at, w.names.host_name(host), named(text)));
     }
-    for (at, violation) in run.invariants.iter().filter_map(InvariantResult::violation) {
-        rows.push((at, "==>", format!("VIOLATION: {violation}")));
-    }
-    let begin = scenario.plan.steps.first().map_or(formed, |step| formed + step.at);
-    // Real logs have whole milliseconds. Steps come first within one, and violations last.
-    let millisecond = |at: SimTime| if w.is_real() { at.0 / 1000 * 1000 } else { at.0 };
-    rows.retain(|(at, ..)| at.0 >= millisecond(begin));
-    rows.sort_by_key(|(at, ..)| millisecond(*at));
-    let mut shared = Vec::<(SimTime, Vec<&str>, String)>::new();
+    rows
+}
+
+/// Drops repeated lines, and joins the rows of nodes that log a line at almost the same time.
+fn merged(rows: Vec<TimelineRow<'_>>) -> Vec<TimelineRow<'_>> {
+    let mut merged: Vec<TimelineRow<'_>> = Vec::new();
     let mut told = BTreeSet::new();
-    for (at, node, text) in rows {
-        if node == "==>" {
+    for row in rows {
+        let node = row.nodes.first().copied().unwrap_or(NO_NODE);
+        if row.nodes.is_empty() {
             told.clear();
         }
-        if !told.insert((node, text.clone())) {
+        if !told.insert((node, row.text.clone())) {
             continue;
         }
         // Don't merge into a row that precedes a step or another line from this node, because that
         // would reorder events.
-        let is_near = |row: &&mut (SimTime, Vec<&str>, String)| {
-            at.since(row.0) < Dur::ms(20) && !row.1.contains(&node) && row.1 != ["==>"]
-        };
-        match shared.iter_mut().rev().take_while(is_near).find(|row| row.2 == text) {
-            Some(row) => row.1.push(node),
-            None => shared.push((at, vec![node], text)),
+        let mut near = merged.iter_mut().rev().take_while(|earlier| {
+            row.at.since(earlier.at) < Dur::ms(20)
+                && !earlier.nodes.is_empty()
+                && !earlier.nodes.contains(&node)
+        });
+        match near.find(|earlier| earlier.text == row.text) {
+            Some(earlier) => earlier.nodes.push(node),
+            None => merged.push(row),
         }
     }
-    let row = |(at, nodes, text): (SimTime, Vec<&str>, String)| {
-        let row =
-            format!("{:>8.3}  {:<8}  {text}", at.since(formed).0 as f64 / 1e6, nodes.join(" "));
-        format!("    {}\n", printable(&row).replace('\n', " "))
-    };
-    shared.into_iter().map(row).collect()
+    merged
 }

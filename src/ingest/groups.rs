@@ -207,16 +207,6 @@ impl<'a> GroupJudge<'a> {
         supporters: &[HostAndView<'a>],
         verdict: &mut LogVerdict,
     ) {
-        let doubt = |name: &str, line: &Quote| {
-            let text = tr!(
-                "{name} has not become a replica of {master}.",
-                "{name} 还没有成为 {master} 的从节点。"
-            );
-            LogProblem::new(Harm::Doubt, text, line).at(Gate::Clients).because(tr!(
-                "If it is running, it accepts writes too.",
-                "如果它还在运行，那么它也在接受写入。"
-            ))
-        };
         let mut others: Vec<&LoggedProcess> =
             self.members().filter(|s| !s.run.is_replica).collect();
         let own = self.server_at(master).map(|server| server.host);
@@ -229,21 +219,21 @@ impl<'a> GroupJudge<'a> {
         let down = self.down_replicas(supporters);
         for server in others {
             let name = self.servers.name(server.host);
-            let is_it = |peer: &&&ViewedPeer| {
+            let peer = down.iter().find(|peer| {
                 self.server_at(&peer.address).is_some_and(|other| other.host == server.host)
-            };
-            let seen_down = down.iter().find(is_it).and_then(|peer| peer.down.as_ref());
+            });
+            let seen_down = peer.and_then(|peer| peer.down.as_ref());
             if let Some(line) = self.servers.exit_evidence(server) {
                 verdict.problems.push(stopped(name, line));
             } else if let Some(line) = seen_down.or(server.role_line.as_ref()) {
-                verdict.problems.push(doubt(name, line));
+                verdict.problems.push(may_be_master(name, master, line));
             }
         }
         for peer in down {
             let server = self.server_at(&peer.address);
             if server.is_none() && self.views.former_masters.contains(&peer.address) {
                 if let Some(line) = &peer.down {
-                    verdict.problems.push(doubt(&peer.address, line));
+                    verdict.problems.push(may_be_master(&peer.address, master, line));
                 }
             } else if server.is_none_or(|server| server.run.is_replica) {
                 verdict.problems.extend(self.replica_down(peer));
@@ -344,6 +334,18 @@ impl<'a> GroupJudge<'a> {
         let mut reached = own.chain(others).filter(|id| is_reached(id));
         reached.find_map(|id| self.views.addresses.get(id)).cloned()
     }
+}
+
+/// Returns the doubt about a server that has not been seen to follow the new master.
+fn may_be_master(name: &str, master: &str, line: &Quote) -> LogProblem {
+    let text = tr!(
+        "{name} has not become a replica of {master}.",
+        "{name} 还没有成为 {master} 的从节点。"
+    );
+    LogProblem::new(Harm::Doubt, text, line).at(Gate::Clients).because(tr!(
+        "If it is running, it accepts writes too.",
+        "如果它还在运行，那么它也在接受写入。"
+    ))
 }
 
 /// Says what to check if a peer may never have answered.

@@ -80,11 +80,15 @@ pub(super) struct Writers {
 impl Writers {
     /// Returns the index of the process that wrote a line. Adds the process if it is new.
     pub fn index_of(&mut self, from: Option<&str>, pid: u32) -> usize {
-        let is_name = |label: &&str| !self.is_numbered || line_number(label).is_none();
-        let from = from.filter(is_name).unwrap_or("");
-        let is_pid = |rest: &str| rest.strip_prefix('#').is_some_and(|n| n.parse() == Ok(pid));
-        let is_rest = |rest: &str| if self.by_pid { is_pid(rest) } else { rest.is_empty() };
-        let is_it = |name: &str| name.strip_prefix(from).is_some_and(is_rest);
+        let from = from.filter(|label| !self.is_numbered || line_number(label).is_none());
+        let from = from.unwrap_or("");
+        let is_it = |name: &str| match name.strip_prefix(from) {
+            Some(rest) if self.by_pid => {
+                rest.strip_prefix('#').is_some_and(|n| n.parse() == Ok(pid))
+            }
+            Some(rest) => rest.is_empty(),
+            None => false,
+        };
         if self.names.get(self.last).is_some_and(|name| is_it(name)) {
             return self.last;
         }
@@ -212,24 +216,15 @@ fn missing_parts_error(text: &str) -> Option<Error> {
             "这些是缺少时间的服务器消息：请提供服务器写下的原始日志行"
         ));
     }
-    let words = || text.split_ascii_whitespace();
-    let is_process = |word: &str| {
-        let parts = word.split_once(':');
-        parts.is_some_and(|(pid, role)| {
-            pid.parse::<u32>().is_ok() && matches!(role, "M" | "S" | "X" | "C")
-        })
-    };
-    let is_time = |word: &str| read::clock(&format!("2000-01-01 {word}")).is_some();
-    let is_date = |word: &str| read::clock(&format!("{word} 00:00:00")).is_some();
-    let is_month = |pair: &[&str]| read::clock(&format!("{} 00:00:00", pair.join(" "))).is_some();
-    let all: Vec<&str> = words().take(8).collect();
-    let has_date = words().any(is_date) || all.windows(2).any(is_month);
-    let has_process = words().any(is_process);
-    let has_time = words().any(is_time);
-    if !(has_process || has_time && words().any(|word| matches!(word, "*" | "#"))) {
+    let words: Vec<&str> = text.split_ascii_whitespace().collect();
+    let has_date = words.iter().any(|word| is_date(word))
+        || words[..words.len().min(8)].windows(2).any(|pair| is_date(&pair.join(" ")));
+    let has_process = words.iter().any(|word| is_pid_and_role(word));
+    let has_time = words.iter().any(|word| read::clock(&format!("2000-01-01 {word}")).is_some());
+    if !(has_process || has_time && words.iter().any(|word| matches!(*word, "*" | "#"))) {
         return None;
     }
-    let has_level = words().any(|word| matches!(word, "." | "-" | "*" | "#"));
+    let has_level = words.iter().any(|word| matches!(*word, "." | "-" | "*" | "#"));
     let parts = [
         (localized("the process and its role", "进程号及角色"), has_process),
         (localized("the date", "日期"), has_date),
@@ -245,6 +240,16 @@ fn missing_parts_error(text: &str) -> Option<Error> {
         "this is a line of a Redis log without {gone}",
         "这一行像是 Redis 的日志，但缺少{gone}"
     ))
+}
+
+fn is_date(text: &str) -> bool {
+    read::clock(&format!("{text} 00:00:00")).is_some()
+}
+
+/// Returns whether a word looks like the start of a log line, such as `1234:M`.
+fn is_pid_and_role(word: &str) -> bool {
+    let Some((pid, role)) = word.split_once(':') else { return false };
+    pid.parse::<u32>().is_ok() && matches!(role, "M" | "S" | "X" | "C")
 }
 
 impl ProcessScan {

@@ -35,6 +35,13 @@ pub fn story(logs: &[Log], injected: Option<u64>) -> Option<Story> {
     CollectedLines::all(logs).story(injected)
 }
 
+/// Converts a phase to the released type. `None` if the library has no name for it.
+fn library_phase(time: PhaseTime) -> Option<Phase> {
+    let (name, what) = library_words(time.phase, true)?;
+    let ms = |at: SimTime| at.0 as f64 / 1000.0;
+    Some(Phase { name, from: ms(time.from), to: ms(time.to), what })
+}
+
 /// Computes the same metrics as in Sentinel failover recordings. `old` is the name of the initial
 /// master's log. `marks` holds the times of the test's later actions, such as restarts, in ms since
 /// the fault. Either may be empty.
@@ -120,12 +127,7 @@ impl CollectedLines {
             reconfigured: at("leader_failover_end"),
             ..Milestones::default()
         };
-        let phase = |time: PhaseTime| {
-            let (name, what) = library_words(time.phase, true)?;
-            let ms = |at: SimTime| at.0 as f64 / 1000.0;
-            Some(Phase { name, from: ms(time.from), to: ms(time.to), what })
-        };
-        let phases = milestones.phases().into_iter().filter_map(phase).collect();
+        let phases = milestones.phases().into_iter().filter_map(library_phase).collect();
         let leader = extracted
             .attempts
             .iter()

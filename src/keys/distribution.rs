@@ -4,9 +4,10 @@ use serde::Serialize;
 
 use super::layout::{Master, SlotOwners};
 use super::statistics::{chi_square, expected_max};
+use super::tags::CountedTag;
 use super::{display_key, read::KeyCounts};
 use crate::base::tr;
-use crate::slot::{Choice, Load, Measure, MovePlan, SLOTS, SlotSet, even_split, plan_moves};
+use crate::slot::{Choice, Measure, MovePlan, SLOTS, SlotSet, even_split, plan_moves};
 
 pub struct DistributionOptions {
     pub measure: Measure,
@@ -189,7 +190,6 @@ impl Distribution {
         let chi = chi_square(&keys);
         let mean_keys = total.keys as f64 / keys.len() as f64;
 
-        let share = |part: u64, all: u64| if all == 0 { 0.0 } else { part as f64 / all as f64 };
         let master = |m: &Master| {
             let load = tally.of(&m.slots);
             let due = f64::from(m.slots.len()) / 16384.0;
@@ -213,7 +213,7 @@ impl Distribution {
         let unowned = tally.of(&unowned);
 
         let tagged = counted.tags.total().keys;
-        let tag = |(tag, slot, load): (&[u8], u16, Load)| TagRow {
+        let tag = |CountedTag { tag, slot, load }| TagRow {
             tag: display_key(tag),
             slot,
             keys: load.keys,
@@ -259,6 +259,10 @@ impl Distribution {
             keys_per_slot: keys,
         }
     }
+}
+
+fn share(part: u64, all: u64) -> f64 {
+    if all == 0 { 0.0 } else { part as f64 / all as f64 }
 }
 
 /// Returns the load distribution, and how much load would move, for cluster sizes from two fewer to

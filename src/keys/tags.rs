@@ -23,6 +23,14 @@ pub struct TopTags {
     total: Load,
 }
 
+/// A hash tag, with the keys that were counted for it.
+#[derive(Debug, PartialEq)]
+pub struct CountedTag<'a> {
+    pub tag: &'a [u8],
+    pub slot: u16,
+    pub load: Load,
+}
+
 #[derive(Clone, Copy)]
 struct TagSet {
     hashes: [u64; WAYS],
@@ -145,19 +153,18 @@ impl TopTags {
 
     /// Returns the `n` tags with the most keys, and their slots. If a tag was evicted and later
     /// re-added, its byte count only covers the keys seen since.
-    pub fn top(&self, n: usize) -> Vec<(&[u8], u16, Load)> {
+    pub fn top(&self, n: usize) -> Vec<CountedTag<'_>> {
         let mut all = Vec::new();
         for set in &self.sets {
             for way in (0..WAYS).filter(|&w| set.keys[w] > 0) {
                 let tag = &set.tags[way];
-                all.push((
-                    tag.as_slice(),
-                    tag.slot,
-                    Load { keys: set.keys[way], bytes: set.bytes[way] },
-                ));
+                let load = Load { keys: set.keys[way], bytes: set.bytes[way] };
+                all.push(CountedTag { tag: tag.as_slice(), slot: tag.slot, load });
             }
         }
-        all.sort_by(|a, b| b.2.keys.cmp(&a.2.keys).then_with(|| (a.0, a.1).cmp(&(b.0, b.1))));
+        all.sort_by_key(|counted| {
+            (std::cmp::Reverse(counted.load.keys), counted.tag, counted.slot)
+        });
         all.truncate(n);
         all
     }
@@ -181,8 +188,8 @@ mod tests {
         }
         tags.merge(other);
         let top = tags.top(1);
-        assert_eq!(top[0].0, b"hot");
-        assert!(top[0].2.keys <= 20_000 && top[0].2.keys + tags.max_undercount() >= 20_000);
+        assert_eq!(top[0].tag, b"hot");
+        assert!(top[0].load.keys <= 20_000 && top[0].load.keys + tags.max_undercount() >= 20_000);
         assert!(tags.max_undercount() < 200);
         assert_eq!(tags.total().keys, 220_000);
     }
@@ -194,7 +201,7 @@ mod tests {
             tags.add(format!("user{}", i % 500).as_bytes(), 0, Load { keys: 2, bytes: 7 });
         }
         assert_eq!(tags.max_undercount(), 0);
-        assert!(tags.top(600).iter().all(|(.., load)| *load == Load { keys: 40, bytes: 140 }));
+        assert!(tags.top(600).iter().all(|tag| tag.load == Load { keys: 40, bytes: 140 }));
         assert_eq!(tags.top(600).len(), 500);
     }
 
@@ -205,7 +212,7 @@ mod tests {
         tags.add(&[b'a'; 80], 1, one);
         tags.add(&[b'a'; 81], 2, one);
         let top: Vec<(u16, Load)> =
-            tags.top(3).into_iter().map(|(_, slot, load)| (slot, load)).collect();
+            tags.top(3).into_iter().map(|tag| (tag.slot, tag.load)).collect();
         assert_eq!(top, [(1, one), (2, one)]);
     }
 }

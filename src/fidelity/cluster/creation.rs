@@ -104,16 +104,9 @@ impl Recorder<'_> {
 
     fn idle_traffic(&mut self) {
         self.sleep(5000.0);
-        // Counts the PINGs, PONGs, messages of any type, and bytes that all nodes have sent.
-        let count = |r: &Self| -> [u64; 4] {
-            let sent = || r.w.servers().filter_map(|(_, s)| Some(&s.bus.as_ref()?.sent));
-            let of = |kind| sent().map(|sent| sent.packets(kind)).sum();
-            let all = sent().map(|sent| sent.all_packets()).sum();
-            [of(Kind::Ping), of(Kind::Pong), all, r.w.net.bus_bytes.iter().sum()]
-        };
-        let before = count(self);
+        let before = self.bus_traffic();
         self.w.run_for(Dur::secs(self.setup.idle_s));
-        let after = count(self);
+        let after = self.bus_traffic();
         let per = |i: usize| {
             (after[i] - before[i]) as f64 / self.setup.idle_s as f64 / self.nodes.len() as f64
         };
@@ -123,5 +116,18 @@ impl Recorder<'_> {
         self.put("idle_sent_per_s_per_node", round3(sent));
         self.put("idle_bus_bytes_per_s_per_node", round1(bytes));
         self.put("idle_bytes_per_message", round1(bytes / sent));
+    }
+
+    /// Counts the PINGs, PONGs, messages of any type, and bytes that all nodes have sent.
+    fn bus_traffic(&self) -> [u64; 4] {
+        let mut ping = 0;
+        let mut pong = 0;
+        let mut all = 0;
+        for bus in self.w.servers().filter_map(|(_, server)| server.bus.as_ref()) {
+            ping += bus.sent.packets(Kind::Ping);
+            pong += bus.sent.packets(Kind::Pong);
+            all += bus.sent.all_packets();
+        }
+        [ping, pong, all, self.w.net.bus_bytes.iter().sum()]
     }
 }

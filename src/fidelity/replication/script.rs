@@ -251,8 +251,7 @@ impl Recorder {
         self.t0 = self.now();
         // The script first opens three connections.
         self.spend(500..1400);
-        // Columns: time, master offset, acknowledged offset, lag, replica offset.
-        let mut rows: Vec<[f64; 5]> = Vec::new();
+        let mut rows: Vec<LagSample> = Vec::new();
         let mut next = self.since();
         while self.since() < 24_000.0 {
             let master = self.info(M1, false);
@@ -265,24 +264,30 @@ impl Recorder {
                     slave.split(',').find_map(|kv| kv.strip_prefix(name)?.strip_prefix('='));
                 found.and_then(|v| v.parse().ok()).unwrap_or(0.0)
             };
-            let sent = number(&master, "master_repl_offset");
-            let applied = number(&replica, "slave_repl_offset");
-            rows.push([t, sent, part("offset"), part("lag"), applied]);
+            rows.push(LagSample {
+                ms: t,
+                sent: number(&master, "master_repl_offset"),
+                acknowledged: part("offset"),
+                applied: number(&replica, "slave_repl_offset"),
+                lag_s: part("lag"),
+            });
             next += 100.0;
             self.sleep((next - self.since()) / 1000.0);
         }
-        let first = *rows.first()?;
-        let last = *rows.last()?;
-        self.put("bytes_per_s", round1((last[1] - first[1]) / (last[0] - first[0]) * 1000.0));
-        let column = |f: fn(&[f64; 5]) -> f64| rows.iter().map(f).collect::<Vec<f64>>();
-        let max = |v: &[f64]| v.iter().copied().fold(f64::MIN, f64::max);
-        let behind = column(|r| r[1] - r[2]);
-        self.put("ack_offset_behind_max", max(&behind));
+        let first = rows.first()?;
+        let last = rows.last()?;
+        self.put("bytes_per_s", round1((last.sent - first.sent) / (last.ms - first.ms) * 1000.0));
+        let max = |value: fn(&LagSample) -> f64| rows.iter().map(value).fold(f64::MIN, f64::max);
+        let behind: Vec<f64> = rows.iter().map(LagSample::unacknowledged).collect();
+        self.put("ack_offset_behind_max", max(LagSample::unacknowledged));
         self.put("ack_offset_behind_median", median(&behind));
-        self.put("replica_behind_max", max(&column(|r| r[1] - r[4])));
-        self.put("lag_s_max", max(&column(|r| r[3])));
-        let moves: Vec<f64> =
-            rows.windows(2).filter(|p| p[1][2] != p[0][2]).map(|p| p[1][0]).collect();
+        self.put("replica_behind_max", max(|row| row.sent - row.applied));
+        self.put("lag_s_max", max(|row| row.lag_s));
+        let moves: Vec<f64> = rows
+            .windows(2)
+            .filter(|pair| pair[1].acknowledged != pair[0].acknowledged)
+            .map(|pair| pair[1].ms)
+            .collect();
         if moves.len() > 2 {
             let gaps: Vec<f64> = moves.windows(2).map(|p| p[1] - p[0]).collect();
             self.put("ack_step_interval_median", round1(median(&gaps)));
@@ -365,6 +370,21 @@ impl Recorder {
                 self.put(format!("{prefix}{name}"), at);
             }
         }
+    }
+}
+
+/// The offsets of a master and its first replica at one time, as INFO shows them.
+struct LagSample {
+    ms: f64,
+    sent: f64,
+    acknowledged: f64,
+    applied: f64,
+    lag_s: f64,
+}
+
+impl LagSample {
+    fn unacknowledged(&self) -> f64 {
+        self.sent - self.acknowledged
     }
 }
 

@@ -79,13 +79,23 @@ pub fn startup_times(recording: &Recording) -> Option<Quantiles> {
             .as_ref()
             .and_then(|m| serde_json::from_str::<BTreeMap<String, f64>>(m.get()).ok());
         let Some(&start) = marks.as_ref().and_then(|m| m.get("restart")) else { continue };
-        type Event = (f64, String, String, String);
-        let events =
-            trial.events.as_ref().and_then(|e| serde_json::from_str::<Vec<Event>>(e.get()).ok());
-        let up = |e: &&Event| e.0 >= start - 1.0 && e.1 == "m1" && e.3 == "Server initialized";
-        ms.extend(events.as_ref().and_then(|e| e.iter().find(up)).map(|e| e.0 - start));
+        let Some(lines) = &trial.events else { continue };
+        let lines: Vec<RecordedLine> = serde_json::from_str(lines.get()).unwrap_or_default();
+        let initialized = lines.iter().find(|line| {
+            line.ms >= start - 1.0 && line.node == "m1" && line.text == "Server initialized"
+        });
+        ms.extend(initialized.map(|line| line.ms - start));
     }
     quantiles(&ms)
+}
+
+/// A log line in a recording, which stores it as a list of these fields.
+#[derive(serde::Deserialize)]
+struct RecordedLine {
+    ms: f64,
+    node: String,
+    _level: String,
+    text: String,
 }
 
 /// Returns the quantiles of the intervals between log lines. Log timestamps have 1 ms resolution,

@@ -23,7 +23,7 @@ use crate::explain;
 use crate::ingest::{Blow, Fault, Ingested, Known, Log, ingest};
 use crate::ingest::{sentinel::measured, sentinel_metrics::Marks};
 use crate::lab::measure::{Metrics, moments};
-use crate::trace::{Event, Fact};
+use crate::trace::Fact;
 use crate::world::plan::{Action, Plan};
 
 /// A step of the scenario, and when it was executed.
@@ -117,24 +117,30 @@ fn first_return(actions: &[TimedAction]) -> Option<(&str, u64)> {
 
 fn add_return_metrics(metrics: &mut Metrics, all: &Ingested, node: &str, clock: u64) {
     let Some(host) = all.names.find_host(node) else { return };
-    let started = |e: &&Event| {
+    let started = all.trace.events.iter().find(|e| {
         e.host == host && e.clock + 1000 >= clock && matches!(e.fact, Fact::Started { .. })
-    };
-    let clock = all.trace.events.iter().find(started).map_or(clock, |e| e.clock);
-    let since = |e: &Event| (e.clock as f64 - clock as f64) / 1000.0;
-    let after = || all.trace.events.iter().filter(|e| e.clock + 1000 >= clock);
-    let own =
-        |test: fn(&Fact) -> bool| after().find(|e| e.host == host && test(&e.fact)).map(since);
-    metrics.insert("back_reconfigured".into(), own(|f| matches!(f, Fact::Reconfigured { .. })));
-    metrics.insert(
-        "back_in_sync".into(),
-        own(|f| matches!(f, Fact::SyncDone | Fact::PartialResync { .. })),
-    );
-    let is_cleared = |e: &&Event| match e.fact {
-        Fact::FailCleared { node, .. } => all.names.owner(node) == Some(host),
-        _ => false,
-    };
-    let cleared: Vec<f64> = after().filter(is_cleared).map(since).collect();
+    });
+    let clock = started.map_or(clock, |e| e.clock);
+    let mut reconfigured = None;
+    let mut in_sync = None;
+    let mut cleared = Vec::new();
+    for event in all.trace.events.iter().filter(|e| e.clock + 1000 >= clock) {
+        let ms = (event.clock as f64 - clock as f64) / 1000.0;
+        match event.fact {
+            Fact::Reconfigured { .. } if event.host == host => {
+                reconfigured = reconfigured.or(Some(ms))
+            }
+            Fact::SyncDone | Fact::PartialResync { .. } if event.host == host => {
+                in_sync = in_sync.or(Some(ms));
+            }
+            Fact::FailCleared { node, .. } if all.names.owner(node) == Some(host) => {
+                cleared.push(ms)
+            }
+            _ => {}
+        }
+    }
+    metrics.insert("back_reconfigured".into(), reconfigured);
+    metrics.insert("back_in_sync".into(), in_sync);
     metrics.insert("back_fail_cleared_first".into(), cleared.first().copied());
     metrics.insert("back_fail_cleared_last".into(), cleared.last().copied());
 }

@@ -170,8 +170,8 @@ impl RealTrial<'_> {
     /// Returns whether all nodes agree, no node is suspected, and every replica is in sync. The
     /// real-server equivalent of `probe::is_stable`.
     fn is_stable(&mut self, nodes: &[usize]) -> bool {
-        let mut views: Vec<ClusterView> = Vec::new();
-        let mut groups: Vec<MonitoredMasters> = Vec::new();
+        let mut views: Vec<Vec<SeenNode>> = Vec::new();
+        let mut groups: Vec<Vec<SeenMaster>> = Vec::new();
         for &i in nodes {
             let n = &self.plan.nodes[i];
             if n.sentinel.is_some() {
@@ -194,11 +194,12 @@ impl RealTrial<'_> {
         let replicas =
             nodes.iter().filter(|&&i| self.plan.nodes[i].conf.replicaof.is_some()).count();
         let watchers = |name: &str| {
-            groups.iter().filter(|group| group.iter().any(|(other, ..)| other == name)).count()
+            groups.iter().filter(|group| group.iter().any(|master| master.name == name)).count()
         };
-        let knows_all = |group: &MonitoredMasters| {
-            group.iter().all(|(name, known_replicas, others)| {
-                others + 1 == watchers(name) && (group.len() > 1 || *known_replicas == replicas)
+        let knows_all = |group: &Vec<SeenMaster>| {
+            group.iter().all(|master| {
+                master.other_sentinels + 1 == watchers(&master.name)
+                    && (group.len() > 1 || master.replicas == replicas)
             })
         };
         views.windows(2).all(|pair| pair[0] == pair[1]) && groups.iter().all(knows_all)
@@ -219,7 +220,7 @@ impl RealTrial<'_> {
     }
 
     /// Returns a cluster node's view of all nodes, sorted. `None` if it sees a problem.
-    fn view(&mut self, i: usize, count: usize) -> Option<ClusterView> {
+    fn view(&mut self, i: usize, count: usize) -> Option<Vec<SeenNode>> {
         let info = parse_cluster_info(self.text(i, &["CLUSTER", "INFO"])?).ok()?;
         if !info.state_ok {
             return None;
@@ -231,18 +232,18 @@ impl RealTrial<'_> {
         if nodes.len() != count || !nodes.iter().all(well) {
             return None;
         }
-        let master = |m: Option<crate::redis_output::NodeName>| {
-            m.map_or_else(String::new, |m| m.to_string())
-        };
-        let mut view: ClusterView =
-            nodes.iter().map(|n| (n.name.to_string(), n.slots.clone(), master(n.master))).collect();
+        let mut view = Vec::new();
+        for node in nodes {
+            let master = node.master.map(|id| id.to_string());
+            view.push(SeenNode { id: node.name.to_string(), slots: node.slots, master });
+        }
         view.sort();
         Some(view)
     }
 
     /// Returns the masters that a sentinel monitors, or `None` if any instance is down or has not
     /// yet replied to INFO.
-    fn group(&mut self, i: usize) -> Option<MonitoredMasters> {
+    fn group(&mut self, i: usize) -> Option<Vec<SeenMaster>> {
         let rows = self.table(i, &["SENTINEL", "MASTERS"])?;
         let mut group = Vec::new();
         for master in &rows {
@@ -263,7 +264,11 @@ impl RealTrial<'_> {
             if !rows.iter().chain(&replicas).all(|r| up(r) && asked(r)) || !others.iter().all(up) {
                 return None;
             }
-            group.push((name, replicas.len(), others.len()));
+            group.push(SeenMaster {
+                name,
+                replicas: replicas.len(),
+                other_sentinels: others.len(),
+            });
         }
         Some(group)
     }
@@ -380,8 +385,19 @@ impl RealTrial<'_> {
     }
 }
 
-/// The id, slots and master of each node.
-type ClusterView = Vec<(String, Vec<(u16, u16)>, String)>;
-/// For each master: its name, its number of replicas and the number of other sentinels.
-type MonitoredMasters = Vec<(String, usize, usize)>;
+/// A node as another node sees it.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+struct SeenNode {
+    id: String,
+    slots: Vec<(u16, u16)>,
+    master: Option<String>,
+}
+
+/// A master as a sentinel sees it.
+struct SeenMaster {
+    name: String,
+    replicas: usize,
+    other_sentinels: usize,
+}
+
 type Record = BTreeMap<String, String>;

@@ -157,13 +157,7 @@ fn describe_wrong_file(sample: &[u8]) -> Option<String> {
         ));
     }
     let text = String::from_utf8_lossy(sample);
-    let lines = || text.lines().take(100).filter(|line| !line.trim().is_empty());
-    let is_other =
-        |k: &Kind| matches!(k, Kind::ClusterNodes | Kind::ClusterCheck | Kind::Log | Kind::Monitor);
-    let is_mostly_other = lines().filter_map(kind).filter(is_other).count() * 2 > lines().count();
-    let is_info = || lines().any(|line| line.starts_with("# ") && kind(line) == Some(Kind::Info));
-    let is_totals = || lines().any(|line| kind(line) == Some(Kind::ClusterTotals));
-    if !is_mostly_other && !is_info() && !is_totals() {
+    if !is_output_of_redis(&text) {
         return None;
     }
     let kind = kind(&text)?;
@@ -172,6 +166,24 @@ fn describe_wrong_file(sample: &[u8]) -> Option<String> {
         "this is {kind}, not a list of keys: `redis-cli --scan` lists them{judgement}",
         "这是{kind}，不是键的列表：可以用 `redis-cli --scan` 列出键{judgement}"
     ))
+}
+
+/// Returns whether a text begins like a log, or like the reply to a command that lists no keys.
+fn is_output_of_redis(text: &str) -> bool {
+    let mut lines = 0;
+    let mut foreign_lines = 0;
+    for line in text.lines().take(100).filter(|line| !line.trim().is_empty()) {
+        lines += 1;
+        match kind(line) {
+            Some(Kind::ClusterTotals) => return true,
+            Some(Kind::Info) if line.starts_with("# ") => return true,
+            Some(Kind::ClusterNodes | Kind::ClusterCheck | Kind::Log | Kind::Monitor) => {
+                foreign_lines += 1;
+            }
+            _ => {}
+        }
+    }
+    foreign_lines * 2 > lines
 }
 
 /// Returns whether the sample begins with a RESP array, set, map or string.

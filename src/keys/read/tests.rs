@@ -6,6 +6,7 @@ use super::csv::count_csv;
 use super::delimited::{Delimiter, count_delimited};
 use super::source::KeyList;
 use super::*;
+use crate::keys::tags::CountedTag;
 use crate::slot::{Load, Tally, key_slot};
 
 const TWO: NonZeroUsize = NonZeroUsize::new(2).unwrap();
@@ -21,7 +22,11 @@ fn counts_lines_and_null_terminated_keys() {
     assert_eq!(counts.tally.slot(3443).keys, 2);
     assert_eq!(
         counts.tags.top(5),
-        [(&b"user1000"[..], key_slot(b"user1000"), Load { keys: 2, bytes: 24 })]
+        [CountedTag {
+            tag: b"user1000",
+            slot: key_slot(b"user1000"),
+            load: Load { keys: 2, bytes: 24 }
+        }]
     );
     let counts = count_delimited(&b"a\nb\0\0\xFF\xFE\0"[..], Delimiter::Null, TWO).unwrap();
     assert_eq!(counts.tally.total().keys, 3);
@@ -78,7 +83,7 @@ fn counts_keys_across_blocks_once() {
         let counts = count_delimited(SlowReader(&text, 70_001), Delimiter::Line, threads).unwrap();
         assert!(counts.tally == want);
         assert_eq!(counts.tags.total().keys, 25_001);
-        assert_eq!(counts.tags.top(1)[0].2.keys, 1000);
+        assert_eq!(counts.tags.top(1)[0].load.keys, 1000);
     }
 }
 
@@ -121,7 +126,7 @@ fn counts_keys_of_an_rdb_file() {
     assert!(rdb::is_rdb_file(file) && !rdb::is_rdb_file(b"REDIS0010:key\n"));
     let counts = rdb::count(SlowReader(file, 3)).unwrap();
     assert_eq!(counts.tally.total(), Load { keys: 2, bytes: 14 + 17 });
-    assert_eq!(counts.tags.top(1)[0].0, b"user");
+    assert_eq!(counts.tags.top(1)[0].tag, b"user");
     assert!(counts.notes[1].starts_with("counted the keys of 2 databases"), "{:?}", counts.notes);
     let error = rdb::count(&file[..20]).err().unwrap().to_string();
     assert!(error.contains("the file ends in the middle of an entry"), "{error}");
