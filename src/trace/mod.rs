@@ -26,6 +26,7 @@
 //! ```
 
 pub(crate) mod client_error;
+mod calendar;
 mod deprecated;
 mod digest;
 mod fact;
