@@ -5,7 +5,7 @@ use super::{
     Actor, AtRisk, Cue, Phrase, Scene, format_bytes,
     writes::{only_reads, waits_for_replicas},
 };
-use crate::base::{Dur, Id, Localized, SimTime, localized};
+use crate::base::{Dur, Id, Localized, SimTime, localized, tr};
 use crate::player::{panels::Ink, text::about, words};
 use crate::redis::tools::clients::ClientSpec;
 use crate::scenario::lesson::pointer::Pointer;
@@ -33,7 +33,7 @@ impl Scene<'_> {
             Some(client) => self.world.plan.clients.get(client).map(|client| &client.place),
         };
         let zone = place.and_then(|place| place.zone.as_ref());
-        let zone = zone.map(|zone| self.localize(localized("zone {0}", "可用区 {0}"), &[zone]));
+        let zone = zone.map(|zone| tr!(self.lang, "zone {zone}", "可用区 {zone}"));
         let name = self.name(host);
         Actor {
             host,
@@ -56,7 +56,7 @@ impl Scene<'_> {
     fn silent_actor(&self, node: usize, cue: &Cue) -> Actor {
         let process = self.node(node).process;
         if !self.was_started(node) {
-            let line = self.phrase(&[localized("not started", "未启动")], &[], Ink::Faint);
+            let line = Phrase::new(tr!(self.lang, "not started", "未启动"), Ink::Faint);
             return Actor {
                 ink: Ink::Faint, lines: vec![line], ..self.bare_actor(node, '·', cue)
             };
@@ -64,7 +64,7 @@ impl Scene<'_> {
         let role =
             if process.is_down() { localized("down", "宕机") } else { words::process(process) };
         Actor {
-            role: self.localize(role, &[]),
+            role: role.get(self.lang).to_string(),
             ink: if process == Process::Paused { Ink::Paused } else { Ink::Bad },
             lines: self.opinion_line(node).into_iter().collect(),
             ..self.bare_actor(node, '✗', cue)
@@ -76,32 +76,29 @@ impl Scene<'_> {
             self.silent_actor(node, cue)
         } else if self.is_master(node) {
             Actor {
-                role: self.localize(localized("master", "主节点"), &[]),
+                role: tr!(self.lang, "master", "主节点"),
                 ink: self.colour(node),
                 lines: self.master_lines(node),
                 ..self.bare_actor(node, '●', cue)
             }
         } else {
             Actor {
-                role: self.localize(localized("replica", "从节点"), &[]),
+                role: tr!(self.lang, "replica", "从节点"),
                 ink: Ink::Faint,
                 lines: self.replica_lines(node),
                 ..self.bare_actor(node, '○', cue)
             }
         };
         if at_risk.on(node) > 0 {
-            let forms = [
-                localized("{0} writes at risk", "{0} 条写入可能丢失"),
-                localized("{0} at risk", "{0} 可能丢失"),
-            ];
-            let forms = if at_risk.on(node) == 1 { &forms[1..] } else { &forms };
             let place = if self.is_responsive(node) { 0 } else { actor.lines.len() };
-            actor.lines.insert(place, self.phrase(forms, &[&at_risk.on(node)], Ink::Warn));
+            actor.lines.insert(place, self.risk_line(at_risk.on(node)));
         }
         if self.node(node).process == Process::Busy {
-            let forms =
-                [localized("busy: a slow command", "被慢命令占用"), localized("busy", "繁忙")];
-            actor.lines.insert(0, self.phrase(&forms, &[], Ink::Warn));
+            let forms = [
+                tr!(self.lang, "busy: a slow command", "被慢命令占用"),
+                tr!(self.lang, "busy", "繁忙"),
+            ];
+            actor.lines.insert(0, Phrase::of(forms, Ink::Warn));
         }
         self.add_mechanism(&mut actor, cue);
         let owned = self.view.slots.iter().filter(|run| run.owner == Some(node));
@@ -109,6 +106,15 @@ impl Scene<'_> {
         actor.is_served = owned.map(|run| !self.is_unserved(run)).min();
         actor.state = self.server_state(node, at_risk);
         actor
+    }
+
+    fn risk_line(&self, writes: u64) -> Phrase {
+        let short = tr!(self.lang, "{writes} at risk", "{writes} 可能丢失");
+        if writes == 1 {
+            return Phrase::new(short, Ink::Warn);
+        }
+        Phrase::new(tr!(self.lang, "{writes} writes at risk", "{writes} 条写入可能丢失"), Ink::Warn)
+            .or(short)
     }
 
     /// See [`Actor::state`].
@@ -143,7 +149,7 @@ impl Scene<'_> {
         } else {
             return None;
         };
-        Some(self.phrase(&[text], &[], ink))
+        Some(Phrase::new(text.get(self.lang), ink))
     }
 
     /// Whether the doubts about a node matter. Those behind a wall doubt everybody.
@@ -177,35 +183,42 @@ impl Scene<'_> {
     fn opinion_line(&self, node: usize) -> Option<Phrase> {
         let view = self.node(node);
         if let Some(successor) = self.successor(node) {
-            let forms =
-                [localized("replaced by {0}", "由 {0} 接替"), localized("now {0}", "{0} 接替")];
-            return Some(self.phrase(&forms, &[&self.name(successor)], Ink::Faint));
+            let successor = self.name(successor);
+            let forms = [
+                tr!(self.lang, "replaced by {successor}", "由 {successor} 接替"),
+                tr!(self.lang, "now {successor}", "{successor} 接替"),
+            ];
+            return Some(Phrase::of(forms, Ink::Faint));
         }
         let (suspected, failed) = self.verdict_words();
         Some(match view.opinion {
             Opinion::Failed => {
-                let cluster = localized("{0}: masters agree", "{0}：主节点已认定");
-                let sentinel = localized("{0}: quorum agrees", "{0}：达到法定人数");
-                self.phrase(&[self.cluster_or_sentinel(cluster, sentinel)], &[&failed], Ink::Bad)
-                    .or(failed)
+                let text = if self.is_cluster() {
+                    tr!(self.lang, "{failed}: masters agree", "{failed}：主节点已认定")
+                } else {
+                    tr!(self.lang, "{failed}: quorum agrees", "{failed}：达到法定人数")
+                };
+                Phrase::new(text, Ink::Bad).or(failed)
             }
             Opinion::Suspected => {
-                let forms = [localized("{0}: suspected", "{0}：疑似下线")];
-                self.phrase(&forms, &[&suspected], Ink::Warn).or(suspected)
+                let text = tr!(self.lang, "{suspected}: suspected", "{suspected}：疑似下线");
+                Phrase::new(text, Ink::Warn).or(suspected)
             }
             _ if view.process == Process::Starting => {
-                self.phrase(&[localized("loading", "加载中")], &[], Ink::Warn)
+                Phrase::new(tr!(self.lang, "loading", "加载中"), Ink::Warn)
             }
             _ if self.is_responsive(node) => return None,
             _ if !self.is_cluster() && self.world.plan.has_sentinels() => {
-                self.phrase(&[localized("not yet SDOWN", "尚未判定下线")], &[], Ink::Warn)
+                Phrase::new(tr!(self.lang, "not yet SDOWN", "尚未判定下线"), Ink::Warn)
             }
             _ if self.is_cluster() => {
-                let forms =
-                    [localized("not yet suspected", "还没被怀疑"), localized("silent", "无响应")];
-                self.phrase(&forms, &[], Ink::Warn)
+                let forms = [
+                    tr!(self.lang, "not yet suspected", "还没被怀疑"),
+                    tr!(self.lang, "silent", "无响应"),
+                ];
+                Phrase::of(forms, Ink::Warn)
             }
-            _ => self.phrase(&[localized("no reply", "没有响应")], &[], Ink::Bad),
+            _ => Phrase::new(tr!(self.lang, "no reply", "没有响应"), Ink::Bad),
         })
     }
 
@@ -222,8 +235,9 @@ impl Scene<'_> {
         lines.extend(self.redirection_line(node));
         lines.extend(self.known_nodes_line(node));
         if self.is_refusing(node) {
-            let forms = [localized("refuses commands", "拒绝命令"), localized("refuses", "拒绝")];
-            lines.push(self.phrase(&forms, &[], Ink::Bad));
+            let forms =
+                [tr!(self.lang, "refuses commands", "拒绝命令"), tr!(self.lang, "refuses", "拒绝")];
+            lines.push(Phrase::of(forms, Ink::Bad));
         }
         if self.successor(node).is_some() {
             lines.extend(self.opinion_line(node));
@@ -240,7 +254,7 @@ impl Scene<'_> {
             let has_keys = self.world.servers().any(|(host, s)| s.db.has_keys() || has_dump(host));
             lines.extend(if has_keys { [keys, slots] } else { [slots, keys] });
         } else if self.is_cluster() && lines.is_empty() {
-            lines.push(self.phrase(&[localized("no slots", "没有槽")], &[], Ink::Faint));
+            lines.push(Phrase::new(tr!(self.lang, "no slots", "没有槽"), Ink::Faint));
         } else {
             lines.push(keys);
         }
@@ -252,20 +266,27 @@ impl Scene<'_> {
     }
 
     pub(super) fn key_count(&self, keys: u64) -> Phrase {
-        self.count_line(keys, localized("1 key", "1 个键"), localized("{0} keys", "{0} 个键"))
+        let text = match keys {
+            1 => tr!(self.lang, "1 key", "1 个键"),
+            _ => tr!(self.lang, "{keys} keys", "{keys} 个键"),
+        };
+        Phrase::new(text, Ink::Text)
     }
 
     pub(super) fn slot_count(&self, slots: u64) -> Phrase {
-        self.count_line(slots, localized("1 slot", "1 个槽"), localized("{0} slots", "{0} 个槽"))
-    }
-
-    fn count_line(&self, count: u64, one: Localized, many: Localized) -> Phrase {
-        self.phrase(&[if count == 1 { one } else { many }], &[&count], Ink::Text)
+        let text = match slots {
+            1 => tr!(self.lang, "1 slot", "1 个槽"),
+            _ => tr!(self.lang, "{slots} slots", "{slots} 个槽"),
+        };
+        Phrase::new(text, Ink::Text)
     }
 
     fn vote_line(&self, candidate: &str) -> Phrase {
-        let forms = [localized("voted for {0}", "投给了 {0}"), localized("vote: {0}", "投 {0}")];
-        self.phrase(&forms, &[&candidate], Ink::Good)
+        let forms = [
+            tr!(self.lang, "voted for {candidate}", "投给了 {candidate}"),
+            tr!(self.lang, "vote: {candidate}", "投 {candidate}"),
+        ];
+        Phrase::of(forms, Ink::Good)
     }
 
     /// Says how many others a cluster node knows, unless it is part of a shard and knows them all.
@@ -282,26 +303,37 @@ impl Scene<'_> {
         }
         Some(match known {
             0 => {
-                let forms =
-                    [localized("knows nobody", "不认识任何节点"), localized("alone", "孤立")];
-                self.phrase(&forms, &[], Ink::Warn)
+                let forms = [
+                    tr!(self.lang, "knows nobody", "不认识任何节点"),
+                    tr!(self.lang, "alone", "孤立"),
+                ];
+                Phrase::of(forms, Ink::Warn)
             }
             1 => {
-                self.phrase(&[localized("knows 1 other", "认识 1 个节点"), KNOWS], &[&1], Ink::Text)
+                let forms = [tr!(self.lang, "knows 1 other", "认识 1 个节点"), self.knows(known)];
+                Phrase::of(forms, Ink::Text)
             }
             _ if knows_all => {
                 let forms = [
-                    localized("no slots, knows {0} others", "没有槽，认识 {0} 个节点"),
-                    localized("no slots, knows {0}", "无槽，认识 {0} 个"),
-                    localized("no slots", "没有槽"),
+                    tr!(self.lang, "no slots, knows {known} others", "没有槽，认识 {known} 个节点"),
+                    tr!(self.lang, "no slots, knows {known}", "无槽，认识 {known} 个"),
+                    tr!(self.lang, "no slots", "没有槽"),
                 ];
-                self.phrase(&forms, &[&known], Ink::Text)
+                Phrase::of(forms, Ink::Text)
             }
             _ => {
-                let forms = [localized("knows {0} others", "认识 {0} 个节点"), KNOWS];
-                self.phrase(&forms, &[&known], Ink::Text)
+                let forms = [
+                    tr!(self.lang, "knows {known} others", "认识 {known} 个节点"),
+                    self.knows(known),
+                ];
+                Phrase::of(forms, Ink::Text)
             }
         })
+    }
+
+    /// The shortest way to say how many others a node or a sentinel knows.
+    fn knows(&self, others: usize) -> String {
+        tr!(self.lang, "knows {others}", "认识 {others} 个")
     }
 
     /// Says which nodes this one suspects, or else has declared failed, unless all are replaced.
@@ -317,24 +349,27 @@ impl Scene<'_> {
         };
         let suspects = holding(Opinion::Suspected);
         if !suspects.is_empty() {
+            let names = self.names(&suspects);
+            let count = suspects.len();
             let forms = [
-                localized("suspects {0}", "怀疑 {0}"),
-                localized("suspects {1} nodes", "怀疑 {1} 个节点"),
-                localized("{0}: PFAIL", "{0}：PFAIL"),
-                localized("{1} PFAIL", "{1} 个 PFAIL"),
+                tr!(self.lang, "suspects {names}", "怀疑 {names}"),
+                tr!(self.lang, "suspects {count} nodes", "怀疑 {count} 个节点"),
+                tr!(self.lang, "{names}: PFAIL", "{names}：PFAIL"),
+                tr!(self.lang, "{count} PFAIL", "{count} 个 PFAIL"),
             ];
-            let parts: [&dyn std::fmt::Display; 2] = [&self.names(&suspects), &suspects.len()];
-            return Some(self.phrase(&forms, &parts, Ink::Warn));
+            return Some(Phrase::of(forms, Ink::Warn));
         }
         let failed = holding(Opinion::Failed);
         if failed.is_empty() {
             return None;
         }
+        let names = self.names(&failed);
+        let count = failed.len();
         let forms = [
-            localized("sees {0} as FAIL", "认为 {0} 已下线"),
-            localized("sees {1} FAIL", "{1} 个已下线"),
+            tr!(self.lang, "sees {names} as FAIL", "认为 {names} 已下线"),
+            tr!(self.lang, "sees {count} FAIL", "{count} 个已下线"),
         ];
-        Some(self.phrase(&forms, &[&self.names(&failed), &failed.len()], Ink::Bad))
+        Some(Phrase::of(forms, Ink::Bad))
     }
 
     /// Returns what a cluster node thinks of another.
@@ -348,23 +383,40 @@ impl Scene<'_> {
         let master = self.master_of(node);
         let behind = view.lag.unwrap_or(0) as u64;
         if self.lanes.at(node, self.now()).syncing {
-            let forms =
-                [localized("loading a full copy", "正在全量同步"), localized("syncing", "同步中")];
-            lines.push(self.phrase(&forms, &[], Ink::Accent));
+            let forms = [
+                tr!(self.lang, "loading a full copy", "正在全量同步"),
+                tr!(self.lang, "syncing", "同步中"),
+            ];
+            lines.push(Phrase::of(forms, Ink::Accent));
         } else if behind > 0 && master.is_some_and(|master| self.is_lagging(node, master)) {
-            let forms = [localized("{0} behind", "落后 {0}"), localized("behind", "落后")];
-            lines.push(self.phrase(&forms, &[&format_bytes(behind)], Ink::Warn));
+            let bytes = format_bytes(behind);
+            let forms = [
+                tr!(self.lang, "{bytes} behind", "落后 {bytes}"),
+                tr!(self.lang, "behind", "落后"),
+            ];
+            lines.push(Phrase::of(forms, Ink::Warn));
         }
         lines.extend(self.suspicion_line(node));
-        let name = view.master.clone().unwrap_or_default();
-        let forms = if view.link == Some(true) {
-            [localized("copy of {0}", "{0} 的副本"), localized("of {0}", "复制 {0}")]
+        let name = view.master.as_deref().unwrap_or_default();
+        lines.push(if view.link == Some(true) {
+            let forms = [
+                tr!(self.lang, "copy of {name}", "{name} 的副本"),
+                tr!(self.lang, "of {name}", "复制 {name}"),
+            ];
+            Phrase::of(forms, Ink::Faint)
         } else if master.is_some_and(|master| !self.is_lagging(node, master)) {
-            [localized("connecting to {0}", "正在连接 {0}"), localized("connecting", "连接中")]
+            let forms = [
+                tr!(self.lang, "connecting to {name}", "正在连接 {name}"),
+                tr!(self.lang, "connecting", "连接中"),
+            ];
+            Phrase::of(forms, Ink::Faint)
         } else {
-            [localized("no link to {0}", "与 {0} 断开"), localized("no link", "断开")]
-        };
-        lines.push(self.phrase(&forms, &[&name], Ink::Faint));
+            let forms = [
+                tr!(self.lang, "no link to {name}", "与 {name} 断开"),
+                tr!(self.lang, "no link", "断开"),
+            ];
+            Phrase::of(forms, Ink::Faint)
+        });
         lines.push(Phrase { ink: Ink::Faint, ..self.keys_line(node) });
         lines
     }
@@ -380,26 +432,33 @@ impl Scene<'_> {
             let phrase = match event.fact {
                 Fact::VoteReceived { votes, needed, .. } => {
                     let forms = [
-                        localized("has {0} of {1} votes", "已得 {0} 票，需 {1} 票"),
-                        localized("{0}/{1} votes", "{0}/{1} 票"),
+                        tr!(
+                            self.lang,
+                            "has {votes} of {needed} votes",
+                            "已得 {votes} 票，需 {needed} 票"
+                        ),
+                        tr!(self.lang, "{votes}/{needed} votes", "{votes}/{needed} 票"),
                     ];
-                    self.phrase(&forms, &[&votes, &needed], Ink::Accent)
+                    Phrase::of(forms, Ink::Accent)
                 }
                 Fact::ElectionStarted { .. } => {
-                    let forms =
-                        [localized("asks for votes", "请求投票"), localized("candidate", "候选")];
-                    self.phrase(&forms, &[], Ink::Accent)
+                    let forms = [
+                        tr!(self.lang, "asks for votes", "请求投票"),
+                        tr!(self.lang, "candidate", "候选"),
+                    ];
+                    Phrase::of(forms, Ink::Accent)
                 }
                 Fact::ElectionScheduled { delay_ms, rank, .. } => {
                     let due = SimTime(event.at.0.saturating_add_signed(delay_ms * 1000));
                     let wait = about(Dur::ms(due.since(self.now().min(due)).as_ms()));
                     let forms = [
-                        localized("rank {1}: asks in {0}", "排名 {1}：{0} 后拉票"),
-                        localized("asks in {0}", "{0} 后拉票"),
-                        localized("in {0}", "{0} 后"),
+                        tr!(self.lang, "rank {rank}: asks in {wait}", "排名 {rank}：{wait} 后拉票"),
+                        tr!(self.lang, "asks in {wait}", "{wait} 后拉票"),
+                        tr!(self.lang, "in {wait}", "{wait} 后"),
                     ];
+                    let line = Phrase::of(forms, Ink::Accent);
                     let timer = fill(self.now().since(event.at), due.since(event.at));
-                    return Some((self.phrase(&forms, &[&wait, &rank], Ink::Accent), Some(timer)));
+                    return Some((line, Some(timer)));
                 }
                 Fact::ElectionWon { .. } | Fact::Reconfigured { .. } | Fact::Killed => return None,
                 _ => continue,
@@ -422,14 +481,19 @@ impl Scene<'_> {
     fn redirection_line(&self, node: usize) -> Option<Phrase> {
         let bounces = self.redirections();
         if let Some(bounce) = bounces.iter().find(|bounce| bounce.from == node) {
-            let forms = [localized("{0}: go to {1}", "{0}：去找 {1}")];
-            let phrase = self.phrase(&forms, &[&bounce.word, &self.name(bounce.to)], Ink::Warn);
-            return Some(phrase.or(bounce.word));
+            let word = bounce.word;
+            let target = self.name(bounce.to);
+            let text = tr!(self.lang, "{word}: go to {target}", "{word}：去找 {target}");
+            return Some(Phrase::new(text, Ink::Warn).or(word));
         }
-        let forms =
-            [localized("gets the second try", "收到重发的请求"), localized("2nd try", "重发")];
         let is_asked_again = bounces.iter().any(|bounce| bounce.to == node && bounce.is_retried);
-        is_asked_again.then(|| self.phrase(&forms, &[], Ink::Good))
+        is_asked_again.then(|| {
+            let forms = [
+                tr!(self.lang, "gets the second try", "收到重发的请求"),
+                tr!(self.lang, "2nd try", "重发"),
+            ];
+            Phrase::of(forms, Ink::Good)
+        })
     }
 
     // ---- sentinels ------------------------------------------------------------------------------
@@ -444,19 +508,18 @@ impl Scene<'_> {
         let node = view.host.index();
         if !self.is_responsive(node) {
             let mut actor = self.silent_actor(node, cue);
-            actor.lines = vec![self.phrase(
-                &[localized("cannot vote", "无法投票"), NO_VOTE],
-                &[],
-                Ink::Faint,
-            )];
+            actor.lines = vec![
+                Phrase::new(tr!(self.lang, "cannot vote", "无法投票"), Ink::Faint)
+                    .or(NO_VOTE.get(self.lang)),
+            ];
             actor.state = Some(Phrase::new(&actor.role, actor.ink));
             return actor;
         }
         let lines = match main_group(view) {
             Some(group) => vec![self.sentinel_opinion(group), self.sentinel_vote(view, group)],
-            None => vec![self.phrase(&[localized("no master", "未监控")], &[], Ink::Faint)],
+            None => vec![Phrase::new(tr!(self.lang, "no master", "未监控"), Ink::Faint)],
         };
-        let role = self.localize(localized("sentinel", "哨兵"), &[]);
+        let role = tr!(self.lang, "sentinel", "哨兵");
         let timer = main_group(view).and_then(silence_timer);
         let state = lines
             .first()
@@ -473,46 +536,55 @@ impl Scene<'_> {
         } else if master.s_down {
             Phrase::new(format!("{name} SDOWN"), Ink::Warn).or("SDOWN")
         } else if master.silent > PING_OVERDUE_AFTER {
+            let time = super::format_clock(master.silent.0 as i64);
             let forms = [
-                localized("{0} silent for {1}", "{0} 已 {1} 无响应"),
-                localized("{0} silent {1}", "{0} 沉默 {1}"),
-                localized("{0} silent", "{0} 无响应"),
+                tr!(self.lang, "{name} silent for {time}", "{name} 已 {time} 无响应"),
+                tr!(self.lang, "{name} silent {time}", "{name} 沉默 {time}"),
+                tr!(self.lang, "{name} silent", "{name} 无响应"),
             ];
-            self.phrase(&forms, &[name, &super::format_clock(master.silent.0 as i64)], Ink::Warn)
+            Phrase::of(forms, Ink::Warn)
         } else {
             let forms = [
-                localized("master {0} is up", "主节点 {0} 正常"),
-                localized("{0} is up", "{0} 正常"),
+                tr!(self.lang, "master {name} is up", "主节点 {name} 正常"),
+                tr!(self.lang, "{name} is up", "{name} 正常"),
             ];
-            self.phrase(&forms, &[name], Ink::Text)
+            Phrase::of(forms, Ink::Text)
         }
     }
 
     fn sentinel_vote(&self, view: &SentinelView, group: &GroupView) -> Phrase {
         if is_leading(group) {
-            let forms =
-                [localized("leads the failover", "主持故障转移"), localized("leader", "领头")];
-            return self.phrase(&forms, &[], Ink::Accent);
+            let forms = [
+                tr!(self.lang, "leads the failover", "主持故障转移"),
+                tr!(self.lang, "leader", "领头"),
+            ];
+            return Phrase::of(forms, Ink::Accent);
         }
         match &group.leader {
             Some(leader) if *leader == view.name => {
-                let forms =
-                    [localized("voted for itself", "投给了自己"), localized("vote: {0}", "投 {0}")];
-                self.phrase(&forms, &[leader], Ink::Good)
+                let forms = [
+                    tr!(self.lang, "voted for itself", "投给了自己"),
+                    tr!(self.lang, "vote: {leader}", "投 {leader}"),
+                ];
+                Phrase::of(forms, Ink::Good)
             }
             Some(leader) => self.vote_line(leader),
-            None if group.master.s_down => self.phrase(&[NO_VOTE], &[], Ink::Faint),
-            None => {
-                let forms = [
-                    localized("knows {0} other sentinels", "认识 {0} 个其他哨兵"),
-                    localized("knows {0} others", "认识 {0} 个哨兵"),
-                    KNOWS,
-                ];
-                let one = [localized("knows 1 other", "认识 1 个其他哨兵"), KNOWS];
-                let forms = if group.sentinels.len() == 1 { &one[..] } else { &forms };
-                self.phrase(forms, &[&group.sentinels.len()], Ink::Faint)
-            }
+            None if group.master.s_down => Phrase::new(NO_VOTE.get(self.lang), Ink::Faint),
+            None => self.known_sentinels_line(group.sentinels.len()),
         }
+    }
+
+    fn known_sentinels_line(&self, known: usize) -> Phrase {
+        let line = if known == 1 {
+            Phrase::new(tr!(self.lang, "knows 1 other", "认识 1 个其他哨兵"), Ink::Faint)
+        } else {
+            let forms = [
+                tr!(self.lang, "knows {known} other sentinels", "认识 {known} 个其他哨兵"),
+                tr!(self.lang, "knows {known} others", "认识 {known} 个哨兵"),
+            ];
+            Phrase::of(forms, Ink::Faint)
+        };
+        line.or(self.knows(known))
     }
 
     // ---- clients --------------------------------------------------------------------------------
@@ -543,45 +615,55 @@ impl Scene<'_> {
             return Vec::new();
         }
         if only_reads(spec) {
-            return vec![self.phrase(&[localized("only reads", "只读")], &[], Ink::Text)];
+            return vec![Phrase::new(tr!(self.lang, "only reads", "只读"), Ink::Text)];
         }
-        let rate = [localized("{0} writes/s", "每秒写入 {0} 次"), localized("{0}/s", "每秒 {0}")];
         let is_beginning = self.now() < self.formed_at() + Dur::secs(1);
         let line = match (succeeded, failed) {
-            (_, 0) if is_beginning => {
-                self.phrase(&[localized("writing", "写入中")], &[], Ink::Text)
+            (_, 0) if is_beginning => Phrase::new(tr!(self.lang, "writing", "写入中"), Ink::Text),
+            (0, 0) => {
+                let forms = [
+                    tr!(self.lang, "no write succeeds", "没有写入成功"),
+                    tr!(self.lang, "stalled", "停滞"),
+                ];
+                Phrase::of(forms, Ink::Warn)
             }
-            (0, 0) => self.phrase(
-                &[localized("no write succeeds", "没有写入成功"), localized("stalled", "停滞")],
-                &[],
-                Ink::Warn,
-            ),
             (0, _) if waits_for_replicas(spec) => {
                 let forms = [
-                    localized("no write is confirmed", "写入都未获确认"),
-                    localized("unconfirmed", "未确认"),
+                    tr!(self.lang, "no write is confirmed", "写入都未获确认"),
+                    tr!(self.lang, "unconfirmed", "未确认"),
                 ];
-                self.phrase(&forms, &[], Ink::Warn)
+                Phrase::of(forms, Ink::Warn)
             }
-            (0, _) => self.phrase(
-                &[localized("all writes fail", "写入全部失败"), localized("failing", "失败")],
-                &[],
-                Ink::Bad,
-            ),
-            (_, 0) => self.phrase(&rate, &[&succeeded], Ink::Text),
+            (0, _) => {
+                let forms = [
+                    tr!(self.lang, "all writes fail", "写入全部失败"),
+                    tr!(self.lang, "failing", "失败"),
+                ];
+                Phrase::of(forms, Ink::Bad)
+            }
+            (_, 0) => {
+                let forms = [
+                    tr!(self.lang, "{succeeded} writes/s", "每秒写入 {succeeded} 次"),
+                    tr!(self.lang, "{succeeded}/s", "每秒 {succeeded}"),
+                ];
+                Phrase::of(forms, Ink::Text)
+            }
             _ => {
                 let forms = [
-                    localized("{0}/s OK, {1}/s fail", "每秒成功 {0}，失败 {1}"),
-                    localized("some fail", "部分失败"),
+                    tr!(
+                        self.lang,
+                        "{succeeded}/s OK, {failed}/s fail",
+                        "每秒成功 {succeeded}，失败 {failed}"
+                    ),
+                    tr!(self.lang, "some fail", "部分失败"),
                 ];
-                self.phrase(&forms, &[&succeeded, &failed], Ink::Warn)
+                Phrase::of(forms, Ink::Warn)
             }
         };
         vec![line]
     }
 }
 
-const KNOWS: Localized = localized("knows {0}", "认识 {0} 个");
 const NO_VOTE: Localized = localized("no vote", "未投票");
 
 /// Returns the master that a sentinel finds down or, if there is none, its first.

@@ -1,8 +1,8 @@
 //! Links and messages between hosts.
 
 use super::timers::fill;
-use super::{Arrow, ArrowKind, Cue, FULL_LENGTH, Scene, pace::MAX_FLIGHT};
-use crate::base::{Dur, Id, SimTime, localized};
+use super::{Arrow, ArrowKind, Cue, FULL_LENGTH, Scene, map::MovingSlot, pace::MAX_FLIGHT};
+use crate::base::{Dur, Id, SimTime, tr};
 use crate::player::panels::Ink;
 use crate::scenario::lesson::pointer::Pointer;
 use crate::trace::{Event, Fact, HostId, NodeId};
@@ -26,6 +26,15 @@ pub(super) struct Redirection {
     pub is_retried: bool,
 }
 
+/// A command of the operator that a node has answered.
+#[derive(Clone, Copy)]
+struct AnsweredCommand<'a> {
+    node: usize,
+    text: &'a str,
+    reply: &'a str,
+    at: SimTime,
+}
+
 pub(super) fn arrow(from: usize, to: usize, kind: ArrowKind, ink: Ink) -> Arrow {
     Arrow { from, to, kind, label: String::new(), ink, broken: false, way: None, lit: false }
 }
@@ -45,8 +54,8 @@ impl Scene<'_> {
         if self.vote_in_progress().is_none() {
             arrows.extend(self.command_arrows());
         }
-        for (from, to, slot) in self.moving_slots() {
-            let label = self.localize(localized("slot {0}", "槽 {0}"), &[&slot]);
+        for MovingSlot { slot, from, to } in self.moving_slots() {
+            let label = tr!(self.lang, "slot {slot}", "槽 {slot}");
             arrows.push(message(from, to, label, Ink::Accent));
         }
         let has_command = arrows.iter().any(|arrow| arrow.from == self.operator());
@@ -134,7 +143,7 @@ impl Scene<'_> {
             let is_drawn = arrows.iter().any(|arrow| (arrow.to, arrow.from) == (from, to));
             let runs = |node: usize| node < self.node_count() && self.node(node).process.runs();
             if runs(from) && runs(to) && is_same_side && !is_drawn {
-                let label = self.localize(localized("cut", "断开"), &[]);
+                let label = tr!(self.lang, "cut", "断开");
                 arrows.push(Arrow {
                     label,
                     broken: true,
@@ -147,13 +156,12 @@ impl Scene<'_> {
 
     // ---- commands and redirections --------------------------------------------------------------
 
-    /// Returns the operator's recent commands, the latest first, as the node, the command, the
-    /// reply and the time.
-    fn recent_commands(&self) -> impl Iterator<Item = (usize, &str, &str, SimTime)> {
+    /// Returns the operator's recent commands, the latest first.
+    fn recent_commands(&self) -> impl Iterator<Item = AnsweredCommand<'_>> {
         let events = self.events_since(self.ago(COMMAND_SHOWN)).iter().rev();
         events.filter_map(|event| match &event.fact {
             Fact::Command { text, reply } if event.host.index() < self.node_count() => {
-                Some((event.host.index(), &**text, &**reply, event.at))
+                Some(AnsweredCommand { node: event.host.index(), text, reply, at: event.at })
             }
             _ => None,
         })
@@ -170,21 +178,21 @@ impl Scene<'_> {
 
     fn operator_redirection(&self) -> Option<Redirection> {
         let mut commands =
-            self.recent_commands().filter(|(_, text, ..)| !text.eq_ignore_ascii_case("ASKING"));
+            self.recent_commands().filter(|command| !command.text.eq_ignore_ascii_case("ASKING"));
         let last = commands.next()?;
-        let before = commands.next().filter(|before| before.1 == last.1);
-        let bounce = |(from, _, reply, at): (usize, &str, &str, SimTime)| {
-            let mut words = reply.strip_prefix("(error) ")?.split(' ');
+        let before = commands.next().filter(|before| before.text == last.text);
+        let bounce = |command: AnsweredCommand<'_>| {
+            let mut words = command.reply.strip_prefix("(error) ")?.split(' ');
             let first = words.next()?;
             let word = ["MOVED", "ASK"].into_iter().find(|word| *word == first)?;
             let to = self.node_at(words.next_back()?)?;
             Some(Redirection {
                 client: self.operator(),
-                from,
+                from: command.node,
                 to,
                 word,
-                at,
-                is_retried: to == last.0,
+                at: command.at,
+                is_retried: to == last.node,
             })
         };
         bounce(last).or_else(|| bounce(before?))
@@ -230,9 +238,9 @@ impl Scene<'_> {
             arrows.push(first);
         }
         if bounces.iter().all(|bounce| bounce.client != self.operator())
-            && let Some((node, ..)) = self.recent_commands().next()
+            && let Some(command) = self.recent_commands().next()
         {
-            arrows.push(message(self.operator(), node, "", Ink::Accent));
+            arrows.push(message(self.operator(), command.node, "", Ink::Accent));
         }
         arrows
     }
@@ -266,12 +274,9 @@ impl Scene<'_> {
             }
             let (label, ink) = match sent.fact {
                 Fact::ElectionStarted { epoch, .. } => {
-                    let text = localized("vote? epoch {0}", "投我？纪元 {0}");
-                    (self.localize(text, &[&epoch]), Ink::Accent)
+                    (tr!(self.lang, "vote? epoch {epoch}", "投我？纪元 {epoch}"), Ink::Accent)
                 }
-                Fact::VoteGranted { .. } => {
-                    (self.localize(localized("yes", "同意"), &[]), Ink::Good)
-                }
+                Fact::VoteGranted { .. } => (tr!(self.lang, "yes", "同意"), Ink::Good),
                 _ => continue,
             };
             let later = record[index + 1..].iter().take_while(|e| e.at <= sent.at + MAX_FLIGHT);

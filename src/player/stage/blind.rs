@@ -3,10 +3,10 @@
 use super::axis::time_marks;
 use super::map::all_slots;
 use super::{
-    Actor, Cue, Fill, Phrase, Scene, SlotMap, SlotMark, SlotRange, StageFrame, TimeAxis,
+    Actor, Cue, Fill, Phrase, Scene, SlotMap, SlotMark, SlotRange, Span, StageFrame, TimeAxis,
     format_clock,
 };
-use crate::base::{Id, SimTime, localized};
+use crate::base::{Id, SimTime, localized, tr};
 use crate::player::panels::Ink;
 use crate::player::transcript::{CommandExchange, CommandStatus, exchanges};
 use crate::redis_output::{NodeFlags, NodeLine, parse_cli, parse_nodes, parse_shards, parse_slots};
@@ -41,7 +41,7 @@ impl Scene<'_> {
         let marks = time_marks(own_faults.map(|(at, action)| (at.since(self.formed_at()), action)));
         let map = self.is_cluster().then(|| self.reported_map(&asked, cue));
         StageFrame {
-            status: vec![self.span(localized("state unknown", "状态未知"), &[], Ink::Faint)],
+            status: vec![Span::new(tr!(self.lang, "state unknown", "状态未知"), Ink::Faint)],
             maps: map.into_iter().collect(),
             clients: self.client_actors(cue),
             shards: (0..width).map(column).collect(),
@@ -139,8 +139,9 @@ impl Scene<'_> {
         }
         let moved = errors.into_iter().rev().find_map(|error| error.strip_prefix("MOVED "))?;
         let (slot, address) = moved.split_once(' ')?;
-        let forms = [localized("slot {0} is on {1}", "槽 {0} 在 {1} 上")];
-        let label = self.phrase(&forms, &[&slot, &self.name(self.node_at(address)?)], Ink::Accent);
+        let owner = self.name(self.node_at(address)?);
+        let text = tr!(self.lang, "slot {slot} is on {owner}", "槽 {slot} 在 {owner} 上");
+        let label = Phrase::new(text, Ink::Accent);
         Some(SlotMark { slot: slot.parse().ok()?, label, lit: false })
     }
 
@@ -154,31 +155,7 @@ impl Scene<'_> {
         let mut actor = Actor { ink: Ink::Faint, ..self.bare_actor(node, '?', cue) };
         let last = asked.iter().rev().find_map(|it| Some((it, self.outcome_at(it, node)?)));
         if let Some((exchange, outcome)) = last {
-            let (forms, ink) = match outcome {
-                CommandStatus::Pending => (
-                    [
-                        localized("no reply since {0}", "{0} 起没有响应"),
-                        localized("no reply", "没有响应"),
-                    ],
-                    Ink::Warn,
-                ),
-                CommandStatus::Refused => (
-                    [
-                        localized("unreachable at {0}", "{0} 时连不上"),
-                        localized("unreachable", "连不上"),
-                    ],
-                    Ink::Bad,
-                ),
-                CommandStatus::Done | CommandStatus::Failed => (
-                    [localized("replied at {0}", "{0} 时有响应"), localized("replied", "有响应")],
-                    Ink::Good,
-                ),
-            };
-            actor.lines.push(self.phrase(
-                &forms,
-                &[&format_clock(self.relative(exchange.at))],
-                ink,
-            ));
+            actor.lines.push(self.outcome_line(outcome, exchange.at));
         }
         if let Some(report) = report
             && let Some(line) = report.lines.iter().find(|l| self.reported_node(l) == Some(node))
@@ -186,9 +163,37 @@ impl Scene<'_> {
             self.describe(&mut actor, line, report);
         }
         if actor.lines.is_empty() {
-            actor.lines.push(self.phrase(&[localized("not asked", "还没问过")], &[], Ink::Faint));
+            actor.lines.push(Phrase::new(tr!(self.lang, "not asked", "还没问过"), Ink::Faint));
         }
         actor
+    }
+
+    /// Says what has come of the latest command to a node, which was sent at `at`.
+    fn outcome_line(&self, outcome: CommandStatus, at: SimTime) -> Phrase {
+        let time = format_clock(self.relative(at));
+        match outcome {
+            CommandStatus::Pending => {
+                let forms = [
+                    tr!(self.lang, "no reply since {time}", "{time} 起没有响应"),
+                    tr!(self.lang, "no reply", "没有响应"),
+                ];
+                Phrase::of(forms, Ink::Warn)
+            }
+            CommandStatus::Refused => {
+                let forms = [
+                    tr!(self.lang, "unreachable at {time}", "{time} 时连不上"),
+                    tr!(self.lang, "unreachable", "连不上"),
+                ];
+                Phrase::of(forms, Ink::Bad)
+            }
+            CommandStatus::Done | CommandStatus::Failed => {
+                let forms = [
+                    tr!(self.lang, "replied at {time}", "{time} 时有响应"),
+                    tr!(self.lang, "replied", "有响应"),
+                ];
+                Phrase::of(forms, Ink::Good)
+            }
+        }
     }
 
     /// Adds what the report says about a node. Bad news goes before anything else.
@@ -200,12 +205,11 @@ impl Scene<'_> {
             localized("replica", "从节点")
         };
         actor.sign = if is_master { '●' } else { '○' };
-        actor.role = self.localize(role, &[]);
+        actor.role = role.get(self.lang).to_string();
         actor.ink = Ink::Text;
         let master = report.lines.iter().find(|other| Some(other.name) == line.master);
         if let Some(master) = master.and_then(|master| self.reported_node(master)) {
-            let copy = localized("copy of {0}", "{0} 的副本");
-            actor.lines.push(self.phrase(&[copy], &[&self.name(master)], Ink::Faint));
+            actor.lines.push(self.copy_line(master));
         }
         if !line.slots.is_empty() {
             let count: u32 =
@@ -214,13 +218,17 @@ impl Scene<'_> {
         }
         for (flag, word) in [(NodeFlags::PFAIL, "PFAIL"), (NodeFlags::FAIL, "FAIL")] {
             if line.flags.has(flag) {
-                let said = [
-                    localized("{0} said {1} at {2}", "{2} 时 {0} 认为 {1}"),
-                    localized("{0} said {1}", "{0} 曾认为 {1}"),
+                let teller = self.name(report.by);
+                let time = format_clock(self.relative(report.at));
+                let forms = [
+                    tr!(
+                        self.lang,
+                        "{teller} said {word} at {time}",
+                        "{time} 时 {teller} 认为 {word}"
+                    ),
+                    tr!(self.lang, "{teller} said {word}", "{teller} 曾认为 {word}"),
                 ];
-                let when = format_clock(self.relative(report.at));
-                let phrase = self.phrase(&said, &[&self.name(report.by), &word, &when], Ink::Bad);
-                actor.lines.insert(0, phrase.or(word));
+                actor.lines.insert(0, Phrase::of(forms, Ink::Bad).or(word));
             }
         }
     }
@@ -233,11 +241,12 @@ impl Scene<'_> {
             Some((self.target_node(exchange)?, exchange.at, self.claims_in(exchange)?))
         });
         let Some((by, at, claims)) = report else {
-            let forms = [localized(
+            let unknown = tr!(
+                self.lang,
                 "unknown until a node answers CLUSTER NODES or SLOTS",
-                "未知：向某个节点发 CLUSTER NODES 或 SLOTS 才能看到",
-            )];
-            let ranges = vec![all_slots(Fill::Unknown, self.phrase(&forms, &[], Ink::Faint))];
+                "未知：向某个节点发 CLUSTER NODES 或 SLOTS 才能看到"
+            );
+            let ranges = vec![all_slots(Fill::Unknown, Phrase::new(unknown, Ink::Faint))];
             return SlotMap { title: String::new(), ranges, marks, lit };
         };
         let mut owned: Vec<SlotRange> = Vec::new();
@@ -262,8 +271,9 @@ impl Scene<'_> {
         if next < SLOTS {
             ranges.push(self.believed_range(next, SLOTS - 1, None));
         }
-        let when = format_clock(self.relative(at));
-        let title = self.localize(localized("{0} at {1}", "{0}，{1}"), &[&self.name(by), &when]);
+        let teller = self.name(by);
+        let time = format_clock(self.relative(at));
+        let title = tr!(self.lang, "{teller} at {time}", "{teller}，{time}");
         SlotMap { title, ranges, marks, lit }
     }
 }

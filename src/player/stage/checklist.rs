@@ -1,8 +1,8 @@
 //! The steps of a failover as a list, with a tick for those that are done.
 
 use super::failover::USUAL_PHASES;
-use super::{Figure, FigureRow, Scene, format_clock};
-use crate::base::{Localized, localized};
+use super::{Figure, FigureRow, Scene, Span, format_clock};
+use crate::base::{SimTime, tr};
 use crate::player::panels::Ink;
 use crate::trace::phase::Phase;
 
@@ -18,62 +18,64 @@ impl Scene<'_> {
             return None;
         }
         let victim = self.name(failover.victim);
-        let step = |at: Option<_>, text: Localized| {
-            let (label, ink) = match at {
-                Some(at) => (format!("✓ {:>7}", format_clock(self.relative(at))), Ink::Text),
-                None => (format!("· {:>7}", ""), Ink::Faint),
-            };
-            FigureRow { label, gauge: None, text: vec![self.span(text, &[&victim], ink)] }
-        };
-        let fault = localized("{0} stops answering", "{0} 不再响应");
-        let mut rows = vec![step(Some(failover.began), fault)];
+        let fault = tr!(self.lang, "{victim} stops answering", "{victim} 不再响应");
+        let mut rows = vec![self.checklist_row(Some(failover.began), fault)];
         for phase in USUAL_PHASES {
             let end = failover.end_of(phase);
             if end.is_some() || failover.current.is_some_and(|current| phase >= current) {
-                rows.push(step(end, self.end_of_phase(phase)));
+                rows.push(self.checklist_row(end, self.end_of_phase(phase, victim)));
             }
         }
         if let Some(outage) = failover.outage {
             let end = outage.is_over.then_some(outage.to);
-            rows.push(step(end, localized("writes succeed again", "恢复写入")));
+            rows.push(self.checklist_row(end, tr!(self.lang, "writes succeed again", "恢复写入")));
         }
         Some(Figure { rows, lit: false })
     }
 
+    fn checklist_row(&self, done_at: Option<SimTime>, step: String) -> FigureRow {
+        let (label, ink) = match done_at {
+            Some(at) => (format!("✓ {:>7}", format_clock(self.relative(at))), Ink::Text),
+            None => (format!("· {:>7}", ""), Ink::Faint),
+        };
+        FigureRow { label, gauge: None, text: vec![Span::new(step, ink)] }
+    }
+
     /// Describes the end of one of the [`USUAL_PHASES`].
-    fn end_of_phase(&self, phase: Phase) -> Localized {
+    fn end_of_phase(&self, phase: Phase, victim: &str) -> String {
         match phase {
-            Phase::Silence => self.cluster_or_sentinel(
-                localized(
-                    "no reply, so others suspect {0} (PFAIL)",
-                    "没有响应，其他节点怀疑 {0}（PFAIL）",
-                ),
-                localized(
-                    "no reply, so a sentinel finds {0} down (SDOWN)",
-                    "没有响应，一个哨兵认为 {0} 主观下线（SDOWN）",
-                ),
+            Phase::Silence if self.is_cluster() => tr!(
+                self.lang,
+                "no reply, so others suspect {victim} (PFAIL)",
+                "没有响应，其他节点怀疑 {victim}（PFAIL）"
             ),
-            Phase::Agreement => self.cluster_or_sentinel(
-                localized("most masters agree (FAIL)", "多数主节点认定下线（FAIL）"),
-                localized(
-                    "a quorum of sentinels agrees (ODOWN)",
-                    "达到 quorum，判定客观下线（ODOWN）",
-                ),
+            Phase::Silence => tr!(
+                self.lang,
+                "no reply, so a sentinel finds {victim} down (SDOWN)",
+                "没有响应，一个哨兵认为 {victim} 主观下线（SDOWN）"
             ),
-            Phase::ElectionDelay => self.cluster_or_sentinel(
-                localized(
-                    "after a delay, a replica asks for votes",
-                    "等待片刻后，一个从节点请求投票",
-                ),
-                localized(
-                    "a sentinel asks for votes, to be the leader",
-                    "一个哨兵请求投票，竞选领头哨兵",
-                ),
+            Phase::Agreement if self.is_cluster() => {
+                tr!(self.lang, "most masters agree (FAIL)", "多数主节点认定下线（FAIL）")
+            }
+            Phase::Agreement => tr!(
+                self.lang,
+                "a quorum of sentinels agrees (ODOWN)",
+                "达到 quorum，判定客观下线（ODOWN）"
             ),
-            _ => self.cluster_or_sentinel(
-                localized("the other masters elect it", "其他主节点选它当主节点"),
-                localized("the leader promotes a replica", "领头哨兵把一个从节点升为主节点"),
+            Phase::ElectionDelay if self.is_cluster() => tr!(
+                self.lang,
+                "after a delay, a replica asks for votes",
+                "等待片刻后，一个从节点请求投票"
             ),
+            Phase::ElectionDelay => tr!(
+                self.lang,
+                "a sentinel asks for votes, to be the leader",
+                "一个哨兵请求投票，竞选领头哨兵"
+            ),
+            _ if self.is_cluster() => {
+                tr!(self.lang, "the other masters elect it", "其他主节点选它当主节点")
+            }
+            _ => tr!(self.lang, "the leader promotes a replica", "领头哨兵把一个从节点升为主节点"),
         }
     }
 }

@@ -1,7 +1,7 @@
 //! The files in which a cluster node or a sentinel keeps what it knows.
 
 use super::{FigureRow, Scene, Span};
-use crate::base::{Address, Id, localized};
+use crate::base::{Address, Id, tr};
 use crate::params::sentinel::{RUN_ID_LEN, SentinelConf};
 use crate::player::panels::Ink;
 use crate::redis::Addr;
@@ -36,7 +36,8 @@ impl Scene<'_> {
         if let Some(conf) =
             disk.sentinel_conf.as_ref().or(self.world.plan.nodes[node].sentinel.as_ref())
         {
-            let name = self.localize(localized("{0}'s file", "{0} 的配置"), &[&self.name(node)]);
+            let sentinel = self.name(node);
+            let name = tr!(self.lang, "{sentinel}'s file", "{sentinel} 的配置");
             return Some(file_rows(&name, self.sentinel_lines(node, conf)));
         }
         let conf = self.world.saved_config(host);
@@ -71,8 +72,9 @@ impl Scene<'_> {
                 let mut line = vec![Span::new(text, Ink::Text)];
                 match self.world.host_at(Addr { ip: Address::parse(host), port: *port }) {
                     Some(known) if known.index() == node => {
-                        let itself = localized(" ← {0} itself", " ← {0} 自己");
-                        line.push(self.span(itself, &[&self.name(node)], Ink::Bad));
+                        let sentinel = self.name(node);
+                        let itself = tr!(self.lang, " ← {sentinel} itself", " ← {sentinel} 自己");
+                        line.push(Span::new(itself, Ink::Bad));
                     }
                     Some(known) => {
                         line.push(Span::new(

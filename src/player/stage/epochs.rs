@@ -1,7 +1,7 @@
 //! The config epochs of claims to slots, where they decide who keeps the slots.
 
 use super::{Phrase, Scene};
-use crate::base::{Dur, Id, localized};
+use crate::base::{Dur, Id, tr};
 use crate::player::panels::Ink;
 use crate::trace::HostId;
 use crate::world::probe::lanes::MarkKind;
@@ -16,12 +16,13 @@ impl Scene<'_> {
     }
 
     pub(super) fn epoch_line(&self, node: usize) -> Option<Phrase> {
-        let forms = if self.successor(node).is_some() && !self.is_master(node) {
-            [localized("lost with epoch {0}", "纪元 {0}，落败"), localized("epoch {0}", "纪元 {0}")]
+        let epoch = self.own_epoch(node)?;
+        let long = if self.successor(node).is_some() && !self.is_master(node) {
+            tr!(self.lang, "lost with epoch {epoch}", "纪元 {epoch}，落败")
         } else {
-            [localized("config epoch {0}", "配置纪元 {0}"), localized("epoch {0}", "纪元 {0}")]
+            tr!(self.lang, "config epoch {epoch}", "配置纪元 {epoch}")
         };
-        Some(self.phrase(&forms, &[&self.own_epoch(node)?], Ink::Accent))
+        Some(Phrase::new(long, Ink::Accent).or(tr!(self.lang, "epoch {epoch}", "纪元 {epoch}")))
     }
 
     /// Whether the node claims the slots of another master, or has just won or lost them unplanned.

@@ -2,7 +2,7 @@
 
 use super::arrows::arrow;
 use super::{Actor, ArrowKind, Cue, Fill, Phrase, Scene, Span, StageFrame};
-use crate::base::{Id, Localized, localized};
+use crate::base::{Id, localized, tr};
 use crate::player::panels::Ink;
 use crate::trace::HostId;
 use crate::world::probe::view::{Observer, Opinion, Process, Role};
@@ -29,7 +29,7 @@ impl Scene<'_> {
                 *actor = self.believed_actor(actor.host, belief, cue);
             }
             if let Some(truth) = self.correction(actor.host, belief) {
-                actor.state = Some(self.phrase(&[localized("stale", "过时")], &[], Ink::Warn));
+                actor.state = Some(Phrase::new(tr!(self.lang, "stale", "过时"), Ink::Warn));
                 actor.lines.insert(0, truth);
                 actor.timer = None;
                 actor.ink = Ink::Warn;
@@ -55,29 +55,33 @@ impl Scene<'_> {
         let mut ranges = stage.maps.iter().flat_map(|map| &map.ranges);
         let verdict = match stale {
             0 if ranges.any(|range| range.fill == Fill::Stale) => {
-                self.span(localized("stale map", "映射表已过时"), &[], Ink::Warn)
+                Span::new(tr!(self.lang, "stale map", "映射表已过时"), Ink::Warn)
             }
-            0 => self.span(localized("nothing stale", "没有过时"), &[], Ink::Faint),
-            _ => self.span(localized("{0} stale", "{0} 处过时"), &[&stale], Ink::Warn),
+            0 => Span::new(tr!(self.lang, "nothing stale", "没有过时"), Ink::Faint),
+            _ => Span::new(tr!(self.lang, "{stale} stale", "{stale} 处过时"), Ink::Warn),
         };
-        let whose = localized("as {0} sees it", "{0} 的视角");
-        stage.status = vec![self.span(whose, &[&self.name(eyes)], Ink::Accent), verdict];
+        let observer = self.name(eyes);
+        let whose = tr!(self.lang, "as {observer} sees it", "{observer} 的视角");
+        stage.status = vec![Span::new(whose, Ink::Accent), verdict];
     }
 
     /// Tells the reader whose beliefs the stage shows.
     pub(super) fn introduce_view(&self, eyes: usize) -> Span {
+        let observer = self.name(eyes);
         let text = if eyes < self.node_count() && !self.node(eyes).process.runs() {
-            localized(
-                "{0} is not running, so it believes nothing.",
-                "{0} 没有运行，所以什么也不知道。",
+            tr!(
+                self.lang,
+                "{observer} is not running, so it believes nothing.",
+                "{observer} 没有运行，所以什么也不知道。"
             )
         } else {
-            localized(
-                "The picture shows what {0} believes. Nobody sees the whole truth.",
-                "画面是 {0} 眼中的样子。没有谁能看到全部真相。",
+            tr!(
+                self.lang,
+                "The picture shows what {observer} believes. Nobody sees the whole truth.",
+                "画面是 {observer} 眼中的样子。没有谁能看到全部真相。"
             )
         };
-        self.span(text, &[&self.name(eyes)], Ink::Accent)
+        Span::new(text, Ink::Accent)
     }
 
     fn beliefs_of(&self, eyes: usize) -> Vec<NodeBelief> {
@@ -122,8 +126,11 @@ impl Scene<'_> {
             Role::Sentinel => ('◇', localized("sentinel", "哨兵"), Ink::Paused),
             Role::Unknown => ('?', localized("unknown", "不认识"), Ink::Faint),
         };
-        let mut actor =
-            Actor { role: self.localize(role, &[]), ink, ..self.bare_actor(node, sign, cue) };
+        let mut actor = Actor {
+            role: role.get(self.lang).to_string(),
+            ink,
+            ..self.bare_actor(node, sign, cue)
+        };
         if belief.opinion == Opinion::Unknown {
             return actor;
         }
@@ -139,28 +146,35 @@ impl Scene<'_> {
             actor.ink = Ink::Bad;
         }
         actor.lines.push(match belief.opinion {
-            Opinion::Fine => self.phrase(&[localized("seems fine", "看起来正常")], &[], Ink::Text),
-            Opinion::Failed => self.phrase(&[localized("has failed", "已下线")], &[], Ink::Bad),
+            Opinion::Fine => Phrase::new(tr!(self.lang, "seems fine", "看起来正常"), Ink::Text),
+            Opinion::Failed => Phrase::new(tr!(self.lang, "has failed", "已下线"), Ink::Bad),
             Opinion::Suspected => {
-                self.phrase(&[localized("seems down", "疑似下线")], &[], verdict_ink)
+                Phrase::new(tr!(self.lang, "seems down", "疑似下线"), verdict_ink)
             }
             Opinion::Stranger | Opinion::Unknown => Phrase::new(verdict, verdict_ink),
         });
         if let Some(master) = belief.master {
-            let copy = localized("copy of {0}", "{0} 的副本");
-            actor.lines.push(self.phrase(&[copy], &[&self.name(master)], Ink::Faint));
+            actor.lines.push(self.copy_line(master));
         }
         actor
     }
 
-    /// Says what is true of a node, if the belief about it is not.
+    /// Names the master that a replica is said to copy.
+    pub(super) fn copy_line(&self, master: usize) -> Phrase {
+        let master = self.name(master);
+        Phrase::new(tr!(self.lang, "copy of {master}", "{master} 的副本"), Ink::Faint)
+    }
+
+    /// Marks the belief about a node as stale, if it is.
     fn correction(&self, node: usize, belief: NodeBelief) -> Option<Phrase> {
-        let stale = |text: Localized, other: usize| {
-            let truth = self.localize(text, &[&self.name(other)]);
-            let forms = [localized("stale: {0}", "过时：{0}")];
-            let short = self.localize(localized("stale", "过时"), &[]);
-            Some(self.phrase(&forms, &[&truth], Ink::Warn).or(format!("≠ {truth}")).or(short))
-        };
+        let truth = self.truth_against(node, belief)?;
+        let long = tr!(self.lang, "stale: {truth}", "过时：{truth}");
+        let short = tr!(self.lang, "stale", "过时");
+        Some(Phrase::new(long, Ink::Warn).or(format!("≠ {truth}")).or(short))
+    }
+
+    /// Says what is true of a node, if the belief about it is not.
+    fn truth_against(&self, node: usize, belief: NodeBelief) -> Option<String> {
         let is_doubted = matches!(belief.opinion, Opinion::Suspected | Opinion::Failed);
         let process = self.node(node).process;
         let is_leader = self.is_master(node) && self.shards.iter().any(|it| it.master == node);
@@ -168,28 +182,26 @@ impl Scene<'_> {
             && let Some(successor) = self.successor(node)
             && !is_doubted
         {
-            return stale(localized("{0} took over", "{0} 已接替"), successor);
+            let successor = self.name(successor);
+            return Some(tr!(self.lang, "{successor} took over", "{successor} 已接替"));
         }
         match belief.opinion {
             Opinion::Fine if process == Process::Paused => {
-                stale(localized("it is frozen", "它被暂停了"), node)
+                Some(tr!(self.lang, "it is frozen", "它被暂停了"))
             }
-            Opinion::Fine if !process.runs() => stale(localized("it is down", "它已宕机"), node),
+            Opinion::Fine if !process.runs() => Some(tr!(self.lang, "it is down", "它已宕机")),
             _ if !self.is_responsive(node) => None,
             _ if is_leader && belief.role != Role::Master => {
-                stale(localized("it is master", "它是主节点"), node)
+                Some(tr!(self.lang, "it is master", "它是主节点"))
             }
-            Opinion::Suspected | Opinion::Failed => stale(localized("it runs", "它在运行"), node),
+            Opinion::Suspected | Opinion::Failed => Some(tr!(self.lang, "it runs", "它在运行")),
             Opinion::Unknown | Opinion::Stranger => None,
             Opinion::Fine => {
                 let master = self.master_of(node)?;
                 let is_right =
                     belief.role == Role::Replica && belief.master.is_none_or(|it| it == master);
-                if is_right {
-                    None
-                } else {
-                    stale(localized("it copies {0}", "它在复制 {0}"), master)
-                }
+                let master = self.name(master);
+                (!is_right).then(|| tr!(self.lang, "it copies {master}", "它在复制 {master}"))
             }
         }
     }

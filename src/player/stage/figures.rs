@@ -3,7 +3,7 @@
 use super::{
     AtRisk, Cue, FULL_LENGTH, Figure, FigureRow, Gauge, Scene, Segment, Span, Texture, format_bytes,
 };
-use crate::base::{Id, Localized, localized};
+use crate::base::{Id, Localized, localized, tr};
 use crate::player::panels::Ink;
 use crate::redis::data::keyspace::Databases;
 use crate::scenario::lesson::pointer::Pointer;
@@ -87,23 +87,23 @@ impl Scene<'_> {
                 Span::new(format!("{before}{{"), Ink::Faint),
                 Span::new(&*tag, Ink::Voice),
                 Span::new(format!("}}{after}"), Ink::Faint),
-                self.span(
-                    localized(
+                Span::new(
+                    tr!(
+                        self.lang,
                         "   has a tag, and only the tag is hashed",
-                        "   有哈希标签，只对标签求哈希",
+                        "   有哈希标签，只对标签求哈希"
                     ),
-                    &[],
                     Ink::Text,
                 ),
             ],
             None => vec![
                 Span::new(key, Ink::Voice),
-                self.span(
-                    localized(
+                Span::new(
+                    tr!(
+                        self.lang,
                         "   has no tag, so the whole key is hashed",
-                        "   没有哈希标签，对整个键求哈希",
+                        "   没有哈希标签，对整个键求哈希"
                     ),
-                    &[],
                     Ink::Text,
                 ),
             ],
@@ -122,10 +122,7 @@ impl Scene<'_> {
                 Ink::Node(shard),
             ));
         }
-        vec![
-            row(self.localize(localized("key", "键"), &[]), shown),
-            row(self.localize(localized("slot", "槽"), &[]), sum),
-        ]
+        vec![row(tr!(self.lang, "key", "键"), shown), row(tr!(self.lang, "slot", "槽"), sum)]
     }
 
     fn keys_per_master(&self) -> Option<Vec<FigureRow>> {
@@ -151,16 +148,14 @@ impl Scene<'_> {
         let received =
             Segment { length: FULL_LENGTH - missing.length, texture: Texture::Solid, ink };
         let behind = match gap {
-            0 => self.span(localized("has all of it", "已全部收到"), &[], Ink::Good),
+            0 => Span::new(tr!(self.lang, "has all of it", "已全部收到"), Ink::Good),
             _ => {
-                self.span(localized("is {0} behind", "落后 {0}"), &[&format_bytes(gap)], Ink::Warn)
+                let bytes = format_bytes(gap);
+                Span::new(tr!(self.lang, "is {bytes} behind", "落后 {bytes}"), Ink::Warn)
             }
         };
-        let sent = self.span(
-            localized("has written {0}", "已写入 {0}"),
-            &[&format_bytes(written)],
-            Ink::Text,
-        );
+        let bytes = format_bytes(written);
+        let sent = Span::new(tr!(self.lang, "has written {bytes}", "已写入 {bytes}"), Ink::Text);
         Some(vec![
             bar(self.name(master), vec![segment(1, 1, Texture::Solid, ink)], sent),
             bar(self.name(replica), vec![received, missing], behind),
@@ -172,7 +167,7 @@ impl Scene<'_> {
         let name = self.name(observer);
         let view = self.world.view_in(Observer::Node(HostId::new(observer)), self.lang);
         if !view.observer_runs {
-            return vec![row(name, vec![self.span(NO_REPLY, &[], Ink::Bad)])];
+            return vec![row(name, vec![Span::new(NO_REPLY.get(self.lang), Ink::Bad)])];
         }
         let labels = [
             (Role::Master, localized("masters", "主节点")),
@@ -190,11 +185,11 @@ impl Scene<'_> {
             let entries: Vec<Span> = nodes.map(|node| self.node_span(node)).collect();
             if !entries.is_empty() {
                 let heading = if rows.is_empty() {
-                    self.localize(localized("{0} sees", "{0} 的视图"), &[&name])
+                    tr!(self.lang, "{name} sees", "{name} 的视图")
                 } else {
                     String::new()
                 };
-                let label = crate::player::text::padded(&self.localize(label, &[]), 11);
+                let label = crate::player::text::padded(label.get(self.lang), 11);
                 rows.push(row(heading, [vec![Span::new(label, Ink::Faint)], entries].concat()));
             }
         }
@@ -204,7 +199,7 @@ impl Scene<'_> {
     fn node_span(&self, node: &NodeView) -> Span {
         let mut text = node.name.clone();
         if let Some(master) = &node.master {
-            text += &self.localize(localized(" of {0}", "（复制 {0}）"), &[master]);
+            text += &tr!(self.lang, " of {master}", "（复制 {master}）");
         }
         let (verdict, ink) = self.verdict(node.opinion);
         if matches!(node.opinion, Opinion::Suspected | Opinion::Failed | Opinion::Stranger) {
@@ -216,11 +211,11 @@ impl Scene<'_> {
     pub(super) fn verdict(&self, opinion: Opinion) -> (String, Ink) {
         let (suspected, failed) = self.verdict_words();
         match opinion {
-            Opinion::Fine => (self.localize(localized("fine", "正常"), &[]), Ink::Good),
+            Opinion::Fine => (tr!(self.lang, "fine", "正常"), Ink::Good),
             Opinion::Suspected => (suspected.into(), Ink::Warn),
             Opinion::Failed => (failed.into(), Ink::Bad),
-            Opinion::Stranger => (self.localize(localized("handshake", "握手中"), &[]), Ink::Warn),
-            Opinion::Unknown => (self.localize(localized("unknown", "不认识"), &[]), Ink::Faint),
+            Opinion::Stranger => (tr!(self.lang, "handshake", "握手中"), Ink::Warn),
+            Opinion::Unknown => (tr!(self.lang, "unknown", "不认识"), Ink::Faint),
         }
     }
 
@@ -235,20 +230,21 @@ impl Scene<'_> {
                 holders.entry(view.nodes[node].opinion).or_default().push(other);
             }
         }
+        let name = self.name(node);
         let mut rows = Vec::new();
         for (opinion, holders) in holders {
             let (verdict, ink) = self.verdict(opinion);
-            let label =
-                self.localize(localized("{0} is {1}", "{0} {1}"), &[&self.name(node), &verdict]);
-            let text = localized("in the view of {0}", "{0} 这样认为");
-            rows.push(row(label, vec![self.span(text, &[&self.names(&holders)], ink)]));
+            let label = tr!(self.lang, "{name} is {verdict}", "{name} {verdict}");
+            let holders = self.names(&holders);
+            let text = tr!(self.lang, "in the view of {holders}", "{holders} 这样认为");
+            rows.push(row(label, vec![Span::new(text, ink)]));
         }
         (!rows.is_empty()).then_some(rows)
     }
 
     fn health_rows(&self, node: usize) -> Vec<FigureRow> {
         let report = match self.world.health_in(HostId::new(node), self.lang) {
-            None => self.span(NO_REPLY, &[], Ink::Bad),
+            None => Span::new(NO_REPLY.get(self.lang), Ink::Bad),
             Some(health) => {
                 let ink = match health.overall {
                     Overall::Healthy => Ink::Good,
@@ -258,15 +254,20 @@ impl Scene<'_> {
                 Span::new(health.text(self.lang), ink)
             }
         };
-        let label =
-            self.localize(localized("a monitor asks {0}", "监控询问 {0}"), &[&self.name(node)]);
+        let name = self.name(node);
+        let label = tr!(self.lang, "a monitor asks {name}", "监控询问 {name}");
         vec![row(label, vec![report])]
     }
 
+    fn memory_label(&self, node: usize) -> String {
+        let name = self.name(node);
+        tr!(self.lang, "memory of {name}", "{name} 的内存")
+    }
+
     fn memory_rows(&self, node: usize) -> Vec<FigureRow> {
-        let label = self.localize(localized("memory of {0}", "{0} 的内存"), &[&self.name(node)]);
+        let label = self.memory_label(node);
         let Some(server) = self.world.server(HostId::new(node)) else {
-            let gone = self.span(localized("gone with the process", "随进程消失"), &[], Ink::Bad);
+            let gone = Span::new(tr!(self.lang, "gone with the process", "随进程消失"), Ink::Bad);
             return vec![bar(label, Vec::new(), gone)];
         };
         let used = server.used_memory();
@@ -274,49 +275,51 @@ impl Scene<'_> {
         if limit == 0 {
             return vec![row(label, vec![Span::new(format_bytes(used), Ink::Text)])];
         }
+        let max = format_bytes(limit);
         let (text, ink) = if used >= limit {
-            (localized("full: {1}", "已满：{1}"), Ink::Bad)
+            (tr!(self.lang, "full: {max}", "已满：{max}"), Ink::Bad)
         } else {
-            (localized("{0} of {1}", "已用 {0}，上限 {1}"), Ink::Accent)
+            let bytes = format_bytes(used);
+            (tr!(self.lang, "{bytes} of {max}", "已用 {bytes}，上限 {max}"), Ink::Accent)
         };
-        let text = self.span(text, &[&format_bytes(used), &format_bytes(limit)], ink);
-        vec![bar(label, vec![segment(used, limit, Texture::Solid, ink)], text)]
+        vec![bar(label, vec![segment(used, limit, Texture::Solid, ink)], Span::new(text, ink))]
     }
 
     fn queue_rows(&self, node: usize) -> Vec<FigureRow> {
-        let waiting =
+        let waiting: u64 =
             self.client_hosts().map(|client| self.pending_commands(client, node) as u64).sum();
         let (text, ink) = match waiting {
-            0 => (localized("empty", "空"), Ink::Faint),
-            1 => (localized("1 command waits", "1 条命令在等待"), Ink::Text),
-            _ => (localized("{0} commands wait", "{0} 条命令在等待"), Ink::Warn),
+            0 => (tr!(self.lang, "empty", "空"), Ink::Faint),
+            1 => (tr!(self.lang, "1 command waits", "1 条命令在等待"), Ink::Text),
+            _ => (tr!(self.lang, "{waiting} commands wait", "{waiting} 条命令在等待"), Ink::Warn),
         };
-        let label = self.localize(localized("queue of {0}", "{0} 的队列"), &[&self.name(node)]);
+        let name = self.name(node);
+        let label = tr!(self.lang, "queue of {name}", "{name} 的队列");
         let filled = segment(waiting, LONG_QUEUE, Texture::Hatched, Ink::Warn);
-        vec![bar(label, vec![filled], self.span(text, &[&waiting], ink))]
+        vec![bar(label, vec![filled], Span::new(text, ink))]
     }
 
     /// Shows the keys in a node's memory and in its files, and which file it would load.
     fn disk_rows(&self, node: usize) -> Vec<FigureRow> {
         let host = HostId::new(node);
         let disk = &self.world.hosts[host].disk;
-        let none = || self.span(localized("no file", "没有文件"), &[], Ink::Faint);
+        let none = || Span::new(tr!(self.lang, "no file", "没有文件"), Ink::Faint);
         let memory = match self.world.server(host) {
             Some(server) => self.describe_keys(&server.db),
-            None => self.span(localized("gone with the process", "随进程消失"), &[], Ink::Bad),
+            None => Span::new(tr!(self.lang, "gone with the process", "随进程消失"), Ink::Bad),
         };
         let mut dump =
             vec![disk.rdb.as_ref().map_or_else(none, |rdb| self.describe_keys(&rdb.data))];
         let mut log = vec![match disk.aof.as_ref().map(|aof| &aof.written) {
             Some(crate::redis::StoredData::Data(data)) => self.describe_keys(data),
             Some(crate::redis::StoredData::AsOf(_)) if self.world.dataset(host).keys() == 0 => {
-                self.span(localized("{0} keys", "{0} 个键"), &[&0], Ink::Warn)
+                Span::new(tr!(self.lang, "0 keys", "0 个键"), Ink::Warn)
             }
             Some(crate::redis::StoredData::AsOf(_)) => {
-                self.span(localized("every write so far", "到目前为止的每次写入"), &[], Ink::Text)
+                Span::new(tr!(self.lang, "every write so far", "到目前为止的每次写入"), Ink::Text)
             }
             None if self.world.server(host).is_some_and(|server| server.conf.appendonly) => {
-                self.span(localized("being written", "正在写入"), &[], Ink::Text)
+                Span::new(tr!(self.lang, "being written", "正在写入"), Ink::Text)
             }
             None => none(),
         }];
@@ -330,9 +333,8 @@ impl Scene<'_> {
         } else {
             localized("   ← so it would start empty", "   ← 所以下次启动时没有数据")
         };
-        loaded.push(self.span(next_start, &[], Ink::Accent));
-        let label = self.localize(localized("memory of {0}", "{0} 的内存"), &[&self.name(node)]);
-        vec![row(label, vec![memory]), row("dump.rdb", dump), row("AOF", log)]
+        loaded.push(Span::new(next_start.get(self.lang), Ink::Accent));
+        vec![row(self.memory_label(node), vec![memory]), row("dump.rdb", dump), row("AOF", log)]
     }
 
     /// Counts the keys of a dataset, and names them if there are few.
@@ -343,7 +345,8 @@ impl Scene<'_> {
             let keys = data.non_empty().flat_map(|(_, keyspace)| keyspace.iter());
             let mut names: Vec<_> = keys.map(|(key, _)| String::from_utf8_lossy(key)).collect();
             names.sort();
-            text = self.localize(localized("{0}: {1}", "{0}：{1}"), &[&text, &names.join("  ")]);
+            let names = names.join("  ");
+            text = tr!(self.lang, "{text}: {names}", "{text}：{names}");
         }
         Span::new(text, if count == 0 { Ink::Warn } else { Ink::Text })
     }

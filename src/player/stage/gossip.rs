@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use super::arrows::{NEWS_SHOWN, message};
 use super::{Arrow, Cue, FigureRow, Scene, Span};
-use crate::base::{Dur, Id, SimTime, localized};
+use crate::base::{Dur, Id, SimTime, tr};
 use crate::player::panels::Ink;
 use crate::scenario::lesson::pointer::Pointer;
 use crate::trace::{Event, Fact};
@@ -65,8 +65,8 @@ impl Scene<'_> {
             return Vec::new();
         };
         let name = self.name(newcomer);
-        let told = self.localize(localized("I know {0}", "我认识 {0}"), &[&name]);
-        let contact = self.localize(localized("so I PING", "于是 PING"), &[]);
+        let told = tr!(self.lang, "I know {name}", "我认识 {name}");
+        let contact = tr!(self.lang, "so I PING", "于是 PING");
         let way = self.way_after(self.now().since(at));
         let lit = pointed.is_some();
         vec![
@@ -86,16 +86,16 @@ impl Scene<'_> {
                 by_teller.entry(discovery.map(|it| it.teller)).or_default().push(other);
             }
         }
+        let name = self.name(node);
         let mut rows = Vec::new();
         for (teller, known) in by_teller {
-            let label = localized("{0} knows {1}", "{0} 认识 {1}");
-            let label = self.localize(label, &[&self.name(node), &self.names(&known)]);
-            let source = match teller {
+            let known = self.names(&known);
+            let label = tr!(self.lang, "{name} knows {known}", "{name} 认识 {known}");
+            let source = match teller.map(|teller| self.name(teller)) {
                 Some(teller) => {
-                    let text = localized("from the gossip of {0}", "来自 {0} 的 gossip");
-                    self.localize(text, &[&self.name(teller)])
+                    tr!(self.lang, "from the gossip of {teller}", "来自 {teller} 的 gossip")
                 }
-                None => self.localize(localized("through a MEET", "通过 MEET"), &[]),
+                None => tr!(self.lang, "through a MEET", "通过 MEET"),
             };
             rows.push(FigureRow { label, gauge: None, text: vec![Span::new(source, Ink::Text)] });
         }
@@ -112,8 +112,8 @@ impl Scene<'_> {
         if !self.is_cluster() || failover.is_manual || won < self.ago(NEWS_SHOWN) {
             return Vec::new();
         }
-        let text = localized("mine, epoch {0}", "归我，纪元 {0}");
-        let label = self.localize(text, &[&self.node(winner).epoch]);
+        let epoch = self.node(winner).epoch;
+        let label = tr!(self.lang, "mine, epoch {epoch}", "归我，纪元 {epoch}");
         let mut arrows = Vec::new();
         for event in self.events_since(won) {
             let hearer = event.host.index();

@@ -1,9 +1,7 @@
 //! The captions about the clients: writes that are lost, at risk or stuck, and stale reads.
 
-use std::fmt::Display;
-
 use super::{Cue, Scene, Span};
-use crate::base::{Dur, Id, SimTime, localized};
+use crate::base::{Dur, Id, SimTime, localized, tr};
 use crate::check::Cause;
 use crate::explain::outage::{blame, why_stuck};
 use crate::player::{panels::Ink, text::about};
@@ -18,16 +16,22 @@ impl Scene<'_> {
         let at_risk = self.writes_at_risk(&Cue::default());
         let masters = at_risk.masters();
         if !masters.is_empty() {
+            let writes = self.acknowledged_writes(at_risk.total());
+            let names = self.listed(&masters);
             let text = if masters.len() == 1 {
-                localized(
-                    "At risk: {0} that only {1} has. A failover would lose them.",
-                    "有 {0}只在 {1} 上，一旦故障转移就会丢失。",
+                tr!(
+                    self.lang,
+                    "At risk: {writes} that only {names} has. A failover would lose them.",
+                    "有 {writes}只在 {names} 上，一旦故障转移就会丢失。"
                 )
             } else {
-                localized("At risk: {0} that only {1} have.", "有 {0}只在 {1} 上，可能丢失。")
+                tr!(
+                    self.lang,
+                    "At risk: {writes} that only {names} have.",
+                    "有 {writes}只在 {names} 上，可能丢失。"
+                )
             };
-            let writes = self.acknowledged_writes(at_risk.total());
-            sentences.push(self.span(text, &[&writes, &self.listed(&masters)], Ink::Warn));
+            sentences.push(Span::new(text, Ink::Warn));
         }
         sentences.extend(self.stale_reads());
         if !self.is_down() {
@@ -42,20 +46,25 @@ impl Scene<'_> {
         let (latest, count) = self.loss()?;
         let ledger = self.accounts.at(self.now())?;
         let (&main, &most) = ledger.lost_by_cause.iter().max_by_key(|(_, count)| **count)?;
+        let total = self.acknowledged_writes(ledger.lost);
+        let cause = self.why_lost(latest);
         let text = if ledger.lost == count {
-            localized("Lost: {0}. The cause: {1}.", "丢失了 {0}。原因：{1}。")
+            tr!(self.lang, "Lost: {total}. The cause: {cause}.", "丢失了 {total}。原因：{cause}。")
         } else if most == count {
-            localized("Lost: {0}, {2} of them because {1}.", "丢失了 {0}，其中 {2} 次是因为{1}。")
+            tr!(
+                self.lang,
+                "Lost: {total}, {count} of them because {cause}.",
+                "丢失了 {total}，其中 {count} 次是因为{cause}。"
+            )
         } else {
-            localized(
-                "Lost: {0}, {4} because {3}, and {2} because {1}.",
-                "丢失了 {0}，其中 {4} 次是因为{3}，{2} 次是因为{1}。",
+            let main_cause = self.why_lost(main);
+            tr!(
+                self.lang,
+                "Lost: {total}, {most} because {main_cause}, and {count} because {cause}.",
+                "丢失了 {total}，其中 {most} 次是因为{main_cause}，{count} 次是因为{cause}。"
             )
         };
-        let total = self.acknowledged_writes(ledger.lost);
-        let values: [&dyn Display; 5] =
-            [&total, &self.why_lost(latest), &count, &self.why_lost(main), &most];
-        Some(self.span(text, &values, Ink::Bad))
+        Some(Span::new(text, Ink::Bad))
     }
 
     fn why_lost(&self, cause: Cause) -> &'static str {
@@ -72,13 +81,17 @@ impl Scene<'_> {
         let counts = |at| self.accounts.at(at).map_or((0, 0), |it| (it.stale_reads, it.reads));
         let (stale_before, reads_before) = counts(self.ago(HARM_SHOWN));
         let (stale, reads) = counts(self.now());
-        let text = localized(
-            "{0} of the last {1} reads returned an outdated value.",
-            "最近 {1} 次读取中，有 {0} 次读到了旧值。",
-        );
         let stale = stale.saturating_sub(stale_before);
         let reads = reads.saturating_sub(reads_before);
-        (stale > 0).then(|| self.span(text, &[&stale, &reads], Ink::Warn))
+        if stale == 0 {
+            return None;
+        }
+        let text = tr!(
+            self.lang,
+            "{stale} of the last {reads} reads returned an outdated value.",
+            "最近 {reads} 次读取中，有 {stale} 次读到了旧值。"
+        );
+        Some(Span::new(text, Ink::Warn))
     }
 
     /// Returns the cause of the latest loss, and how many writes it has cost. `None` if that loss
@@ -114,12 +127,14 @@ impl Scene<'_> {
         if stuck.span.is_over {
             return Some(self.lang.scope(|| why_stuck(self.world, stuck)));
         }
-        let text = localized(
-            "The servers are ready, but writes of {0} have been failing for {1}: {2}.",
-            "服务器可以接受写入，但 {0} 的写入已经持续失败了 {1}：{2}。",
-        );
+        let client = self.name(stuck.client.index());
+        let time = about(stuck.own_part);
         let why = self.lang.scope(|| blame(self.world, stuck));
-        Some(self.localize(text, &[&self.name(stuck.client.index()), &about(stuck.own_part), &why]))
+        Some(tr!(
+            self.lang,
+            "The servers are ready, but writes of {client} have been failing for {time}: {why}.",
+            "服务器可以接受写入，但 {client} 的写入已经持续失败了 {time}：{why}。"
+        ))
     }
 
     /// Names a client that fails because the scenario ties it to one node.
@@ -137,20 +152,20 @@ impl Scene<'_> {
             let latest = writes.iter().filter(|write| write.client == client).max_by_key(|w| w.at);
             latest.is_some_and(|write| !write.succeeded())
         })?;
-        let node = *self.write_targets(client).first()?;
-        let text = localized(
-            "{0} writes only to {1}, and fails there.",
-            "{0} 只往 {1} 写，所以一直失败。",
-        );
-        Some(self.localize(text, &[&self.name(client), &self.name(node)]))
+        let node = self.name(*self.write_targets(client).first()?);
+        let client = self.name(client);
+        Some(tr!(
+            self.lang,
+            "{client} writes only to {node}, and fails there.",
+            "{client} 只往 {node} 写，所以一直失败。"
+        ))
     }
 
     fn acknowledged_writes(&self, count: u64) -> String {
-        let text = if count == 1 {
-            localized("{0} acknowledged write", "{0} 次已确认的写入")
+        if count == 1 {
+            tr!(self.lang, "{count} acknowledged write", "{count} 次已确认的写入")
         } else {
-            localized("{0} acknowledged writes", "{0} 次已确认的写入")
-        };
-        self.localize(text, &[&count])
+            tr!(self.lang, "{count} acknowledged writes", "{count} 次已确认的写入")
+        }
     }
 }

@@ -1,7 +1,7 @@
 //! The lanes of the timeline: one for each failover, and one for each outage without a failover.
 
 use super::{Cue, OutageLane, PhaseSpan, Phrase, Scene, Situation, failover::FailoverProgress};
-use crate::base::{Dur, Id, Lang, Localized, SimTime, localized};
+use crate::base::{Dur, Id, Lang, Localized, SimTime, localized, tr};
 use crate::player::{failovers, panels::Ink, text::length_text};
 use crate::scenario::lesson::pointer::Pointer;
 use crate::service::{Cause, MIN_OUTAGE, Outage, Reason, Span};
@@ -49,7 +49,7 @@ impl Scene<'_> {
 
     fn failover_lane(&self, failover: &FailoverProgress, cue: &Cue) -> OutageLane {
         let span = |PhaseTime { phase, from, to }: PhaseTime, is_over: bool| {
-            let name = self.localize(self.phase_name(failover, phase, is_over), &[]);
+            let name = self.phase_name(failover, phase, is_over).get(self.lang).to_string();
             let span = self.phase_span(name, Span { from, to, is_over }, failovers::ink(phase));
             PhaseSpan { lit: cue.has(&Pointer::Phase(phase)), ..span }
         };
@@ -82,7 +82,7 @@ impl Scene<'_> {
     /// Returns the part of an outage that follows a promotion, if it is more than latency.
     fn aftermath(&self, outage: Span, promoted: SimTime) -> Option<PhaseSpan> {
         let span = Span { from: promoted, ..outage };
-        let name = self.localize(localized("afterwards", "此后"), &[]);
+        let name = tr!(self.lang, "afterwards", "此后");
         (span.length() >= MIN_OUTAGE).then(|| self.phase_span(name, span, Ink::Bad))
     }
 
@@ -97,22 +97,25 @@ impl Scene<'_> {
             {
                 return self.outage_title(outage);
             }
-            let forms = [localized("failover of {0}", "{0} 的故障转移")];
-            return self.phrase(&forms, &[&victim], Ink::Strong).or(victim);
+            let title = tr!(self.lang, "failover of {victim}", "{victim} 的故障转移");
+            return Phrase::new(title, Ink::Strong).or(victim);
         };
         let winner = self.name(winner);
         let pair = format!("{victim}→{winner}");
         let Some(outage) = outage else {
-            let forms = [localized("{1} replaces {0}", "{1} 接替 {0}")];
-            return self.phrase(&forms, &[&victim, &winner], Ink::Strong).or(pair);
+            let title = tr!(self.lang, "{winner} replaces {victim}", "{winner} 接替 {victim}");
+            return Phrase::new(title, Ink::Strong).or(pair);
         };
-        let forms = [localized("{1} replaces {0}: {2}", "{1} 接替 {0}：{2}")];
-        let title = self.phrase(&forms, &[&victim, &winner, &outage], Ink::Strong);
-        title.or(format!("{pair} {outage}")).or(pair)
+        let title = tr!(
+            self.lang,
+            "{winner} replaces {victim}: {outage}",
+            "{winner} 接替 {victim}：{outage}"
+        );
+        Phrase::new(title, Ink::Strong).or(format!("{pair} {outage}")).or(pair)
     }
 
     fn outage_title(&self, length: String) -> Phrase {
-        self.phrase(&[localized("outage {0}", "不可用 {0}")], &[&length], Ink::Strong).or(length)
+        Phrase::new(tr!(self.lang, "outage {length}", "不可用 {length}"), Ink::Strong).or(length)
     }
 
     fn outage_lane(&self, outage: &Outage) -> Option<OutageLane> {
@@ -124,21 +127,20 @@ impl Scene<'_> {
 
     fn cause_name(&self, cause: Cause) -> String {
         let master = self.name(cause.master.index());
-        let text = match cause.reason {
-            Reason::Down => localized("{0} down", "{0} 宕机"),
-            Reason::Frozen => localized("{0} frozen", "{0} 被暂停"),
-            Reason::Busy => localized("{0} busy", "{0} 繁忙"),
-            Reason::CutOff => localized("{0} cut off", "{0} 网络不通"),
-            Reason::Resigned => localized("no master", "没有主节点"),
-            Reason::Paused => localized("{0} holds writes", "{0} 暂停写入"),
-            Reason::BrokenMigration => localized("broken migration", "迁移中断"),
+        match cause.reason {
+            Reason::Down => tr!(self.lang, "{master} down", "{master} 宕机"),
+            Reason::Frozen => tr!(self.lang, "{master} frozen", "{master} 被暂停"),
+            Reason::Busy => tr!(self.lang, "{master} busy", "{master} 繁忙"),
+            Reason::CutOff => tr!(self.lang, "{master} cut off", "{master} 网络不通"),
+            Reason::Resigned => tr!(self.lang, "no master", "没有主节点"),
+            Reason::Paused => tr!(self.lang, "{master} holds writes", "{master} 暂停写入"),
+            Reason::BrokenMigration => tr!(self.lang, "broken migration", "迁移中断"),
             Reason::Refuses(refusal) => match refusal.code() {
-                Some(code) => return format!("{master} {code}"),
-                None => localized("{0} refuses", "{0} 拒绝"),
+                Some(code) => format!("{master} {code}"),
+                None => tr!(self.lang, "{master} refuses", "{master} 拒绝"),
             },
-            Reason::Unannounced => localized("{0} not announced", "{0} 未被通告"),
-        };
-        self.localize(text, &[&master])
+            Reason::Unannounced => tr!(self.lang, "{master} not announced", "{master} 未被通告"),
+        }
     }
 }
 
@@ -159,7 +161,7 @@ pub(crate) fn fold_lanes(lanes: &[OutageLane], most: usize, lang: Lang) -> Vec<O
         ink: Ink::Faint,
         lit: false,
     };
-    let title = Phrase::new(localized("{0} more", "另有 {0} 次").with(lang, &[&count]), Ink::Faint);
+    let title = Phrase::new(tr!(lang, "{count} more", "另有 {count} 次"), Ink::Faint);
     let mut folded = vec![OutageLane { title, phases: vec![phase], count }];
     folded.extend_from_slice(shown);
     folded

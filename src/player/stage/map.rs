@@ -1,9 +1,7 @@
 //! The slot map, and the maps that clients and nodes believe in.
 
-use std::fmt::Display;
-
 use super::{Cue, Fill, Phrase, Scene, SlotMap, SlotMark, SlotRange};
-use crate::base::{Id, localized};
+use crate::base::{Id, localized, tr};
 use crate::player::{panels::Ink, words};
 use crate::scenario::lesson::pointer::Pointer;
 use crate::service::Reason;
@@ -14,21 +12,31 @@ use crate::world::probe::view::{Observer, Process, SlotRun, SlotState};
 /// A range with fewer slots has no room for its label.
 const NARROW_RANGE: u16 = SLOTS / 16;
 
+/// The first slot that a node is migrating to another.
+pub(super) struct MovingSlot {
+    pub slot: u16,
+    pub from: usize,
+    pub to: usize,
+}
+
 impl Scene<'_> {
     pub(super) fn maps(&self, cue: &Cue) -> Vec<SlotMap> {
         if !self.is_cluster() {
             return Vec::new();
         }
         let mut marks = self.pointed_slots(cue);
-        for (from, to, slot) in self.moving_slots() {
-            let label = self.phrase(
-                &[
-                    localized("slot {0} is moving from {1} to {2}", "槽 {0} 正从 {1} 迁往 {2}"),
-                    localized("{0}: {1} → {2}", "{0}：{1} → {2}"),
-                ],
-                &[&slot, &self.name(from), &self.name(to)],
-                Ink::Accent,
-            );
+        for MovingSlot { slot, from, to } in self.moving_slots() {
+            let from = self.name(from);
+            let to = self.name(to);
+            let forms = [
+                tr!(
+                    self.lang,
+                    "slot {slot} is moving from {from} to {to}",
+                    "槽 {slot} 正从 {from} 迁往 {to}"
+                ),
+                tr!(self.lang, "{slot}: {from} → {to}", "{slot}：{from} → {to}"),
+            ];
+            let label = Phrase::of(forms, Ink::Accent);
             match marks.iter_mut().find(|mark| mark.slot == slot) {
                 Some(mark) => mark.label = label,
                 None => marks.push(SlotMark { slot, label, lit: false }),
@@ -37,8 +45,8 @@ impl Scene<'_> {
         let ranges = if self.world.servers().next().is_some() {
             self.view.slots.iter().map(|run| self.actual_range(run)).collect()
         } else {
-            let down = localized("no node is running", "没有节点在运行");
-            vec![all_slots(Fill::Unserved, self.phrase(&[down], &[], Ink::Bad))]
+            let down = tr!(self.lang, "no node is running", "没有节点在运行");
+            vec![all_slots(Fill::Unserved, Phrase::new(down, Ink::Bad))]
         };
         let lit = cue.has(&Pointer::Slots);
         let mut maps = vec![SlotMap { title: String::new(), ranges, marks, lit }];
@@ -53,7 +61,7 @@ impl Scene<'_> {
             });
         }
         if maps.len() > 1 {
-            maps[0].title = self.localize(localized("actual", "实际"), &[]);
+            maps[0].title = tr!(self.lang, "actual", "实际");
         }
         maps
     }
@@ -66,17 +74,16 @@ impl Scene<'_> {
                 Pointer::Key(key) => key_slot(key.as_bytes()),
                 _ => continue,
             };
-            let label = self.phrase(&[localized("slot {0}", "槽 {0}")], &[&slot], Ink::Voice);
+            let label = Phrase::new(tr!(self.lang, "slot {slot}", "槽 {slot}"), Ink::Voice);
             marks.push(SlotMark { slot, label: label.or(slot.to_string()), lit: true });
         }
         marks
     }
 
-    /// Returns the source, the target and the first slot of each migration.
-    pub(super) fn moving_slots(&self) -> Vec<(usize, usize, u16)> {
+    pub(super) fn moving_slots(&self) -> Vec<MovingSlot> {
         let moving = |from: usize| {
             let (slot, to) = self.world.bus(HostId::new(from))?.migrating_to.first_key_value()?;
-            Some((from, self.world.names.owner(*to)?.index(), *slot))
+            Some(MovingSlot { slot: *slot, from, to: self.world.names.owner(*to)?.index() })
         };
         (0..self.node_count()).filter_map(moving).collect()
     }
@@ -91,18 +98,14 @@ impl Scene<'_> {
             } else {
                 words::process(process)
             };
-            let label = Phrase::new(format!("{name} {}", self.localize(state, &[])), Ink::Bad);
+            let label = Phrase::new(format!("{name} {}", state.get(self.lang)), Ink::Bad);
             (Fill::Unserved, label.or(format!("✗ {name}")))
         } else if self.is_refusing(owner) {
-            let label = self.phrase(
-                &[
-                    localized("{0} not serving", "{0} 不提供服务"),
-                    localized("{0} refuses", "{0} 拒绝"),
-                ],
-                &[&name],
-                Ink::Bad,
-            );
-            (Fill::Unserved, label.or(name))
+            let forms = [
+                tr!(self.lang, "{name} not serving", "{name} 不提供服务"),
+                tr!(self.lang, "{name} refuses", "{name} 拒绝"),
+            ];
+            (Fill::Unserved, Phrase::of(forms, Ink::Bad).or(name))
         } else if let Some(rival) = self.other_claimant(owner, run.first) {
             let label = self.rival_claims(owner, rival).or(name);
             if self.is_unserved(run) && self.excluded_client(owner).is_none() {
@@ -111,18 +114,18 @@ impl Scene<'_> {
                 (Fill::Served, label)
             }
         } else if let Some(client) = self.excluded_client(owner) {
-            let forms = [localized("{0}, but not for {1}", "{0}，但 {1} 连不上")];
-            let label = self.phrase(&forms, &[&name, &self.name(client)], self.colour(owner));
-            (Fill::Served, label.or(name))
+            let client = self.name(client);
+            let text = tr!(self.lang, "{name}, but not for {client}", "{name}，但 {client} 连不上");
+            (Fill::Served, Phrase::new(text, self.colour(owner)).or(name))
         } else if self.is_unserved(run) {
             let text = match self.service.reason_of(HostId::new(owner)) {
                 Some(Reason::CutOff) if self.is_cut_off(owner) => {
-                    localized("{0} cut off", "{0} 已断开")
+                    tr!(self.lang, "{name} cut off", "{name} 已断开")
                 }
-                Some(Reason::CutOff) => localized("{0} out of reach", "连不上 {0}"),
-                _ => localized("{0} takes no writes", "{0} 不接受写入"),
+                Some(Reason::CutOff) => tr!(self.lang, "{name} out of reach", "连不上 {name}"),
+                _ => tr!(self.lang, "{name} takes no writes", "{name} 不接受写入"),
             };
-            (Fill::Unserved, self.phrase(&[text], &[&name], Ink::Bad).or(name))
+            (Fill::Unserved, Phrase::new(text, Ink::Bad).or(name))
         } else {
             (Fill::Served, Phrase::new(name, self.colour(owner)))
         };
@@ -147,15 +150,25 @@ impl Scene<'_> {
     }
 
     fn rival_claims(&self, owner: usize, rival: usize) -> Phrase {
+        let ink = self.colour(owner);
+        let epoch = self.node(owner).epoch;
+        let rival_epoch = self.node(rival).epoch;
+        let owner = self.name(owner);
+        let rival = self.name(rival);
         let forms = [
-            localized("{0} in epoch {2}, {1} in epoch {3}", "{0} 在纪元 {2}，{1} 在纪元 {3}"),
-            localized("{0} epoch {2}, {1} epoch {3}", "{0} 纪元 {2}，{1} 纪元 {3}"),
-            localized("{0} or {1}?", "{0} 还是 {1}？"),
+            tr!(
+                self.lang,
+                "{owner} in epoch {epoch}, {rival} in epoch {rival_epoch}",
+                "{owner} 在纪元 {epoch}，{rival} 在纪元 {rival_epoch}"
+            ),
+            tr!(
+                self.lang,
+                "{owner} epoch {epoch}, {rival} epoch {rival_epoch}",
+                "{owner} 纪元 {epoch}，{rival} 纪元 {rival_epoch}"
+            ),
+            tr!(self.lang, "{owner} or {rival}?", "{owner} 还是 {rival}？"),
         ];
-        let epoch = |node: usize| self.node(node).epoch;
-        let parts: [&dyn Display; 4] =
-            [&self.name(owner), &self.name(rival), &epoch(owner), &epoch(rival)];
-        self.phrase(&forms, &parts, self.colour(owner))
+        Phrase::of(forms, ink)
     }
 
     /// Returns another running master that also claims the slot.
@@ -174,7 +187,7 @@ impl Scene<'_> {
                 SlotRange { first, last, fill: Fill::Served, label }
             }
             None => {
-                let label = self.phrase(&[localized("no owner", "未分配")], &[], Ink::Faint);
+                let label = Phrase::new(tr!(self.lang, "no owner", "未分配"), Ink::Faint);
                 SlotRange { first, last, fill: Fill::Unassigned, label }
             }
         }
@@ -218,7 +231,7 @@ impl Scene<'_> {
             }
         }
         if ranges.is_empty() {
-            let none = self.phrase(&[localized("it has no map", "它没有映射表")], &[], Ink::Faint);
+            let none = Phrase::new(tr!(self.lang, "it has no map", "它没有映射表"), Ink::Faint);
             ranges.push(all_slots(Fill::Unknown, none));
         }
         ranges.dedup_by(|next, range| {
@@ -232,7 +245,8 @@ impl Scene<'_> {
         let marks = ranges.iter().filter(is_stale).filter(|it| it.last - it.first < NARROW_RANGE);
         let marks =
             marks.map(|it| SlotMark { slot: it.first, label: it.label.clone(), lit: false });
-        let title = self.localize(localized("{0}'s map", "{0} 的映射表"), &[&self.name(host)]);
+        let believer = self.name(host);
+        let title = tr!(self.lang, "{believer}'s map", "{believer} 的映射表");
         Some(SlotMap { title, marks: marks.take(1).collect(), ranges, lit: false })
     }
 
@@ -245,7 +259,8 @@ impl Scene<'_> {
         let name = self.name(owner);
         let truth = match (believed.state, actual) {
             (_, Some(actual)) if actual != owner => {
-                self.localize(localized("now {0}", "现归 {0}"), &[&self.name(actual)])
+                let actual = self.name(actual);
+                tr!(self.lang, "now {actual}", "现归 {actual}")
             }
             (SlotState::Failed | SlotState::Suspected, _) => {
                 let verdict = if believed.state == SlotState::Failed { "FAIL" } else { "PFAIL" };
@@ -253,11 +268,13 @@ impl Scene<'_> {
                 return SlotRange { fill: Fill::Unserved, label, ..range };
             }
             _ if self.is_responsive(owner) => return range,
-            _ => self.localize(localized("silent", "无响应"), &[]),
+            _ => tr!(self.lang, "silent", "无响应"),
         };
-        let forms = [localized("{0} (stale: {1})", "{0}（过时：{1}）")];
-        let short = self.localize(localized("{0} stale", "{0} 过时"), &[&name]);
-        let label = self.phrase(&forms, &[&name, &truth], Ink::Warn).or(short).or(name);
+        let forms = [
+            tr!(self.lang, "{name} (stale: {truth})", "{name}（过时：{truth}）"),
+            tr!(self.lang, "{name} stale", "{name} 过时"),
+        ];
+        let label = Phrase::of(forms, Ink::Warn).or(name);
         SlotRange { fill: Fill::Stale, label, ..range }
     }
 

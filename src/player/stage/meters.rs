@@ -3,7 +3,7 @@
 
 use super::actors::main_group;
 use super::{Cue, Figure, FigureRow, Gauge, Scene, Span, suspicion::Suspicion};
-use crate::base::{Id, Localized, localized};
+use crate::base::{Id, Localized, localized, tr};
 use crate::player::panels::Ink;
 use crate::scenario::lesson::pointer::Pointer;
 use crate::trace::Fact;
@@ -17,13 +17,6 @@ struct VoterTally {
     needed: usize,
     voters: usize,
 }
-
-const NO_CANDIDATE: Localized =
-    localized("no election; votes needed: {0}", "没有选举；当选需要 {0} 票");
-const VOTES: Localized = localized(
-    "votes for {2} in epoch {3}: {0} ({1} needed)",
-    "{2} 在纪元 {3} 得 {0} 票，需要 {1} 票",
-);
 
 /// The latest request for votes.
 struct LatestBallot<'a> {
@@ -71,7 +64,11 @@ impl Scene<'_> {
             text.push_str(" ✓");
         }
         let gauge = Some(Gauge::Meter { count, needed, voters, ink });
-        FigureRow { label: self.localize(label, &[]), gauge, text: vec![Span::new(text, ink)] }
+        FigureRow {
+            label: label.get(self.lang).to_string(),
+            gauge,
+            text: vec![Span::new(text, ink)],
+        }
     }
 
     fn election_meter(
@@ -81,13 +78,20 @@ impl Scene<'_> {
         ballot: Option<LatestBallot<'_>>,
     ) -> FigureRow {
         let count = ballot.as_ref().map_or(0, |ballot| ballot.votes);
+        let needed = all.needed;
         let text = match ballot {
-            Some(ballot) => {
-                self.localize(VOTES, &[&count, &all.needed, &ballot.candidate, &ballot.epoch])
-            }
-            None => self.localize(NO_CANDIDATE, &[&all.needed]),
+            Some(LatestBallot { candidate, epoch, .. }) => tr!(
+                self.lang,
+                "votes for {candidate} in epoch {epoch}: {count} ({needed} needed)",
+                "{candidate} 在纪元 {epoch} 得 {count} 票，需要 {needed} 票"
+            ),
+            None => tr!(
+                self.lang,
+                "no election; votes needed: {needed}",
+                "没有选举；当选需要 {needed} 票"
+            ),
         };
-        self.meter(label, VoterTally { count, ..all }, text, count >= all.needed)
+        self.meter(label, VoterTally { count, ..all }, text, count >= needed)
     }
 
     fn sentinel_meters(&self, cue: &Cue) -> Option<Vec<Figure>> {
@@ -101,16 +105,18 @@ impl Scene<'_> {
             (cue.eyes == Some(*sentinel), agreeing(group), group.voters)
         })?;
         let count = agreeing(group);
-        let quorum = VoterTally { count, needed: group.quorum as usize, voters: group.voters };
-        let text = localized(
-            "{3} counts sentinels that find {2} down: {0} ({1} needed)",
-            "{3} 数到 {0} 个认为 {2} 下线，需要 {1} 个",
+        let needed = group.quorum as usize;
+        let quorum = VoterTally { count, needed, voters: group.voters };
+        let counter = self.name(counter);
+        let master = &group.master.name;
+        let text = tr!(
+            self.lang,
+            "{counter} counts sentinels that find {master} down: {count} ({needed} needed)",
+            "{counter} 数到 {count} 个认为 {master} 下线，需要 {needed} 个"
         );
-        let text =
-            self.localize(text, &[&count, &quorum.needed, &group.master.name, &self.name(counter)]);
         let label = localized("quorum", "quorum 法定人数");
-        let agreement = self.meter(label, quorum, text, count >= quorum.needed);
-        let majority = VoterTally { needed: (group.voters / 2 + 1).max(quorum.needed), ..quorum };
+        let agreement = self.meter(label, quorum, text, count >= needed);
+        let majority = VoterTally { needed: (group.voters / 2 + 1).max(needed), ..quorum };
         let ballot = self.sentinel_ballot(&groups);
         let election = self.election_meter(localized("majority", "多数派"), majority, ballot);
         Some(vec![
@@ -156,34 +162,43 @@ impl Scene<'_> {
 
     fn agreement_meter(&self, all: VoterTally, cue: &Cue) -> FigureRow {
         let label = localized("agreement", "达成共识");
+        let needed = all.needed;
         let Some(Suspicion { suspect, counter, count, declared, .. }) = self.suspicion(cue) else {
-            let text = localized(
-                "nobody is suspected; {0} masters must agree",
-                "没有节点被怀疑；需要 {0} 个主节点一致",
+            let text = tr!(
+                self.lang,
+                "nobody is suspected; {needed} masters must agree",
+                "没有节点被怀疑；需要 {needed} 个主节点一致"
             );
-            return self.meter(label, all, self.localize(text, &[&all.needed]), false);
+            return self.meter(label, all, text, false);
         };
         let is_told = declared.is_none() && self.opinion(counter, suspect) == Opinion::Failed;
+        let node = self.name(counter);
+        let master = self.name(suspect);
         let text = if is_told {
-            localized("{0} has been told that {1} is FAIL", "{0} 已被告知 {1} 是 FAIL")
-        } else if declared.is_some() || count < all.needed {
-            localized(
-                "{0} counts masters that suspect {1}: {2} ({3} needed)",
-                "{0} 数到 {2} 个主节点怀疑 {1}，需要 {3} 个",
+            tr!(
+                self.lang,
+                "{node} has been told that {master} is FAIL",
+                "{node} 已被告知 {master} 是 FAIL"
+            )
+        } else if declared.is_some() || count < needed {
+            tr!(
+                self.lang,
+                "{node} counts masters that suspect {master}: {count} ({needed} needed)",
+                "{node} 数到 {count} 个主节点怀疑 {master}，需要 {needed} 个"
             )
         } else if self.suspects(counter, suspect) {
-            localized(
-                "{0} has enough against {1}, but counts at the next gossip",
-                "{0} 关于 {1} 的报告够了，下一条 gossip 到了才统计",
+            tr!(
+                self.lang,
+                "{node} has enough against {master}, but counts at the next gossip",
+                "{node} 关于 {master} 的报告够了，下一条 gossip 到了才统计"
             )
         } else {
-            localized(
-                "{0} has enough reports, but does not suspect {1} itself",
-                "{0} 收到的报告够了，但它自己还没怀疑 {1}",
+            tr!(
+                self.lang,
+                "{node} has enough reports, but does not suspect {master} itself",
+                "{node} 收到的报告够了，但它自己还没怀疑 {master}"
             )
         };
-        let text =
-            self.localize(text, &[&self.name(counter), &self.name(suspect), &count, &all.needed]);
         self.meter(label, VoterTally { count, ..all }, text, is_told || declared.is_some())
     }
 

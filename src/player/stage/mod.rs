@@ -34,8 +34,6 @@ mod transcript;
 mod watch;
 mod writes;
 
-use std::fmt::Display;
-
 pub(crate) use guide::Guide;
 pub(crate) use lanes::fold_lanes;
 pub(crate) use pace::{look_ahead, rewind_to_vote, visible_time};
@@ -46,7 +44,7 @@ pub(crate) use table::{NodeGroup, StageTable};
 
 use self::{failover::FailoverProgress, shards::StageShard, writes::AtRisk};
 use super::{accounts::Accounts, panels::Ink, words};
-use crate::base::{Dur, Id, Lang, Localized, SimTime, localized};
+use crate::base::{Dur, Id, Lang, SimTime, tr};
 use crate::scenario::lesson::pointer::Pointer;
 use crate::service::{Account, Service};
 use crate::trace::{Event, HostId, NodeId};
@@ -180,28 +178,28 @@ impl<'a> Scene<'a> {
         let is_missing = |node: &usize| !self.is_responsive(*node) && self.was_started(*node);
         let missing = (0..self.node_count()).filter(is_missing).count();
         let state = if self.sides.len() > 1 {
-            self.span(localized("partitioned", "网络分区"), &[], Ink::Warn)
+            Span::new(tr!(self.lang, "partitioned", "网络分区"), Ink::Warn)
         } else if self.is_cluster() && self.shards.is_empty() && missing == 0 {
-            self.span(localized("no cluster yet", "尚未组成集群"), &[], Ink::Faint)
+            Span::new(tr!(self.lang, "no cluster yet", "尚未组成集群"), Ink::Faint)
         } else if self.world.servers().any(|(_, server)| server.is_out_of_memory()) {
-            self.span(localized("memory full", "内存已满"), &[], Ink::Bad)
+            Span::new(tr!(self.lang, "memory full", "内存已满"), Ink::Bad)
         } else if self.service.has_two_masters() {
-            self.span(localized("two masters", "两个主节点"), &[], Ink::Bad)
+            Span::new(tr!(self.lang, "two masters", "两个主节点"), Ink::Bad)
         } else if level != HealthLevel::Unhealthy && self.is_down() {
-            self.span(localized("writes down", "无法写入"), &[], Ink::Bad)
+            Span::new(tr!(self.lang, "writes down", "无法写入"), Ink::Bad)
         } else if level != HealthLevel::Unhealthy && missing == 1 {
-            self.span(localized("1 node down", "1 个节点不可用"), &[], Ink::Warn)
+            Span::new(tr!(self.lang, "1 node down", "1 个节点不可用"), Ink::Warn)
         } else if level != HealthLevel::Unhealthy && missing > 1 {
-            self.span(localized("{0} nodes down", "{0} 个节点不可用"), &[&missing], Ink::Warn)
+            Span::new(tr!(self.lang, "{missing} nodes down", "{missing} 个节点不可用"), Ink::Warn)
         } else if level == HealthLevel::Healthy && !self.world.net.cuts.is_empty() {
-            self.span(localized("link cut", "链路断开"), &[], Ink::Warn)
+            Span::new(tr!(self.lang, "link cut", "链路断开"), Ink::Warn)
         } else {
-            self.span(words::health(level), &[], level.into())
+            Span::new(words::health(level).get(self.lang), level.into())
         };
         let mut status = vec![state];
         let lost = self.accounts.at(self.now()).map_or(0, |ledger| ledger.lost);
         if lost > 0 {
-            status.push(self.span(localized("lost {0}", "丢失 {0}"), &[&lost], Ink::Bad));
+            status.push(Span::new(tr!(self.lang, "lost {lost}", "丢失 {lost}"), Ink::Bad));
         }
         status
     }
@@ -305,21 +303,6 @@ impl<'a> Scene<'a> {
     fn is_refusing(&self, node: usize) -> bool {
         let view = self.node(node);
         view.role == Role::Master && view.state_ok == Some(false) && view.slots > 0
-    }
-
-    // ---- words ----------------------------------------------------------------------------------
-
-    fn localize(&self, text: Localized, parts: &[&dyn Display]) -> String {
-        text.with(self.lang, parts)
-    }
-
-    fn span(&self, text: Localized, parts: &[&dyn Display], ink: Ink) -> Span {
-        Span::new(self.localize(text, parts), ink)
-    }
-
-    /// Fills the same parts into each form, from the longest to the shortest.
-    fn phrase(&self, forms: &[Localized], parts: &[&dyn Display], ink: Ink) -> Phrase {
-        Phrase { forms: forms.iter().map(|form| self.localize(*form, parts)).collect(), ink }
     }
 }
 

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::{Scene, Situation};
-use crate::base::{Id, Localized, localized};
+use crate::base::{Id, Lang, localized, tr};
 use crate::explain::outage::{names, story};
 use crate::player::text::about;
 use crate::service::{Cause, Reason, Refusal};
@@ -28,35 +28,52 @@ impl Scene<'_> {
     pub(super) fn explain_lost_master(&self, master: usize) -> String {
         let state = self.state_of(master);
         if self.shard_of(master).is_some_and(|shard| shard.nodes.len() == 1) {
-            let text = localized("{0}, and it has no replica.", "{0}，而且它没有从节点。");
-            return self.localize(text, &[&state]);
+            return tr!(
+                self.lang,
+                "{state}, and it has no replica.",
+                "{state}，而且它没有从节点。"
+            );
         }
-        let Some(obstacle) = self.obstacle(master) else {
-            let text = localized("{0}, and nothing can replace it.", "{0}，没有节点能自动接替它。");
-            return self.localize(text, &[&state]);
-        };
-        self.localize(localized("{0}, and {1}.", "{0}，而且 {1}。"), &[&state, &obstacle])
+        match self.obstacle(master) {
+            Some(obstacle) => {
+                tr!(self.lang, "{state}, and {obstacle}.", "{state}，而且 {obstacle}。")
+            }
+            None => tr!(
+                self.lang,
+                "{state}, and nothing can replace it.",
+                "{state}，没有节点能自动接替它。"
+            ),
+        }
     }
 
     pub(super) fn explain_unserved(&self) -> Option<String> {
         let state = self.describe_causes(None)?;
         let Some(outage) = self.account.open_outage() else { return Some(self.sentence(&state)) };
-        let text = if self.service.unserved.len() < SLOTS {
-            localized("{0}. Some slots have been down for {1}.", "{0}。部分槽的写入已中断 {1}。")
+        let time = about(outage.span.length());
+        Some(if self.service.unserved.len() < SLOTS {
+            tr!(
+                self.lang,
+                "{state}. Some slots have been down for {time}.",
+                "{state}。部分槽的写入已中断 {time}。"
+            )
         } else {
-            localized("{0}. Writes have been down for {1}.", "{0}。写入已中断 {1}。")
-        };
-        Some(self.localize(text, &[&state, &about(outage.span.length())]))
+            tr!(
+                self.lang,
+                "{state}. Writes have been down for {time}.",
+                "{state}。写入已中断 {time}。"
+            )
+        })
     }
 
     pub(super) fn explain_restoration(&self) -> Option<String> {
         let outage = self.account.outages.last()?;
         let story = self.lang.scope(|| story(self.world, outage, &[]));
-        let text = localized(
-            "Writes succeeded again after {0}. Until then, {1}.",
-            "{0} 之后恢复写入：此前 {1}。",
-        );
-        Some(self.localize(text, &[&about(outage.span.length()), &story]))
+        let time = about(outage.span.length());
+        Some(tr!(
+            self.lang,
+            "Writes succeeded again after {time}. Until then, {story}.",
+            "{time} 之后恢复写入：此前 {story}。"
+        ))
     }
 
     /// Returns the number of failovers in the outage of the latest one.
@@ -68,62 +85,70 @@ impl Scene<'_> {
     pub(super) fn explain_return(&self, victim: usize, winner: usize) -> String {
         let had_outage = self.failover.as_ref().is_some_and(|failover| failover.outage.is_some());
         let count = self.failovers_in_outage();
-        let text = if had_outage && count > 1 {
-            localized(
-                "{2} masters were replaced. {0} is back as a replica. {1} remains the master.",
-                "有 {2} 个主节点被接替。{0} 回来了，成为从节点；{1} 仍是主节点。",
+        let victim = self.name(victim);
+        let winner = self.name(winner);
+        if had_outage && count > 1 {
+            tr!(
+                self.lang,
+                "{count} masters were replaced. {victim} is back as a replica. {winner} remains \
+                 the master.",
+                "有 {count} 个主节点被接替。{victim} 回来了，成为从节点；{winner} 仍是主节点。"
             )
         } else {
-            localized(
-                "{0} is back as a replica. {1} remains the master.",
-                "{0} 回来了，成为从节点；{1} 仍是主节点。",
+            tr!(
+                self.lang,
+                "{victim} is back as a replica. {winner} remains the master.",
+                "{victim} 回来了，成为从节点；{winner} 仍是主节点。"
             )
-        };
-        self.localize(text, &[&self.name(victim), &self.name(winner), &count])
+        }
     }
 
     pub(super) fn explain_recovery(&self, victim: usize, winner: usize) -> String {
         let Some(failover) = &self.failover else { return String::new() };
         let count = self.failovers_in_outage();
-        let (text, time) = match failover.outage {
+        let victim = self.name(victim);
+        let winner = self.name(winner);
+        let took = failover.last_phase_end().since(failover.began);
+        match failover.outage {
             Some(outage) if count > 1 => {
-                let text = localized(
-                    "{3} failovers, the last from {0} to {1}. Writes succeeded again after {2}.",
-                    "发生了 {3} 次故障转移，最后一次由 {1} 接替 {0}。{2} 之后恢复写入。",
-                );
-                (text, outage.length())
+                let time = about(outage.length());
+                tr!(
+                    self.lang,
+                    "{count} failovers, the last from {victim} to {winner}. Writes succeeded again \
+                     after {time}.",
+                    "发生了 {count} 次故障转移，最后一次由 {winner} 接替 {victim}。{time} \
+                     之后恢复写入。"
+                )
             }
             // The outage would not tell how long the clients have suffered.
             Some(_) if self.stuck_client().is_some() => {
-                let text = localized(
-                    "{1} took over from {0}, {2} after the trouble began.",
-                    "故障出现 {2} 后，{1} 接替了 {0}。",
-                );
-                (text, failover.last_phase_end().since(failover.began))
+                let time = about(took);
+                tr!(
+                    self.lang,
+                    "{winner} took over from {victim}, {time} after the trouble began.",
+                    "故障出现 {time} 后，{winner} 接替了 {victim}。"
+                )
             }
             Some(outage) => {
-                let text = localized(
-                    "{1} took over from {0}. Writes succeeded again after {2}.",
-                    "{1} 接替了 {0}。{2} 之后恢复写入。",
-                );
-                (text, outage.length())
+                let time = about(outage.length());
+                tr!(
+                    self.lang,
+                    "{winner} took over from {victim}. Writes succeeded again after {time}.",
+                    "{winner} 接替了 {victim}。{time} 之后恢复写入。"
+                )
             }
             None => {
-                let text = localized(
-                    "{1} took over from {0} in {2}. There was no outage.",
-                    "{1} 接替了 {0}，用时 {2}。服务没有中断。",
-                );
-                (text, failover.last_phase_end().since(failover.began))
+                let time = about(took);
+                tr!(
+                    self.lang,
+                    "{winner} took over from {victim} in {time}. There was no outage.",
+                    "{winner} 接替了 {victim}，用时 {time}。服务没有中断。"
+                )
             }
-        };
-        self.localize(text, &[&self.name(victim), &self.name(winner), &about(time), &count])
+        }
     }
 
     pub(super) fn explain_two_masters(&self) -> String {
-        let text = localized(
-            "{0} accept writes to the same keys, until {1}.",
-            "{0} 同时接受对同一批键的写入，直到{1}。",
-        );
         let rivals = &self.service.rivals;
         let end = if rivals.iter().any(|rival| self.is_out_of_reach(rival.index())) {
             localized("the network heals", "网络恢复")
@@ -134,7 +159,12 @@ impl Scene<'_> {
         } else {
             localized("somebody makes one of them a replica", "有人把其中一个改为从节点")
         };
-        self.localize(text, &[&self.listed(rivals), &end.get(self.lang)])
+        let masters = self.listed(rivals);
+        tr!(
+            self.lang,
+            "{masters} accept writes to the same keys, until {end}.",
+            "{masters} 同时接受对同一批键的写入，直到{end}。"
+        )
     }
 
     /// Whether a master cannot learn that it has been replaced.
@@ -171,18 +201,21 @@ impl Scene<'_> {
             cause.reason == Reason::Refuses(Refusal::ClusterDown)
                 && self.is_cut_off(cause.master.index())
         };
-        let text = if self.service.causes.iter().any(is_refused) {
-            localized(
-                "The masters near {0} are a minority, and refuse writes until the network heals.",
-                "{0} 所在一侧的主节点是少数派，拒绝写入，只能等网络恢复。",
+        let clients = self.listed(&clients);
+        Some(if self.service.causes.iter().any(is_refused) {
+            tr!(
+                self.lang,
+                "The masters near {clients} are a minority, and refuse writes until the network \
+                 heals.",
+                "{clients} 所在一侧的主节点是少数派，拒绝写入，只能等网络恢复。"
             )
         } else {
-            localized(
-                "No failover will help {0}, because the other nodes see no fault there.",
-                "其他节点看不出问题，所以不会有故障转移，{0} 只能等网络恢复。",
+            tr!(
+                self.lang,
+                "No failover will help {clients}, because the other nodes see no fault there.",
+                "其他节点看不出问题，所以不会有故障转移，{clients} 只能等网络恢复。"
             )
-        };
-        Some(self.localize(text, &[&self.listed(&clients)]))
+        })
     }
 
     /// Says why masters without a fault refuse writes, unless a failover will end that.
@@ -203,7 +236,7 @@ impl Scene<'_> {
             ),
             _ => return None,
         };
-        Some(self.localize(text, &[]))
+        Some(text.get(self.lang).to_string())
     }
 
     /// Says what a master that has just started is waiting for.
@@ -216,11 +249,12 @@ impl Scene<'_> {
             self.world.bus(*master).is_some_and(|bus| bus.has_just_started(now.into()))
         };
         let fresh = self.service.causes.iter().map(|cause| cause.master).find(is_fresh)?;
-        let text = localized(
-            "{0} has just started, and waits 2 s in case it has been replaced meanwhile.",
-            "{0} 刚刚启动，要先等 2 秒，以防自己已经被接替。",
-        );
-        Some(self.localize(text, &[&self.name(fresh.index())]))
+        let master = self.name(fresh.index());
+        Some(tr!(
+            self.lang,
+            "{master} has just started, and waits 2 s in case it has been replaced meanwhile.",
+            "{master} 刚刚启动，要先等 2 秒，以防自己已经被接替。"
+        ))
     }
 
     /// Says why a master was replaced that still runs, and that most nodes can reach.
@@ -232,25 +266,29 @@ impl Scene<'_> {
         }
         let apart = self.nodes_apart_from(victim);
         let is_slow = self.world.net.slow.keys().any(|(sender, _)| sender.index() == victim);
-        let text = if !apart.is_empty() {
-            localized(
-                "{0} runs, but {1} cannot reach it, which was enough for a failover.",
-                "{0} 仍在运行，但 {1} 连不上它，这就足以触发故障转移。",
+        let master = self.name(victim);
+        Some(if !apart.is_empty() {
+            let others = self.listed(&apart);
+            tr!(
+                self.lang,
+                "{master} runs, but {others} cannot reach it, which was enough for a failover.",
+                "{master} 仍在运行，但 {others} 连不上它，这就足以触发故障转移。"
             )
         } else if is_slow && self.is_master(victim) {
-            localized(
-                "{0} was given up because its network is slow, and does not know that yet.",
-                "{0} 因为网络太慢被判定为下线，而它自己还不知道。",
+            tr!(
+                self.lang,
+                "{master} was given up because its network is slow, and does not know that yet.",
+                "{master} 因为网络太慢被判定为下线，而它自己还不知道。"
             )
         } else if is_slow {
-            localized(
-                "{0} runs, but its network is so slow that it counted as failed.",
-                "{0} 仍在运行，但它的网络太慢，所以被判定为下线。",
+            tr!(
+                self.lang,
+                "{master} runs, but its network is so slow that it counted as failed.",
+                "{master} 仍在运行，但它的网络太慢，所以被判定为下线。"
             )
         } else {
             return None;
-        };
-        Some(self.localize(text, &[&self.name(victim), &self.listed(&apart)]))
+        })
     }
 
     /// Says why slots are not served, in clauses. Leaves out the absence of the master `told`, and
@@ -274,16 +312,19 @@ impl Scene<'_> {
     /// Says how a node is out of reach, as a clause that begins with its name.
     pub(super) fn absence_of(&self, node: usize) -> Option<String> {
         let host = HostId::new(node);
+        let name = self.name(node);
         let reason = match self.node(node).process {
             Process::Paused => Reason::Frozen,
             process if process.is_down() => Reason::Down,
             _ if self.is_cut_off(node) && self.service.reason_of(host) != Some(Reason::Busy) => {
-                let text = localized("{0} is cut off from most nodes", "{0} 与多数节点断开了");
-                return Some(self.localize(text, &[&self.name(node)]));
+                return Some(tr!(
+                    self.lang,
+                    "{name} is cut off from most nodes",
+                    "{name} 与多数节点断开了"
+                ));
             }
             Process::Starting => {
-                let text = localized("{0} is starting", "{0} 正在启动");
-                return Some(self.localize(text, &[&self.name(node)]));
+                return Some(tr!(self.lang, "{name} is starting", "{name} 正在启动"));
             }
             _ => self.service.reason_of(host).filter(|reason| reason.is_absence())?,
         };
@@ -296,12 +337,16 @@ impl Scene<'_> {
             return absence;
         }
         let apart = self.nodes_apart_from(node);
-        let text = if apart.is_empty() {
-            localized("{0} is running", "{0} 正在运行")
-        } else {
-            localized("{0} is running, but {1} cannot reach it", "{0} 正在运行，但 {1} 连不上它")
-        };
-        self.localize(text, &[&self.name(node), &self.listed(&apart)])
+        let name = self.name(node);
+        if apart.is_empty() {
+            return tr!(self.lang, "{name} is running", "{name} 正在运行");
+        }
+        let others = self.listed(&apart);
+        tr!(
+            self.lang,
+            "{name} is running, but {others} cannot reach it",
+            "{name} 正在运行，但 {others} 连不上它"
+        )
     }
 
     /// Returns the running nodes whose link to this one is cut.
@@ -311,7 +356,7 @@ impl Scene<'_> {
     }
 
     fn sentence(&self, clause: &str) -> String {
-        self.localize(localized("{0}.", "{0}。"), &[&clause])
+        tr!(self.lang, "{clause}.", "{clause}。")
     }
 
     pub(super) fn listed(&self, hosts: &BTreeSet<HostId>) -> String {
@@ -323,66 +368,90 @@ impl Scene<'_> {
         let pairs = self.service.cut_pairs.iter().filter(|(_, master)| masters.contains(master));
         let clients = BTreeSet::from_iter(pairs.map(|(client, _)| *client));
         let are_isolated = masters.iter().all(|master| self.is_cut_off(master.index()));
-        let text = match reason {
-            Reason::Down => localized("{0} down", "{0} 宕机了"),
-            Reason::Frozen => localized("{0} frozen", "{0} 被暂停了"),
-            Reason::Busy => localized("{0} blocked by slow work", "{0} 被耗时的操作阻塞了"),
-            Reason::CutOff if are_isolated => {
-                localized("{0} cut off from most nodes", "{0} 与多数节点断开了")
-            }
-            Reason::CutOff if clients.is_empty() => localized("{0} cut off", "{0} 的网络不通"),
-            Reason::CutOff => localized("{0} cut off from {1}", "{0} 与 {1} 之间的网络不通"),
-            Reason::Resigned if !self.is_cluster() => localized(
-                "{0} no longer the master, and no other node has taken over",
-                "{0} 不再是主节点，也没有别的节点接手",
-            ),
-            Reason::Resigned => localized(
-                "{0} no longer serving some slots, and no other master has them",
-                "{0} 不再负责原来的槽，也没有别的主节点接手",
-            ),
-            Reason::Paused => localized("{0} holding writes back", "{0} 暂停了写入"),
-            Reason::BrokenMigration => localized(
-                "{0} sending new keys to a node that does not take them",
-                "{0} 把新的键转给了不接收它们的节点",
-            ),
-            Reason::Refuses(refusal) => describe_refusal(refusal),
-            Reason::Unannounced => localized(
-                "{0} ready for writes, but no sentinel in reach sends clients there",
-                "{0} 可以写入，但连得上的哨兵都没有指向它",
-            ),
-        };
+        let names = self.listed(masters);
         let subject = if masters.len() == 1 {
-            localized("{0} is", "{0}")
+            tr!(self.lang, "{names} is", "{names}")
         } else {
-            localized("{0} are", "{0}")
+            tr!(self.lang, "{names} are", "{names}")
         };
-        let subject = self.localize(subject, &[&self.listed(masters)]);
-        self.localize(text, &[&subject, &self.listed(&clients)])
+        match reason {
+            Reason::Down => tr!(self.lang, "{subject} down", "{subject} 宕机了"),
+            Reason::Frozen => tr!(self.lang, "{subject} frozen", "{subject} 被暂停了"),
+            Reason::Busy => {
+                tr!(self.lang, "{subject} blocked by slow work", "{subject} 被耗时的操作阻塞了")
+            }
+            Reason::CutOff if are_isolated => {
+                tr!(self.lang, "{subject} cut off from most nodes", "{subject} 与多数节点断开了")
+            }
+            Reason::CutOff if clients.is_empty() => {
+                tr!(self.lang, "{subject} cut off", "{subject} 的网络不通")
+            }
+            Reason::CutOff => {
+                let clients = self.listed(&clients);
+                tr!(
+                    self.lang,
+                    "{subject} cut off from {clients}",
+                    "{subject} 与 {clients} 之间的网络不通"
+                )
+            }
+            Reason::Resigned if !self.is_cluster() => tr!(
+                self.lang,
+                "{subject} no longer the master, and no other node has taken over",
+                "{subject} 不再是主节点，也没有别的节点接手"
+            ),
+            Reason::Resigned => tr!(
+                self.lang,
+                "{subject} no longer serving some slots, and no other master has them",
+                "{subject} 不再负责原来的槽，也没有别的主节点接手"
+            ),
+            Reason::Paused => {
+                tr!(self.lang, "{subject} holding writes back", "{subject} 暂停了写入")
+            }
+            Reason::BrokenMigration => tr!(
+                self.lang,
+                "{subject} sending new keys to a node that does not take them",
+                "{subject} 把新的键转给了不接收它们的节点"
+            ),
+            Reason::Refuses(refusal) => describe_refusal(&subject, refusal, self.lang),
+            Reason::Unannounced => tr!(
+                self.lang,
+                "{subject} ready for writes, but no sentinel in reach sends clients there",
+                "{subject} 可以写入，但连得上的哨兵都没有指向它"
+            ),
+        }
     }
 }
 
-fn describe_refusal(refusal: Refusal) -> Localized {
+/// In English, `subject` ends with "is" or "are".
+fn describe_refusal(subject: &str, refusal: Refusal, lang: Lang) -> String {
     match refusal {
-        Refusal::OutOfMemory => localized(
-            "{0} refusing writes, because the memory is full (OOM)",
-            "{0} 拒绝写入，因为内存已满（OOM）",
+        Refusal::OutOfMemory => tr!(
+            lang,
+            "{subject} refusing writes, because the memory is full (OOM)",
+            "{subject} 拒绝写入，因为内存已满（OOM）"
         ),
-        Refusal::DiskError => localized(
-            "{0} refusing writes, because saving to disk fails (MISCONF)",
-            "{0} 拒绝写入，因为数据存不到磁盘上（MISCONF）",
+        Refusal::DiskError => tr!(
+            lang,
+            "{subject} refusing writes, because saving to disk fails (MISCONF)",
+            "{subject} 拒绝写入，因为数据存不到磁盘上（MISCONF）"
         ),
-        Refusal::TooFewReplicas => localized(
-            "{0} refusing writes, because too few replicas are in sync (NOREPLICAS)",
-            "{0} 拒绝写入，因为从节点不够（NOREPLICAS）",
+        Refusal::TooFewReplicas => tr!(
+            lang,
+            "{subject} refusing writes, because too few replicas are in sync (NOREPLICAS)",
+            "{subject} 拒绝写入，因为从节点不够（NOREPLICAS）"
         ),
-        Refusal::Loading => localized(
-            "{0} refusing writes until the data is loaded (LOADING)",
-            "{0} 正在加载数据，拒绝写入（LOADING）",
+        Refusal::Loading => tr!(
+            lang,
+            "{subject} refusing writes until the data is loaded (LOADING)",
+            "{subject} 正在加载数据，拒绝写入（LOADING）"
         ),
-        Refusal::ClusterDown => localized(
-            "{0} refusing writes, because the cluster seems down (CLUSTERDOWN)",
-            "{0} 认为集群不可用，所以拒绝写入（CLUSTERDOWN）",
+        Refusal::ClusterDown => tr!(
+            lang,
+            "{subject} refusing writes, because the cluster seems down (CLUSTERDOWN)",
+            "{subject} 认为集群不可用，所以拒绝写入（CLUSTERDOWN）"
         ),
-        Refusal::Other => localized("{0} answering writes with an error", "{0} 对写入返回错误"),
+        Refusal::Other => {
+            tr!(lang, "{subject} answering writes with an error", "{subject} 对写入返回错误")
+        }
     }
 }

@@ -302,6 +302,11 @@ impl Phrase {
         Phrase { forms: vec![text.into()], ink }
     }
 
+    /// Takes the forms from the longest to the shortest.
+    pub fn of(forms: impl Into<Vec<String>>, ink: Ink) -> Phrase {
+        Phrase { forms: forms.into(), ink }
+    }
+
     /// Adds a shorter form.
     pub fn or(mut self, shorter: impl Into<String>) -> Phrase {
         self.forms.push(shorter.into());

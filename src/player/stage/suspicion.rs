@@ -2,7 +2,7 @@
 
 use super::arrows::{NEWS_SHOWN, message};
 use super::{Arrow, Cue, Scene};
-use crate::base::{Id, SimTime, localized};
+use crate::base::{Id, SimTime, tr};
 use crate::player::panels::Ink;
 use crate::trace::{Event, Fact, HostId};
 use crate::world::probe::view::Opinion;
@@ -104,8 +104,8 @@ impl Scene<'_> {
             },
             reporters => (counter, reporters.to_vec()),
         };
-        let label =
-            self.localize(localized("{0} seems down", "{0} 疑似下线"), &[&self.name(suspect)]);
+        let master = self.name(suspect);
+        let label = tr!(self.lang, "{master} seems down", "{master} 疑似下线");
         let recent = self.events_since(self.ago(self.message_time));
         let mut arrows = Vec::new();
         for reporter in reporters.into_iter().take(MAX_REPORTS) {
@@ -124,7 +124,8 @@ impl Scene<'_> {
         let Some(declared) = declared.filter(|at| *at >= self.ago(NEWS_SHOWN)) else {
             return Vec::new();
         };
-        let label = self.localize(localized("{0} is FAIL", "{0} 已 FAIL"), &[&self.name(suspect)]);
+        let master = self.name(suspect);
+        let label = tr!(self.lang, "{master} is FAIL", "{master} 已 FAIL");
         let way = self.way_after(self.now().since(declared));
         let mut arrows = Vec::new();
         for &node in self.shard_of(suspect).into_iter().flat_map(|shard| &shard.nodes) {

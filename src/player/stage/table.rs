@@ -6,7 +6,7 @@
 use serde::Serialize;
 
 use super::{Actor, Phrase, StageFrame};
-use crate::base::{Lang, localized};
+use crate::base::{Lang, localized, tr};
 use crate::player::panels::Ink;
 
 const MAX_COLUMNS: usize = 4;
@@ -55,6 +55,15 @@ type ColumnPlace<'a> = (WallSide, &'a str);
 
 /// The nodes of each shard in a row.
 type Fold<'a> = Vec<&'a [Actor]>;
+
+/// What two nodes must have in common to be in the same trouble.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+struct NodeTrouble<'a> {
+    column: usize,
+    sign: char,
+    state: Option<&'a str>,
+    is_served: Option<bool>,
+}
 
 struct ColumnPlaces<'a> {
     stage: &'a StageFrame,
@@ -114,7 +123,7 @@ impl<'a> ColumnPlaces<'a> {
                 (WallSide::Largest, _) => Phrase::new(zone, Ink::Strong),
                 (WallSide::CutOff(_), "") => Phrase::new(cut_off, Ink::Bad),
                 (WallSide::CutOff(_), _) => {
-                    let both = localized("{0}: {1}", "{0}：{1}").with(lang, &[&zone, &cut_off]);
+                    let both = tr!(lang, "{zone}: {cut_off}", "{zone}：{cut_off}");
                     Phrase::new(both, Ink::Bad).or(zone)
                 }
             };
@@ -130,11 +139,15 @@ impl<'a> ColumnPlaces<'a> {
     }
 
     /// Returns what two shards must have in common to be in the same trouble.
-    fn trouble(&self, shard: &'a [Actor]) -> Vec<(usize, char, Option<&'a String>, Option<bool>)> {
+    fn trouble(&self, shard: &'a [Actor]) -> Vec<NodeTrouble<'a>> {
         let mut nodes = Vec::new();
         for node in shard {
-            let state = node.state.as_ref().map(|state| &state.forms[0]);
-            nodes.push((self.column(node), node.sign, state, node.is_served));
+            nodes.push(NodeTrouble {
+                column: self.column(node),
+                sign: node.sign,
+                state: node.state.as_ref().map(|state| state.forms[0].as_str()),
+                is_served: node.is_served,
+            });
         }
         nodes.sort_unstable();
         nodes
@@ -210,19 +223,19 @@ fn label(fold: &[&[Actor]], lang: Lang) -> Phrase {
     let ranges = Vec::from_iter(fold.iter().copied().flatten().flat_map(|node| &node.slots));
     let shards = match (count, &ranges[..]) {
         (1, [(first, last)]) => format!("{first}–{last}"),
-        (1, _) => localized("1 shard", "1 个分片").get(lang).into(),
-        _ => localized("{0} shards", "{0} 个分片").with(lang, &[&count]),
+        (1, _) => tr!(lang, "1 shard", "1 个分片"),
+        _ => tr!(lang, "{count} shards", "{count} 个分片"),
     };
     let all_are = |served: bool| fold.iter().all(|shard| is_served(shard) == Some(served));
-    let (text, sign, ink) = if all_are(true) {
-        (localized("{0}: writable", "{0}：可写"), '✓', Ink::Good)
+    if all_are(true) {
+        let long = tr!(lang, "{shards}: writable", "{shards}：可写");
+        Phrase::new(long, Ink::Good).or(format!("✓ {shards}"))
     } else if all_are(false) {
-        (localized("{0}: no writes", "{0}：不可写"), '✗', Ink::Bad)
+        let long = tr!(lang, "{shards}: no writes", "{shards}：不可写");
+        Phrase::new(long, Ink::Bad).or(format!("✗ {shards}"))
     } else {
-        return Phrase::new(shards, Ink::Faint);
-    };
-    let full = Phrase::new(text.with(lang, &[&shards]), ink);
-    full.or(format!("{sign} {shards}"))
+        Phrase::new(shards, Ink::Faint)
+    }
 }
 
 impl StageFrame {

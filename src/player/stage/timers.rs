@@ -1,7 +1,7 @@
 //! The timeouts and delays that nodes are waiting out.
 
 use super::{FULL_LENGTH, Phrase, Scene};
-use crate::base::{Dur, Id, localized};
+use crate::base::{Dur, Id, tr};
 use crate::player::panels::Ink;
 use crate::world::probe::waits::Wait;
 
@@ -34,9 +34,13 @@ impl Scene<'_> {
     pub(super) fn ping_timer(&self, node: usize) -> Option<(Phrase, u32)> {
         let own = self.overdue.iter().filter(|wait| wait.by.index() == node);
         let wait = own.min_by_key(|wait| wait.left)?;
-        let forms = [localized("waits for {0}", "等待 {0}"), localized("{0}?", "{0}？")];
-        let line = self.phrase(&forms, &[&self.name(wait.of.index())], Ink::Warn);
+        let silent = self.name(wait.of.index());
+        let forms = [
+            tr!(self.lang, "waits for {silent}", "等待 {silent}"),
+            tr!(self.lang, "{silent}?", "{silent}？"),
+        ];
+        let line = Phrase::of(forms, Ink::Warn);
         let timeout = self.node_timeout(node);
-        Some((line, fill(Dur(timeout.0 - wait.left.0), timeout)))
+        Some((line, fill(timeout - wait.left, timeout)))
     }
 }

@@ -3,7 +3,7 @@
 use super::actors::main_group;
 use super::arrows::{NEWS_SHOWN, message};
 use super::{Arrow, Cue, Scene, timers::PING_OVERDUE_AFTER};
-use crate::base::{Id, localized};
+use crate::base::{Id, localized, tr};
 use crate::player::panels::Ink;
 use crate::redis::Addr;
 use crate::scenario::lesson::pointer::Pointer;
@@ -38,7 +38,7 @@ impl Scene<'_> {
             if leader.host != voter.host
                 && main_group(leader).is_some_and(|group| group.in_failover)
             {
-                let label = self.localize(localized("vote", "投票"), &[]);
+                let label = tr!(self.lang, "vote", "投票");
                 arrows.push(message(voter.host.index(), leader.host.index(), label, Ink::Good));
             }
         }
@@ -64,7 +64,7 @@ impl Scene<'_> {
             let hearer = event.host.index();
             if sender != hearer && arrows.first().is_none_or(|first| first.from == sender) {
                 let way = self.way_after(self.now().since(event.at));
-                let label = self.localize(text, &[]);
+                let label = text.get(self.lang).to_string();
                 arrows.push(Arrow { way, ..message(sender, hearer, label, Ink::Accent) });
             }
         }

@@ -2,8 +2,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use super::shards::StageShard;
 use super::{Cue, FULL_LENGTH, Figure, FigureRow, Gauge, Scene, Segment, Span, Texture, TimeAxis};
-use crate::base::{Dur, Id, Localized, NodeTime, SimTime, localized};
+use crate::base::{Dur, Id, NodeTime, SimTime, tr};
 use crate::check::ledger::{WriteSet, unreplicated};
 use crate::player::panels::Ink;
 use crate::redis::tools::clients::{App, ClientSpec, Outcome, topology};
@@ -16,8 +17,6 @@ const MAX_CELLS: i64 = 100;
 const MIN_CELL: Dur = Dur::ms(250);
 /// A client that has heard nothing for this long is stalled.
 const STALLED_AFTER: Dur = Dur::secs(1);
-const FAILED: Localized = localized("{0} failed", "失败 {0} 条");
-const UNCONFIRMED: Localized = localized("{0} unconfirmed", "{0} 条未确认");
 /// A longer name is the whole label of its strip.
 const MAX_NAME: usize = 8;
 /// The largest number of strips.
@@ -194,20 +193,26 @@ impl Scene<'_> {
             || !self.node(master).process.runs()
     }
 
+    /// Returns the running replicas of a shard that could take over from its master.
+    fn electable_replicas(&self, shard: &StageShard) -> Vec<usize> {
+        let mut replicas = shard.nodes.clone();
+        replicas.retain(|&node| {
+            node != shard.master && self.node(node).process.runs() && !self.is_master(node)
+        });
+        // A replica behind the wall cannot be elected.
+        if replicas.iter().any(|&replica| !self.is_cut_off(replica)) {
+            replicas.retain(|&replica| !self.is_cut_off(replica));
+        }
+        replicas
+    }
+
     /// Finds the writes that no replica has. A healthy replica is always a few microseconds behind,
     /// which only counts if the cue asks for its lag.
     pub(super) fn writes_at_risk(&self, cue: &Cue) -> AtRisk {
         let mut at_risk = AtRisk::default();
         for (index, shard) in self.shards.iter().enumerate() {
             let master = shard.master;
-            let is_copy = |node: &usize| {
-                *node != master && self.node(*node).process.runs() && !self.is_master(*node)
-            };
-            let mut replicas: Vec<usize> = shard.nodes.iter().copied().filter(is_copy).collect();
-            // A replica behind the wall cannot be elected.
-            if replicas.iter().any(|&replica| !self.is_cut_off(replica)) {
-                replicas.retain(|&replica| !self.is_cut_off(replica));
-            }
+            let replicas = self.electable_replicas(shard);
             let lags = |&replica: &usize| {
                 self.is_lagging(replica, master)
                     || cue.has(&Pointer::Lag(self.name(replica).into()))
@@ -285,13 +290,14 @@ impl Scene<'_> {
 
     fn empty_strips(&self, by_shard: bool, cells: usize) -> Vec<Strip> {
         let clients = &self.world.plan.clients;
-        let strip = |text, host: usize, ink| Strip {
+        let strip = |host: usize, ink| Strip {
             uses_wait: clients
                 .get(host.saturating_sub(self.node_count()))
                 .is_some_and(|client| waits_for_replicas(&client.spec)),
             label: match self.name(host) {
                 name if name.len() > MAX_NAME => name.into(),
-                name => self.localize(text, &[&name]),
+                name if by_shard => tr!(self.lang, "writes to {name}", "写入 {name}"),
+                name => tr!(self.lang, "writes of {name}", "{name} 的写入"),
             },
             ink,
             cells: vec![Texture::Empty; cells],
@@ -299,12 +305,10 @@ impl Scene<'_> {
             latest: SimTime::ZERO,
         };
         if by_shard {
-            let text = localized("writes to {0}", "写入 {0}");
             let masters = self.shards.iter().map(|shard| shard.master);
-            return masters.map(|master| strip(text, master, self.colour(master))).collect();
+            return masters.map(|master| strip(master, self.colour(master))).collect();
         }
-        let text = localized("writes of {0}", "{0} 的写入");
-        self.client_hosts().take(MAX_STRIPS).map(|client| strip(text, client, Ink::Good)).collect()
+        self.client_hosts().take(MAX_STRIPS).map(|client| strip(client, Ink::Good)).collect()
     }
 
     fn strip_row(&self, strip: Strip) -> FigureRow {
@@ -322,24 +326,26 @@ impl Scene<'_> {
             first += run.len();
             segments.push(Segment { length, texture: run[0], ink: ink(run[0]) });
         }
-        let names = [
-            (Texture::Lost, localized("{0} lost", "丢失 {0} 条")),
-            (Texture::Hatched, localized("{0} at risk", "{0} 条可能丢失")),
-            (Texture::Failed, if strip.uses_wait { UNCONFIRMED } else { FAILED }),
-        ];
         let mut text: Vec<Span> = Vec::new();
-        for (texture, name) in names {
+        for texture in [Texture::Lost, Texture::Hatched, Texture::Failed] {
             if let Some(count) = strip.counts.get(&texture) {
                 let gap = if text.is_empty() { "" } else { "  " };
-                let count = self.localize(name, &[count]);
+                let count = match texture {
+                    Texture::Lost => tr!(self.lang, "{count} lost", "丢失 {count} 条"),
+                    Texture::Hatched => tr!(self.lang, "{count} at risk", "{count} 条可能丢失"),
+                    _ if strip.uses_wait => {
+                        tr!(self.lang, "{count} unconfirmed", "{count} 条未确认")
+                    }
+                    _ => tr!(self.lang, "{count} failed", "失败 {count} 条"),
+                };
                 text.push(Span::new(format!("{gap}{} {count}", texture.sign()), ink(texture)));
             }
         }
         if text.is_empty() && !strip.counts.is_empty() {
             text.push(if self.is_down() && strip.latest < self.ago(STALLED_AFTER) {
-                self.span(localized("stalled", "停滞"), &[], Ink::Warn)
+                Span::new(tr!(self.lang, "stalled", "停滞"), Ink::Warn)
             } else {
-                self.span(localized("no errors", "没有错误"), &[], Ink::Faint)
+                Span::new(tr!(self.lang, "no errors", "没有错误"), Ink::Faint)
             });
         }
         FigureRow { label: strip.label, gauge: Some(Gauge::Bar(segments)), text }
