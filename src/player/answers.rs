@@ -1,10 +1,12 @@
 //! Formats answers and results for the questions and exercises of lessons.
 
-use crate::base::{Lang, Localized, localized};
+#[doc(hidden)]
+pub use crate::player::deprecated::answers::*;
+
+use crate::base::{Lang, Localized, localized, tr};
 use crate::scenario::lesson::exam::{Change, Found, Truth};
 use crate::scenario::lesson::{Answer, Measure, Prediction};
 
-pub const PAIR: Localized = localized("{0}: {1}", "{0}：{1}");
 pub const SEMICOLON: Localized = localized("; ", "；");
 
 /// Labels for the write counts, in the order of [`crate::check::expect::WRITE_COUNTS`].
@@ -17,6 +19,11 @@ const COUNTS: [Localized; 7] = [
     localized("writes that no node serves now", "目前没有节点能读到的写入"),
     localized("stale reads", "读到旧值的次数"),
 ];
+
+/// Joins a label and its value with a colon.
+pub(crate) fn labelled(label: &str, value: &str, lang: Lang) -> String {
+    tr!(lang, "{label}: {value}", "{label}：{value}")
+}
 
 /// Formats a measured number with its unit.
 pub fn with_unit(measure: &Measure, n: &dyn std::fmt::Display, lang: Lang) -> String {
@@ -34,45 +41,38 @@ pub fn answer(prediction: &Prediction, truth: Truth, lang: Lang) -> Option<Strin
 
 /// Describes how far an answer may deviate from the true value. Empty if the answer must be exact.
 pub fn tolerance(measure: &Measure, near: u64, lang: Lang) -> String {
-    match near {
-        0 => String::new(),
-        near => localized("(anything within {0} counts)", "（误差 {0} 以内算对）")
-            .with(lang, &[&with_unit(measure, &near, lang)]),
+    if near == 0 {
+        return String::new();
     }
+    let margin = with_unit(measure, &near, lang);
+    tr!(lang, "(anything within {margin} counts)", "（误差 {margin} 以内算对）")
 }
 
 /// Returns a description of the measured value, such as `the slot of foo`.
 pub fn name(measure: &Measure, lang: Lang) -> String {
     match measure {
-        Measure::Slot(key) => localized("the slot of {0}", "{0} 的槽号").with(lang, &[key]),
-        Measure::Slots(node) => localized("slots of {0}", "{0} 的槽数").with(lang, &[node]),
-        Measure::Epoch(node) => {
-            localized("the current epoch of {0}", "{0} 的当前纪元").with(lang, &[node])
-        }
-        Measure::Times(what) => {
-            localized("how often {0} happened", "{0} 发生的次数").with(lang, &[what])
-        }
+        Measure::Slot(key) => tr!(lang, "the slot of {key}", "{key} 的槽号"),
+        Measure::Slots(node) => tr!(lang, "slots of {node}", "{node} 的槽数"),
+        Measure::Epoch(node) => tr!(lang, "the current epoch of {node}", "{node} 的当前纪元"),
+        Measure::Times(what) => tr!(lang, "how often {what} happened", "{what} 发生的次数"),
         Measure::Between { from, to, .. } => {
-            localized("the time from {0} to {1}", "从 {0} 到 {1} 的时间").with(lang, &[from, to])
+            tr!(lang, "the time from {from} to {to}", "从 {from} 到 {to} 的时间")
         }
-        Measure::Gap(client) => {
-            localized("the longest time without an answer for {0}", "{0} 连续得不到响应的最长时间")
-                .with(lang, &[client])
-        }
+        Measure::Gap(client) => tr!(
+            lang,
+            "the longest time without an answer for {client}",
+            "{client} 连续得不到响应的最长时间"
+        ),
         Measure::Writes { client, count } => {
             let count = COUNTS[*count].get(lang);
             match client {
-                Some(client) => {
-                    localized("{1} of {0}", "客户端 {0} {1}").with(lang, &[client, &count])
-                }
+                Some(client) => tr!(lang, "{count} of {client}", "客户端 {client} {count}"),
                 None => count.to_string(),
             }
         }
-        Measure::Reply { node, field: None } => {
-            localized("the reply of {0}", "{0} 的响应").with(lang, &[node])
-        }
+        Measure::Reply { node, field: None } => tr!(lang, "the reply of {node}", "{node} 的响应"),
         Measure::Reply { node, field: Some(field) } => {
-            localized("{1} in the reply of {0}", "{0} 的响应里的 {1}").with(lang, &[node, field])
+            tr!(lang, "{field} in the reply of {node}", "{node} 的响应里的 {field}")
         }
     }
 }
@@ -84,7 +84,7 @@ pub fn found(found: &Found, lang: Lang) -> String {
         return found.evidence.clone();
     }
     let one = |(measure, n): &(Measure, u64)| {
-        PAIR.with(lang, &[&name(measure, lang), &with_unit(measure, n, lang)])
+        labelled(&name(measure, lang), &with_unit(measure, n, lang), lang)
     };
     found.numbers.iter().map(one).collect::<Vec<_>>().join(", ")
 }

@@ -1,37 +1,39 @@
 //! Checks a console line before it runs, so that a typo or a fault that cannot apply is reported
 //! instead of being dropped silently.
 
-use crate::base::{Error, Lang, Localized, localized};
+use crate::base::{Bilingual, Error, Lang, Localized, error, localized, text};
 use crate::params::nearest;
 use crate::redis::server::command::{self, COMMANDS};
 use crate::redis::server::commands::absent::is_unsupported;
 use crate::trace::HostId;
 use crate::world::{World, plan::Action, probe::view::Process};
 
-const UNKNOWN: Localized = localized(
-    "Unknown command `{0}`. `help` lists the commands.",
-    "没有命令 `{0}`。输入 `help` 查看全部命令。",
-);
-const MISSPELT: Localized =
-    localized("Unknown command `{0}`. Did you mean `{1}`?", "没有命令 `{0}`。是不是 `{1}`？");
+fn misspelt(typed: &str, meant: &str) -> Error {
+    error!(
+        "Unknown command `{typed}`. Did you mean `{meant}`?",
+        "没有命令 `{typed}`。是不是 `{meant}`？"
+    )
+}
 
 /// Checks that the words start with a command of Redis or Sentinel.
 ///
 /// # Errors
 /// Names the unknown command, and suggests a similar one of Redis or from `verbs`.
 pub(crate) fn check_spelling(words: &[String], verbs: &[&str]) -> Result<(), Error> {
-    let name = words[0].to_lowercase();
+    let typed = &words[0];
+    let name = typed.to_lowercase();
     let Some(spec) = command::lookup(name.as_bytes()) else {
         if name == "sentinel" || is_unsupported(&name) {
             return Ok(());
         }
         let of_redis = COMMANDS.iter().map(|spec| spec.name).chain(["sentinel"]);
         return Err(match nearest(&name, verbs.iter().copied().chain(of_redis)) {
-            Some(near) if verbs.contains(&near) => {
-                Error::from_template(MISSPELT, &[&words[0], &near])
-            }
-            Some(near) => Error::from_template(MISSPELT, &[&words[0], &near.to_uppercase()]),
-            None => Error::from_template(UNKNOWN, &[&words[0]]),
+            Some(near) if verbs.contains(&near) => misspelt(typed, near),
+            Some(near) => misspelt(typed, &near.to_uppercase()),
+            None => error!(
+                "Unknown command `{typed}`. `help` lists the commands.",
+                "没有命令 `{typed}`。输入 `help` 查看全部命令。"
+            ),
         });
     };
     // If no subcommand is similar, the node's own error points to HELP.
@@ -41,7 +43,7 @@ pub(crate) fn check_spelling(words: &[String], verbs: &[&str]) -> Result<(), Err
         && !is_unsupported(&format!("{name}|{}", sub.to_lowercase()))
     {
         let meant = format!("{name} {near}").to_uppercase();
-        return Err(Error::from_template(MISSPELT, &[&words[..2].join(" "), &meant]));
+        return Err(misspelt(&words[..2].join(" "), &meant));
     }
     Ok(())
 }
@@ -67,20 +69,19 @@ pub(crate) fn check_faults(
         if let Action::Copy { from, to } = &action {
             super::files::check_copy(world, from, to)?;
         }
-        let name = action.node().unwrap_or_default();
         match why_no_effect(world, &action) {
             None => checked.actions.push(action),
-            Some(NoEffect::Needless(why)) => checked.needless.push(why.with(lang, &[&name])),
-            Some(NoEffect::Impossible(why)) => return Err(Error::from_template(why, &[&name])),
+            Some(NoEffect::Needless(why)) => checked.needless.push(why.get(lang).into()),
+            Some(NoEffect::Impossible(why)) => return Err(Error::new(why)),
         }
     }
     Ok(checked)
 }
 
-/// Why a fault would do nothing. `{0}` in the text is the node.
+/// Why a fault would do nothing.
 enum NoEffect {
-    Needless(Localized),
-    Impossible(Localized),
+    Needless(Bilingual),
+    Impossible(Bilingual),
 }
 
 fn why_no_effect(world: &World, action: &Action) -> Option<NoEffect> {
@@ -94,49 +95,57 @@ fn why_no_effect(world: &World, action: &Action) -> Option<NoEffect> {
                 "There is no link between these hosts.",
                 "这些主机之间没有可切断的网络。",
             );
-            (!is_link).then_some(NoEffect::Impossible(why))
+            (!is_link).then(|| NoEffect::Impossible(why.into()))
         }
         Action::Heal { from, .. } => {
             let named = hosts(from);
             let is_meant = |host| named.is_empty() || named.contains(host);
             let is_cut = world.net.cuts.keys().any(|(a, b)| is_meant(a) || is_meant(b));
             let why = localized("There is no cut to heal.", "没有需要恢复的网络。");
-            (!is_cut).then_some(NoEffect::Needless(why))
+            (!is_cut).then(|| NoEffect::Needless(why.into()))
         }
-        _ => why_no_effect_on(world, world.host(action.node()?)?, action),
+        _ => why_no_effect_on(world, action.node()?, action),
     }
 }
 
 pub(crate) const NOT_FORMED: Localized =
     localized("Wait until all nodes are ready.", "请等所有节点就绪。");
-pub(crate) const NOT_RUNNING: Localized = localized("{0} is not running.", "{0} 没有运行。");
-pub(crate) const PAUSED: Localized =
-    localized("{0} is paused. Resume it first.", "{0} 已暂停，请先用 resume 让它继续。");
 
-fn why_no_effect_on(world: &World, host: HostId, action: &Action) -> Option<NoEffect> {
+pub(crate) fn not_running(node: &str) -> Bilingual {
+    text!("{node} is not running.", "{node} 没有运行。")
+}
+
+pub(crate) fn paused(node: &str) -> Bilingual {
+    text!("{node} is paused. Resume it first.", "{node} 已暂停，请先用 resume 让它继续。")
+}
+
+fn why_no_effect_on(world: &World, node: &str, action: &Action) -> Option<NoEffect> {
     use NoEffect::{Impossible, Needless};
 
+    let host = world.host(node)?;
     let process = world.process(host);
     let is_down = matches!(process, Process::Stopped | Process::Off);
     Some(match action {
         Action::Crash { .. } if process == Process::Off => {
-            Needless(localized("{0} is already off.", "{0} 已经断电。"))
+            Needless(text!("{node} is already off.", "{node} 已经断电。"))
         }
         Action::DiskFull { full, .. } if *full == world.hosts[host].disk_full => {
             Needless(if *full {
-                localized("The disk of {0} is already full.", "{0} 的磁盘已经满了。")
+                text!("The disk of {node} is already full.", "{node} 的磁盘已经满了。")
             } else {
-                localized("The disk of {0} is not full.", "{0} 的磁盘没有满。")
+                text!("The disk of {node} is not full.", "{node} 的磁盘没有满。")
             })
         }
         Action::Start { .. } if is_down => return None,
         Action::Start { wipe: true, .. } => {
-            Impossible(localized("{0} is running. Kill it first.", "{0} 正在运行，请先杀死它。"))
+            Impossible(text!("{node} is running. Kill it first.", "{node} 正在运行，请先杀死它。"))
         }
-        Action::Start { .. } if process == Process::Paused => Impossible(PAUSED),
-        Action::Start { .. } => Needless(localized("{0} is already running.", "{0} 已经在运行。")),
+        Action::Start { .. } if process == Process::Paused => Impossible(paused(node)),
+        Action::Start { .. } => {
+            Needless(text!("{node} is already running.", "{node} 已经在运行。"))
+        }
         Action::Kill { .. } | Action::Terminate { .. } if is_down => {
-            Needless(localized("{0} is already down.", "{0} 已经停止。"))
+            Needless(text!("{node} is already down.", "{node} 已经停止。"))
         }
         Action::Restart { .. } if is_down => return None,
         // The machine and its disk exist without the process. A Redis command gets its own error.
@@ -145,19 +154,19 @@ fn why_no_effect_on(world: &World, host: HostId, action: &Action) -> Option<NoEf
         | Action::SlowDisk { .. }
         | Action::ClockJump { .. }
         | Action::Command { .. } => return None,
-        _ if is_down => Impossible(NOT_RUNNING),
+        _ if is_down => Impossible(not_running(node)),
         _ if process == Process::Starting => {
-            Impossible(localized("{0} is still starting.", "{0} 还在启动。"))
+            Impossible(text!("{node} is still starting.", "{node} 还在启动。"))
         }
         Action::Pause { .. } if process == Process::Paused => {
-            Needless(localized("{0} is already paused.", "{0} 已经暂停。"))
+            Needless(text!("{node} is already paused.", "{node} 已经暂停。"))
         }
         Action::Resume { .. } if process != Process::Paused => {
-            Needless(localized("{0} is not paused.", "{0} 没有暂停。"))
+            Needless(text!("{node} is not paused.", "{node} 没有暂停。"))
         }
-        Action::Error { .. } if world.sentinel(host).is_some() => Impossible(localized(
-            "{0} is a sentinel, and `error` works only on servers.",
-            "{0} 是哨兵，`error` 只能用于服务器。",
+        Action::Error { .. } if world.sentinel(host).is_some() => Impossible(text!(
+            "{node} is a sentinel, and `error` works only on servers.",
+            "{node} 是哨兵，`error` 只能用于服务器。"
         )),
         _ => return None,
     })

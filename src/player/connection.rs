@@ -2,7 +2,7 @@
 //! redis-cli.
 
 use super::console::{self, Request, named};
-use crate::base::{Address, Error, Lang, localized};
+use crate::base::{Address, Error, Lang, tr};
 use crate::redis::tools::cli::{CommandLine, Operation};
 use crate::world::plan::{Action, Plan};
 
@@ -30,15 +30,16 @@ impl PromptConnection {
     }
 
     pub fn greeting(self, plan: &Plan, lang: Lang) -> String {
-        let text = if self.follows_redirects {
-            localized(
-                "Commands now go to {0}, and follow MOVED and ASK.",
-                "接下来的命令发给 {0}，并跟随 MOVED 和 ASK。",
+        let node = &plan.nodes[self.node].name;
+        if self.follows_redirects {
+            tr!(
+                lang,
+                "Commands now go to {node}, and follow MOVED and ASK.",
+                "接下来的命令发给 {node}，并跟随 MOVED 和 ASK。"
             )
         } else {
-            localized("Commands now go to {0}.", "接下来的命令发给 {0}。")
-        };
-        text.with(lang, &[&plan.nodes[self.node].name])
+            tr!(lang, "Commands now go to {node}.", "接下来的命令发给 {node}。")
+        }
     }
 
     /// Like [`console::parse`]. After `redis-cli -c`, a command that names no node follows

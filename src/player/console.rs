@@ -10,7 +10,7 @@
 //! Menus and keys produce the same lines.
 
 use super::files;
-use crate::base::{Dur, Error, Localized, error, localized};
+use crate::base::{Bilingual, Dur, Error, Localized, error, localized, text};
 use crate::files::lookalike;
 #[doc(hidden)]
 pub use crate::player::deprecated::console::*;
@@ -62,11 +62,13 @@ pub(crate) fn parse_slot(text: &str) -> Result<u16, Error> {
     }
 }
 
-/// The error for a time that cannot be parsed.
-pub const NO_TIME: Localized = localized(
-    "`{0}` is not a time: write 12.5, 250ms, 2m or -3",
-    "`{0}` 不是时间：请写成 12.5、250ms、2m 或 -3",
-);
+/// Says that a time cannot be parsed.
+pub(crate) fn not_a_time(text: &str) -> Bilingual {
+    text!(
+        "`{text}` is not a time: write 12.5, 250ms, 2m or -3",
+        "`{text}` 不是时间：请写成 12.5、250ms、2m 或 -3"
+    )
+}
 
 /// A console command that isn't a Redis command.
 pub struct Verb {
@@ -237,11 +239,10 @@ pub(crate) fn parse_among(
     if line.starts_with("redis-cli ") {
         line = typed::without_comment(line);
         if let Some(pipe) = typed::pipe(line) {
-            let no_shell = localized(
-                "The console is not a shell. Leave out `{0}`.",
-                "控制台不是 shell，请去掉 `{0}`。",
-            );
-            return Err(Error::from_template(no_shell, &[&pipe]));
+            return Err(error!(
+                "The console is not a shell. Leave out `{pipe}`.",
+                "控制台不是 shell，请去掉 `{pipe}`。"
+            ));
         }
     }
     let (node, rest) = match named(line) {
@@ -274,9 +275,8 @@ pub(crate) fn parse_among(
 pub(super) fn find_node(plan: &Plan, word: &str) -> Result<usize, Error> {
     plan.nodes.iter().position(|n| n.is_called_by(word)).ok_or_else(|| {
         let names: Vec<&str> = node_names(plan).take(MAX_LISTED_NODES).collect();
-        let unknown =
-            localized("No node is named `{0}`. Nodes: {1}", "没有节点 `{0}`。现有节点：{1}");
-        Error::from_template(unknown, &[&word, &names.join(", ")])
+        let names = names.join(", ");
+        error!("No node is named `{word}`. Nodes: {names}", "没有节点 `{word}`。现有节点：{names}")
     })
 }
 
@@ -286,7 +286,7 @@ fn node_names(plan: &Plan) -> impl Iterator<Item = &str> {
 
 /// Parses a time or a duration. Returns microseconds.
 pub(crate) fn parse_time(text: &str) -> Result<i64, Error> {
-    super::text::parse_time(text).map_err(|_| Error::from_template(NO_TIME, &[&text]))
+    super::text::parse_time(text).map_err(|_| Error::new(not_a_time(text)))
 }
 
 fn parse_duration(text: &str) -> Result<Dur, Error> {
@@ -371,8 +371,7 @@ impl VerbLine<'_> {
             ("error", [node, command, text @ ..]) => {
                 let node = self.node(node)?;
                 if command::lookup(command.as_bytes()).is_none() {
-                    let unknown = localized("Unknown command `{0}`", "没有命令 `{0}`");
-                    return Err(Error::from_template(unknown, &[command]));
+                    return Err(error!("Unknown command `{command}`", "没有命令 `{command}`"));
                 }
                 let error = (!text.is_empty()).then(|| text.join(" "));
                 Action::Error { node, command: command.clone(), error }
@@ -412,8 +411,9 @@ impl VerbLine<'_> {
     }
 
     fn usage(&self) -> Error {
-        let form = VERBS.iter().find(|verb| verb.word == self.verb).map_or("", |verb| verb.form);
-        Error::from_template(localized("Usage: {0} {1}", "用法：{0} {1}"), &[&self.verb, &form])
+        let verb = self.verb;
+        let form = VERBS.iter().find(|known| known.word == verb).map_or("", |known| known.form);
+        error!("Usage: {verb} {form}", "用法：{verb} {form}")
     }
 
     fn text_after_verb(&self) -> String {

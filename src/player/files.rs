@@ -1,7 +1,7 @@
 //! The console's file commands: checks the arguments of `cp` and `rm`, and runs `ls`.
 
 use super::console::find_node;
-use crate::base::{Bilingual, Error, Id, Lang, error, localized};
+use crate::base::{Bilingual, Error, Id, Lang, error, localized, tr};
 use crate::redis::File;
 use crate::trace::HostId;
 use crate::world::files::AOF_DIR;
@@ -20,38 +20,38 @@ pub(super) fn parse_name(word: &str, plan: &Plan) -> Result<String, Error> {
     if NODE_FILES.contains(&file) {
         return Ok(format!("{node}:{file}"));
     }
-    let unknown =
-        localized("`{0}` is not a node's file. Write {1}.", "节点没有文件 `{0}`。请写 {1}。");
     let known = NODE_FILES.map(|file| format!("{node}:{file}"));
-    let known = Bilingual::new(|| known.join(localized(" or ", " 或 ").get(Lang::current())));
-    Err(Error::from_template(unknown, &[&word, &known]))
+    let known = Bilingual::new(|| known.join(&tr!(" or ", " 或 ")));
+    Err(error!(
+        "`{word}` is not a node's file. Write {known}.",
+        "节点没有文件 `{word}`。请写 {known}。"
+    ))
 }
 
 /// Checks that a file can be copied to `to`, or removed if `to` is empty.
 pub(super) fn check_copy(world: &World, from: &str, to: &str) -> Result<(), Error> {
     let from = world.fill_placeholders(from);
     if !world.has_file(&from) {
-        let missing = localized(
-            "`{0}` does not name exactly one file. `ls` lists your files, and `ls NODE` a node's.",
-            "`{0}` 不存在，或匹配了多个文件。`ls` 列出你的文件，`ls 节点` 列出节点的文件。",
-        );
-        return Err(Error::from_template(missing, &[&from]));
+        return Err(error!(
+            "`{from}` does not name exactly one file. `ls` lists your files, and `ls NODE` a \
+             node's.",
+            "`{from}` 不存在，或匹配了多个文件。`ls` 列出你的文件，`ls 节点` 列出节点的文件。"
+        ));
     }
     let target = to.split_once(':').map(|(_, file)| file);
-    let why = match (world.file(&from), target) {
-        _ if to.is_empty() => return Ok(()),
-        (None, _) | (_, Some(AOF_DIR)) => localized(
+    match (world.file(&from), target) {
+        _ if to.is_empty() => Ok(()),
+        (None, _) | (_, Some(AOF_DIR)) => Err(error!(
             "The simulator cannot copy append-only files. Use dump.rdb.",
-            "模拟器不能复制 AOF 文件，请使用 dump.rdb。",
-        ),
-        (_, None) | (Some(File::Rdb(_)), Some(DUMP)) => return Ok(()),
-        (Some(File::NodesConf(_)), Some(NODES_CONF)) => return Ok(()),
-        _ => localized(
-            "`{0}` is not the same kind of file as `{1}`.",
-            "`{0}` 和 `{1}` 不是同一种文件。",
-        ),
-    };
-    Err(Error::from_template(why, &[&from, &to]))
+            "模拟器不能复制 AOF 文件，请使用 dump.rdb。"
+        )),
+        (_, None) | (Some(File::Rdb(_)), Some(DUMP)) => Ok(()),
+        (Some(File::NodesConf(_)), Some(NODES_CONF)) => Ok(()),
+        _ => Err(error!(
+            "`{from}` is not the same kind of file as `{to}`.",
+            "`{from}` 和 `{to}` 不是同一种文件。"
+        )),
+    }
 }
 
 /// Runs the line if it is an `ls` command, and returns its output or its error.
@@ -89,8 +89,5 @@ fn describe(name: &str, file: Option<&File>, lang: Lang) -> String {
     let Some(File::Rdb(rdb)) = file else { return name.to_string() };
     let (keys, _) = rdb.data.keys_and_bytes();
     let noun = if keys == 1 { "key" } else { "keys" };
-    match lang {
-        Lang::En => format!("{name}  ({keys} {noun})"),
-        Lang::Zh => format!("{name}  （{keys} 个键）"),
-    }
+    tr!(lang, "{name}  ({keys} {noun})", "{name}  （{keys} 个键）")
 }

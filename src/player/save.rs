@@ -10,10 +10,10 @@ use std::path::{Component, Path, PathBuf};
 use std::{fs, io};
 
 use super::steps::{self, with_key, with_steps};
-use super::words::UNCHANGED;
-use crate::base::{Dur, Error, Localized, localized};
+use super::words::in_original_run;
+use crate::base::{Dur, Error, Localized, error, localized};
 use crate::files::create_if_absent;
-use crate::scenario::{self, Diagnostics, Named, Remarks, Source, lesson::Lang};
+use crate::scenario::{self, CaptionMark, Diagnostics, Named, Remarks, Source, lesson::Lang};
 use crate::trace::MODEL;
 use crate::world::plan::Action;
 
@@ -49,8 +49,8 @@ pub(crate) fn try_save(run: &Run<'_>, file: &Path, lang: Lang) -> Result<(), Err
     let dir = file.parent().unwrap_or(Path::new(""));
     // Don't create a missing folder, since the path may contain a typo.
     if !dir.as_os_str().is_empty() && !dir.is_dir() {
-        let missing = localized("There is no folder {0}.", "没有文件夹 {0}");
-        return Err(Error::from_template(missing, &[&dir.display()]));
+        let dir = dir.display();
+        return Err(error!("There is no folder {dir}.", "没有文件夹 {dir}"));
     }
     let mut created = Created::default();
     let text = with_copied_files(run, file, &mut created)?;
@@ -63,8 +63,8 @@ pub(crate) fn try_save(run: &Run<'_>, file: &Path, lang: Lang) -> Result<(), Err
 }
 
 fn name_taken(file: &Path) -> Error {
-    let taken = localized("{0} already exists. Choose another name.", "{0} 已存在，请换个名字");
-    Error::from_template(taken, &[&file.display()])
+    let file = file.display();
+    error!("{file} already exists. Choose another name.", "{file} 已存在，请换个名字")
 }
 
 /// Adds the user's actions, the seed, the end time and the model version to the text of the
@@ -85,9 +85,8 @@ pub(crate) fn try_text_of(
     lang: Lang,
 ) -> Result<String, Error> {
     with_actions(run, text, dir, lang).map_err(|mistakes| {
-        let invalid =
-            localized("The saved scenario would not be valid: {0}", "保存的场景无效：{0}");
-        Error::from_template(invalid, &[&mistakes.to_string()])
+        let mistakes = mistakes.to_string();
+        error!("The saved scenario would not be valid: {mistakes}", "保存的场景无效：{mistakes}")
     })
 }
 
@@ -108,9 +107,10 @@ fn with_actions(
     let text = with_steps(&text, &before.plan, run.actions);
     // The actions may have changed the run enough to invalidate the scenario's expectations.
     let first = run.actions.iter().find(|(_, action)| steps::changes(action));
-    let other_run = first.map(|(at, _)| (*at, UNCHANGED));
-    let remarks = Remarks { lang, untrue: UNTRUE, broken: BROKEN, other_run };
-    let text = scenario::amended(&run.source.name, &text, dir, &remarks)?;
+    let mark: CaptionMark<'_> = &in_original_run;
+    let other_run = first.map(|(at, _)| (*at, mark));
+    let remarks = Remarks { lang, untrue: UNTRUE, broken: BROKEN, other_run: None };
+    let text = scenario::amended_with_mark(&run.source.name, &text, dir, &remarks, other_run)?;
     scenario::parse(&run.source.name, &text, dir)?;
     Ok(text)
 }

@@ -1,7 +1,7 @@
 //! Formats actions as console commands and as scenario steps.
 
 use super::text::seconds;
-use crate::base::{Address, Dur, Lang, localized};
+use crate::base::{Address, Dur, Lang, tr};
 use crate::redis::request::request;
 use crate::redis::server::command::{self, CommandFlags};
 use crate::scenario;
@@ -131,7 +131,9 @@ pub(crate) fn short_in(action: &Action, lang: Lang) -> String {
 /// Names a branch after its first action, which happens `at` microseconds after the deployment was
 /// formed.
 pub fn branch_name(first: &Action, at: i64, lang: Lang) -> String {
-    localized("{0} at {1} s", "{0}（{1} s）").with(lang, &[&short_in(first, lang), &seconds(at, 3)])
+    let action = short_in(first, lang);
+    let time = seconds(at, 3);
+    tr!(lang, "{action} at {time} s", "{action}（{time} s）")
 }
 
 /// Returns whether an action can change the run. Read-only commands cannot.

@@ -1,6 +1,6 @@
 //! Formats and parses times, and describes events.
 
-use crate::base::{Dur, Lang, Localized, localized};
+use crate::base::{Dur, Lang, Localized, localized, tr};
 pub(crate) use crate::report::wrap::padded;
 use crate::trace::text::write_error;
 use crate::trace::{Event, Fact, HostId, Level, Names, text::headline_in};
@@ -90,21 +90,22 @@ pub(crate) fn describe(timeline: &Timeline, event: &Event, lang: Lang) -> String
         }
         Fact::WriteAccepted { .. } => localized("can write", "写入成功").get(lang).into(),
         Fact::WriteRefused { by, error, .. } if is_server(by) => {
-            localized("refuses a write: {0}", "拒绝写入：{0}").with(lang, &[error])
+            tr!(lang, "refuses a write: {error}", "拒绝写入：{error}")
         }
         Fact::WriteRefused { error, .. } => {
-            localized("cannot write: {0}", "写入失败：{0}").with(lang, &[&write_error(error, lang)])
+            let error = write_error(error, lang);
+            tr!(lang, "cannot write: {error}", "写入失败：{error}")
         }
-        Fact::WriteAcked { key, version, .. } => localized(
-            "write {0} to its key {1} is acknowledged",
-            "对键 {1} 的第 {0} 次写入得到确认",
-        )
-        .with(lang, &[version, key]),
-        Fact::WriteFailed { key, version, error, .. } => localized(
-            "write {0} to its key {1} is not acknowledged: {2}",
-            "对键 {1} 的第 {0} 次写入没有得到确认：{2}",
-        )
-        .with(lang, &[version, key, error]),
+        Fact::WriteAcked { key, version, .. } => tr!(
+            lang,
+            "write {version} to its key {key} is acknowledged",
+            "对键 {key} 的第 {version} 次写入得到确认"
+        ),
+        Fact::WriteFailed { key, version, error, .. } => tr!(
+            lang,
+            "write {version} to its key {key} is not acknowledged: {error}",
+            "对键 {key} 的第 {version} 次写入没有得到确认：{error}"
+        ),
         _ => words_in(timeline.names(), event, lang),
     }
 }

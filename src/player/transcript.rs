@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use super::pending::{CommandBlocker, blocker};
 use super::steps;
-use crate::base::{Dur, Id, Lang, Localized, SimTime, localized};
+use crate::base::{Dur, Id, Lang, Localized, SimTime, localized, tr};
 use crate::params::{ignored_in_command, without_effect};
 use crate::redis::{Addr, tools::cli::Redirect, tools::cli::connect_error};
 use crate::resp::Value;
@@ -17,17 +17,6 @@ const SLOW_REPLY: Dur = Dur::ms(500);
 
 const NO_ANSWER: Localized = localized("(no answer yet)", "（还没有响应）");
 const STILL_RUNS: Localized = localized("(still running)", "（还在运行）");
-const WAITS: Localized = localized("(waiting for {0})", "（正在等待 {0}）");
-const WAITS_FOR_SILENT_NODE: Localized =
-    localized("(waiting for {0}, which does not respond)", "（正在等待 {0}，它没有响应）");
-const UNREACHABLE: Localized =
-    localized("(no answer: {0} is unreachable)", "（没有响应：连不上 {0}）");
-const CLOSED: Localized =
-    localized("(no answer: {0} closed the connection)", "（没有响应：{0} 关闭了连接）");
-const REDIRECTED: Localized = localized(
-    "({0} replied {1}, so redis-cli asked {2})",
-    "（{0} 返回 {1}，于是 redis-cli 转向 {2}）",
-);
 
 /// A command and what has come of it so far.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -181,7 +170,12 @@ impl<'a> ExchangeReader<'a> {
         let Some((command, _)) = self.claim(exchange.at, is_command) else {
             exchange.status = CommandStatus::Refused;
             if self.powered_off.contains(node) {
-                exchange.notes.push(UNREACHABLE.with(self.lang, &[&node]));
+                let note = tr!(
+                    self.lang,
+                    "(no answer: {node} is unreachable)",
+                    "（没有响应：连不上 {node}）"
+                );
+                exchange.notes.push(note);
             } else if let Some(spec) = self.world.plan.nodes.get(host.index()) {
                 exchange.reply.push(connect_error(spec.addr(), "Connection refused").into());
             }
@@ -205,11 +199,16 @@ impl<'a> ExchangeReader<'a> {
         } else if self.world.awaits_reply(command) {
             exchange.status = CommandStatus::Pending;
             exchange.notes.push(match CommandBlocker::at(self.world, host) {
-                CommandBlocker::Silent(_) => WAITS_FOR_SILENT_NODE.with(self.lang, &[&node]),
+                CommandBlocker::Silent(_) => self.waits_for_silent(node),
                 CommandBlocker::Working(_) => NO_ANSWER.get(self.lang).into(),
             });
         } else {
-            exchange.notes.push(CLOSED.with(self.lang, &[&node]));
+            let note = tr!(
+                self.lang,
+                "(no answer: {node} closed the connection)",
+                "（没有响应：{node} 关闭了连接）"
+            );
+            exchange.notes.push(note);
         }
     }
 
@@ -222,7 +221,12 @@ impl<'a> ExchangeReader<'a> {
         for hop in tool.redirects() {
             let from = self.name_of(hop.from);
             let to = self.name_of(hop.to);
-            exchange.notes.push(REDIRECTED.with(self.lang, &[&from, &hop.error, &to]));
+            let error = &hop.error;
+            exchange.notes.push(tr!(
+                self.lang,
+                "({from} replied {error}, so redis-cli asked {to})",
+                "（{from} 返回 {error}，于是 redis-cli 转向 {to}）"
+            ));
         }
         let is_error = tool.output().last().is_some_and(|line| line.starts_with("(error) "));
         exchange.status = match tool.exit_code() {
@@ -234,13 +238,22 @@ impl<'a> ExchangeReader<'a> {
         };
         if exchange.status == CommandStatus::Pending {
             exchange.notes.push(match blocker(self.world, tool) {
-                Some(CommandBlocker::Silent(at)) => {
-                    WAITS_FOR_SILENT_NODE.with(self.lang, &[&self.name_of(at)])
+                Some(CommandBlocker::Silent(at)) => self.waits_for_silent(&self.name_of(at)),
+                Some(CommandBlocker::Working(at)) => {
+                    let node = self.name_of(at);
+                    tr!(self.lang, "(waiting for {node})", "（正在等待 {node}）")
                 }
-                Some(CommandBlocker::Working(at)) => WAITS.with(self.lang, &[&self.name_of(at)]),
                 None => STILL_RUNS.get(self.lang).into(),
             });
         }
+    }
+
+    fn waits_for_silent(&self, node: &str) -> String {
+        tr!(
+            self.lang,
+            "(waiting for {node}, which does not respond)",
+            "（正在等待 {node}，它没有响应）"
+        )
     }
 
     fn read_copy(&mut self, from: &str, to: &str, exchange: &mut CommandExchange) {

@@ -1,14 +1,18 @@
 //! Translations of terms defined in other modules, such as process states, event topics and
 //! failover phases.
 
-use crate::base::{Localized, localized};
+#[doc(hidden)]
+pub use crate::player::deprecated::words::*;
+
+use crate::base::{Lang, Localized, localized, tr};
 use crate::check::ledger::Cause;
 use crate::trace::{phase::Phase, text::Topic};
 use crate::world::probe::view::{HealthLevel, Process};
 
-/// Template that marks text from the scenario as possibly outdated, because the user has changed
-/// the run.
-pub const UNCHANGED: Localized = localized("In the original run: {0}", "在原来的运行中：{0}");
+/// Marks text from the scenario as possibly outdated, because the user has changed the run.
+pub(crate) fn in_original_run(text: &str, lang: Lang) -> String {
+    tr!(lang, "In the original run: {text}", "在原来的运行中：{text}")
+}
 
 pub const fn health(level: HealthLevel) -> Localized {
     match level {

@@ -11,6 +11,9 @@ use super::{Diagnostics, diagnostics::line_of, parse, write::expectation};
 use crate::base::{Dur, Lang, Localized};
 use crate::check::{self, Expect, Expectation};
 
+/// Stands for the caption in [`Remarks::other_run`].
+const CAPTION: &str = "{0}";
+
 /// The comments and captions that mark changes in the file.
 #[derive(Clone, Copy, Debug)]
 pub struct Remarks {
@@ -20,7 +23,7 @@ pub struct Remarks {
     /// The comment placed above the list of invariants that the run violates.
     pub broken: Localized,
     /// The time at which the run diverges from the narration, and the template used to flag all
-    /// captions from then on.
+    /// captions from then on. `{0}` in it stands for the caption.
     pub other_run: Option<(Dur, Localized)>,
 }
 
@@ -35,13 +38,33 @@ pub fn amended(
     dir: &Path,
     remarks: &Remarks,
 ) -> Result<String, Box<Diagnostics>> {
+    match remarks.other_run {
+        Some((from, template)) => {
+            let mark = |caption: &str, lang| template.get(lang).replace(CAPTION, caption);
+            amended_with_mark(name, text, dir, remarks, Some((from, &mark)))
+        }
+        None => amended_with_mark(name, text, dir, remarks, None),
+    }
+}
+
+/// Puts a mark in front of a caption.
+pub(crate) type CaptionMark<'a> = &'a dyn Fn(&str, Lang) -> String;
+
+/// Like [`amended`], with a function in place of the template in [`Remarks::other_run`].
+pub(crate) fn amended_with_mark(
+    name: &str,
+    text: &str,
+    dir: &Path,
+    remarks: &Remarks,
+    other_run: Option<(Dur, CaptionMark<'_>)>,
+) -> Result<String, Box<Diagnostics>> {
     let scenario = parse(name, text, dir)?;
     let (untrue, findings) = check::untrue(&scenario.plan, &scenario.script, scenario.seed);
     let Ok(tree) = DeTable::parse(text) else { return Ok(text.to_string()) };
     let tree = tree.get_ref();
     let steps = as_array(tree.get("step"));
     let mut edits = Vec::new();
-    if let Some((from, mark)) = remarks.other_run {
+    if let Some((from, mark)) = other_run {
         let told = as_array(tree.get("lesson").and_then(|lesson| lesson.get_ref().get("say")));
         for told in
             steps.into_iter().chain(told).flat_map(|all| all.iter()).map(|told| told.get_ref())
@@ -96,10 +119,15 @@ fn as_array<'a, 'b>(all: Option<&'a Spanned<DeValue<'b>>>) -> Option<&'a DeArray
 }
 
 /// Flags a caption, in every language, as no longer matching the run.
-fn mark_text(told: &Spanned<DeValue<'_>>, lang: Lang, mark: Localized, edits: &mut Vec<Edit>) {
+fn mark_text(
+    told: &Spanned<DeValue<'_>>,
+    lang: Lang,
+    mark: CaptionMark<'_>,
+    edits: &mut Vec<Edit>,
+) {
     match told.get_ref() {
-        DeValue::String(text) if !text.starts_with(mark.get(lang).trim_end_matches("{0}")) => {
-            let marked = toml::Value::String(mark.with(lang, &[&text.trim()]));
+        DeValue::String(text) if !text.starts_with(&mark("", lang)) => {
+            let marked = toml::Value::String(mark(text.trim(), lang));
             edits.push((told.span(), marked.to_string()));
         }
         DeValue::Table(texts) => {

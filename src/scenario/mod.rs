@@ -71,6 +71,7 @@ use crate::trace::{Level, MODEL};
 use crate::world::plan::Plan;
 
 #[doc(hidden)]
+pub(crate) use amend::{CaptionMark, amended_with_mark};
 pub use amend::{Remarks, amended};
 pub use diagnostics::{Diagnostics, Problem};
 pub(crate) use json_schema::json_schema;

@@ -6,7 +6,7 @@ use std::path::Path;
 use super::failover::{self, FailoverProgress, FailoverWait, LOOK_INTERVAL};
 use super::{Server, clock::Pace, text};
 use crate::base::{Dur, Error, Id as _, Lang, SimTime};
-use crate::player::checks::{self, NOT_RUNNING, PAUSED};
+use crate::player::checks;
 use crate::report::{Column, Report, Screen, Table};
 use crate::resp::{Protocol, Value, quote_if_odd};
 use crate::slot::key_slot;
@@ -276,11 +276,11 @@ impl Server {
 
     /// Sends a Redis command to a node, and returns the node's reply.
     fn send_to_node(&mut self, name: &str, command: Action) -> Result<Value, Error> {
-        let not_running = || Error::new(NOT_RUNNING.with(Lang::En, &[&name]));
+        let not_running = || Error::new(checks::not_running(name).get(Lang::En));
         let host = self.world.host(name).ok_or_else(not_running)?;
         match self.world.process(host) {
             Process::Up | Process::Busy => {}
-            Process::Paused => return Err(Error::new(PAUSED.with(Lang::En, &[&name]))),
+            Process::Paused => return Err(Error::new(checks::paused(name).get(Lang::En))),
             _ => return Err(not_running()),
         }
         let is_shutdown = command.request().is_some_and(|r| r[0].eq_ignore_ascii_case("shutdown"));

@@ -17,6 +17,7 @@ pub const VERDICTS: &[Localized] = &[];
 
 pub mod words {
     pub use crate::base::{Said, said};
+    pub use crate::player::words::UNCHANGED;
 
     pub const LESSON_KEY: Said = said("This key works only in lessons.", "这个键只在课程中有效。");
     pub const NO_CAUSE: Said = said("no recorded cause", "没有记录到原因");

@@ -5,7 +5,7 @@
 //! lists untranslated strings.
 
 pub use crate::base::{Localized, localized};
-pub use crate::player::words::{UNCHANGED, health, loss, phase, process, remedy, topic};
+pub use crate::player::words::{health, loss, phase, process, remedy, topic};
 #[doc(hidden)]
 pub use crate::tui::deprecated::words::*;
 

@@ -2,7 +2,7 @@
 //! miss.
 
 use super::{Ink, PanelContext, PanelLine};
-use crate::base::{Id, Localized, localized};
+use crate::base::{Id, Localized, localized, tr};
 use crate::player::text::padded;
 use crate::trace::HostId;
 use crate::world::probe::health::Overall;
@@ -33,13 +33,14 @@ const RULE: [Localized; 4] = [
 pub(super) fn lines(cx: &PanelContext<'_>) -> Vec<PanelLine> {
     let health = &cx.view.health;
     let ink = Ink::from(health.level);
-    let numbers = localized(
-        "slots assigned {0}, pfail {1}, fail {2}; epoch {3}",
-        "已分配槽 {0}，pfail {1}，fail {2}；纪元 {3}",
-    )
-    .with(
+    let numbers = tr!(
         cx.lang,
-        &[&health.slots_assigned, &health.slots_pfail, &health.slots_fail, &health.current_epoch],
+        "slots assigned {assigned}, pfail {pfail}, fail {fail}; epoch {epoch}",
+        "已分配槽 {assigned}，pfail {pfail}，fail {fail}；纪元 {epoch}",
+        assigned = health.slots_assigned,
+        pfail = health.slots_pfail,
+        fail = health.slots_fail,
+        epoch = health.current_epoch
     );
     let level = cx.localize(crate::player::words::health(health.level));
     let mut out = vec![vec![(format!(" {level} "), ink), (numbers, Ink::Text)]];

@@ -1,7 +1,7 @@
 //! Each failover with its phases and votes, and why the other candidates lost.
 
 use super::{Ink, PanelContext, PanelLine};
-use crate::base::{Dur, Lang, localized};
+use crate::base::{Dur, Lang, localized, tr};
 use crate::explain::{self, Ballot, Failover, Loser, LoserWhy};
 use crate::player::{text::about, words};
 use crate::service::{Account, Span};
@@ -52,9 +52,12 @@ fn push_failover(
     let promoted = failover.times.won.unwrap_or(cx.now());
     let outage = account.outage_of(failover.victim, failover.injected_at, promoted);
     let outage = outage.map(|outage| outage.span);
-    let title = localized(" {0} {1}: {2} → {3} ", " {0} {1}：{2} → {3} ").with(
+    let time = cx.time(failover.injected_at);
+    let victim = cx.name(failover.victim);
+    let title = tr!(
         cx.lang,
-        &[&cx.time(failover.injected_at), &cx.localize(kind), &cx.name(failover.victim), &winner],
+        " {time} {kind}: {victim} → {winner} ",
+        " {time} {kind}：{victim} → {winner} "
     );
     out.push(vec![
         (title, if failover.injected_at > cx.now() { Ink::Faint } else { Ink::Accent }),
@@ -85,8 +88,8 @@ fn describe_outage(cx: &PanelContext<'_>, outage: Option<Span>) -> (String, Ink)
     match outage {
         None => (cx.localize(localized("no outage", "没有中断")), Ink::Good),
         Some(span) if span.is_over => {
-            let text = localized("served again after {0}", "{0} 后恢复服务");
-            (text.with(cx.lang, &[&about(span.length())]), Ink::Good)
+            let time = about(span.length());
+            (tr!(cx.lang, "served again after {time}", "{time} 后恢复服务"), Ink::Good)
         }
         Some(_) => (cx.localize(localized("not served yet", "还没有恢复服务")), Ink::Bad),
     }
@@ -106,60 +109,82 @@ fn phase_length(phase: &explain::Phase, outage: Option<Span>) -> Option<Dur> {
 fn describe_loser(cx: &PanelContext<'_>, loser: &Loser, is_open: bool) -> String {
     let name = cx.name(loser.host);
     match (&loser.why, loser.plan) {
-        (LoserWhy::Unfinished, Some(p)) if is_open && p.due > cx.now() => localized(
-            "{0} will ask for votes at {1} (rank {2}, offset {3})",
-            "{0} 将在 {1} 请求投票（排名 {2}，偏移量 {3}）",
-        )
-        .with(cx.lang, &[&name, &cx.time(p.due), &p.rank, &p.offset]),
-        (LoserWhy::Unfinished, Some(p)) if is_open => localized(
-            "{0} is about to ask for votes (rank {1}, offset {2})",
-            "{0} 马上请求投票（排名 {1}，偏移量 {2}）",
-        )
-        .with(cx.lang, &[&name, &p.rank, &p.offset]),
+        (LoserWhy::Unfinished, Some(plan)) if is_open && plan.due > cx.now() => tr!(
+            cx.lang,
+            "{name} will ask for votes at {due} (rank {rank}, offset {offset})",
+            "{name} 将在 {due} 请求投票（排名 {rank}，偏移量 {offset}）",
+            due = cx.time(plan.due),
+            rank = plan.rank,
+            offset = plan.offset
+        ),
+        (LoserWhy::Unfinished, Some(plan)) if is_open => tr!(
+            cx.lang,
+            "{name} is about to ask for votes (rank {rank}, offset {offset})",
+            "{name} 马上请求投票（排名 {rank}，偏移量 {offset}）",
+            rank = plan.rank,
+            offset = plan.offset
+        ),
         (why, plan) => {
-            let plan = plan.map_or(String::new(), |p| {
-                localized(
-                    " (rank {0}, offset {1}, due at {2})",
-                    "（排名 {0}，偏移量 {1}，原定于 {2}）",
+            let why = why.text(cx.lang);
+            let plan = plan.map_or(String::new(), |plan| {
+                tr!(
+                    cx.lang,
+                    " (rank {rank}, offset {offset}, due at {due})",
+                    "（排名 {rank}，偏移量 {offset}，原定于 {due}）",
+                    rank = plan.rank,
+                    offset = plan.offset,
+                    due = cx.time(plan.due)
                 )
-                .with(cx.lang, &[&p.rank, &p.offset, &cx.time(p.due)])
             });
-            localized("{0} did not win: {1}{2}", "{0} 没有当选：{1}{2}")
-                .with(cx.lang, &[&name, &why.text(cx.lang), &plan])
+            tr!(cx.lang, "{name} did not win: {why}{plan}", "{name} 没有当选：{why}{plan}")
         }
     }
 }
 
 fn push_ballot(cx: &PanelContext<'_>, ballot: &Ballot, is_open: bool, out: &mut Vec<PanelLine>) {
     let (mark, ink) = if ballot.won { ("★", Ink::Good) } else { ("◇", Ink::Warn) };
-    let asks = localized("{0} asks for votes in epoch {1} at {2}", "{0} 在纪元 {1} 请求投票，{2}")
-        .with(cx.lang, &[&cx.name(ballot.candidate), &ballot.epoch, &cx.time(ballot.started)]);
+    let asks = tr!(
+        cx.lang,
+        "{candidate} asks for votes in epoch {epoch} at {time}",
+        "{candidate} 在纪元 {epoch} 请求投票，{time}",
+        candidate = cx.name(ballot.candidate),
+        epoch = ballot.epoch,
+        time = cx.time(ballot.started)
+    );
     let mut head = vec![(format!("   {mark} "), ink), (asks, Ink::Text)];
     if ballot.needed > 0 {
-        let votes = localized("  {0} of {1} votes", "  {0}/{1} 票");
-        head.push((votes.with(cx.lang, &[&ballot.received, &ballot.needed]), ink));
+        let Ballot { received, needed, .. } = ballot;
+        let votes = tr!(cx.lang, "  {received} of {needed} votes", "  {received}/{needed} 票");
+        head.push((votes, ink));
     }
     out.push(head);
     for (by, at) in &ballot.granted {
-        let text = localized("       yes  {0} ({1} later)", "       同意 {0}（{1} 后）");
-        out.push(vec![(
-            text.with(cx.lang, &[&cx.name(*by), &about(at.since(ballot.started))]),
-            Ink::Good,
-        )]);
+        let voter = cx.name(*by);
+        let delay = about(at.since(ballot.started));
+        let text = tr!(
+            cx.lang,
+            "       yes  {voter} ({delay} later)",
+            "       同意 {voter}（{delay} 后）"
+        );
+        out.push(vec![(text, Ink::Good)]);
     }
     for refusal in &ballot.denied {
-        let text = localized("       no   {0}: {1}", "       拒绝 {0}：{1}");
-        out.push(vec![(
-            text.with(cx.lang, &[&cx.name(refusal.by), &denied_in(&refusal.why, cx.lang)]),
-            Ink::Bad,
-        )]);
+        let voter = cx.name(refusal.by);
+        let why = denied_in(&refusal.why, cx.lang);
+        let text = tr!(cx.lang, "       no   {voter}: {why}", "       拒绝 {voter}：{why}");
+        out.push(vec![(text, Ink::Bad)]);
     }
     for by in &ballot.silent {
+        let voter = cx.name(*by);
         let text = if is_open {
-            localized("       …    {0} has not answered yet", "       …    {0} 还没有响应")
+            tr!(
+                cx.lang,
+                "       …    {voter} has not answered yet",
+                "       …    {voter} 还没有响应"
+            )
         } else {
-            localized("       …    {0} did not answer", "       …    {0} 没有响应")
+            tr!(cx.lang, "       …    {voter} did not answer", "       …    {voter} 没有响应")
         };
-        out.push(vec![(text.with(cx.lang, &[&cx.name(*by)]), Ink::Faint)]);
+        out.push(vec![(text, Ink::Faint)]);
     }
 }

@@ -1,7 +1,7 @@
 //! The outcome of the clients' writes, and how to prevent losses.
 
 use super::{Ink, PanelContext, PanelLine};
-use crate::base::{Localized, localized};
+use crate::base::{Localized, localized, tr};
 use crate::check::Ledger;
 use crate::player::text::padded;
 use crate::world::plan::ClientPlan;
@@ -28,8 +28,8 @@ pub(super) fn lines(cx: &PanelContext<'_>) -> Vec<PanelLine> {
     } else {
         String::new()
     };
-    let sent = localized(" {0} writes sent so far", " 到现在共发出 {0} 次写入")
-        .with(cx.lang, &[&ledger.sent]);
+    let count = ledger.sent;
+    let sent = tr!(cx.lang, " {count} writes sent so far", " 到现在共发出 {count} 次写入");
     let mut out = vec![vec![(sent, Ink::Strong), (behind, Ink::Warn)]];
     out.extend(client_rows(cx));
     let unserved =
@@ -61,29 +61,30 @@ pub(super) fn lines(cx: &PanelContext<'_>) -> Vec<PanelLine> {
     }
     if ledger.reads > 0 {
         let ink = if ledger.stale_reads > 0 { Ink::Warn } else { Ink::Text };
-        let text = localized(
-            "   reads      {0}, {1} of them stale",
-            "   读取       {0}，其中 {1} 次是旧数据",
+        let reads = format!("{:>8}", ledger.reads);
+        let stale = ledger.stale_reads;
+        let text = tr!(
+            cx.lang,
+            "   reads      {reads}, {stale} of them stale",
+            "   读取       {reads}，其中 {stale} 次是旧数据"
         );
-        out.push(vec![(
-            text.with(cx.lang, &[&format!("{:>8}", ledger.reads), &ledger.stale_reads]),
-            ink,
-        )]);
+        out.push(vec![(text, ink)]);
     }
-    for (cause, n) in &ledger.lost_by_cause {
-        let lost = localized(" lost {0}: {1}", " 丢失 {0}：{1}")
-            .with(cx.lang, &[n, &cause.text().get(cx.lang)]);
+    for (cause, count) in &ledger.lost_by_cause {
+        let why = cause.text().get(cx.lang);
+        let lost = tr!(cx.lang, " lost {count}: {why}", " 丢失 {count}：{why}");
         out.push(vec![(lost, Ink::Bad)]);
         let advice = cx.accounts.prevention(*cause).get(cx.lang);
         if !advice.is_empty() {
-            let text =
-                localized("How to prevent this: {0}.", "怎样避免：{0}。").with(cx.lang, &[&advice]);
+            let text = tr!(cx.lang, "How to prevent this: {advice}.", "怎样避免：{advice}。");
             out.push(vec![(format!("     {text}"), Ink::Text)]);
         }
     }
-    let loss =
-        |(at, n)| localized("{0} at {1} s", "{1} s 丢失 {0}").with(cx.lang, &[&n, &cx.time(at)]);
-    let losses: Vec<String> = cx.accounts.losses().map(loss).collect();
+    let mut losses = Vec::new();
+    for (at, count) in cx.accounts.losses() {
+        let time = cx.time(at);
+        losses.push(tr!(cx.lang, "{count} at {time} s", "{time} s 丢失 {count}"));
+    }
     if losses.is_empty() {
         let none =
             localized(" no acknowledged write lost so far", " 到目前为止没有丢失已确认的写入");

@@ -7,7 +7,7 @@ use super::card::{Card, CardBlock, LessonInput};
 use super::{LessonClock, LessonPath, LessonRun, words};
 use crate::base::{Bilingual, Lang};
 use crate::player::stage::{FULL_LENGTH, Figure, FigureRow, Gauge, Segment, Span, Texture};
-use crate::player::{answers::PAIR, panels::Ink};
+use crate::player::{answers::labelled, panels::Ink};
 use crate::scenario::lesson::staging::{Dial, NotchRun};
 use crate::world::plan::Plan;
 
@@ -99,7 +99,7 @@ fn comparison(dial: &Dial, runs: &[(usize, &NotchRun)], lang: Lang) -> Figure {
             let value = dial.notches[*notch].label.get(lang);
             let label = format!("{} {value}", dial.label.get(lang));
             let number = reading.text(run.numbers[i], lang);
-            let text = PAIR.with(lang, &[&reading.label.get(lang), &number]);
+            let text = labelled(reading.label.get(lang), &number, lang);
             let Some(n) = run.numbers[i] else {
                 rows.push(FigureRow { label, gauge: None, text: vec![Span::new(text, Ink::Warn)] });
                 continue;

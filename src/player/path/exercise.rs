@@ -3,9 +3,9 @@
 
 use super::card::{Card, LessonInput};
 use super::{LessonClock, LessonPath, LessonRun, words};
-use crate::base::{Dur, Lang, SimTime};
+use crate::base::{Dur, Lang, SimTime, tr};
 use crate::params::ignored_in_command;
-use crate::player::answers::{PAIR, with_unit};
+use crate::player::answers::{labelled, with_unit};
 use crate::player::panels::Ink;
 use crate::player::{steps, text::seconds};
 use crate::scenario::lesson::Text;
@@ -67,7 +67,14 @@ pub(crate) fn solution_lines(steps: &[Step], mut now: Dur) -> Vec<String> {
 fn unsimulated_setting(attempt: ExerciseAttempt<'_>) -> Option<GoalResult> {
     let requests = attempt.actions.iter().filter_map(|(_, action)| action.request());
     let setting = requests.filter_map(ignored_in_command).flat_map(|(_, all)| all).next()?;
-    let text = |lang| words::UNSIMULATED.with(lang, &[&setting.name]);
+    let name = &setting.name;
+    let text = |lang| {
+        tr!(
+            lang,
+            "Start over, and do without `{name}`, whose effect is not simulated",
+            "请重新开始，不要用 `{name}`，它的效果没有模拟"
+        )
+    };
     let text = Text { en: text(Lang::En), zh: text(Lang::Zh) };
     Some(GoalResult { at: attempt.now, text, ..GoalResult::default() })
 }
@@ -75,7 +82,7 @@ fn unsimulated_setting(attempt: ExerciseAttempt<'_>) -> Option<GoalResult> {
 /// Returns a goal's line with its number. `without` is the goal without the learner's actions.
 pub(super) fn goal_line(met: &GoalResult, without: Option<&GoalResult>, lang: Lang) -> String {
     let line = goal_text(met, without, lang);
-    if met.ok { line } else { words::NOT_MET.with(lang, &[&line]) }
+    if met.ok { line } else { tr!(lang, "Not yet: {line}", "未达成：{line}") }
 }
 
 fn goal_text(met: &GoalResult, without: Option<&GoalResult>, lang: Lang) -> String {
@@ -85,13 +92,13 @@ fn goal_text(met: &GoalResult, without: Option<&GoalResult>, lang: Lang) -> Stri
         if met.ok || seen.is_empty() {
             return text.into();
         }
-        return words::ACTUAL.with(lang, &[&text, &seen]);
+        return tr!(lang, "{text} (actual: {seen})", "{text}（实际：{seen}）");
     };
-    let line =
-        PAIR.with(lang, &[&text.trim_end_matches(['.', '。']), &with_unit(measure, n, lang)]);
+    let line = labelled(text.trim_end_matches(['.', '。']), &with_unit(measure, n, lang), lang);
     match without.and_then(|met| met.number.as_ref()) {
         Some((_, before)) if before != n => {
-            words::WITHOUT.with(lang, &[&line, &with_unit(measure, before, lang)])
+            let before = with_unit(measure, before, lang);
+            tr!(lang, "{line} ({before} without your changes)", "{line}（不做改动时是 {before}）")
         }
         _ => line,
     }
@@ -309,13 +316,19 @@ impl LessonPath {
         } else if let Some(i) = self.exercise.hints.checked_sub(1) {
             card.text(exercise.task.get(lang), Ink::Voice);
             let hint = exercise.hints[i].get(lang);
-            card.text(
-                &words::HINT.with(lang, &[&(i + 1), &exercise.hints.len(), &hint]),
-                Ink::Text,
-            );
+            let number = i + 1;
+            let count = exercise.hints.len();
+            let text =
+                tr!(lang, "Hint {number} of {count}: {hint}", "提示 {number}/{count}：{hint}");
+            card.text(&text, Ink::Text);
         } else {
             card.text(exercise.task.get(lang), Ink::Voice);
-            card.aside(&words::HOW_TO_TYPE.with(lang, &[&self.example_node()]));
+            let node = self.example_node();
+            card.aside(&tr!(
+                lang,
+                "To send a command to {node}, put its name first: `{node}> PING`. See also `help`.",
+                "要把命令发给 {node}，在前面写上它的名字：`{node}> PING`。另见 `help`。"
+            ));
         }
         let enter = match self.next_help(attempt) {
             LessonInput::Check => words::CHECK,

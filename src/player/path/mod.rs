@@ -31,7 +31,7 @@ pub use self::question::Reply;
 use super::answers::command;
 use super::panels::Ink;
 use super::stage::Phrase;
-use crate::base::{Dur, Lang, localized};
+use crate::base::{Dur, Lang, tr};
 use crate::scenario::lesson::pointer::Pointer;
 use crate::scenario::lesson::staging::Staging;
 use crate::scenario::lesson::with_section;
@@ -126,17 +126,21 @@ pub(crate) struct LessonPath {
 /// Returns the title of a lesson, with its number and its section of the textbook.
 pub(crate) fn title(lesson: &Lesson, lang: Lang) -> Phrase {
     let name = with_section(lesson.title.get(lang), &lesson.chapter, lang);
-    let long = localized("Lesson {0} of {1} · {2}", "第 {0} 课（共 {1} 课）· {2}");
-    let short =
-        localized("Lesson {0} · {1}", "第 {0} 课 · {1}").with(lang, &[&lesson.order, &name]);
-    let phrase = if lesson.order as usize <= library::count() {
-        Phrase::new(long.with(lang, &[&lesson.order, &library::count(), &name]), Ink::Strong)
-            .or(short)
+    let number = lesson.order;
+    let count = library::count();
+    let short = tr!(lang, "Lesson {number} · {name}", "第 {number} 课 · {name}");
+    let phrase = if number as usize <= count {
+        let long = tr!(
+            lang,
+            "Lesson {number} of {count} · {name}",
+            "第 {number} 课（共 {count} 课）· {name}"
+        );
+        Phrase::new(long, Ink::Strong).or(short)
     } else {
         Phrase::new(short, Ink::Strong)
     };
     let bare = lesson.title.get(lang);
-    phrase.or(format!("{} · {name}", lesson.order)).or(format!("{} · {bare}", lesson.order))
+    phrase.or(format!("{number} · {name}")).or(format!("{number} · {bare}"))
 }
 
 /// The order of stops that have the same time.
@@ -485,7 +489,20 @@ impl LessonPath {
             card.text(versions.get(lang), Ink::Text);
         }
         let right = self.replies.iter().filter(|reply| reply.right).count();
-        let score = if self.has_passed() { words::SCORE_SOLVED } else { words::SCORE_UNSOLVED };
-        card.text(&score.with(lang, &[&right, &self.replies.len()]), Ink::Faint);
+        let count = self.replies.len();
+        let score = if self.has_passed() {
+            tr!(
+                lang,
+                "Correct predictions: {right} of {count}. The exercise is solved.",
+                "{count} 道预测题，答对 {right} 道。练习已完成。"
+            )
+        } else {
+            tr!(
+                lang,
+                "Correct predictions: {right} of {count}. The exercise is not solved.",
+                "{count} 道预测题，答对 {right} 道。练习未完成。"
+            )
+        };
+        card.text(&score, Ink::Faint);
     }
 }

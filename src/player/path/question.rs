@@ -2,7 +2,7 @@
 
 use super::card::{Card, CardBlock, CardChoice, LessonInput, pieces};
 use super::{LessonPath, words};
-use crate::base::{Lang, Localized};
+use crate::base::{Lang, tr};
 use crate::player::answers::{answer, tolerance, with_unit};
 use crate::player::panels::Ink;
 use crate::scenario::lesson::Answer;
@@ -79,8 +79,8 @@ impl LessonPath {
         if self.replies[i].truth.is_none() {
             card.heading = words::PREDICT.get(lang).into();
             card.aside(self.lesson.predictions[i].question.get(lang));
-            if let Some(said) = self.sentence(words::YOU_SAID, i, self.replies[i].given, lang) {
-                card.text(&said, Ink::Text);
+            if let Some(given) = self.quoted(i, self.replies[i].given, lang) {
+                card.text(&you_said(&given, lang), Ink::Text);
             }
         }
     }
@@ -91,39 +91,46 @@ impl LessonPath {
         card.heading = words::RESULT.get(lang).into();
         card.cue.pointers.clone_from(&self.staging.questions[i].answered);
         card.aside(prediction.question.get(lang));
-        let Some(truth) = self.sentence(words::THE_ANSWER, i, reply.truth, lang) else {
+        let Some(truth) = self.quoted(i, reply.truth, lang) else {
             card.text(words::UNDECIDED.get(lang), Ink::Warn);
             return;
         };
+        let truth = tr!(lang, "The answer is {truth}.", "正确答案是{truth}。");
         let is_close = reply.given.zip(reply.truth).is_some_and(|(a, b)| prediction.is_close(a, b));
-        let form = match (reply.right, is_close) {
-            (true, _) if reply.given == reply.truth => words::RIGHT,
-            (true, _) => words::CLOSE_ENOUGH,
-            (false, true) => words::CLOSE,
-            (false, false) => words::YOU_SAID,
-        };
-        match self.sentence(form, i, reply.given, lang) {
+        let said = self.quoted(i, reply.given, lang).map(|given| match (reply.right, is_close) {
+            (true, _) if reply.given == reply.truth => {
+                tr!(lang, "Correct: {given}.", "答对了，是{given}。")
+            }
+            (true, _) => tr!(
+                lang,
+                "You said {given}, which is close enough.",
+                "你的预测是{given}，在误差范围内。"
+            ),
+            (false, true) => {
+                tr!(lang, "You said {given}, which is close.", "你的预测是{given}，很接近。")
+            }
+            (false, false) => you_said(&given, lang),
+        });
+        match said {
             None => card.text(&truth, Ink::Strong),
             Some(said) if reply.given == reply.truth => card.verdict(true, &said),
-            Some(said) => card.verdict(reply.right, &words::BOTH.with(lang, &[&said, &truth])),
+            Some(said) => card.verdict(reply.right, &tr!(lang, "{said} {truth}", "{said}{truth}")),
         }
         card.text(prediction.because.get(lang), Ink::Voice);
     }
 
-    /// Puts an answer to question `i` into a sentence. Choices are quoted.
-    fn sentence(
-        &self,
-        form: Localized,
-        i: usize,
-        given: Option<Truth>,
-        lang: Lang,
-    ) -> Option<String> {
+    /// Returns an answer to question `i` as a part of a sentence. Choices get quotation marks.
+    fn quoted(&self, i: usize, given: Option<Truth>, lang: Lang) -> Option<String> {
         let mut text = answer(&self.lesson.predictions[i], given?, lang)?;
         if matches!(given, Some(Truth::Choice(_))) {
             text = format!("“{}”", text.trim_end_matches(['.', '。']));
         } else if lang == Lang::Zh {
             text.insert(0, ' ');
         }
-        Some(form.with(lang, &[&text]))
+        Some(text)
     }
+}
+
+fn you_said(given: &str, lang: Lang) -> String {
+    tr!(lang, "You said {given}.", "你的预测是{given}。")
 }

@@ -324,7 +324,7 @@ impl Model {
         match self.process() {
             Process::Paused => self.apply_actions(vec![Action::Resume { node }]),
             Process::Up | Process::Busy => self.apply_actions(vec![Action::Pause { node }]),
-            _ => self.notify(checks::NOT_RUNNING, &[&node]),
+            _ => self.show_note(checks::not_running(&node).get(self.lang).into()),
         }
     }
 

@@ -491,7 +491,7 @@ impl Model {
                 let zero = self.timeline.formed_at().unwrap_or_default();
                 self.seek(SimTime(zero.0.saturating_add_signed(us)));
             }
-            Err(_) => self.notify(console::NO_TIME, &[&line.trim()]),
+            Err(_) => self.show_note(console::not_a_time(line.trim()).get(self.lang).into()),
         }
     }
 }

@@ -2,7 +2,7 @@
 
 use super::Model;
 use crate::base::SimTime;
-use crate::player::{steps, text};
+use crate::player::{steps, text, words::in_original_run};
 use crate::trace::{Event, Fact};
 use crate::tui::words::{self, Localized, localized};
 use crate::world::{probe::view::Observer, timeline::Timeline};
@@ -15,7 +15,11 @@ impl Model {
 
     /// Shows a transient note in the user's language.
     pub(super) fn notify(&mut self, text: Localized, parts: &[&dyn std::fmt::Display]) {
-        self.note = Some(text.with(self.lang, parts));
+        self.show_note(text.with(self.lang, parts));
+    }
+
+    pub(super) fn show_note(&mut self, note: String) {
+        self.note = Some(note);
         self.playback.restart_note();
     }
 
@@ -60,7 +64,7 @@ impl Model {
     pub fn marked(&self, at: SimTime, written: String) -> String {
         let mut before = self.timeline.actions().iter().take_while(|(t, _)| *t <= at);
         if before.any(|(_, action)| steps::changes(action)) {
-            words::UNCHANGED.with(self.lang, &[&written])
+            in_original_run(&written, self.lang)
         } else {
             written
         }
