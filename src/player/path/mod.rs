@@ -97,6 +97,13 @@ impl LessonClock {
     }
 }
 
+#[derive(Clone, Copy)]
+struct ScheduledStop {
+    stop: Stop,
+    /// `None` unless the stop belongs to the lesson's own run.
+    at: Option<Dur>,
+}
+
 /// A learner's way through one lesson.
 pub(crate) struct LessonPath {
     lesson: Arc<Lesson>,
@@ -108,8 +115,7 @@ pub(crate) struct LessonPath {
     end: Dur,
     /// Whether a built-in lesson follows.
     has_next: bool,
-    /// Each stop, with its time if it belongs to the lesson's own run.
-    stops: Vec<(Stop, Option<Dur>)>,
+    stops: Vec<ScheduledStop>,
     index: usize,
     clock: LessonClock,
     /// The text of the card's field.
@@ -155,7 +161,7 @@ enum StopOrder {
     Last,
 }
 
-fn stops(lesson: &Lesson, staging: &Staging) -> Vec<(Stop, Option<Dur>)> {
+fn stops(lesson: &Lesson, staging: &Staging) -> Vec<ScheduledStop> {
     let mut timed = Vec::new();
     for (i, say) in lesson.says.iter().enumerate() {
         timed.push((say.at, StopOrder::Text, Stop::Say(i)));
@@ -186,9 +192,9 @@ fn stops(lesson: &Lesson, staging: &Staging) -> Vec<(Stop, Option<Dur>)> {
     if !lesson.commands.is_empty() {
         rest.push(Stop::Commands);
     }
-    let mut all = vec![(Stop::Goal, Some(Dur::ZERO))];
-    all.extend(timed.into_iter().map(|(at, _, stop)| (stop, Some(at))));
-    all.extend(rest.into_iter().map(|stop| (stop, None)));
+    let mut all = vec![ScheduledStop { stop: Stop::Goal, at: Some(Dur::ZERO) }];
+    all.extend(timed.into_iter().map(|(at, _, stop)| ScheduledStop { stop, at: Some(at) }));
+    all.extend(rest.into_iter().map(|stop| ScheduledStop { stop, at: None }));
     all
 }
 
@@ -234,7 +240,7 @@ impl LessonPath {
 
     /// Returns the current stop or, while the clock is playing, the one that it leads to.
     pub fn stop(&self) -> Stop {
-        self.stops[self.index].0
+        self.stops[self.index].stop
     }
 
     pub fn clock(&self) -> LessonClock {
@@ -334,14 +340,14 @@ impl LessonPath {
 
     /// Jumps to a stop, if the lesson has it.
     pub fn visit(&mut self, stop: Stop) {
-        if let Some(index) = self.stops.iter().position(|(s, _)| *s == stop) {
+        if let Some(index) = self.stops.iter().position(|other| other.stop == stop) {
             self.go_to(index);
         }
     }
 
     /// Returns whether the learner has seen the answer to the question at this stop.
     fn is_answered(&self, index: usize) -> bool {
-        matches!(self.stops[index].0, Stop::Ask(i) if self.replies[i].truth.is_some())
+        matches!(self.stops[index].stop, Stop::Ask(i) if self.replies[i].truth.is_some())
     }
 
     fn forward(&mut self) {
@@ -349,7 +355,7 @@ impl LessonPath {
             self.is_finished = true;
             return;
         };
-        match self.stops[self.index].1.zip(self.stops[next].1) {
+        match self.stops[self.index].at.zip(self.stops[next].at) {
             Some((from, to)) if from < to => {
                 self.enter(next);
                 self.clock = LessonClock { run: LessonRun::Lesson, from, to };
@@ -388,7 +394,7 @@ impl LessonPath {
         self.index = index;
         self.typed.clear();
         self.highlighted = 0;
-        let (stop, at) = self.stops[index];
+        let ScheduledStop { stop, at } = self.stops[index];
         if let Some(at) = at {
             self.clock = LessonClock::at(LessonRun::Lesson, at);
         }
@@ -460,7 +466,7 @@ impl LessonPath {
     /// Fills the card for the way between two stops. The stage keeps the figures of the stop
     /// before, because those of the next one might give it away.
     fn transition_card(&self, card: &mut Card, lang: Lang) {
-        match self.stops[self.index - 1].0 {
+        match self.stops[self.index - 1].stop {
             Stop::Say(i) => {
                 card.aside(self.lesson.says[i].text.get(lang));
                 card.cue.pointers.clone_from(&self.staging.says[i]);
