@@ -300,13 +300,11 @@ impl Server {
 
     /// Sends a Redis command to a node, and returns the node's reply.
     fn send_to_node(&mut self, name: &str, command: Action) -> Result<Value, Error> {
-        let not_running = || Error::new(format!("{name} is not running."));
+        let not_running = || Error::new(checks::not_running(name).get(Lang::En));
         let host = self.world.host(name).ok_or_else(not_running)?;
         match self.world.process(host) {
             Process::Up | Process::Busy => {}
-            Process::Paused => {
-                return Err(Error::new(format!("{name} is paused. Resume it first.")));
-            }
+            Process::Paused => return Err(Error::new(checks::paused(name).get(Lang::En))),
             _ => return Err(not_running()),
         }
         let is_shutdown = command.request().is_some_and(|r| r[0].eq_ignore_ascii_case("shutdown"));

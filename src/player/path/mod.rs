@@ -31,7 +31,7 @@ pub use self::question::Reply;
 use super::answers::command;
 use super::panels::Ink;
 use super::stage::Phrase;
-use crate::base::{Dur, Lang, localized};
+use crate::base::{Dur, Lang, tr};
 use crate::scenario::lesson::pointer::Pointer;
 use crate::scenario::lesson::staging::Staging;
 use crate::scenario::lesson::with_section;
@@ -97,6 +97,13 @@ impl LessonClock {
     }
 }
 
+#[derive(Clone, Copy)]
+struct ScheduledStop {
+    stop: Stop,
+    /// `None` unless the stop belongs to the lesson's own run.
+    at: Option<Dur>,
+}
+
 /// A learner's way through one lesson.
 pub(crate) struct LessonPath {
     lesson: Arc<Lesson>,
@@ -108,8 +115,7 @@ pub(crate) struct LessonPath {
     end: Dur,
     /// Whether a built-in lesson follows.
     has_next: bool,
-    /// Each stop, with its time if it belongs to the lesson's own run.
-    stops: Vec<(Stop, Option<Dur>)>,
+    stops: Vec<ScheduledStop>,
     index: usize,
     clock: LessonClock,
     /// The text of the card's field.
@@ -126,17 +132,21 @@ pub(crate) struct LessonPath {
 /// Returns the title of a lesson, with its number and its section of the textbook.
 pub(crate) fn title(lesson: &Lesson, lang: Lang) -> Phrase {
     let name = with_section(lesson.title.get(lang), &lesson.chapter, lang);
-    let long = localized("Lesson {0} of {1} · {2}", "第 {0} 课（共 {1} 课）· {2}");
-    let short =
-        localized("Lesson {0} · {1}", "第 {0} 课 · {1}").with(lang, &[&lesson.order, &name]);
-    let phrase = if lesson.order as usize <= library::count() {
-        Phrase::new(long.with(lang, &[&lesson.order, &library::count(), &name]), Ink::Strong)
-            .or(short)
+    let number = lesson.order;
+    let count = library::count();
+    let short = tr!(lang, "Lesson {number} · {name}", "第 {number} 课 · {name}");
+    let phrase = if number as usize <= count {
+        let long = tr!(
+            lang,
+            "Lesson {number} of {count} · {name}",
+            "第 {number} 课（共 {count} 课）· {name}"
+        );
+        Phrase::new(long, Ink::Strong).or(short)
     } else {
         Phrase::new(short, Ink::Strong)
     };
     let bare = lesson.title.get(lang);
-    phrase.or(format!("{} · {name}", lesson.order)).or(format!("{} · {bare}", lesson.order))
+    phrase.or(format!("{number} · {name}")).or(format!("{number} · {bare}"))
 }
 
 /// The order of stops that have the same time.
@@ -151,7 +161,7 @@ enum StopOrder {
     Last,
 }
 
-fn stops(lesson: &Lesson, staging: &Staging) -> Vec<(Stop, Option<Dur>)> {
+fn stops(lesson: &Lesson, staging: &Staging) -> Vec<ScheduledStop> {
     let mut timed = Vec::new();
     for (i, say) in lesson.says.iter().enumerate() {
         timed.push((say.at, StopOrder::Text, Stop::Say(i)));
@@ -182,9 +192,9 @@ fn stops(lesson: &Lesson, staging: &Staging) -> Vec<(Stop, Option<Dur>)> {
     if !lesson.commands.is_empty() {
         rest.push(Stop::Commands);
     }
-    let mut all = vec![(Stop::Goal, Some(Dur::ZERO))];
-    all.extend(timed.into_iter().map(|(at, _, stop)| (stop, Some(at))));
-    all.extend(rest.into_iter().map(|stop| (stop, None)));
+    let mut all = vec![ScheduledStop { stop: Stop::Goal, at: Some(Dur::ZERO) }];
+    all.extend(timed.into_iter().map(|(at, _, stop)| ScheduledStop { stop, at: Some(at) }));
+    all.extend(rest.into_iter().map(|stop| ScheduledStop { stop, at: None }));
     all
 }
 
@@ -230,7 +240,7 @@ impl LessonPath {
 
     /// Returns the current stop or, while the clock is playing, the one that it leads to.
     pub fn stop(&self) -> Stop {
-        self.stops[self.index].0
+        self.stops[self.index].stop
     }
 
     pub fn clock(&self) -> LessonClock {
@@ -330,14 +340,14 @@ impl LessonPath {
 
     /// Jumps to a stop, if the lesson has it.
     pub fn visit(&mut self, stop: Stop) {
-        if let Some(index) = self.stops.iter().position(|(s, _)| *s == stop) {
+        if let Some(index) = self.stops.iter().position(|other| other.stop == stop) {
             self.go_to(index);
         }
     }
 
     /// Returns whether the learner has seen the answer to the question at this stop.
     fn is_answered(&self, index: usize) -> bool {
-        matches!(self.stops[index].0, Stop::Ask(i) if self.replies[i].truth.is_some())
+        matches!(self.stops[index].stop, Stop::Ask(i) if self.replies[i].truth.is_some())
     }
 
     fn forward(&mut self) {
@@ -345,7 +355,7 @@ impl LessonPath {
             self.is_finished = true;
             return;
         };
-        match self.stops[self.index].1.zip(self.stops[next].1) {
+        match self.stops[self.index].at.zip(self.stops[next].at) {
             Some((from, to)) if from < to => {
                 self.enter(next);
                 self.clock = LessonClock { run: LessonRun::Lesson, from, to };
@@ -384,7 +394,7 @@ impl LessonPath {
         self.index = index;
         self.typed.clear();
         self.highlighted = 0;
-        let (stop, at) = self.stops[index];
+        let ScheduledStop { stop, at } = self.stops[index];
         if let Some(at) = at {
             self.clock = LessonClock::at(LessonRun::Lesson, at);
         }
@@ -456,7 +466,7 @@ impl LessonPath {
     /// Fills the card for the way between two stops. The stage keeps the figures of the stop
     /// before, because those of the next one might give it away.
     fn transition_card(&self, card: &mut Card, lang: Lang) {
-        match self.stops[self.index - 1].0 {
+        match self.stops[self.index - 1].stop {
             Stop::Say(i) => {
                 card.aside(self.lesson.says[i].text.get(lang));
                 card.cue.pointers.clone_from(&self.staging.says[i]);
@@ -485,7 +495,20 @@ impl LessonPath {
             card.text(versions.get(lang), Ink::Text);
         }
         let right = self.replies.iter().filter(|reply| reply.right).count();
-        let score = if self.has_passed() { words::SCORE_SOLVED } else { words::SCORE_UNSOLVED };
-        card.text(&score.with(lang, &[&right, &self.replies.len()]), Ink::Faint);
+        let count = self.replies.len();
+        let score = if self.has_passed() {
+            tr!(
+                lang,
+                "Correct predictions: {right} of {count}. The exercise is solved.",
+                "{count} 道预测题，答对 {right} 道。练习已完成。"
+            )
+        } else {
+            tr!(
+                lang,
+                "Correct predictions: {right} of {count}. The exercise is not solved.",
+                "{count} 道预测题，答对 {right} 道。练习未完成。"
+            )
+        };
+        card.text(&score, Ink::Faint);
     }
 }
