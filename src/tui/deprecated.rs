@@ -20,6 +20,19 @@ pub mod words {
 
     pub const LESSON_KEY: Said = said("This key works only in lessons.", "这个键只在课程中有效。");
     pub const NO_CAUSE: Said = said("no recorded cause", "没有记录到原因");
+    pub const SEED: Said = said("seed {0}", "种子 {0}");
+    pub const AS_SEEN: Said = said("as {0} sees it", "{0} 的视角");
+    pub const SMALL_IS: Said = said("This terminal has {0} x {1} cells.", "终端现在是 {0} x {1}。");
+    pub const SMALL_NEEDS: Said = said(
+        "Slotscope needs {0} x {1}. Please enlarge it.",
+        "Slotscope 需要 {0} x {1}，请放大窗口。",
+    );
+    pub const MORE_LINES: Said = said(" {0} more: pgdn ", " 还有 {0} 行：pgdn ");
+    pub const MORE_NODES: Said = said("{0} more: ↑ ↓", "还有 {0} 个：↑ ↓");
+    pub const ACTS: Said = said("Actions on {0}: press a letter", "对 {0} 的操作：按字母选择");
+    pub const STEPS: Said =
+        said("Your actions in “{0}”, as steps of a scenario", "你在“{0}”里的操作，写成场景步骤");
+    pub const PICK_MORE: Said = said("   {0} more below", "   下面还有 {0} 个");
 }
 
 impl Model {

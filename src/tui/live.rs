@@ -5,9 +5,8 @@
 use ratatui::Frame;
 
 use super::model::{Model, Msg, update};
-use super::words::{Localized, localized};
 use super::{session::Screen, theme::Theme, view::view};
-use crate::base::Dur;
+use crate::base::{Dur, tr};
 use crate::scenario::lesson::Lang;
 
 /// Minimum time between two fetches.
@@ -15,7 +14,6 @@ const MIN_INTERVAL: Dur = Dur::secs(1);
 /// Minimum time between fetches, as a multiple of the time it took to simulate the last fetched
 /// run.
 const INTERVAL_PER_SIMULATION_TIME: u64 = 10;
-const ENDED: Localized = localized("No more updates: {0}", "不再更新：{0}");
 
 /// Fetches the current state of the run. The error is a message for the user.
 pub type Fetch = Box<dyn FnMut() -> Result<Model, String>>;
@@ -50,7 +48,7 @@ impl Live {
 
     fn fetch_if_due(&mut self, passed: Dur) {
         self.shown_for += passed;
-        let due = MIN_INTERVAL.max(Dur(self.simulation_time.0 * INTERVAL_PER_SIMULATION_TIME));
+        let due = MIN_INTERVAL.max(self.simulation_time * INTERVAL_PER_SIMULATION_TIME);
         if self.has_ended
             || self.fetched.is_some()
             || self.shown_for < due
@@ -66,7 +64,8 @@ impl Live {
             }
             Err(why) => {
                 self.has_ended = true;
-                self.shown.note = Some(ENDED.with(self.shown.lang, &[&why]));
+                self.shown.note =
+                    Some(tr!(self.shown.lang, "No more updates: {why}", "不再更新：{why}"));
             }
         }
     }

@@ -22,16 +22,12 @@ localized! {
     MASTER: "master", "主节点";
     REPLICA: "replica", "从节点";
     SENTINEL: "sentinel", "哨兵";
-    SEED: "seed {0}", "种子 {0}";
     FORMING: "forming the cluster", "正在组建集群";
     RUNNING: "running…", "运行中…";
     HEALTHY: "healthy", "健康";
     DEGRADED: "degraded", "降级";
     UNHEALTHY: "unhealthy", "不健康";
     AS_IT_IS: "actual state", "实际情况";
-    AS_SEEN: "as {0} sees it", "{0} 的视角";
-    SMALL_IS: "This terminal has {0} x {1} cells.", "终端现在是 {0} x {1}。";
-    SMALL_NEEDS: "Slotscope needs {0} x {1}. Please enlarge it.", "Slotscope 需要 {0} x {1}，请放大窗口。";
     SMALL_QUIT: "Press q to quit.", "按 q 退出。";
     ASK_CONSOLE: "  tab completes, ↑ history, help lists commands, esc closes", "  tab 补全，↑ 历史，help 列出命令，esc 关闭";
     ASK_OTHER: "  enter confirms, esc cancels", "  enter 确认，esc 取消";
@@ -40,12 +36,10 @@ localized! {
     SLOT: "slot number or key: ", "槽号或键：";
     SAVE: "save this branch as: ", "把这个分支另存为：";
     NAME: "name of this branch: ", "这个分支的名字：";
-    MORE_LINES: " {0} more: pgdn ", " 还有 {0} 行：pgdn ";
     NODES: "Nodes and time", "节点与时间";
     SLOTS: "Slots", "槽";
     NOT_RUNNING: "not running, so it sees nothing", "它没有运行，什么也看不到";
     IS_PAUSED: "paused; this is what it knew before", "已暂停：这是它暂停前知道的";
-    MORE_NODES: "{0} more: ↑ ↓", "还有 {0} 个：↑ ↓";
     HELP: "Keys and symbols", "按键与符号";
     FIRST_KEYS: "Most useful", "最常用";
     HELP_MORE: "Keys and symbols: ↑ ↓ for more", "按键与符号：↑ ↓ 看更多";
@@ -53,8 +47,6 @@ localized! {
     SIGNS_SLOTS: " The slots", " 槽";
     SIGNS_EVENTS: " Events", " 事件";
     PANELS: "Panels: press a letter", "面板：按字母选择";
-    ACTS: "Actions on {0}: press a letter", "对 {0} 的操作：按字母选择";
-    STEPS: "Your actions in “{0}”, as steps of a scenario", "你在“{0}”里的操作，写成场景步骤";
     NO_STEPS: " No actions yet. Press ! or : to do something.", " 还没有：按 ! 或 : 开始操作";
     WHY: "Why", "为什么";
     BY_USER: "you did this", "这是你的操作";
@@ -70,13 +62,11 @@ localized! {
     PICK_CHOOSE: " select  ", " 选择  ";
     PICK_PLAY: " start  ", " 开始  ";
     PICK_QUIT: " quit", " 退出";
-    PICK_MORE: "   {0} more below", "   下面还有 {0} 个";
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::base::Lang;
     use crate::tui::keys::{Group, KEYMAP};
     use crate::tui::panel::Panel;
 
@@ -95,17 +85,5 @@ mod tests {
             assert!(s.zh.chars().any(|c| c > '\u{2e80}'), "no Chinese: {s:?}");
             assert!(s.en.chars().all(|c| c < '\u{2e80}'), "no English: {s:?}");
         }
-    }
-
-    #[test]
-    fn translations_have_the_same_placeholders() {
-        for s in all() {
-            for i in 0..4 {
-                let place = format!("{{{i}}}");
-                assert_eq!(s.en.contains(&place), s.zh.contains(&place), "{s:?}");
-            }
-        }
-        assert_eq!(AS_SEEN.with(Lang::Zh, &[&"n3"]), "n3 的视角");
-        assert_eq!(SMALL_IS.with(Lang::En, &[&3, &4]), "This terminal has 3 x 4 cells.");
     }
 }

@@ -25,7 +25,7 @@ use super::model::{Ask, Model, Msg, Overlay, REAL_TIME, update};
 use super::session::{Screen, ScreenRequest};
 use super::theme::{Ink, Theme};
 use super::view::{sanitize, too_small, view};
-use crate::base::{Dur, Lang, SimTime, localized};
+use crate::base::{Dur, Lang, SimTime, tr};
 use crate::check::Verdict;
 use crate::player::path::{
     Card, ExerciseAttempt, LessonClock, LessonInput, LessonPath, LessonRun, Stop,
@@ -230,11 +230,13 @@ impl LessonPlayer {
     /// Draws the whole screen.
     pub fn draw(&self, frame: &mut Frame<'_>) {
         if self.size.0 < SMALLEST.0 || self.size.1 < SMALLEST.1 {
-            let needs = localized(
-                "Lessons need {0} x {1}. Please enlarge it.",
-                "课程需要 {0} x {1}，请放大窗口。",
+            let (columns, rows) = SMALLEST;
+            let needs = tr!(
+                self.lang,
+                "Lessons need {columns} x {rows}. Please enlarge it.",
+                "课程需要 {columns} x {rows}，请放大窗口。"
             );
-            too_small(&self.model, frame, frame.area(), needs, SMALLEST);
+            too_small(&self.model, frame, frame.area(), needs);
             return;
         }
         view(&self.model, frame);
@@ -417,8 +419,9 @@ impl LessonPlayer {
         if let Some(why) = &self.unkept
             && matches!(self.current_stage(), Stage::Known(_) | Stage::Proof | Stage::Summary)
         {
-            let unkept = localized("Your progress was not saved: {0}", "进度没有保存成功：{0}");
-            self.card.text(&unkept.with(self.lang, &[why]), Ink::Bad);
+            let unkept =
+                tr!(self.lang, "Your progress was not saved: {why}", "进度没有保存成功：{why}");
+            self.card.text(&unkept, Ink::Bad);
         }
         self.model.cue = self.card.cue.clone();
         self.layout = CardLayout::of(self);
@@ -442,11 +445,11 @@ impl LessonPlayer {
 pub fn banner(done: usize, of: usize, lang: Lang) -> String {
     let filled = (done * 16).checked_div(of).unwrap_or(0);
     let bar: String = (0..16).map(|i| if i < filled { '█' } else { '░' }).collect();
-    let text = localized(
-        " {0} {1}/{2} lessons completed   pick a lesson or scenario",
-        " {0} {1}/{2} 课已完成   请选择课程或场景",
-    );
-    text.with(lang, &[&bar, &done, &of])
+    tr!(
+        lang,
+        " {bar} {done}/{of} lessons completed   pick a lesson or scenario",
+        " {bar} {done}/{of} 课已完成   请选择课程或场景"
+    )
 }
 
 impl Screen for LessonPlayer {

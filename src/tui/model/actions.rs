@@ -3,7 +3,7 @@
 use std::path::Path;
 
 use super::{Accounts, Ask, Model, Overlay, time::SeekGoal};
-use crate::base::{Dur, Error, Id, SimTime};
+use crate::base::{Dur, Error, Id, SimTime, text, tr};
 use crate::player::connection::PromptConnection;
 use crate::player::save::{Run, try_save};
 use crate::player::{adviser, branches, checks, files, transcript::transcript};
@@ -190,7 +190,7 @@ impl Model {
     /// [`branches::needs_new_branch`].
     pub(super) fn apply_actions(&mut self, actions: Vec<Action>) {
         let Some(formed) = self.timeline.formed_at().filter(|t| *t <= self.now()) else {
-            self.notify(checks::NOT_FORMED, &[]);
+            self.notify(checks::NOT_FORMED);
             return;
         };
         let Some(first) = actions.first() else { return };
@@ -223,11 +223,10 @@ impl Model {
         // Skip the notification while the cluster picture is visible, because it would hide the key
         // hints.
         if !self.shows_stage() {
-            let new = localized(
-                "New branch (X switches, | compares): {0}",
-                "新的分支（X 切换，| 并排比较）：{0}",
-            );
-            self.notify(new, &[&name]);
+            self.notify(text!(
+                "New branch (X switches, | compares): {name}",
+                "新的分支（X 切换，| 并排比较）：{name}"
+            ));
         }
         let accounts = std::mem::replace(&mut self.accounts, Accounts::new(&self.timeline));
         let parent = self.future;
@@ -242,11 +241,10 @@ impl Model {
     /// Switches to another branch, keeping the current time.
     pub(super) fn switch_to(&mut self, i: usize) {
         if i == self.future || i >= self.futures.len() {
-            let none = localized(
+            self.notify(localized(
                 "There is no other branch yet. Change something first.",
                 "还没有别的分支。请先做点改变。",
-            );
-            self.notify(none, &[]);
+            ));
             return;
         }
         let now = self.now();
@@ -272,20 +270,18 @@ impl Model {
     pub(super) fn undo(&mut self) {
         let now = self.now();
         let Some((at, action)) = self.timeline.actions().iter().rfind(|(at, _)| *at <= now) else {
-            let none = localized(
+            self.notify(localized(
                 "There is nothing to undo before this moment.",
                 "在这之前没有可以撤销的操作。",
-            );
-            self.notify(none, &[]);
+            ));
             return;
         };
-        let words = steps::short_in(action, self.lang);
+        let action = steps::short_in(action, self.lang);
         self.seek(SimTime(at.0 - 1));
-        let back = localized(
-            "Rewound to just before \"{0}\". Your next action starts a new branch.",
-            "回到“{0}”之前。你的下一次操作会开始新的分支。",
-        );
-        self.notify(back, &[&words]);
+        self.notify(text!(
+            "Rewound to just before \"{action}\". Your next action starts a new branch.",
+            "回到“{action}”之前。你的下一次操作会开始新的分支。"
+        ));
     }
 
     /// Selects a slot, given its number or a key that hashes to it.
@@ -303,10 +299,7 @@ impl Model {
         };
         self.slot = slot;
         if text.parse::<u64>().is_err() {
-            self.notify(
-                localized("The key {0} is in slot {1}.", "键 {0} 在槽 {1}。"),
-                &[&text, &slot],
-            );
+            self.notify(text!("The key {text} is in slot {slot}.", "键 {text} 在槽 {slot}。"));
         }
         self.show_panel(Panel::Slot);
     }
@@ -324,7 +317,7 @@ impl Model {
         match self.process() {
             Process::Paused => self.apply_actions(vec![Action::Resume { node }]),
             Process::Up | Process::Busy => self.apply_actions(vec![Action::Pause { node }]),
-            _ => self.notify(checks::NOT_RUNNING, &[&node]),
+            _ => self.notify(checks::NOT_RUNNING.with(self.lang, &[&node])),
         }
     }
 
@@ -343,18 +336,14 @@ impl Model {
     /// Writes the current branch as a scenario file.
     pub(super) fn save(&mut self, file: &str) {
         let Some(source) = &self.source else {
-            let none = localized(
+            self.notify(localized(
                 "This run has no scenario file to add your actions to.",
                 "这次运行没有可以加入操作的场景文件。",
-            );
-            self.notify(none, &[]);
+            ));
             return;
         };
         match self.write_scenario(source, Path::new(file)) {
-            Ok(()) => {
-                self.note =
-                    Some(localized("Saved as {0}", "已保存为 {0}").with(self.lang, &[&file]))
-            }
+            Ok(()) => self.note = Some(tr!(self.lang, "Saved as {file}", "已保存为 {file}")),
             Err(why) => self.show_error(&why),
         }
     }

@@ -71,7 +71,7 @@ impl Model {
         let question = match AdviceQuestion::new(&self.timeline, self.lesson.is_some()) {
             Ok(question) => question,
             Err(why) => {
-                self.notify(why, &[]);
+                self.notify(why);
                 return;
             }
         };

@@ -208,7 +208,7 @@ impl Model {
             return;
         }
         if action.needs_cluster() && !self.is_cluster() {
-            self.notify(ONLY_IN_CLUSTER, &[]);
+            self.notify(ONLY_IN_CLUSTER);
             return;
         }
         match action {

@@ -1,9 +1,8 @@
 //! Finds bus packets and serverCron calls, which are not in the trace.
 
 use super::Model;
-use crate::base::{Dur, SimTime};
+use crate::base::{Dur, SimTime, text, tr};
 use crate::player::text::about;
-use crate::tui::words::localized;
 use crate::world::probe::messages::{Flight, Search, flights, ticks};
 
 // Search ranges for a packet or a serverCron call. Both happen several times a second, so the short
@@ -100,9 +99,14 @@ impl Model {
                 }
                 Untraced::Cron => {
                     let all = ticks(&self.timeline, from, to);
-                    let t = if forward { all.first() } else { all.last() };
-                    let runs = localized("{0} runs its serverCron", "{0} 执行 serverCron");
-                    t.map(|t| (t.at, runs.with(self.lang, &[&self.host_name(t.host)])))
+                    let tick = if forward { all.first() } else { all.last() };
+                    tick.map(|tick| {
+                        let node = self.host_name(tick.host);
+                        (
+                            tick.at,
+                            tr!(self.lang, "{node} runs its serverCron", "{node} 执行 serverCron"),
+                        )
+                    })
                 }
             };
             if let Some((t, words)) = found {
@@ -111,27 +115,30 @@ impl Model {
                 return;
             }
         }
-        let none = match what {
+        let seconds = LONG_SEARCH.as_ms() / 1000;
+        self.notify(match what {
             Untraced::Packet => {
-                localized("There is no packet within {0} s.", "{0} s 之内没有报文。")
+                text!("There is no packet within {seconds} s.", "{seconds} s 之内没有报文。")
             }
-            Untraced::Cron => {
-                localized("There is no serverCron within {0} s.", "{0} s 之内没有 serverCron。")
-            }
-        };
-        self.notify(none, &[&(LONG_SEARCH.0 / 1_000_000)]);
+            Untraced::Cron => text!(
+                "There is no serverCron within {seconds} s.",
+                "{seconds} s 之内没有 serverCron。"
+            ),
+        });
     }
 
     /// Returns a one-line description of a packet.
     pub fn flight_words(&self, flight: &Flight) -> String {
         let to = flight.to.map_or("?", |h| self.host_name(h));
         let kind = crate::trace::text::packet_kind(flight.kind);
+        let from = self.host_name(flight.from);
         let took = match (flight.sent, flight.read) {
-            (Some(a), Some(b)) => localized(", {0} after it was sent", "，发出后 {0}")
-                .with(self.lang, &[&about(b.since(a))]),
+            (Some(sent), Some(read)) => {
+                let delay = about(read.since(sent));
+                tr!(self.lang, ", {delay} after it was sent", "，发出后 {delay}")
+            }
             _ => String::new(),
         };
-        localized("{0} reads {1} from {2}{3}", "{0} 读到 {2} 的 {1}{3}")
-            .with(self.lang, &[&to, &kind, &self.host_name(flight.from), &took])
+        tr!(self.lang, "{to} reads {kind} from {from}{took}", "{to} 读到 {from} 的 {kind}{took}")
     }
 }

@@ -2,7 +2,7 @@
 //! given kind.
 
 use super::{Model, narration::MIN_READING_TIME};
-use crate::base::{Dur, Id, SimTime};
+use crate::base::{Bilingual, Dur, Id, SimTime, text};
 use crate::player::landmarks::{is_election, is_failure, is_landmark};
 use crate::player::stage::{look_ahead, rewind_to_vote};
 use crate::player::text::parse_time;
@@ -34,6 +34,14 @@ pub(super) enum SeekGoal {
         /// Whether the run was playing when the search started.
         plays: bool,
     },
+}
+
+/// A moment at which a node changed its opinion of another.
+struct OpinionChange {
+    at: SimTime,
+    opinion: Opinion,
+    /// The index in the trace.
+    event: usize,
 }
 
 /// Kinds of events to jump to.
@@ -132,12 +140,11 @@ impl Model {
     fn pause_at_end(&mut self) {
         if self.playing && self.is_scripted() && self.now() == self.end() {
             self.playing = false;
-            let end = localized(
+            self.notify(localized(
                 "The end. Press 0 to watch it again, l for other scenarios, or go back and change \
                  something.",
                 "结束了。按 0 重看一遍，按 l 看其他场景，也可以倒回去做点改变。",
-            );
-            self.notify(end, &[]);
+            ));
         }
     }
 
@@ -212,11 +219,10 @@ impl Model {
         self.playback.goal = SeekGoal::Nothing;
         self.rebuild_list();
         if !formed {
-            let never = localized(
+            self.notify(localized(
                 "This deployment did not form a cluster within 10 minutes.",
                 "这个部署在 10 分钟内没有组成集群。",
-            );
-            self.notify(never, &[]);
+            ));
             return;
         }
         self.wait_for_processes();
@@ -280,11 +286,10 @@ impl Model {
         let from = self.events.cursor.map_or(self.past().len(), |i| i + 1);
         let until = self.timeline.known_to().max(self.now()) + SEARCH_LIMIT;
         if what == JumpTarget::Loss && self.accounts.clients() == 0 {
-            let none = localized(
+            self.notify(localized(
                 "No client writes here, so no write can be lost.",
                 "这里没有客户端写入，所以不会丢失。",
-            );
-            self.notify(none, &[]);
+            ));
             return;
         }
         let plays = std::mem::take(&mut self.playing);
@@ -326,8 +331,11 @@ impl Model {
             self.playback.goal = SeekGoal::At(after);
             self.playing = plays;
         }
-        let none = localized("There is no {0} in the next 10 minutes.", "接下来 10 分钟没有{0}。");
-        self.notify(none, &[&self.say(what.name())]);
+        let target = what.name();
+        self.notify(text!(
+            "There is no {target} in the next 10 minutes.",
+            "接下来 10 分钟没有{target}。"
+        ));
     }
 
     pub(super) fn jump_to_previous(&mut self, what: JumpTarget) {
@@ -338,7 +346,7 @@ impl Model {
             );
             match self.accounts.last_loss(self.now()) {
                 Some(t) => self.seek(t),
-                None => self.notify(none, &[]),
+                None => self.notify(none),
             }
             return;
         }
@@ -348,10 +356,7 @@ impl Model {
             .unwrap_or_else(|| self.record().partition_point(|e| e.at < self.now()));
         match (0..before).rev().find(|&i| self.is_kind(i, what)) {
             Some(i) => self.go_to_event(i),
-            None => self.notify(
-                localized("There is no earlier {0}.", "之前没有{0}。"),
-                &[&self.say(what.name())],
-            ),
+            None => self.notify(text!("There is no earlier {}.", "之前没有{}。", what.name())),
         }
     }
 
@@ -362,15 +367,14 @@ impl Model {
         match self.bookmarks.binary_search(&now) {
             Ok(i) => {
                 self.bookmarks.remove(i);
-                self.notify(localized("Bookmark removed.", "书签已删除。"), &[]);
+                self.notify(localized("Bookmark removed.", "书签已删除。"));
             }
             Err(i) => {
                 self.bookmarks.insert(i, now);
-                let set = localized(
+                self.notify(localized(
                     "Bookmark set. Press ' or \" to go to the next or previous one.",
                     "已设书签。用 ' 和 \" 在书签间跳转。",
-                );
-                self.notify(set, &[]);
+                ));
             }
         }
     }
@@ -383,25 +387,24 @@ impl Model {
         let nearest = if forward { all.find(|t| **t > now) } else { all.rfind(|t| **t < now) };
         match nearest {
             Some(&t) => self.seek(t),
-            None => self.notify(none, &[]),
+            None => self.notify(none),
         }
     }
 
-    /// Returns how `believer`'s opinion of `about` has changed so far, as (time, new opinion, event
-    /// index).
-    fn opinions(&self, believer: usize, about: usize) -> Vec<(SimTime, Opinion, usize)> {
-        let mut out = vec![(SimTime::ZERO, Opinion::Fine, 0)];
+    /// Returns the changes of `believer`'s opinion of `about` so far. It begins as
+    /// [`Opinion::Fine`].
+    fn opinion_changes(&self, believer: usize, about: usize) -> Vec<OpinionChange> {
+        let mut changes = Vec::new();
         let names = &self.timeline.world().names;
-        for (i, event) in
-            self.past().iter().enumerate().filter(|(_, event)| event.host.index() == believer)
-        {
-            if let Some((node, opinion)) = changed_opinion(event)
+        for (index, event) in self.past().iter().enumerate() {
+            if event.host.index() == believer
+                && let Some((node, opinion)) = changed_opinion(event)
                 && names.owner(node) == Some(HostId::new(about))
             {
-                out.push((event.at, opinion, i));
+                changes.push(OpinionChange { at: event.at, opinion, event: index });
             }
         }
-        out
+        changes
     }
 
     /// Jumps to the last time that `believer` held `opinion` of `about` or, if `opinion` is `None`,
@@ -412,48 +415,60 @@ impl Model {
         about: usize,
         opinion: Option<Opinion>,
     ) {
-        let all = self.opinions(believer, about);
+        let changes = self.opinion_changes(believer, about);
         let who = self.node_name(believer).to_string();
         let whom = self.node_name(about).to_string();
-        let last_change = all.iter().skip(1).rfind(|(at, ..)| *at < self.now());
-        let (text, opinion) = match (opinion, last_change) {
-            (None, Some(&(_, opinion, i))) => {
-                self.go_to_event(i);
-                (
-                    localized(
-                        "From here on, {0} sees {1} as {2}.",
-                        "从这里起 {0} 认为 {1} 是 {2}。",
-                    ),
-                    opinion,
-                )
-            }
-            (None, None) => {
-                let never = localized(
-                    "{0} has never changed its opinion of {1}.",
-                    "{0} 对 {1} 的判断从未改变。",
-                );
-                self.notify(never, &[&who, &whom]);
-                return;
-            }
-            (Some(wanted), _) => (self.go_to_opinion(&all, wanted), wanted),
+        let note = match opinion {
+            Some(wanted) => self.go_to_end_of_opinion(&changes, wanted, &who, &whom),
+            None => match changes.iter().rfind(|change| change.at < self.now()) {
+                Some(change) => {
+                    self.go_to_event(change.event);
+                    let opinion = change.opinion.word();
+                    text!(
+                        "From here on, {who} sees {whom} as {opinion}.",
+                        "从这里起 {who} 认为 {whom} 是 {opinion}。"
+                    )
+                }
+                None => text!(
+                    "{who} has never changed its opinion of {whom}.",
+                    "{who} 对 {whom} 的判断从未改变。"
+                ),
+            },
         };
-        self.notify(text, &[&who, &whom, &opinion.word()]);
+        self.notify(note);
     }
 
     /// Seeks to the last moment at which opinion `wanted` was held, unless it still is or never
-    /// was. Returns a message for the user.
-    fn go_to_opinion(&mut self, all: &[(SimTime, Opinion, usize)], wanted: Opinion) -> Localized {
-        let Some(i) = all.iter().rposition(|(_, o, _)| *o == wanted) else {
-            return localized(
-                "{0} has never seen {1} as {2} so far.",
-                "到目前为止 {0} 从未认为 {1} 是 {2}。",
+    /// was. Returns a note for the user.
+    fn go_to_end_of_opinion(
+        &mut self,
+        changes: &[OpinionChange],
+        wanted: Opinion,
+        who: &str,
+        whom: &str,
+    ) -> Bilingual {
+        let opinion = wanted.word();
+        let next_change = match changes.iter().rposition(|change| change.opinion == wanted) {
+            Some(i) => changes.get(i + 1),
+            None if wanted == Opinion::Fine => changes.first(),
+            None => {
+                return text!(
+                    "{who} has never seen {whom} as {opinion} so far.",
+                    "到目前为止 {who} 从未认为 {whom} 是 {opinion}。"
+                );
+            }
+        };
+        let Some(change) = next_change else {
+            return text!(
+                "{who} sees {whom} as {opinion} right now.",
+                "{who} 现在就认为 {whom} 是 {opinion}。"
             );
         };
-        let Some((changed, ..)) = all.get(i + 1) else {
-            return localized("{0} sees {1} as {2} right now.", "{0} 现在就认为 {1} 是 {2}。");
-        };
-        self.seek(SimTime(changed.0.saturating_sub(1)));
-        localized("The last moment when {0} saw {1} as {2}.", "{0} 认为 {1} 是 {2} 的最后一刻。")
+        self.seek(SimTime(change.at.0.saturating_sub(1)));
+        text!(
+            "The last moment when {who} saw {whom} as {opinion}.",
+            "{who} 认为 {whom} 是 {opinion} 的最后一刻。"
+        )
     }
 
     /// Jumps to the last time the observing node changed its opinion of the selected node. With
@@ -476,11 +491,10 @@ impl Model {
             Some(i) => self.go_to_event(i),
             None => {
                 let whom = self.node_name(self.node).to_string();
-                let nobody = localized(
-                    "No node changed its opinion of {0} before this moment.",
-                    "在这之前没有节点改变过对 {0} 的判断。",
-                );
-                self.notify(nobody, &[&whom]);
+                self.notify(text!(
+                    "No node changed its opinion of {whom} before this moment.",
+                    "在这之前没有节点改变过对 {whom} 的判断。"
+                ));
             }
         }
     }
@@ -491,7 +505,7 @@ impl Model {
                 let zero = self.timeline.formed_at().unwrap_or_default();
                 self.seek(SimTime(zero.0.saturating_add_signed(us)));
             }
-            Err(_) => self.notify(console::NO_TIME, &[&line.trim()]),
+            Err(_) => self.notify(console::NO_TIME.with(self.lang, &[&line.trim()])),
         }
     }
 }

@@ -4,7 +4,7 @@
 use ratatui::crossterm::event::{KeyCode, KeyEvent};
 
 use super::{Ask, Model, Overlay, REAL_TIME, SPEEDS, time::SeekGoal};
-use crate::base::{Dur, SimTime};
+use crate::base::{Dur, SimTime, text};
 use crate::player::adviser;
 use crate::player::pending::{MAX_WAIT, MAX_WAIT_IN_LESSON, is_pending};
 use crate::player::speed::Speed;
@@ -23,13 +23,6 @@ const POLL_INTERVAL: Dur = Dur::ms(1);
 const NORMAL_SPEED_FOR: Dur = Dur::secs(2);
 const MAX_SPEED: u64 = 64;
 
-const WAITS: Localized = localized(
-    "Time runs until the command is done, at most {0} s. Esc stops it.",
-    "时间会一直走到命令完成，最多 {0} s。按 Esc 停下。",
-);
-const RAN: Localized = localized("Time ran for {0}.", "时间走了 {0}。");
-const NOT_DONE: Localized =
-    localized("Not done after {0}. Press Space to continue.", "{0} 后仍未完成。按空格继续。");
 const ABANDONED: Localized = localized(
     "The command stays in the background. Type the next one, or press Ctrl-C again to quit.",
     "这条命令留在后台。可以输入下一条，再按一次 Ctrl-C 则退出。",
@@ -42,6 +35,13 @@ pub(super) struct AwaitedCommand {
     at: SimTime,
     /// Wall-clock time that the user has spent waiting for the command.
     waited: Dur,
+}
+
+/// The state of a command when the wait for it ends.
+#[derive(Clone, Copy)]
+enum WaitEnd {
+    Done,
+    NotDone,
 }
 
 impl Model {
@@ -74,7 +74,7 @@ impl Model {
             let has_news = progress != seen;
             seen = progress;
             if (is_quick || has_news || next == t) && !self.needs_time() {
-                self.end_wait(RAN);
+                self.end_wait(WaitEnd::Done);
                 return;
             }
             if next == t {
@@ -99,12 +99,16 @@ impl Model {
     fn show_waiting(&mut self) {
         let Some(awaited) = &self.playback.awaited else { return };
         if self.now() >= awaited.at + self.max_wait() || self.hold == Some(self.now()) {
-            self.end_wait(NOT_DONE);
+            self.end_wait(WaitEnd::NotDone);
             return;
         }
         if !self.playing {
             self.playing = true;
-            self.notify(WAITS, &[&(self.max_wait().0 / 1_000_000)]);
+            let seconds = self.max_wait().as_ms() / 1000;
+            self.notify(text!(
+                "Time runs until the command is done, at most {seconds} s. Esc stops it.",
+                "时间会一直走到命令完成，最多 {seconds} s。按 Esc 停下。"
+            ));
         }
     }
 
@@ -112,12 +116,19 @@ impl Model {
         if self.lesson.is_some() { MAX_WAIT_IN_LESSON } else { MAX_WAIT }
     }
 
-    fn end_wait(&mut self, note: Localized) {
+    fn end_wait(&mut self, end: WaitEnd) {
         let Some(awaited) = self.playback.awaited.take() else { return };
         self.playback.goal = SeekGoal::Nothing;
         // No message is needed if the command finished before playback started.
         if std::mem::take(&mut self.playing) {
-            self.notify(note, &[&about(self.now().since(awaited.at))]);
+            let time = about(self.now().since(awaited.at));
+            self.notify(match end {
+                WaitEnd::Done => text!("Time ran for {time}.", "时间走了 {time}。"),
+                WaitEnd::NotDone => text!(
+                    "Not done after {time}. Press Space to continue.",
+                    "{time} 后仍未完成。按空格继续。"
+                ),
+            });
         }
     }
 
@@ -134,14 +145,14 @@ impl Model {
                 KeyCode::Esc => {}
                 KeyCode::Enter if line.trim().is_empty() => {}
                 KeyCode::Enter => {
-                    self.end_wait(NOT_DONE);
+                    self.end_wait(WaitEnd::NotDone);
                     return false;
                 }
                 _ => return false,
             }
         }
         let waits = self.playback.awaited.is_some();
-        self.end_wait(NOT_DONE);
+        self.end_wait(WaitEnd::NotDone);
         waits && matches!(key.code, KeyCode::Esc | KeyCode::Char(' ') | KeyCode::Enter)
     }
 
@@ -153,7 +164,7 @@ impl Model {
         let hanging = latest.filter(|it| it.status == CommandStatus::Pending).map(|it| it.at);
         if self.playback.awaited.is_some() {
             self.playback.abandoned = hanging;
-            self.end_wait(NOT_DONE);
+            self.end_wait(WaitEnd::NotDone);
             return true;
         }
         if let Overlay::Asking(Ask::Console, line) = &mut self.overlay
@@ -166,7 +177,7 @@ impl Model {
             return false;
         }
         self.playback.abandoned = hanging;
-        self.notify(ABANDONED, &[]);
+        self.notify(ABANDONED);
         true
     }
 
@@ -197,7 +208,7 @@ impl Model {
             return Speed::REAL_TIME;
         }
         let doublings =
-            awaited.waited.0.saturating_sub(NORMAL_SPEED_FOR.0).div_ceil(1_000_000).min(6);
+            awaited.waited.saturating_sub(NORMAL_SPEED_FOR).0.div_ceil(1_000_000).min(6);
         let chosen = Speed::from(SPEEDS[self.speed.max(REAL_TIME)]);
         let limit = chosen.simulated.max(MAX_SPEED);
         Speed { simulated: (chosen.simulated << doublings).min(limit), ..chosen }

@@ -1,7 +1,7 @@
 //! Describes events, and shows notes, in the user's language.
 
 use super::Model;
-use crate::base::SimTime;
+use crate::base::{Bilingual, SimTime, tr};
 use crate::player::{steps, text};
 use crate::trace::{Event, Fact};
 use crate::tui::words::{self, Localized, localized};
@@ -14,8 +14,8 @@ impl Model {
     }
 
     /// Shows a transient note in the user's language.
-    pub(super) fn notify(&mut self, text: Localized, parts: &[&dyn std::fmt::Display]) {
-        self.note = Some(text.with(self.lang, parts));
+    pub(super) fn notify(&mut self, note: impl Into<Bilingual>) {
+        self.note = Some(note.into().get(self.lang).to_string());
         self.playback.restart_note();
     }
 
@@ -69,7 +69,7 @@ impl Model {
     pub fn observer_text(&self) -> String {
         match self.observer {
             Observer::Truth => self.say(words::AS_IT_IS).to_string(),
-            Observer::Node(h) => words::AS_SEEN.with(self.lang, &[&self.host_name(h)]),
+            Observer::Node(h) => tr!(self.lang, "as {} sees it", "{} 的视角", self.host_name(h)),
         }
     }
 }

@@ -5,7 +5,7 @@ use ratatui::layout::Rect;
 use super::route::Board;
 use super::table::TableLayout;
 use super::{StageCanvas, actor, columns, wall};
-use crate::base::localized;
+use crate::base::tr;
 use crate::player::stage::{Actor, Arrow, ArrowKind, StageFrame};
 use crate::tui::{model::Model, theme::Ink};
 
@@ -185,7 +185,7 @@ impl Cast {
             }
         }
         if self.left_out > 0 && self.area.height > 0 {
-            let text = localized("and {0} more", "另有 {0} 个").with(m.lang, &[&self.left_out]);
+            let text = tr!(m.lang, "and {} more", "另有 {} 个", self.left_out);
             let y = self.area.y;
             canvas.text(self.area.right().saturating_sub(columns(&text)), y, &text, Ink::Faint);
         }

@@ -3,7 +3,7 @@
 use ratatui::layout::Rect;
 
 use super::{StageCanvas, columns};
-use crate::base::localized;
+use crate::base::{localized, tr};
 use crate::player::stage::{Guide, Scene, Situation, Span, StageFrame, format_clock};
 use crate::tui::lesson::wrap::wrap;
 use crate::tui::model::{Model, Overlay};
@@ -144,23 +144,27 @@ fn invitation(m: &Model, scene: &Scene<'_>) -> Option<String> {
 /// lesson, or while the cluster is forming or has a failure that needs the user's attention.
 fn offer(m: &Model, scene: &Scene<'_>) -> Option<String> {
     let offer = m.offer()?;
-    let text = if scene.lesson().is_some() {
-        localized(
-            "Press Enter to see why in lesson {0}, or l to begin with lesson 1.",
-            "按 Enter 到第 {0} 课看看为什么，或者按 l 从第 1 课学起。",
-        )
+    let number = offer.lesson.number.unwrap_or(0);
+    let title = offer.lesson.title.get(m.lang);
+    if scene.lesson().is_some() {
+        Some(tr!(
+            m.lang,
+            "Press Enter to see why in lesson {number}, or l to begin with lesson 1.",
+            "按 Enter 到第 {number} 课看看为什么，或者按 l 从第 1 课学起。"
+        ))
     } else if !scene.situation.is_calm() {
-        return None;
+        None
     } else if m.navigation.offers.has_begun {
-        localized(
-            "Or press Enter for lesson {0}, “{1}”.",
-            "或者按 Enter 继续学习第 {0} 课《{1}》。",
-        )
+        Some(tr!(
+            m.lang,
+            "Or press Enter for lesson {number}, “{title}”.",
+            "或者按 Enter 继续学习第 {number} 课《{title}》。"
+        ))
     } else {
-        localized(
-            "Or press Enter to start lesson {0}, “{1}”.",
-            "或者按 Enter 从头学起，第 {0} 课《{1}》。",
-        )
-    };
-    Some(text.with(m.lang, &[&offer.lesson.number.unwrap_or(0), &offer.lesson.title.get(m.lang)]))
+        Some(tr!(
+            m.lang,
+            "Or press Enter to start lesson {number}, “{title}”.",
+            "或者按 Enter 从头学起，第 {number} 课《{title}》。"
+        ))
+    }
 }

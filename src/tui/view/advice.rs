@@ -1,6 +1,6 @@
 //! Lays out rehearsed advice, for the guide and for the console.
 
-use crate::base::{Localized, localized};
+use crate::base::{Localized, localized, tr};
 use crate::player::adviser::{SheetEntry, SheetPart};
 use crate::player::stage::Span;
 use crate::tui::lesson::wrap::wrap;
@@ -41,8 +41,8 @@ fn layout(m: &Model, sheet: &[SheetEntry], steps: usize, width: usize) -> Vec<Sp
         listed += usize::from(is_open(entry));
         if is_open(entry) && listed > open - hidden {
             if listed == open {
-                let more = localized("  … and {0} more steps", "  ……还有 {0} 步");
-                lines.push(Span::new(more.with(m.lang, &[&hidden]), Ink::Faint));
+                let more = tr!(m.lang, "  … and {hidden} more steps", "  ……还有 {hidden} 步");
+                lines.push(Span::new(more, Ink::Faint));
             }
             continue;
         }

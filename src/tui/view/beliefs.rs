@@ -6,7 +6,7 @@ use ratatui::text::{Line, Span};
 use ratatui::{Frame, layout::Rect, style::Modifier};
 
 use super::{head, put_line};
-use crate::base::Id;
+use crate::base::{Id, tr};
 use crate::trace::HostId;
 use crate::tui::lesson::wrap::wrap;
 use crate::tui::words::{self, Localized, localized};
@@ -119,11 +119,9 @@ fn verdict(m: &Model, differ: &[usize]) -> (String, Ink) {
     } else if !have_met {
         String::new()
     } else if differ.len() > 4 {
-        localized("they disagree about {0} nodes", "对 {0} 个节点的判断不一致")
-            .with(m.lang, &[&differ.len()])
+        tr!(m.lang, "they disagree about {} nodes", "对 {} 个节点的判断不一致", differ.len())
     } else if !differ.is_empty() {
-        localized("they disagree about {0}", "对 {0} 的判断不一致")
-            .with(m.lang, &[&names.join(", ")])
+        tr!(m.lang, "they disagree about {}", "对 {} 的判断不一致", names.join(", "))
     } else if states.len() > 1 {
         m.say(localized("they report different states", "报告的状态不一致")).into()
     } else {
@@ -231,9 +229,9 @@ fn owners(m: &Model, frame: &mut Frame<'_>, area: Rect) {
                 );
                 continue;
             }
-            let by = localized(" (according to {0})  ", "（{0} 认为）  ");
+            let by = tr!(m.lang, " (according to {})  ", "（{} 认为）  ", names.join(", "));
             spans.push(theme.span(name, Ink::Warn));
-            spans.push(theme.span(by.with(m.lang, &[&names.join(", ")]), Ink::Faint));
+            spans.push(theme.span(by, Ink::Faint));
         }
         put_line(frame, area, row, Line::from(spans));
     }

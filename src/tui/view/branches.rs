@@ -4,6 +4,7 @@ use ratatui::text::{Line, Span};
 use ratatui::{Frame, layout::Rect};
 
 use super::{events, health_ink, padded, put, put_line, shorten};
+use crate::base::tr;
 use crate::player::{accounts::Takeover, text::length_text};
 use crate::trace::Event;
 use crate::tui::lesson::wrap::{width, wrap};
@@ -176,10 +177,13 @@ fn side_by_side(m: &Model, frame: &mut Frame<'_>, area: Rect, other: &Timeline) 
                 Row::Right(j) => (&our_events[j], m.timeline()),
             };
             let host = future.names().host_name(e.host);
-            let parts: [&dyn std::fmt::Display; 3] =
-                [&seconds(m.relative(e.at), 6), &host, &m.words_of(future, e)];
-            localized(" ◆ first difference at {0} s: {1} {2}", " ◆ 从 {0} s 开始不同：{1} {2}")
-                .with(m.lang, &parts)
+            let time = seconds(m.relative(e.at), 6);
+            let what = m.words_of(future, e);
+            tr!(
+                m.lang,
+                " ◆ first difference at {time} s: {host} {what}",
+                " ◆ 从 {time} s 开始不同：{host} {what}"
+            )
         }
         None => m.say(localized(" no difference so far", " 到目前为止没有区别")).into(),
     };

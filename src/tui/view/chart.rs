@@ -5,7 +5,7 @@ use ratatui::style::{Modifier, Style};
 use ratatui::{Frame, layout::Rect, text::Span};
 
 use super::put;
-use crate::base::{Dur, SimTime};
+use crate::base::{Dur, SimTime, tr};
 use crate::player::failovers::{self, drawn_phases, first_write, outage_of};
 use crate::player::text::length_text;
 use crate::service::{self, Account};
@@ -245,16 +245,11 @@ fn summary(m: &Model, failover: &FailoverPhases, outage: Option<service::Span>) 
     let times = m.lanes.milestones(failover);
     if let Some(outage) = outage {
         let length = length_text(outage.length(), outage.is_over);
-        return format!(
-            "{pair}  {}",
-            localized("outage {0}", "不可用 {0}").with(m.lang, &[&length])
-        );
+        return tr!(m.lang, "{pair}  outage {length}", "{pair}  不可用 {length}");
     }
-    let text = localized("took {0}", "用时 {0}");
-    match times.outage_start().zip(times.promoted) {
-        Some((from, to)) => format!("{pair}  {}", text.with(m.lang, &[&about(to.since(from))])),
-        None => pair,
-    }
+    let Some((from, to)) = times.outage_start().zip(times.promoted) else { return pair };
+    let time = about(to.since(from));
+    tr!(m.lang, "{pair}  took {time}", "{pair}  用时 {time}")
 }
 
 fn bars(

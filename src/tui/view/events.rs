@@ -4,11 +4,11 @@ use ratatui::text::{Line, Span};
 use ratatui::{Frame, layout::Rect, style::Modifier};
 
 use super::{padded, put_line, shorten};
-use crate::base::Dur;
+use crate::base::{Dur, tr};
 use crate::trace::{Event, Fact, Level, text::Topic};
 use crate::tui::model::{Model, is_landmark};
 use crate::tui::text::{about, level_word, seconds};
-use crate::tui::words::{self, localized};
+use crate::tui::words;
 use crate::tui::{layout::Areas, panel::Panel, theme::Ink};
 use crate::world::probe::view::Observer;
 
@@ -16,13 +16,13 @@ use crate::world::probe::view::Observer;
 pub fn filter_text(m: &Model) -> String {
     let mut more = m.say(level_word(m.filter.level)).to_string();
     if let Observer::Node(h) = m.observer {
-        more.push_str(&localized(" of {0}", "，{0} 自己的").with(m.lang, &[&m.host_name(h)]));
+        more.push_str(&tr!(m.lang, " of {}", "，{} 自己的", m.host_name(h)));
     }
     if let Some(node) = m.filter.node {
-        more.push_str(&localized(" about {0}", "，关于 {0}").with(m.lang, &[&m.node_name(node)]));
+        more.push_str(&tr!(m.lang, " about {}", "，关于 {}", m.node_name(node)));
     }
     if !m.filter.search.is_empty() {
-        more.push_str(&localized(" with “{0}”", "，含“{0}”").with(m.lang, &[&m.filter.search]));
+        more.push_str(&tr!(m.lang, " with “{}”", "，含“{}”", m.filter.search));
     }
     more
 }
@@ -148,8 +148,7 @@ fn cause_texts(m: &Model, i: usize) -> Vec<String> {
         let what = format!("{} {}", m.who(event), m.words(event));
         match at.since(event.at) {
             Dur::ZERO => what,
-            before => localized("{0} ({1} earlier)", "{0}（早 {1}）")
-                .with(m.lang, &[&what, &about(before)]),
+            before => tr!(m.lang, "{what} ({} earlier)", "{what}（早 {}）", about(before)),
         }
     };
     causes(m, i).into_iter().map(describe).collect()

@@ -4,6 +4,7 @@ use ratatui::text::{Line, Span};
 use ratatui::{Frame, layout::Rect};
 
 use super::{padded, popup, put, put_line, sanitize, shorten};
+use crate::base::tr;
 use crate::tui::lesson::banner;
 use crate::tui::lesson::wrap::{width, wrap};
 use crate::tui::picker::{Entry, List, ListRow, group};
@@ -31,8 +32,7 @@ pub fn draw(list: &List, frame: &mut Frame<'_>) {
     let all = frame.area();
     let head = match (&list.query, &list.banner) {
         (Some(query), _) => {
-            let found =
-                localized("  {0} found", "  找到 {0} 个").with(list.lang, &[&list.rows.len()]);
+            let found = tr!(list.lang, "  {} found", "  找到 {} 个", list.rows.len());
             vec![
                 theme.span(localized("search: ", "搜索：").get(list.lang), Ink::Accent),
                 theme.span(format!("{query}▏"), Ink::Strong),
@@ -193,7 +193,12 @@ fn footer(list: &List, below: usize) -> Line<'static> {
         spans.push(theme.span(what.get(list.lang), Ink::Text));
     }
     if below > 0 {
-        spans.push(theme.span(words::PICK_MORE.with(list.lang, &[&below]), Ink::Accent));
+        spans.push(
+            theme.span(
+                tr!(list.lang, "   {below} more below", "   下面还有 {below} 个"),
+                Ink::Accent,
+            ),
+        );
     }
     Line::from(spans)
 }

@@ -34,8 +34,9 @@ use super::layout::{Areas, LEAST_ROWS, SMALLEST, areas};
 use super::lesson::wrap::{width, wrap as wrap_any};
 use super::model::{Ask, Model, Overlay};
 use super::theme::{Ink, Theme};
-use super::words::{self, Localized, localized};
+use super::words::{self, localized};
 use super::{panel::Panel, stage, text::seconds};
+use crate::base::tr;
 use crate::files::acts;
 use crate::report::wrap::{padded, wrap_words};
 use crate::world::probe::view::{HealthLevel, Observer};
@@ -65,7 +66,13 @@ fn screen(m: &Model, frame: &mut Frame<'_>) {
         _ => LEAST_ROWS,
     };
     if all.width < SMALLEST.0 || all.height < rows {
-        too_small(m, frame, all, words::SMALL_NEEDS, SMALLEST);
+        let (columns, rows) = SMALLEST;
+        let needs = tr!(
+            m.lang,
+            "Slotscope needs {columns} x {rows}. Please enlarge it.",
+            "Slotscope 需要 {columns} x {rows}，请放大窗口。"
+        );
+        too_small(m, frame, all, needs);
         return;
     }
     let areas = areas(m);
@@ -192,14 +199,14 @@ fn tabs(m: &Model, frame: &mut Frame<'_>, areas: &Areas, area: Rect, right: Vec<
 fn lines(m: &Model, frame: &mut Frame<'_>, area: Rect, lines: Vec<Line<'_>>) {
     let hidden = (lines.len() as u16).saturating_sub(area.height);
     let skip = m.scroll.min(hidden);
-    let mut more = words::MORE_LINES.with(m.lang, &[&(hidden - skip)]);
+    let mut more = more_lines_hint(m, hidden - skip);
     let mut shown: Vec<Line<'_>> =
         lines.into_iter().skip(usize::from(skip)).take(usize::from(area.height)).collect();
     // Drop the last line if the "more lines" hint doesn't fit next to it.
     let room = usize::from(area.width).saturating_sub(width(&more) + 1);
     if hidden > skip && shown.len() > 1 && shown.last().is_some_and(|line| line.width() > room) {
         shown.pop();
-        more = words::MORE_LINES.with(m.lang, &[&(hidden - skip + 1)]);
+        more = more_lines_hint(m, hidden - skip + 1);
     }
     frame.render_widget(Text::from(shown), area);
     if hidden > skip {
@@ -208,6 +215,10 @@ fn lines(m: &Model, frame: &mut Frame<'_>, area: Rect, lines: Vec<Line<'_>>) {
             Rect { x: area.right().saturating_sub(w), y: area.bottom() - 1, width: w, height: 1 };
         put(frame, at, 0, &more, m.theme.style(Ink::Accent).add_modifier(Modifier::REVERSED));
     }
+}
+
+fn more_lines_hint(m: &Model, count: u16) -> String {
+    tr!(m.lang, " {count} more: pgdn ", " 还有 {count} 行：pgdn ")
 }
 
 /// Returns a heading line: `name`, followed by `more` in a faint style.
@@ -229,16 +240,16 @@ fn bar(m: &Model, part: u64, whole: u64, cells: u16, ink: Ink) -> Vec<Span<'stat
 }
 
 /// Draws a message asking the user to enlarge the terminal.
-pub(super) fn too_small(
-    m: &Model,
-    frame: &mut Frame<'_>,
-    all: Rect,
-    needs: Localized,
-    least: (u16, u16),
-) {
+pub(super) fn too_small(m: &Model, frame: &mut Frame<'_>, all: Rect, needs: String) {
     let lines = [
-        words::SMALL_IS.with(m.lang, &[&all.width, &all.height]),
-        needs.with(m.lang, &[&least.0, &least.1]),
+        tr!(
+            m.lang,
+            "This terminal has {} x {} cells.",
+            "终端现在是 {} x {}。",
+            all.width,
+            all.height
+        ),
+        needs,
         m.say(words::SMALL_QUIT).to_string(),
     ];
     for (i, line) in lines.iter().enumerate() {
@@ -326,21 +337,25 @@ fn header(m: &Model, frame: &mut Frame<'_>, area: Rect) {
     }
     if area.width >= 110 && !m.shot.slots.is_empty() {
         let state = if h.state_ok { "ok" } else { "fail" };
+        let slots = h.slots_assigned;
         // When showing the true state, make clear that this is what the nodes report, which may
         // differ from reality.
-        let said = match m.observer {
+        let report = match m.observer {
             Observer::Truth if h.level == HealthLevel::Healthy => {
-                localized("  slots {1}/16384", "  槽 {1}/16384")
+                tr!(m.lang, "  slots {slots}/16384", "  槽 {slots}/16384")
             }
-            Observer::Truth => {
-                localized("  nodes say {0}  slots {1}/16384", "  节点报告 {0}  槽 {1}/16384")
-            }
-            Observer::Node(_) => {
-                localized("  state {0}  slots {1}/16384", "  状态 {0}  槽 {1}/16384")
-            }
+            Observer::Truth => tr!(
+                m.lang,
+                "  nodes say {state}  slots {slots}/16384",
+                "  节点报告 {state}  槽 {slots}/16384"
+            ),
+            Observer::Node(_) => tr!(
+                m.lang,
+                "  state {state}  slots {slots}/16384",
+                "  状态 {state}  槽 {slots}/16384"
+            ),
         };
-        let state = said.with(m.lang, &[&state, &h.slots_assigned]);
-        right.insert(1, theme.span(state, Ink::Text));
+        right.insert(1, theme.span(report, Ink::Text));
     }
     right.push(Span::raw(" "));
     let right = Line::from(right);
@@ -353,7 +368,7 @@ fn header(m: &Model, frame: &mut Frame<'_>, area: Rect) {
     let branch = (m.futures.len() > 1 && area.width >= 100).then(|| m.future_name(m.future));
     if branch.is_none() {
         // The name of a branch is more important than the seed, which all branches share.
-        let seed = words::SEED.with(m.lang, &[&m.seed]);
+        let seed = tr!(m.lang, "seed {}", "种子 {}", m.seed);
         middle.push(theme.span(format!("  {seed}"), Ink::Faint));
     }
     if m.is_forming() {
@@ -470,13 +485,12 @@ fn footer_keys(m: &Model, room: usize) -> Vec<Span<'static>> {
             Action::KillOrStart if is_down => m.say(localized("start", "启动")).to_string(),
             Action::Picture if has_picture => m.say(localized("details", "详情")).to_string(),
             Action::Proceed => match m.offer() {
-                Some(o) => localized("lesson {0}", "第 {0} 课")
-                    .with(m.lang, &[&o.lesson.number.unwrap_or(0)]),
+                Some(o) => tr!(m.lang, "lesson {}", "第 {} 课", o.lesson.number.unwrap_or(0)),
                 None => continue,
             },
             Action::Lessons if m.navigation.offers.finished.0 > 0 => {
                 let (finished, all) = m.navigation.offers.finished;
-                localized("lessons {0}/{1}", "课程 {0}/{1}").with(m.lang, &[&finished, &all])
+                tr!(m.lang, "lessons {finished}/{all}", "课程 {finished}/{all}")
             }
             _ => m.say(name).to_string(),
         };

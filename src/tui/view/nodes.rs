@@ -4,6 +4,7 @@ use ratatui::style::{Modifier, Style};
 use ratatui::{Frame, layout::Rect, text::Span};
 
 use super::{put, shorten, title};
+use crate::base::tr;
 use crate::tui::layout::{Areas, Column};
 use crate::tui::words::{self, localized};
 use crate::tui::{model::Model, text::about, theme::Ink};
@@ -19,7 +20,9 @@ pub fn draw(m: &Model, frame: &mut Frame<'_>, areas: &Areas) {
     {
         right.push(m.theme.span(m.say(words::IS_PAUSED), Ink::Paused));
     } else if hidden > 0 {
-        right.push(m.theme.span(words::MORE_NODES.with(m.lang, &[&hidden]), Ink::Faint));
+        right.push(
+            m.theme.span(tr!(m.lang, "{hidden} more: ↑ ↓", "还有 {hidden} 个：↑ ↓"), Ink::Faint),
+        );
     }
     title(m, frame, areas.nodes_title, m.say(words::NODES), &m.observer_text(), right);
     let faint = m.theme.style(Ink::Faint);

@@ -5,6 +5,7 @@ use ratatui::{Frame, layout::Rect};
 
 use super::events::{causes, origin};
 use super::{chart, padded, popup, put_line};
+use crate::base::tr;
 use crate::scenario::lesson::glossary::{GLOSSARY, Term};
 use crate::trace::text::Topic;
 use crate::tui::keys::{Action, Group, KEYMAP};
@@ -262,7 +263,8 @@ pub fn acts(m: &Model, frame: &mut Frame<'_>, all: Rect) {
     let acts: Vec<_> = console::menu_actions(m.is_cluster()).collect();
     let rows = if two { acts.len().div_ceil(2) } else { acts.len() };
     let width = if two { 74 } else { 40 };
-    let name = words::ACTS.with(m.lang, &[&m.node_name(m.node)]);
+    let node = m.node_name(m.node);
+    let name = tr!(m.lang, "Actions on {node}: press a letter", "对 {node} 的操作：按字母选择");
     let inside = popup(m.theme, frame, all, (width, rows as u16 + 2), &name);
     for (i, (key, what, _)) in acts.into_iter().enumerate() {
         let column = i / rows;
@@ -280,7 +282,12 @@ pub fn acts(m: &Model, frame: &mut Frame<'_>, all: Rect) {
 pub fn steps(m: &Model, frame: &mut Frame<'_>, all: Rect) {
     let text = m.steps_text();
     let lines: Vec<&str> = text.lines().skip(1).collect();
-    let name = words::STEPS.with(m.lang, &[&m.future_name(m.future)]);
+    let branch = m.future_name(m.future);
+    let name = tr!(
+        m.lang,
+        "Your actions in “{branch}”, as steps of a scenario",
+        "你在“{branch}”里的操作，写成场景步骤"
+    );
     let height = (lines.len().max(1) as u16 + 2).min(all.height);
     let inside = popup(m.theme, frame, all, (all.width.min(100), height), &name);
     if lines.is_empty() {
@@ -310,7 +317,7 @@ pub fn why(m: &Model, frame: &mut Frame<'_>, areas: &Areas) {
         let event = &m.record()[c];
         let last = n + 1 == chain.len();
         let later = before.map_or(String::new(), |b| {
-            localized("  {0} later", "  {0} 之后").with(m.lang, &[&about(event.at.since(b))])
+            tr!(m.lang, "  {} later", "  {} 之后", about(event.at.since(b)))
         });
         before = Some(event.at);
         let head = format!(" {} {}", seconds(m.relative(event.at), 6), m.who(event));

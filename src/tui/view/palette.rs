@@ -4,6 +4,7 @@ use ratatui::text::Line;
 use ratatui::{Frame, layout::Rect};
 
 use super::{popup, put_line, sanitize, shorten};
+use crate::base::tr;
 use crate::tui::theme::{Ink, Theme};
 use crate::tui::{lesson::wrap::width, palette::CommandPalette, words::localized};
 
@@ -43,8 +44,9 @@ pub fn draw(palette: &CommandPalette, theme: Theme, frame: &mut Frame<'_>) {
         ]);
         put_line(frame, Rect { y: inside.y + 1, ..inside }, row as u16, line);
     }
-    let count = localized("   {0} of {1}", "   {1} 项中的 {0} 项")
-        .with(palette.lang, &[&palette.found.len(), &palette.of()]);
+    let found = palette.found.len();
+    let all = palette.of();
+    let count = tr!(palette.lang, "   {found} of {all}", "   {all} 项中的 {found} 项");
     let foot = Line::from(vec![
         theme.span(" enter", Ink::Accent),
         theme.span(localized(" run  ", " 执行  ").get(palette.lang), Ink::Text),

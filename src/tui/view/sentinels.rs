@@ -4,6 +4,7 @@ use ratatui::text::Line;
 use ratatui::{Frame, layout::Rect};
 
 use super::{bar, lines, padded};
+use crate::base::tr;
 use crate::tui::words::{self, Localized, localized};
 use crate::tui::{model::Model, text::about, theme::Ink};
 use crate::world::probe::sentinels::{GroupView, SentinelView};
@@ -71,20 +72,21 @@ fn push_group(m: &Model, me: &String, group: &GroupView, width: u16, out: &mut V
         (_, true) => ("SDOWN", Ink::Warn),
         _ => ("ok", Ink::Good),
     };
-    let master = localized("  {0} is {1} ", "  {0} 是 {1} ")
-        .with(m.lang, &[&group.name, &group.master.name]);
-    let agree = localized("  {0} agree, quorum {1}", "  {0} 个同意，quorum {1}");
+    let master = tr!(m.lang, "  {} is {} ", "  {} 是 {} ", group.name, group.master.name);
+    let agree = tr!(
+        m.lang,
+        "  {} agree, quorum {}",
+        "  {} 个同意，quorum {}",
+        group.agreeing,
+        group.quorum
+    );
     out.push(Line::from(vec![
         theme.span(master, Ink::Text),
         theme.span(down, ink),
-        theme.span(agree.with(m.lang, &[&group.agreeing, &group.quorum]), Ink::Text),
-        theme.span(
-            localized(", {0} voters", "，共 {0} 票").with(m.lang, &[&group.voters]),
-            Ink::Faint,
-        ),
+        theme.span(agree, Ink::Text),
+        theme.span(tr!(m.lang, ", {} voters", "，共 {} 票", group.voters), Ink::Faint),
     ]));
-    let epoch =
-        localized("  config epoch {0}", "  配置纪元 {0}").with(m.lang, &[&group.config_epoch]);
+    let epoch = tr!(m.lang, "  config epoch {}", "  配置纪元 {}", group.config_epoch);
     let state_ink = if group.in_failover { Ink::Warn } else { Ink::Faint };
     let promoted = group.promoted.as_ref().map_or(String::new(), |p| format!(" {p}"));
     out.push(Line::from(vec![
@@ -123,19 +125,26 @@ fn push_group(m: &Model, me: &String, group: &GroupView, width: u16, out: &mut V
         let (word, ink) = if replica.s_down { ("SDOWN", Ink::Warn) } else { ("ok", Ink::Good) };
         let link =
             if replica.link_up { "" } else { m.say(localized(" link down", " 链路断开")) };
-        let more = localized("offset {0} priority {1}{2}", "偏移量 {0} 优先级 {1}{2}");
+        let details = tr!(
+            m.lang,
+            "offset {} priority {}{link}",
+            "偏移量 {} 优先级 {}{link}",
+            replica.offset,
+            replica.priority
+        );
         out.push(Line::from(vec![
             theme.span(format!("  ↳ {:<7}", replica.name), Ink::Text),
             theme.span(format!("{word:<7}"), ink),
-            theme.span(more.with(m.lang, &[&replica.offset, &replica.priority, &link]), Ink::Faint),
+            theme.span(details, Ink::Faint),
         ]));
     }
     for sentinel in group.sentinels.iter().filter(|sentinel| sentinel.s_down || sentinel.agrees) {
-        let what = if sentinel.s_down {
-            localized("  {0} is down", "  {0} 已下线")
+        let name = &sentinel.name;
+        let report = if sentinel.s_down {
+            tr!(m.lang, "  {name} is down", "  {name} 已下线")
         } else {
-            localized("  {0} says the master is down", "  {0} 说主节点已下线")
+            tr!(m.lang, "  {name} says the master is down", "  {name} 说主节点已下线")
         };
-        out.push(theme.line(what.with(m.lang, &[&sentinel.name]), Ink::Warn));
+        out.push(theme.line(report, Ink::Warn));
     }
 }

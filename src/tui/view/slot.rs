@@ -4,7 +4,7 @@ use ratatui::text::{Line, Span};
 use ratatui::{Frame, layout::Rect};
 
 use super::{head, lines, padded, slots};
-use crate::base::Id;
+use crate::base::{Id, tr};
 use crate::slot::SLOTS;
 use crate::tui::words::{self, localized};
 use crate::tui::{model::Model, theme::Ink};
@@ -14,11 +14,10 @@ pub fn draw(m: &Model, frame: &mut Frame<'_>, area: Rect) {
     let mut out = Vec::new();
     let run = m.shot.slots.iter().find(|r| (r.first..=r.last).contains(&m.slot));
     let owner = run.and_then(|r| r.owner).map_or(m.say(words::NOBODY), |i| &m.shot.nodes[i].name);
-    let range = run.map_or(String::new(), |r| {
-        localized(", part of {0}-{1}", "，属于 {0}-{1}").with(m.lang, &[&r.first, &r.last])
-    });
+    let range = run
+        .map_or(String::new(), |r| tr!(m.lang, ", part of {}-{}", "，属于 {}-{}", r.first, r.last));
     out.push(Line::from(vec![
-        theme.span(localized(" Slot {0} ", " 槽 {0} ").with(m.lang, &[&m.slot]), Ink::Accent),
+        theme.span(tr!(m.lang, " Slot {} ", " 槽 {} ", m.slot), Ink::Accent),
         theme.span(format!(" {}: {owner}{range}", m.observer_text()), Ink::Strong),
         theme
             .span(m.say(localized("   s: select a slot or key", "   s：换一个槽或键")), Ink::Faint),
@@ -41,18 +40,23 @@ pub fn draw(m: &Model, frame: &mut Frame<'_>, area: Rect) {
             theme.span(format!("   {who:<9}"), Ink::Text),
             theme.span(padded(owner, 9), ink),
             theme.span(format!("{} {:<4}", m.say(words::EPOCH), belief.epoch), Ink::Faint),
-            theme.span(
-                localized("{0} keys", "{0} 个键").with(m.lang, &[&format!("{:>5}", belief.keys)]),
-                Ink::Text,
-            ),
+            theme.span(tr!(m.lang, "{:>5} keys", "{:>5} 个键", belief.keys), Ink::Text),
         ];
-        let migrating = localized("  migrating to {0}", "  正在迁往 {0}");
-        let importing = localized("  importing from {0}", "  正从 {0} 导入");
-        for (other, what) in [(belief.migrating_to, migrating), (belief.importing_from, importing)]
-        {
-            if let Some(host) = other {
-                spans.push(theme.span(what.with(m.lang, &[&m.host_name(host)]), Ink::Warn));
-            }
+        if let Some(host) = belief.migrating_to {
+            let target = m.host_name(host);
+            spans.push(
+                theme
+                    .span(tr!(m.lang, "  migrating to {target}", "  正在迁往 {target}"), Ink::Warn),
+            );
+        }
+        if let Some(host) = belief.importing_from {
+            let source = m.host_name(host);
+            spans.push(
+                theme.span(
+                    tr!(m.lang, "  importing from {source}", "  正从 {source} 导入"),
+                    Ink::Warn,
+                ),
+            );
         }
         out.push(Line::from(spans));
     }

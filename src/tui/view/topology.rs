@@ -4,7 +4,7 @@ use ratatui::text::{Line, Span, Text};
 use ratatui::{Frame, layout::Rect};
 
 use super::{head, lines};
-use crate::base::Id;
+use crate::base::{Id, tr};
 use crate::tui::words::{self, Localized, localized};
 use crate::tui::{model::Model, theme::Ink};
 use crate::world::probe::inspect::LinkView;
@@ -110,8 +110,7 @@ fn row(m: &Model, i: usize, node: &NodeView, tree: &str) -> Line<'static> {
         theme.span(format!("{glyph} {:<8}", node.name), name_ink),
     ];
     if let Some(by) = replaced_by(m, i) {
-        let text = localized("down, replaced by {0}", "已宕机，由 {0} 接替")
-            .with(m.lang, &[&m.node_name(by)]);
+        let text = tr!(m.lang, "down, replaced by {}", "已宕机，由 {} 接替", m.node_name(by));
         spans.push(theme.span(text, Ink::Faint));
         return Line::from(spans);
     }
@@ -120,26 +119,27 @@ fn row(m: &Model, i: usize, node: &NodeView, tree: &str) -> Line<'static> {
             spans.push(theme.span(m.say(localized("not running", "没有运行")), Ink::Faint));
         }
         Role::Unknown if !node.process.runs() => {
-            let slots = format!("{:>5}", slot_count(m, i));
-            let ranges = format!("{:<13}", ranges(m, i));
-            let text = localized("{0} slots {1} not running", "{0} 个槽 {1} 没有运行")
-                .with(m.lang, &[&slots, &ranges]);
+            let slots = slot_count(m, i);
+            let ranges = ranges(m, i);
+            let text = tr!(
+                m.lang,
+                "{slots:>5} slots {ranges:<13} not running",
+                "{slots:>5} 个槽 {ranges:<13} 没有运行"
+            );
             spans.push(theme.span(text, Ink::Faint));
         }
         Role::Sentinel => spans.push(theme.span(m.say(words::SENTINEL), Ink::Paused)),
         Role::Master if m.shot.slots.is_empty() => {
-            let text =
-                localized("master  offset {0}", "主节点  偏移量 {0}").with(m.lang, &[&node.offset]);
+            let text = tr!(m.lang, "master  offset {}", "主节点  偏移量 {}", node.offset);
             spans.push(theme.span(text, Ink::Text));
         }
         Role::Master => {
             let ranges = ranges(m, i);
-            let slots =
-                localized("{0} slots ", "{0} 个槽 ").with(m.lang, &[&format!("{:>5}", node.slots)]);
+            let slots = tr!(m.lang, "{:>5} slots ", "{:>5} 个槽 ", node.slots);
             spans.push(theme.span(slots, Ink::Text));
             let epoch = format!("{ranges:<13} {} {:<3}", m.say(words::EPOCH), node.epoch);
             spans.push(theme.span(epoch, Ink::Text));
-            let offset = localized(" offset {0}", " 偏移量 {0}").with(m.lang, &[&node.offset]);
+            let offset = tr!(m.lang, " offset {}", " 偏移量 {}", node.offset);
             spans.push(theme.span(offset, Ink::Faint));
         }
         _ => {
@@ -152,11 +152,10 @@ fn row(m: &Model, i: usize, node: &NodeView, tree: &str) -> Line<'static> {
                 Some(false) => (m.say(localized("link down", "链路断开")), Ink::Bad),
                 None => ("", Ink::Faint),
             };
-            let offset = localized("offset {0}", "偏移量 {0}")
-                .with(m.lang, &[&format!("{:<9}", node.offset)]);
+            let offset = tr!(m.lang, "offset {:<9}", "偏移量 {:<9}", node.offset);
             spans.push(theme.span(offset, Ink::Faint));
             let lag_ink = if node.lag.is_some_and(|l| l > 0) { Ink::Warn } else { Ink::Text };
-            let lag = localized(" lag {0} ", " 落后 {0} ").with(m.lang, &[&format!("{lag:<6}")]);
+            let lag = tr!(m.lang, " lag {lag:<6} ", " 落后 {lag:<6} ");
             spans.push(theme.span(lag, lag_ink));
             spans.push(theme.span(link, ink));
         }
@@ -273,20 +272,26 @@ fn broken_links(m: &Model) -> Vec<Line<'static>> {
     let all = &m.details.links;
     let whole = all.iter().filter(|link| link.bus >= 2).count();
     let moving = all.iter().filter(|link| link.moving[0] || link.moving[1]).count();
-    let counts = localized(
-        "{0} of {1} pairs have both connections, {2} are transferring data",
-        "{1} 对节点中有 {0} 对两条连接都在，{2} 对正在传数据",
-    );
+    let pairs = all.len();
     // Only the cluster bus has two connections for each pair.
     let mut summary = String::new();
     if m.is_cluster() {
-        summary = counts.with(m.lang, &[&whole, &all.len(), &moving]);
+        summary = tr!(
+            m.lang,
+            "{whole} of {pairs} pairs have both connections, {moving} are transferring data",
+            "{pairs} 对节点中有 {whole} 对两条连接都在，{moving} 对正在传数据"
+        );
     }
     let mut out = vec![head(m, m.say(LINKS), &summary)];
     for link in all.iter().filter(|link| link.cut[0] || link.cut[1] || link.slow.0 > 0).take(40) {
         let what = m.say(if link.cut[0] || link.cut[1] { CUT } else { SLOW });
-        let text = localized("   {0} and {1}: {2}", "   {0} 与 {1}：{2}")
-            .with(m.lang, &[&m.host_name(link.a), &m.host_name(link.b), &what]);
+        let text = tr!(
+            m.lang,
+            "   {} and {}: {what}",
+            "   {} 与 {}：{what}",
+            m.host_name(link.a),
+            m.host_name(link.b)
+        );
         out.push(m.theme.line(text, Ink::Bad));
     }
     out
