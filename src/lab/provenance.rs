@@ -169,7 +169,7 @@ impl<'a> Differences<'a> {
 
     pub fn values<T: PartialEq + Display>(&mut self, what: &str, x: T, y: T) {
         if x != y {
-            self.add(&describe_both(what, (&x, self.here), (&y, self.there)));
+            self.add(&describe_both(what, (x, self.here), (y, self.there)));
         }
     }
 
@@ -315,11 +315,10 @@ fn or_none(words: &[String]) -> String {
 /// Describes two values, each with where it comes from.
 fn describe_both(
     what: &str,
-    (x, here): (&dyn Display, &str),
-    (y, there): (&dyn Display, &str),
+    (x, here): (impl Display, &str),
+    (y, there): (impl Display, &str),
 ) -> String {
-    let text = localized("{0}: {1} {2}, {3} {4}", "{0}：{2}为 {1}，{4}为 {3}");
-    text.with(Lang::current(), &[&what, x, &here, y, &there])
+    tr!("{what}: {x} {here}, {y} {there}", "{what}：{here}为 {x}，{there}为 {y}")
 }
 
 /// Describes the lines that occur in only one of the two files, showing at most three per file.
@@ -353,7 +352,7 @@ fn describe_line_differences(
         }
         (mine, "") => tr!("{what}: {mine} only {here}", "{what}：只有{here}才有 {mine}"),
         ("", others) => tr!("{what}: {others} only {there}", "{what}：只有{there}才有 {others}"),
-        (mine, others) => describe_both(what, (&mine, here), (&others, there)),
+        (mine, others) => describe_both(what, (mine, here), (others, there)),
     })
 }
 

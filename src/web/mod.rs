@@ -31,7 +31,7 @@ use serde_json::{Value, json};
 
 use self::{branch::Branch, frame::ViewOptions};
 use crate::advice::OneByOne;
-use crate::base::{Dur, Error, Lang, SimTime, error, localized};
+use crate::base::{Dur, Error, Lang, SimTime, error, tr};
 use crate::player::adviser::{self, AdviceQuestion, Consultation};
 use crate::player::connection::PromptConnection;
 use crate::player::console::{self, Request};
@@ -447,13 +447,13 @@ pub fn source(request: &Value) -> Result<Source, String> {
 fn unknown_scenario(name: &str, request: &Value) -> String {
     let lang = request["lang"].as_str().and_then(Lang::of).unwrap_or_default();
     match scenario::library::nearest(name) {
-        Some(near) => localized(
-            "No scenario is named `{0}`. Did you mean `{1}`?",
-            "没有名为 `{0}` 的场景。你是想找 `{1}` 吗？",
-        )
-        .with(lang, &[&name, &near]),
+        Some(near) => tr!(
+            lang,
+            "No scenario is named `{name}`. Did you mean `{near}`?",
+            "没有名为 `{name}` 的场景。你是想找 `{near}` 吗？"
+        ),
         None => {
-            localized("No scenario is named `{0}`.", "没有名为 `{0}` 的场景。").with(lang, &[&name])
+            tr!(lang, "No scenario is named `{name}`.", "没有名为 `{name}` 的场景。")
         }
     }
 }

@@ -1,7 +1,7 @@
 //! The report of `slotscope ingest`.
 
 use super::{IngestArgs, output, verdict};
-use crate::base::{Dur, Error, Lang, localized, tr};
+use crate::base::{Dur, Error, Lang, tr};
 use crate::files::shell_quote;
 use crate::ingest::incident::{FailoverOption, Incident, unresolved};
 use crate::ingest::outage::{Sign, time_of_day};
@@ -147,33 +147,41 @@ fn incident_sentence(incident: &Incident) -> String {
         return tr!("{title} when the logs end.", "日志结束时，{title}。");
     }
     let recap = &incident.recap;
-    let text = match (&recap.successor, incident.length()) {
-        (None, _) if incident.is_undecided => localized(
-            "The logs do not show whether {1} was replaced.",
-            "日志中看不出 {1} 是否被接替。",
-        ),
-        (None, _) if !incident.is_master_known => {
-            localized("A master was not replaced.", "有主节点没有被接替。")
-        }
-        (None, _) => localized("{1} was not replaced.", "{1} 没有被接替。"),
-        _ if incident.option.is_some() => localized(
-            "{0} took over from {1} by CLUSTER FAILOVER {3}.",
-            "{0} 通过 CLUSTER FAILOVER {3} 接替了 {1}。",
-        ),
-        (Some(_), None) => localized("{0} replaced {1}.", "{0} 接替了 {1}。"),
-        _ if recap.milestones.is_manual => localized(
-            "{0} took over from {1} by command in {2}.",
-            "{0} 按命令接替了 {1}，用时 {2}。",
-        ),
-        _ if incident.sign == Some(Sign::LastLine) => {
-            localized("{0} replaced {1} after at most {2}.", "{0} 接替了 {1}，最多用时 {2}。")
-        }
-        _ => localized("{0} replaced {1} after {2}.", "{0} 接替了 {1}，用时 {2}。"),
+    let old = &recap.master;
+    let Some(new) = &recap.successor else {
+        return if incident.is_undecided {
+            tr!(
+                "The logs do not show whether {old} was replaced.",
+                "日志中看不出 {old} 是否被接替。"
+            )
+        } else if incident.is_master_known {
+            tr!("{old} was not replaced.", "{old} 没有被接替。")
+        } else {
+            tr!("A master was not replaced.", "有主节点没有被接替。")
+        };
     };
-    let new = recap.successor.as_deref().unwrap_or_default();
-    let length = incident.length().map(Dur::rounded).unwrap_or_default();
-    let option = incident.option.map_or("", FailoverOption::word);
-    text.with(Lang::current(), &[&new, &recap.master, &length, &option])
+    if let Some(option) = incident.option.map(FailoverOption::word) {
+        return tr!(
+            "{new} took over from {old} by CLUSTER FAILOVER {option}.",
+            "{new} 通过 CLUSTER FAILOVER {option} 接替了 {old}。"
+        );
+    }
+    let Some(length) = incident.length().map(Dur::rounded) else {
+        return tr!("{new} replaced {old}.", "{new} 接替了 {old}。");
+    };
+    if recap.milestones.is_manual {
+        tr!(
+            "{new} took over from {old} by command in {length}.",
+            "{new} 按命令接替了 {old}，用时 {length}。"
+        )
+    } else if incident.sign == Some(Sign::LastLine) {
+        tr!(
+            "{new} replaced {old} after at most {length}.",
+            "{new} 接替了 {old}，最多用时 {length}。"
+        )
+    } else {
+        tr!("{new} replaced {old} after {length}.", "{new} 接替了 {old}，用时 {length}。")
+    }
 }
 
 fn add_list(report: &mut Report, incidents: &[Incident]) {

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::mem::discriminant;
 
-use crate::base::{Dur, Id as _, Lang, Localized, localized, tr};
+use crate::base::{Dur, Id as _, Lang, localized, tr};
 use crate::explain::recap::{KeyMoment, Recap};
 use crate::explain::summary::{Summary, abbreviated_names};
 use crate::report::{Cell, Column, Table, Tone, counted};
@@ -128,18 +128,19 @@ pub(in crate::cli) fn faults(w: &World, events: &[Event]) -> Vec<KeyMoment> {
 
 fn describe_fault(w: &World, group: &[&Event]) -> String {
     let first = group[0];
-    let hosts = || host_names(w, group.iter().map(|e| e.host));
     let one_or_many = |one: &'static str, many: &'static str, zh: &'static str| {
-        localized(if group.len() == 1 { one } else { many }, zh).with(Lang::current(), &[&hosts()])
+        let hosts = host_names(w, group.iter().map(|e| e.host));
+        let verb = localized(if group.len() == 1 { one } else { many }, zh);
+        tr!("{hosts} {verb}", "{hosts} {verb}")
     };
     match first.fact {
-        Fact::Killed => one_or_many("{0} is killed", "{0} are killed", "{0} 被杀死"),
-        Fact::Crashed => one_or_many("{0} loses power", "{0} lose power", "{0} 断电"),
-        Fact::Paused => one_or_many("{0} is paused", "{0} are paused", "{0} 被暂停"),
-        Fact::Resumed => one_or_many("{0} resumes", "{0} resume", "{0} 继续运行"),
-        Fact::Started { .. } => one_or_many("{0} starts", "{0} start", "{0} 启动"),
+        Fact::Killed => one_or_many("is killed", "are killed", "被杀死"),
+        Fact::Crashed => one_or_many("loses power", "lose power", "断电"),
+        Fact::Paused => one_or_many("is paused", "are paused", "被暂停"),
+        Fact::Resumed => one_or_many("resumes", "resume", "继续运行"),
+        Fact::Started { .. } => one_or_many("starts", "start", "启动"),
         Fact::Exited { .. } if group.iter().all(|e| matches!(e.fact, Fact::Exited { code: 0 })) => {
-            one_or_many("{0} shuts down", "{0} shut down", "{0} 关闭")
+            one_or_many("shuts down", "shut down", "关闭")
         }
         Fact::LinkCut { .. } | Fact::LinkHealed { .. } => describe_links(w, group),
         _ if group.len() == 1 => sentence(w, first),
@@ -168,23 +169,22 @@ fn describe_links(w: &World, group: &[&Event]) -> String {
     let is_both_ways =
         links.len() == 2 * pairs && has_all(&senders, &receivers) && has_all(&receivers, &senders);
     let is_cut = matches!(group[0].fact, Fact::LinkCut { .. });
-    let text: Localized = if is_cut && is_one_way {
-        localized("packets from {0} to {1} are dropped", "{0} 发给 {1} 的报文开始丢失")
-    } else if is_cut && is_both_ways {
-        localized("a partition separates {0} from {1}", "网络分区把 {0} 与 {1} 隔开")
-    } else if is_cut {
-        localized("the network is cut in several places", "网络在多处被切断")
-    } else if is_one_way || is_both_ways {
-        localized("{0} can reach {1} again", "{0} 与 {1} 之间的网络恢复")
-    } else {
-        localized("several network links are restored", "多处网络恢复")
-    };
     let mut sides = [senders, receivers];
     if is_both_ways {
         sides.sort_by_key(BTreeSet::len);
     }
     let [first, second] = sides.map(|side| host_names(w, side));
-    text.with(Lang::current(), &[&first, &second])
+    if is_cut && is_one_way {
+        tr!("packets from {first} to {second} are dropped", "{first} 发给 {second} 的报文开始丢失")
+    } else if is_cut && is_both_ways {
+        tr!("a partition separates {first} from {second}", "网络分区把 {first} 与 {second} 隔开")
+    } else if is_cut {
+        tr!("the network is cut in several places", "网络在多处被切断")
+    } else if is_one_way || is_both_ways {
+        tr!("{first} can reach {second} again", "{first} 与 {second} 之间的网络恢复")
+    } else {
+        tr!("several network links are restored", "多处网络恢复")
+    }
 }
 
 /// Describes the delays that have been set so far. The trace has no events for them.
@@ -192,12 +192,16 @@ pub(in crate::cli) fn delays(w: &World) -> Vec<KeyMoment> {
     let mut moments = Vec::new();
     for (at, step) in w.step_times().filter(|(at, _)| *at <= w.now()) {
         let Action::Slow { from, extra, .. } = &step.action else { continue };
+        let hosts = abbreviated_names(from);
         let text = if *extra == Dur::ZERO {
-            localized("a delay on links of {0} ends", "{0} 的链路延迟结束")
+            tr!("a delay on links of {hosts} ends", "{hosts} 的链路延迟结束")
         } else {
-            localized("links of {0} get a delay of {1}", "{0} 的链路增加 {1} 的延迟")
+            tr!(
+                "links of {hosts} get a delay of {}",
+                "{hosts} 的链路增加 {} 的延迟",
+                extra.rounded()
+            )
         };
-        let text = text.with(Lang::current(), &[&abbreviated_names(from), &extra.rounded()]);
         moments.push(KeyMoment { at, text });
     }
     moments
@@ -225,8 +229,10 @@ fn commands(w: &World, events: &[Event]) -> Vec<KeyMoment> {
             Fact::ToolEnded { code } => {
                 tr!("redis-cli ends with exit code {code}", "redis-cli 结束，退出码 {code}")
             }
-            Fact::FileCopied { .. } => localized("the operator {0}", "运维人员 {0}")
-                .with(Lang::current(), &[&headline_in(&event.fact, &w.names, Lang::current())]),
+            Fact::FileCopied { .. } => {
+                let copies = headline_in(&event.fact, &w.names, Lang::current());
+                tr!("the operator {copies}", "运维人员 {copies}")
+            }
             _ => continue,
         };
         moments.push(KeyMoment { at: event.at, text });

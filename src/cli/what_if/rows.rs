@@ -2,7 +2,7 @@
 
 use std::fmt::{self, Display};
 
-use crate::base::{Dur, Lang, Localized, localized, tr};
+use crate::base::{Dur, Localized, localized, tr};
 use crate::report::{Cell, Column, Table, Tone, counted, grouped};
 use crate::what_if::loss::{ClassReason, Kind, Unit};
 use crate::what_if::outages::{Downtime, Outages};
@@ -116,8 +116,10 @@ impl FailureRow<'_> {
     fn effect(&self, reason: &str) -> String {
         let mut parts = Vec::from_iter(self.outage());
         if let Some(guessed) = &self.guessed {
-            let text = localized("{0}, if {1} runs there", "{0}（假如 {1} 也在那里）");
-            parts.push(text.with(Lang::current(), &[&reason, guessed]));
+            parts.push(tr!(
+                "{reason}, if {guessed} runs there",
+                "{reason}（假如 {guessed} 也在那里）"
+            ));
         } else if !reason.is_empty() {
             parts.push(reason.into());
         }

@@ -2,7 +2,7 @@
 
 use super::{FAILED_SHARE, FULL_SYNCS_BY, INCIDENTS};
 use super::{LOST_BY, MECHANISM, Unsettled, phase_of, without_number};
-use crate::base::{Lang, Localized, localized};
+use crate::base::{Localized, localized, tr};
 use crate::check::Cause;
 use crate::explain::{Mechanism, syncs::SyncCause};
 
@@ -10,8 +10,8 @@ pub(super) struct Definition {
     /// A word in capitals is a placeholder.
     pub name: &'static str,
     pub needs: Needs,
-    /// A noun phrase. `{0}` is the value of the placeholder.
-    label: Localized,
+    /// Makes a noun phrase from the value of the placeholder.
+    label: fn(&str) -> String,
     meaning: Localized,
 }
 
@@ -35,7 +35,7 @@ pub(super) const METRICS: &[Definition] = &[
     Definition {
         name: "outage",
         needs: Needs::Nothing,
-        label: localized("outage", "不可用时间"),
+        label: |_| tr!("outage", "不可用时间"),
         meaning: localized(
             "The longest unbroken time in which some slot accepted no writes, or 0. It does not \
              depend on how often clients write, or on their library.",
@@ -45,19 +45,19 @@ pub(super) const METRICS: &[Definition] = &[
     Definition {
         name: "total_downtime",
         needs: Needs::Nothing,
-        label: localized("total downtime", "不可用总时长"),
+        label: |_| tr!("total downtime", "不可用总时长"),
         meaning: localized("The sum of all outages.", "所有不可用时间之和。"),
     },
     Definition {
         name: "n_outages",
         needs: Needs::Nothing,
-        label: localized("outages", "不可用次数"),
+        label: |_| tr!("outages", "不可用次数"),
         meaning: localized("The number of outages.", "出现不可用的次数。"),
     },
     Definition {
         name: "two_masters",
         needs: Needs::Nothing,
-        label: localized("time with two masters", "双主时长"),
+        label: |_| tr!("time with two masters", "双主时长"),
         meaning: localized(
             "The total time in which two masters accepted writes to one slot, or 0.",
             "两个主节点同时接受同一个槽的写入的总时长，没有则为 0。",
@@ -66,7 +66,7 @@ pub(super) const METRICS: &[Definition] = &[
     Definition {
         name: "outage_at_least",
         needs: Needs::Nothing,
-        label: localized("lower bound of the outage", "不可用时间的下界"),
+        label: |_| tr!("lower bound of the outage", "不可用时间的下界"),
         meaning: localized(
             "A lower bound for `outage`, if the trial ended during an outage.",
             "试验结束时仍不可用，则为 `outage` 的下界。",
@@ -75,7 +75,7 @@ pub(super) const METRICS: &[Definition] = &[
     Definition {
         name: "total_downtime_at_least",
         needs: Needs::Nothing,
-        label: localized("lower bound of the total downtime", "不可用总时长的下界"),
+        label: |_| tr!("lower bound of the total downtime", "不可用总时长的下界"),
         meaning: localized(
             "A lower bound for `total_downtime`, if the trial ended during an outage.",
             "试验结束时仍不可用，则为 `total_downtime` 的下界。",
@@ -84,7 +84,7 @@ pub(super) const METRICS: &[Definition] = &[
     Definition {
         name: "two_masters_at_least",
         needs: Needs::Nothing,
-        label: localized("lower bound of the time with two masters", "双主时长的下界"),
+        label: |_| tr!("lower bound of the time with two masters", "双主时长的下界"),
         meaning: localized(
             "A lower bound for `two_masters`, if the trial ended with two masters.",
             "试验结束时仍有两个主节点，则为 `two_masters` 的下界。",
@@ -93,7 +93,7 @@ pub(super) const METRICS: &[Definition] = &[
     Definition {
         name: "first_failover",
         needs: Needs::Failovers,
-        label: localized("length of the first failover", "第一次故障转移的时长"),
+        label: |_| tr!("length of the first failover", "第一次故障转移的时长"),
         meaning: localized(
             "`slots_served` in a cluster. With sentinels, `first_write` or, without clients, \
              `new_master`.",
@@ -103,7 +103,7 @@ pub(super) const METRICS: &[Definition] = &[
     Definition {
         name: "slots_served",
         needs: Needs::Cluster,
-        label: localized("time until the new master serves", "新主节点开始服务的用时"),
+        label: |_| tr!("time until the new master serves", "新主节点开始服务的用时"),
         meaning: localized(
             "In the first failover, from the fault until the new master accepts its first write \
              or, without clients, until it is ready to.",
@@ -114,7 +114,7 @@ pub(super) const METRICS: &[Definition] = &[
     Definition {
         name: "first_write",
         needs: Needs::Sentinels,
-        label: localized("time to the first write", "第一次写入的用时"),
+        label: |_| tr!("time to the first write", "第一次写入的用时"),
         meaning: localized(
             "In the first failover, from the fault until the new master accepts its first write. \
              If no client writes to it, this is `new_master`.",
@@ -125,7 +125,7 @@ pub(super) const METRICS: &[Definition] = &[
     Definition {
         name: "new_master",
         needs: Needs::Sentinels,
-        label: localized("time to the promotion", "完成提升的用时"),
+        label: |_| tr!("time to the promotion", "完成提升的用时"),
         meaning: localized(
             "In the first failover, from the fault until the leader sees the promotion, and names \
              the new master to clients.",
@@ -135,7 +135,7 @@ pub(super) const METRICS: &[Definition] = &[
     Definition {
         name: "failover_at_least",
         needs: Needs::Failovers,
-        label: localized("lower bound of the first failover", "第一次故障转移时长的下界"),
+        label: |_| tr!("lower bound of the first failover", "第一次故障转移时长的下界"),
         meaning: localized(
             "A lower bound for `slots_served` or `new_master`, if its end was not seen.",
             "没有等到故障转移结束时，`slots_served` 或 `new_master` 的下界。",
@@ -144,7 +144,7 @@ pub(super) const METRICS: &[Definition] = &[
     Definition {
         name: "phase: PHASE",
         needs: Needs::Failovers,
-        label: localized("time in the phase \"{0}\"", "“{0}”阶段的时长"),
+        label: |phase| tr!("time in the phase \"{phase}\"", "“{phase}”阶段的时长"),
         meaning: localized(
             "The length of one phase of the first failover.",
             "第一次故障转移中某个阶段的时长。",
@@ -153,7 +153,7 @@ pub(super) const METRICS: &[Definition] = &[
     Definition {
         name: "pfail_first",
         needs: Needs::Cluster,
-        label: localized("time to the first PFAIL", "首个 PFAIL 的用时"),
+        label: |_| tr!("time to the first PFAIL", "首个 PFAIL 的用时"),
         meaning: localized(
             "From the fault until the first node suspects the master.",
             "从故障发生到第一个节点怀疑该主节点。",
@@ -162,7 +162,7 @@ pub(super) const METRICS: &[Definition] = &[
     Definition {
         name: "pfail_last",
         needs: Needs::Cluster,
-        label: localized("time to the last PFAIL", "最后一个 PFAIL 的用时"),
+        label: |_| tr!("time to the last PFAIL", "最后一个 PFAIL 的用时"),
         meaning: localized(
             "From the fault until the last node that suspects the master does so.",
             "从故障发生到最后一个节点怀疑该主节点。",
@@ -171,7 +171,7 @@ pub(super) const METRICS: &[Definition] = &[
     Definition {
         name: "fail_first",
         needs: Needs::Cluster,
-        label: localized("time to the first FAIL", "首个 FAIL 的用时"),
+        label: |_| tr!("time to the first FAIL", "首个 FAIL 的用时"),
         meaning: localized(
             "From the fault until the first node marks the master as FAIL.",
             "从故障发生到第一个节点把该主节点标记为 FAIL。",
@@ -180,7 +180,7 @@ pub(super) const METRICS: &[Definition] = &[
     Definition {
         name: "fail_last",
         needs: Needs::Cluster,
-        label: localized("time to the last FAIL", "最后一个 FAIL 的用时"),
+        label: |_| tr!("time to the last FAIL", "最后一个 FAIL 的用时"),
         meaning: localized(
             "From the fault until the last node marks the master as FAIL.",
             "从故障发生到最后一个节点把该主节点标记为 FAIL。",
@@ -189,7 +189,7 @@ pub(super) const METRICS: &[Definition] = &[
     Definition {
         name: "scheduled",
         needs: Needs::Cluster,
-        label: localized("time until the election is scheduled", "排定选举的用时"),
+        label: |_| tr!("time until the election is scheduled", "排定选举的用时"),
         meaning: localized(
             "From the fault until the winner schedules the election that it wins.",
             "从故障发生到当选者排定它获胜的那次选举。",
@@ -198,7 +198,7 @@ pub(super) const METRICS: &[Definition] = &[
     Definition {
         name: "announced_delay",
         needs: Needs::Cluster,
-        label: localized("announced election delay", "宣布的选举延迟"),
+        label: |_| tr!("announced election delay", "宣布的选举延迟"),
         meaning: localized(
             "The delay that the winner chose for its election.",
             "当选者为自己的选举选定的延迟。",
@@ -207,7 +207,7 @@ pub(super) const METRICS: &[Definition] = &[
     Definition {
         name: "election_start",
         needs: Needs::Cluster,
-        label: localized("time to the election", "发起选举的用时"),
+        label: |_| tr!("time to the election", "发起选举的用时"),
         meaning: localized(
             "From the fault until the winner asks for votes.",
             "从故障发生到当选者请求投票。",
@@ -216,7 +216,7 @@ pub(super) const METRICS: &[Definition] = &[
     Definition {
         name: "vote_first",
         needs: Needs::Cluster,
-        label: localized("time to the first vote", "第一票的用时"),
+        label: |_| tr!("time to the first vote", "第一票的用时"),
         meaning: localized(
             "From the fault until the first vote for the winner.",
             "从故障发生到投给当选者的第一票。",
@@ -225,7 +225,7 @@ pub(super) const METRICS: &[Definition] = &[
     Definition {
         name: "won",
         needs: Needs::Cluster,
-        label: localized("time until the election is won", "当选的用时"),
+        label: |_| tr!("time until the election is won", "当选的用时"),
         meaning: localized(
             "From the fault until a replica wins the election.",
             "从故障发生到一个从节点当选。",
@@ -234,7 +234,7 @@ pub(super) const METRICS: &[Definition] = &[
     Definition {
         name: "views_converged",
         needs: Needs::Cluster,
-        label: localized("time until all nodes agree", "全体节点达成一致的用时"),
+        label: |_| tr!("time until all nodes agree", "全体节点达成一致的用时"),
         meaning: localized(
             "From the fault until all running nodes know the new master.",
             "从故障发生到所有运行中的节点都知道新的主节点。",
@@ -243,7 +243,7 @@ pub(super) const METRICS: &[Definition] = &[
     Definition {
         name: "state_ok_last",
         needs: Needs::Cluster,
-        label: localized("time until all nodes are ok", "全体节点恢复正常的用时"),
+        label: |_| tr!("time until all nodes are ok", "全体节点恢复正常的用时"),
         meaning: localized(
             "From the fault until `cluster_state` is `ok` on the last running node.",
             "\
@@ -253,7 +253,7 @@ pub(super) const METRICS: &[Definition] = &[
     Definition {
         name: "#N METRIC",
         needs: Needs::Cluster,
-        label: localized("{0} in failover {1}", "第 {1} 次故障转移中{0}"),
+        label: label_in_later_failover,
         meaning: localized(
             "The same times for later failovers, such as `#2 won`.",
             "之后各次故障转移的同类时间，例如 `#2 won`。",
@@ -262,7 +262,7 @@ pub(super) const METRICS: &[Definition] = &[
     Definition {
         name: "longest_gap",
         needs: Needs::Clients,
-        label: localized("longest gap", "最长中断"),
+        label: |_| tr!("longest gap", "最长中断"),
         meaning: localized(
             "The longest time for which any client had no successful write. An `app` counts \
              each shard separately.",
@@ -272,7 +272,7 @@ pub(super) const METRICS: &[Definition] = &[
     Definition {
         name: "longest_gap: CLIENT",
         needs: Needs::Clients,
-        label: localized("longest gap of {0}", "{0} 的最长中断"),
+        label: |client| tr!("longest gap of {client}", "{client} 的最长中断"),
         meaning: localized(
             "The longest gap of one client. Clients with a `count` are measured together.",
             "单个客户端没有成功写入的最长时间。用 `count` 生成的客户端合并计算。",
@@ -281,7 +281,9 @@ pub(super) const METRICS: &[Definition] = &[
     Definition {
         name: "longest_gap_at_least: CLIENT",
         needs: Needs::Clients,
-        label: localized("lower bound of the longest gap of {0}", "{0} 的最长中断的下界"),
+        label: |client| {
+            tr!("lower bound of the longest gap of {client}", "{client} 的最长中断的下界")
+        },
         meaning: localized(
             "A lower bound, if the gap was not over or the trial had not recovered.",
             "间隔尚未结束或试验未恢复时，最长中断的下界。",
@@ -290,7 +292,7 @@ pub(super) const METRICS: &[Definition] = &[
     Definition {
         name: "n_writes_lost",
         needs: Needs::Clients,
-        label: localized("lost writes", "丢失的写入数"),
+        label: |_| tr!("lost writes", "丢失的写入数"),
         meaning: localized(
             "Writes that were acknowledged and are gone.",
             "已经确认、后来却丢失的写入。",
@@ -299,19 +301,19 @@ pub(super) const METRICS: &[Definition] = &[
     Definition {
         name: "lost_writes: CLIENT",
         needs: Needs::Clients,
-        label: localized("lost writes of {0}", "{0} 丢失的写入数"),
+        label: |client| tr!("lost writes of {client}", "{client} 丢失的写入数"),
         meaning: localized("The lost writes of one client.", "单个客户端丢失的写入。"),
     },
     Definition {
         name: "n_writes_lost: CAUSE",
         needs: Needs::Clients,
-        label: localized("lost writes ({0})", "丢失的写入数（{0}）"),
+        label: |cause| tr!("lost writes ({cause})", "丢失的写入数（{cause}）"),
         meaning: localized("The writes that were lost for one reason.", "因某个原因丢失的写入。"),
     },
     Definition {
         name: "n_failovers",
         needs: Needs::Nothing,
-        label: localized("failovers", "故障转移次数"),
+        label: |_| tr!("failovers", "故障转移次数"),
         meaning: localized(
             "Failovers that ended with a new master, also those by command.",
             "产生了新主节点的故障转移，包括由命令完成的。",
@@ -320,7 +322,7 @@ pub(super) const METRICS: &[Definition] = &[
     Definition {
         name: "n_elections_without_winner",
         needs: Needs::Nothing,
-        label: localized("failed failovers", "失败的故障转移次数"),
+        label: |_| tr!("failed failovers", "失败的故障转移次数"),
         meaning: localized(
             "Failovers, or attempts of sentinels, that did not end with a new master.",
             "没有产生新主节点的故障转移，或哨兵失败的尝试。",
@@ -329,7 +331,7 @@ pub(super) const METRICS: &[Definition] = &[
     Definition {
         name: "n_writes_sent",
         needs: Needs::Clients,
-        label: localized("sent writes", "发出的写入数"),
+        label: |_| tr!("sent writes", "发出的写入数"),
         meaning: localized(
             "Writes that clients issued, not counting retries.",
             "客户端发出的写入，不含重试。",
@@ -338,7 +340,7 @@ pub(super) const METRICS: &[Definition] = &[
     Definition {
         name: "n_writes_acked",
         needs: Needs::Clients,
-        label: localized("acknowledged writes", "已确认的写入数"),
+        label: |_| tr!("acknowledged writes", "已确认的写入数"),
         meaning: localized(
             "Writes that were acknowledged, also by WAIT if the client uses it.",
             "得到确认的写入；使用 WAIT 时，还须得到 WAIT 的确认。",
@@ -347,7 +349,7 @@ pub(super) const METRICS: &[Definition] = &[
     Definition {
         name: "n_writes_kept",
         needs: Needs::Clients,
-        label: localized("surviving writes", "保留的写入数"),
+        label: |_| tr!("surviving writes", "保留的写入数"),
         meaning: localized(
             "Acknowledged writes that the present master has.",
             "已经确认、并且当前主节点上仍有的写入。",
@@ -356,7 +358,7 @@ pub(super) const METRICS: &[Definition] = &[
     Definition {
         name: "n_writes_refused",
         needs: Needs::Clients,
-        label: localized("refused writes", "被拒绝的写入数"),
+        label: |_| tr!("refused writes", "被拒绝的写入数"),
         meaning: localized(
             "Writes that got an error or found no server, so were certainly not executed. \
              Commands that a client dropped at its `in-flight` limit are not counted.",
@@ -367,7 +369,7 @@ pub(super) const METRICS: &[Definition] = &[
     Definition {
         name: "n_writes_unknown",
         needs: Needs::Clients,
-        label: localized("unanswered writes", "结果不明的写入数"),
+        label: |_| tr!("unanswered writes", "结果不明的写入数"),
         meaning: localized(
             "Writes without a confirmation, which may have been executed.",
             "没有得到确认、但可能已经执行的写入。",
@@ -376,7 +378,7 @@ pub(super) const METRICS: &[Definition] = &[
     Definition {
         name: "n_stale_reads",
         needs: Needs::Clients,
-        label: localized("stale reads", "读到旧值的次数"),
+        label: |_| tr!("stale reads", "读到旧值的次数"),
         meaning: localized(
             "Reads that missed a write that was acknowledged before them.",
             "没有读到此前已确认写入的读取。",
@@ -385,7 +387,7 @@ pub(super) const METRICS: &[Definition] = &[
     Definition {
         name: "share_failed",
         needs: Needs::Apps,
-        label: localized("share of failed requests", "失败请求的比例"),
+        label: |_| tr!("share of failed requests", "失败请求的比例"),
         meaning: localized(
             "The share of reads and writes that were refused, timed out or were dropped, from 0 \
              to 1.",
@@ -395,7 +397,7 @@ pub(super) const METRICS: &[Definition] = &[
     Definition {
         name: "latency_median",
         needs: Needs::Apps,
-        label: localized("median latency", "延迟的中位数"),
+        label: |_| tr!("median latency", "延迟的中位数"),
         meaning: localized(
             "The median time of the requests that succeeded, with their retries and WAIT. \
              Commands take no processor time, so only the network and waits count.",
@@ -406,19 +408,19 @@ pub(super) const METRICS: &[Definition] = &[
     Definition {
         name: "latency_p99",
         needs: Needs::Apps,
-        label: localized("p99 latency", "p99 延迟"),
+        label: |_| tr!("p99 latency", "p99 延迟"),
         meaning: localized("The 99th percentile of the same times.", "上述时间的第 99 百分位。"),
     },
     Definition {
         name: "latency_max",
         needs: Needs::Apps,
-        label: localized("maximum latency", "最大延迟"),
+        label: |_| tr!("maximum latency", "最大延迟"),
         meaning: localized("The longest of the same times.", "上述时间中最长的一个。"),
     },
     Definition {
         name: "stale_age",
         needs: Needs::Apps,
-        label: localized("age of the stalest read", "最旧一次读取的过时时长"),
+        label: |_| tr!("age of the stalest read", "最旧一次读取的过时时长"),
         meaning: localized(
             "The longest time for which the value of a read had been outdated, or 0.",
             "读到的值已经过时的最长时间，没有则为 0。",
@@ -427,7 +429,7 @@ pub(super) const METRICS: &[Definition] = &[
     Definition {
         name: "lag",
         needs: Needs::Apps,
-        label: localized("peak replication lag", "复制延迟的峰值"),
+        label: |_| tr!("peak replication lag", "复制延迟的峰值"),
         meaning: localized(
             "The greatest age of a write that a replica lacked, read every 100 ms. Not with \
              real servers.",
@@ -438,7 +440,7 @@ pub(super) const METRICS: &[Definition] = &[
     Definition {
         name: "bytes_lag",
         needs: Needs::Apps,
-        label: localized("peak lag in bytes", "复制延迟字节数的峰值"),
+        label: |_| tr!("peak lag in bytes", "复制延迟字节数的峰值"),
         meaning: localized(
             "The greatest difference between the offsets of a master and its replica. Not with \
              real servers.",
@@ -448,7 +450,7 @@ pub(super) const METRICS: &[Definition] = &[
     Definition {
         name: "bytes_output_buffer",
         needs: Needs::Apps,
-        label: localized("peak output buffer", "输出缓冲区的峰值"),
+        label: |_| tr!("peak output buffer", "输出缓冲区的峰值"),
         meaning: localized(
             "The most that a master held back for one replica. Not with real servers.",
             "主节点为一个从节点积压的最大字节数。真实服务器没有这项指标。",
@@ -457,7 +459,7 @@ pub(super) const METRICS: &[Definition] = &[
     Definition {
         name: "time_to_sync",
         needs: Needs::Nothing,
-        label: localized("time until a replica is in sync", "从节点恢复同步的用时"),
+        label: |_| tr!("time until a replica is in sync", "从节点恢复同步的用时"),
         meaning: localized(
             "The longest time from the start of a replica, or from when it noticed the loss of \
              its link, until its synchronisation was done, or 0.",
@@ -467,10 +469,9 @@ pub(super) const METRICS: &[Definition] = &[
     Definition {
         name: "time_to_sync_at_least",
         needs: Needs::Nothing,
-        label: localized(
-            "lower bound of the time until a replica is in sync",
-            "从节点恢复同步用时的下界",
-        ),
+        label: |_| {
+            tr!("lower bound of the time until a replica is in sync", "从节点恢复同步用时的下界")
+        },
         meaning: localized(
             "A lower bound for `time_to_sync`, if a replica was out of sync at the end.",
             "试验结束时仍有从节点未同步，则为 `time_to_sync` 的下界。",
@@ -479,13 +480,13 @@ pub(super) const METRICS: &[Definition] = &[
     Definition {
         name: "n_full_syncs",
         needs: Needs::Nothing,
-        label: localized("full synchronisations", "全量同步次数"),
+        label: |_| tr!("full synchronisations", "全量同步次数"),
         meaning: localized("Full synchronisations that began.", "发起的全量同步。"),
     },
     Definition {
         name: "n_full_syncs: CAUSE",
         needs: Needs::Nothing,
-        label: localized("full synchronisations ({0})", "全量同步次数（{0}）"),
+        label: |cause| tr!("full synchronisations ({cause})", "全量同步次数（{cause}）"),
         meaning: localized(
             "Those with one cause: `no history`, `other history` or `backlog`, or what ended \
              the one before: `output buffer`, `timeout` or `interrupted`.",
@@ -495,7 +496,7 @@ pub(super) const METRICS: &[Definition] = &[
     Definition {
         name: "n_partial_syncs",
         needs: Needs::Nothing,
-        label: localized("partial synchronisations", "部分同步次数"),
+        label: |_| tr!("partial synchronisations", "部分同步次数"),
         meaning: localized(
             "Synchronisations that continued from the backlog.",
             "从积压缓冲区接续的同步。",
@@ -504,7 +505,7 @@ pub(super) const METRICS: &[Definition] = &[
     Definition {
         name: "n_buffer_overflows",
         needs: Needs::Nothing,
-        label: localized("overflows of output buffers", "输出缓冲区溢出次数"),
+        label: |_| tr!("overflows of output buffers", "输出缓冲区溢出次数"),
         meaning: localized(
             "How often `client-output-buffer-limit` disconnected a replica.",
             "从节点因 `client-output-buffer-limit` 被断开的次数。",
@@ -513,7 +514,7 @@ pub(super) const METRICS: &[Definition] = &[
     Definition {
         name: "reshard_time",
         needs: Needs::Cluster,
-        label: localized("length of the reshard", "迁移槽的用时"),
+        label: |_| tr!("length of the reshard", "迁移槽的用时"),
         meaning: localized(
             "The longest run of `redis-cli --cluster` with reshard, rebalance or fix.",
             "`redis-cli --cluster` 的 reshard、rebalance 或 fix 中最长一次的用时。",
@@ -522,7 +523,7 @@ pub(super) const METRICS: &[Definition] = &[
     Definition {
         name: "reshard_time_at_least",
         needs: Needs::Cluster,
-        label: localized("lower bound of the length of the reshard", "迁移槽用时的下界"),
+        label: |_| tr!("lower bound of the length of the reshard", "迁移槽用时的下界"),
         meaning: localized(
             "A lower bound for `reshard_time`, if redis-cli was not done at the end.",
             "试验结束时 redis-cli 仍未完成，则为 `reshard_time` 的下界。",
@@ -531,10 +532,12 @@ pub(super) const METRICS: &[Definition] = &[
     Definition {
         name: "n_incidents: PERCENT",
         needs: Needs::Report,
-        label: localized(
-            "such incidents that fit into {0} a month",
-            "{0} 的可用性每月容许的此类事故次数",
-        ),
+        label: |percent| {
+            tr!(
+                "such incidents that fit into {percent} a month",
+                "{percent} 的可用性每月容许的此类事故次数"
+            )
+        },
         meaning: localized(
             "How often `total_downtime` fits into what this availability allows in 30 days. \
              `--metric 99.95%` is short for it.",
@@ -545,7 +548,7 @@ pub(super) const METRICS: &[Definition] = &[
     Definition {
         name: "bytes_bus_per_s",
         needs: Needs::Nothing,
-        label: localized("bus bytes per second", "每秒总线字节数"),
+        label: |_| tr!("bus bytes per second", "每秒总线字节数"),
         meaning: localized(
             "Bytes that all nodes sent on the cluster bus, per simulated second.",
             "所有节点每个模拟秒在集群总线上发送的字节。",
@@ -554,7 +557,7 @@ pub(super) const METRICS: &[Definition] = &[
     Definition {
         name: "bus_messages_per_s",
         needs: Needs::Nothing,
-        label: localized("bus messages per second", "每秒总线消息数"),
+        label: |_| tr!("bus messages per second", "每秒总线消息数"),
         meaning: localized(
             "Messages that all nodes sent on the cluster bus, per simulated second.",
             "所有节点每个模拟秒在集群总线上发送的消息。",
@@ -563,13 +566,13 @@ pub(super) const METRICS: &[Definition] = &[
     Definition {
         name: "n_events",
         needs: Needs::Nothing,
-        label: localized("simulated events", "模拟的事件数"),
+        label: |_| tr!("simulated events", "模拟的事件数"),
         meaning: localized("Events that the simulator dispatched.", "模拟器处理的事件。"),
     },
     Definition {
         name: "recovered",
         needs: Needs::Nothing,
-        label: localized("trials that recovered", "已恢复的试验"),
+        label: |_| tr!("trials that recovered", "已恢复的试验"),
         meaning: localized(
             "1 if the deployment had recovered when the trial ended, otherwise 0.",
             "试验结束时，部署已经恢复。",
@@ -578,7 +581,7 @@ pub(super) const METRICS: &[Definition] = &[
     Definition {
         name: "unsettled: WHAT",
         needs: Needs::Nothing,
-        label: localized("trials in which, at the end, {0}", "结束时{0}的试验"),
+        label: |what| tr!("trials in which, at the end, {what}", "结束时{what}的试验"),
         meaning: localized(
             "1 if writes were served at the end, but the trial had not recovered because of \
              `work`, `two masters`, `servers` or `clients`.",
@@ -588,7 +591,7 @@ pub(super) const METRICS: &[Definition] = &[
     Definition {
         name: "stuck: CLIENT",
         needs: Needs::Clients,
-        label: localized("trials in which {0} was stuck", "{0} 卡住的试验"),
+        label: |client| tr!("trials in which {client} was stuck", "{client} 卡住的试验"),
         meaning: localized(
             "1 if the client tried in vain to write for much longer than the servers were down.",
             "客户端写不进去的时间远长于服务器不可用的时间。",
@@ -597,7 +600,7 @@ pub(super) const METRICS: &[Definition] = &[
     Definition {
         name: "failed",
         needs: Needs::Report,
-        label: localized("failed trials", "未通过的试验"),
+        label: |_| tr!("failed trials", "未通过的试验"),
         meaning: localized(
             "Whether the trial missed an expectation or violated an invariant.",
             "试验未满足预期，或违反了不变量。",
@@ -606,7 +609,7 @@ pub(super) const METRICS: &[Definition] = &[
     Definition {
         name: "mechanism: MECHANISM",
         needs: Needs::Cluster,
-        label: localized("trials with \"{0}\"", "出现“{0}”的试验"),
+        label: |mechanism| tr!("trials with \"{mechanism}\"", "出现“{mechanism}”的试验"),
         meaning: localized(
             "1 if this mechanism, such as `split vote`, played a part in a failover.",
             "某次故障转移中出现了这种现象。",
@@ -615,7 +618,7 @@ pub(super) const METRICS: &[Definition] = &[
     Definition {
         name: "held: EXPECTATION",
         needs: Needs::Nothing,
-        label: localized("trials that met \"{0}\"", "满足“{0}”的试验"),
+        label: |expectation| tr!("trials that met \"{expectation}\"", "满足“{expectation}”的试验"),
         meaning: localized(
             "1 if the expectation was met every time, otherwise 0.",
             "每次检查都满足这条预期。",
@@ -624,7 +627,7 @@ pub(super) const METRICS: &[Definition] = &[
     Definition {
         name: "violated: INVARIANT",
         needs: Needs::Nothing,
-        label: localized("trials that violated {0}", "违反 {0} 的试验"),
+        label: |invariant| tr!("trials that violated {invariant}", "违反 {invariant} 的试验"),
         meaning: localized(
             "1 if an invariant was violated that is not in `breaks`.",
             "违反了一条不在 `breaks` 中的不变量。",
@@ -633,7 +636,9 @@ pub(super) const METRICS: &[Definition] = &[
     Definition {
         name: "not violated: INVARIANT",
         needs: Needs::Nothing,
-        label: localized("trials that did not violate {0}", "没有违反 {0} 的试验"),
+        label: |invariant| {
+            tr!("trials that did not violate {invariant}", "没有违反 {invariant} 的试验")
+        },
         meaning: localized(
             "1 if an invariant in `breaks` held.",
             "`breaks` 中的不变量并未被违反。",
@@ -680,17 +685,25 @@ pub(crate) fn position(metric: &str) -> impl Ord + use<> {
 /// Returns a noun phrase for a metric, such as `lost writes of app`. A metric of a recording has
 /// only its name.
 pub(crate) fn label(metric: &str) -> String {
-    let lang = Lang::current();
-    let Some(known) = find(metric) else { return metric.into() };
-    if let Some((number, time)) = metric.strip_prefix('#').and_then(|rest| rest.split_once(' ')) {
-        let time = find(time).map_or(time, |known| known.label.get(lang));
-        return known.label.with(lang, &[&time, &number]);
+    match find(metric) {
+        Some(known) => (known.label)(&placeholder(metric)),
+        None => metric.into(),
     }
-    known.label.with(lang, &[&placeholder(metric)])
 }
 
-/// Returns what follows the colon of a metric's name, in the current language.
+/// Returns the label of a metric such as `#2 won`.
+fn label_in_later_failover(metric: &str) -> String {
+    let (number, time) = metric.trim_start_matches('#').split_once(' ').unwrap_or_default();
+    let time = label(time);
+    tr!("{time} in failover {number}", "第 {number} 次故障转移中{time}")
+}
+
+/// Returns what follows the colon of a metric's name, in the current language. For a later
+/// failover, it is the whole name.
 fn placeholder(metric: &str) -> String {
+    if without_number(metric) != metric {
+        return metric.into();
+    }
     if let Some(phase) = phase_of(metric) {
         return phase.name().to_string();
     }

@@ -7,7 +7,7 @@
 use super::study::{MetricAtPoint, Study, scale};
 use super::topics::{describe_tail, describe_threshold, main_topic, topics};
 use super::{Scale, verdict::trials};
-use crate::base::{Lang, Localized, localized, tr};
+use crate::base::{localized, tr};
 use crate::lab::bounds::Value;
 use crate::lab::metric::{
     BUS_BYTES, DOWNTIME, INCIDENTS, OUTAGES, STUCK, TWO_MASTERS, allowed_downtime,
@@ -248,24 +248,18 @@ fn describe_zero(metric: &str, measured: &[MetricAtPoint]) -> Option<String> {
     })
 }
 
-/// Fills in a sentence. Unlike `tr!`, this puts no spaces around Chinese parts.
-fn fill_in(text: Localized, parts: &[&String]) -> String {
-    let parts: Vec<&dyn std::fmt::Display> = parts.iter().map(|part| *part as _).collect();
-    text.with(Lang::current(), &parts)
-}
-
 /// Names the typical value of a metric: `median outage`.
 fn quantity(study: &Study<'_>, metric: &str) -> String {
-    let text = match EndDependence::of(metric) {
-        EndDependence::Time => localized("median {0}", "{0}的中位数"),
+    let label = study.label(metric);
+    match EndDependence::of(metric) {
+        EndDependence::Time => tr!("median {label}", "{label}的中位数"),
         EndDependence::Total if scale(metric) != Scale::Number => {
-            localized("median {0}", "{0}的中位数")
+            tr!("median {label}", "{label}的中位数")
         }
-        EndDependence::Total => localized("median number of {0}", "{0}的中位数"),
-        EndDependence::Count => localized("mean number of {0}", "平均 {0}"),
-        EndDependence::Flag => localized("share of {0}", "{0}所占的比例"),
-    };
-    fill_in(text, &[&study.label(metric)])
+        EndDependence::Total => tr!("median number of {label}", "{label}的中位数"),
+        EndDependence::Count => tr!("mean number of {label}", "平均 {label}"),
+        EndDependence::Flag => tr!("share of {label}", "{label}所占的比例"),
+    }
 }
 
 /// Describes a metric in an experiment without sweeps.
@@ -294,19 +288,23 @@ fn describe_single(study: &Study<'_>, metric: &str, typical: Value) -> String {
              每次的中位数为 {each}。"
         );
     }
-    let text = match scale {
-        Scale::Time if metric.starts_with(GAP) => {
-            localized("The {0} is {1}, and the maximum is {2}.", "{0}是 {1}，最长 {2}。")
-        }
-        Scale::Time => {
-            localized("The {0} is {1}, and the longest is {2}.", "{0}是 {1}，最长 {2}。")
-        }
-        Scale::Number | Scale::FineShare | Scale::Size => {
-            localized("The {0} is {1}, and the highest is {2}.", "{0}是 {1}，最高 {2}。")
-        }
-        Scale::Share => localized("The {0} is {1}.", "{0}是 {1}。"),
+    let quantity = quantity(study, metric);
+    let typical = scale.value(typical);
+    let sentence = match scale {
+        Scale::Time if metric.starts_with(GAP) => tr!(
+            "The {quantity} is {typical}, and the maximum is {highest}.",
+            "{quantity}是 {typical}，最长 {highest}。"
+        ),
+        Scale::Time => tr!(
+            "The {quantity} is {typical}, and the longest is {highest}.",
+            "{quantity}是 {typical}，最长 {highest}。"
+        ),
+        Scale::Number | Scale::FineShare | Scale::Size => tr!(
+            "The {quantity} is {typical}, and the highest is {highest}.",
+            "{quantity}是 {typical}，最高 {highest}。"
+        ),
+        Scale::Share => tr!("The {quantity} is {typical}.", "{quantity}是 {typical}。"),
     };
-    let sentence = fill_in(text, &[&quantity(study, metric), &scale.value(typical), &highest]);
     if metric == OUTAGE && study.count(0, OUTAGES) < count {
         let some = grouped(study.count(0, OUTAGES));
         return tr!(
@@ -382,29 +380,30 @@ impl MetricComparison<'_> {
         let is_time = scale(self.metric) == Scale::Time && self.low.value.exact().is_some();
         // The variant that comes first is the one that the other is compared with.
         let is_rise = self.low.point < self.high.point;
-        let text = match (is_time, is_rise) {
-            _ if self.measured.len() > 2 && self.is_exact() => localized(
-                "The {0} ranges from {2} ({1}) to {4} ({3}).",
-                "{0}最低为 {2}（{1}），最高为 {4}（{3}）。",
+        let quantity = quantity(self.study, self.metric);
+        match (is_time, is_rise) {
+            _ if self.measured.len() > 2 && self.is_exact() => tr!(
+                "The {quantity} ranges from {low} ({better}) to {high} ({worse}).",
+                "{quantity}最低为 {low}（{better}），最高为 {high}（{worse}）。"
             ),
-            (true, true) => localized(
-                "The {0} is {5} longer with {3} ({4}) than with {1} ({2}).",
-                "{0}：{3} 为 {4}，比 {1} 的 {2} 长 {5}。",
+            (true, true) => tr!(
+                "The {quantity} is {gain} longer with {worse} ({high}) than with {better} ({low}).",
+                "{quantity}：{worse} 为 {high}，比 {better} 的 {low} 长 {gain}。"
             ),
-            (true, false) => localized(
-                "The {0} is {5} shorter with {1} ({2}) than with {3} ({4}).",
-                "{0}：{1} 为 {2}，比 {3} 的 {4} 短 {5}。",
+            (true, false) => tr!(
+                "The {quantity} is {gain} shorter with {better} ({low}) than with {worse} \
+                 ({high}).",
+                "{quantity}：{better} 为 {low}，比 {worse} 的 {high} 短 {gain}。"
             ),
-            (false, true) => localized(
-                "The {0} is higher with {3} ({4}) than with {1} ({2}).",
-                "{0}：{3} 为 {4}，高于 {1} 的 {2}。",
+            (false, true) => tr!(
+                "The {quantity} is higher with {worse} ({high}) than with {better} ({low}).",
+                "{quantity}：{worse} 为 {high}，高于 {better} 的 {low}。"
             ),
-            (false, false) => localized(
-                "The {0} is lower with {1} ({2}) than with {3} ({4}).",
-                "{0}：{1} 为 {2}，低于 {3} 的 {4}。",
+            (false, false) => tr!(
+                "The {quantity} is lower with {better} ({low}) than with {worse} ({high}).",
+                "{quantity}：{better} 为 {low}，低于 {worse} 的 {high}。"
             ),
-        };
-        fill_in(text, &[&quantity(self.study, self.metric), &better, &low, &worse, &high, &gain])
+        }
     }
 
     /// Describes a metric that only grows or only falls along the one numeric sweep.
@@ -421,26 +420,27 @@ impl MetricComparison<'_> {
         if along.iter().any(is_hidden) || !self.is_exact() && self.high.value.exact().is_some() {
             return None;
         }
-        let steps = || along.windows(2).map(|pair| pair[1].value.low() - pair[0].value.low());
-        let text = if steps().all(|step| step >= 0.0) {
-            localized(
-                "The {0} grows with {1}, from {2} at {3} to {4} at {5}.",
-                "{1} 从 {3} 增至 {5}，{0}从 {2} 升到 {4}。",
-            )
-        } else if steps().all(|step| step <= 0.0) {
-            localized(
-                "The {0} falls as {1} grows, from {2} at {3} to {4} at {5}.",
-                "{1} 从 {3} 增至 {5}，{0}从 {2} 降到 {4}。",
-            )
-        } else {
-            return None;
-        };
-        let from = along.first()?;
-        let to = along.last()?;
-        let first = self.study.values_label(from.point);
-        let last = self.study.values_label(to.point);
+        let start = along.first()?;
+        let end = along.last()?;
+        let first = self.study.values_label(start.point);
+        let last = self.study.values_label(end.point);
+        let from = self.value(start);
+        let to = self.value(end);
         let quantity = quantity(self.study, self.metric);
-        Some(fill_in(text, &[&quantity, key, &self.value(from), &first, &self.value(to), &last]))
+        let steps = || along.windows(2).map(|pair| pair[1].value.low() - pair[0].value.low());
+        if steps().all(|step| step >= 0.0) {
+            Some(tr!(
+                "The {quantity} grows with {key}, from {from} at {first} to {to} at {last}.",
+                "{key} 从 {first} 增至 {last}，{quantity}从 {from} 升到 {to}。"
+            ))
+        } else if steps().all(|step| step <= 0.0) {
+            Some(tr!(
+                "The {quantity} falls as {key} grows, from {from} at {first} to {to} at {last}.",
+                "{key} 从 {first} 增至 {last}，{quantity}从 {from} 降到 {to}。"
+            ))
+        } else {
+            None
+        }
     }
 
     fn no_difference(&self) -> String {
@@ -449,31 +449,32 @@ impl MetricComparison<'_> {
         let pairs = self.study.differences(self.high.point, self.low.point, self.metric).len();
         // Even if every seed agreed, the p-value would be this.
         let least_p = 2.0 * libm::pow(0.5, pairs as f64);
-        let text = if self.measured.len() == 1 {
-            localized(
-                "The {0} is {1} with {3}, the only variant that has it.",
-                "只有 {3} 测到了{0}：{1}。",
+        let quantity = quantity(self.study, self.metric);
+        if self.measured.len() == 1 {
+            let [name, _] = self.names();
+            tr!(
+                "The {quantity} is {low} with {name}, the only variant that has it.",
+                "只有 {name} 测到了{quantity}：{low}。"
             )
         } else if !self.is_exact() {
-            localized(
-                "The {0} ({1} to {2}) cannot be ranked, because some values are only lower bounds.",
-                "{0}为 {1} 到 {2}，其中有的只是下界，无法判断高低。",
+            tr!(
+                "The {quantity} ({low} to {high}) cannot be ranked, because some values are \
+                 only lower bounds.",
+                "{quantity}为 {low} 到 {high}，其中有的只是下界，无法判断高低。"
             )
         } else if low == high {
-            localized("The {0} is {1} in each case.", "{0}都是 {1}。")
+            tr!("The {quantity} is {low} in each case.", "{quantity}都是 {low}。")
         } else if least_p >= self.threshold() {
-            localized(
-                "The {0} is between {1} and {2}. The trials are too few to tell whether that is \
-                 chance.",
-                "{0}在 {1} 到 {2} 之间。试验次数太少，无法判断差异是否出于偶然。",
+            tr!(
+                "The {quantity} is between {low} and {high}. The trials are too few to tell \
+                 whether that is chance.",
+                "{quantity}在 {low} 到 {high} 之间。试验次数太少，无法判断差异是否出于偶然。"
             )
         } else {
-            localized(
-                "The {0} is between {1} and {2}, with no significant difference.",
-                "{0}在 {1} 到 {2} 之间，差异不显著。",
+            tr!(
+                "The {quantity} is between {low} and {high}, with no significant difference.",
+                "{quantity}在 {low} 到 {high} 之间，差异不显著。"
             )
-        };
-        let [name, _] = self.names();
-        fill_in(text, &[&quantity(self.study, self.metric), &low, &high, &name])
+        }
     }
 }

@@ -268,7 +268,7 @@ fn facts<'a>(library: &'a Library, reader: &mut Reader<'a>) -> Vec<Field> {
     all.into_values().collect()
 }
 
-/// The string literals of each `Definition { .. }` in a file.
+/// The string literals of each `Definition { .. }` in a file, except for those in macros.
 #[derive(Default)]
 struct Definitions {
     all: Vec<Vec<String>>,
@@ -300,7 +300,7 @@ fn metrics() -> String {
          `failovers`.\n\n| metric | meaning |\n| --- | --- |\n",
     );
     for definition in definitions.all {
-        let [name, _, _, meaning, _] = &definition[..] else { panic!("{definition:?}") };
+        let [name, meaning, _] = &definition[..] else { panic!("{definition:?}") };
         text.push_str(&format!("| `{name}` | {meaning} |\n"));
     }
     text
