@@ -1,11 +1,12 @@
 //! `slotscope lab budget`: compares the outage and the number of unnecessary failovers at different
 //! timeouts, and recommends a timeout.
 
+use std::collections::BTreeMap;
 use std::{path::PathBuf, process::ExitCode, sync::Arc};
 
-use serde_json::{Value, json};
+use serde::Serialize;
 
-use super::{Threads, quantiles_json, write_chart};
+use super::{QuantilesJson, Threads, write_chart};
 use crate::base::{Dur, Error, Lang, error, tr};
 use crate::cli::exit::Exit;
 use crate::cli::{Format, Job, finish, format_progress, output, parse_milliseconds};
@@ -168,10 +169,12 @@ fn try_run(args: &BudgetArgs) -> Result<ExitCode, Error> {
 }
 
 /// The trials of an interrupted command.
-#[derive(Clone, Copy)]
+#[derive(Clone, Copy, Serialize)]
 struct Interruption {
-    done: u64,
+    #[serde(rename = "trials")]
     planned: u64,
+    #[serde(rename = "trials_run")]
+    done: u64,
 }
 
 /// Measures the listed timeouts, and then those that the search for `--max-outage` needs.
@@ -535,40 +538,59 @@ impl BudgetReport<'_> {
         }
     }
 
-    fn json(&self) -> Value {
+    fn json(&self) -> BudgetJson {
+        BudgetJson {
+            directive: self.detector.directive(),
+            limit_per_week: self.args.limit,
+            max_outage_ms: self.args.max_outage.map(Dur::as_ms),
+            prices: self.measured.iter().map(CostJson::of).collect(),
+            recommended_ms: self.recommendation().map(|measured| measured.cost.timeout),
+            stopped: self.stopped,
+        }
+    }
+}
+
+/// The output of `--format json`. The fields of all its parts are in alphabetical order.
+#[derive(Serialize)]
+struct BudgetJson {
+    directive: &'static str,
+    limit_per_week: f64,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    max_outage_ms: Option<u64>,
+    prices: Vec<CostJson>,
+    recommended_ms: Option<u64>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    stopped: Option<Interruption>,
+}
+
+#[derive(Serialize)]
+struct CostJson {
+    false_failovers_per_week: f64,
+    false_failovers_per_week_at_most: f64,
+    not_recovered: usize,
+    outage_ms: QuantilesJson,
+    pauses_run: usize,
+    pauses_that_failed_over: usize,
+    phases_ms: BTreeMap<&'static str, QuantilesJson>,
+    timeout_ms: u64,
+    unserved: usize,
+}
+
+impl CostJson {
+    fn of(measured: &MeasuredCost) -> CostJson {
         let spread = |sample: &Sample| {
-            quantiles_json(sample, &[("median", 0.5), ("p90", 0.9), ("p99", 0.99), ("max", 1.0)])
+            QuantilesJson::of(sample, &[("median", 0.5), ("p90", 0.9), ("p99", 0.99), ("max", 1.0)])
         };
-        let one = |measured: &MeasuredCost| {
-            let phases: serde_json::Map<_, _> = measured
-                .phases
-                .iter()
-                .map(|(name, lengths)| (name.to_string(), spread(lengths)))
-                .collect();
-            json!({
-                "timeout_ms": measured.cost.timeout,
-                "phases_ms": phases,
-                "outage_ms": spread(&measured.outage),
-                "unserved": measured.runs - measured.with_new_master,
-                "not_recovered": measured.not_recovered,
-                "pauses_run": measured.cost.paused,
-                "pauses_that_failed_over": measured.cost.failovers,
-                "false_failovers_per_week": measured.cost.false_per_week,
-                "false_failovers_per_week_at_most": measured.false_per_week_at_most,
-            })
-        };
-        let mut json = json!({
-            "directive": self.detector.directive(),
-            "prices": self.measured.iter().map(one).collect::<Vec<_>>(),
-            "limit_per_week": self.args.limit,
-            "recommended_ms": self.recommendation().map(|m| m.cost.timeout),
-        });
-        if let Some(limit) = self.args.max_outage {
-            json["max_outage_ms"] = limit.as_ms().into();
+        CostJson {
+            false_failovers_per_week: measured.cost.false_per_week,
+            false_failovers_per_week_at_most: measured.false_per_week_at_most,
+            not_recovered: measured.not_recovered,
+            outage_ms: spread(&measured.outage),
+            pauses_run: measured.cost.paused,
+            pauses_that_failed_over: measured.cost.failovers,
+            phases_ms: measured.phases.iter().map(|(name, times)| (*name, spread(times))).collect(),
+            timeout_ms: measured.cost.timeout,
+            unserved: measured.runs - measured.with_new_master,
         }
-        if let Some(Interruption { done, planned }) = self.stopped {
-            json["stopped"] = json!({"trials_run": done, "trials": planned});
-        }
-        json
     }
 }

@@ -1,7 +1,10 @@
 //! `slotscope lab`: statistics over many runs of a scenario.
 
+use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
+
+use serde::Serialize;
 
 use super::{finish, verify::recording::Replay};
 use crate::base::{Error, error, tr};
@@ -167,16 +170,26 @@ fn wrote_message(path: &Path) -> String {
     tr!("Wrote {}.", "已写入 {}。", path.display())
 }
 
-/// Returns these quantiles by name. Those that are not exact are null, and `at_least` has their
-/// lower bounds.
-fn quantiles_json(sample: &Sample, quantiles: &[(&str, f64)]) -> serde_json::Value {
-    let mut json = serde_json::json!({});
-    for &(name, q) in quantiles {
-        let value = sample.quantile(q);
-        json[name] = value.and_then(Value::exact).into();
-        if let Some(Value::AtLeast(bound)) = value {
-            json["at_least"][name] = bound.into();
+/// Quantiles by name. Those that are not exact are null.
+#[derive(Default, Serialize)]
+struct QuantilesJson {
+    /// The lower bounds of those that are not exact.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    at_least: BTreeMap<&'static str, f64>,
+    #[serde(flatten)]
+    exact: BTreeMap<&'static str, Option<f64>>,
+}
+
+impl QuantilesJson {
+    fn of(sample: &Sample, quantiles: &[(&'static str, f64)]) -> QuantilesJson {
+        let mut json = QuantilesJson::default();
+        for &(name, q) in quantiles {
+            let value = sample.quantile(q);
+            json.exact.insert(name, value.and_then(Value::exact));
+            if let Some(Value::AtLeast(bound)) = value {
+                json.at_least.insert(name, bound);
+            }
         }
+        json
     }
-    json
 }

@@ -4,9 +4,9 @@
 use std::io::{self, Write};
 use std::{path::PathBuf, process::ExitCode};
 
-use serde_json::{Value, json};
+use serde::Serialize;
 
-use super::{Threads, quantiles_json, write_chart};
+use super::{QuantilesJson, Threads, write_chart};
 use crate::base::{Error, Lang, error, listed, text, tr};
 use crate::cli::exit::Exit;
 use crate::cli::{Job, explain::explain_missing_failover, finish, output, overrides::Overrides};
@@ -649,25 +649,72 @@ impl VersionComparison<'_> {
         Ok(())
     }
 
-    fn json(&self) -> Value {
-        let cause = |c: &Cause| {
-            json!({"rule": c.key, "from": c.from, "to": c.to,
-                   "outage_change_without_it_ms": c.worth})
-        };
-        let version = |row: &VersionRow| {
-            let found = &row.figures;
-            json!({"version": row.version.name(),
-                   "outage_ms": quantiles_json(&found.outages(), &[("median", 0.5), ("p99", 0.99)]),
-                   "unserved": found.unserved, "not_recovered": found.not_recovered,
-                   "lost_writes_mean": found.mean_lost(),
-                   "elections_per_failover": row.elections(), "bus_messages_per_s": found.messages,
-                   "causes": row.causes().map(cause).collect::<Vec<_>>()})
-        };
-        let case = |case: &KilledCase| {
-            let versions: Vec<Value> = case.rows.iter().map(version).collect();
-            json!({"killed": case.killed, "versions": versions})
-        };
-        json!({"cases": self.cases.iter().map(case).collect::<Vec<_>>()})
+    fn json(&self) -> ComparisonJson<'_> {
+        let mut cases = Vec::new();
+        for case in &self.cases {
+            let versions = case.rows.iter().map(VersionJson::of).collect();
+            cases.push(CaseJson { killed: case.killed, versions });
+        }
+        ComparisonJson { cases }
+    }
+}
+
+/// The output of `--format json`. The fields of all its parts are in alphabetical order.
+#[derive(Serialize)]
+struct ComparisonJson<'a> {
+    cases: Vec<CaseJson<'a>>,
+}
+
+#[derive(Serialize)]
+struct CaseJson<'a> {
+    killed: Option<usize>,
+    versions: Vec<VersionJson<'a>>,
+}
+
+#[derive(Serialize)]
+struct VersionJson<'a> {
+    bus_messages_per_s: f64,
+    causes: Vec<CauseJson<'a>>,
+    elections_per_failover: Option<f64>,
+    lost_writes_mean: Option<f64>,
+    not_recovered: usize,
+    outage_ms: QuantilesJson,
+    unserved: usize,
+    version: String,
+}
+
+impl VersionJson<'_> {
+    fn of(row: &VersionRow) -> VersionJson<'_> {
+        let figures = &row.figures;
+        VersionJson {
+            bus_messages_per_s: figures.messages,
+            causes: row.causes().map(CauseJson::of).collect(),
+            elections_per_failover: row.elections(),
+            lost_writes_mean: figures.mean_lost(),
+            not_recovered: figures.not_recovered,
+            outage_ms: QuantilesJson::of(&figures.outages(), &[("median", 0.5), ("p99", 0.99)]),
+            unserved: figures.unserved,
+            version: row.version.name(),
+        }
+    }
+}
+
+#[derive(Serialize)]
+struct CauseJson<'a> {
+    from: &'a str,
+    outage_change_without_it_ms: f64,
+    rule: &'static str,
+    to: &'a str,
+}
+
+impl CauseJson<'_> {
+    fn of(cause: &Cause) -> CauseJson<'_> {
+        CauseJson {
+            from: &cause.from,
+            outage_change_without_it_ms: cause.worth,
+            rule: cause.key,
+            to: &cause.to,
+        }
     }
 }
 

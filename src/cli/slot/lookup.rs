@@ -10,6 +10,14 @@ use crate::keys::{braces::TagProposal, display_key, layout::SlotOwners, odd::Odd
 use crate::report::{Column, Report, Table, Tone};
 use crate::slot::{TagRule, hash_tag, key_slot};
 
+/// The output of `--format json`.
+#[derive(Serialize)]
+struct LookupJson<'a> {
+    keys: &'a [KeyRow],
+    same_slot: bool,
+    with_braces: Vec<String>,
+}
+
 /// A key with its slot. The fields are in the order of the JSON output.
 #[derive(Serialize)]
 pub struct KeyRow {
@@ -92,11 +100,8 @@ pub fn show(keys: &[&[u8]], layout: &SlotOwners, format: Format) -> Result<(), E
     let rows: Vec<KeyRow> = keys.iter().map(|key| KeyRow::new(key, layout)).collect();
     let slots: BTreeSet<u16> = rows.iter().map(|row| row.slot).collect();
     if format == Format::Json {
-        let braces = TagProposal::of(keys).map_or(Vec::new(), |p| p.escaped_keys());
-        let same = slots.len() == 1;
-        return output::json(
-            &serde_json::json!({ "keys": rows, "same_slot": same, "with_braces": braces }),
-        );
+        let with_braces = TagProposal::of(keys).map_or(Vec::new(), |p| p.escaped_keys());
+        return output::json(&LookupJson { keys: &rows, same_slot: slots.len() == 1, with_braces });
     }
     let mut report = output::report();
     answer(&mut report, &rows, slots.len());
