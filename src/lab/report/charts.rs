@@ -1,14 +1,12 @@
-//! The charts of an experiment as SVG, and the colours and axes that all charts share.
+//! The charts of an experiment as SVG, and the colours that all charts share.
 //!
 //! The palette is colour-blind safe (Okabe and Ito, "Color Universal Design", 2008).
 
-use plotters::chart::MeshStyle;
-use plotters::coord::types::RangedCoordf64;
-use plotters::prelude::*;
+use plotters::style::RGBColor;
 
 use super::chart::{self, Chart};
 pub use super::odds::chances;
-use super::{conclusion::finding, experiment::Results, number, plots, study::Study};
+use super::{conclusion::finding, experiment::Results, plots, study::Study};
 use crate::lab::provenance::Provenance;
 
 pub(super) const COLOURS: [RGBColor; 7] = [
@@ -20,45 +18,9 @@ pub(super) const COLOURS: [RGBColor; 7] = [
     RGBColor(0x56, 0xB4, 0xE9),
     RGBColor(0x33, 0x33, 0x33),
 ];
-pub(crate) const INK: RGBColor = RGBColor(0x22, 0x2A, 0x35);
-pub(crate) const SOFT: RGBColor = RGBColor(0x6B, 0x74, 0x80);
+pub(super) const INK: RGBColor = RGBColor(0x22, 0x2A, 0x35);
+pub(super) const SOFT: RGBColor = RGBColor(0x6B, 0x74, 0x80);
 pub(super) const GRID: RGBColor = RGBColor(0xE6, 0xE9, 0xED);
-
-/// The result of a drawing operation on the SVG backend.
-pub(crate) type Drawn = Result<(), DrawingAreaErrorKind<std::io::Error>>;
-
-/// Draws on a white page of this size and returns the SVG.
-pub(crate) fn svg(
-    size: (u32, u32),
-    draw: impl FnOnce(&DrawingArea<SVGBackend<'_>, plotters::coord::Shift>) -> Drawn,
-) -> String {
-    let mut out = String::new();
-    let page = SVGBackend::with_string(&mut out, size).into_drawing_area();
-    let drawn = page.fill(&WHITE).and_then(|()| draw(&page)).and_then(|()| page.present());
-    drawn.expect("drawing into a string does not fail");
-    drop(page);
-    out
-}
-
-/// The plotting area of a chart with numbers on both axes.
-type Plot<'a, 'b> = ChartContext<'a, SVGBackend<'b>, Cartesian2d<RangedCoordf64, RangedCoordf64>>;
-
-/// Returns the style of a chart's grid and axes. `x` is the x-axis label. The y axis shows
-/// percentages.
-pub(crate) fn mesh<'a, 'b, 'c>(
-    chart: &'b mut Plot<'a, 'c>,
-    x: &str,
-) -> MeshStyle<'a, 'b, RangedCoordf64, RangedCoordf64, SVGBackend<'c>> {
-    let mut mesh = chart.configure_mesh();
-    mesh.light_line_style(TRANSPARENT)
-        .bold_line_style(GRID)
-        .axis_style(SOFT)
-        .x_desc(x)
-        .x_label_formatter(&|x| number(*x))
-        .y_label_formatter(&|y| format!("{:.0}%", y * 100.0))
-        .label_style(("sans-serif", 12, &SOFT));
-    mesh
-}
 
 /// Returns the chart of one metric with the plot that `plot` chooses, if any.
 fn of_metric(

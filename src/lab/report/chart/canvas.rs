@@ -8,7 +8,7 @@ use plotters::style::text_anchor::{HPos, Pos, VPos};
 use super::Axis;
 use crate::base::tr;
 use crate::files::printable;
-use crate::lab::report::charts::{COLOURS, Drawn, GRID, INK, SOFT};
+use crate::lab::report::charts::{COLOURS, GRID, INK, SOFT};
 use crate::lab::report::{Scale, format::cut};
 use crate::report::wrap::width;
 
@@ -143,11 +143,18 @@ impl Ruler {
 
 pub(super) struct Canvas<'a, 'b>(&'a DrawingArea<SVGBackend<'b>, Shift>);
 
-impl<'a, 'b> Canvas<'a, 'b> {
-    pub fn new(page: &'a DrawingArea<SVGBackend<'b>, Shift>) -> Self {
-        Canvas(page)
-    }
+/// Draws on a white page of this height and returns the SVG.
+pub(super) fn svg(height: f64, draw: impl FnOnce(&Canvas<'_, '_>)) -> String {
+    let mut out = String::new();
+    let page = SVGBackend::with_string(&mut out, (WIDTH as u32, height as u32)).into_drawing_area();
+    expect_drawn(page.fill(&WHITE));
+    draw(&Canvas(&page));
+    expect_drawn(page.present());
+    drop(page);
+    out
+}
 
+impl Canvas<'_, '_> {
     /// Draws one line of text, centred vertically on the position.
     pub fn text(&self, text: &str, font: Font, at: Xy) {
         let weight = if font.is_bold { FontStyle::Bold } else { FontStyle::Normal };
@@ -252,6 +259,6 @@ fn pixels(points: &[Xy]) -> Vec<(i32, i32)> {
     points.iter().copied().map(pixel).collect()
 }
 
-fn expect_drawn(drawn: Drawn) {
+fn expect_drawn(drawn: Result<(), DrawingAreaErrorKind<std::io::Error>>) {
     drawn.expect("drawing into a string does not fail");
 }

@@ -1,23 +1,28 @@
-//! Charts for slides: 16:9, with the conclusion as their title.
+//! Charts for slides: 16:9, with the conclusion as their title. Only [`Distributions`] are as tall
+//! as their rows need.
 //!
 //! A command describes its data in a [`Chart`] and calls [`Chart::svg`]. Axes, units, colours, the
 //! legend and the marks of trials that did not recover follow from the data.
 
 mod bars;
 mod canvas;
+mod distributions;
 mod grid;
+mod heat_map;
 mod histogram;
 mod lines;
 mod timeline;
 
 use super::Scale;
-use super::charts::{INK, SOFT, svg};
+use super::charts::{INK, SOFT};
 use crate::base::tr;
 use crate::lab::bounds::{Sample, Value};
 use crate::report::{grouped, wrap::wrap};
 pub(crate) use bars::{Bar, Bars, MAX_BARS};
 use canvas::{Area, Canvas, Font, HEIGHT, MARGIN, SMALL, TEXT, WIDTH, fit};
+pub(crate) use distributions::{DistributionPair, Distributions};
 pub(crate) use grid::Grid;
+pub(crate) use heat_map::HeatMap;
 pub(crate) use histogram::Histogram;
 pub(crate) use lines::{Guide, Line, Lines, MAX_LINES};
 pub(crate) use timeline::{Mark, Panel, Timeline};
@@ -26,6 +31,8 @@ pub(crate) use timeline::{Mark, Panel, Timeline};
 const TEXT_WIDTH: f64 = WIDTH - 2.0 * MARGIN;
 /// The usual height of the title and the subtitle.
 const TITLE_HEIGHT: f64 = 140.0;
+/// The usual height of the caption.
+const CAPTION_HEIGHT: f64 = 56.0;
 
 pub(crate) struct Chart {
     /// The conclusion, in one sentence.
@@ -43,6 +50,8 @@ pub(crate) enum Plot {
     Histogram(Histogram),
     Grid(Grid),
     Timeline(Timeline),
+    HeatMap(HeatMap),
+    Distributions(Distributions),
 }
 
 /// A numeric axis. It includes zero, and the unit of its scale is added to its title.
@@ -113,7 +122,9 @@ impl Plot {
             }
             Plot::Bars(plot) => plot.bars.iter_mut().flat_map(|bar| &mut bar.estimate).collect(),
             Plot::Grid(plot) => plot.cells.iter_mut().flatten().collect(),
-            Plot::Histogram(_) | Plot::Timeline(_) => Vec::new(),
+            Plot::Histogram(_) | Plot::Timeline(_) | Plot::HeatMap(_) | Plot::Distributions(_) => {
+                Vec::new()
+            }
         };
         let (endless, others): (Vec<_>, Vec<_>) =
             estimates.into_iter().partition(|estimate| estimate.never_recovers);
@@ -139,21 +150,29 @@ impl Chart {
     }
 
     fn draw(&self, has_title: bool) -> String {
-        let height = if has_title { HEIGHT } else { HEIGHT - TITLE_HEIGHT };
-        svg((WIDTH as u32, height as u32), |page| {
-            let canvas = Canvas::new(page);
-            let top = if has_title { self.draw_title(&canvas) } else { 12.0 };
-            let bottom = self.draw_caption(&canvas, height);
+        let full_height = match &self.plot {
+            Plot::Distributions(plot) => TITLE_HEIGHT + plot.height() + CAPTION_HEIGHT,
+            _ => HEIGHT,
+        };
+        let height = if has_title { full_height } else { full_height - TITLE_HEIGHT };
+        let picture = canvas::svg(height, |canvas| {
+            let top = if has_title { self.draw_title(canvas) } else { 12.0 };
+            let bottom = self.draw_caption(canvas, height);
             let area = Area { left: MARGIN, right: WIDTH - MARGIN, top, bottom };
             match &self.plot {
-                Plot::Lines(lines) => lines.draw(&canvas, area),
-                Plot::Bars(bars) => bars.draw(&canvas, area),
-                Plot::Histogram(histogram) => histogram.draw(&canvas, area),
-                Plot::Grid(grid) => grid.draw(&canvas, area),
-                Plot::Timeline(timeline) => timeline.draw(&canvas, area),
+                Plot::Lines(lines) => lines.draw(canvas, area),
+                Plot::Bars(bars) => bars.draw(canvas, area),
+                Plot::Histogram(histogram) => histogram.draw(canvas, area),
+                Plot::Grid(grid) => grid.draw(canvas, area),
+                Plot::Timeline(timeline) => timeline.draw(canvas, area),
+                Plot::HeatMap(map) => map.draw(canvas, area),
+                Plot::Distributions(distributions) => distributions.draw(canvas, area),
             }
-            Ok(())
-        })
+        });
+        match self.plot {
+            Plot::Distributions(_) => Distributions::dash_references(&picture),
+            _ => picture,
+        }
     }
 
     /// Returns where the plot may begin.
