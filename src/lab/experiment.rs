@@ -52,9 +52,8 @@ impl std::str::FromStr for Sweep {
         let values = split_values(&value);
         if values.iter().any(String::is_empty) {
             return Err(tr!(
-                "`{text}` has an empty value; write, for example, {0}=1000,2000",
-                "`{text}` 中有空值，应写成 {0}=1000,2000 这样",
-                key
+                "`{text}` has an empty value; write, for example, {key}=1000,2000",
+                "`{text}` 中有空值，应写成 {key}=1000,2000 这样"
             ));
         }
         if let Some((_, twice)) = values.iter().enumerate().find(|(i, v)| values[..*i].contains(v))

@@ -205,7 +205,11 @@ impl Store {
     /// # Errors
     /// If writing fails. The message contains the path, and an incomplete line is removed.
     pub fn add(&self, row: &TrialRow) -> Result<(), String> {
-        Ok(self.journal.append(row)?)
+        Ok(self.try_add(row)?)
+    }
+
+    pub(crate) fn try_add(&self, row: &TrialRow) -> Result<(), Error> {
+        self.journal.append(row)
     }
 }
 

@@ -20,6 +20,7 @@ use crate::lab::report::course::{self, Course};
 use crate::lab::report::{rows::TrialRow, verdict};
 use crate::lab::store::{self, Store};
 use crate::scenario::{Source, vary::Setting};
+use crate::world::World;
 
 #[derive(clap::Args, Debug)]
 pub struct ExperimentArgs {
@@ -338,14 +339,8 @@ fn run_trials(
             return None;
         }
         let (row, outcome) = experiment.trial_with_outcome(point, trial);
-        let keep = || {
-            if let Some(dir) = logs {
-                write_logs(&dir.join(log_folder(&experiment.grid, &row)), &outcome.world)?;
-            }
-            store.map_or(Ok(()), |store| store.add(&row))
-        };
-        if let Err(message) = keep() {
-            store_error.get_or_init(|| message);
+        if let Err(error) = keep_trial(&experiment.grid, &row, &outcome.world, store, logs) {
+            store_error.get_or_init(|| error);
             return None;
         }
         job.advance(1);
@@ -365,7 +360,21 @@ fn run_trials(
     }
     job.bar.finish_and_clear();
     match store_error.into_inner() {
-        Some(message) => Err(Error::new(message).with_help(resume_help())),
+        Some(error) => Err(error.with_help(resume_help())),
         None => Ok((rows, courses)),
     }
+}
+
+/// Stores a trial and the logs of its servers, as far as the user has asked for that.
+fn keep_trial(
+    grid: &Grid,
+    row: &TrialRow,
+    world: &World,
+    store: Option<&Store>,
+    logs: Option<&Path>,
+) -> Result<(), Error> {
+    if let Some(dir) = logs {
+        write_logs(&dir.join(log_folder(grid, row)), world)?;
+    }
+    store.map_or(Ok(()), |store| store.try_add(row))
 }

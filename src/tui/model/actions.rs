@@ -354,7 +354,7 @@ impl Model {
             self.timeline.actions().iter().map(|(at, a)| (at.since(formed), a.clone())).collect();
         let named = match &self.named {
             Some(named) => named.clone(),
-            None => scenario::named(source).map_err(|mistakes| mistakes.to_string())?,
+            None => scenario::named(source)?,
         };
         let run = Run {
             source,
