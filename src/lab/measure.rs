@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use super::metric::{self, HELD, LOST_BY, MECHANISM, NEW_MASTER, NOT_VIOLATED, PHASE};
 use super::metric::{DOWNTIME, OUTAGE, OUTAGES, STUCK, TWO_MASTERS, Unsettled};
-use super::metric::{FAILED_SHARE, FULL_SYNCS, FULL_SYNCS_BY, LAG, LATENCY_P99};
+use super::metric::{FAILED_SHARE, FULL_SYNCS, LAG, LATENCY_P99};
 use super::metric::{FAILOVER_AT_LEAST, RECOVERED, SLOTS_SERVED, VIOLATED};
 use super::metric::{FIRST_WRITE, GAP_AT_LEAST, GAP_OF, LOST_OF};
 use super::metric::{STALE_AGE, STALE_READS, TIME_TO_SYNC, TOOL_TIME};
@@ -143,7 +143,7 @@ fn add_replication_metrics(metrics: &mut Metrics, experience: &Experience) {
     count("n_partial_syncs", syncs.count(None));
     count("n_buffer_overflows", syncs.overflows);
     for cause in SyncCause::ALL.into_iter().filter(|&cause| syncs.count(Some(cause)) > 0) {
-        count(&format!("{FULL_SYNCS_BY}{}", cause.name().en), syncs.count(Some(cause)));
+        count(&metric::full_syncs_by(cause), syncs.count(Some(cause)));
     }
     if experience.has_lag_readings {
         count("bytes_lag", experience.total.lag_bytes);

@@ -1,6 +1,6 @@
 //! The meaning of each metric. Reports and the reference page of outputs are made from this table.
 
-use super::{FAILED_SHARE, FULL_SYNCS_BY, INCIDENTS};
+use super::{FAILED_SHARE, INCIDENTS, full_syncs_by};
 use super::{LOST_BY, MECHANISM, Unsettled, phase_of, without_number};
 use crate::base::{Localized, localized, tr};
 use crate::check::Cause;
@@ -707,19 +707,18 @@ fn placeholder(metric: &str) -> String {
     if let Some(phase) = phase_of(metric) {
         return phase.name().to_string();
     }
-    let is_cause = |cause: &Cause| metric.strip_prefix(LOST_BY) == Some(cause.name());
-    if let Some(cause) = Cause::ALL.into_iter().find(is_cause) {
+    let lost_by = metric.strip_prefix(LOST_BY);
+    if let Some(cause) = Cause::ALL.into_iter().find(|cause| lost_by == Some(cause.name())) {
         return cause.text().to_string();
     }
-    let is_reason = |cause: &SyncCause| metric.strip_prefix(FULL_SYNCS_BY) == Some(cause.name().en);
-    if let Some(cause) = SyncCause::ALL.into_iter().find(is_reason) {
+    if let Some(cause) = SyncCause::ALL.into_iter().find(|&cause| full_syncs_by(cause) == metric) {
         return cause.name().to_string();
     }
     if let Some(unsettled) = Unsettled::ALL.into_iter().find(|known| known.metric() == metric) {
         return unsettled.text().to_string();
     }
-    let is_mechanism = |name: &&str| metric.strip_prefix(MECHANISM) == Some(name);
-    if let Some(i) = Mechanism::NAMES.iter().position(is_mechanism) {
+    let mechanism = metric.strip_prefix(MECHANISM);
+    if let Some(i) = Mechanism::NAMES.iter().position(|&name| mechanism == Some(name)) {
         return localized(Mechanism::NAMES[i], MECHANISMS_IN_CHINESE[i]).to_string();
     }
     metric.split_once(": ").map_or("", |(_, rest)| rest).into()

@@ -65,7 +65,7 @@ pub(crate) const LOST_BY: &str = "n_writes_lost: ";
 pub(crate) const LOST_OF: &str = "lost_writes: ";
 pub(crate) const GAP_OF: &str = "longest_gap: ";
 pub(crate) const GAP_AT_LEAST: &str = "longest_gap_at_least: ";
-pub(crate) const FULL_SYNCS_BY: &str = "n_full_syncs: ";
+const FULL_SYNCS_BY: &str = "n_full_syncs: ";
 /// How often the downtime of a trial fits into an availability such as `99.95%`. It is not stored.
 pub(crate) const INCIDENTS: &str = "n_incidents: ";
 pub(crate) const STUCK: &str = "stuck: ";
@@ -315,6 +315,20 @@ fn gap(metrics: &Metrics, name: &str) -> Option<Value> {
     get(metrics, name).map(Value::Exact).or_else(|| bound().map(Value::AtLeast))
 }
 
+/// Returns the metric that counts the full synchronisations with this cause.
+pub(crate) fn full_syncs_by(cause: SyncCause) -> String {
+    let key = match cause {
+        SyncCause::NoHistory => "no history",
+        SyncCause::OtherHistory => "other history",
+        SyncCause::Backlog => "backlog",
+        SyncCause::OutputBuffer => "output buffer",
+        SyncCause::Timeout => "timeout",
+        SyncCause::Interrupted => "interrupted",
+        SyncCause::Unknown => "unknown",
+    };
+    format!("{FULL_SYNCS_BY}{key}")
+}
+
 /// Returns the phase that a metric measures.
 pub(crate) fn phase_of(metric: &str) -> Option<Phase> {
     let key = metric.strip_prefix(PHASE)?;
@@ -452,7 +466,7 @@ fn possible_metrics(scenario: &Scenario) -> Vec<String> {
             names.push(format!("{prefix}{client}"));
         }
     }
-    names.extend(SyncCause::ALL.map(|cause| format!("{FULL_SYNCS_BY}{}", cause.name().en)));
+    names.extend(SyncCause::ALL.map(full_syncs_by));
     names.extend(Unsettled::ALL.map(Unsettled::metric));
     names.extend(scenario.script.expectations.iter().map(|e| format!("{HELD}{}", e.expect)));
     let checks = INVARIANTS.iter().filter(|check| check.kind != InvariantKind::Sometimes);

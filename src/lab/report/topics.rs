@@ -8,9 +8,7 @@ use super::{rows::TrialRow, study::Study};
 use crate::base::tr;
 use crate::explain::syncs::SyncCause;
 use crate::lab::bounds::Value;
-use crate::lab::metric::{
-    self, DOWNTIME, FULL_SYNCS_BY, INCIDENTS, LOST, OUTAGE, TIME_TO_SYNC, TOOL_TIME,
-};
+use crate::lab::metric::{self, DOWNTIME, INCIDENTS, LOST, OUTAGE, TIME_TO_SYNC, TOOL_TIME};
 use crate::lab::metric::{FAILED_SHARE, FULL_SYNCS, LAG, LATENCY_P99, STALE_AGE, STALE_READS};
 use crate::report::grouped;
 
@@ -56,7 +54,7 @@ pub(super) fn main_topic(study: &Study<'_>) -> Option<&'static str> {
 fn never_syncs(study: &Study<'_>, point: usize) -> bool {
     let repeats = |row: &TrialRow| {
         let mut causes = SyncCause::ALL.into_iter().filter(|cause| cause.is_repetition());
-        causes.any(|cause| row.metrics.contains_key(&format!("{FULL_SYNCS_BY}{}", cause.name().en)))
+        causes.any(|cause| row.metrics.contains_key(&metric::full_syncs_by(cause)))
     };
     study.sample(point, TIME_TO_SYNC).exact().is_empty() && study.trials(point).iter().all(repeats)
 }
