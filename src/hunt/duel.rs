@@ -5,6 +5,7 @@
 //! nothing. A difference counts only if fresh seeds keep showing it, and never the reverse.
 
 use std::collections::BTreeSet;
+use std::ops::Index;
 use std::sync::Arc;
 
 use super::shrink::shrink_while;
@@ -51,6 +52,39 @@ impl Side {
             Side::Real(program) => scenario.install(program)?,
         }
         Ok(scenario)
+    }
+}
+
+/// One of the two sides, in the order in which they were given.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Which {
+    Old,
+    New,
+}
+
+impl Which {
+    pub fn other(self) -> Which {
+        match self {
+            Which::Old => Which::New,
+            Which::New => Which::Old,
+        }
+    }
+}
+
+/// A value for each side.
+pub(crate) struct Both<T> {
+    pub old: T,
+    pub new: T,
+}
+
+impl<T> Index<Which> for Both<T> {
+    type Output = T;
+
+    fn index(&self, which: Which) -> &T {
+        match which {
+            Which::Old => &self.old,
+            Which::New => &self.new,
+        }
     }
 }
 
@@ -105,15 +139,14 @@ impl RunScore {
 
 /// Faults after which one side is worse.
 pub(crate) struct Difference {
-    /// The index of that side.
-    pub worse: usize,
+    pub worse: Which,
     pub harm: DuelHarm,
     /// The seed that has drawn the faults.
     pub found_with: u64,
     /// The faults, reduced if possible, with a seed that shows the difference.
     pub scenario: Scenario,
     /// What each side does with that seed.
-    pub scores: [RunScore; 2],
+    pub scores: Both<RunScore>,
     /// How many fresh seeds have shown it, and how many were tried.
     pub shown: (usize, u64),
 }
@@ -125,28 +158,27 @@ struct Confirmation {
 }
 
 pub(crate) struct Duel {
-    pub sides: [Side; 2],
+    pub sides: Both<Side>,
     hunts: [Hunt; 2],
     pub differences: Vec<Difference>,
     /// The number of seeds that were run.
     pub seeds: u64,
     /// The sides and kinds of harm that have been reported.
-    reported: BTreeSet<(usize, String)>,
+    reported: BTreeSet<(Which, String)>,
 }
 
 impl Duel {
     /// # Errors
     /// If a side cannot run the scenario, or a fault does not suit it.
-    pub fn new(base: &Scenario, sides: [Side; 2], faults: &[String]) -> Result<Duel, Error> {
-        let [first, second] = &sides;
+    pub fn new(base: &Scenario, sides: Both<Side>, faults: &[String]) -> Result<Duel, Error> {
         let mut hunts = [
-            Hunt::try_new(&first.apply(base)?, faults)?,
-            Hunt::try_new(&second.apply(base)?, faults)?,
+            Hunt::try_new(&sides.old.apply(base)?, faults)?,
+            Hunt::try_new(&sides.new.apply(base)?, faults)?,
         ];
-        let [of_first, of_second] = hunts.each_ref().map(|hunt| hunt.faults.clone());
-        let is_shared = |fault: &&Fault| of_second.iter().any(|other| other.name == fault.name);
+        let [of_old, of_new] = hunts.each_ref().map(|hunt| hunt.faults.clone());
+        let is_shared = |fault: &&Fault| of_new.iter().any(|other| other.name == fault.name);
         for hunt in &mut hunts {
-            hunt.faults = of_first.iter().copied().filter(is_shared).collect();
+            hunt.faults = of_old.iter().copied().filter(is_shared).collect();
         }
         Ok(Duel { sides, hunts, differences: Vec::new(), seeds: 0, reported: BTreeSet::new() })
     }
@@ -178,7 +210,7 @@ impl Duel {
     }
 
     /// Returns `None` if the sides would need different commands.
-    fn try_seed(&self, seed: u64) -> Option<(Scenario, [RunScore; 2])> {
+    fn try_seed(&self, seed: u64) -> Option<(Scenario, Both<RunScore>)> {
         let [scenario, other] = self.hunts.each_ref().map(|hunt| hunt.with_faults(seed));
         let steps = |scenario: &Scenario| format!("{:?}", scenario.plan.steps);
         if steps(&scenario) != steps(&other) {
@@ -188,7 +220,7 @@ impl Duel {
         Some((scenario, scores))
     }
 
-    fn scores(&self, scenario: &Scenario, seed: u64) -> Option<[RunScore; 2]> {
+    fn scores(&self, scenario: &Scenario, seed: u64) -> Option<Both<RunScore>> {
         let score = |side: &Side| {
             let scenario = Scenario { seed, ..side.apply(scenario).ok()? };
             let (CheckedRun { outcome, invariants }, downtime) =
@@ -202,24 +234,24 @@ impl Duel {
             let lost = ledger(&outcome.world, &outcome.book, None).lost;
             Some(RunScore { violations, lost, downtime: downtime.total })
         };
-        Some([score(&self.sides[0])?, score(&self.sides[1])?])
+        Some(Both { old: score(&self.sides.old)?, new: score(&self.sides.new)? })
     }
 
     /// Returns whether a seed shows the harm on the `worse` side, and whether on the other.
-    fn shows(&self, scenario: &Scenario, seed: u64, worse: usize, harm: &DuelHarm) -> (bool, bool) {
+    fn shows(&self, scenario: &Scenario, seed: u64, worse: Which, harm: &DuelHarm) -> (bool, bool) {
         let Some(scores) = self.scores(scenario, seed) else { return (false, false) };
-        let has = |side: usize| scores[side].find(&scores[1 - side], harm).is_some();
-        (has(worse), has(1 - worse))
+        let has = |side: Which| scores[side].find(&scores[side.other()], harm).is_some();
+        (has(worse), has(worse.other()))
     }
 
     fn follow_up(
         &mut self,
         scenario: &Scenario,
-        scores: &[RunScore; 2],
+        scores: &Both<RunScore>,
         is_stopped: &dyn Fn() -> bool,
     ) {
-        for worse in 0..2 {
-            let harms = scores[worse].harms(&scores[1 - worse]);
+        for worse in [Which::Old, Which::New] {
+            let harms = scores[worse].harms(&scores[worse.other()]);
             let is_reported = |harm: &DuelHarm| self.reported.contains(&(worse, harm.key()));
             // The later harms of a run are most likely consequences of the first.
             let Some(harm) = harms.into_iter().next().filter(|harm| !is_reported(harm)) else {
@@ -236,7 +268,7 @@ impl Duel {
     fn establish(
         &self,
         found: &Scenario,
-        worse: usize,
+        worse: Which,
         harm: &DuelHarm,
         is_stopped: &dyn Fn() -> bool,
     ) -> Option<Difference> {
@@ -256,7 +288,7 @@ impl Duel {
         };
         scenario.seed = seeds[0];
         let scores = self.scores(&scenario, scenario.seed)?;
-        let harm = scores[worse].find(&scores[1 - worse], harm)?;
+        let harm = scores[worse].find(&scores[worse.other()], harm)?;
         let shown = (seeds.len(), tried);
         Some(Difference { worse, harm, found_with: found.seed, scenario, scores, shown })
     }
@@ -265,7 +297,7 @@ impl Duel {
         &self,
         scenario: &Scenario,
         first: u64,
-        worse: usize,
+        worse: Which,
         harm: &DuelHarm,
         is_stopped: &dyn Fn() -> bool,
     ) -> Option<Confirmation> {

@@ -9,7 +9,7 @@ use crate::base::{Error, Lang, error, text, tr};
 use crate::cli::exit::Exit;
 use crate::cli::{Job, output};
 use crate::files::{ensure_writable, replace_file, shell_quote};
-use crate::hunt::duel::{Difference, Duel, DuelHarm, Side};
+use crate::hunt::duel::{Both, Difference, Duel, DuelHarm, Side, Which};
 use crate::hunt::search::prepare_for_saving;
 use crate::report::{Report, Tone, counted, grouped};
 use crate::scenario::{self, Scenario};
@@ -28,7 +28,8 @@ pub(super) fn run(args: &HuntArgs, base: &Scenario, sides: [Side; 2]) -> Result<
     if let Some(path) = &args.save {
         ensure_writable(path)?;
     }
-    let mut duel = Duel::new(base, sides, &args.faults)?;
+    let [old, new] = sides;
+    let mut duel = Duel::new(base, Both { old, new }, &args.faults)?;
     let seeds = args.seeds();
     let job = Job::new(seeds.count(), &tr!("seeds", "个种子"));
     let end = args.end();
@@ -36,8 +37,8 @@ pub(super) fn run(args: &HuntArgs, base: &Scenario, sides: [Side; 2]) -> Result<
     Lang::En.scope(|| duel.run(seeds.first, seeds.count(), &goes_on, &|| job.is_stopped()));
     job.bar.finish_and_clear();
 
-    // What the second side has broken comes first.
-    duel.differences.sort_by_key(|difference| difference.worse == 0);
+    // What the new side has broken comes first.
+    duel.differences.sort_by_key(|difference| difference.worse == Which::Old);
     let to_save = args.save.as_deref().zip(duel.differences.first());
     let saved = to_save.map(|(path, difference)| save(path, &duel, difference)).transpose();
     let mut report = output::report();
@@ -82,11 +83,13 @@ fn save(path: &Path, duel: &Duel, difference: &Difference) -> Result<(), Error> 
 }
 
 fn describe(duel: &Duel, base: &Scenario, is_stopped: bool, report: &mut Report) {
-    let [old, new] = duel.sides.each_ref().map(Side::name);
+    let old = duel.sides.old.name();
+    let new = duel.sides.new.name();
     let seeds = counted(duel.seeds, "seed", "个种子");
     let ways = |side| duel.differences.iter().filter(|found| found.worse == side).count();
-    let [of_old, of_new] = [0, 1].map(|side| counted(ways(side), "way", "个方面"));
-    let text = match (ways(0), ways(1)) {
+    let [of_old, of_new] =
+        [Which::Old, Which::New].map(|side| counted(ways(side), "way", "个方面"));
+    let text = match (ways(Which::Old), ways(Which::New)) {
         (0, 0) => tr!(
             "{seeds} run: neither {old} nor {new} was clearly worse.",
             "在 {seeds}中，{old} 和 {new} 都没有明显更差。"
@@ -117,9 +120,9 @@ fn describe(duel: &Duel, base: &Scenario, is_stopped: bool, report: &mut Report)
 
 fn harm_text(duel: &Duel, difference: &Difference) -> String {
     let worse = duel.sides[difference.worse].name();
-    let better = duel.sides[1 - difference.worse].name();
+    let better = duel.sides[difference.worse.other()].name();
     let bad = &difference.scores[difference.worse];
-    let good = &difference.scores[1 - difference.worse];
+    let good = &difference.scores[difference.worse.other()];
     match &difference.harm {
         DuelHarm::Violation(_, violation) => {
             tr!("Only with {worse}, {violation}.", "只有 {worse} 出现：{violation}。")
