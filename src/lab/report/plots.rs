@@ -90,7 +90,7 @@ fn caption(study: &Study<'_>, metric: &str, plot: &Plot) -> String {
     }
     let variants = study.points().len();
     match plot {
-        Plot::Histogram(_) => String::new(),
+        Plot::Histogram(_) | Plot::HeatMap(_) | Plot::Distributions(_) => String::new(),
         Plot::Lines(_) | Plot::Timeline(_) => {
             tr!("Line: {centre}. Band: {spread}.", "折线：{centre}。色带：{spread}。")
         }
