@@ -102,6 +102,12 @@ const SIDE_BY_SIDE_WIDTH: u16 = 140;
 /// chart.
 const FULL_LAYOUT_HEIGHT: u16 = 34;
 
+/// Splits rows of the screen into a part for the event list and one for a panel.
+fn side_by_side(area: Rect) -> (Rect, Rect) {
+    let events = area.width * 45 / 100;
+    (Rect { width: events, ..area }, Rect { x: events + 1, width: area.width - events - 1, ..area })
+}
+
 /// Returns the layout of the details: the slots, the nodes, the chart and a panel.
 pub fn areas(m: &Model) -> Areas {
     let screen = m.area();
@@ -164,7 +170,6 @@ pub fn areas(m: &Model) -> Areas {
 
     let columns = columns(m, width);
     let table = (columns.iter().map(|(_, width)| width + 1).sum::<u16>() + 1).min(width);
-    let left = |area: Rect| Rect { width: table, ..area };
     let chart = Rect {
         x: table,
         y: head.y,
@@ -176,15 +181,8 @@ pub fn areas(m: &Model) -> Areas {
         (m.node + 1).saturating_sub(shown).min(m.shot.nodes.len().saturating_sub(shown));
     let (log_title, log_rows, panel_rows) =
         if width >= SIDE_BY_SIDE_WIDTH && m.panel != Panel::Events {
-            let events = width * 45 / 100;
-            let part = |area: Rect| {
-                (
-                    Rect { width: events, ..area },
-                    Rect { x: events + 1, width: width - events - 1, ..area },
-                )
-            };
-            let (title, panel_title) = part(log_title);
-            let (rows, panel) = part(log_rows);
+            let (title, panel_title) = side_by_side(log_title);
+            let (rows, panel) = side_by_side(log_rows);
             (title, rows, Some((panel_title, panel)))
         } else {
             (log_title, log_rows, None)
@@ -196,8 +194,8 @@ pub fn areas(m: &Model) -> Areas {
         slots_title,
         slots,
         nodes_title,
-        table_head: left(head),
-        node_rows: left(rows),
+        table_head: Rect { width: table, ..head },
+        node_rows: Rect { width: table, ..rows },
         first_node,
         columns,
         chart,

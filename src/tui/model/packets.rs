@@ -19,14 +19,33 @@ pub(super) struct Packets {
     search: Option<(IntervalKey, Search)>,
 }
 
-/// Identifies a time interval, as (branch index, number of user actions in the branch, interval
-/// index from the start of the run).
-type IntervalKey = (usize, usize, u64);
+/// Identifies a time interval in one state of a branch.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+struct IntervalKey {
+    branch: usize,
+    /// The number of the user's actions in the branch.
+    actions: usize,
+    /// Counted from the start of the run.
+    number: u64,
+}
+
+impl IntervalKey {
+    /// Returns whether this is the other interval or its neighbour.
+    fn is_near(self, other: IntervalKey) -> bool {
+        self.branch == other.branch
+            && self.actions == other.actions
+            && self.number.abs_diff(other.number) <= 1
+    }
+}
 
 impl Model {
     fn interval(&self) -> IntervalKey {
         let step = interval(self.nodes() as u64).0;
-        (self.future, self.timeline.actions().len(), self.now().0 / step)
+        IntervalKey {
+            branch: self.future,
+            actions: self.timeline.actions().len(),
+            number: self.now().0 / step,
+        }
     }
 
     /// Returns whether the packets around the current time have been computed.
@@ -36,16 +55,16 @@ impl Model {
 
     /// Continues the packet search, simulating at most `events` events.
     pub(super) fn look_for_packets(&mut self, events: u64) {
-        let of = self.interval();
-        if self.derived.packets.search.as_ref().is_none_or(|(which, _)| *which != of) {
+        let key = self.interval();
+        if self.derived.packets.search.as_ref().is_none_or(|(which, _)| *which != key) {
             let step = interval(self.nodes() as u64).0;
-            let from = SimTime((of.2 * step).saturating_sub(step));
+            let from = SimTime((key.number * step).saturating_sub(step));
             self.derived.packets.search =
-                Some((of, Search::new(&self.timeline, from, SimTime((of.2 + 2) * step))));
+                Some((key, Search::new(&self.timeline, from, SimTime((key.number + 2) * step))));
         }
         let Some((_, search)) = &mut self.derived.packets.search else { return };
         if let Some(all) = search.go_on(events) {
-            self.derived.packets = Packets { interval: Some(of), flights: all, search: None };
+            self.derived.packets = Packets { interval: Some(key), flights: all, search: None };
         }
     }
 
@@ -53,11 +72,10 @@ impl Model {
     /// search is running, falls back to the results for a neighbouring interval, since neighbouring
     /// searches overlap.
     pub(super) fn packets_around(&self, rows: usize) -> Vec<Flight> {
-        let (branch, actions, number) = self.interval();
-        let reach =
-            |of: &IntervalKey| (of.0, of.1) == (branch, actions) && of.2.abs_diff(number) <= 1;
-        let all: &[Flight] = if self.derived.packets.interval.as_ref().is_some_and(reach) {
-            &self.derived.packets.flights
+        let current = self.interval();
+        let packets = &self.derived.packets;
+        let all: &[Flight] = if packets.interval.is_some_and(|known| known.is_near(current)) {
+            &packets.flights
         } else {
             &[]
         };
@@ -102,10 +120,9 @@ impl Model {
                     let tick = if forward { all.first() } else { all.last() };
                     tick.map(|tick| {
                         let node = self.host_name(tick.host);
-                        (
-                            tick.at,
-                            tr!(self.lang, "{node} runs its serverCron", "{node} 执行 serverCron"),
-                        )
+                        let note =
+                            tr!(self.lang, "{node} runs its serverCron", "{node} 执行 serverCron");
+                        (tick.at, note)
                     })
                 }
             };

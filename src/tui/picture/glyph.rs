@@ -44,7 +44,7 @@ pub(super) fn shape(
             "<path d=\"{path}\" stroke=\"{fg}\" fill=\"none\"{stroke}{opacity}/>\n"
         ));
     }
-    let (dx, dy, wide, high) = block(symbol)?;
+    let Block { dx, dy, wide, high } = block(symbol)?;
     let rectangle = |x: u32, wide: u32| format!("M{} {}h{wide}v{high}h-{wide}z", x + dx, y + dy);
     let path: String = match wide {
         CELL_WIDTH => rectangle(x, count * CELL_WIDTH),
@@ -91,18 +91,34 @@ fn arms_path(arms: usize, x: u32, y: u32) -> String {
     }
 }
 
-/// Returns the rectangle that a block covers within its cell, as (x, y, width, height).
-fn block(symbol: &str) -> Option<(u32, u32, u32, u32)> {
+/// The rectangle that a character covers within its cell.
+struct Block {
+    dx: u32,
+    dy: u32,
+    wide: u32,
+    high: u32,
+}
+
+impl Block {
+    /// Returns a block of the cell's width that stands on its bottom edge.
+    fn standing(high: u32) -> Block {
+        Block { dx: 0, dy: CELL_HEIGHT - high, wide: CELL_WIDTH, high }
+    }
+}
+
+fn block(symbol: &str) -> Option<Block> {
     Some(match symbol {
-        "█" | "▓" | "░" => (0, 0, CELL_WIDTH, CELL_HEIGHT),
-        "▌" => (0, 0, CELL_WIDTH / 2, CELL_HEIGHT),
-        "▁" => (0, CELL_HEIGHT - 3, CELL_WIDTH, 3),
-        "▂" => (0, CELL_HEIGHT - 5, CELL_WIDTH, 5),
-        "▃" => (0, CELL_HEIGHT - 8, CELL_WIDTH, 8),
-        "▄" => (0, CELL_HEIGHT - 10, CELL_WIDTH, 10),
-        "▅" => (0, CELL_HEIGHT - 13, CELL_WIDTH, 13),
-        "▆" | "▒" => (0, CELL_HEIGHT - 15, CELL_WIDTH, 15),
-        "■" | "□" | "▤" | "▥" | "▦" | "▧" | "▨" | "▩" => (1, 5, CELL_WIDTH - 2, 11),
+        "█" | "▓" | "░" => Block::standing(CELL_HEIGHT),
+        "▌" => Block { wide: CELL_WIDTH / 2, ..Block::standing(CELL_HEIGHT) },
+        "▁" => Block::standing(3),
+        "▂" => Block::standing(5),
+        "▃" => Block::standing(8),
+        "▄" => Block::standing(10),
+        "▅" => Block::standing(13),
+        "▆" | "▒" => Block::standing(15),
+        "■" | "□" | "▤" | "▥" | "▦" | "▧" | "▨" | "▩" => {
+            Block { dx: 1, dy: 5, wide: CELL_WIDTH - 2, high: 11 }
+        }
         _ => return None,
     })
 }

@@ -241,10 +241,8 @@ fn place_shard(nodes: &[Actor], cell: Rect, size: RowHeights) -> Option<Vec<Host
 
 /// Places each client above the node that it writes to, and on its own side of any wall.
 fn place_clients(stage: &StageFrame, heads: &[HostArea], row: Rect) -> Vec<HostArea> {
-    let side = |host: usize| stage.side_of(host);
     // A single node has room for a client on either side.
     let spots = cells(row, if heads.len() < 2 { 3 } else { heads.len() });
-    let head_at = |spot: usize| heads.get(if heads.len() < 2 { 0 } else { spot });
     let mut guests: Vec<Vec<&Actor>> = vec![Vec::new(); spots.len()];
     let homes = stage.clients.iter().map(|client| (home_column(stage, heads, client), client));
     let mut homes: Vec<(Option<usize>, &Actor)> = homes.collect();
@@ -255,7 +253,9 @@ fn place_clients(stage: &StageFrame, heads: &[HostArea], row: Rect) -> Vec<HostA
     for (home, client) in homes {
         let home = if heads.len() < 2 { None } else { home }.unwrap_or(spots.len() / 2);
         let cost = |spot: usize| {
-            let is_astray = head_at(spot).is_some_and(|head| side(head.host) != side(client.host));
+            let head = heads.get(if heads.len() < 2 { 0 } else { spot });
+            let is_astray =
+                head.is_some_and(|head| stage.side_of(head.host) != stage.side_of(client.host));
             (is_astray, guests[spot].len(), spot.abs_diff(home), spot < home)
         };
         if let Some(spot) = (0..spots.len()).min_by_key(|&spot| cost(spot)) {

@@ -85,6 +85,25 @@ pub(super) struct Board {
     routes: Vec<Route>,
 }
 
+/// A free cell beside a box, where an arrow may begin or end.
+struct Port {
+    at: Position,
+    /// The direction away from the box.
+    away: Heading,
+    cost: u32,
+}
+
+/// Returns a lower bound on the cost of a way to a box. It keeps the search near the straight line.
+fn least_cost(from: Position, to: Rect) -> u32 {
+    let across = to.x.saturating_sub(from.x + 1) + from.x.saturating_sub(to.right());
+    let down = to.y.saturating_sub(from.y + 1) + from.y.saturating_sub(to.bottom());
+    (u32::from(across) * COLUMN_COST + u32::from(down) * ROW_COST) * 3 / 4
+}
+
+fn turn_cost(from: Heading, to: Heading) -> u32 {
+    if from == to { 0 } else { TURN_COST }
+}
+
 /// Whether two arrows may share their cells: the links of one host, or the same message from or to
 /// one host.
 fn may_share_cells(a: &Arrow, b: &Arrow) -> bool {
@@ -152,14 +171,8 @@ impl Board {
 
     // ---- finding a way --------------------------------------------------------------------------
 
-    /// Returns the free cells beside a box, each with the direction away from it and a cost.
-    fn ports(
-        &self,
-        arrows: &[Arrow],
-        arrow: &Arrow,
-        host: Rect,
-        partner: Rect,
-    ) -> Vec<(Position, Heading, u32)> {
+    /// Returns the ports of a box.
+    fn ports(&self, arrows: &[Arrow], arrow: &Arrow, host: Rect, partner: Rect) -> Vec<Port> {
         let corner = u16::from(host.height > 1);
         let middle = host.x + host.width / 2;
         // Links use the middle of a box, so a message keeps to the side that faces its partner.
@@ -196,7 +209,7 @@ impl Board {
             let beside = [Heading::Left, Heading::Right].map(|side| self.step(at, side));
             let crowding = beside.into_iter().flatten().filter(|at| is_foreign(*at)).count() as u32;
             let taken = if is_foreign(at) { FOREIGN_END_COST } else { 0 };
-            ports.push((at, heading, cost + taken + crowding * OVERLAP_COST));
+            ports.push(Port { at, away: heading, cost: cost + taken + crowding * OVERLAP_COST });
         }
         ports
     }
@@ -219,18 +232,12 @@ impl Board {
         let arrow = &arrows[index];
         let goals = self.ports(arrows, arrow, to, from);
         let state = |at: Position, heading: Heading| self.index(at) * 4 + heading as usize;
-        // A lower bound on the rest of the way, which keeps the search near the straight line.
-        let rest = |at: Position| {
-            let across = to.x.saturating_sub(at.x + 1) + at.x.saturating_sub(to.right());
-            let down = to.y.saturating_sub(at.y + 1) + at.y.saturating_sub(to.bottom());
-            (u32::from(across) * COLUMN_COST + u32::from(down) * ROW_COST) * 3 / 4
-        };
         let mut came_from: Vec<Option<Option<(Position, Heading)>>> =
             vec![None; self.cells.len() * 4];
         let mut open = BinaryHeap::new();
-        for (at, heading, cost) in self.ports(arrows, arrow, from, to) {
+        for Port { at, away: heading, cost } in self.ports(arrows, arrow, from, to) {
             let cost = cost + self.cost(arrows, arrow, at, heading);
-            open.push(Reverse((cost + rest(at), cost, (at.y, at.x), heading, None)));
+            open.push(Reverse((cost + least_cost(at, to), cost, (at.y, at.x), heading, None)));
         }
         let mut best: Option<(u32, Position, Heading, Heading)> = None;
         while let Some(Reverse((estimate, cost, (y, x), heading, before))) = open.pop() {
@@ -243,21 +250,22 @@ impl Board {
             }
             let before = before.map(|((y, x), heading)| (Position { x, y }, heading));
             came_from[state(at, heading)] = Some(before);
-            let turn = |next: Heading| if next == heading { 0 } else { TURN_COST };
-            for &(_, away, extra) in goals.iter().filter(|goal| goal.0 == at) {
-                let total = cost + extra + turn(away.opposite());
+            for goal in goals.iter().filter(|goal| goal.at == at) {
+                let head = goal.away.opposite();
+                let total = cost + goal.cost + turn_cost(heading, head);
                 if best.is_none_or(|(least, ..)| total < least) {
-                    best = Some((total, at, heading, away.opposite()));
+                    best = Some((total, at, heading, head));
                 }
             }
             for next in Heading::ALL.into_iter().filter(|next| *next != heading.opposite()) {
-                let Some(to) = self.step(at, next) else { continue };
-                if !self.cell(to).is_box && came_from[state(to, next)].is_none() {
-                    let cost = cost + turn(next) + self.cost(arrows, arrow, to, next);
+                let Some(ahead) = self.step(at, next) else { continue };
+                if !self.cell(ahead).is_box && came_from[state(ahead, next)].is_none() {
+                    let cost =
+                        cost + turn_cost(heading, next) + self.cost(arrows, arrow, ahead, next);
                     open.push(Reverse((
-                        cost + rest(to),
+                        cost + least_cost(ahead, to),
                         cost,
-                        (to.y, to.x),
+                        (ahead.y, ahead.x),
                         next,
                         Some(((y, x), heading)),
                     )));

@@ -22,13 +22,21 @@ const ONLY_ONE: Localized = localized(
      打开控制台。然后这个面板会把新的分支和原来的运行并排比较。",
 );
 
-/// The numeric columns, as (heading, width, minimum panel width at which the column is shown).
-const COLUMNS: [(Localized, usize, u16); 5] = [
-    (localized("outage", "中断"), 12, 0),
-    (localized("lost", "丢失"), 7, 0),
-    (localized("refused", "被拒绝"), 8, 0),
-    (localized("unknown", "未知"), 8, 76),
-    (localized("unavailable", "不可用"), 9, 100),
+struct NumericColumn {
+    heading: Localized,
+    width: usize,
+    /// A narrower panel leaves the column out.
+    min_panel_width: u16,
+}
+
+const COLUMNS: [NumericColumn; 5] = [
+    NumericColumn { heading: localized("outage", "中断"), width: 12, min_panel_width: 0 },
+    NumericColumn { heading: localized("lost", "丢失"), width: 7, min_panel_width: 0 },
+    NumericColumn { heading: localized("refused", "被拒绝"), width: 8, min_panel_width: 0 },
+    NumericColumn { heading: localized("unknown", "未知"), width: 8, min_panel_width: 76 },
+    NumericColumn {
+        heading: localized("unavailable", "不可用"), width: 9, min_panel_width: 100
+    },
 ];
 const MAX_NAME: usize = 30;
 // Markers for the first difference and for events common to both branches.
@@ -65,15 +73,16 @@ fn totals_table(m: &Model, frame: &mut Frame<'_>, area: Rect) -> u16 {
     }
     // All columns but the outage count writes.
     let known = if m.accounts.clients() > 0 { &COLUMNS[..] } else { &COLUMNS[..1] };
-    let columns = || known.iter().filter(|c| c.2 <= area.width);
+    let columns = || known.iter().filter(|c| c.min_panel_width <= area.width);
     // Limit the width of names, to leave space for one failover in the last column.
-    let numbers: usize = columns().map(|c| c.1).sum();
+    let numbers: usize = columns().map(|c| c.width).sum();
     let room = usize::from(area.width).saturating_sub(numbers + 24).clamp(12, MAX_NAME);
     let names = shown.iter().map(|&i| width(m.future_name(i))).max().unwrap_or(0).clamp(8, room);
     let mut head = format!("   {}", padded(m.say(localized("branch", "分支")), names));
-    for (what, wide, _) in columns() {
-        let what = m.say(*what);
-        head.push_str(&format!("{}{what}", " ".repeat(wide.saturating_sub(width(what)))));
+    for column in columns() {
+        let heading = m.say(column.heading);
+        head.push_str(&" ".repeat(column.width.saturating_sub(width(heading))));
+        head.push_str(heading);
     }
     // Automatic failover needs a cluster or sentinels.
     let plan = &m.timeline().world().plan;
@@ -88,7 +97,7 @@ fn totals_table(m: &Model, frame: &mut Frame<'_>, area: Rect) -> u16 {
         let name = padded(&shorten(m.future_name(i), names), names);
         let mut spans = vec![theme.span(format!(" {mark} {name}"), ink)];
         let counts = totals.writes.map(|w| [w.lost, w.refused, w.unknown, w.unserved]);
-        for (column, (_, wide, _)) in columns().enumerate() {
+        for (column, NumericColumn { width: wide, .. }) in columns().enumerate() {
             let (text, ink) = match (column.checked_sub(1), counts) {
                 (None, _) => outage(m, i),
                 (_, None) => ("…".to_string(), Ink::Faint),

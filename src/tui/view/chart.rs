@@ -158,25 +158,31 @@ fn lane(m: &Model, frame: &mut Frame<'_>, chart: Rect, row: u16, node: usize, sc
     }
     let mut marks: Vec<_> =
         lane.marks.iter().filter_map(|k| Some((mark(k.kind), scale.column(k.at)?, k.at))).collect();
-    marks.sort_by_key(|((rank, ..), ..)| *rank);
-    for ((_, glyph, ink), x, at) in marks {
+    marks.sort_by_key(|(sign, ..)| sign.rank);
+    for (MarkSign { glyph, ink, .. }, x, at) in marks {
         draw(x, glyph, m.theme.style(ink).add_modifier(Modifier::BOLD), at);
     }
 }
 
-/// Returns the rank, symbol and colour of a mark. Where marks overlap, the one with the highest
-/// rank is shown.
-pub fn mark(kind: MarkKind) -> (u8, char, Ink) {
+/// How a mark is drawn.
+pub struct MarkSign {
+    /// Where marks overlap, the one with the highest rank is shown.
+    rank: u8,
+    pub glyph: char,
+    ink: Ink,
+}
+
+pub fn mark(kind: MarkKind) -> MarkSign {
     match kind {
-        MarkKind::Command => (0, '»', Ink::Accent),
-        MarkKind::Voted => (1, '•', Ink::Text),
-        MarkKind::Started => (3, '▲', Ink::Good),
-        MarkKind::Resumed => (3, '▸', Ink::Good),
-        MarkKind::Demoted => (2, '▽', Ink::Warn),
-        MarkKind::ElectionStarted => (4, '◇', Ink::Accent),
-        MarkKind::Paused => (5, '‖', Ink::Paused),
-        MarkKind::Down => (6, '†', Ink::Bad),
-        MarkKind::Won => (7, '★', Ink::Good),
+        MarkKind::Command => MarkSign { rank: 0, glyph: '»', ink: Ink::Accent },
+        MarkKind::Voted => MarkSign { rank: 1, glyph: '•', ink: Ink::Text },
+        MarkKind::Started => MarkSign { rank: 3, glyph: '▲', ink: Ink::Good },
+        MarkKind::Resumed => MarkSign { rank: 3, glyph: '▸', ink: Ink::Good },
+        MarkKind::Demoted => MarkSign { rank: 2, glyph: '▽', ink: Ink::Warn },
+        MarkKind::ElectionStarted => MarkSign { rank: 4, glyph: '◇', ink: Ink::Accent },
+        MarkKind::Paused => MarkSign { rank: 5, glyph: '‖', ink: Ink::Paused },
+        MarkKind::Down => MarkSign { rank: 6, glyph: '†', ink: Ink::Bad },
+        MarkKind::Won => MarkSign { rank: 7, glyph: '★', ink: Ink::Good },
     }
 }
 

@@ -26,7 +26,7 @@ pub use overlay::help_height;
 
 /// Returns the glyph of a mark on a lane.
 pub fn mark_sign(kind: crate::world::probe::lanes::MarkKind) -> char {
-    chart::mark(kind).1
+    chart::mark(kind).glyph
 }
 
 use super::keys::{Action, Binding, KEYMAP, PICTURE_KEYS};
@@ -459,6 +459,20 @@ fn note(m: &Model, frame: &mut Frame<'_>, area: Rect) {
     }
 }
 
+struct FooterKey {
+    key: String,
+    name: String,
+    /// Whether it is shown even if it does not fit.
+    is_essential: bool,
+}
+
+impl FooterKey {
+    /// Returns the number of cells, with the blanks after the key and after its name.
+    fn width(&self) -> usize {
+        width(&self.key) + width(&self.name) + 3
+    }
+}
+
 /// Returns as many of the footer's keyboard shortcuts as fit in `room` cells, most important first.
 /// The keys for help and for quitting are always among them.
 fn footer_keys(m: &Model, room: usize) -> Vec<Span<'static>> {
@@ -499,18 +513,17 @@ fn footer_keys(m: &Model, room: usize) -> Vec<Span<'static>> {
         } else {
             binding.keys[0].name(m.lang)
         };
-        keys.push((binding.action, key, name));
+        let is_essential = matches!(binding.action, Action::Help | Action::Quit);
+        keys.push(FooterKey { key, name, is_essential });
     }
-    let wide = |(_, key, name): &(Action, String, String)| width(key) + width(name) + 3;
-    let may_go = |(action, ..): &(Action, _, _)| !matches!(action, Action::Help | Action::Quit);
     // The row begins with one blank, and the two after the last key may be cut off.
-    while keys.iter().map(wide).sum::<usize>() > room + 1
-        && let Some(last) = keys.iter().rposition(may_go)
+    while keys.iter().map(FooterKey::width).sum::<usize>() > room + 1
+        && let Some(last) = keys.iter().rposition(|key| !key.is_essential)
     {
         keys.remove(last);
     }
     let mut spans = vec![Span::raw(" ")];
-    for (_, key, name) in keys {
+    for FooterKey { key, name, .. } in keys {
         spans.push(theme.span(key, Ink::Accent));
         spans.push(theme.span(format!(" {name}  "), Ink::Text));
     }

@@ -157,7 +157,7 @@ fn sign_lines(m: &Model, column: usize) -> Vec<Line<'static>> {
         lines.extend(SENTINEL_SIGNS.into_iter().flat_map(explain));
     }
     for (kind, means) in chart::MARKS {
-        lines.extend(explain((&chart::mark(kind).1.to_string(), means)));
+        lines.extend(explain((&chart::mark(kind).glyph.to_string(), means)));
     }
     if m.is_cluster() {
         lines.push(title(words::SIGNS_SLOTS));
