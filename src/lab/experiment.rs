@@ -190,15 +190,13 @@ impl Grid {
 
     pub(crate) fn try_new(identity: Identity) -> Result<Grid, Error> {
         let sweeps = &identity.sweeps;
-        let fixed = |key: &str| {
-            identity
-                .settings
-                .iter()
-                .any(|s| s.trim_start_matches('-').starts_with(&format!("{key}=")))
-        };
-        let is_repeated = |i: usize| sweeps[..i].iter().any(|s| s.key == sweeps[i].key);
-        if let Some(i) = (0..sweeps.len()).find(|&i| is_repeated(i) || fixed(&sweeps[i].key)) {
-            return Err(error!("`{}` is set twice", "`{}` 被设置了两次", sweeps[i].key));
+        for (i, Sweep { key, .. }) in sweeps.iter().enumerate() {
+            let prefix = format!("{key}=");
+            let is_fixed =
+                identity.settings.iter().any(|s| s.trim_start_matches('-').starts_with(&prefix));
+            if is_fixed || sweeps[..i].iter().any(|earlier| earlier.key == *key) {
+                return Err(error!("`{key}` is set twice", "`{key}` 被设置了两次"));
+            }
         }
         let size = sweeps.iter().try_fold(1usize, |n, s| n.checked_mul(s.values.len()));
         let size = size.filter(|&n| n <= MAX_POINTS).ok_or_else(|| {

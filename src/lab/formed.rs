@@ -11,12 +11,17 @@ use crate::trace::Level;
 use crate::world::plan::Plan;
 
 /// A formed cluster, along with the plan and seed used to form it.
-type Cluster = (Arc<Plan>, u64, Arc<OnceLock<Run>>);
+#[derive(Debug)]
+struct FormedCluster {
+    plan: Arc<Plan>,
+    seed: u64,
+    run: Arc<OnceLock<Run>>,
+}
 
 /// A cache of the most recently formed clusters, so that several trials can start from the same
 /// one.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct ClusterCache(Arc<Mutex<VecDeque<Cluster>>>);
+pub(crate) struct ClusterCache(Arc<Mutex<VecDeque<FormedCluster>>>);
 
 impl ClusterCache {
     /// Runs a trial. With [`RunLength::Fixed`], the outcome is that of [`Scenario::run`]. Trials
@@ -43,19 +48,17 @@ impl ClusterCache {
         run.finish(&scenario.script)
     }
 
-    fn find(&self, plan: &Arc<Plan>, which: u64) -> Arc<OnceLock<Run>> {
+    fn find(&self, plan: &Arc<Plan>, seed: u64) -> Arc<OnceLock<Run>> {
         let mut all = self.0.lock().unwrap_or_else(PoisonError::into_inner);
-        if let Some((.., cluster)) =
-            all.iter().find(|(p, w, _)| Arc::ptr_eq(p, plan) && *w == which)
-        {
-            return cluster.clone();
+        if let Some(known) = all.iter().find(|it| Arc::ptr_eq(&it.plan, plan) && it.seed == seed) {
+            return known.run.clone();
         }
         if all.len() as u64 >= plan.formations {
             all.pop_front();
         }
-        let cluster = Arc::default();
-        all.push_back((plan.clone(), which, Arc::clone(&cluster)));
-        cluster
+        let run = Arc::default();
+        all.push_back(FormedCluster { plan: plan.clone(), seed, run: Arc::clone(&run) });
+        run
     }
 }
 

@@ -65,23 +65,38 @@ pub enum Operator {
     More,
 }
 
-type Comparison = fn(f64, f64) -> bool;
-
 impl Operator {
-    const ALL: [(&str, Operator, Comparison); 6] = [
-        ("<", Operator::Less, |a, b| a < b),
-        ("<=", Operator::AtMost, |a, b| a <= b),
-        ("=", Operator::Equal, |a, b| a == b),
-        ("!=", Operator::Unequal, |a, b| a != b),
-        (">=", Operator::AtLeast, |a, b| a >= b),
-        (">", Operator::More, |a, b| a > b),
+    const ALL: [Operator; 6] = [
+        Operator::Less,
+        Operator::AtMost,
+        Operator::Equal,
+        Operator::Unequal,
+        Operator::AtLeast,
+        Operator::More,
     ];
+
     fn text(self) -> &'static str {
-        Operator::ALL.iter().find(|(_, o, _)| *o == self).map_or("", |(text, ..)| text)
+        match self {
+            Operator::Less => "<",
+            Operator::AtMost => "<=",
+            Operator::Equal => "=",
+            Operator::Unequal => "!=",
+            Operator::AtLeast => ">=",
+            Operator::More => ">",
+        }
     }
+
     fn holds(self, a: f64, b: f64) -> bool {
-        Operator::ALL.iter().any(|(_, o, holds)| *o == self && holds(a, b))
+        match self {
+            Operator::Less => a < b,
+            Operator::AtMost => a <= b,
+            Operator::Equal => a == b,
+            Operator::Unequal => a != b,
+            Operator::AtLeast => a >= b,
+            Operator::More => a > b,
+        }
     }
+
     /// Returns whether the comparison holds. `None` if `a` is a lower bound that leaves it open.
     fn decides(self, a: Value, b: f64) -> Option<bool> {
         let holds = self.holds(a.low(), b);
@@ -116,7 +131,7 @@ impl Ending {
         let (rest, value) = text.rsplit_once(' ').ok_or_else(bad)?;
         let (name, operator) = rest.trim().rsplit_once(' ').ok_or_else(bad)?;
         let operator =
-            Operator::ALL.iter().find(|(known, ..)| *known == operator).ok_or_else(bad)?.1;
+            Operator::ALL.into_iter().find(|known| known.text() == operator).ok_or_else(bad)?;
         let value = value.parse().ok().filter(|v: &f64| v.is_finite()).ok_or_else(bad)?;
         Ok(Ending::Metric { name: name.trim().to_string(), operator, value })
     }
@@ -541,28 +556,52 @@ fn trace_between(question: &Question<'_>, before: &Moment, after: &Moment) -> (W
 /// is kept: headlines, or else decisions of nodes, or else packets.
 pub(crate) fn turning_events(question: &Question<'_>, leap: &Leap) -> Vec<Named> {
     let (w, mut events) = trace_between(question, &leap.before, &leap.after);
-    let rank = |e: &Event| match e.fact {
-        Fact::PacketSent { .. } | Fact::PacketReceived { .. } => 2,
-        _ => u8::from(e.fact.level() != Level::Headline),
-    };
     // A gradual change spans too many details for any of them to matter.
-    let best = if leap.is_sudden() { events.iter().map(rank).min() } else { Some(0) };
-    events.retain(|e| Some(rank(e)) == best);
-    let kind = |kind: u16| packet_kind(kind).to_uppercase();
-    let text = |fact: &Fact| match *fact {
-        Fact::PacketSent { to, kind: k, .. } => {
-            tr!("sends {0} to {1}", "向 {1} 发送 {0}", kind(k), w.names.nick(to))
-        }
-        Fact::PacketReceived { from, kind: k, .. } => {
-            tr!("receives {0} from {1}", "收到 {1} 的 {0}", kind(k), w.names.nick(from))
-        }
-        _ => headline_in(fact, &w.names, Lang::current()),
+    let best = if leap.is_sudden() {
+        events.iter().map(EventRank::of).min()
+    } else {
+        Some(EventRank::Headline)
     };
+    events.retain(|e| Some(EventRank::of(e)) == best);
     events
         .iter()
         .take(MAX_NAMED_EVENTS)
-        .map(|e| Named { text: text(&e.fact), ..describe_event(&w, e) })
+        .map(|e| Named { text: describe_fact(&w, &e.fact), ..describe_event(&w, e) })
         .collect()
+}
+
+/// Kinds of events, the most important first.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum EventRank {
+    Headline,
+    Decision,
+    Packet,
+}
+
+impl EventRank {
+    fn of(event: &Event) -> EventRank {
+        match event.fact {
+            Fact::PacketSent { .. } | Fact::PacketReceived { .. } => EventRank::Packet,
+            _ if event.fact.level() == Level::Headline => EventRank::Headline,
+            _ => EventRank::Decision,
+        }
+    }
+}
+
+fn describe_fact(w: &World, fact: &Fact) -> String {
+    match *fact {
+        Fact::PacketSent { to, kind, .. } => {
+            let packet = packet_kind(kind).to_uppercase();
+            let receiver = w.names.nick(to);
+            tr!("sends {packet} to {receiver}", "向 {receiver} 发送 {packet}")
+        }
+        Fact::PacketReceived { from, kind, .. } => {
+            let packet = packet_kind(kind).to_uppercase();
+            let sender = w.names.nick(from);
+            tr!("receives {packet} from {sender}", "收到 {sender} 的 {packet}")
+        }
+        _ => headline_in(fact, &w.names, Lang::current()),
+    }
 }
 
 struct BranchSearch<'a> {

@@ -11,6 +11,7 @@ use crate::base::{Dur, SimTime};
 use crate::check::{Run, Script, running_nodes};
 use crate::explain::is_trouble;
 use crate::params::Declared;
+use crate::redis::Addr;
 use crate::redis::ClusterShape as _;
 use crate::redis::bus::{Bus, time::Mstime};
 use crate::redis::rules::election_retry_ms;
@@ -229,15 +230,11 @@ fn is_cluster_settled(w: &World) -> bool {
     }
     let voters: Vec<HostId> =
         running_nodes(w).filter(|(_, bus)| bus.me().may_vote()).map(|(host, _)| host).collect();
-    let reaches_majority = |&(host, bus): &(HostId, &Bus)| {
-        let timeout = Dur::ms(bus.conf.cluster_node_timeout);
-        let answers_in_time =
-            |voter| are_connected(w, host, voter) && added_delay(w, host, voter) <= timeout;
-        voters.iter().filter(|&&voter| answers_in_time(voter)).count() as u32 > bus.size / 2
-    };
+
     // A node that knows no master with slots is not part of a cluster.
     let members = running_nodes(w).filter(|(_, bus)| bus.rows().any(|row| row.may_vote()));
-    let (majority, minority): (Vec<_>, Vec<_>) = members.partition(reaches_majority);
+    let (majority, minority): (Vec<_>, Vec<_>) =
+        members.partition(|&(host, bus)| reaches_majority(w, host, bus, &voters));
     let Some(&(_, reference)) = majority.first().or(minority.first()) else { return true };
 
     // A master that has lost the majority may serve its clients, but is about to be replaced.
@@ -254,14 +251,21 @@ fn is_cluster_settled(w: &World) -> bool {
     let mut dead = replaced_since_last_fault(w);
     dead.retain(|&node| w.names.owner(node).is_some_and(|host| !w.hosts[host].is_active()));
     let is_calm = |&(host, bus): &(HostId, &Bus)| {
-        let has_failed = |&node: &NodeId| bus.find(node).is_none_or(|row| bus.row(row).failed());
         bus.state_ok
-            && dead.iter().all(has_failed)
+            && dead.iter().all(|&node| bus.find(node).is_none_or(|row| bus.row(row).failed()))
             && !bus.manual.is_running()
             && bus.owners.same_as(&reference.owners)
             && !suspects_a_master(w, host, bus)
     };
     majority.iter().all(is_calm)
+}
+
+/// Returns whether most of the masters that a node counts can answer it in time.
+fn reaches_majority(w: &World, host: HostId, bus: &Bus, voters: &[HostId]) -> bool {
+    let timeout = Dur::ms(bus.conf.cluster_node_timeout);
+    let answers_in_time =
+        |voter| are_connected(w, host, voter) && added_delay(w, host, voter) <= timeout;
+    voters.iter().filter(|&&voter| answers_in_time(voter)).count() as u32 > bus.size / 2
 }
 
 /// Returns the masters that were replaced after the last fault or failover command.
@@ -303,6 +307,20 @@ struct Watcher<'a> {
     host: HostId,
     sentinel: &'a Sentinel,
     group: GroupId,
+}
+
+impl Watcher<'_> {
+    /// Returns whether the sentinel has its master at this address, and no reason to replace it.
+    fn trusts_master_at(&self, w: &World, address: Addr) -> bool {
+        let group = &self.sentinel.groups[self.group];
+        let master = self.sentinel.master(self.group);
+        let ping_sent = self.sentinel.link(group.master).pending_ping_since.unwrap_or(0);
+        let is_late = is_ping_delayed(w, self.host, ping_sent as u64, master.down_after as u64);
+        master.addr == address
+            && group.state == FailoverState::None
+            && !master.has_any(InstanceFlags::S_DOWN)
+            && !is_late
+    }
 }
 
 fn live_sentinel(w: &World, host: HostId) -> Option<&Sentinel> {
@@ -348,22 +366,16 @@ fn is_monitored_master_settled(w: &World, watchers: &[Watcher<'_>]) -> bool {
         return false;
     }
 
-    let is_calm = |watcher: &Watcher<'_>| {
-        let theirs = &watcher.sentinel.groups[watcher.group];
-        let seen = watcher.sentinel.master(watcher.group);
-        let ping_sent = watcher.sentinel.link(theirs.master).pending_ping_since.unwrap_or(0);
-        let is_late = is_ping_delayed(w, watcher.host, ping_sent as u64, seen.down_after as u64);
-        seen.addr == address
-            && theirs.state == FailoverState::None
-            && !seen.has_any(InstanceFlags::S_DOWN)
-            && !is_late
-    };
-    let is_master =
-        |host| w.hosts[host].is_active() && w.server(host).is_some_and(|s| !s.repl.is_replica());
-    let awaits_demotion = |host| is_master(host) && are_connected(w, host, master);
+    let awaits_demotion = |host| is_live_master(w, host) && are_connected(w, host, master);
     let mut replicas =
         config.replicas.iter().filter_map(|&r| w.host_at(sentinel.instances[r].addr));
-    is_master(master) && near.iter().all(is_calm) && !replicas.any(awaits_demotion)
+    is_live_master(w, master)
+        && near.iter().all(|watcher| watcher.trusts_master_at(w, address))
+        && !replicas.any(awaits_demotion)
+}
+
+fn is_live_master(w: &World, host: HostId) -> bool {
+    w.hosts[host].is_active() && w.server(host).is_some_and(|s| !s.repl.is_replica())
 }
 
 // ---- clients ------------------------------------------------------------------------------------

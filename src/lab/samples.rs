@@ -76,24 +76,21 @@ pub enum Unit {
 impl Unit {
     /// Returns the unit of the metric with this name.
     pub fn of(metric: &str) -> Unit {
-        let has = |part: &str| metric.contains(part);
-        let starts = |part: &str| metric.starts_with(part);
-        let ends = |part: &str| metric.ends_with(part);
-        if TIMES.contains(&metric) || starts("longest_gap") {
+        if TIMES.contains(&metric) || metric.starts_with("longest_gap") {
             Unit::Ms
-        } else if starts("lost_writes: ") {
+        } else if metric.starts_with("lost_writes: ") {
             Unit::Count
-        } else if has("_per_s_") || ends("_per_s") {
+        } else if metric.contains("_per_s_") || metric.ends_with("_per_s") {
             Unit::PerSecond
-        } else if starts("bytes_")
-            || has("_bytes_")
-            || has("offset_behind")
-            || starts("replica_behind")
+        } else if metric.starts_with("bytes_")
+            || metric.contains("_bytes_")
+            || metric.contains("offset_behind")
+            || metric.starts_with("replica_behind")
         {
             Unit::Bytes
         } else if COUNTS.contains(&metric)
-            || COUNT_PREFIXES.iter().any(|p| starts(p))
-            || COUNT_SUFFIXES.iter().any(|s| ends(s))
+            || COUNT_PREFIXES.iter().any(|p| metric.starts_with(p))
+            || COUNT_SUFFIXES.iter().any(|s| metric.ends_with(s))
         {
             Unit::Count
         } else {

@@ -34,8 +34,8 @@ pub fn sorted(values: &[f64]) -> Vec<f64> {
 /// Returns the quantile `q` (0 to 1) of sorted values, interpolating linearly between neighbours
 /// (definition 7 of Hyndman and Fan). `None` if there are no values.
 pub fn quantile(sorted: &[f64], q: f64) -> Option<f64> {
-    let (lo, hi, between) = position(sorted.len(), q)?;
-    Some(sorted[lo] + (sorted[hi] - sorted[lo]) * between)
+    let Position { lower, upper, between } = position(sorted.len(), q)?;
+    Some(sorted[lower] + (sorted[upper] - sorted[lower]) * between)
 }
 
 /// A closed interval, in the unit of the values.
@@ -342,13 +342,22 @@ impl Summary {
 /// tens of milliseconds.
 const EXACT_CELLS: usize = 4_000_000;
 
-/// Returns the indices of the two values around the quantile `q` of `n` sorted values, and the
-/// position of the quantile between them, from 0 to 1. `None` if `n` is 0.
-pub(crate) fn position(n: usize, q: f64) -> Option<(usize, usize, f64)> {
+/// Where a quantile lies among sorted values.
+#[derive(Clone, Copy)]
+pub(crate) struct Position {
+    /// The indices of the two values around it.
+    pub lower: usize,
+    pub upper: usize,
+    /// How far it is from the lower value to the upper one, from 0 to 1.
+    pub between: f64,
+}
+
+/// Returns the position of the quantile `q` among `n` sorted values. `None` if `n` is 0.
+pub(crate) fn position(n: usize, q: f64) -> Option<Position> {
     let last = n.checked_sub(1)?;
     let at = last as f64 * q.clamp(0.0, 1.0);
-    let lo = (at.floor() as usize).min(last);
-    Some((lo, (lo + 1).min(last), at - lo as f64))
+    let lower = (at.floor() as usize).min(last);
+    Some(Position { lower, upper: (lower + 1).min(last), between: at - lower as f64 })
 }
 
 /// Returns the probability that a random lattice path from (0, 0) to (m, n) strays at least `far`
@@ -420,21 +429,16 @@ impl Resampler {
         Resampler { stream: Counter::named(key, 0, 0, 0) }
     }
 
-    /// Returns a quantile of a resample of size `draws` from the sorted `values`. The last argument
-    /// comes from [`position`].
-    fn quantile(
-        &mut self,
-        values: &[f64],
-        draws: usize,
-        (lo, hi, between): (usize, usize, f64),
-    ) -> f64 {
+    /// Returns a quantile of a resample of size `draws` from the sorted `values`.
+    fn quantile(&mut self, values: &[f64], draws: usize, at: Position) -> f64 {
+        let Position { lower, upper, between } = at;
         let all = Draws { count: draws, fraction: 0, bits_left: 32 };
         // The bias from scaling is below n / 2^32, far less than the bootstrap's own error.
         let value = |fraction: u32| values[scale(fraction, values.len())];
-        if lo == hi || between == 0.0 {
-            return value(self.draw_at_rank(all, lo));
+        if lower == upper || between == 0.0 {
+            return value(self.draw_at_rank(all, lower));
         }
-        let (low, high) = self.draws_at_rank_and_next(all, lo);
+        let (low, high) = self.draws_at_rank_and_next(all, lower);
         value(low) + (value(high) - value(low)) * between
     }
 

@@ -1,6 +1,6 @@
 //! The outages that several simulations of one failure have had.
 
-use crate::lab::stats::{position, sorted};
+use crate::lab::stats::{Position, position, sorted};
 
 /// For how long clients could not write in one simulation.
 #[derive(Clone, Copy, Debug, PartialEq, PartialOrd)]
@@ -51,7 +51,7 @@ impl Outages {
 
     /// Returns the quantile `q`, from 0 to 1. `None` if there are no trials.
     pub fn quantile(&self, q: f64) -> Option<Downtime> {
-        let (lower, upper, between) = position(self.trials(), q)?;
+        let Position { lower, upper, between } = position(self.trials(), q)?;
         Some(match (self.ended_ms.get(lower), self.ended_ms.get(upper)) {
             (Some(low), Some(high)) => Downtime::Ms(low + (high - low) * between),
             (Some(&low), None) if between == 0.0 => Downtime::Ms(low),

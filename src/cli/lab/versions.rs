@@ -203,18 +203,16 @@ fn measure(
             let differs = longer.is_some_and(|ms| ms.abs() >= figures.min_noticeable_change());
             let mut effects = None;
             // Changes of two phases may cancel each other out.
-            let phases_differ =
-                |before: &VersionRow| !figures.changed_phases(&before.figures).is_empty();
             if let Some(before) = rows.last()
-                && (differs || change.is_some() || phases_differ(before))
+                && (differs
+                    || change.is_some()
+                    || !figures.changed_phases(&before.figures).is_empty())
             {
-                let older = before.version;
-                let usual = &figures;
                 let upgrade = Upgrade {
                     scenario,
-                    older,
+                    older: before.version,
                     newer: version,
-                    baseline: usual,
+                    baseline: &figures,
                     trials,
                     tick: &tick_extra,
                 };

@@ -28,8 +28,16 @@ enum Rank {
 
 #[derive(Clone, Debug)]
 pub(super) struct RunStory {
-    /// In chronological order, each with its time as text.
-    lines: Vec<(Rank, String, String)>,
+    /// In chronological order.
+    lines: Vec<StoryLine>,
+}
+
+#[derive(Clone, Debug)]
+struct StoryLine {
+    rank: Rank,
+    /// The time since the deployment was formed.
+    at: Dur,
+    text: String,
 }
 
 impl RunStory {
@@ -66,7 +74,8 @@ impl RunStory {
             moments.extend(narration(w, events).into_iter().map(|m| (Rank::Narration, m)));
         }
         moments.sort_by_key(|(_, moment)| moment.at);
-        let line = |(rank, m): (Rank, KeyMoment)| (rank, m.at.since(formed).rounded(), m.text);
+        let line =
+            |(rank, m): (Rank, KeyMoment)| StoryLine { rank, at: m.at.since(formed), text: m.text };
         RunStory { lines: moments.into_iter().map(line).collect() }
     }
 
@@ -74,18 +83,18 @@ impl RunStory {
     pub fn table(&self, most: usize) -> Table {
         let mut chosen: Vec<usize> = (0..self.lines.len()).collect();
         if chosen.len() > most {
-            chosen.retain(|i| self.lines[*i].0 != Rank::Narration);
+            chosen.retain(|i| self.lines[*i].rank != Rank::Narration);
         }
         let all = chosen.len();
         if all > most {
-            chosen.sort_by_key(|i| self.lines[*i].0);
+            chosen.sort_by_key(|i| self.lines[*i].rank);
             chosen.truncate(most.saturating_sub(1));
             chosen.sort_unstable();
         }
         let mut table = Table::new([Column::right(""), Column::left("")]);
         for &i in &chosen {
-            let (_, time, text) = &self.lines[i];
-            table.row([Cell::new(Tone::Dim, time), text.into()]);
+            let StoryLine { at, text, .. } = &self.lines[i];
+            table.row([Cell::new(Tone::Dim, at.rounded()), text.into()]);
         }
         if all > chosen.len() && !chosen.is_empty() {
             let others = counted(all - chosen.len(), "other event", "个事件");

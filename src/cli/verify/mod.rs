@@ -225,8 +225,9 @@ fn try_run(args: &VerifyArgs) -> Result<ExitCode, Error> {
         output::warn(message);
         return Ok(Exit::Interrupted.into());
     }
-    let sides = || compare(&samples(&simulated), &samples(&real), Options::default());
-    let comparison = args.format.lang().scope(sides);
+    let lang = args.format.lang();
+    let comparison =
+        lang.scope(|| compare(&samples(&simulated), &samples(&real), Options::default()));
     if args.format == Format::Json {
         output::json(&comparison)?;
     } else {

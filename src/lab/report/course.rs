@@ -163,26 +163,21 @@ pub(crate) fn plot(variants: &[(String, &[Course])], shows_lag: bool) -> Plot {
 pub(crate) fn add_to(report: &mut Report, courses: &[Course]) {
     let band = Band::new(courses, common_step(courses.iter(), COLUMNS));
     let failed = band.rates(|period| period.failed);
-    let medians = |all: &[Estimate]| Vec::from_iter(all.iter().map(|it| it.value.low()));
-    let peak = |rates: &[f64]| rates.iter().copied().fold(0.0, f64::max);
-    let with_peak = |title: String, rates: Vec<f64>| {
-        let most = Scale::Number.exact(peak(&rates).round());
-        (title, rates, format!("{most}/s"))
-    };
+
     let total =
         Period::joined(&Vec::from_iter(courses.iter().map(|it| Period::joined(&it.periods))));
     let share = fine_percent(total.failed, total.succeeded + total.failed);
     let mut rows = vec![
-        with_peak(succeeded_title(), medians(&band.rates(|period| period.succeeded))),
-        (failed_title(), medians(&failed), share),
+        SparkRow::with_peak(succeeded_title(), medians(&band.rates(|period| period.succeeded))),
+        SparkRow { title: failed_title(), rates: medians(&failed), figure: share },
     ];
     if courses.len() > 1 {
         let worst = failed.iter().filter_map(|it| Some(it.spread?.1)).collect();
-        rows.push(with_peak(tr!("failed, p95", "失败 p95"), worst));
+        rows.push(SparkRow::with_peak(tr!("failed, p95", "失败 p95"), worst));
     }
-    let indent = rows.iter().map(|(title, ..)| width(title) + 2).max().unwrap_or(0);
-    let top = rows.iter().map(|(_, rates, _)| peak(rates)).fold(0.0, f64::max);
-    for (title, rates, figure) in &rows {
+    let indent = rows.iter().map(|row| width(&row.title) + 2).max().unwrap_or(0);
+    let top = rows.iter().map(|row| peak(&row.rates)).fold(0.0, f64::max);
+    for SparkRow { title, rates, figure } in &rows {
         // The highest rate of all rows sets the scale, and is not drawn.
         let heights = rates.iter().chain([&top]).map(|rate| (rate * 1000.0).ceil() as usize);
         let mut blocks = sparkline(&Vec::from_iter(heights), Glyphs::Unicode);
@@ -192,6 +187,29 @@ pub(crate) fn add_to(report: &mut Report, courses: &[Course]) {
     let end = (band.step * failed.len() as u64).rounded();
     let marks = marks_row(&band.marks(), band.step, failed.len());
     report.verbatim(format!("{:>1$} {marks} {end}", "0 s", indent - 1));
+}
+
+/// A line of the picture in a report.
+struct SparkRow {
+    title: String,
+    rates: Vec<f64>,
+    /// The number at the end of the line.
+    figure: String,
+}
+
+impl SparkRow {
+    fn with_peak(title: String, rates: Vec<f64>) -> SparkRow {
+        let most = Scale::Number.exact(peak(&rates).round());
+        SparkRow { title, rates, figure: format!("{most}/s") }
+    }
+}
+
+fn medians(estimates: &[Estimate]) -> Vec<f64> {
+    estimates.iter().map(|estimate| estimate.value.low()).collect()
+}
+
+fn peak(rates: &[f64]) -> f64 {
+    rates.iter().copied().fold(0.0, f64::max)
 }
 
 /// Draws an axis with a `^` for each mark, and the labels that have room.

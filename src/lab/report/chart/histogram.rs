@@ -18,10 +18,17 @@ pub(crate) struct Histogram {
     pub sample: Sample,
 }
 
+struct Bins {
+    /// Where the first bin begins.
+    low: f64,
+    width: f64,
+    count: usize,
+}
+
 impl Histogram {
     pub(super) fn draw(&self, canvas: &Canvas<'_, '_>, mut area: Area) {
         let values = self.sample.exact();
-        let (low, width, bins) = self.bins();
+        let Bins { low, width, count: bins } = self.bins();
         let high = low + width * bins as f64;
         let counts = histogram(values, low, high, bins);
         let open = self.sample.len() - values.len();
@@ -73,8 +80,7 @@ impl Histogram {
         self.axis.scale == Scale::Number && self.sample.exact().iter().all(|x| x.fract() == 0.0)
     }
 
-    /// Returns where the bins begin, their width, and their number.
-    fn bins(&self) -> (f64, f64, usize) {
+    fn bins(&self) -> Bins {
         let values = self.sample.exact();
         let low = values.first().copied().unwrap_or(0.0);
         let high = values.last().copied().unwrap_or(0.0);
@@ -89,6 +95,6 @@ impl Histogram {
             // Each number is in the middle of its own bar.
             start -= 0.5;
         }
-        (start, width, (((high - start) / width) as usize + 2).max(6))
+        Bins { low: start, width, count: (((high - start) / width) as usize + 2).max(6) }
     }
 }
