@@ -75,7 +75,7 @@ pub struct Session {
     connection: PromptConnection,
 }
 
-/// The error is the text that the page shows.
+/// The result of [`Session::ask`]. The error is the text that the page shows.
 type Reply = Result<Value, String>;
 
 impl Session {
@@ -126,12 +126,8 @@ impl Session {
     /// # Errors
     /// Returns a user-facing error message.
     pub fn ask(&mut self, request: &Value) -> Reply {
-        self.try_ask(request).map_err(|error| error.to_string_in(self.lang))
-    }
-
-    fn try_ask(&mut self, request: &Value) -> Result<Value, Error> {
         self.lang = request["lang"].as_str().and_then(Lang::of).unwrap_or(self.lang);
-        self.lang.scope(|| self.handle(request))
+        self.lang.scope(|| Ok(self.handle(request)?))
     }
 
     fn handle(&mut self, request: &Value) -> Result<Value, Error> {

@@ -56,20 +56,11 @@ pub fn plain(plan: Arc<Plan>, seed: u64, end: Dur, lang: Lang) -> Session {
 ///
 /// # Errors
 /// Fails if the deployment does not form.
-pub fn page(session: Session, can_run: bool, most: usize) -> Result<Option<String>, String> {
-    let lang = session.lang;
-    try_page(session, can_run, most).map_err(|error| error.to_string_in(lang))
-}
-
-pub(crate) fn try_page(
-    mut session: Session,
-    can_run: bool,
-    most: usize,
-) -> Result<Option<String>, Error> {
-    while session.try_ask(&json!({"do": "work", "events": 1_000_000}))?["counted"] != true {}
+pub fn page(mut session: Session, can_run: bool, most: usize) -> Result<Option<String>, String> {
+    while session.ask(&json!({"do": "work", "events": 1_000_000}))?["counted"] != true {}
     let mut data = json!({
-        "info": session.try_ask(&json!({"do": "info"}))?,
-        "chart": session.try_ask(&json!({"do": "chart"}))?,
+        "info": session.ask(&json!({"do": "info"}))?,
+        "chart": session.ask(&json!({"do": "chart"}))?,
         "text": if can_run { source_text(&session) } else { None },
     });
     // Panels need a running simulator.
@@ -110,13 +101,13 @@ pub(crate) fn site(session: &mut Session) -> Result<Option<[(&'static str, Strin
 /// Returns a script containing the run's first frame in every language. The page shows it until
 /// the engine has started.
 fn first_frame_script(session: &mut Session) -> Result<String, Error> {
-    while session.try_ask(&json!({"do": "work", "events": 1000}))?["formed"] != true {}
+    while session.ask(&json!({"do": "work", "events": 1000}))?["formed"] != true {}
     let mut all = Vec::new();
     for lang in Lang::ALL {
-        let mut info = session.try_ask(&json!({"do": "info", "lang": lang.name()}))?;
+        let mut info = session.ask(&json!({"do": "info", "lang": lang.name()}))?;
         info["model"] = Value::Null;
         info["panels"] = json!([]);
-        let frame = session.try_ask(&json!({"do": "see", "t": 0}))?;
+        let frame = session.ask(&json!({"do": "see", "t": 0}))?;
         all.push(json!({"info": info, "frames": [frame], "text": source_text(session)}));
     }
     Ok(format!("window.SLOTSCOPE_FIRST ??= {};\n", Value::from(all)))

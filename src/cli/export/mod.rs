@@ -186,7 +186,7 @@ fn web_page(loaded: &Loaded, seed: u64, lang: Lang) -> Result<String, Error> {
     let can_run = runs_in_browser(&loaded.source);
     let session = Session::new(loaded.clone(), Some(seed), lang);
     let most = html::MAX_PAGE >> 20;
-    page::try_page(session, can_run, html::MAX_PAGE)?.ok_or_else(|| {
+    page::page(session, can_run, html::MAX_PAGE)?.ok_or_else(|| {
         error!("the page would exceed {most} MiB", "网页会超过 {most} MiB")
             .with_help(earlier_end_hint())
     })
