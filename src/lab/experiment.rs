@@ -52,9 +52,8 @@ impl std::str::FromStr for Sweep {
         let values = split_values(&value);
         if values.iter().any(String::is_empty) {
             return Err(tr!(
-                "`{text}` has an empty value; write, for example, {0}=1000,2000",
-                "`{text}` 中有空值，应写成 {0}=1000,2000 这样",
-                key
+                "`{text}` has an empty value; write, for example, {key}=1000,2000",
+                "`{text}` 中有空值，应写成 {key}=1000,2000 这样"
             ));
         }
         if let Some((_, twice)) = values.iter().enumerate().find(|(i, v)| values[..*i].contains(v))
@@ -191,15 +190,13 @@ impl Grid {
 
     pub(crate) fn try_new(identity: Identity) -> Result<Grid, Error> {
         let sweeps = &identity.sweeps;
-        let fixed = |key: &str| {
-            identity
-                .settings
-                .iter()
-                .any(|s| s.trim_start_matches('-').starts_with(&format!("{key}=")))
-        };
-        let is_repeated = |i: usize| sweeps[..i].iter().any(|s| s.key == sweeps[i].key);
-        if let Some(i) = (0..sweeps.len()).find(|&i| is_repeated(i) || fixed(&sweeps[i].key)) {
-            return Err(error!("`{}` is set twice", "`{}` 被设置了两次", sweeps[i].key));
+        for (i, Sweep { key, .. }) in sweeps.iter().enumerate() {
+            let prefix = format!("{key}=");
+            let is_fixed =
+                identity.settings.iter().any(|s| s.trim_start_matches('-').starts_with(&prefix));
+            if is_fixed || sweeps[..i].iter().any(|earlier| earlier.key == *key) {
+                return Err(error!("`{key}` is set twice", "`{key}` 被设置了两次"));
+            }
         }
         let size = sweeps.iter().try_fold(1usize, |n, s| n.checked_mul(s.values.len()));
         let size = size.filter(|&n| n <= MAX_POINTS).ok_or_else(|| {

@@ -1,9 +1,8 @@
 //! Finds bus packets and serverCron calls, which are not in the trace.
 
 use super::Model;
-use crate::base::{Dur, SimTime};
+use crate::base::{Dur, SimTime, text, tr};
 use crate::player::text::about;
-use crate::tui::words::localized;
 use crate::world::probe::messages::{Flight, Search, flights, ticks};
 
 // Search ranges for a packet or a serverCron call. Both happen several times a second, so the short
@@ -20,14 +19,33 @@ pub(super) struct Packets {
     search: Option<(IntervalKey, Search)>,
 }
 
-/// Identifies a time interval, as (branch index, number of user actions in the branch, interval
-/// index from the start of the run).
-type IntervalKey = (usize, usize, u64);
+/// Identifies a time interval in one state of a branch.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+struct IntervalKey {
+    branch: usize,
+    /// The number of the user's actions in the branch.
+    actions: usize,
+    /// Counted from the start of the run.
+    number: u64,
+}
+
+impl IntervalKey {
+    /// Returns whether this is the other interval or its neighbour.
+    fn is_near(self, other: IntervalKey) -> bool {
+        self.branch == other.branch
+            && self.actions == other.actions
+            && self.number.abs_diff(other.number) <= 1
+    }
+}
 
 impl Model {
     fn interval(&self) -> IntervalKey {
         let step = interval(self.nodes() as u64).0;
-        (self.future, self.timeline.actions().len(), self.now().0 / step)
+        IntervalKey {
+            branch: self.future,
+            actions: self.timeline.actions().len(),
+            number: self.now().0 / step,
+        }
     }
 
     /// Returns whether the packets around the current time have been computed.
@@ -37,16 +55,16 @@ impl Model {
 
     /// Continues the packet search, simulating at most `events` events.
     pub(super) fn look_for_packets(&mut self, events: u64) {
-        let of = self.interval();
-        if self.derived.packets.search.as_ref().is_none_or(|(which, _)| *which != of) {
+        let key = self.interval();
+        if self.derived.packets.search.as_ref().is_none_or(|(which, _)| *which != key) {
             let step = interval(self.nodes() as u64).0;
-            let from = SimTime((of.2 * step).saturating_sub(step));
+            let from = SimTime((key.number * step).saturating_sub(step));
             self.derived.packets.search =
-                Some((of, Search::new(&self.timeline, from, SimTime((of.2 + 2) * step))));
+                Some((key, Search::new(&self.timeline, from, SimTime((key.number + 2) * step))));
         }
         let Some((_, search)) = &mut self.derived.packets.search else { return };
         if let Some(all) = search.go_on(events) {
-            self.derived.packets = Packets { interval: Some(of), flights: all, search: None };
+            self.derived.packets = Packets { interval: Some(key), flights: all, search: None };
         }
     }
 
@@ -54,11 +72,10 @@ impl Model {
     /// search is running, falls back to the results for a neighbouring interval, since neighbouring
     /// searches overlap.
     pub(super) fn packets_around(&self, rows: usize) -> Vec<Flight> {
-        let (branch, actions, number) = self.interval();
-        let reach =
-            |of: &IntervalKey| (of.0, of.1) == (branch, actions) && of.2.abs_diff(number) <= 1;
-        let all: &[Flight] = if self.derived.packets.interval.as_ref().is_some_and(reach) {
-            &self.derived.packets.flights
+        let current = self.interval();
+        let packets = &self.derived.packets;
+        let all: &[Flight] = if packets.interval.is_some_and(|known| known.is_near(current)) {
+            &packets.flights
         } else {
             &[]
         };
@@ -100,9 +117,13 @@ impl Model {
                 }
                 Untraced::Cron => {
                     let all = ticks(&self.timeline, from, to);
-                    let t = if forward { all.first() } else { all.last() };
-                    let runs = localized("{0} runs its serverCron", "{0} 执行 serverCron");
-                    t.map(|t| (t.at, runs.with(self.lang, &[&self.host_name(t.host)])))
+                    let tick = if forward { all.first() } else { all.last() };
+                    tick.map(|tick| {
+                        let node = self.host_name(tick.host);
+                        let note =
+                            tr!(self.lang, "{node} runs its serverCron", "{node} 执行 serverCron");
+                        (tick.at, note)
+                    })
                 }
             };
             if let Some((t, words)) = found {
@@ -111,27 +132,30 @@ impl Model {
                 return;
             }
         }
-        let none = match what {
+        let seconds = LONG_SEARCH.as_ms() / 1000;
+        self.notify(match what {
             Untraced::Packet => {
-                localized("There is no packet within {0} s.", "{0} s 之内没有报文。")
+                text!("There is no packet within {seconds} s.", "{seconds} s 之内没有报文。")
             }
-            Untraced::Cron => {
-                localized("There is no serverCron within {0} s.", "{0} s 之内没有 serverCron。")
-            }
-        };
-        self.notify(none, &[&(LONG_SEARCH.0 / 1_000_000)]);
+            Untraced::Cron => text!(
+                "There is no serverCron within {seconds} s.",
+                "{seconds} s 之内没有 serverCron。"
+            ),
+        });
     }
 
     /// Returns a one-line description of a packet.
     pub fn flight_words(&self, flight: &Flight) -> String {
         let to = flight.to.map_or("?", |h| self.host_name(h));
         let kind = crate::trace::text::packet_kind(flight.kind);
+        let from = self.host_name(flight.from);
         let took = match (flight.sent, flight.read) {
-            (Some(a), Some(b)) => localized(", {0} after it was sent", "，发出后 {0}")
-                .with(self.lang, &[&about(b.since(a))]),
+            (Some(sent), Some(read)) => {
+                let delay = about(read.since(sent));
+                tr!(self.lang, ", {delay} after it was sent", "，发出后 {delay}")
+            }
             _ => String::new(),
         };
-        localized("{0} reads {1} from {2}{3}", "{0} 读到 {2} 的 {1}{3}")
-            .with(self.lang, &[&to, &kind, &self.host_name(flight.from), &took])
+        tr!(self.lang, "{to} reads {kind} from {from}{took}", "{to} 读到 {from} 的 {kind}{took}")
     }
 }

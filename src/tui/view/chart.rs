@@ -5,7 +5,7 @@ use ratatui::style::{Modifier, Style};
 use ratatui::{Frame, layout::Rect, text::Span};
 
 use super::put;
-use crate::base::{Dur, SimTime};
+use crate::base::{Dur, SimTime, tr};
 use crate::player::failovers::{self, drawn_phases, first_write, outage_of};
 use crate::player::text::length_text;
 use crate::service::{self, Account};
@@ -158,25 +158,31 @@ fn lane(m: &Model, frame: &mut Frame<'_>, chart: Rect, row: u16, node: usize, sc
     }
     let mut marks: Vec<_> =
         lane.marks.iter().filter_map(|k| Some((mark(k.kind), scale.column(k.at)?, k.at))).collect();
-    marks.sort_by_key(|((rank, ..), ..)| *rank);
-    for ((_, glyph, ink), x, at) in marks {
+    marks.sort_by_key(|(sign, ..)| sign.rank);
+    for (MarkSign { glyph, ink, .. }, x, at) in marks {
         draw(x, glyph, m.theme.style(ink).add_modifier(Modifier::BOLD), at);
     }
 }
 
-/// Returns the rank, symbol and colour of a mark. Where marks overlap, the one with the highest
-/// rank is shown.
-pub fn mark(kind: MarkKind) -> (u8, char, Ink) {
+/// How a mark is drawn.
+pub struct MarkSign {
+    /// Where marks overlap, the one with the highest rank is shown.
+    rank: u8,
+    pub glyph: char,
+    ink: Ink,
+}
+
+pub fn mark(kind: MarkKind) -> MarkSign {
     match kind {
-        MarkKind::Command => (0, '»', Ink::Accent),
-        MarkKind::Voted => (1, '•', Ink::Text),
-        MarkKind::Started => (3, '▲', Ink::Good),
-        MarkKind::Resumed => (3, '▸', Ink::Good),
-        MarkKind::Demoted => (2, '▽', Ink::Warn),
-        MarkKind::ElectionStarted => (4, '◇', Ink::Accent),
-        MarkKind::Paused => (5, '‖', Ink::Paused),
-        MarkKind::Down => (6, '†', Ink::Bad),
-        MarkKind::Won => (7, '★', Ink::Good),
+        MarkKind::Command => MarkSign { rank: 0, glyph: '»', ink: Ink::Accent },
+        MarkKind::Voted => MarkSign { rank: 1, glyph: '•', ink: Ink::Text },
+        MarkKind::Started => MarkSign { rank: 3, glyph: '▲', ink: Ink::Good },
+        MarkKind::Resumed => MarkSign { rank: 3, glyph: '▸', ink: Ink::Good },
+        MarkKind::Demoted => MarkSign { rank: 2, glyph: '▽', ink: Ink::Warn },
+        MarkKind::ElectionStarted => MarkSign { rank: 4, glyph: '◇', ink: Ink::Accent },
+        MarkKind::Paused => MarkSign { rank: 5, glyph: '‖', ink: Ink::Paused },
+        MarkKind::Down => MarkSign { rank: 6, glyph: '†', ink: Ink::Bad },
+        MarkKind::Won => MarkSign { rank: 7, glyph: '★', ink: Ink::Good },
     }
 }
 
@@ -245,16 +251,11 @@ fn summary(m: &Model, failover: &FailoverPhases, outage: Option<service::Span>) 
     let times = m.lanes.milestones(failover);
     if let Some(outage) = outage {
         let length = length_text(outage.length(), outage.is_over);
-        return format!(
-            "{pair}  {}",
-            localized("outage {0}", "不可用 {0}").with(m.lang, &[&length])
-        );
+        return tr!(m.lang, "{pair}  outage {length}", "{pair}  不可用 {length}");
     }
-    let text = localized("took {0}", "用时 {0}");
-    match times.outage_start().zip(times.promoted) {
-        Some((from, to)) => format!("{pair}  {}", text.with(m.lang, &[&about(to.since(from))])),
-        None => pair,
-    }
+    let Some((from, to)) = times.outage_start().zip(times.promoted) else { return pair };
+    let time = about(to.since(from));
+    tr!(m.lang, "{pair}  took {time}", "{pair}  用时 {time}")
 }
 
 fn bars(
