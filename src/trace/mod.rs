@@ -25,8 +25,8 @@
 //! assert!(won.at > world.trace.time_zero());
 //! ```
 
-pub(crate) mod client_error;
 mod calendar;
+pub(crate) mod client_error;
 mod deprecated;
 mod digest;
 mod fact;

@@ -17,7 +17,7 @@ use crate::world::probe::view::{Opinion, Process};
 /// How long a master says for whom it has voted.
 const VOTE_SHOWN: Dur = Dur::secs(1);
 /// An election that has shown no progress for this long is over.
-const ELECTION_SHOWN: Dur = Dur::secs(5);
+pub(super) const ELECTION_SHOWN: Dur = Dur::secs(5);
 
 impl Scene<'_> {
     /// Returns an actor that has a name and an address, but nothing else to say.
@@ -427,8 +427,7 @@ impl Scene<'_> {
         if self.failover.is_none() || !self.is_responsive(node) || self.is_master(node) {
             return None;
         }
-        let events = self.events_since(self.ago(ELECTION_SHOWN)).iter().rev();
-        for event in events.filter(|event| event.host.index() == node) {
+        for event in self.recent_events_of(node) {
             let phrase = match event.fact {
                 Fact::VoteReceived { votes, needed, .. } => {
                     let forms = [
@@ -471,9 +470,8 @@ impl Scene<'_> {
     /// Returns the candidate that a master has just voted for.
     fn voted_for(&self, node: usize) -> Option<usize> {
         self.failover.as_ref()?;
-        let mut events = self.events_since(self.ago(VOTE_SHOWN)).iter().rev();
-        events.find_map(|event| match event.fact {
-            Fact::VoteGranted { to, .. } if event.host.index() == node => self.owner(to),
+        self.recent_events_of(node).iter().find_map(|event| match event.fact {
+            Fact::VoteGranted { to, .. } if event.at >= self.ago(VOTE_SHOWN) => self.owner(to),
             _ => None,
         })
     }

@@ -42,6 +42,8 @@ pub(crate) use shards::successor;
 pub(crate) use situation::Situation;
 pub(crate) use table::{NodeGroup, StageTable};
 
+use std::{cell::OnceCell, collections::BTreeMap};
+
 use self::{failover::FailoverProgress, shards::StageShard, writes::AtRisk};
 use super::{accounts::Accounts, panels::Ink, words};
 use crate::base::{Dur, Id, Lang, SimTime, tr};
@@ -108,6 +110,8 @@ pub(crate) struct Scene<'a> {
     sides: Vec<Vec<usize>>,
     failover: Option<FailoverProgress>,
     overdue: Vec<Wait>,
+    /// See [`Scene::recent_events_of`].
+    recent_events: OnceCell<BTreeMap<HostId, Vec<&'a Event>>>,
     pub situation: Situation,
 }
 
@@ -129,6 +133,7 @@ impl<'a> Scene<'a> {
             sides: Vec::new(),
             failover: None,
             overdue: Vec::new(),
+            recent_events: OnceCell::new(),
             situation: Situation::Forming,
         };
         scene.shards = scene.find_shards();
@@ -224,6 +229,18 @@ impl<'a> Scene<'a> {
         let record = self.timeline.record();
         let past = &record[..record.partition_point(|event| event.at <= self.now())];
         &past[past.partition_point(|event| event.at < from)..]
+    }
+
+    /// Returns what a node has done in the time for which elections are shown, the latest first.
+    fn recent_events_of(&self, node: usize) -> &[&'a Event] {
+        let by_host = self.recent_events.get_or_init(|| {
+            let mut by_host: BTreeMap<HostId, Vec<&Event>> = BTreeMap::new();
+            for event in self.events_since(self.ago(actors::ELECTION_SHOWN)).iter().rev() {
+                by_host.entry(event.host).or_default().push(event);
+            }
+            by_host
+        });
+        by_host.get(&HostId::new(node)).map_or(&[], Vec::as_slice)
     }
 
     fn ago(&self, span: Dur) -> SimTime {
