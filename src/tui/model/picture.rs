@@ -104,8 +104,8 @@ impl Model {
     }
 
     /// Returns the stage, with the output of the console's own commands in its transcript.
-    pub(crate) fn stage(&self) -> StageFrame {
-        let mut stage = self.scene().stage(&Cue { eyes: self.eyes(), ..self.cue.clone() });
+    pub(crate) fn stage(&self, scene: &Scene<'_>) -> StageFrame {
+        let mut stage = scene.stage(&Cue { eyes: self.eyes(), ..self.cue.clone() });
         let last_action = self.timeline.actions().last().map(|(at, _)| *at);
         let printed =
             self.printed.iter().filter(|(at, _)| *at == self.now() && Some(*at) >= last_action);

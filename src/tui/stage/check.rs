@@ -13,8 +13,7 @@ pub(crate) fn missing(m: &Model, screen: &Buffer) -> Vec<String> {
     if !m.shows_stage() {
         return vec!["stage".into()];
     }
-    let stage = m.stage();
-    let layout = StageLayout::new(m, &stage, screen.area);
+    let (stage, layout) = super::lay_out(m, screen.area);
     let mut missing = Vec::new();
     let rows = |from: u16, to: u16| ScreenText::of(screen, from, to);
     let is_cluster = m.timeline().world().is_cluster();

@@ -14,7 +14,7 @@ const GUIDE_ROWS: u16 = 3;
 
 /// Returns the lines of the advice or, if there is none, of the caption. Advice may take up to
 /// `most` rows.
-pub(super) fn guide_lines(m: &Model, width: u16, most: u16) -> Vec<Span> {
+pub(super) fn guide_lines(m: &Model, scene: &Scene<'_>, width: u16, most: u16) -> Vec<Span> {
     if m.muted {
         return Vec::new();
     }
@@ -24,7 +24,7 @@ pub(super) fn guide_lines(m: &Model, width: u16, most: u16) -> Vec<Span> {
         let lines = wrap(&sentence.text.replace('`', ""), width).into_iter();
         Vec::from_iter(lines.map(|line| Span::new(line, sentence.ink)))
     };
-    let (facts, hints) = sentences(m);
+    let (facts, hints) = sentences(m, scene);
     let mut lines = advice::lines(m, width, usize::from(most).max(rows));
     lines.extend(facts.into_iter().flat_map(wrapped));
     // A long caption may take one more row for a hint. A hint is left out rather than cut off.
@@ -95,11 +95,10 @@ pub(super) fn guide(lines: &[Span], canvas: &mut StageCanvas<'_>, area: Rect) {
 }
 
 /// Returns the sentences that have to be shown, and those that are shown if there is room.
-fn sentences(m: &Model) -> (Vec<Span>, Vec<Span>) {
+fn sentences(m: &Model, scene: &Scene<'_>) -> (Vec<Span>, Vec<Span>) {
     if m.has_advice() {
         return (Vec::new(), Vec::new());
     }
-    let scene = m.scene();
     let Guide { mut facts, hint } = scene.guide(m.narration(), m.eyes());
     if m.eyes().is_some() {
         let keys = localized(
@@ -116,7 +115,7 @@ fn sentences(m: &Model) -> (Vec<Span>, Vec<Span>) {
         facts.remove(0);
         return (facts, Vec::new());
     }
-    let invitations = invitation(m, &scene).into_iter().chain(offer(m, &scene));
+    let invitations = invitation(m, scene).into_iter().chain(offer(m, scene));
     let hints = hint.into_iter().chain(invitations.map(|text| Span::new(text, Ink::Voice)));
     (facts, hints.collect())
 }

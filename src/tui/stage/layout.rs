@@ -4,7 +4,7 @@
 use ratatui::layout::Rect;
 
 use super::{MarkedLine, axis, cast::Cast, figure, frame, map, transcript};
-use crate::player::stage::{Gauge, Span, StageFrame};
+use crate::player::stage::{Gauge, Scene, Span, StageFrame};
 use crate::tui::model::{Ask, Model, Overlay};
 use crate::tui::panel::Panel;
 
@@ -39,7 +39,7 @@ pub(super) struct StageLayout {
 }
 
 impl StageLayout {
-    pub fn new(m: &Model, stage: &StageFrame, screen: Rect) -> StageLayout {
+    pub fn new(m: &Model, scene: &Scene<'_>, stage: &StageFrame, screen: Rect) -> StageLayout {
         let area = m.area().intersection(screen);
         let width = area.width.saturating_sub(2).min(MAX_WIDTH);
         let page = Rect { x: (area.width - width) / 2, width, ..area };
@@ -52,7 +52,7 @@ impl StageLayout {
         let for_reply =
             if stage.transcript.last().is_some_and(|e| e.is_fresh) { REPLY_ROWS } else { 0 };
         let for_guide = shared.saturating_sub(MIN_CAST_ROWS + for_reply);
-        let guide_lines = frame::guide_lines(m, width, for_guide);
+        let guide_lines = frame::guide_lines(m, scene, width, for_guide);
         let guide_rows = frame::guide_rows(m, &guide_lines, for_guide);
         let bottom = footer.saturating_sub(guide_rows);
         let spare = shared.saturating_sub(guide_rows);

@@ -32,10 +32,17 @@ use crate::player::stage::{Phrase, Span, StageFrame};
 /// The rows of the header, the slot map and the timeline.
 pub(super) const MIN_ROWS: u16 = 5;
 
+/// Returns the present picture, and where its parts go on the screen.
+fn lay_out(m: &Model, screen: Rect) -> (StageFrame, StageLayout) {
+    let scene = m.scene();
+    let stage = m.stage(&scene);
+    let layout = StageLayout::new(m, &scene, &stage, screen);
+    (stage, layout)
+}
+
 /// Draws the stage with its header, and with the guide if there is no lesson.
 pub(super) fn draw(m: &Model, buffer: &mut Buffer) {
-    let stage = m.stage();
-    let layout = StageLayout::new(m, &stage, buffer.area);
+    let (stage, layout) = lay_out(m, buffer.area);
     let mut canvas = StageCanvas { buffer, theme: m.theme };
     frame::header(m, &stage, &mut canvas, layout.header);
     map::draw(&stage.maps, &mut canvas, layout.maps);
@@ -47,7 +54,8 @@ pub(super) fn draw(m: &Model, buffer: &mut Buffer) {
 
 /// Returns how far the transcript must scroll to show the beginning of the latest command.
 pub(super) fn overflow(m: &Model) -> u16 {
-    StageLayout::new(m, &m.stage(), m.area()).overflow
+    let (_, layout) = lay_out(m, m.area());
+    layout.overflow
 }
 
 /// Returns the number of nodes and clients. The operator's redis-cli comes after them.
@@ -57,17 +65,15 @@ fn host_count(m: &Model) -> usize {
 
 /// Returns the node or the client that is drawn at a position.
 pub(super) fn host_at(m: &Model, at: Position) -> Option<usize> {
-    let stage = m.stage();
-    let cast = StageLayout::new(m, &stage, m.area()).cast;
-    let host = cast.places.iter().find(|place| place.area.contains(at))?.host;
+    let (_, layout) = lay_out(m, m.area());
+    let host = layout.cast.places.iter().find(|place| place.area.contains(at))?.host;
     (host < host_count(m)).then_some(host)
 }
 
 /// Returns the nearest node in a direction from the selected one, such as `(1, 0)` for the right.
 /// While the stage shows somebody's beliefs, that may be a client.
 pub(super) fn neighbour(m: &Model, (dx, dy): (i32, i32)) -> Option<usize> {
-    let stage = m.stage();
-    let cast = StageLayout::new(m, &stage, m.area()).cast;
+    let (stage, StageLayout { cast, .. }) = lay_out(m, m.area());
     if cast.is_table() {
         return next_in_table(&stage, m.eyes().unwrap_or(m.node), (dx, dy));
     }
