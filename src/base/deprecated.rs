@@ -1,8 +1,31 @@
 //! Deprecated aliases for items in `base`.
 
+use std::fmt::Display;
+
 pub use crate::base::localized as said;
+use crate::base::{Lang, lang::add_chinese};
 
 pub type Said = crate::base::Localized;
+
+impl crate::base::Localized {
+    /// Returns the string with its placeholders `{0}`, `{1}` and so on filled in.
+    #[deprecated(note = "the compiler cannot check these placeholders; use `format!`")]
+    pub fn with(&self, lang: Lang, parts: &[&dyn Display]) -> String {
+        let add = if lang == Lang::Zh { add_chinese } else { String::push_str };
+        let mut out = String::new();
+        let mut rest = self.get(lang);
+        while let Some((before, after)) = rest.split_once('{') {
+            add(&mut out, before);
+            let (number, after) = after.split_once('}').unwrap_or(("", after));
+            if let Some(part) = number.parse::<usize>().ok().and_then(|i| parts.get(i)) {
+                add(&mut out, &part.to_string());
+            }
+            rest = after;
+        }
+        add(&mut out, rest);
+        out
+    }
+}
 
 pub mod lang {
     pub use super::{Said, said};

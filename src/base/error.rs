@@ -6,7 +6,7 @@
 use std::fmt::{self, Display};
 use std::{io, panic::AssertUnwindSafe, sync::Arc};
 
-use super::{Bilingual, Lang, Localized, text};
+use super::{Bilingual, Lang, text};
 
 /// Like `tr!`, but makes an [`Error`] in the user's input.
 macro_rules! error {
@@ -54,11 +54,6 @@ impl Error {
         let message =
             Message { places: Vec::new(), problem, help: Vec::new(), is_continuation: false };
         Error { messages: vec![message], source: None }
-    }
-
-    /// Makes an error from a text of the screens. See [`Localized::with`].
-    pub fn from_template(text: Localized, parts: &[&dyn Display]) -> Error {
-        Error::new(Bilingual::new(|| text.with(Lang::current(), parts)))
     }
 
     /// Puts a file, a line or an option in front of the first message.

@@ -175,23 +175,6 @@ impl Localized {
             _ => self.en,
         }
     }
-
-    /// Returns the string with its placeholders `{0}`, `{1}` and so on filled in.
-    pub fn with(&self, lang: Lang, parts: &[&dyn Display]) -> String {
-        let add = if lang == Lang::Zh { add_chinese } else { String::push_str };
-        let mut out = String::new();
-        let mut rest = self.get(lang);
-        while let Some((before, after)) = rest.split_once('{') {
-            add(&mut out, before);
-            let (number, after) = after.split_once('}').unwrap_or(("", after));
-            if let Some(part) = number.parse::<usize>().ok().and_then(|i| parts.get(i)) {
-                add(&mut out, &part.to_string());
-            }
-            rest = after;
-        }
-        add(&mut out, rest);
-        out
-    }
 }
 
 /// Writes the string in the current language.
@@ -246,7 +229,7 @@ impl fmt::Write for ChineseWriter {
 }
 
 /// Appends a piece of Chinese text. A single space between two Chinese characters is dropped.
-fn add_chinese(out: &mut String, piece: &str) {
+pub(super) fn add_chinese(out: &mut String, piece: &str) {
     let is_chinese = |c: Option<char>| c.is_some_and(|c| c > '\u{2e80}');
     let starts_chinese = |text: &str| is_chinese(text.chars().next());
     let ends_chinese = |text: &str| is_chinese(text.chars().next_back());

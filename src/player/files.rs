@@ -88,6 +88,9 @@ pub(crate) fn list(line: &str, world: &World, lang: Lang) -> Option<Result<Vec<S
 fn describe(name: &str, file: Option<&File>, lang: Lang) -> String {
     let Some(File::Rdb(rdb)) = file else { return name.to_string() };
     let (keys, _) = rdb.data.keys_and_bytes();
-    let noun = if keys == 1 { "key" } else { "keys" };
-    tr!(lang, "{name}  ({keys} {noun})", "{name}  （{keys} 个键）")
+    if keys == 1 {
+        tr!(lang, "{name}  (1 key)", "{name}  （1 个键）")
+    } else {
+        tr!(lang, "{name}  ({keys} keys)", "{name}  （{keys} 个键）")
+    }
 }

@@ -1,5 +1,7 @@
 //! Checks that every text on the screen has a Chinese translation.
 
+use std::collections::BTreeSet;
+
 use proc_macro2::{Delimiter, Literal, TokenStream, TokenTree};
 
 use super::{files_ending, no_mistakes, read};
@@ -73,10 +75,14 @@ fn has_chinese(text: &str) -> bool {
     text.chars().any(|c| c > '\u{2e80}')
 }
 
+/// Returns the names in braces.
+fn placeholders(text: &str) -> BTreeSet<&str> {
+    let names = text.split('{').skip(1).filter_map(|rest| Some(rest.split_once(['}', ':'])?.0));
+    names.filter(|name| !name.is_empty()).collect()
+}
+
 /// Returns what is wrong with a translation.
 fn mistake(en: &str, zh: &str) -> Option<&'static str> {
-    let places =
-        |t: &str| (0..6).map(|i| t.matches(&format!("{{{i}}}")).count()).collect::<Vec<_>>();
     // A translation may consist of placeholders alone.
     let has_words = zh.chars().any(char::is_alphabetic);
     if en.trim().is_empty() || zh.trim().is_empty() {
@@ -85,7 +91,7 @@ fn mistake(en: &str, zh: &str) -> Option<&'static str> {
         Some("the translation is not Chinese")
     } else if has_chinese(en) {
         Some("the original is not English")
-    } else if places(en) != places(zh) {
+    } else if placeholders(en) != placeholders(zh) {
         Some("the placeholders differ")
     } else {
         None
@@ -139,13 +145,15 @@ fn walk(path: &str, tokens: TokenStream, mistakes: &mut Vec<String>) -> usize {
                 found += pairs(path, g.stream(), mistakes);
                 name.clear();
             }
-            // The compiler checks the placeholders of these macros. `worded` has a text for JSON
-            // beside the translated one.
+            // `worded` has a text for JSON before the English one.
             TokenTree::Group(g) if name.ends_with('!') || name == "worded" => {
                 let mut texts = Vec::new();
                 literals(g.stream(), &mut texts);
-                if texts.iter().any(|text| has_chinese(text)) {
+                if let Some(pair) = texts.windows(2).find(|pair| has_chinese(&pair[1])) {
                     found += 1;
+                    if placeholders(&pair[0]) != placeholders(&pair[1]) {
+                        mistakes.push(format!("{path}: the placeholders differ: {pair:?}"));
+                    }
                 } else if name != "worded" && texts.iter().any(|text| is_english(text)) {
                     mistakes.push(format!("{path}: the translation is not Chinese: {texts:?}"));
                 }
@@ -194,7 +202,7 @@ fn finds_missing_translations() {
         "fn f() { put(\"there is no other\"); }",
         "fn f() { format!(\"{n} of {m}, not yet done\") }",
         "fn f() { localized(\"it is so\", \"it is so\"); }",
-        "fn f() { localized(\"{0} is so\", \"如此\"); }",
+        "fn f() { tr!(\"{node} is so\", \"如此\"); }",
         "fn f() { tr!(\"it is so\", \"it is so\"); }",
         "fn f() { error!(\"it is so\", \"it is so\"); }",
         "fn f() { text!(\"it is so\", \"it is so\"); }",
@@ -206,8 +214,8 @@ fn finds_missing_translations() {
         walk("it", tokens("it", text), &mut mistakes);
         assert_eq!(mistakes.len(), 1, "{text}: {mistakes:?}");
     }
-    let right = "#[doc = \"as it is\"] fn f() { x.expect(\"it is there\"); localized(\"{0} is \
-                 so\", \"{0} 如此\"); } mod tests { fn g() { h(\"not on a screen\"); } }";
+    let right = "#[doc = \"as it is\"] fn f() { x.expect(\"it is there\"); tr!(\"{n} is \
+                 so\", \"{n} 如此\"); } mod tests { fn g() { h(\"not on a screen\"); } }";
     let mut mistakes = Vec::new();
     assert_eq!(walk("it", tokens("it", right), &mut mistakes), 1);
     assert!(mistakes.is_empty(), "{mistakes:?}");
