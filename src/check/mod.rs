@@ -48,7 +48,7 @@ use std::{fmt, sync::Arc};
 
 use crate::base::{Dur, Lang, SimTime, tr};
 use crate::trace::Level;
-use crate::world::{FORMATION_LIMIT, World, plan::Plan, trigger::Waiting};
+use crate::world::{FORMATION_LIMIT, World, plan::Plan, trigger::Trigger, trigger::Waiting};
 
 pub use expect::{Count, Expect, Role};
 pub use happening::{Happening, Pattern};
@@ -316,6 +316,25 @@ fn never_formed_verdicts(script: &Script, wording: Wording) -> Vec<Verdict> {
     verdicts
 }
 
+/// Says that the step with this trigger takes place, as the text of its verdict.
+pub(crate) fn describe_triggered_step(trigger: &Trigger, wording: Wording) -> String {
+    let lang = wording.lang();
+    let event = expect::describe_event(&trigger.event, wording);
+    if trigger.by == Dur::ZERO {
+        return tr!(
+            lang,
+            "the step after \"{event}\" is carried out",
+            "“{event}”之后的步骤得到执行"
+        );
+    }
+    let delay = wording.time(trigger.by);
+    tr!(
+        lang,
+        "the step {delay} after \"{event}\" is carried out",
+        "“{event}”之后 {delay} 的步骤得到执行"
+    )
+}
+
 /// Returns a verdict for each event trigger. A verdict fails if the run ended before the triggered
 /// steps were executed.
 fn trigger_verdicts(w: &World, wording: Wording) -> Vec<Verdict> {
@@ -324,17 +343,7 @@ fn trigger_verdicts(w: &World, wording: Wording) -> Vec<Verdict> {
     let verdict = |Waiting { step, trigger, due }: &Waiting| {
         let from = w.plan.steps[*step].at;
         let end = since(w.now());
-        let event = expect::describe_event(&trigger.event, wording);
-        let delay = wording.time(trigger.by);
-        let text = if trigger.by == Dur::ZERO {
-            tr!(lang, "the step after \"{event}\" is carried out", "“{event}”之后的步骤得到执行")
-        } else {
-            tr!(
-                lang,
-                "the step {delay} after \"{event}\" is carried out",
-                "“{event}”之后 {delay} 的步骤得到执行"
-            )
-        };
+        let text = describe_triggered_step(trigger, wording);
         let ended = wording.time(end);
         let seen = match *due {
             None => {

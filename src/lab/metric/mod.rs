@@ -9,6 +9,7 @@ use super::samples::Unit;
 use crate::base::{Error, Localized, error, localized, text, tr};
 use crate::check::Cause;
 use crate::check::invariant::{INVARIANTS, Kind as InvariantKind};
+use crate::check::{self, Wording};
 use crate::explain::{Mechanism, Times, syncs::SyncCause};
 use crate::params::{did_you_mean, nearest};
 use crate::redis::tools::clients::ClientSpec;
@@ -384,12 +385,6 @@ pub(crate) fn check(name: &str, scenarios: &[Scenario]) -> Result<(), Error> {
         if names.iter().any(|known| known == without_number(name)) {
             return Ok(());
         }
-        // Every triggered step has a verdict of its own.
-        if name.starts_with(&format!("{HELD}the step "))
-            && scenario.plan.scheduled().any(|(.., trigger)| trigger.is_some())
-        {
-            return Ok(());
-        }
         if known.is_empty() {
             known = names;
         }
@@ -469,6 +464,9 @@ fn possible_metrics(scenario: &Scenario) -> Vec<String> {
     names.extend(SyncCause::ALL.map(full_syncs_by));
     names.extend(Unsettled::ALL.map(Unsettled::metric));
     names.extend(scenario.script.expectations.iter().map(|e| format!("{HELD}{}", e.expect)));
+    for trigger in plan.scheduled().filter_map(|(.., trigger)| trigger) {
+        names.push(format!("{HELD}{}", check::describe_triggered_step(&trigger, Wording::Stored)));
+    }
     let checks = INVARIANTS.iter().filter(|check| check.kind != InvariantKind::Sometimes);
     names.extend(checks.map(|check| format!("{VIOLATED}{}", check.name)));
     names.extend(scenario.script.breaks.iter().map(|i| format!("{NOT_VIOLATED}{}", i.name)));
