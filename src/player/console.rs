@@ -405,7 +405,7 @@ impl VerbLine<'_> {
     fn removals(&self) -> Result<Vec<Action>, Error> {
         let mut actions = Vec::new();
         for word in self.arguments.iter().filter(|word| !word.starts_with('-')) {
-            actions.push(Action::Copy { from: self.file(word)?, to: String::new() });
+            actions.push(Action::remove_file(self.file(word)?));
         }
         if actions.is_empty() { Err(self.usage()) } else { Ok(actions) }
     }

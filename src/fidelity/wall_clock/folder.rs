@@ -70,12 +70,12 @@ pub(crate) fn write(
 fn evidence(outputs: &[String]) -> String {
     let Some(first) = outputs.first() else { return " showed the defect.".into() };
     let lost =
-        outputs.iter().filter_map(|text| text.split_once("Lost writes: ")?.1.split(' ').next());
+        outputs.iter().filter_map(|text| text.split_once(script::LOST_LABEL)?.1.split(' ').next());
     let lost = match lost.collect::<Vec<_>>() {
         counts if counts.iter().all(|&count| count == "0") => String::new(),
         counts => format!(" Acknowledged writes lost in each: {}.", counts.join(", ")),
     };
-    let lines = first.lines().skip_while(|line| !line.starts_with("Logs: ")).skip(1);
+    let lines = first.lines().skip_while(|line| !line.starts_with(script::LOGS_LABEL)).skip(1);
     let lines: String = lines.map(|line| format!("\n    {}", printable(line))).collect();
     format!(" showed the defect.{lost} The first one, on other ports, printed:\n{lines}")
 }

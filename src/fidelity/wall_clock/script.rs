@@ -87,7 +87,7 @@ pub(crate) fn script(scenario: &Scenario, broken: &[&Invariant], ports: &[u16]) 
             .saturating_sub(downtime.needless)
             .max(Dur(downtime.needless.0 / 2));
     }
-    let mut cost = if has_writers { COST.into() } else { String::new() };
+    let mut cost = if has_writers { count_lost_writes() } else { String::new() };
     if has_writers && gap > Dur::ZERO {
         let _ = writeln!(cost, r#"[ "$1" -ge {lost} ] && [ "$3" -ge {} ] || found="#, gap.0 / 1000);
         let loss = if lost > 0 {
@@ -117,6 +117,7 @@ pub(crate) fn script(scenario: &Scenario, broken: &[&Invariant], ports: &[u16]) 
             ("@WRITERS@", &writers),
             ("@STEPS@", &body),
             ("@ENDED@", if cost.is_empty() { "" } else { "ended=$(date +%s)\n" }),
+            ("@LOGS_LABEL@", LOGS_LABEL),
             ("@COST@", &cost),
         ],
     );
@@ -499,6 +500,14 @@ writer() { # writer PORT KEY: record the time, key and value of each acknowledge
 @STARTS@
 "#;
 
+/// The labels by which a report finds the lost writes and the verdict in a script's output.
+pub(super) const LOST_LABEL: &str = "Lost writes: ";
+pub(super) const LOGS_LABEL: &str = "Logs: ";
+
+fn count_lost_writes() -> String {
+    COST.replace("@LOST_LABEL@", LOST_LABEL)
+}
+
 const COST: &str = r#"# A write is lost if its value was acknowledged again later, or is larger than the last value of its counter.
 # shellcheck disable=SC2046
 set -- $(grep -h '^[0-9]' "$dir"/*.writes | sort -n | awk -v end="$ended" '
@@ -509,7 +518,7 @@ set -- $(grep -h '^[0-9]' "$dir"/*.writes | sort -n | awk -v end="$ended" '
         for (write in seen) { split(write, part, " "); kept += (part[2] + 0 <= last[part[1]] + 0) }
         printf "%d %d %d", NR - kept, NR, gap * 1000
     }')
-echo "Lost writes: $1 of $2 acknowledged. Longest time without a write to a shard: $3 ms."
+echo "@LOST_LABEL@$1 of $2 acknowledged. Longest time without a write to a shard: $3 ms."
 "#;
 
 /// Shell code for the invariants that can be checked with logs and redis-cli.
@@ -713,7 +722,7 @@ form > "$dir/form.txt"
 
 @WRITERS@@STEPS@
 @ENDED@found=$(violations)
-echo "Logs: $dir"
+echo "@LOGS_LABEL@$dir"
 @COST@if [ -z "$found" ]; then
     echo "The defect did not occur."
     exit 1
@@ -747,7 +756,7 @@ mod tests {
             "10.0 a 1\n11.0 a 2\n12.0 a 3\n13.0 a 4\nMOVED 1 x\n\n19.5 a 2\n19.0 b 9\n19.9 b 10\n";
         let text =
             "Lost writes: 3 of 7 acknowledged. Longest time without a write to a shard: 6500 ms.\n";
-        assert_eq!(output(COST, writes), text);
+        assert_eq!(output(&count_lost_writes(), writes), text);
     }
 
     #[test]
