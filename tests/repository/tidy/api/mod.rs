@@ -58,7 +58,7 @@ fn programs_for_earlier_releases_still_compile() {
 
     no_mistakes(
         "These released items are gone or have changed, so programs that use them no longer \
-         compile. book/src/internals/map.md says how to change a public item:",
+         compile. book/src/internals/changing.md says how to change a public item:",
         &mistakes,
     );
 }
