@@ -254,7 +254,8 @@ mod tests {
 
     #[test]
     fn chinese_columns_keep_their_spaces() {
-        let [a, b] = ["甲", "乙"];
+        let a = "甲";
+        let b = "乙";
         assert_eq!(tr!(Lang::Zh, "{a}  {b}", "{a}  {b}"), "甲  乙");
         assert_eq!(tr!(Lang::Zh, "{a:<2}{b}", "{a:<2}{b}"), "甲 乙");
     }
