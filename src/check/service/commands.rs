@@ -6,13 +6,14 @@ use super::outage::{events_since, last_refusal};
 use crate::base::{Address, Dur, SimTime};
 use crate::check::ledger::owners::Owners;
 use crate::check::violation::{self, Violation};
+use crate::params::MANUAL_TIMEOUT;
 use crate::redis::Addr;
 use crate::redis::repl::LinkState;
 use crate::trace::{DenyReason, Event, Fact, FactId, HostId};
 use crate::world::World;
 
-/// Twice the timeout of a manual failover, and the delay before a full synchronisation.
-const COMMAND_DEADLINE: Dur = Dur::secs(10);
+/// The default of both the manual failover timeout and `repl-diskless-sync-delay`.
+const DEFAULT_WAIT: Dur = Dur::secs(5);
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct AcceptedCommands {
@@ -28,19 +29,20 @@ struct PendingCommand {
     command: FactId,
     host: HostId,
     at: SimTime,
+    deadline: SimTime,
     goal: CommandGoal,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum CommandGoal {
-    /// A failover takes this slot from its master.
-    Replaced(u16, HostId),
-    /// A migration does.
-    Moved(u16, HostId),
-    /// The node gets the data of its master.
+    /// A failover takes `slot` from the master `from`.
+    Replaced { slot: u16, from: HostId },
+    /// A migration takes `slot` from the master `from`.
+    Moved { slot: u16, from: HostId },
+    /// The node that ran the command gets the data of its master.
     Following,
-    /// The node and this one know each other.
-    Met(HostId),
+    /// The node that ran the command and `peer` know each other.
+    Met { peer: HostId },
 }
 
 impl CommandGoal {
@@ -50,23 +52,25 @@ impl CommandGoal {
             ["CLUSTER", "FAILOVER", ..] => {
                 let bus = w.bus(host)?;
                 let slot = w.names.slots(bus.row(bus.my_master_or_me()).slots).iter().next()?;
-                Some(CommandGoal::Replaced(slot, owner(slot).filter(|&master| master != host)?))
+                let from = owner(slot).filter(|&master| master != host)?;
+                Some(CommandGoal::Replaced { slot, from })
             }
             ["FAILOVER", "ABORT"] | ["REPLICAOF" | "SLAVEOF", "NO", "ONE"] => None,
             ["SENTINEL", "FAILOVER", ..] | ["FAILOVER", ..] => {
-                Some(CommandGoal::Replaced(0, owner(0)?))
+                Some(CommandGoal::Replaced { slot: 0, from: owner(0)? })
             }
             ["CLUSTER", "MIGRATION", "IMPORT", first, ..]
             | ["CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", first, ..] => {
                 let slot = first.parse().ok()?;
-                Some(CommandGoal::Moved(slot, owner(slot)?))
+                Some(CommandGoal::Moved { slot, from: owner(slot)? })
             }
             ["CLUSTER", "REPLICATE", _] | ["REPLICAOF" | "SLAVEOF", _, _] => {
                 Some(CommandGoal::Following)
             }
-            ["CLUSTER", "MEET", ip, port, ..] => Some(CommandGoal::Met(
-                w.host_at(Addr { ip: Address::parse(ip), port: port.parse().ok()? })?,
-            )),
+            ["CLUSTER", "MEET", ip, port, ..] => {
+                let addr = Addr { ip: Address::parse(ip), port: port.parse().ok()? };
+                Some(CommandGoal::Met { peer: w.host_at(addr)? })
+            }
             _ => None,
         }
     }
@@ -75,19 +79,38 @@ impl CommandGoal {
         let knows =
             |a, b| w.bus(a).zip(w.node_id(b)).is_some_and(|(bus, id)| bus.find(id).is_some());
         match self {
-            CommandGoal::Replaced(slot, old) | CommandGoal::Moved(slot, old) => {
-                owners.owner_of(slot).is_some_and(|owner| owner.host != old)
+            CommandGoal::Replaced { slot, from } | CommandGoal::Moved { slot, from } => {
+                owners.owner_of(slot).is_some_and(|owner| owner.host != from)
             }
             CommandGoal::Following => w.server(host).is_some_and(|server| {
                 matches!(server.repl.state, LinkState::Transfer | LinkState::Connected)
             }),
-            CommandGoal::Met(other) => knows(host, other) && knows(other, host),
+            CommandGoal::Met { peer } => knows(host, peer) && knows(peer, host),
         }
     }
 
-    fn is_failover(self) -> bool {
-        matches!(self, CommandGoal::Replaced(..))
+    /// Returns how long the goal may take: twice the longest wait that a server is configured
+    /// for, and at least twice the default.
+    fn time_allowed(self, w: &World) -> Dur {
+        let waits = w.servers().filter_map(|(_, server)| match self {
+            CommandGoal::Replaced { .. } | CommandGoal::Moved { .. } => {
+                Some(Dur::ms(server.conf.set_number(MANUAL_TIMEOUT)?.into()))
+            }
+            CommandGoal::Following => Some(Dur::secs(server.conf.repl_diskless_sync_delay.into())),
+            CommandGoal::Met { .. } => None,
+        });
+        waits.fold(DEFAULT_WAIT, Dur::max) * 2
     }
+
+    fn is_failover(self) -> bool {
+        matches!(self, CommandGoal::Replaced { .. })
+    }
+}
+
+/// Returns whether a command, given as upper-case words, asks for a failover.
+fn starts_failover(words: &[&str]) -> bool {
+    matches!(words, ["FAILOVER", ..] | ["CLUSTER" | "SENTINEL", "FAILOVER", ..])
+        && !words.contains(&"ABORT")
 }
 
 impl AcceptedCommands {
@@ -99,14 +122,20 @@ impl AcceptedCommands {
         let Fact::Command { text, .. } = &e.fact else { return };
         let text = text.to_ascii_uppercase();
         self.has_forgotten |= text.starts_with("CLUSTER FORGET");
-        let goal = CommandGoal::of(w, e.host, &Vec::from_iter(text.split(' ')), owners);
-        let is_failover = text.contains("FAILOVER") && !text.contains("ABORT");
-        self.pending.retain(|old| is_failover && old.goal.is_failover());
-        if let Some(goal) = goal
+        let words: Vec<&str> = text.split(' ').collect();
+        // Any later command may get in the way of a pending one, which is then no longer checked.
+        // The exception is a failover after a failover: the master must still be replaced.
+        if starts_failover(&words) {
+            self.pending.retain(|old| old.goal.is_failover());
+        } else {
+            self.pending.clear();
+        }
+        if let Some(goal) = CommandGoal::of(w, e.host, &words, owners)
             && self.was_healthy
-            && !(self.has_forgotten && matches!(goal, CommandGoal::Met(_)))
+            && !(self.has_forgotten && matches!(goal, CommandGoal::Met { .. }))
         {
-            self.pending.push(PendingCommand { command, host: e.host, at: e.at, goal });
+            let deadline = e.at + goal.time_allowed(w);
+            self.pending.push(PendingCommand { command, host: e.host, at: e.at, deadline, goal });
         }
     }
 
@@ -123,7 +152,7 @@ impl AcceptedCommands {
             let is_disturbed = faults.faulty_at + faults.timeout >= pending.at;
             !is_disturbed && !pending.goal.is_reached(w, pending.host, owners)
         });
-        for pending in self.pending.extract_if(.., |pending| now > pending.at + COMMAND_DEADLINE) {
+        for pending in self.pending.extract_if(.., |pending| now > pending.deadline) {
             if self.failed.is_none() && pending.was_accepted(w) {
                 self.failed = Some((now, pending.what_went_wrong(w)));
             }
@@ -141,13 +170,13 @@ impl PendingCommand {
     fn what_went_wrong(&self, w: &World) -> Violation {
         let node = w.names.host_name(self.host);
         match self.goal {
-            CommandGoal::Moved(..) => return violation::move_failed(node),
+            CommandGoal::Moved { .. } => return violation::move_failed(node),
             CommandGoal::Following => return violation::not_following(node),
-            CommandGoal::Met(_) => return violation::not_met(node),
-            CommandGoal::Replaced(..) if w.bus(self.host).is_none() => {
+            CommandGoal::Met { .. } => return violation::not_met(node),
+            CommandGoal::Replaced { .. } if w.bus(self.host).is_none() => {
                 return violation::failover_failed(node);
             }
-            CommandGoal::Replaced(..) => {}
+            CommandGoal::Replaced { .. } => {}
         }
         let has_asked = events_since(w, self.at)
             .any(|e| e.host == self.host && matches!(e.fact, Fact::ElectionStarted { .. }));
@@ -160,5 +189,19 @@ impl PendingCommand {
             Some(_) => violation::manual_voters_behind(node),
             None => violation::failover_failed(node),
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_failover_commands_start_a_failover() {
+        assert!(starts_failover(&["FAILOVER"]));
+        assert!(starts_failover(&["CLUSTER", "FAILOVER", "FORCE"]));
+        assert!(starts_failover(&["SENTINEL", "FAILOVER", "M"]));
+        assert!(!starts_failover(&["FAILOVER", "ABORT"]));
+        assert!(!starts_failover(&["SENTINEL", "SET", "M", "FAILOVER-TIMEOUT", "1000"]));
     }
 }

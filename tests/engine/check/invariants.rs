@@ -89,3 +89,27 @@ fn a_master_may_take_an_epoch_for_a_slot_that_it_was_given() {
     let outcome = parse(text).run(1, Level::Headline);
     assert!(outcome.ok(), "{:?} {:?}", outcome.verdicts, outcome.findings);
 }
+
+#[test]
+fn a_new_replica_may_wait_for_a_long_sync_delay() {
+    // `breaks` turns the check on, which otherwise runs only in searches.
+    let text = r#"
+        title = "t"
+        end = "40s"
+        breaks = ["commands-succeed"]
+        [cluster]
+        masters = 3
+        replicas-per-master = 1
+        form = "nodes.conf"
+        config = { cluster-node-timeout = 1000, save = "" }
+        [[step]]
+        at = "1s"
+        do.command = { node = "n2", run = "CONFIG SET repl-diskless-sync-delay 15" }
+        [[step]]
+        at = "5s"
+        do.command = { node = "n4", run = "CLUSTER REPLICATE {n2.id}" }
+    "#;
+    let findings = parse(text).run(1, Level::Headline).findings;
+    let found = findings.iter().find(|f| f.invariant.name == "commands-succeed").expect("a check");
+    assert_eq!(found.held, Judgement::Yes);
+}
