@@ -27,11 +27,11 @@ impl Deref for Later {
 impl Later {
     /// Returns whether CONFIG GET and CONFIG SET recognise the directive in the given release.
     pub fn is_in(&self, release: Release) -> bool {
-        release.has(self.since) && !(self.since == REMOVED_IN_7_0 && release.includes(REDIS_7_0))
+        release.has(self.since) && !(self.was_removed() && release.includes(REDIS_7_0))
     }
     /// Returns whether the directive was removed in Redis 7.0.
     pub(super) fn was_removed(&self) -> bool {
-        self.since == REMOVED_IN_7_0
+        REMOVED_IN_7_0.contains(&self.name)
     }
     /// Returns whether the simulator models the directive, in the releases that support it.
     pub fn is_modelled(&self) -> bool {
@@ -39,8 +39,8 @@ impl Later {
     }
 }
 
-/// The value of `since` for directives that were removed in Redis 7.0.
-const REMOVED_IN_7_0: &str = "Redis 6.0";
+/// Directives that were removed in Redis 7.0.
+const REMOVED_IN_7_0: &[&str] = &["gopher-enabled"];
 
 /// Directives that Redis 7.0.15 does not have, but that have an effect in the simulator.
 pub(super) const MODELLED: [&str; 13] = [
@@ -115,12 +115,12 @@ later! {
     "Redis 7.4, Valkey 8.0" {
         "hide-user-data-from-log" => YES_NO, "no", RUNTIME, "Leave keys and values out of the log.";
         "max-new-connections-per-cycle" => int(1, 1000), "10", RUNTIME, "Connections accepted in one turn of the event loop.";
-        "max-new-tls-connections-per-cycle" => int(1, 1000), "1", RUNTIME, "The same for TLS.";
+        "max-new-tls-connections-per-cycle" => int(1, 1000), "1", RUNTIME, "TLS connections accepted in one turn of the event loop.";
     }
     "Redis 8.0" {
         "cluster-compatibility-sample-ratio" => int(0, 100), "0", RUNTIME, "Share of commands checked for use in a cluster, in percent.";
         "repl-rdb-channel" => YES_NO, "yes", HIDDEN, "Send a full synchronization on a connection of its own.";
-        "replica-full-sync-buffer-limit" => umem(0, LONG), "0", RUNTIME, "Stream that a replica keeps during such a synchronization.";
+        "replica-full-sync-buffer-limit" => umem(0, LONG), "0", RUNTIME, "Bytes of the replication stream that a replica buffers during a full synchronization.";
     }
     "Redis 8.2" {
         "lazyexpire-nested-arbitrary-keys" => YES_NO, "yes", RUNTIME, "Let scripts remove expired keys that they did not name.";
@@ -141,24 +141,24 @@ later! {
     "Redis 8.6" {
         "key-memory-histograms" => YES_NO, "", RUNTIME, "Count keys by size.";
         "stream-idmp-duration" => up_to(LONG), "", RUNTIME, "Seconds in which a message of a stream is taken once.";
-        "stream-idmp-maxsize" => up_to(LONG), "", RUNTIME, "Messages remembered for that.";
+        "stream-idmp-maxsize" => up_to(LONG), "", RUNTIME, "Messages that a stream remembers to detect duplicates.";
     }
     "Redis 8.8" {
         "array-slice-size" => umem(0, LONG), "", RUNTIME, "Elements in a slice of an array.";
         "array-sparse-kmax" => umem(0, LONG), "", RUNTIME, "Largest slice that is kept sparse.";
         "array-sparse-kmin" => umem(0, LONG), "", RUNTIME, "Size under which a slice becomes sparse again.";
         "slowlog-entry-max-argc" => up_to(LONG), "", RUNTIME, "Words of a command that the slow log keeps.";
-        "slowlog-entry-max-string-len" => up_to(LONG), "", RUNTIME, "Length of each of them.";
+        "slowlog-entry-max-string-len" => up_to(LONG), "", RUNTIME, "Longest argument that the slow log keeps in full.";
     }
     "Redis 8.10" {
         "backup-sealed-ttl" => up_to(LONG), "", RUNTIME, "Seconds that a finished backup is kept; 0 means until it is removed.";
         "backupdirname" => TEXT, "", RUNTIME, "Folder of backups, inside dir.";
         "cluster-bus-port-protected-mode" => YES_NO, "", RUNTIME, "Protected mode for the cluster bus.";
         "hash-max-template-entries" => up_to(LONG), "", RUNTIME, "Most fields of a hash that shares its field names with others; 0 means no limit.";
-        "hash-min-template-entries" => up_to(LONG), "", RUNTIME, "Fewest fields of such a hash; 0 means that none is shared.";
-        "hash-rdb-load-max-template-entries" => up_to(LONG), "", RUNTIME, "The same limit for hashes of an older dump file.";
-        "hash-rdb-load-min-template-entries" => up_to(LONG), "", RUNTIME, "The same minimum for hashes of an older dump file.";
-        "hash-rdb-load-template-disassembly-threshold" => up_to(LONG), "", RUNTIME, "Hashes that must share their field names after such a load.";
+        "hash-min-template-entries" => up_to(LONG), "", RUNTIME, "Fewest fields of a hash that shares its field names with others; 0 turns sharing off.";
+        "hash-rdb-load-max-template-entries" => up_to(LONG), "", RUNTIME, "Most fields of a hash from an older dump file that shares its field names.";
+        "hash-rdb-load-min-template-entries" => up_to(LONG), "", RUNTIME, "Fewest fields of a hash from an older dump file that shares its field names.";
+        "hash-rdb-load-template-disassembly-threshold" => up_to(LONG), "", RUNTIME, "Hashes that must share their field names after an older dump file is loaded.";
         "preload-file" => TEXT, "", RUNTIME, "File to load at start instead of the usual ones.";
         "tls-expected-peer-name" => TEXT, "", RUNTIME, "Names that the certificate of another server must have.";
     }
@@ -187,8 +187,8 @@ later! {
         "commandlog-reply-larger-than" => mem(-1, LONG), "1048576", RUNTIME, "Bytes that make a reply large; -1 means none.";
         "commandlog-request-larger-than" => mem(-1, LONG), "1048576", RUNTIME, "Bytes that make a request large; -1 means none.";
         "import-mode" => YES_NO, "no", RUNTIME, "Keep expired keys while data is imported.";
-        "log-format" => choice(&["legacy", "logfmt", "json"]), "legacy", RUNTIME, "Form of the lines of the log.";
-        "log-timestamp-format" => choice(&["legacy", "iso8601", "milliseconds"]), "legacy", RUNTIME, "Form of their times.";
+        "log-format" => choice(&["legacy", "logfmt", "json"]), "legacy", RUNTIME, "Format of log lines.";
+        "log-timestamp-format" => choice(&["legacy", "iso8601", "milliseconds"]), "legacy", RUNTIME, "Format of timestamps in the log.";
         "rdb-version-check" => choice(&["strict", "relaxed"]), "strict", RUNTIME, "Whether dump files of later versions are read.";
         "rdma-bind" => Kind::Bind, "", RUNTIME, "Addresses to listen on with RDMA.";
         "rdma-completion-vector" => int(-1, INT), "-1", IMMUTABLE, "Completion vector of RDMA.";
@@ -202,7 +202,7 @@ later! {
         "cluster-slot-migration-log-max-len" => up_to(LONG), "1000", RUNTIME, "Moves of slots that are remembered.";
         "min-io-threads-avoid-copy-reply" => up_to(INT), "7", HIDDEN, "I/O threads from which replies are not copied.";
         "min-string-size-avoid-copy-reply" => up_to(LONG), "16384", HIDDEN, "Size from which a reply is not copied.";
-        "min-string-size-avoid-copy-reply-threaded" => up_to(LONG), "65536", HIDDEN, "The same with I/O threads.";
+        "min-string-size-avoid-copy-reply-threaded" => up_to(LONG), "65536", HIDDEN, "Size from which a reply is not copied when I/O threads are used.";
         "mptcp" => YES_NO, "no", IMMUTABLE, "Multipath TCP for clients.";
         "repl-mptcp" => YES_NO, "no", IMMUTABLE, "Multipath TCP to the master.";
         "slot-migration-max-failover-repl-bytes" => mem(-1, LONG), "0", RUNTIME, "Lag at which a slot that moves is handed over.";
@@ -210,16 +210,16 @@ later! {
     }
     "Valkey 9.1" {
         "cluster-config-save-behavior" => choice(&["sync", "best-effort"]), "sync", RUNTIME, "Whether a node stops when it cannot write nodes.conf.";
-        "cluster-message-gossip-perc" => int(1, 100), "10", RUNTIME, "Share of the nodes that a ping tells of, in percent.";
+        "cluster-message-gossip-perc" => int(1, 100), "10", RUNTIME, "Percentage of the nodes that a ping gossips about.";
         "hash-seed" => TEXT, "", IMMUTABLE, "Seed of the hash tables.";
         "io-threads-always-active" => YES_NO, "no", HIDDEN, "Keep I/O threads awake.";
-        "tls-auto-reload-interval" => up_to(INT), "0", RUNTIME, "Seconds between two looks for new certificates.";
+        "tls-auto-reload-interval" => up_to(INT), "0", RUNTIME, "Seconds between checks for new certificates.";
     }
     "Valkey 9.2" {
         "bgsave-default-method" => choice(&["fork", "forkless"]), "", RUNTIME, "Whether a snapshot is written by a child process.";
         "cluster-replica-priority" => up_to(INT), "", RUNTIME, "Rank for election among replicas with the same data, lowest first.";
-        "forkless-infrastructure-enabled" => YES_NO, "", RUNTIME, "Keep what snapshots without a child process need.";
-        "hotkeys-sampling-percentage" => int(1, 100), "", RUNTIME, "Share of the accesses that are looked at for hot keys, in percent.";
+        "forkless-infrastructure-enabled" => YES_NO, "", RUNTIME, "Maintain the data that snapshots without a child process need.";
+        "hotkeys-sampling-percentage" => int(1, 100), "", RUNTIME, "Percentage of accesses that are sampled to find hot keys.";
         "hotkeys-top-k" => int(0, 1000), "", RUNTIME, "Hot keys that are listed; 0 turns the search off.";
         "hotkeys-window-seconds" => int(1, 300), "", RUNTIME, "Seconds that one list of hot keys covers.";
         "maxclients-reserved" => up_to(UINT), "", RUNTIME, "Connections kept free for priority-subnets.";
@@ -230,7 +230,7 @@ later! {
         "repl-throttling-enabled" => YES_NO, "", RUNTIME, "Slow writes down for replicas that lag behind.";
         "tls-alt-cert-file" => TEXT, "", RUNTIME, "Second certificate of the server, of another kind.";
         "tls-alt-key-file" => TEXT, "", RUNTIME, "Key of the second certificate.";
-        "tls-alt-key-file-pass" => TEXT, "", RUNTIME, "Password of that key.";
+        "tls-alt-key-file-pass" => TEXT, "", RUNTIME, "Password of the second certificate's key.";
     }
 }
 
@@ -342,18 +342,35 @@ pub(super) const NEW_DEFAULTS: &[NewDefault] = &[
     NewDefault { directive: "syslog-ident", since: "Valkey 8.0", value: "valkey" },
 ];
 
-/// Directives that were added in Redis 7.0, separated by spaces.
-const SINCE_7_0: &str = "\
-    aof-disable-auto-gc aof-timestamp-enabled appenddirname bind-source-addr busy-reply-threshold \
-                         cluster-allow-pubsubshard-when-down cluster-announce-hostname \
-                         cluster-link-sendbuf-limit cluster-port cluster-preferred-endpoint-type \
-                         enable-debug-command enable-module-command enable-protected-configs \
-                         latency-tracking latency-tracking-info-percentiles maxmemory-clients \
-                         propagation-error-behavior repl-diskless-sync-max-replicas \
-                         replica-ignore-disk-write-errors shutdown-on-sigint shutdown-on-sigterm \
-                         shutdown-timeout socket-mark-id tls-client-key-file-pass";
+/// Directives that were added in Redis 7.0.
+const SINCE_7_0: &[&str] = &[
+    "aof-disable-auto-gc",
+    "aof-timestamp-enabled",
+    "appenddirname",
+    "bind-source-addr",
+    "busy-reply-threshold",
+    "cluster-allow-pubsubshard-when-down",
+    "cluster-announce-hostname",
+    "cluster-link-sendbuf-limit",
+    "cluster-port",
+    "cluster-preferred-endpoint-type",
+    "enable-debug-command",
+    "enable-module-command",
+    "enable-protected-configs",
+    "latency-tracking",
+    "latency-tracking-info-percentiles",
+    "maxmemory-clients",
+    "propagation-error-behavior",
+    "repl-diskless-sync-max-replicas",
+    "replica-ignore-disk-write-errors",
+    "shutdown-on-sigint",
+    "shutdown-on-sigterm",
+    "shutdown-timeout",
+    "socket-mark-id",
+    "tls-client-key-file-pass",
+];
 
 /// Returns whether the directive was added in Redis 7.0.
 pub(super) fn is_since_7_0(name: &str) -> bool {
-    SINCE_7_0.split(' ').any(|since| since == name)
+    SINCE_7_0.contains(&name)
 }
