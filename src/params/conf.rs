@@ -4,7 +4,7 @@ use std::ops::RangeInclusive;
 use std::{fmt, ops::Range};
 
 use super::effect::{self, ignored_sentinel_option, ignored_setting};
-use super::sentinel::{self, LINES, LineMistake, SentinelConf, SentinelLine};
+use super::sentinel::{self, LineMistake, SUBDIRECTIVES, SentinelConf, SentinelLine};
 use super::{
     Config, DIRECTIVES, Directive, Kind, LATER, Source, did_you_mean, directive, later, nearest,
 };
@@ -428,7 +428,7 @@ impl<'a> ConfReader<'a> {
         mistakes.truncate(MAX_CONF_ERRORS.saturating_sub(self.errors.len()));
         for LineMistake { place, message, help } in mistakes {
             let word = String::from_utf8_lossy(&self.text[place.start..place.start + place.len]);
-            let name = nearest(&word, LINES.iter().map(|line| line.name));
+            let name = nearest(&word, SUBDIRECTIVES.iter().map(|line| line.name));
             let error = self.fail_like_redis(place, message);
             if help.is_none() {
                 error.nearest = name;

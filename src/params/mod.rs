@@ -15,6 +15,7 @@
 //! assert!(directive("cluster-node-timeout").is_some());
 //! ```
 
+mod c_numbers;
 mod conf;
 mod declared;
 mod effect;

@@ -4,6 +4,7 @@
 //! So a per-master setting may precede its master's `monitor` line.
 
 use super::Place;
+pub use super::c_numbers::{atoi, strtoull};
 use crate::base::tr;
 use crate::resp::{quote, quote_if_needed};
 
@@ -132,7 +133,7 @@ const fn subdirective(
 }
 
 /// Every `sentinel` subdirective. redis: sentinel.c sentinelHandleConfiguration @7.0.15
-pub(super) const LINES: &[Subdirective] = &[
+pub(super) const SUBDIRECTIVES: &[Subdirective] = &[
     subdirective("monitor", &[4], "<master-name> <ip> <port> <quorum>"),
     subdirective("down-after-milliseconds", &[2], "<master-name> <milliseconds>"),
     subdirective("failover-timeout", &[2], "<master-name> <milliseconds>"),
@@ -161,57 +162,51 @@ pub(super) const LINES: &[Subdirective] = &[
     subdirective("primary-reboot-down-after-period", &[2], "<primary-name> <milliseconds>"),
 ];
 
+/// The passes in which Redis reads the lines. redis: sentinel.c preMonitorCfgName @7.0.15
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Pass {
+    /// The sentinel's own settings, which are the lines with one argument.
+    Global,
+    Monitor,
+    PerMaster,
+}
+
+impl Pass {
+    fn of(line: &SentinelLine) -> Pass {
+        match find_subdirective(&line.words[0]) {
+            Some(Subdirective { name: "monitor", .. }) => Pass::Monitor,
+            Some(Subdirective { argument_counts: [1], .. }) => Pass::Global,
+            _ => Pass::PerMaster,
+        }
+    }
+}
+
 /// Reads the lines in Redis's order. Redis stops at the first error, but this reports all of them.
 ///
 /// redis: sentinel.c queueSentinelConfig, loadSentinelConfigFromQueue @7.0.15
 pub(super) fn read(lines: &[SentinelLine]) -> Result<SentinelConf, Vec<LineMistake>> {
-    // Read the sentinel's own settings (those with one argument) first, then the `monitor` lines,
-    // then the per-master settings.
-    // redis: sentinel.c preMonitorCfgName @7.0.15
-    let pass_of = |line: &SentinelLine| match find_subdirective(&line.words[0]) {
-        Some(Subdirective { name: "monitor", .. }) => 1,
-        Some(Subdirective { argument_counts: [1], .. }) => 0,
-        _ => 2,
-    };
     let mut conf = SentinelConf::default();
     let mut mistakes = Vec::new();
     // Masters with an invalid `monitor` line. Their other lines are skipped to avoid cascading
     // errors.
     let mut invalid_masters: Vec<&str> = Vec::new();
-    for pass in 0..3 {
-        for line in lines.iter().filter(|line| pass_of(line) == pass) {
-            let Err((word, message)) = conf.apply_line(&line.words) else { continue };
+    for pass in [Pass::Global, Pass::Monitor, Pass::PerMaster] {
+        for line in lines.iter().filter(|line| Pass::of(line) == pass) {
+            let Err((word, refusal)) = conf.apply_line(&line.words) else { continue };
             let master = line.words.get(1).map_or("", String::as_str);
-            if pass == 1 {
+            if pass == Pass::Monitor {
                 invalid_masters.push(master);
-            } else if message == NO_MASTER && invalid_masters.contains(&master) {
+            } else if refusal == Refusal::NoMaster && invalid_masters.contains(&master) {
                 continue;
             }
             let place = word.and_then(|i| line.places.get(i)).copied().unwrap_or(line.whole);
-            mistakes.push(LineMistake { place, message, help: help(&line.words[0], message) });
+            let help = refusal.help(&line.words[0]);
+            mistakes.push(LineMistake { place, message: refusal.message(), help });
         }
     }
     // Report the errors in file order.
     mistakes.sort_by_key(|mistake| mistake.place.start);
     if mistakes.is_empty() { Ok(conf) } else { Err(mistakes) }
-}
-
-/// Returns the help for an error in a line with this option.
-fn help(option: &str, message: &str) -> Option<String> {
-    if message == UNRESOLVED {
-        return Some(tr!(
-            "write an IP address, or allow host names with `sentinel resolve-hostnames yes`",
-            "请写 IP 地址，或加上 `sentinel resolve-hostnames yes` 以允许使用主机名"
-        ));
-    }
-    if message == NO_MASTER {
-        return Some(tr!(
-            "use the name from the `sentinel monitor` line",
-            "请使用 `sentinel monitor` 一行中的名称"
-        ));
-    }
-    let Subdirective { name, usage, .. } = find_subdirective(option)?;
-    Some(tr!("write `sentinel {name} {usage}`", "应写成 `sentinel {name} {usage}`"))
 }
 
 /// Returns whether this word may follow `sentinel` in a sentinel.conf.
@@ -220,12 +215,8 @@ pub(crate) fn is_subdirective(name: &str) -> bool {
 }
 
 fn find_subdirective(name: &str) -> Option<&'static Subdirective> {
-    LINES.iter().find(|known| known.name.eq_ignore_ascii_case(name))
+    SUBDIRECTIVES.iter().find(|known| known.name.eq_ignore_ascii_case(name))
 }
-
-const NO_MASTER: &str = "No such master with specified name.";
-const NOT_POSITIVE: &str = "negative or zero time parameter.";
-const UNKNOWN: &str = "Unrecognized sentinel configuration statement.";
 
 /// Error for a second master with the same name. redis: sentinel.c
 /// sentinelCheckCreateInstanceErrors @7.0.15
@@ -235,9 +226,50 @@ pub const DUPLICATE_SENTINEL: &str = "Duplicate runid for sentinel.";
 pub const UNRESOLVED: &str = "Can't resolve instance hostname.";
 pub const BAD_PORT: &str = "Invalid port number.";
 
-/// An error in a line: the index of the offending word (`None` for the whole line), and Sentinel's
-/// message.
-type LineError = (Option<usize>, &'static str);
+/// The reason why Sentinel refuses a line.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Refusal {
+    Unknown,
+    NoMaster,
+    DuplicateMaster,
+    Unresolved,
+    /// Any reason that needs no special handling, with Sentinel's message.
+    Other(&'static str),
+}
+
+impl Refusal {
+    /// Returns Sentinel's message.
+    fn message(self) -> &'static str {
+        match self {
+            Refusal::Unknown => "Unrecognized sentinel configuration statement.",
+            Refusal::NoMaster => "No such master with specified name.",
+            Refusal::DuplicateMaster => DUPLICATE_MASTER,
+            Refusal::Unresolved => UNRESOLVED,
+            Refusal::Other(message) => message,
+        }
+    }
+
+    /// Returns the help for a refused line with this option.
+    fn help(self, option: &str) -> Option<String> {
+        match self {
+            Refusal::Unresolved => Some(tr!(
+                "write an IP address, or allow host names with `sentinel resolve-hostnames yes`",
+                "请写 IP 地址，或加上 `sentinel resolve-hostnames yes` 以允许使用主机名"
+            )),
+            Refusal::NoMaster => Some(tr!(
+                "use the name from the `sentinel monitor` line",
+                "请使用 `sentinel monitor` 一行中的名称"
+            )),
+            _ => {
+                let Subdirective { name, usage, .. } = find_subdirective(option)?;
+                Some(tr!("write `sentinel {name} {usage}`", "应写成 `sentinel {name} {usage}`"))
+            }
+        }
+    }
+}
+
+/// An error in a line: the index of the offending word (`None` for the whole line), and the reason.
+type LineError = (Option<usize>, Refusal);
 
 impl SentinelConf {
     /// Applies a line of a scenario's `conf-lines`, given as the words after `sentinel`. Unlike in
@@ -246,17 +278,17 @@ impl SentinelConf {
     /// # Errors
     /// Returns Sentinel's message, and help.
     pub(crate) fn amend(&mut self, words: &[String]) -> Result<(), (&'static str, Option<String>)> {
-        let option = words.first().ok_or((UNKNOWN, None))?;
+        let option = words.first().ok_or((Refusal::Unknown.message(), None))?;
         match self.apply_line(words) {
             Ok(()) => {}
-            Err((_, DUPLICATE_MASTER)) => {
+            Err((_, Refusal::DuplicateMaster)) => {
                 for master in self.masters.iter_mut().filter(|m| m.name == words[1]) {
                     master.host.clone_from(&words[2]);
                     master.port = atoi(&words[3]) as u16;
                     master.quorum = atoi(&words[4]);
                 }
             }
-            Err((_, message)) => return Err((message, help(option, message))),
+            Err((_, refusal)) => return Err((refusal.message(), refusal.help(option))),
         }
         for master in &mut self.masters {
             master.auth_pass.take_if(|password| password.is_empty());
@@ -276,17 +308,29 @@ impl SentinelConf {
         // A saved file leaves out default values.
         for (own, base) in self.masters.iter().zip(&base.masters) {
             let name = &own.name;
-            let usual = MonitorConf::new("", "", 0, 0);
-            let numbers = |master: &MonitorConf| {
-                [master.down_after_ms, master.failover_timeout_ms, master.parallel_syncs]
-            };
-            let options = ["down-after-milliseconds", "failover-timeout", "parallel-syncs"];
-            for (i, option) in options.into_iter().enumerate() {
-                let value = numbers(own)[i];
-                if value == numbers(&usual)[i] && value != numbers(base)[i] {
+            let mut restore_default = |option: &str, value: i64, base_value: i64, default: i64| {
+                if value == default && value != base_value {
                     lines.push(format!("sentinel {option} {name} {value}"));
                 }
-            }
+            };
+            restore_default(
+                "down-after-milliseconds",
+                own.down_after_ms,
+                base.down_after_ms,
+                DEFAULT_DOWN_AFTER_MS,
+            );
+            restore_default(
+                "failover-timeout",
+                own.failover_timeout_ms,
+                base.failover_timeout_ms,
+                DEFAULT_FAILOVER_TIMEOUT_MS,
+            );
+            restore_default(
+                "parallel-syncs",
+                own.parallel_syncs,
+                base.parallel_syncs,
+                DEFAULT_PARALLEL_SYNCS,
+            );
             if own.auth_pass.is_none() && base.auth_pass.is_some() {
                 lines.push(format!("sentinel auth-pass {name} \"\""));
             }
@@ -300,9 +344,9 @@ impl SentinelConf {
     /// deviates: scripts need not exist on the disk.
     fn apply_line(&mut self, words: &[String]) -> Result<(), LineError> {
         let &Subdirective { name, argument_counts, .. } =
-            find_subdirective(&words[0]).ok_or((Some(0), UNKNOWN))?;
+            find_subdirective(&words[0]).ok_or((Some(0), Refusal::Unknown))?;
         if !argument_counts.contains(&(words.len() - 1)) {
-            return Err((None, UNKNOWN));
+            return Err((None, Refusal::Unknown));
         }
         let word = |i: usize| words[i].as_str();
         let non_empty = |text: &str| Some(text.to_string()).filter(|t| !t.is_empty());
@@ -310,7 +354,7 @@ impl SentinelConf {
             "monitor" => return self.apply_monitor(words),
             "current-epoch" => self.current_epoch = self.current_epoch.max(strtoull(word(1))),
             "myid" if words[1].len() != RUN_ID_LEN => {
-                return Err((Some(1), "Malformed Sentinel id in myid option."));
+                return Err((Some(1), Refusal::Other("Malformed Sentinel id in myid option.")));
             }
             "myid" => self.myid = Some(words[1].clone()),
             "announce-ip" => self.announce_ip = non_empty(word(1)),
@@ -319,15 +363,18 @@ impl SentinelConf {
             "sentinel-pass" => self.sentinel_pass = non_empty(word(1)),
             "deny-scripts-reconfig" => {
                 let message = "Please specify yes or no for the deny-scripts-reconfig options.";
-                self.deny_scripts_reconfig = yes_no(word(1)).ok_or((Some(1), message))?;
+                self.deny_scripts_reconfig =
+                    yes_no(word(1)).ok_or((Some(1), Refusal::Other(message)))?;
             }
             "resolve-hostnames" => {
                 let message = "Please specify yes or no for the resolve-hostnames option.";
-                self.resolve_hostnames = yes_no(word(1)).ok_or((Some(1), message))?;
+                self.resolve_hostnames =
+                    yes_no(word(1)).ok_or((Some(1), Refusal::Other(message)))?;
             }
             "announce-hostnames" => {
                 let message = "Please specify yes or no for the announce-hostnames option.";
-                self.announce_hostnames = yes_no(word(1)).ok_or((Some(1), message))?;
+                self.announce_hostnames =
+                    yes_no(word(1)).ok_or((Some(1), Refusal::Other(message)))?;
             }
             // Ignore lines in the old format, which has no run id.
             "known-sentinel" if words.len() == 4 => {}
@@ -339,11 +386,11 @@ impl SentinelConf {
     fn apply_monitor(&mut self, words: &[String]) -> Result<(), LineError> {
         let quorum = atoi(&words[4]);
         if quorum <= 0 {
-            return Err((Some(4), "Quorum must be 1 or greater."));
+            return Err((Some(4), Refusal::Other("Quorum must be 1 or greater.")));
         }
         let port = self.checked_port(words, 2)?;
         if self.masters.iter().any(|master| master.name == words[1]) {
-            return Err((Some(1), DUPLICATE_MASTER));
+            return Err((Some(1), Refusal::DuplicateMaster));
         }
         self.masters.push(MonitorConf::new(&words[1], &words[2], port, quorum));
         Ok(())
@@ -352,9 +399,10 @@ impl SentinelConf {
     /// Validates the host in `words[at]` and the port that follows it, and returns the port. redis:
     /// sentinel.c createSentinelAddr @7.0.15
     fn checked_port(&self, words: &[String], at: usize) -> Result<u16, LineError> {
-        let port = u16::try_from(atoi(&words[at + 1])).map_err(|_| (Some(at + 1), BAD_PORT))?;
+        let port = u16::try_from(atoi(&words[at + 1]))
+            .map_err(|_| (Some(at + 1), Refusal::Other(BAD_PORT)))?;
         if !self.resolve_hostnames && words[at].parse::<std::net::IpAddr>().is_err() {
-            return Err((Some(at), UNRESOLVED));
+            return Err((Some(at), Refusal::Unresolved));
         }
         Ok(port)
     }
@@ -364,7 +412,7 @@ impl SentinelConf {
             .masters
             .iter()
             .position(|master| master.name == words[1])
-            .ok_or((Some(1), NO_MASTER))?;
+            .ok_or((Some(1), Refusal::NoMaster))?;
         let port = match name {
             "known-slave" | "known-replica" | "known-sentinel" => self.checked_port(words, 2)?,
             _ => 0,
@@ -386,26 +434,29 @@ impl SentinelConf {
             }
             "leader-epoch" => master.leader_epoch = strtoull(&words[2]),
             "known-slave" | "known-replica" if master.replicas.contains(&(value(), port)) => {
-                return Err((None, DUPLICATE_REPLICA));
+                return Err((None, Refusal::Other(DUPLICATE_REPLICA)));
             }
             "known-slave" | "known-replica" => master.replicas.push((value(), port)),
             "known-sentinel" if master.sentinels.iter().any(|(.., id)| *id == words[4]) => {
-                return Err((Some(4), DUPLICATE_SENTINEL));
+                return Err((Some(4), Refusal::Other(DUPLICATE_SENTINEL)));
             }
             "known-sentinel" => master.sentinels.push((value(), port, words[4].clone())),
             "rename-command"
                 if master.renamed.iter().any(|(old, _)| old.eq_ignore_ascii_case(&words[2])) =>
             {
-                return Err((Some(2), "Same command renamed multiple times with rename-command."));
+                return Err((
+                    Some(2),
+                    Refusal::Other("Same command renamed multiple times with rename-command."),
+                ));
             }
             "rename-command" => master.renamed.push((value(), words[3].clone())),
             "master-reboot-down-after-period" | "primary-reboot-down-after-period" => {
                 master.reboot_down_after_ms = atoi(&words[2]);
                 if master.reboot_down_after_ms < 0 {
-                    return Err((Some(2), "negative time parameter."));
+                    return Err((Some(2), Refusal::Other("negative time parameter.")));
                 }
             }
-            _ => return Err((None, UNKNOWN)),
+            _ => return Err((None, Refusal::Unknown)),
         }
         Ok(())
     }
@@ -495,7 +546,9 @@ fn number_line(key: &str, value: i64, default: i64) -> Option<String> {
 }
 
 fn parse_positive(word: &str) -> Result<i64, LineError> {
-    Some(atoi(word)).filter(|&ms| ms > 0).ok_or((Some(2), NOT_POSITIVE))
+    Some(atoi(word))
+        .filter(|&ms| ms > 0)
+        .ok_or((Some(2), Refusal::Other("negative or zero time parameter.")))
 }
 
 pub(crate) fn yes_no(word: &str) -> Option<bool> {
@@ -504,24 +557,6 @@ pub(crate) fn yes_no(word: &str) -> Option<bool> {
         "no" => Some(false),
         _ => None,
     }
-}
-
-/// Parses a number like C's `atoi`: leading spaces, a sign, and digits. The rest is ignored.
-pub fn atoi(word: &str) -> i64 {
-    let word = word.trim_start();
-    let value =
-        leading_number(word.strip_prefix(['-', '+']).unwrap_or(word)).min(i32::MAX as u64) as i64;
-    if word.starts_with('-') { -value } else { value }
-}
-
-/// Parses a number like C's `strtoull`, but without a sign.
-pub fn strtoull(word: &str) -> u64 {
-    leading_number(word.trim_start())
-}
-
-fn leading_number(digits: &str) -> u64 {
-    let digits = digits.bytes().take_while(u8::is_ascii_digit);
-    digits.fold(0u64, |n, d| n.saturating_mul(10).saturating_add(u64::from(d - b'0')))
 }
 
 #[cfg(test)]
