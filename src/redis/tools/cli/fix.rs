@@ -18,8 +18,10 @@ pub(super) struct FixOpen {
     owners: Vec<usize>,
     migrating: Vec<usize>,
     importing: Vec<usize>,
-    /// The addresses of the migrating nodes and of the importing nodes, formatted for output.
-    address_lists: [String; 2],
+    /// The addresses of the nodes that were migrating the slot before any repair, for output.
+    migrating_addresses: Vec<String>,
+    /// The addresses of the nodes that were importing the slot before any repair, for output.
+    importing_addresses: Vec<String>,
     owner: Option<usize>,
     /// The node that will receive the slot in case 3: the migrating node's target, if it is
     /// importing the slot.
@@ -60,6 +62,11 @@ pub(super) fn refuse_if_masters_unreachable(tool: &mut Tool, cx: &mut Cx<'_>, wh
     true
 }
 
+/// Returns a node's reply to CLUSTER COUNTKEYSINSLOT, or `None` if the command failed.
+fn key_count(tool: &mut Tool, cx: &mut Cx<'_>, node: usize, event: Event) -> Option<i64> {
+    tool.check_reply(cx, node, event)?.as_int()
+}
+
 impl FixOpen {
     pub fn slot(slot: u16) -> FixOpen {
         FixOpen { slot, ..FixOpen::default() }
@@ -76,19 +83,12 @@ impl FixOpen {
                 self.stage = FixStage::Owners;
                 self.next_owner(tool, cx)
             }
-            FixStage::Owners | FixStage::States | FixStage::Importing => {
-                let node = match self.stage {
-                    FixStage::Importing => self.importing[self.asked],
-                    _ => self.masters[self.asked],
-                };
-                match tool.check_reply(cx, node, event).and_then(|v| v.as_int()) {
-                    None if self.stage != FixStage::Importing => Flow::Fail,
-                    keys => self.handle_key_count(tool, cx, node, keys.unwrap_or(0)),
-                }
-            }
+            FixStage::Owners => self.receive_owner_count(tool, cx, event),
+            FixStage::States => self.receive_state_count(tool, cx, event),
+            FixStage::Importing => self.receive_importing_count(tool, cx, event),
             FixStage::Choose => self.assign_chosen_owner(tool, cx),
             FixStage::Chosen => {
-                let owner = self.owner.unwrap_or_default();
+                let owner = self.chosen_owner();
                 tool.nodes[owner].slots.insert(self.slot);
                 self.migrating.retain(|&n| n != owner);
                 self.importing.retain(|&n| n != owner);
@@ -103,43 +103,51 @@ impl FixOpen {
         }
     }
 
-    fn handle_key_count(
-        &mut self,
-        tool: &mut Tool,
-        cx: &mut Cx<'_>,
-        node: usize,
-        keys: i64,
-    ) -> Flow {
-        let addr = tool.addr(node);
-        let slot = self.slot;
-        match self.stage {
-            FixStage::Owners => {
-                if keys > 0 {
-                    say!(tool, cx, "*** Found keys about slot {slot} in non-owner node {addr}!");
-                    self.owners.push(node);
-                }
-                self.asked += 1;
-                self.next_owner(tool, cx)
-            }
-            FixStage::States => {
-                if keys > 0 {
-                    say!(tool, cx, "*** Found keys about slot {slot} in node {addr}!");
-                    self.record_state(tool, 1, node);
-                }
-                self.asked += 1;
-                self.next_state(tool, cx)
-            }
-            _ if keys > 0 => self.give_up(tool, cx),
-            _ => {
-                let to =
-                    tool.nodes[self.migrating[0]].migrating.iter().find(|(open, _)| *open == slot);
-                if to.is_some_and(|(_, id)| *id == tool.nodes[node].id) {
-                    self.target = Some(node);
-                }
-                self.asked += 1;
-                self.next_importing(tool, cx)
-            }
+    fn chosen_owner(&self) -> usize {
+        self.owner.expect("the repair stops if no owner can be chosen")
+    }
+
+    /// Handles the key count that [`Self::next_owner`] asked for.
+    fn receive_owner_count(&mut self, tool: &mut Tool, cx: &mut Cx<'_>, event: Event) -> Flow {
+        let node = self.masters[self.asked];
+        let Some(keys) = key_count(tool, cx, node, event) else { return Flow::Fail };
+        if keys > 0 {
+            let addr = tool.addr(node);
+            let slot = self.slot;
+            say!(tool, cx, "*** Found keys about slot {slot} in non-owner node {addr}!");
+            self.owners.push(node);
         }
+        self.asked += 1;
+        self.next_owner(tool, cx)
+    }
+
+    /// Handles the key count that [`Self::next_state`] asked for.
+    fn receive_state_count(&mut self, tool: &mut Tool, cx: &mut Cx<'_>, event: Event) -> Flow {
+        let node = self.masters[self.asked];
+        let Some(keys) = key_count(tool, cx, node, event) else { return Flow::Fail };
+        if keys > 0 {
+            let addr = tool.addr(node);
+            let slot = self.slot;
+            say!(tool, cx, "*** Found keys about slot {slot} in node {addr}!");
+            self.add_importing(tool, node);
+        }
+        self.asked += 1;
+        self.next_state(tool, cx)
+    }
+
+    /// Handles the key count that [`Self::next_importing`] asked for. An error counts as no keys.
+    fn receive_importing_count(&mut self, tool: &mut Tool, cx: &mut Cx<'_>, event: Event) -> Flow {
+        let node = self.importing[self.asked];
+        if key_count(tool, cx, node, event).is_some_and(|keys| keys > 0) {
+            return self.give_up(tool, cx);
+        }
+        let source = &tool.nodes[self.migrating[0]];
+        let to = source.migrating.iter().find(|(open, _)| *open == self.slot);
+        if to.is_some_and(|(_, id)| *id == tool.nodes[node].id) {
+            self.target = Some(node);
+        }
+        self.asked += 1;
+        self.next_importing(tool, cx)
     }
 
     /// Collects the slot's owners. Any master with keys in the slot also counts as an owner, so the
@@ -166,18 +174,19 @@ impl FixOpen {
         while let Some(&node) = self.masters.get(self.asked) {
             let has = |list: &[(u16, String)]| list.iter().any(|(slot, _)| *slot == self.slot);
             if has(&tool.nodes[node].migrating) {
-                self.record_state(tool, 0, node);
+                self.add_migrating(tool, node);
             } else if has(&tool.nodes[node].importing) {
-                self.record_state(tool, 1, node);
+                self.add_importing(tool, node);
             } else if self.owner != Some(node) {
                 return Flow::count_keys(node, self.slot);
             }
             self.asked += 1;
         }
-        for (state, nodes) in ["migrating", "importing"].into_iter().zip(&self.address_lists) {
-            if !nodes.is_empty() {
-                say!(tool, cx, "Set as {state} in: {nodes}");
-            }
+        if !self.migrating.is_empty() {
+            say!(tool, cx, "Set as migrating in: {}", self.migrating_addresses.join(","));
+        }
+        if !self.importing.is_empty() {
+            say!(tool, cx, "Set as importing in: {}", self.importing_addresses.join(","));
         }
         if self.owner.is_some() {
             return self.remove_other_owners(tool, cx);
@@ -190,11 +199,14 @@ impl FixOpen {
         Flow::Call(vec![MostKeys::new(tool, &tool.cluster_nodes, self.slot).into()])
     }
 
-    fn record_state(&mut self, tool: &Tool, state: usize, node: usize) {
-        let list = if state == 0 { &mut self.migrating } else { &mut self.importing };
-        let comma = if list.is_empty() { "" } else { "," };
-        self.address_lists[state] += &format!("{comma}{}", tool.addr(node));
-        list.push(node);
+    fn add_migrating(&mut self, tool: &Tool, node: usize) {
+        self.migrating.push(node);
+        self.migrating_addresses.push(tool.addr(node).to_string());
+    }
+
+    fn add_importing(&mut self, tool: &Tool, node: usize) {
+        self.importing.push(node);
+        self.importing_addresses.push(tool.addr(node).to_string());
     }
 
     /// Gives the slot to the node with the most keys, before any key moves. If the former owner
@@ -219,7 +231,7 @@ impl FixOpen {
     /// Leaves the slot with a single owner. The other owners release it and mark it as importing.
     fn remove_other_owners(&mut self, tool: &mut Tool, cx: &mut Cx<'_>) -> Flow {
         let slot = self.slot;
-        let owner = self.owner.unwrap_or_default();
+        let owner = self.chosen_owner();
         self.stage = FixStage::SingleOwner;
         if self.owners.len() < 2 {
             return self.fix_by_case(tool, cx);
@@ -271,7 +283,7 @@ impl FixOpen {
     /// Case 2: no node is migrating the slot. Moves all its keys to the owner.
     fn gather_at_owner(&mut self, tool: &mut Tool, cx: &mut Cx<'_>) -> Flow {
         let slot = self.slot;
-        let owner = self.owner.unwrap_or_default();
+        let owner = self.chosen_owner();
         say!(
             tool,
             cx,
@@ -326,8 +338,9 @@ impl FixOpen {
     }
 
     fn give_up(&mut self, tool: &mut Tool, cx: &mut Cx<'_>) -> Flow {
-        let owner = tool.addr(self.owner.unwrap_or_default());
-        let [migrating, importing] = &self.address_lists;
+        let owner = tool.addr(self.chosen_owner());
+        let migrating = self.migrating_addresses.join(",");
+        let importing = self.importing_addresses.join(",");
         let sorry = "[ERR] Sorry, redis-cli can't fix this slot yet (work in progress).";
         let states = format!("as migrating in {migrating}, as importing in {importing}");
         tool.fail(cx, format!("{sorry} Slot is set {states}, owner is {owner}"))
