@@ -103,7 +103,7 @@ impl Server {
         for slot in slots.collect::<Vec<u16>>() {
             let found =
                 format!("I have keys for slot {slot}, but the slot is assigned to another node");
-            log!(cx, false, "{found}. Deleting keys in the slot.");
+            notice!(cx, "{found}. Deleting keys in the slot.");
             self.delete_slot_keys(slot, true);
         }
     }

@@ -18,6 +18,16 @@ macro_rules! log {
     };
 }
 
+/// Writes a log line at notice level.
+macro_rules! notice {
+    ($cx:expr, $($text:tt)+) => { log!($cx, false, $($text)+) };
+}
+
+/// Writes a log line at warning level.
+macro_rules! warning {
+    ($cx:expr, $($text:tt)+) => { log!($cx, true, $($text)+) };
+}
+
 /// Defines the states of a migration, with their names.
 macro_rules! states {
     ($state:ident: $($(#[$doc:meta])* $name:ident = $text:literal,)*) => {

@@ -127,7 +127,7 @@ fn import(server: &mut Server, cx: &mut Cx<'_>, args: &Command) -> Reply {
     let from = cx.names.node_name(source);
     let to = cx.names.node_name(me);
     let slots = ranges.text.clone();
-    log!(cx, false, "Import task {id} created: src={from}, dest={to}, slots={slots}");
+    notice!(cx, "Import task {id} created: src={from}, dest={to}, slots={slots}");
     server.slot_migrations.task =
         Some(Box::new(Task::new(id.clone(), true, ranges, (source, me), now_ms(cx))));
     server.slot_migrations.in_progress = true;
@@ -278,14 +278,10 @@ fn sync(
     let from = cx.names.node_name(me);
     let to = cx.names.node_name(dest);
     let text = ranges.text.clone();
-    log!(cx, false, "Migrate task {id} created: src={from}, dest={to}, slots={text}");
+    notice!(cx, "Migrate task {id} created: src={from}, dest={to}, slots={text}");
     let text = &ranges.text;
     let keys = ranges.slots.iter().map(|slot| server.db.total_in_slot(slot)).sum::<u64>();
-    log!(
-        cx,
-        false,
-        "Migrate task {id} started for slots: {text} (number of keys at start: {keys})"
-    );
+    notice!(cx, "Migrate task {id} started for slots: {text} (number of keys at start: {keys})");
     cx.emit(Fact::SlotMoveBegun { slots: ranges.text, to: dest });
     server.slot_migrations.task = Some(Box::new(task));
     server.slot_migrations.in_progress = true;

@@ -42,16 +42,15 @@ impl Server {
         task.state = TaskState::Connecting;
         task.started = Some(now_ms(cx));
         task.last_io = cx.now.unix();
-        log!(cx, false, "Import task {id} started for slots: {slots}");
+        notice!(cx, "Import task {id} started for slots: {slots}");
         self.set_task_hidden(true);
         self.replicate_task(cx);
-        match connect(self, cx, source) {
-            Some((conn, _)) => {
-                self.slot_migrations.task.as_mut().expect("it is there").main_conn = conn
-            }
-            None => {
-                self.fail_task(cx, "Main channel - Failed to connect to source node: no address")
-            }
+        let Some((conn, _)) = connect(self, cx, source) else {
+            self.fail_task(cx, "Main channel - Failed to connect to source node: no address");
+            return;
+        };
+        if let Some(task) = &mut self.slot_migrations.task {
+            task.main_conn = conn;
         }
     }
 
@@ -84,24 +83,25 @@ impl Server {
             Message::Reply(value) => self.receive_rdb_channel_reply(cx, &value),
             Message::Stream(commands) if is_main => self.receive_writes(cx, commands),
             Message::Stream(commands) => self.apply_to_import(cx, commands),
-            Message::Request(words) => match words
-                .get(2)
-                .map(|word| word.to_ascii_uppercase())
-                .as_deref()
-            {
-                Some(b"SNAPSHOT-EOF") => {
-                    cx.close(task.rdb_conn);
-                    task.rdb_conn = ConnId::NONE;
-                    task.rdb_state = TaskState::Completed;
-                    task.state = TaskState::ReadyToStream;
-                    log!(cx, false, "RDB channel snapshot transfer completed for the import task.");
-                }
-                Some(b"STREAM-EOF") if task.state == TaskState::WaitStreamEof => {
-                    self.take_over_from_source(cx)
-                }
-                _ => {}
-            },
+            Message::Request(words) => self.receive_source_request(cx, &words),
             _ => {}
+        }
+    }
+
+    /// Handles the CLUSTER SYNCSLOTS commands that end the snapshot and the stream.
+    fn receive_source_request(&mut self, cx: &mut Cx<'_>, words: &Command) {
+        let Some(task) = &mut self.slot_migrations.task else { return };
+        let Some(subcommand) = words.get(2) else { return };
+        if subcommand.eq_ignore_ascii_case(b"SNAPSHOT-EOF") {
+            cx.close(task.rdb_conn);
+            task.rdb_conn = ConnId::NONE;
+            task.rdb_state = TaskState::Completed;
+            task.state = TaskState::ReadyToStream;
+            notice!(cx, "RDB channel snapshot transfer completed for the import task.");
+        } else if subcommand.eq_ignore_ascii_case(b"STREAM-EOF")
+            && task.state == TaskState::WaitStreamEof
+        {
+            self.take_over_from_source(cx);
         }
     }
 
@@ -131,7 +131,7 @@ impl Server {
         }
         match task.state {
             TaskState::AuthReply => {
-                log!(cx, false, "Source node replied to AUTH command, syncslots can continue...");
+                notice!(cx, "Source node replied to AUTH command, syncslots can continue...");
                 cx.send(
                     conn,
                     Message::Request(request(&["CLUSTER", "SYNCSLOTS", "CONF", "NODE-ID", &me])),
@@ -139,9 +139,8 @@ impl Server {
                 task.state = TaskState::HandshakeReply;
             }
             TaskState::HandshakeReply => {
-                log!(
+                notice!(
                     cx,
-                    false,
                     "Source node replied to SYNCSLOTS CONF command, syncslots can continue..."
                 );
                 let head = request(&["CLUSTER", "SYNCSLOTS", "SYNC", &task.id]);
@@ -150,11 +149,13 @@ impl Server {
                 task.state = TaskState::SyncslotsReply;
             }
             TaskState::SyncslotsReply => {
-                log!(cx, false, "Source node replied to SYNCSLOTS SYNC, syncslots can continue...");
+                notice!(cx, "Source node replied to SYNCSLOTS SYNC, syncslots can continue...");
                 task.state = TaskState::InitRdbchannel;
                 task.rdb_state = TaskState::Connecting;
-                if let Some((conn, _)) = connect(self, cx, source) {
-                    self.slot_migrations.task.as_mut().expect("it is there").rdb_conn = conn;
+                if let Some((conn, _)) = connect(self, cx, source)
+                    && let Some(task) = &mut self.slot_migrations.task
+                {
+                    task.rdb_conn = conn;
                 }
             }
             _ => {}
@@ -174,9 +175,8 @@ impl Server {
             return;
         }
         if task.rdb_state == TaskState::AuthReply {
-            log!(
+            notice!(
                 cx,
-                false,
                 "Source node replied to AUTH command, syncslots rdb channel operation can \
                  continue..."
             );
@@ -184,9 +184,8 @@ impl Server {
             cx.send(task.rdb_conn, Message::Request(words));
             task.rdb_state = TaskState::RdbchannelReply;
         } else {
-            log!(
+            notice!(
                 cx,
-                false,
                 "Source node replied to SLOTSSNAPSHOT, syncing slots snapshot can continue..."
             );
             task.state = TaskState::AccumulateBuf;
@@ -215,15 +214,10 @@ impl Server {
         let bytes = waiting.bytes;
         task.applied = bytes;
         task.state = TaskState::WaitStreamEof;
-        log!(
-            cx,
-            false,
-            "Starting to stream accumulated buffer for the import task ({bytes} bytes)"
-        );
+        notice!(cx, "Starting to stream accumulated buffer for the import task ({bytes} bytes)");
         self.apply_to_import(cx, waiting.commands);
-        log!(
+        notice!(
             cx,
-            false,
             "Successfully streamed accumulated buffer for the import task, applied offset: {bytes}"
         );
         self.send_import_ack(cx);
@@ -239,14 +233,14 @@ impl Server {
     /// redis: asmImportTakeover, clusterAsmOnEvent @8.4
     fn take_over_from_source(&mut self, cx: &mut Cx<'_>) {
         let Some(task) = &mut self.slot_migrations.task else { return };
-        log!(cx, false, "CLUSTER SYNCSLOTS STREAM-EOF received when waiting for STREAM-EOF");
+        notice!(cx, "CLUSTER SYNCSLOTS STREAM-EOF received when waiting for STREAM-EOF");
         cx.close(task.main_conn);
         task.main_conn = ConnId::NONE;
         task.state = TaskState::Takeover;
         let id = task.id.clone();
         let ranges = task.ranges.clone();
         let from = task.source;
-        log!(cx, false, "Import task {id} is ready to takeover slots: {}", ranges.text);
+        notice!(cx, "Import task {id} is ready to takeover slots: {}", ranges.text);
         cx.emit(Fact::SlotMoveTaken { slots: ranges.text.clone(), from });
         self.take_over_slots(cx, &ranges.slots);
         self.set_task_hidden(false);

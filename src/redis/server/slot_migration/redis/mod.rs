@@ -208,7 +208,7 @@ impl Server {
         let kind = task.kind();
         let slots = task.ranges.text.clone();
         let error = task.error.clone();
-        log!(cx, true, "{kind} task {id} failed: slots={slots}, err={error}");
+        warning!(cx, "{kind} task {id} failed: slots={slots}, err={error}");
         if state == TaskState::Failed {
             return;
         }
@@ -219,7 +219,7 @@ impl Server {
         for conn in conns {
             self.close_migration_conn(cx, conn);
         }
-        log!(cx, false, "{kind} task {id} failed for slots: {slots}");
+        notice!(cx, "{kind} task {id} failed for slots: {slots}");
         cx.emit(Fact::SlotMoveFailed { slots, why: error });
         self.replicate_task(cx);
         self.unpause_after_task();
@@ -257,12 +257,7 @@ impl Server {
         let paused = task.paused.map_or(0, |since| now_ms(cx) - since);
         let keys: u64 = ranges.slots.iter().map(|slot| self.db.total_in_slot(slot)).sum();
         let (kind, did) = if imports { ("Import", "imported") } else { ("Migrate", "migrated") };
-        log!(
-            cx,
-            false,
-            "{kind} task {id} completed for slots: {} ({did} {keys} keys)",
-            ranges.text
-        );
+        notice!(cx, "{kind} task {id} completed for slots: {} ({did} {keys} keys)", ranges.text);
         self.replicate_task(cx);
         self.archive_task(cx, TaskState::Completed);
         if !imports {
@@ -344,9 +339,8 @@ impl Server {
         for ranges in std::mem::take(&mut self.slot_migrations.pending_trims) {
             if self.is_master() {
                 let keys = self.delete_foreign_keys(&ranges.slots);
-                log!(
+                notice!(
                     cx,
-                    false,
                     "Background trim started for slots: {} to trim {keys} keys.",
                     ranges.text
                 );
@@ -405,7 +399,7 @@ impl Server {
         self.slot_migrations.pending_trims.extend(self.slot_migrations.exported_by_master.take());
         for (_, slots) in std::mem::take(&mut self.db.imports) {
             let ranges = Ranges::from_set(&slots);
-            log!(cx, true, "Import task from old master failed: slots={}", ranges.text);
+            warning!(cx, "Import task from old master failed: slots={}", ranges.text);
             self.slot_migrations.pending_trims.push(ranges);
         }
     }

@@ -44,7 +44,7 @@ impl Server {
         task.rdb_state = TaskState::Completed;
         task.last_io = cx.now.unix();
         let to = task.dest;
-        log!(cx, false, "Streamed slots snapshot transfer succeeded");
+        notice!(cx, "Streamed slots snapshot transfer succeeded");
         cx.emit(Fact::SlotMoveStreams { to });
     }
 
@@ -73,13 +73,12 @@ impl Server {
         let id = task.id.clone();
         let slots = task.ranges.text.clone();
         let to = task.dest;
-        log!(
+        notice!(
             cx,
-            false,
             "The applied offset lag {lag} is less than the threshold {most}, pausing writes for \
              slot handoff"
         );
-        log!(cx, false, "Migrate task {id} preparing to handoff for slots: {slots}");
+        notice!(cx, "Migrate task {id} preparing to handoff for slots: {slots}");
         cx.emit(Fact::SlotMovePauses { to });
         self.slot_migrations.paused_until = Some(u64::MAX);
     }
@@ -91,9 +90,8 @@ impl Server {
         } else if task.state == TaskState::Handoff {
             // Writes are paused now, so flush the remaining ones before STREAM-EOF.
             task.flush(cx);
-            log!(
+            notice!(
                 cx,
-                false,
                 "Slot migration command stream drained, sending STREAM-EOF to the destination"
             );
             cx.send(

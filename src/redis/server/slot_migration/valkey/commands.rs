@@ -126,7 +126,7 @@ pub fn migrateslots(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: 
     // Start the migrations in reverse order, but keep the job list in request order.
     for job in new.into_iter().rev() {
         let what = "Slot migration initiated through CLUSTER MIGRATESLOTS command";
-        log!(cx, false, "{what}: {} (user request from '{by}')", job.description);
+        notice!(cx, "{what}: {} (user request from '{by}')", job.description);
         server.slot_migrations.jobs.insert(0, job);
         server.slot_migrations.in_progress = true;
         server.start_export(cx, 0);
@@ -155,7 +155,7 @@ pub fn cancelslotmigrations(
         }
     }
     let by = describe_client(server, cx, caller);
-    log!(cx, false, "Canceled all in progress slot migrations (user request from '{by}')");
+    notice!(cx, "Canceled all in progress slot migrations (user request from '{by}')");
     Ok(Value::ok())
 }
 

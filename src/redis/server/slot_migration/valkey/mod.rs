@@ -148,7 +148,7 @@ impl Job {
     fn set_state(&mut self, cx: &mut Cx<'_>, state: JobState) {
         let about = &self.description;
         let from = self.state.text();
-        log!(cx, false, "Slot migration {about} state transition: {from} -> {}", state.text());
+        notice!(cx, "Slot migration {about} state transition: {from} -> {}", state.text());
         self.changed = cx.now.unix();
         self.state = state;
     }
@@ -219,12 +219,12 @@ impl Server {
         let slots = job.ranges.text.clone();
         let about = job.description.clone();
         let name_of_state = state.text();
-        let said = job.message.clone().unwrap_or_default();
+        let reason = job.message.clone().unwrap_or_default();
         let failed = state == JobState::Failed;
         log!(
             cx,
             failed,
-            "Slot migration {about} finished. State: {name_of_state}, Message: {said}"
+            "Slot migration {about} finished. State: {name_of_state}, Message: {reason}"
         );
         if exports {
             self.emit_export_end(cx, i);
@@ -267,7 +267,7 @@ impl Server {
         if !state.is_in_progress() {
             return;
         }
-        log!(cx, false, "Slot migration {about} connection lost");
+        notice!(cx, "Slot migration {about} connection lost");
         // If the failover was keep writes paused, because the target may have claimed the
         // slots already.
         if state != JobState::ExportGranted {
@@ -310,7 +310,7 @@ impl Server {
     /// Fails a job that received a message in the wrong state.
     fn reject_message(&mut self, cx: &mut Cx<'_>, i: usize, word: &str, why: &str) {
         let about = self.slot_migrations.jobs[i].description.clone();
-        log!(cx, true, "Received CLUSTER SYNCSLOTS {word} for slot migration {about}, {why}");
+        warning!(cx, "Received CLUSTER SYNCSLOTS {word} for slot migration {about}, {why}");
         self.fail_job(cx, i, "Unexpected state machine transition");
     }
 }

@@ -17,9 +17,8 @@ impl Server {
                 && !matches!(job.state, JobState::ExportGranted | JobState::OnMaster);
             if awaits && self.unixtime.saturating_sub(last) > timeout {
                 let about = job.description.clone();
-                log!(
+                warning!(
                     cx,
-                    true,
                     "Timing out slot migration {about} after not receiving ack for too long"
                 );
                 self.fail_job(cx, i, "Timed out after too long with no interaction");

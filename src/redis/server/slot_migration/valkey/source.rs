@@ -27,7 +27,7 @@ impl Server {
             return;
         };
         let at = addr.ip.to_string();
-        log!(cx, false, "Connecting slot migration {about} (ip: {at}, port {})", addr.port);
+        notice!(cx, "Connecting slot migration {about} (ip: {at}, port {})", addr.port);
         self.slot_migrations.jobs[i].conn = conn;
     }
 
@@ -43,7 +43,7 @@ impl Server {
         }
         let auth = master_auth(&self.conf);
         let job = &mut self.slot_migrations.jobs[i];
-        log!(cx, false, "Slot migration {} connection established.", job.description);
+        notice!(cx, "Slot migration {} connection established.", job.description);
         let Some(words) = auth else {
             job.establish(cx);
             return;
@@ -61,7 +61,7 @@ impl Server {
         let job = &mut self.slot_migrations.jobs[i];
         match (job.state, refusal) {
             (JobState::ReadAuth, None) => {
-                log!(cx, false, "Successfully authenticated slot migration {}", job.description);
+                notice!(cx, "Successfully authenticated slot migration {}", job.description);
                 job.establish(cx);
             }
             (JobState::ReadAuth, Some(error)) => {
@@ -92,26 +92,25 @@ impl Server {
             // the fork.
             JobState::WaitingToSnapshot if self.persist.child.is_some() || job.sent_this_turn => {}
             JobState::WaitingToSnapshot => {
-                log!(cx, false, "Beginning snapshot of slot migration {about}.");
+                notice!(cx, "Beginning snapshot of slot migration {about}.");
                 let slots = job.ranges.slots.clone();
                 let conn = job.conn;
                 let to = job.target;
                 let keys = self.start_slot_copy(cx, &slots, conn, syncslots("SNAPSHOT-EOF"));
                 // Use the same process id that other log lines show for this child.
                 let child = u64::from(self.pid) + 50 + self.persist.forks % 50;
-                log!(cx, false, "Started child process {child} for slot migration {about}");
+                notice!(cx, "Started child process {child} for slot migration {about}");
                 cx.emit(Fact::SlotMoveCopies { keys, to });
                 self.slot_migrations.jobs[i].set_state(cx, JobState::Snapshotting);
             }
             JobState::WaitingToPause => self.try_to_pause(cx, i),
             JobState::Paused if job.has_pause_ended(now) => {
-                log!(cx, true, "Slot migration {about} timed out during slot failover.");
+                warning!(cx, "Slot migration {about} timed out during slot failover.");
                 self.fail_job(cx, i, "Timed out before streaming completed");
             }
             JobState::ExportGranted if job.has_pause_ended(now) => {
-                log!(
+                warning!(
                     cx,
-                    true,
                     "Write loss risk! During slot migration {about}, new owner did not broadcast \
                      ownership before we unpaused ourselves. Any writes we have recorded since \
                      unpausing may be lost!"
@@ -138,7 +137,7 @@ impl Server {
             self.slot_migrations.jobs[i].start_streaming(cx);
         } else {
             let about = self.slot_migrations.jobs[i].description.clone();
-            log!(cx, true, "Child process failed to snapshot slot migration {about}");
+            warning!(cx, "Child process failed to snapshot slot migration {about}");
             self.fail_job(cx, i, "Failed to perform snapshot");
         }
     }
@@ -196,7 +195,7 @@ impl Server {
             return;
         }
         let why = format!("to allow slot migration {} to finalize failover", job.description);
-        log!(cx, false, "Pausing writes (remaining_repl_size is {left}) {why}.");
+        notice!(cx, "Pausing writes (remaining_repl_size is {left}) {why}.");
         job.paused_since = Some(now);
         job.paused_until = Some(now + PAUSE_MULT * u64::from(timeout));
         let to = job.target;
@@ -226,12 +225,11 @@ impl Server {
         let owner = owner_of(self, &job.ranges);
         let about = job.description.clone();
         if owner == Some(job.target) {
-            log!(cx, false, "Slot migration {about} slots are now owned by target node.");
+            notice!(cx, "Slot migration {about} slots are now owned by target node.");
             self.finish_job(cx, i, JobState::Success, None);
         } else if owner != self.bus.as_ref().map(|bus| bus.me().id) {
-            log!(
+            warning!(
                 cx,
-                true,
                 "Slot migration {about} contains slots that are no longer all owned by myself"
             );
             self.fail_job(cx, i, "Slots are no longer owned by myself");
@@ -289,12 +287,7 @@ impl Job {
     /// valkey: slotExportBeginStreaming @9.1
     fn start_streaming(&mut self, cx: &mut Cx<'_>) {
         self.set_state(cx, JobState::Streaming);
-        log!(
-            cx,
-            false,
-            "Slot migration {} snapshot finished, starting streaming.",
-            self.description
-        );
+        notice!(cx, "Slot migration {} snapshot finished, starting streaming.", self.description);
         cx.emit(Fact::SlotMoveStreams { to: self.target });
     }
 }

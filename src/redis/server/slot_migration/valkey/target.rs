@@ -11,7 +11,7 @@ impl Server {
     ///
     /// valkey: createSlotImportJob @9.1
     pub(super) fn add_import(&mut self, cx: &mut Cx<'_>, job: Job) {
-        log!(cx, false, "New slot import job created: {}.", job.description);
+        notice!(cx, "New slot import job created: {}.", job.description);
         self.db.imports.push((job.name, job.ranges.slots.clone()));
         self.slot_migrations.jobs.insert(0, job);
         self.slot_migrations.in_progress = true;
@@ -26,7 +26,7 @@ impl Server {
         match (word, job.state) {
             (b"SNAPSHOT-EOF", JobState::ReceiveSnapshot) => {
                 let what = "successfully received slot snapshot. Beginning incremental stream...";
-                log!(cx, false, "Slot migration {} {what}", job.description);
+                notice!(cx, "Slot migration {} {what}", job.description);
                 job.send(cx, "REQUEST-PAUSE");
                 job.set_state(cx, JobState::WaitingForPaused);
             }
@@ -55,7 +55,7 @@ impl Server {
             self.slot_migrations.pending_todo |= std::mem::take(&mut bus.todo);
         }
         let result = "This node is now the owner of the slots";
-        log!(cx, false, "Slot migration {about} completed successfully. {result}");
+        notice!(cx, "Slot migration {about} completed successfully. {result}");
         self.finish_job(cx, i, JobState::Success, None);
     }
 
@@ -74,7 +74,7 @@ impl Server {
     pub(super) fn clean_up_import(&mut self, cx: &mut Cx<'_>, i: usize) {
         let Job { description: about, ranges, state_after_cleanup: then, message, .. } =
             self.slot_migrations.jobs[i].clone();
-        log!(cx, false, "Cleaning up slot migration {about} after {}", then.text());
+        notice!(cx, "Cleaning up slot migration {about} after {}", then.text());
         self.delete_foreign_keys(&ranges.slots);
         self.finish_job(cx, i, then, message.as_deref());
     }
