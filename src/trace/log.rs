@@ -11,6 +11,7 @@ use std::{collections::BTreeMap, fmt, sync::Arc};
 
 use crate::base::{Hex, Release};
 
+use super::LogLevel::{Debug, Notice, Warning};
 use super::calendar::CalendarDate;
 use super::text::{Names, log_line, packet_kind};
 use super::{Event, Fact, HostId, Job, LogLevel, NodeId, wording::Writer};
@@ -98,6 +99,116 @@ struct LoggingProcess {
     node_names: BTreeMap<NodeId, Arc<str>>,
 }
 
+impl LoggingProcess {
+    /// Returns the letter of [`LogLine::role`].
+    fn role(&self) -> char {
+        if self.is_sentinel { 'X' } else { self.server_role() }
+    }
+
+    fn server_role(&self) -> char {
+        if self.is_replica { 'S' } else { 'M' }
+    }
+
+    fn line(&self, e: &Event, level: LogLevel, text: String) -> LogLine {
+        LogLine { pid: self.pid, role: self.role(), clock: e.clock, level, text }
+    }
+
+    fn fork_line(&self, e: &Event, job: Job) -> LogLine {
+        // Process ids are synthetic. A child's pid falls between its parent's and the next host's.
+        let child = self.pid + 50 + self.children % 50;
+        let what = match job {
+            Job::Sockets => "Background RDB transfer",
+            Job::Disk => "Background saving",
+            Job::Aof => "Background append only file rewriting",
+            Job::Slots => "Background slot migration",
+        };
+        self.line(e, Notice, format!("{what} started by pid {child}"))
+    }
+
+    /// Returns the lines that a process logs before it has a role, starting with `first`.
+    fn banner(&self, e: &Event, first: LogLine) -> [LogLine; 3] {
+        let version = format!(
+            "Redis version={}, bits=64, commit=00000000, modified=0, pid={}, just started",
+            self.release.version_text(),
+            self.pid
+        );
+        let lines = [
+            first,
+            self.line(e, Warning, version),
+            self.line(e, Warning, "Configuration loaded".into()),
+        ];
+        lines.map(|line| LogLine { role: 'C', ..line })
+    }
+
+    /// Appends the start-up lines that are due before `e`. `rest` is the trace from `e` on.
+    fn add_startup_lines(&mut self, e: &Event, rest: &[Event], out: &mut Vec<LogLine>) {
+        if self.stage == Startup::Launched {
+            self.stage = Startup::ClockLogged;
+            out.push(self.line(e, Notice, "monotonic clock: POSIX clock_gettime".into()));
+        }
+        if self.stage == Startup::ClockLogged
+            && matches!(e.fact, Fact::Ready { .. } | Fact::Loaded { .. })
+        {
+            self.stage = Startup::ModeLogged;
+            let mode = if self.is_cluster { "cluster" } else { "standalone" };
+            let mut own_events = rest.iter().filter(|later| later.host == e.host);
+            let port = own_events.find_map(|later| match later.fact {
+                Fact::Ready { port } => Some(port),
+                _ => None,
+            });
+            if let Some(port) = port {
+                out.push(self.line(e, Notice, format!("Running mode={mode}, port={port}.")));
+            }
+            out.push(self.line(e, Warning, "Server initialized".into()));
+        }
+    }
+
+    /// Appends the lines that come before the main line of the event.
+    fn add_lines_before(&self, e: &Event, out: &mut Vec<LogLine>) {
+        match &e.fact {
+            Fact::Loaded { keys, .. } => {
+                out.push(self.loading_line(e));
+                let counts = format!("keys loaded: {keys}, keys expired: {}", self.expired_keys);
+                out.push(self.line(e, Notice, format!("Done loading RDB, {counts}.")));
+            }
+            Fact::ReplicaSynced { addr } if self.saves_to_sockets => {
+                let next = "Waiting for REPLCONF ACK from slave to enable streaming";
+                let text =
+                    format!("Streamed RDB transfer with replica {addr} succeeded (socket). {next}");
+                out.push(self.line(e, Notice, text));
+            }
+            _ => {}
+        }
+    }
+
+    /// Appends the lines that come after the main line of the event.
+    fn add_lines_after(&self, e: &Event, names: &impl Names, out: &mut Vec<LogLine>) {
+        match &e.fact {
+            Fact::PartialResync { new_replid } => {
+                if let Some(new) = new_replid {
+                    let text = format!("Master replication ID changed to {}", Hex(new));
+                    out.push(self.line(e, Warning, text));
+                }
+                let text = "MASTER <-> REPLICA sync: Master accepted a Partial Resynchronization.";
+                out.push(self.line(e, Notice, text.into()));
+            }
+            Fact::SyncLoading => out.push(self.loading_line(e)),
+            Fact::PacketReceived { from, kind, .. } => {
+                if let kind @ ("ping" | "pong" | "meet") = packet_kind(*kind) {
+                    let text = format!("{kind} packet received: {}", names.node_hex(*from));
+                    out.push(self.line(e, Debug, text));
+                }
+            }
+            _ => {}
+        }
+    }
+
+    fn loading_line(&self, e: &Event) -> LogLine {
+        let version = self.release.version_text();
+        self.line(e, Notice, format!("Loading RDB produced by version {version}"))
+    }
+}
+
 /// Turns the events of a trace into log lines. The events must be passed in order.
 #[derive(Clone, Debug, Default)]
 pub struct Logger {
@@ -153,14 +264,7 @@ impl Logger {
         if let Some(text) =
             writer.extra_line(&e.fact, self.votes_needed.map(|needed| (process.votes, needed)))
         {
-            let role = if process.is_replica { 'S' } else { 'M' };
-            out.push(LogLine {
-                pid: process.pid,
-                role,
-                clock: e.clock,
-                level: LogLevel::Notice,
-                text,
-            });
+            out.push(LogLine { role: process.server_role(), ..process.line(e, Notice, text) });
         }
     }
 
@@ -171,8 +275,25 @@ impl Logger {
         names: &impl Names,
         out: &mut Vec<LogLine>,
     ) {
-        use LogLevel::{Debug, Notice, Warning};
         let e = &events[i];
+        let process = self.track(e, names);
+        if let Fact::ChildForked { job } = e.fact {
+            out.push(process.fork_line(e, job));
+        }
+        let Some((level, text)) = log_line(&e.fact, names) else { return };
+        let main = process.line(e, level, text);
+        if let Fact::Started { .. } = e.fact {
+            out.extend(process.banner(e, main));
+            return;
+        }
+        process.add_startup_lines(e, &events[i..], out);
+        process.add_lines_before(e, out);
+        out.push(main);
+        process.add_lines_after(e, names, out);
+    }
+
+    /// Updates the state of the process that the event is about, and returns that process.
+    fn track(&mut self, e: &Event, names: &impl Names) -> &mut LoggingProcess {
         let process = self.processes.entry(e.host).or_default();
         match e.fact {
             Fact::Started { pid, .. } => {
@@ -203,94 +324,7 @@ impl Logger {
             Fact::ChildForked { .. } => process.children += 1,
             _ => {}
         }
-        let pid = process.pid;
-        let version = process.release.version_text();
-        let role = if process.is_sentinel {
-            'X'
-        } else if process.is_replica {
-            'S'
-        } else {
-            'M'
-        };
-        let mut put = |role: char, level: LogLevel, text: String| {
-            out.push(LogLine { pid, role, clock: e.clock, level, text });
-        };
-        if let Fact::ChildForked { job } = e.fact {
-            // Process ids are synthetic. A child's pid falls between its parent's and the next
-            // host's.
-            let child = pid + 50 + process.children % 50;
-            let what = match job {
-                Job::Sockets => "Background RDB transfer",
-                Job::Disk => "Background saving",
-                Job::Aof => "Background append only file rewriting",
-                Job::Slots => "Background slot migration",
-            };
-            put(role, Notice, format!("{what} started by pid {child}"));
-        }
-        let Some((level, text)) = log_line(&e.fact, names) else { return };
-        if let Fact::Started { .. } = e.fact {
-            put('C', level, text);
-            let version = format!(
-                "Redis version={version}, bits=64, commit=00000000, modified=0, pid={pid}, just \
-                 started"
-            );
-            put('C', Warning, version);
-            put('C', Warning, "Configuration loaded".into());
-            return;
-        }
-        if process.stage == Startup::Launched {
-            process.stage = Startup::ClockLogged;
-            put(role, Notice, "monotonic clock: POSIX clock_gettime".into());
-        }
-        if process.stage == Startup::ClockLogged
-            && matches!(e.fact, Fact::Ready { .. } | Fact::Loaded { .. })
-        {
-            process.stage = Startup::ModeLogged;
-            let mode = if process.is_cluster { "cluster" } else { "standalone" };
-            let port = events[i..].iter().filter(|l| l.host == e.host).find_map(|l| match l.fact {
-                Fact::Ready { port } => Some(port),
-                _ => None,
-            });
-            if let Some(port) = port {
-                put(role, Notice, format!("Running mode={mode}, port={port}."));
-            }
-            put(role, Warning, "Server initialized".into());
-        }
-        // Log lines that come before the main line of the fact.
-        match &e.fact {
-            Fact::Loaded { keys, .. } => {
-                put(role, Notice, format!("Loading RDB produced by version {version}"));
-                let counts = format!("keys loaded: {keys}, keys expired: {}", process.expired_keys);
-                put(role, Notice, format!("Done loading RDB, {counts}."));
-            }
-            Fact::ReplicaSynced { addr } if process.saves_to_sockets => {
-                let next = "Waiting for REPLCONF ACK from slave to enable streaming";
-                let text =
-                    format!("Streamed RDB transfer with replica {addr} succeeded (socket). {next}");
-                put(role, Notice, text);
-            }
-            _ => {}
-        }
-        put(role, level, text);
-        // Log lines that come after the main line of the fact.
-        match &e.fact {
-            Fact::PartialResync { new_replid } => {
-                if let Some(new) = new_replid {
-                    put(role, Warning, format!("Master replication ID changed to {}", Hex(new)));
-                }
-                let text = "MASTER <-> REPLICA sync: Master accepted a Partial Resynchronization.";
-                put(role, Notice, text.into());
-            }
-            Fact::SyncLoading => {
-                put(role, Notice, format!("Loading RDB produced by version {version}"))
-            }
-            Fact::PacketReceived { from, kind, .. } if *kind <= 2 => {
-                let text =
-                    format!("{} packet received: {}", packet_kind(*kind), names.node_hex(*from));
-                put(role, Debug, text);
-            }
-            _ => {}
-        }
+        process
     }
 }
 

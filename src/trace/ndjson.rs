@@ -139,7 +139,7 @@ mod tests {
     fn text(fact: Fact, host: HostId, cause: FactId) -> String {
         let event = Event { at: SimTime(1_500), clock: 0, host, cause, fact };
         let line = Line { event: &event, formed: SimTime(2_000), names: &Few };
-        serde_json::to_string(&line).expect("it is plain data")
+        serde_json::to_string(&line).expect("a line is plain data")
     }
 
     #[test]
