@@ -11,10 +11,12 @@ use crate::trace::HostId;
 
 /// The time between two readings.
 const INTERVAL: Dur = Dur::ms(100);
-/// A longer run has longer periods.
+/// When a run needs more periods than this, neighbouring periods are merged.
 const MAX_PERIODS: usize = 1024;
+/// Two stored offsets are at least this fraction (1/n) of the current lag apart in time.
+const LAG_RESOLUTION: u64 = 64;
 
-/// What happened in one period. Requests count when they end.
+/// The requests that ended in one period, and the replication lag during it.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Period {
     pub succeeded: u64,
@@ -39,11 +41,11 @@ impl Period {
 
 /// The offsets that a master has had, and that one of its replicas has not reached yet.
 #[derive(Clone, Debug)]
-struct Debt {
+struct MissingOffsets {
     master: HostId,
     offsets: VecDeque<(SimTime, i64)>,
-    /// The offset of the master at the reading before these.
-    paid: i64,
+    /// The master's offset at the reading before the first of `offsets`.
+    reached: i64,
 }
 
 #[derive(Clone, Debug)]
@@ -53,12 +55,13 @@ pub(crate) struct Readings {
     pub periods: Vec<Period>,
     /// The largest output buffer that a replica has had on its master, in bytes.
     pub peak_buffer: u64,
-    next_at: SimTime,
+    /// The time of the next reading. `None` if the run takes no readings.
+    next_at: Option<SimTime>,
     /// The time of the last reading, since the deployment was formed.
     last: Dur,
-    /// The requests up to then.
+    /// The number of requests up to the last reading.
     total: Period,
-    debts: BTreeMap<HostId, Debt>,
+    missing: BTreeMap<HostId, MissingOffsets>,
 }
 
 impl Default for Readings {
@@ -67,59 +70,62 @@ impl Default for Readings {
             period: INTERVAL,
             periods: Vec::new(),
             peak_buffer: 0,
-            next_at: SimTime::MAX,
+            next_at: None,
             last: Dur::ZERO,
             total: Period::default(),
-            debts: BTreeMap::new(),
+            missing: BTreeMap::new(),
         }
     }
 }
 
 impl Readings {
-    /// Adds to the period of the last reading, since which no other period has had a turn.
-    fn add(&mut self, news: Period) {
+    /// Adds `reading` to the period of the previous reading. A reading is taken before the first
+    /// turn of each interval, so everything since then belongs to that period.
+    fn add(&mut self, reading: Period) {
         while self.last.0 / self.period.0 >= MAX_PERIODS as u64 {
             self.periods = self.periods.chunks(2).map(Period::joined).collect();
             self.period = self.period * 2;
         }
         let index = (self.last.0 / self.period.0) as usize;
         self.periods.resize(index + 1, Period::default());
-        self.periods[index] = Period::joined(&[self.periods[index], news]);
+        self.periods[index] = Period::joined(&[self.periods[index], reading]);
     }
 
     fn read(&mut self, w: &World) {
-        let mut news = Period::default();
+        let mut reading = Period::default();
         for app in w.apps() {
-            news.succeeded += app.history.latencies.count();
-            news.failed += app.history.failures();
+            reading.succeeded += app.history.latencies.count();
+            reading.failed += app.history.failures();
         }
-        let before = std::mem::replace(&mut self.total, news);
-        news.succeeded -= before.succeeded;
-        news.failed -= before.failed;
-        // Real servers would have to be asked.
+        let before = std::mem::replace(&mut self.total, reading);
+        reading.succeeded -= before.succeeded;
+        reading.failed -= before.failed;
+        // The offsets of real servers cannot be read without sending them commands.
         if !w.is_real() {
-            self.read_replicas(w, &mut news);
+            self.read_replicas(w, &mut reading);
         }
-        self.add(news);
+        self.add(reading);
         self.last = w.now().since(w.formed_at.unwrap_or_default());
     }
 
-    fn read_replicas(&mut self, w: &World, news: &mut Period) {
-        self.debts.retain(|&replica, debt| w.followed_by(replica) == Some(debt.master));
+    fn read_replicas(&mut self, w: &World, reading: &mut Period) {
+        self.missing.retain(|&replica, missing| w.followed_by(replica) == Some(missing.master));
         for (host, server) in w.servers() {
             self.peak_buffer = self.peak_buffer.max(server.repl.peak_output_buffer);
             let Some(master) = w.followed_by(host) else { continue };
-            let Some(ahead) = w.server(master).map(|master| &master.repl) else { continue };
-            let debt = self.debts.entry(host).or_insert(Debt {
+            let Some(master_repl) = w.server(master).map(|master| &master.repl) else { continue };
+            let missing = self.missing.entry(host).or_insert(MissingOffsets {
                 master,
                 offsets: VecDeque::new(),
-                paid: server.repl.offset,
+                reached: server.repl.offset,
             });
-            debt.note(w.now(), ahead.offset);
-            if let Some(offset) = position(&server.repl, ahead) {
-                let missing = ahead.backlog.as_ref().and_then(|all| all.end_of_next(offset));
-                news.lag = news.lag.max(debt.age_of(missing.unwrap_or(offset + 1), w.now()));
-                news.lag_bytes = news.lag_bytes.max((ahead.offset - offset).max(0) as u64);
+            missing.record(w.now(), master_repl.offset);
+            if let Some(offset) = position(&server.repl, master_repl) {
+                let next_end = master_repl.backlog.as_ref().and_then(|all| all.end_of_next(offset));
+                reading.lag =
+                    reading.lag.max(missing.age_of(next_end.unwrap_or(offset + 1), w.now()));
+                reading.lag_bytes =
+                    reading.lag_bytes.max((master_repl.offset - offset).max(0) as u64);
             }
         }
     }
@@ -137,13 +143,13 @@ fn position(replica: &Repl, master: &Repl) -> Option<i64> {
     (has_history && is_shared).then(|| replica.announced_offset())
 }
 
-impl Debt {
-    /// The longer a debt has lasted, the fewer offsets are kept.
-    fn note(&mut self, now: SimTime, offset: i64) {
+impl MissingOffsets {
+    /// Records the master's offset. The longer the replica has lagged, the fewer offsets are kept.
+    fn record(&mut self, now: SimTime, offset: i64) {
         self.offsets.retain(|&(_, earlier)| earlier <= offset);
         if let (Some(&(first, _)), Some(&(last, known))) =
             (self.offsets.front(), self.offsets.back())
-            && (known == offset || now.since(last) * 64 < now.since(first))
+            && (known == offset || now.since(last) * LAG_RESOLUTION < now.since(first))
         {
             return;
         }
@@ -153,11 +159,11 @@ impl Debt {
     /// Returns how long ago the stream reached an offset. Between two readings, it is taken to have
     /// grown evenly.
     fn age_of(&mut self, offset: i64, now: SimTime) -> Dur {
-        while let Some((_, paid)) = self.offsets.pop_front_if(|(_, known)| *known < offset) {
-            self.paid = paid;
+        while let Some((_, reached)) = self.offsets.pop_front_if(|(_, known)| *known < offset) {
+            self.reached = reached;
         }
         let Some(&(read_at, known)) = self.offsets.front() else { return Dur::ZERO };
-        let growth = (known - self.paid.min(offset - 1)) as u64;
+        let growth = (known - self.reached.min(offset - 1)) as u64;
         now.since(read_at) + Dur(INTERVAL.0 * (known - offset) as u64 / growth)
     }
 }
@@ -171,9 +177,7 @@ impl World {
 
     /// Returns the readings up to now. `None` without an application.
     pub(crate) fn readings(&self) -> Option<Readings> {
-        if self.readings.next_at == SimTime::MAX {
-            return None;
-        }
+        self.readings.next_at?;
         let mut readings = self.readings.clone();
         readings.read(self);
         Some(readings)
@@ -182,18 +186,18 @@ impl World {
     pub(super) fn start_readings(&mut self) {
         let is_app = |client: &ClientPlan| matches!(client.spec, ClientSpec::App(_));
         if self.plan.clients.iter().any(is_app) {
-            self.readings.next_at = self.now + INTERVAL;
+            self.readings.next_at = Some(self.now + INTERVAL);
         }
     }
 
     /// Must be called before each turn of a process.
     pub(super) fn take_due_reading(&mut self) {
-        if self.now < self.readings.next_at {
+        if self.readings.next_at.is_none_or(|due| self.now < due) {
             return;
         }
         let mut readings = std::mem::take(&mut self.readings);
         readings.read(self);
-        readings.next_at = self.now + Dur(INTERVAL.0 - readings.last.0 % INTERVAL.0);
+        readings.next_at = Some(self.now + Dur(INTERVAL.0 - readings.last.0 % INTERVAL.0));
         self.readings = readings;
     }
 }

@@ -7,6 +7,8 @@ use crate::base::{Id as _, Localized, localized};
 use crate::params::AppendFsync;
 use crate::world::World;
 
+const NO_ADVICE: Localized = localized("", "");
+
 const WAIT_FOR_ONE: Localized = Cause::DiedFirst.advice();
 
 const WAIT_FOR_ALL: Localized = localized(
@@ -29,7 +31,7 @@ impl Book {
             }
             // An orderly handover needs a master that answers.
             Cause::Forced | Cause::Resynced
-                if self.owner_changes_by(cause).any(|c| !c.was_reachable) =>
+                if self.owner_changes_by(cause).any(|change| !change.was_reachable) =>
             {
                 self.replication_advice(w, cause)
             }
@@ -41,12 +43,12 @@ impl Book {
     }
 
     fn owner_changes_by(&self, cause: Cause) -> impl Iterator<Item = &OwnerChange> {
-        self.owner_changes.iter().filter(move |cut| cut.cause == cause)
+        self.owner_changes.iter().filter(move |change| change.cause == cause)
     }
 
     /// Returns advice for writes that the new master did not have.
     fn replication_advice(&self, w: &World, cause: Cause) -> Localized {
-        if self.owner_changes_by(cause).any(|cut| cut.was_restarted) {
+        if self.owner_changes_by(cause).any(|change| change.was_restarted) {
             return localized(
                 "keep a restarted replica from being promoted until it has synchronised again. \
                  WAIT does not help if the replica loses what it confirmed",
@@ -60,7 +62,7 @@ impl Book {
             is_enough && self.has_lost(host, cause)
         });
         if waits_for_all {
-            return Cause::Unexplained.advice();
+            return NO_ADVICE;
         }
         if self.max_replicas > 1 {
             return WAIT_FOR_ALL;
@@ -82,9 +84,9 @@ impl Book {
         let mut has_aof = true;
         let mut syncs_always = true;
         let mut was_wiped = false;
-        for cut in self.owner_changes_by(cause) {
-            let node = &w.plan.nodes[cut.to.host.index()];
-            let conf = w.hosts[cut.to.host].disk.conf.as_ref().unwrap_or(&node.conf);
+        for change in self.owner_changes_by(cause) {
+            let node = &w.plan.nodes[change.to.host.index()];
+            let conf = w.hosts[change.to.host].disk.conf.as_ref().unwrap_or(&node.conf);
             has_aof &= conf.appendonly;
             syncs_always &= conf.appendfsync == AppendFsync::Always;
             let mut actions = w.step_times().map(|(_, step)| &step.action);

@@ -1,4 +1,4 @@
-//! What has been done to a deployment, and which nodes may still feel it.
+//! Tracks the faults of a deployment, and the nodes that they may still affect.
 
 use std::collections::BTreeMap;
 
@@ -30,7 +30,7 @@ pub(super) struct Faults {
     pub changed_at: SimTime,
     /// The latest time at which a node was unwell, or a link was cut or slow.
     pub faulty_at: SimTime,
-    /// The same, or a replica was not in sync.
+    /// The latest time at which there was a fault, or a replica was not in sync.
     pub degraded_at: SimTime,
 }
 

@@ -41,7 +41,7 @@ pub(super) struct ServiceCheck {
     owners: Owners,
     /// The processes that own slots.
     masters: Vec<Process>,
-    has_news: bool,
+    has_new_events: bool,
     faults: Faults,
     ideal: Ideal,
     commands: AcceptedCommands,
@@ -55,7 +55,7 @@ pub(super) struct ServiceCheck {
 
 impl ServiceCheck {
     pub fn watch(&mut self, w: &World, id: FactId, e: &Event) {
-        self.has_news = true;
+        self.has_new_events = true;
         if matches!(e.fact, Fact::MasterModeEnabled { .. }) {
             self.owners.note_promotion(w, e.host);
         }
@@ -66,7 +66,9 @@ impl ServiceCheck {
 
     pub fn sample(&mut self, w: &World, now: SimTime) {
         let is_first = self.masters.is_empty();
-        if (std::mem::take(&mut self.has_news) || is_first) && !self.owners.update(w).is_empty() {
+        if (std::mem::take(&mut self.has_new_events) || is_first)
+            && !self.owners.update(w).is_empty()
+        {
             self.masters = self.owners.processes();
             self.add_masters_never_seen(w);
         }

@@ -125,7 +125,9 @@ impl Steps {
         let ip = Some(address(peer));
         let mut handshakes = bus.nodes.all().filter(|(_, row)| row.in_handshake());
         let met = handshakes.find(|(_, row)| self.rig.names.endpoint_of(row.endpoint).ip == ip);
-        bus.find(self.peers[peer].id).or(met.map(|(node, _)| node)).expect("it is known")
+        bus.find(self.peers[peer].id)
+            .or(met.map(|(node, _)| node))
+            .expect("the node knows the peer")
     }
 
     fn link_to(&self, node: Node) -> Option<ConnId> {

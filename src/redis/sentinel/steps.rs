@@ -176,7 +176,7 @@ impl Steps {
             Effect::Connect(conn, addr, tag) => {
                 let whom = (0..self.processes.len())
                     .find(|&i| address(i) == addr.ip)
-                    .expect("it is known");
+                    .expect("a process has this address");
                 self.links.push((conn, tag, whom));
             }
             Effect::Close(conn) => self.links.retain(|(c, ..)| *c != conn),
@@ -281,7 +281,7 @@ impl Steps {
         if let [_, _, host, port, ..] = words {
             let to = (0..self.processes.len())
                 .find(|&i| address(i).to_string() == *host)
-                .expect("it is known");
+                .expect("a process has this address");
             self.processes[to].master = None;
             self.processes[whom].master = Some((host.clone(), port.clone()));
         }
@@ -445,7 +445,7 @@ fn switches_masters_together_or_one_by_one() {
         let mut steps = new_steps();
         steps.step(&format!("rule switch.all-at-once {value}"));
         steps.step("watch quorum 1 replicas 2 sentinels 0");
-        let sentinel = steps.sentinel.as_mut().expect("it watches");
+        let sentinel = steps.sentinel.as_mut().expect("the sentinel runs");
         let ip = address(2).to_string();
         sentinel
             .add_master(&mut steps.rig.cx(), "other", &ip, DATA_PORT.into(), 1)

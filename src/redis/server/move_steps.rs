@@ -69,7 +69,7 @@ impl Steps {
         }
         for (host, slots) in [(0, 0..=8191), (1, 8192..=16383)] {
             steps.rig.host = host;
-            let server = steps.servers[host].as_mut().expect("it runs");
+            let server = steps.servers[host].as_mut().expect("the server runs");
             let slots = SlotSet::from_range(slots);
             server.with_bus(&mut steps.rig.cx(), |bus, cx, _| {
                 bus.assign_slots(cx, &slots, Some(ME));

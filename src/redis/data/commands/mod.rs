@@ -172,7 +172,7 @@ pub(super) fn modify_or_create<T, R>(
     if new && db.get(key).is_some_and(Object::is_empty) {
         db.remove(key);
     }
-    Ok(done.expect("it is there"))
+    Ok(done.expect("the key exists"))
 }
 
 /// Modifies the collection stored at `key`, and deletes the key if it ends up empty. Returns `None`

@@ -70,7 +70,7 @@ impl KeyWaits {
             if !queues.contains(&key) {
                 queues.insert(key.clone(), Queue::default());
             }
-            let queue = queues.get_mut(&key).expect("it is there");
+            let queue = queues.get_mut(&key).expect("a missing queue was just added");
             // Don't queue the client twice if the command repeats a key.
             if queue.conns.back() != Some(&conn) {
                 queue.conns.push_back(conn);
