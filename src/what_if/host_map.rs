@@ -4,10 +4,31 @@ use std::collections::BTreeSet;
 
 use crate::base::{Bilingual, Error, error, listed, text};
 use crate::files::lookalike::{self, ascii, is_wide_separator};
-use crate::files::table::{Row, Shape, normalized_name, whole_number};
+use crate::files::table::{Header, Row, Shape, normalized_name, whole_number};
 use crate::redis_output::{NodeName, check_limits};
 
-/// Accepted header names for the node, host, rack, zone and port columns.
+/// The columns that are read, in the order of [`COLUMNS`].
+#[derive(Clone, Copy)]
+enum Column {
+    Node,
+    Host,
+    Rack,
+    Zone,
+    Port,
+}
+
+impl Column {
+    fn accepts(self, name: &str) -> bool {
+        COLUMNS[self as usize].contains(&name)
+    }
+
+    /// Returns the column's position in a table, if the table has it.
+    fn position(self, header: &Header) -> Option<usize> {
+        header.columns[self as usize]
+    }
+}
+
+/// The accepted header names of each [`Column`].
 #[rustfmt::skip]
 const COLUMNS: [&[&str]; 5] = [
     &[
@@ -30,9 +51,11 @@ const REMARKS: [&str; 18] = [
     "status", "version", "备注", "说明", "描述", "角色", "状态", "版本", "序号",
 ];
 
-/// A line of a host map: its line number and its fields (node, host, rack and zone). The last two
-/// may be missing or empty.
-pub(super) type HostMapLine = (u64, Vec<String>);
+pub(super) struct HostMapLine {
+    pub number: u64,
+    /// The node, host, rack and zone, if the line is valid. The last two may be missing or empty.
+    pub fields: Vec<String>,
+}
 
 /// Returns advice for a header with unknown names.
 pub(super) fn known_columns() -> Bilingual {
@@ -73,15 +96,20 @@ pub(super) fn read(text: &str) -> Result<HostMap, Error> {
     let text: String = text.split_inclusive(['\n', '\r']).map(with_plain_separators).collect();
     let shape = Shape::of(text.as_bytes(), &COLUMNS, is_row);
     if shape.header.is_none() && !shape.fits {
-        return words(&text);
+        return read_typed_lines(&text);
     }
-    if shape.header.as_ref().is_some_and(|header| header.columns[1].is_none()) {
+    read_table(&text, &shape)
+}
+
+fn read_table(text: &str, shape: &Shape) -> Result<HostMap, Error> {
+    if shape.header.as_ref().is_some_and(|header| Column::Host.position(header).is_none()) {
         let header = text.lines().nth(shape.above as usize - 1).unwrap_or_default();
         let advice = known_columns();
-        return Err(error!(
-            "line {}: no column of `{header}` is the host: {advice}",
-            "第 {} 行：`{header}` 中没有主机列：{advice}", shape.above
-        ));
+        let error = error!(
+            "no column of `{header}` is the host: {advice}",
+            "`{header}` 中没有主机列：{advice}"
+        );
+        return Err(in_table_line(error, shape.above));
     }
     let mut rows = shape.rows(text.as_bytes()).map_err(|e| e.to_string())?;
     let mut map = HostMap::default();
@@ -90,21 +118,9 @@ pub(super) fn read(text: &str) -> Result<HostMap, Error> {
         if is_comment(&String::from_utf8_lossy(row.get(0).unwrap_or(b""))) {
             continue;
         }
-        let is_complete = shape.header.as_ref().is_some_and(|header| row.width() >= header.width);
-        let cell = |column: usize| {
-            let cell = String::from_utf8_lossy(row.get(column).unwrap_or(b""));
-            name(&cell, row.quoted || is_complete).map_err(|error| {
-                error.within(|why| text!("line {}: {why}", "第 {} 行：{why}", row.line))
-            })
-        };
-        let words = match &shape.header {
-            Some(header) => {
-                let cells = header.columns.iter().map(|c| c.map_or(Ok(String::new()), cell));
-                with_port(cells.collect::<Result<_, _>>()?)
-            }
-            None => (0..row.len()).map(cell).collect::<Result<_, _>>()?,
-        };
-        map.lines.push((row.line, words));
+        let fields = row_fields(&row, shape.header.as_ref())
+            .map_err(|error| in_table_line(error, row.line))?;
+        map.lines.push(HostMapLine { number: row.line, fields });
         for (column, cell) in row.cells().enumerate() {
             let cell = String::from_utf8_lossy(cell);
             if !cell.trim().is_empty() && !is_comment(&cell) {
@@ -114,27 +130,49 @@ pub(super) fn read(text: &str) -> Result<HostMap, Error> {
     }
     if let Some(header) = &shape.header {
         filled.retain(|&column| !header.columns.contains(&Some(column)));
-        if let Some(ignored) = ignored(&filled, &shape.column_names(text.as_bytes(), &COLUMNS)) {
+        let names = shape.column_names(text.as_bytes(), &COLUMNS);
+        if let Some(ignored) = describe_ignored_columns(&filled, &names) {
             map.notes.push(text!(
                 "{ignored}; only the node, port, host, rack and zone are read",
                 "{ignored}；只读取节点、端口、主机、机架和可用区"
             ));
-            let lacks_rack_or_zone = header.columns[2..=3].contains(&None);
-            map.ignored_columns = lacks_rack_or_zone.then_some(ignored);
+            if Column::Rack.position(header).is_none() || Column::Zone.position(header).is_none() {
+                map.ignored_columns = Some(ignored);
+            }
         }
     }
     Ok(map)
 }
 
+/// Adds a line number to an error, in the style of the table reader's own errors.
+fn in_table_line(error: Error, number: u64) -> Error {
+    error.within(|why| text!("line {number}: {why}", "第 {number} 行：{why}"))
+}
+
+/// Returns the [`HostMapLine::fields`] of a row.
+fn row_fields(row: &Row<'_>, header: Option<&Header>) -> Result<Vec<String>, Error> {
+    let is_delimited = row.quoted || header.is_some_and(|header| row.width() >= header.width);
+    let cell = |position: usize| {
+        parse_name(&String::from_utf8_lossy(row.get(position).unwrap_or(b"")), is_delimited)
+    };
+    let Some(header) = header else { return (0..row.len()).map(cell).collect() };
+    let field = |column: Column| column.position(header).map_or(Ok(String::new()), cell);
+    let node = field(Column::Node)?;
+    let host = field(Column::Host)?;
+    let rack = field(Column::Rack)?;
+    let zone = field(Column::Zone)?;
+    Ok(vec![with_port(node, field(Column::Port)?), host, rack, zone])
+}
+
 /// Names the unused columns, except for those that are known not to be places.
-fn ignored(unused: &BTreeSet<usize>, names: &[String]) -> Option<Bilingual> {
+fn describe_ignored_columns(unused: &BTreeSet<usize>, names: &[String]) -> Option<Bilingual> {
     let mut shown = Vec::new();
     for &column in unused {
         let name = names.get(column).map_or("", String::as_str);
         let plain = normalized_name(name);
         if name.is_empty() {
             shown.push((column + 1).to_string());
-        } else if !REMARKS.contains(&plain.as_str()) && !COLUMNS[0].contains(&plain.as_str()) {
+        } else if !REMARKS.contains(&plain.as_str()) && !Column::Node.accepts(&plain) {
             shown.push(format!("`{name}`"));
         }
     }
@@ -151,14 +189,13 @@ fn ignored(unused: &BTreeSet<usize>, names: &[String]) -> Option<Bilingual> {
     }
 }
 
-/// Moves the port, which is the last of the cells, to the node's address.
-fn with_port(mut cells: Vec<String>) -> Vec<String> {
-    let typed = cells.pop().unwrap_or_default();
-    let port = format!(":{}", whole_number(typed.as_bytes()).map_or(typed, |n| n.to_string()));
-    if port != ":" && NodeName::new(&cells[0]).is_none() && !cells[0].ends_with(&port) {
-        cells[0] += &port;
+/// Appends the port to a node's address, unless it has one already.
+fn with_port(node: String, port: String) -> String {
+    if port.is_empty() || NodeName::new(&node).is_some() {
+        return node;
     }
-    cells
+    let suffix = format!(":{}", whole_number(port.as_bytes()).map_or(port, |n| n.to_string()));
+    if node.ends_with(&suffix) { node } else { node + &suffix }
 }
 
 /// Makes the blanks of a line plain. Full-width commas and semicolons are separators if one follows
@@ -172,7 +209,7 @@ fn with_plain_separators(line: &str) -> String {
 
 /// Returns the name in a cell or word. `is_delimited` means that quotes or the header show where it
 /// ends, so that a full-width comma inside it is no separator.
-fn name(typed: &str, is_delimited: bool) -> Result<String, Error> {
+fn parse_name(typed: &str, is_delimited: bool) -> Result<String, Error> {
     let is_quote = |c: char| ascii(c) == '"';
     let typed = typed.trim();
     let unquoted = typed.strip_prefix(is_quote).and_then(|rest| rest.strip_suffix(is_quote));
@@ -207,8 +244,7 @@ fn is_row(row: &Row<'_>) -> bool {
     is_comment(&node) || row.width() > 1 && has_cells
 }
 
-/// Splits hand-typed lines into words.
-fn words(text: &str) -> Result<HostMap, Error> {
+fn read_typed_lines(text: &str) -> Result<HostMap, Error> {
     let end = if text.contains('\n') { '\n' } else { '\r' };
     let mut map = HostMap::default();
     for (number, line) in (1..).zip(text.split(end)) {
@@ -224,9 +260,9 @@ fn words(text: &str) -> Result<HostMap, Error> {
                 "主机表第 {number} 行的 `{comment}` 被当作注释；如果名字中含有 `#`，请加上引号"
             ));
         }
-        let words = split(content).map_err(|error| error.at(number))?;
-        if !words.is_empty() {
-            map.lines.push((number, words));
+        let fields = split(content).map_err(|error| error.at(number))?;
+        if !fields.is_empty() {
+            map.lines.push(HostMapLine { number, fields });
         }
     }
     Ok(map)
@@ -269,7 +305,7 @@ fn split(line: &str) -> Result<Vec<String>, Error> {
                 has_quotes = true;
             }
             ' ' | '\t' | ',' if !is_in_quotes && c.is_ascii() => {
-                words.push(name(&word, has_quotes)?);
+                words.push(parse_name(&word, has_quotes)?);
                 word.clear();
                 has_quotes = false;
             }
@@ -279,7 +315,7 @@ fn split(line: &str) -> Result<Vec<String>, Error> {
     if is_in_quotes {
         return Err(error!("a quote is never closed", "引号没有闭合"));
     }
-    words.push(name(&word, has_quotes)?);
+    words.push(parse_name(&word, has_quotes)?);
     words.retain(|word| !word.is_empty());
     Ok(words)
 }

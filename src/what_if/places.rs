@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
 
-use super::host_map::{self, known_columns};
+use super::host_map::{self, HostMapLine, known_columns};
 use crate::base::{Bilingual, Error, error, text};
 use crate::files::lookalike;
 use crate::redis_output::paste::without_colours;
@@ -55,111 +55,185 @@ type Matched = (Vec<Place>, Vec<Bilingual>);
 /// Like [`places`], but a process can also be referred to by its hostname instead of its IP
 /// address.
 pub(super) fn places_of(
-    name: &str,
+    file: &str,
     text: &str,
     keys: &[ProcessNames],
 ) -> Result<Matched, Vec<Error>> {
-    match_lines(name, text, keys).map_err(|errors| lookalike::explain(errors, name, text))
+    match_lines(file, text, keys).map_err(|errors| lookalike::explain(errors, file, text))
 }
 
-fn match_lines(name: &str, text: &str, keys: &[ProcessNames]) -> Result<Matched, Vec<Error>> {
+fn match_lines(file: &str, text: &str, keys: &[ProcessNames]) -> Result<Matched, Vec<Error>> {
+    let map = host_map::read(text).map_err(|error| vec![error.at(file)])?;
+    let mut matcher = Matcher::new(keys);
     let mut errors = Vec::new();
-    // Each node's location and the map line that it came from. The flag is false if the line names
-    // a host without a port and could therefore match several nodes.
-    let mut found: Vec<Option<(bool, u64, Place)>> = vec![None; keys.len()];
-    let names = NameIndex::new(keys);
-    let mut spellings = BTreeMap::new();
-    let map = host_map::read(text).map_err(|error| vec![error.at(name)])?;
-    let first_line = map.lines.first().map(|(line, _)| *line);
-    for (line, mut words) in map.lines {
-        let at = format!("{name}:{line}");
-        if let [node, port, ..] = &words[..]
-            && let addr = format!("{node}:{port}")
-            && !names.find(&addr).is_empty()
-        {
-            words.splice(..2, [addr]);
-        }
-        let word = |k: usize| words.get(k).filter(|w| !w.is_empty());
-        let (Some(node), Some(host)) = (word(0), word(1)) else {
-            let first = words.iter().find(|w| !w.is_empty()).map_or("", String::as_str);
-            let lacks =
-                if word(0).is_some() { text!("host", "主机") } else { text!("node", "节点") };
-            errors.push(
-                error!(
-                    "`{first}` has no {lacks}: write {LINE_FORMAT}",
-                    "`{first}` 缺少{lacks}：请写成 {LINE_FORMAT}"
-                )
-                .at(&at),
-            );
-            continue;
-        };
-        if words.len() > 4 {
-            errors.push(
-                error!(
-                    "too many words: write {LINE_FORMAT}. If names contain spaces, separate \
-                 the cells with semicolons or tabs",
-                    "这一行的词太多：请写成 {LINE_FORMAT}。名字中有空格时，请用分号或制表符分隔"
-                )
-                .at(&at),
-            );
-            continue;
-        }
-        // If a name is spelled in several ways, use the first spelling everywhere.
-        let mut spelled = |name: &String| {
-            spellings.entry(normalize_name(name)).or_insert_with(|| name.clone()).clone()
-        };
-        let place = Place {
-            host: spelled(host),
-            rack: word(2).map(&mut spelled),
-            zone: word(3).map(spelled),
-        };
-        let hits = names.find(node);
-        let may_be_header =
-            Some(line) == first_line && !node.contains(|c: char| c.is_ascii_digit());
-        if hits.is_empty() && may_be_header {
-            let columns = words.join("`, `");
-            errors.push(
-                error!(
-                    "there is no node `{node}`. If `{columns}` are columns, {}",
-                    "没有节点 `{node}`。如果 `{columns}` 是列名，{}",
-                    known_columns()
-                )
-                .at(&at),
-            );
-        } else if hits.is_empty() {
-            errors.push(error!("there is no node `{node}`", "没有节点 `{node}`").at(&at));
-        }
-        for (k, exact) in hits {
-            match &found[k] {
-                Some((true, ..)) if !exact => {}
-                Some((was_exact, first, other)) if *was_exact == exact && *other != place => {
-                    let addr = &keys[k].addr;
-                    let other = &other.host;
-                    errors.push(
-                        error!(
-                            "{addr} is on `{host}` here, and on `{other}` in line {first}",
-                            "这一行说 {addr} 在 `{host}` 上，第 {first} 行却说在 `{other}` 上"
-                        )
-                        .at(&at),
-                    );
-                }
-                _ => found[k] = Some((exact, line, place.clone())),
-            }
+    for (index, line) in map.lines.into_iter().enumerate() {
+        let at = format!("{file}:{}", line.number);
+        let is_first = index == 0;
+        errors.extend(matcher.add_line(line, is_first).into_iter().map(|error| error.at(&at)));
+    }
+    let mut places = Vec::new();
+    for (key, assignment) in keys.iter().zip(matcher.assignments) {
+        match assignment {
+            Some(assignment) => places.push(assignment.place),
+            None => errors.push(error!("{} has no line", "缺少 {} 的那一行", key.addr).at(file)),
         }
     }
-    let missing = (0..keys.len()).filter(|&k| found[k].is_none());
-    errors.extend(
-        missing.map(|k| error!("{} has no line", "缺少 {} 的那一行", keys[k].addr).at(name)),
-    );
     if !errors.is_empty() {
         return Err(errors);
     }
-    let mut places: Vec<Place> = found.into_iter().flatten().map(|(.., place)| place).collect();
-    let spelled = places.iter().flat_map(|p| [Some(&p.host), p.rack.as_ref(), p.zone.as_ref()]);
-    reject_twins(name, spelled.flatten().map(String::as_str))?;
-    reject_variants(name, &places)?;
+    let names = places.iter().flat_map(|p| [Some(&p.host), p.rack.as_ref(), p.zone.as_ref()]);
+    reject_twins(file, names.flatten().map(String::as_str))?;
+    reject_variants(file, &places)?;
     complete_hosts(&mut places);
     Ok((places, map.notes))
+}
+
+/// How precisely a name identifies a process.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Precision {
+    /// An IP address or hostname without a port. Several processes may run there.
+    Host,
+    /// An address with a port, or a node id.
+    Process,
+}
+
+/// The place that a line gives to a process.
+#[derive(Clone)]
+struct Assignment {
+    place: Place,
+    line: u64,
+    precision: Precision,
+}
+
+/// Assigns places to processes, one line at a time.
+struct Matcher<'a> {
+    keys: &'a [ProcessNames],
+    names: NameIndex<'a>,
+    /// The first spelling of each host, rack and zone, by its normalised name.
+    spellings: BTreeMap<String, String>,
+    /// One entry for each of `keys`.
+    assignments: Vec<Option<Assignment>>,
+}
+
+impl<'a> Matcher<'a> {
+    fn new(keys: &'a [ProcessNames]) -> Matcher<'a> {
+        Matcher {
+            keys,
+            names: NameIndex::new(keys),
+            spellings: BTreeMap::new(),
+            assignments: vec![None; keys.len()],
+        }
+    }
+
+    /// Assigns a place to the processes that a line names. Returns the mistakes in the line.
+    fn add_line(&mut self, mut line: HostMapLine, is_first: bool) -> Vec<Error> {
+        self.join_port(&mut line.fields);
+        let (node, place) = match parse_fields(&line.fields) {
+            Ok(parsed) => parsed,
+            Err(error) => return vec![error],
+        };
+        let respelled = self.with_first_spellings(&place);
+        let processes = self.names.find(node);
+        if processes.is_empty() {
+            return vec![unknown_node(node, &line.fields, is_first)];
+        }
+        let mut errors = Vec::new();
+        for (process, precision) in processes {
+            let new = Assignment { place: respelled.clone(), line: line.number, precision };
+            match &self.assignments[process] {
+                Some(earlier) if earlier.precision > precision => {}
+                Some(earlier) if earlier.precision == precision && earlier.place != new.place => {
+                    errors.push(conflict(&self.keys[process].addr, &place, earlier));
+                }
+                _ => self.assignments[process] = Some(new),
+            }
+        }
+        errors
+    }
+
+    /// Joins the first two fields if they are the host and the port of a process.
+    fn join_port(&self, fields: &mut Vec<String>) {
+        if let [node, port, ..] = &fields[..]
+            && let addr = format!("{node}:{port}")
+            && !self.names.find(&addr).is_empty()
+        {
+            fields.splice(..2, [addr]);
+        }
+    }
+
+    fn with_first_spellings(&mut self, place: &Place) -> Place {
+        Place {
+            host: self.first_spelling(&place.host),
+            rack: place.rack.as_deref().map(|rack| self.first_spelling(rack)),
+            zone: place.zone.as_deref().map(|zone| self.first_spelling(zone)),
+        }
+    }
+
+    fn first_spelling(&mut self, name: &str) -> String {
+        self.spellings.entry(normalize_name(name)).or_insert_with(|| name.into()).clone()
+    }
+}
+
+/// Returns the node that a line names, and its place.
+fn parse_fields(fields: &[String]) -> Result<(&str, Place), Error> {
+    let mut names = fields.iter().map(|field| (!field.is_empty()).then_some(field));
+    let [node, host, rack, zone] = std::array::from_fn(|_| names.next().flatten());
+    let (Some(node), Some(host)) = (node, host) else {
+        let first = fields.iter().find(|field| !field.is_empty()).map_or("", String::as_str);
+        let lacks = if node.is_some() { text!("host", "主机") } else { text!("node", "节点") };
+        return Err(error!(
+            "`{first}` has no {lacks}: write {LINE_FORMAT}",
+            "`{first}` 缺少{lacks}：请写成 {LINE_FORMAT}"
+        ));
+    };
+    if names.next().is_some() {
+        return Err(error!(
+            "too many words: write {LINE_FORMAT}. If names contain spaces, separate the cells \
+             with semicolons or tabs",
+            "这一行的词太多：请写成 {LINE_FORMAT}。名字中有空格时，请用分号或制表符分隔"
+        ));
+    }
+    Ok((node, Place { host: host.clone(), rack: rack.cloned(), zone: zone.cloned() }))
+}
+
+/// Reports a line that matches no process. The first line may be meant as a header.
+fn unknown_node(node: &str, fields: &[String], is_first: bool) -> Error {
+    let may_be_header = is_first && !node.contains(|c: char| c.is_ascii_digit());
+    if !may_be_header {
+        return error!("there is no node `{node}`", "没有节点 `{node}`");
+    }
+    let columns = fields.join("`, `");
+    error!(
+        "there is no node `{node}`. If `{columns}` are columns, {}",
+        "没有节点 `{node}`。如果 `{columns}` 是列名，{}",
+        known_columns()
+    )
+}
+
+/// Reports the first field in which a line contradicts an earlier line about the same process.
+fn conflict(addr: &str, place: &Place, earlier: &Assignment) -> Error {
+    let line = earlier.line;
+    let other = &earlier.place;
+    if normalize_name(&place.host) != normalize_name(&other.host) {
+        return error!(
+            "{addr} is on `{}` here, and on `{}` in line {line}",
+            "这一行说 {addr} 在 `{}` 上，第 {line} 行却说在 `{}` 上", place.host, other.host
+        );
+    }
+    let rack_of = |place: &Place| place.rack.as_deref().map(normalize_name);
+    let (field, here, there) = if rack_of(place) == rack_of(other) {
+        (text!("zone", "可用区"), &place.zone, &other.zone)
+    } else {
+        (text!("rack", "机架"), &place.rack, &other.rack)
+    };
+    let [here, there] = [here, there].map(|name| match name {
+        Some(name) => Bilingual::from(format!("`{name}`")),
+        None => text!("empty", "空的"),
+    });
+    error!(
+        "the {field} of {addr} is {here} here, and {there} in line {line}",
+        "这一行中 {addr} 的{field}是 {here}，第 {line} 行中却是 {there}"
+    )
 }
 
 /// Rejects two hosts, racks or zones that are probably the same.
@@ -211,9 +285,8 @@ fn complete_hosts(places: &mut [Place]) {
 
 /// The names by which a host map can refer to the processes.
 struct NameIndex<'a> {
-    /// Process indices, keyed by address or hostname. The flag is false for a host without a port,
-    /// because several processes may run there.
-    hosts: BTreeMap<String, Vec<(usize, bool)>>,
+    /// Process indices, keyed by address or hostname.
+    hosts: BTreeMap<String, Vec<(usize, Precision)>>,
     ids: BTreeMap<&'a str, usize>,
 }
 
@@ -222,13 +295,13 @@ impl<'a> NameIndex<'a> {
         let mut names = NameIndex { hosts: BTreeMap::new(), ids: BTreeMap::new() };
         for (k, key) in keys.iter().enumerate() {
             let (ip, port) = key.addr.rsplit_once(':').unwrap_or((&key.addr, ""));
-            let mut add = |name: &str, exact| {
-                names.hosts.entry(normalize_name(name)).or_default().push((k, exact))
+            let mut add = |name: &str, precision| {
+                names.hosts.entry(normalize_name(name)).or_default().push((k, precision))
             };
-            add(&key.addr, true);
+            add(&key.addr, Precision::Process);
             for host in [ip, &key.hostname].into_iter().filter(|host| !host.is_empty()) {
-                add(&format!("{host}:{port}"), true);
-                add(host, false);
+                add(&format!("{host}:{port}"), Precision::Process);
+                add(host, Precision::Host);
             }
             names.ids.insert(&key.id, k);
         }
@@ -236,13 +309,13 @@ impl<'a> NameIndex<'a> {
     }
 
     /// Returns the processes whose address or hostname is `name`, or whose node id starts with it.
-    /// The flag is false for a match on a host without a port, which may run several processes.
-    fn find(&self, name: &str) -> Vec<(usize, bool)> {
+    fn find(&self, name: &str) -> Vec<(usize, Precision)> {
         let name = normalize_name(name);
         let ids =
             self.ids.range(&*name..).take_while(|(id, _)| name.len() >= 4 && id.starts_with(&name));
         let hosts = self.hosts.get(&name).into_iter().flatten().copied();
-        let mut found: Vec<(usize, bool)> = ids.map(|(_, &k)| (k, true)).chain(hosts).collect();
+        let mut found: Vec<(usize, Precision)> =
+            ids.map(|(_, &k)| (k, Precision::Process)).chain(hosts).collect();
         found.sort_unstable();
         found.dedup();
         found
@@ -334,6 +407,14 @@ mod tests {
             (
                 "10.0.0.1 a\n10.0.0.2 b\n10.0.0.1 c\n",
                 "map:3: 10.0.0.1:7000 is on `c` here, and on `a` in line 1",
+            ),
+            (
+                "10.0.0.1 a r1\n10.0.0.2 b\n10.0.0.1 A r2\n",
+                "map:3: the rack of 10.0.0.1:7000 is `r2` here, and `r1` in line 1",
+            ),
+            (
+                "10.0.0.1 a r1 z1\n10.0.0.2 b\n10.0.0.1 a R1\n",
+                "map:3: the zone of 10.0.0.1:7000 is empty here, and `z1` in line 1",
             ),
         ] {
             let e = places("map", text, &KEYS).unwrap_err().join("\n");
