@@ -26,12 +26,20 @@ pub struct Address {
     pub word: String,
 }
 
+impl Address {
+    /// Parses the address file. Returns `None` until its line is complete.
+    fn parse(text: &str) -> Option<Address> {
+        let (port, secret) = text.strip_suffix('\n')?.split_once(' ')?;
+        Some(Address { port: port.parse().ok()?, word: secret.into() })
+    }
+}
+
 /// Returns the folder for the user's deployment: `SLOTSCOPE_UNIVERSE` if set, otherwise `universe`
 /// next to the lesson progress file.
-pub fn folder(named: Option<PathBuf>, lessons: Option<PathBuf>) -> Option<PathBuf> {
-    named
-        .filter(|p| !p.as_os_str().is_empty())
-        .or_else(|| Some(lessons?.parent()?.join("universe")))
+pub fn folder(from_env: Option<PathBuf>, progress_file: Option<PathBuf>) -> Option<PathBuf> {
+    from_env
+        .filter(|path| !path.as_os_str().is_empty())
+        .or_else(|| Some(progress_file?.parent()?.join("universe")))
 }
 
 /// A running deployment's exclusive lock on its folder. Dropping it erases the published address.
@@ -84,33 +92,36 @@ pub fn find(dir: &Path, start: &mut dyn FnMut() -> io::Result<()>) -> Result<Add
     let start_lock = open_private(&dir.join(START)).map_err(fail)?;
     let begin = Instant::now();
     if !lock_within(&start_lock, TIMEOUT) {
-        return Err(format!(
+        return Err(tr!(
             "{}: timed out while another program starts a deployment",
+            "{}：等待另一个程序启动部署时超时",
             dir.display()
         ));
     }
     let mut started = false;
     while begin.elapsed() < TIMEOUT {
         let mut file = open_private(&dir.join(ADDRESS)).map_err(fail)?;
-        let runs = matches!(file.try_lock_shared(), Err(fs::TryLockError::WouldBlock));
-        if runs {
+        let is_running = matches!(file.try_lock_shared(), Err(fs::TryLockError::WouldBlock));
+        if is_running {
             let mut text = String::new();
             let _ = file.read_to_string(&mut text);
-            let words = text.strip_suffix('\n').and_then(|line| line.split_once(' '));
-            if let Some((Ok(port), word)) = words.map(|(port, word)| (port.parse(), word)) {
-                return Ok(Address { port, word: word.into() });
+            if let Some(address) = Address::parse(&text) {
+                return Ok(address);
             }
         }
         // Release the shared lock. Otherwise, the new deployment could not lock the file.
         drop(file);
-        if !runs && !started {
+        if !is_running && !started {
             started = true;
             start().map_err(fail)?;
         }
         std::thread::sleep(Duration::from_millis(5));
     }
-    let why = "the simulated deployment does not start. `slotscope serve --programs` shows why";
-    Err(format!("{}: {why}", dir.display()))
+    Err(tr!(
+        "{}: the simulated deployment does not start. `slotscope serve --programs` shows why",
+        "{}：模拟的部署没有启动。运行 `slotscope serve --programs` 可以查看原因",
+        dir.display()
+    ))
 }
 
 #[cfg(test)]
@@ -127,7 +138,7 @@ mod tests {
         let mut start = || {
             starts += 1;
             let mut new = Claim::new(&at).expect("the folder is free");
-            new.publish(&here).expect("it is written");
+            new.publish(&here).expect("the address file is writable");
             claim = Some(new);
             Ok(())
         };
@@ -151,7 +162,7 @@ mod tests {
             let give = give.clone();
             std::thread::spawn(move || {
                 let mut claim = Claim::new(&at).expect("the folder is free");
-                claim.publish(&here).expect("it is written");
+                claim.publish(&here).expect("the address file is writable");
                 give.send(claim).expect("the test waits");
             });
             Ok(())
