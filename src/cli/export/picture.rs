@@ -16,7 +16,7 @@ use crate::scenario::{Scenario, lesson::Lang};
 use crate::tui::cast::{self, Recording, settle};
 use crate::tui::picture::Animation;
 use crate::tui::theme::{Depth, Palette, Theme};
-use crate::tui::{Model, Msg, panel::Panel, picture, text, update};
+use crate::tui::{Model, panel::Panel, picture, text};
 use crate::tui::{home::Offers, library::Library, session::Catalog};
 
 const HEADING: Localized = localized("Pictures and recordings", "图片和录像");
@@ -281,7 +281,9 @@ impl PictureArgs {
         settle(m);
         for line in &self.lines {
             m.note = None;
-            update(m, Msg::Line(line.clone()));
+            if let Err(why) = m.try_run_line(line) {
+                return Err(Error::new(format!("--do `{line}`: {}", why.to_string_in(m.lang))));
+            }
             settle(m);
             if m.timeline().actions().is_empty()
                 && let Some(why) = &m.note

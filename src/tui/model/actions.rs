@@ -3,7 +3,7 @@
 use std::path::Path;
 
 use super::{Accounts, Ask, Model, Overlay, time::SeekGoal};
-use crate::base::{Dur, Error, Id, SimTime, text, tr};
+use crate::base::{Dur, Error, Id, SimTime, error, text, tr};
 use crate::player::connection::PromptConnection;
 use crate::player::save::{Run, try_save};
 use crate::player::{adviser, branches, checks, files, transcript::transcript};
@@ -90,8 +90,14 @@ impl Model {
         self.derived.invalidate();
     }
 
-    /// Runs a console line.
+    /// Runs a console line, and shows the reason if it is refused.
     pub(super) fn run_line(&mut self, line: &str) {
+        if let Err(why) = self.try_run_line(line) {
+            self.show_error(&why);
+        }
+    }
+
+    pub(crate) fn try_run_line(&mut self, line: &str) -> Result<(), Error> {
         self.history.add(line);
         self.derived.invalidate();
         if self.panel == Panel::Console || self.shows_stage() {
@@ -99,47 +105,40 @@ impl Model {
         }
         if adviser::is_request(line) {
             self.ask_for_advice();
-            return;
+            return Ok(());
         }
-        match files::list(line, self.timeline.world(), self.lang) {
-            Some(Ok(files)) => {
-                self.print(line, files);
-                return;
-            }
-            Some(Err(why)) => {
-                self.show_error(&why);
-                return;
-            }
-            None => {}
+        if let Some(files) = files::list(line, self.timeline.world(), self.lang) {
+            self.print(line, files?);
+            return Ok(());
         }
         let plan = &self.timeline.world().plan;
         if let Some(connection) = PromptConnection::opened_by(line, plan) {
             self.note = Some(connection.greeting(plan, self.lang));
             self.connection = connection;
             self.select(connection.node);
-            return;
+            return Ok(());
         }
-        match self.connection.parse(line, plan, self.node) {
-            Ok(Request::Do(actions)) => {
+        match self.connection.parse(line, plan, self.node)? {
+            Request::Do(actions) => {
                 self.follow_command(&actions);
                 // The output of `--cluster` ends with its result.
                 self.playback.is_reply_due = !line.contains("--cluster");
-                self.apply_checked(actions);
+                self.apply_checked(actions)?;
             }
-            Ok(Request::GoTo(time)) => self.go_to(&time),
-            Ok(Request::When { believer, about, opinion }) => {
+            Request::GoTo(time) => self.go_to(&time)?,
+            Request::When { believer, about, opinion } => {
                 self.jump_to_opinion(believer, about, opinion)
             }
-            Ok(Request::Slot(slot)) => self.choose_slot(&slot),
-            Ok(Request::Save(file)) => self.save(&file),
-            Ok(Request::Name(name)) => self.futures[self.future].name = name,
-            Ok(Request::Steps) => self.overlay = Overlay::Steps,
-            Ok(Request::Help) => self.print(line, console::help(self.is_cluster(), self.lang)),
-            Err(why) => self.show_error(&why),
+            Request::Slot(slot) => self.choose_slot(&slot)?,
+            Request::Save(file) => self.save(&file)?,
+            Request::Name(name) => self.futures[self.future].name = name,
+            Request::Steps => self.overlay = Overlay::Steps,
+            Request::Help => self.print(line, console::help(self.is_cluster(), self.lang)),
         }
+        Ok(())
     }
 
-    fn show_error(&mut self, error: &Error) {
+    pub(super) fn show_error(&mut self, error: &Error) {
         self.note = Some(error.to_string_in(self.lang));
     }
 
@@ -169,21 +168,18 @@ impl Model {
     }
 
     /// Applies the actions of a console line, and says why if some of them would do nothing.
-    fn apply_checked(&mut self, actions: Vec<Action>) {
-        let checked = match checks::check_faults(self.timeline.world(), actions, self.lang) {
-            Ok(checked) => checked,
-            Err(why) => {
-                self.show_error(&why);
-                return;
-            }
-        };
-        if !checked.actions.is_empty() {
-            self.apply_actions(checked.actions);
-            self.wait_for_reply();
+    fn apply_checked(&mut self, actions: Vec<Action>) -> Result<(), Error> {
+        let checked = checks::check_faults(self.timeline.world(), actions, self.lang)?;
+        let needless = (!checked.needless.is_empty()).then(|| checked.needless.join(" "));
+        if checked.actions.is_empty() {
+            return needless.map_or(Ok(()), |why| Err(Error::new(why)));
         }
-        if !checked.needless.is_empty() {
-            self.note = Some(checked.needless.join(" "));
+        self.apply_actions(checked.actions);
+        self.wait_for_reply();
+        if needless.is_some() {
+            self.note = needless;
         }
+        Ok(())
     }
 
     /// Applies actions at the current time, starting a new branch if needed. See
@@ -285,23 +281,18 @@ impl Model {
     }
 
     /// Selects a slot, given its number or a key that hashes to it.
-    pub(super) fn choose_slot(&mut self, text: &str) {
+    pub(super) fn choose_slot(&mut self, text: &str) -> Result<(), Error> {
         let text = text.trim();
         if text.is_empty() {
-            return;
+            return Ok(());
         }
-        let slot = match console::parse_slot(text) {
-            Ok(slot) => slot,
-            Err(why) => {
-                self.show_error(&why);
-                return;
-            }
-        };
+        let slot = console::parse_slot(text)?;
         self.slot = slot;
         if text.parse::<u64>().is_err() {
             self.notify(text!("The key {text} is in slot {slot}.", "键 {text} 在槽 {slot}。"));
         }
         self.show_panel(Panel::Slot);
+        Ok(())
     }
 
     pub(super) fn kill_or_start(&mut self) {
@@ -334,18 +325,17 @@ impl Model {
     }
 
     /// Writes the current branch as a scenario file.
-    pub(super) fn save(&mut self, file: &str) {
+    pub(super) fn save(&mut self, file: &str) -> Result<(), Error> {
         let Some(source) = &self.source else {
-            self.notify(localized(
+            self.playback.restart_note();
+            return Err(error!(
                 "This run has no scenario file to add your actions to.",
-                "这次运行没有可以加入操作的场景文件。",
+                "这次运行没有可以加入操作的场景文件。"
             ));
-            return;
         };
-        match self.write_scenario(source, Path::new(file)) {
-            Ok(()) => self.note = Some(tr!(self.lang, "Saved as {file}", "已保存为 {file}")),
-            Err(why) => self.show_error(&why),
-        }
+        self.write_scenario(source, Path::new(file))?;
+        self.note = Some(tr!(self.lang, "Saved as {file}", "已保存为 {file}"));
+        Ok(())
     }
 
     fn write_scenario(&self, source: &Source, file: &Path) -> Result<(), Error> {

@@ -8,7 +8,7 @@ use ratatui::layout::Position;
 use super::packets::Untraced;
 use super::time::JumpTarget;
 use super::{Ask, Model, Overlay, REAL_TIME, SPEEDS};
-use crate::base::Dur;
+use crate::base::{Dur, Error};
 use crate::player::adviser::Consultation;
 use crate::trace::Level;
 use crate::tui::keys::{self, Action};
@@ -87,19 +87,26 @@ impl Model {
     }
 
     fn submit_prompt(&mut self, ask: Ask, line: String) {
+        if let Err(why) = self.try_submit_prompt(ask, line) {
+            self.show_error(&why);
+        }
+    }
+
+    fn try_submit_prompt(&mut self, ask: Ask, line: String) -> Result<(), Error> {
         match ask {
-            Ask::GoTo => self.go_to(&line),
+            Ask::GoTo => self.go_to(&line)?,
             Ask::Search => {
                 self.filter.search = line;
                 self.rebuild_list();
             }
-            Ask::Slot => self.choose_slot(&line),
-            Ask::Save if !line.trim().is_empty() => self.save(line.trim()),
+            Ask::Slot => self.choose_slot(&line)?,
+            Ask::Save if !line.trim().is_empty() => self.save(line.trim())?,
             Ask::Name if !line.trim().is_empty() => {
                 self.futures[self.future].name = line.trim().to_string();
             }
             Ask::Save | Ask::Name | Ask::Console => {}
         }
+        Ok(())
     }
 
     fn console_key(&mut self, key: KeyEvent, mut line: String) {

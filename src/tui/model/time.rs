@@ -2,7 +2,7 @@
 //! given kind.
 
 use super::{Model, narration::MIN_READING_TIME};
-use crate::base::{Bilingual, Dur, Id, SimTime, text};
+use crate::base::{Bilingual, Dur, Error, Id, SimTime, text};
 use crate::player::landmarks::{is_election, is_failure, is_landmark};
 use crate::player::stage::{look_ahead, rewind_to_vote};
 use crate::player::text::parse_time;
@@ -499,14 +499,14 @@ impl Model {
         }
     }
 
-    pub(super) fn go_to(&mut self, line: &str) {
-        match parse_time(line) {
-            Ok(us) => {
-                let zero = self.timeline.formed_at().unwrap_or_default();
-                self.seek(SimTime(zero.0.saturating_add_signed(us)));
-            }
-            Err(_) => self.notify(console::not_a_time(line.trim())),
-        }
+    pub(super) fn go_to(&mut self, line: &str) -> Result<(), Error> {
+        let Ok(us) = parse_time(line) else {
+            self.playback.restart_note();
+            return Err(Error::new(console::not_a_time(line.trim())));
+        };
+        let zero = self.timeline.formed_at().unwrap_or_default();
+        self.seek(SimTime(zero.0.saturating_add_signed(us)));
+        Ok(())
     }
 }
 

@@ -67,3 +67,12 @@ fn a_picture_on_standard_output_is_not_followed_by_a_report() {
     let picture = output(&mut program(["export", "sandbox", "--svg", "-"])).out;
     assert!(picture.trim_end().ends_with("</svg>"), "{picture}");
 }
+
+#[test]
+fn a_bad_console_line_is_refused_after_a_good_one() {
+    let args = ["export", "sandbox", "--svg", "-", "--do", "kill n1", "--do"];
+    let refused = output(program(args).arg("kill n99"));
+    assert_ne!(refused.code, Some(0));
+    refused.has(&["--do `kill n99`"]);
+    assert_eq!(output(program(args).arg("kill n2")).code, Some(0));
+}
