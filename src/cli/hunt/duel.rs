@@ -37,7 +37,7 @@ pub(super) fn run(args: &HuntArgs, base: &Scenario, sides: [Side; 2]) -> Result<
     Lang::En.scope(|| duel.run(seeds.first, seeds.count(), &goes_on, &|| job.is_stopped()));
     job.bar.finish_and_clear();
 
-    // What the new side has broken comes first.
+    // List regressions of the new side first.
     duel.differences.sort_by_key(|difference| difference.worse == Which::Old);
     let to_save = args.save.as_deref().zip(duel.differences.first());
     let saved = to_save.map(|(path, difference)| save(path, &duel, difference)).transpose();
@@ -54,11 +54,13 @@ pub(super) fn run(args: &HuntArgs, base: &Scenario, sides: [Side; 2]) -> Result<
             report
                 .command(format!("slotscope lab {}{sides}", shell_quote(&path.to_string_lossy())));
         }
-        _ if duel.differences.is_empty() => report.aside(tr!(
+        // The error below says why saving failed.
+        Some(_) => {}
+        None if duel.differences.is_empty() => report.aside(tr!(
             "Search further with --seeds or --for 10m.",
             "用 --seeds 或 --for 10m 继续搜索。"
         )),
-        _ => report.aside(tr!(
+        None => report.aside(tr!(
             "Save the first with --save found.toml.",
             "用 --save found.toml 保存第一个。"
         )),
