@@ -19,10 +19,11 @@ use crate::report::{Column, Report, Table, Tone, counted};
 
 /// Times up to this many ms are mostly the work of a processor, which takes no virtual time.
 const MIN_MS: f64 = 50.0;
-/// These depend on the simulator and not only on the servers. The rates include the time until it
-/// sees that the deployment is formed, and it looks at real programs less often.
+/// Metrics that depend on the simulator as well as on the servers. The rates include the time until
+/// the simulator notices that the deployment has formed, and it polls real programs less often.
 const BOOKKEEPING: [&str; 3] = ["n_events", "bus_messages_per_s", "bytes_bus_per_s"];
-/// Fewer than for a recording, because a table has hundreds of comparisons.
+/// The number of bootstrap resamples. It is lower than for a recording, because a table has
+/// hundreds of comparisons.
 const RESAMPLES: u32 = 4000;
 /// The number of differences that a report lists without `-v`.
 const MAX_LISTED: usize = 10;
@@ -44,42 +45,42 @@ pub(crate) fn short_times(real: &Samples) -> Exceptions {
 
 /// Compares trials of the model with trials of a real program.
 pub(crate) fn compare(mut simulated: Vec<TrialRow>, mut real: Vec<TrialRow>) -> Comparison {
-    // Real trials that an earlier release stored lack some metrics.
-    let has_account = |row: &TrialRow| metric::has_account(&row.metrics);
-    if simulated.iter().any(has_account) && !real.iter().all(has_account) {
-        for row in simulated.iter_mut().chain(&mut real) {
-            row.metrics.retain(|name, _| !metric::needs_account(name) && !metric::is_bound(name));
-        }
-    }
-    // Work takes no time on real servers, and their logs say less about replication.
-    for row in simulated.iter_mut().chain(&mut real) {
-        row.metrics.retain(|name, _| !metric::is_of_experience(name));
-    }
-    // A trial only has these if they are not zero.
-    let is_sparse = |name: &&String| {
-        [VIOLATED, NOT_VIOLATED, LOST_BY].iter().any(|prefix| name.starts_with(prefix))
-    };
-    let names = simulated.iter().chain(&real).flat_map(|row| row.metrics.keys());
-    let sparse: BTreeSet<String> = names.filter(is_sparse).cloned().collect();
-    for row in simulated.iter_mut().chain(&mut real) {
-        row.metrics.retain(|name, _| {
-            !name.starts_with(MECHANISM) && !BOOKKEEPING.contains(&name.as_str())
-        });
-        for name in &sparse {
-            row.metrics.entry(name.clone()).or_insert(Some(0.0));
-        }
-    }
-    // A time that one side never has is compared by how often it occurs.
-    let names = simulated.iter().chain(&real).flat_map(|row| row.metrics.keys());
-    for name in names.cloned().collect::<BTreeSet<String>>() {
-        for row in simulated.iter_mut().chain(&mut real) {
-            row.metrics.entry(name.clone()).or_default();
-        }
-    }
+    remove_incomparable_metrics(&mut simulated, &mut real);
+    fill_missing_metrics(&mut simulated, &mut real);
     let real = samples(&real);
     let bootstrap = Bootstrap { resamples: RESAMPLES, ..Bootstrap::default() };
     let options = Options { few: true, bootstrap, ..Options::default() };
     compare::compare_except(&samples(&simulated), &real, options, &short_times(&real))
+}
+
+fn remove_incomparable_metrics(simulated: &mut [TrialRow], real: &mut [TrialRow]) {
+    // Real trials that an earlier release stored lack some metrics.
+    let has_account = |row: &TrialRow| metric::has_account(&row.metrics);
+    let real_lacks_account = simulated.iter().any(has_account) && !real.iter().all(has_account);
+    for row in simulated.iter_mut().chain(real) {
+        if real_lacks_account {
+            row.metrics.retain(|name, _| !metric::needs_account(name) && !metric::is_bound(name));
+        }
+        // Work takes no time on real servers, and their logs say less about replication.
+        row.metrics.retain(|name, _| !metric::is_of_experience(name));
+        row.metrics.retain(|name, _| {
+            !name.starts_with(MECHANISM) && !BOOKKEEPING.contains(&name.as_str())
+        });
+    }
+}
+
+/// Gives every trial the same metrics.
+fn fill_missing_metrics(simulated: &mut [TrialRow], real: &mut [TrialRow]) {
+    let names = simulated.iter().chain(real.iter()).flat_map(|row| row.metrics.keys());
+    for name in names.cloned().collect::<BTreeSet<String>>() {
+        // Trials omit counts of violations and losses that are zero. Any other metric stays without
+        // a value, so that a time that one side never has is compared by how often it occurs.
+        let is_count =
+            [VIOLATED, NOT_VIOLATED, LOST_BY].iter().any(|prefix| name.starts_with(prefix));
+        for row in simulated.iter_mut().chain(real.iter_mut()) {
+            row.metrics.entry(name.clone()).or_insert(is_count.then_some(0.0));
+        }
+    }
 }
 
 /// The result for one scenario and one program.
@@ -125,6 +126,22 @@ pub(crate) struct Judged {
     pub results: Vec<Judgement>,
 }
 
+/// How many scenarios agree with a program, differ from it, and cannot run on it.
+#[derive(Default)]
+struct Counts {
+    agree: usize,
+    differ: usize,
+    cannot_run: usize,
+}
+
+/// A scenario in which the model differs from a program.
+struct Difference<'a> {
+    scenario: &'a str,
+    program: &'a str,
+    /// The most telling of the metrics that differ.
+    metric: &'a str,
+}
+
 impl Agreement {
     pub fn new(programs: &[Arc<Executable>], real_trials: u64, simulated_trials: u64) -> Agreement {
         Agreement {
@@ -140,26 +157,24 @@ impl Agreement {
         !self.differences().is_empty()
     }
 
-    /// Returns how many scenarios agree with a program, differ from it, and cannot run on it.
-    fn counts(&self, program: usize) -> [usize; 3] {
-        let mut counts = [0; 3];
+    fn counts(&self, program: usize) -> Counts {
+        let mut counts = Counts::default();
         for Judged { results, .. } in &self.scenarios {
             match results[program] {
-                Judgement::Agrees => counts[0] += 1,
-                Judgement::Differs(_) => counts[1] += 1,
-                Judgement::CannotRun(_) => counts[2] += 1,
+                Judgement::Agrees => counts.agree += 1,
+                Judgement::Differs(_) => counts.differ += 1,
+                Judgement::CannotRun(_) => counts.cannot_run += 1,
             }
         }
         counts
     }
 
-    /// Returns the scenario, the program and the first metric of each difference.
-    fn differences(&self) -> Vec<[&str; 3]> {
+    fn differences(&self) -> Vec<Difference<'_>> {
         let mut all = Vec::new();
         for Judged { name, results } in &self.scenarios {
             for (title, result) in self.titles.iter().zip(results) {
                 if let Judgement::Differs(metrics) = result {
-                    all.push([name.as_str(), title, &metrics[0]]);
+                    all.push(Difference { scenario: name, program: title, metric: &metrics[0] });
                 }
             }
         }
@@ -169,7 +184,7 @@ impl Agreement {
     pub fn describe(&self, report: &mut Report) {
         let differences = self.differences();
         let counts = Vec::from_iter((0..self.titles.len()).map(|program| self.counts(program)));
-        let compared = counts.iter().map(|[agree, differ, _]| agree + differ).sum::<usize>();
+        let compared = counts.iter().map(|counts| counts.agree + counts.differ).sum::<usize>();
         let agree = compared - differences.len();
         let compared = counted(compared, "comparison", "次比较");
         report.answer(
@@ -186,13 +201,18 @@ impl Agreement {
             Column::right(tr!("differ", "不同")),
             Column::right(tr!("cannot run", "无法运行")),
         ]);
-        for (title, [agree, differ, not_run]) in self.titles.iter().zip(counts) {
-            table.row([title.clone(), agree.to_string(), differ.to_string(), not_run.to_string()]);
+        for (title, Counts { agree, differ, cannot_run }) in self.titles.iter().zip(counts) {
+            table.row([
+                title.clone(),
+                agree.to_string(),
+                differ.to_string(),
+                cannot_run.to_string(),
+            ]);
         }
         report.table(table);
         report.blank();
         let most = if report.is_verbose() { differences.len() } else { MAX_LISTED };
-        for [scenario, program, metric] in differences.iter().take(most) {
+        for Difference { scenario, program, metric } in differences.iter().take(most) {
             report
                 .item(tr!("{scenario} ({program}): {metric}", "{scenario}（{program}）：{metric}"));
         }
@@ -213,11 +233,13 @@ impl Agreement {
             self.programs.join("`, `"),
             rule(" ---: |")
         );
-        for (i, what) in ["agree", "differ", "cannot run"].into_iter().enumerate() {
-            let counts =
-                Vec::from_iter((0..self.titles.len()).map(|p| self.counts(p)[i].to_string()));
-            let _ = writeln!(out, "| {what} | {} |", counts.join(" | "));
-        }
+        let counts = Vec::from_iter((0..self.titles.len()).map(|program| self.counts(program)));
+        let cells = |count: fn(&Counts) -> usize| {
+            Vec::from_iter(counts.iter().map(|counts| count(counts).to_string())).join(" | ")
+        };
+        let _ = writeln!(out, "| agree | {} |", cells(|counts| counts.agree));
+        let _ = writeln!(out, "| differ | {} |", cells(|counts| counts.differ));
+        let _ = writeln!(out, "| cannot run | {} |", cells(|counts| counts.cannot_run));
         let _ = writeln!(out, "\n| scenario | {titles} |\n| --- |{}", rule(" --- |"));
         let mut obstacles: BTreeMap<&str, BTreeSet<&str>> = BTreeMap::new();
         for Judged { name, results } in &self.scenarios {
