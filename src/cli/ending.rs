@@ -72,11 +72,10 @@ impl<'a> Ending<'a> {
 
     /// Adds what the answer leaves out: one line if clients can write, or else the findings and
     /// where the failover is stuck. `lost` are the masters that the answer names as not replaced.
-    pub fn add_state(&self, report: &mut Report, lost: &[Lost], with_causes: bool) {
+    pub fn add_state(&self, report: &mut Report, lost: &[Lost]) {
         let Some(diagnosis) = &self.diagnosis else { return };
         let mut findings = self.new_findings(diagnosis, lost);
-        let has_causes = |lost: &&Lost| with_causes && !lost.causes.is_empty();
-        let explained: Vec<&Lost> = lost.iter().filter(has_causes).collect();
+        let explained: Vec<&Lost> = lost.iter().filter(|lost| !lost.causes.is_empty()).collect();
         for cause in explained.iter().flat_map(|lost| &lost.causes) {
             findings.retain(|finding| !cause.starts_with(finding));
         }

@@ -70,7 +70,7 @@ pub(super) fn add(
     }
     add_restarts(report, summary);
     summary.add_remarks(report);
-    ending.add_state(report, &summary.lost, true);
+    ending.add_state(report, &summary.lost);
 }
 
 /// Returns whether the headline and the story leave open when and why writes were down.

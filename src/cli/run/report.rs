@@ -16,7 +16,7 @@ use crate::world::{World, plan::Plan, probe::health::Overall};
 
 /// The number of lines that a report should not exceed without `-v`.
 const SCREEN_LINES: usize = 24;
-/// The verdict ends within this many lines.
+/// The verdict should be within this many lines of the top of the report.
 const VERDICT_LINES: usize = 3;
 /// The number of moments in the longest and in the shortest story.
 const MAX_MOMENTS: usize = 12;
@@ -38,7 +38,7 @@ struct RunReport<'a> {
     experience: Experience,
 }
 
-/// Describes a run whose verdicts are worded for people.
+/// Builds the report of a run. Without `-v`, shortens it to fit on one screen if possible.
 pub(super) fn describe(scenario: &Scenario, checked: &CheckedRun, arguments: &str) -> Report {
     let outcome = &checked.outcome;
     let ending = Ending::of(&outcome.world);
@@ -51,7 +51,7 @@ pub(super) fn describe(scenario: &Scenario, checked: &CheckedRun, arguments: &st
     }
     let story = RunStory::of(&outcome.world, &run.summary, scenario.lesson.is_some());
     let fits = |report: &Report| report.render(Screen::PLAIN).lines().count() <= SCREEN_LINES;
-    // The picture of the requests is worth some moments of a long story.
+    // Shorten the story somewhat before dropping the chart of requests.
     let with_picture = (MOMENTS_BESIDE_PICTURE..=MAX_MOMENTS).rev().map(|moments| (moments, true));
     let without = (MIN_MOMENTS..=MAX_MOMENTS).rev().map(|moments| (moments, false));
     let mut reports = with_picture
@@ -127,7 +127,7 @@ impl RunReport<'_> {
             }
         }
         report.table(story.table(moments));
-        // The story tells one outage well enough.
+        // A single outage needs no table, because the story already describes it.
         if self.summary.account.outages.len() > 1 {
             outages::add_table(&mut report, &self.checked.outcome.world, &self.summary);
         }
@@ -138,7 +138,7 @@ impl RunReport<'_> {
         self.add_replication(&mut report);
         outages::add_clients(&mut report, &self.checked.outcome.world, &self.summary);
         self.writes.add_losses(&mut report);
-        self.ending.add_state(&mut report, &self.summary.lost, true);
+        self.ending.add_state(&mut report, &self.summary.lost);
         checks::add_result(&mut report, self.checked);
         self.add_next_command(&mut report);
         report
@@ -151,7 +151,7 @@ impl RunReport<'_> {
         outages::add_table(&mut report, w, &self.summary);
         self.add_failovers(&mut report);
         self.summary.add_remarks(&mut report);
-        self.ending.add_state(&mut report, &self.summary.lost, true);
+        self.ending.add_state(&mut report, &self.summary.lost);
         report.blank();
         self.add_requests(&mut report);
         self.writes.add_clients(&mut report);
@@ -175,7 +175,7 @@ impl RunReport<'_> {
         report
     }
 
-    /// Adds the requests over time if any have failed. Their latency is only news if none has.
+    /// Adds a chart of the requests if any failed, and their latency otherwise. `-v` shows both.
     fn add_requests(&self, report: &mut Report) {
         report.blank();
         let course = Course::of(&self.checked.outcome.world).filter(Course::has_failures);
@@ -188,15 +188,15 @@ impl RunReport<'_> {
         }
     }
 
-    /// Adds what the verdict has not said about replicas.
+    /// Adds the sentences about replication that are not already in the verdict.
     fn add_replication(&self, report: &mut Report) {
         let w = &self.checked.outcome.world;
-        let told = self.summary.topic(w);
-        if told.is_none() && !self.experience.has_notable_syncs() && !report.is_verbose() {
+        let in_verdict = self.summary.topic(w);
+        if in_verdict.is_none() && !self.experience.has_notable_syncs() && !report.is_verbose() {
             return;
         }
         let mut sentences = self.experience.sentences(w);
-        sentences.retain(|sentence| Some(sentence) != told.as_ref());
+        sentences.retain(|sentence| Some(sentence) != in_verdict.as_ref());
         if !sentences.is_empty() {
             report.text(sentences.join(&tr!(" ", "")));
         }
@@ -211,10 +211,13 @@ impl RunReport<'_> {
             join_verdict(&self.checked.outcome.world, &self.ending, &self.summary, &self.writes);
         let height = |text: &str| wrap::wrap(text, DEFAULT_WIDTH).len();
         let lines = height(&title) + usize::from(failure.is_some()) + height(&verdict);
-        if lines <= VERDICT_LINES {
+        // The title moves below the verdict if it would push the verdict too far down.
+        let title_fits_above = lines <= VERDICT_LINES;
+        let has_spare_line = lines < VERDICT_LINES;
+        if title_fits_above {
             report.aside(&title);
         }
-        if lines < VERDICT_LINES {
+        if has_spare_line {
             report.blank();
         }
         if let Some(failure) = failure {
@@ -222,7 +225,7 @@ impl RunReport<'_> {
         }
         let tone = if self.writes.has_losses() { Tone::Warning } else { Tone::Strong };
         report.answer(self.ending.tone(tone), verdict);
-        if lines > VERDICT_LINES {
+        if !title_fits_above {
             report.aside(&title);
         }
         add_notes(&mut report, self.scenario);

@@ -214,7 +214,7 @@ fn summarise(summary: &Summary, ending: Option<&Ending<'_>>) -> Report {
         tr!("Served {requests} on {connections}.", "共处理了 {connections}上的 {requests}。");
     if let Some(ending) = ending {
         report.answer(ending.tone(Tone::Plain), ending.append_verdict(served));
-        ending.add_state(&mut report, &[], false);
+        ending.add_state(&mut report, &[]);
     } else {
         report.answer(Tone::Plain, served);
     }
