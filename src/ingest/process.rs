@@ -13,6 +13,12 @@ use crate::explain::gate::Gate;
 use crate::trace::read::{Line, Years, captures};
 use crate::trace::{CantFailover, Fact, FailClearReason, HostId, NodeId};
 
+/// A log line that declares a node or the cluster failed, or working again.
+pub(super) struct HealthMark {
+    pub is_failed: bool,
+    pub line: Quote,
+}
+
 /// The part of the state that a restart resets.
 #[derive(Default)]
 pub(super) struct RunState {
@@ -25,8 +31,8 @@ pub(super) struct RunState {
     pub exit: Option<Quote>,
     pub is_replica: bool,
     pub link: MasterLink,
-    /// The last `cluster_state`. True means ok.
-    pub state: Option<(bool, Quote)>,
+    /// The last `cluster_state`.
+    pub state: Option<HealthMark>,
     /// Whether the state is `fail` for another reason than a node that is marked FAIL.
     pub is_isolated: bool,
     /// The gate at which its attempt to replace its master stands.
@@ -57,8 +63,8 @@ pub(super) struct LoggedProcess {
     pub role_line: Option<Quote>,
     /// The line in which it took a new node id, until it is part of a working cluster again.
     pub new_identity: Option<Quote>,
-    /// Whether it has marked each node FAIL (true) or cleared that. `nodes.conf` keeps the marks.
-    pub marks: BTreeMap<NodeId, (bool, Quote)>,
+    /// The last time that it set or cleared FAIL for each node. `nodes.conf` keeps the marks.
+    pub marks: BTreeMap<NodeId, HealthMark>,
     /// The last refused connection to each address of a master.
     pub refusals: BTreeMap<String, Quote>,
     /// When it took over, and from whom.
@@ -113,7 +119,7 @@ impl LoggedProcess {
 
     /// Returns the line in which it reported `cluster_state:ok`, if that is its last state.
     pub fn ok_line(&self) -> Option<&Quote> {
-        self.run.state.as_ref().filter(|(ok, _)| *ok).map(|(_, line)| line)
+        self.run.state.as_ref().filter(|state| !state.is_failed).map(|state| &state.line)
     }
 
     /// Returns whether it gave up being a master after this time.
@@ -123,7 +129,7 @@ impl LoggedProcess {
 
     /// Returns the line in which it reported `cluster_state:fail`, if that is its last state.
     pub fn says_fail(&self) -> Option<&Quote> {
-        self.run.state.as_ref().filter(|(ok, _)| !ok).map(|(_, line)| line)
+        self.run.state.as_ref().filter(|state| state.is_failed).map(|state| &state.line)
     }
 
     /// Returns whether it restarted so shortly before this time that the restart may be a cause.
@@ -133,7 +139,7 @@ impl LoggedProcess {
     }
 
     pub fn has_marked(&self, node: Option<NodeId>) -> bool {
-        node.and_then(|node| self.marks.get(&node)).is_some_and(|(is_failed, _)| *is_failed)
+        node.and_then(|node| self.marks.get(&node)).is_some_and(|mark| mark.is_failed)
     }
 
     /// Returns the start event if this is a process's first line. In containers, every process has
@@ -234,21 +240,21 @@ impl LoggedProcess {
         let run = &mut self.run;
         match *fact {
             Fact::StateChanged { ok } => {
-                run.state = Some((ok, quote));
-                run.is_isolated = !ok && !self.marks.values().any(|(is_failed, _)| *is_failed);
+                run.state = Some(HealthMark { is_failed: !ok, line: quote });
+                run.is_isolated = !ok && !self.marks.values().any(|mark| mark.is_failed);
                 if ok {
                     self.new_identity = None;
                 }
             }
             Fact::DownBecause { minority } => {
-                run.state = Some((false, quote));
+                run.state = Some(HealthMark { is_failed: true, line: quote });
                 run.is_isolated = minority;
             }
             Fact::FailQuorum { node, .. } | Fact::FailMessage { node, .. } => {
-                self.marks.insert(node, (true, quote));
+                self.marks.insert(node, HealthMark { is_failed: true, line: quote });
             }
             Fact::FailCleared { node, why } => {
-                self.marks.insert(node, (false, quote));
+                self.marks.insert(node, HealthMark { is_failed: false, line: quote });
                 if why != FailClearReason::ReplicaReachable {
                     run.election = None;
                 }

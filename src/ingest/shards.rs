@@ -6,7 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use super::causes::node_of;
 use super::elapsed;
 use super::link::MasterLink;
-use super::process::LoggedProcess;
+use super::process::{HealthMark, LoggedProcess};
 use super::servers::{LoggedServers, stopped};
 use super::verdict::{Harm, LogProblem, LogVerdict, Quote, latest};
 use crate::base::{Dur, tr};
@@ -93,7 +93,7 @@ fn is_on_losing_side(node: &LoggedProcess, servers: LoggedServers<'_>) -> bool {
 /// Returns the nodes that are marked FAIL. A node that is down itself keeps its outdated marks, so
 /// those only count if no other node has an opinion.
 fn failed(servers: LoggedServers<'_>) -> BTreeMap<HostId, &Quote> {
-    let mut opinions: BTreeMap<HostId, Vec<&(bool, Quote)>> = BTreeMap::new();
+    let mut opinions: BTreeMap<HostId, Vec<&HealthMark>> = BTreeMap::new();
     let observers = servers.all().filter(|observer| !is_on_losing_side(observer, servers));
     for (&node, mark) in observers.flat_map(|observer| &observer.marks) {
         // The mark of an id that a node has given up says nothing about its process.
@@ -103,8 +103,8 @@ fn failed(servers: LoggedServers<'_>) -> BTreeMap<HostId, &Quote> {
             opinions.entry(host).or_default().push(mark);
         }
     }
-    let is_failed = |marks: &[&(bool, Quote)]| {
-        marks.iter().max_by_key(|(_, line)| line.clock).is_some_and(|(is_failed, _)| *is_failed)
+    let is_failed = |marks: &[&HealthMark]| {
+        marks.iter().max_by_key(|mark| mark.line.clock).is_some_and(|mark| mark.is_failed)
     };
     let is_outdated = |observer: HostId| {
         servers.get(observer).is_some_and(|node| node.run.exit.is_some())
@@ -113,11 +113,11 @@ fn failed(servers: LoggedServers<'_>) -> BTreeMap<HostId, &Quote> {
     let mut failed = BTreeMap::new();
     for (&host, all) in &opinions {
         let mut marks = all.clone();
-        marks.retain(|(_, line)| !is_outdated(line.host));
+        marks.retain(|mark| !is_outdated(mark.line.host));
         if marks.is_empty() {
             marks.clone_from(all);
         }
-        let lines = marks.iter().filter(|(is_failed, _)| *is_failed).map(|(_, line)| line);
+        let lines = marks.iter().filter(|mark| mark.is_failed).map(|mark| &mark.line);
         if is_failed(&marks)
             && !has_rejoined(host, &marks, servers)
             && let Some(first) = lines.min_by_key(|line| line.clock)
@@ -130,12 +130,13 @@ fn failed(servers: LoggedServers<'_>) -> BTreeMap<HostId, &Quote> {
 
 /// Returns whether a node has become a replica in a working cluster after the logs that mark it
 /// FAIL have ended.
-fn has_rejoined(host: HostId, marks: &[&(bool, Quote)], servers: LoggedServers<'_>) -> bool {
+fn has_rejoined(host: HostId, marks: &[&HealthMark], servers: LoggedServers<'_>) -> bool {
     let Some(node) = servers.get(host) else { return false };
     let Some(ok) = node.ok_line() else { return false };
-    marks.iter().all(|(_, mark)| {
-        let has_ended = servers.get(mark.host).is_some_and(|observer| observer.last < ok.clock);
-        has_ended && node.has_stepped_down_since(mark.clock)
+    marks.iter().all(|mark| {
+        let has_ended =
+            servers.get(mark.line.host).is_some_and(|observer| observer.last < ok.clock);
+        has_ended && node.has_stepped_down_since(mark.line.clock)
     })
 }
 
@@ -250,7 +251,8 @@ impl<'a> ClusterJudge<'a> {
             });
             self.verdict.problems.extend(problem);
         } else if let Some(node) = self.servers.get(host)
-            && let Some(line) = node.run.state.as_ref().map(|(_, l)| l).or(node.role_line.as_ref())
+            && let Some(line) =
+                node.run.state.as_ref().map(|state| &state.line).or(node.role_line.as_ref())
         {
             let text = tr!(
                 "{name} was replaced, but its log does not show that it stepped down.",

@@ -7,7 +7,7 @@ use serde::{Serialize, Serializer};
 use super::json::{OutagesJson, UnitJson, version_name};
 use super::present::{self, CurrentState, PresentJson};
 use super::report::{Doubles, Interruption, Proof, Repair, SurveySummary};
-use super::rows::{CLASSES, FailedUnit, FailureRow, UnitNoun};
+use super::rows::{CLASSES, ClassCounts, FailedUnit, FailureRow, UnitNoun};
 use super::{
     Format, Job, MAX_MOVES, NamedText, WhatIfArgs, already_down_note, conclude, join_errors, output,
 };
@@ -215,7 +215,7 @@ impl ClusterFindings<'_> {
             notes,
             singles: rows(&survey.singles, usize::MAX),
             doubles: Doubles {
-                counts: Doubles::count(survey.doubles.iter().map(|case| case.summary.class)),
+                counts: ClassCounts::of(survey.doubles.iter().map(|case| case.summary.class)),
                 worst: rows(&survey.doubles, Doubles::max_rows(args.show)),
             },
             repair: self.repair(),

@@ -4,7 +4,7 @@ use serde::Serialize;
 
 use super::WhatIfArgs;
 use super::present::{CurrentState, add_script_hint};
-use super::rows::{CLASSES, FailureRow, detailed_table, grouped_singles_table};
+use super::rows::{ClassCounts, FailureRow, detailed_table, grouped_singles_table};
 use crate::base::tr;
 use crate::cli::{format_progress, output};
 use crate::report::{Report, Tone, counted, grouped};
@@ -16,7 +16,7 @@ const DEFAULT_ROWS: usize = 4;
 const VERBOSE_ROWS: usize = 10;
 
 pub(super) struct SurveySummary<'a> {
-    /// What sentences call the deployment, without an article.
+    /// The noun for the deployment in sentences, without an article.
     pub subject: String,
     /// One line about the deployment and the assumptions.
     pub deployment: String,
@@ -60,7 +60,7 @@ impl Proof {
 
 /// The double failures, of which there may be millions.
 pub(super) struct Doubles<'a> {
-    pub counts: [usize; 3],
+    pub counts: ClassCounts,
     /// The first few of each class.
     pub worst: Vec<FailureRow<'a>>,
 }
@@ -68,11 +68,6 @@ pub(super) struct Doubles<'a> {
 impl Doubles<'_> {
     pub fn max_rows(show: Option<usize>) -> usize {
         show.unwrap_or(VERBOSE_ROWS)
-    }
-
-    /// Counts failures by class, in the order of [`CLASSES`].
-    pub fn count(classes: impl Iterator<Item = Class> + Clone) -> [usize; 3] {
-        CLASSES.map(|class| classes.clone().filter(|other| *other == class).count())
     }
 }
 
@@ -90,7 +85,7 @@ pub(super) struct Repair<'a> {
     pub holds_after_failover: bool,
     /// The risk that remains once a failover has changed the roles.
     pub after_failover: Option<String>,
-    /// What to say if no change helps.
+    /// The message to show if no change helps.
     pub no_repair_message: String,
 }
 
@@ -207,16 +202,18 @@ impl SurveySummary<'_> {
     }
 
     fn add_all_failures(&self, report: &mut Report, most: usize) {
-        let singles = Doubles::count(self.singles.iter().map(|row| row.class));
+        let singles = ClassCounts::of(self.singles.iter().map(|row| row.class));
         for (rows, counts, en, zh) in [
             (&self.singles, singles, "single failure", "种单个故障"),
             (&self.doubles.worst, self.doubles.counts, "double failure", "种双重故障"),
         ] {
-            let all: usize = counts.iter().sum();
+            let all = counts.total();
             if all == 0 {
                 continue;
             }
-            let [fatal, outage, harmless] = counts.map(grouped);
+            let fatal = grouped(counts.fatal);
+            let outage = grouped(counts.degraded);
+            let harmless = grouped(counts.survivable);
             report.heading(tr!(
                 "{}: {fatal} fatal, {outage} with an outage, {harmless} harmless",
                 "{}：{fatal} 种致命，{outage} 种短暂不可用，{harmless} 种无害",
@@ -317,15 +314,15 @@ impl Repair<'_> {
     }
 }
 
-fn doubles_sentence(counts: [usize; 3]) -> Option<String> {
-    let all: usize = counts.iter().sum();
-    let are = if counts[0] == 1 { "is" } else { "are" };
+fn doubles_sentence(counts: ClassCounts) -> Option<String> {
+    let all = counts.total();
+    let are = if counts.fatal == 1 { "is" } else { "are" };
     (all > 0).then(|| {
         tr!(
             "Of {}, {} {are} fatal.",
             "{}中，有 {} 种是致命的。",
             counted(all, "double failure", "种双重故障"),
-            grouped(counts[0])
+            grouped(counts.fatal)
         )
     })
 }

@@ -155,10 +155,40 @@ fn add_overflow_row(table: &mut Table, class: Class, count: usize) {
     }
 }
 
+/// The number of failures in each class.
+#[derive(Clone, Copy, Default)]
+pub(super) struct ClassCounts {
+    pub fatal: usize,
+    pub degraded: usize,
+    pub survivable: usize,
+}
+
+impl ClassCounts {
+    pub fn of(classes: impl Iterator<Item = Class>) -> ClassCounts {
+        let mut counts = ClassCounts::default();
+        for class in classes {
+            match class {
+                Class::Fatal => counts.fatal += 1,
+                Class::Degraded => counts.degraded += 1,
+                Class::Survivable => counts.survivable += 1,
+            }
+        }
+        counts
+    }
+
+    pub fn total(self) -> usize {
+        self.fatal + self.degraded + self.survivable
+    }
+}
+
 /// Lists up to `most` failures of each class. `counts` has the number of all failures in each.
-pub(super) fn detailed_table(rows: &[FailureRow<'_>], counts: [usize; 3], most: usize) -> Table {
+pub(super) fn detailed_table(rows: &[FailureRow<'_>], counts: ClassCounts, most: usize) -> Table {
     let mut table = new_table();
-    for (class, count) in CLASSES.into_iter().zip(counts) {
+    for (class, count) in [
+        (Class::Fatal, counts.fatal),
+        (Class::Degraded, counts.degraded),
+        (Class::Survivable, counts.survivable),
+    ] {
         for row in rows.iter().filter(|row| row.class == class).take(most) {
             table.row([label(class), row.title().into(), row.effect(&row.reason.specific).into()]);
         }

@@ -7,7 +7,7 @@ use serde::Serialize;
 use super::json::{OutagesJson, UnitJson, version_name};
 use super::present::{self, CurrentState, PresentJson};
 use super::report::{Doubles, Interruption, Proof, Repair, SurveySummary};
-use super::rows::{CLASSES, FailedUnit, FailureRow, UnitNoun};
+use super::rows::{CLASSES, ClassCounts, FailedUnit, FailureRow, UnitNoun};
 use super::{
     Format, Job, MAX_MOVES, NamedText, WhatIfArgs, already_down_note, conclude, join_errors, output,
 };
@@ -238,7 +238,7 @@ impl SentinelFindings<'_> {
             notes,
             singles: self.rows(&self.singles, usize::MAX),
             doubles: Doubles {
-                counts: Doubles::count(self.doubles.iter().map(|case| case.judged.class)),
+                counts: ClassCounts::of(self.doubles.iter().map(|case| case.judged.class)),
                 worst: self.rows(&self.doubles, Doubles::max_rows(show)),
             },
             repair: self.repair(),

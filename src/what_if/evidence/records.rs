@@ -57,6 +57,15 @@ enum CliToken {
     EmptyLine,
 }
 
+/// A key whose value has not been read yet.
+struct OpenKey {
+    /// The line number.
+    at: usize,
+    key: String,
+    /// See [`CliToken::Word`].
+    shown: bool,
+}
+
 /// Returns whether the lines look like the reply of a sentinel.
 pub(super) fn has_records(lines: &[(usize, &str)]) -> bool {
     let has_flags =
@@ -101,28 +110,31 @@ fn parse(
         found.json(&text, lines)?;
         return Ok(found.0);
     }
-    // A key whose value has not been read yet.
-    let mut open: Option<(usize, String, bool)> = None;
+    let mut open: Option<OpenKey> = None;
     for &(number, line) in lines {
         for token in tokenize(line, open.is_none(), &mut is_spaced) {
             match (token, open.take()) {
                 (CliToken::EmptyLine, None) => {}
-                (CliToken::EmptyLine, Some((at, key, shown))) if shown => {
-                    open = Some((at, key, shown))
+                (CliToken::EmptyLine, Some(key)) if key.shown => open = Some(key),
+                (CliToken::EmptyLine, Some(OpenKey { at, key, .. })) => {
+                    found.field(at, key, String::new())?
                 }
-                (CliToken::EmptyLine, Some((at, key, _))) => found.field(at, key, String::new())?,
                 (CliToken::Field(key, value), None) => found.field(number, key, value)?,
-                (CliToken::Word { text, shown }, None) => open = Some((number, text, shown)),
+                (CliToken::Word { text, shown }, None) => {
+                    open = Some(OpenKey { at: number, key: text, shown })
+                }
                 // If blank lines were stripped from the paste, an empty `runid` is directly
                 // followed by the key `flags`.
-                (CliToken::Word { text, shown }, Some((at, key, _)))
+                (CliToken::Word { text, shown }, Some(OpenKey { at, key, .. }))
                     if key == "runid" && text == "flags" =>
                 {
                     found.field(at, key, String::new())?;
-                    open = Some((number, text, shown));
+                    open = Some(OpenKey { at: number, key: text, shown });
                 }
-                (CliToken::Word { text, .. }, Some((at, key, _))) => found.field(at, key, text)?,
-                (CliToken::Field(..), Some((at, key, _))) => {
+                (CliToken::Word { text, .. }, Some(OpenKey { at, key, .. })) => {
+                    found.field(at, key, text)?
+                }
+                (CliToken::Field(..), Some(OpenKey { at, key, .. })) => {
                     return Err(RecordError::cut_off(at, &key));
                 }
             }
@@ -130,8 +142,10 @@ fn parse(
     }
     match open {
         // At the end of the text, the empty line after `runid` may be missing.
-        Some((at, key, false)) if key == "runid" => found.field(at, key, String::new())?,
-        Some((at, key, _)) => return Err(RecordError::cut_off(at, &key)),
+        Some(OpenKey { at, key, shown: false }) if key == "runid" => {
+            found.field(at, key, String::new())?
+        }
+        Some(OpenKey { at, key, .. }) => return Err(RecordError::cut_off(at, &key)),
         None => {}
     }
     Ok(found.0)
