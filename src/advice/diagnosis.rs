@@ -122,7 +122,7 @@ fn checks(w: &World) -> &'static [ProblemCheck] {
     if w.is_cluster() { cluster::CHECKS } else { replication::CHECKS }
 }
 
-/// What a diagnosis covers besides the members and the slots that the tables show.
+/// The scope of a diagnosis, beyond the members and slots that the tables show.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Scope {
     /// Whether a running node that nobody lists belongs to the cluster, too.

@@ -1,4 +1,4 @@
-//! What the operator calls the nodes of a rehearsal, and how to connect to them.
+//! The operator's names for the nodes of a rehearsal, and how to connect to them.
 
 use super::copies::Holding;
 use super::rehearsal::recovery_limit;
@@ -37,7 +37,7 @@ pub(crate) struct Contact {
     pub is_sentinel: bool,
     /// Set for real servers that may have data.
     pub holding: Option<Holding>,
-    /// What shows that a real process is still in the state on which a plan relies.
+    /// Signs that a real process is still in the state on which a plan relies.
     pub signs: Vec<StateSign>,
 }
 

@@ -121,7 +121,7 @@ pub(crate) struct Advice {
     /// For how long doing nothing was tried.
     pub time_tried: Dur,
     pub answer: Recommendation,
-    /// What restores the service if no node and no link can be repaired. Only set if the plan
+    /// The way to restore service if no node and no link can be repaired. Only set if the plan
     /// depends on such a repair.
     pub fallback: Option<RepairPlan>,
     pub warnings: Vec<HarmfulRemedy>,

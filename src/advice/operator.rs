@@ -11,7 +11,7 @@ use crate::world::World;
 /// How often an operator looks for what is still wrong.
 const ROUNDS: usize = 5;
 
-/// What an approach does about lost masters.
+/// How an approach deals with lost masters.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Intent {
     /// Leaves them to the deployment.
@@ -51,7 +51,7 @@ pub(super) struct Operator<'a> {
     rehearsal: Rehearsal,
     /// The steps so far.
     steps: Vec<RemedyStep>,
-    /// The same, with the pauses in which the operator watched the deployment.
+    /// The steps, with the pauses in which the operator watched the deployment.
     steps_with_pauses: Vec<RemedyStep>,
 }
 

@@ -15,7 +15,7 @@ use crate::world::World;
 
 /// The number of outages, and of times with two masters, that get a row without `-v`.
 const MAX_ROWS: usize = 3;
-/// The same with `-v`.
+/// The maximum number of rows with `-v`.
 const MAX_VERBOSE_ROWS: usize = 50;
 
 /// Adds a row for each of the longest outages and times with two masters.

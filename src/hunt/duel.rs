@@ -28,7 +28,7 @@ const BATCH: u64 = 4;
 /// The seeds of a confirmation with which a candidate of the reduction is run.
 const REDUCING_SEEDS: usize = 3;
 
-/// What runs the nodes.
+/// One side of a comparison: the implementation that runs the nodes.
 #[derive(Clone, Debug)]
 pub(crate) enum Side {
     Model(Version),
@@ -145,7 +145,7 @@ pub(crate) struct Difference {
     pub found_with: u64,
     /// The faults, reduced if possible, with a seed that shows the difference.
     pub scenario: Scenario,
-    /// What each side does with that seed.
+    /// The score of each side with that seed.
     pub scores: Both<RunScore>,
     /// How many fresh seeds have shown it, and how many were tried.
     pub shown: (usize, u64),

@@ -53,7 +53,7 @@ pub struct Verdict {
     pub findings: Vec<Finding>,
 }
 
-/// What a search makes of one seed.
+/// The result of searching one seed.
 struct Searched {
     scenario: Scenario,
     verdict: Verdict,

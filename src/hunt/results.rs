@@ -246,7 +246,7 @@ pub(crate) struct ReportedDefect {
     pub is_confirmed: bool,
 }
 
-/// What writing the folder of a defect has shown.
+/// The outcome of writing a defect's report folder.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Written {
     pub is_repeatable: bool,

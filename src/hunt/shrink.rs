@@ -19,7 +19,7 @@ use super::{catch_panic, run, signatures};
 
 /// Maximum number of runs to spend on shrinking a scenario.
 pub const MOST_RUNS: u64 = 3000;
-/// The same for real programs, whose runs take a hundred times as long.
+/// The limit on runs for real programs, whose runs take a hundred times as long.
 const MAX_REAL_RUNS: u64 = 60;
 
 struct Shrinker<'a> {

@@ -314,7 +314,7 @@ pub struct Answer {
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct Unfinished {
     pub not_recovered: u32,
-    /// Those of them that could still go either way. They are not part of [`Moment::so`].
+    /// The number that could still go either way. They are not part of [`Moment::so`].
     pub undecided: u32,
 }
 

@@ -288,7 +288,7 @@ pub(crate) struct Upgrade<'a> {
     pub tick: &'a (dyn Fn() -> bool + Sync),
 }
 
-/// What one changed rule does to the outage.
+/// The effect of one changed rule on the outage.
 pub(crate) struct RuleEffect {
     pub cause: Cause,
     /// The measurement of the newer version without the rule.

@@ -13,7 +13,7 @@ use crate::resp::{Protocol, ProtocolError, RequestReader, Value};
 /// Maximum number of unanswered requests in the simulation. Later ones are still read from the
 /// socket, because a client may not read any reply before it has sent its whole pipeline.
 const MAX_UNANSWERED: usize = 10_000;
-/// The same limit in bytes.
+/// The limit on unanswered requests, in bytes.
 const MAX_UNANSWERED_BYTES: usize = 64 << 20;
 /// Maximum number of bytes per read. It decides how many replies can pile up between two writes.
 /// redis: server.h PROTO_IOBUF_LEN @7.0.15

@@ -16,7 +16,7 @@ use crate::world::World;
 pub struct Maintenance {
     /// Sequence number of the last notification.
     sequence: i64,
-    /// What each node was like at the last look. A dead node keeps its entry.
+    /// The state of each node at the last check. A dead node keeps its entry.
     nodes: BTreeMap<HostId, NodeState>,
     /// For each node, how many SMIGRATING its clients have had without an SMIGRATED.
     open_moves: BTreeMap<usize, u32>,

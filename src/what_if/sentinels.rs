@@ -82,7 +82,7 @@ pub struct Judged {
     pub master: bool,
 }
 
-/// What a failure leaves of a deployment.
+/// The parts of a deployment that survive a failure.
 struct Survivors {
     /// Number of sentinels, including those that have failed.
     all: usize,

@@ -30,7 +30,7 @@ pub(super) fn mend(operator: &mut Operator<'_>) -> Option<()> {
         if !operator.is_in_a_run() {
             drop_stale_claims(operator, members);
         }
-        // What the nodes then tell each other may mend the rest.
+        // Once the nodes have met, gossip may repair the rest.
         return meet_all(operator, members);
     }
     assign_slots(operator, members);
@@ -95,7 +95,7 @@ fn meet_all(operator: &mut Operator<'_>, members: &[HostId]) -> Option<()> {
     Some(())
 }
 
-/// What it takes until all nodes know each other.
+/// The introductions needed for all nodes to know each other.
 struct Introductions {
     /// The node that gets CLUSTER MEET, and the node that it meets.
     meetings: Vec<(HostId, HostId)>,

@@ -52,7 +52,7 @@ pub(super) fn chart(w: &World, title: String, subtitle: String) -> Result<String
 pub(super) struct RequestsJson {
     /// Reads and writes that got their reply, and from WAIT their confirmation.
     succeeded: u64,
-    /// Those that were refused, timed out or were dropped.
+    /// Requests that were refused, timed out or were dropped.
     failed: u64,
     /// How long the successful ones took; null if there were none.
     latency_ms: Option<QuantilesJson>,
@@ -82,7 +82,7 @@ struct PeriodJson {
     failed: u64,
     /// The greatest replication lag in it, as a time.
     lag_ms: f64,
-    /// The same in bytes.
+    /// The lag in bytes.
     lag_bytes: u64,
 }
 

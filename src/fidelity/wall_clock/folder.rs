@@ -15,9 +15,9 @@ use crate::scenario::{self, Scenario};
 
 /// The real servers that a defect is repeated on.
 pub(crate) struct Witnesses {
-    /// These run its scenario in virtual time.
+    /// The programs that run its scenario in virtual time.
     pub in_virtual_time: Vec<Arc<Executable>>,
-    /// These run its script on the wall clock, `trials` times each.
+    /// The programs that run its script on the wall clock, `trials` times each.
     pub by_script: Vec<Program>,
     pub trials: u64,
 }

@@ -89,7 +89,7 @@ pub(crate) fn read(input: &ComposeFile<'_>) -> Result<Draft, Error> {
     })
 }
 
-/// What all services of a file share.
+/// The state shared by all services of a file.
 struct Project {
     dir: PathBuf,
     variables: Variables,
@@ -189,7 +189,7 @@ impl Project {
 struct ExpansionBudget(Cell<usize>);
 
 impl ExpansionBudget {
-    /// What a value or a command costs, apart from its text.
+    /// The fixed cost of a value or command, in addition to its text.
     const STEP: usize = 64;
 
     /// Pays for one step with a text of this length. Returns whether work may go on.

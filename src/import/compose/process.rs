@@ -37,7 +37,7 @@ impl ServerCopy<'_> {
     }
 }
 
-/// What stands in for the server of a container whose program is unknown.
+/// A placeholder for the server of a container whose program is unknown.
 static UNKNOWN_SERVER: ServerConfig = ServerConfig::unknown(false);
 static UNKNOWN_SENTINEL: ServerConfig = ServerConfig::unknown(true);
 

@@ -69,7 +69,7 @@ pub(super) struct Reference<'a> {
     pub len: usize,
 }
 
-/// What a reference is replaced by.
+/// The replacement for a variable reference.
 pub(super) enum Replacement<'a> {
     Value(String),
     /// A default, which may have references of its own.

@@ -24,7 +24,7 @@ use crate::scenario::vary::Setting;
 
 /// The number of columns that a value of a sweep may take in a label.
 const MAX_VALUE: usize = 40;
-/// The same for the name of a variant in a sentence.
+/// The length limit for the name of a variant in a sentence.
 const MAX_NAME: usize = 34;
 
 pub(crate) struct Study<'a> {

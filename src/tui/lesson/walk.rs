@@ -36,7 +36,7 @@ pub(crate) struct Walk {
     pub obstacles: Vec<String>,
 }
 
-/// What to play, and how.
+/// The options for playing through a lesson.
 #[derive(Clone, Copy)]
 pub(crate) struct Tour<'a> {
     pub loaded: &'a Loaded,

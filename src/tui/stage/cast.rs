@@ -65,7 +65,7 @@ pub(super) struct Cast {
     has_lanes: bool,
     /// The number of clients for which there is no room.
     left_out: usize,
-    /// What stands in place of boxes if there is no room for them.
+    /// The table that replaces the boxes if there is no room for them.
     table: Option<TableLayout>,
 }
 

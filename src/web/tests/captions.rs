@@ -49,7 +49,7 @@ const ACTIONS: [&str; 20] = [
     "A> CONFIG SET min-replicas-to-write 2",
 ];
 
-/// What is so at one moment.
+/// The true state at one moment.
 struct Truth {
     world: World,
     service: Service,

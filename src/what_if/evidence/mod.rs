@@ -98,7 +98,7 @@ impl Evidence {
     }
 }
 
-/// What a process is, which decides what it is asked.
+/// The kind of a process, which determines the commands sent to it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Asked<'a> {
     ClusterNode,

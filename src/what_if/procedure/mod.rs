@@ -44,7 +44,7 @@ const MAX_TOOL: Dur = Dur::secs(1800);
 pub(crate) struct Procedure {
     plan: Plan,
     directory: Directory,
-    /// What leads the formed deployment to the real state, each with the time that it needs.
+    /// Actions that bring the formed deployment into the real state, each with its duration.
     prologue: Vec<(Action, Dur)>,
     steps: Vec<RemedyStep>,
     changes: usize,

@@ -70,7 +70,7 @@ fn describe_loss(picture: &Picture, presence: Presence, masters: &[usize]) -> St
     }
 }
 
-/// What keeps a replica from taking over.
+/// The reason why a replica cannot take over.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum TakeoverBlocker {
     NoReplica,

@@ -44,7 +44,7 @@ use verdict::WriteVerdict;
 /// The largest number of processes for which a deployment is rebuilt.
 pub(crate) const MAX_REBUILT: usize = 100;
 
-/// What is assumed unless the evidence shows it.
+/// Defaults for facts that the evidence does not show.
 #[derive(Clone, Debug)]
 pub(crate) struct Assumptions {
     pub version: Version,

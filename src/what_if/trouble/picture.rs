@@ -35,11 +35,11 @@ pub(super) struct Picture {
     pub cuts: BTreeSet<(usize, usize)>,
     /// For how long the trouble has to be simulated.
     pub age: Dur,
-    /// What happens before the faults, each with the time that it needs.
+    /// Actions before the faults, each with the time that it needs.
     pub preparations: Vec<(Action, Dur)>,
-    /// What happens right after the faults.
+    /// Actions right after the faults.
     pub consequences: Vec<Action>,
-    /// What happens shortly before the evidence is taken.
+    /// Actions shortly before the evidence is taken.
     pub last_actions: Vec<Action>,
     /// The time after which to ask again, if the deployment is still reacting.
     pub ask_again: Option<Dur>,

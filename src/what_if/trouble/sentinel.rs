@@ -22,7 +22,7 @@ const SETTLED: Dur = Dur::secs(10);
 /// For how much longer than down-after-milliseconds a master may say that it is a replica.
 const WRONG_ROLE_GRACE: Dur = Dur::secs(20);
 
-/// What one sentinel has replied.
+/// The replies of one sentinel.
 struct SentinelReplies<'a> {
     witness: &'a Witness,
     master: &'a Fields,

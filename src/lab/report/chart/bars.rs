@@ -13,7 +13,7 @@ const GROUP_GAP: f64 = 0.5;
 
 pub(crate) struct Bars {
     pub axis: Axis,
-    /// What the labels of the bars are values of.
+    /// The name of the parameter whose values label the bars.
     pub labels_title: String,
     pub legend_title: String,
     /// The name of each colour. Empty if all bars have the same.

@@ -15,7 +15,7 @@ const MAX_DOTS: usize = 16;
 pub(crate) struct Lines {
     pub x: Axis,
     pub y: Axis,
-    /// What the names of the lines are values of. A single line has no legend.
+    /// The name of the parameter whose values label the lines. A single line has no legend.
     pub legend_title: String,
     pub lines: Vec<Line>,
     pub guides: Vec<Guide>,

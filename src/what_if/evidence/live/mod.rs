@@ -264,7 +264,7 @@ fn password_hint() -> Bilingual {
     )
 }
 
-/// What one process has replied.
+/// The replies of one process.
 struct Visit {
     address: Address,
     transcript: String,
