@@ -192,12 +192,20 @@ impl Scene<'_> {
     }
 
     fn explain_idle_master(&self, master: usize) -> String {
+        let is_disk_full = self.world.hosts[HostId::new(master)].disk_full;
         let master = self.name(master);
         if self.is_cluster() {
             tr!(
                 self.lang,
                 "{master} has no slots and copies no master, so it cannot take over from one.",
                 "{master} 没有槽，也不复制任何主节点，所以无法接替它们。"
+            )
+        } else if is_disk_full {
+            // It may answer PING with an error, and then the sentinels leave it alone.
+            tr!(
+                self.lang,
+                "{master} acts as a master, but the sentinels name another one.",
+                "{master} 在充当主节点，但哨兵认定的主节点不是它。"
             )
         } else {
             tr!(
@@ -249,6 +257,8 @@ impl Scene<'_> {
                 "{one} 和 {other} 之间的链路断开了。光是它们互相怀疑不会触发故障转移，\
                  还要其他节点同意。"
             )
+        } else if self.is_cut(from, to) && self.nodes_apart_from(from).len() > 1 {
+            self.sentence(&self.state_of(from))
         } else if self.is_cut(from, to) {
             tr!(
                 self.lang,

@@ -8,6 +8,7 @@
 mod actors;
 mod arrows;
 pub(crate) mod axis;
+mod background;
 mod blind;
 mod checklist;
 mod conf;

@@ -175,7 +175,7 @@ impl Scene<'_> {
 
     /// Describes the trouble that the sentence about the situation leaves out.
     pub(super) fn further_trouble(&self) -> Vec<String> {
-        let mut sentences = Vec::new();
+        let mut sentences = Vec::from_iter(self.background());
         if !matches!(self.situation, Situation::Unserved | Situation::NoMajority { .. }) {
             let causes = self.describe_causes(self.situation.victim());
             sentences.extend(causes.map(|clause| self.sentence(&clause)));
@@ -355,7 +355,7 @@ impl Scene<'_> {
         (0..self.node_count()).filter(is_apart).map(HostId::new).collect()
     }
 
-    fn sentence(&self, clause: &str) -> String {
+    pub(super) fn sentence(&self, clause: &str) -> String {
         tr!(self.lang, "{clause}.", "{clause}。")
     }
 

@@ -256,7 +256,7 @@ impl Scene<'_> {
     }
 
     /// Returns the running sentinels that name this master, with what they know of it.
-    fn watchers_of(&self, master: usize) -> Vec<(usize, GroupView)> {
+    pub(super) fn watchers_of(&self, master: usize) -> Vec<(usize, GroupView)> {
         let mut watchers = Vec::new();
         for view in self.world.sentinel_views() {
             let sentinel = view.host.index();

@@ -283,6 +283,37 @@ fn the_caption_follows_random_actions() {
 }
 
 #[test]
+fn the_caption_says_what_lies_behind_a_trouble() {
+    let [cluster, sentinel] = SANDBOXES;
+    // Each line is typed 12 s after the one before it.
+    let cases: [(&str, &[&str], u64, &str); 9] = [
+        (cluster, &["n2> CLIENT PAUSE 30000 WRITE"], 11, "The pause ends in at most 20"),
+        (cluster, &["n1> CLUSTER DELSLOTS 100"], 8, "n1 knows no owner of 1 slot"),
+        (cluster, &["cut n4 from n2", "kill n1"], 35, "Its replica n4 cannot reach n2"),
+        (cluster, &["kill n3", "start-empty n3"], 20, "n3 is back, but knows no other node"),
+        (cluster, &["n1> CONFIG SET min-replicas-to-write 1", "pause n4"], 30, "n4 is frozen"),
+        (sentinel, &["n1> REPLICAOF 127.0.0.1 6380"], 7, "plus 20 s"),
+        (sentinel, &["n1> CONFIG SET save \"1 1\"", "fill-disk n1"], 30, "disk of n1 is full"),
+        (sentinel, &["cut n1 from s1 s2"], 4, "s1 and s2 cannot reach it"),
+        (sentinel, &["kill n1", "kill n2 n3", "start n1"], 40, "suitable"),
+    ];
+    let mut mistakes = Vec::new();
+    for (sandbox, lines, seconds, expected) in cases {
+        let mut session = formed(sandbox);
+        for (line, at) in lines.iter().zip((1..).step_by(12)) {
+            ask(&mut session, json!({"do": "line", "t": Dur::secs(at).0, "line": line}));
+        }
+        let look = Look::at(&mut session, Dur::secs(seconds).0, "");
+        let caption = look.caption.join(" ");
+        if !caption.contains(expected) {
+            mistakes.push(format!("{lines:?} lacks `{expected}`: {caption}"));
+        }
+        mistakes.extend(look.mistake());
+    }
+    assert_no_mistakes(&mistakes);
+}
+
+#[test]
 fn the_judge_notices_the_caption_of_another_moment() {
     let mut counts: BTreeMap<&str, usize> = BTreeMap::new();
     let kinds = ["does not name Cause", "the loss", "at risk", "two masters", "not so now"];
