@@ -170,14 +170,12 @@ impl Model {
     /// Applies the actions of a console line, and says why if some of them would do nothing.
     fn apply_checked(&mut self, actions: Vec<Action>) -> Result<(), Error> {
         let checked = checks::check_faults(self.timeline.world(), actions, self.lang)?;
-        let needless = (!checked.needless.is_empty()).then(|| checked.needless.join(" "));
-        if checked.actions.is_empty() {
-            return needless.map_or(Ok(()), |why| Err(Error::new(why)));
+        if !checked.actions.is_empty() {
+            self.apply_actions(checked.actions);
+            self.wait_for_reply();
         }
-        self.apply_actions(checked.actions);
-        self.wait_for_reply();
-        if needless.is_some() {
-            self.note = needless;
+        if !checked.needless.is_empty() {
+            self.note = Some(checked.needless.join(" "));
         }
         Ok(())
     }
