@@ -239,8 +239,8 @@ do.kill = "n1"
 "#;
 
 fn scenario_text(path: &str) -> String {
-    let path = Path::new("scenarios").join(path);
-    std::fs::read_to_string(path).expect("run it in the project's folder")
+    let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("../scenarios").join(path);
+    std::fs::read_to_string(path).expect("a scenario of the project")
 }
 
 fn experiment(text: &str, trials: u64) -> Experiment {
