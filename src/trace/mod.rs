@@ -37,7 +37,6 @@ pub(crate) mod phase;
 #[doc(hidden)]
 pub mod read;
 pub mod sentinel;
-mod sentinel_note;
 mod table;
 pub mod text;
 #[doc(hidden)]

@@ -328,8 +328,7 @@ fn texts_about_a_run_are_translated() {
 fn events_are_translated() {
     let mut mistakes = Vec::new();
     let mut count = 0;
-    for path in ["table", "text", "sentinel", "sentinel_note", "thought"]
-        .map(|name| format!("src/trace/{name}.rs"))
+    for path in ["table", "text", "sentinel", "thought"].map(|name| format!("src/trace/{name}.rs"))
     {
         let mut all = Vec::new();
         literals(tokens(&path, &read(&path)), &mut all);
