@@ -1,4 +1,4 @@
-//! A real server that crashes, spins or does not start fails its run.
+//! A real server that crashes, exits, spins or does not start fails its run.
 
 use super::violation::{self, Violation};
 use super::{Verdict, Wording};
@@ -25,6 +25,8 @@ pub(super) fn first_crash(w: &World) -> Option<(SimTime, Violation)> {
         // The failed assertion tells one crash from another.
         if let Some((_, place)) = mishap.log.iter().find_map(|line| line.split_once("==> ")) {
             seen += &format!(" at {place}");
+        } else if matches!(mishap.kind, MishapKind::Exited { .. }) {
+            seen += &format!(": {}", mishap.log.join(" / "));
         }
         return Some((mishap.at, Violation::Verbatim(seen)));
     }
@@ -42,6 +44,9 @@ impl Mishap {
             }
             MishapKind::RejectedConfiguration => {
                 tr!("{node} rejected its configuration", "{node} 不接受它的配置")
+            }
+            MishapKind::Exited { code } => {
+                tr!("{node} exited with code {code}", "{node} 以退出码 {code} 退出")
             }
             MishapKind::Crashed { signal } => {
                 tr!("{node} crashed with signal {signal}", "{node} 因信号 {signal} 崩溃")

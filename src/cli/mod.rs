@@ -319,7 +319,17 @@ fn read_paste(path: &Path) -> Result<String, Error> {
 
 /// Prints the scenario's notes about directives without effect to stderr.
 fn note_ignored_directives(scenario: &Scenario) {
+    if crate::scenario::real::are_real_servers_expected() {
+        return note_overrides(scenario);
+    }
     for note in scenario.ignored_directives() {
+        output::note(note);
+    }
+}
+
+/// Prints which of the scenario's settings real servers do not get to stderr.
+fn note_overrides(scenario: &Scenario) {
+    if let Some(note) = scenario.overrides_note() {
         output::note(note);
     }
 }

@@ -27,6 +27,13 @@ pub(super) struct ServerOptions {
 }
 
 impl ServerOptions {
+    /// Lets scenarios have directives that only the programs know. Call it before loading any.
+    pub fn accept_their_directives(&self) {
+        if !self.paths.is_empty() {
+            crate::scenario::real::expect_real_servers();
+        }
+    }
+
     /// Returns the programs to compare. In a scenario with an upgrade, two paths make one program.
     pub fn programs(&self, has_upgrade: bool) -> Result<Vec<Arc<Executable>>, Error> {
         let mut programs: Vec<Arc<Executable>> = Vec::new();
@@ -88,6 +95,16 @@ pub(super) fn witnesses(
         in_virtual_time.extend(program.filter(|program| !in_virtual_time.contains(program)));
     }
     Ok(Witnesses { in_virtual_time, by_script, trials })
+}
+
+/// Says how the first real server has ended against the plan, with the end of its log.
+pub(super) fn quote_mishap(w: &World) -> Option<String> {
+    let mishap = w.mishaps.first()?;
+    let mut text = mishap.describe(w);
+    for line in &mishap.log {
+        text += &format!("\n  | {}", crate::files::printable(line));
+    }
+    Some(text)
 }
 
 /// Writes the log of each real node that has run.

@@ -1,12 +1,13 @@
 //! Parses redis.conf and sentinel.conf, and reports all errors with their positions.
 
 use std::ops::RangeInclusive;
-use std::{fmt, ops::Range};
+use std::{fmt, ops::Range, path::Path};
 
 use super::effect::{self, ignored_sentinel_option, ignored_setting};
 use super::sentinel::{self, LineMistake, SUBDIRECTIVES, SentinelConf, SentinelLine};
 use super::{
-    Config, DIRECTIVES, Directive, Kind, LATER, Source, did_you_mean, directive, later, nearest,
+    Config, DIRECTIVES, Directive, Kind, LATER, LOAD_MODULE, Source, did_you_mean, directive,
+    later, nearest,
 };
 use crate::base::{Error, tr};
 use crate::files::lookalike::{self, Lookalike};
@@ -106,9 +107,21 @@ pub fn parse_conf(file: &str, text: impl AsRef<[u8]>) -> Result<ConfFile, Vec<Co
 /// redis: sentinel.c initSentinelConfig, loadSentinelConfigFromQueue @7.0.15
 pub fn parse_sentinel_conf(file: &str, text: impl AsRef<[u8]>) -> Result<ConfFile, Vec<ConfError>> {
     let mut reader = ConfReader::new(file, text.as_ref());
-    reader.config.port = SENTINEL_PORT;
-    reader.config.protected_mode = false;
-    reader.sentinel = Some(Vec::new());
+    reader.expect_sentinel();
+    parse(reader)
+}
+
+/// Parses a file of a real server, which may have directives and values that the model lacks.
+pub(crate) fn parse_for_real_server(
+    file: &str,
+    text: &str,
+    is_sentinel: bool,
+) -> Result<ConfFile, Vec<ConfError>> {
+    let mut reader = ConfReader::new(file, text.as_bytes());
+    reader.accepts_unknown = true;
+    if is_sentinel {
+        reader.expect_sentinel();
+    }
     parse(reader)
 }
 
@@ -181,7 +194,13 @@ impl Config {
     }
 }
 
+const BAD: &str = "Bad directive or wrong number of arguments";
+
 impl ConfError {
+    pub(crate) fn is_bad_directive(&self) -> bool {
+        self.message == reported_by("Redis", BAD)
+    }
+
     pub(crate) fn error(&self) -> Error {
         let ConfError { file, place, column, message, line_text, caret, .. } = self;
         let marked = excerpt(line_text, caret.0, caret.1);
@@ -240,6 +259,8 @@ struct ConfReader<'a> {
     /// Lookalikes in the names of monitored masters. They are reported only along with other
     /// errors, since a name that is always written the same way works.
     master_name_lookalikes: Vec<(Place, Lookalike)>,
+    /// Whether unknown directives and values are left for a real server to judge.
+    accepts_unknown: bool,
 }
 
 impl<'a> ConfReader<'a> {
@@ -254,7 +275,14 @@ impl<'a> ConfReader<'a> {
             sentinel: None,
             dropped_sentinel_line: false,
             master_name_lookalikes: Vec::new(),
+            accepts_unknown: false,
         }
+    }
+
+    fn expect_sentinel(&mut self) {
+        self.config.port = SENTINEL_PORT;
+        self.config.protected_mode = false;
+        self.sentinel = Some(Vec::new());
     }
 
     fn parse_line(&mut self, line: usize, line_start: usize, bytes: &[u8]) {
@@ -315,7 +343,9 @@ impl<'a> ConfReader<'a> {
         if let Some(kind) = known.map(|known| known.kind).or_else(|| later.map(|later| later.kind))
         {
             let words: Vec<&str> = values.iter().map(String::as_str).collect();
-            if let Err(error) = self.config.set(&name, &words, Source::File) {
+            if let Err(error) = self.config.set(&name, &words, Source::File)
+                && !self.accepts_unknown
+            {
                 self.fail_like_redis(values_place, error.file_message()).help =
                     Some(kind.help(&name));
                 return;
@@ -336,6 +366,7 @@ impl<'a> ConfReader<'a> {
             }
         } else if let Err(LineMistake { place, message, help }) =
             self.parse_special(&name, &values, name_place, place)
+            && (!self.accepts_unknown || is_kept_elsewhere(&name))
         {
             let nearest = nearest(name.trim_end_matches([':', '=']), suggestible_names());
             let error = self.fail_like_redis(place, message);
@@ -344,6 +375,12 @@ impl<'a> ConfReader<'a> {
             }
             error.help = help;
             return;
+        }
+        if name == LOAD_MODULE {
+            let folder = Path::new(self.file).parent().unwrap_or(Path::new(""));
+            self.config.record_module(folder, values.clone());
+        } else if !is_kept_elsewhere(&name) {
+            self.config.record_line(&name, values.clone());
         }
         self.settings.push(Setting { name, words: values, directive: known, place });
     }
@@ -356,7 +393,6 @@ impl<'a> ConfReader<'a> {
         name_place: Place,
         place: Place,
     ) -> Result<(), LineMistake> {
-        const BAD: &str = "Bad directive or wrong number of arguments";
         let of_module = is_module_setting(name);
         let why = match SPECIAL.iter().find(|special| special.name == name) {
             Some(special) if special.arguments.contains(&values.len()) => {
@@ -536,6 +572,12 @@ fn master_name(line: &str) -> Range<usize> {
         [name, _, master, _] if is_sentinel(name) => range_in(line, master),
         _ => 0..0,
     }
+}
+
+/// Returns whether a real server gets these lines from a node's access control or its sentinel
+/// configuration, or has them replaced by the included text.
+fn is_kept_elsewhere(name: &str) -> bool {
+    ["include", "rename-command", "sentinel", "user"].contains(&name)
 }
 
 fn is_sentinel(word: &str) -> bool {

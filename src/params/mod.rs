@@ -30,12 +30,13 @@ mod rewrite;
 pub mod sentinel;
 mod strange;
 mod table;
+mod written;
 
-pub(crate) use conf::takes_free_text;
 pub use conf::{
     ConfError, ConfFile, MAX_CONF_BYTES, MAX_CONF_ERRORS, Place, SENTINEL_PORT, Setting,
     Unmodelled, parse_conf, parse_sentinel_conf,
 };
+pub(crate) use conf::{parse_for_real_server, takes_free_text};
 pub(crate) use declared::Declared;
 #[doc(hidden)]
 pub use effect::without_effect;
@@ -64,6 +65,7 @@ pub use sentinel::{MonitorConf, SentinelConf};
 #[doc(hidden)]
 pub use strange::{is_of_versions, strange_to};
 pub use table::{Config, DIRECTIVES, Directive};
+pub(crate) use written::LOAD_MODULE;
 
 use crate::base::Release;
 use crate::base::release::REDIS_7_0;

@@ -170,6 +170,7 @@ macro_rules! directives {
             /// The release that determines which directives CONFIG GET and CONFIG SET recognise.
             pub(super) release: Release,
             pub(crate) declared: super::Declared,
+            pub(crate) written: super::written::Written,
         }
 
         impl Default for Config {
@@ -183,6 +184,7 @@ macro_rules! directives {
                     decided: Default::default(),
                     release: Release::default(),
                     declared: super::Declared::NOTHING,
+                    written: Default::default(),
                 }
             }
         }

@@ -24,6 +24,8 @@ use crate::real_server::Executable;
 
 /// The number of bytes of its SHA-256 that name a program.
 const HASH_BYTES: usize = 4;
+/// The symbols by which builds with a sanitizer for addresses, threads or memory are recognised.
+const SANITIZERS: [&str; 3] = ["__asan_init", "__tsan_init", "__msan_init"];
 
 /// Returns the server at a path or, for a bare name, in `PATH`.
 ///
@@ -36,6 +38,15 @@ pub(crate) fn find(path: &Path) -> Result<Arc<Executable>, Error> {
     if file.starts_with(b"#!") {
         let error = error!("{} is a script", "{} 是一个脚本", path.display());
         let help = text!("name the program that it starts", "请直接指定它所启动的程序");
+        return Err(error.with_help(help));
+    }
+    if SANITIZERS.iter().any(|symbol| memchr::memmem::find(&file, symbol.as_bytes()).is_some()) {
+        let error = error!(
+            "{} cannot run in virtual time, because its sanitizer replaces the same functions",
+            "{} 无法在虚拟时间中运行，因为它的 sanitizer 替换了同一批函数",
+            path.display()
+        );
+        let help = text!("build it without SANITIZER", "请在编译时去掉 SANITIZER");
         return Err(error.with_help(help));
     }
     let hash = short_hash(&file);

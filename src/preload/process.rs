@@ -11,6 +11,7 @@ use std::process::{Child, Command, Stdio};
 use std::sync::{Arc, LazyLock};
 
 use rustix::fs::{MemfdFlags, memfd_create};
+use rustix::process::{Pid, Resource, Rlimit, getrlimit, prlimit};
 use tempfile::TempDir;
 
 use super::channel::{Channel, MAX_TURN};
@@ -22,6 +23,8 @@ use crate::real_server::{End, Executable, Machine, NewMachine};
 
 const LOG: &str = "log";
 const ERRORS: &str = "errors";
+/// The limit on open files. A server that finds too low a limit raises it, and logs that.
+const OPEN_FILES: u64 = 65_536;
 
 /// The preloaded library, as a file that exists only in memory.
 static LIBRARY: LazyLock<io::Result<File>> = LazyLock::new(|| {
@@ -107,6 +110,15 @@ impl Drop for Process {
     }
 }
 
+/// Gives a process [`OPEN_FILES`], or as many as the system allows.
+fn limit_open_files(child: &Child) {
+    let allowed = getrlimit(Resource::Nofile).maximum.unwrap_or(OPEN_FILES);
+    let limit = Some(allowed.min(OPEN_FILES));
+    let limits = Rlimit { current: limit, maximum: limit };
+    // If the process has already ended, its first turn shows how.
+    let _ = prlimit(Some(Pid::from_child(child)), Resource::Nofile, limits);
+}
+
 fn new_machine() -> Result<Box<dyn Machine>, Error> {
     let folder = Folder::shared()?;
     let (home, log) = create_home(folder.path()).map_err(|e| path_error(folder.path(), &e))?;
@@ -149,7 +161,10 @@ impl ProcessMachine {
         // In a group of its own, it does not get the terminal's Ctrl-C.
         let child = command.current_dir(self.working_folder()).process_group(0).spawn()?;
         let channel = BufReader::new(Channel::new(ours, child.id())?);
-        Ok(Process { child, channel })
+        let process = Process { child, channel };
+        // The process waits for its first turn, so the server has not read the limit yet.
+        limit_open_files(&process.child);
+        Ok(process)
     }
 }
 
@@ -171,7 +186,7 @@ impl Machine for ProcessMachine {
         };
         let end = process.end_after(&error);
         self.process = None;
-        if end == End::Exited(1) {
+        if matches!(end, End::Exited(1..)) {
             // Without the reason, the exit is still reported.
             let _ = self.log_errors();
         }

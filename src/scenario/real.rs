@@ -1,6 +1,7 @@
 //! Scenarios on real programs, and what keeps them from running there.
 
 use std::collections::BTreeSet;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::{net::IpAddr, sync::Arc};
 
 use crate::base::{Error, error, text, tr};
@@ -24,7 +25,49 @@ const UNSEEN_EVENTS: [&str; 7] = [
     "move-failed",
 ];
 
+static IS_EXPECTED: AtomicBool = AtomicBool::new(false);
+
+/// Declares that this process reads scenarios only to run them on real servers. Directives and
+/// values that the model does not know are then left for those servers to judge.
+pub(crate) fn expect_real_servers() {
+    IS_EXPECTED.store(true, Ordering::Relaxed);
+}
+
+pub(crate) fn are_real_servers_expected() -> bool {
+    IS_EXPECTED.load(Ordering::Relaxed)
+}
+
+/// Returns the help for a directive that the model does not know.
+pub(super) fn unknown_directive_help() -> String {
+    tr!(
+        "if your own build has this directive, run it with --server PATH",
+        "如果你自己编译的服务器有这个配置项，请用 --server PATH 运行它"
+    )
+}
+
+/// A real server runs in a folder of its own, where a relative path would lead nowhere.
+fn absolute(path: &str) -> String {
+    std::path::absolute(path).map_or(path.into(), |path| path.display().to_string())
+}
+
 impl Scenario {
+    /// Returns a note that names the user's settings which real servers do not get.
+    pub(crate) fn overrides_note(&self) -> Option<String> {
+        let mut names = BTreeSet::new();
+        for node in &self.plan.nodes {
+            names.extend(node.overridden_directives());
+        }
+        if names.is_empty() {
+            return None;
+        }
+        let names = Vec::from_iter(names.iter().map(|name| format!("`{name}`")));
+        let list = names.join(&tr!(", ", "、"));
+        Some(tr!(
+            "Slotscope overrides these settings on real servers: {list}",
+            "在真实服务器上，Slotscope 会覆盖这些设置：{list}"
+        ))
+    }
+
     /// Makes all nodes run a real program.
     ///
     /// # Errors
@@ -48,9 +91,12 @@ impl Scenario {
         let rules = Arc::new(Rules::of_program(program.clone()));
         for node in &mut plan.nodes {
             node.rules = rules.clone();
+            let conf = Arc::make_mut(&mut node.conf);
+            conf.written.is_for_real_server = true;
+            conf.resolve_modules(absolute);
         }
-        // They say what the model leaves out.
-        self.notes.clear();
+        // The earlier notes say what the model leaves out.
+        self.notes = Vec::from_iter(self.overrides_note());
         Ok(())
     }
 

@@ -14,6 +14,7 @@ use std::{path::Path, str::FromStr};
 
 use toml::{Table, Value};
 
+use super::real::are_real_servers_expected;
 use super::{Scenario, lesson::staging::Staging, parse, parse_staged, schema::TABLES};
 use crate::base::{Dur, Error, error, text, tr};
 use crate::params::{
@@ -201,6 +202,9 @@ fn path_of<'a>(key: &'a str, file: &Table) -> Result<Vec<&'a str>, Error> {
         let known = keys_of(parts[0]).next().is_some() || file.contains_key(parts[0]);
         return if known {
             Ok(parts)
+        } else if are_real_servers_expected() {
+            // The settings of modules have a dot.
+            Ok(vec![deployment, "config", key])
         } else {
             Err(unknown_setting_error(key, &known_keys(&[deployment])))
         };
@@ -219,6 +223,9 @@ fn path_of<'a>(key: &'a str, file: &Table) -> Result<Vec<&'a str>, Error> {
     let tables: Vec<&str> = tables.filter(|t| *t != "sentinel" || file.contains_key(*t)).collect();
     if let Some(table) = tables.iter().find(|t| keys_of(t).any(|k| k == one)) {
         return Ok(vec![*table, one]);
+    }
+    if are_real_servers_expected() {
+        return Ok(vec![deployment, "config", one]);
     }
     Err(unknown_setting_error(key, &known_keys(&tables)))
 }
@@ -249,8 +256,9 @@ fn unknown_setting_error(key: &str, known: &[String]) -> Error {
         Some(name) => did_you_mean(name),
         None => tr!(
             "a setting is a directive of redis.conf, a key of the scenario such as `masters` or \
-             `client.rate`, or a version rule",
-            "设置可以是 redis.conf 的配置项、场景中的键（如 `masters`、`client.rate`）或版本规则"
+             `client.rate`, or a version rule. With --server, it can be any directive of that program",
+            "设置可以是 redis.conf 的配置项、场景中的键（如 `masters`、`client.rate`）或版本规则。\
+             使用 --server 时，还可以是该程序的任何配置项"
         ),
     };
     error!("unknown setting `{key}`", "未知的设置 `{key}`").with_help(help)

@@ -99,6 +99,9 @@ pub fn run(args: &ExplainArgs) -> ExitCode {
 }
 
 fn try_run(args: &ExplainArgs) -> Result<ExitCode, Error> {
+    if args.report.is_none() {
+        args.servers.accept_their_directives();
+    }
     let mut scenario = args.overrides.load(&args.file)?;
     scenario.seed = args.seed.unwrap_or(scenario.seed);
     if let Some(dir) = &args.report {

@@ -278,6 +278,9 @@ fn try_run(args: &HuntArgs) -> Result<ExitCode, Error> {
             "请指定一个文件，或试试 `slotscope hunt hunt/cluster`"
         )));
     };
+    if args.versions.is_empty() {
+        args.servers.accept_their_directives();
+    }
     let mut base = args.overrides.load(file)?;
     if let Some(n) = args.threads {
         set_threads(n);
@@ -333,6 +336,12 @@ fn check_start(scenario: &Scenario) -> Result<(), Error> {
         return Ok(());
     }
     let name = &scenario.name;
+    if let Some(why) = super::servers::quote_mishap(&world) {
+        return Err(error!(
+            "real servers do not form the deployment of {name}: {why}",
+            "真实服务器没能组建 {name} 的部署：{why}"
+        ));
+    }
     Err(error!(
         "real servers do not form the deployment of {name}",
         "真实服务器没能组建 {name} 的部署"

@@ -128,6 +128,7 @@ pub fn run(args: &BudgetArgs) -> ExitCode {
 
 fn try_run(args: &BudgetArgs) -> Result<ExitCode, Error> {
     args.threads.apply();
+    args.servers.accept_their_directives();
     let mut scenario = args.overrides.load(&args.file)?;
     let source = args.overrides.source(&args.file)?;
     let detector = Detector::try_of(&source)?;

@@ -8,7 +8,7 @@ use super::LabArgs;
 use super::outputs::{Finished, Outputs};
 use crate::base::{Error, Lang, error, text, tr};
 use crate::cli::exit::Exit;
-use crate::cli::servers::{ServerOptions, write_logs};
+use crate::cli::servers::{ServerOptions, quote_mishap, write_logs};
 use crate::cli::{Job, output, overrides::Overrides};
 use crate::lab::experiment::{
     Experiment, FORMAT, Grid, Identity, SCENARIO, SERVER, Shard, Sweep, VERSION_OPTION,
@@ -333,6 +333,7 @@ fn run_trials(
     let points = experiment.grid.points.len();
     let mut courses = vec![Vec::new(); points];
     let store_error = OnceLock::new();
+    let mishaps = std::sync::Mutex::new(std::collections::BTreeMap::new());
     let should_stop = || job.is_stopped() || store_error.get().is_some();
     let run = |(point, trial): (usize, u64)| {
         if should_stop() {
@@ -342,6 +343,11 @@ fn run_trials(
         if let Err(error) = keep_trial(&experiment.grid, &row, &outcome.world, store, logs) {
             store_error.get_or_init(|| error);
             return None;
+        }
+        if let Some(text) = quote_mishap(&outcome.world)
+            && let Ok(mut mishaps) = mishaps.lock()
+        {
+            mishaps.insert((point, trial), (outcome.world.seed, text));
         }
         job.advance(1);
         let is_drawn = points <= course::MAX_VARIANTS && trial < course::MAX_TRIALS;
@@ -359,6 +365,9 @@ fn run_trials(
         }
     }
     job.bar.finish_and_clear();
+    if let Some((_, (seed, text))) = mishaps.into_inner().unwrap_or_default().pop_first() {
+        output::note(tr!("with seed {seed}, {text}", "种子为 {seed} 时，{text}"));
+    }
     match store_error.into_inner() {
         Some(error) => Err(error.with_help(resume_help())),
         None => Ok((rows, courses)),

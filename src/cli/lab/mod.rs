@@ -107,6 +107,7 @@ pub fn run(args: &LabArgs) -> ExitCode {
 }
 
 fn try_run(args: &LabArgs) -> Result<ExitCode, Error> {
+    args.experiment.servers.accept_their_directives();
     args.threads.apply();
     let mut sources = Vec::new();
     for file in &args.files {

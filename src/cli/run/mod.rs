@@ -78,6 +78,7 @@ pub fn run(args: &RunArgs) -> ExitCode {
 }
 
 fn try_run(args: &RunArgs) -> Result<ExitCode, Error> {
+    args.servers.accept_their_directives();
     let mut scenario = args.overrides.load(&args.file)?;
     args.servers.install(&mut scenario)?;
     for path in args.trace.iter().chain(&args.svg) {

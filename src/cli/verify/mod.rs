@@ -175,6 +175,7 @@ fn try_run(args: &VerifyArgs) -> Result<ExitCode, Error> {
         return repeat.run(&scenario);
     }
     if args.is_virtual {
+        super::note_overrides(&scenario);
         return virtual_time::one(args, &scenario, &servers.programs(false)?[0]);
     }
     let subject = Subject::new(&scenario).map_err(|wrong| wrong.join("\n\n"))?;

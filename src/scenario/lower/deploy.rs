@@ -13,13 +13,16 @@ use crate::base::{Address, Dur, Error, ErrorKind, Localized, Quantiles, localize
 use crate::files;
 use crate::files::lookalike::strays;
 use crate::params::{
-    ConfError, ConfFile, Config, DIRECTIVES, MAX_CONF_BYTES, Source, Unmodelled, ascii_comments,
+    ConfFile, Config, DIRECTIVES, LOAD_MODULE, MAX_CONF_BYTES, Source, Unmodelled, ascii_comments,
     did_you_mean, directive, follow_includes, ignored_setting, later, nearest, parse_conf,
+    parse_for_real_server, parse_sentinel_conf,
 };
 use crate::redis::Addr;
 use crate::redis::access::{Access, RENAME_COMMAND, is_loopback_only};
 use crate::report::counted;
+use crate::resp::split_args;
 use crate::scenario::lookalikes::kept_note;
+use crate::scenario::real::{are_real_servers_expected, unknown_directive_help};
 use crate::world::net::NetModel;
 use crate::world::plan::{Formation, NodeSpec, Place, Start};
 use crate::world::probe::even_layout;
@@ -178,7 +181,7 @@ impl Lower {
     fn conf_file(&mut self, name: &Spanned<String>, noted: &mut Vec<String>) -> Option<NodeConfig> {
         self.conf_files_read += 1;
         let node = format!("n{}", self.conf_files_read);
-        let (shown, read) = self.try_read_conf(name, |file, text| parse_conf(file, text))?;
+        let (shown, read) = self.try_read_conf(name, false)?;
         self.record_versioned_directives_of_file(&shown, &read, &node);
         let access = self.file_access(name, &shown, &read, noted)?;
         Some((read.config, access))
@@ -214,7 +217,7 @@ impl Lower {
     pub(super) fn try_read_conf(
         &mut self,
         name: &Spanned<String>,
-        parse: impl Fn(&str, &str) -> Result<ConfFile, Vec<ConfError>>,
+        is_sentinel: bool,
     ) -> Option<(String, ConfFile)> {
         let path = self.dir.join(name.get_ref());
         let files::Text { text, encoding } = match read_conf_text(&path) {
@@ -227,7 +230,13 @@ impl Lower {
         self.notes.extend(encoding.map(|e| super::super::encoding_note(&shown, e)));
         let whole = follow_includes(&path, text, &mut |path| Ok(read_conf_text(path)?.text));
         self.notes.extend(whole.notes.iter().cloned());
-        let read = parse(&shown, &whole.text);
+        let read = if are_real_servers_expected() {
+            parse_for_real_server(&shown, &whole.text, is_sentinel)
+        } else if is_sentinel {
+            parse_sentinel_conf(&shown, &whole.text)
+        } else {
+            parse_conf(&shown, &whole.text)
+        };
         if whole.mistakes.is_empty()
             && let Ok(read) = read
         {
@@ -242,6 +251,7 @@ impl Lower {
         let first = self.sources.len();
         for error in read.err().unwrap_or_default() {
             let near = error.nearest.map(did_you_mean);
+            let near = near.or(error.is_bad_directive().then(unknown_directive_help));
             let (file, start) = whole.origin(error.place.start);
             self.problems.push(Problem {
                 source: first + file,
@@ -397,6 +407,11 @@ impl Lower {
             access.protected |= name.get_ref().eq_ignore_ascii_case("protected-mode");
             let outcome = if access::is_access_directive(name.get_ref()) {
                 access::set(access, conf, name.get_ref(), value)
+            } else if name.get_ref() == LOAD_MODULE && are_real_servers_expected() {
+                for line in value.get_ref().0.trim().lines() {
+                    conf.record_module(&self.dir, words_of(line));
+                }
+                Ok(None)
             } else {
                 set_directive(conf, name, value)
             };
@@ -729,20 +744,40 @@ fn set_directive(
             let help = tr!("put it in a file of `conf-files`", "请把它写在 `conf-files` 的文件中");
             return Err(Problem::new(key.span(), message, Some(help)));
         }
+        let is_name = name.bytes().all(|b| b.is_ascii_alphanumeric() || b"-_.".contains(&b));
+        let is_special = ["include", "sentinel"].contains(&name.to_ascii_lowercase().as_str());
+        if are_real_servers_expected() && is_name && !is_special {
+            conf.record_line(name, vec![value.get_ref().0.clone()]);
+            return Ok(None);
+        }
         let names = DIRECTIVES.iter().flat_map(|d| [Some(d.name), d.alias]).flatten();
         let names = names.chain([RENAME_COMMAND]);
         let message =
             tr!("redis.conf has no directive `{name}`", "redis.conf 中没有配置项 `{name}`");
-        return Err(Problem::new(key.span(), message, nearest(name, names).map(did_you_mean)));
+        let help = nearest(name, names).map_or_else(unknown_directive_help, did_you_mean);
+        return Err(Problem::new(key.span(), message, Some(help)));
     };
     let text = known.kind.duration_to_number(&value.get_ref().0);
     let text = text.map_err(|why| Problem::new(value.span(), why, None))?;
-    if let Err(error) = conf.set(name, &[&text], Source::File) {
+    if let Err(error) = conf.set(name, &[&text], Source::File)
+        && !are_real_servers_expected()
+    {
         let why = error.file_message();
         let message = tr!("Redis rejects this value: `{why}`", "Redis 不接受这个值：`{why}`");
         return Err(Problem::new(value.span(), message, Some(known.kind.help(name))));
     }
+    let words = if known.kind.takes_many() { words_of(&text) } else { vec![text.to_string()] };
+    conf.record_line(name, words);
     Ok(ignored_setting(name, &text))
+}
+
+/// Splits the arguments of a directive. A text that is empty or cannot be split stays one word.
+fn words_of(text: &str) -> Vec<String> {
+    let words = split_args(text).unwrap_or_default();
+    if words.is_empty() {
+        return vec![text.into()];
+    }
+    words.iter().map(|word| String::from_utf8_lossy(word).into()).collect()
 }
 
 /// Reads a configuration file. Comments need not be UTF-8, because Redis accepts any bytes there.

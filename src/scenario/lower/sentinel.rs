@@ -9,9 +9,7 @@ use super::super::schema::{self, Milliseconds};
 use super::{Lower, MAX_NODES, deploy::NodeConfig, span};
 use crate::base::{Address, Dur, Error, text, tr};
 use crate::explain::sentinel::watched_replicas;
-use crate::params::{
-    Config, MonitorConf, SENTINEL_PORT, SentinelConf, ignored_sentinel_option, parse_sentinel_conf,
-};
+use crate::params::{Config, MonitorConf, SENTINEL_PORT, SentinelConf, ignored_sentinel_option};
 use crate::redis::access::Access;
 use crate::redis::rules::majority;
 use crate::report::reported_by;
@@ -196,8 +194,7 @@ impl Lower {
         name: &Spanned<String>,
         noted: &mut Vec<String>,
     ) -> Option<(NodeConfig, SentinelConf)> {
-        let (shown, read) =
-            self.try_read_conf(name, |file, text| parse_sentinel_conf(file, text))?;
+        let (shown, read) = self.try_read_conf(name, true)?;
         let access = self.file_access(name, &shown, &read, noted)?;
         Some(((read.config, access), read.sentinel.unwrap_or_default()))
     }

@@ -255,8 +255,9 @@ fn common_directives(nodes: &[&NodeSpec]) -> Vec<(&'static str, String)> {
     all
 }
 
-fn settings(all: &[(&'static str, String)]) -> String {
-    let one = |(name, value): &(&'static str, String)| {
+fn settings(all: &[(&str, String)]) -> String {
+    let one = |(name, value): &(&str, String)| {
+        let name = if name.contains('.') { quoted(name) } else { name.to_string() };
         let number = value.parse::<i64>().is_ok_and(|n| n.to_string() == *value);
         format!("{name} = {}", if number { value.clone() } else { quoted(value) })
     };
@@ -322,7 +323,7 @@ fn places(out: &mut String, nodes: &[&NodeSpec]) {
 
 /// Writes a `[[node]]` table if the node differs from `base` or if there is a `text` for it.
 fn node(out: &mut String, node: &NodeSpec, base: &Inherited, mut text: String) {
-    let mut own: Vec<(&'static str, String)> = Vec::new();
+    let mut own: Vec<(&str, String)> = Vec::new();
     for directive in DIRECTIVES.iter() {
         let has = node
             .conf
@@ -341,6 +342,11 @@ fn node(out: &mut String, node: &NodeSpec, base: &Inherited, mut text: String) {
     for (name, value) in &mut own {
         if *name == "replicaof" && value.is_empty() {
             *value = "no one".into();
+        }
+    }
+    for (name, value) in node.settings_beyond_the_model() {
+        if own.iter().all(|(other, _)| *other != name) {
+            own.push((name, value));
         }
     }
     own.extend(access_settings(node, base.access_lines));

@@ -19,7 +19,7 @@ const REDIS_CONF: &str = "redis.conf";
 /// The user that simulated clients log in as. Like them, it needs no password.
 pub(super) const TRUSTED_USER: &str = "slotscope";
 
-/// Settings that every real node has, whatever its scenario says.
+/// Settings that every real node has, whatever its scenario says. `conf_file` lists all overrides.
 const FIXED: &str = "\
 # The world decides who can reach the node.
 bind 0.0.0.0
@@ -66,7 +66,7 @@ fn configuration(node: &NodeSpec) -> String {
     if !(node.access.protected && node.conf.protected_mode) {
         text += "protected-mode no\n";
     }
-    text += &node.directives();
+    text += &node.directives_as_written();
     for line in &node.access.lines {
         let words = Vec::from_iter(line.iter().map(|word| quote_if_needed(word)));
         let _ = writeln!(text, "{}", words.join(" "));

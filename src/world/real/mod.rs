@@ -34,6 +34,8 @@ const UPTIME: Dur = Dur::secs(1000);
 const NEVER_SUSPECTS: NodeTime = NodeTime(u64::MAX);
 /// The number of log lines that a [`Mishap`] quotes.
 const LAST_LINES: usize = 4;
+/// The exit code that SENTINEL SIMULATE-FAILURE asks for.
+const SIMULATED_FAILURE: i32 = 99;
 
 /// The real part of a host.
 #[derive(Clone, Debug)]
@@ -96,6 +98,9 @@ pub(crate) enum MishapKind {
     /// The system refused to start it, for this reason.
     NotStarted(Error),
     RejectedConfiguration,
+    Exited {
+        code: i32,
+    },
     Crashed {
         signal: i32,
     },
@@ -394,6 +399,10 @@ impl World {
         };
         if code == 1 && self.last_lines(host).iter().any(|line| line.contains("FATAL CONFIG")) {
             self.record_mishap(host, MishapKind::RejectedConfiguration);
+        }
+        let is_recorded = self.mishaps.last().is_some_and(|m| m.host == host && m.at == self.now);
+        if !is_recorded && code != 0 && code != SIMULATED_FAILURE {
+            self.record_mishap(host, MishapKind::Exited { code });
         }
         self.outbox.push(Effect::Exit(code));
     }

@@ -7,6 +7,7 @@ mod failures;
 mod outages;
 mod same_logs;
 mod search;
+mod settings;
 mod stories;
 
 use std::path::PathBuf;
