@@ -60,8 +60,8 @@ impl RunCtx<'_, '_> {
         let Some(found) = find(&words).filter(|found| found.exists_in(self.cx.rules.version))
         else {
             return match unsupported_command(&words, release) {
-                Some(_) => refuse(&format!(
-                    "{} has this command, this simulator does not",
+                Some(name) => refuse(&format!(
+                    "{} has the command '{name}', this simulator does not",
                     release.title()
                 )),
                 None => refuse(&format!("Unknown{whose} command called from script")),
