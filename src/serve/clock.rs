@@ -27,10 +27,16 @@ impl Pace {
     /// # Errors
     /// Fails if the word is none of these, or the factor is too large.
     pub fn read(word: &str) -> Result<Pace, String> {
+        Pace::read_among(word, &["real", "leap", "stop"])
+    }
+
+    /// `names` are the speeds that the error offers.
+    fn read_among(word: &str, names: &[&str]) -> Result<Pace, String> {
+        let names = names.join(&tr!(", ", "、"));
         let wrong = || {
             tr!(
-                "unknown speed `{word}`: use real, leap, stop, or a factor such as 10 or 0.5",
-                "没有 `{word}` 这种速度：请用 real、leap、stop，或 10、0.5 这样的倍数"
+                "unknown speed `{word}`: use {names}, or a factor such as 10 or 0.5",
+                "没有 `{word}` 这种速度：请用 {names}，或 10、0.5 这样的倍数"
             )
         };
         match word {
@@ -61,6 +67,31 @@ impl Pace {
         match self {
             Pace::Thousandths(n) => n,
             Pace::Leap => 1000,
+        }
+    }
+}
+
+/// What `--speed` and the control command `speed` choose.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Speed {
+    /// Runs in real time, but skips a failover that clients wait for.
+    Auto,
+    Paced(Pace),
+}
+
+impl Speed {
+    /// Parses `auto`, or what [`Pace::read`] accepts.
+    pub(crate) fn read(word: &str) -> Result<Speed, String> {
+        if word == "auto" {
+            return Ok(Speed::Auto);
+        }
+        Pace::read_among(word, &["real", "auto", "leap", "stop"]).map(Speed::Paced)
+    }
+
+    pub(crate) fn pace(self) -> Pace {
+        match self {
+            Speed::Auto => Pace::REAL,
+            Speed::Paced(pace) => pace,
         }
     }
 }

@@ -4,7 +4,7 @@
 use std::path::Path;
 
 use super::failover::{self, FailoverProgress, FailoverWait, LOOK_INTERVAL};
-use super::{Server, clock::Pace, text};
+use super::{Pace, Server, Speed, text};
 use crate::base::{Dur, Error, Id as _, Lang, SimTime};
 use crate::player::checks;
 use crate::report::{Column, Report, Screen, Table};
@@ -65,8 +65,9 @@ const SERVE_COMMANDS: [ServeCommand; 10] = [
     },
     ServeCommand {
         name: "speed",
-        arguments: "real|leap|stop|N",
-        about: "set the speed of simulated time; leap skips the time in which all clients wait",
+        arguments: "real|auto|leap|stop|N",
+        about: "set the speed of simulated time; auto skips a failover that clients wait for, and \
+                leap any time in which they wait",
     },
     ServeCommand {
         name: "push",
@@ -146,8 +147,9 @@ impl Server {
                 self.set_notifications(connection, rest)
             }
             ("push", [node, name, fields @ ..]) => self.push_notification(node, name, fields),
+            ("speed", []) if self.outage_skipper.is_some() => Ok(text("auto")),
             ("speed", []) => Ok(text(&format_pace(self.clock.pace()))),
-            ("speed", [word]) => self.set_speed(word),
+            ("speed", [word]) => self.speed_command(word),
             ("events", []) => Ok(self.last_events(20)),
             ("events", [n]) => n
                 .parse()
@@ -204,8 +206,8 @@ impl Server {
         None
     }
 
-    fn set_speed(&mut self, word: &str) -> Result<Value, Error> {
-        self.clock.restart(Some(Pace::read(word)?), self.world.now());
+    fn speed_command(&mut self, word: &str) -> Result<Value, Error> {
+        self.set_speed(Speed::read(word)?);
         Ok(Value::ok())
     }
 
@@ -341,6 +343,9 @@ impl Server {
     pub(super) fn act(&mut self, action: Action) {
         if takes_node_away(&action) {
             self.former_replicas = failover::replicas(&self.world);
+        }
+        if let Some(skipper) = &mut self.outage_skipper {
+            skipper.forget_forecast();
         }
         let at = self.next_input_time();
         self.record.actions.push((at.since(self.formed_at), action.clone()));

@@ -10,7 +10,7 @@ use crate::world::{World, probe::view::Process};
 pub(super) const LOOK_INTERVAL: Dur = Dur::ms(250);
 
 /// The time in which all nodes that can be reached hear of a new master.
-const SPREAD_TIME: Dur = Dur::secs(5);
+pub(super) const SPREAD_TIME: Dur = Dur::secs(5);
 
 /// A `wait-for-failover` command that is still in progress.
 #[derive(Clone, Copy, Debug)]

@@ -19,6 +19,7 @@ mod failover;
 mod listener;
 mod maintenance;
 mod notes;
+mod outage;
 mod output;
 pub mod programs;
 mod record;
@@ -32,9 +33,11 @@ use std::{io, sync::Arc};
 
 use mio::{Events, Interest, Poll, Token};
 
+pub(crate) use self::clock::Speed;
 use self::connection::{Connection, Deferred, READ_SIZE};
 use self::listener::{Listener, Reachability};
 use self::maintenance::Maintenance;
+use self::outage::OutageSkipper;
 pub(crate) use self::output::MAX_UNSENT;
 use self::output::Overflow;
 use self::record::{OUTSIDE, Record};
@@ -61,8 +64,7 @@ const SLICE: Duration = Duration::from_millis(5);
 const IDLE: Duration = Duration::from_millis(20);
 /// How often to check for signals and stopped processes.
 const CHECK_INTERVAL: Duration = Duration::from_millis(50);
-/// In `leap` mode, simulated time skips ahead once clients waiting for replies have all been silent
-/// for this long.
+/// Simulated time only skips ahead once all clients have been silent for this long.
 const QUIET: Duration = Duration::from_millis(2);
 /// No script runs `kill` in less time.
 const MIN_SIGNAL: Duration = Duration::from_micros(500);
@@ -97,6 +99,8 @@ pub struct Server {
     /// The simulated client that represents all real clients.
     outside: HostId,
     clock: Clock,
+    /// Set while the speed is `auto`.
+    outage_skipper: Option<OutageSkipper>,
     poll: Poll,
     /// One listener per node, followed by one for the control port.
     listeners: Vec<Listener>,
@@ -192,6 +196,7 @@ impl Server {
             formed_at: world.formed_at.unwrap_or_default(),
             outside,
             clock: Clock::new(options.pace, now),
+            outage_skipper: None,
             poll,
             listeners,
             connections: BTreeMap::new(),
@@ -230,6 +235,11 @@ impl Server {
     }
     pub fn control(&self) -> u16 {
         self.listeners.last().map_or(0, |listener| listener.address().port())
+    }
+
+    pub(crate) fn set_speed(&mut self, speed: Speed) {
+        self.clock.restart(Some(speed.pace()), self.world.now());
+        self.outage_skipper = (speed == Speed::Auto).then(OutageSkipper::default);
     }
 
     /// Serves clients until `stop` is set or, with `while_used`, until no program has used the
@@ -300,7 +310,7 @@ impl Server {
         if !self.pending.is_empty() || !self.steps.is_empty() || !self.inputs.is_empty() {
             return Duration::ZERO;
         }
-        if self.may_leap() {
+        if self.leap_target().is_some() {
             return QUIET.saturating_sub(self.last_input_at.elapsed());
         }
         let next = self
@@ -315,13 +325,38 @@ impl Server {
         }
     }
 
-    /// Returns whether the clock leaps once the clients are quiet. It does not while a client is
-    /// above its soft limit, because that client needs real time to read its replies.
-    fn may_leap(&self) -> bool {
+    /// Returns how far the clock may leap once the clients are quiet. It does not leap while a
+    /// client is above its soft limit, because that client needs real time to read its replies.
+    fn leap_target(&mut self) -> Option<SimTime> {
         let is_behind = |number| self.connections[number].output.is_above_soft_limit();
-        self.clock.pace() == Pace::Leap
-            && !self.waiting.is_empty()
-            && !self.backlogged.iter().any(is_behind)
+        if self.waiting.is_empty() || self.backlogged.iter().any(is_behind) {
+            return None;
+        }
+        if self.clock.pace() == Pace::Leap {
+            return Some(SimTime::MAX);
+        }
+        if self.outage_skipper.is_none() || self.has_request_at_healthy_node() {
+            return None;
+        }
+        self.outage_skipper.as_mut()?.end_of_outage(&self.world)
+    }
+
+    /// Returns whether a client waits for the reply of a node that works, as in BLPOP. Skipped time
+    /// would end its timeout early.
+    fn has_request_at_healthy_node(&self) -> bool {
+        for connection in self.waiting.iter().filter_map(|number| self.connections.get(number)) {
+            let Some(host) = connection.node.map(HostId::new) else { continue };
+            let is_running = matches!(self.world.process(host), Process::Up | Process::Busy);
+            if connection.has_unanswered() && is_running && !self.is_cut_off(host) {
+                return true;
+            }
+        }
+        false
+    }
+
+    /// Returns whether the network separates a node from the real clients.
+    fn is_cut_off(&self, host: HostId) -> bool {
+        self.world.net.is_cut(self.outside, host) || self.world.net.is_cut(host, self.outside)
     }
 
     // ---- input ----------------------------------------------------------------------------------
@@ -482,10 +517,10 @@ impl Server {
         let begin = Instant::now();
         let wanted = self.steps.iter().map(|step| step.until).min();
         let is_quiet = self.pending.is_empty() && self.last_input_at.elapsed() >= QUIET;
-        let leaps = wanted.is_none() && is_quiet && self.may_leap();
-        let due = match wanted {
+        let leap_target = if wanted.is_none() && is_quiet { self.leap_target() } else { None };
+        let leaps = leap_target.is_some();
+        let due = match wanted.or(leap_target) {
             Some(until) => until,
-            None if leaps => SimTime::MAX,
             None => self.clock.target_time(self.world.now()),
         };
         while let Some(next) = self.world.next_time().filter(|&next| next <= due) {
@@ -496,7 +531,7 @@ impl Server {
             }
             self.world.run_until(until);
         }
-        if !leaps && self.world.next_time().is_none_or(|next| next > due) {
+        if due != SimTime::MAX && self.world.next_time().is_none_or(|next| next > due) {
             self.world.run_until(due);
         }
         if leaps || wanted.is_some() {
@@ -641,18 +676,15 @@ impl Server {
         if self.events_at_listener_update > MAX_DETAILED_EVENTS {
             self.world.trace.level = Level::Headline;
         }
-        for (i, listener) in self.listeners.iter_mut().enumerate().take(self.world.plan.nodes.len())
-        {
+        for i in 0..self.world.plan.nodes.len().min(self.listeners.len()) {
             let host = HostId::new(i);
-            let lost = self.world.net.is_cut(self.outside, host)
-                || self.world.net.is_cut(host, self.outside);
             let state = match self.world.hosts[host].power {
                 Power::Off => Reachability::Silent,
-                _ if lost => Reachability::Silent,
+                _ if self.is_cut_off(host) => Reachability::Silent,
                 Power::Up => Reachability::Accepts,
                 Power::Stopped | Power::Starting => Reachability::Refuses,
             };
-            if listener.set_reachability(state, self.poll.registry()).is_err() {
+            if self.listeners[i].set_reachability(state, self.poll.registry()).is_err() {
                 // The port is in use by another program. Retry in the next round.
                 self.events_at_listener_update = 0;
             }

@@ -9,16 +9,16 @@ use std::{collections::BTreeMap, path::PathBuf, process::ExitCode};
 use super::{finish, output, overrides::Overrides, stop_on_ctrl_c};
 use crate::base::release::REDIS_7_0;
 use crate::base::{Error, error, text, tr};
-use crate::fidelity::wall_clock::servers::Ports;
 use crate::platform::{UnixOnly, process};
 use crate::scenario::{self, Scenario, Source, vary::try_varied_text};
-use crate::serve::{Options, Pace, Server, universe};
+use crate::serve::{Options, Server, Speed, universe};
 use crate::trace::Level;
 use crate::tui::lesson::progress;
 use crate::world::World;
 
 pub mod install_shims;
 mod live;
+mod ports;
 #[cfg(unix)]
 pub(super) mod shim;
 #[cfg(unix)]
@@ -61,12 +61,12 @@ pub struct ServeArgs {
         "哨兵数，它们都监控同一个主节点"
     ))]
     sentinels: Option<u32>,
-    #[arg(long, value_name = "PORT", conflicts_with = "file", help = tr!(
+    #[arg(long, value_name = "PORT", help = tr!(
         "Port of the first node. The other nodes and then the sentinels use the ports after \
-         it; 0 finds free ports [default: 7000 for a cluster, else 6379, and 26379 for \
-         sentinels]",
+         it; 0 finds free ports [default: the scenario's; without one, 7000 for a cluster, else \
+         6379, and 26379 for sentinels]",
         "第一个节点的端口。其余节点和哨兵依次使用后面的端口；0 表示自动寻找空闲端口 [默认：\
-         集群为 7000，否则为 6379，哨兵为 26379]"
+         场景中的端口；没有场景时，集群为 7000，否则为 6379，哨兵为 26379]"
     ))]
     port: Option<u16>,
     #[command(flatten)]
@@ -82,14 +82,15 @@ pub struct ServeArgs {
         "所有节点的密码"
     ))]
     password: Option<String>,
-    #[arg(long, value_name = "SPEED", default_value = "real", value_parser = Pace::read)]
+    #[arg(long, value_name = "SPEED", default_value = "real", value_parser = Speed::read)]
     #[arg(help = tr!(
-        "Clock: real (real time), leap (real time, but skips ahead while all clients wait), \
-         stop, or a multiple of real time",
-        "时钟：real（真实时间）、leap（真实时间，但所有客户端都在等待时快进）、stop，\
+        "Clock: real (real time), auto (real time, but skips a failover that clients wait for), \
+         leap (skips any time in which clients wait), stop, or a multiple of real time",
+        "时钟：real（真实时间）、auto（真实时间，但跳过客户端正在等待的故障转移）、\
+         leap（只要客户端在等待就快进）、stop，\
          或真实时间的倍数"
     ))]
-    speed: Pace,
+    speed: Speed,
     #[arg(long, value_name = "PORT", default_value_t = 7999, help = tr!(
         "Port for simulator commands such as `kill n1`; 0 picks a free port",
         "接收 `kill n1` 等模拟器命令的端口；0 表示自动选择空闲端口"
@@ -140,11 +141,12 @@ fn serve(args: &ServeArgs) -> Result<(), Error> {
     }
     let options = Options {
         seed: args.seed.unwrap_or(scenario.seed),
-        pace: args.speed,
+        pace: args.speed.pace(),
         control: args.control,
     };
     let stop = stop_on_ctrl_c();
     let mut server = Server::try_open(&scenario, source, options)?;
+    server.set_speed(args.speed);
     if args.maintenance {
         server.enable_maintenance_notifications();
     }
@@ -159,9 +161,11 @@ fn serve_programs(args: &ServeArgs) -> Result<(), Error> {
         process::detach();
     }
     let seed = args.seed.unwrap_or_else(|| RandomState::new().hash_one(std::process::id()));
-    let options = Options { seed, pace: args.speed, control: args.control };
+    let options = Options { seed, pace: args.speed.pace(), control: args.control };
     let stop = stop_on_ctrl_c();
-    live::run(Server::try_for_programs(&universe()?, args.while_used, options)?, &stop)
+    let mut server = Server::try_for_programs(&universe()?, args.while_used, options)?;
+    server.set_speed(args.speed);
+    live::run(server, &stop)
 }
 
 /// Returns the folder in which simulated programs look up the address of the user's deployment.
@@ -186,9 +190,10 @@ fn parse_directive(text: &str) -> Result<(String, String), Error> {
 
 /// Returns the scenario to serve, and its source, which is needed to save the session.
 fn load_deployment(args: &ServeArgs) -> Result<(Scenario, Source), Error> {
-    let source = match &args.file {
-        Some(file) => args.overrides.source(file)?,
-        None => from_options(args)?,
+    let source = match (&args.file, args.port) {
+        (Some(file), Some(port)) => ports::move_to(args.overrides.source(file)?, port)?,
+        (Some(file), None) => args.overrides.source(file)?,
+        (None, _) => from_options(args)?,
     };
     let scenario = scenario::read(&source)?;
     let table: Option<toml::Table> = source.text.parse().ok();
@@ -234,7 +239,7 @@ fn from_options(args: &ServeArgs) -> Result<Source, Error> {
     };
     let count = masters * (1 + replicas) + args.sentinels.unwrap_or(0);
     let port = match args.port {
-        Some(0) => free_ports(count)?,
+        Some(0) => ports::find_free(count as usize, &[])?,
         Some(port) => port,
         None if masters == 1 => 6379,
         None => 7000,
@@ -284,15 +289,5 @@ fn from_options(args: &ServeArgs) -> Result<Source, Error> {
         shown: tr!("the options", "命令行选项"),
         text,
         dir: PathBuf::new(),
-    })
-}
-
-/// Returns the first of `count` consecutive free ports.
-fn free_ports(count: u32) -> Result<u16, Error> {
-    let count = count.clamp(1, 1000) as usize;
-    let ports = Ports::free(2 * count + 100)?;
-    let row = ports.0.windows(count).find(|w| usize::from(w[count - 1] - w[0]) == count - 1);
-    row.map(|row| row[0]).ok_or_else(|| {
-        error!("cannot find {count} consecutive free ports", "找不到 {count} 个连续的空闲端口")
     })
 }

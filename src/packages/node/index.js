@@ -175,7 +175,7 @@ async function started(program) {
 /** @type {typeof api.deploy} */
 async function deploy({ file, ...options }) {
     /** @type {api.Options} */
-    const all = { speed: "leap", control: 0, ...(file === undefined && { port: 0 }), ...options };
+    const all = { speed: "auto", control: 0, ...(file === undefined && { port: 0 }), ...options };
     const words = Object.entries(all).flatMap(([name, value]) => optionWords(`--${name}`, value));
     const served = spawn("slotscope", ["serve", ...words, ...(file === undefined ? [] : [file])], { stdio: "pipe" });
     const stop = () => served.kill();

@@ -3,9 +3,11 @@
 #![allow(clippy::disallowed_types, clippy::disallowed_methods)] // real clients run on real time
 
 mod buffers;
+mod clock;
 mod control;
 mod live;
 mod maintenance;
+mod ports;
 mod programs;
 
 use std::io::{BufRead, BufReader};
@@ -265,4 +267,13 @@ fn sentinels_return_reachable_addresses() {
     assert_ne!(port, at("n1"));
     let mut new = served.connect(port).expect("the new master answers");
     let _: () = redis::cmd("SET").arg("a").arg(1).query(&mut new).expect("it takes writes");
+}
+
+#[test]
+fn a_script_names_the_command_that_is_not_simulated() {
+    let served = Served::start(&["--masters", "1"]);
+    let mut node = served.connect(served.port).expect("it answers");
+    let script = "return redis.call('XADD', 'jobs', '*', 'name', 'one')";
+    let error = redis::cmd("EVAL").arg(script).arg(0).exec(&mut node).expect_err("no streams");
+    assert!(error.to_string().contains("has the command 'xadd'"), "{error}");
 }

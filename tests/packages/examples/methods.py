@@ -1,5 +1,7 @@
 """The methods and options of the Python package, in every kind of deployment."""
 
+from functools import partial
+
 import pytest
 import slotscope
 
@@ -56,6 +58,14 @@ def test_settings_can_be_a_dictionary():
             "hz": "20",
             "save": "60 5",
         }
+
+
+def test_a_scenario_runs_twice_on_free_ports(tmp_path):
+    scenario = tmp_path / "mine.toml"
+    scenario.write_text('title = "t"\n[cluster]\nmasters = 3\n')
+    start = partial(slotscope.Deployment, scenario, port=0)
+    with start() as first, start() as second:
+        assert set(first.nodes.values()).isdisjoint(second.nodes.values())
 
 
 def test_a_missing_program_says_how_to_get_it(monkeypatch, tmp_path):

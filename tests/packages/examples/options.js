@@ -23,6 +23,12 @@ test("settings can be an object", async (t) => {
     assert.deepStrictEqual(reply, ["appendonly", "yes", "hz", "20"]);
 });
 
+test("the clock skips only failovers by default", async (t) => {
+    const redis = await slotscope.server();
+    t.after(() => redis.close());
+    assert.strictEqual(await redis.order("speed"), "auto");
+});
+
 test("a missing program says how to get it", async (t) => {
     const path = process.env.PATH;
     t.after(() => process.env.PATH = path);

@@ -60,7 +60,7 @@ class Deployment:
         self,
         file: Option | None = None,
         *,
-        speed: Option = "leap",
+        speed: Option = "auto",
         **options: Option,
     ) -> None:
         words = [_program(), "serve", "--speed", _word(speed), "--control", "0"]

@@ -27,14 +27,17 @@ pub struct Deployment {
 impl Deployment {
     /// Runs the program `slotscope` on PATH with options of `slotscope serve`, such as
     /// `["--masters", "5"]`, or with a scenario file. Without options, this is a cluster of three
-    /// masters with a replica each.
+    /// masters with a replica each. The clock defaults to `--speed auto`.
     ///
     /// # Errors
     /// The program is not on PATH, or has rejected the options and printed the reason.
     pub fn start(options: &[&str]) -> io::Result<Deployment> {
         let mut command = Command::new("slotscope");
-        command.args(["serve", "--speed", "leap", "--control", "0"]).args(options);
-        if !options.iter().any(|option| *option == "--port" || option.ends_with(".toml")) {
+        command.args(["serve", "--control", "0"]).args(options);
+        if !options.iter().any(|option| option.starts_with("--speed")) {
+            command.args(["--speed", "auto"]);
+        }
+        if !options.iter().any(|option| option.starts_with("--port") || option.ends_with(".toml")) {
             command.args(["--port", "0"]);
         }
         let process = command.stdout(Stdio::piped()).spawn()?;

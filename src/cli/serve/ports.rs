@@ -1,0 +1,141 @@
+//! `--port`: finds free ports, and moves the nodes of a scenario to other ports.
+//!
+//! The scenario's text is changed, not its plan, so that a saved session has the same addresses.
+
+use std::io::ErrorKind;
+use std::net::{IpAddr, SocketAddr};
+
+use toml::{Table, Value};
+
+use crate::base::{Error, error, text, tr};
+use crate::cli::output;
+use crate::fidelity::wall_clock::servers::Ports;
+use crate::platform::check_address;
+use crate::scenario::{self, Source};
+use crate::world::plan::NodeSpec;
+
+/// Returns the first of `count` consecutive ports that are free on 127.0.0.1 and on all `ips`.
+pub(super) fn find_free(count: usize, ips: &[IpAddr]) -> Result<u16, Error> {
+    let count = count.clamp(1, 1000);
+    let ports = Ports::free(2 * count + 100)?;
+    for row in ports.0.windows(count) {
+        let is_consecutive = usize::from(row[0]) + count - 1 == usize::from(row[count - 1]);
+        if is_consecutive && !row.iter().any(|&port| is_in_use(port, ips)) {
+            return Ok(row[0]);
+        }
+    }
+    Err(error!("cannot find {count} consecutive free ports", "找不到 {count} 个连续的空闲端口"))
+}
+
+fn is_in_use(port: u16, ips: &[IpAddr]) -> bool {
+    let mut errors = ips.iter().filter_map(|&ip| check_address(SocketAddr::new(ip, port)).err());
+    errors.any(|error| error.kind() == ErrorKind::AddrInUse)
+}
+
+/// Returns the scenario with its servers, and then its sentinels, on the ports from `first` on.
+/// Zero finds free ports.
+pub(super) fn move_to(mut source: Source, first: u16) -> Result<Source, Error> {
+    let plan = scenario::read(&source)?.plan;
+    let nodes = &plan.nodes;
+    let servers = nodes.iter().filter(|node| node.sentinel.is_none()).count();
+    let first = match first {
+        // A spare server takes the port after the highest one, which may be a sentinel's.
+        0 => find_free(nodes.len() + servers, &distinct_ips(nodes))?,
+        port => port,
+    };
+    let old_first = nodes.first().map_or(0, |node| node.conf.port);
+
+    let mut file: Table = source.text.parse().map_err(|e| Error::new(format!("{e}")))?;
+    let deployment = if file.contains_key("replication") { "replication" } else { "cluster" };
+    file.entry(deployment).or_insert_with(|| Table::new().into());
+    for (name, table) in tables(&mut file) {
+        if let Some(key) = FILES_WITH_PORTS.into_iter().find(|key| table.contains_key(*key)) {
+            return Err(cannot_move(&format!("{name}.{key}")).at(&source.shown));
+        }
+        if name == deployment {
+            table.insert("base-port".into(), i64::from(first).into());
+        } else if name == "sentinel" {
+            table.insert("base-port".into(), (i64::from(first) + servers as i64).into());
+        }
+        if let Some(Value::Table(config)) = table.get_mut("config") {
+            move_own_port(config, old_first, first);
+            note_old_ports(&name, config, nodes);
+        }
+        if let Some(Value::Table(action)) = table.get("do") {
+            note_old_ports(&name, action, nodes);
+        }
+    }
+    source.text = toml::to_string(&file).map_err(|e| Error::new(e.to_string()))?;
+    if scenario::library::has(&source.shown) {
+        // The text is not the built-in one any more.
+        source.shown.clone_from(&source.name);
+    }
+    Ok(source)
+}
+
+/// The keys that name files with addresses in them.
+const FILES_WITH_PORTS: [&str; 2] = ["conf-files", "session"];
+
+fn cannot_move(key: &str) -> Error {
+    error!(
+        "--port cannot change the ports in the files of `{key}`",
+        "--port 无法修改 `{key}` 所指文件中的端口"
+    )
+    .with_help(text!(
+        "leave out --port to use the scenario's ports",
+        "去掉 --port，使用场景中的端口"
+    ))
+}
+
+fn distinct_ips(nodes: &[NodeSpec]) -> Vec<IpAddr> {
+    let mut ips: Vec<IpAddr> = nodes.iter().filter_map(|node| node.address().ip()).collect();
+    ips.sort_unstable();
+    ips.dedup();
+    ips
+}
+
+/// Returns each `[table]` and `[[table]]` of a file, with its name.
+fn tables(file: &mut Table) -> Vec<(String, &mut Table)> {
+    let mut tables = Vec::new();
+    for (name, value) in file.iter_mut() {
+        match value {
+            Value::Table(table) => tables.push((name.clone(), table)),
+            Value::Array(items) => {
+                for table in items.iter_mut().filter_map(Value::as_table_mut) {
+                    tables.push((name.clone(), table));
+                }
+            }
+            _ => {}
+        }
+    }
+    tables
+}
+
+/// Drops the directive `port`, unless it makes nodes share the port of the first one.
+fn move_own_port(config: &mut Table, old_first: u16, first: u16) {
+    let Some(port) = config.remove("port") else { return };
+    if port.to_string().trim_matches('"') == old_first.to_string() {
+        config.insert("port".into(), i64::from(first).into());
+    }
+}
+
+/// Warns of texts that seem to contain a node's old port. They are left as they are, because the
+/// number may as well be a timeout.
+fn note_old_ports(place: &str, table: &Table, nodes: &[NodeSpec]) {
+    for (key, value) in table {
+        if value.is_integer() {
+            continue;
+        }
+        let text = value.to_string();
+        let words: Vec<&str> = text.split(|c: char| !c.is_alphanumeric()).collect();
+        let is_named = |node: &&NodeSpec| words.contains(&node.conf.port.to_string().as_str());
+        if let Some(node) = nodes.iter().find(is_named) {
+            let port = node.conf.port;
+            let name = &node.name;
+            output::note(tr!(
+                "{place}: `{key}` contains {port}, which is no longer the port of {name}",
+                "{place}：`{key}` 中的 {port} 已不再是 {name} 的端口"
+            ));
+        }
+    }
+}

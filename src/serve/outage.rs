@@ -1,0 +1,95 @@
+//! The time that the speed `auto` may skip: an outage that a failover is about to end.
+//!
+//! Skipped time passes for the servers but not for the application, whose locks may expire. So a
+//! copy of the world runs ahead first, and an outage that does not end by itself is not skipped.
+
+use super::failover::{self, FailoverProgress, FailoverWait, LOOK_INTERVAL, SPREAD_TIME};
+use crate::base::{Dur, SimTime};
+use crate::service::{Reason, Service, Watch};
+use crate::trace::HostId;
+use crate::world::World;
+
+/// How far the copy of the world runs ahead.
+const HORIZON: Dur = Dur::secs(180);
+/// How long an outage without a foreseeable end runs in real time before the next forecast.
+const FORECAST_INTERVAL: Dur = Dur::secs(60);
+
+#[derive(Clone, Copy, Debug)]
+enum Forecast {
+    EndsAt(SimTime),
+    Lasts { next_forecast_at: SimTime },
+}
+
+#[derive(Debug, Default)]
+pub(super) struct OutageSkipper {
+    watch: Watch,
+    forecast: Option<Forecast>,
+}
+
+impl OutageSkipper {
+    /// Must be called for each fault or repair, because the forecast did not know of it.
+    pub(super) fn forget_forecast(&mut self) {
+        self.forecast = None;
+    }
+
+    /// Returns when the current outage will be over, or `None` if there is nothing to skip.
+    pub(super) fn end_of_outage(&mut self, world: &World) -> Option<SimTime> {
+        let now = world.now();
+        let service = self.watch.look(world, now);
+        match self.forecast {
+            Some(Forecast::EndsAt(end)) if now < end => {
+                // A client can end the outage early, for example with CLUSTER FAILOVER.
+                let has_ended_early = service.is_up() && now + SPREAD_TIME + LOOK_INTERVAL < end;
+                if !has_ended_early {
+                    return Some(end);
+                }
+            }
+            Some(Forecast::Lasts { next_forecast_at }) if now < next_forecast_at => return None,
+            _ => {}
+        }
+        self.forecast = None;
+        let failed = failed_masters(service);
+        if failed.is_empty() {
+            return None;
+        }
+        let end = forecast_end(world, &failed);
+        self.forecast = Some(match end {
+            Some(end) => Forecast::EndsAt(end),
+            None => Forecast::Lasts { next_forecast_at: now + FORECAST_INTERVAL },
+        });
+        end
+    }
+}
+
+/// Returns the masters that await a failover. A busy master is not among them: tests use DEBUG
+/// SLEEP to make a client time out, which takes real time.
+fn failed_masters(service: &Service) -> Vec<HostId> {
+    let mut masters = Vec::new();
+    for cause in &service.causes {
+        if matches!(cause.reason, Reason::Down | Reason::Frozen | Reason::CutOff) {
+            masters.push(cause.master);
+        }
+    }
+    masters
+}
+
+/// Returns when clients can find a new master, or when the scenario's steps bring back the `failed`
+/// ones.
+fn forecast_end(world: &World, failed: &[HostId]) -> Option<SimTime> {
+    let candidates = failover::replicas(world);
+    let mut wait = FailoverWait::until(world.now() + HORIZON);
+    let mut watch = Watch::default();
+    let mut copy = world.clone();
+    loop {
+        copy.run_for(LOOK_INTERVAL);
+        match wait.look(&copy, &candidates) {
+            FailoverProgress::Done { .. } => return Some(copy.now()),
+            FailoverProgress::TimedOut => return None,
+            FailoverProgress::Waiting => {}
+        }
+        let service = watch.look(&copy, copy.now());
+        if service.is_up() && failed.iter().all(|master| service.writers.contains(master)) {
+            return Some(copy.now());
+        }
+    }
+}

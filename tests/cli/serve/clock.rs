@@ -1,0 +1,68 @@
+//! The speed `auto` skips failovers that clients wait for, and no other time.
+
+use std::io::Write as _;
+use std::net::TcpStream;
+use std::thread::sleep;
+use std::time::Duration;
+
+use super::{Served, text};
+
+/// Sends a request whose reply is never read.
+fn wait_at(port: u16, request: &str) -> TcpStream {
+    let mut client = TcpStream::connect(("127.0.0.1", port)).expect("it accepts");
+    client.write_all(format!("{request}\r\n").as_bytes()).expect("it is sent");
+    client
+}
+
+fn seconds(served: &Served) -> f64 {
+    text(&served.send_control("time")).parse().expect("a number")
+}
+
+/// Leaves the clients waiting for a moment, and fails if the clock has gained on the real one.
+fn assert_nothing_is_skipped(served: &Served) {
+    let real = std::time::Instant::now();
+    let before = seconds(served);
+    sleep(Duration::from_millis(300));
+    let skipped = seconds(served) - before - real.elapsed().as_secs_f64();
+    assert!(skipped < 5.0, "{skipped} s were skipped");
+}
+
+#[test]
+fn a_failover_is_skipped_once_no_client_waits_at_a_healthy_node() {
+    // In real time, the failover would take longer than this test waits for it.
+    let served = Served::start(&["--speed", "auto", "--config", "cluster-node-timeout=60000"]);
+    assert_eq!(text(&served.send_control("speed")), "auto");
+    let consumer = wait_at(served.port + 2, "BLPOP greeting 0");
+    assert_nothing_is_skipped(&served);
+
+    served.send_control("pause n1");
+    let _reader = wait_at(served.port, "GET hello");
+    assert_nothing_is_skipped(&served);
+
+    drop(consumer);
+    for _ in 0..300 {
+        if text(&served.send_control("master-of hello")) == "n1" {
+            sleep(Duration::from_millis(100));
+        }
+    }
+    assert_eq!(text(&served.send_control("master-of hello")), "n4");
+    sleep(Duration::from_millis(100));
+    assert_nothing_is_skipped(&served);
+}
+
+#[test]
+fn an_outage_that_no_failover_ends_is_not_skipped() {
+    let served = Served::start(&["--masters", "1", "--replicas", "1", "--speed", "auto"]);
+    served.send_control("pause n1");
+    let _reader = wait_at(served.port, "GET hello");
+    assert_nothing_is_skipped(&served);
+}
+
+#[test]
+fn leap_skips_the_timeout_of_a_blocked_client() {
+    let served = Served::start(&["--masters", "1", "--speed", "auto"]);
+    served.send_control("speed leap");
+    let mut client = served.connect(served.port).expect("it answers");
+    client.set_read_timeout(Some(Duration::from_secs(30))).expect("a timeout");
+    redis::cmd("BLPOP").arg("jobs").arg(100).exec(&mut client).expect("it ends early");
+}
