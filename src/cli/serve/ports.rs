@@ -48,11 +48,14 @@ pub(super) fn move_to(mut source: Source, first: u16) -> Result<Source, Error> {
     let mut file: Table = source.text.parse().map_err(|e| Error::new(format!("{e}")))?;
     let deployment = if file.contains_key("replication") { "replication" } else { "cluster" };
     file.entry(deployment).or_insert_with(|| Table::new().into());
+    let mut has_cluster_files = false;
     for (name, table) in tables(&mut file) {
-        if let Some(key) = FILES_WITH_PORTS.into_iter().find(|key| table.contains_key(*key)) {
+        if name == "cluster" && table.contains_key("conf-files") && !announces_ports(nodes) {
+            // The files of a cluster do not refer to each other.
+            has_cluster_files = true;
+        } else if let Some(key) = FILES_WITH_PORTS.iter().find(|key| table.contains_key(**key)) {
             return Err(cannot_move(&format!("{name}.{key}")).at(&source.shown));
-        }
-        if name == deployment {
+        } else if name == deployment {
             table.insert("base-port".into(), i64::from(first).into());
         } else if name == "sentinel" {
             table.insert("base-port".into(), (i64::from(first) + servers as i64).into());
@@ -63,6 +66,11 @@ pub(super) fn move_to(mut source: Source, first: u16) -> Result<Source, Error> {
         }
         if let Some(Value::Table(action)) = table.get("do") {
             note_old_ports(&name, action, nodes);
+        }
+    }
+    if has_cluster_files {
+        for (node, port) in nodes.iter().zip(i64::from(first)..) {
+            set_node_port(&mut file, &node.name, port);
         }
     }
     source.text = toml::to_string(&file).map_err(|e| Error::new(e.to_string()))?;
@@ -85,6 +93,27 @@ fn cannot_move(key: &str) -> Error {
         "leave out --port to use the scenario's ports",
         "去掉 --port，使用场景中的端口"
     ))
+}
+
+fn announces_ports(nodes: &[NodeSpec]) -> bool {
+    let mut ports = nodes.iter().filter_map(|node| node.conf.value("cluster-announce-port"));
+    ports.any(|port| port != "0")
+}
+
+/// Sets the directive `port` in the `[[node]]` with this name, which is added if it is missing.
+fn set_node_port(file: &mut Table, name: &str, port: i64) {
+    let entries = file.entry("node").or_insert_with(|| Value::Array(Vec::new()));
+    let Value::Array(entries) = entries else { return };
+    let is_named = |entry: &Value| entry.get("name").and_then(Value::as_str) == Some(name);
+    if !entries.iter().any(is_named) {
+        entries.push(Table::from_iter([("name".to_string(), Value::from(name))]).into());
+    }
+    let Some(Value::Table(entry)) = entries.iter_mut().find(|entry| is_named(entry)) else {
+        return;
+    };
+    if let Value::Table(config) = entry.entry("config").or_insert_with(|| Table::new().into()) {
+        config.insert("port".into(), port.into());
+    }
 }
 
 fn distinct_ips(nodes: &[NodeSpec]) -> Vec<IpAddr> {

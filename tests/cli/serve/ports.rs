@@ -28,3 +28,12 @@ fn a_scenario_is_served_twice_and_its_sessions_keep_their_ports() {
     let saved = std::fs::read_to_string(saved).expect("it is saved");
     assert!(saved.contains(&format!("base-port = {}", both[0].port)), "{saved}");
 }
+
+#[test]
+fn a_cluster_from_configuration_files_forms_on_other_ports() {
+    let served = Served::start(&["failover"]);
+    let nodes = text(&served.send_control("n1> CLUSTER NODES"));
+    for port in served.port..served.port + 6 {
+        assert!(nodes.contains(&format!("127.0.0.1:{port}@")), "{nodes}");
+    }
+}
