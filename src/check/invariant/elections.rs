@@ -3,8 +3,8 @@
 use super::{InvariantId, Monitor, master_or_own_id};
 use crate::base::Dur;
 use crate::check::{judge::running_nodes, violation};
-use crate::redis::bus::node::Flags;
-use crate::trace::{Event, Fact, FailoverKind, NodeId};
+use crate::redis::bus::{Bus, node::Flags};
+use crate::trace::{Event, Fact, FailoverKind, HostId, NodeId};
 use crate::world::{World, plan::Action};
 
 /// A master's vote in a failover election.
@@ -13,6 +13,13 @@ pub(super) struct CastVote {
     to: NodeId,
     /// Whether the voter considered the candidate's master down.
     is_master_down: bool,
+}
+
+/// Returns whether a command sets what a server logs, or in which form.
+pub(super) fn changes_logging(command: &str) -> bool {
+    let command = command.to_lowercase();
+    let settings = ["loglevel", "log-format", "log-timestamp-format"];
+    command.starts_with("config set") && settings.iter().any(|name| command.contains(name))
 }
 
 impl Monitor {
@@ -32,7 +39,15 @@ impl Monitor {
     }
 
     pub(super) fn check_vote(&mut self, w: &World, e: &Event, to: NodeId, epoch: u64) {
-        let Some(bus) = w.bus(e.host) else { return };
+        let Some(bus) = w.bus(e.host) else {
+            // A real server can log its vote and crash in the same turn.
+            if let Some(voter) = w.node_id(e.host)
+                && w.is_real()
+            {
+                self.votes.insert((voter, epoch), CastVote { to, is_master_down: true });
+            }
+            return;
+        };
         let master = bus.find(to).and_then(|node| bus.row(node).slaveof);
         let is_master_down = master.is_some_and(|master| bus.row(master).is(Flags::FAILING));
         if let Some(before) =
@@ -104,25 +119,34 @@ impl Monitor {
         }
     }
 
+    /// Returns the number of votes that the winner of an election needed.
+    fn votes_needed(&self, w: &World, winner: HostId, bus: &Bus) -> u32 {
+        if w.is_real() {
+            // A real server does not log the votes that it receives. The number of masters may have
+            // changed during the election, so the smaller majority counts.
+            return self.quorums.get(&winner).map_or(0, |&at_start| at_start.min(bus.quorum()));
+        }
+        let counted = |e: &Event| match e.fact {
+            Fact::VoteReceived { needed, .. } => Some(needed),
+            _ => None,
+        };
+        w.trace.events.iter().rev().filter(|v| v.host == winner).find_map(counted).unwrap_or(0)
+    }
+
     /// Checks that the winner of an election had enough votes and, unless an operator asked for the
     /// failover, that a voter considered its master down.
     fn check_winners_votes(&mut self, w: &World, e: &Event, kind: FailoverKind) {
         let Some(bus) = w.bus(e.host) else { return };
         let me = bus.me().id;
         let epoch = bus.election.epoch;
-        let counted = |e: &Event| match e.fact {
-            Fact::VoteReceived { needed, .. } => Some(needed),
-            _ => None,
-        };
-        let needed =
-            w.trace.events.iter().rev().filter(|v| v.host == e.host).find_map(counted).unwrap_or(0);
+        let needed = self.votes_needed(w, e.host, bus);
         let mine = self.votes.iter().filter(|((_, of), vote)| *of == epoch && vote.to == me);
         let votes = mine.clone().count() as u32;
         let doubts = mine.filter(|(_, vote)| vote.is_master_down).count();
         let who = w.names.host_name(e.host);
         let is_automatic =
             kind == FailoverKind::Automatic && !self.manual_candidates.contains(&e.host);
-        if votes < needed {
+        if votes < needed && !self.may_miss_votes {
             let seen = violation::few_votes(who, epoch, votes, needed);
             self.record_violation(InvariantId::WinMajority, e.at, seen);
         } else if votes > 0 && doubts == 0 && is_automatic {

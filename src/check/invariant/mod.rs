@@ -21,7 +21,7 @@ use crate::redis::{bus::Bus, registry::ClaimId, rules::SubReplica};
 use crate::trace::{Event, Fact, FactId, FailoverKind, HostId, NodeId, sentinel};
 use crate::world::World;
 use catalogue::InvariantId;
-use elections::CastVote;
+use elections::{CastVote, changes_logging};
 use end::require_all_running;
 
 pub use catalogue::{INVARIANTS, Invariant, Kind};
@@ -35,7 +35,7 @@ pub use crate::check::deprecated::invariant::*;
 impl Invariant {
     /// Returns false if it is about a step that a real server takes without logging it.
     pub(crate) fn shows_in_logs(&self) -> bool {
-        !matches!(self.id, InvariantId::NewerWins | InvariantId::WinMajority)
+        self.id != InvariantId::NewerWins
     }
 
     /// Returns whether only a search checks it, and a scenario that lists it in `breaks`. Other
@@ -86,6 +86,10 @@ pub struct Monitor {
     epochs: BTreeMap<NodeId, u64>,
     elections: BTreeMap<u64, HostId>,
     candidates: BTreeSet<HostId>,
+    /// The number of votes that each real candidate needed when it last asked for them.
+    quorums: BTreeMap<HostId, u32>,
+    /// Whether a command has changed the logging of a real server, so that votes may be missing.
+    may_miss_votes: bool,
     /// The start time and candidate of the last two elections, most recent first.
     last_elections: [Option<(SimTime, HostId)>; 2],
     /// The time by which all busy processes will be idle again.
@@ -217,6 +221,9 @@ impl Monitor {
             (Kind::Sometimes, _) => Violated(w.now(), violation::did_not_occur()),
             _ if w.is_real() && !invariant.shows_in_logs() => Skipped(SkipReason::NotLogged),
             (_, Some((at, violation))) => Violated(*at, violation.clone()),
+            _ if self.may_miss_votes && invariant.id == InvariantId::WinMajority => {
+                Skipped(SkipReason::NotLogged)
+            }
             (Kind::Always, None) => Passed,
             (Kind::Eventually, None) => match preconditions.of(invariant.id) {
                 Ok(()) => Passed,
@@ -270,7 +277,11 @@ impl Monitor {
                 self.last_fault = e.at;
                 self.faults.extend([(from, e.at), (to, e.at)]);
             }
-            Fact::Command { .. } | Fact::Started { .. } => self.last_fault = e.at,
+            Fact::Command { ref text, .. } => {
+                self.last_fault = e.at;
+                self.may_miss_votes |= w.is_real() && changes_logging(text);
+            }
+            Fact::Started { .. } => self.last_fault = e.at,
             Fact::Pfail { node } | Fact::FailMessage { node, .. } => {
                 self.record_suspicion(e.host, node, SimTime::MAX);
             }
@@ -284,6 +295,11 @@ impl Monitor {
             }
             Fact::ElectionStarted { epoch, .. } => {
                 self.check_repeated_election(w, e);
+                if let Some(bus) = w.bus(e.host)
+                    && w.is_real()
+                {
+                    self.quorums.insert(e.host, bus.quorum());
+                }
                 if *self.elections.entry(epoch).or_insert(e.host) != e.host {
                     self.rare_events.insert(InvariantId::SameEpoch);
                 }
