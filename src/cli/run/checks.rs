@@ -88,7 +88,41 @@ pub(super) fn add_result(report: &mut Report, run: &CheckedRun) {
             counted(n, "expectation", "项预期")
         ),
     };
-    report.paragraph(Tone::Good, text);
+    let unchecked = unchecked(run).join(localized(", ", "、").get(Lang::current()));
+    if unchecked.is_empty() {
+        report.paragraph(Tone::Good, text);
+    } else {
+        report.paragraph(
+            Tone::Good,
+            tr!("{text} (not checked: {unchecked})", "{text}（未检查：{unchecked}）"),
+        );
+    }
+}
+
+/// Names the checks that apply to the run, but could not be made. "Recovery" represents all those
+/// that need a calm time after the last fault.
+fn unchecked(run: &CheckedRun) -> Vec<String> {
+    let is_cluster = run.outcome.world.plan.nodes.iter().any(|node| node.conf.cluster_enabled);
+    let mut names = Vec::new();
+    for result in &run.invariants {
+        let InvariantStatus::Skipped(why) = result.status else { continue };
+        let name = match why {
+            SkipReason::NotLogged if is_cluster => result.invariant.name.to_string(),
+            SkipReason::NeverFormed
+            | SkipReason::LinksCut
+            | SkipReason::LinksSlow
+            | SkipReason::TooSoon => tr!("recovery", "恢复情况"),
+            // These invariants promise nothing about such a run.
+            SkipReason::NotLogged
+            | SkipReason::NoSentinels
+            | SkipReason::FewMasters
+            | SkipReason::NodeDown => continue,
+        };
+        if !names.contains(&name) {
+            names.push(name);
+        }
+    }
+    names
 }
 
 /// Adds every expectation and invariant with its result.
