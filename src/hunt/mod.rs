@@ -164,9 +164,8 @@ impl Hunt {
     }
 
     /// Like [`Hunt::search`], but leaves out stray commands if the seed is a hit without them.
-    fn search_for(&self, seed: u64, targets: &[&'static Invariant]) -> Searched {
+    fn search_for(&self, seed: u64, targets: &[&'static Invariant], known: &Known) -> Searched {
         let found = self.search(seed);
-        let is_hit = |verdict| smallest(std::slice::from_ref(verdict), targets).is_some();
         let own = self.base.plan.steps.len();
         let has_stray = found.scenario.plan.steps.iter().skip(own).any(swarm::is_stray);
         if !has_stray || !found.verdict.findings.iter().any(Finding::is_broken) {
@@ -177,7 +176,7 @@ impl Hunt {
         steps.extract_if(own.., |step| swarm::is_stray(step)).count();
         let CheckedRun { outcome, invariants } = run_for_search(&scenario).0;
         let verdict = Verdict { seed, findings: outcome.findings };
-        if is_hit(&verdict) {
+        if known.is_hit(&verdict, targets) {
             Searched { scenario, verdict, invariants, ..found }
         } else {
             Searched { is_stray: true, ..found }
@@ -191,17 +190,14 @@ impl Hunt {
         let Outcome { world, findings, .. } = outcome;
         let plain = Verdict { seed, findings };
         let mut tried = 0;
-        let is_hit = |aim: &OrderGoal, v: &Verdict| {
-            !aim.known.has(v) && smallest(std::slice::from_ref(v), &aim.targets).is_some()
-        };
         if let Some(aim) = &self.order_goal
-            && !is_hit(aim, &plain)
+            && !aim.known.is_hit(&plain, &aim.targets)
         {
             for order in orders::orders(&scenario, &world) {
                 let CheckedRun { outcome, invariants } = run_for_search(&order).0;
                 let verdict = Verdict { seed, findings: outcome.findings };
                 tried += 1;
-                if is_hit(aim, &verdict) {
+                if aim.known.is_hit(&verdict, &aim.targets) {
                     return Searched {
                         scenario: order,
                         verdict,
@@ -259,10 +255,33 @@ impl Known {
         Ok(signature(invariant::violable(check.trim())?.name, &seen))
     }
 
-    /// Returns whether the seed shows a known violation. Its other violations then count as known
-    /// too, because they probably have the same cause.
-    pub(crate) fn has(&self, verdict: &Verdict) -> bool {
-        !self.0.is_empty() && signatures(&verdict.findings, &[]).iter().any(|s| self.0.contains(s))
+    /// Returns whether the finding is a known violation.
+    fn has(&self, finding: &Finding) -> bool {
+        signatures(std::slice::from_ref(finding), &[]).iter().any(|s| self.0.contains(s))
+    }
+
+    /// Returns the invariants to report a run for: all `targets`, or without targets the first one
+    /// with a new violation. Returns none unless one of them is violated in a new way.
+    fn reportable(
+        &self,
+        verdict: &Verdict,
+        targets: &[&'static Invariant],
+    ) -> Vec<&'static Invariant> {
+        let mut new = verdict.findings.iter().filter(|f| f.is_broken() && !self.has(f));
+        if targets.is_empty() {
+            return Vec::from_iter(new.next().map(|finding| finding.invariant));
+        }
+        let is_target = |f: &Finding| targets.iter().any(|target| target.name == f.invariant.name);
+        if breaks_all(&verdict.findings, targets) && new.any(is_target) {
+            targets.to_vec()
+        } else {
+            Vec::new()
+        }
+    }
+
+    /// Returns whether a run is what a search for `targets` looks for.
+    fn is_hit(&self, verdict: &Verdict, targets: &[&'static Invariant]) -> bool {
+        !self.reportable(verdict, targets).is_empty()
     }
 }
 

@@ -1,13 +1,14 @@
 //! The result of one seed, and the sum of the results of consecutive seeds. Both are saved in the
 //! folder of a search.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
 
 use super::{Known, Searched, Tally, catch_panic, run, run_for_search};
-use super::{signature, signatures, smallest, tally, wanted};
-use crate::check::{Invariant, InvariantStatus, Violation, invariant::Kind};
+use super::{signature, signatures, tally, wanted};
+use crate::check::invariant::{INVARIANTS, Kind};
+use crate::check::{Finding, Invariant, InvariantStatus, Violation};
 use crate::scenario::Scenario;
 
 /// The result of one seed.
@@ -24,12 +25,12 @@ pub(super) struct SeedRow {
 pub(super) enum SeedOutcome {
     /// The simulator panicked.
     Panicked,
-    /// The run shows a violation that the user already knows.
+    /// The run shows violations, and the user already knows all of them.
     Known,
     Checked(SeedFindings),
 }
 
-/// The findings of a run that has no known violation.
+/// The findings of a run, without its known violations.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(super) struct SeedFindings {
     /// The invariants that could be checked. Those that count as a hit in their [`Tally`] have its
@@ -42,20 +43,57 @@ pub(super) struct SeedFindings {
     /// Whether the violations need a command that no operator would send.
     #[serde(default)]
     pub is_stray: bool,
+    /// Whether the run also shows a known violation.
+    #[serde(default)]
+    has_known: bool,
+}
+
+/// What one report has to show.
+pub(super) struct Symptom {
+    pub invariants: Vec<&'static Invariant>,
+    /// Descriptions of their new violations, with the numbers removed.
+    violations: Vec<String>,
+    pub is_stray: bool,
+}
+
+impl SeedFindings {
+    /// Returns what needs a report: the `targets` together, or without targets each violation.
+    pub fn symptoms(&self, targets: &[&'static Invariant]) -> Vec<Symptom> {
+        let mut groups = vec![targets.to_vec()];
+        if targets.is_empty() {
+            groups = INVARIANTS.iter().map(|invariant| vec![invariant]).collect();
+        }
+        let mut symptoms = Vec::new();
+        for invariants in groups {
+            let mut violations = Vec::new();
+            for invariant in invariants.iter().filter(|i| i.kind != Kind::Sometimes) {
+                if let Some(Some(violation)) = self.judged.get(invariant.name) {
+                    violations.push(signature(invariant.name, &violation.stored()));
+                }
+            }
+            if !violations.is_empty() {
+                symptoms.push(Symptom { invariants, violations, is_stray: self.is_stray });
+            }
+        }
+        symptoms
+    }
 }
 
 impl SeedOutcome {
     /// Classifies a run for a search that looks for violations of `targets`.
     pub fn of(searched: &Searched, targets: &[&'static Invariant], known: &Known) -> SeedOutcome {
         let verdict = &searched.verdict;
-        if known.has(verdict) {
+        let mut new = verdict.findings.clone();
+        new.retain(|finding| !known.has(finding));
+        let has_known = new.len() < verdict.findings.len();
+        if has_known && !new.iter().any(Finding::is_broken) {
             return SeedOutcome::Known;
         }
-        let verdicts = std::slice::from_ref(verdict);
         let mut judged = BTreeMap::new();
         for result in &searched.invariants {
             let hit = match result.status {
                 InvariantStatus::Skipped(_) => continue,
+                _ if known.has(&Finding::from(result)) => continue,
                 InvariantStatus::Passed if result.is_rare_event() => {
                     Some(Violation::Verbatim(String::new()))
                 }
@@ -63,12 +101,12 @@ impl SeedOutcome {
             };
             judged.insert(result.invariant.name.into(), hit);
         }
-        let to_report = smallest(verdicts, targets).map_or(Vec::new(), |(_, all)| names(&all));
         SeedOutcome::Checked(SeedFindings {
             judged,
-            violations: signatures(&verdict.findings, &[]),
-            to_report,
+            violations: signatures(&new, &[]),
+            to_report: names(&known.reportable(verdict, targets)),
             is_stray: searched.is_stray,
+            has_known,
         })
     }
 }
@@ -88,9 +126,12 @@ impl SeedRow {
 pub(crate) struct SearchResults {
     /// Number of seeds that ran to their end.
     pub run: u64,
-    /// Number of seeds that showed a known violation.
+    /// Number of seeds that showed only known violations.
     #[serde(rename = "familiar")]
     pub known: u64,
+    /// Number of seeds that showed both known and new violations.
+    #[serde(default)]
+    pub partly_known: u64,
     /// Seeds that are left out because the simulator panicked.
     pub panicked: Vec<u64>,
     /// Number of message orders tried.
@@ -174,8 +215,13 @@ impl SearchResults {
     }
 
     fn count(&mut self, seed: u64, checked: &SeedFindings) {
-        if let Some(defect) = self.defects.iter_mut().find(|d| d.matches(checked)) {
-            defect.seeds += 1;
+        self.partly_known += u64::from(checked.has_known);
+        let mut shown = BTreeSet::new();
+        for violation in &checked.violations {
+            shown.extend(self.defects.iter().position(|d| d.shows(violation, checked.is_stray)));
+        }
+        for index in shown {
+            self.defects[index].seeds += 1;
         }
         for (invariant, hit) in &checked.judged {
             let count = self.counts.entry(invariant.clone()).or_default();
@@ -186,9 +232,25 @@ impl SearchResults {
         }
     }
 
-    /// Returns the recorded defect that a run shows.
-    pub(super) fn defect(&self, run: &SeedFindings) -> Option<&ReportedDefect> {
-        self.defects.iter().find(|defect| defect.matches(run))
+    /// Returns the recorded defect whose report shows a symptom.
+    pub(super) fn defect(&self, symptom: &Symptom) -> Option<&ReportedDefect> {
+        let Symptom { violations, is_stray, .. } = symptom;
+        self.defects.iter().find(|defect| violations.iter().all(|v| defect.shows(v, *is_stray)))
+    }
+
+    /// Returns the recorded defect whose report shows this way of violating an invariant.
+    pub(crate) fn defect_of_way(&self, invariant: &str, way: &Way) -> Option<&ReportedDefect> {
+        let violation = signature(invariant, &way.first.1.stored());
+        self.defects.iter().find(|defect| defect.shows(&violation, way.is_stray))
+    }
+
+    /// Returns the first symptom of a seed that has no report.
+    pub(super) fn unreported(
+        &self,
+        row: &SeedRow,
+        targets: &[&'static Invariant],
+    ) -> Option<Symptom> {
+        row.hit()?.symptoms(targets).into_iter().find(|symptom| self.defect(symptom).is_none())
     }
 
     /// Adds a defect, or replaces the one with its name. Those with stray commands come last.
@@ -269,9 +331,14 @@ impl ReportedDefect {
     }
 
     /// A defect that needs a stray command never stands for a run without one.
-    fn matches(&self, run: &SeedFindings) -> bool {
-        (run.is_stray || !self.is_stray)
-            && self.violations.iter().any(|v| run.violations.contains(v))
+    fn shows(&self, violation: &str, is_stray: bool) -> bool {
+        (is_stray || !self.is_stray) && self.violations.iter().any(|own| own == violation)
+    }
+
+    /// Returns whether a reduced scenario shows all violations that this defect's report shows.
+    pub(super) fn can_be_replaced_by(&self, scenario: &Scenario) -> bool {
+        let found = signatures(&run(scenario).findings, &[]);
+        self.violations.iter().all(|violation| found.contains(violation))
     }
 
     /// Returns whether a scenario violates the same invariants as this defect, in the same way.

@@ -4,13 +4,13 @@
 //! their numbers. The results and the reports therefore depend neither on the number of threads nor
 //! on interruptions.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use super::results::{
-    ReportedDefect, SearchResults, SeedFindings, SeedOutcome, SeedRow, Written, invariants,
+    ReportedDefect, SearchResults, SeedFindings, SeedOutcome, SeedRow, Symptom, Written, invariants,
 };
 use super::store::{self, SearchStore};
 use super::{Hunt, Known, catch_panic, report, run_checked, shrink::keep_repeatable_steps};
@@ -116,7 +116,7 @@ impl Search {
 
     /// Returns the run in which a seed is a hit.
     pub(crate) fn scenario_of(&self, seed: u64) -> Scenario {
-        self.hunt.search_for(seed, &self.options.targets).scenario
+        self.hunt.search_for(seed, &self.options.targets, &self.options.known).scenario
     }
 
     /// Keeps the results and a report for each defect in `dir`, and continues after the seeds that
@@ -176,10 +176,9 @@ impl Search {
         // These seeds are left over if the search was stopped before a report was complete.
         while let Some(row) = self.next_row(&results) {
             if unreported.is_none()
-                && let Some(hit) = row.hit()
-                && results.defect(hit).is_none()
+                && let Some(symptom) = results.unreported(row, &self.options.targets)
             {
-                unreported = Some((row.seed, invariants(&hit.to_report)));
+                unreported = Some((row.seed, symptom.invariants));
             }
             results.add(row);
         }
@@ -227,7 +226,7 @@ impl Search {
 
     fn run_seed(&self, seed: u64) -> SeedRow {
         let SearchOptions { targets, known, .. } = &self.options;
-        let Some(searched) = catch_panic(|| self.hunt.search_for(seed, targets)) else {
+        let Some(searched) = catch_panic(|| self.hunt.search_for(seed, targets, known)) else {
             return SeedRow { seed, orders: 0, outcome: SeedOutcome::Panicked };
         };
         SeedRow {
@@ -238,8 +237,7 @@ impl Search {
     }
 
     fn needs_new_report(&self, row: &SeedRow) -> bool {
-        let is_new = |hit: &SeedFindings| self.results.defect(hit).is_none();
-        self.store.is_some() && row.hit().is_some_and(is_new)
+        self.store.is_some() && self.results.unreported(row, &self.options.targets).is_some()
     }
 
     /// Moves finished seeds to the results in order, and writes their reports. If `stop` interrupts
@@ -272,9 +270,7 @@ impl Search {
         Ok(())
     }
 
-    /// Writes a folder for the defect that a seed exposes. If the defect has a folder, its script
-    /// may omit steps that are hard to reproduce on real servers. It is replaced only in that case,
-    /// and only if this seed triggers the defect without those steps.
+    /// Makes sure that a report shows each symptom of a seed.
     fn report(
         &mut self,
         seed: u64,
@@ -282,15 +278,48 @@ impl Search {
         driver: &dyn Driver,
         stop: &AtomicBool,
     ) -> Result<ReportStatus, Error> {
-        let is_stopped = || stop.load(Ordering::Relaxed);
-        let Some(store) = &self.store else {
+        let Some(dir) = self.store.as_ref().map(|store| store.dir.clone()) else {
             if self.first_hit.as_ref().is_none_or(|&(_, is_stray)| is_stray && !hit.is_stray) {
                 self.first_hit = Some(((seed, invariants(&hit.to_report)), hit.is_stray));
             }
             return Ok(ReportStatus::NotNeeded);
         };
-        let (name, scenario, broken) = match self.results.defect(hit) {
-            Some(old) if old.is_repeatable || old.is_stray != hit.is_stray => {
+        let before = self.results.defects.clone();
+        let mut status = ReportStatus::NotNeeded;
+        let mut handled = BTreeSet::new();
+        for symptom in hit.symptoms(&self.options.targets) {
+            if self.results.defect(&symptom).is_some_and(|old| handled.contains(&old.name)) {
+                continue;
+            }
+            match self.report_symptom(&dir, seed, &symptom, driver, stop)? {
+                ReportStatus::Stopped => {
+                    // The next search starts this seed again, and must make the same choices.
+                    self.results.defects = before;
+                    return Ok(ReportStatus::Stopped);
+                }
+                ReportStatus::Written => status = ReportStatus::Written,
+                ReportStatus::NotNeeded => {}
+            }
+            handled.extend(self.results.defect(&symptom).map(|defect| defect.name.clone()));
+        }
+        Ok(status)
+    }
+
+    /// Writes a folder for a symptom. If it has a folder, that script may omit steps that are hard
+    /// to reproduce on real servers. It is replaced only in that case, and only if this seed
+    /// triggers the defect without those steps.
+    fn report_symptom(
+        &mut self,
+        dir: &Path,
+        seed: u64,
+        symptom: &Symptom,
+        driver: &dyn Driver,
+        stop: &AtomicBool,
+    ) -> Result<ReportStatus, Error> {
+        let is_stopped = || stop.load(Ordering::Relaxed);
+        let old = self.results.defect(symptom);
+        let (name, scenario, broken) = match old {
+            Some(old) if old.is_repeatable || old.is_stray != symptom.is_stray => {
                 return Ok(ReportStatus::NotNeeded);
             }
             _ if is_stopped() => return Ok(ReportStatus::Stopped),
@@ -302,8 +331,8 @@ impl Search {
                 (old.name.clone(), scenario, invariants(&old.checks))
             }
             None => {
-                let name = format!("{}-{seed}", hit.to_report[0]);
-                (name, self.scenario_of(seed), invariants(&hit.to_report))
+                let name = format!("{}-{seed}", symptom.invariants[0].name);
+                (name, self.scenario_of(seed), symptom.invariants.clone())
             }
         };
         let small = driver.shrink(&scenario, &broken);
@@ -312,11 +341,20 @@ impl Search {
         }
         let small =
             prepare_for_saving(report::make_reproducible(&small, &broken, report::RUNS), &broken);
-        let written = driver.write_report(&store.dir.join(&name), &small, &broken)?;
+        if old.is_some_and(|old| !old.can_be_replaced_by(&small)) {
+            return Ok(ReportStatus::NotNeeded);
+        }
+        let written = driver.write_report(&dir.join(&name), &small, &broken)?;
         if is_stopped() {
             return Ok(ReportStatus::Stopped);
         }
-        self.results.add_defect(ReportedDefect::new(name, &small, &broken, hit.is_stray, written));
+        self.results.add_defect(ReportedDefect::new(
+            name,
+            &small,
+            &broken,
+            symptom.is_stray,
+            written,
+        ));
         Ok(ReportStatus::Written)
     }
 }

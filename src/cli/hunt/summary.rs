@@ -56,7 +56,12 @@ impl SearchSummary<'_> {
         let mut violated = self.results.violations();
         let is_target = |invariant: &str| self.args.check.iter().any(|name| name == invariant);
         violated.sort_by_key(|(invariant, way)| {
-            (!is_target(invariant), way.is_stray, std::cmp::Reverse(way.seeds))
+            (
+                !is_target(invariant),
+                way.is_stray,
+                self.is_expected(invariant),
+                std::cmp::Reverse(way.seeds),
+            )
         });
         self.verdict(report, &violated);
         self.scope(report);
@@ -92,7 +97,7 @@ impl SearchSummary<'_> {
                     "No run was found that violates {targets} together ({seeds}).",
                     "在 {seeds}中，没有找到同时违反 {targets} 的运行。"
                 )
-            } else if self.results.known > 0 {
+            } else if self.results.known + self.results.partly_known > 0 {
                 tr!(
                     "No new violation of {targets} was found in {seeds}.",
                     "在 {seeds}中，没有发现对 {targets} 的新违反。"
@@ -151,6 +156,13 @@ impl SearchSummary<'_> {
                 "有 {known}出现了已知的违反，未计入结果。"
             ));
         }
+        if self.results.partly_known > 0 {
+            let seeds = counted(self.results.partly_known, "seed", "个种子");
+            report.text(tr!(
+                "{seeds} had both known and new violations. Only the new ones count.",
+                "有 {seeds}同时出现了已知的和新的违反，只计入新的。"
+            ));
+        }
         if let Some(planned) = self.args.planned_seeds()
             && done < planned
             && !self.is_stopped
@@ -181,14 +193,21 @@ impl SearchSummary<'_> {
             Column::left(tr!("example", "例子")),
         ]);
         let shown = listed_ways(report, violated);
-        for (invariant, Way { seeds, first: (seed, violation), is_stray }) in shown {
+        for (invariant, way) in shown {
+            let Way { seeds, first: (seed, violation), is_stray } = way;
+            let example = match self.results.defect_of_way(invariant, way) {
+                Some(defect) => {
+                    tr!("{violation} (report {})", "{violation}（报告 {}）", defect.name)
+                }
+                None => violation.to_string(),
+            };
             let tone =
                 if *is_stray || self.is_expected(invariant) { Tone::Warning } else { Tone::Bad };
             table.row([
                 Cell::new(tone, format!("{invariant}{}", if *is_stray { " *" } else { "" })),
                 grouped(*seeds).into(),
                 seed.to_string().into(),
-                violation.to_string().into(),
+                example.into(),
             ]);
         }
         report.table(table);

@@ -277,6 +277,32 @@ fn lists_only_violations_and_says_which_are_expected() {
 }
 
 #[test]
+fn a_known_violation_hides_no_other_and_each_of_those_has_a_report() {
+    let dir = tempfile::tempdir().expect("a folder");
+    let known = "views-converge: n2 and n3 differ on the owner of some slot";
+    std::fs::write(dir.path().join("known.txt"), known).expect("written");
+    let pair = root().join("tests/fixtures/hunt/pair.toml");
+    let words = "hunt --set cluster.masters=2 --seeds 5..5 --faults move-slot,force \
+                 --known known.txt --report out";
+    let found = output(program(words.split(' ')).arg(pair).current_dir(dir.path()));
+    assert_eq!(found.code, Some(3), "{}", found.text());
+    found.has(&["4 invariants were violated", "1 seed had both known and new violations"]);
+    found.lacks(&["views-converge"]);
+    for (invariant, words) in [
+        ("newer-claim-wins *", "gave slots to"),
+        ("states-agree *", "says cluster_state:ok, but"),
+        ("coverage-returns *", "still says cluster_state:fail"),
+        ("no-lost-time *", "knew no owner"),
+    ] {
+        let row = found.out.lines().find(|line| line.contains(invariant)).expect("a row");
+        let (_, name) = row.trim_end_matches(')').split_once("(report ").expect("a report");
+        let page = dir.path().join("out").join(name).join("report.md");
+        let page = std::fs::read_to_string(page).expect("a page");
+        assert!(page.contains(words), "{page}");
+    }
+}
+
+#[test]
 fn a_command_in_a_message_is_never_wrapped() {
     for columns in ["40", "50"] {
         output(program(["hunt"]).env("COLUMNS", columns)).has(&["`slotscope hunt hunt/cluster`"]);
