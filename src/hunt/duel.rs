@@ -4,7 +4,6 @@
 //! The two draw other random numbers as soon as they differ at all, so one pair of runs proves
 //! nothing. A difference counts only if fresh seeds keep showing it, and never the reverse.
 
-use std::collections::BTreeSet;
 use std::ops::Index;
 use std::sync::Arc;
 
@@ -27,6 +26,11 @@ const PATIENCE: u64 = 8;
 const BATCH: u64 = 4;
 /// The seeds of a confirmation with which a candidate of the reduction is run.
 const REDUCING_SEEDS: usize = 3;
+/// Lost writes differ clearly if one side loses this many more than twice the other's.
+const LOSS_MARGIN: u64 = 10;
+
+/// Returns whether the comparison has to end, because it was stopped or its time is up.
+type IsOver<'a> = &'a (dyn Fn() -> bool + Sync);
 
 /// One side of a comparison: the implementation that runs the nodes.
 #[derive(Clone, Debug)]
@@ -123,7 +127,8 @@ impl RunScore {
     fn harms(&self, other: &RunScore) -> Vec<DuelHarm> {
         let mut harms = self.violations.clone();
         harms.retain(|harm| other.violations.iter().all(|theirs| theirs.key() != harm.key()));
-        if self.lost > 2 * other.lost + 10 {
+        let is_only_loser = self.lost > 0 && other.lost == 0;
+        if is_only_loser || self.lost > 2 * other.lost + LOSS_MARGIN {
             harms.push(DuelHarm::LostWrites);
         }
         if self.downtime > other.downtime + Dur(other.downtime.0 / 4).max(Dur::secs(1)) {
@@ -147,24 +152,31 @@ pub(crate) struct Difference {
     pub scenario: Scenario,
     /// The score of each side with that seed.
     pub scores: Both<RunScore>,
-    /// How many fresh seeds have shown it, and how many were tried.
-    pub shown: (usize, u64),
+    /// The fresh seeds that have shown it.
+    pub shown_by: Vec<u64>,
+    /// The number of fresh seeds that were tried.
+    pub tried: u64,
 }
 
-/// The fresh seeds that have shown a difference, and the number of those that were tried.
-struct Confirmation {
-    seeds: Vec<u64>,
-    tried: u64,
+/// A harm that one pair of runs has shown, which may be chance.
+pub(crate) struct Suspicion {
+    pub worse: Which,
+    pub harm: DuelHarm,
+    pub seed: u64,
 }
 
 pub(crate) struct Duel {
     pub sides: Both<Side>,
     hunts: [Hunt; 2],
     pub differences: Vec<Difference>,
-    /// The number of seeds that were run.
-    pub seeds: u64,
-    /// The sides and kinds of harm that have been reported.
-    reported: BTreeSet<(Which, String)>,
+    /// The suspicions that the comparison ended too early to confirm or dismiss.
+    pub unconfirmed: Vec<Suspicion>,
+    /// The number of seeds whose runs were compared.
+    pub compared: u64,
+    /// The number of seeds that need different commands on the two sides, or that one cannot run.
+    pub skipped: u64,
+    /// Whether the comparison ended before its last seed, confirmation or reduction.
+    pub is_unfinished: bool,
 }
 
 impl Duel {
@@ -180,31 +192,46 @@ impl Duel {
         for hunt in &mut hunts {
             hunt.faults = of_old.iter().copied().filter(is_shared).collect();
         }
-        Ok(Duel { sides, hunts, differences: Vec::new(), seeds: 0, reported: BTreeSet::new() })
+        Ok(Duel {
+            sides,
+            hunts,
+            differences: Vec::new(),
+            unconfirmed: Vec::new(),
+            compared: 0,
+            skipped: 0,
+            is_unfinished: false,
+        })
     }
 
-    /// Tries `count` seeds from `first` on. `goes_on` is asked before each seed, and `is_stopped`
-    /// also while a difference is confirmed.
-    pub fn run(
-        &mut self,
-        first: u64,
-        count: u64,
-        goes_on: &(dyn Fn() -> bool + Sync),
-        is_stopped: &dyn Fn() -> bool,
-    ) {
-        while self.seeds < count {
-            let next = first + self.seeds;
-            let wanted = (count - self.seeds).min(BATCH * BATCH) as usize;
-            let runs = par_map_while(wanted, |i| goes_on().then(|| self.try_seed(next + i as u64)));
-            let is_last = runs.len() < wanted;
-            for run in runs {
-                self.seeds += 1;
-                if let Some((scenario, scores)) = run {
-                    self.follow_up(&scenario, &scores, is_stopped);
+    /// Returns the number of seeds that were tried.
+    pub fn seeds(&self) -> u64 {
+        self.compared + self.skipped
+    }
+
+    /// Tries `count` seeds from `first` on, and calls `on_seed` after each. `is_over` is asked
+    /// before each pair of runs, also while a difference is confirmed or reduced.
+    pub fn run(&mut self, first: u64, count: u64, on_seed: &(dyn Fn() + Sync), is_over: IsOver) {
+        while self.seeds() < count && !self.is_unfinished {
+            let next = first + self.seeds();
+            let wanted = (count - self.seeds()).min(BATCH * BATCH) as usize;
+            let runs = par_map_while(wanted, |i| {
+                if is_over() {
+                    return None;
                 }
-            }
-            if is_last {
-                return;
+                let run = self.try_seed(next + i as u64);
+                on_seed();
+                Some(run)
+            });
+            self.is_unfinished = runs.len() < wanted;
+            for run in runs {
+                let Some((scenario, scores)) = run else {
+                    self.skipped += 1;
+                    continue;
+                };
+                self.compared += 1;
+                for worse in [Which::New, Which::Old] {
+                    self.follow_up(&scenario, &scores, worse, is_over);
+                }
             }
         }
     }
@@ -237,86 +264,154 @@ impl Duel {
         Some(Both { old: score(&self.sides.old)?, new: score(&self.sides.new)? })
     }
 
-    /// Returns whether a seed shows the harm on the `worse` side, and whether on the other.
-    fn shows(&self, scenario: &Scenario, seed: u64, worse: Which, harm: &DuelHarm) -> (bool, bool) {
-        let Some(scores) = self.scores(scenario, seed) else { return (false, false) };
-        let has = |side: Which| scores[side].find(&scores[side.other()], harm).is_some();
-        (has(worse), has(worse.other()))
-    }
-
+    /// Looks into the harms of one side in a pair of runs, until one of them is a difference. The
+    /// later ones are then most likely its consequences.
     fn follow_up(
         &mut self,
-        scenario: &Scenario,
+        found: &Scenario,
         scores: &Both<RunScore>,
-        is_stopped: &dyn Fn() -> bool,
+        worse: Which,
+        is_over: IsOver,
     ) {
-        for worse in [Which::Old, Which::New] {
-            let harms = scores[worse].harms(&scores[worse.other()]);
-            let is_reported = |harm: &DuelHarm| self.reported.contains(&(worse, harm.key()));
-            // The later harms of a run are most likely consequences of the first.
-            let Some(harm) = harms.into_iter().next().filter(|harm| !is_reported(harm)) else {
-                continue;
-            };
-            if let Some(difference) = self.establish(scenario, worse, &harm, is_stopped) {
-                self.reported.insert((worse, harm.key()));
+        for harm in scores[worse].harms(&scores[worse.other()]) {
+            let key = harm.key();
+            if self.differences.iter().any(|d| d.worse == worse && d.harm.key() == key) {
+                return;
+            }
+            let suspicion = Suspicion { worse, harm, seed: found.seed };
+            let difference = self.establish(found, &suspicion, is_over);
+            let is_cut_off = is_over();
+            self.is_unfinished |= is_cut_off;
+            if let Some(difference) = difference {
                 self.differences.push(difference);
+                return;
+            }
+            if is_cut_off {
+                if !self.unconfirmed.iter().any(|s| s.worse == worse && s.harm.key() == key) {
+                    self.unconfirmed.push(suspicion);
+                }
+                return;
             }
         }
     }
 
-    /// Confirms a difference, reduces its run, and confirms that again.
+    /// Confirms a suspicion twice, and reduces its run. The reduction comes last, so that a
+    /// difference is not lost if the time runs out during it.
     fn establish(
         &self,
         found: &Scenario,
-        worse: Which,
-        harm: &DuelHarm,
-        is_stopped: &dyn Fn() -> bool,
+        suspicion: &Suspicion,
+        is_over: IsOver,
     ) -> Option<Difference> {
-        let confirm = |scenario: &Scenario, round: u64| {
-            let first = found.seed.wrapping_add(1 + round * MAX_FRESH_SEEDS);
-            self.confirm(scenario, first, worse, harm, is_stopped)
-        };
-        let seeds = confirm(found, 0)?.seeds;
+        let Suspicion { worse, harm, .. } = suspicion;
+        let seeds = self.confirm(found, suspicion, 0, is_over)?.shown_by;
+        let unreduced = self.confirm(found, suspicion, 2, is_over);
         let is_kept = |candidate: &Scenario| {
-            let shown = par_map(REDUCING_SEEDS, |i| self.shows(candidate, seeds[i], worse, harm).0);
-            shown.into_iter().filter(|&is_shown| is_shown).count() > REDUCING_SEEDS / 2
+            let shown = par_map(REDUCING_SEEDS, |i| {
+                if is_over() {
+                    return None;
+                }
+                let scores = self.scores(candidate, seeds[i])?;
+                scores[*worse].find(&scores[worse.other()], harm)
+            });
+            shown.into_iter().flatten().count() > REDUCING_SEEDS / 2
         };
-        let (small, _) = shrink_while(found, &is_kept, &|_, _| !is_stopped());
-        let (mut scenario, Confirmation { seeds, tried }) = match confirm(&small, 1) {
-            Some(confirmation) => (small, confirmation),
-            None => (found.clone(), confirm(found, 2)?),
-        };
-        scenario.seed = seeds[0];
-        let scores = self.scores(&scenario, scenario.seed)?;
-        let harm = scores[worse].find(&scores[worse.other()], harm)?;
-        let shown = (seeds.len(), tried);
-        Some(Difference { worse, harm, found_with: found.seed, scenario, scores, shown })
+        let (small, _) = shrink_while(found, &is_kept, &|_, _| !is_over());
+        self.confirm(&small, suspicion, 1, is_over).or(unreduced)
     }
 
+    /// Tests a suspicion with fresh seeds. Each `round` has its own.
     fn confirm(
         &self,
         scenario: &Scenario,
-        first: u64,
-        worse: Which,
-        harm: &DuelHarm,
-        is_stopped: &dyn Fn() -> bool,
-    ) -> Option<Confirmation> {
-        let mut seeds = Vec::new();
+        suspicion: &Suspicion,
+        round: u64,
+        is_over: IsOver,
+    ) -> Option<Difference> {
+        let worse = suspicion.worse;
+        let first = suspicion.seed.wrapping_add(1 + round * MAX_FRESH_SEEDS);
+        let mut example = None;
+        let mut shown_by = Vec::new();
         let mut tried = 0;
-        while seeds.len() < WINS {
-            if tried == MAX_FRESH_SEEDS || tried == PATIENCE && seeds.is_empty() || is_stopped() {
+        while shown_by.len() < WINS {
+            if tried == MAX_FRESH_SEEDS || tried == PATIENCE && shown_by.is_empty() {
                 return None;
             }
             let seed = |i: usize| first.wrapping_add(tried + i as u64);
-            let batch = par_map(BATCH as usize, |i| self.shows(scenario, seed(i), worse, harm));
-            for (i, (is_shown, is_reversed)) in batch.into_iter().enumerate() {
-                if is_reversed {
+            let batch = par_map_while(BATCH as usize, |i| {
+                (!is_over()).then(|| self.scores(scenario, seed(i)))
+            });
+            if batch.len() < BATCH as usize {
+                return None;
+            }
+            for (i, scores) in batch.into_iter().enumerate() {
+                let Some(scores) = scores else { continue };
+                if scores[worse.other()].find(&scores[worse], &suspicion.harm).is_some() {
                     return None;
                 }
-                seeds.extend(is_shown.then(|| seed(i)));
+                if let Some(harm) = scores[worse].find(&scores[worse.other()], &suspicion.harm) {
+                    shown_by.push(seed(i));
+                    example.get_or_insert((harm, scores));
+                }
             }
             tried += BATCH;
         }
-        Some(Confirmation { seeds, tried })
+        let (harm, scores) = example?;
+        let scenario = Scenario { seed: shown_by[0], ..scenario.clone() };
+        Some(Difference {
+            worse,
+            harm,
+            found_with: suspicion.seed,
+            scenario,
+            scores,
+            shown_by,
+            tried,
+        })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::path::Path;
+    use std::sync::atomic::{AtomicU64, Ordering};
+
+    use super::*;
+
+    #[test]
+    fn any_loss_is_worse_than_none() {
+        let losing = |lost| RunScore { lost, ..RunScore::default() };
+        let is_worse = |a, b| !losing(a).harms(&losing(b)).is_empty();
+        assert!(is_worse(1, 0) && is_worse(21, 5));
+        assert!(!is_worse(0, 0) && !is_worse(0, 1) && !is_worse(20, 5));
+    }
+
+    /// Compares a seed in which the new side is worse, with time for this many pairs of runs.
+    fn with_time_for(pairs: u64) -> Duel {
+        let base = crate::scenario::load(Path::new("hunt/cluster")).expect("a scenario");
+        let side = |name| Side::Model(Version::read(name).expect("a version"));
+        let sides = Both { old: side("valkey-9.1"), new: side("valkey-8.0") };
+        let mut duel = Duel::new(&base, sides, &["repeated-failover".into()]).expect("a duel");
+        let asked = AtomicU64::new(0);
+        duel.run(22, 1, &|| (), &|| asked.fetch_add(1, Ordering::Relaxed) >= pairs);
+        duel
+    }
+
+    #[test]
+    fn a_suspicion_is_kept_if_the_time_runs_out_before_its_confirmation() {
+        let duel = with_time_for(1);
+        assert!(duel.is_unfinished && duel.differences.is_empty());
+        assert!(duel.unconfirmed.iter().any(|suspicion| suspicion.worse == Which::New));
+    }
+
+    #[test]
+    fn a_difference_is_kept_if_the_time_runs_out_during_its_reduction() {
+        let mut pairs = 1 + 2 * WINS as u64;
+        let mut duel = with_time_for(pairs);
+        while duel.differences.is_empty() && duel.is_unfinished {
+            pairs += 2 * BATCH;
+            duel = with_time_for(pairs);
+        }
+        assert!(duel.is_unfinished);
+        assert!(duel.differences.iter().any(|difference| difference.worse == Which::New));
     }
 }

@@ -92,9 +92,9 @@ pub struct HuntArgs {
         help = tr!("File with known violations to leave out", "列出已知违反的文件，它们不计入结果"),
         long_help = tr!(
             "File with known violations, one per line, as -v prints them. Numbers may differ. \
-             Seeds with a known violation are only counted",
+             Any other violation of the same run is still a finding",
             "列出已知违反的文件，每行一条，格式与 -v 的输出相同，数字可以不同。\
-             出现已知违反的种子只计数"
+             同一次运行中的其他违反仍然算作发现"
         )
     )]
     known: Option<PathBuf>,
@@ -149,6 +149,11 @@ pub struct HuntArgs {
         )
     )]
     versions: Vec<Version>,
+    #[arg(long, help = tr!(
+        "In a comparison, exit with 3 only if the second side is worse",
+        "比较时，只有第二方更差才以 3 退出"
+    ))]
+    fail_on_regression: bool,
     #[arg(long, value_name = "N", help = tr!(
         "Number of worker threads. Does not change the result [default: one per core]",
         "工作线程数，不影响结果 [默认：每个核心一个]"
@@ -292,6 +297,16 @@ fn try_run(args: &HuntArgs) -> Result<ExitCode, Error> {
     super::note_ignored_directives(&base);
     if let Ok(sides) = sides.try_into() {
         return duel::run(args, &base, sides);
+    }
+    if args.fail_on_regression {
+        return Err(error!(
+            "--fail-on-regression needs a comparison",
+            "--fail-on-regression 只能用于比较"
+        )
+        .with_help(text!(
+            "add --versions OLD,NEW or --server OLD --server NEW",
+            "请加上 --versions OLD,NEW 或 --server OLD --server NEW"
+        )));
     }
     let mut search = Search::new(&base, options)?;
     let seeds = args.seeds();

@@ -157,3 +157,21 @@ fn a_comparison_of_versions_without_a_difference_finds_none() {
     found.has(&["neither redis-7.0.14 nor redis-7.0"]);
     hunt("hunt/cluster --versions redis-7.0").has(&["needs two sides"]);
 }
+
+#[test]
+fn a_comparison_that_runs_out_of_time_is_not_called_equal() {
+    let cut_off = hunt("hunt/cluster --seeds 1..8 --versions redis-7.0,redis-7.2 --for 1us");
+    cut_off.has(&["Unfinished: ", "of 8 seeds"]);
+    cut_off.lacks(&["neither"]);
+}
+
+#[test]
+#[ignore = "slow: .ci/run slow"]
+fn a_fix_is_no_regression() {
+    let words = "hunt/cluster --faults repeated-failover --seeds 22..22 --fail-on-regression";
+    let fixed = hunt(&format!("{words} --versions valkey-8.0,valkey-9.1"));
+    assert_eq!(fixed.code, Some(0), "{}", fixed.text());
+    fixed.has(&["valkey-8.0 is worse"]);
+    assert_eq!(hunt(&format!("{words} --versions valkey-9.1,valkey-8.0")).code, Some(3));
+    assert_eq!(hunt(words).code, Some(2));
+}
