@@ -37,7 +37,7 @@ pub(crate) use self::clock::Speed;
 use self::connection::{Connection, Deferred, READ_SIZE};
 use self::listener::{Listener, Reachability};
 use self::maintenance::Maintenance;
-use self::outage::OutageSkipper;
+use self::outage::{OutageSkipper, futile_waits};
 pub(crate) use self::output::MAX_UNSENT;
 use self::output::Overflow;
 use self::record::{OUTSIDE, Record};
@@ -335,23 +335,27 @@ impl Server {
         if self.clock.pace() == Pace::Leap {
             return Some(SimTime::MAX);
         }
-        if self.outage_skipper.is_none() || self.has_request_at_healthy_node() {
-            return None;
+        // Skipped time would end the timeout of a request such as BLPOP early.
+        match self.requests_at_healthy_nodes() {
+            0 => self.outage_skipper.as_mut()?.end_of_outage(&self.world),
+            count if self.outage_skipper.is_some() && count == futile_waits(&self.world) => {
+                Some(SimTime::MAX)
+            }
+            _ => None,
         }
-        self.outage_skipper.as_mut()?.end_of_outage(&self.world)
     }
 
-    /// Returns whether a client waits for the reply of a node that works, as in BLPOP. Skipped time
-    /// would end its timeout early.
-    fn has_request_at_healthy_node(&self) -> bool {
+    /// Counts the clients that wait for the reply of a node that works.
+    fn requests_at_healthy_nodes(&self) -> usize {
+        let mut count = 0;
         for connection in self.waiting.iter().filter_map(|number| self.connections.get(number)) {
             let Some(host) = connection.node.map(HostId::new) else { continue };
             let is_running = matches!(self.world.process(host), Process::Up | Process::Busy);
             if connection.has_unanswered() && is_running && !self.is_cut_off(host) {
-                return true;
+                count += 1;
             }
         }
-        false
+        count
     }
 
     /// Returns whether the network separates a node from the real clients.

@@ -1,4 +1,5 @@
-//! The time that the speed `auto` may skip: an outage that a failover is about to end.
+//! The time that the speed `auto` may skip: an outage that a failover is about to end, and the
+//! timeout of a WAIT for a replica that is gone.
 //!
 //! Skipped time passes for the servers but not for the application, whose locks may expire. So a
 //! copy of the world runs ahead first, and an outage that does not end by itself is not skipped.
@@ -59,6 +60,22 @@ impl OutageSkipper {
         });
         end
     }
+}
+
+/// Counts the WAIT commands that can only time out, because a fault has taken a replica away.
+pub(super) fn futile_waits(world: &World) -> usize {
+    if world.node_hosts().all(|host| world.hosts[host].is_active()) {
+        return 0;
+    }
+    let mut count = 0;
+    for (_, server) in world.servers() {
+        for wait in &server.sessions.replica_waits {
+            if wait.deadline_ms.is_some() && wait.replicas > server.repl.replicas.len() as i64 {
+                count += 1;
+            }
+        }
+    }
+    count
 }
 
 /// Returns the masters that await a failover. A busy master is not among them: tests use DEBUG

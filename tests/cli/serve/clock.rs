@@ -66,3 +66,17 @@ fn leap_skips_the_timeout_of_a_blocked_client() {
     client.set_read_timeout(Some(Duration::from_secs(30))).expect("a timeout");
     redis::cmd("BLPOP").arg("jobs").arg(100).exec(&mut client).expect("it ends early");
 }
+
+#[test]
+fn a_wait_for_a_replica_that_is_gone_is_skipped() {
+    let served = Served::start(&["--masters", "1", "--replicas", "1", "--speed", "auto"]);
+    let too_many = wait_at(served.port, "WAIT 2 100000");
+    assert_nothing_is_skipped(&served);
+    drop(too_many);
+
+    served.send_control("kill n2");
+    let mut client = served.connect(served.port).expect("it answers");
+    client.set_read_timeout(Some(Duration::from_secs(30))).expect("a timeout");
+    redis::cmd("SET").arg("a").arg(1).exec(&mut client).expect("it takes writes");
+    assert_eq!(redis::cmd("WAIT").arg(1).arg(100_000).query(&mut client), Ok(0));
+}

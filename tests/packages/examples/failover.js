@@ -27,8 +27,6 @@ test("replicated writes survive a failover", async () => {
     await setTimeout(100);
     await cluster.kill("n1");
     await cluster.step("30s");
-    await cluster.start("n1"); // as a replica, or WAIT would keep timing out
-    await cluster.step("10s");
     await written;
     assert(replicated.length > 0);
     for (const i of replicated) {

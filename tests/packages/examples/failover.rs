@@ -20,8 +20,6 @@ fn replicated_writes_survive_a_failover() -> Result<(), Box<dyn std::error::Erro
     thread::sleep(Duration::from_millis(100));
     cluster.kill("n1")?;
     cluster.step("30s")?;
-    cluster.order("start n1")?; // as a replica, or WAIT would keep timing out
-    cluster.step("10s")?;
     let replicated = writer.join().expect("the writer ends");
 
     assert!(!replicated.is_empty());

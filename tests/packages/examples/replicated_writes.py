@@ -24,8 +24,6 @@ def test_replicated_writes_survive_a_failover(redis_cluster):
     sleep(0.1)
     redis_cluster.kill("n1")
     redis_cluster.step("30s")
-    redis_cluster.start("n1")  # as a replica, or WAIT would keep timing out
-    redis_cluster.step("10s")
     writer.join()
     assert replicated
     for i in replicated:
