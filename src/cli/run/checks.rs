@@ -99,8 +99,8 @@ pub(super) fn add_result(report: &mut Report, run: &CheckedRun) {
     }
 }
 
-/// Names the checks that apply to the run, but could not be made. "Recovery" represents all those
-/// that need a calm time after the last fault.
+/// Names the checks that apply to the run, but could not be made. "Lasting recovery" stands for
+/// all those that need a calm time after the last fault.
 fn unchecked(run: &CheckedRun) -> Vec<String> {
     let is_cluster = run.outcome.world.plan.nodes.iter().any(|node| node.conf.cluster_enabled);
     let mut names = Vec::new();
@@ -111,7 +111,7 @@ fn unchecked(run: &CheckedRun) -> Vec<String> {
             SkipReason::NeverFormed
             | SkipReason::LinksCut
             | SkipReason::LinksSlow
-            | SkipReason::TooSoon => tr!("recovery", "恢复情况"),
+            | SkipReason::TooSoon => tr!("lasting recovery", "长期恢复情况"),
             // These invariants promise nothing about such a run.
             SkipReason::NotLogged
             | SkipReason::NoSentinels

@@ -33,8 +33,8 @@ fn election(failover: &str, command: &str) -> Folder {
 fn a_win_is_judged_by_the_logs_of_the_voters_unless_one_is_silent() {
     for server in servers() {
         for (failover, command, unchecked) in [
-            ("FORCE", "PING", "newer-claim-wins, recovery)"),
-            ("TAKEOVER", "PING", "newer-claim-wins, recovery)"),
+            ("FORCE", "PING", "newer-claim-wins, lasting recovery)"),
+            ("TAKEOVER", "PING", "newer-claim-wins, lasting recovery)"),
             ("FORCE", "CONFIG SET loglevel warning", "newer-claim-wins, win-by-majority,"),
         ] {
             let run = election(failover, command).run("run", &server.path, &[]);
