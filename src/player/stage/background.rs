@@ -13,6 +13,9 @@ impl Scene<'_> {
             Situation::ShardLost(master) => self.explain_unreachable_voters(master),
             Situation::Failed(_) => self.explain_wait_after_attempt(),
             Situation::Recovered { victim, .. } => self.explain_stranger(victim),
+            Situation::BadLink(from, to) => {
+                self.explain_lone_suspicion(from).or_else(|| self.explain_lone_suspicion(to))
+            }
             _ => None,
         };
         of_situation.or_else(|| self.explain_full_disk())
@@ -83,6 +86,24 @@ impl Scene<'_> {
             self.lang,
             "Its replica {replica} cannot reach {apart}.",
             "它的从节点 {replica} 连不上 {apart}。"
+        ))
+    }
+
+    /// Says why nothing follows if a single sentinel finds a master down.
+    fn explain_lone_suspicion(&self, master: usize) -> Option<String> {
+        let mut watchers = self.watchers_of(master);
+        watchers.retain(|(_, group)| group.master.s_down);
+        let [(sentinel, group)] = &watchers[..] else { return None };
+        let quorum = group.quorum;
+        if quorum <= 1 {
+            return None;
+        }
+        let sentinel = self.name(*sentinel);
+        let master = self.name(master);
+        Some(tr!(
+            self.lang,
+            "Only {sentinel} finds {master} down, and a failover needs a quorum of {quorum}.",
+            "只有 {sentinel} 认为 {master} 下线，而故障转移需要 {quorum} 个哨兵同意。"
         ))
     }
 

@@ -144,7 +144,9 @@ impl Scene<'_> {
                 return Situation::Restored;
             }
             if let Some(node) = (0..self.node_count()).find(|&node| self.is_idle(node)) {
-                return Situation::Idle(node);
+                // After SENTINEL FAILOVER, the new master is one before any sentinel names it.
+                let promotion = (0..self.node_count()).find_map(|master| self.election(master));
+                return promotion.unwrap_or(Situation::Idle(node));
             }
             return if self.loss().is_some() { Situation::Damaged } else { Situation::Healthy };
         };

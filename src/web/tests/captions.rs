@@ -286,7 +286,7 @@ fn the_caption_follows_random_actions() {
 fn the_caption_says_what_lies_behind_a_trouble() {
     let [cluster, sentinel] = SANDBOXES;
     // Each line is typed 12 s after the one before it.
-    let cases: [(&str, &[&str], u64, &str); 9] = [
+    let cases: [(&str, &[&str], u64, &str); 10] = [
         (cluster, &["n2> CLIENT PAUSE 30000 WRITE"], 11, "The pause ends in at most 20"),
         (cluster, &["n1> CLUSTER DELSLOTS 100"], 8, "n1 knows no owner of 1 slot"),
         (cluster, &["cut n4 from n2", "kill n1"], 35, "Its replica n4 cannot reach n2"),
@@ -295,6 +295,7 @@ fn the_caption_says_what_lies_behind_a_trouble() {
         (sentinel, &["n1> REPLICAOF 127.0.0.1 6380"], 7, "plus 20 s"),
         (sentinel, &["n1> CONFIG SET save \"1 1\"", "fill-disk n1"], 30, "disk of n1 is full"),
         (sentinel, &["cut n1 from s1 s2"], 4, "s1 and s2 cannot reach it"),
+        (sentinel, &["cut s1 from n1"], 20, "Only s1 finds n1 down"),
         (sentinel, &["kill n1", "kill n2 n3", "start n1"], 40, "suitable"),
     ];
     let mut mistakes = Vec::new();
@@ -311,6 +312,19 @@ fn the_caption_says_what_lies_behind_a_trouble() {
         mistakes.extend(look.mistake());
     }
     assert_no_mistakes(&mistakes);
+}
+
+#[test]
+fn a_replica_that_a_sentinel_promotes_is_not_called_a_stray_master() {
+    let mut session = formed(SANDBOXES[1]);
+    let line = "s1> SENTINEL FAILOVER mymaster";
+    ask(&mut session, json!({"do": "line", "t": Dur::secs(2).0, "line": line}));
+    let mut captions = String::new();
+    for ms in (2100..3000).step_by(100) {
+        captions += &Look::at(&mut session, Dur::ms(ms).0, "").caption.join(" ");
+    }
+    assert!(captions.contains("s1 leads the failover of n1"), "{captions}");
+    assert!(!captions.contains("n3 acts as a master"), "{captions}");
 }
 
 #[test]
