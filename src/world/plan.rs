@@ -5,7 +5,7 @@ use std::sync::{Arc, LazyLock};
 use std::{collections::BTreeSet, net::Ipv4Addr};
 
 use super::net::NetModel;
-use crate::base::release::REDIS_8_4;
+use crate::base::release::{REDIS_8_4, VALKEY_8_1};
 use crate::base::{Address, Dur, Lang, Quantiles};
 use crate::params::{Config, Declared, DisklessLoad, HUMAN_NODENAME, MonitorConf, SentinelConf};
 use crate::real_server::Executable;
@@ -60,12 +60,31 @@ impl Plan {
         let is_as_in_10 = model == 10 || model == 9 && self.nodes.len() < 200;
         let is_as_in_11 = model == 11 || is_as_in_10 && !self.is_corrected_in_model_11();
         let is_as_in_12 = model == 12 || is_as_in_11 && !self.is_corrected_in_model_12();
-        model == MODEL || MODEL == 13 && is_as_in_12 && !self.is_corrected_in_model_13()
+        let is_as_in_13 = model == 13 || is_as_in_12 && !self.is_corrected_in_model_13();
+        model == MODEL || MODEL == 14 && is_as_in_13 && !self.is_corrected_in_model_14()
     }
 
     /// Returns what `[data]` says, which is the same for all nodes.
     pub(crate) fn declared(&self) -> Declared {
         self.nodes.first().map_or(Declared::NOTHING, |node| node.conf.declared)
+    }
+
+    /// Model 14 corrected the bus of Valkey from 8.1 on, the count of good replicas after one of
+    /// them is lost, and the timeout of FAILOVER.
+    fn is_corrected_in_model_14(&self) -> bool {
+        let has_valkey_bus = |node: &NodeSpec| {
+            let version = node.rules.version.release();
+            node.conf.cluster_enabled && (version.includes(VALKEY_8_1) || self.has_upgrade())
+        };
+        let is_corrected_command = |step: &Step| {
+            let mut words = step.action.request().into_iter().flatten();
+            words.any(|word| {
+                let word = word.to_ascii_lowercase();
+                word == "timeout" || word == "coordinated" || word.starts_with("min-")
+            })
+        };
+        self.nodes.iter().any(|node| has_valkey_bus(node) || node.conf.min_replicas_to_write > 0)
+            || self.steps.iter().any(is_corrected_command)
     }
 
     /// Model 13 corrected replicas that fall behind by more than a socket holds, the moment at

@@ -192,9 +192,9 @@ rules! {
         "link.reconnect-limited",
         "Whether a node that has no link to or from a peer waits a twentieth of the node timeout between attempts to reconnect.",
         "valkey 2154: clusterNodeCronHandleReconnect, maxConnectionAttemptsPerCron";
-    no_delay: bool = false, { "valkey-8.1": true },
+    no_delay: bool = false, {},
         "link.no-delay",
-        "Whether a node turns off Nagle's algorithm on the links that it opens, so that no packet waits for an acknowledgement.",
+        "Whether a node turns off Nagle's algorithm on the links that it opens, so that no packet waits for an acknowledgement. Valkey means to since 8.1, but skips it for connections that do not block, which these are.",
         "valkey 1763: anetTcpGenericConnect";
     election_delay: ElectionDelay = ElectionDelay::Fixed, { "valkey-9.0": ElectionDelay::Scaled },
         "election.delay",

@@ -574,11 +574,7 @@ mod tests {
             "names.again",
             "it depends on the network's host names, which `tests/cli/explain/names.rs` lets vanish",
         ),
-        (
-            "link.no-delay",
-            "its effect depends on delayed acknowledgements, which `verify --all` compares with \
-             Valkey",
-        ),
+        ("link.no-delay", "no version turns it on"),
         (
             "packet.written-apart",
             "its effect depends on delayed acknowledgements, which the recordings of CLUSTER \

@@ -36,7 +36,7 @@ impl Server {
         else {
             return;
         };
-        let late = failover.deadline_ms.is_some_and(|deadline| deadline <= self.mstime);
+        let late = failover.deadline_ms.is_some_and(|deadline| deadline <= cx.now.ms());
         let to = match (late, failover.to) {
             (true, Some(to)) if failover.force => {
                 failover.in_progress = true;

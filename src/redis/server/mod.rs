@@ -350,6 +350,7 @@ impl Server {
                 }
                 None => {
                     self.repl.time_out_replica(cx, conn);
+                    self.refresh_good_replicas(cx.now.unix());
                     self.kill_unneeded_child();
                 }
             },
@@ -433,7 +434,9 @@ impl Server {
         if let Some(s) = &mut self.shutdown {
             s.waiting.retain(|&c| c != conn);
         }
-        self.repl.remove_replica(cx, conn);
+        if self.repl.remove_replica(cx, conn) {
+            self.refresh_good_replicas(cx.now.unix());
+        }
     }
 
     // ---- the loop -------------------------------------------------------------------------------
@@ -574,7 +577,11 @@ impl Server {
         }
         self.repl.open_window(cx, &self.conf);
         self.repl.flush(|replica, missed| cx.send(replica, missed));
+        let replicas = self.repl.replicas.len();
         self.repl.enforce_output_limits(cx, &self.conf);
+        if self.repl.replicas.len() < replicas {
+            self.refresh_good_replicas(cx.now.unix());
+        }
         if self.slot_migrations.in_progress {
             self.flush_slot_migrations(cx);
         }
