@@ -165,7 +165,7 @@ impl Bus {
             offset: self.offset(host),
             shard_rank: self.election.shard_rank.into(),
         };
-        cx.cause = self.because.or(cx.cause);
+        cx.cause = self.manual.because.or(self.because).or(cx.cause);
         if !self.manual.is_running() {
             // `self.because` may refer to another master that failed later.
             cx.cause = self.row(master).rare().because.or(cx.cause);
@@ -214,7 +214,10 @@ impl Bus {
     /// redis: clusterHandleSlaveFailover @7.0.15
     fn win_election(&mut self, cx: &mut Cx<'_>, host: &Host) {
         let kind = if self.manual.can_start { self.manual.kind } else { FailoverKind::Automatic };
-        cx.cause = self.election.because;
+        // A command can win with the votes of an earlier election.
+        let is_by_old_votes =
+            self.manual.because.is_some() && self.manual.because > self.election.because;
+        cx.cause = if is_by_old_votes { self.manual.because } else { self.election.because };
         cx.emit(Fact::ElectionWon { kind });
         let epoch = self.election.epoch;
         if self.me().config_epoch < epoch {

@@ -5,7 +5,7 @@ use super::packet::{Body, Kind};
 use super::{Bus, Host, Order, Todo, time::Mstime};
 use crate::params::MANUAL_TIMEOUT;
 use crate::redis::Cx;
-use crate::trace::{ConnId, Fact, FailoverKind};
+use crate::trace::{ConnId, Fact, FactId, FailoverKind};
 
 /// Writes are paused for this multiple of the manual failover timeout.
 ///
@@ -25,6 +25,8 @@ pub struct ManualFailover {
     pub master_offset: Option<i64>,
     pub can_start: bool,
     pub kind: FailoverKind,
+    /// The event that has let it start.
+    pub(super) because: FactId,
 }
 
 impl ManualFailover {
@@ -38,6 +40,7 @@ impl Default for ManualFailover {
         ManualFailover {
             end: None,
             replica: None,
+            because: FactId::NONE,
             master_offset: None,
             can_start: false,
             kind: FailoverKind::Automatic,
@@ -73,6 +76,7 @@ impl Bus {
             }
             FailoverOption::Force => {
                 self.because = cx.emit(Fact::ManualAccepted { forced: true });
+                self.manual.because = self.because;
                 self.allow_manual_failover(cx);
                 self.manual.kind = FailoverKind::Forced;
                 if cx.rules.cluster.force_starts_immediately {
@@ -125,6 +129,7 @@ impl Bus {
         if master_offset == host.repl_offset {
             self.allow_manual_failover(cx);
             self.because = cx.emit(Fact::ManualReady);
+            self.manual.because = self.because;
             self.todo |= Todo::HANDLE_FAILOVER;
         } else {
             self.todo |= Todo::HANDLE_MANUALFAILOVER;
