@@ -15,9 +15,10 @@ use std::sync::Arc;
 
 use super::service::{Downtime, ServiceCheck};
 use super::violation::{self, SkipReason, Violation};
-use super::{ledger::Book, shards::ShardHistory};
+use super::{judge::running_nodes, ledger::Book, shards::ShardHistory};
 use crate::base::{Dur, SimTime};
 use crate::redis::{bus::Bus, registry::ClaimId, rules::SubReplica};
+use crate::trace::sentinel::SentinelNote;
 use crate::trace::{Event, Fact, FactId, FailoverKind, HostId, NodeId, sentinel};
 use crate::world::World;
 use catalogue::InvariantId;
@@ -118,6 +119,13 @@ pub struct Monitor {
     /// Processes that started after the deployment was formed and have not yet synced with a master
     /// or been promoted.
     unsynced: BTreeSet<HostId>,
+    /// The sentinels whose next failover an operator has forced, so that it needs no election.
+    forced_leaders: BTreeSet<HostId>,
+    /// Whether a master has been replaced other than by a plain CLUSTER FAILOVER, or while a slot
+    /// was half moved.
+    has_risky_failover: bool,
+    /// Whether the run ends early, with all slots served.
+    has_come_to_rest: bool,
     /// Set if the invariants [for searches](Invariant::is_for_searches) are checked.
     pub(super) service: Option<Box<ServiceCheck>>,
 }
@@ -260,6 +268,9 @@ impl Monitor {
                     self.rare_events.insert(InvariantId::Failover);
                 }
                 self.check_sentinel_event(w, e, event);
+            }
+            Fact::SentinelNote(SentinelNote::Manual { .. }) => {
+                self.forced_leaders.insert(e.host);
             }
             Fact::ClockJumped { by_ms } => {
                 self.last_fault = e.at;

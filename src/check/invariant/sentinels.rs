@@ -16,6 +16,9 @@ impl Monitor {
         let (Some(observer), Some(about)) = (w.sentinel(e.host), &event.about) else { return };
         match event.event {
             sentinel::Kind::Elected => {
+                if self.forced_leaders.remove(&e.host) {
+                    return;
+                }
                 let Some(g) = observer.group(&about.group) else { return };
                 let epoch = observer.groups[g].failover_epoch;
                 let other = self.leaders.insert((about.group.clone(), epoch), e.host);
