@@ -67,6 +67,9 @@ use wording::worded;
 #[doc(hidden)]
 pub use deprecated::*;
 
+/// How often a search looks whether its run may end.
+const REST_CHECK_PERIOD: Dur = Dur::secs(1);
+
 /// The expectations and the length of a run.
 #[derive(Clone, Debug, Default)]
 pub struct Script {
@@ -182,7 +185,8 @@ pub(crate) fn run_for_people(
     run.complete(script)
 }
 
-/// Like [`run_checked`], but also checks the invariants [for searches](Invariant::is_for_searches).
+/// Like [`run_checked`], but also checks the invariants [for searches](Invariant::is_for_searches),
+/// and ends as soon as the deployment has come to rest.
 pub(crate) fn run_for_search(
     plan: &Arc<Plan>,
     script: &Script,
@@ -190,7 +194,9 @@ pub(crate) fn run_for_search(
 ) -> (CheckedRun, Downtime) {
     let mut run = Run::new(plan, seed, Level::Headline);
     run.is_search = true;
-    run.advance(script, script.over());
+    if !run.advance_until_rest(script) {
+        run.advance(script, script.over());
+    }
     let downtime = run.monitor.downtime(&run.world);
     (run.conclude(script), downtime)
 }
@@ -255,6 +261,24 @@ impl Run {
             ));
         }
         advance(&mut self.world, &mut self.monitor, formed + to);
+    }
+
+    /// Advances until nothing is left to happen. Returns false if that is not so before the end of
+    /// the script, or if the deployment has come to rest in a state that violates an invariant.
+    fn advance_until_rest(&mut self, script: &Script) -> bool {
+        let Some(formed) = self.world.formed_at else { return false };
+        let last_expectation = script.expectations.last().map_or(Dur::ZERO, |e| e.at);
+        self.advance(script, last_expectation);
+        let mut next = formed + last_expectation + REST_CHECK_PERIOD;
+        while next < formed + script.over() {
+            sample_until(&mut self.world, &mut self.monitor, next);
+            if self.monitor.is_at_rest(&self.world) {
+                self.world.look_at_real_nodes();
+                return self.monitor.accept_as_end(&self.world);
+            }
+            next += REST_CHECK_PERIOD;
+        }
+        false
     }
 
     fn complete(mut self, script: &Script) -> CheckedRun {
@@ -389,6 +413,12 @@ fn form_until(world: &mut World, monitor: &mut Monitor, stops: fn(&World) -> boo
 /// of them.
 #[doc(hidden)]
 pub fn advance(world: &mut World, monitor: &mut Monitor, t: SimTime) {
+    sample_until(world, monitor, t);
+    world.look_at_real_nodes();
+}
+
+/// Like [`advance`], without asking real servers for their state at the end.
+fn sample_until(world: &mut World, monitor: &mut Monitor, t: SimTime) {
     if monitor.service.is_some() {
         let period = service::SAMPLE_PERIOD.0;
         let first = (world.now().0 + 1).next_multiple_of(period);
@@ -401,7 +431,6 @@ pub fn advance(world: &mut World, monitor: &mut Monitor, t: SimTime) {
     }
     watch_until(world, monitor, t);
     world.run_until(t);
-    world.look_at_real_nodes();
 }
 
 fn watch_until(world: &mut World, monitor: &mut Monitor, t: SimTime) {

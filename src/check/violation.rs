@@ -13,7 +13,7 @@ use crate::base::{Bilingual, Localized, localized, text};
 #[derive(Clone, Debug)]
 pub(crate) enum Violation {
     /// One of the kinds in this file.
-    Described { stored: String, shown: Bilingual, title: Option<&'static str> },
+    Described { kind: &'static str, stored: String, shown: Bilingual, title: Option<&'static str> },
     /// A text without a translation, such as the failed assertion of a real server.
     Verbatim(String),
 }
@@ -22,6 +22,14 @@ impl Violation {
     pub fn stored(&self) -> String {
         match self {
             Violation::Described { stored, .. } | Violation::Verbatim(stored) => stored.clone(),
+        }
+    }
+
+    /// Returns the name of the function in this file that has made it.
+    pub fn kind(&self) -> Option<&'static str> {
+        match self {
+            Violation::Described { kind, .. } => Some(kind),
+            Violation::Verbatim(_) => None,
         }
     }
 
@@ -64,6 +72,7 @@ macro_rules! kinds {
     )*) => {
         $(pub(super) fn $name($($value: impl Display),*) -> Violation {
             Violation::Described {
+                kind: stringify!($name),
                 stored: format!($stored),
                 shown: kinds!(@shown $stored $($en)?, $zh),
                 title: [$(Some($title),)? None][0],
@@ -214,6 +223,11 @@ kinds! {
         "writes were lost without a known cause ({count} in all)",
         "{count} 次写入丢失，原因不明",
         "Acknowledged writes are lost without a known cause";
+    lost_in_handover(count)
+        "{count} writes are gone after a handover" =>
+        "CLUSTER FAILOVER without FORCE lost acknowledged writes ({count} in all)",
+        "不带 FORCE 的 CLUSTER FAILOVER 丢失了 {count} 次已确认的写入",
+        "CLUSTER FAILOVER without FORCE loses acknowledged writes";
     two_owners(first, second)
         "{first} and {second} differ on the owner of some slot" =>
         "{first} and {second} disagree about a slot's owner",

@@ -13,7 +13,7 @@ use crate::trace::{HostId, NodeId};
 use crate::world::{World, plan::NodeSpec};
 
 /// After the last fault, views may disagree for two node timeouts plus this margin.
-const SETTLING_MARGIN: Dur = Dur::secs(3);
+pub(super) const SETTLING_MARGIN: Dur = Dur::secs(3);
 
 impl Monitor {
     /// Checks that the deployment was formed and has had time to settle: no link is cut or slow,
@@ -145,7 +145,8 @@ impl Monitor {
             return Err(SkipReason::FewMasters);
         }
         let long = running_nodes(w).map(|(_, bus)| election_time(bus)).max().unwrap_or_default();
-        if w.now() < self.last_fault.max(self.clocks_caught_up_at) + long {
+        let is_too_soon = w.now() < self.last_fault.max(self.clocks_caught_up_at) + long;
+        if is_too_soon && !self.has_come_to_rest {
             return Err(SkipReason::TooSoon);
         }
         Ok(())
@@ -189,6 +190,14 @@ impl Monitor {
         let all = ledger(w, &self.book, None);
         if let Some(n) = all.lost_by_cause.get(&Cause::Unexplained) {
             self.record_violation(InvariantId::LossesExplained, w.now(), violation::unexplained(n));
+        }
+        // A master that hands over pauses its writes, so its being replaced explains no loss.
+        if let Some(n) = all.lost_by_cause.get(&Cause::Superseded)
+            && !self.winners.is_empty()
+            && !self.has_risky_failover
+        {
+            let seen = violation::lost_in_handover(n);
+            self.record_violation(InvariantId::LossesExplained, w.now(), seen);
         }
     }
 }

@@ -1,12 +1,14 @@
 //! Invariants that must hold in every run. `catalogue` declares them in one table. A [`Monitor`]
 //! checks them after each recorded event or, if they apply only some time after the last fault, at
 //! the end of the run. The checks are in `failures`, `elections`, `slots`, `sentinels` and `end`.
+//! `rest` says when a search may end a run.
 
 mod catalogue;
 mod elections;
 mod end;
 mod failures;
 mod finding;
+mod rest;
 mod sentinels;
 mod slots;
 
@@ -332,6 +334,8 @@ impl Monitor {
             }
             Fact::Promoted { from } => {
                 self.rare_events.insert(InvariantId::Failover);
+                self.has_risky_failover |= self.won_kind != Some(FailoverKind::Manual)
+                    || running_nodes(w).any(|(_, bus)| !bus.importing_from.is_empty());
                 self.check_claims(w, e);
                 self.check_promotion(w, e, from, has_data);
             }

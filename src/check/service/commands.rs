@@ -114,6 +114,10 @@ fn starts_failover(words: &[&str]) -> bool {
 }
 
 impl AcceptedCommands {
+    pub fn are_all_decided(&self) -> bool {
+        self.pending.is_empty()
+    }
+
     pub fn watch(&mut self, w: &World, command: FactId, e: &Event, owners: &Owners) {
         // A goal may be reached and undone between two samples.
         if matches!(e.fact, Fact::Promoted { .. }) {

@@ -33,6 +33,9 @@ pub(crate) struct Downtime {
     pub total: Dur,
     /// The part of the first outage without an excuse.
     pub needless: Dur,
+    pub with_two_masters: Dur,
+    /// The time for which running replicas were not in sync, added up.
+    pub out_of_sync: Dur,
 }
 
 #[derive(Clone, Debug, Default)]
@@ -51,6 +54,7 @@ pub(super) struct ServiceCheck {
     is_overdue_now: bool,
     /// For how long that outage lasted beyond its excuse.
     needless: Dur,
+    out_of_sync: Dur,
 }
 
 impl ServiceCheck {
@@ -72,6 +76,7 @@ impl ServiceCheck {
             self.masters = self.owners.processes();
             self.add_masters_never_seen(w);
         }
+        self.out_of_sync += SAMPLE_PERIOD * replicas_out_of_sync(w);
         self.faults.sample(w, now, &self.masters);
         self.ideal.sample(w, now, &self.faults, &self.masters);
         let outage = OutageKind::find(w, now, self.service.look(w, now), &self.masters);
@@ -108,7 +113,22 @@ impl ServiceCheck {
     }
 
     pub fn downtime(&self, w: &World) -> Downtime {
-        Downtime { total: Account::of(w).downtime(), needless: self.needless }
+        let account = Account::of(w);
+        Downtime {
+            total: account.downtime(),
+            needless: self.needless,
+            with_two_masters: account.time_with_two_masters(),
+            out_of_sync: self.out_of_sync,
+        }
+    }
+
+    /// Returns whether one master serves each slot, all replicas are in sync, and no command is
+    /// waiting for its result.
+    pub fn is_at_rest(&mut self, w: &World) -> bool {
+        self.down_since.is_none()
+            && !self.service.look(w, w.now()).has_two_masters()
+            && replicas_out_of_sync(w) == 0
+            && self.commands.are_all_decided()
     }
 
     /// Returns when the deployment first lost time, and how.
@@ -121,4 +141,8 @@ impl ServiceCheck {
     pub fn failed_command(&self) -> Option<(SimTime, Violation)> {
         self.commands.failed.clone()
     }
+}
+
+fn replicas_out_of_sync(w: &World) -> u64 {
+    w.servers().filter(|(_, s)| s.repl.is_replica() && !s.repl.is_connected()).count() as u64
 }
