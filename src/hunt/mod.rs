@@ -18,16 +18,19 @@ mod store;
 mod stories;
 pub mod swarm;
 mod timeline;
+pub(crate) mod upstream;
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::{collections::BTreeSet, sync::Arc};
 
-use crate::base::{Dur, Error, error};
+use crate::base::{Dur, Error, SimTime, error};
 use crate::check::invariant::{self, INVARIANTS, InvariantResult};
 use crate::check::{self, CheckedRun, Downtime, Finding, Invariant, Judgement, Outcome};
 use crate::scenario::Scenario;
 use crate::trace::Level;
+use crate::world::World;
 
+use results::Damage;
 use swarm::Fault;
 
 /// A scenario and the fault kinds to inject into it.
@@ -62,6 +65,20 @@ struct Searched {
     orders: u64,
     /// Whether the violations need a command that no operator would send.
     is_stray: bool,
+    damage: Damage,
+}
+
+impl Searched {
+    /// Runs a scenario that has the faults of `seed`. Also returns its world.
+    fn run(scenario: Scenario, seed: u64) -> (Searched, World) {
+        let (CheckedRun { outcome, invariants }, downtime) = run_for_search(&scenario);
+        let damage = Damage::of(&outcome, downtime);
+        let verdict = Verdict { seed, findings: outcome.findings };
+        (
+            Searched { scenario, verdict, invariants, orders: 0, is_stray: false, damage },
+            outcome.world,
+        )
+    }
 }
 
 /// The results for one invariant across all seeds.
@@ -174,10 +191,9 @@ impl Hunt {
         let mut scenario = found.scenario.clone();
         let steps = &mut Arc::make_mut(&mut scenario.plan).steps;
         steps.extract_if(own.., |step| swarm::is_stray(step)).count();
-        let CheckedRun { outcome, invariants } = run_for_search(&scenario).0;
-        let verdict = Verdict { seed, findings: outcome.findings };
-        if known.is_hit(&verdict, targets) {
-            Searched { scenario, verdict, invariants, ..found }
+        let (without_stray, _) = Searched::run(scenario, seed);
+        if known.is_hit(&without_stray.verdict, targets) {
+            Searched { orders: found.orders, ..without_stray }
         } else {
             Searched { is_stray: true, ..found }
         }
@@ -185,30 +201,19 @@ impl Hunt {
 
     /// Runs one seed. If an order of messages triggers a target violation, returns that order.
     fn search(&self, seed: u64) -> Searched {
-        let scenario = self.with_faults(seed);
-        let CheckedRun { outcome, invariants } = run_for_search(&scenario).0;
-        let Outcome { world, findings, .. } = outcome;
-        let plain = Verdict { seed, findings };
-        let mut tried = 0;
+        let (mut plain, world) = Searched::run(self.with_faults(seed), seed);
         if let Some(aim) = &self.order_goal
-            && !aim.known.is_hit(&plain, &aim.targets)
+            && !aim.known.is_hit(&plain.verdict, &aim.targets)
         {
-            for order in orders::orders(&scenario, &world) {
-                let CheckedRun { outcome, invariants } = run_for_search(&order).0;
-                let verdict = Verdict { seed, findings: outcome.findings };
-                tried += 1;
-                if aim.known.is_hit(&verdict, &aim.targets) {
-                    return Searched {
-                        scenario: order,
-                        verdict,
-                        invariants,
-                        orders: tried,
-                        is_stray: false,
-                    };
+            for order in orders::orders(&plain.scenario.clone(), &world) {
+                let (ordered, _) = Searched::run(order, seed);
+                plain.orders += 1;
+                if aim.known.is_hit(&ordered.verdict, &aim.targets) {
+                    return Searched { orders: plain.orders, ..ordered };
                 }
             }
         }
-        Searched { scenario, verdict: plain, invariants, orders: tried, is_stray: false }
+        plain
     }
 }
 
@@ -260,8 +265,8 @@ impl Known {
         signatures(std::slice::from_ref(finding), &[]).iter().any(|s| self.0.contains(s))
     }
 
-    /// Returns the invariants to report a run for: all `targets`, or without targets the first one
-    /// with a new violation. Returns none unless one of them is violated in a new way.
+    /// Returns the invariants to report a run for: all `targets`, or without targets the one with
+    /// the earliest new violation. Returns none unless one of them is violated in a new way.
     fn reportable(
         &self,
         verdict: &Verdict,
@@ -269,7 +274,7 @@ impl Known {
     ) -> Vec<&'static Invariant> {
         let mut new = verdict.findings.iter().filter(|f| f.is_broken() && !self.has(f));
         if targets.is_empty() {
-            return Vec::from_iter(new.next().map(|finding| finding.invariant));
+            return Vec::from_iter(earliest(new).map(|finding| finding.invariant));
         }
         let is_target = |f: &Finding| targets.iter().any(|target| target.name == f.invariant.name);
         if breaks_all(&verdict.findings, targets) && new.any(is_target) {
@@ -283,6 +288,14 @@ impl Known {
     fn is_hit(&self, verdict: &Verdict, targets: &[&'static Invariant]) -> bool {
         !self.reportable(verdict, targets).is_empty()
     }
+}
+
+/// Returns the violation that came first. Of those at the end of a run, it is the first one listed.
+fn earliest<'a>(findings: impl Iterator<Item = &'a Finding>) -> Option<&'a Finding> {
+    findings.filter(|finding| finding.is_broken()).min_by_key(|finding| match finding.held {
+        Judgement::No { at, .. } => at,
+        _ => SimTime::MAX,
+    })
 }
 
 fn has_open_backtick(entry: &str) -> bool {

@@ -2,7 +2,7 @@
 //! versions, the rule that causes it, and a timeline of server log lines.
 
 use std::fmt::Write as _;
-use std::{collections::BTreeSet, path::Path, sync::Arc};
+use std::{collections::BTreeSet, ops::Range, path::Path, sync::Arc};
 
 use super::{catch_panic, replay::RealReplay, run, run_checked, signatures, timeline::timeline};
 use crate::base::{Dur, Lang};
@@ -19,9 +19,13 @@ use crate::scenario::Scenario;
 use crate::trace::Level;
 use crate::world::World;
 use crate::world::plan::{Action, Plan};
+use crate::world::trigger::Trigger;
 
-/// Number of runs per version.
+/// The largest number of runs per version.
 pub(crate) const RUNS: u64 = 20;
+/// The number of runs that are enough for a version if they all show the defect, or none does
+/// although nearly all do in the scenario's own version.
+const FIRST_RUNS: u64 = 4;
 /// Minimum number of runs that must reproduce a defect before the report looks for its cause.
 const MIN_HITS: usize = 3;
 /// Number of runs with fresh seeds that must reproduce a defect before a rule counts as its cause.
@@ -108,15 +112,15 @@ impl<'a> Defect<'a> {
         (cost.lost >= self.min_cost.lost && cost.gap >= self.min_cost.gap).then_some(cost.lost)
     }
 
-    /// Runs the scenario with `runs` seeds. Returns the seeds that reproduce the defect, each with
-    /// its number of lost writes.
+    /// Runs the scenario with these distances from its seed. Returns the seeds that reproduce the
+    /// defect, each with its number of lost writes.
     fn reproducing_seeds(
         &self,
-        runs: u64,
+        runs: Range<u64>,
         change: &(dyn Fn(&mut Rules) + Sync),
     ) -> Vec<(u64, u64)> {
-        par_filter_map(runs as usize, |i| {
-            let seed = self.scenario.seed.wrapping_add(i as u64);
+        par_filter_map(runs.clone().count(), |i| {
+            let seed = self.scenario.seed.wrapping_add(runs.start + i as u64);
             Some((seed, self.lost_writes(seed, change)?))
         })
     }
@@ -140,13 +144,30 @@ impl<'a> Defect<'a> {
         None
     }
 
-    /// Returns each rule with each value that it has in another version.
-    fn possible_changes(&self) -> Vec<Change> {
+    /// Returns how often another version shows the defect. `usual` is that of the scenario's own.
+    fn frequency_in(&self, version: Version, usual: Frequency) -> Frequency {
+        let in_version = |rules: &mut Rules| *rules = rules.in_version(version);
+        let first_runs = FIRST_RUNS.min(usual.runs);
+        let shown = self.reproducing_seeds(0..first_runs, &in_version).len() as u64;
+        if shown == first_runs || shown == 0 && usual.is_nearly_always() {
+            return Frequency { shown, runs: first_runs };
+        }
+        let later = self.reproducing_seeds(first_runs..usual.runs, &in_version).len() as u64;
+        Frequency { shown: shown + later, runs: usual.runs }
+    }
+
+    /// Returns the values of rules that only versions without the defect have.
+    fn possible_changes(&self, table: &[(Version, Frequency)]) -> Vec<Change> {
         let Some(node) = self.scenario.plan.nodes.first() else { return Vec::new() };
+        let table = Vec::from_iter(table.iter().map(|&(v, seen)| (Rules::of(v), seen.shown > 0)));
         let mut changes = Vec::new();
         for rule in all() {
-            let mut values = BTreeSet::from(Version::ALL.map(|v| Rules::of(v).value(rule)));
+            let mut values = BTreeSet::from_iter(table.iter().map(|(rules, _)| rules.value(rule)));
             values.remove(&node.rules.value(rule));
+            let is_overridden = node.rules.overrides().iter().any(|(key, _)| *key == rule.key);
+            for (rules, _) in table.iter().filter(|(_, has_defect)| *has_defect && !is_overridden) {
+                values.remove(&rules.value(rule));
+            }
             changes.extend(values.into_iter().map(|value| (rule, value)));
         }
         changes
@@ -181,6 +202,19 @@ impl<'a> Defect<'a> {
             return RuleSearch::NoRule;
         }
         RuleSearch::Rules { changes, fresh_seeds: fresh.len() }
+    }
+}
+
+/// In how many runs a defect shows.
+#[derive(Clone, Copy)]
+struct Frequency {
+    shown: u64,
+    runs: u64,
+}
+
+impl Frequency {
+    fn is_nearly_always(self) -> bool {
+        5 * self.shown >= 4 * self.runs
     }
 }
 
@@ -249,14 +283,15 @@ pub(crate) fn make_reproducible(
         return original.clone();
     }
     let outcome = run(original);
-    let seeds = |scenario: &Scenario| {
+    let seeds = |scenario: &Scenario, runs: Range<u64>| {
         Defect::new(scenario, invariants, &outcome).reproducing_seeds(runs, &|_| ())
     };
+    let first_runs = FIRST_RUNS.min(runs);
     let mut best = original.clone();
-    let mut shown = seeds(original);
+    let mut shown = seeds(original, 0..runs);
     for k in 0..original.plan.steps.len() {
-        for pause in [500, 1000, 2000, 4000].map(Dur::ms) {
-            if shown.len() as u64 == runs {
+        for pause in [500, 2000].map(Dur::ms) {
+            if (Frequency { shown: shown.len() as u64, runs }).is_nearly_always() {
                 break;
             }
             let mut slower = best.clone();
@@ -264,7 +299,12 @@ pub(crate) fn make_reproducible(
                 step.at += pause;
             }
             slower.script.end += pause;
-            let now = seeds(&slower);
+            let mut now = seeds(&slower, 0..first_runs);
+            // Most pauses do not help, and their first runs say so.
+            if now.len() as u64 * runs <= shown.len() as u64 * first_runs {
+                continue;
+            }
+            now.extend(seeds(&slower, first_runs..runs));
             if now.len() > shown.len() {
                 best = slower;
                 shown = now;
@@ -285,7 +325,7 @@ pub(crate) struct BugReport {
 }
 
 /// Describes a defect. The scenario must violate `invariants`. It is repeated on each of the
-/// `programs`, and on the model with `runs` seeds per version.
+/// `programs`, and on the model with up to `runs` seeds per version.
 pub(crate) fn markdown(
     found: &Scenario,
     invariants: &[&'static Invariant],
@@ -298,7 +338,7 @@ pub(crate) fn markdown(
     let real = replays.iter().find_map(|replay| replay.example.as_ref().ok());
     let example = real.unwrap_or(found);
     let own = scenario.plan.nodes.first().map_or_else(Version::default, |n| n.rules.version);
-    let usual = defect.reproducing_seeds(runs, &|_| ());
+    let usual = defect.reproducing_seeds(0..runs, &|_| ());
     let summary = summary(&defect, example, &replays, &usual, runs);
     let mut out = String::new();
     let mut line = |text: String| out += &format!("{text}\n");
@@ -308,13 +348,12 @@ pub(crate) fn markdown(
     if !versions.contains(&own) {
         versions.push(own);
     }
+    let in_own = Frequency { shown: usual.len() as u64, runs };
+    let mut table = Vec::new();
     for version in versions {
-        let shown = if version == own {
-            usual.len()
-        } else {
-            defect.reproducing_seeds(runs, &|rules| *rules = rules.in_version(version)).len()
-        };
-        line(format!("| {version} | {shown} of {runs} |"));
+        let seen = if version == own { in_own } else { defect.frequency_in(version, in_own) };
+        line(format!("| {version} | {} of {} |", seen.shown, seen.runs));
+        table.push((version, seen));
     }
 
     line("\n## Cause\n".into());
@@ -322,7 +361,7 @@ pub(crate) fn markdown(
     if shown.is_empty() && real.is_some() {
         line("The model does not show this defect, so it cannot name a rule.".into());
     } else {
-        line(defect.cause(&defect.possible_changes(), &shown, runs).markdown(scenario));
+        line(defect.cause(&defect.possible_changes(&table), &shown, runs).markdown(scenario));
     }
     line(format!("\n## Timeline\n\n{}\n", node_table(scenario)));
     let ids = if scenario.plan.nodes.iter().any(|n| n.conf.cluster_enabled) {
@@ -375,10 +414,7 @@ fn summary(
     let release = example.plan.nodes[0].rules.version.release();
     let mut out = format!("# {release}: {}\n\n", escape_markdown(heading));
     if story.is_empty() {
-        for (n, (_, step, _)) in (1..).zip(scenario.plan.scheduled()) {
-            let action = escape_markdown(&in_words(&scenario.plan, &step.action));
-            let _ = writeln!(out, "{n}. at {}, {action}", step.at.rounded());
-        }
+        out += &numbered_steps(&scenario.plan);
     }
     let _ = writeln!(out, "{}", story.concat());
     // If the scenario expects a cost, that is the defect. A violation only leads to it.
@@ -410,8 +446,27 @@ fn summary(
     }
 }
 
+/// Lists the steps, each with its time or the event that it waits for.
+pub(super) fn numbered_steps(plan: &Plan) -> String {
+    let mut out = String::new();
+    for (n, (_, step, trigger)) in (1..).zip(plan.scheduled()) {
+        let when = match trigger {
+            None => format!("at {}", step.at.rounded()),
+            Some(Trigger { event, by: Dur::ZERO }) => {
+                format!("as soon as {}", event.clause(Lang::En))
+            }
+            Some(Trigger { event, by }) => {
+                format!("{} after {}", by.rounded(), event.clause(Lang::En))
+            }
+        };
+        let line = format!("{when}, {}", in_words(plan, &step.action));
+        let _ = writeln!(out, "{n}. {}", escape_markdown(&line));
+    }
+    out
+}
+
 /// Returns a table of the nodes with their addresses and their roles before the first step.
-fn node_table(scenario: &Scenario) -> String {
+pub(super) fn node_table(scenario: &Scenario) -> String {
     let mut w = World::new(scenario.plan.clone(), scenario.seed, Level::Headline);
     w.run_until_formed();
     let rows = scenario.plan.nodes.iter().map(|n| {
@@ -519,7 +574,7 @@ mod tests {
 
     /// Returns the seeds among the first `runs` that reproduce the defect.
     fn shown(defect: &Defect, runs: u64) -> Vec<u64> {
-        defect.reproducing_seeds(runs, &|_| ()).into_iter().map(|(seed, _)| seed).collect()
+        defect.reproducing_seeds(0..runs, &|_| ()).into_iter().map(|(seed, _)| seed).collect()
     }
 
     fn change(key: &str, value: &str) -> [Change; 1] {

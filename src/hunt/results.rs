@@ -2,13 +2,14 @@
 //! folder of a search.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::slice::from_ref;
 
 use serde::{Deserialize, Serialize};
 
-use super::{Known, Searched, Tally, catch_panic, run, run_for_search};
+use super::{Known, Searched, Tally, catch_panic, earliest, run, run_for_search};
 use super::{signature, signatures, tally, wanted};
 use crate::check::invariant::{INVARIANTS, Kind};
-use crate::check::{Finding, Invariant, InvariantStatus, Violation};
+use crate::check::{Downtime, Finding, Invariant, InvariantStatus, Outcome, Violation, ledger};
 use crate::scenario::Scenario;
 
 /// The result of one seed.
@@ -46,6 +47,26 @@ pub(super) struct SeedFindings {
     /// Whether the run also shows a known violation.
     #[serde(default)]
     has_known: bool,
+    /// The earliest violation, with the numbers removed.
+    #[serde(default)]
+    earliest: Option<String>,
+    #[serde(default)]
+    damage: Damage,
+}
+
+/// What a run has cost beyond the price of its faults. Writes weigh more than time.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub(crate) struct Damage {
+    pub lost_writes: u64,
+    pub lost_ms: u64,
+}
+
+impl Damage {
+    pub(super) fn of(outcome: &Outcome, downtime: Downtime) -> Damage {
+        let mut lost = ledger(&outcome.world, &outcome.book, None).lost_by_cause;
+        lost.retain(|cause, _| !cause.is_price_of_a_fault());
+        Damage { lost_writes: lost.values().sum(), lost_ms: downtime.needless.as_ms() }
+    }
 }
 
 /// What one report has to show.
@@ -57,7 +78,15 @@ pub(super) struct Symptom {
 }
 
 impl SeedFindings {
-    /// Returns what needs a report: the `targets` together, or without targets each violation.
+    /// Returns the earlier violation that is the likely cause of this one.
+    fn cause_of(&self, invariant: &str, violation: &Violation) -> Option<String> {
+        let own = signature(invariant, &violation.stored());
+        let may_follow = wanted(invariant).is_ok_and(Invariant::is_often_a_consequence);
+        self.earliest.clone().filter(|earliest| may_follow && *earliest != own)
+    }
+
+    /// Returns what needs a report: the `targets` together, or without targets each violation that
+    /// does not follow from another.
     pub fn symptoms(&self, targets: &[&'static Invariant]) -> Vec<Symptom> {
         let mut groups = vec![targets.to_vec()];
         if targets.is_empty() {
@@ -67,7 +96,9 @@ impl SeedFindings {
         for invariants in groups {
             let mut violations = Vec::new();
             for invariant in invariants.iter().filter(|i| i.kind != Kind::Sometimes) {
-                if let Some(Some(violation)) = self.judged.get(invariant.name) {
+                if let Some(Some(violation)) = self.judged.get(invariant.name)
+                    && (!targets.is_empty() || self.cause_of(invariant.name, violation).is_none())
+                {
                     violations.push(signature(invariant.name, &violation.stored()));
                 }
             }
@@ -107,6 +138,8 @@ impl SeedOutcome {
             to_report: names(&known.reportable(verdict, targets)),
             is_stray: searched.is_stray,
             has_known,
+            earliest: earliest(new.iter()).and_then(|f| signatures(from_ref(f), &[]).pop()),
+            damage: searched.damage,
         })
     }
 }
@@ -161,9 +194,25 @@ struct SavedTally {
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(crate) struct Way {
     pub seeds: u64,
-    /// The first seed and its description. One without stray commands takes precedence.
+    /// The first seed and its description. One without stray commands takes precedence, and then
+    /// one without an earlier violation.
     pub first: (u64, Violation),
     pub is_stray: bool,
+    /// The earlier violation in that seed, with the numbers removed.
+    #[serde(default)]
+    cause: Option<String>,
+    /// That of its worst seed.
+    #[serde(default)]
+    pub damage: Damage,
+}
+
+/// A way of violating an invariant that does not follow from another.
+#[derive(Clone, Debug)]
+pub(crate) struct RootCause {
+    pub invariant: &'static str,
+    pub way: Way,
+    /// The other invariants that are violated after it.
+    pub consequences: BTreeSet<&'static str>,
 }
 
 impl SavedTally {
@@ -173,22 +222,28 @@ impl SavedTally {
         if ways.is_empty()
             && let Some(first) = self.first.clone()
         {
-            ways.push(Way { seeds: self.hits, first, is_stray: false });
+            let damage = Damage::default();
+            ways.push(Way { seeds: self.hits, first, is_stray: false, cause: None, damage });
         }
         ways
     }
 
-    fn add_hit(&mut self, seed: u64, violation: &Violation, is_stray: bool) {
+    /// Adds a way that has a single seed.
+    fn add_hit(&mut self, hit: Way) {
         self.ways = self.all_ways();
         self.hits += 1;
-        self.first.get_or_insert_with(|| (seed, violation.clone()));
-        let new = Way { seeds: 1, first: (seed, violation.clone()), is_stray };
-        let key = signature("", &violation.stored());
-        match self.ways.iter_mut().find(|way| signature("", &way.first.1.stored()) == key) {
-            Some(way) if way.is_stray && !is_stray => *way = Way { seeds: way.seeds + 1, ..new },
-            Some(way) => way.seeds += 1,
-            None => self.ways.push(new),
+        self.first.get_or_insert_with(|| hit.first.clone());
+        let key = signature("", &hit.first.1.stored());
+        let is_same = |way: &&mut Way| signature("", &way.first.1.stored()) == key;
+        let Some(way) = self.ways.iter_mut().find(is_same) else { return self.ways.push(hit) };
+        let seeds = way.seeds + 1;
+        let damage = way.damage.max(hit.damage);
+        let is_first_as_cause = way.cause.is_some() && hit.cause.is_none();
+        if way.is_stray && !hit.is_stray || way.is_stray == hit.is_stray && is_first_as_cause {
+            *way = hit;
         }
+        way.seeds = seeds;
+        way.damage = damage;
     }
 }
 
@@ -227,7 +282,13 @@ impl SearchResults {
             let count = self.counts.entry(invariant.clone()).or_default();
             count.judged += 1;
             if let Some(violation) = hit {
-                count.add_hit(seed, violation, checked.is_stray);
+                count.add_hit(Way {
+                    seeds: 1,
+                    first: (seed, violation.clone()),
+                    is_stray: checked.is_stray,
+                    cause: checked.cause_of(invariant, violation),
+                    damage: checked.damage,
+                });
             }
         }
     }
@@ -271,6 +332,27 @@ impl SearchResults {
             all.extend(ways.into_iter().map(|way| (tally.invariant, way)));
         }
         all
+    }
+
+    /// Returns the violations by their causes. Those of `targets` always stand for themselves.
+    pub(crate) fn causes(&self, targets: &[&'static Invariant]) -> Vec<RootCause> {
+        let mut causes = Vec::new();
+        let mut followers = Vec::new();
+        for (invariant, way) in self.violations() {
+            let is_target = targets.iter().any(|target| target.name == invariant);
+            let list = if way.cause.is_none() || is_target { &mut causes } else { &mut followers };
+            list.push(RootCause { invariant, way, consequences: BTreeSet::new() });
+        }
+        for follower in followers {
+            let is_its_cause = |cause: &&mut RootCause| {
+                Some(signature(cause.invariant, &cause.way.first.1.stored())) == follower.way.cause
+            };
+            match causes.iter_mut().find(is_its_cause) {
+                Some(cause) => _ = cause.consequences.insert(follower.invariant),
+                None => causes.push(follower),
+            }
+        }
+        causes
     }
 
     /// Returns the results of each invariant.

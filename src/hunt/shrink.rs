@@ -66,6 +66,8 @@ pub(super) fn shrink_while(
         scenario.plan.steps.len() < steps
     });
     shrinker.remove_captions();
+    // Every later run is cheaper for it.
+    shrinker.shorten_run();
     loop {
         let before = shrinker.size();
         shrinker.remove_steps();

@@ -48,6 +48,12 @@ impl Invariant {
         matches!(self.id, NoCrashes | CommandsSucceed | NoLostTime)
     }
 
+    /// Returns whether an earlier violation in the same run is the likely cause of violating it.
+    pub(crate) fn is_often_a_consequence(&self) -> bool {
+        self.kind == Kind::Eventually
+            || matches!(self.id, InvariantId::CommandsSucceed | InvariantId::NoLostTime)
+    }
+
     pub(super) fn is_about_crashes(&self) -> bool {
         self.id == InvariantId::NoCrashes
     }

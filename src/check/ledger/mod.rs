@@ -95,6 +95,11 @@ impl Cause {
         }
     }
 
+    /// Returns whether a fault or a forced failover loses such writes on sound servers, too.
+    pub(crate) fn is_price_of_a_fault(self) -> bool {
+        !matches!(self, Cause::Superseded | Cause::LeftBehind | Cause::Unexplained)
+    }
+
     /// Returns the name that people read.
     pub(crate) const fn text(self) -> Localized {
         match self {

@@ -1,15 +1,15 @@
 //! The reports of `slotscope hunt`.
 
-use std::{collections::BTreeSet, path::Path};
+use std::{cmp::Reverse, collections::BTreeSet, path::Path};
 
 use super::HuntArgs;
 use crate::base::{Lang, listed, tr};
 use crate::check::invariant::{INVARIANTS, Kind};
 use crate::check::{Invariant, InvariantResult};
 use crate::files::shell_quote;
-use crate::hunt::results::{SearchResults, Way};
+use crate::hunt::results::{RootCause, SearchResults, Way};
 use crate::hunt::search::{Hit, Search};
-use crate::hunt::{self, WINDOW, swarm::FAULTS};
+use crate::hunt::{self, WINDOW, swarm::FAULTS, upstream::Precedent};
 use crate::lab::steps::step_in_words;
 use crate::report::{Cell, Column, Report, Table, Tone, counted, grouped};
 use crate::scenario::Scenario;
@@ -17,8 +17,8 @@ use crate::world::plan::Plan;
 
 /// The number of invariants, steps or reports that are listed without `-v`.
 const LISTED: usize = 4;
-/// Without `-v`, this many ways of violating an invariant are listed.
-const LISTED_WAYS: usize = 8;
+/// Without `-v`, this many causes are listed.
+const LISTED_CAUSES: usize = 8;
 
 /// The name of an invariant, and a way in which it was violated.
 type ViolatedWay = (&'static str, Way);
@@ -53,32 +53,45 @@ impl SearchSummary<'_> {
     }
 
     pub fn write(&self, report: &mut Report) {
-        let mut violated = self.results.violations();
-        let is_target = |invariant: &str| self.args.check.iter().any(|name| name == invariant);
-        violated.sort_by_key(|(invariant, way)| {
-            (
-                !is_target(invariant),
-                way.is_stray,
-                self.is_expected(invariant),
-                std::cmp::Reverse(way.seeds),
-            )
-        });
+        let violated = self.results.violations();
+        let causes = self.ordered_causes();
         self.verdict(report, &violated);
         self.scope(report);
         report.blank();
-        self.violations(report, &violated);
+        self.causes(report, &causes);
+        self.expected_violations(report, &violated);
         if report.is_verbose() {
             self.details(report, &violated);
         }
         report.blank();
         if let Some(reduced) = &self.reduced {
-            reduced.write(report, listed_ways(report, &violated));
+            reduced.write(report, listed_causes(report, &causes));
         }
         if let Some(dir) = &self.args.report {
             self.bug_reports(report, dir);
         }
         report.blank();
         self.next_step(report);
+    }
+
+    /// Returns what is new first, and the most harmful first among equals.
+    fn ordered_causes(&self) -> Vec<RootCause> {
+        let mut causes = self.results.causes(&self.search.options.targets);
+        causes.sort_by_key(|RootCause { invariant, way, .. }| {
+            (
+                !self.args.check.iter().any(|name| name == invariant),
+                way.is_stray,
+                self.is_expected(invariant),
+                self.precedent(way).is_some(),
+                Reverse(way.damage),
+                Reverse(way.seeds),
+            )
+        });
+        causes
+    }
+
+    fn precedent(&self, way: &Way) -> Option<Precedent> {
+        Precedent::of(&way.first.1, &self.base.plan.nodes.first()?.rules)
     }
 
     fn is_expected(&self, invariant: &str) -> bool {
@@ -185,41 +198,58 @@ impl SearchSummary<'_> {
         }
     }
 
-    fn violations(&self, report: &mut Report, violated: &[ViolatedWay]) {
+    fn causes(&self, report: &mut Report, causes: &[RootCause]) {
         let mut table = Table::new([
             Column::left(tr!("invariant", "不变量")),
             Column::right(tr!("seeds", "种子数")),
             Column::right(tr!("first", "首个")),
             Column::left(tr!("example", "例子")),
         ]);
-        let shown = listed_ways(report, violated);
-        for (invariant, way) in shown {
-            let Way { seeds, first: (seed, violation), is_stray } = way;
-            let example = match self.results.defect_of_way(invariant, way) {
-                Some(defect) => {
-                    tr!("{violation} (report {})", "{violation}（报告 {}）", defect.name)
-                }
-                None => violation.to_string(),
-            };
-            let tone =
-                if *is_stray || self.is_expected(invariant) { Tone::Warning } else { Tone::Bad };
+        let shown = listed_causes(report, causes);
+        for cause in shown {
+            let RootCause { invariant, way, .. } = cause;
+            let is_excused = way.is_stray || self.is_expected(invariant);
+            let tone = if is_excused { Tone::Warning } else { Tone::Bad };
             table.row([
-                Cell::new(tone, format!("{invariant}{}", if *is_stray { " *" } else { "" })),
-                grouped(*seeds).into(),
-                seed.to_string().into(),
-                example.into(),
+                Cell::new(tone, format!("{invariant}{}", if way.is_stray { " *" } else { "" })),
+                grouped(way.seeds).into(),
+                way.first.0.to_string().into(),
+                self.description(cause).into(),
             ]);
         }
         report.table(table);
-        if shown.len() < violated.len() {
-            report.item(tr!("and {} more (-v)", "还有 {} 个（-v）", violated.len() - shown.len()));
+        if shown.len() < causes.len() {
+            report.item(tr!("and {} more (-v)", "还有 {} 个（-v）", causes.len() - shown.len()));
         }
-        if shown.iter().any(|(_, way)| way.is_stray) {
+        if shown.iter().any(|cause| cause.way.is_stray) {
             report.aside(tr!(
                 "* Only after a SETSLOT or BUMPEPOCH that no operator would send.",
                 "* 只在运维人员不会发送的 SETSLOT 或 BUMPEPOCH 之后出现。"
             ));
         }
+    }
+
+    /// Gives an example of a cause, what follows from it, and where to read more.
+    fn description(&self, cause: &RootCause) -> String {
+        let RootCause { invariant, way, consequences } = cause;
+        let mut parts = vec![way.first.1.to_string()];
+        if !consequences.is_empty() {
+            let names = listed(&Vec::from_iter(consequences));
+            parts.push(tr!("then {names}", "随后违反 {names}"));
+        }
+        if way.damage.lost_writes > 0 {
+            let writes = counted(way.damage.lost_writes, "write", "次写入");
+            parts.push(tr!("up to {writes} lost", "最多丢失 {writes}"));
+        }
+        parts.extend(self.precedent(way).map(|precedent| precedent.to_string()));
+        let text = parts.join(&tr!("; ", "；"));
+        match self.results.defect_of_way(invariant, way) {
+            Some(defect) => tr!("{text} (report {})", "{text}（报告 {}）", defect.name),
+            None => text,
+        }
+    }
+
+    fn expected_violations(&self, report: &mut Report, violated: &[ViolatedWay]) {
         let mut expected = BTreeSet::from_iter(violated.iter().map(|&(invariant, _)| invariant));
         expected.retain(|invariant| self.is_expected(invariant));
         let expected = Vec::from_iter(expected);
@@ -346,7 +376,7 @@ impl SearchSummary<'_> {
 
 impl Reduced {
     /// Describes the reduced run. `examples` are the violations that the report has shown already.
-    fn write(&self, report: &mut Report, examples: &[ViolatedWay]) {
+    fn write(&self, report: &mut Report, examples: &[RootCause]) {
         let seed = self.original.seed;
         let broken = names(&self.broken);
         let plan = &self.reduced_scenario.plan;
@@ -374,7 +404,7 @@ impl Reduced {
         let mut findings = hunt::run_checked(&self.reduced_scenario).invariants;
         if !report.is_verbose() {
             findings.retain(|f| self.broken.iter().any(|i| i.name == f.invariant.name));
-            findings.retain(|f| !examples.iter().any(|(_, way)| is_example(way, f)));
+            findings.retain(|f| !examples.iter().any(|cause| is_example(&cause.way, f)));
         }
         for finding in findings.iter().filter(|f| f.is_violated()) {
             report.text(finding.to_string());
@@ -442,8 +472,8 @@ fn is_example(way: &Way, result: &InvariantResult) -> bool {
     result.violation().is_some_and(|(_, violation)| violation.stored() == way.first.1.stored())
 }
 
-fn listed_ways<'a>(report: &Report, all: &'a [ViolatedWay]) -> &'a [ViolatedWay] {
-    if report.is_verbose() { all } else { &all[..all.len().min(LISTED_WAYS)] }
+fn listed_causes<'a>(report: &Report, all: &'a [RootCause]) -> &'a [RootCause] {
+    if report.is_verbose() { all } else { &all[..all.len().min(LISTED_CAUSES)] }
 }
 
 fn names(invariants: &[&'static Invariant]) -> String {

@@ -56,6 +56,8 @@ impl Default for Version {
 }
 
 impl Version {
+    pub(crate) const OLDEST: Version = Version::parse("redis-6.2.0").unwrap();
+
     /// The versions that are compared by default, Redis first.
     pub const ALL: [Version; 11] = [
         Version::REDIS_62,
@@ -205,6 +207,8 @@ pub trait Choice: Copy + PartialEq {
     fn text(self) -> String;
     /// Returns a description of the allowed values, for use in error messages.
     fn allowed_values() -> String;
+    /// Returns a value that differs from this one.
+    fn other(self) -> Self;
 }
 
 impl Choice for bool {
@@ -221,6 +225,9 @@ impl Choice for bool {
     fn allowed_values() -> String {
         tr!("`yes` or `no`", "`yes` 或 `no`")
     }
+    fn other(self) -> bool {
+        !self
+    }
 }
 
 impl Choice for u32 {
@@ -232,6 +239,9 @@ impl Choice for u32 {
     }
     fn allowed_values() -> String {
         tr!("a number", "数字")
+    }
+    fn other(self) -> u32 {
+        self.saturating_mul(2).max(1)
     }
 }
 
@@ -255,6 +265,9 @@ macro_rules! choices {
             fn allowed_values() -> String {
                 [$(concat!("`", $word, "`"),)*].join(", ")
             }
+            fn other(self) -> $name {
+                [$($name::$variant,)*].into_iter().rfind(|&value| value != self).unwrap_or(self)
+            }
         }
     )*};
 }
@@ -270,6 +283,7 @@ pub struct Rule {
     changes: &'static [&'static str],
     allowed_values: fn() -> String,
     text: fn(&Rules) -> String,
+    other_text: fn(&Rules) -> String,
     set: fn(&mut Rules, &str) -> bool,
 }
 
@@ -277,6 +291,16 @@ impl Rule {
     /// Returns a description of the allowed values.
     pub fn allowed_values(&self) -> String {
         (self.allowed_values)()
+    }
+
+    /// Returns the releases that changed the value, Redis first.
+    pub(crate) fn changed_in(&self) -> impl Iterator<Item = Version> {
+        self.changes.iter().map(|name| since(name))
+    }
+
+    /// Returns an allowed value other than the one in `rules`.
+    pub(crate) fn other_value(&self, rules: &Rules) -> String {
+        (self.other_text)(rules)
     }
 }
 
@@ -302,6 +326,10 @@ macro_rules! rules {
                 changes: &[$($since),*],
                 allowed_values: <$type as $crate::redis::rules::Choice>::allowed_values,
                 text: |rules| $crate::redis::rules::Choice::text(rules.$part.$field),
+                other_text: |rules| {
+                    use $crate::redis::rules::Choice as _;
+                    rules.$part.$field.other().text()
+                },
                 set: |rules, text| {
                     let Some(value) = <$type as $crate::redis::rules::Choice>::read(text) else {
                         return false;

@@ -1,0 +1,130 @@
+//! The defects that are known already, by the violation that each of them shows.
+//!
+//! Another defect may show the same violation. So a finding is only said to be like a known one,
+//! and only in a version that still has it.
+
+use std::fmt;
+
+use crate::base::tr;
+use crate::check::Violation;
+use crate::redis::rules::{Rules, Version, rule};
+
+struct KnownDefect {
+    /// The [`Violation::kind`].
+    symptom: &'static str,
+    /// An issue or a pull request, or else the book's page on defects.
+    link: &'static str,
+    /// The rule behind it, and the values that have the defect. `None` if all versions have it.
+    rule: Option<(&'static str, &'static [&'static str])>,
+}
+
+const BOOK: &str = "found.md";
+
+/// Declares the rows of [`KNOWN_DEFECTS`]: `symptom link, "rule" = [values];`.
+macro_rules! known {
+    ($($symptom:ident $link:expr $(, $rule:literal = $values:expr)?;)*) => {
+        &[$(KnownDefect {
+            symptom: stringify!($symptom),
+            link: $link,
+            rule: [$(Some(($rule, &$values as &[&str])),)? None][0],
+        },)*]
+    };
+}
+
+const KNOWN_DEFECTS: &[KnownDefect] = known! {
+    earlier_election "valkey-io/valkey#782", "election.reset-on-new-master" = ["never"];
+    empty_master "valkey-io/valkey#2811", "demotion.stale-message" = ["none", "older-than-new-master"];
+    epoch_fell BOOK;
+    few_reports "valkey-io/valkey#1184", "fail.report-dies-with-vote" = ["no", "if-taken-back"];
+    few_votes "valkey-io/valkey#4655", "election.reset-by-rival" = ["yes"];
+    ghost_keys "redis/redis#10967", "slot.lost-keys" = ["no"];
+    healthy_replaced BOOK, "election.none-for-best" = ["yes"];
+    manual_voted_recently "valkey-io/valkey#1305", "vote.once-per-2nt" = ["yes"];
+    moved_slots "valkey-io/valkey#2724";
+    not_marked "valkey-io/valkey#1191", "fail.noaddr-is-fail" = ["no"];
+    old_config_epoch "valkey-io/valkey#2178", "vote.refusal-teaches" = ["no"];
+    older_won "redis/redis#12344", "slot.given-up" = ["first-to-claim"];
+    phantom "redis/redis#14729", "repl.rdb-channel-announces" = ["no"];
+    replica_loop "valkey-io/valkey#1777", "demotion.stale-message" = ["none"];
+    sub_replica "redis/redis#15472", "sub-replica.fixed-when" = ["never", "slots-differ"];
+    unowned_slots "redis/redis#13018", "demotion.moves-slots" = ["nobody"];
+    unsynced_chosen "redis/redis#13533";
+    voted_recently "valkey-io/valkey#1305", "vote.once-per-2nt" = ["yes"];
+    without_data "redis/redis#15680", "moved-replica.offset" = ["kept"];
+    without_vote "valkey-io/valkey#974", "setslot.replicated" = ["yes"];
+    won_twice "redis/redis#8752", "election.reset-on-new-master" = ["never", "following"];
+    wrong_master "redis/redis#15472", "sub-replica.fixed-when" = ["never", "slots-differ"];
+};
+
+/// The known defect that a violation is like.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct Precedent {
+    link: &'static str,
+    fixed_in: Option<Version>,
+}
+
+impl Precedent {
+    /// Returns `None` if no known defect of a server with these rules shows this violation.
+    pub fn of(violation: &Violation, rules: &Rules) -> Option<Precedent> {
+        let known = KNOWN_DEFECTS.iter().find(|known| Some(known.symptom) == violation.kind())?;
+        let link = known.link;
+        let Some((key, values)) = known.rule else {
+            return Some(Precedent { link, fixed_in: None });
+        };
+        let rule = rule(key)?;
+        let has_defect = |rules: &Rules| values.contains(&rules.value(rule).as_str());
+        if !has_defect(rules) {
+            return None;
+        }
+        let mut later = rule.changed_in().filter(|&version| version > rules.version);
+        let fixed_in = later.find(|&version| !has_defect(&Rules::of(version)));
+        Some(Precedent { link, fixed_in })
+    }
+}
+
+impl fmt::Display for Precedent {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let link = self.link;
+        f.write_str(&match self.fixed_in {
+            Some(version) => {
+                let version = version.release();
+                tr!("like {link}, fixed in {version}", "类似 {link}，已在 {version} 中修复")
+            }
+            None if link == BOOK => {
+                tr!("like one in the book's {link}", "类似手册 {link} 中的一个")
+            }
+            None => tr!("like {link}", "类似 {link}"),
+        })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::path::Path;
+
+    use super::*;
+    use crate::hunt::run_checked;
+
+    #[test]
+    fn rows_name_violations_rules_and_values_that_exist() {
+        let violations = include_str!("../check/violation.rs");
+        for known in KNOWN_DEFECTS {
+            assert!(violations.contains(&format!("\n    {}(", known.symptom)), "{}", known.symptom);
+            let Some((key, values)) = known.rule else { continue };
+            for value in values {
+                Rules::default().try_set(key, value).expect("a value of a rule");
+            }
+        }
+    }
+
+    #[test]
+    fn a_symptom_is_new_in_a_version_that_has_the_fix() {
+        let scenario = crate::scenario::load(Path::new("ghost-keys")).expect("a scenario");
+        let results = run_checked(&scenario).invariants;
+        let ghosts = results.iter().find(|result| result.invariant.name == "no-ghost-keys");
+        let (_, violation) = ghosts.and_then(|result| result.violation()).expect("a violation");
+        let known = Precedent::of(violation, &Rules::of(Version::REDIS_70)).expect("a precedent");
+        assert_eq!(known.to_string(), "like redis/redis#10967, fixed in Redis 7.2.0");
+        assert_eq!(Precedent::of(violation, &Rules::of(Version::REDIS_72)), None);
+    }
+}
