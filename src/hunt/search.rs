@@ -134,7 +134,12 @@ impl Search {
         if self.options.faults.is_empty() && store::is_from_before_stories(dir) {
             self.hunt.faults.retain(|fault| !fault.is_story());
         }
-        let opened = SearchStore::open(dir, &self.hunt, &self.options, source, servers)?;
+        let mut source = source.clone();
+        if let Some(text) = store::scenario_without_writer(dir, &source) {
+            source.text = text;
+            Arc::make_mut(&mut self.hunt.base.plan).clients.clear();
+        }
+        let opened = SearchStore::open(dir, &self.hunt, &self.options, &source, servers)?;
         self.store = Some(opened.store);
         self.results = opened.results;
         self.pending = opened.rows.into_iter().map(|row| (row.seed, row)).collect();

@@ -200,6 +200,18 @@ pub(super) fn is_from_before_stories(dir: &Path) -> bool {
     }
 }
 
+/// Returns the folder's scenario, if it is `hunt/sentinel` from a release in which that had no
+/// writer, and `source` differs from it in nothing else.
+pub(super) fn scenario_without_writer(dir: &Path, source: &Source) -> Option<String> {
+    let saved = read_saved::<Saved>(&dir.join(SAVED), FORMAT).ok()?.provenance.scenario;
+    let built_in = scenario::source(Path::new("@/hunt/sentinel.toml")).ok()?;
+    let built_in: toml::Table = built_in.text.parse().ok()?;
+    let mut now: toml::Table = source.text.parse().ok()?;
+    let is_built_in = ["title", "client"].iter().all(|&key| now.get(key) == built_in.get(key));
+    now.remove("client");
+    (is_built_in && saved.parse() == Ok(now)).then_some(saved)
+}
+
 /// Returns the results in the folder and warnings about them, or `None` if the folder is new.
 ///
 /// # Errors

@@ -386,3 +386,14 @@ fn a_deleted_report_is_not_presented_as_written() {
     fs::remove_file(dir.0.path().join(report.expect("a report"))).expect("removed");
     dir.hunt(&words).has(&["report.md (deleted;"]);
 }
+
+#[test]
+fn a_search_of_sentinels_from_before_their_writer_continues_without_it() {
+    let dir = Workdir::new();
+    let now = include_str!("../../../scenarios/hunt/sentinel.toml");
+    let writer = now.find("[[client]]").expect("a writer")..now.find("[[step]]").expect("a step");
+    fs::write(dir.path("earlier.toml"), now.replace(&now[writer], "")).expect("written");
+    let words = "--faults pause --check no-crashes --seeds";
+    assert_eq!(dir.hunt(&format!("earlier.toml {words} 1..1")).code, Some(0));
+    dir.hunt(&format!("hunt/sentinel {words} 1..2")).has(&["2 seeds run"]);
+}
