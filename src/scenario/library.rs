@@ -14,7 +14,7 @@ macro_rules! files {
     };
 }
 
-/// All files in `scenarios/` except `oracle/`, `verify/` and shell scripts: the scenarios in menu
+/// All files in `scenarios/` except `aimed/`, `oracle/`, `verify/` and shell scripts: the scenarios in menu
 /// order, and the files they refer to.
 const FILES: &[(&str, &str)] = files! {
     "lessons":
@@ -82,18 +82,61 @@ const COMPARISONS: &[(&str, &str)] = files! {
         "cluster-shutdown.toml" "cluster-two-replicas.toml" "sentinel-failover.toml"
         "sentinel-five.toml" "sentinel-kill.toml" "sentinel-pause.toml"
         "sentinel-pause-return.toml" "sentinel-shutdown.toml";
+    "aimed":
+        "master-returns-as-replica.toml" "sentinels-replace-master.toml"
+        "broken-link-continues.toml" "freshest-replica-wins.toml" "handover-waits-for-replica.toml"
+        "diverged-master-starts-over.toml" "one-vote-is-too-few.toml" "sentinel-minority-waits.toml"
+        "short-pause-is-no-failure.toml" "one-suspicion-is-no-failure.toml"
+        "old-reports-expire.toml" "isolated-master-stops.toml" "isolated-master-waits.toml"
+        "deaf-master-is-replaced.toml" "no-majority-no-failover.toml" "fail-flag-is-cleared.toml"
+        "other-shards-keep-serving.toml" "empty-masters-have-no-say.toml" "default-timeouts.toml"
+        "second-best-replica-waits.toml" "replica-learns-its-epoch.toml" "three-of-seven-fail.toml"
+        "second-failure-starts-afresh.toml" "votes-wait-for-the-disk.toml"
+        "frozen-master-wakes-up.toml" "rivals-share-no-votes.toml" "one-successor-for-equals.toml"
+        "masters-fail-together.toml" "successor-dies-too.toml" "winner-is-elected-again.toml"
+        "stale-replica-stays.toml" "idle-replica-is-fresh.toml" "barred-replica-stays.toml"
+        "unsynced-replica-ranks-last.toml" "outdated-claim-is-refused.toml"
+        "voter-remembers-its-vote.toml" "roles-survive-restarts.toml" "restarted-master-waits.toml"
+        "others-tell-the-old-master.toml" "takeovers-get-own-epochs.toml"
+        "spare-replica-migrates.toml" "stranger-at-masters-address.toml"
+        "master-changes-address.toml" "handover-on-slow-link.toml" "handover-with-slow-voters.toml"
+        "handover-times-out.toml" "handovers-back-and-forth.toml" "handover-is-repeated.toml"
+        "slots-move-under-load.toml" "half-moved-slot-fails-over.toml" "last-slot-moves-away.toml"
+        "shutdown-waits-for-replica.toml" "shutdown-hands-over.toml"
+        "new-owner-tells-the-others.toml" "emptied-master-may-stay.toml"
+        "broken-handshake-is-repeated.toml" "sync-with-the-defaults.toml"
+        "sync-under-heavy-writes.toml" "large-data-is-replaced.toml" "backlog-runs-out.toml"
+        "backlog-holds-megabytes.toml" "backlog-expires.toml" "link-breaks-inside-a-command.toml"
+        "promotion-keeps-history.toml" "chain-follows-its-head.toml"
+        "writes-keep-their-database.toml" "expiry-is-replicated.toml" "wait-keeps-its-promise.toml"
+        "min-replicas-limits-writes.toml" "idle-link-stays-up.toml" "stalled-sync-is-retried.toml"
+        "restarts-continue-from-dumps.toml" "synced-data-reaches-the-aof.toml"
+        "replicas-share-a-dump.toml" "long-sync-outlasts-timeout.toml" "failover-command-waits.toml"
+        "failover-command-gives-up.toml" "sentinels-bear-short-pause.toml"
+        "sentinels-below-quorum.toml" "bare-quorum-is-enough.toml" "lone-sentinel-waits.toml"
+        "one-leader-for-rivals.toml" "priority-decides.toml" "offset-decides.toml"
+        "dead-replica-is-passed-over.toml" "stale-replica-is-passed-over.toml"
+        "late-failover-still-happens.toml" "failed-promotion-is-retried.toml"
+        "sentinels-remember-failover.toml" "replaced-sentinels-do-not-count.toml"
+        "sentinels-wait-in-tilt.toml" "cut-off-master-is-demoted.toml"
+        "sentinel-failover-by-command.toml" "coordinated-failover.toml"
+        "old-opinions-do-not-count.toml" "loading-master-is-replaced.toml"
+        "replica-is-found-by-name.toml" "stuck-handover-is-ended.toml";
     "oracle":
         "R1cut.toml" "R1full.toml" "R1handshake.toml" "R1lag.toml" "S1.toml" "S2.toml" "S3.toml"
         "S4.toml" "S5.toml" "S6.toml" "S7.toml" "S8.toml" "S9.toml" "S10.toml" "S11.toml" "T1.toml"
         "T2.toml" "T3.toml" "T4.toml" "T5.toml" "T6.toml" "T7.toml" "T8.toml" "T9.toml" "T10.toml";
 };
 
+/// The folder of the scenarios whose expectations say what a sound server does.
+pub(crate) const AIMED: &str = "aimed/";
+
 /// Further names of scenarios. They take precedence over the names of files.
 const ALIASES: [(&str, &str); 2] =
     [("failover", "cluster/chapter-cluster"), ("sentinel-failover", "sentinel/chapter-sentinel")];
 
 /// The folders, with what their scenarios are about.
-pub(crate) const FOLDERS: [(&str, Localized); 11] = [
+pub(crate) const FOLDERS: [(&str, Localized); 12] = [
     ("cluster", localized("Failovers, partitions and restarts", "故障转移、网络分区和重启")),
     ("sentinel", localized("Failovers with sentinels", "由哨兵完成的故障转移")),
     ("replication", localized("A master and its replicas", "一个主节点和它的从节点")),
@@ -106,6 +149,10 @@ pub(crate) const FOLDERS: [(&str, Localized); 11] = [
     ("debates", localized("What maintainers argue about", "维护者之间有争议的问题")),
     ("regressions", localized("Defects of Redis and Valkey", "Redis 和 Valkey 的缺陷")),
     ("hunt", localized("Starting points for `hunt`", "`hunt` 的起点")),
+    (
+        "aimed",
+        localized("What a sound server does, for comparisons", "正常服务器应有的行为，用于比较"),
+    ),
     ("verify", localized("Short runs to repeat on real servers", "可在真实服务器上重复的简短运行")),
     (
         "oracle",
