@@ -39,6 +39,11 @@ pub enum Note {
     Refused {
         socket: SocketId,
     },
+    /// So much is unread that the kernel would take no more, or there is room again.
+    SendBuffer {
+        socket: SocketId,
+        is_full: bool,
+    },
     /// The answer to [`Note::Resolve`]: an IP address, or nothing if the name is unknown.
     Resolved {
         ip: Vec<u8>,
@@ -133,6 +138,7 @@ impl Note {
             Note::Wait { until } => (16, [*until, 0, 0], &[]),
             Note::Listening => (17, [0; 3], &[]),
             Note::Hurry => (18, [0; 3], &[]),
+            Note::SendBuffer { socket, is_full } => (19, [*socket, u64::from(*is_full), 0], &[]),
         };
         for number in [kind, fields[0], fields[1], fields[2], text.len() as u64] {
             out.extend(number.to_le_bytes());
@@ -170,6 +176,7 @@ impl Note {
             16 => Note::Wait { until: a },
             17 => Note::Listening,
             18 => Note::Hurry,
+            19 => Note::SendBuffer { socket: a, is_full: b != 0 },
             _ => return Err(io::ErrorKind::InvalidData.into()),
         })
     }

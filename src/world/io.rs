@@ -191,14 +191,20 @@ impl World {
     /// Returns how many bytes a host has sent on a connection that its kernel would not have taken
     /// yet, because the link is cut or the peer does not read.
     pub(super) fn unsent_bytes(&self, host: HostId, id: ConnId) -> u64 {
+        let (waiting, unread) = self.waiting_and_unread_bytes(host, id);
+        waiting + unread.saturating_sub(SOCKET_BUFFERS)
+    }
+
+    /// Returns how many bytes that a host has sent wait for the link, and how many for the peer.
+    pub(super) fn waiting_and_unread_bytes(&self, host: HostId, id: ConnId) -> (u64, u64) {
         let c = self.net.conn(id);
         let side = c.side_of(host);
         if c.state() == ConnState::Free || c.hosts[side] != host || !c.open(side) {
-            return 0;
+            return (0, 0);
         }
         let peer = self.hosts.get(c.hosts[1 - side]);
         let unread = peer.map_or(0, |peer| unread_bytes(&peer.inbox, id));
-        self.net.waiting_bytes(id, side) + unread.saturating_sub(SOCKET_BUFFERS)
+        (self.net.waiting_bytes(id, side), unread)
     }
 
     pub(super) fn check_send_buffer(

@@ -36,6 +36,8 @@ pub struct Socket {
     /// The connections that a listening socket has yet to accept.
     backlog: VecDeque<SocketId>,
     has_no_delay: bool,
+    /// See [`Note::SendBuffer`].
+    is_full: bool,
     /// How long a blocking read waits, in µs. 0 means forever.
     timeout: u64,
     /// The number of the arrival that made it ready.
@@ -44,10 +46,12 @@ pub struct Socket {
 
 impl Socket {
     pub fn readiness(&self) -> u32 {
+        let room = if self.is_full { 0 } else { WRITABLE };
         match self.state {
             State::Listening if !self.backlog.is_empty() => READABLE,
-            State::Open if self.received.is_empty() => WRITABLE,
-            State::Open | State::ClosedByPeer => READABLE | WRITABLE,
+            State::Open if self.received.is_empty() => room,
+            State::Open => READABLE | room,
+            State::ClosedByPeer => READABLE | WRITABLE,
             State::Refused => READABLE | WRITABLE | BROKEN,
             _ => 0,
         }
@@ -136,6 +140,11 @@ impl Sockets {
             Note::Data { socket, bytes } => {
                 if let Some(socket) = self.arrive_at(socket) {
                     socket.received.extend(bytes);
+                }
+            }
+            Note::SendBuffer { socket, is_full } => {
+                if let Some(socket) = self.arrive_at(socket) {
+                    socket.is_full = is_full;
                 }
             }
             Note::Connected { socket } => self.set_state(socket, State::Open),
@@ -467,9 +476,11 @@ pub fn receive(fd: Fd, buffer: &mut [MaybeUninit<u8>]) -> isize {
     result.unwrap_or_else(|| fail(c::EAGAIN))
 }
 
-/// The world takes any amount of data, so sending never blocks. It raises no SIGPIPE either.
+/// A full socket refuses data, unless it blocks: then the world takes any amount. There is no
+/// SIGPIPE.
 pub fn transmit(fd: Fd, bytes: &[u8]) -> isize {
     let result = with_socket(fd, |socket, outbox| match socket.state {
+        State::Open if socket.is_full && !sys::is_blocking(fd) => fail(c::EAGAIN),
         State::Open | State::ClosedByPeer => {
             outbox.push(Note::Data { socket: socket.id, bytes: bytes.to_vec() });
             0

@@ -7,6 +7,7 @@ use std::net::{IpAddr, Ipv4Addr, SocketAddrV4};
 use super::files::TRUSTED_USER;
 use crate::base::{Address, Bytes};
 use crate::real_server::wire::{Note, SocketId};
+use crate::redis::repl::SOCKET_BUFFERS;
 use crate::redis::request::Command;
 use crate::redis::{Addr, Cx, Effect, Input, Message};
 use crate::resp::{ReplyReader, Value, encode_command};
@@ -30,6 +31,9 @@ struct Link {
     conn: ConnId,
     /// `None` if the peer is a real program, too.
     client: Option<SimulatedClient>,
+    /// At most this many bytes that the process has sent are still unread.
+    most_unread: u64,
+    is_full: bool,
 }
 
 #[derive(Clone, Debug, Default)]
@@ -89,13 +93,30 @@ impl Bridge {
     fn add(&mut self, socket: SocketId, conn: ConnId, client: Option<SimulatedClient>) {
         self.remove(conn);
         self.sockets.insert(conn, socket);
-        self.links.insert(socket, Link { conn, client });
+        self.links.insert(socket, Link { conn, client, most_unread: 0, is_full: false });
     }
 
     fn remove(&mut self, conn: ConnId) -> Option<SocketId> {
         let socket = self.sockets.remove(&conn)?;
         self.links.remove(&socket);
         Some(socket)
+    }
+
+    /// Returns the connections on which the process may have filled the kernel's buffers.
+    pub fn nearly_full(&self) -> Vec<ConnId> {
+        let links = self.links.values().filter(|link| link.most_unread >= SOCKET_BUFFERS);
+        links.map(|link| link.conn).collect()
+    }
+
+    /// Returns the note that tells the process whether it can send on a connection, if that has
+    /// changed.
+    pub fn set_unread(&mut self, conn: ConnId, bytes: u64) -> Option<Note> {
+        let socket = *self.sockets.get(&conn)?;
+        let link = self.links.get_mut(&socket)?;
+        link.most_unread = bytes;
+        let is_full = bytes >= SOCKET_BUFFERS;
+        let was_full = std::mem::replace(&mut link.is_full, is_full);
+        (is_full != was_full).then_some(Note::SendBuffer { socket, is_full })
     }
 
     /// Adds the notes that tell the process of an input.
@@ -161,7 +182,9 @@ impl Bridge {
                 }
             }
             Note::Data { socket, bytes } => {
-                let Some(Link { conn, client }) = self.links.get_mut(&socket) else { return };
+                let Some(link) = self.links.get_mut(&socket) else { return };
+                link.most_unread += bytes.len() as u64;
+                let Link { conn, client, .. } = link;
                 // Each call of `write` is a segment of its own.
                 cx.out.push(Effect::NextTurn);
                 let Some(client) = client else { return cx.send(*conn, Message::Bytes(bytes)) };

@@ -216,6 +216,9 @@ impl World {
             // The ledger will need the data when nobody can ask for it.
             self.db(host);
         }
+        self.measure_send_buffers(host);
+        let may_suspect = self.may_suspect_silently(host);
+        self.note_senders(host, &inputs);
         let h = &mut self.hosts[host];
         let clocks = Note::Run {
             wall_clock: h.clock.read(self.now).0,
@@ -260,6 +263,17 @@ impl World {
             self.ask_real_master(host);
         }
         self.note_stance(host);
+    }
+
+    /// Tells the process in its next turn which of its connections have become full, or have room
+    /// again.
+    fn measure_send_buffers(&mut self, host: HostId) {
+        let Some(process) = self.real_process(host) else { return };
+        for conn in process.bridge.nearly_full() {
+            let (waiting, unread) = self.waiting_and_unread_bytes(host, conn);
+            let Some(process) = self.real_process(host) else { return };
+            process.pending.extend(process.bridge.set_unread(conn, waiting + unread));
+        }
     }
 
     /// Returns the inputs of a turn with their causes, and the connections that they end.
