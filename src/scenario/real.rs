@@ -15,15 +15,8 @@ use crate::world::plan::{Action, ClientPlan, NodeSpec, Plan};
 const MEASURES_WORK: [&str; 6] = ["S10", "S11", "R1cut", "R1full", "R1handshake", "R1lag"];
 
 /// The events that neither the log nor the replies of a real server show.
-const UNSEEN_EVENTS: [&str; 7] = [
-    "handshake",
-    "discovered",
-    "move-copies",
-    "move-pauses",
-    "move-taken",
-    "move-done",
-    "move-failed",
-];
+const UNSEEN_EVENTS: [&str; 6] =
+    ["handshake", "discovered", "move-copies", "move-pauses", "move-done", "move-failed"];
 
 static IS_EXPECTED: AtomicBool = AtomicBool::new(false);
 

@@ -86,12 +86,13 @@ impl World {
         self.unsettled.is_none() && probe::sentinels_are_ready(self)
     }
 
-    /// Updates the portraits of real nodes, unless the one that was not ready still is not. Returns
-    /// whether it has done so.
+    /// Updates the portraits of real nodes, unless a log shows that one of them is not ready yet.
+    /// Returns whether it has done so.
     fn look_at_forming_nodes(&mut self) -> bool {
-        if let Some(host) = self.unsettled {
+        for host in Vec::from_iter(self.forming_servers()) {
             self.look_at_changed_real_node(host);
-            if self.server(host).is_some_and(|server| !probe::is_in_sync(server)) {
+            let is_in_sync = self.server(host).is_some_and(probe::is_in_sync);
+            if !is_in_sync || self.bus(host).is_some_and(|bus| !bus.state_ok) {
                 return false;
             }
         }

@@ -5,7 +5,10 @@ use crate::base::Id as _;
 use crate::real_server::wire::Note;
 use crate::redis::bus::Bus;
 use crate::redis::registry::{NodeName, Registry};
-use crate::trace::{Fact, FactId, FailoverKind, HostId, LogLevel, read};
+use crate::trace::{
+    Fact, FactId, FailoverKind, HostId, LogLevel, NodeId,
+    read::{self, Line},
+};
 use crate::trace::{sentinel::Detail, thought::SentinelThought};
 use crate::world::{World, host::Program};
 
@@ -26,47 +29,85 @@ impl Default for LogReader {
     }
 }
 
-impl RealHost {
-    /// Returns the facts that were logged since the last call, and whether one of them comes with a
-    /// change of state.
-    fn new_facts(&mut self, names: &mut Registry, port: u16) -> (Vec<Fact>, bool) {
-        let text = self.shared().machine.log_from(self.log.bytes_read);
-        self.log.bytes_read += text.len() as u64;
-        let mut facts = Vec::new();
-        let mut has_changed = false;
-        let mut node = |hex: &str| NodeName::from_hex(hex).map(|name| names.node(name));
-        for line in String::from_utf8_lossy(&text).lines() {
-            let Some(line) = read::line(line).filter(|line| line.role != 'C') else { continue };
-            let is_ready = line.text.to_lowercase().contains("ready to accept connections");
-            match read::fact(line.text, &mut node) {
-                // The world sees an exit itself, and the portrait shows a promotion.
-                Some(Fact::Exited { .. } | Fact::Promoted { .. }) => {}
-                Some(fact) => {
-                    has_changed |= changes_state(&fact, line.level);
-                    facts.push(fact);
-                }
-                None if is_ready && line.role != 'X' => {
-                    has_changed = true;
-                    facts.push(Fact::Ready { port });
-                }
-                None => {}
-            }
+/// How much of a process's state comes with a line of its log, the least first.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
+enum Change {
+    #[default]
+    Nothing,
+    /// Something that a cluster node saves in nodes.conf.
+    Table,
+    /// Something that only the process can tell.
+    Anything,
+}
+
+impl Change {
+    fn of(fact: &Fact, level: LogLevel) -> Change {
+        match fact {
+            Fact::Pfail { .. } => Change::Anything,
+            Fact::FailQuorum { .. }
+            | Fact::FailMessage { .. }
+            | Fact::FailCleared { .. }
+            | Fact::RoleSeen { .. }
+            | Fact::ReplacedReturned { .. }
+            | Fact::ElectionStarted { .. }
+            | Fact::VoteGranted { .. } => Change::Table,
+            // The line itself says what has changed.
+            Fact::StateChanged { .. } => Change::Nothing,
+            Fact::Reported { .. }
+            | Fact::ReportedBack { .. }
+            | Fact::SyncStarted
+            | Fact::CantFailover { .. }
+            | Fact::VotesCounted { .. }
+            | Fact::VoteDenied { .. }
+            | Fact::ElectionScheduled { .. }
+            | Fact::RankUpdated { .. }
+            | Fact::ShardRankUpdated { .. }
+            | Fact::BestRanked
+            | Fact::ManualOffset { .. }
+            | Fact::DownBecause { .. }
+            | Fact::SentinelNote(_) => Change::Nothing,
+            _ if level == LogLevel::Debug => Change::Nothing,
+            _ => Change::Anything,
         }
-        (facts, has_changed)
     }
 }
 
-fn changes_state(fact: &Fact, level: LogLevel) -> bool {
-    match fact {
-        Fact::Pfail { .. } => true,
-        Fact::Reported { .. }
-        | Fact::ReportedBack { .. }
-        | Fact::SyncStarted
-        | Fact::CantFailover { .. }
-        | Fact::VotesCounted { .. }
-        | Fact::SentinelNote(_) => false,
-        _ => level != LogLevel::Debug,
+impl RealHost {
+    /// Returns the facts that were logged since the last call, and the largest change among them.
+    fn new_facts(&mut self, names: &mut Registry, port: u16) -> (Vec<Fact>, Change) {
+        let text = self.shared().machine.log_from(self.log.bytes_read);
+        self.log.bytes_read += text.len() as u64;
+        let mut facts = Vec::new();
+        let mut change = Change::Nothing;
+        let mut node = |hex: &str| NodeName::from_hex(hex).map(|name| names.node(name));
+        for line in String::from_utf8_lossy(&text).lines() {
+            let Some(line) = read::line(line).filter(|line| line.role != 'C') else { continue };
+            match read::fact(line.text, &mut node).or_else(|| fact_of_live_process(&line, port)) {
+                // The world sees an exit itself, and the portrait shows a promotion.
+                None | Some(Fact::Exited { .. } | Fact::Promoted { .. }) => {}
+                Some(fact) => {
+                    change = change.max(Change::of(&fact, line.level));
+                    facts.push(fact);
+                }
+            }
+        }
+        (facts, change)
     }
+}
+
+/// Reads the lines whose facts need more than a log can say.
+fn fact_of_live_process(line: &Line<'_>, port: u16) -> Option<Fact> {
+    if !line.is_notice() || line.role == 'X' {
+        return None;
+    }
+    if line.text.to_lowercase().contains("ready to accept connections") {
+        return Some(Fact::Ready { port });
+    }
+    let takes_slots = line.text.ends_with("This node is now the owner of the slots")
+        || line.text.contains(" is ready to takeover slots: ");
+    let (_, rest) = line.text.split_once("slots: ").filter(|_| takes_slots && line.role == 'M')?;
+    let slots = rest.split('}').next()?;
+    Some(Fact::SlotMoveTaken { slots: slots.into(), from: NodeId::NONE })
 }
 
 impl World {
@@ -81,20 +122,25 @@ impl World {
     ) -> FactId {
         let port = self.plan.nodes[host.index()].conf.port;
         let Some(real) = &mut self.hosts[host].real else { return cause };
-        let (mut facts, has_changed) = real.new_facts(&mut self.names, port);
-        let Some(process) = &mut real.process else { return cause };
+        let (mut facts, change) = real.new_facts(&mut self.names, port);
+        self.add_former_owners(host, &mut facts);
+        let Some(process) = self.hosts[host].real.as_mut().and_then(|real| real.process.as_mut())
+        else {
+            return cause;
+        };
         let saves_state = |note: &Note| match note {
             Note::Opened { path } | Note::Sync { path } => files::is_configuration(path),
             _ => false,
         };
         let has_saved = notes.iter().any(saves_state);
-        // A cluster node saves its table for each slot of a reshard, and a fork takes too long for
-        // that.
+        let has_changed = change == Change::Anything || change == Change::Table && !has_saved;
+        // Reading a file is much cheaper than the fork for a portrait.
         let is_in_file = process.conf.cluster_enabled;
         // While the deployment forms, there is much change and nobody who looks.
         let is_watched = self.formed_at.is_some();
         process.needs_portrait |= has_changed || has_saved && !(is_in_file && is_watched);
-        process.is_answer_old |= has_changed;
+        process.is_answer_old |=
+            has_changed || facts.iter().any(|fact| matches!(fact, Fact::StateChanged { .. }));
         let needs_portrait = process.needs_portrait && is_watched;
         if is_alive && (needs_portrait || self.hosts[host].program.is_none()) {
             add_unlogged(&mut facts, self.repaint(host));
@@ -109,6 +155,17 @@ impl World {
             cause = self.emit_real(host, fact, cause);
         }
         cause
+    }
+
+    /// Says whose slots a node has taken, which only its portrait from before the turn knows.
+    fn add_former_owners(&self, host: HostId, facts: &mut [Fact]) {
+        for fact in facts {
+            if let Fact::SlotMoveTaken { slots, from } = fact {
+                let first = slots.split(|c: char| !c.is_ascii_digit()).next();
+                let owner = || self.bus(host)?.owners.get(first?.parse().ok()?);
+                *from = owner().unwrap_or(NodeId::NONE);
+            }
+        }
     }
 
     fn reason_for(&self, host: HostId, fact: &Fact) -> Option<SentinelThought> {
@@ -172,6 +229,9 @@ impl World {
             && let Some(bus) = &mut server.bus
         {
             bus.election.epoch = election_epoch;
+            if let Fact::StateChanged { ok } = fact {
+                bus.state_ok = ok;
+            }
         }
         if let Some(Program::Sentinel(sentinel)) = &mut self.hosts[host].program
             && let Fact::Sentinel(event) = &fact

@@ -14,6 +14,7 @@ mod log;
 mod portrait;
 mod writes;
 
+use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 
 use super::probe::stances::Answer;
@@ -77,6 +78,8 @@ struct RealProcess {
     wakes_at: u64,
     /// From when on it may suspect a node without logging that.
     may_suspect_from: NodeTime,
+    /// When it has last got a packet of the cluster bus from each host.
+    heard_at: BTreeMap<HostId, NodeTime>,
     /// Fetched when somebody asks for it, and forgotten at the next turn.
     data: OnceLock<Arc<Databases>>,
     /// What `data` was the last time.
@@ -188,6 +191,7 @@ impl World {
             is_answer_old: true,
             wakes_at: 0,
             may_suspect_from: NEVER_SUSPECTS,
+            heard_at: BTreeMap::new(),
             data: OnceLock::new(),
             earlier_data: Arc::default(),
         });
@@ -239,7 +243,7 @@ impl World {
         process.clocks = clocks;
         process.is_portrait_old = true;
         let runs_cron = process.wakes_at <= (self.now + UPTIME).0;
-        process.needs_portrait |= runs_cron && process.may_suspect_from <= h.clock.read(self.now);
+        process.needs_portrait |= runs_cron && may_suspect;
         process.is_answer_old |= process.may_change_answer_silently(runs_cron);
         if let Some(data) = process.data.take() {
             process.earlier_data = data;

@@ -13,7 +13,9 @@ use crate::redis::rules::PfailCheck;
 use crate::redis::sentinel::Sentinel;
 use crate::redis::server::Server;
 use crate::redis::server::portrait::{SelfReport, portray_bus};
-use crate::redis::{AofImage, Cx, Databases, Disk, NodesFile, NodesImage, Recorder, StoredData};
+use crate::redis::{
+    AofImage, Cx, Databases, Disk, Input, NodesFile, NodesImage, Recorder, StoredData,
+};
 use crate::redis_output::{InfoSection, parse_cluster_info, parse_info};
 use crate::resp::Value;
 use crate::trace::{Fact, FactId, HostId, Level, NodeId, Trace};
@@ -160,6 +162,35 @@ impl World {
         let of_next_ping = h.clock.read(self.now).ms() + bus.conf.cluster_node_timeout;
         let of_sent_pings = bus.nodes.all().filter_map(|(node, _)| bus.pfail_time(node));
         NodeTime(of_sent_pings.map(Mstime::ms).fold(of_next_ping, u64::min) * 1000)
+    }
+
+    /// Returns whether that time has come, and a node that is not flagged yet has indeed been silent
+    /// for the node timeout.
+    pub(super) fn may_suspect_silently(&self, host: HostId) -> bool {
+        let h = &self.hosts[host];
+        let now = h.clock.read(self.now);
+        let process = h.real.as_ref().and_then(|real| real.process.as_ref());
+        let Some((process, bus)) = process.zip(self.bus(host)) else { return false };
+        let is_silent = |node| {
+            let heard_at = self.names.owner(node).and_then(|peer| process.heard_at.get(&peer));
+            heard_at.is_none_or(|at| at.ms() + bus.conf.cluster_node_timeout <= now.ms())
+        };
+        let mut others = bus.rows().filter(|row| !row.is(Flags::MYSELF) && !row.is(Flags::FAILING));
+        process.may_suspect_from <= now && others.any(|row| is_silent(row.id))
+    }
+
+    pub(super) fn note_senders(&mut self, host: HostId, inputs: &[(Input, FactId)]) {
+        let now = self.hosts[host].clock.read(self.now);
+        for (input, _) in inputs {
+            let Input::Message { conn, .. } = *input else { continue };
+            let conn = self.net.conn(conn);
+            let sender = conn.hosts[1 - conn.side_of(host)];
+            if conn.is_bus()
+                && let Some(process) = self.real_process(host)
+            {
+                process.heard_at.insert(sender, now);
+            }
+        }
     }
 
     fn portray_server(&mut self, host: HostId, before: Option<&Program>) -> Option<Program> {

@@ -3,7 +3,7 @@
 use rayon::prelude::*;
 use serde_json::Value;
 
-use super::Folder;
+use super::{Folder, servers};
 use crate::support::{skip, sweep};
 
 /// The client's own part: a timeout, the pause between two requests for the slot map, and the
@@ -96,4 +96,40 @@ fn the_outage_on_real_servers_is_the_gap_of_a_busy_client() {
         }
     }
     assert!(mistakes.is_empty(), "{mistakes:#?}");
+}
+
+#[test]
+fn unread_data_fills_the_buffer_of_a_frozen_replica() {
+    let scenario = |limit: &str| {
+        format!(
+            "title = 't'\nend = '7s'\n[replication]\nconfig = {{ repl-diskless-sync-delay = 0, \
+             repl-backlog-size = '1mb', client-output-buffer-limit = 'replica {limit} 0 0' }}\n\
+             [[client]]\nkind = 'app'\nrate = 30\nkeys = 10\nvalue-size = 100000\n\
+             [[step]]\nat = '1s'\ndo.pause = 'n2'\n[[step]]\nat = '4s'\ndo.resume = 'n2'\n\
+             [[step]]\nat = '7s'\nexpect.link = {{ n2 = 'up' }}\n\
+             expect.writes = {{ lost = 0 }}\n"
+        )
+    };
+    for server in servers() {
+        for (limit, is_dropped) in [("1mb", true), ("64mb", false)] {
+            let folder = Folder::with(&scenario(limit));
+            let run = folder.run("run", &server.path, &["--log", "logs"]);
+            assert_eq!(run.code, Some(0), "{}", run.text());
+            let log = std::fs::read_to_string(folder.path("logs/n1.log")).expect("a log");
+            assert_eq!(log.contains("output buffer limits"), is_dropped, "{limit}");
+        }
+    }
+}
+
+#[test]
+fn a_step_can_wait_for_the_handover_of_an_atomic_migration() {
+    let scenario = "title = 't'\nend = '4s'\n[cluster]\nform = 'nodes.conf'\n\
+        config = { repl-diskless-sync-delay = 0 }\n[[step]]\nat = '1s'\n\
+        do.command = { node = 'n1', run = 'CLUSTER MIGRATESLOTS SLOTSRANGE 0 9 NODE {n2.id}' }\n\
+        [[step]]\nafter = { what = 'move-taken', on = 'n2', about = 'n1' }\ndo.kill = 'n3'\n\
+        [[step]]\nat = '4s'\nexpect.role = { n3 = 'down' }\n";
+    for server in servers().iter().filter(|server| server.version.starts_with("9.")) {
+        let run = Folder::with(scenario).run("run", &server.path, &[]);
+        assert_eq!(run.code, Some(0), "{}", run.text());
+    }
 }
