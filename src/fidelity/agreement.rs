@@ -8,17 +8,21 @@ use serde::Serialize;
 
 use super::compare::{self, Comparison, Exceptions, Options, Row};
 use super::report::text;
-use crate::base::tr;
+use crate::base::{Lang, tr};
 use crate::lab::experiment::samples;
+use crate::lab::measure::measure;
 use crate::lab::metric::{self, HELD, LOST_BY, MECHANISM, NOT_VIOLATED, VIOLATED};
 use crate::lab::report::rows::TrialRow;
 use crate::lab::samples::{Samples, Unit};
 use crate::lab::stats::{self, Bootstrap};
 use crate::real_server::Executable;
 use crate::report::{Column, Report, Table, Tone, counted};
+use crate::scenario::Scenario;
 
 /// Times up to this many ms are mostly the work of a processor, which takes no virtual time.
 const MIN_MS: f64 = 50.0;
+/// Times that differ by no more than this many ms count as the same.
+const CLOSE_MS: f64 = 25.0;
 /// Metrics that depend on the simulator as well as on the servers. The rates include the time until
 /// the simulator notices that the deployment has formed, and it polls real programs less often.
 const BOOKKEEPING: [&str; 3] = ["n_events", "bus_messages_per_s", "bytes_bus_per_s"];
@@ -27,6 +31,25 @@ const BOOKKEEPING: [&str; 3] = ["n_events", "bus_messages_per_s", "bytes_bus_per
 const RESAMPLES: u32 = 4000;
 /// The number of differences that a report lists without `-v`.
 const MAX_LISTED: usize = 10;
+
+/// The trials of each comparison in the book's table.
+pub(super) const REAL_TRIALS: u64 = 4;
+pub(super) const SIMULATED_TRIALS: u64 = 40;
+
+/// Runs and measures the trial with this number.
+pub(crate) fn trial(scenario: &Scenario, trial: u64, first_seed: u64) -> TrialRow {
+    let seed = first_seed.wrapping_add(trial);
+    // The names of some metrics contain sentences.
+    let outcome = Lang::En.scope(|| scenario.run(seed, scenario.explained_at()));
+    TrialRow {
+        trial,
+        seed,
+        variant: scenario.name.clone(),
+        ok: outcome.ok(),
+        digest: outcome.world.trace.digest.to_string(),
+        metrics: Lang::En.scope(|| measure(&outcome)),
+    }
+}
 
 /// Returns the times whose median on the real side is too short to compare in virtual time.
 pub(crate) fn short_times(real: &Samples) -> Exceptions {
@@ -50,7 +73,32 @@ pub(crate) fn compare(mut simulated: Vec<TrialRow>, mut real: Vec<TrialRow>) -> 
     let real = samples(&real);
     let bootstrap = Bootstrap { resamples: RESAMPLES, ..Bootstrap::default() };
     let options = Options { few: true, bootstrap, ..Options::default() };
-    compare::compare_except(&samples(&simulated), &real, options, &short_times(&real))
+    let simulated = samples(&simulated);
+    let mut exceptions = short_times(&real);
+    exceptions.extend(close_times(&simulated, &real));
+    compare::compare_except(&simulated, &real, options, &exceptions)
+}
+
+/// Returns the times that all trials of both sides have, and nearly the same. A test of their
+/// distributions would only find the work that takes no virtual time.
+fn close_times(simulated: &Samples, real: &Samples) -> Exceptions {
+    let mut close = Exceptions::new();
+    for (variant, real) in &real.variants {
+        let Some(simulated) = simulated.variants.get(variant) else { continue };
+        for (metric, values) in real.metrics.iter().filter(|(name, _)| Unit::of(name) == Unit::Ms) {
+            let others = simulated.metrics.get(metric).map_or(&[][..], Vec::as_slice);
+            let all = stats::sorted(&[values, others].concat());
+            if all.len() == real.trials + simulated.trials
+                && let [shortest, .., longest] = all[..]
+                && longest - shortest <= CLOSE_MS
+            {
+                let why =
+                    tr!("all trials are within {CLOSE_MS} ms", "所有试验相差不超过 {CLOSE_MS} ms");
+                close.insert((variant.clone(), metric.clone()), why);
+            }
+        }
+    }
+    close
 }
 
 fn remove_incomparable_metrics(simulated: &mut [TrialRow], real: &mut [TrialRow]) {

@@ -13,11 +13,11 @@ use crate::fidelity::agreement::{self, Agreement, Judged, Judgement};
 use crate::fidelity::compare::Comparison;
 use crate::fidelity::report::text;
 use crate::files::{ensure_writable, replace_file};
-use crate::lab::measure::measure;
 use crate::lab::parallel::par_filter_map;
 use crate::lab::report::rows::TrialRow;
 use crate::real_server::Executable;
-use crate::scenario::{self, Scenario, library, real::obstacles};
+use crate::redis::rules::{Rules, rule};
+use crate::scenario::{self, Scenario, library, real::obstacles, vary::OFF};
 
 const MIN_REAL: u64 = 3;
 const MIN_SIMULATED: u64 = 40;
@@ -58,6 +58,8 @@ pub(super) fn all(args: &VerifyArgs, programs: &[Arc<Executable>]) -> Result<Exi
         ensure_writable(path)?;
     }
     let mut paths = Vec::from_iter(library::all_paths());
+    // The aimed scenarios compare two builds, and would double the time.
+    paths.retain(|path| !library::inside(path).starts_with(library::AIMED));
     paths.sort();
     let comparisons = (paths.len() * programs.len()) as u64;
     let job = Job::new(comparisons * (args.trials + args.simulated), &tr!("trials", "次试验"));
@@ -110,7 +112,7 @@ fn judge(
     program: &Arc<Executable>,
     job: &Job,
 ) -> Result<Judgement, Error> {
-    let mut obstacles = obstacles(scenario, program);
+    let mut obstacles = obstacles(&real_side(args, scenario), program);
     if scenario.plan.nodes.len() > MOST_NODES {
         obstacles.push(tr!(
             "more than {MOST_NODES} servers take minutes for each trial, so only `--virtual` runs them",
@@ -161,13 +163,26 @@ fn stored_trials(
     Ok(rows)
 }
 
+/// Returns the scenario without the rules that `--set` has changed, which are for the model alone.
+fn real_side(args: &VerifyArgs, scenario: &Scenario) -> Scenario {
+    let mut real = scenario.clone();
+    for changed in args.set.iter().filter_map(|setting| rule(&setting.key)) {
+        for node in &mut Arc::make_mut(&mut real.plan).nodes {
+            let usual = Rules::of(node.rules.version).value(changed);
+            let reset = Arc::make_mut(&mut node.rules).try_set(changed.key, &usual);
+            reset.unwrap_or_else(|e| unreachable!("{e}"));
+        }
+    }
+    real
+}
+
 fn real_trials(
     args: &VerifyArgs,
     scenario: &Scenario,
     program: &Arc<Executable>,
     job: &Job,
 ) -> Result<Vec<TrialRow>, Error> {
-    let mut real = scenario.clone();
+    let mut real = real_side(args, scenario);
     real.install(program)?;
     trials(&real, args.trials, args.seed, job)
 }
@@ -182,6 +197,12 @@ fn compare(
     let mut model = scenario.clone();
     let version = args.version.or(program.release.version()).unwrap_or_default();
     Arc::make_mut(&mut model.plan).set_version(version);
+    // A change to what the scenario's own version does anyway has left no trace in its rules.
+    for setting in args.set.iter().filter(|set| rule(&set.key).is_some() && set.value != OFF) {
+        for node in &mut Arc::make_mut(&mut model.plan).nodes {
+            Arc::make_mut(&mut node.rules).try_set(&setting.key, &setting.value)?;
+        }
+    }
     Ok(agreement::compare(trials(&model, args.simulated, args.seed, job)?, real))
 }
 
@@ -200,18 +221,8 @@ fn trials(scenario: &Scenario, count: u64, seed: u64, job: &Job) -> Result<Vec<T
         if job.is_stopped() {
             return None;
         }
-        let trial = trial as u64;
-        let seed = seed.wrapping_add(trial);
-        // The names of some metrics contain sentences.
-        let outcome = Lang::En.scope(|| scenario.run(seed, scenario.explained_at()));
+        let row = agreement::trial(scenario, trial as u64, seed);
         job.advance(1);
-        Some(TrialRow {
-            trial,
-            seed,
-            variant: scenario.name.clone(),
-            ok: outcome.ok(),
-            digest: outcome.world.trace.digest.to_string(),
-            metrics: Lang::En.scope(|| measure(&outcome)),
-        })
+        Some(row)
     }))
 }
