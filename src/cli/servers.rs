@@ -46,14 +46,26 @@ impl ServerOptions {
             let upgrade = Some(new.clone());
             return Ok(vec![Arc::new(Executable { upgrade, ..Executable::clone(old) })]);
         }
-        if let Some(i) = (1..programs.len()).find(|&i| programs[..i].contains(&programs[i])) {
-            let path = self.paths[i].display();
-            return Err(error!(
-                "--server names {path} twice",
-                "--server 两次指定了同一个程序 {path}"
-            ));
-        }
+        self.refuse_repetition(&programs)?;
         Ok(programs)
+    }
+
+    /// Like [`Self::programs`], but two files may have the same contents, as when a change leaves
+    /// the server's code alone.
+    pub fn builds(&self) -> Result<Vec<Arc<Executable>>, Error> {
+        let programs: Vec<_> =
+            self.paths.iter().map(|p| preload::find(p)).collect::<Result<_, _>>()?;
+        self.refuse_repetition(&Vec::from_iter(programs.iter().map(|program| &program.path)))?;
+        Ok(programs)
+    }
+
+    /// `programs` has an item for each path.
+    fn refuse_repetition<T: PartialEq>(&self, programs: &[T]) -> Result<(), Error> {
+        let Some(i) = (1..programs.len()).find(|&i| programs[..i].contains(&programs[i])) else {
+            return Ok(());
+        };
+        let path = self.paths[i].display();
+        Err(error!("--server names {path} twice", "--server 两次指定了同一个程序 {path}"))
     }
 
     /// Makes the nodes of a scenario run the program, if there is one.
@@ -95,16 +107,6 @@ pub(super) fn witnesses(
         in_virtual_time.extend(program.filter(|program| !in_virtual_time.contains(program)));
     }
     Ok(Witnesses { in_virtual_time, by_script, trials })
-}
-
-/// Says how the first real server has ended against the plan, with the end of its log.
-pub(super) fn quote_mishap(w: &World) -> Option<String> {
-    let mishap = w.mishaps.first()?;
-    let mut text = mishap.describe(w);
-    for line in &mishap.log {
-        text += &format!("\n  | {}", crate::files::printable(line));
-    }
-    Some(text)
 }
 
 /// Writes the log of each real node that has run.

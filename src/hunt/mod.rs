@@ -4,11 +4,14 @@
 //!
 //! [`swarm`] draws the faults, [`shrink`](mod@shrink) reduces a scenario, and
 //! [`crate::check::invariant`] lists the invariants. `search` runs many seeds, `results` adds them
-//! up, and `store` keeps them in a folder. `duel` compares two versions or programs. `report`,
-//! `replay` and `timeline` write bug reports. Read first: [`Hunt`], then [`swarm::FAULTS`].
+//! up, and `store` keeps them in a folder. `upstream` knows the defects that have been reported.
+//! `duel` compares two versions or programs, and `planted` has the mistakes that measure it.
+//! `report`, `replay` and `timeline` write bug reports. Read first: [`Hunt`], then
+//! [`swarm::FAULTS`].
 
 pub(crate) mod duel;
 mod orders;
+pub(crate) mod planted;
 pub(crate) mod replay;
 pub(crate) mod report;
 pub(crate) mod results;

@@ -55,6 +55,12 @@ impl std::fmt::Display for Setting {
 }
 
 impl Setting {
+    /// Returns whether the key is a directive of redis.conf for all nodes, and so suits any
+    /// deployment.
+    pub(crate) fn is_directive(&self) -> bool {
+        find_directive(&self.key).is_some()
+    }
+
     /// Returns the value as a duration, if the setting is one.
     pub(crate) fn duration(&self) -> Option<Dur> {
         let mut path: Vec<&str> = self.key.split('.').collect();

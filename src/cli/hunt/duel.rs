@@ -1,6 +1,6 @@
 //! `slotscope hunt --versions A,B` and `--server OLD --server NEW`.
 
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 use std::time::Instant;
 
@@ -8,82 +8,80 @@ use super::{HuntArgs, summary::steps_table};
 use crate::base::{Error, Lang, error, text, tr};
 use crate::cli::exit::Exit;
 use crate::cli::{Job, output};
-use crate::files::{ensure_writable, replace_file, shell_quote};
-use crate::hunt::duel::{Both, Difference, Duel, DuelHarm, Side, Suspicion, Which};
-use crate::hunt::search::prepare_for_saving;
-use crate::report::{Report, Tone, counted, grouped};
-use crate::scenario::{self, Scenario};
+use crate::files::{ensure_writable, shell_quote};
+use crate::hunt::duel::{
+    Both, Case, Description, Difference, Duel, Origin, ROUNDS, Referee, SeedPlan, Side, Which,
+    aimed_cases, count_ways,
+};
+use crate::report::{Report, Tone, counted};
+use crate::scenario::Scenario;
 
-pub(super) fn run(args: &HuntArgs, base: &Scenario, sides: [Side; 2]) -> Result<ExitCode, Error> {
-    if args.report.is_some() || args.known.is_some() || args.orders || !args.check.is_empty() {
-        return Err(error!(
-            "a comparison does not take --report, --known, --check or --orders",
-            "比较时不能使用 --report、--known、--check 或 --orders"
-        )
-        .with_help(text!(
-            "--save keeps the run of a difference",
-            "--save 可以保存出现差异的运行"
-        )));
-    }
+/// A comparison of real programs ends once the new one is worse in this many ways.
+const ENOUGH_REGRESSIONS: usize = 2;
+
+pub(super) fn run(
+    args: &HuntArgs,
+    bases: &[Scenario],
+    sides: Both<Side>,
+) -> Result<ExitCode, Error> {
+    refuse_search_options(args)?;
     if let Some(path) = &args.save {
         ensure_writable(path)?;
     }
-    let [old, new] = sides;
-    let mut duel = Duel::new(base, Both { old, new }, &args.faults)?;
-    let seeds = args.seeds();
-    let job = Job::new(seeds.count(), &tr!("seeds", "个种子"));
-    let end = args.end();
-    let is_over = || job.is_stopped() || end.is_some_and(|end| Instant::now() >= end);
-    Lang::En.scope(|| duel.run(seeds.first, seeds.count(), &|| job.bar.inc(1), &is_over));
-    job.bar.finish_and_clear();
-
-    // List regressions of the new side first.
-    duel.differences.sort_by_key(|difference| difference.worse == Which::Old);
-    let to_save = args.save.as_deref().zip(duel.differences.first());
-    let saved = to_save.map(|(path, difference)| save(path, &duel, difference)).transpose();
-    let mut report = output::report();
-    let names = names(args, &duel.sides);
-    let summary = DuelSummary { args, duel: &duel, names, is_stopped: job.is_stopped() };
-    summary.write(base, &mut report);
-    report.blank();
-    match to_save {
-        Some((path, _)) if saved.is_ok() => {
-            report.text(tr!("The first is saved. Compare it again:", "第一个已保存。再比较一次："));
-            let sides = match &args.versions[..] {
-                [a, b] => format!(" --sweep version={a},{b}"),
-                _ => args.servers.command_words(),
-            };
-            report
-                .command(format!("slotscope lab {}{sides}", shell_quote(&path.to_string_lossy())));
+    let aimed = aimed(args)?;
+    let mut duel = Duel::new(bases, sides.clone(), &args.faults)?;
+    if let Some(dir) = &args.report {
+        duel.keep_in(dir)?.into_iter().for_each(output::note);
+    }
+    let description = Description { sides: &sides, names: names(args, &sides) };
+    let seeds = seed_plan(args);
+    let pairs = aimed.len() as u64 * ROUNDS + args.planned_seeds().unwrap_or(0);
+    let referee = Terminal {
+        job: Job::new(pairs, &tr!("pairs of runs", "对运行")),
+        end: args.end(),
+        description: &description,
+        lang: Lang::current(),
+    };
+    Lang::En.scope(|| {
+        duel.run_aimed(&aimed, &referee);
+        if duel.ways(Which::New) == 0 || args.seeds.is_some() {
+            duel.run_seeds(seeds, &referee);
         }
-        // The error below says why saving failed.
-        Some(_) => {}
-        None if duel.differences.is_empty() => report.aside(tr!(
-            "Search further with --seeds or --for 10m.",
-            "用 --seeds 或 --for 10m 继续搜索。"
-        )),
-        None => report.aside(tr!(
-            "Save the first with --save found.toml.",
-            "用 --save found.toml 保存第一个。"
-        )),
+    });
+    referee.job.bar.finish_and_clear();
+    if let Some(error) = duel.error() {
+        return Err(error.clone());
     }
-    output::show(&report)?;
-    saved?;
-    if job.is_stopped() {
-        return Ok(Exit::Interrupted.into());
-    }
-    Ok(Exit::Found.when(summary.has_failed()))
+    duel.differences.sort_by_key(|difference| difference.worse == Which::Old);
+    let is_stopped = referee.job.is_stopped();
+    let summary = DuelSummary { args, duel: &duel, description: &description, aimed, is_stopped };
+    summary.conclude(bases)
 }
 
-/// Saves the run of the worse side.
-fn save(path: &Path, duel: &Duel, difference: &Difference) -> Result<(), Error> {
-    let broken = match difference.harm {
-        DuelHarm::Violation(invariant, _) => vec![invariant],
-        DuelHarm::LostWrites | DuelHarm::Downtime => Vec::new(),
-    };
-    let scenario = duel.sides[difference.worse].apply(&difference.scenario)?;
-    let scenario = Lang::En.scope(|| prepare_for_saving(scenario, &broken));
-    replace_file(path, scenario::write(&scenario.on_the_model())?.as_bytes())
+pub(super) fn refuse_search_options(args: &HuntArgs) -> Result<(), Error> {
+    let has_witnesses = !args.verify.is_empty() && args.plant.is_none();
+    if args.known.is_none() && !args.orders && args.check.is_empty() && !has_witnesses {
+        return Ok(());
+    }
+    Err(error!(
+        "a comparison does not take --known, --check, --orders or --verify",
+        "比较时不能使用 --known、--check、--orders 或 --verify"
+    )
+    .with_help(text!(
+        "they belong to the search of one version or program",
+        "它们只用于搜索单个版本或程序"
+    )))
+}
+
+/// Returns the aimed scenarios, unless the user has chosen the faults.
+pub(super) fn aimed(args: &HuntArgs) -> Result<Vec<Case>, Error> {
+    if args.faults.is_empty() { aimed_cases(&args.overrides.set) } else { Ok(Vec::new()) }
+}
+
+pub(super) fn seed_plan(args: &HuntArgs) -> SeedPlan {
+    let seeds = args.seeds();
+    let are_chosen = args.seeds.is_none() && !args.servers.paths.is_empty();
+    SeedPlan { first: seeds.first, count: seeds.count(), are_chosen }
 }
 
 /// Returns the names of the sides. Only their paths tell two builds of one version apart.
@@ -97,57 +95,117 @@ fn names(args: &HuntArgs, sides: &Both<Side>) -> Both<String> {
     Both { old: sides.old.name(), new: sides.new.name() }
 }
 
+/// Shows the progress of a comparison, and ends it on time.
+struct Terminal<'a> {
+    job: Job,
+    end: Option<Instant>,
+    description: &'a Description<'a>,
+    /// The user's language. The comparison itself runs in English.
+    lang: Lang,
+}
+
+impl Terminal<'_> {
+    fn is_real(&self) -> bool {
+        matches!(self.description.sides.new, Side::Real(_))
+    }
+}
+
+impl Referee for Terminal<'_> {
+    fn is_over(&self) -> bool {
+        self.job.is_stopped() || self.end.is_some_and(|end| Instant::now() >= end)
+    }
+
+    fn has_enough(&self, differences: &[Difference]) -> bool {
+        self.is_real() && count_ways(differences, Which::New) >= ENOUGH_REGRESSIONS
+    }
+
+    fn pair_finished(&self) {
+        self.job.bar.inc(1);
+    }
+
+    fn confirmed(&self, difference: &Difference) {
+        // The model is quick, and its report follows soon.
+        if !self.is_real() {
+            return;
+        }
+        self.lang.scope(|| {
+            let origin = &difference.case.origin;
+            let harm = self.description.harm(difference, &difference.evidence[0]);
+            self.job.bar.suspend(|| output::note(tr!("{origin}: {harm}", "{origin}：{harm}")));
+        });
+    }
+}
+
 /// The result of a comparison.
 struct DuelSummary<'a> {
     args: &'a HuntArgs,
     duel: &'a Duel,
-    names: Both<String>,
+    description: &'a Description<'a>,
+    aimed: Vec<Case>,
     is_stopped: bool,
 }
 
 impl DuelSummary<'_> {
-    /// Returns the number of ways in which a side is worse.
-    fn ways(&self, side: Which) -> usize {
-        self.duel.differences.iter().filter(|found| found.worse == side).count()
+    /// Writes the files and the report, and returns the exit code.
+    fn conclude(&self, bases: &[Scenario]) -> Result<ExitCode, Error> {
+        // The findings are printed even if they cannot be saved.
+        let pages = self.write_reports();
+        let to_save = self.args.save.as_deref().zip(self.duel.differences.first());
+        let saved = to_save.map(|(path, found)| self.description.save(found, path).map(|()| path));
+        let saved = saved.transpose();
+        let mut report = output::report();
+        self.write(bases, pages.as_deref().unwrap_or_default(), &mut report);
+        report.blank();
+        if let Ok(saved) = saved {
+            self.next_step(saved, &mut report);
+        }
+        output::show(&report)?;
+        saved.and(pages)?;
+        if self.is_stopped {
+            return Ok(Exit::Interrupted.into());
+        }
+        Ok(Exit::Found.when(self.has_failed()))
+    }
+
+    fn write_reports(&self) -> Result<Vec<PathBuf>, Error> {
+        let Some(dir) = &self.args.report else { return Ok(Vec::new()) };
+        self.duel
+            .differences
+            .iter()
+            .map(|found| self.description.write_report(found, dir))
+            .collect()
     }
 
     fn has_failed(&self) -> bool {
-        self.ways(Which::New) > 0 || self.ways(Which::Old) > 0 && !self.args.fail_on_regression
+        let is_better = self.duel.ways(Which::Old) > 0;
+        self.duel.ways(Which::New) > 0 || is_better && !self.args.fail_on_regression
     }
 
+    /// A search without a last seed is meant to end when the time is up.
     fn is_unfinished(&self) -> bool {
-        self.duel.is_unfinished || self.is_stopped
+        let duel = self.duel;
+        let has_ended_as_planned = self.args.planned_seeds().is_none()
+            && duel.seeds.compared > 0
+            && duel.unconfirmed.is_empty();
+        self.is_stopped || duel.is_cut_off && !has_ended_as_planned
     }
 
-    fn write(&self, base: &Scenario, report: &mut Report) {
+    fn has_compared(&self) -> bool {
+        self.duel.aimed.compared + self.duel.seeds.compared > 0
+    }
+
+    fn write(&self, bases: &[Scenario], pages: &[PathBuf], report: &mut Report) {
         let duel = self.duel;
-        let is_complete = !self.is_unfinished() && duel.compared > 0;
+        let is_complete = !self.is_unfinished() && self.has_compared();
         let calm = if is_complete { Tone::Good } else { Tone::Warning };
         report.answer(if self.has_failed() { Tone::Bad } else { calm }, self.verdict());
-        let title = base.title_in(Lang::current());
-        let seeds = counted(duel.compared, "seed", "个种子");
-        report.aside(tr!("{title} ({seeds})", "{title}（{seeds}）"));
-        if self.is_unfinished() && !duel.differences.is_empty() {
-            report.text(self.unfinished_text());
-        }
-        if duel.skipped > 0 {
-            report.text(tr!(
-                "Left out {} that the two sides cannot run with the same steps.",
-                "有 {}无法在两方以相同的步骤运行，未计入结果。",
-                counted(duel.skipped, "seed", "个种子")
-            ));
-        }
-        for difference in &duel.differences {
+        self.scope(bases, report);
+        for (i, difference) in duel.differences.iter().enumerate() {
             report.blank();
-            report.paragraph(Tone::Strong, self.harm_text(difference));
-            let shown = difference.shown_by.len();
-            let tried = difference.tried;
-            let seed = difference.found_with;
-            report.aside(tr!(
-                "In {shown} of {tried} fresh seeds, and never the reverse. Found with seed {seed}:",
-                "{tried} 个新种子中有 {shown} 个如此，没有相反的情况。由种子 {seed} 发现："
-            ));
-            steps_table(report, &difference.scenario.plan);
+            self.difference(difference, report);
+            if let Some(page) = pages.get(i) {
+                report.aside(tr!("Report: {}", "报告：{}", page.display()));
+            }
         }
         if !duel.unconfirmed.is_empty() {
             report.blank();
@@ -157,24 +215,79 @@ impl DuelSummary<'_> {
             ));
         }
         for suspicion in &duel.unconfirmed {
-            report.item(self.suspicion_text(suspicion));
+            report.item(self.description.suspicion(suspicion));
         }
     }
 
+    fn scope(&self, bases: &[Scenario], report: &mut Report) {
+        let duel = self.duel;
+        let cases = self.compared_text();
+        if let [base] = bases {
+            let title = base.title_in(Lang::current());
+            report.aside(tr!("{title} ({cases})", "{title}（{cases}）"));
+        } else if !duel.differences.is_empty() {
+            report.aside(tr!("Compared {cases}.", "比较了 {cases}。"));
+        }
+        if self.is_unfinished() && !duel.differences.is_empty() {
+            report.text(self.unfinished_text());
+        }
+        if duel.aimed.skipped > 0 {
+            report.text(tr!(
+                "Left out {} that one side cannot run.",
+                "有 {}在其中一方无法运行，未计入结果。",
+                counted(duel.aimed.skipped, "aimed scenario", "个定向场景")
+            ));
+        }
+        if duel.seeds.skipped > 0 {
+            report.text(tr!(
+                "Left out {} that the two sides cannot run with the same steps.",
+                "有 {}无法在两方以相同的步骤运行，未计入结果。",
+                counted(duel.seeds.skipped, "seed", "个种子")
+            ));
+        }
+        if self.has_compared() && !duel.have_runs_differed() {
+            report.text(tr!(
+                "Both sides had the same events in every run. What differs between them has no \
+                 effect on these, or was not reached.",
+                "两方每次运行的事件都相同。两者的区别要么不影响这些事件，要么没有被执行到。"
+            ));
+        }
+    }
+
+    fn difference(&self, difference: &Difference, report: &mut Report) {
+        for (i, evidence) in difference.evidence.iter().enumerate() {
+            let tone = if i == 0 { Tone::Strong } else { Tone::Plain };
+            report.paragraph(tone, self.description.harm(difference, evidence));
+        }
+        let scenario = &difference.case.scenario;
+        let frequency = Description::frequency(difference);
+        report.aside(match &difference.case.origin {
+            Origin::Seed(seed) => {
+                tr!("{frequency} Found with seed {seed}:", "{frequency}由种子 {seed} 发现：")
+            }
+            Origin::Aimed(name) => {
+                let title = scenario.title_in(Lang::current());
+                tr!("{frequency} {title} ({name}):", "{frequency}{title}（{name}）：")
+            }
+        });
+        steps_table(report, &scenario.plan);
+    }
+
     fn verdict(&self) -> String {
-        let Both { old, new } = &self.names;
-        let seeds = counted(self.duel.compared, "seed", "个种子");
-        let of_old = counted(self.ways(Which::Old), "way", "个方面");
-        let of_new = counted(self.ways(Which::New), "way", "个方面");
-        match (self.ways(Which::Old), self.ways(Which::New)) {
+        let Both { old, new } = &self.description.names;
+        let cases = self.compared_text();
+        let ways = Both { old: self.duel.ways(Which::Old), new: self.duel.ways(Which::New) };
+        let of_old = counted(ways.old, "way", "个方面");
+        let of_new = counted(ways.new, "way", "个方面");
+        match (ways.old, ways.new) {
             (0, 0) if self.is_unfinished() => self.unfinished_text(),
-            (0, 0) if self.duel.compared == 0 => tr!(
+            (0, 0) if !self.has_compared() => tr!(
                 "No seed could be compared between {old} and {new}.",
                 "没有种子可用于比较 {old} 和 {new}。"
             ),
             (0, 0) => tr!(
-                "{seeds} run: neither {old} nor {new} was clearly worse.",
-                "在 {seeds}中，{old} 和 {new} 都没有明显更差。"
+                "{cases} run: neither {old} nor {new} was clearly worse.",
+                "在 {cases}中，{old} 和 {new} 都没有明显更差。"
             ),
             (0, _) => {
                 tr!("{new} is worse than {old} in {of_new}.", "{new} 在 {of_new}不如 {old}。")
@@ -189,60 +302,65 @@ impl DuelSummary<'_> {
         }
     }
 
+    /// Returns `80 aimed scenarios and 20 seeds`, without a part that has none.
+    fn compared_text(&self) -> String {
+        let aimed = counted(self.duel.aimed.compared, "aimed scenario", "个定向场景");
+        let seeds = counted(self.duel.seeds.compared, "seed", "个种子");
+        match (self.duel.aimed.compared, self.duel.seeds.compared) {
+            (0, _) => seeds,
+            (_, 0) => aimed,
+            _ => tr!("{aimed} and {seeds}", "{aimed}和 {seeds}"),
+        }
+    }
+
     fn unfinished_text(&self) -> String {
-        let Both { old, new } = &self.names;
-        let seeds = self.args.progress_text(self.duel.seeds());
+        let Both { old, new } = &self.description.names;
+        let progress = if self.duel.seeds.tried() == 0 && !self.aimed.is_empty() {
+            tr!("during the aimed scenarios", "定向场景尚未运行完")
+        } else {
+            let seeds = self.args.progress_text(self.duel.seeds.tried());
+            tr!("after {seeds}", "运行了 {seeds}")
+        };
         if self.is_stopped {
             tr!(
-                "Unfinished: the comparison of {old} and {new} was stopped after {seeds}.",
-                "未完成：{old} 和 {new} 的比较已中止，运行了 {seeds}。"
+                "Unfinished: the comparison of {old} and {new} was stopped {progress}.",
+                "未完成：{old} 和 {new} 的比较已中止，{progress}。"
             )
         } else {
             tr!(
-                "Unfinished: the comparison of {old} and {new} ran out of time after {seeds}.",
-                "未完成：{old} 和 {new} 的比较时间已到，运行了 {seeds}。"
+                "Unfinished: the comparison of {old} and {new} ran out of time {progress}.",
+                "未完成：{old} 和 {new} 的比较时间已到，{progress}。"
             )
         }
     }
 
-    fn suspicion_text(&self, suspicion: &Suspicion) -> String {
-        let worse = &self.names[suspicion.worse];
-        let seed = suspicion.seed;
-        match &suspicion.harm {
-            DuelHarm::Violation(_, violation) => tr!(
-                "seed {seed}: only with {worse}, {violation}",
-                "种子 {seed}：只有 {worse} 出现：{violation}"
-            ),
-            DuelHarm::LostWrites => {
-                tr!("seed {seed}: {worse} loses more writes", "种子 {seed}：{worse} 丢失的写入更多")
-            }
-            DuelHarm::Downtime => {
-                tr!("seed {seed}: {worse} is down for longer", "种子 {seed}：{worse} 停得更久")
-            }
-        }
-    }
-
-    fn harm_text(&self, difference: &Difference) -> String {
-        let worse = &self.names[difference.worse];
-        let better = &self.names[difference.worse.other()];
-        let bad = &difference.scores[difference.worse];
-        let good = &difference.scores[difference.worse.other()];
-        match &difference.harm {
-            DuelHarm::Violation(_, violation) => {
-                tr!("Only with {worse}, {violation}.", "只有 {worse} 出现：{violation}。")
-            }
-            DuelHarm::LostWrites => tr!(
-                "{worse} loses {}, and {better} {}.",
-                "{worse} 丢失了 {}，{better} 丢失了 {} 次。",
-                counted(bad.lost, "acknowledged write", "次已确认的写入"),
-                grouped(good.lost)
-            ),
-            DuelHarm::Downtime => tr!(
-                "{worse} is down for {}, and {better} for {}.",
-                "{worse} 停了 {}，{better} 停了 {}。",
-                bad.downtime.rounded(),
-                good.downtime.rounded()
-            ),
+    fn next_step(&self, saved: Option<&Path>, report: &mut Report) {
+        let has_folder = self.args.report.is_some();
+        if let Some(path) = saved {
+            report.text(tr!("The first is saved. Compare it again:", "第一个已保存。再比较一次："));
+            let sides = match &self.args.versions[..] {
+                [a, b] => format!(" --sweep version={a},{b}"),
+                _ => self.args.servers.command_words(),
+            };
+            let path = path.to_string_lossy();
+            report.command(format!("slotscope lab {}{sides}", shell_quote(&path)));
+        } else if self.is_unfinished() && has_folder {
+            report.aside(tr!("The same command continues.", "再次运行同一条命令即可继续。"));
+        } else if self.is_unfinished() {
+            report.aside(tr!(
+                "With --out DIR, the same command continues where it has ended.",
+                "加上 --out DIR 后，同一条命令可以从中断处继续。"
+            ));
+        } else if self.duel.differences.is_empty() {
+            report.aside(tr!(
+                "Search further with --seeds or --for 10m.",
+                "用 --seeds 或 --for 10m 继续搜索。"
+            ));
+        } else if !has_folder {
+            report.aside(tr!(
+                "Save the first with --save found.toml, or write reports with --out DIR.",
+                "用 --save found.toml 保存第一个，或用 --out DIR 写出报告。"
+            ));
         }
     }
 }

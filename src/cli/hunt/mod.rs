@@ -1,6 +1,7 @@
 //! `slotscope hunt`: searches for fault sequences that violate an invariant, and shrinks them.
 
 mod duel;
+mod planted;
 mod summary;
 
 use std::path::{Path, PathBuf};
@@ -20,7 +21,11 @@ use crate::fidelity::wall_clock::folder::{self, Witnesses};
 use crate::files::{ensure_writable, load_text, lookalike, replace_file};
 use crate::hunt::search::{Driver, Search, SearchOptions, prepare_for_saving};
 use crate::hunt::shrink::shrink;
-use crate::hunt::{Known, duel::Side, results::Written};
+use crate::hunt::{
+    Known,
+    duel::{Both, Side},
+    results::Written,
+};
 use crate::lab::parallel::set_threads;
 use crate::redis::rules::Version;
 use crate::report::{counted, grouped};
@@ -31,6 +36,7 @@ use summary::{Reduced, SearchSummary};
 
 #[derive(clap::Args, Debug)]
 #[command(
+    group = clap::ArgGroup::new("findings").args(["report", "plant"]).multiple(true),
     about = tr!(
         "Search for fault sequences that violate an invariant",
         "搜索会违反不变量的故障序列"
@@ -45,8 +51,9 @@ use summary::{Reduced, SearchSummary};
 )]
 pub struct HuntArgs {
     #[arg(value_name = "FILE", help = tr!(
-        "Scenario to inject faults into, such as hunt/cluster. Its expectations are ignored",
-        "要注入故障的场景，例如 hunt/cluster。其中的预期会被忽略"
+        "Scenario to inject faults into, such as hunt/cluster. Its expectations are ignored \
+         [default in a comparison: hunt/cluster and hunt/sentinel]",
+        "要注入故障的场景，例如 hunt/cluster。其中的预期会被忽略 [比较时默认：hunt/cluster 和 hunt/sentinel]"
     ))]
     file: Option<PathBuf>,
     #[arg(long, value_name = "A..B", help = tr!(
@@ -112,17 +119,20 @@ pub struct HuntArgs {
             "Write a bug report folder for each defect\n\n\
              Each folder has a report in English, the reduced scenario, and a script that \
              reproduces it on real servers. Every finished seed is kept in DIR, so the same \
-             command continues an interrupted search",
+             command continues an interrupted search. A comparison keeps its runs there, and \
+             does not repeat those of a side that it has compared before",
             "为每个缺陷写一个报告目录\n\n\
              每个目录包含一份英文报告、精简后的场景，以及在真实服务器上重现它的脚本。\
-             运行完的种子都保存在 DIR 中，因此同一条命令可以继续被中断的搜索"
+             运行完的种子都保存在 DIR 中，因此同一条命令可以继续被中断的搜索。\
+             比较也把运行结果保存在那里，比较过的一方不再重复运行"
         )
     )]
     report: Option<PathBuf>,
-    #[arg(long, value_name = "PATH", requires = "report", help = tr!(
+    #[arg(long, value_name = "PATH", requires = "findings", help = tr!(
         "Repeat each finding on this redis-server or valkey-server, in virtual time and with its \
-         script",
-        "在这个 redis-server 或 valkey-server 上重现每个发现：先用虚拟时间，再用脚本"
+         script. With --plant, also measure what `verify` notices beside it",
+        "在这个 redis-server 或 valkey-server 上重现每个发现：先用虚拟时间，再用脚本。\
+         与 --plant 一起使用时，还会测量 `verify` 与它对照能发现什么"
     ))]
     verify: Vec<PathBuf>,
     #[arg(
@@ -154,6 +164,19 @@ pub struct HuntArgs {
         "比较时，只有第二方更差才以 3 退出"
     ))]
     fail_on_regression: bool,
+    #[arg(
+        long,
+        value_name = "RULE",
+        num_args = 0..=1,
+        value_delimiter = ',',
+        conflicts_with_all = ["versions", "version", "paths", "save", "fail_on_regression"],
+        help = tr!(
+            "Change each of these rules of the model in turn, and report which changes a \
+             comparison notices. --for applies to each [default: all rules]",
+            "依次改动模型的这些规则，报告比较能发现哪些改动。--for 对每条规则分别计时 [默认：全部规则]"
+        )
+    )]
+    plant: Option<Vec<String>>,
     #[arg(long, value_name = "N", help = tr!(
         "Number of worker threads. Does not change the result [default: one per core]",
         "工作线程数，不影响结果 [默认：每个核心一个]"
@@ -175,6 +198,9 @@ impl Seeds {
         self.last - self.first + 1
     }
 }
+
+/// The deployments of a comparison that names none.
+const USUAL_BASES: [&str; 2] = ["@/hunt/cluster.toml", "@/hunt/sentinel.toml"];
 
 /// Maximum number of seeds.
 const MAX_SEEDS: u64 = 10_000_000;
@@ -234,8 +260,27 @@ impl HuntArgs {
                 ),
             ));
         }
-        sides.extend(self.servers.programs(false)?.into_iter().map(Side::Real));
+        sides.extend(self.servers.builds()?.into_iter().map(Side::Real));
         Ok(sides)
+    }
+
+    /// Loads a scenario, and checks that the real programs among `sides` can start it.
+    fn load(&self, file: &Path, sides: &[Side]) -> Result<Scenario, Error> {
+        let base = self.overrides.load(file)?;
+        for side in sides.iter().filter(|side| matches!(side, Side::Real(_))) {
+            check_start(&side.apply(&base)?)?;
+        }
+        Ok(base)
+    }
+
+    /// Returns the deployments to which a comparison gives random faults.
+    fn bases(&self, sides: &[Side]) -> Result<Vec<Scenario>, Error> {
+        let Some(file) = &self.file else {
+            return USUAL_BASES.iter().map(|name| self.load(Path::new(name), sides)).collect();
+        };
+        let base = self.load(file, sides)?;
+        super::note_ignored_directives(&base);
+        Ok(vec![base])
     }
 
     /// Returns the number of seeds to run, or `None` if only the time limits it.
@@ -273,6 +318,19 @@ impl HuntArgs {
 
 fn try_run(args: &HuntArgs) -> Result<ExitCode, Error> {
     let options = args.options()?;
+    if args.versions.is_empty() {
+        args.servers.accept_their_directives();
+    }
+    if let Some(n) = args.threads {
+        set_threads(n);
+    }
+    let sides = args.sides()?;
+    if let Some(rules) = &args.plant {
+        return planted::run(args, rules, &args.bases(&sides)?);
+    }
+    if let [old, new] = &sides[..] {
+        return duel::run(args, &args.bases(&sides)?, Both { old: old.clone(), new: new.clone() });
+    }
     let Some(file) = args.file.as_deref() else {
         return Err(error!(
             "hunt needs a scenario to inject faults into",
@@ -283,24 +341,11 @@ fn try_run(args: &HuntArgs) -> Result<ExitCode, Error> {
             "请指定一个文件，或试试 `slotscope hunt hunt/cluster`"
         )));
     };
-    if args.versions.is_empty() {
-        args.servers.accept_their_directives();
-    }
-    let mut base = args.overrides.load(file)?;
-    if let Some(n) = args.threads {
-        set_threads(n);
-    }
-    let sides = args.sides()?;
-    for side in sides.iter().filter(|side| matches!(side, Side::Real(_))) {
-        check_start(&side.apply(&base)?)?;
-    }
+    let mut base = args.load(file, &sides)?;
     if let [side] = sides.as_slice() {
         base = side.apply(&base)?;
     }
     super::note_ignored_directives(&base);
-    if let Ok(sides) = sides.try_into() {
-        return duel::run(args, &base, sides);
-    }
     if args.fail_on_regression {
         return Err(error!(
             "--fail-on-regression needs a comparison",
@@ -351,7 +396,7 @@ fn check_start(scenario: &Scenario) -> Result<(), Error> {
         return Ok(());
     }
     let name = &scenario.name;
-    if let Some(why) = super::servers::quote_mishap(&world) {
+    if let Some(why) = world.first_mishap() {
         return Err(error!(
             "real servers do not form the deployment of {name}: {why}",
             "真实服务器没能组建 {name} 的部署：{why}"

@@ -8,7 +8,7 @@ use super::LabArgs;
 use super::outputs::{Finished, Outputs};
 use crate::base::{Error, Lang, error, text, tr};
 use crate::cli::exit::Exit;
-use crate::cli::servers::{ServerOptions, quote_mishap, write_logs};
+use crate::cli::servers::{ServerOptions, write_logs};
 use crate::cli::{Job, output, overrides::Overrides};
 use crate::lab::experiment::{
     Experiment, FORMAT, Grid, Identity, SCENARIO, SERVER, Shard, Sweep, VERSION_OPTION,
@@ -344,7 +344,7 @@ fn run_trials(
             store_error.get_or_init(|| error);
             return None;
         }
-        if let Some(text) = quote_mishap(&outcome.world)
+        if let Some(text) = outcome.world.first_mishap()
             && let Ok(mut mishaps) = mishaps.lock()
         {
             mishaps.insert((point, trial), (outcome.world.seed, text));

@@ -22,6 +22,7 @@ use super::turn::{First, context, note_read, still_open};
 use super::{World, host::Program};
 use crate::base::Error;
 use crate::base::{Dur, Id as _, NodeTime, Rng, SimTime};
+use crate::files::printable;
 use crate::params::Config;
 use crate::real_server::wire::{NEVER, Note};
 use crate::real_server::{End, Machine};
@@ -114,6 +115,17 @@ pub(crate) enum MishapKind {
     Unhandled(String),
 }
 
+impl Mishap {
+    /// Says how the process has ended, with the end of its log.
+    pub(crate) fn quote(&self, w: &World) -> String {
+        let mut text = self.describe(w);
+        for line in &self.log {
+            text += &format!("\n  | {}", printable(line));
+        }
+        text
+    }
+}
+
 impl RealHost {
     fn shared(&self) -> MutexGuard<'_, SharedMachine> {
         self.machine.lock().unwrap_or_else(PoisonError::into_inner)
@@ -132,6 +144,11 @@ impl World {
     /// Returns whether the nodes run real programs. Such a world cannot be branched or rewound.
     pub(crate) fn is_real(&self) -> bool {
         self.plan.real_program().is_some()
+    }
+
+    /// Quotes the first real process that has ended against the plan.
+    pub(crate) fn first_mishap(&self) -> Option<String> {
+        Some(self.mishaps.first()?.quote(self))
     }
 
     /// Returns all that a real node has logged.

@@ -1,4 +1,4 @@
-//! Time without service, commands that come to nothing, and comparisons of two versions.
+//! Time without service, and commands that come to nothing.
 
 use std::path::Path;
 
@@ -35,7 +35,7 @@ fn violation(
     }
 }
 
-fn hunt(words: &str) -> Output {
+pub(super) fn hunt(words: &str) -> Output {
     output(&mut program(["hunt"].into_iter().chain(words.split(' '))))
 }
 
@@ -134,44 +134,4 @@ fn a_finding_with_a_stray_command_is_listed_last_and_not_reduced_first() {
     assert!(row("commands-succeed").is_some(), "{}", found.text());
     assert!(row("commands-succeed") < row("no-ghost-keys *"), "{}", found.text());
     found.lacks(&["send `CLUSTER SETSLOT"]);
-}
-
-#[test]
-#[ignore = "slow: .ci/run slow"]
-fn a_comparison_names_the_worse_version_and_saves_its_run() {
-    let dir = tempfile::tempdir().expect("a folder");
-    let saved = dir.path().join("found.toml").display().to_string();
-    let words = "hunt/cluster --faults repeated-failover --seeds 20..23 --versions";
-    let found = hunt(&format!("{words} valkey-9.1,valkey-8.0 --save {saved}"));
-    assert_eq!(found.code, Some(3), "{}", found.text());
-    assert!(found.out.starts_with("valkey-8.0 is worse than valkey-9.1"), "{}", found.text());
-    found.has(&["fresh seeds", "CLUSTER FAILOVER"]);
-    assert_eq!(output(&mut program(["run", &saved])).code, Some(0));
-}
-
-#[test]
-#[ignore = "slow: .ci/run slow"]
-fn a_comparison_of_versions_without_a_difference_finds_none() {
-    let found = hunt("hunt/cluster --seeds 1..8 --versions redis-7.0.14,redis-7.0");
-    assert_eq!(found.code, Some(0), "{}", found.text());
-    found.has(&["neither redis-7.0.14 nor redis-7.0"]);
-    hunt("hunt/cluster --versions redis-7.0").has(&["needs two sides"]);
-}
-
-#[test]
-fn a_comparison_that_runs_out_of_time_is_not_called_equal() {
-    let cut_off = hunt("hunt/cluster --seeds 1..8 --versions redis-7.0,redis-7.2 --for 1us");
-    cut_off.has(&["Unfinished: ", "of 8 seeds"]);
-    cut_off.lacks(&["neither"]);
-}
-
-#[test]
-#[ignore = "slow: .ci/run slow"]
-fn a_fix_is_no_regression() {
-    let words = "hunt/cluster --faults repeated-failover --seeds 22..22 --fail-on-regression";
-    let fixed = hunt(&format!("{words} --versions valkey-8.0,valkey-9.1"));
-    assert_eq!(fixed.code, Some(0), "{}", fixed.text());
-    fixed.has(&["valkey-8.0 is worse"]);
-    assert_eq!(hunt(&format!("{words} --versions valkey-9.1,valkey-8.0")).code, Some(3));
-    assert_eq!(hunt(words).code, Some(2));
 }

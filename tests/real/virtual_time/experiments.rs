@@ -104,3 +104,25 @@ fn real_servers_are_chosen_by_role_and_restarted_in_turn() {
     assert_eq!(json["choices"][1]["hosts"][0], "n4");
     assert_eq!(json["verdict"]["standing"], "healthy");
 }
+
+#[test]
+fn a_comparison_of_equal_builds_passes_and_says_that_their_runs_are_equal() {
+    let Some(server) = redis() else { return };
+    let folder = Folder::with(CLUSTER);
+    make_other_build(&folder, &server);
+    let options = ["--server", "./other", "--faults", "restart", "--seeds", "1..1"];
+    let run = folder.run("hunt", &server.path, &options);
+    assert_eq!(run.code, Some(0), "{}", run.text());
+    run.has(&["neither redis-server nor ./other", "the same events in every run"]);
+}
+
+#[test]
+#[ignore = "runs many trials of real servers"]
+fn verify_notices_a_rule_that_is_changed_in_the_model_alone() {
+    let Some(server) = redis() else { return };
+    let words = "verify cluster-kill --virtual --trials 4 --simulated 40 --server";
+    let verify = |more: &[&str]| output(program(words.split(' ')).arg(&server.path).args(more));
+    assert_eq!(verify(&[]).code, Some(0));
+    let changed = verify(&["--set", "election.delay-fixed=2000"]);
+    assert_eq!(changed.code, Some(3), "{}", changed.text());
+}

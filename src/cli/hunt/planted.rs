@@ -1,0 +1,179 @@
+//! `slotscope hunt --plant`: measures which changes of the model's rules the checks notice.
+
+use std::process::ExitCode;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::Instant;
+
+use super::{HuntArgs, duel};
+use crate::base::{Error, Lang, error, tr};
+use crate::cli::exit::Exit;
+use crate::cli::{Job, output};
+use crate::fidelity::strength::Yardstick;
+use crate::hunt::duel::{Both, Case, Difference, Duel, Referee, Side, Which};
+use crate::hunt::planted::Mistake;
+use crate::params::{did_you_mean, nearest};
+use crate::preload;
+use crate::redis::rules::{Rule, all, rule};
+use crate::report::{Cell, Column, Report, Table, Tone};
+use crate::scenario::Scenario;
+
+/// What the checks have made of one mistake.
+struct Trial {
+    mistake: Mistake,
+    by_hunt: Option<Difference>,
+    /// The first scenario in which `verify` says "differs".
+    by_verify: Option<String>,
+}
+
+pub(super) fn run(
+    args: &HuntArgs,
+    names: &[String],
+    bases: &[Scenario],
+) -> Result<ExitCode, Error> {
+    duel::refuse_search_options(args)?;
+    let rules = rules_named(names)?;
+    let aimed = duel::aimed(args)?;
+    let job = Job::new(rules.len() as u64, &tr!("rules", "条规则"));
+    let program = args.verify.first().map(|path| preload::find(path)).transpose()?;
+    let yardstick = program.as_ref().map(Yardstick::record).transpose()?;
+    let mut trials = Vec::new();
+    for rule in &rules {
+        let mistake = Mistake::of(rule);
+        let by_hunt = hunt_for(args, &mistake, bases, &aimed, &job)?;
+        let by_verify = yardstick.as_ref().and_then(|yardstick| {
+            let mistake = mistake.in_version(rule, yardstick.version);
+            yardstick.first_difference(&|scenario| mistake.plant(scenario))
+        });
+        if !job.advance(1) {
+            break;
+        }
+        trials.push(Trial { mistake, by_hunt, by_verify });
+    }
+    job.bar.finish_and_clear();
+    let mut report = output::report();
+    describe(&trials, program.map(|program| program.title()), &mut report);
+    output::show(&report)?;
+    if job.is_stopped() {
+        let done = crate::cli::format_progress(trials.len() as u64, rules.len() as u64);
+        output::warn(tr!("stopped after {done} rules", "已中止，试了 {done} 条规则"));
+        return Ok(Exit::Interrupted.into());
+    }
+    Ok(ExitCode::SUCCESS)
+}
+
+/// Returns the rules with these names, or all if there are none.
+fn rules_named(names: &[String]) -> Result<Vec<&'static Rule>, Error> {
+    if names.is_empty() {
+        return Ok(Vec::from_iter(all()));
+    }
+    let find = |name: &String| {
+        rule(name).ok_or_else(|| {
+            let unknown = error!("there is no rule `{name}`", "没有名为 `{name}` 的规则");
+            match nearest(name, all().map(|rule| rule.key)) {
+                Some(similar) => unknown.with_help(did_you_mean(similar)),
+                None => unknown,
+            }
+        })
+    };
+    names.iter().map(find).collect()
+}
+
+/// Compares a version with and without a mistake, until one of them is worse.
+fn hunt_for(
+    args: &HuntArgs,
+    mistake: &Mistake,
+    bases: &[Scenario],
+    aimed: &[Case],
+    job: &Job,
+) -> Result<Option<Difference>, Error> {
+    let sides = Both { old: Side::Model(mistake.version), new: Side::Mistaken(mistake.clone()) };
+    let mut duel = Duel::new(bases, sides, &args.faults)?;
+    if let Some(dir) = &args.report {
+        duel.keep_in(dir)?.into_iter().for_each(output::note);
+    }
+    let referee = UntilNoticed { job, end: args.end(), has_noticed: AtomicBool::new(false) };
+    Lang::En.scope(|| {
+        duel.run_aimed(aimed, &referee);
+        duel.run_seeds(duel::seed_plan(args), &referee);
+    });
+    match duel.error() {
+        Some(error) => Err(error.clone()),
+        None => Ok(duel.differences.pop()),
+    }
+}
+
+struct UntilNoticed<'a> {
+    job: &'a Job,
+    end: Option<Instant>,
+    has_noticed: AtomicBool,
+}
+
+impl Referee for UntilNoticed<'_> {
+    fn is_over(&self) -> bool {
+        self.has_noticed.load(Ordering::Relaxed)
+            || self.job.is_stopped()
+            || self.end.is_some_and(|end| Instant::now() >= end)
+    }
+
+    fn has_enough(&self, differences: &[Difference]) -> bool {
+        !differences.is_empty()
+    }
+
+    fn confirmed(&self, _: &Difference) {
+        self.has_noticed.store(true, Ordering::Relaxed);
+    }
+}
+
+/// `program` is the one that `verify` has compared the model with, if any.
+fn describe(trials: &[Trial], program: Option<String>, report: &mut Report) {
+    let harmful = Vec::from_iter(trials.iter().filter(|t| t.mistake.can_cost_time_or_writes()));
+    let all = harmful.len();
+    let by_hunt = harmful.iter().filter(|trial| trial.by_hunt.is_some()).count();
+    report.answer(
+        if by_hunt == all { Tone::Good } else { Tone::Warning },
+        tr!(
+            "hunt notices {by_hunt} of {all} changed rules that can cost time or writes.",
+            "{all} 条可能损失时间或写入的规则改动中，hunt 发现了 {by_hunt} 条。"
+        ),
+    );
+    let mut columns = vec![Column::fixed(tr!("change", "改动")), Column::left("hunt")];
+    if let Some(program) = &program {
+        let by_verify = harmful.iter().filter(|trial| trial.by_verify.is_some()).count();
+        report.text(tr!(
+            "verify notices {by_verify} of them beside {program}.",
+            "与 {program} 对照，verify 发现了其中的 {by_verify} 条。"
+        ));
+        columns.push(Column::left("verify"));
+    }
+    let mut table = Table::new(columns);
+    for Trial { mistake, by_hunt, by_verify } in trials {
+        let mark = if mistake.can_cost_time_or_writes() { "" } else { " *" };
+        let mut row = vec![Cell::from(format!("{mistake}{mark}"))];
+        row.push(noticed(by_hunt.as_ref().map(effect)));
+        if program.is_some() {
+            row.push(noticed(by_verify.clone()));
+        }
+        table.row(row);
+    }
+    report.blank();
+    report.table(table);
+    if harmful.len() < trials.len() {
+        report.aside(tr!(
+            "* Costs neither time nor writes, and is not counted.",
+            "* 既不损失时间也不损失写入，未计入。"
+        ));
+    }
+}
+
+fn noticed(finding: Option<String>) -> Cell {
+    finding.map_or_else(|| Cell::new(Tone::Warning, tr!("not noticed", "未发现")), Cell::from)
+}
+
+fn effect(difference: &Difference) -> String {
+    let harm = difference.evidence[0].harm.name();
+    let origin = &difference.case.origin;
+    match difference.worse {
+        Which::New => tr!("worse: {harm} in {origin}", "更差：{harm}（{origin}）"),
+        Which::Old => tr!("better: {harm} in {origin}", "更好：{harm}（{origin}）"),
+    }
+}
