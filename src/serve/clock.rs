@@ -2,8 +2,7 @@
 
 use std::time::{Duration, Instant};
 
-use crate::base::tr;
-use crate::base::{Dur, SimTime};
+use crate::base::{Dur, Error, SimTime, error, tr};
 
 /// If simulated time falls further behind real time than this, the machine was probably suspended,
 /// and the gap is skipped.
@@ -27,14 +26,14 @@ impl Pace {
     /// # Errors
     /// Fails if the word is none of these, or the factor is too large.
     pub fn read(word: &str) -> Result<Pace, String> {
-        Pace::read_among(word, &["real", "leap", "stop"])
+        Ok(Pace::read_among(word, &["real", "leap", "stop"])?)
     }
 
     /// `names` are the speeds that the error offers.
-    fn read_among(word: &str, names: &[&str]) -> Result<Pace, String> {
+    fn read_among(word: &str, names: &[&str]) -> Result<Pace, Error> {
         let names = names.join(&tr!(", ", "、"));
         let wrong = || {
-            tr!(
+            error!(
                 "unknown speed `{word}`: use {names}, or a factor such as 10 or 0.5",
                 "没有 `{word}` 这种速度：请用 {names}，或 10、0.5 这样的倍数"
             )
@@ -56,7 +55,7 @@ impl Pace {
         let thousandths = format!("{whole}{part:0<3}").parse().map_err(|_| wrong())?;
         match thousandths {
             0..=1_000_000_000 => Ok(Pace::Thousandths(thousandths)),
-            _ => Err(tr!(
+            _ => Err(error!(
                 "`{word}` is too fast: the largest factor is 1000000",
                 "`{word}` 太快了：最大倍数是 1000000"
             )),
@@ -81,7 +80,7 @@ pub(crate) enum Speed {
 
 impl Speed {
     /// Parses `auto`, or what [`Pace::read`] accepts.
-    pub(crate) fn read(word: &str) -> Result<Speed, String> {
+    pub(crate) fn read(word: &str) -> Result<Speed, Error> {
         if word == "auto" {
             return Ok(Speed::Auto);
         }

@@ -8,7 +8,7 @@ use mio::net::TcpStream;
 use super::output::ReplyBuffer;
 use crate::base::SimTime;
 use crate::redis::{Message, pubsub::message_reply};
-use crate::resp::{Protocol, ProtocolError, RequestReader, Value};
+use crate::resp::{Protocol, ProtocolError, ReplyReader, RequestReader, Value};
 
 /// Maximum number of unanswered requests in the simulation. Later ones are still read from the
 /// socket, because a client may not read any reply before it has sent its whole pipeline.
@@ -19,11 +19,12 @@ const MAX_UNANSWERED_BYTES: usize = 64 << 20;
 /// redis: server.h PROTO_IOBUF_LEN @7.0.15
 pub const READ_SIZE: usize = 16 << 10;
 
-/// The kind of an unanswered request. HELLO and RESET are tracked because their replies change the
-/// protocol version.
+/// The kind of an unanswered request. Some replies change the protocol version, or who the client
+/// is.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum RequestKind {
     Plain,
+    Auth,
     Hello,
     Reset,
 }
@@ -45,6 +46,10 @@ pub struct Connection {
     /// Node that the client is connected to. `None` for the control port.
     pub node: Option<usize>,
     reader: RequestReader,
+    /// Follows the replies of a real server, which the client gets as they are.
+    real_replies: ReplyReader,
+    /// Whether a real server has accepted AUTH or HELLO.
+    pub has_authenticated: bool,
     protocol: Protocol,
     /// The kind and the size in bytes of each unanswered request.
     unanswered: VecDeque<(RequestKind, usize)>,
@@ -84,6 +89,8 @@ impl Connection {
             stream,
             node,
             reader: RequestReader::default(),
+            real_replies: ReplyReader::default(),
+            has_authenticated: false,
             protocol: Protocol::Resp2,
             unanswered: VecDeque::new(),
             unanswered_bytes: 0,
@@ -218,6 +225,7 @@ impl Connection {
                 self.is_monitor = true;
                 return Some(RequestKind::Plain);
             }
+            b"auth" => return Some(RequestKind::Auth),
             b"hello" => return Some(RequestKind::Hello),
             b"reset" => return Some(RequestKind::Reset),
             _ => return Some(RequestKind::Plain),
@@ -225,45 +233,79 @@ impl Connection {
         None
     }
 
-    /// Queues a message from the node to the client, and tracks protocol version and subscription
-    /// changes.
+    /// Queues a message from the node to the client.
     pub fn receive(&mut self, message: Message) {
         match message {
-            Message::Reply(ref value @ Value::Push(ref parts)) => {
-                if let [Value::Bulk(kind), _, Value::Int(channels)] = parts.as_slice()
-                    && kind.ends_with(b"subscribe")
-                {
-                    if matches!(kind.as_slice(), b"ssubscribe" | b"sunsubscribe") {
-                        self.has_shard_channels = *channels > 0;
-                    } else {
-                        self.has_channels = *channels > 0;
-                    }
-                }
-                self.send(value);
-            }
             Message::Reply(value) => {
-                let (request, bytes) =
-                    self.unanswered.pop_front().unwrap_or((RequestKind::Plain, 0));
-                self.unanswered_bytes -= bytes;
-                match (request, &value) {
-                    (RequestKind::Hello, Value::Map(fields)) => {
-                        let version = fields.iter().find(|(name, _)| *name == Value::bulk("proto"));
-                        let new = version.is_some_and(|(_, version)| *version == Value::Int(3));
-                        self.protocol = if new { Protocol::Resp3 } else { Protocol::Resp2 };
-                    }
-                    (RequestKind::Reset, Value::Status(_)) => {
-                        self.protocol = Protocol::Resp2;
-                        self.has_channels = false;
-                        self.has_shard_channels = false;
-                        self.is_monitor = false;
-                    }
-                    _ => {}
-                }
+                self.follow(&value);
                 self.send(&value);
             }
             Message::Published(words) => self.send(&message_reply(&words)),
+            Message::Bytes(bytes) => {
+                self.output.push_bytes(&bytes);
+                self.real_replies.feed(&bytes);
+                while let Ok(Some(reply)) = self.real_replies.next_reply() {
+                    self.follow(&self.with_push_type(reply));
+                }
+            }
             _ => {}
         }
+    }
+
+    /// RESP2 has no type for pushed messages, so only their contents tell them from replies.
+    fn with_push_type(&self, reply: Value) -> Value {
+        match reply {
+            Value::Array(parts) if self.protocol == Protocol::Resp2 => {
+                let kind = parts.first().and_then(Value::as_bytes).unwrap_or_default();
+                let is_message = self.is_subscriber() && kind.ends_with(b"message");
+                if is_message || subscription(&parts).is_some() {
+                    Value::Push(parts)
+                } else {
+                    Value::Array(parts)
+                }
+            }
+            other => other,
+        }
+    }
+
+    /// Tracks what a reply changes: unanswered requests, the protocol version and subscriptions.
+    fn follow(&mut self, reply: &Value) {
+        if let Value::Push(parts) = reply {
+            match subscription(parts) {
+                Some((b"ssubscribe" | b"sunsubscribe", count)) => {
+                    self.has_shard_channels = count > 0
+                }
+                Some((_, count)) => self.has_channels = count > 0,
+                None => {}
+            }
+            return;
+        }
+        let (request, bytes) = self.unanswered.pop_front().unwrap_or((RequestKind::Plain, 0));
+        self.unanswered_bytes -= bytes;
+        match request {
+            _ if reply.is_error() => {}
+            RequestKind::Plain => {}
+            RequestKind::Auth => self.has_authenticated = true,
+            RequestKind::Hello => self.follow_hello(reply),
+            RequestKind::Reset => {
+                self.protocol = Protocol::Resp2;
+                self.has_authenticated = false;
+                self.has_channels = false;
+                self.has_shard_channels = false;
+                self.is_monitor = false;
+            }
+        }
+    }
+
+    fn follow_hello(&mut self, reply: &Value) {
+        let version_3 = (Value::bulk("proto"), Value::Int(3));
+        self.protocol = match reply {
+            Value::Map(fields) if fields.contains(&version_3) => Protocol::Resp3,
+            Value::Map(_) | Value::Array(_) => Protocol::Resp2,
+            // It was queued in a transaction.
+            _ => return,
+        };
+        self.has_authenticated = true;
     }
 
     pub fn set_protocol(&mut self, protocol: Protocol) {
@@ -310,5 +352,16 @@ impl Connection {
         }
         // Requests that arrived before the client closed its side are still executed.
         !self.is_read_closed || self.has_buffered_input || self.deferred.is_some()
+    }
+}
+
+/// Returns the command and the number of channels, if a pushed message confirms a command such as
+/// SUBSCRIBE.
+fn subscription(parts: &[Value]) -> Option<(&[u8], i64)> {
+    match parts {
+        [Value::Bulk(kind), _, Value::Int(count)] if kind.ends_with(b"subscribe") => {
+            Some((kind.as_slice(), *count))
+        }
+        _ => None,
     }
 }

@@ -31,6 +31,10 @@ impl FailoverWait {
         FailoverWait { deadline, new_master: None }
     }
 
+    pub(super) fn has_new_master(&self) -> bool {
+        self.new_master.is_some()
+    }
+
     /// Checks whether one of the `candidates` has become a master that clients can find.
     pub(super) fn look(&mut self, world: &World, candidates: &[HostId]) -> FailoverProgress {
         if self.new_master.is_none() {
@@ -57,6 +61,24 @@ impl FailoverWait {
 pub(super) fn replicas(world: &World) -> Vec<HostId> {
     let servers = world.servers().filter(|(_, server)| server.repl.is_replica());
     servers.map(|(host, _)| host).collect()
+}
+
+/// Returns whether a failed master has a running replica, and most of those who vote are running.
+pub(super) fn can_replace(world: &World, master: HostId) -> bool {
+    let is_heir = |host| world.followed_by(host) == Some(master) && answers(world, host);
+    let guides = guides(world).into_iter().filter(|&host| host != master);
+    let mut voters = 0;
+    let mut needed = usize::MAX;
+    for guide in guides {
+        if let Some(bus) = world.bus(guide) {
+            voters += usize::from(bus.me().may_vote());
+            needed = bus.quorum() as usize;
+        } else {
+            voters += 1;
+            needed = world.plan.nodes.iter().filter(|node| node.sentinel.is_some()).count() / 2 + 1;
+        }
+    }
+    voters >= needed && world.node_hosts().any(is_heir)
 }
 
 /// Returns the master that owns a slot, according to the newest claim that a running node knows. A

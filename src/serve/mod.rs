@@ -162,6 +162,9 @@ impl Server {
         let mut world = World::new(Arc::new(plan), options.seed, Level::Notice);
         let outside = HostId::new(world.plan.nodes.len() + world.plan.clients.len() - 1);
         if !world.run_until_formed() {
+            if let Some(why) = world.first_mishap() {
+                return Err(error!("the deployment does not form: {why}", "部署无法组建：{why}"));
+            }
             return Err(error!("the deployment does not form", "部署无法组建").with_help(text!(
                 "`slotscope run` with the same scenario shows why",
                 "用 `slotscope run` 运行同一个场景，可以看到原因"
@@ -418,7 +421,7 @@ impl Server {
         let requests: Vec<_> = std::iter::from_fn(|| connection.next_request()).collect();
         for words in requests {
             self.summary.requests += 1;
-            if !by_sentinel && command::lookup(&words[0]).is_none() {
+            if !by_sentinel && !self.world.is_real() && command::lookup(&words[0]).is_none() {
                 count_command(&mut self.summary.unknown, &words[0]);
             }
             self.note_ignored(node, &words);
@@ -667,7 +670,12 @@ impl Server {
         let server = self.world.server(HostId::new(node));
         let conf = server.map_or(&self.world.plan.nodes[node].conf, |server| &server.conf);
         let client = server.zip(conn).and_then(|(server, conn)| server.client(conn));
-        conf.requirepass.is_empty() || client.is_some_and(|client| client.authenticated)
+        let has_authenticated = if self.world.is_real() {
+            self.connections.get(&connection).is_some_and(|c| c.has_authenticated)
+        } else {
+            client.is_some_and(|client| client.authenticated)
+        };
+        conf.requirepass.is_empty() || has_authenticated
     }
 
     /// Opens or closes node ports to reflect nodes that have started, stopped or been cut off from
@@ -753,6 +761,15 @@ fn check_addresses(plan: &Plan) -> Result<(), Error> {
     for node in &plan.nodes {
         check_sockets(&node.conf, false).map_err(|error| error.at(&node.name))?;
         let ip = socket_address(node)?.ip();
+        // A real server can write files, and has a user without a password.
+        if !ip.is_loopback() && plan.real_program().is_some() {
+            return Err(error!(
+                "{} would be reachable at {ip}, but real servers are only served on loopback: \
+                 leave out its address",
+                "{} 将能通过 {ip} 访问，但真实服务器只在回环地址上提供服务：请去掉它的地址",
+                node.name
+            ));
+        }
         if !ip.is_loopback() && node.conf.requirepass.is_empty() {
             return Err(error!(
                 "{} would be reachable at {} without a password: set one (config = {{ requirepass \

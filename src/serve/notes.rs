@@ -25,6 +25,9 @@ impl Server {
 
     /// Adds a note for each directive without effect that the request sets.
     pub(super) fn note_ignored(&mut self, node: Option<usize>, request: &[impl AsRef<[u8]>]) {
+        if self.world.is_real() {
+            return;
+        }
         let Some((command, ignored)) = ignored_in_command(request) else { return };
         for directive in ignored {
             self.note(node, || {

@@ -3,6 +3,7 @@
 //!
 //! Skipped time passes for the servers but not for the application, whose locks may expire. So a
 //! copy of the world runs ahead first, and an outage that does not end by itself is not skipped.
+//! Real servers cannot be copied. Their outage is skipped as it goes, if a failover can end it.
 
 use super::failover::{self, FailoverProgress, FailoverWait, LOOK_INTERVAL, SPREAD_TIME};
 use crate::base::{Dur, SimTime};
@@ -18,13 +19,19 @@ const FORECAST_INTERVAL: Dur = Dur::secs(60);
 #[derive(Clone, Copy, Debug)]
 enum Forecast {
     EndsAt(SimTime),
-    Lasts { next_forecast_at: SimTime },
+    Lasts {
+        next_forecast_at: SimTime,
+    },
+    /// Real servers are expected to fail over before this wait times out.
+    Awaits(FailoverWait),
 }
 
 #[derive(Debug, Default)]
 pub(super) struct OutageSkipper {
     watch: Watch,
     forecast: Option<Forecast>,
+    /// The replicas at the latest forecast.
+    candidates: Vec<HostId>,
 }
 
 impl OutageSkipper {
@@ -38,6 +45,20 @@ impl OutageSkipper {
         let now = world.now();
         let service = self.watch.look(world, now);
         match self.forecast {
+            Some(Forecast::Awaits(mut wait)) => {
+                let progress = wait.look(world, &self.candidates);
+                self.forecast = match progress {
+                    // No failover follows if the master has come back.
+                    FailoverProgress::Waiting if service.is_up() && !wait.has_new_master() => None,
+                    FailoverProgress::Waiting => Some(Forecast::Awaits(wait)),
+                    FailoverProgress::Done { .. } => None,
+                    FailoverProgress::TimedOut => {
+                        Some(Forecast::Lasts { next_forecast_at: SimTime::MAX })
+                    }
+                };
+                let goes_on = matches!(self.forecast, Some(Forecast::Awaits(_)));
+                return goes_on.then(|| now + LOOK_INTERVAL);
+            }
             Some(Forecast::EndsAt(end)) if now < end => {
                 // A client can end the outage early, for example with CLUSTER FAILOVER.
                 let has_ended_early = service.is_up() && now + SPREAD_TIME + LOOK_INTERVAL < end;
@@ -52,6 +73,15 @@ impl OutageSkipper {
         let failed = failed_masters(service);
         if failed.is_empty() {
             return None;
+        }
+        if world.is_real() {
+            if !failed.iter().any(|&master| failover::can_replace(world, master)) {
+                return None;
+            }
+            let patience = world.plan.detection_time() * 2 + SPREAD_TIME;
+            self.forecast = Some(Forecast::Awaits(FailoverWait::until(now + patience)));
+            self.candidates = failover::replicas(world);
+            return Some(now + LOOK_INTERVAL);
         }
         let end = forecast_end(world, &failed);
         self.forecast = Some(match end {

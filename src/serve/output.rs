@@ -41,9 +41,19 @@ impl ReplyBuffer {
     }
 
     pub fn push(&mut self, value: &Value, protocol: Protocol) {
+        self.append(|chunk| value.encode(protocol, chunk));
+    }
+
+    pub fn push_bytes(&mut self, bytes: &[u8]) {
+        if !bytes.is_empty() {
+            self.append(|chunk| chunk.extend(bytes));
+        }
+    }
+
+    fn append(&mut self, write: impl FnOnce(&mut Vec<u8>)) {
         let mut chunk = self.chunks.pop_back_if(|last| last.len() < CHUNK).unwrap_or_default();
         let before = chunk.len();
-        value.encode(protocol, &mut chunk);
+        write(&mut chunk);
         self.unsent += chunk.len() - before;
         if chunk.len() >= CHUNK {
             chunk.shrink_to_fit();

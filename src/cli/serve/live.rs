@@ -6,7 +6,7 @@ use std::sync::atomic::AtomicBool;
 use std::sync::mpsc::{self, Receiver, SyncSender};
 use std::time::Duration;
 
-use crate::base::{Dur, Error, Lang, SimTime, tr};
+use crate::base::{Dur, Error, Lang, SimTime, error, text, tr};
 use crate::cli::run::{story, version_names};
 use crate::cli::{ending::Ending, output};
 use crate::explain::{self, recap::KeyMoment, recap::Recap};
@@ -37,7 +37,12 @@ pub(super) fn run(mut server: Server, stop: &AtomicBool) -> Result<(), Error> {
 
     let printer = Printer::start();
     let mut feed = EventFeed { analyses_failovers: !server.has_programs(), ..EventFeed::default() };
+    let mut mishaps = 0;
     let (summary, world) = server.run_watched(stop, |world| {
+        for mishap in &world.mishaps[mishaps..] {
+            output::warn(mishap.quote(world));
+        }
+        mishaps = world.mishaps.len();
         if let Some(report) = feed.poll(world) {
             printer.show(report);
         }
@@ -224,7 +229,11 @@ fn summarise(summary: &Summary, ending: Option<&Ending<'_>>) -> Report {
     }
     if !unknown.is_empty() {
         let all = unknown.join(", ");
-        report.warning(tr!("commands that are not simulated: {all}", "没有模拟的命令：{all}"));
+        let missing = error!("commands that are not simulated: {all}", "没有模拟的命令：{all}");
+        report.warning(missing.with_help(text!(
+            "--server PATH serves a real redis-server or valkey-server",
+            "用 --server PATH 可以换成真实的 redis-server 或 valkey-server"
+        )));
     }
     report
 }

@@ -6,7 +6,7 @@ use std::hash::{BuildHasher as _, RandomState};
 use std::time::{SystemTime, UNIX_EPOCH};
 use std::{collections::BTreeMap, path::PathBuf, process::ExitCode};
 
-use super::{finish, output, overrides::Overrides, stop_on_ctrl_c};
+use super::{finish, output, overrides::Overrides, servers::ServerOptions, stop_on_ctrl_c};
 use crate::base::release::REDIS_7_0;
 use crate::base::{Error, error, text, tr};
 use crate::platform::{UnixOnly, process};
@@ -25,8 +25,18 @@ pub(super) mod shim;
 mod unix_socket;
 
 /// The options that describe a deployment.
-const DEPLOYMENT: [&str; 9] =
-    ["file", "masters", "replicas", "sentinels", "port", "password", "set", "version", "config"];
+const DEPLOYMENT: [&str; 10] = [
+    "file",
+    "masters",
+    "replicas",
+    "sentinels",
+    "port",
+    "password",
+    "set",
+    "version",
+    "config",
+    "paths",
+];
 
 #[derive(clap::Args, Debug)]
 #[command(about = tr!(
@@ -71,6 +81,8 @@ pub struct ServeArgs {
     port: Option<u16>,
     #[command(flatten)]
     overrides: Overrides,
+    #[command(flatten)]
+    servers: ServerOptions,
     #[arg(long, value_name = "NAME=VALUE", value_parser = parse_directive, conflicts_with = "file")]
     #[arg(help = tr!(
         "redis.conf directive for all nodes, such as appendonly=yes. Can be repeated",
@@ -96,7 +108,7 @@ pub struct ServeArgs {
         "接收 `kill n1` 等模拟器命令的端口；0 表示自动选择空闲端口"
     ))]
     control: u16,
-    #[arg(long, help = tr!(
+    #[arg(long, conflicts_with = "paths", help = tr!(
         "Let clients opt in to Redis Cloud maintenance notifications such as MOVING",
         "允许客户端订阅 MOVING 等 Redis Cloud 维护通知"
     ))]
@@ -190,18 +202,24 @@ fn parse_directive(text: &str) -> Result<(String, String), Error> {
 
 /// Returns the scenario to serve, and its source, which is needed to save the session.
 fn load_deployment(args: &ServeArgs) -> Result<(Scenario, Source), Error> {
+    args.servers.accept_their_directives();
+    let read = |source: &Source| -> Result<Scenario, Error> {
+        let mut scenario = scenario::read(source)?;
+        args.servers.install(&mut scenario)?;
+        Ok(scenario)
+    };
     let source = match (&args.file, args.port) {
         (Some(file), Some(port)) => ports::move_to(args.overrides.source(file)?, port)?,
         (Some(file), None) => args.overrides.source(file)?,
         (None, _) => from_options(args)?,
     };
-    let scenario = scenario::read(&source)?;
+    let scenario = read(&source)?;
     let table: Option<toml::Table> = source.text.parse().ok();
     if table.is_none_or(|table| table.contains_key("unix-time")) {
         return Ok((scenario, source));
     }
     let source = with_current_time(&scenario, source);
-    Ok((scenario::read(&source)?, source))
+    Ok((read(&source)?, source))
 }
 
 /// Sets `unix-time` so that the simulated clocks show the current time once the deployment is
@@ -245,7 +263,9 @@ fn from_options(args: &ServeArgs) -> Result<Source, Error> {
         None => 7000,
     };
     let mut config = BTreeMap::from([("save".to_string(), String::new())]);
-    if args.overrides.version.is_none_or(|version| version.release().includes(REDIS_7_0)) {
+    let programs = args.servers.programs(false)?;
+    let version = programs.first().map_or(args.overrides.version, |real| real.release.version());
+    if version.is_none_or(|version| version.release().includes(REDIS_7_0)) {
         // Client library test suites rely on DEBUG.
         config.insert("enable-debug-command".into(), "yes".into());
     }

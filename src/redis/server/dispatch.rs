@@ -5,7 +5,7 @@ use super::command::{
     Caller, CommandFlags, ResolvedCommand, Spec, clip, find, lookup, value_to_send,
 };
 use super::commands::observe::redacted_args;
-use super::commands::{absent::unsupported_command, error, one_line_error};
+use super::commands::{absent::unsupported_error, error, one_line_error};
 use super::sessions::Transaction;
 use super::{
     Bytes, Command, ConnId, Cx, Effect, Fact, LinkState, Message, Server, Value, key_slot,
@@ -636,8 +636,8 @@ impl CombinedFlags {
 fn unknown_command(cx: &Cx<'_>, renamed: &Renamed, args: &Command) -> Value {
     let Some(resolved) = renamed.resolve(args) else { return error(&unknown_command_text(args)) };
     let is_container = lookup(&resolved[0]).is_some_and(|spec| !spec.subs.is_empty());
-    let text = if let Some(name) = unsupported_command(&resolved, cx.release()) {
-        format!("{} has the command '{name}', this simulator does not", cx.release().title())
+    let text = if let Some(text) = unsupported_error(&resolved, cx.release()) {
+        text
     } else if is_container && let Some(name) = args.get(1) {
         let container = clip(&args[0], 128).to_uppercase();
         let text = format!("unknown subcommand '{}'. Try {container} HELP.", clip(name, 128));

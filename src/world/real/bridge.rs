@@ -152,10 +152,11 @@ impl Bridge {
         match message {
             Message::Bytes(bytes) => Some(Note::Data { socket, bytes }),
             Message::Request(words) => {
-                let client = self.links.get_mut(&socket)?.client.as_mut()?;
-                client.has_subscribed |=
-                    words.first()?.to_ascii_uppercase().ends_with(b"SUBSCRIBE");
-                client.unanswered.push_back(words.clone());
+                if let Some(client) = &mut self.links.get_mut(&socket)?.client {
+                    client.has_subscribed |=
+                        words.first()?.to_ascii_uppercase().ends_with(b"SUBSCRIBE");
+                    client.unanswered.push_back(words.clone());
+                }
                 Some(data(socket, &words))
             }
             _ => None,

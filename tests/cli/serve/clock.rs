@@ -8,7 +8,7 @@ use std::time::Duration;
 use super::{Served, text};
 
 /// Sends a request whose reply is never read.
-fn wait_at(port: u16, request: &str) -> TcpStream {
+pub(super) fn wait_at(port: u16, request: &str) -> TcpStream {
     let mut client = TcpStream::connect(("127.0.0.1", port)).expect("it accepts");
     client.write_all(format!("{request}\r\n").as_bytes()).expect("it is sent");
     client
@@ -19,7 +19,7 @@ fn seconds(served: &Served) -> f64 {
 }
 
 /// Leaves the clients waiting for a moment, and fails if the clock has gained on the real one.
-fn assert_nothing_is_skipped(served: &Served) {
+pub(super) fn assert_nothing_is_skipped(served: &Served) {
     let real = std::time::Instant::now();
     let before = seconds(served);
     sleep(Duration::from_millis(300));

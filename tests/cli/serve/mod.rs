@@ -9,6 +9,8 @@ mod live;
 mod maintenance;
 mod ports;
 mod programs;
+#[cfg(has_preload)]
+mod real;
 
 use std::io::{BufRead, BufReader};
 use std::process::{Child, Stdio};

@@ -89,13 +89,13 @@ expect.role = { n1 = "replica" }
 "#;
 
 /// A server program, and its version as `--version` prints it.
-struct Server {
-    path: String,
+pub(crate) struct Server {
+    pub path: String,
     version: String,
 }
 
 /// Returns the programs in `SLOTSCOPE_SERVERS`, or else the redis-server in `PATH`.
-fn servers() -> Vec<Server> {
+pub(crate) fn servers() -> Vec<Server> {
     let paths = std::env::var("SLOTSCOPE_SERVERS").unwrap_or_else(|_| "redis-server".into());
     let mut servers = Vec::new();
     for path in paths.split(':') {

@@ -9,7 +9,7 @@ use super::state::{charge_instructions, with};
 use crate::base::Bytes;
 use crate::redis::server::command::{Caller, CommandFlags, ResolvedCommand, Spec, find};
 use crate::redis::server::{
-    Server, commands::absent::unsupported_command, dispatch::CombinedFlags, memory::OOM,
+    Server, commands::absent::unsupported_error, dispatch::CombinedFlags, memory::OOM,
 };
 use crate::redis::{Cx, request::Command, users::Denial};
 use crate::resp::{self, Protocol};
@@ -59,11 +59,8 @@ impl RunCtx<'_, '_> {
         };
         let Some(found) = find(&words).filter(|found| found.exists_in(self.cx.rules.version))
         else {
-            return match unsupported_command(&words, release) {
-                Some(name) => refuse(&format!(
-                    "{} has the command '{name}', this simulator does not",
-                    release.title()
-                )),
+            return match unsupported_error(&words, release) {
+                Some(text) => refuse(&text),
                 None => refuse(&format!("Unknown{whose} command called from script")),
             };
         };

@@ -45,8 +45,18 @@ const NAMES: [(&[Release], &str); 16] = [
     ),
 ];
 
+/// Returns the error for a request whose command exists in this release but is not simulated.
+pub fn unsupported_error(words: &[Bytes], release: Release) -> Option<String> {
+    let name = unsupported_command(words, release)?;
+    Some(format!(
+        "{} has the command '{name}', this simulator does not: `slotscope serve --server PATH` \
+         runs a real server",
+        release.title()
+    ))
+}
+
 /// Returns the name of the requested command if it exists in this release but is not simulated.
-pub fn unsupported_command(words: &[Bytes], release: Release) -> Option<&'static str> {
+fn unsupported_command(words: &[Bytes], release: Release) -> Option<&'static str> {
     let is_named = |name: &str| {
         let mut parts = name.split('|').zip(words);
         words.len() > name.matches('|').count()
