@@ -70,7 +70,7 @@ impl Plan {
     }
 
     /// Model 14 corrected the bus of Valkey from 8.1 on, the count of good replicas after one of
-    /// them is lost, and the timeout of FAILOVER.
+    /// them is lost, the timeout of FAILOVER, and the cron of an idle server after a long load.
     fn is_corrected_in_model_14(&self) -> bool {
         let has_valkey_bus = |node: &NodeSpec| {
             let version = node.rules.version.release();
@@ -80,10 +80,13 @@ impl Plan {
             let mut words = step.action.request().into_iter().flatten();
             words.any(|word| {
                 let word = word.to_ascii_lowercase();
-                word == "timeout" || word == "coordinated" || word.starts_with("min-")
+                ["timeout", "coordinated", "populate"].contains(&&*word) || word.starts_with("min-")
             })
         };
-        self.nodes.iter().any(|node| has_valkey_bus(node) || node.conf.min_replicas_to_write > 0)
+        let has_setting =
+            |conf: &Config| conf.min_replicas_to_write > 0 || conf.key_load_delay != 0;
+        self.nodes.iter().any(|node| has_valkey_bus(node) || has_setting(&node.conf))
+            || self.declared().bytes > 0
             || self.steps.iter().any(is_corrected_command)
     }
 

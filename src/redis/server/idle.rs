@@ -69,6 +69,8 @@ impl Server {
 
     fn is_in_the_middle_of_a_job(&self) -> bool {
         self.shutdown.is_some()
+            || self.loading
+            || self.is_loading_async()
             || self.migration.is_some()
             || self.slot_migrations.in_progress
             || !self.slot_migrations.is_idle()
