@@ -13,6 +13,7 @@ use serde::{Deserialize, Serialize};
 
 use super::metric::{self, FAILED, RECOVERED};
 use super::recovery::RunLength;
+use super::store;
 use super::{
     formed::ClusterCache, measure::measure, provenance::Provenance, report::rows::TrialRow,
     samples::Samples,
@@ -177,6 +178,8 @@ pub struct Experiment {
     /// The configuration files that they refer to.
     files: Vec<Named>,
     clusters: ClusterCache,
+    /// Whether it runs with a rule of an earlier model, to continue a folder of that model.
+    pub(super) has_earlier_rule: bool,
 }
 
 impl Grid {
@@ -333,6 +336,7 @@ impl Experiment {
             sources,
             files,
             clusters: ClusterCache::default(),
+            has_earlier_rule: false,
         })
     }
 
@@ -354,6 +358,30 @@ impl Experiment {
             other_texts: self.sources[1..].iter().map(|source| source.text.clone()).collect(),
             ..provenance
         }
+    }
+
+    /// Gives Valkey the rule that it had in the model of a folder. Returns a note if that changes
+    /// anything.
+    pub(crate) fn adopt_rules_of(&mut self, dir: &Path) -> Option<String> {
+        const LAST_MODEL_WITH_NO_DELAY: u32 = 13;
+        if store::model_of(dir)? > LAST_MODEL_WITH_NO_DELAY {
+            return None;
+        }
+        for point in 0..self.scenarios.len() {
+            // A value that the user has chosen means the same in every model.
+            let is_set = self.grid.settings(point).iter().any(|set| set.key == "link.no-delay");
+            if !is_set {
+                self.has_earlier_rule |=
+                    Arc::make_mut(&mut self.scenarios[point].plan).restore_no_delay();
+            }
+        }
+        self.has_earlier_rule.then(|| {
+            tr!(
+                "Valkey had `link.no-delay=yes` when this experiment began, and keeps it. Add that \
+                 with --set to replay one of its trials",
+                "这个实验开始时 Valkey 的规则是 `link.no-delay=yes`，现在沿用。重放它的试验时，请用 --set 加上这条规则"
+            )
+        })
     }
 
     /// Returns the paths of each real program and of its upgrade.

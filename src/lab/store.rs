@@ -48,6 +48,11 @@ pub struct Opened {
     pub(crate) mixed_in_english: Option<String>,
 }
 
+/// Returns the version of the model that has simulated the trials of a folder.
+pub(super) fn model_of(dir: &Path) -> Option<u32> {
+    Provenance::read(&dir.join(PROVENANCE)).ok()?.model
+}
+
 impl Store {
     /// Opens the folder for one shard of an experiment. Returns the trials that it already has.
     ///
@@ -180,7 +185,7 @@ impl Store {
         }
         // If the folder contains other shards, keep the old provenance, because their trials were
         // not checked.
-        if changed.is_empty() && trial_files(dir)?.len() == 1 {
+        if changed.is_empty() && !experiment.has_earlier_rule && trial_files(dir)?.len() == 1 {
             files::update_state(&dir.join(PROVENANCE), text(&provenance)?.as_bytes())?;
         }
         // The results are mixed if only the first or only the last trial changed, or if new trials

@@ -64,6 +64,23 @@ impl Plan {
         model == MODEL || MODEL == 14 && is_as_in_13 && !self.is_corrected_in_model_14()
     }
 
+    /// Turns `link.no-delay` on in the versions that had it before model 14. Returns whether the
+    /// plan has such a node.
+    #[cfg(feature = "lab")]
+    pub(crate) fn restore_no_delay(&mut self) -> bool {
+        let mut has_changed = false;
+        for NodeSpec { rules, conf, .. } in &mut self.nodes {
+            if conf.cluster_enabled
+                && rules.real.is_none()
+                && rules.version.release().includes(VALKEY_8_1)
+            {
+                Arc::make_mut(rules).cluster.no_delay = true;
+                has_changed = true;
+            }
+        }
+        has_changed
+    }
+
     /// Returns what `[data]` says, which is the same for all nodes.
     pub(crate) fn declared(&self) -> Declared {
         self.nodes.first().map_or(Declared::NOTHING, |node| node.conf.declared)

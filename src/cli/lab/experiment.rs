@@ -251,7 +251,7 @@ fn prepare(args: &LabArgs, sources: Vec<Source>) -> Result<(Experiment, Vec<Stri
 }
 
 pub(super) fn run(args: &LabArgs, sources: Vec<Source>) -> Result<ExitCode, Error> {
-    let (experiment, metrics) = prepare(args, sources)?;
+    let (mut experiment, metrics) = prepare(args, sources)?;
     let options = &args.experiment;
     let shard = match &options.shard {
         Some(text) => Shard::try_parse(text, |name| std::env::var(name).ok())?,
@@ -259,8 +259,9 @@ pub(super) fn run(args: &LabArgs, sources: Vec<Source>) -> Result<ExitCode, Erro
     };
     let (store, rows, mixed) = match &options.out {
         Some(dir) => {
+            let adopted = experiment.adopt_rules_of(dir);
             let opened = Store::try_open_for(dir, &experiment, shard, options.resume)?;
-            for note in &opened.notes {
+            for note in opened.notes.iter().chain(&adopted) {
                 output::note(note);
             }
             (Some(opened.store), opened.rows, opened.mixed_in_english.zip(opened.mixed))
