@@ -8,8 +8,11 @@ use crate::base::Dur;
 use crate::check::{CheckedRun, Downtime, Violation, ledger};
 use crate::hunt::signature;
 use crate::redis::data::keyspace::Databases;
-use crate::trace::Fact;
+use crate::trace::{Fact, FailoverKind, sentinel};
 use crate::world::World;
+
+/// This much less downtime outweighs all less serious costs.
+const CLEAR_GAIN: Dur = Dur::secs(1);
 
 /// Something that a run should have little of, the most serious first. Times are in µs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -22,6 +25,7 @@ pub(crate) enum Cost {
     Downtime,
     /// Writes that were refused, or never answered.
     FailedWrites,
+    /// Failovers that an election has led to without a command, and those of sentinels.
     Failovers,
     FullSyncs,
     /// The time for which running replicas were not in sync, added up.
@@ -104,8 +108,8 @@ impl RunScore {
             (Cost::TwoMasters, downtime.with_two_masters.0),
             (Cost::Downtime, downtime.total.0),
             (Cost::FailedWrites, writes.refused + writes.unknown),
-            (Cost::Failovers, w.promotions().len() as u64),
-            (Cost::FullSyncs, full_syncs(w)),
+            (Cost::Failovers, count(w, is_failover)),
+            (Cost::FullSyncs, count(w, |fact| matches!(fact, Fact::FullResync { .. }))),
             (Cost::TimeOutOfSync, downtime.out_of_sync.0),
         ]);
         score
@@ -117,12 +121,15 @@ impl RunScore {
 
     /// Returns in what this run is worse than the other, the most telling first.
     pub fn harms(&self, other: &RunScore) -> Vec<Harm> {
-        let mut harms = self.failures();
-        let shared = other.failures();
-        harms.retain(|harm| !shared.iter().any(|theirs| theirs.matches(harm)));
+        let mut harms = self.own_failures(other);
+        // A fix has its price: the failover that the other run lacks loses writes and needs a sync.
+        if !other.own_failures(self).is_empty() {
+            return harms;
+        }
+        let ends_an_outage = other.cost(Cost::Downtime) >= self.cost(Cost::Downtime) + CLEAR_GAIN.0;
         for (&cost, amount) in &self.costs {
             let excess = amount.saturating_sub(other.cost(cost));
-            if excess >= cost.resolution() {
+            if excess >= cost.resolution() && !(ends_an_outage && cost > Cost::Downtime) {
                 harms.push(Harm::Cost(cost, excess));
             }
         }
@@ -132,6 +139,13 @@ impl RunScore {
     /// Returns the harm with this run's words and figures, if it is worse than the other in it.
     pub fn find(&self, other: &RunScore, harm: &Harm) -> Option<Harm> {
         self.harms(other).into_iter().find(|found| found.matches(harm))
+    }
+
+    fn own_failures(&self, other: &RunScore) -> Vec<Harm> {
+        let theirs = other.failures();
+        let mut own = self.failures();
+        own.retain(|harm| !theirs.iter().any(|theirs| theirs.matches(harm)));
+        own
     }
 
     fn failures(&self) -> Vec<Harm> {
@@ -144,10 +158,17 @@ impl RunScore {
     }
 }
 
-fn full_syncs(w: &World) -> u64 {
+fn count(w: &World, is_meant: fn(&Fact) -> bool) -> u64 {
     let formed = w.formed_at.unwrap_or_default();
-    let events = w.trace.events.iter().filter(|e| e.at >= formed);
-    events.filter(|e| matches!(e.fact, Fact::FullResync { .. })).count() as u64
+    w.trace.events.iter().filter(|e| e.at >= formed && is_meant(&e.fact)).count() as u64
+}
+
+fn is_failover(fact: &Fact) -> bool {
+    match fact {
+        Fact::ElectionWon { kind } => *kind == FailoverKind::Automatic,
+        Fact::Sentinel(event) => event.event == sentinel::Kind::Promoted,
+        _ => false,
+    }
 }
 
 fn diverged_keys(w: &World) -> u64 {
@@ -188,6 +209,14 @@ mod tests {
 
     fn down_for(ms: u64) -> RunScore {
         RunScore { costs: [(Cost::Downtime, Dur::ms(ms).0)].into(), ..RunScore::default() }
+    }
+
+    #[test]
+    fn the_failover_that_ends_an_outage_is_no_harm() {
+        let mut fixed = down_for(3000);
+        fixed.costs.extend([(Cost::Failovers, 1), (Cost::FullSyncs, 1)]);
+        assert!(fixed.harms(&down_for(11_000)).is_empty());
+        assert_eq!(fixed.harms(&down_for(3000)).len(), 2);
     }
 
     #[test]
