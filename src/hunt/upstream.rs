@@ -4,10 +4,13 @@
 //! and only in a version that still has it.
 
 use std::fmt;
+use std::sync::Arc;
 
+use super::{catch_panic, run_for_search};
 use crate::base::tr;
-use crate::check::Violation;
+use crate::check::{InvariantResult, Violation};
 use crate::redis::rules::{Rules, Version, rule};
+use crate::scenario::Scenario;
 
 struct KnownDefect {
     /// The [`Violation::kind`].
@@ -80,6 +83,16 @@ impl Precedent {
         let fixed_in = later.find(|&version| !has_defect(&Rules::of(version)));
         Some(Precedent { link, fixed_in })
     }
+
+    /// Returns whether the run still has its violation in the version with the fix.
+    pub fn is_refuted_by(self, scenario: &Scenario, violation: &Violation) -> bool {
+        let Some(version) = self.fixed_in else { return false };
+        let mut fixed = scenario.on_the_model();
+        Arc::make_mut(&mut fixed.plan).set_version(version);
+        let Some((run, _)) = catch_panic(|| run_for_search(&fixed)) else { return false };
+        let mut violations = run.invariants.iter().filter_map(InvariantResult::violation);
+        violations.any(|(_, found)| found.kind() == violation.kind())
+    }
 }
 
 impl fmt::Display for Precedent {
@@ -126,5 +139,6 @@ mod tests {
         let known = Precedent::of(violation, &Rules::of(Version::REDIS_70)).expect("a precedent");
         assert_eq!(known.to_string(), "like redis/redis#10967, fixed in Redis 7.2.0");
         assert_eq!(Precedent::of(violation, &Rules::of(Version::REDIS_72)), None);
+        assert!(!known.is_refuted_by(&scenario, violation));
     }
 }

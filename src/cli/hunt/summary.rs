@@ -77,7 +77,7 @@ impl SearchSummary<'_> {
     /// Returns what is new first, and the most harmful first among equals.
     fn ordered_causes(&self) -> Vec<RootCause> {
         let mut causes = self.results.causes(&self.search.options.targets);
-        causes.sort_by_key(|RootCause { invariant, way, .. }| {
+        causes.sort_by_cached_key(|RootCause { invariant, way, .. }| {
             (
                 !self.args.check.iter().any(|name| name == invariant),
                 way.is_stray,
@@ -91,7 +91,10 @@ impl SearchSummary<'_> {
     }
 
     fn precedent(&self, way: &Way) -> Option<Precedent> {
-        Precedent::of(&way.first.1, &self.base.plan.nodes.first()?.rules)
+        let (seed, violation) = &way.first;
+        let precedent = Precedent::of(violation, &self.base.plan.nodes.first()?.rules)?;
+        let scenario = self.search.hunt.scenario(*seed);
+        (!precedent.is_refuted_by(&scenario, violation)).then_some(precedent)
     }
 
     fn is_expected(&self, invariant: &str) -> bool {
