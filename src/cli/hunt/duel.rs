@@ -7,7 +7,7 @@ use std::time::Instant;
 use super::{HuntArgs, summary::steps_table};
 use crate::base::{Error, Lang, error, text, tr};
 use crate::cli::exit::Exit;
-use crate::cli::{Job, output};
+use crate::cli::{Job, format_progress, output};
 use crate::files::{ensure_writable, shell_quote};
 use crate::hunt::duel::{
     Both, Case, Description, Difference, Duel, Origin, ROUNDS, Referee, SeedPlan, Side, Which,
@@ -23,6 +23,7 @@ pub(super) fn run(
     args: &HuntArgs,
     bases: &[Scenario],
     sides: Both<Side>,
+    end: Option<Instant>,
 ) -> Result<ExitCode, Error> {
     refuse_search_options(args)?;
     if let Some(path) = &args.save {
@@ -31,14 +32,17 @@ pub(super) fn run(
     let aimed = aimed(args)?;
     let mut duel = Duel::new(bases, sides.clone(), &args.faults)?;
     if let Some(dir) = &args.report {
-        duel.keep_in(dir)?.into_iter().for_each(output::note);
+        for note in duel.keep_in(dir)? {
+            output::note(note);
+        }
     }
     let description = Description { sides: &sides, names: names(args, &sides) };
     let seeds = seed_plan(args);
-    let pairs = aimed.len() as u64 * ROUNDS + args.planned_seeds().unwrap_or(0);
+    let aimed_pairs = aimed.len() as u64 * ROUNDS;
+    let pairs = aimed_pairs + args.planned_seeds().unwrap_or(0);
     let referee = Terminal {
         job: Job::new(pairs, &tr!("pairs of runs", "对运行")),
-        end: args.end(),
+        end,
         description: &description,
         lang: Lang::current(),
     };
@@ -54,7 +58,9 @@ pub(super) fn run(
     }
     duel.differences.sort_by_key(|difference| difference.worse == Which::Old);
     let is_stopped = referee.job.is_stopped();
-    let summary = DuelSummary { args, duel: &duel, description: &description, aimed, is_stopped };
+    let aimed_progress = (referee.job.bar.position().min(aimed_pairs), aimed_pairs);
+    let summary =
+        DuelSummary { args, duel: &duel, description: &description, aimed_progress, is_stopped };
     summary.conclude(bases)
 }
 
@@ -141,7 +147,8 @@ struct DuelSummary<'a> {
     args: &'a HuntArgs,
     duel: &'a Duel,
     description: &'a Description<'a>,
-    aimed: Vec<Case>,
+    /// The pairs of runs of aimed scenarios that are done, and those that were planned.
+    aimed_progress: (u64, u64),
     is_stopped: bool,
 }
 
@@ -315,8 +322,13 @@ impl DuelSummary<'_> {
 
     fn unfinished_text(&self) -> String {
         let Both { old, new } = &self.description.names;
-        let progress = if self.duel.seeds.tried() == 0 && !self.aimed.is_empty() {
-            tr!("during the aimed scenarios", "定向场景尚未运行完")
+        let (done, planned) = self.aimed_progress;
+        let progress = if self.duel.seeds.tried() == 0 && planned > 0 {
+            let pairs = format_progress(done, planned);
+            tr!(
+                "during the aimed scenarios, after {pairs} pairs of runs",
+                "定向场景运行了 {pairs} 对"
+            )
         } else {
             let seeds = self.args.progress_text(self.duel.seeds.tried());
             tr!("after {seeds}", "运行了 {seeds}")

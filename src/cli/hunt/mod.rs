@@ -267,8 +267,10 @@ impl HuntArgs {
     /// Loads a scenario, and checks that the real programs among `sides` can start it.
     fn load(&self, file: &Path, sides: &[Side]) -> Result<Scenario, Error> {
         let base = self.overrides.load(file)?;
-        for side in sides.iter().filter(|side| matches!(side, Side::Real(_))) {
-            check_start(&side.apply(&base)?)?;
+        for side in sides {
+            if let Side::Real(program) = side {
+                check_start(&side.apply(&base)?).map_err(|e| e.at(program.path.display()))?;
+            }
         }
         Ok(base)
     }
@@ -329,7 +331,9 @@ fn try_run(args: &HuntArgs) -> Result<ExitCode, Error> {
         return planted::run(args, rules, &args.bases(&sides)?);
     }
     if let [old, new] = &sides[..] {
-        return duel::run(args, &args.bases(&sides)?, Both { old: old.clone(), new: new.clone() });
+        let end = args.end();
+        let bases = args.bases(&sides)?;
+        return duel::run(args, &bases, Both { old: old.clone(), new: new.clone() }, end);
     }
     let Some(file) = args.file.as_deref() else {
         return Err(error!(

@@ -89,7 +89,9 @@ fn hunt_for(
     let sides = Both { old: Side::Model(mistake.version), new: Side::Mistaken(mistake.clone()) };
     let mut duel = Duel::new(bases, sides, &args.faults)?;
     if let Some(dir) = &args.report {
-        duel.keep_in(dir)?.into_iter().for_each(output::note);
+        for note in duel.keep_in(dir)? {
+            output::note(note);
+        }
     }
     let referee = UntilNoticed { job, end: args.end(), has_noticed: AtomicBool::new(false) };
     Lang::En.scope(|| {

@@ -106,8 +106,24 @@ impl Description<'_> {
     pub fn suspicion(&self, suspicion: &Suspicion) -> String {
         let Suspicion { worse, harm, origin } = suspicion;
         let worse = &self.names[*worse];
-        let harm = harm.name();
-        tr!("{origin}: {worse} is worse in {harm}", "{origin}：{worse} 更差（{harm}）")
+        let name = harm.name();
+        match harm {
+            Harm::Violation { violation, .. } => {
+                tr!(
+                    "{origin}: only with {worse}, {violation}",
+                    "{origin}：只有 {worse} 出现：{violation}"
+                )
+            }
+            Harm::Expectation(_) => {
+                tr!(
+                    "{origin}: only {worse} fails an expectation",
+                    "{origin}：只有 {worse} 未满足预期"
+                )
+            }
+            Harm::Cost(..) => {
+                tr!("{origin}: {worse} is worse in {name}", "{origin}：{worse} 更差（{name}）")
+            }
+        }
     }
 
     /// Says in what the worse side is worse, with the figures of one seed.
