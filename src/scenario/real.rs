@@ -168,7 +168,8 @@ fn of_node(node: &NodeSpec) -> Option<String> {
     }
 }
 
-fn of_action(action: &Action, plan: &Plan, program: &Executable) -> Option<String> {
+/// Returns why real servers cannot take a step.
+pub(crate) fn of_action(action: &Action, plan: &Plan, program: &Executable) -> Option<String> {
     let is_dump = |word: &String| {
         ["--rdb", "--functions-rdb", "--replica", "backup"].contains(&word.as_str())
     };

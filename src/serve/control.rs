@@ -9,6 +9,7 @@ use crate::base::{Dur, Error, Id as _, Lang, SimTime};
 use crate::player::checks;
 use crate::report::{Column, Report, Screen, Table};
 use crate::resp::{Protocol, Value, quote_if_odd};
+use crate::scenario::real;
 use crate::slot::key_slot;
 use crate::trace::HostId;
 use crate::tui::console::{self, Request, VERBS};
@@ -270,6 +271,12 @@ impl Server {
 
     /// Runs the actions of one line. The reply is OK only if all of them were done.
     fn run_actions(&mut self, actions: Vec<Action>) -> Result<Value, Error> {
+        let plan = &self.world.plan;
+        if let Some(program) = plan.real_program()
+            && let Some(why) = actions.iter().find_map(|it| real::of_action(it, plan, program))
+        {
+            return Err(Error::new(format!("real servers cannot do this: {why}")));
+        }
         for name in actions.iter().filter_map(Action::node) {
             if name.is_empty() {
                 return Err("no such node has started yet; `nodes` lists the nodes".into());

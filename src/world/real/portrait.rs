@@ -17,7 +17,7 @@ use crate::redis::{
     AofImage, Cx, Databases, Disk, Input, NodesFile, NodesImage, Recorder, StoredData,
 };
 use crate::redis_output::{InfoSection, parse_cluster_info, parse_info};
-use crate::resp::Value;
+use crate::resp::{Value, split_args};
 use crate::trace::{Fact, FactId, HostId, Level, NodeId, Trace};
 use crate::world::{NODES_CONF, World, host::Program, turn::context};
 
@@ -78,7 +78,9 @@ impl RealHost {
     fn sentinel_conf(&self) -> Option<SentinelConf> {
         let file = self.shared().machine.read_file(SENTINEL_CONF)?;
         let file = String::from_utf8_lossy(&file);
-        let lines = Vec::from_iter(file.lines().filter(|line| line.starts_with("sentinel ")));
+        let mut lines = Vec::from_iter(file.lines().filter(|line| line.starts_with("sentinel ")));
+        // A sentinel writes passwords without quotes, even those that need them.
+        lines.retain(|line| parses_as_written(line));
         parse_sentinel_conf(SENTINEL_CONF, lines.join("\n")).ok()?.sentinel
     }
 }
@@ -164,8 +166,8 @@ impl World {
         NodeTime(of_sent_pings.map(Mstime::ms).fold(of_next_ping, u64::min) * 1000)
     }
 
-    /// Returns whether that time has come, and a node that is not flagged yet has indeed been silent
-    /// for the node timeout.
+    /// Returns whether that time has come, and a node that is not flagged yet has indeed been
+    /// silent for the node timeout.
     pub(super) fn may_suspect_silently(&self, host: HostId) -> bool {
         let h = &self.hosts[host];
         let now = h.clock.read(self.now);
@@ -271,6 +273,15 @@ impl World {
             }));
         }
     }
+}
+
+/// Returns false for a line of sentinel.conf whose password is not one plain word.
+fn parses_as_written(line: &str) -> bool {
+    let password = match line.strip_prefix("sentinel auth-pass ") {
+        Some(rest) => rest.split_once(' ').map(|(_, password)| password),
+        None => line.strip_prefix("sentinel sentinel-pass "),
+    };
+    password.is_none_or(|word| split_args(word.as_bytes()).is_ok_and(|words| words.len() == 1))
 }
 
 fn bus_of(program: Option<&Program>) -> Option<&Bus> {

@@ -53,6 +53,8 @@ fn control_commands_follow_a_login_and_a_subscription() {
         assert_eq!(subscriber.get_message().expect("a message").get_payload_bytes(), b"hello");
     }
     assert_eq!(cmd("SLOTSCOPE").arg(&["step", "1s"]).query(&mut client), Ok(Value::Okay));
+    let refused = cmd("SLOTSCOPE").arg(&["error", "n1", "GET", "LOADING"]).exec(&mut client);
+    assert!(refused.is_err_and(|error| error.to_string().contains("real servers cannot")));
 }
 
 #[test]
@@ -82,4 +84,12 @@ fn a_setting_that_the_server_rejects_is_quoted() {
     let refused = output(program(["serve", "--server", &server.path]).args(words));
     assert_eq!(refused.code, Some(2), "{}", refused.text());
     refused.has(&["no-such-option", "Bad directive"]);
+}
+
+#[test]
+fn sentinels_start_with_a_password_that_needs_quotes() {
+    let Some(server) = servers().into_iter().next() else { return };
+    let served =
+        Served::start(&["--sentinels", "3", "--password", "a b", "--server", &server.path]);
+    assert_eq!(text(&served.send_control("master-of")), "n1");
 }
