@@ -14,8 +14,8 @@ macro_rules! files {
     };
 }
 
-/// All files in `scenarios/` except `aimed/`, `oracle/`, `verify/` and shell scripts: the scenarios in menu
-/// order, and the files they refer to.
+/// All files in `scenarios/` except `aimed/`, `oracle/`, `verify/` and shell scripts: the
+/// scenarios in menu order, and the files they refer to.
 const FILES: &[(&str, &str)] = files! {
     "lessons":
         "01-one-node.toml" "02-architecture.toml" "03-config.toml" "04-create.toml" "05-by-hand.toml"
@@ -108,10 +108,11 @@ const COMPARISONS: &[(&str, &str)] = files! {
         "sync-under-heavy-writes.toml" "large-data-is-replaced.toml" "backlog-runs-out.toml"
         "backlog-holds-megabytes.toml" "backlog-expires.toml" "link-breaks-inside-a-command.toml"
         "promotion-keeps-history.toml" "chain-follows-its-head.toml"
-        "writes-keep-their-database.toml" "expiry-is-replicated.toml" "wait-keeps-its-promise.toml"
-        "min-replicas-limits-writes.toml" "idle-link-stays-up.toml" "stalled-sync-is-retried.toml"
-        "restarts-continue-from-dumps.toml" "synced-data-reaches-the-aof.toml"
-        "replicas-share-a-dump.toml" "long-sync-outlasts-timeout.toml" "failover-command-waits.toml"
+        "writes-keep-their-database.toml" "roles-swap-with-databases.toml"
+        "expiry-is-replicated.toml" "wait-keeps-its-promise.toml" "min-replicas-limits-writes.toml"
+        "idle-link-stays-up.toml" "stalled-sync-is-retried.toml" "restarts-continue-from-dumps.toml"
+        "synced-data-reaches-the-aof.toml" "replicas-share-a-dump.toml"
+        "long-sync-outlasts-timeout.toml" "failover-command-waits.toml"
         "failover-command-gives-up.toml" "sentinels-bear-short-pause.toml"
         "sentinels-below-quorum.toml" "bare-quorum-is-enough.toml" "lone-sentinel-waits.toml"
         "one-leader-for-rivals.toml" "priority-decides.toml" "offset-decides.toml"
