@@ -132,7 +132,7 @@
 //! | L5 | `advice` | the verdict on a deployment, and remedies that have been rehearsed |
 //! | L5 | `player` | everything that the terminal and the browser page share |
 //! | L5 | [`lab`] | experiments with many runs, their statistics and reports |
-//! | L5 | `hunt` | the search for defects under random faults, and its bug reports |
+//! | L5 | `hunt` | the search for defects, its bug reports, and the comparison of two builds |
 //! | L5 | `ingest` | the failovers in the logs of a real deployment |
 //! | L5 | `what_if` | what is wrong with a real deployment, and which failures it survives |
 //! | L5 | `import` | scenarios from compose files, and from the replies of servers |

@@ -426,4 +426,5 @@ pub fn reference_markdown() -> String {
 #[cfg(test)]
 mod tests {
     mod judge_of_account;
+    mod rest;
 }

@@ -36,37 +36,3 @@ impl Monitor {
         self.has_come_to_rest
     }
 }
-
-#[cfg(test)]
-mod tests {
-    use std::path::Path;
-
-    use crate::check::{CheckedRun, Run, run_for_search};
-    use crate::hunt::Hunt;
-    use crate::scenario;
-    use crate::trace::Level;
-
-    fn violations(run: &CheckedRun) -> Vec<String> {
-        let violated = run.invariants.iter().filter(|result| result.is_violated());
-        violated.map(ToString::to_string).collect()
-    }
-
-    #[test]
-    #[ignore = "slow: .ci/run slow"]
-    fn a_run_that_ends_at_rest_has_the_violations_of_the_whole_run() {
-        let mut shortened = 0;
-        for name in ["hunt/cluster", "hunt/sentinel"] {
-            let base = scenario::load(Path::new(name)).expect("a scenario");
-            let hunt = Hunt::new(&base, &[]).expect("a hunt");
-            for seed in 1..=50 {
-                let scenario = hunt.scenario(seed);
-                let (short, _) = run_for_search(&scenario.plan, &scenario.script, seed);
-                let run = Run::new(&scenario.plan, seed, Level::Headline);
-                let whole = Run { is_search: true, ..run }.complete(&scenario.script);
-                assert_eq!(violations(&short), violations(&whole), "{name}, seed {seed}");
-                shortened += u32::from(short.outcome.world.now() < whole.outcome.world.now());
-            }
-        }
-        assert!(shortened > 50, "{shortened}");
-    }
-}

@@ -167,6 +167,17 @@ fn disagreement(w: &World, slot: u16, verdict: Verdict) -> Option<String> {
     })
 }
 
+/// Returns whether a pause is about to end that may be too short for an outage. Such a pause leaves
+/// no change in the history.
+fn is_in_short_pause(w: &World) -> bool {
+    if Service::of(w).is_up() {
+        return false;
+    }
+    let mut later = w.clone();
+    later.run_for(MIN_OUTAGE);
+    Service::of(&later).is_up()
+}
+
 /// Checks that the outages of the finished run are those moments at which a slot was not served.
 fn check_history(w: &World, moments: &[(SimTime, bool)], tally: &mut Tally) {
     let account = Account::of(w);
@@ -212,7 +223,9 @@ fn judge(scenario: &Scenario, seed: u64) -> Tally {
             }
             tally.mistakes.extend(disagreement(&w, slot, verdict));
         }
-        moments.push((at, Service::of(&w).is_up()));
+        if !is_in_short_pause(&w) {
+            moments.push((at, Service::of(&w).is_up()));
+        }
     }
     w.run_until(formed + length + MIN_OUTAGE);
     if starts_in_service {

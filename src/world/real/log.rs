@@ -105,7 +105,10 @@ fn fact_of_live_process(line: &Line<'_>, port: u16) -> Option<Fact> {
     }
     let takes_slots = line.text.ends_with("This node is now the owner of the slots")
         || line.text.contains(" is ready to takeover slots: ");
-    let (_, rest) = line.text.split_once("slots: ").filter(|_| takes_slots && line.role == 'M')?;
+    if !takes_slots || line.role != 'M' {
+        return None;
+    }
+    let (_, rest) = line.text.split_once("slots: ")?;
     let slots = rest.split('}').next()?;
     Some(Fact::SlotMoveTaken { slots: slots.into(), from: NodeId::NONE })
 }

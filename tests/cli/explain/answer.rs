@@ -8,12 +8,12 @@ const PLAIN: &str = "[replication]\nreplicas = 1\nconfig = { repl-diskless-sync-
 
 #[test]
 fn names_the_outage_its_largest_share_and_the_setting_behind_it() {
-    let args = ["explain", "--set", "cluster-node-timeout=3s", "--version", "valkey-9.1"];
+    let args = ["explain", "--set", "cluster-node-timeout=5s", "--version", "valkey-9.1"];
     let report = with_cluster(&args, SAVED, &[KILL]);
     assert!(report.out.starts_with("n4 replaced n1. Outage: "), "{}", report.out);
     report.has(&[
         "Detecting the failure took ",
-        "lower cluster-node-timeout (now 3 s):\n  slotscope lab budget ",
+        "lower cluster-node-timeout (now 5 s):\n  slotscope lab budget ",
         " --version valkey-9.1\n",
     ]);
     report.lacks(&["chain of causes"]);

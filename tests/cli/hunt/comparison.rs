@@ -92,7 +92,7 @@ fn an_aimed_scenario_finds_a_regression_and_its_report_describes_the_harm() {
 fn a_planted_mistake_is_noticed_and_a_harmless_one_is_not_counted() {
     let planted = hunt("--plant election.delay-fixed,forget.gossiped --faults kill --seeds 1..4");
     assert_eq!(planted.code, Some(0), "{}", planted.text());
-    planted.has(&["notices 1 of 1", "election.delay-fixed=1000", "worse: ", "=no * not noticed"]);
+    planted.has(&["notices 1 of 1", "election.delay-fixed=1000", "worse: ", "gossiped=no *"]);
 }
 
 #[test]

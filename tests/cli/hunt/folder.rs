@@ -395,5 +395,5 @@ fn a_search_of_sentinels_from_before_their_writer_continues_without_it() {
     fs::write(dir.path("earlier.toml"), now.replace(&now[writer], "")).expect("written");
     let words = "--faults pause --check no-crashes --seeds";
     assert_eq!(dir.hunt(&format!("earlier.toml {words} 1..1")).code, Some(0));
-    dir.hunt(&format!("hunt/sentinel {words} 1..2")).has(&["2 seeds run"]);
+    dir.hunt(&format!("hunt/sentinel {words} 1..2")).has(&["not violated in 2 seeds"]);
 }

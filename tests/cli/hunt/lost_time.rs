@@ -131,7 +131,7 @@ fn finds_slots_that_go_back_after_a_failover_at_their_handover() {
 fn a_finding_with_a_stray_command_is_listed_last_and_not_reduced_first() {
     let found = hunt("hunt/cluster --faults move-slot,repeated-failover --seeds 11..16 -v");
     let row = |start: &str| found.out.lines().position(|line| line.trim().starts_with(start));
-    assert!(row("commands-succeed").is_some(), "{}", found.text());
-    assert!(row("commands-succeed") < row("no-ghost-keys *"), "{}", found.text());
+    assert!(row("no-lost-time").is_some(), "{}", found.text());
+    assert!(row("no-lost-time") < row("no-ghost-keys *"), "{}", found.text());
     found.lacks(&["send `CLUSTER SETSLOT"]);
 }

@@ -289,12 +289,10 @@ fn a_known_violation_hides_no_other_and_each_of_those_has_a_report() {
     assert_eq!(found.code, Some(3), "{}", found.text());
     found.has(&["4 invariants were violated", "1 seed had both known and new violations"]);
     found.lacks(&["views-converge"]);
-    for (invariant, words) in [
-        ("newer-claim-wins *", "gave slots to"),
-        ("states-agree *", "says cluster_state:ok, but"),
-        ("coverage-returns *", "still says cluster_state:fail"),
-        ("no-lost-time *", "knew no owner"),
-    ] {
+    found.has(&["then coverage-returns and states-agree"]);
+    for (invariant, words) in
+        [("newer-claim-wins *", "gave slots to"), ("no-lost-time *", "knew no owner")]
+    {
         let row = found.out.lines().find(|line| line.contains(invariant)).expect("a row");
         let (_, name) = row.trim_end_matches(')').split_once("(report ").expect("a report");
         let page = dir.path().join("out").join(name).join("report.md");

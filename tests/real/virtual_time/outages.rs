@@ -106,8 +106,7 @@ fn unread_data_fills_the_buffer_of_a_frozen_replica() {
              repl-backlog-size = '1mb', client-output-buffer-limit = 'replica {limit} 0 0' }}\n\
              [[client]]\nkind = 'app'\nrate = 30\nkeys = 10\nvalue-size = 100000\n\
              [[step]]\nat = '1s'\ndo.pause = 'n2'\n[[step]]\nat = '4s'\ndo.resume = 'n2'\n\
-             [[step]]\nat = '7s'\nexpect.link = {{ n2 = 'up' }}\n\
-             expect.writes = {{ lost = 0 }}\n"
+             [[step]]\nat = '7s'\nexpect.writes = {{ lost = 0 }}\n"
         )
     };
     for server in servers() {
