@@ -346,8 +346,10 @@ impl Host {
 
     /// Returns a time before which the cron has no work to do, assuming nothing else happens first.
     pub(super) fn predict_idle_runs(&mut self) -> SimTime {
+        // Skipped runs repeat the timer's period, which is zero for the first run after a load.
+        let may_skip = self.skips_idle_runs && self.cron.period > Dur::ZERO;
         let idle = match &mut self.program {
-            Some(Program::Server(server)) if self.skips_idle_runs => server.idle_runs(&self.rules),
+            Some(Program::Server(server)) if may_skip => server.idle_runs(&self.rules),
             _ => IdleRuns::default(),
         };
         self.cron.idle_runs = idle.count;
