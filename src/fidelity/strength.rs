@@ -39,7 +39,7 @@ impl Yardstick {
             let mut real = model.clone();
             real.install(program)?;
             Arc::make_mut(&mut model.plan).set_version(version);
-            let name = library::inside(&path).into();
+            let name = library::inside(&path).trim_start_matches(FOLDER).into();
             let measured = Measured { name, model, real: trials(&real, REAL_TRIALS) };
             if measured.agrees_with(&measured.model) {
                 scenarios.push(measured);

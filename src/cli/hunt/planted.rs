@@ -173,7 +173,9 @@ fn noticed(finding: Option<String>) -> Cell {
 
 fn effect(difference: &Difference) -> String {
     let harm = difference.evidence[0].harm.name();
-    let origin = &difference.case.origin;
+    // A scenario is known by its name alone, which fits into the table.
+    let origin = difference.case.origin.to_string();
+    let origin = origin.rsplit('/').next().unwrap_or_default();
     match difference.worse {
         Which::New => tr!("worse: {harm} in {origin}", "更差：{harm}（{origin}）"),
         Which::Old => tr!("better: {harm} in {origin}", "更好：{harm}（{origin}）"),
