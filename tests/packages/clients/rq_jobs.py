@@ -6,7 +6,9 @@ Started by `run`. The worker reads this file, too.
 import os
 import subprocess
 import sys
+import tempfile
 import time
+from pathlib import Path
 
 import redis
 from redis.backoff import ConstantBackoff
@@ -15,6 +17,8 @@ from redis.sentinel import Sentinel
 from rq import Queue, SimpleWorker
 
 JOBS = 20
+# This job runs during the failover. RQ can lose a job whose master dies while handing it out.
+LONG_JOB = 3
 
 
 def connect():
@@ -22,8 +26,10 @@ def connect():
     return sentinels.master_for("mymaster", retry=Retry(ConstantBackoff(0.1), 600))
 
 
-def square(number):
-    time.sleep(0.05)
+def square(number, folder):
+    if number == LONG_JOB:
+        Path(folder, "running").touch()
+        wait_until(Path(folder, "failed-over").exists)
     return number * number
 
 
@@ -34,18 +40,19 @@ def wait_until(is_done):
         time.sleep(0.02)
 
 
-def main():
+def main(folder):
     connection = connect()
     queue = Queue(connection=connection)
-    jobs = [queue.enqueue("rq_jobs.square", number) for number in range(JOBS)]
-    assert connection.wait(2, 5000) == 2
+    jobs = [queue.enqueue("rq_jobs.square", number, folder) for number in range(JOBS)]
     worker = subprocess.Popen([sys.executable, __file__, "worker"])
     try:
-        wait_until(lambda: jobs[2].is_finished)
-        assert not jobs[-1].is_finished
+        wait_until(Path(folder, "running").exists)
+        connection.set("replicated", "all before this")
+        assert connection.wait(2, 5000) == 2
         orders = redis.Redis(port=int(os.environ["PORT"]) + 1)
         orders.execute_command("SLOTSCOPE", "KILL", "n1")
         assert orders.execute_command("SLOTSCOPE", "WAIT-FOR-FAILOVER") in (b"n2", b"n3")
+        Path(folder, "failed-over").touch()
         wait_until(lambda: all(job.is_finished for job in jobs))
         # RQ keeps results in streams.
         assert [job.return_value() for job in jobs] == [n * n for n in range(JOBS)]
@@ -58,4 +65,5 @@ if __name__ == "__main__":
     if sys.argv[1:] == ["worker"]:
         SimpleWorker(["default"], connection=connect()).work(logging_level="WARNING")
     else:
-        main()
+        with tempfile.TemporaryDirectory() as scratch:
+            main(scratch)
