@@ -174,8 +174,13 @@ fn is_in_short_pause(w: &World) -> bool {
         return false;
     }
     let mut later = w.clone();
-    later.run_for(MIN_OUTAGE);
-    Service::of(&later).is_up()
+    while later.now() < w.now() + MIN_OUTAGE {
+        later.run_for(ROUND_TRIP);
+        if Service::of(&later).is_up() {
+            return true;
+        }
+    }
+    false
 }
 
 /// Checks that the outages of the finished run are those moments at which a slot was not served.
