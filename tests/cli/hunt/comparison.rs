@@ -2,7 +2,6 @@
 
 use std::fs;
 
-use rayon::prelude::*;
 use slotscope::scenario;
 use slotscope::trace::Level;
 
@@ -108,10 +107,10 @@ fn the_aimed_scenarios_hold_in_the_model() {
     let folder = fs::read_dir(root().join("scenarios/aimed")).expect("a folder");
     let mut paths = Vec::from_iter(folder.map(|entry| entry.expect("a file").path()));
     paths.sort();
-    sweep::choose(&paths[..4], &paths[..]).par_iter().for_each(|path| {
+    for path in sweep::choose(&paths[..4], &paths[..]) {
         let scenario = scenario::load(path).unwrap_or_else(|e| panic!("{e}"));
         let verdicts = scenario.run(scenario.seed, Level::Headline).verdicts;
         let failed = Vec::from_iter(verdicts.iter().filter(|verdict| !verdict.ok));
         assert!(failed.is_empty(), "{}: {failed:?}", path.display());
-    });
+    }
 }
