@@ -59,10 +59,7 @@ impl Mistake {
     pub fn plant(&self, scenario: &mut Scenario) {
         let plan = Arc::make_mut(&mut scenario.plan);
         plan.set_version(self.version);
-        for node in &mut plan.nodes {
-            let planted = Arc::make_mut(&mut node.rules).try_set(self.rule, &self.value);
-            planted.unwrap_or_else(|e| unreachable!("{e}"));
-        }
+        plan.set_rule(self.rule, &self.value).unwrap_or_else(|e| unreachable!("{e}"));
     }
 }
 

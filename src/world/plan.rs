@@ -54,6 +54,18 @@ impl Plan {
         if is_cluster && SHARED_SIZES.contains(&self.nodes.len()) { 2 } else { 0 }
     }
 
+    /// Gives a rule this value on all nodes.
+    ///
+    /// # Errors
+    /// If there is no such rule or value.
+    #[cfg(feature = "lab")]
+    pub(crate) fn set_rule(&mut self, key: &str, value: &str) -> Result<(), crate::base::Error> {
+        for node in &mut self.nodes {
+            Arc::make_mut(&mut node.rules).try_set(key, value)?;
+        }
+        Ok(())
+    }
+
     /// Returns whether an earlier version of the model gave the same runs for this plan.
     pub(crate) fn runs_as_in_model(&self, model: u32) -> bool {
         // Model 9 approximated gossip from 200 nodes on.

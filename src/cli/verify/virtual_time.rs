@@ -199,9 +199,7 @@ fn compare(
     Arc::make_mut(&mut model.plan).set_version(version);
     // A change to what the scenario's own version does anyway has left no trace in its rules.
     for setting in args.set.iter().filter(|set| rule(&set.key).is_some() && set.value != OFF) {
-        for node in &mut Arc::make_mut(&mut model.plan).nodes {
-            Arc::make_mut(&mut node.rules).try_set(&setting.key, &setting.value)?;
-        }
+        Arc::make_mut(&mut model.plan).set_rule(&setting.key, &setting.value)?;
     }
     Ok(agreement::compare(trials(&model, args.simulated, args.seed, job)?, real))
 }
