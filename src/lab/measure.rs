@@ -63,7 +63,7 @@ pub fn measure(outcome: &check::Outcome) -> Metrics {
         }
     }
     count("n_events", w.dispatched());
-    let seconds = w.now().0 as f64 / 1e6;
+    let seconds = w.now().since(w.net.counted_from).0 as f64 / 1e6;
     if seconds > 0.0 {
         let rate = |n: u64| Some((n as f64 / seconds * 10.0).round() / 10.0);
         m.insert(metric::BUS_BYTES.into(), rate(w.net.bus_bytes.iter().sum()));

@@ -170,6 +170,8 @@ macro_rules! directives {
             /// The release that determines which directives CONFIG GET and CONFIG SET recognise.
             pub(super) release: Release,
             pub(crate) declared: super::Declared,
+            /// Whether the node's cluster starts as if it had been running for a long time.
+            pub(crate) starts_settled: bool,
             pub(crate) written: super::written::Written,
         }
 
@@ -184,6 +186,7 @@ macro_rules! directives {
                     decided: Default::default(),
                     release: Release::default(),
                     declared: super::Declared::NOTHING,
+                    starts_settled: false,
                     written: Default::default(),
                 }
             }

@@ -78,6 +78,7 @@ impl Scenario {
                 "去掉 --server，就由模型来运行"
             )));
         }
+        let start_note = self.start_from_files();
         let plan = Arc::make_mut(&mut self.plan);
         // A process cannot be copied for other trials.
         plan.formations = 0;
@@ -89,8 +90,20 @@ impl Scenario {
             conf.resolve_modules(absolute);
         }
         // The earlier notes say what the model leaves out.
-        self.notes = Vec::from_iter(self.overrides_note());
+        self.notes = self.overrides_note().into_iter().chain(start_note).collect();
         Ok(())
+    }
+
+    /// Replaces a settled start, which only the model has. Returns a note if there was one.
+    pub(crate) fn start_from_files(&mut self) -> Option<String> {
+        if !self.plan.starts_settled() {
+            return None;
+        }
+        Arc::make_mut(&mut self.plan).set_settled(false);
+        Some(tr!(
+            "real servers cannot start settled, so the nodes start from nodes.conf",
+            "真实服务器无法直接进入稳定状态，所以各节点从 nodes.conf 启动"
+        ))
     }
 
     /// Returns the scenario with the model in place of any real program, as a file can express it.

@@ -11,7 +11,7 @@ use crate::redis::tools::cli::Admin;
 use crate::redis::tools::clients::{
     Client, ClientSpec, sentinel::SentinelClient, session::Outside,
 };
-use crate::redis::{Addr, ConnIds, Disk, registry::Registry};
+use crate::redis::{Addr, ConnIds, Disk, NodesFile, registry::Registry};
 use crate::trace::{FactId, HostId, Level, Trace};
 
 impl World {
@@ -32,6 +32,7 @@ impl World {
             machines: Arc::new(planned_addresses(&plan)),
             former: BTreeMap::new(),
             unsettled: None,
+            table_to_join: None,
             agreed_at: None,
             formed_at: None,
             waiting: Vec::new(),
@@ -59,7 +60,9 @@ impl World {
         w.add_nodes();
         w.add_clients();
         let first = if w.plan.formation == Formation::None { Dur::ZERO } else { CHECK_PERIOD };
-        w.queue.push(SimTime::ZERO + first, Ev::Watch);
+        let first =
+            if w.table_to_join.is_some() { w.joining_time() } else { SimTime::ZERO + first };
+        w.queue.push(first, Ev::Watch);
         w
     }
 
@@ -131,6 +134,12 @@ impl World {
             }
             Formation::Seats(layout) => probe::write_nodes_conf(self, layout),
             _ => {}
+        }
+        if plan.starts_settled() {
+            self.table_to_join = self.hosts.iter().find_map(|host| match &host.disk.nodes_conf {
+                Some(NodesFile::Shared(table, _)) => Some(table.clone()),
+                _ => None,
+            });
         }
     }
 

@@ -41,6 +41,12 @@ impl World {
         if self.formed_at.is_some() {
             return;
         }
+        if let Some(table) = self.table_to_join.take() {
+            self.join_shards(&table);
+            // What the nodes note now is no part of the scenario.
+            self.queue.push(self.now + CHECK_PERIOD, Ev::Watch);
+            return;
+        }
         if let Some(agreed_at) = self.agreed_at {
             let end = agreed_at + self.divergence();
             if self.now < end {

@@ -22,16 +22,7 @@ impl World {
             // already done the lookup.
             self.stall(host, time);
         }
-        // The process may be down, but its machine is still at that address.
-        let found = self.listeners.get(&addr).or_else(|| self.machines.get(&addr)).copied();
-        let (server, bus) = found.unwrap_or((host, false));
-        let zones_differ = self.hosts[host].place.zone != self.hosts[server].place.zone;
-        let real = matches!(self.hosts[host].program, Some(Program::Outside(_)));
-        self.net.open(id, Attempt { client: host, server, bus, zones_differ, real, tag, at });
-        if self.hosts[host].real.is_none() && self.hosts[host].rules.cluster.no_delay {
-            self.net.conn_mut(id).set_no_delay(host);
-        }
-        if found.is_some() {
+        if self.begin_attempt(host, id, addr, tag, at) {
             self.send_syn(id, at);
         } else if addr.ip.host_name().is_some()
             || self.hosts.iter().any(|h| h.address() == addr.ip && h.power != Power::Off)
@@ -43,6 +34,27 @@ impl World {
             self.queue.push(at + rtt, Ev::Refused { conn: id, generation });
         }
         // Otherwise no machine has this address, and the SYN is never answered.
+    }
+
+    /// Creates the connection. Returns whether the address belongs to a node.
+    pub(super) fn begin_attempt(
+        &mut self,
+        host: HostId,
+        id: ConnId,
+        addr: Addr,
+        tag: u32,
+        at: SimTime,
+    ) -> bool {
+        // The process may be down, but its machine is still at that address.
+        let found = self.listeners.get(&addr).or_else(|| self.machines.get(&addr)).copied();
+        let (server, bus) = found.unwrap_or((host, false));
+        let zones_differ = self.hosts[host].place.zone != self.hosts[server].place.zone;
+        let real = matches!(self.hosts[host].program, Some(Program::Outside(_)));
+        self.net.open(id, Attempt { client: host, server, bus, zones_differ, real, tag, at });
+        if self.hosts[host].real.is_none() && self.hosts[host].rules.cluster.no_delay {
+            self.net.conn_mut(id).set_no_delay(host);
+        }
+        found.is_some()
     }
 
     fn send_syn(&mut self, id: ConnId, at: SimTime) {

@@ -6,9 +6,9 @@
 //!
 //! Start with `event`. Then read `turn` (one turn of an event loop), `timers`, `io` and `net`
 //! (TCP), `process` (starting and killing processes, disks) and `act` (faults and operators'
-//! commands). `build` and `formation` lead up to time zero, and `probe` answers questions about the
-//! state of a world. `routine` has the steps that are decided during the run, `readings` the
-//! figures over time, and `real` the hosts that run real servers.
+//! commands). `build`, `formation` and `settled` lead up to time zero, and `probe` answers
+//! questions about the state of a world. `routine` has the steps that are decided during the run,
+//! `readings` the figures over time, and `real` the hosts that run real servers.
 //!
 //! ```
 //! use slotscope::base::Dur;
@@ -57,6 +57,7 @@ pub(crate) mod readings;
 pub(crate) mod real;
 mod resend;
 pub(crate) mod routine;
+mod settled;
 pub mod timeline;
 mod timers;
 pub(crate) mod trigger;
@@ -66,7 +67,7 @@ mod weight;
 use std::{collections::BTreeMap, sync::Arc};
 
 use crate::base::{Dur, IdVec, Quantiles, SimTime};
-use crate::redis::{Addr, ConnIds, DiskWrite, Effect, File, registry::Registry};
+use crate::redis::{Addr, ConnIds, DiskWrite, Effect, File, NodesImage, registry::Registry};
 use crate::trace::{ConnId, Event, Fact, FactId, HostId, Level, Trace};
 #[doc(hidden)]
 pub use deprecated::packed;
@@ -110,6 +111,8 @@ pub struct World {
     former: BTreeMap<Addr, HostId>,
     /// A server that was not ready at the latest [`Ev::Watch`]. `None` if all were ready.
     unsettled: Option<HostId>,
+    /// The table of the whole cluster, while its shards still run alone. See `settled`.
+    table_to_join: Option<Arc<NodesImage>>,
     /// When the nodes came to agree, if the run then had to diverge from others. See
     /// `formation`.
     pub(crate) agreed_at: Option<SimTime>,

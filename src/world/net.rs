@@ -81,6 +81,8 @@ pub struct Network {
     /// Bytes and messages sent on the cluster bus, per host.
     pub bus_bytes: Vec<u64>,
     pub bus_messages: Vec<u64>,
+    /// When counting them began.
+    pub(crate) counted_from: SimTime,
 }
 
 /// A connection attempt.
@@ -111,6 +113,7 @@ impl Network {
             key,
             bus_bytes: Vec::new(),
             bus_messages: Vec::new(),
+            counted_from: SimTime::ZERO,
         }
     }
 
@@ -142,6 +145,18 @@ impl Network {
             is_open: [true, false],
             ..UNUSED
         };
+    }
+
+    /// Completes an attempt at once, and leaves the connection as a PING of `bytes` bytes and its
+    /// PONG would have left it long ago.
+    pub(super) fn establish_as_used(&mut self, id: ConnId, bytes: u32) {
+        let long_ago = SimTime::ZERO;
+        let conn = self.conn_mut(id);
+        conn.establish();
+        conn.set_open(SERVER, true);
+        conn.note_sent(CLIENT, bytes, 0, long_ago);
+        self.note_received(id, CLIENT, long_ago);
+        self.conn_mut(id).note_piggybacked_ack(long_ago, long_ago);
     }
 
     /// Returns the ends of connections that a host has, as the connection and the side.
@@ -212,6 +227,12 @@ impl Network {
     pub(super) fn count_packet(&mut self, sender: HostId, bytes: u32) {
         self.bus_bytes[sender.0 as usize] += u64::from(bytes);
         self.bus_messages[sender.0 as usize] += 1;
+    }
+
+    pub(super) fn count_traffic_from(&mut self, time: SimTime) {
+        self.bus_bytes.fill(0);
+        self.bus_messages.fill(0);
+        self.counted_from = time;
     }
 
     pub fn flight(&self, i: Flight) -> &InFlight {

@@ -51,7 +51,27 @@ impl Plan {
             self.formation,
             Formation::RedisCli { .. } | Formation::NodesConf { .. } | Formation::Seats(_)
         );
-        if is_cluster && SHARED_SIZES.contains(&self.nodes.len()) { 2 } else { 0 }
+        let is_slow = is_cluster && !self.starts_settled();
+        if is_slow && SHARED_SIZES.contains(&self.nodes.len()) { 2 } else { 0 }
+    }
+
+    /// Returns whether the cluster starts as if it had been running for a long time.
+    pub(crate) fn starts_settled(&self) -> bool {
+        self.starts_with_nodes_conf() && self.nodes.iter().any(|node| node.conf.starts_settled)
+    }
+
+    fn starts_with_nodes_conf(&self) -> bool {
+        matches!(self.formation, Formation::NodesConf { .. } | Formation::Seats(_))
+    }
+
+    /// Chooses whether nodes that have a cluster's nodes.conf start settled, or from that file.
+    pub(crate) fn set_settled(&mut self, is_settled: bool) {
+        let is_settled = is_settled && self.starts_with_nodes_conf();
+        for node in &mut self.nodes {
+            if node.conf.starts_settled != is_settled {
+                Arc::make_mut(&mut node.conf).starts_settled = is_settled;
+            }
+        }
     }
 
     /// Gives a rule this value on all nodes.

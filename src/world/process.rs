@@ -3,7 +3,7 @@
 use super::host::{Power, Program};
 use super::{Ev, World, turn::context};
 use crate::base::{Dur, Id, SimTime};
-use crate::redis::{Addr, Disk, DiskWrite, Input, sentinel::Sentinel, server::Server};
+use crate::redis::{Addr, Disk, DiskWrite, Input, NodesFile, sentinel::Sentinel, server::Server};
 use crate::trace::{Fact, FactId, HostId};
 
 const DIRTY_EXPIRES: Dur = Dur::secs(30);
@@ -44,7 +44,10 @@ impl World {
         }
         let plan = self.plan.clone();
         let h = &mut self.hosts[host];
-        let disk = h.disk.clone();
+        let mut disk = h.disk.clone();
+        if self.table_to_join.is_some() {
+            disk.nodes_conf = disk.nodes_conf.as_ref().map(NodesFile::own_shard);
+        }
         let mut cx = context!(self, host, h);
         match &mut h.program {
             Some(program) => program.handle(&mut cx, Input::Boot(Disk::default())),

@@ -4,6 +4,7 @@ pub mod broken;
 pub mod english;
 pub mod memory;
 pub mod program;
+pub mod settled;
 #[path = "../../src/base/sweep.rs"]
 pub mod sweep;
 

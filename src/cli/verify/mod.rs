@@ -158,6 +158,10 @@ fn try_run(args: &VerifyArgs) -> Result<ExitCode, Error> {
     }
     let source = scenario::source(file)?;
     let mut scenario = scenario::load_with(file, &args.set)?;
+    // Both sides must start in the same way.
+    if let Some(note) = scenario.start_from_files() {
+        output::note(note);
+    }
     super::note_ignored_directives(&scenario);
     if args.compare.is_some() {
         let repeat = recording::Replay {

@@ -8,7 +8,7 @@ use crate::trace::{Fact, Level};
 /// One in this many runs pings a random node.
 pub(super) const RUNS_PER_RANDOM_PING: u64 = 10;
 /// The number of nodes among which the receiver of that ping is chosen.
-const RANDOM_PING_CANDIDATES: usize = 5;
+pub(super) const RANDOM_PING_CANDIDATES: usize = 5;
 /// Maximum number of connection attempts to a node within half the node timeout, if the version
 /// limits them.
 const ATTEMPTS_PER_TIMEOUT: u64 = 10;

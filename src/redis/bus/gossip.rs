@@ -67,19 +67,27 @@ impl Bus {
     /// redis: the gossip part of clusterSendPing @7.0.15
     pub(super) fn build_gossip(&mut self, cx: &Cx<'_>, receiver: Option<Node>) -> Vec<Gossip> {
         let rules = &cx.rules.cluster;
-        // The sender and the receiver are no news to the receiver.
-        let fresh_nodes = self.nodes.len().saturating_sub(2);
-        let wanted = (self.nodes.len() * self.gossip_percent / 100).max(3).min(fresh_nodes);
+        let wanted = self.section_len();
         let left_out = if rules.gossips_about_receiver { None } else { receiver };
 
         let mut section = Vec::with_capacity(wanted + self.stats_pfail_nodes);
         if rules.gossip_consecutive {
             self.add_consecutive_nodes(&mut section, wanted, left_out);
         } else {
-            self.add_random_nodes(&mut section, wanted, fresh_nodes, left_out);
+            self.add_random_nodes(&mut section, wanted, left_out);
         }
         self.add_suspected_nodes(&mut section);
         section
+    }
+
+    /// Returns the number of entries that a section should have, apart from the PFAIL nodes.
+    pub(super) fn section_len(&self) -> usize {
+        (self.nodes.len() * self.gossip_percent / 100).max(3).min(self.fresh_nodes())
+    }
+
+    /// The sender and the receiver are no news to the receiver.
+    fn fresh_nodes(&self) -> usize {
+        self.nodes.len().saturating_sub(2)
     }
 
     /// Draws nodes one by one, as Redis does. The batches only decide which draws share a 64-bit
@@ -88,9 +96,9 @@ impl Bus {
         &mut self,
         section: &mut Vec<Gossip>,
         wanted: usize,
-        mut fresh_nodes: usize,
         left_out: Option<Node>,
     ) {
+        let mut fresh_nodes = self.fresh_nodes();
         let mut mentioned = NodeSet::default();
         let mut draws_left = wanted * DRAWS_PER_ENTRY;
         let mut rng = self.rng_gossip;

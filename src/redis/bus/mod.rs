@@ -27,7 +27,7 @@
 //!   of them as off; `gossips_about_receiver` and `vote_once_per_two_timeouts` are on.
 //! - `cx.emit` and `cx.note` record events, as `serverLog` would. The fields `because` and
 //!   `cx.cause` link each event to its cause.
-//! - `idle` lets the world skip runs of the cron.
+//! - `idle` lets the world skip runs of the cron, and `settled` the first minutes of a cluster.
 //!
 //! The bus has no access to the keyspace or to replication. The server passes the necessary values
 //! in [`Host`], and carries out the [`Order`]s that the bus returns.
@@ -51,6 +51,7 @@ mod ping;
 mod rank;
 pub mod receive;
 mod roles;
+pub(crate) mod settled;
 mod slots;
 #[cfg(test)]
 mod steps;

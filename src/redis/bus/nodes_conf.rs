@@ -87,6 +87,15 @@ impl NodesFile {
         }
     }
 
+    /// Returns the file without the nodes of other shards.
+    pub(crate) fn own_shard(&self) -> NodesFile {
+        let master_of = |line: &NodeLine| line.master.unwrap_or(line.id);
+        let mut image = self.image().into_owned();
+        let my_master = image.myself().map(master_of);
+        image.nodes.retain(|line| Some(master_of(line)) == my_master);
+        NodesFile::Image(Arc::new(image))
+    }
+
     /// Returns the line of the node that the file belongs to.
     pub fn myself(&self) -> Option<NodeLine> {
         match self {
@@ -292,22 +301,7 @@ impl Bus {
         let myself = image.myself().expect("the parser checks that there is a myself line");
         let rng_name = cx.random_stream("node id");
         let mut bus = Bus::named(cx, conf, cx.names.node_name(myself.id), rng_name);
-        for line in &image.nodes {
-            bus.load_row(cx, line);
-        }
-        for line in &image.nodes {
-            let node = bus.find_or_add(cx, line.id);
-            if let Some(master) = line.master {
-                let master = bus.find_or_add(cx, master);
-                bus.attach_to_master(node, master);
-            }
-            if line.slots != ClaimId::EMPTY {
-                let slots = cx.names.slots(line.slots).clone();
-                // Ignore the returned processing time, which is already part of the measured
-                // startup time.
-                bus.move_slots(cx, &slots, Some(line.slots), Some(node));
-            }
-        }
+        bus.load_lines(cx, &Vec::from_iter(&image.nodes));
         bus.migrating_to = image.migrating.iter().copied().collect();
         bus.importing_from = image.importing.iter().copied().collect();
         let config_epochs = bus.rows().map(|row| row.config_epoch);
@@ -316,6 +310,25 @@ impl Bus {
         bus.update_myself(cx);
         cx.emit(Fact::NodeConfigLoaded { node: bus.id(ME) });
         bus
+    }
+
+    pub(super) fn load_lines(&mut self, cx: &mut Cx<'_>, lines: &[&NodeLine]) {
+        for line in lines {
+            self.load_row(cx, line);
+        }
+        for line in lines {
+            let node = self.find_or_add(cx, line.id);
+            if let Some(master) = line.master {
+                let master = self.find_or_add(cx, master);
+                self.attach_to_master(node, master);
+            }
+            if line.slots != ClaimId::EMPTY {
+                let slots = cx.names.slots(line.slots).clone();
+                // Ignore the returned processing time, which is already part of the measured
+                // startup time.
+                self.move_slots(cx, &slots, Some(line.slots), Some(node));
+            }
+        }
     }
 
     fn find_or_add(&mut self, cx: &Cx<'_>, id: NodeId) -> Node {

@@ -115,7 +115,7 @@ impl Lower {
         }
         match form {
             Form::RedisCli => Formation::RedisCli { replicas: replicas as u32 },
-            Form::NodesConf => Formation::NodesConf { masters: masters as u32 },
+            Form::NodesConf | Form::Settled => Formation::NodesConf { masters: masters as u32 },
             Form::None => Formation::None,
         }
     }
@@ -130,12 +130,12 @@ impl Lower {
                 self.report_conflict(place.clone(), "nodes", other);
             }
         }
-        if cluster.form.is_some_and(|form| form != Form::NodesConf) {
+        if cluster.form.is_some_and(|form| !matches!(form, Form::NodesConf | Form::Settled)) {
             self.report(
                 place,
                 tr!(
-                    "`{key}` needs `form = \"nodes.conf\"`",
-                    "`{key}` 需要 `form = \"nodes.conf\"`"
+                    "`{key}` needs `form = \"nodes.conf\"` or `form = \"settled\"`",
+                    "`{key}` 需要 `form = \"nodes.conf\"` 或 `form = \"settled\"`"
                 ),
                 tr!("change or remove `form` in [cluster]", "请修改或删除 [cluster] 中的 `form`"),
             );

@@ -29,8 +29,8 @@ table! {
     zones: Vec<String> = "list of names", "none",
         "Zones, assigned in the same way. In some presets, the network is slower between zones.";
     form: Option<Form> = "word", "redis-cli",
-        "How the nodes form a cluster: `redis-cli` (with `--cluster create`), `nodes.conf` (they start with the files of an existing cluster), or `none` (steps send the commands).";
-    formations: Option<Spanned<i64>> = "0 to 64", "2 with 200 to 1,000 nodes, otherwise 0",
+        "How the nodes form a cluster: `redis-cli` (with `--cluster create`), `nodes.conf` (they start with the files of an existing cluster), `settled` (the same cluster after it has run for a long time; see [how a cluster starts](../scenarios.md#how-a-cluster-starts)), or `none` (steps send the commands).";
+    formations: Option<Spanned<i64>> = "0 to 64", "2 with 200 to 1,000 nodes that do not start settled, otherwise 0",
         "Number of clusters that `lab` forms. Each trial starts from a copy of one. With 0, each trial forms its own.";
     start: Option<StartWord> = "word", "random",
         "`random`: each node starts at a random time in the first second. `together`: all start at the same time.";
@@ -152,7 +152,7 @@ table! {
 
 words! {
     /// How the nodes form a cluster.
-    Form { RedisCli = "redis-cli", NodesConf = "nodes.conf", None = "none", }
+    Form { RedisCli = "redis-cli", NodesConf = "nodes.conf", Settled = "settled", None = "none", }
 }
 words! {
     /// How replicas learn which master to replicate.

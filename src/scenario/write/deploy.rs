@@ -157,17 +157,16 @@ struct DeploymentTable<'a> {
 impl DeploymentTable<'_> {
     fn cluster(&self, out: &mut String) -> Result<(), Error> {
         let count = self.deployed.len();
+        let existing = if self.plan.starts_settled() { "settled" } else { "nodes.conf" };
         let (masters, replicas, form) = match self.plan.formation {
             Formation::RedisCli { replicas } => {
                 (count / (replicas as usize + 1), replicas as usize, "redis-cli")
             }
-            Formation::NodesConf { masters } => (
-                masters as usize,
-                (count / (masters as usize).max(1)).saturating_sub(1),
-                "nodes.conf",
-            ),
+            Formation::NodesConf { masters } => {
+                (masters as usize, (count / (masters as usize).max(1)).saturating_sub(1), existing)
+            }
             Formation::None => (count, 0, "none"),
-            Formation::Seats(_) => (count, 0, "nodes.conf"),
+            Formation::Seats(_) => (count, 0, existing),
             Formation::Replicas | Formation::Sentinel => {
                 return Err(error!(
                     "cannot be written: cluster nodes are set up with REPLICAOF",

@@ -4,6 +4,7 @@
 //! `.ci/run` also compares the traces of debug and release builds.
 
 mod engine;
+mod settled;
 mod shortcuts;
 
 use std::path::{Path, PathBuf};

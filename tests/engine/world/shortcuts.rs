@@ -117,6 +117,14 @@ fn shortcuts_do_not_change_a_failover() {
 }
 
 #[test]
+fn shortcuts_do_not_change_a_settled_cluster() {
+    let cluster = "masters = 8\nform = 'settled'\n[[step]]\nat = '1s'\ndo.kill = 'n1'";
+    for version in [Version::REDIS_70, Version::VALKEY_91] {
+        assert_same_run(&super::settled::parse(cluster), Some(version));
+    }
+}
+
+#[test]
 fn shortcuts_do_not_change_a_run_with_random_faults() {
     for (version, seeds) in sweep::every(2, [(Version::REDIS_70, 0..1), (Version::VALKEY_91, 1..2)])
     {

@@ -1,0 +1,86 @@
+//! A settled start gives the cluster that a long run would.
+
+use std::path::Path;
+
+use slotscope::base::Dur;
+use slotscope::redis::bus::node::{Flags, ME};
+use slotscope::scenario::{self, Scenario};
+use slotscope::trace::Level;
+use slotscope::world::World;
+
+use crate::support::settled::{Cluster, LONG_RUN};
+
+pub(super) fn parse(cluster: &str) -> Scenario {
+    let text = format!("title = 't'\nend = '30s'\n[cluster]\n{cluster}");
+    scenario::parse("t", &text, Path::new("")).unwrap_or_else(|e| panic!("{e}"))
+}
+
+fn formed(cluster: &str) -> World {
+    let mut world = World::new(parse(cluster).plan, 1, Level::Headline);
+    assert!(world.run_until_formed(), "{cluster}");
+    world
+}
+
+/// Returns all that each node knows of each other one, apart from times and offsets.
+fn knowledge(world: &World) -> Vec<String> {
+    let mut facts = Vec::new();
+    for (host, server) in world.servers() {
+        let bus = server.bus.as_ref().expect("a cluster node");
+        let quorum = (bus.state_ok, bus.size, bus.current_epoch);
+        facts.push(format!("{host:?} {quorum:?} {:?}", server.repl.state));
+        for (node, row) in bus.nodes.all() {
+            let links = (node == ME || row.link_up, node == ME || row.inbound.is_some());
+            let role = (row.flags - Flags::MIGRATE_TO, bus.master_of(row), row.shard);
+            let slots = (world.names.slots(row.slots).to_string(), row.config_epoch);
+            let address = (world.names.endpoint_of(row.endpoint), &row.rare().hostname);
+            facts.push(format!("{host:?} {:?} {links:?} {role:?} {slots:?} {address:?}", row.id));
+        }
+    }
+    facts.sort();
+    facts
+}
+
+#[test]
+fn settled_nodes_know_what_they_would_learn_from_each_other() {
+    let irregular = "nodes = 6\nips = '10.0.0.N'\n\
+        [[node]]\nname = 'n4'\nslots = ''\n\
+        [[node]]\nname = 'n5'\nreplica-of = 'n1'\nconfig.cluster-replica-no-failover = 'yes'\n\
+        [[node]]\nname = 'n6'\nreplica-of = 'n1'\nconfig.cluster-announce-hostname = 'six'\n";
+    for version in ["redis-7.0", "redis-8.8", "valkey-9.1"] {
+        for nodes in ["masters = 3", "masters = 1\nreplicas-per-master = 0", irregular] {
+            let start = |form| formed(&format!("version = '{version}'\nform = '{form}'\n{nodes}"));
+            let mut old = start("nodes.conf");
+            old.run_for(Dur::secs(20));
+            assert_eq!(knowledge(&start("settled")), knowledge(&old), "{version}, {nodes}");
+        }
+    }
+}
+
+#[test]
+fn a_settled_start_takes_few_events_and_survives_being_written() {
+    let scenario = parse("masters = 30\nform = 'settled'");
+    let written = scenario::write(&scenario).expect("it can be written");
+    assert!(written.contains("form = \"settled\""), "{written}");
+    let events = |form| formed(&format!("masters = 30\nform = '{form}'")).dispatched();
+    assert!(events("settled") * 4 < events("nodes.conf"));
+}
+
+fn differences(cluster: Cluster, head_start: Dur) -> Vec<String> {
+    let mut rows = cluster.compare(head_start);
+    rows.retain(|row| row.differs());
+    let describe = |row: &crate::support::settled::Comparison| {
+        format!("{}: {} against {}", row.metric, row.settled_median, row.formed_median)
+    };
+    rows.iter().map(describe).collect()
+}
+
+#[test]
+#[ignore = "slow: .ci/run slow"]
+fn a_settled_start_agrees_with_ten_minutes_but_not_with_a_new_cluster() {
+    for version in ["redis-8.8", "valkey-9.1"] {
+        let found = differences(Cluster { nodes: 12, version, trials: 50 }, LONG_RUN);
+        assert!(found.is_empty(), "{version}: {found:?}");
+    }
+    let new = differences(Cluster { nodes: 40, version: "redis-8.8", trials: 20 }, Dur::ZERO);
+    assert!(!new.is_empty(), "the comparison misses that a new cluster pings in step");
+}
