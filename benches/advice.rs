@@ -27,7 +27,7 @@ const REPEATS: usize = 3;
 fn lost_majority(masters: usize) -> String {
     let mut text = format!(
         "title = \"A lost majority\"\nend = \"60s\"\n\
-         [cluster]\nmasters = {masters}\nreplicas-per-master = 1\nform = \"nodes.conf\"\n\
+         [cluster]\nmasters = {masters}\nreplicas-per-master = 1\nform = \"settled\"\n\
          [[client]]\nkind = \"app\"\nrate = 200\n"
     );
     for master in 1..=masters / 2 + 1 {

@@ -30,25 +30,15 @@ use slotscope::world::timeline::Timeline;
 #[global_allocator]
 static MEMORY: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
-/// Plans an idle cluster that starts with the nodes.conf of a formed one.
+/// Plans an idle cluster that has been running for a long time.
 fn plan(nodes: u32, node_timeout: u64) -> Arc<Plan> {
-    let node = |i: u32| {
-        let mut conf = Config::default();
-        conf.port = 7000;
-        conf.cluster_enabled = true;
-        conf.cluster_node_timeout = node_timeout;
-        conf.save.clear();
-        NodeSpec {
-            ip: Ipv4Addr::new(10, 0, (i / 250) as u8, (i % 250 + 1) as u8),
-            start: Start::Random(Dur::secs(1)),
-            ..NodeSpec::new(format!("n{}", i + 1), conf)
-        }
-    };
-    Arc::new(Plan {
-        formation: Formation::NodesConf { masters: nodes / 2 },
-        network: NetModel::LAN,
-        ..Plan::new(format!("{nodes} idle nodes"), (0..nodes).map(node).collect())
-    })
+    let text = format!(
+        "title = '{nodes} idle nodes'\nend = '1s'\n[network]\npreset = 'lan'\n\
+         [cluster]\nmasters = {}\nform = 'settled'\n\
+         config = {{ cluster-node-timeout = {node_timeout}, save = '' }}\n",
+        nodes / 2
+    );
+    slotscope::scenario::parse("idle", &text, Path::new("")).expect("a scenario").plan
 }
 
 fn formed(nodes: u32, node_timeout: u64) -> World {
@@ -80,19 +70,16 @@ fn option_numbers(flag: &str) -> Option<Vec<u64>> {
 
 const TIMEOUT_MS: u64 = 15_000;
 /// Cluster sizes with their speed targets, in simulated seconds per CPU second.
-const CLUSTERS: [(u32, Option<f64>); 6] = [
+const CLUSTERS: [(u32, Option<f64>); 8] = [
     (6, Some(150_000.0)),
+    (20, None),
     (24, Some(20_000.0)),
     (60, None),
     (100, Some(2_500.0)),
     (200, None),
     (1000, Some(35.0)),
+    (2000, None),
 ];
-/// Returns how long a cluster runs before the measurement. At first all nodes ping at the same
-/// time. In a large cluster it takes minutes until pings are spread evenly.
-fn warm_up(nodes: u32) -> Dur {
-    Dur::secs(60).max(Dur::ms(300) * u64::from(nodes))
-}
 
 fn table(only: Option<&[u64]>) {
     println!("idle clusters, cluster-node-timeout {TIMEOUT_MS}, headline trace");
@@ -146,7 +133,6 @@ fn simulate(w: &mut World, at_least: u64) -> (f64, f64) {
 fn row(nodes: u32, floor: Option<f64>) {
     let before = resident_bytes();
     let mut w = formed(nodes, TIMEOUT_MS);
-    w.run_for(warm_up(nodes));
     let events_before = w.dispatched();
     let messages_before = w.net.bus_messages.iter().sum::<u64>();
     let (done, secs) = simulate(&mut w, TIMEOUT_MS / 1000);

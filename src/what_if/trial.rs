@@ -24,9 +24,6 @@ pub struct Base {
     timeout: Dur,
 }
 
-/// How long the cluster idles before nodes are killed, so that its pings are evenly distributed by
-/// then.
-const WARM_UP: Dur = Dur::secs(3);
 /// Number of events to simulate between checks for cancellation.
 const EVENTS_PER_CHECK: u32 = 10_000;
 
@@ -53,12 +50,14 @@ pub(super) fn plan(layout: &Layout, node_timeout_ms: u64) -> Plan {
         }
         NodeLayout { slots, master: m.master.map(|k| k as u32) }
     };
-    Plan {
+    let mut plan = Plan {
         formation: Formation::Seats(layout.members.iter().map(node_layout).collect()),
         network: NetModel::LAN,
         epoch_us: crate::scenario::EPOCH_US,
         ..Plan::new("what if", (0..layout.members.len()).map(node).collect())
-    }
+    };
+    plan.set_settled(true);
+    plan
 }
 
 impl Base {
@@ -102,10 +101,6 @@ impl Base {
                     break;
                 }
             }
-        }
-        let warm = world.now() + WARM_UP;
-        while world.now() < warm && wanted() {
-            world.run_until(warm.min(world.now() + Dur::ms(100)));
         }
         Ok(wanted().then(|| Base { world, timeout: Dur::ms(node_timeout_ms) }))
     }
@@ -157,8 +152,7 @@ impl Base {
 
 /// Clusters of up to this many nodes are simulated in full. Larger ones are simulated on extracts.
 pub(super) const SMALL: usize = 100;
-/// Number of trials that share one formed cluster, since forming it takes much longer than
-/// simulating a loss.
+/// Number of trials that begin with copies of one cluster.
 const TRIALS_PER_CLUSTER: u64 = 10;
 /// Cap on the total number of node pairs across concurrent simulations of large clusters. A pair
 /// takes about 400 bytes.

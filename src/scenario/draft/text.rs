@@ -54,20 +54,21 @@ pub(super) fn write(draft: &Draft) -> String {
 fn cluster(out: &mut Toml, draft: &Draft, masters: usize) {
     out.table("[cluster]", "");
     out.key("version", quoted(&draft.version.name()), "");
-    let mut form = tr!("starts as an existing cluster", "以已建好的集群启动");
+    let mut form = tr!("has been running for a long time", "集群已经运行了很久");
     if draft.extra_replicas.is_empty() {
         let first = masters + 1;
         out.key("masters", masters, &range('n', 1, masters));
         out.key("replicas-per-master", draft.replicas, &range('n', first, draft.node_count()));
         if draft.replicas > 0 {
-            form = tr!("n{first} is always a replica of n1", "n{first} 总是 n1 的从节点");
+            form =
+                tr!("has run for a long time; n{first} follows n1", "已运行很久；n{first} 跟随 n1");
         }
     } else {
         let roles =
             tr!("masters, except those with replica-of", "除设置了 replica-of 的以外都是主节点");
         out.key("nodes", draft.node_count(), &roles);
     }
-    out.key("form", quoted("nodes.conf"), &form);
+    out.key("form", quoted("settled"), &form);
     places(out, &draft.places, draft.node_count());
     let mut config = draft.config.clone();
     config.entry(NODE_TIMEOUT.into()).or_insert(draft.timeout().as_ms().to_string());

@@ -214,7 +214,6 @@ impl Procedure {
     /// Takes the steps in a simulation. Returns their time, and the run as a scenario.
     fn simulate(&self, watch: &impl Observer) -> Option<(Dur, Scenario)> {
         let mut plan = self.plan.clone();
-        plan.formations = plan.usual_formations();
         let mut world = World::new(Arc::new(plan.clone()), 1, Level::Headline);
         if !watch.goes_on() || !world.run_until_formed() {
             return None;

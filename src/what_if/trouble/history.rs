@@ -51,7 +51,7 @@ impl<'a> HealthyDeployment<'a> {
             translations: vec![Lang::ALL.map(|lang| title.get(lang).to_string())],
             ..Plan::new(title.en, nodes)
         };
-        plan.formations = plan.usual_formations();
+        plan.set_settled(true);
         let mut world = World::new(Arc::new(plan), SEED, Level::Headline);
         world.run_until_formed().then_some(HealthyDeployment { picture, world })
     }
