@@ -37,6 +37,7 @@ mod judge;
 #[doc(hidden)]
 pub mod ledger;
 mod mishap;
+mod onlooker;
 mod routines;
 mod service;
 mod shards;
@@ -59,6 +60,7 @@ pub(crate) use invariant::{InvariantResult, InvariantStatus};
 pub use judge::judge;
 pub(crate) use judge::{judge_in, last_reply, role_of, running_nodes};
 pub use ledger::{Book, Cause, Ledger, ledger};
+pub(crate) use onlooker::Onlooker;
 pub(crate) use service::Downtime;
 pub(crate) use violation::{SkipReason, Violation};
 pub(crate) use wording::Wording;
@@ -156,6 +158,8 @@ impl Outcome {
 pub(crate) struct CheckedRun {
     pub outcome: Outcome,
     pub invariants: Vec<InvariantResult>,
+    /// Whether an [`Onlooker`] has stopped the run before its end.
+    pub is_stopped: bool,
 }
 
 /// Runs the plan to the end of the script.
@@ -215,10 +219,26 @@ pub struct Run {
 impl Run {
     /// Starts a run and advances it until the deployment is formed, if that ever happens.
     pub fn new(plan: &Arc<Plan>, seed: u64, level: Level) -> Run {
-        let mut world = World::new(plan.clone(), seed, level);
+        Run::watched(plan, seed, level, Onlooker::default())
+    }
+
+    /// Like [`Run::new`], for a run that an onlooker follows and may stop.
+    pub(crate) fn watched(plan: &Arc<Plan>, seed: u64, level: Level, onlooker: Onlooker) -> Run {
+        let mut run = Run::unformed(plan, seed, level, onlooker);
+        form(&mut run.world, &mut run.monitor);
+        run
+    }
+
+    fn unformed(plan: &Arc<Plan>, seed: u64, level: Level, onlooker: Onlooker) -> Run {
+        let world = World::new(plan.clone(), seed, level);
         let mut monitor = Monitor::default();
-        form(&mut world, &mut monitor);
+        monitor.onlooker = onlooker;
         Run { world, monitor, verdicts: Vec::new(), wording: Wording::Stored, is_search: false }
+    }
+
+    /// Returns whether the onlooker has stopped the run. It then advances no further.
+    pub(crate) fn is_stopped(&self) -> bool {
+        self.monitor.onlooker.has_stopped()
     }
 
     /// Words the verdicts for people from now on, in the current language.
@@ -228,11 +248,10 @@ impl Run {
 
     /// Starts a run and advances it only as far as other seeds share it. See [`Plan::formations`].
     #[cfg(feature = "lab")]
-    pub(crate) fn new_shared(plan: &Arc<Plan>, seed: u64, level: Level) -> Run {
-        let mut world = World::new(plan.clone(), seed, level);
-        let mut monitor = Monitor::default();
-        form_until(&mut world, &mut monitor, |world| world.agreed_at.is_some());
-        Run { world, monitor, verdicts: Vec::new(), wording: Wording::Stored, is_search: false }
+    pub(crate) fn new_shared(plan: &Arc<Plan>, seed: u64, level: Level, onlooker: Onlooker) -> Run {
+        let mut run = Run::unformed(plan, seed, level, onlooker);
+        form_until(&mut run.world, &mut run.monitor, |world| world.agreed_at.is_some());
+        run
     }
 
     /// Turns a [shared](Run::new_shared) run into the one that [`Run::new`] returns for `seed`.
@@ -253,6 +272,9 @@ impl Run {
             script.expectations.get(self.verdicts.len()).filter(|e| e.at <= to)
         {
             advance(&mut self.world, &mut self.monitor, formed + expectation.at);
+            if self.is_stopped() {
+                return;
+            }
             self.verdicts.push(judge_in(
                 &self.world,
                 &self.monitor.book,
@@ -296,8 +318,10 @@ impl Run {
         if self.world.formed_at.is_none() && self.world.mishaps.is_empty() {
             self.verdicts.extend(never_formed_verdicts(script, self.wording));
         }
-        self.verdicts.extend(trigger_verdicts(&self.world, self.wording));
-        self.verdicts.extend(routines::verdicts(&self.world, self.wording));
+        if !self.is_stopped() {
+            self.verdicts.extend(trigger_verdicts(&self.world, self.wording));
+            self.verdicts.extend(routines::verdicts(&self.world, self.wording));
+        }
         if !script.breaks.iter().any(|broken| broken.is_about_crashes()) {
             self.verdicts.splice(..0, mishap::verdicts(&self.world, self.wording));
         }
@@ -306,13 +330,14 @@ impl Run {
             result.is_expected = script.breaks.iter().any(|i| i.name == result.invariant.name);
         }
         invariants.retain(|r| self.is_search || r.is_expected || !r.invariant.is_for_searches());
+        let is_stopped = self.is_stopped();
         let outcome = Outcome {
             world: self.world,
             verdicts: self.verdicts,
             findings: invariants.iter().map(Finding::from).collect(),
             book: self.monitor.book,
         };
-        CheckedRun { outcome, invariants }
+        CheckedRun { outcome, invariants, is_stopped }
     }
 }
 
@@ -404,8 +429,9 @@ pub fn form(world: &mut World, monitor: &mut Monitor) {
 }
 
 fn form_until(world: &mut World, monitor: &mut Monitor, stops: fn(&World) -> bool) {
-    while world.is_forming() && !stops(world) && world.step() {
+    while world.is_forming() && !stops(world) && !monitor.onlooker.has_stopped() && world.step() {
         monitor.watch(world);
+        monitor.onlooker.count_event(world);
     }
 }
 
@@ -424,17 +450,23 @@ fn sample_until(world: &mut World, monitor: &mut Monitor, t: SimTime) {
         let first = (world.now().0 + 1).next_multiple_of(period);
         for at in (first..=t.0).step_by(period as usize).map(SimTime) {
             watch_until(world, monitor, at);
+            if monitor.onlooker.has_stopped() {
+                return;
+            }
             if let Some(service) = &mut monitor.service {
                 service.sample(world, at);
             }
         }
     }
     watch_until(world, monitor, t);
-    world.run_until(t);
+    if !monitor.onlooker.has_stopped() {
+        world.run_until(t);
+    }
 }
 
 fn watch_until(world: &mut World, monitor: &mut Monitor, t: SimTime) {
-    while world.step_until(t) {
+    while !monitor.onlooker.has_stopped() && world.step_until(t) {
         monitor.watch(world);
+        monitor.onlooker.count_event(world);
     }
 }

@@ -1,24 +1,21 @@
 //! L6: the command line. Each subcommand has a module here and a row in `subcommands`.
 
-use std::io::{self, IsTerminal, Write as _};
-use std::sync::{
-    Arc, LazyLock,
-    atomic::{AtomicBool, Ordering},
-};
+use std::io::{self, Write as _};
+use std::sync::LazyLock;
 use std::{ffi::OsString, path::Path, process::ExitCode};
 
 use clap::error::{ContextKind, ContextValue, ErrorKind};
 use clap::{ArgMatches, Args, CommandFactory as _, FromArgMatches as _, Parser};
-use indicatif::{ProgressBar, ProgressStyle};
 
 use crate::base::{Error, Localized, error, localized, tr};
 use crate::files::{decode_text, load_text, read_limited, shell_quote};
 use crate::redis_output::{MAX_TEXT_BYTES, check_limits};
-use crate::report::{Detail, grouped};
+use crate::report::Detail;
 use crate::scenario::{Scenario, lesson::Lang, library};
 use crate::trace::MODEL;
 use crate::tui::theme::Palette;
 use exit::Exit;
+use progress::{ExitOnCtrlC, Job, format_progress, progress_bar, stop_on_ctrl_c};
 
 #[doc(hidden)]
 pub use deprecated::*;
@@ -39,6 +36,7 @@ mod outages;
 mod output;
 mod overrides;
 pub mod play;
+mod progress;
 pub mod run;
 mod scenarios;
 pub mod serve;
@@ -332,91 +330,4 @@ fn note_overrides(scenario: &Scenario) {
     if let Some(note) = scenario.overrides_note() {
         output::note(note);
     }
-}
-
-/// Returns a progress bar that counts `unit`s. It is hidden unless stderr is a terminal.
-fn progress_bar(total: u64, unit: &str) -> ProgressBar {
-    if !io::stderr().is_terminal() {
-        return ProgressBar::hidden();
-    }
-    let template = tr!(
-        "{{wide_bar}} {{human_pos}}/{{human_len}} {unit}, {{per_sec:.0}}, {{eta}} left",
-        "{{wide_bar}} {{human_pos}}/{{human_len}} {unit}，{{per_sec:.0}}，还需 {{eta}}"
-    );
-    ProgressBar::new(total)
-        .with_style(ProgressStyle::with_template(&template).expect("a valid template"))
-}
-
-/// A long-running task that shows a progress bar and can be interrupted with Ctrl-C.
-struct Job {
-    bar: ProgressBar,
-    stop: Arc<AtomicBool>,
-}
-
-impl Job {
-    fn new(total: u64, unit: &str) -> Job {
-        Job { bar: progress_bar(total, unit), stop: stop_on_ctrl_c() }
-    }
-
-    fn is_stopped(&self) -> bool {
-        self.stop.load(Ordering::Relaxed)
-    }
-
-    /// Advances the progress bar by `units`. Returns false if the job has been interrupted.
-    fn advance(&self, units: u64) -> bool {
-        self.bar.inc(units);
-        !self.is_stopped()
-    }
-}
-
-impl crate::advice::Workers for Job {
-    fn run(&self, count: usize, job: &(dyn Fn(usize) + Sync)) {
-        self.bar.inc_length(count as u64);
-        crate::lab::parallel::par_map_while(count, |number| {
-            job(number);
-            self.advance(1).then_some(())
-        });
-    }
-}
-
-/// Formats the progress of interrupted work, such as `1,101 of 6,000`.
-fn format_progress(done: u64, all: u64) -> String {
-    tr!("{} of {}", "{}/{}", grouped(done), grouped(all))
-}
-
-/// While this exists, Ctrl-C and SIGTERM end the program at once.
-struct ExitOnCtrlC(Arc<AtomicBool>);
-
-impl ExitOnCtrlC {
-    fn new() -> ExitOnCtrlC {
-        let is_armed = Arc::new(AtomicBool::new(true));
-        for signal in [signal_hook::consts::SIGINT, signal_hook::consts::SIGTERM] {
-            let _ = signal_hook::flag::register_conditional_shutdown(
-                signal,
-                Exit::Interrupted as i32,
-                is_armed.clone(),
-            );
-        }
-        ExitOnCtrlC(is_armed)
-    }
-}
-
-impl Drop for ExitOnCtrlC {
-    fn drop(&mut self) {
-        self.0.store(false, Ordering::Relaxed);
-    }
-}
-
-/// Returns a flag that Ctrl-C or SIGTERM sets. Once it is set, another Ctrl-C ends the program.
-fn stop_on_ctrl_c() -> Arc<AtomicBool> {
-    let stop = Arc::new(AtomicBool::new(false));
-    let _ = signal_hook::flag::register_conditional_shutdown(
-        signal_hook::consts::SIGINT,
-        Exit::Interrupted as i32,
-        stop.clone(),
-    );
-    for signal in [signal_hook::consts::SIGINT, signal_hook::consts::SIGTERM] {
-        let _ = signal_hook::flag::register(signal, stop.clone());
-    }
-    stop
 }

@@ -74,7 +74,7 @@ struct Searched {
 impl Searched {
     /// Runs a scenario that has the faults of `seed`. Also returns its world.
     fn run(scenario: Scenario, seed: u64) -> (Searched, World) {
-        let (CheckedRun { outcome, invariants }, downtime) = run_for_search(&scenario);
+        let (CheckedRun { outcome, invariants, .. }, downtime) = run_for_search(&scenario);
         let damage = Damage::of(&outcome, downtime);
         let verdict = Verdict { seed, findings: outcome.findings };
         (

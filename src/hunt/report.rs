@@ -397,7 +397,7 @@ fn summary(
     runs: u64,
 ) -> String {
     let Defect { scenario, invariants, .. } = defect;
-    let CheckedRun { outcome, invariants: results } = &run_checked(example);
+    let CheckedRun { outcome, invariants: results, .. } = &run_checked(example);
     let violations = Vec::from_iter(violations_of(results, invariants));
     let seen = Vec::from_iter(violations.iter().map(|v| escape_markdown(&v.to_string())));
     let seen = seen.join("; ");

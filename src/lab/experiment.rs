@@ -19,7 +19,7 @@ use super::{
     samples::Samples,
 };
 use crate::base::{Error, Lang, error, text, tr};
-use crate::check::Outcome;
+use crate::check::{Onlooker, Outcome};
 use crate::real_server::Executable;
 use crate::redis::rules::Version;
 use crate::report::grouped;
@@ -418,19 +418,36 @@ impl Experiment {
     /// Runs trial `i` of a point. Its seed is the same at every point. If the scenario has no
     /// `end`, the trial goes on until the deployment has recovered, up to a limit.
     pub fn trial(&self, point: usize, i: u64) -> TrialRow {
-        self.trial_with_outcome(point, i).0
-    }
-
-    pub(crate) fn trial_with_outcome(&self, point: usize, i: u64) -> (TrialRow, Outcome) {
         self.trial_of_length(point, i, self.lengths[point])
     }
 
-    fn trial_of_length(&self, point: usize, i: u64, length: RunLength) -> (TrialRow, Outcome) {
+    /// Like [`Experiment::trial`]. Returns `None` if the onlooker stops the trial.
+    pub(crate) fn watched_trial(
+        &self,
+        point: usize,
+        i: u64,
+        onlooker: Onlooker,
+    ) -> Option<(TrialRow, Outcome)> {
+        self.run_trial(point, i, self.lengths[point], onlooker)
+    }
+
+    fn trial_of_length(&self, point: usize, i: u64, length: RunLength) -> TrialRow {
+        self.run_trial(point, i, length, Onlooker::default()).expect("nobody stops the trial").0
+    }
+
+    fn run_trial(
+        &self,
+        point: usize,
+        i: u64,
+        length: RunLength,
+        onlooker: Onlooker,
+    ) -> Option<(TrialRow, Outcome)> {
         let seed = self.grid.identity.first_seed.wrapping_add(i);
         let scenario = &self.scenarios[point];
+        let level = scenario.explained_at();
         // The names of some metrics contain sentences.
         Lang::En.scope(|| {
-            let outcome = self.clusters.run(scenario, seed, scenario.explained_at(), length);
+            let outcome = self.clusters.run_watched(scenario, seed, level, length, onlooker)?;
             let row = TrialRow {
                 trial: i,
                 seed,
@@ -439,7 +456,7 @@ impl Experiment {
                 digest: outcome.world.trace.digest.to_string(),
                 metrics: measure(&outcome),
             };
-            (row, outcome)
+            Some((row, outcome))
         })
     }
 
@@ -450,7 +467,7 @@ impl Experiment {
             return self.trial(point, row.trial).agrees_with(row);
         }
         // Older versions did not wait for recovery, and also recorded times that were not final.
-        let (again, _) = self.trial_of_length(point, row.trial, RunLength::Fixed);
+        let again = self.trial_of_length(point, row.trial, RunLength::Fixed);
         let agrees = |(name, then): (&String, &Option<f64>)| {
             metric::get(&again.metrics, name).is_none_or(|now| Some(now) == *then)
         };

@@ -5,7 +5,7 @@ use std::collections::VecDeque;
 use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 
 use super::recovery::RunLength;
-use crate::check::{Outcome, Run};
+use crate::check::{Onlooker, Outcome, Run};
 use crate::scenario::Scenario;
 use crate::trace::Level;
 use crate::world::plan::Plan;
@@ -34,18 +34,32 @@ impl ClusterCache {
         level: Level,
         length: RunLength,
     ) -> Outcome {
+        let outcome = self.run_watched(scenario, seed, level, length, Onlooker::default());
+        outcome.expect("nobody stops the run")
+    }
+
+    /// Like [`ClusterCache::run`]. Returns `None` if the onlooker stops the trial.
+    pub(crate) fn run_watched(
+        &self,
+        scenario: &Scenario,
+        seed: u64,
+        level: Level,
+        length: RunLength,
+        onlooker: Onlooker,
+    ) -> Option<Outcome> {
         let mut run = match seed.checked_rem(scenario.plan.formations) {
-            None => Run::new(&scenario.plan, seed, level),
+            None => Run::watched(&scenario.plan, seed, level, onlooker),
             Some(which) => {
                 let cluster = self.find(&scenario.plan, which);
-                let mut run =
-                    cluster.get_or_init(|| Run::new_shared(&scenario.plan, which, level)).clone();
+                let mut run = cluster
+                    .get_or_init(|| Run::new_shared(&scenario.plan, which, level, onlooker))
+                    .clone();
                 run.continue_as(seed);
                 run
             }
         };
         run.advance_to_end(&scenario.script, length);
-        run.finish(&scenario.script)
+        (!run.is_stopped()).then(|| run.finish(&scenario.script))
     }
 
     fn find(&self, plan: &Arc<Plan>, seed: u64) -> Arc<OnceLock<Run>> {

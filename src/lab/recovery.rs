@@ -98,14 +98,14 @@ impl Run {
         self.advance(script, end);
         if length == RunLength::UntilRecovered {
             // Each routine has limits of its own.
-            while has_unfinished_routine(&self.world) {
+            while has_unfinished_routine(&self.world) && !self.is_stopped() {
                 end += POLL;
                 self.advance(script, end);
             }
             let last_step = if self.world.routines.all.is_empty() { script.over() } else { end };
             let limit = last_step + time_limit(&self.world.plan);
             let is_over = |w: &World| recovery(w) == Recovery::Complete && !is_copying_ballast(w);
-            while end < limit && !is_over(&self.world) {
+            while end < limit && !self.is_stopped() && !is_over(&self.world) {
                 end = (end + POLL).min(limit);
                 self.advance(script, end);
             }

@@ -136,6 +136,7 @@ pub struct Monitor {
     has_come_to_rest: bool,
     /// Set if the invariants [for searches](Invariant::is_for_searches) are checked.
     pub(super) service: Option<Box<ServiceCheck>>,
+    pub(super) onlooker: super::Onlooker,
 }
 
 impl Monitor {

@@ -15,8 +15,8 @@ use std::{process::ExitCode, sync::Arc, sync::atomic::Ordering};
 use super::servers::{self, ServerOptions};
 use super::{Format, ending::Ending, finish, output, overrides::Overrides, stop_on_ctrl_c};
 use crate::base::{Error, Lang, error, text, tr};
-use crate::check::Run;
 use crate::cli::exit::Exit;
+use crate::cli::progress::run_to_end;
 use crate::explain::outage::story;
 use crate::explain::recap::Recap;
 use crate::explain::summary::{Summary, abbreviated_names};
@@ -111,8 +111,12 @@ fn try_run(args: &ExplainArgs) -> Result<ExitCode, Error> {
         crate::files::ensure_writable(path)?;
     }
     args.servers.install(&mut scenario)?;
-    let mut run = Run::new(&scenario.plan, scenario.seed, scenario.explained_at());
-    run.advance_to_end(&scenario.script, args.overrides.run_length(&args.file)?);
+    let length = args.overrides.run_length(&args.file)?;
+    let Some(run) = run_to_end(&scenario, scenario.seed, scenario.explained_at(), length, false)
+    else {
+        return Ok(Exit::Interrupted.into());
+    };
+    let is_stopped = run.is_stopped();
     let outcome = run.finish(&scenario.script);
     let w = &outcome.world;
     if let Some(dir) = &args.log {
@@ -120,7 +124,7 @@ fn try_run(args: &ExplainArgs) -> Result<ExitCode, Error> {
     }
     let ending = Ending::of(w);
     let mut rehearsed = None;
-    if args.wants_plan(&ending) {
+    if args.wants_plan(&ending) && !is_stopped {
         rehearsed = Rehearsed::rehearse(&outcome);
         if rehearsed.is_none() {
             return Ok(Exit::Interrupted.into());
@@ -144,7 +148,7 @@ fn try_run(args: &ExplainArgs) -> Result<ExitCode, Error> {
         }
     }
     saved.transpose()?;
-    Ok(ExitCode::SUCCESS)
+    Ok(Exit::Interrupted.when(is_stopped))
 }
 
 impl ExplainArgs {

@@ -340,7 +340,7 @@ fn run_trials(
         if should_stop() {
             return None;
         }
-        let (row, outcome) = experiment.trial_with_outcome(point, trial);
+        let (row, outcome) = experiment.watched_trial(point, trial, job.onlooker())?;
         if let Err(error) = keep_trial(&experiment.grid, &row, &outcome.world, store, logs) {
             store_error.get_or_init(|| error);
             return None;

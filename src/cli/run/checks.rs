@@ -72,6 +72,14 @@ pub(super) fn add_result(report: &mut Report, run: &CheckedRun) {
     if !failures.is_empty() {
         return;
     }
+    if run.is_stopped {
+        let text = tr!(
+            "Stopped early. No check has failed so far.",
+            "运行提前中止。到目前为止没有检查失败。"
+        );
+        report.paragraph(Tone::Warning, text);
+        return;
+    }
     let known: Vec<_> = run.invariants.iter().filter(|f| f.is_violated()).collect();
     for finding in known.iter().take(MAX_FAILURES) {
         report.text(finding.to_string());

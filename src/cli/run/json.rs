@@ -7,7 +7,7 @@ use serde::Serialize;
 use super::experience::{self, ChoiceJson, ReplicationJson, RequestsJson};
 use crate::advice::json::DiagnosisJson;
 use crate::base::Dur;
-use crate::check::{self, Finding, Outcome, Verdict, ledger::Ledger};
+use crate::check::{self, CheckedRun, Finding, Outcome, Verdict, ledger::Ledger};
 use crate::cli::{ending::Ending, outages::ServiceJson};
 use crate::explain::{self, Failover, experience::Experience};
 use crate::redis::tools::clients::App;
@@ -49,6 +49,9 @@ struct HeaderJson<'a> {
     events: u64,
     /// Whether every expectation and every check held; the exit code is 1 if not.
     ok: bool,
+    /// Only there if Ctrl-C has stopped the run. `ok` is then false, and the exit code 130.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    stopped: bool,
 }
 
 #[derive(Serialize)]
@@ -130,7 +133,8 @@ struct CheckJson {
 }
 
 impl<'a> RunJson<'a> {
-    pub fn of(scenario: &'a Scenario, outcome: &'a Outcome) -> Self {
+    pub fn of(scenario: &'a Scenario, run: &'a CheckedRun) -> Self {
+        let outcome = &run.outcome;
         let w = &outcome.world;
         let failovers = explain::failovers(&w.trace, &w.names, &w.plan);
         let experience = Experience::of(w);
@@ -143,7 +147,8 @@ impl<'a> RunJson<'a> {
                 server: w.plan.real_program().map(ToString::to_string),
                 end_ms: w.since_formed(w.now()) as f64 / 1000.0,
                 events: w.dispatched(),
-                ok: outcome.ok(),
+                ok: outcome.ok() && !run.is_stopped,
+                stopped: run.is_stopped,
             },
             service: ServiceJson::of(w),
             verdict: Ending::of(w).json(),

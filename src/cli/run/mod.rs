@@ -14,10 +14,11 @@ use std::{fs, path::PathBuf, process::ExitCode};
 use super::{
     Format, finish, output,
     overrides::Overrides,
+    progress::run_to_end,
     servers::{self, ServerOptions},
 };
 use crate::base::{Error, Lang, tr};
-use crate::check::{Outcome, Run};
+use crate::check::Outcome;
 use crate::cli::exit::Exit;
 use crate::files::{ensure_writable, path_error, replace_file, replace_with};
 use crate::scenario::Scenario;
@@ -94,16 +95,12 @@ fn try_run(args: &RunArgs) -> Result<ExitCode, Error> {
     let has_files = args.trace.is_some() || args.log.is_some();
     let level = if has_files { Level::Debug } else { scenario.explained_at() };
     let length = args.overrides.run_length(&args.file)?;
-    let mut run = Run::new(&scenario.plan, seed, level);
-    let mut lang = Lang::En;
-    if matches!(args.format, Format::Text) {
-        run.word_for_people();
-        lang = Lang::current();
-    }
-    let checked = lang.scope(|| {
-        run.advance_to_end(&scenario.script, length);
-        run.conclude(&scenario.script)
-    });
+    let is_for_people = matches!(args.format, Format::Text);
+    let Some(run) = run_to_end(&scenario, seed, level, length, is_for_people) else {
+        return Ok(Exit::Interrupted.into());
+    };
+    let lang = if is_for_people { Lang::current() } else { Lang::En };
+    let checked = lang.scope(|| run.conclude(&scenario.script));
     let outcome = &checked.outcome;
     // The result is printed even if the files cannot be written.
     let written =
@@ -118,10 +115,13 @@ fn try_run(args: &RunArgs) -> Result<ExitCode, Error> {
             output::show(&report::describe(&scenario, &checked, &arguments))?;
         }
         Format::Json => {
-            output::sorted_json(&Lang::En.scope(|| json::RunJson::of(&scenario, outcome)))?
+            output::sorted_json(&Lang::En.scope(|| json::RunJson::of(&scenario, &checked)))?
         }
     }
     written?;
+    if checked.is_stopped {
+        return Ok(Exit::Interrupted.into());
+    }
     Ok(Exit::Failed.when(!outcome.ok()))
 }
 

@@ -30,7 +30,7 @@ impl Checks {
 pub(crate) fn verify(loaded: &Loaded, lesson: &Lesson, lang: Lang) -> Checks {
     let Loaded { scenario, staging, .. } = loaded;
     let mut checks = Checks::default();
-    let CheckedRun { outcome, invariants } =
+    let CheckedRun { outcome, invariants, .. } =
         run_for_people(&scenario.plan, &scenario.script, scenario.seed, Level::Headline);
     for verdict in outcome.verdicts.iter().filter(|v| !v.ok) {
         checks.add(false, verdict.to_string());

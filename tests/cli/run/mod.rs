@@ -5,6 +5,8 @@ mod addresses;
 mod after;
 mod clients;
 mod encodings;
+#[cfg(target_os = "linux")]
+mod interrupted;
 mod large;
 mod layouts;
 mod memory;

@@ -1,0 +1,46 @@
+//! Lets the outer layers follow a long run, and stop it.
+
+use std::fmt;
+use std::panic::RefUnwindSafe;
+use std::sync::Arc;
+
+use crate::world::World;
+
+/// This many events take less than a tenth of a second in the largest cluster.
+const EVENTS_PER_LOOK: u32 = 1024;
+
+type Look = dyn Fn(&World) -> bool + Send + Sync + RefUnwindSafe;
+
+/// Is shown the world now and then. By default, nobody looks.
+#[derive(Clone, Default)]
+pub(crate) struct Onlooker {
+    look: Option<Arc<Look>>,
+    events: u32,
+    has_stopped: bool,
+}
+
+impl Onlooker {
+    /// The run goes on as long as `look` returns true.
+    pub fn new(look: impl Fn(&World) -> bool + Send + Sync + RefUnwindSafe + 'static) -> Onlooker {
+        Onlooker { look: Some(Arc::new(look)), ..Onlooker::default() }
+    }
+
+    pub(super) fn count_event(&mut self, world: &World) {
+        self.events += 1;
+        if self.events < EVENTS_PER_LOOK {
+            return;
+        }
+        self.events = 0;
+        self.has_stopped |= self.look.as_ref().is_some_and(|look| !look(world));
+    }
+
+    pub(super) fn has_stopped(&self) -> bool {
+        self.has_stopped
+    }
+}
+
+impl fmt::Debug for Onlooker {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Onlooker").finish_non_exhaustive()
+    }
+}

@@ -1,0 +1,208 @@
+//! Long work: shows its progress on stderr, and lets Ctrl-C stop it.
+
+use std::io::{self, IsTerminal as _};
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, Once};
+use std::time::{Duration, Instant};
+
+use indicatif::{ProgressBar, ProgressStyle};
+
+use super::{exit::Exit, output};
+use crate::base::{Dur, Lang, SimTime, tr};
+use crate::check::{Onlooker, Run};
+use crate::lab::recovery::RunLength;
+use crate::report::grouped;
+use crate::scenario::Scenario;
+use crate::trace::Level;
+use crate::world::World;
+
+/// A run that is shorter than this shows no progress.
+const QUIET_TIME: Duration = Duration::from_millis(500);
+/// A formation with more events than this takes seconds.
+const MANY_EVENTS: u64 = 1_000_000;
+
+static SLOW_FORMATION: Once = Once::new();
+
+/// Returns a progress bar that counts `unit`s. It is hidden unless stderr is a terminal.
+pub(super) fn progress_bar(total: u64, unit: &str) -> ProgressBar {
+    if !io::stderr().is_terminal() {
+        return ProgressBar::hidden();
+    }
+    let template = tr!(
+        "{{wide_bar}} {{human_pos}}/{{human_len}} {unit}, {{per_sec:.0}}, {{eta}} left{{msg}}",
+        "{{wide_bar}} {{human_pos}}/{{human_len}} {unit}，{{per_sec:.0}}，还需 {{eta}}{{msg}}"
+    );
+    ProgressBar::new(total)
+        .with_style(ProgressStyle::with_template(&template).expect("a valid template"))
+}
+
+/// A long-running task that shows a progress bar and can be interrupted with Ctrl-C.
+pub(super) struct Job {
+    pub bar: ProgressBar,
+    pub stop: Arc<AtomicBool>,
+}
+
+impl Job {
+    pub fn new(total: u64, unit: &str) -> Job {
+        Job { bar: progress_bar(total, unit), stop: stop_on_ctrl_c() }
+    }
+
+    pub fn is_stopped(&self) -> bool {
+        self.stop.load(Ordering::Relaxed)
+    }
+
+    /// Advances the progress bar by `units`. Returns false if the job has been interrupted.
+    pub fn advance(&self, units: u64) -> bool {
+        self.bar.inc(units);
+        !self.is_stopped()
+    }
+
+    /// Returns the onlooker of one run, which shows its simulated time beside the bar.
+    pub fn onlooker(&self) -> Onlooker {
+        self.onlooker_with(None)
+    }
+
+    /// `planned` says how long a single run will be.
+    fn onlooker_with(&self, planned: Option<String>) -> Onlooker {
+        let bar = self.bar.clone();
+        let stop = self.stop.clone();
+        let lang = Lang::current();
+        let begin = Instant::now();
+        Onlooker::new(move |world| {
+            if is_forming_slowly(world) {
+                SLOW_FORMATION.call_once(|| lang.scope(|| bar.suspend(note_slow_formation)));
+            }
+            if !bar.is_hidden() && begin.elapsed() > QUIET_TIME {
+                bar.set_message(lang.scope(|| status(world, planned.as_deref())));
+            }
+            !stop.load(Ordering::Relaxed)
+        })
+    }
+}
+
+impl crate::advice::Workers for Job {
+    fn run(&self, count: usize, job: &(dyn Fn(usize) + Sync)) {
+        self.bar.inc_length(count as u64);
+        crate::lab::parallel::par_map_while(count, |number| {
+            job(number);
+            self.advance(1).then_some(())
+        });
+    }
+}
+
+/// Formats the progress of interrupted work, such as `1,101 of 6,000`.
+pub(super) fn format_progress(done: u64, all: u64) -> String {
+    tr!("{} of {}", "{}/{}", grouped(done), grouped(all))
+}
+
+/// While this exists, Ctrl-C and SIGTERM end the program at once.
+pub(super) struct ExitOnCtrlC(Arc<AtomicBool>);
+
+impl ExitOnCtrlC {
+    pub fn new() -> ExitOnCtrlC {
+        let is_armed = Arc::new(AtomicBool::new(true));
+        for signal in [signal_hook::consts::SIGINT, signal_hook::consts::SIGTERM] {
+            let _ = signal_hook::flag::register_conditional_shutdown(
+                signal,
+                Exit::Interrupted as i32,
+                is_armed.clone(),
+            );
+        }
+        ExitOnCtrlC(is_armed)
+    }
+}
+
+impl Drop for ExitOnCtrlC {
+    fn drop(&mut self) {
+        self.0.store(false, Ordering::Relaxed);
+    }
+}
+
+/// Returns a flag that Ctrl-C or SIGTERM sets. Once it is set, another Ctrl-C ends the program.
+pub(super) fn stop_on_ctrl_c() -> Arc<AtomicBool> {
+    let stop = Arc::new(AtomicBool::new(false));
+    let _ = signal_hook::flag::register_conditional_shutdown(
+        signal_hook::consts::SIGINT,
+        Exit::Interrupted as i32,
+        stop.clone(),
+    );
+    for signal in [signal_hook::consts::SIGINT, signal_hook::consts::SIGTERM] {
+        let _ = signal_hook::flag::register(signal, stop.clone());
+    }
+    stop
+}
+
+/// Runs a scenario to its end, or until Ctrl-C. Its verdicts are worded for people if they are to
+/// read them. Returns `None` if it was stopped before the deployment had formed.
+pub(super) fn run_to_end(
+    scenario: &Scenario,
+    seed: u64,
+    level: Level,
+    length: RunLength,
+    is_for_people: bool,
+) -> Option<Run> {
+    let style = ProgressStyle::with_template("{wide_msg}").expect("a valid template");
+    let job = Job { bar: ProgressBar::no_length().with_style(style), stop: stop_on_ctrl_c() };
+    let onlooker = job.onlooker_with(Some(planned_length(scenario.script.over(), length)));
+    let mut run = Run::watched(&scenario.plan, seed, level, onlooker);
+    let mut lang = Lang::En;
+    if is_for_people {
+        run.word_for_people();
+        lang = Lang::current();
+    }
+    lang.scope(|| run.advance_to_end(&scenario.script, length));
+    job.bar.finish_and_clear();
+    if !run.is_stopped() {
+        return Some(run);
+    }
+    let place = place_in_time(&run.world);
+    if run.world.formed_at.is_none() {
+        output::warn(tr!("stopped: {place}", "已中止：{place}"));
+        return None;
+    }
+    output::warn(tr!(
+        "stopped: {place}. The report ends there, and later expectations were not checked",
+        "已中止：{place}。报告只到这里为止，之后的预期没有检查"
+    ));
+    Some(run)
+}
+
+fn status(world: &World, planned: Option<&str>) -> String {
+    let place = place_in_time(world);
+    match planned {
+        Some(end) => {
+            tr!("{place} ({end}). Ctrl-C stops here.", "{place}（{end}）。按 Ctrl-C 在此停止。")
+        }
+        None => tr!("; {place}", "；{place}"),
+    }
+}
+
+fn planned_length(end: Dur, length: RunLength) -> String {
+    let end = end.rounded();
+    match length {
+        RunLength::Fixed => tr!("the run has {end}", "共 {end}"),
+        RunLength::UntilRecovered => tr!("the run has at least {end}", "至少 {end}"),
+    }
+}
+
+fn place_in_time(world: &World) -> String {
+    let time = world.now().since(world.formed_at.unwrap_or(SimTime::ZERO)).rounded();
+    if world.formed_at.is_some() {
+        tr!("{time} simulated", "已模拟 {time}")
+    } else {
+        tr!("still forming after {time} simulated", "已模拟 {time}，部署仍在组建")
+    }
+}
+
+fn is_forming_slowly(world: &World) -> bool {
+    let could_start_settled =
+        world.is_cluster() && !world.is_real() && !world.plan.starts_settled();
+    world.formed_at.is_none() && world.dispatched() > MANY_EVENTS && could_start_settled
+}
+
+fn note_slow_formation() {
+    output::note(tr!(
+        "forming this cluster takes long; `form = \"settled\"` in [cluster] skips that",
+        "组建这个集群耗时较长；在 [cluster] 中设置 `form = \"settled\"` 可以跳过组建过程"
+    ));
+}
