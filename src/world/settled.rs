@@ -86,19 +86,23 @@ impl World {
         }
     }
 
-    /// Establishes the connections that the outbox asks for, if their servers accept them.
+    /// Establishes the connections that the outbox asks for. One that its server would not accept
+    /// fails in the usual way.
     fn open_links_at_once(&mut self, from: HostId, inbound: &mut [Vec<InboundLink>]) {
         let heartbeat_len = self.bus(from).map_or(0, Bus::usual_heartbeat_len);
         for effect in std::mem::take(&mut self.outbox) {
-            if let Effect::Connect(conn, addr, tag) = effect
-                && let Some(&(to, true)) = self.listeners.get(&addr)
+            let Effect::Connect(conn, addr, tag) = effect else {
+                self.outbox.push(effect);
+                continue;
+            };
+            if let Some(&(to, true)) = self.listeners.get(&addr)
                 && self.accepts_connections(to, from)
             {
                 self.begin_attempt(from, conn, addr, tag, self.now);
                 self.net.establish_as_used(conn, heartbeat_len);
                 inbound[to.index()].push(InboundLink { conn, from });
             } else {
-                self.outbox.push(effect);
+                self.connect(from, conn, addr, tag, self.now);
             }
         }
     }

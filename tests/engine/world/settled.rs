@@ -65,6 +65,17 @@ fn a_settled_start_takes_few_events_and_survives_being_written() {
     assert!(events("settled") * 4 < events("nodes.conf"));
 }
 
+#[test]
+fn a_node_that_cannot_be_reached_keeps_the_cluster_from_forming() {
+    for directive in ["bind = '127.0.0.1'", "cluster-announce-ip = '10.9.9.9'"] {
+        let nodes = format!("ips = '10.0.0.N'\n[[node]]\nname = 'n2'\nconfig.{directive}");
+        let plan = parse(&format!("form = 'settled'\n{nodes}")).plan;
+        let mut world = World::new(plan, 1, Level::Headline);
+        world.run_for(Dur::secs(60));
+        assert_eq!(world.formed_at, None, "{directive}");
+    }
+}
+
 fn differences(cluster: Cluster, head_start: Dur) -> Vec<String> {
     let mut rows = cluster.compare(head_start);
     rows.retain(|row| row.differs());
