@@ -181,7 +181,10 @@ impl PongTimes {
     fn gossip(&mut self, sender: usize, receiver: usize) {
         let count = self.times.len();
         let start = self.random_node();
-        let end = start + self.section_lens[sender];
+        let len = self.section_lens[sender];
+        // The two themselves take no room in a section.
+        let is_covered = |&node: &usize| (node + count - start) % count < len;
+        let end = start + len + [sender, receiver].into_iter().filter(is_covered).count();
         let [told, known] =
             self.times.get_disjoint_mut([sender, receiver]).expect("nobody pings itself");
         for part in [start..end.min(count), 0..end.saturating_sub(count)] {
