@@ -1,6 +1,7 @@
 //! Long work: shows its progress on stderr, and lets Ctrl-C stop it.
 
 use std::io::{self, IsTerminal as _};
+use std::panic::RefUnwindSafe;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Once};
 use std::time::{Duration, Instant};
@@ -47,6 +48,11 @@ impl Job {
         Job { bar: progress_bar(total, unit), stop: stop_on_ctrl_c() }
     }
 
+    fn for_one_run(stop: Arc<AtomicBool>) -> Job {
+        let style = ProgressStyle::with_template("{msg}").expect("a valid template");
+        Job { bar: ProgressBar::no_length().with_style(style), stop }
+    }
+
     pub fn is_stopped(&self) -> bool {
         self.stop.load(Ordering::Relaxed)
     }
@@ -59,11 +65,13 @@ impl Job {
 
     /// Returns the onlooker of one run, which shows its simulated time beside the bar.
     pub fn onlooker(&self) -> Onlooker {
-        self.onlooker_with(None)
+        self.onlooker_with(|world| tr!("; {}", "；{}", place_in_time(world)))
     }
 
-    /// `planned` says how long a single run will be.
-    fn onlooker_with(&self, planned: Option<String>) -> Onlooker {
+    fn onlooker_with(
+        &self,
+        status: impl Fn(&World) -> String + Send + Sync + RefUnwindSafe + 'static,
+    ) -> Onlooker {
         let bar = self.bar.clone();
         let stop = self.stop.clone();
         let lang = Lang::current();
@@ -73,7 +81,7 @@ impl Job {
                 SLOW_FORMATION.call_once(|| lang.scope(|| bar.suspend(note_slow_formation)));
             }
             if !bar.is_hidden() && begin.elapsed() > QUIET_TIME {
-                bar.set_message(lang.scope(|| status(world, planned.as_deref())));
+                bar.set_message(lang.scope(|| status(world)));
             }
             !stop.load(Ordering::Relaxed)
         })
@@ -132,6 +140,15 @@ pub(super) fn stop_on_ctrl_c() -> Arc<AtomicBool> {
     stop
 }
 
+/// Forms the deployment of a scenario. There is no partial result, so Ctrl-C ends the program.
+pub(super) fn form(scenario: &Scenario) -> World {
+    let job = Job::for_one_run(Arc::default());
+    let onlooker = job.onlooker_with(place_in_time);
+    let run = Run::watched(&scenario.plan, scenario.seed, Level::Headline, onlooker);
+    job.bar.finish_and_clear();
+    run.world
+}
+
 /// Runs a scenario to its end, or until Ctrl-C. Its verdicts are worded for people if they are to
 /// read them. Returns `None` if it was stopped before the deployment had formed.
 pub(super) fn run_to_end(
@@ -141,9 +158,9 @@ pub(super) fn run_to_end(
     length: RunLength,
     is_for_people: bool,
 ) -> Option<Run> {
-    let style = ProgressStyle::with_template("{wide_msg}").expect("a valid template");
-    let job = Job { bar: ProgressBar::no_length().with_style(style), stop: stop_on_ctrl_c() };
-    let onlooker = job.onlooker_with(Some(planned_length(scenario.script.over(), length)));
+    let job = Job::for_one_run(stop_on_ctrl_c());
+    let end = scenario.script.over();
+    let onlooker = job.onlooker_with(move |world| status(world, end, length));
     let mut run = Run::watched(&scenario.plan, seed, level, onlooker);
     let mut lang = Lang::En;
     if is_for_people {
@@ -167,22 +184,14 @@ pub(super) fn run_to_end(
     Some(run)
 }
 
-fn status(world: &World, planned: Option<&str>) -> String {
+fn status(world: &World, end: Dur, length: RunLength) -> String {
     let place = place_in_time(world);
-    match planned {
-        Some(end) => {
-            tr!("{place} ({end}). Ctrl-C stops here.", "{place}（{end}）。按 Ctrl-C 在此停止。")
-        }
-        None => tr!("; {place}", "；{place}"),
-    }
-}
-
-fn planned_length(end: Dur, length: RunLength) -> String {
     let end = end.rounded();
-    match length {
+    let planned = match length {
         RunLength::Fixed => tr!("the run has {end}", "共 {end}"),
         RunLength::UntilRecovered => tr!("the run has at least {end}", "至少 {end}"),
-    }
+    };
+    tr!("{place} ({planned}). Ctrl-C stops here.", "{place}（{planned}）。按 Ctrl-C 在此停止。")
 }
 
 fn place_in_time(world: &World) -> String {

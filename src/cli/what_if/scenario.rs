@@ -4,9 +4,10 @@ use std::path::Path;
 
 use super::{NamedText, read_paste};
 use crate::base::{Error, Id as _, error, text};
+use crate::cli::progress;
 use crate::redis::rules::Version;
 use crate::scenario;
-use crate::trace::{HostId, Level};
+use crate::trace::HostId;
 use crate::what_if::sentinels::ASKED;
 use crate::world::World;
 
@@ -35,8 +36,8 @@ impl ScenarioDeployment {
     pub fn of(path: &Path) -> Result<ScenarioDeployment, Error> {
         let scenario = scenario::load(path)?;
         let name = path.display().to_string();
-        let mut w = World::new(scenario.plan.clone(), scenario.seed, Level::Headline);
-        let is_formed = w.run_until_formed();
+        let mut w = progress::form(&scenario);
+        let is_formed = w.formed_at.is_some();
         let asked =
             w.node_hosts().find(|&host| w.bus(host).is_some() || w.sentinel(host).is_some());
         let (Some(asked), true) = (asked, is_formed) else {
