@@ -47,9 +47,10 @@ struct HeaderJson<'a> {
     end_ms: f64,
     /// How many events the engine dispatched.
     events: u64,
-    /// Whether every expectation and every check held; the exit code is 1 if not.
+    /// Whether the run has reached its end, and every expectation and every check held. Otherwise the
+    /// exit code is 1, or 130 after Ctrl-C.
     ok: bool,
-    /// Only there if Ctrl-C has stopped the run. `ok` is then false, and the exit code 130.
+    /// Only there if Ctrl-C has stopped the run.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     stopped: bool,
 }
