@@ -22,8 +22,7 @@ use slotscope::redis::tools::clients::workload::{Keys, Load, Spread};
 use slotscope::redis::tools::clients::{AppSpec, ClientSpec, LibraryRules, ReadFrom};
 use slotscope::trace::Level;
 use slotscope::world::World;
-use slotscope::world::net::NetModel;
-use slotscope::world::plan::{ClientPlan, Formation, NodeSpec, Plan, Start};
+use slotscope::world::plan::{ClientPlan, Formation, NodeSpec, Plan};
 use slotscope::world::timeline::Timeline;
 
 /// The same allocator as in the program.
