@@ -47,8 +47,8 @@ struct HeaderJson<'a> {
     end_ms: f64,
     /// How many events the engine dispatched.
     events: u64,
-    /// Whether the run has reached its end, and every expectation and every check held. Otherwise the
-    /// exit code is 1, or 130 after Ctrl-C.
+    /// Whether the run has reached its end, and every expectation and every check held. Otherwise
+    /// the exit code is 1, or 130 after Ctrl-C.
     ok: bool,
     /// Only there if Ctrl-C has stopped the run.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
