@@ -23,6 +23,12 @@ const LISTED_CAUSES: usize = 8;
 /// The name of an invariant, and a way in which it was violated.
 type ViolatedWay = (&'static str, Way);
 
+/// A cause, and the known defect that it is like.
+struct CauseRow {
+    cause: RootCause,
+    precedent: Option<Precedent>,
+}
+
 /// The result of a search.
 pub(super) struct SearchSummary<'a> {
     pub args: &'a HuntArgs,
@@ -75,19 +81,22 @@ impl SearchSummary<'_> {
     }
 
     /// Returns what is new first, and the most harmful first among equals.
-    fn ordered_causes(&self) -> Vec<RootCause> {
-        let mut causes = self.results.causes(&self.search.options.targets);
-        causes.sort_by_cached_key(|RootCause { invariant, way, .. }| {
+    fn ordered_causes(&self) -> Vec<CauseRow> {
+        let mut rows = Vec::new();
+        for cause in self.results.causes(&self.search.options.targets) {
+            rows.push(CauseRow { precedent: self.precedent(&cause.way), cause });
+        }
+        rows.sort_by_key(|CauseRow { cause: RootCause { invariant, way, .. }, precedent }| {
             (
                 !self.args.check.iter().any(|name| name == invariant),
                 way.is_stray,
                 self.is_expected(invariant),
-                self.precedent(way).is_some(),
+                precedent.is_some(),
                 Reverse(way.damage),
                 Reverse(way.seeds),
             )
         });
-        causes
+        rows
     }
 
     fn precedent(&self, way: &Way) -> Option<Precedent> {
@@ -201,7 +210,7 @@ impl SearchSummary<'_> {
         }
     }
 
-    fn causes(&self, report: &mut Report, causes: &[RootCause]) {
+    fn causes(&self, report: &mut Report, causes: &[CauseRow]) {
         let mut table = Table::new([
             Column::left(tr!("invariant", "不变量")),
             Column::right(tr!("seeds", "种子数")),
@@ -209,22 +218,22 @@ impl SearchSummary<'_> {
             Column::left(tr!("example", "例子")),
         ]);
         let shown = listed_causes(report, causes);
-        for cause in shown {
-            let RootCause { invariant, way, .. } = cause;
+        for row in shown {
+            let RootCause { invariant, way, .. } = &row.cause;
             let is_excused = way.is_stray || self.is_expected(invariant);
             let tone = if is_excused { Tone::Warning } else { Tone::Bad };
             table.row([
                 Cell::new(tone, format!("{invariant}{}", if way.is_stray { " *" } else { "" })),
                 grouped(way.seeds).into(),
                 way.first.0.to_string().into(),
-                self.description(cause).into(),
+                self.description(row).into(),
             ]);
         }
         report.table(table);
         if shown.len() < causes.len() {
             report.item(tr!("and {} more (-v)", "还有 {} 个（-v）", causes.len() - shown.len()));
         }
-        if shown.iter().any(|cause| cause.way.is_stray) {
+        if shown.iter().any(|row| row.cause.way.is_stray) {
             report.aside(tr!(
                 "* Only after a SETSLOT or BUMPEPOCH that no operator would send.",
                 "* 只在运维人员不会发送的 SETSLOT 或 BUMPEPOCH 之后出现。"
@@ -233,8 +242,8 @@ impl SearchSummary<'_> {
     }
 
     /// Gives an example of a cause, what follows from it, and where to read more.
-    fn description(&self, cause: &RootCause) -> String {
-        let RootCause { invariant, way, consequences } = cause;
+    fn description(&self, row: &CauseRow) -> String {
+        let RootCause { invariant, way, consequences } = &row.cause;
         let mut parts = vec![way.first.1.to_string()];
         if !consequences.is_empty() {
             let names = listed(&Vec::from_iter(consequences));
@@ -244,7 +253,7 @@ impl SearchSummary<'_> {
             let writes = counted(way.damage.lost_writes, "write", "次写入");
             parts.push(tr!("up to {writes} lost", "最多丢失 {writes}"));
         }
-        parts.extend(self.precedent(way).map(|precedent| precedent.to_string()));
+        parts.extend(row.precedent.map(|precedent| precedent.to_string()));
         let text = parts.join(&tr!("; ", "；"));
         match self.results.defect_of_way(invariant, way) {
             Some(defect) => tr!("{text} (report {})", "{text}（报告 {}）", defect.name),
@@ -379,7 +388,7 @@ impl SearchSummary<'_> {
 
 impl Reduced {
     /// Describes the reduced run. `examples` are the violations that the report has shown already.
-    fn write(&self, report: &mut Report, examples: &[RootCause]) {
+    fn write(&self, report: &mut Report, examples: &[CauseRow]) {
         let seed = self.original.seed;
         let broken = names(&self.broken);
         let plan = &self.reduced_scenario.plan;
@@ -407,7 +416,7 @@ impl Reduced {
         let mut findings = hunt::run_checked(&self.reduced_scenario).invariants;
         if !report.is_verbose() {
             findings.retain(|f| self.broken.iter().any(|i| i.name == f.invariant.name));
-            findings.retain(|f| !examples.iter().any(|cause| is_example(&cause.way, f)));
+            findings.retain(|f| !examples.iter().any(|row| is_example(&row.cause.way, f)));
         }
         for finding in findings.iter().filter(|f| f.is_violated()) {
             report.text(finding.to_string());
@@ -475,7 +484,7 @@ fn is_example(way: &Way, result: &InvariantResult) -> bool {
     result.violation().is_some_and(|(_, violation)| violation.stored() == way.first.1.stored())
 }
 
-fn listed_causes<'a>(report: &Report, all: &'a [RootCause]) -> &'a [RootCause] {
+fn listed_causes<'a>(report: &Report, all: &'a [CauseRow]) -> &'a [CauseRow] {
     if report.is_verbose() { all } else { &all[..all.len().min(LISTED_CAUSES)] }
 }
 
