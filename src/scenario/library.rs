@@ -123,7 +123,8 @@ const COMPARISONS: &[(&str, &str)] = files! {
         "sentinel-failover-by-command.toml" "coordinated-failover.toml"
         "old-opinions-do-not-count.toml" "loading-master-is-replaced.toml"
         "replica-is-found-by-name.toml" "stuck-handover-is-ended.toml"
-        "fail-flag-ends-everywhere.toml" "gossip-tells-of-failure.toml";
+        "fail-flag-ends-everywhere.toml" "gossip-tells-of-failure.toml"
+        "moved-replica-takes-over.toml" "old-messages-are-ignored.toml";
     "oracle":
         "R1cut.toml" "R1full.toml" "R1handshake.toml" "R1lag.toml" "S1.toml" "S2.toml" "S3.toml"
         "S4.toml" "S5.toml" "S6.toml" "S7.toml" "S8.toml" "S9.toml" "S10.toml" "S11.toml" "T1.toml"
