@@ -317,9 +317,6 @@ fn read_paste(path: &Path) -> Result<String, Error> {
 
 /// Prints the scenario's notes about directives without effect to stderr.
 fn note_ignored_directives(scenario: &Scenario) {
-    if crate::scenario::real::are_real_servers_expected() {
-        return note_overrides(scenario);
-    }
     for note in scenario.ignored_directives() {
         output::note(note);
     }

@@ -5,10 +5,10 @@ use std::{path::Path, sync::Arc};
 use super::output;
 use crate::base::{Error, tr};
 use crate::files::shell_quote;
-use crate::lab::{experiment::run_length_with, recovery::RunLength};
+use crate::lab::{experiment::run_length, recovery::RunLength};
 use crate::redis::rules::Version;
 use crate::scenario::{
-    self, Loaded, Scenario, Source, vary::Setting, vary::try_varied_text, vary::vary_staged,
+    self, Directives, Loaded, Source, vary::Setting, vary::try_varied_text, vary::vary_staged,
 };
 
 #[derive(clap::Args, Clone, Debug, Default)]
@@ -36,8 +36,7 @@ impl Overrides {
     }
 
     /// Returns the text of a scenario with the options applied, for pages and saved runs.
-    pub fn source(&self, file: &Path) -> Result<Source, Error> {
-        let mut source = scenario::source(file)?;
+    pub fn apply(&self, mut source: Source, directives: Directives) -> Result<Source, Error> {
         let mut settings = self.settings();
         if settings.is_empty() {
             return Ok(source);
@@ -51,8 +50,8 @@ impl Overrides {
             }
         }
         // An error then names the settings, instead of only a line that the user did not write.
-        vary_staged(&source.shown, &source.text, &source.dir, &settings)?;
-        source.text = try_varied_text(&source.name, &source.text, &settings)?;
+        vary_staged(&source.shown, &source.text, &source.dir, &settings, directives)?;
+        source.text = try_varied_text(&source.name, &source.text, &settings, directives)?;
         if scenario::library::has(&source.shown) {
             // The text is not the built-in one any more.
             source.shown.clone_from(&source.name);
@@ -73,33 +72,17 @@ impl Overrides {
     }
 
     /// Returns when a run of the scenario ends: at its `end`, or else once it has recovered.
-    pub fn run_length(&self, file: &Path) -> Result<RunLength, Error> {
-        let source = scenario::source(file)?;
-        Ok(run_length_with(&source.text, &self.set))
+    pub fn run_length(&self, source: &Source) -> RunLength {
+        run_length(&source.text, &self.set)
     }
 
-    /// Loads a file or a built-in scenario, and applies the options.
-    pub fn load(&self, file: &Path) -> Result<Scenario, Error> {
-        let mut scenario = scenario::load_with(file, &self.settings())?;
-        self.set_version(&mut scenario);
-        Ok(scenario)
-    }
-
-    /// Like [`Overrides::load`], for the player, which also saves runs and plays lessons.
-    pub fn load_for_player(&self, file: &Path) -> Result<Loaded, Error> {
-        let settings = self.settings();
-        let mut loaded = Loaded::load_with(file, &settings)?;
-        self.set_version(&mut loaded.scenario);
-        if !settings.is_empty() {
-            loaded.source = self.source(file)?;
-        }
-        Ok(loaded)
-    }
-
-    fn set_version(&self, scenario: &mut Scenario) {
+    /// Loads a file or a built-in scenario, and applies the options to all but its `source`.
+    pub fn load(&self, file: &Path, directives: Directives) -> Result<Loaded, Error> {
+        let mut loaded = Loaded::load_with(file, &self.settings(), directives)?;
         if let Some(version) = self.version {
             // Also nodes that have a version of their own.
-            Arc::make_mut(&mut scenario.plan).set_version(version);
+            Arc::make_mut(&mut loaded.scenario.plan).set_version(version);
         }
+        Ok(loaded)
     }
 }

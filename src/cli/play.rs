@@ -10,7 +10,7 @@ use super::export::{check_output, write_output};
 use super::{finish, lessons, output, overrides::Overrides};
 use crate::base::{Error, SimTime, error, text, tr};
 use crate::report::{Cell, Column, Report, Table, Tone};
-use crate::scenario::{self, Scenario, lesson::Lang};
+use crate::scenario::{self, Directives, Scenario, lesson::Lang};
 use crate::serve::send_command;
 use crate::tui::session::{AnyScreen, Session};
 use crate::tui::theme::{Depth, Palette, Theme};
@@ -154,14 +154,14 @@ fn introduction() -> Report {
 }
 
 fn play(args: &PlayArgs, file: &Path) -> Result<(), Error> {
-    if let Some(out) = &args.picture {
-        let scenario = args.overrides.load(file)?;
-        let seed = args.seed.unwrap_or(scenario.seed);
-        check_output(out)?;
-        return write_output(out, &make_picture(args, &scenario, seed)?);
-    }
-    let loaded = args.overrides.load_for_player(file)?;
+    let mut loaded = args.overrides.load(file, Directives::Known)?;
     let seed = args.seed.unwrap_or(loaded.scenario.seed);
+    if let Some(out) = &args.picture {
+        check_output(out)?;
+        return write_output(out, &make_picture(args, &loaded.scenario, seed)?);
+    }
+    // The player saves runs and turns the dials of lessons by changing this text.
+    loaded.source = args.overrides.apply(loaded.source, Directives::Known)?;
     if !is_terminal() {
         return Err(error!("`play` needs a terminal", "`play` 需要终端").with_help(text!(
             "`slotscope run` prints what happens, and `export --svg` draws it",

@@ -8,7 +8,7 @@ use crate::fidelity::wall_clock::{folder::Witnesses, servers::Program};
 use crate::files::{path_error, replace_file, shell_quote};
 use crate::preload;
 use crate::real_server::Executable;
-use crate::scenario::Scenario;
+use crate::scenario::{Directives, Scenario};
 use crate::world::World;
 
 #[derive(clap::Args, Clone, Debug, Default)]
@@ -27,10 +27,17 @@ pub(super) struct ServerOptions {
 }
 
 impl ServerOptions {
-    /// Lets scenarios have directives that only the programs know. Call it before loading any.
-    pub fn accept_their_directives(&self) {
-        if !self.paths.is_empty() {
-            crate::scenario::real::expect_real_servers();
+    /// With real programs, scenarios may have directives that only these programs know.
+    pub fn directives(&self) -> Directives {
+        Directives::new(!self.paths.is_empty())
+    }
+
+    /// Prints which of the scenario's settings have no effect on the model or on the programs.
+    pub fn note_unused_settings(&self, scenario: &Scenario) {
+        if self.paths.is_empty() {
+            super::note_ignored_directives(scenario);
+        } else {
+            super::note_overrides(scenario);
         }
     }
 

@@ -24,7 +24,7 @@ use crate::base::{Dur, Error, Quantiles, Rng, error, text, tr};
 use crate::check::{Run, Script};
 use crate::real_server::Executable;
 use crate::scenario::vary::{Setting, vary_staged};
-use crate::scenario::{self, Scenario, Source};
+use crate::scenario::{self, Directives, Scenario, Source};
 use crate::trace::{Fact, Level, sentinel::Kind};
 use crate::world::plan::{Action, Formation, Plan, Step};
 
@@ -202,11 +202,12 @@ impl Detector {
     /// If the scenario is invalid, or has neither a cluster that exists from the start nor
     /// sentinels.
     pub fn of(source: &Source) -> Result<Detector, String> {
-        Ok(Self::try_of(source)?)
+        Ok(Self::try_of(source, Directives::Known)?)
     }
 
-    pub(crate) fn try_of(source: &Source) -> Result<Detector, Error> {
-        let scenario = scenario::parse(&source.name, &source.text, &source.dir)?;
+    pub(crate) fn try_of(source: &Source, directives: Directives) -> Result<Detector, Error> {
+        let (scenario, _) =
+            scenario::parse_staged(&source.name, &source.text, &source.dir, directives)?;
         match initial_masters(&scenario.plan).len() {
             0 => Err(error!(
                 "{}: this needs a cluster that exists from the start, or a master with sentinels",
@@ -253,13 +254,15 @@ pub(crate) fn measure_timeouts(
     trials: Trials,
     tick: &(dyn Fn() -> bool + Sync),
 ) -> Result<Vec<MeasuredCost>, Error> {
-    let detector = Detector::try_of(source)?;
+    let directives = Directives::new(program.is_some());
+    let detector = Detector::try_of(source, directives)?;
     let table = if detector == Detector::Sentinels { "sentinel." } else { "" };
     let key = format!("{table}{}", detector.directive());
     let mut out = Vec::new();
     for &timeout in timeouts {
         let setting = Setting { key: key.clone(), value: timeout.to_string() };
-        let (mut scenario, _) = vary_staged(&source.name, &source.text, &source.dir, &[setting])?;
+        let (mut scenario, _) =
+            vary_staged(&source.name, &source.text, &source.dir, &[setting], directives)?;
         add_missing_fault(&mut scenario);
         if let Some(program) = program {
             scenario.install(program)?;

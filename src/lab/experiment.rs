@@ -24,7 +24,7 @@ use crate::real_server::Executable;
 use crate::redis::rules::Version;
 use crate::report::grouped;
 use crate::scenario::vary::{OFF, Setting, vary_staged};
-use crate::scenario::{Named, Scenario, Source, named};
+use crate::scenario::{Directives, Named, Scenario, Source, named};
 
 #[doc(hidden)]
 pub use crate::lab::deprecated::experiment::*;
@@ -116,6 +116,7 @@ pub(crate) const SERVER: &str = "server";
 
 /// Parses a scenario with the settings of one point, except for [`SERVER`].
 pub(super) fn load(source: &Source, settings: &[Setting]) -> Result<Scenario, Error> {
+    let directives = Directives::new(settings.iter().any(|setting| setting.key == SERVER));
     let mut settings = settings.to_vec();
     settings.retain(|setting| setting.key != SERVER);
     let mut version = None;
@@ -123,25 +124,22 @@ pub(super) fn load(source: &Source, settings: &[Setting]) -> Result<Scenario, Er
         version = Some(Version::read(&setting.value)?);
         setting.key = "version".into();
     }
-    let (mut scenario, _) = vary_staged(&source.shown, &source.text, &source.dir, &settings)?;
+    let (mut scenario, _) =
+        vary_staged(&source.shown, &source.text, &source.dir, &settings, directives)?;
     if let Some(version) = version {
         Arc::make_mut(&mut scenario.plan).set_version(version);
     }
     Ok(scenario)
 }
 
-/// Like [`run_length`], after these settings.
-pub(crate) fn run_length_with(scenario: &str, settings: &[Setting]) -> RunLength {
-    match settings.iter().rfind(|setting| setting.key == "end") {
-        Some(end) if end.value == OFF => RunLength::UntilRecovered,
-        Some(_) => RunLength::Fixed,
-        None => run_length(scenario),
-    }
-}
-
-/// Returns when the trials of the scenario with this text end.
-pub(crate) fn run_length(scenario: &str) -> RunLength {
-    if crate::scenario::has_end(scenario) { RunLength::Fixed } else { RunLength::UntilRecovered }
+/// Returns when a run of the scenario with this text and these settings ends: at its `end`, or else
+/// once it has recovered. The scenario's other files need not exist.
+pub(crate) fn run_length(scenario: &str, settings: &[Setting]) -> RunLength {
+    let has_end = match settings.iter().rfind(|setting| setting.key == "end") {
+        Some(end) => end.value != OFF,
+        None => crate::scenario::has_end(scenario),
+    };
+    if has_end { RunLength::Fixed } else { RunLength::UntilRecovered }
 }
 
 /// The current version of the results folder format. Older versions can still be read.
@@ -316,7 +314,7 @@ impl Experiment {
                 })?)?;
             }
             scenarios.push(scenario);
-            lengths.push(run_length_with(&source.text, &settings));
+            lengths.push(run_length(&source.text, &settings));
         }
         grid.identity.title = scenarios.first().map_or_else(String::new, |s| s.title.clone());
         let mut files = Vec::new();

@@ -1,10 +1,13 @@
 //! A scenario with everything else that reading its file yields, as the program passes it around.
 //! The released functions return only its [`Scenario`].
+//!
+//! A file may be a pipe, which can be read only once. So a command loads it once, and takes
+//! everything else from [`Loaded::source`].
 
 use std::path::Path;
 
 use super::lesson::staging::Staging;
-use super::{Diagnostics, Scenario, Source, read_source, read_staged, vary};
+use super::{Diagnostics, Directives, Scenario, Source, lower, read_source, vary};
 use crate::base::Error;
 
 #[derive(Clone, Debug)]
@@ -19,26 +22,42 @@ impl Loaded {
     /// Loads a file, or a built-in scenario by its name.
     pub fn load(path: &Path) -> Result<Loaded, Box<Diagnostics>> {
         let (source, notes) = read_source(path)?;
-        let mut loaded = Loaded::read(source)?;
+        let mut loaded = Loaded::read(source, Directives::Known)?;
         loaded.scenario.notes.extend(notes);
         Ok(loaded)
     }
 
     /// Like [`Loaded::load`], with `settings` applied. They do not change the text of `source`.
-    pub fn load_with(path: &Path, settings: &[vary::Setting]) -> Result<Loaded, Error> {
-        if settings.is_empty() {
-            return Ok(Loaded::load(path)?);
-        }
+    pub fn load_with(
+        path: &Path,
+        settings: &[vary::Setting],
+        directives: Directives,
+    ) -> Result<Loaded, Error> {
         let (source, notes) = read_source(path)?;
-        let (mut scenario, staging) =
-            vary::vary_staged(&source.shown, &source.text, &source.dir, settings)?;
-        scenario.name.clone_from(&source.name);
-        scenario.notes.extend(notes);
+        let mut loaded = Loaded::read_with(source, settings, directives)?;
+        loaded.scenario.notes.extend(notes);
+        Ok(loaded)
+    }
+
+    pub fn read(source: Source, directives: Directives) -> Result<Loaded, Box<Diagnostics>> {
+        let Source { name, shown, text, dir } = &source;
+        let (scenario, staging) =
+            lower::scenario(name, shown, text.as_str().into(), dir, directives)?;
         Ok(Loaded { scenario, staging, source })
     }
 
-    pub fn read(source: Source) -> Result<Loaded, Box<Diagnostics>> {
-        let (scenario, staging) = read_staged(&source)?;
+    /// Like [`Loaded::read`], with `settings` applied.
+    pub fn read_with(
+        source: Source,
+        settings: &[vary::Setting],
+        directives: Directives,
+    ) -> Result<Loaded, Error> {
+        if settings.is_empty() {
+            return Ok(Loaded::read(source, directives)?);
+        }
+        let (mut scenario, staging) =
+            vary::vary_staged(&source.shown, &source.text, &source.dir, settings, directives)?;
+        scenario.name.clone_from(&source.name);
         Ok(Loaded { scenario, staging, source })
     }
 }

@@ -31,7 +31,7 @@ use serde_spanned::Spanned;
 use super::diagnostics::{Diagnostics, MAX_PROBLEMS, Problem};
 use super::lesson::staging::Staging;
 use super::schema::{self, Words};
-use super::{Lesson, Oracle, Question, Scenario, lookalikes, read::read};
+use super::{Directives, Lesson, Oracle, Question, Scenario, lookalikes, read::read};
 use crate::base::{Dur, Error, Lang, Localized, localized, tr};
 use crate::check::invariant::{INVARIANTS, Invariant, Kind};
 use crate::check::{Expectation, Script};
@@ -59,10 +59,12 @@ pub(super) fn scenario(
     shown: &str,
     text: Arc<str>,
     dir: &Path,
+    directives: Directives,
 ) -> Result<(Scenario, Staging), Box<Diagnostics>> {
     let read = read(shown, &text);
     let mut lower = Lower {
         dir: dir.to_path_buf(),
+        directives,
         text: text.clone(),
         sources: vec![(shown.to_string(), text)],
         has_skipped_parts: !read.invalid_keys.is_empty(),
@@ -98,6 +100,7 @@ const NAMING_TABLES: [&str; 5] = ["cluster", "replication", "sentinel", "node", 
 #[derive(Default)]
 struct Lower {
     dir: PathBuf,
+    directives: Directives,
     text: Arc<str>,
     sources: Vec<(String, Arc<str>)>,
     problems: Vec<Problem>,

@@ -88,6 +88,7 @@ pub use manual::lesson_reference_markdown;
 pub use manual::reference_markdown;
 #[doc(hidden)]
 pub use named::{Named, named};
+pub(crate) use real::Directives;
 pub use write::{action_text, command_line, write};
 pub(crate) use write::{signed, step_text};
 
@@ -194,22 +195,12 @@ pub fn load(path: &Path) -> Result<Scenario, Box<Diagnostics>> {
     Ok(Loaded::load(path)?.scenario)
 }
 
-/// Like [`load`], with `settings` applied.
-pub(crate) fn load_with(path: &Path, settings: &[vary::Setting]) -> Result<Scenario, Error> {
-    Ok(Loaded::load_with(path, settings)?.scenario)
-}
-
 /// Parses a scenario file returned by [`source`], and reads the files it refers to.
 ///
 /// # Errors
 /// Returns all errors with their positions.
 pub fn read(source: &Source) -> Result<Scenario, Box<Diagnostics>> {
-    Ok(read_staged(source)?.0)
-}
-
-/// Like [`read`](fn@read), but also returns the staging, which is empty unless it is a lesson.
-fn read_staged(source: &Source) -> Result<(Scenario, Staging), Box<Diagnostics>> {
-    lower::scenario(&source.name, &source.shown, source.text.as_str().into(), &source.dir)
+    Ok(Loaded::read(source.clone(), Directives::Known)?.scenario)
 }
 
 /// The text of a scenario file before parsing.
@@ -259,14 +250,35 @@ fn read_source(path: &Path) -> Result<(Source, Vec<String>), Box<Diagnostics>> {
         );
         return Err(Diagnostics::whole_file(&shown, message, help));
     }
-    let files::Text { text, encoding } = read_text(path, MAX_BYTES)
+    let text = read_text(path, MAX_BYTES)
         .map_err(|message| Diagnostics::whole_file(&shown, message, None))?;
-    let dir = path.parent().unwrap_or(Path::new("")).to_path_buf();
+    source_of_text(path, text)
+}
+
+/// Like [`read_source`], for a text that has already been read from `path`.
+pub(crate) fn source_of_text(
+    path: &Path,
+    files::Text { text, encoding }: files::Text,
+) -> Result<(Source, Vec<String>), Box<Diagnostics>> {
+    let shown = path.display().to_string();
+    if text.len() as u64 > MAX_BYTES {
+        return Err(Diagnostics::whole_file(&shown, files::too_large(MAX_BYTES), None));
+    }
     let name = path.file_stem().map_or("scenario".into(), |s| s.to_string_lossy().into_owned());
     let (text, note) = read::without_paste(text);
     let notes = encoding.map(|e| encoding_note(&shown, e)).into_iter();
     let notes = notes.chain(note.map(|note| format!("{shown}: {note}"))).collect();
-    Ok((Source { name, shown, text, dir }, notes))
+    Ok((Source { name, shown, text, dir: folder_of(path).into() }, notes))
+}
+
+/// Returns the folder in which a scenario's relative paths begin. Standard input and the pipes of a
+/// shell are in no folder, so they get the current one.
+fn folder_of(path: &Path) -> &Path {
+    const DESCRIPTORS: [&str; 3] = ["/dev", "/dev/fd", "/proc/self/fd"];
+    match path.parent() {
+        Some(folder) if !DESCRIPTORS.map(Path::new).contains(&folder) => folder,
+        _ => Path::new(""),
+    }
 }
 
 /// Looks for a similarly named file in the same folder and returns its path.
@@ -295,7 +307,7 @@ fn encoding_note(shown: &str, encoding: &str) -> String {
 /// # Errors
 /// Returns all errors with their positions.
 pub fn parse(name: &str, text: &str, dir: &Path) -> Result<Scenario, Box<Diagnostics>> {
-    Ok(parse_staged(name, text, dir)?.0)
+    Ok(parse_staged(name, text, dir, real::directives_of_saved_runs())?.0)
 }
 
 /// Like [`parse`], but also returns the staging.
@@ -303,12 +315,13 @@ pub(crate) fn parse_staged(
     name: &str,
     text: &str,
     dir: &Path,
+    directives: Directives,
 ) -> Result<(Scenario, Staging), Box<Diagnostics>> {
     if text.len() as u64 > MAX_BYTES {
         return Err(Diagnostics::whole_file(name, files::too_large(MAX_BYTES), None));
     }
     let (text, note) = read::without_paste(text.into());
-    let (mut scenario, staging) = lower::scenario(name, name, text.into(), dir)?;
+    let (mut scenario, staging) = lower::scenario(name, name, text.into(), dir, directives)?;
     scenario.notes.extend(note.map(|note| format!("{name}: {note}")));
     Ok((scenario, staging))
 }

@@ -18,16 +18,31 @@ const MEASURES_WORK: [&str; 6] = ["S10", "S11", "R1cut", "R1full", "R1handshake"
 const UNSEEN_EVENTS: [&str; 6] =
     ["handshake", "discovered", "move-copies", "move-pauses", "move-done", "move-failed"];
 
-static IS_EXPECTED: AtomicBool = AtomicBool::new(false);
-
-/// Declares that this process reads scenarios only to run them on real servers. Directives and
-/// values that the model does not know are then left for those servers to judge.
-pub(crate) fn expect_real_servers() {
-    IS_EXPECTED.store(true, Ordering::Relaxed);
+/// The directives of redis.conf that a scenario may have.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(crate) enum Directives {
+    /// Only names and values that the model knows.
+    #[default]
+    Known,
+    /// Any name and value. The real servers that run the scenario judge them.
+    Any,
 }
 
-pub(crate) fn are_real_servers_expected() -> bool {
-    IS_EXPECTED.load(Ordering::Relaxed)
+impl Directives {
+    pub fn new(has_real_servers: bool) -> Directives {
+        if has_real_servers { Directives::Any } else { Directives::Known }
+    }
+}
+
+static SAVES_REAL_RUNS: AtomicBool = AtomicBool::new(false);
+
+/// Sets the directives of [`parse`](super::parse), with which saved runs are checked.
+pub(crate) fn set_directives_of_saved_runs(directives: Directives) {
+    SAVES_REAL_RUNS.store(directives == Directives::Any, Ordering::Relaxed);
+}
+
+pub(super) fn directives_of_saved_runs() -> Directives {
+    Directives::new(SAVES_REAL_RUNS.load(Ordering::Relaxed))
 }
 
 /// Returns the help for a directive that the model does not know.

@@ -14,8 +14,7 @@ use std::{path::Path, str::FromStr};
 
 use toml::{Table, Value};
 
-use super::real::are_real_servers_expected;
-use super::{Scenario, lesson::staging::Staging, parse, parse_staged, schema::TABLES};
+use super::{Directives, Scenario, lesson::staging::Staging, parse_staged, schema::TABLES};
 use crate::base::{Dur, Error, error, text, tr};
 use crate::params::{
     DIRECTIVES, Directive, Kind, LATER, Number, Unit, did_you_mean, directive, later, nearest,
@@ -76,12 +75,12 @@ impl Setting {
     }
 }
 
-/// Parses a scenario with `settings` applied. `name` and `dir` are as in [`parse`].
+/// Parses a scenario with `settings` applied. `name` and `dir` are as in [`parse`](super::parse).
 ///
 /// # Errors
 /// Returns a message if a setting or the resulting scenario is invalid.
 pub fn vary(name: &str, text: &str, dir: &Path, settings: &[Setting]) -> Result<Scenario, String> {
-    Ok(vary_staged(name, text, dir, settings)?.0)
+    Ok(vary_staged(name, text, dir, settings, Directives::Known)?.0)
 }
 
 /// Like [`vary`], but also returns the staging.
@@ -90,15 +89,16 @@ pub(crate) fn vary_staged(
     text: &str,
     dir: &Path,
     settings: &[Setting],
+    directives: Directives,
 ) -> Result<(Scenario, Staging), Error> {
     if settings.is_empty() {
-        return Ok(parse_staged(name, text, dir)?);
+        return Ok(parse_staged(name, text, dir, directives)?);
     }
-    let changed = try_varied_text(name, text, settings)?;
-    parse_staged(name, &changed, dir).map_err(|errors| {
+    let changed = try_varied_text(name, text, settings, directives)?;
+    parse_staged(name, &changed, dir, directives).map_err(|errors| {
         let Some(first) = errors.problems.first() else { return errors.error() };
         // Only the file itself has the line numbers that its author sees.
-        if let Err(own) = parse(name, text, dir)
+        if let Err(own) = parse_staged(name, text, dir, directives)
             && own.problems.iter().any(|problem| problem.message == first.message)
         {
             return own.error();
@@ -115,26 +115,33 @@ pub(crate) fn vary_staged(
 /// # Errors
 /// Returns a message if a setting is invalid.
 pub fn varied_text(name: &str, text: &str, settings: &[Setting]) -> Result<String, String> {
-    Ok(try_varied_text(name, text, settings)?)
+    Ok(try_varied_text(name, text, settings, Directives::Known)?)
 }
 
 pub(crate) fn try_varied_text(
     name: &str,
     text: &str,
     settings: &[Setting],
+    directives: Directives,
 ) -> Result<String, Error> {
-    let mut file: Table = text.parse().map_err(|e| match parse(name, text, Path::new("")) {
-        Err(diagnostics) => diagnostics.error(),
-        Ok(_) => Error::new(format!("{e}")).at(name),
-    })?;
+    let mut file: Table =
+        text.parse().map_err(|e| match parse_staged(name, text, Path::new(""), directives) {
+            Err(diagnostics) => diagnostics.error(),
+            Ok(_) => Error::new(format!("{e}")).at(name),
+        })?;
     for setting in settings {
-        apply(&mut file, setting)?;
+        apply(&mut file, setting, directives)?;
     }
     toml::to_string(&file).map_err(|e| Error::new(e.to_string()).at(name))
 }
 
 /// Checks that a deployment has the key, without reading its scenario.
-pub(super) fn check_key(key: &str, is_standalone: bool, has_sentinels: bool) -> Result<(), Error> {
+pub(super) fn check_key(
+    key: &str,
+    is_standalone: bool,
+    has_sentinels: bool,
+    directives: Directives,
+) -> Result<(), Error> {
     let mut file = Table::new();
     if is_standalone {
         file.insert("replication".into(), Table::new().into());
@@ -142,7 +149,7 @@ pub(super) fn check_key(key: &str, is_standalone: bool, has_sentinels: bool) -> 
     if has_sentinels {
         file.insert("sentinel".into(), Table::new().into());
     }
-    path_of(key, &file).map(drop)
+    path_of(key, &file, directives).map(drop)
 }
 
 // ---- helpers ----
@@ -150,11 +157,11 @@ pub(super) fn check_key(key: &str, is_standalone: bool, has_sentinels: bool) -> 
 const TOP_LEVEL_KEYS: &[&str] = &["seed", "end", "title"];
 const TABLE_LISTS: &[&str] = &["client", "node", "step"];
 
-fn apply(file: &mut Table, setting: &Setting) -> Result<(), Error> {
+fn apply(file: &mut Table, setting: &Setting, directives: Directives) -> Result<(), Error> {
     let explain = |error: Error| {
         error.within(|why| text!("cannot set {setting}: {why}", "无法设置 {setting}：{why}"))
     };
-    let mut path = path_of(&setting.key, file)?;
+    let mut path = path_of(&setting.key, file, directives)?;
     // `client.wait=1` is short for `client.wait.replicas=1`, and WAIT is nothing without it.
     if path.ends_with(&["wait", "replicas"]) {
         path.pop();
@@ -192,7 +199,7 @@ fn siblings(tables: &[&str]) -> Vec<&'static str> {
 }
 
 /// Resolves `key` to its full path in the TOML file. The key does not have to be present yet.
-fn path_of<'a>(key: &'a str, file: &Table) -> Result<Vec<&'a str>, Error> {
+fn path_of<'a>(key: &'a str, file: &Table, directives: Directives) -> Result<Vec<&'a str>, Error> {
     let deployment = if file.contains_key("replication") { "replication" } else { "cluster" };
     if rule(key).is_some() {
         return Ok(vec![deployment, "rules", key]);
@@ -208,7 +215,7 @@ fn path_of<'a>(key: &'a str, file: &Table) -> Result<Vec<&'a str>, Error> {
         let known = keys_of(parts[0]).next().is_some() || file.contains_key(parts[0]);
         return if known {
             Ok(parts)
-        } else if are_real_servers_expected() {
+        } else if directives == Directives::Any {
             // The settings of modules have a dot.
             Ok(vec![deployment, "config", key])
         } else {
@@ -230,7 +237,7 @@ fn path_of<'a>(key: &'a str, file: &Table) -> Result<Vec<&'a str>, Error> {
     if let Some(table) = tables.iter().find(|t| keys_of(t).any(|k| k == one)) {
         return Ok(vec![*table, one]);
     }
-    if are_real_servers_expected() {
+    if directives == Directives::Any {
         return Ok(vec![deployment, "config", one]);
     }
     Err(unknown_setting_error(key, &known_keys(&tables)))

@@ -85,8 +85,13 @@ impl Session {
     /// Returns a user-facing message listing the scenario's errors, if there are any.
     pub fn open(source: Source, seed: Option<u64>, lang: Lang) -> Result<Session, String> {
         let (scenario, staging) = lang.scope(|| {
-            scenario::parse_staged(&source.name, &source.text, &source.dir)
-                .map_err(|e| e.to_string())
+            scenario::parse_staged(
+                &source.name,
+                &source.text,
+                &source.dir,
+                scenario::Directives::Known,
+            )
+            .map_err(|e| e.to_string())
         })?;
         Ok(Session::new(Loaded { scenario, staging, source }, seed, lang))
     }

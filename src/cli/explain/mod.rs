@@ -24,7 +24,7 @@ use crate::fidelity::wall_clock::folder;
 use crate::hunt::{self, report::ClientImpact};
 use crate::redis::bus::node::ME;
 use crate::report::{Column, Report, Table, Tone};
-use crate::scenario::Scenario;
+use crate::scenario::{Loaded, Scenario};
 use crate::trace::Level;
 use crate::world::{World, plan::Plan};
 use plan::Rehearsed;
@@ -99,10 +99,8 @@ pub fn run(args: &ExplainArgs) -> ExitCode {
 }
 
 fn try_run(args: &ExplainArgs) -> Result<ExitCode, Error> {
-    if args.report.is_none() {
-        args.servers.accept_their_directives();
-    }
-    let mut scenario = args.overrides.load(&args.file)?;
+    let Loaded { mut scenario, source, .. } =
+        args.overrides.load(&args.file, args.servers.directives())?;
     scenario.seed = args.seed.unwrap_or(scenario.seed);
     if let Some(dir) = &args.report {
         return write_bug_report(args, &scenario, dir);
@@ -111,7 +109,7 @@ fn try_run(args: &ExplainArgs) -> Result<ExitCode, Error> {
         crate::files::ensure_writable(path)?;
     }
     args.servers.install(&mut scenario)?;
-    let length = args.overrides.run_length(&args.file)?;
+    let length = args.overrides.run_length(&source);
     let Some(run) = run_to_end(&scenario, scenario.seed, scenario.explained_at(), length, false)
     else {
         return Ok(Exit::Interrupted.into());

@@ -15,7 +15,7 @@ use crate::fidelity::wall_clock::servers::write_home;
 use crate::files::{ensure_writable, path_error, replace_file, shell_quote};
 use crate::platform::files::set_mode;
 use crate::report::{Report, Tone, counted, grouped};
-use crate::scenario::{self, Loaded, Scenario, Source, lesson::Lang};
+use crate::scenario::{self, Directives, Loaded, Scenario, Source, lesson::Lang};
 use crate::tui::html;
 use crate::web::{Session, page};
 
@@ -82,9 +82,8 @@ pub fn run(args: &ExportArgs) -> ExitCode {
 }
 
 fn export(args: &ExportArgs) -> Result<(), Error> {
-    // The file may be a pipe, which can be read only once.
-    let source = args.overrides.source(&args.file)?;
-    let loaded = Loaded::read(source)?;
+    let source = args.overrides.apply(scenario::source(&args.file)?, Directives::Known)?;
+    let loaded = Loaded::read(source, Directives::Known)?;
     let Loaded { scenario, source, .. } = &loaded;
     super::note_ignored_directives(scenario);
     let seed = args.seed.unwrap_or(scenario.seed);

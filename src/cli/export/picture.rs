@@ -12,7 +12,7 @@ use crate::cli::play::{new_model, parse_moment, parse_palette, parse_size, press
 use crate::cli::{finish, lessons, output, overrides::Overrides};
 use crate::files;
 use crate::report::grouped;
-use crate::scenario::{Scenario, lesson::Lang};
+use crate::scenario::{Directives, Scenario, lesson::Lang};
 use crate::tui::cast::{self, Recording, settle};
 use crate::tui::picture::Animation;
 use crate::tui::theme::{Depth, Palette, Theme};
@@ -154,7 +154,7 @@ pub fn run(args: &ShotArgs) -> ExitCode {
 }
 
 fn shoot(args: &ShotArgs) -> Result<(), Error> {
-    let scenario = args.overrides.load(&args.file)?;
+    let scenario = args.overrides.load(&args.file, Directives::Known)?.scenario;
     let seed = args.seed.unwrap_or(scenario.seed);
     let mut receipt = Receipt::new();
     args.picture.draw(&scenario, seed, args.lang.unwrap_or_default(), &mut receipt)?;

@@ -81,7 +81,11 @@ pub(super) fn refuse_search_options(args: &HuntArgs) -> Result<(), Error> {
 
 /// Returns the aimed scenarios, unless the user has chosen the faults.
 pub(super) fn aimed(args: &HuntArgs) -> Result<Vec<Case>, Error> {
-    if args.faults.is_empty() { aimed_cases(&args.overrides.set) } else { Ok(Vec::new()) }
+    if args.faults.is_empty() {
+        aimed_cases(&args.overrides.set, args.servers.directives())
+    } else {
+        Ok(Vec::new())
+    }
 }
 
 pub(super) fn seed_plan(args: &HuntArgs) -> SeedPlan {

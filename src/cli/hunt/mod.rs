@@ -29,7 +29,7 @@ use crate::hunt::{
 use crate::lab::parallel::set_threads;
 use crate::redis::rules::Version;
 use crate::report::{counted, grouped};
-use crate::scenario::{self, Scenario};
+use crate::scenario::{self, Loaded, Scenario};
 use crate::trace::Level;
 use crate::world::World;
 use summary::{Reduced, SearchSummary};
@@ -265,11 +265,12 @@ impl HuntArgs {
     }
 
     /// Loads a scenario, and checks that the real programs among `sides` can start it.
-    fn load(&self, file: &Path, sides: &[Side]) -> Result<Scenario, Error> {
-        let base = self.overrides.load(file)?;
+    fn load(&self, file: &Path, sides: &[Side]) -> Result<Loaded, Error> {
+        let base = self.overrides.load(file, self.servers.directives())?;
         for side in sides {
             if let Side::Real(program) = side {
-                check_start(&side.apply(&base)?).map_err(|e| e.at(program.path.display()))?;
+                check_start(&side.apply(&base.scenario)?)
+                    .map_err(|e| e.at(program.path.display()))?;
             }
         }
         Ok(base)
@@ -278,10 +279,11 @@ impl HuntArgs {
     /// Returns the deployments to which a comparison gives random faults.
     fn bases(&self, sides: &[Side]) -> Result<Vec<Scenario>, Error> {
         let Some(file) = &self.file else {
-            return USUAL_BASES.iter().map(|name| self.load(Path::new(name), sides)).collect();
+            let load = |name: &&str| Ok(self.load(Path::new(name), sides)?.scenario);
+            return USUAL_BASES.iter().map(load).collect();
         };
-        let base = self.load(file, sides)?;
-        super::note_ignored_directives(&base);
+        let base = self.load(file, sides)?.scenario;
+        self.servers.note_unused_settings(&base);
         Ok(vec![base])
     }
 
@@ -320,9 +322,7 @@ impl HuntArgs {
 
 fn try_run(args: &HuntArgs) -> Result<ExitCode, Error> {
     let options = args.options()?;
-    if args.versions.is_empty() {
-        args.servers.accept_their_directives();
-    }
+    scenario::real::set_directives_of_saved_runs(args.servers.directives());
     if let Some(n) = args.threads {
         set_threads(n);
     }
@@ -345,11 +345,11 @@ fn try_run(args: &HuntArgs) -> Result<ExitCode, Error> {
             "请指定一个文件，或试试 `slotscope hunt hunt/cluster`"
         )));
     };
-    let mut base = args.load(file, &sides)?;
+    let Loaded { scenario: mut base, source, .. } = args.load(file, &sides)?;
     if let [side] = sides.as_slice() {
         base = side.apply(&base)?;
     }
-    super::note_ignored_directives(&base);
+    args.servers.note_unused_settings(&base);
     if args.fail_on_regression {
         return Err(error!(
             "--fail-on-regression needs a comparison",
@@ -371,7 +371,8 @@ fn try_run(args: &HuntArgs) -> Result<ExitCode, Error> {
     let witnesses = witnesses(&base, &args.verify, args.trials)?;
     if let Some(dir) = &args.report {
         let servers = witnesses.by_script.iter().map(|p| format!("{p} (--trials {})", args.trials));
-        for note in search.open_store(dir, &args.overrides.source(file)?, servers.collect())? {
+        let source = args.overrides.apply(source, args.servers.directives())?;
+        for note in search.open_store(dir, &source, servers.collect())? {
             output::note(note);
         }
     }

@@ -20,7 +20,7 @@ use crate::lab::report::Scale;
 use crate::lab::report::chart::{Axis, Chart, Estimate, Guide, Line, Lines, Plot};
 use crate::real_server::Executable;
 use crate::report::{Cell, Column, Report, Table, Tone, bar, counted, grouped};
-use crate::scenario::Source;
+use crate::scenario::{Loaded, Source};
 use crate::trace::phase::Phase;
 
 #[derive(clap::Args, Debug)]
@@ -128,11 +128,11 @@ pub fn run(args: &BudgetArgs) -> ExitCode {
 
 fn try_run(args: &BudgetArgs) -> Result<ExitCode, Error> {
     args.threads.apply();
-    args.servers.accept_their_directives();
-    let mut scenario = args.overrides.load(&args.file)?;
-    let source = args.overrides.source(&args.file)?;
-    let detector = Detector::try_of(&source)?;
-    crate::cli::note_ignored_directives(&scenario);
+    let directives = args.servers.directives();
+    let Loaded { mut scenario, source, .. } = args.overrides.load(&args.file, directives)?;
+    let source = args.overrides.apply(source, directives)?;
+    let detector = Detector::try_of(&source, directives)?;
+    args.servers.note_unused_settings(&scenario);
     if let Some(path) = &args.svg {
         ensure_writable(path)?;
     }

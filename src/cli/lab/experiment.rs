@@ -19,7 +19,7 @@ use crate::lab::remaining::{Progress, Remaining, missing, try_share};
 use crate::lab::report::course::{self, Course};
 use crate::lab::report::{rows::TrialRow, verdict};
 use crate::lab::store::{self, Store};
-use crate::scenario::{Source, vary::Setting};
+use crate::scenario::{Loaded, Source, vary::Setting};
 use crate::world::World;
 
 #[derive(clap::Args, Debug)]
@@ -209,9 +209,11 @@ fn prepare(args: &LabArgs, sources: Vec<Source>) -> Result<(Experiment, Vec<Stri
     if sources.len() > 1 {
         sweeps.insert(0, scenario_sweep(&sources)?);
     }
-    let has_upgrade =
-        |file: &PathBuf| options.overrides.load(file).is_ok_and(|s| s.plan.has_upgrade());
-    let is_upgrade = options.servers.paths.len() > 1 && args.files.iter().any(has_upgrade);
+    let has_upgrade = |source: &Source| {
+        Loaded::read_with(source.clone(), &options.overrides.set, options.servers.directives())
+            .is_ok_and(|loaded| loaded.scenario.plan.has_upgrade())
+    };
+    let is_upgrade = options.servers.paths.len() > 1 && sources.iter().any(has_upgrade);
     let programs = options.servers.programs(is_upgrade)?;
     let values = Vec::from_iter(programs.iter().map(ToString::to_string));
     match values.as_slice() {

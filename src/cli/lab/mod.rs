@@ -13,7 +13,7 @@ use crate::lab::bounds::{Sample, Value};
 use crate::lab::parallel::set_threads;
 use crate::lab::report::chart::Chart;
 use crate::report::Report;
-use crate::scenario::{self, Scenario};
+use crate::scenario::{self, Loaded, Scenario};
 
 pub mod budget;
 mod experiment;
@@ -107,19 +107,20 @@ pub fn run(args: &LabArgs) -> ExitCode {
 }
 
 fn try_run(args: &LabArgs) -> Result<ExitCode, Error> {
-    args.experiment.servers.accept_their_directives();
     args.threads.apply();
     let mut sources = Vec::new();
     for file in &args.files {
         let mut source = scenario::source(file)?;
-        source.shown = file.display().to_string();
-        sources.push(source);
-        match scenario::load(file) {
-            Ok(scenario) if scenario.oracle.is_some() => return repeat_recording(args, &scenario),
+        match Loaded::read(source.clone(), args.experiment.servers.directives()) {
+            Ok(Loaded { scenario, .. }) if scenario.oracle.is_some() => {
+                return repeat_recording(args, &scenario);
+            }
             // Settings may make the scenario valid.
             Err(e) if args.experiment.changes_nothing() => return Err(e.into()),
             _ => {}
         }
+        source.shown = file.display().to_string();
+        sources.push(source);
     }
     if args.compare.is_some() {
         return Err(error!(

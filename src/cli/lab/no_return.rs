@@ -10,12 +10,12 @@ use crate::check::Violation;
 use crate::cli::exit::Exit;
 use crate::cli::{Format, Job, finish, format_progress, output, overrides::Overrides};
 use crate::files::ensure_writable;
-use crate::lab::experiment::run_length;
 use crate::lab::no_return::{Answer, CERTAIN, CLOSE, Ending, Leap, Moment, Question};
 use crate::lab::no_return::{Examined, UnfinishedAt, examine_runs_of_length, turning_events};
 use crate::lab::report::{Scale, odds, verdict::recovery_warning};
 use crate::lab::steps::{is_fault, step_in_words};
 use crate::report::{Cell, Column, Report, Table, Tone, bar, counted, percent};
+use crate::scenario::{Directives, Loaded};
 
 #[derive(clap::Args, Debug)]
 #[command(
@@ -97,8 +97,8 @@ pub fn run(args: &NoReturnArgs) -> ExitCode {
 }
 
 fn try_run(args: &NoReturnArgs) -> Result<ExitCode, Error> {
-    let scenario = args.overrides.load(&args.file)?;
-    let length = run_length(&args.overrides.source(&args.file)?.text);
+    let Loaded { scenario, source, .. } = args.overrides.load(&args.file, Directives::Known)?;
+    let length = args.overrides.run_length(&source);
     crate::cli::note_ignored_directives(&scenario);
     if let Some(path) = &args.svg {
         ensure_writable(path)?;

@@ -14,14 +14,13 @@ use crate::explain::summary::abbreviated_names;
 use crate::files::ensure_writable;
 use crate::lab::bounds;
 use crate::lab::budget::Trials;
-use crate::lab::experiment::run_length;
 use crate::lab::recovery::RunLength;
 use crate::lab::report::chart::{Axis, Bar, Bars, Chart, Estimate, MAX_BARS, Plot};
 use crate::lab::report::{Scale, verdict::recovery_warning};
 use crate::lab::versions::{Cause, Figures, RuleEffect, Upgrade, figures_of_length, killing};
 use crate::redis::rules::{Rules, Version, rule};
 use crate::report::{Column, Report, Table, Tone, counted, grouped};
-use crate::scenario::Scenario;
+use crate::scenario::{Directives, Loaded, Scenario};
 
 #[derive(clap::Args, Debug)]
 #[command(
@@ -114,8 +113,8 @@ fn try_run(args: &VersionsArgs) -> Result<ExitCode, Error> {
             "请用 `--versions redis-7.0,valkey-9.1` 指定版本"
         )));
     }
-    let scenario = args.overrides.load(&args.file)?;
-    let length = run_length(&args.overrides.source(&args.file)?.text);
+    let Loaded { scenario, source, .. } = args.overrides.load(&args.file, Directives::Known)?;
+    let length = args.overrides.run_length(&source);
     crate::cli::note_ignored_directives(&scenario);
     if scenario.plan.nodes.iter().any(|node| !node.rules.overrides().is_empty()) {
         output::note(tr!(

@@ -21,7 +21,7 @@ use crate::base::{Error, Lang, tr};
 use crate::check::Outcome;
 use crate::cli::exit::Exit;
 use crate::files::{ensure_writable, path_error, replace_file, replace_with};
-use crate::scenario::Scenario;
+use crate::scenario::{Loaded, Scenario};
 use crate::trace::Level;
 use crate::world::World;
 pub(super) use {
@@ -79,8 +79,8 @@ pub fn run(args: &RunArgs) -> ExitCode {
 }
 
 fn try_run(args: &RunArgs) -> Result<ExitCode, Error> {
-    args.servers.accept_their_directives();
-    let mut scenario = args.overrides.load(&args.file)?;
+    let Loaded { mut scenario, source, .. } =
+        args.overrides.load(&args.file, args.servers.directives())?;
     args.servers.install(&mut scenario)?;
     for path in args.trace.iter().chain(&args.svg) {
         ensure_writable(path)?;
@@ -94,7 +94,7 @@ fn try_run(args: &RunArgs) -> Result<ExitCode, Error> {
     let seed = args.seed.unwrap_or(scenario.seed);
     let has_files = args.trace.is_some() || args.log.is_some();
     let level = if has_files { Level::Debug } else { scenario.explained_at() };
-    let length = args.overrides.run_length(&args.file)?;
+    let length = args.overrides.run_length(&source);
     let is_for_people = matches!(args.format, Format::Text);
     let Some(run) = run_to_end(&scenario, seed, level, length, is_for_people) else {
         return Ok(Exit::Interrupted.into());

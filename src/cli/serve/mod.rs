@@ -10,7 +10,7 @@ use super::{finish, output, overrides::Overrides, servers::ServerOptions, stop_o
 use crate::base::release::REDIS_7_0;
 use crate::base::{Error, error, text, tr};
 use crate::platform::{UnixOnly, process};
-use crate::scenario::{self, Scenario, Source, vary::try_varied_text};
+use crate::scenario::{self, Loaded, Scenario, Source, vary::try_varied_text};
 use crate::serve::{Options, Server, Speed, universe};
 use crate::trace::Level;
 use crate::tui::lesson::progress;
@@ -202,16 +202,22 @@ fn parse_directive(text: &str) -> Result<(String, String), Error> {
 
 /// Returns the scenario to serve, and its source, which is needed to save the session.
 fn load_deployment(args: &ServeArgs) -> Result<(Scenario, Source), Error> {
-    args.servers.accept_their_directives();
+    let directives = args.servers.directives();
+    scenario::real::set_directives_of_saved_runs(directives);
     let read = |source: &Source| -> Result<Scenario, Error> {
-        let mut scenario = scenario::read(source)?;
+        let mut scenario = Loaded::read(source.clone(), directives)?.scenario;
         args.servers.install(&mut scenario)?;
         Ok(scenario)
     };
-    let source = match (&args.file, args.port) {
-        (Some(file), Some(port)) => ports::move_to(args.overrides.source(file)?, port)?,
-        (Some(file), None) => args.overrides.source(file)?,
-        (None, _) => from_options(args)?,
+    let source = match &args.file {
+        Some(file) => {
+            let source = args.overrides.apply(scenario::source(file)?, directives)?;
+            match args.port {
+                Some(port) => ports::move_to(Loaded::read(source, directives)?, port)?,
+                None => source,
+            }
+        }
+        None => from_options(args)?,
     };
     let scenario = read(&source)?;
     let table: Option<toml::Table> = source.text.parse().ok();
@@ -302,7 +308,7 @@ fn from_options(args: &ServeArgs) -> Result<Source, Error> {
     }
     text.push_str("\n[network]\npreset = \"loopback\"\n");
     if !args.overrides.set.is_empty() {
-        text = try_varied_text("served", &text, &args.overrides.set)?;
+        text = try_varied_text("served", &text, &args.overrides.set, args.servers.directives())?;
     }
     Ok(Source {
         name: "served".into(),

@@ -11,7 +11,7 @@ use crate::base::{Error, error, text, tr};
 use crate::cli::output;
 use crate::fidelity::wall_clock::servers::Ports;
 use crate::platform::check_address;
-use crate::scenario::{self, Source};
+use crate::scenario::{self, Loaded, Source};
 use crate::world::plan::NodeSpec;
 
 /// Returns the first of `count` consecutive ports that are free on 127.0.0.1 and on all `ips`.
@@ -34,9 +34,9 @@ fn is_in_use(port: u16, ips: &[IpAddr]) -> bool {
 
 /// Returns the scenario with its servers, and then its sentinels, on the ports from `first` on.
 /// Zero finds free ports.
-pub(super) fn move_to(mut source: Source, first: u16) -> Result<Source, Error> {
-    let plan = scenario::read(&source)?.plan;
-    let nodes = &plan.nodes;
+pub(super) fn move_to(loaded: Loaded, first: u16) -> Result<Source, Error> {
+    let mut source = loaded.source;
+    let nodes = &loaded.scenario.plan.nodes;
     let servers = nodes.iter().filter(|node| node.sentinel.is_none()).count();
     let first = match first {
         // A spare server takes the port after the highest one, which may be a sentinel's.

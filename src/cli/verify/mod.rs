@@ -16,7 +16,7 @@ use crate::lab::{
     parallel::try_par_map, provenance::Provenance, report::rows::TrialRow, store::Store,
 };
 use crate::redis::rules::Version;
-use crate::scenario::{self, Scenario, Source, vary::Setting};
+use crate::scenario::{self, Directives, Loaded, Scenario, Source, vary::Setting};
 
 pub(super) mod recording;
 mod virtual_time;
@@ -156,8 +156,8 @@ fn try_run(args: &VerifyArgs) -> Result<ExitCode, Error> {
             "要比较两个程序，请用 `slotscope lab`"
         )));
     }
-    let source = scenario::source(file)?;
-    let mut scenario = scenario::load_with(file, &args.set)?;
+    let Loaded { mut scenario, source, .. } =
+        Loaded::load_with(file, &args.set, Directives::Known)?;
     // Both sides must start in the same way.
     if let Some(note) = scenario.start_from_files() {
         output::note(note);

@@ -17,7 +17,7 @@ use crate::lab::parallel::par_filter_map;
 use crate::lab::report::rows::TrialRow;
 use crate::real_server::Executable;
 use crate::redis::rules::{Rules, rule};
-use crate::scenario::{self, Scenario, library, real::obstacles, vary::OFF};
+use crate::scenario::{self, Directives, Loaded, Scenario, library, real::obstacles, vary::OFF};
 
 const MIN_REAL: u64 = 3;
 const MIN_SIMULATED: u64 = 40;
@@ -67,7 +67,7 @@ pub(super) fn all(args: &VerifyArgs, programs: &[Arc<Executable>]) -> Result<Exi
     let lang = if args.table.is_some() { Lang::En } else { args.format.lang() };
     let mut agreement = Agreement::new(programs, args.trials, args.simulated);
     for path in &paths {
-        let scenario = scenario::load_with(Path::new(path), &args.set)?;
+        let scenario = Loaded::load_with(Path::new(path), &args.set, Directives::Known)?.scenario;
         let mut results = Vec::new();
         for program in programs {
             results.push(lang.scope(|| judge(args, path, &scenario, program, &job))?);

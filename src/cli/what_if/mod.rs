@@ -20,7 +20,7 @@ use gate::GateOption;
 
 use present::CurrentState;
 use report::SurveySummary;
-use scenario::{ScenarioDeployment, is_scenario};
+use scenario::{Input, ScenarioDeployment};
 
 mod cluster;
 mod gate;
@@ -251,16 +251,16 @@ fn try_run(args: &WhatIfArgs) -> Result<ExitCode, Error> {
     }
     let mut args = args.clone();
     let mut hosts = args.hosts.as_deref().map(NamedText::read).transpose()?;
-    let paste = match &args.nodes[..] {
-        [path] if is_scenario(path) => {
-            let deployment = ScenarioDeployment::of(path)?;
+    let paste = match Input::read(&args)? {
+        Input::Scenario(scenario) => {
+            let deployment = ScenarioDeployment::of(&scenario, &args.nodes[0])?;
             args.version.get_or_insert(deployment.version);
             args.given_node_timeout = args.given_node_timeout.or(deployment.node_timeout);
             args.is_scenario = true;
             hosts.get_or_insert(deployment.hosts);
             deployment.replies
         }
-        _ => NamedText::read_or_collect(&args)?,
+        Input::Replies(paste) => paste,
     };
     let reading = Reading::of(&paste.name, &paste.text);
     let node_timeout =

@@ -2,11 +2,12 @@
 
 use std::path::Path;
 
-use super::{NamedText, read_paste};
+use super::{NamedText, WhatIfArgs};
 use crate::base::{Error, Id as _, error, text};
 use crate::cli::progress;
+use crate::files::Text;
 use crate::redis::rules::Version;
-use crate::scenario;
+use crate::scenario::{self, Scenario};
 use crate::trace::HostId;
 use crate::what_if::sentinels::ASKED;
 use crate::world::World;
@@ -21,22 +22,50 @@ pub(super) struct ScenarioDeployment {
     pub node_timeout: Option<u64>,
 }
 
-pub(super) fn is_scenario(path: &Path) -> bool {
-    if !path.exists() {
-        return scenario::library::find(&path.to_string_lossy()).is_some();
+/// What the argument NODES names.
+pub(super) enum Input {
+    Scenario(Box<Scenario>),
+    Replies(NamedText),
+}
+
+impl Input {
+    pub fn read(args: &WhatIfArgs) -> Result<Input, Error> {
+        let [path] = &args.nodes[..] else {
+            return Ok(Input::Replies(NamedText::read_or_collect(args)?));
+        };
+        if !path.exists() && scenario::library::find(&path.to_string_lossy()).is_some() {
+            return Ok(Input::Scenario(Box::new(scenario::load(path)?)));
+        }
+        let paste = NamedText::read_or_collect(args)?;
+        if !is_scenario(path, &paste.text) {
+            return Ok(Input::Replies(paste));
+        }
+        let (source, _) =
+            scenario::source_of_text(path, Text { text: paste.text, encoding: None })?;
+        Ok(Input::Scenario(Box::new(scenario::read(&source)?)))
     }
-    // Replies are read as such under any name.
-    let has_table =
-        |text: String| text.split(['\n', '\r']).any(|line| line.trim_start().starts_with('['));
-    path.extension().is_some_and(|end| end.eq_ignore_ascii_case("toml"))
-        && read_paste(path).is_ok_and(has_table)
+}
+
+/// Decides by the text, because a pipe has no extension, and replies may have any name.
+fn is_scenario(path: &Path, text: &str) -> bool {
+    let is_toml = path.extension().is_some_and(|end| end.eq_ignore_ascii_case("toml"));
+    for line in text.split(['\n', '\r']).map(str::trim_start) {
+        if line.starts_with("[cluster]")
+            || line.starts_with("[replication]")
+            || is_toml && line.starts_with('[')
+        {
+            return true;
+        }
+    }
+    let has_deployment =
+        |file: toml::Table| file.contains_key("cluster") || file.contains_key("replication");
+    text.parse().is_ok_and(has_deployment)
 }
 
 impl ScenarioDeployment {
-    pub fn of(path: &Path) -> Result<ScenarioDeployment, Error> {
-        let scenario = scenario::load(path)?;
+    pub fn of(scenario: &Scenario, path: &Path) -> Result<ScenarioDeployment, Error> {
         let name = path.display().to_string();
-        let mut w = progress::form(&scenario);
+        let mut w = progress::form(scenario);
         let is_formed = w.formed_at.is_some();
         let asked =
             w.node_hosts().find(|&host| w.bus(host).is_some() || w.sentinel(host).is_some());

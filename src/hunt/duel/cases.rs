@@ -8,7 +8,7 @@ use crate::base::Error;
 use crate::hunt::{Hunt, catch_panic, run_for_search};
 use crate::lab::parallel::par_map;
 use crate::scenario::vary::Setting;
-use crate::scenario::{self, Scenario, library};
+use crate::scenario::{Directives, Loaded, Scenario, library};
 use crate::trace::happening::HAPPENINGS;
 
 /// The scenarios that have shown a defect. Their expectations describe it, and are left out.
@@ -21,12 +21,15 @@ type Transition = (&'static str, &'static str);
 ///
 /// # Errors
 /// If one of these directives has a wrong value.
-pub(crate) fn aimed_cases(settings: &[Setting]) -> Result<Vec<Case>, Error> {
-    let directives = Vec::from_iter(settings.iter().filter(|s| s.is_directive()).cloned());
+pub(crate) fn aimed_cases(
+    settings: &[Setting],
+    directives: Directives,
+) -> Result<Vec<Case>, Error> {
+    let settings = Vec::from_iter(settings.iter().filter(|s| s.is_directive()).cloned());
     let mut cases = Vec::new();
     for folder in [library::AIMED, REGRESSIONS] {
         for path in library::all_paths().filter(|path| library::inside(path).starts_with(folder)) {
-            let mut scenario = scenario::load_with(Path::new(&path), &directives)?;
+            let mut scenario = Loaded::load_with(Path::new(&path), &settings, directives)?.scenario;
             scenario.script.breaks.clear();
             if folder == REGRESSIONS {
                 scenario.script.end = scenario.script.over();
@@ -77,7 +80,7 @@ mod tests {
 
     #[test]
     fn promising_seeds_reach_more_than_the_first_ones() {
-        let base = scenario::load(Path::new("hunt/cluster")).expect("a scenario");
+        let base = crate::scenario::load(Path::new("hunt/cluster")).expect("a scenario");
         let hunt = Hunt::try_new(&base, &[]).expect("a hunt");
         let reach = |seeds: &[u64]| {
             BTreeSet::from_iter(seeds.iter().flat_map(|&seed| transitions(&hunt.scenario(seed))))

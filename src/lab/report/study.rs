@@ -11,7 +11,7 @@ use crate::base::{Lang, tr};
 use crate::explain::experience::SYNC_DOMINANCE;
 use crate::files::shell_quote;
 use crate::lab::bounds::{PairedDifferences, Sample, Value};
-use crate::lab::experiment::{SCENARIO, SERVER, VERSION_OPTION, load, run_length_with};
+use crate::lab::experiment::{SCENARIO, SERVER, VERSION_OPTION, load, run_length};
 use crate::lab::metric::{
     self, EndDependence, FAILED, FAILOVERS, FIRST_FAILOVER, HELD, LOST_OF, OUTAGE,
 };
@@ -128,10 +128,7 @@ impl<'a> Study<'a> {
 
     pub(super) fn run_length(&self, point: usize) -> RunLength {
         let grid = self.results.grid;
-        run_length_with(
-            &self.provenance.source(grid.scenario_of(point)).text,
-            &grid.settings(point),
-        )
+        run_length(&self.provenance.source(grid.scenario_of(point)).text, &grid.settings(point))
     }
 
     /// Returns whether the outage is worth showing: some trial had one, or had a failover.

@@ -6,7 +6,7 @@ use std::path::Path;
 use super::goal::Goal;
 use super::staging::{QuestionPointers, Staging, Task, implied_pointers};
 use super::{Lesson, Text};
-use crate::scenario::{self, Loaded, Scenario, Source, library};
+use crate::scenario::{self, Directives, Loaded, Scenario, Source, library};
 use crate::world::plan::Plan;
 
 /// Reads the staging from `source`, or without one from the built-in lesson of the same name, and
@@ -15,7 +15,7 @@ use crate::world::plan::Plan;
 pub(crate) fn staging(scenario: &Scenario, source: Option<&Source>) -> (Staging, Option<Source>) {
     let Some(lesson) = &scenario.lesson else { return (Staging::default(), None) };
     let source = source.cloned().or_else(|| built_in_source(&scenario.name));
-    if let Some(Ok(loaded)) = source.map(Loaded::read)
+    if let Some(Ok(loaded)) = source.map(|source| Loaded::read(source, Directives::Known))
         && loaded.scenario.lesson.as_ref().is_some_and(|read| is_same(read, lesson))
     {
         return (loaded.staging, Some(loaded.source));

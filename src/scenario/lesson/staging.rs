@@ -10,6 +10,7 @@ use super::pointer::Pointer;
 use super::{Exercise, Measure, Shown, Text};
 use crate::base::{Dur, Error, Lang, localized};
 use crate::check::Book;
+use crate::scenario::Directives;
 use crate::scenario::Source;
 use crate::scenario::vary::{Setting, vary_staged};
 use crate::service::Account;
@@ -153,7 +154,13 @@ pub(crate) struct Mistake {
 impl Notch {
     /// Returns the plan of the lesson in `source` with the settings of this notch.
     pub(super) fn plan(&self, source: &Source) -> Result<Arc<Plan>, Error> {
-        let (scenario, _) = vary_staged(&source.shown, &source.text, &source.dir, &self.settings)?;
+        let (scenario, _) = vary_staged(
+            &source.shown,
+            &source.text,
+            &source.dir,
+            &self.settings,
+            Directives::Known,
+        )?;
         Ok(scenario.plan)
     }
 }

@@ -22,7 +22,7 @@ use crate::redis::access::{Access, RENAME_COMMAND, is_loopback_only};
 use crate::report::counted;
 use crate::resp::split_args;
 use crate::scenario::lookalikes::kept_note;
-use crate::scenario::real::{are_real_servers_expected, unknown_directive_help};
+use crate::scenario::real::{Directives, unknown_directive_help};
 use crate::world::net::NetModel;
 use crate::world::plan::{Formation, NodeSpec, Place, Start};
 use crate::world::probe::even_layout;
@@ -230,7 +230,7 @@ impl Lower {
         self.notes.extend(encoding.map(|e| super::super::encoding_note(&shown, e)));
         let whole = follow_includes(&path, text, &mut |path| Ok(read_conf_text(path)?.text));
         self.notes.extend(whole.notes.iter().cloned());
-        let read = if are_real_servers_expected() {
+        let read = if self.directives == Directives::Any {
             parse_for_real_server(&shown, &whole.text, is_sentinel)
         } else if is_sentinel {
             parse_sentinel_conf(&shown, &whole.text)
@@ -407,13 +407,13 @@ impl Lower {
             access.protected |= name.get_ref().eq_ignore_ascii_case("protected-mode");
             let outcome = if access::is_access_directive(name.get_ref()) {
                 access::set(access, conf, name.get_ref(), value)
-            } else if name.get_ref() == LOAD_MODULE && are_real_servers_expected() {
+            } else if name.get_ref() == LOAD_MODULE && self.directives == Directives::Any {
                 for line in value.get_ref().0.trim().lines() {
                     conf.record_module(&self.dir, words_of(line));
                 }
                 Ok(None)
             } else {
-                set_directive(conf, name, value)
+                set_directive(conf, name, value, self.directives)
             };
             match outcome {
                 Ok(ignored) if report => self.ignored.extend(ignored),
@@ -735,6 +735,7 @@ fn set_directive(
     conf: &mut Config,
     key: &Spanned<String>,
     value: &Spanned<Setting>,
+    directives: Directives,
 ) -> Result<Option<Unmodelled>, Problem> {
     let name = key.get_ref();
     let Some(known) = directive(name).or(later(name).map(|later| &**later)) else {
@@ -746,7 +747,7 @@ fn set_directive(
         }
         let is_name = name.bytes().all(|b| b.is_ascii_alphanumeric() || b"-_.".contains(&b));
         let is_special = ["include", "sentinel"].contains(&name.to_ascii_lowercase().as_str());
-        if are_real_servers_expected() && is_name && !is_special {
+        if directives == Directives::Any && is_name && !is_special {
             conf.record_line(name, vec![value.get_ref().0.clone()]);
             return Ok(None);
         }
@@ -760,7 +761,7 @@ fn set_directive(
     let text = known.kind.duration_to_number(&value.get_ref().0);
     let text = text.map_err(|why| Problem::new(value.span(), why, None))?;
     if let Err(error) = conf.set(name, &[&text], Source::File)
-        && !are_real_servers_expected()
+        && directives == Directives::Known
     {
         let why = error.file_message();
         let message = tr!("Redis rejects this value: `{why}`", "Redis 不接受这个值：`{why}`");

@@ -110,7 +110,7 @@ impl Lower {
 
     fn setting_key(&mut self, key: &str, place: Range<usize>) {
         let has_sentinels = self.nodes.iter().any(|node| node.sentinel.is_some());
-        if let Err(why) = check_key(key, self.is_standalone, has_sentinels) {
+        if let Err(why) = check_key(key, self.is_standalone, has_sentinels, self.directives) {
             self.report(place, why, "");
         }
     }

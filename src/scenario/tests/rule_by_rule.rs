@@ -530,7 +530,9 @@ fn replication_follows_an_address_from_gossip_or_not() {
     let file = Path::new("scenarios/regressions/old-address.toml");
     for (value, stays_behind) in [("no", true), ("yes", false)] {
         let setting = format!("gossip.moves-replication={value}").parse().expect("a setting");
-        let scenario = super::load_with(file, &[setting]).expect("a scenario");
+        let scenario = super::Loaded::load_with(file, &[setting], super::Directives::Known)
+            .expect("a scenario")
+            .scenario;
         assert_eq!(scenario.run(scenario.seed, Level::Headline).ok(), stays_behind, "{value}");
     }
 }

@@ -6,6 +6,7 @@ mod errors;
 mod files;
 mod ignored;
 mod inputs;
+mod pipes;
 mod reports;
 mod stdout;
 
