@@ -5,7 +5,8 @@ use std::{path::PathBuf, process::ExitCode};
 
 use clap::Args;
 
-use super::export::{Receipt, check_output, write_output};
+use super::destinations::Destinations;
+use super::export::{Receipt, write_output};
 use super::play::parse_size;
 use super::{finish, output};
 use crate::base::{Error, error, text, tr};
@@ -150,7 +151,7 @@ fn try_run(args: &LessonsArgs) -> Result<ExitCode, Error> {
         if args.screens {
             output::print(|out| print_screens(out, loaded.tour(&[lang], &size)))?;
         } else if let Some(out) = &args.svg {
-            check_output(out)?;
+            Destinations::default().file_or_stdout("--svg", Some(out)).check()?;
             write_output(out, &picture(loaded.tour(&[lang], &size), args.screen)?)?;
             let mut receipt = Receipt::new();
             receipt.add_file(

@@ -21,6 +21,7 @@ use progress::{ExitOnCtrlC, Job, format_progress, progress_bar, stop_on_ctrl_c};
 pub use deprecated::*;
 
 mod deprecated;
+mod destinations;
 mod ending;
 mod exit;
 pub mod explain;

@@ -9,8 +9,9 @@ use clap::builder::RangedU64ValueParser;
 
 use super::{finish, join_errors, output, read_paste};
 use crate::base::{Dur, Error, error, text, tr};
+use crate::cli::destinations::Destinations;
 use crate::explain::summary::abbreviated_names;
-use crate::files::{create_if_absent, ensure_writable, replace_file, shell_quote};
+use crate::files::{create_if_absent, replace_file, shell_quote};
 use crate::import::{compose, replies};
 use crate::redis::rules::Version;
 use crate::report::{Column, Report, Screen, Table, Tone, counted};
@@ -156,7 +157,7 @@ fn write(args: &NewArgs) -> Result<(), Error> {
     };
     let name = path.display().to_string();
     let text = draft.text(&name)?;
-    ensure_writable(path)?;
+    Destinations::default().file("FILE", Some(path)).check()?;
     if args.force {
         replace_file(path, text.as_bytes())?;
     } else if !create_if_absent(path, text.as_bytes())? {

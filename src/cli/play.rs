@@ -6,7 +6,8 @@ use std::{process::ExitCode, sync::Arc};
 
 use clap::Args;
 
-use super::export::{check_output, write_output};
+use super::destinations::Destinations;
+use super::export::write_output;
 use super::{finish, lessons, output, overrides::Overrides};
 use crate::base::{Error, SimTime, error, text, tr};
 use crate::report::{Cell, Column, Report, Table, Tone};
@@ -157,7 +158,7 @@ fn play(args: &PlayArgs, file: &Path) -> Result<(), Error> {
     let mut loaded = args.overrides.load(file, Directives::Known)?;
     let seed = args.seed.unwrap_or(loaded.scenario.seed);
     if let Some(out) = &args.picture {
-        check_output(out)?;
+        Destinations::default().file_or_stdout("--picture", Some(out)).check()?;
         return write_output(out, &make_picture(args, &loaded.scenario, seed)?);
     }
     // The player saves runs and turns the dials of lessons by changing this text.

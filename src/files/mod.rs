@@ -26,6 +26,8 @@ pub use read::{Text, size};
 pub(crate) use read::{decode_lossy, decode_text, load_text, read_bytes, too_large};
 pub use utf16::Utf16;
 pub use write::Output;
+#[cfg(all(feature = "lab", feature = "terminal"))]
+pub(crate) use write::write_error;
 pub(crate) use write::{
     create_if_absent, ensure_writable, replace_file, replace_with, replace_without_sync,
 };

@@ -227,7 +227,7 @@ fn create_temp_file(
     Ok(file)
 }
 
-fn write_error(path: &Path, e: io::Error) -> Error {
+pub(crate) fn write_error(path: &Path, e: io::Error) -> Error {
     error!("cannot be written: {}", "无法写入：{}", cause(&e)).at(path.display()).caused_by(e)
 }
 

@@ -395,6 +395,11 @@ fn text(provenance: &Provenance) -> Result<String, Error> {
     pretty(provenance).map_err(|e| Error::new(e.to_string()))
 }
 
+/// Returns the files in which a folder keeps the trials of a shard.
+pub(crate) fn file_names(shard: Shard) -> [String; 2] {
+    [PROVENANCE.into(), trial_file(shard)]
+}
+
 fn trial_file(shard: Shard) -> String {
     format!("trials-{}-of-{}.jsonl", shard.index, shard.of)
 }

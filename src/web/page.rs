@@ -92,11 +92,15 @@ pub(crate) fn site(session: &mut Session) -> Result<Option<[(&'static str, Strin
     let Some(engine) = ENGINE else { return Ok(None) };
     // Escape each `<`, so that no text in the scenario can close the script element.
     let first = first_frame_script(session)?.replace('<', "\\u003c");
+    let [engine_name, page_name] = SITE_FILES;
     Ok(Some([
-        ("engine.js", engine.into()),
-        ("index.html", with_scripts(&format!("<script>{first}</script>\n"))),
+        (engine_name, engine.into()),
+        (page_name, with_scripts(&format!("<script>{first}</script>\n"))),
     ]))
 }
+
+/// The names of the files that [`site`] returns.
+pub(crate) const SITE_FILES: [&str; 2] = ["engine.js", "index.html"];
 
 /// Returns a script containing the run's first frame in every language. The page shows it until
 /// the engine has started.

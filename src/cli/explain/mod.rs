@@ -15,6 +15,7 @@ use std::{process::ExitCode, sync::Arc, sync::atomic::Ordering};
 use super::servers::{self, ServerOptions};
 use super::{Format, ending::Ending, finish, output, overrides::Overrides, stop_on_ctrl_c};
 use crate::base::{Error, Lang, error, text, tr};
+use crate::cli::destinations::Destinations;
 use crate::cli::exit::Exit;
 use crate::cli::progress::run_to_end;
 use crate::explain::outage::story;
@@ -102,11 +103,18 @@ fn try_run(args: &ExplainArgs) -> Result<ExitCode, Error> {
     let Loaded { mut scenario, source, .. } =
         args.overrides.load(&args.file, args.servers.directives())?;
     scenario.seed = args.seed.unwrap_or(scenario.seed);
+    let log_names = scenario.plan.nodes.iter().map(|node| super::run::log_name(&node.name));
+    Destinations::default()
+        .file("--save", args.save.as_deref())
+        .folder_with("--log", args.log.as_deref(), log_names)
+        .folder_with("--report", args.report.as_deref(), folder::FILES)
+        .check()?;
+    if args.save.is_some() || args.report.is_some() {
+        // Both contain the scenario, and a file cannot express every one.
+        crate::scenario::write(&scenario).map_err(|why| Error::new(why).at(args.file.display()))?;
+    }
     if let Some(dir) = &args.report {
         return write_bug_report(args, &scenario, dir);
-    }
-    if let Some(path) = &args.save {
-        crate::files::ensure_writable(path)?;
     }
     args.servers.install(&mut scenario)?;
     let length = args.overrides.run_length(&source);

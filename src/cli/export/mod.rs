@@ -12,7 +12,7 @@ use crate::base::{Error, error, text, tr};
 use crate::fidelity::wall_clock::files::{SCRIPT, are_secret, homes, script, starts_once};
 use crate::fidelity::wall_clock::loopback::{left_out, own_ports, placed};
 use crate::fidelity::wall_clock::servers::write_home;
-use crate::files::{ensure_writable, path_error, replace_file, shell_quote};
+use crate::files::{path_error, replace_file, shell_quote};
 use crate::platform::files::set_mode;
 use crate::report::{Report, Tone, counted, grouped};
 use crate::scenario::{self, Directives, Loaded, Scenario, Source, lesson::Lang};
@@ -88,11 +88,14 @@ fn export(args: &ExportArgs) -> Result<(), Error> {
     super::note_ignored_directives(scenario);
     let seed = args.seed.unwrap_or(scenario.seed);
     let lang = args.lang.unwrap_or_default();
+    check_outputs(args, &loaded)?;
+    // Other outputs may be in these folders.
+    for dir in args.site.iter().chain(&args.deploy) {
+        fs::create_dir_all(dir).map_err(|e| path_error(dir, &e))?;
+    }
     let mut receipt = Receipt::new();
     args.picture.draw(scenario, seed, lang, &mut receipt)?;
     if let Some(path) = &args.html {
-        check_output(path)?;
-        length::check(&scenario.plan, scenario.script.end, &earlier_end_hint())?;
         write_output(path, &web_page(&loaded, seed, lang)?)?;
         receipt.add_file(path, &tr!("It replays the run offline.", "它可以离线回放这次运行。"));
         explain_missing_engine(source);
@@ -104,6 +107,46 @@ fn export(args: &ExportArgs) -> Result<(), Error> {
         write_deployment(dir, scenario, seed, &mut receipt.report)?;
     }
     receipt.show()
+}
+
+/// Checks that all outputs can be written, and that the scenario can give them.
+fn check_outputs(args: &ExportArgs, loaded: &Loaded) -> Result<(), Error> {
+    let Loaded { scenario, source, .. } = loaded;
+    let homes = scenario.plan.nodes.iter().map(|node| &node.name);
+    args.picture
+        .destinations()
+        .file_or_stdout("--html", args.html.as_deref())
+        .folder_with("--site", args.site.as_deref(), page::SITE_FILES)
+        .folder_with("--deploy", args.deploy.as_deref(), [SCRIPT])
+        .reserve("--deploy", args.deploy.as_deref(), homes)
+        .check()?;
+    if args.html.is_some() {
+        length::check(&scenario.plan, scenario.script.end, &earlier_end_hint())?;
+    }
+    if args.site.is_some() && !runs_in_browser(source) {
+        return Err(error!(
+            "{}: a web site cannot open a scenario that refers to other files",
+            "{}：网站无法打开引用了其他文件的场景", source.shown
+        ));
+    }
+    if args.site.is_some() && page::ENGINE.is_none() {
+        return Err(missing_engine_error());
+    }
+    if let Some(script) = args.deploy.as_ref().map(|dir| dir.join(SCRIPT))
+        && script.exists()
+    {
+        return Err(error!("{} already exists", "{} 已经存在", script.display())
+            .with_help(text!("choose another folder", "请换一个目录")));
+    }
+    Ok(())
+}
+
+fn missing_engine_error() -> Error {
+    error!(
+        "this program was built without the engine of the page",
+        "这个程序在构建时没有包含网页引擎"
+    )
+    .with_help(text!("run src/web/engine.sh and reinstall", "运行 src/web/engine.sh，然后重新安装"))
 }
 
 /// The report that says which files were written.
@@ -152,23 +195,8 @@ fn runs_in_browser(source: &Source) -> bool {
 }
 
 fn write_site(dir: &Path, loaded: &Loaded, seed: u64, report: &mut Report) -> Result<(), Error> {
-    if !runs_in_browser(&loaded.source) {
-        return Err(error!(
-            "{}: a web site cannot open a scenario that refers to other files",
-            "{}：网站无法打开引用了其他文件的场景", loaded.source.shown
-        ));
-    }
-    let Some(files) = page::site(&mut Session::new(loaded.clone(), Some(seed), Lang::En))? else {
-        return Err(error!(
-            "this program was built without the engine of the page",
-            "这个程序在构建时没有包含网页引擎"
-        )
-        .with_help(text!(
-            "run src/web/engine.sh and reinstall",
-            "运行 src/web/engine.sh，然后重新安装"
-        )));
-    };
-    fs::create_dir_all(dir).map_err(|e| path_error(dir, &e))?;
+    let mut session = Session::new(loaded.clone(), Some(seed), Lang::En);
+    let files = page::site(&mut session)?.ok_or_else(missing_engine_error)?;
     for (name, text) in &files {
         replace_file(&dir.join(name), text.as_bytes())?;
     }
@@ -214,10 +242,6 @@ fn write_deployment(
 ) -> Result<(), Error> {
     let fail = |path: &Path, e: std::io::Error| path_error(path, &e);
     let script_path = dir.join(SCRIPT);
-    if script_path.exists() {
-        return Err(error!("{} already exists", "{} 已经存在", script_path.display())
-            .with_help(text!("choose another folder", "请换一个目录")));
-    }
     let plan = placed(&scenario.plan, &own_ports(&scenario.plan));
     let permit = |path: &Path, mode: u32| set_mode(path, mode).map_err(|e| fail(path, e));
     let is_secret = are_secret(&plan);
@@ -248,12 +272,6 @@ fn write_deployment(
     report.text(tr!("Start the servers with:", "启动服务器："));
     report.command(format!("{} start", shell_quote(&script_path.to_string_lossy())));
     Ok(())
-}
-
-/// Checks that an output file is writable, so that errors surface before a long computation. `-`
-/// means standard output.
-pub(super) fn check_output(out: &Path) -> Result<(), Error> {
-    if out == Path::new("-") { Ok(()) } else { ensure_writable(out) }
 }
 
 /// Writes text to a file, or to standard output if the path is `-`.

@@ -6,8 +6,9 @@ use std::process::ExitCode;
 
 use clap::{ArgGroup, Args};
 
-use super::{Receipt, check_output, length, write_output};
+use super::{Receipt, length, write_output};
 use crate::base::{Dur, Error, Localized, SimTime, error, localized, text, tr};
+use crate::cli::destinations::Destinations;
 use crate::cli::play::{new_model, parse_moment, parse_palette, parse_size, press_keys};
 use crate::cli::{finish, lessons, output, overrides::Overrides};
 use crate::files;
@@ -156,12 +157,20 @@ pub fn run(args: &ShotArgs) -> ExitCode {
 fn shoot(args: &ShotArgs) -> Result<(), Error> {
     let scenario = args.overrides.load(&args.file, Directives::Known)?.scenario;
     let seed = args.seed.unwrap_or(scenario.seed);
+    args.picture.destinations().check()?;
     let mut receipt = Receipt::new();
     args.picture.draw(&scenario, seed, args.lang.unwrap_or_default(), &mut receipt)?;
     receipt.show()
 }
 
 impl PictureArgs {
+    pub(super) fn destinations(&self) -> Destinations {
+        Destinations::default()
+            .file_or_stdout("--svg", self.svg.as_deref())
+            .file_or_stdout("--cast", self.cast.as_deref())
+            .file_or_stdout("--animation", self.animation.as_deref())
+    }
+
     /// Writes the picture, the animation and the recording, if requested.
     pub(super) fn draw(
         &self,
@@ -170,8 +179,7 @@ impl PictureArgs {
         lang: Lang,
         receipt: &mut Receipt,
     ) -> Result<(), Error> {
-        let outputs = || self.svg.iter().chain(&self.cast).chain(&self.animation);
-        if outputs().next().is_none() {
+        if self.svg.is_none() && self.cast.is_none() && self.animation.is_none() {
             return Ok(());
         }
         let size = parse_size(&self.size)?;
@@ -180,9 +188,6 @@ impl PictureArgs {
                 "--speed {}: must be from 0.001 to 100000",
                 "--speed {}：必须在 0.001 到 100000 之间", self.speed
             ));
-        }
-        for out in outputs() {
-            check_output(out)?;
         }
         length::check(
             &scenario.plan,

@@ -8,7 +8,7 @@ use super::{HuntArgs, summary::steps_table};
 use crate::base::{Error, Lang, error, text, tr};
 use crate::cli::exit::Exit;
 use crate::cli::{Job, format_progress, output};
-use crate::files::{ensure_writable, shell_quote};
+use crate::files::shell_quote;
 use crate::hunt::duel::{
     Both, Case, Description, Difference, Duel, Origin, ROUNDS, Referee, SeedPlan, Side, Which,
     aimed_cases, count_ways,
@@ -26,9 +26,6 @@ pub(super) fn run(
     end: Option<Instant>,
 ) -> Result<ExitCode, Error> {
     refuse_search_options(args)?;
-    if let Some(path) = &args.save {
-        ensure_writable(path)?;
-    }
     let aimed = aimed(args)?;
     let mut duel = Duel::new(bases, sides.clone(), &args.faults)?;
     if let Some(dir) = &args.report {

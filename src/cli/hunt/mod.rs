@@ -16,9 +16,10 @@ use super::{finish, format_progress, output, overrides::Overrides, progress_bar,
 use crate::base::{Dur, Error, Lang, error, text, tr};
 use crate::check::Invariant;
 use crate::check::invariant::violable;
+use crate::cli::destinations::Destinations;
 use crate::cli::exit::Exit;
 use crate::fidelity::wall_clock::folder::{self, Witnesses};
-use crate::files::{ensure_writable, load_text, lookalike, replace_file};
+use crate::files::{load_text, lookalike, replace_file};
 use crate::hunt::search::{Driver, Search, SearchOptions, prepare_for_saving};
 use crate::hunt::shrink::shrink;
 use crate::hunt::{
@@ -264,9 +265,10 @@ impl HuntArgs {
         Ok(sides)
     }
 
-    /// Loads a scenario, and checks that the real programs among `sides` can start it.
+    /// Loads a scenario. Checks the outputs, and that the real programs among `sides` can start it.
     fn load(&self, file: &Path, sides: &[Side]) -> Result<Loaded, Error> {
         let base = self.overrides.load(file, self.servers.directives())?;
+        self.check_destinations()?;
         for side in sides {
             if let Side::Real(program) = side {
                 check_start(&side.apply(&base.scenario)?)
@@ -285,6 +287,13 @@ impl HuntArgs {
         let base = self.load(file, sides)?.scenario;
         self.servers.note_unused_settings(&base);
         Ok(vec![base])
+    }
+
+    fn check_destinations(&self) -> Result<(), Error> {
+        Destinations::default()
+            .file("--save", self.save.as_deref())
+            .folder("--report", self.report.as_deref())
+            .check()
     }
 
     /// Returns the number of seeds to run, or `None` if only the time limits it.
@@ -362,9 +371,6 @@ fn try_run(args: &HuntArgs) -> Result<ExitCode, Error> {
     }
     let mut search = Search::new(&base, options)?;
     let seeds = args.seeds();
-    if let Some(path) = &args.save {
-        ensure_writable(path)?;
-    }
     if args.save.is_some() || args.report.is_some() {
         search.check_savable(seeds.last)?;
     }

@@ -6,7 +6,8 @@ use std::process::ExitCode;
 
 use super::{Format, finish, join_errors, output, parse_milliseconds};
 use crate::base::{Error, Lang, error, tr};
-use crate::files::{Output, ensure_writable, path_error, replace_with};
+use crate::cli::destinations::Destinations;
+use crate::files::{Output, path_error, replace_with};
 use crate::ingest::{self, ALWAYS, Blow, Fault, Known, LogFile};
 
 use crate::trace::read::clock;
@@ -158,9 +159,7 @@ fn try_run(args: &IngestArgs) -> Result<(), Error> {
         Ok(opened) => logs = opened,
         Err(more) => errors.extend(more),
     }
-    if let Some(path) = &args.trace
-        && let Err(error) = ensure_writable(path)
-    {
+    if let Err(error) = Destinations::default().file("--trace", args.trace.as_deref()).check() {
         errors.push(error);
     }
     if !errors.is_empty() {

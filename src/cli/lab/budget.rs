@@ -8,10 +8,10 @@ use serde::Serialize;
 
 use super::{QuantilesJson, Threads, write_chart};
 use crate::base::{Dur, Error, Lang, error, tr};
+use crate::cli::destinations::Destinations;
 use crate::cli::exit::Exit;
 use crate::cli::{Format, Job, finish, format_progress, output, parse_milliseconds};
 use crate::cli::{explain::explain_missing_failover, overrides::Overrides, servers::ServerOptions};
-use crate::files::ensure_writable;
 use crate::lab::bounds::Sample;
 use crate::lab::budget::{Cost, Detector, MeasuredCost, Pauses, TIMEOUTS, Trials};
 use crate::lab::budget::{add_missing_fault, longest_within, measure_timeouts};
@@ -133,9 +133,7 @@ fn try_run(args: &BudgetArgs) -> Result<ExitCode, Error> {
     let source = args.overrides.apply(source, directives)?;
     let detector = Detector::try_of(&source, directives)?;
     args.servers.note_unused_settings(&scenario);
-    if let Some(path) = &args.svg {
-        ensure_writable(path)?;
-    }
+    Destinations::default().file("--svg", args.svg.as_deref()).check()?;
     let killed = add_missing_fault(&mut scenario);
     args.servers.install(&mut scenario)?;
     let program = scenario.plan.nodes.first().and_then(|node| node.rules.real.as_ref());

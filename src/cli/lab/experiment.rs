@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 use std::{process::ExitCode, sync::OnceLock};
 
 use super::LabArgs;
-use super::outputs::{Finished, Outputs};
+use super::outputs::{Finished, Outputs, remove_leftovers};
 use crate::base::{Error, Lang, error, text, tr};
 use crate::cli::exit::Exit;
 use crate::cli::servers::{ServerOptions, write_logs};
@@ -126,8 +126,8 @@ pub struct MergeArgs {
 }
 
 pub(super) fn merge(args: &MergeArgs) -> Result<ExitCode, Error> {
-    args.outputs.check(None)?;
     let merged = store::try_merge_with_notes(&args.dirs)?;
+    args.outputs.destinations(None).check()?;
     for note in &merged.notes {
         output::note(note);
     }
@@ -259,6 +259,27 @@ pub(super) fn run(args: &LabArgs, sources: Vec<Source>) -> Result<ExitCode, Erro
         Some(text) => Shard::try_parse(text, |name| std::env::var(name).ok())?,
         None => Shard::WHOLE,
     };
+    // A shard has no reports.
+    let folder = if shard.of == 1 { options.out.as_deref() } else { None };
+    options
+        .outputs
+        .destinations(folder)
+        .folder("--out", options.out.as_deref())
+        .reserve("--out", options.out.as_deref(), store::file_names(shard))
+        .folder("--log", options.log.as_deref())
+        .check()?;
+    if shard.of > 1 && (options.outputs.svg.is_some() || options.outputs.html.is_some()) {
+        output::warn(
+            error!(
+                "a shard writes no --svg or --html",
+                "只运行一份试验时，不会写出 --svg 和 --html"
+            )
+            .with_help(text!(
+                "give them to `slotscope lab merge`",
+                "请在 `slotscope lab merge` 中使用这些选项"
+            )),
+        );
+    }
     let (store, rows, mixed) = match &options.out {
         Some(dir) => {
             let adopted = experiment.adopt_rules_of(dir);
@@ -270,9 +291,9 @@ pub(super) fn run(args: &LabArgs, sources: Vec<Source>) -> Result<ExitCode, Erro
         }
         None => (None, Vec::new(), None),
     };
-    // A shard has no reports.
-    let folder = if shard.of == 1 { options.out.as_deref() } else { None };
-    options.outputs.check(folder)?;
+    if let Some(dir) = folder {
+        remove_leftovers(dir);
+    }
     let (rows, courses) =
         run_trials(&experiment, shard, rows, store.as_ref(), options.log.as_deref())?;
     let stopped = Progress::of(&experiment.grid, &rows, shard);

@@ -7,9 +7,9 @@ use serde::Serialize;
 use super::write_chart;
 use crate::base::{Dur, Error, Lang, tr};
 use crate::check::Violation;
+use crate::cli::destinations::Destinations;
 use crate::cli::exit::Exit;
 use crate::cli::{Format, Job, finish, format_progress, output, overrides::Overrides};
-use crate::files::ensure_writable;
 use crate::lab::no_return::{Answer, CERTAIN, CLOSE, Ending, Leap, Moment, Question};
 use crate::lab::no_return::{Examined, UnfinishedAt, examine_runs_of_length, turning_events};
 use crate::lab::report::{Scale, odds, verdict::recovery_warning};
@@ -100,9 +100,7 @@ fn try_run(args: &NoReturnArgs) -> Result<ExitCode, Error> {
     let Loaded { scenario, source, .. } = args.overrides.load(&args.file, Directives::Known)?;
     let length = args.overrides.run_length(&source);
     crate::cli::note_ignored_directives(&scenario);
-    if let Some(path) = &args.svg {
-        ensure_writable(path)?;
-    }
+    Destinations::default().file("--svg", args.svg.as_deref()).check()?;
     let question = Question {
         scenario: &scenario,
         seed: args.seed.unwrap_or(scenario.seed),

@@ -5,6 +5,7 @@ use std::process::ExitCode;
 
 use super::{LabFormat, wrote_message};
 use crate::base::{Error, Lang, tr};
+use crate::cli::destinations::Destinations;
 use crate::cli::exit::Exit;
 use crate::cli::output;
 use crate::files;
@@ -57,19 +58,12 @@ pub(super) struct Finished<'a> {
 }
 
 impl Outputs {
-    /// Checks that all files are writable, before any trial runs.
-    pub fn check(&self, folder: Option<&Path>) -> Result<(), Error> {
-        for path in self.svg.iter().chain(&self.html) {
-            files::ensure_writable(path)?;
-        }
-        let Some(dir) = folder else { return Ok(()) };
-        for name in REPORTS {
-            let path = dir.join(name);
-            // This process has locked the folder, so nobody else is writing these files.
-            files::remove_leftovers(&path);
-            files::ensure_writable(&path)?;
-        }
-        Ok(())
+    /// Returns the files of the options, and the reports in `folder`.
+    pub fn destinations(&self, folder: Option<&Path>) -> Destinations {
+        Destinations::default()
+            .file("--svg", self.svg.as_deref())
+            .file("--html", self.html.as_deref())
+            .folder_with("--out", folder, REPORTS)
     }
 
     /// Prints the report and writes its files. Each output is tried even if another one fails.
@@ -129,6 +123,13 @@ impl Outputs {
             output::warn(format!("{}\n{}", failures.summary, failures.lines(REASONS).join("\n")));
         }
         printed
+    }
+}
+
+/// Removes the partial reports of killed processes. The caller must have locked the folder.
+pub(super) fn remove_leftovers(dir: &Path) {
+    for name in REPORTS {
+        files::remove_leftovers(&dir.join(name));
     }
 }
 

@@ -8,10 +8,10 @@ use serde::Serialize;
 
 use super::{QuantilesJson, Threads, write_chart};
 use crate::base::{Error, Lang, error, listed, text, tr};
+use crate::cli::destinations::Destinations;
 use crate::cli::exit::Exit;
 use crate::cli::{Job, explain::explain_missing_failover, finish, output, overrides::Overrides};
 use crate::explain::summary::abbreviated_names;
-use crate::files::ensure_writable;
 use crate::lab::bounds;
 use crate::lab::budget::Trials;
 use crate::lab::recovery::RunLength;
@@ -122,9 +122,7 @@ fn try_run(args: &VersionsArgs) -> Result<ExitCode, Error> {
             "每个版本都使用自己的规则，场景中的 `rules` 不起作用"
         ));
     }
-    if let Some(path) = &args.svg {
-        ensure_writable(path)?;
-    }
+    Destinations::default().file("--svg", args.svg.as_deref()).check()?;
     let (cases, is_stopped) = measure(args, &scenario, length)?;
     let all = || cases.iter().flat_map(|case| &case.rows).map(|row| &row.figures);
     let not_recovered = all().map(|figures| figures.not_recovered).sum();

@@ -10,9 +10,10 @@ use crate::explain::experience::Experience;
 use crate::explain::{recap::KeyMoment, syncs::Attempt};
 use crate::lab::report::chart::Chart;
 use crate::lab::report::course::{self, Course};
+use crate::redis::tools::clients::ClientSpec;
 use crate::service::Span;
 use crate::trace::HostId;
-use crate::world::{World, readings::Period, routine::Choice, routine::Selector};
+use crate::world::{World, plan::Plan, readings::Period, routine::Choice, routine::Selector};
 
 /// Names the nodes that each selector has stood for.
 pub(super) fn choices(w: &World) -> Vec<KeyMoment> {
@@ -33,13 +34,25 @@ pub(super) fn choices(w: &World) -> Vec<KeyMoment> {
     moments
 }
 
+/// Checks that the scenario has a client whose requests [`chart`] can draw.
+pub(super) fn check_chart(plan: &Plan) -> Result<(), Error> {
+    if plan.clients.iter().any(|client| matches!(client.spec, ClientSpec::App(_))) {
+        return Ok(());
+    }
+    Err(error!("--svg: the scenario has no requests to draw", "--svg：场景中没有可以画出的请求")
+        .with_help(text!(
+            "add a [[client]] with `kind = \"app\"`",
+            "请添加 `kind = \"app\"` 的 [[client]]"
+        )))
+}
+
 /// Returns the requests over time as SVG.
 pub(super) fn chart(w: &World, title: String, subtitle: String) -> Result<String, Error> {
     let course = Course::of(w).ok_or_else(|| {
-        error!("the run has no requests to draw", "这次运行没有可以画出的请求").with_help(text!(
-            "add a [[client]] with `kind = \"app\"`",
-            "请添加 `kind = \"app\"` 的 [[client]]"
-        ))
+        error!(
+            "--svg: the run has ended before there were any requests to draw",
+            "--svg：运行结束时还没有可以画出的请求"
+        )
     })?;
     let experience = Experience::of(w);
     let plot = course::plot(&[(String::new(), &[course])], experience.has_notable_lag());

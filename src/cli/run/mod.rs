@@ -19,8 +19,9 @@ use super::{
 };
 use crate::base::{Error, Lang, tr};
 use crate::check::Outcome;
+use crate::cli::destinations::Destinations;
 use crate::cli::exit::Exit;
-use crate::files::{ensure_writable, path_error, replace_file, replace_with};
+use crate::files::{path_error, replace_file, replace_with};
 use crate::scenario::{Loaded, Scenario};
 use crate::trace::Level;
 use crate::world::World;
@@ -82,14 +83,14 @@ fn try_run(args: &RunArgs) -> Result<ExitCode, Error> {
     let Loaded { mut scenario, source, .. } =
         args.overrides.load(&args.file, args.servers.directives())?;
     args.servers.install(&mut scenario)?;
-    for path in args.trace.iter().chain(&args.svg) {
-        ensure_writable(path)?;
-    }
-    if let Some(dir) = &args.log {
-        fs::create_dir_all(dir).map_err(|e| path_error(dir, &e))?;
-        for node in &scenario.plan.nodes {
-            ensure_writable(&dir.join(log_name(&node.name)))?;
-        }
+    let log_names = scenario.plan.nodes.iter().map(|node| log_name(&node.name));
+    Destinations::default()
+        .file("--trace", args.trace.as_deref())
+        .file("--svg", args.svg.as_deref())
+        .folder_with("--log", args.log.as_deref(), log_names)
+        .check()?;
+    if args.svg.is_some() {
+        experience::check_chart(&scenario.plan)?;
     }
     let seed = args.seed.unwrap_or(scenario.seed);
     let has_files = args.trace.is_some() || args.log.is_some();
@@ -127,6 +128,10 @@ fn try_run(args: &RunArgs) -> Result<ExitCode, Error> {
 
 /// Writes the trace and the logs, if requested.
 fn write_files(args: &RunArgs, w: &World) -> Result<(), Error> {
+    // The trace may be in this folder.
+    if let Some(dir) = &args.log {
+        fs::create_dir_all(dir).map_err(|e| path_error(dir, &e))?;
+    }
     if let Some(path) = &args.trace {
         replace_with(path, |out| {
             Lang::En.scope(|| crate::trace::ndjson::write(&w.trace, &w.names, out))

@@ -16,6 +16,7 @@ mod summary;
 #[cfg(test)]
 mod tests;
 
+use super::destinations::Destinations;
 use super::{Format, finish, output, read_paste};
 use crate::base::{Error, Lang, error, text, tr};
 use crate::cli::exit::Exit;
@@ -233,9 +234,7 @@ fn print_notes(path: &Path, notes: &[String]) {
 
 fn report_on_list(path: &Path, args: &SlotArgs, layout: &SlotOwners) -> Result<(), Error> {
     let (input, len) = source::open(path)?;
-    if let Some(svg) = &args.svg {
-        files::ensure_writable(svg)?;
-    }
+    Destinations::default().file("--svg", args.svg.as_deref()).check()?;
     let read = AtomicU64::new(0);
     let input = CountingReader { input, bytes_read: &read };
     let counted = with_progress(&read, len, || count(input, args))

@@ -7,6 +7,7 @@ use std::{ops::RangeInclusive, process::ExitCode, sync::Mutex};
 use super::servers::ServerOptions;
 use super::{Format, finish, format_progress, lab, output, progress_bar, stop_on_ctrl_c};
 use crate::base::{Error, Lang, error, text, tr};
+use crate::cli::destinations::Destinations;
 use crate::cli::exit::Exit;
 use crate::fidelity::compare::{Options, compare};
 use crate::fidelity::report::text;
@@ -182,6 +183,7 @@ fn try_run(args: &VerifyArgs) -> Result<ExitCode, Error> {
         super::note_overrides(&scenario);
         return virtual_time::one(args, &scenario, &servers.programs(false)?[0]);
     }
+    Destinations::default().folder("--out", args.out.as_deref()).check()?;
     let subject = Subject::new(&scenario).map_err(|wrong| wrong.join("\n\n"))?;
     if let Some(range) = &args.ports {
         let nodes = subject.plan.nodes.len() as u64;

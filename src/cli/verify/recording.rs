@@ -5,6 +5,7 @@ use std::io::Write as _;
 use std::{path::Path, process::ExitCode, sync::Arc};
 
 use crate::base::{Error, Lang, error, tr};
+use crate::cli::destinations::Destinations;
 use crate::cli::exit::Exit;
 use crate::cli::lab::LabFormat;
 use crate::cli::{Job, format_progress, output};
@@ -13,7 +14,6 @@ use crate::fidelity::cluster::{SCENARIOS, Setup, Trial};
 use crate::fidelity::compare::{Comparison, Exceptions, Options, compare_recording_except};
 use crate::fidelity::report::{text, write_comparison};
 use crate::fidelity::{recording::Recording, replication, sentinel};
-use crate::files;
 use crate::lab::parallel::{par_filter_map, par_map};
 use crate::lab::report::rows::{self, TrialRow};
 use crate::lab::{experiment::samples, stats::Bootstrap};
@@ -47,9 +47,7 @@ impl Replay<'_> {
             ));
         };
         let recording = self.recording.map(Recording::read).transpose().map_err(|e| e.message())?;
-        if let Some(path) = self.report {
-            files::ensure_writable(path)?;
-        }
+        Destinations::default().file("--report", self.report).check()?;
         let mut scenario = scenario.clone();
         let release = recording.as_ref().and_then(|r| r.release);
         if let Some((release, version)) = release.and_then(|r| Some((r, r.version()?)))

@@ -7,12 +7,13 @@ use std::sync::Arc;
 
 use super::{VerifyArgs, open_store, recording::Replay};
 use crate::base::{Error, Lang, error, text, tr};
+use crate::cli::destinations::Destinations;
 use crate::cli::exit::Exit;
 use crate::cli::{Format, Job, lab, output};
 use crate::fidelity::agreement::{self, Agreement, Judged, Judgement};
 use crate::fidelity::compare::Comparison;
 use crate::fidelity::report::text;
-use crate::files::{ensure_writable, replace_file};
+use crate::files::replace_file;
 use crate::lab::parallel::par_filter_map;
 use crate::lab::report::rows::TrialRow;
 use crate::real_server::Executable;
@@ -54,9 +55,10 @@ pub(super) fn one(
 /// Compares every built-in scenario with each program.
 pub(super) fn all(args: &VerifyArgs, programs: &[Arc<Executable>]) -> Result<ExitCode, Error> {
     check_trials(args)?;
-    if let Some(path) = &args.table {
-        ensure_writable(path)?;
-    }
+    Destinations::default()
+        .file("--table", args.table.as_deref())
+        .folder("--out", args.out.as_deref())
+        .check()?;
     let mut paths = Vec::from_iter(library::all_paths());
     // The aimed scenarios compare two builds, and would double the time.
     paths.retain(|path| !library::inside(path).starts_with(library::AIMED));

@@ -9,8 +9,8 @@ use std::process::ExitCode;
 
 use super::{Format, Job, finish, join_errors, output, parse_milliseconds, read_paste};
 use crate::base::{Error, error, text, tr};
+use crate::cli::destinations::Destinations;
 use crate::explain::summary::abbreviated_names;
-use crate::files::ensure_writable;
 use crate::what_if::evidence::live::{self, LiveTarget};
 use crate::what_if::evidence::{Address, Evidence, Reading};
 
@@ -251,7 +251,12 @@ fn try_run(args: &WhatIfArgs) -> Result<ExitCode, Error> {
     }
     let mut args = args.clone();
     let mut hosts = args.hosts.as_deref().map(NamedText::read).transpose()?;
-    let paste = match Input::read(&args)? {
+    let input = Input::read(&args)?;
+    Destinations::default()
+        .file("--save", args.save.as_deref())
+        .file("--script", args.script.as_deref())
+        .check()?;
+    let paste = match input {
         Input::Scenario(scenario) => {
             let deployment = ScenarioDeployment::of(&scenario, &args.nodes[0])?;
             args.version.get_or_insert(deployment.version);
@@ -266,9 +271,6 @@ fn try_run(args: &WhatIfArgs) -> Result<ExitCode, Error> {
     let node_timeout =
         args.given_node_timeout.or_else(|| node_timeout(&reading.as_ref().ok()?.evidence));
     let args = &WhatIfArgs { node_timeout: node_timeout.unwrap_or(NODE_TIMEOUT_MS), ..args };
-    for path in args.save.iter().chain(&args.script) {
-        ensure_writable(path)?;
-    }
     if let Some(NamedText { name, text, .. }) = &hosts
         && !args.gate.is_empty()
     {

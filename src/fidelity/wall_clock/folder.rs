@@ -13,6 +13,12 @@ use crate::hunt::results::Written;
 use crate::real_server::Executable;
 use crate::scenario::{self, Scenario};
 
+const SCENARIO: &str = "scenario.toml";
+const SCRIPT: &str = "reproduce.sh";
+const PAGE: &str = "report.md";
+/// The files that [`write`](fn@write) makes.
+pub(crate) const FILES: [&str; 3] = [SCENARIO, SCRIPT, PAGE];
+
 /// The real servers that a defect is repeated on.
 pub(crate) struct Witnesses {
     /// The programs that run its scenario in virtual time.
@@ -33,10 +39,10 @@ pub(crate) fn write(
     fs::create_dir_all(folder).map_err(|e| path_error(folder, &e))?;
     report::remove_leftovers(folder);
     let write = |name: &str, text: &str| replace_file(&folder.join(name), text.as_bytes());
-    write("scenario.toml", &scenario::write(&scenario.on_the_model())?)?;
+    write(SCENARIO, &scenario::write(&scenario.on_the_model())?)?;
     let ports: Vec<u16> = (21_001..).take(scenario.plan.nodes.len()).collect();
     let script = script::script(scenario, broken, &ports);
-    write("reproduce.sh", &script.text)?;
+    write(SCRIPT, &script.text)?;
     let BugReport { summary: mut page, details, mut is_confirmed } =
         report::markdown(scenario, broken, in_virtual_time, report::RUNS);
     page += "\n## Without Slotscope\n\n`sh reproduce.sh PATH-OF-SERVER` starts real servers on loopback \
@@ -48,7 +54,7 @@ pub(crate) fn write(
         page += &format!("\nThe script leaves this out: {}\n", report::escape_markdown(what));
     }
     // Write the report before the trials, so that it exists even if a server does not work.
-    write("report.md", &format!("{page}{details}"))?;
+    write(PAGE, &format!("{page}{details}"))?;
     // Without all its steps, the script would say nothing about the defect.
     let is_repeatable = script.left_out.is_empty();
     let by_script = if is_repeatable { &by_script[..] } else { &[] };
@@ -60,7 +66,7 @@ pub(crate) fn write(
             }
             Err(e) => format!("\n**{program}:** {}\n", report::escape_markdown(&e.to_string())),
         };
-        write("report.md", &format!("{page}{details}"))?;
+        write(PAGE, &format!("{page}{details}"))?;
     }
     Ok(Written { is_repeatable, is_confirmed })
 }

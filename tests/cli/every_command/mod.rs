@@ -2,6 +2,7 @@
 
 #![allow(clippy::disallowed_types, clippy::disallowed_methods)] // processes run on real time
 
+mod destinations;
 mod errors;
 mod files;
 mod ignored;

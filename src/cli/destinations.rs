@@ -1,0 +1,174 @@
+//! Checks the files and folders that a command will write, before it runs anything.
+
+use std::fs;
+use std::io::ErrorKind;
+use std::path::{Component, Path, PathBuf};
+
+use crate::base::{Error, error, text};
+use crate::files::{ensure_writable, write_error};
+
+/// The number of symbolic links that are followed in one path, as on Linux.
+const MAX_LINKS: usize = 40;
+
+/// All outputs of a command. Each method takes the option that names the output, and ignores a path
+/// of `None`.
+#[derive(Default)]
+pub(super) struct Destinations(Vec<Destination>);
+
+struct Destination {
+    option: &'static str,
+    kind: DestinationKind,
+    /// The path as the user wrote it.
+    path: PathBuf,
+    /// The path that all its spellings share.
+    resolved: PathBuf,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum DestinationKind {
+    File,
+    /// A folder that is created if it is missing. Other outputs may be in it.
+    Folder,
+    /// A path that no other output may use. Its owner checks whether it can be written.
+    Reserved,
+}
+
+impl Destinations {
+    pub fn file(self, option: &'static str, path: Option<&Path>) -> Destinations {
+        self.with(option, DestinationKind::File, path)
+    }
+
+    /// Like [`Self::file`], for an option whose value `-` means standard output.
+    pub fn file_or_stdout(self, option: &'static str, path: Option<&Path>) -> Destinations {
+        if path == Some(Path::new("-")) {
+            return self.with(option, DestinationKind::Reserved, Some(Path::new("/dev/stdout")));
+        }
+        self.file(option, path)
+    }
+
+    pub fn folder(self, option: &'static str, dir: Option<&Path>) -> Destinations {
+        self.with(option, DestinationKind::Folder, dir)
+    }
+
+    /// Adds a folder and the files that are written into it.
+    pub fn folder_with(
+        mut self,
+        option: &'static str,
+        dir: Option<&Path>,
+        names: impl IntoIterator<Item = impl AsRef<Path>>,
+    ) -> Destinations {
+        self = self.folder(option, dir);
+        for name in names {
+            self = self.file(option, dir.map(|dir| dir.join(name)).as_deref());
+        }
+        self
+    }
+
+    /// Keeps other outputs away from these entries of a folder.
+    pub fn reserve(
+        mut self,
+        option: &'static str,
+        dir: Option<&Path>,
+        names: impl IntoIterator<Item = impl AsRef<Path>>,
+    ) -> Destinations {
+        for name in names {
+            let path = dir.map(|dir| dir.join(name));
+            self = self.with(option, DestinationKind::Reserved, path.as_deref());
+        }
+        self
+    }
+
+    fn with(mut self, option: &'static str, kind: DestinationKind, path: Option<&Path>) -> Self {
+        if let Some(path) = path {
+            self.0.push(Destination { option, kind, path: path.into(), resolved: resolve(path) });
+        }
+        self
+    }
+
+    /// Creates nothing, because other processes may be starting with the same folders. Call it
+    /// after the inputs have been read, so that they are protected.
+    ///
+    /// # Errors
+    /// If two outputs share a path, or one cannot be written or would replace an input.
+    pub fn check(&self) -> Result<(), Error> {
+        for output in &self.0 {
+            if let Some(other) = self.0.iter().find(|other| output.is_in_the_way_of(other)) {
+                let path = output.path.display();
+                return Err(error!(
+                    "{path}: both {} and {} would write there",
+                    "{path}：{} 和 {} 都要写入这个位置", output.option, other.option
+                )
+                .with_help(text!("give each output its own path", "请为每个输出指定不同的路径")));
+            }
+        }
+        for output in &self.0 {
+            match output.kind {
+                DestinationKind::Folder => check_folder(&output.path)?,
+                DestinationKind::File if !self.is_in_new_folder(output) => {
+                    ensure_writable(&output.path)?;
+                }
+                _ => {}
+            }
+        }
+        Ok(())
+    }
+
+    /// Returns whether the file's folder is missing now, but will be created for an output.
+    fn is_in_new_folder(&self, file: &Destination) -> bool {
+        let Some(parent) = file.resolved.parent() else { return false };
+        let mut folders = self.0.iter().filter(|output| output.kind == DestinationKind::Folder);
+        !parent.exists() && folders.any(|folder| folder.resolved.starts_with(parent))
+    }
+}
+
+impl Destination {
+    fn is_in_the_way_of(&self, other: &Destination) -> bool {
+        self.option != other.option
+            && self.kind != DestinationKind::Folder
+            && self.resolved != Path::new("/dev/null")
+            && other.resolved.starts_with(&self.resolved)
+    }
+}
+
+/// Checks that files can be created in the folder or, if it is missing, in the nearest one above.
+fn check_folder(dir: &Path) -> Result<(), Error> {
+    let fail = |e| write_error(dir, e);
+    for ancestor in std::path::absolute(dir).map_err(fail)?.ancestors() {
+        match fs::symlink_metadata(ancestor) {
+            Ok(_) => return tempfile::tempfile_in(ancestor).map(drop).map_err(fail),
+            Err(e) if e.kind() == ErrorKind::NotFound => {}
+            Err(e) => return Err(fail(e)),
+        }
+    }
+    Err(fail(ErrorKind::NotFound.into()))
+}
+
+/// Like [`fs::canonicalize`], but the path and the targets of its links need not exist.
+fn resolve(path: &Path) -> PathBuf {
+    let mut resolved = fs::canonicalize(".").unwrap_or_default();
+    let mut links_left = MAX_LINKS;
+    follow(&mut resolved, path, &mut links_left);
+    resolved
+}
+
+fn follow(resolved: &mut PathBuf, path: &Path, links_left: &mut usize) {
+    for component in path.components() {
+        match component {
+            Component::CurDir => continue,
+            Component::ParentDir => {
+                resolved.pop();
+                continue;
+            }
+            _ => resolved.push(component),
+        }
+        if let Ok(existing) = fs::canonicalize(&resolved) {
+            *resolved = existing;
+        } else if *links_left > 0
+            && let Ok(target) = fs::read_link(&resolved)
+        {
+            *links_left -= 1;
+            resolved.pop();
+            follow(resolved, &target, links_left);
+        }
+    }
+}
