@@ -1,7 +1,7 @@
 //! `slotscope hunt --plant`: measures which changes of the model's rules the checks notice.
 
 use std::process::ExitCode;
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::Instant;
 
 use super::{HuntArgs, duel};
@@ -14,15 +14,21 @@ use crate::hunt::planted::Mistake;
 use crate::params::{did_you_mean, nearest};
 use crate::preload;
 use crate::redis::rules::{Rule, all, rule};
-use crate::report::{Cell, Column, Report, Table, Tone};
+use crate::report::{Cell, Column, Report, Table, Tone, counted};
 use crate::scenario::Scenario;
 
 /// What the checks have made of one mistake.
 struct Trial {
     mistake: Mistake,
-    by_hunt: Option<Difference>,
+    by_hunt: HuntResult,
     /// The first scenario in which `verify` says "differs".
     by_verify: Option<String>,
+}
+
+enum HuntResult {
+    Noticed(Box<Difference>),
+    NotNoticed,
+    OutOfTime { pairs: u64 },
 }
 
 pub(super) fn run(
@@ -85,7 +91,7 @@ fn hunt_for(
     bases: &[Scenario],
     aimed: &[Case],
     job: &Job,
-) -> Result<Option<Difference>, Error> {
+) -> Result<HuntResult, Error> {
     let sides = Both { old: Side::Model(mistake.version), new: Side::Mistaken(mistake.clone()) };
     let mut duel = Duel::new(bases, sides, &args.faults)?;
     if let Some(dir) = &args.report {
@@ -93,21 +99,31 @@ fn hunt_for(
             output::note(note);
         }
     }
-    let referee = UntilNoticed { job, end: args.end(), has_noticed: AtomicBool::new(false) };
+    let referee = UntilNoticed {
+        job,
+        end: args.end(),
+        has_noticed: AtomicBool::new(false),
+        pairs: AtomicU64::new(0),
+    };
     Lang::En.scope(|| {
         duel.run_aimed(aimed, &referee);
         duel.run_seeds(duel::seed_plan(args), &referee);
     });
-    match duel.error() {
-        Some(error) => Err(error.clone()),
-        None => Ok(duel.differences.pop()),
+    if let Some(error) = duel.error() {
+        return Err(error.clone());
     }
+    Ok(match duel.differences.pop() {
+        Some(difference) => HuntResult::Noticed(Box::new(difference)),
+        None if duel.is_cut_off => HuntResult::OutOfTime { pairs: referee.pairs.into_inner() },
+        None => HuntResult::NotNoticed,
+    })
 }
 
 struct UntilNoticed<'a> {
     job: &'a Job,
     end: Option<Instant>,
     has_noticed: AtomicBool,
+    pairs: AtomicU64,
 }
 
 impl Referee for UntilNoticed<'_> {
@@ -121,6 +137,10 @@ impl Referee for UntilNoticed<'_> {
         !differences.is_empty()
     }
 
+    fn pair_finished(&self) {
+        self.pairs.fetch_add(1, Ordering::Relaxed);
+    }
+
     fn confirmed(&self, _: &Difference) {
         self.has_noticed.store(true, Ordering::Relaxed);
     }
@@ -130,14 +150,25 @@ impl Referee for UntilNoticed<'_> {
 fn describe(trials: &[Trial], program: Option<String>, report: &mut Report) {
     let harmful = Vec::from_iter(trials.iter().filter(|t| t.mistake.can_cost_time_or_writes()));
     let all = harmful.len();
-    let by_hunt = harmful.iter().filter(|trial| trial.by_hunt.is_some()).count();
-    report.answer(
-        if by_hunt == all { Tone::Good } else { Tone::Warning },
+    let by_hunt =
+        harmful.iter().filter(|trial| matches!(trial.by_hunt, HuntResult::Noticed(_))).count();
+    let unfinished = harmful
+        .iter()
+        .filter(|trial| matches!(trial.by_hunt, HuntResult::OutOfTime { .. }))
+        .count();
+    let answer = if unfinished == 0 {
         tr!(
             "hunt notices {by_hunt} of {all} changed rules that can cost time or writes.",
             "{all} 条可能损失时间或写入的规则改动中，hunt 发现了 {by_hunt} 条。"
-        ),
-    );
+        )
+    } else {
+        tr!(
+            "Unfinished: the time ran out for {unfinished} of {all} changed rules that can cost \
+             time or writes. hunt has noticed {by_hunt}.",
+            "未完成：{all} 条可能损失时间或写入的规则改动中，有 {unfinished} 条没查完就到了时限。hunt 已发现 {by_hunt} 条。"
+        )
+    };
+    report.answer(if by_hunt == all { Tone::Good } else { Tone::Warning }, answer);
     let mut columns = vec![Column::fixed(tr!("change", "改动")), Column::left("hunt")];
     if let Some(program) = &program {
         let by_verify = harmful.iter().filter(|trial| trial.by_verify.is_some()).count();
@@ -151,7 +182,14 @@ fn describe(trials: &[Trial], program: Option<String>, report: &mut Report) {
     for Trial { mistake, by_hunt, by_verify } in trials {
         let mark = if mistake.can_cost_time_or_writes() { "" } else { " *" };
         let mut row = vec![Cell::from(format!("{mistake}{mark}"))];
-        row.push(noticed(by_hunt.as_ref().map(effect)));
+        row.push(match by_hunt {
+            HuntResult::Noticed(difference) => noticed(Some(effect(difference))),
+            HuntResult::NotNoticed => noticed(None),
+            HuntResult::OutOfTime { pairs } => {
+                let runs = counted(2 * pairs, "run", "次运行");
+                Cell::new(Tone::Warning, tr!("time ran out after {runs}", "{runs}后时间用完"))
+            }
+        });
         if program.is_some() {
             row.push(noticed(by_verify.clone()));
         }

@@ -95,6 +95,14 @@ fn a_planted_mistake_is_noticed_and_a_harmless_one_is_not_counted() {
 }
 
 #[test]
+fn a_planted_mistake_without_enough_time_is_unfinished() {
+    let planted = hunt("--plant election.delay --faults kill --for 0s");
+    assert_eq!(planted.code, Some(0), "{}", planted.text());
+    planted.has(&["Unfinished: the time ran out for 1 of 1", "time ran out after 0 runs"]);
+    planted.lacks(&["not noticed"]);
+}
+
+#[test]
 fn a_misspelled_rule_is_refused() {
     let refused = hunt("--plant election.delay-fixd");
     assert_eq!(refused.code, Some(2));
