@@ -108,7 +108,14 @@ impl KeyListSummary<'_> {
         let name = &furthest.name;
         let excess = self.percent_above_average(furthest);
         let off = format!("{:.*}%", usize::from(excess.abs() < 10.0), excess.abs());
-        if self.is_balanced() {
+        // The plan rounds its bounds to whole keys, which matters in a short list.
+        if self.is_balanced() && excess.abs() >= threshold + 0.05 {
+            let text = tr!(
+                "There are too few keys to judge the load to within {threshold}%.",
+                "键太少，无法按 {threshold}% 的精度判断负载是否均衡。"
+            );
+            report.answer(Tone::Strong, text);
+        } else if self.is_balanced() {
             let text = tr!(
                 "The load is even: all masters are within {threshold}% of the average.",
                 "负载均衡：所有主节点与平均值相差不超过 {threshold}%。"
@@ -306,7 +313,14 @@ impl KeyListSummary<'_> {
         let slots = counted(plan.slots, "slot", "个槽");
         let load = self.format_load(plan.moved);
         let threshold = self.list.balance.threshold_percent;
-        if plan.reached {
+        let total: u64 = self.list.masters.iter().map(|master| self.load(master)).sum();
+        let allowed = total as f64 / self.list.masters.len() as f64 * threshold / 100.0;
+        if plan.reached && allowed < 1.0 {
+            tr!(
+                "Moving {slots} ({load}) makes the load as even as these keys allow.",
+                "迁移 {slots}（{load}）后，负载就达到了这些键所能达到的最均衡状态。"
+            )
+        } else if plan.reached {
             tr!(
                 "Moving {slots} ({load}) brings all masters within {threshold}% of the average.",
                 "迁移 {slots}（{load}）后，所有主节点与平均值相差不超过 {threshold}%。"

@@ -471,3 +471,18 @@ fn shows_owners_from_cluster_nodes() {
     std::fs::write(&path, "nonsense\n").unwrap();
     assert_eq!(run(&["--nodes", path.to_str().unwrap(), "foo"]).status.code(), Some(2));
 }
+
+#[test]
+fn a_short_list_is_not_said_to_be_within_the_threshold() {
+    // Of three masters, the first has b and f, the second c and g, and the third a and d.
+    let report = |keys: &str| text(&with_input(&["--keys", "-"], keys.as_bytes()));
+    let five = report("a\nb\nc\nd\nf\n");
+    assert!(
+        five.starts_with("There are too few keys") && !five.contains("of the average"),
+        "{five}"
+    );
+    let six = report("a\nb\nc\nd\nf\ng\n");
+    assert!(six.starts_with("The load is even"), "{six}");
+    let two = text(&with_input(&["--keys", "-", "-v"], b"b\nf\n"));
+    assert!(two.contains("as even as these keys allow"), "{two}");
+}
