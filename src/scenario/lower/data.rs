@@ -20,6 +20,8 @@ pub(crate) const MAX_DECLARED_WRITE: u64 = 1 << 20;
 const RATES: RangeInclusive<u64> = 1 << 10..=100 << 30;
 /// The size of a key with its value, unless `keys` says otherwise.
 const BYTES_PER_KEY: u64 = 1 << 10;
+/// A smaller `size` without a unit was probably meant to have one.
+const SMALLEST_PLAUSIBLE_BYTES: u64 = 100_000;
 
 impl Lower {
     /// Declares the data of all nodes, and returns the machine that handles it.
@@ -27,6 +29,15 @@ impl Lower {
         let mut machine = Machine::default();
         let Some(data) = data.as_ref().map(Spanned::get_ref) else { return machine };
         let size = self.size(&data.size, 0..=MAX_DECLARED_BYTES, "size").unwrap_or(0);
+        if let Some(place) = span(&data.size)
+            && (1..SMALLEST_PLAUSIBLE_BYTES).contains(&size)
+            && self.text.get(place).is_some_and(|text| !text.contains(char::is_alphabetic))
+        {
+            self.notes.push(tr!(
+                "`size` in [data] has no unit, so it is {size} bytes. For more, write \"{size}mb\" or \"{size}gb\"",
+                "[data] 中的 `size` 没有单位，表示 {size} 字节。如果想要更大，请写成 \"{size}mb\" 或 \"{size}gb\""
+            ));
+        }
         let keys = self.number(&data.keys, 1..=4_000_000_000, "keys");
         if let (Some(keys), None) = (&data.keys, &data.size) {
             self.report_missing_key(keys.span(), "size = \"20gb\"");

@@ -174,3 +174,13 @@ fn sizes_have_limits() {
         assert_eq!(output.code, Some(2), "{table}");
     }
 }
+
+#[test]
+fn a_small_size_without_a_unit_has_a_note() {
+    for (size, has_note) in [("20", true), ("'20'", true), ("'20kb'", false), ("50_500_000", false)]
+    {
+        let text = format!("title = 't'\n[replication]\n[data]\nsize = {size}\n");
+        let notes = slotscope::scenario::parse("t", &text, "".as_ref()).expect("a scenario").notes;
+        assert_eq!(notes.iter().any(|note| note.contains("has no unit")), has_note, "{size}");
+    }
+}
