@@ -65,13 +65,13 @@ impl std::str::FromStr for Sweep {
     }
 }
 
-/// Splits a text at its commas, except for those in a list such as `["n1","n4"]`.
+/// Splits a text at its commas, except for those in a table or in a list such as `["n1","n4"]`.
 fn split_values(text: &str) -> Vec<String> {
     let mut depth = 0_usize;
     let values = text.split(|c| {
         match c {
-            '[' => depth += 1,
-            ']' => depth = depth.saturating_sub(1),
+            '[' | '{' => depth += 1,
+            ']' | '}' => depth = depth.saturating_sub(1),
             _ => {}
         }
         c == ',' && depth == 0

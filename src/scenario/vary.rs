@@ -1,6 +1,6 @@
 //! Overrides scenario keys for `--set` and `--sweep`.
 //!
-//! A key is `seed`, `end` or `title`, a redis.conf directive (which goes into `config` in
+//! A key is a top-level one such as `end`, a redis.conf directive (which goes into `config` in
 //! `[cluster]` or `[replication]`), a key of `[sentinel]`, `[cluster]`, `[replication]` or
 //! `[network]`, a version rule, or a dotted path such as `client.rate`. In a list of tables, the
 //! next path segment selects one table by `name` or index; if it is omitted, all of them are
@@ -14,7 +14,9 @@ use std::{path::Path, str::FromStr};
 
 use toml::{Table, Value};
 
-use super::{Directives, Scenario, lesson::staging::Staging, parse_staged, schema::TABLES};
+use super::{
+    Directives, Scenario, lesson::staging::Staging, parse_staged, schema::File, schema::TABLES,
+};
 use crate::base::{Dur, Error, error, text, tr};
 use crate::params::{
     DIRECTIVES, Directive, Kind, LATER, Number, Unit, did_you_mean, directive, later, nearest,
@@ -154,7 +156,8 @@ pub(super) fn check_key(
 
 // ---- helpers ----
 
-const TOP_LEVEL_KEYS: &[&str] = &["seed", "end", "title"];
+/// The name of the table with the keys that come first in a file.
+const TOP_LEVEL: &str = File::TABLE.name;
 const TABLE_LISTS: &[&str] = &["client", "node", "step"];
 
 fn apply(file: &mut Table, setting: &Setting, directives: Directives) -> Result<(), Error> {
@@ -190,7 +193,7 @@ fn apply(file: &mut Table, setting: &Setting, directives: Directives) -> Result<
 /// Returns the keys that are allowed in the table at this path.
 fn siblings(tables: &[&str]) -> Vec<&'static str> {
     let name = match *tables {
-        [] => return TOP_LEVEL_KEYS.to_vec(),
+        [] => return keys_of(TOP_LEVEL).collect(),
         [list, item] if TABLE_LISTS.contains(&list) && keys_of(list).all(|key| key != item) => list,
         [.., name] => name,
     };
@@ -222,7 +225,7 @@ fn path_of<'a>(key: &'a str, file: &Table, directives: Directives) -> Result<Vec
             Err(unknown_setting_error(key, &known_keys(&[deployment])))
         };
     };
-    if TOP_LEVEL_KEYS.contains(&one) {
+    if keys_of(TOP_LEVEL).any(|key| key == one) {
         return Ok(parts);
     }
     if one == "version" {
@@ -246,8 +249,7 @@ fn path_of<'a>(key: &'a str, file: &Table, directives: Directives) -> Result<Vec
 /// Returns the names of settings, the most common first.
 fn known_keys(tables: &[&str]) -> Vec<String> {
     let in_tables = tables.iter().flat_map(|table| keys_of(table));
-    let mut known: Vec<String> =
-        in_tables.chain(TOP_LEVEL_KEYS.iter().copied()).map(String::from).collect();
+    let mut known: Vec<String> = in_tables.chain(keys_of(TOP_LEVEL)).map(String::from).collect();
     known.extend(keys_of("client").map(|key| format!("client.{key}")));
     known.extend(DIRECTIVES.iter().map(|directive| directive.name.to_string()));
     known.extend(LATER.iter().map(|directive| directive.name.to_string()));
@@ -310,7 +312,11 @@ fn off_value(path: &[&str]) -> Result<Option<&'static str>, Error> {
         return Ok(Some(if takes_no { "no" } else { OFF }));
     }
     let Some(directive) = directive_at(path) else {
-        return Ok(matches!(path, ["title"]).then_some(OFF));
+        return Ok(match path {
+            ["title"] => Some(OFF),
+            ["shortcuts"] => Some("false"),
+            _ => None,
+        });
     };
     // The absence of a directive is its default, which is often far from off.
     let default = directive.default;
@@ -331,12 +337,12 @@ fn off_value(path: &[&str]) -> Result<Option<&'static str>, Error> {
     }
 }
 
-/// Converts a string to an integer, a boolean or a list if possible.
+/// Converts a string to an integer, a boolean, a list or a table if possible.
 fn value_of(text: &str) -> Value {
-    if text.starts_with('[')
-        && let Ok(list) = text.parse()
+    if text.starts_with(['[', '{'])
+        && let Ok(value) = text.parse()
     {
-        return list;
+        return value;
     }
     match (text.parse::<i64>(), text) {
         (Ok(n), _) => Value::Integer(n),
@@ -465,6 +471,21 @@ rate = 10
         assert_eq!(clients("client.keys=777").matches("777").count(), 2);
         assert_eq!(clients("client.b.keys=777").matches("777").count(), 1);
         assert_eq!(clients("client.b.keys=777"), clients("client.1.keys=777"));
+    }
+
+    #[test]
+    fn sets_every_top_level_key() {
+        for key in keys_of(TOP_LEVEL) {
+            let setting = Setting { key: key.into(), value: "7".into() };
+            let file: Table = varied_text("x", TEXT, &[setting]).unwrap().parse().unwrap();
+            assert_eq!(file[key], Value::Integer(7), "{key}");
+        }
+        let plan = |setting| varied(&[setting]).unwrap().plan;
+        assert_eq!(plan("unix-time=1800000000").epoch_us, 1_800_000_000_000_000);
+        assert!(!plan("shortcuts=false").host.machine.shortcuts);
+        assert!(!plan("shortcuts=off").host.machine.shortcuts);
+        assert_eq!(plan("data={size='1kb', keys=2}").declared().keys, 2);
+        assert!(plan("client=off").clients.is_empty());
     }
 
     #[test]
