@@ -81,6 +81,19 @@ impl Dur {
         }
     }
 
+    /// Like [`Dur::rounded`], but with hours: `48 h 54 min 34 s`. Only for text that people read.
+    /// Traces and JSON keep their minutes.
+    #[cfg(feature = "engine")]
+    pub(crate) fn readable(self) -> String {
+        let secs = self.0.saturating_add(500_000) / 1_000_000;
+        match (secs / 3600, secs / 60 % 60, secs % 60) {
+            (0, ..) => self.rounded(),
+            (hours, 0, 0) => format!("{hours} h"),
+            (hours, minutes, 0) => format!("{hours} h {minutes} min"),
+            (hours, minutes, secs) => format!("{hours} h {minutes} min {secs} s"),
+        }
+    }
+
     /// Parses `250us`, `20ms`, `1.5s`, `10m`, `2h` or `1d`. The unit is required.
     ///
     /// # Errors

@@ -49,8 +49,8 @@ pub(super) fn add_table(report: &mut Report, w: &World, summary: &Summary) {
         table.row(cells);
     };
     for (span, slots, text) in rows {
-        let from = span.from.since(w.formed_at.unwrap_or_default()).rounded();
-        let length = span.length().rounded();
+        let from = span.from.since(w.formed_at.unwrap_or_default()).readable();
+        let length = span.length().readable();
         let length = if span.is_over { length } else { format!("≥{length}") };
         add_row(from, length, slots, text.into());
     }

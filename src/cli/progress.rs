@@ -186,7 +186,7 @@ pub(super) fn run_to_end(
 
 fn status(world: &World, end: Dur, length: RunLength) -> String {
     let place = place_in_time(world);
-    let end = end.rounded();
+    let end = end.readable();
     let planned = match length {
         RunLength::Fixed => tr!("the run has {end}", "共 {end}"),
         RunLength::UntilRecovered => tr!("the run has at least {end}", "至少 {end}"),
@@ -195,7 +195,7 @@ fn status(world: &World, end: Dur, length: RunLength) -> String {
 }
 
 fn place_in_time(world: &World) -> String {
-    let time = world.now().since(world.formed_at.unwrap_or(SimTime::ZERO)).rounded();
+    let time = world.now().since(world.formed_at.unwrap_or(SimTime::ZERO)).readable();
     if world.formed_at.is_some() {
         tr!("{time} simulated", "已模拟 {time}")
     } else {

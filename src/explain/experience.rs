@@ -121,7 +121,7 @@ impl Experience {
         };
         let Some(max) = self.latencies.max().map(Dur::rounded) else { return Some(outcome) };
         let [median, p99] = [50, 99]
-            .map(|percent| self.latencies.percentile(percent).unwrap_or_default().rounded());
+            .map(|percent| self.latencies.percentile(percent).unwrap_or_default().readable());
         Some(tr!(
             "{outcome} Latency: median {median}, p99 {p99}, max {max}.",
             "{outcome}延迟：中位数 {median}，p99 {p99}，最长 {max}。"
@@ -130,7 +130,7 @@ impl Experience {
 
     fn tool_sentence(&self) -> Option<String> {
         let (name, span) = self.tool.as_ref()?;
-        let time = span.length().rounded();
+        let time = span.length().readable();
         Some(if span.is_over {
             tr!(
                 "`redis-cli --cluster {name}` took {time}.",
@@ -145,7 +145,7 @@ impl Experience {
     }
 
     fn stale_sentence(&self) -> Option<String> {
-        let oldest = self.stale_ages.max()?.rounded();
+        let oldest = self.stale_ages.max()?.readable();
         let stale = grouped(self.stale_reads);
         let reads = counted(self.reads, "read", "次读取");
         Some(tr!(
@@ -162,7 +162,7 @@ impl Experience {
         let own = self.syncs.attempts_in(replica, gap);
         let full = own.filter(|attempt| attempt.cause.is_some()).count();
         let replica = w.names.host_name(replica);
-        let time = gap.length().rounded();
+        let time = gap.length().readable();
         let syncs = counted(full, "full synchronisation", "次全量同步");
         Some(match (gap.is_over, full) {
             (true, 0) => tr!(
@@ -197,7 +197,7 @@ impl Experience {
     fn lag_sentence(&self) -> Option<String> {
         let mut parts = Vec::new();
         if self.has_notable_lag() {
-            let time = self.total.lag.rounded();
+            let time = self.total.lag.readable();
             let size = bytes(self.total.lag_bytes);
             parts.push(tr!(
                 "Replication lag reached {time} and {size}.",

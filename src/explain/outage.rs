@@ -16,9 +16,9 @@ const MAX_REASONS: usize = 3;
 
 /// Says how long writes were down. `None` if they never were.
 pub(crate) fn outages_sentence(account: &Account) -> Option<String> {
-    let longest = account.longest_outage()?.span.length().rounded();
+    let longest = account.longest_outage()?.span.length().readable();
     let count = account.outages.len();
-    let total = account.downtime().rounded();
+    let total = account.downtime().readable();
     Some(match (count, account.open_outage()) {
         (1, None) => tr!("Outage: {longest}.", "不可用时间 {longest}。"),
         (1, Some(_)) => {
@@ -38,7 +38,7 @@ pub(crate) fn outages_sentence(account: &Account) -> Option<String> {
 /// Says for how long two masters accepted writes. `None` if they never did.
 pub(crate) fn two_masters_sentence(account: &Account) -> Option<String> {
     let last = account.two_masters.last()?;
-    let total = account.time_with_two_masters().rounded();
+    let total = account.time_with_two_masters().readable();
     Some(if last.span.is_over {
         tr!("Two masters accepted writes for {total}.", "有 {total} 两个主节点同时接受写入。")
     } else {
@@ -49,7 +49,7 @@ pub(crate) fn two_masters_sentence(account: &Account) -> Option<String> {
 /// Names the client that was stuck for the longest time.
 pub(crate) fn stuck_sentence(w: &World, stuck: &StuckClient) -> String {
     let client = w.names.host_name(stuck.client);
-    let time = stuck.span.length().rounded();
+    let time = stuck.span.length().readable();
     if stuck.span.is_over {
         tr!("{client} was stuck for {time}.", "{client} 有 {time} 无法写入。")
     } else {
@@ -134,8 +134,8 @@ pub(crate) fn spared_sentence(w: &World, outage: &Outage) -> Option<String> {
             "不可用只影响了 {hit}，没有影响 {spared}。"
         ));
     }
-    let longest = longest.rounded();
-    let whole = outage.span.length().rounded();
+    let longest = longest.readable();
+    let whole = outage.span.length().readable();
     Some(tr!(
         "The outage lasted {whole} for {hit}, and {longest} for {spared}.",
         "对 {hit} 来说不可用时间有 {whole}，对 {spared} 来说只有 {longest}。"

@@ -107,7 +107,7 @@ impl Recap {
         if time == Dur::ZERO {
             return tr!("{replacement}.", "{replacement}。");
         }
-        let time = time.rounded();
+        let time = time.readable();
         if self.milestones.is_planned() {
             tr!("{replacement} in {time}.", "{replacement}，用时 {time}。")
         } else if self.milestones.suspected == self.milestones.outage_start() {
@@ -153,7 +153,7 @@ impl Recap {
         for PhaseRow { name, length, note } in rows {
             table.row([
                 Cell::from(name),
-                Cell::from(length.rounded()),
+                Cell::from(length.readable()),
                 Cell::new(Tone::Accent, bar(length.0, longest, BAR_WIDTH)),
                 Cell::new(Tone::Dim, note),
             ]);

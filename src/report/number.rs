@@ -1,4 +1,4 @@
-//! Numbers, plurals and bars. Times are written by [`Dur::rounded`](crate::base::Dur::rounded).
+//! Numbers, plurals and bars. Times are written by [`Dur::readable`](crate::base::Dur::readable).
 
 use crate::base::Lang;
 

@@ -270,7 +270,7 @@ fn add_remedy(report: &mut Report, w: &World, recap: &Recap, scenario: &str) {
         });
         return;
     }
-    let now = Dur::ms(ms).rounded();
+    let now = Dur::ms(ms).readable();
     if setting == "failover-timeout" {
         report.text(tr!(
             "To retry sooner, lower {setting} (now {now}).",
@@ -323,5 +323,5 @@ fn add_restarts(report: &mut Report, summary: &Summary) {
 
 /// Returns the time since the deployment formed.
 fn time_since_formed(w: &World, at: SimTime) -> String {
-    at.since(w.trace.time_zero()).rounded()
+    at.since(w.trace.time_zero()).readable()
 }

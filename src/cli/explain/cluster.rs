@@ -62,13 +62,13 @@ fn add_chain(report: &mut Report, w: &World, failover: &Failover) {
     let mut last = failover.injected_at;
     for event in failover.chain.iter().filter_map(|&id| w.trace.get(id)) {
         let gap = if event.at > last {
-            format!("+{}", event.at.since(last).rounded())
+            format!("+{}", event.at.since(last).readable())
         } else {
             String::new()
         };
         let what = headline_in(&event.fact, &w.names, Lang::current());
         let host = w.names.host_name(event.host);
-        table.row([event.at.since(failover.injected_at).rounded(), gap, format!("{host} {what}")]);
+        table.row([event.at.since(failover.injected_at).readable(), gap, format!("{host} {what}")]);
         if let Some(why) = explain_event(w, failover, event) {
             table.row([Cell::default(), Cell::default(), Cell::new(Tone::Dim, format!("  {why}"))]);
         }
@@ -81,7 +81,7 @@ fn add_chain(report: &mut Report, w: &World, failover: &Failover) {
 fn add_ballot(report: &mut Report, w: &World, failover: &Failover, ballot: &Ballot) {
     let name = |host| w.names.host_name(host).to_string();
     let candidate = name(ballot.candidate);
-    let at = ballot.started.since(failover.injected_at).rounded();
+    let at = ballot.started.since(failover.injected_at).readable();
     let epoch = ballot.epoch;
     report.blank();
     report.text(if ballot.won {
@@ -96,7 +96,7 @@ fn add_ballot(report: &mut Report, w: &World, failover: &Failover, ballot: &Ball
         )
     });
     let mut table = Table::new([Column::left(""), Column::right(""), Column::left("")]);
-    let after = |at: SimTime| format!("+{}", at.since(ballot.started).rounded());
+    let after = |at: SimTime| format!("+{}", at.since(ballot.started).readable());
     for &(by, at) in &ballot.granted {
         table.row([name(by), after(at), tr!("yes", "同意")]);
     }

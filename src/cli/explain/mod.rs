@@ -245,7 +245,7 @@ fn add_reasons(report: &mut Report, recap: &Recap) {
         let reason = recap.reasons.get(&time.phase).cloned().or_else(|| recap.phase_note(time));
         table.row([
             time.phase.name().to_string(),
-            time.length().rounded(),
+            time.length().readable(),
             reason.unwrap_or_default(),
         ]);
     }

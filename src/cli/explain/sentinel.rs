@@ -79,7 +79,7 @@ fn add_votes(report: &mut Report, w: &World, attempt: &Attempt) {
     ]);
     let after = |at: Option<SimTime>| match at {
         Some(at) if at < attempt.began => tr!("earlier", "更早"),
-        Some(at) => format!("+{}", at.since(attempt.began).rounded()),
+        Some(at) => format!("+{}", at.since(attempt.began).readable()),
         None => String::new(),
     };
     for vote in &attempt.votes {
@@ -164,8 +164,8 @@ fn add_timers(report: &mut Report, w: &World, attempt: &Attempt) {
             Cell::from(w.names.host_name(clock.host)),
             Cell::from(clock.name),
             Cell::new(Tone::Accent, timer_bar(clock, column)),
-            Cell::from(clock.due.since(clock.from).rounded()),
-            Cell::from(clock.ended.since(clock.from).rounded()),
+            Cell::from(clock.due.since(clock.from).readable()),
+            Cell::from(clock.ended.since(clock.from).readable()),
             Cell::new(Tone::Dim, format!("({number})")),
         ]);
     }
@@ -173,7 +173,7 @@ fn add_timers(report: &mut Report, w: &World, attempt: &Attempt) {
     report.text(tr!(
         "Timers over {} (# elapsed, . remaining, ! expired):",
         "{} 内的计时器（# 已走，. 剩余，! 到期）：",
-        span.rounded()
+        span.readable()
     ));
     report.table(table);
     for (i, effect) in effects.iter().enumerate() {

@@ -281,7 +281,7 @@ impl SearchSummary<'_> {
             report.text(tr!(
                 "Each seed has a story, or {} of random faults: {}.",
                 "每个种子有一个故事，或 {} 的随机故障：{}。",
-                WINDOW.rounded(),
+                WINDOW.readable(),
                 listed(&faults)
             ));
         }
@@ -474,7 +474,7 @@ pub(super) fn steps_table(report: &mut Report, plan: &Plan) {
     let steps: Vec<_> = plan.scheduled().collect();
     let mut table = Table::new([Column::right(""), Column::left("")]);
     for (_, step, trigger) in listed_entries(report, &steps) {
-        table.row([step.at.rounded(), step_in_words(plan, &step.action, trigger.as_ref())]);
+        table.row([step.at.readable(), step_in_words(plan, &step.action, trigger.as_ref())]);
     }
     report.table(table);
     add_omitted_count(report, steps.len());

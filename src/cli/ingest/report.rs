@@ -222,7 +222,7 @@ fn add_incident(report: &mut Report, incident: &Incident, room: Room) {
     }
     let (first, last) = incident.span();
     let mut when =
-        tr!("{} ({}).", "{}（{}）。", format_span((first, last)), Dur(last - first).rounded());
+        tr!("{} ({}).", "{}（{}）。", format_span((first, last)), Dur(last - first).readable());
     if first == last {
         when = tr!("{}.", "{}。", format_timestamp(first));
     }
@@ -318,7 +318,7 @@ fn timeline(events: &[&Event], all: &Ingested, zero: u64) -> Table {
         let text = headline_in(&event.fact, &all.names, Lang::current());
         table.row([
             Cell::from(time_of_day(event.clock)),
-            Cell::new(Tone::Dim, format!("{sign}{}", Dur(event.clock.abs_diff(zero)).rounded())),
+            Cell::new(Tone::Dim, format!("{sign}{}", Dur(event.clock.abs_diff(zero)).readable())),
             Cell::from(Topic::of(&event.fact).mark().to_string()),
             Cell::from(format!("{} {text}", all.names.host_name(event.host))),
         ]);

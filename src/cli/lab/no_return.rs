@@ -210,9 +210,9 @@ impl Odds<'_> {
                 "{outcome}从一开始就是定局：它由场景决定，而非出于偶然。"
             );
         }
-        let time = at.rounded();
+        let time = at.readable();
         let before = self.answer.moments.iter().rfind(|moment| moment.at_us < at.0);
-        let earlier = before.map(|moment| Dur(moment.at_us).rounded()).unwrap_or_default();
+        let earlier = before.map(|moment| Dur(moment.at_us).readable()).unwrap_or_default();
         if before.is_some_and(|moment| at.0 - moment.at_us > CLOSE.0) && earlier != time {
             return tr!(
                 "{outcome} became certain between {earlier} and {time}.",
@@ -226,7 +226,7 @@ impl Odds<'_> {
             return tr!("{outcome} was certain from {time}.", "{outcome}从 {time} 起已成定局。");
         };
         let fault = step_in_words(plan, &step.action, None);
-        let gap = Dur(at.0.abs_diff(step.at.0)).rounded();
+        let gap = Dur(at.0.abs_diff(step.at.0)).readable();
         if at < step.at {
             tr!(
                 "{outcome} was certain from {time}, {gap} before the first fault ({fault}).",
@@ -301,7 +301,7 @@ impl Odds<'_> {
                 _ => continue,
             };
             let [share, bar] = self.share_cells(moment);
-            table.row([Dur(moment.at_us).rounded().into(), share, bar, what.into()]);
+            table.row([Dur(moment.at_us).readable().into(), share, bar, what.into()]);
             shown = Some(moment.so);
         }
         report.table(table);
@@ -395,7 +395,7 @@ impl Odds<'_> {
 
 fn what_happened(leap: &Leap) -> String {
     if !leap.is_sudden() {
-        let since = Dur(leap.before.at_us).rounded();
+        let since = Dur(leap.before.at_us).readable();
         return tr!("a gradual change since {since}", "从 {since} 起逐渐变化");
     }
     match leap.events.first() {

@@ -162,7 +162,7 @@ impl RunReport<'_> {
         checks::add_all(&mut report, self.checked);
         let digest = w.trace.digest.value();
         let events = counted(w.dispatched(), "event", "个事件");
-        let time = w.now().since(w.formed_at.unwrap_or_default()).rounded();
+        let time = w.now().since(w.formed_at.unwrap_or_default()).readable();
         report.aside(tr!(
             "digest {digest:016x}, {events} in {time}, model {MODEL}",
             "摘要 {digest:016x}，{time} 内共 {events}，模型 {MODEL}"

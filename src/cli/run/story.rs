@@ -94,7 +94,7 @@ impl RunStory {
         let mut table = Table::new([Column::right(""), Column::left("")]);
         for &i in &chosen {
             let StoryLine { at, text, .. } = &self.lines[i];
-            table.row([Cell::new(Tone::Dim, at.rounded()), text.into()]);
+            table.row([Cell::new(Tone::Dim, at.readable()), text.into()]);
         }
         if all > chosen.len() && !chosen.is_empty() {
             let others = counted(all - chosen.len(), "other event", "个事件");
@@ -110,7 +110,7 @@ pub(in crate::cli) fn takeover_moment(recap: &Recap) -> Option<KeyMoment> {
     let replacement = recap.replacement()?;
     let text = match recap.outage.filter(|outage| outage.is_over) {
         Some(outage) => {
-            let outage = outage.length().rounded();
+            let outage = outage.length().readable();
             tr!("{replacement} (outage: {outage})", "{replacement}（不可用时间 {outage}）")
         }
         None => replacement,
@@ -208,7 +208,7 @@ pub(in crate::cli) fn delays(w: &World) -> Vec<KeyMoment> {
             tr!(
                 "links of {hosts} get a delay of {}",
                 "{hosts} 的链路增加 {} 的延迟",
-                extra.rounded()
+                extra.readable()
             )
         };
         moments.push(KeyMoment { at, text });

@@ -172,7 +172,7 @@ impl Writes {
         };
         for ClientWrites { name, commands, longest_gap } in clients {
             let gap = match longest_gap {
-                Some(gap) => gap.rounded(),
+                Some(gap) => gap.readable(),
                 None if commands.ledger.sent > 0 => tr!("whole run", "全程"),
                 None => String::new(),
             };

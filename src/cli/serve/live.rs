@@ -166,7 +166,7 @@ impl EventFeed {
         moments.sort_by_key(|moment| moment.at);
         let mut table = Table::new([Column::right(""), Column::left("")]);
         for KeyMoment { at, text } in moments {
-            let time = format!("{:>TIME_WIDTH$}", at.since(formed).rounded());
+            let time = format!("{:>TIME_WIDTH$}", at.since(formed).readable());
             table.row([Cell::new(Tone::Dim, time), text.into()]);
         }
         let mut report = output::report();
@@ -197,7 +197,7 @@ impl EventFeed {
         let mut moments = Vec::new();
         for outage in &account.outages {
             if outage.span.is_over && self.printed_outages.insert(outage.span.from) {
-                let length = outage.span.length().rounded();
+                let length = outage.span.length().readable();
                 let story = explain::outage::story(w, outage, &[]);
                 let text = tr!(
                     "writes are back (outage: {length}; {story})",

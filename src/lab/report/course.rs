@@ -184,7 +184,7 @@ pub(crate) fn add_to(report: &mut Report, courses: &[Course]) {
         blocks.pop();
         report.verbatim(format!("{}{blocks} {figure}", padded(title, indent)));
     }
-    let end = (band.step * failed.len() as u64).rounded();
+    let end = (band.step * failed.len() as u64).readable();
     let marks = marks_row(&band.marks(), band.step, failed.len());
     report.verbatim(format!("{:>1$} {marks} {end}", "0 s", indent - 1));
 }

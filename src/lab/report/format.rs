@@ -34,7 +34,7 @@ impl Scale {
         let sign = if x < 0.0 { "-" } else { "" };
         let size = x.abs();
         let digits = match self {
-            Scale::Time => Dur((size * 1000.0).round() as u64).rounded(),
+            Scale::Time => Dur((size * 1000.0).round() as u64).readable(),
             Scale::Share => percent((size * 1e6).round() as u64, 1_000_000),
             Scale::FineShare => fine_percent((size * 1e9).round() as u64, 1_000_000_000),
             Scale::Size => bytes(size.round() as u64),

@@ -262,7 +262,7 @@ impl<'a> Study<'a> {
     pub(super) fn values(&self, sweep: usize) -> Vec<String> {
         let settings = self.results.grid.identity.sweeps[sweep].settings();
         let write = |setting: &Setting| match setting.duration() {
-            Some(time) if setting.key != SCENARIO => time.rounded(),
+            Some(time) if setting.key != SCENARIO => time.readable(),
             _ => cut(&setting.value, MAX_VALUE),
         };
         let values: Vec<String> = settings.iter().map(write).collect();

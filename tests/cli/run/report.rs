@@ -110,3 +110,17 @@ fn settings_change_the_run_and_the_next_command() {
         "explain s.toml --set 'cluster-node-timeout=60s' --version valkey-9.1 --seed 3\n",
     ]);
 }
+
+#[test]
+fn long_times_have_hours() {
+    let alone = "[replication]\nreplicas = 0\n";
+    for (end, outage) in [
+        ("3600s", "59 min 59 s"),
+        ("3601s", "1 h"),
+        ("3661s", "1 h 1 min"),
+        ("176075s", "48 h 54 min 34 s"),
+    ] {
+        run(&[alone, KILL], &["--set", &format!("end={end}")])
+            .has(&[&format!("Outage: {outage},")]);
+    }
+}
