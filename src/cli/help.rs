@@ -123,7 +123,8 @@ fn description(arg: &Arg, is_long: bool) -> String {
         let names: Vec<&str> = values.iter().map(PossibleValue::get_name).collect();
         text += &tr!(" [values: {}]", " [可选值：{}]", names.join(&tr!(", ", "、")));
     }
-    let defaults: Vec<_> = arg.get_default_values().iter().map(|v| v.to_string_lossy()).collect();
+    let mut defaults = Vec::from_iter(arg.get_default_values().iter().map(|v| v.to_string_lossy()));
+    defaults.retain(|value| !value.is_empty());
     if !defaults.is_empty() && !arg.is_hide_default_value_set() {
         text += &tr!(" [default: {}]", " [默认：{}]", defaults.join(","));
     }

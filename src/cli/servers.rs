@@ -14,16 +14,16 @@ use crate::world::World;
 #[derive(clap::Args, Clone, Debug, Default)]
 pub(super) struct ServerOptions {
     #[arg(long = "server", value_name = "PATH", conflicts_with = "version", help = tr!(
-        "Run this redis-server or valkey-server in virtual time, instead of the model",
-        "在虚拟时间中运行这个 redis-server 或 valkey-server，而不用模型"
-    ), long_help = tr!(
-        "Run this redis-server or valkey-server in virtual time, instead of the model\n\n\
-         If it is given twice, a node changes to the second program at a `restart` with a \
-         `version`. Without such a step, `lab` and `hunt` compare the two with the same seeds",
-        "在虚拟时间中运行这个 redis-server 或 valkey-server，而不用模型\n\n\
-         给出两次时，节点在带 `version` 的 `restart` 步骤换成第二个程序。没有这种步骤时，`lab` 和 `hunt` 用相同的种子比较两者"
+        "Run this redis-server or valkey-server in virtual time. A second one is for upgrades",
+        "在虚拟时间中运行这个 redis-server 或 valkey-server。第二个程序用于升级"
     ))]
     pub paths: Vec<PathBuf>,
+}
+
+/// Returns a function for `Command::mut_args` that gives `--server` the help of a command which
+/// compares programs.
+pub(super) fn describe_server_as(help: String) -> impl Fn(clap::Arg) -> clap::Arg {
+    move |arg| if arg.get_long() == Some("server") { arg.help(&help) } else { arg }
 }
 
 impl ServerOptions {

@@ -27,11 +27,9 @@ pub mod picture;
     "Save a run as a web page, a picture or files for real servers",
     "把一次运行保存为网页、图片，或部署真实服务器所需的文件"
 ), long_about = tr!(
-    "Save a run as a web page, a picture or files for real servers\n\nA page or picture \
-     covers at most 7 days of the run and 100 million client commands. A page is limited \
-     to 256 MiB, and a recording to 20,000 frames.",
-    "把一次运行保存为网页、图片，或部署真实服务器所需的文件\n\n网页或图片最多涵盖 7 \
-     天的运行和 1 亿条客户端命令。网页不超过 256 MiB，录像不超过 20,000 帧。"
+    "Save a run as a web page, a picture or files for real servers\n\n\
+     For a single file, `-` means standard output.",
+    "把一次运行保存为网页、图片，或部署真实服务器所需的文件\n\n输出单个文件时，`-` 表示标准输出。"
 ))]
 #[command(group(ArgGroup::new("output").required(true).multiple(true).args(["html", "site", "deploy", "svg", "cast", "animation"])))]
 pub struct ExportArgs {
@@ -46,8 +44,8 @@ pub struct ExportArgs {
     ))]
     seed: Option<u64>,
     #[arg(long, value_name = "OUT.html", help = tr!(
-        "Write a web page that replays the run offline (`-` for standard output)",
-        "生成可离线回放这次运行的网页（`-` 表示标准输出）"
+        "Write a web page that replays the run offline",
+        "生成可离线回放这次运行的网页"
     ))]
     html: Option<PathBuf>,
     #[arg(long, value_name = "DIR", help = tr!(
@@ -58,12 +56,6 @@ pub struct ExportArgs {
     #[arg(long, value_name = "DIR", help = tr!(
         "Write configuration files and a script for running real servers",
         "生成配置文件和脚本，用来运行真实的服务器"
-    ), long_help = tr!(
-        "Write configuration files and a script for running real servers\n\nEach node gets a \
-         folder with its redis.conf or sentinel.conf. The script starts the servers on \
-         loopback, forms the cluster and stops them",
-        "生成配置文件和脚本，用来运行真实的服务器\n\n每个节点一个目录，里面是它的 redis.conf \
-         或 sentinel.conf。脚本可以在回环地址上启动服务器、组建集群和停止服务器"
     ))]
     deploy: Option<PathBuf>,
     #[arg(long, value_parser = super::lessons::parse_lang, help = tr!(

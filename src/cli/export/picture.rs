@@ -55,34 +55,24 @@ pub struct ShotArgs {
 #[command(group(ArgGroup::new("moving").multiple(true).args(["cast", "animation"])))]
 pub(super) struct PictureArgs {
     #[arg(long, value_name = "OUT.svg", help = tr!(
-        "Write an SVG picture of the player's screen (`-` for standard output)",
-        "把播放器画面保存为 SVG 图片（`-` 表示标准输出）"
+        "Write an SVG picture of the player's screen",
+        "把播放器画面保存为 SVG 图片"
     ))]
     svg: Option<PathBuf>,
     #[arg(long, value_name = "OUT.cast", help = tr!(
-        "Write a recording for asciinema (`-` for standard output)",
-        "生成 asciinema 录像（`-` 表示标准输出）"
+        "Write a recording for asciinema",
+        "生成 asciinema 录像"
     ))]
     cast: Option<PathBuf>,
     #[arg(long, value_name = "OUT.svg", help = tr!(
-        "Write an animated SVG picture at the player's own speed (`-` for standard output)",
-        "按播放器的速度生成 SVG 动画（`-` 表示标准输出）"
-    ), long_help = tr!(
-        "Write an animated SVG picture at the player's own speed (`-` for standard \
-         output)\n\nIt begins at time zero, and the options that change the view or the run \
-         apply at --at",
-        "按播放器的速度生成 SVG 动画（`-` 表示标准输出）\n\n动画从零时刻开始，\
-         改变视图或运行的选项在 --at 指定的时刻生效"
+        "Write an animated SVG picture. It starts at zero, and other options apply at --at",
+        "生成 SVG 动画。动画从零时刻开始，其他选项在 --at 指定的时刻生效"
     ))]
     animation: Option<PathBuf>,
     #[arg(long, value_name = "TIME", default_value = "0", allow_hyphen_values = true)]
     #[arg(help = tr!(
-        "Time of the picture, or start of the recording",
-        "图片的时刻，或录像的起点"
-    ), long_help = tr!(
-        "Time of the picture, or start of the recording\n\nIn seconds since the deployment \
-         was formed, or with a unit, such as 250ms",
-        "图片的时刻，或录像的起点\n\n从部署组建完成算起的秒数，也可以带单位，例如 250ms"
+        "Time of the picture or start of the recording, such as 12 or 250ms",
+        "图片的时刻或录像的起点，例如 12 或 250ms"
     ))]
     at: String,
     #[arg(long, value_name = "PANEL", help = tr!(

@@ -11,7 +11,7 @@ use std::{process::ExitCode, str::FromStr};
 
 use indicatif::ProgressBar;
 
-use super::servers::{ServerOptions, witnesses};
+use super::servers::{ServerOptions, describe_server_as, witnesses};
 use super::{finish, format_progress, output, overrides::Overrides, progress_bar, stop_on_ctrl_c};
 use crate::base::{Dur, Error, Lang, error, text, tr};
 use crate::check::Invariant;
@@ -50,6 +50,10 @@ use summary::{Reduced, SearchSummary};
          对每个种子注入随机故障，修复后检查不变量。第一次违反不变量的运行会被精简到尽可能少的步骤和节点。"
     )
 )]
+#[command(mut_args = describe_server_as(tr!(
+    "Run this redis-server or valkey-server in virtual time. Two are compared",
+    "在虚拟时间中运行这个 redis-server 或 valkey-server。给出两个时比较它们"
+)))]
 pub struct HuntArgs {
     #[arg(value_name = "FILE", help = tr!(
         "Scenario to inject faults into, such as hunt/cluster. Its expectations are ignored \
@@ -73,20 +77,10 @@ pub struct HuntArgs {
         "要注入的故障种类 [默认：适用于该部署的全部种类]"
     ))]
     faults: Vec<String>,
-    #[arg(
-        long,
-        help = tr!(
-            "Try every order in which nodes can hear of a failover",
-            "尝试各节点得知故障转移的每一种顺序"
-        ),
-        long_help = tr!(
-            "At each promotion, new epoch and slot handover, try every order in which up to five \
-             other nodes hear of it. A scenario with steps gets only the random faults that \
-             --faults names",
-            "在每次晋升、新纪元和槽交接时，尝试最多五个其他节点得知此事的每一种顺序。\
-             自带步骤的场景只注入 --faults 指定的随机故障"
-        )
-    )]
+    #[arg(long, help = tr!(
+        "Try every order in which nodes can hear of a failover",
+        "尝试各节点得知故障转移的每一种顺序"
+    ))]
     orders: bool,
     #[arg(long, value_name = "NAME", value_delimiter = ',', help = tr!(
         "Look for runs that violate all of these invariants, and only count other violations \
@@ -94,46 +88,26 @@ pub struct HuntArgs {
         "只寻找同时违反这些不变量的运行，其他违反只计数 [默认：任何不变量]"
     ))]
     check: Vec<String>,
-    #[arg(
-        long,
-        value_name = "FILE",
-        help = tr!("File with known violations to leave out", "列出已知违反的文件，它们不计入结果"),
-        long_help = tr!(
-            "File with known violations, one per line, as -v prints them. Numbers may differ. \
-             Any other violation of the same run is still a finding",
-            "列出已知违反的文件，每行一条，格式与 -v 的输出相同，数字可以不同。\
-             同一次运行中的其他违反仍然算作发现"
-        )
-    )]
+    #[arg(long, value_name = "FILE", help = tr!(
+        "Leave out the violations in FILE, one per line as -v prints them",
+        "不计入 FILE 中列出的违反，每行一条，格式与 -v 的输出相同"
+    ))]
     known: Option<PathBuf>,
     #[arg(long, value_name = "FILE", conflicts_with = "report", help = tr!(
         "Save the reduced run as a scenario that expects the violation",
         "把精简后的运行保存为场景，并在其中预期这次违反"
     ))]
     save: Option<PathBuf>,
-    #[arg(
-        long,
-        visible_alias = "out",
-        value_name = "DIR",
-        help = tr!("Write a bug report folder for each defect", "为每个缺陷写一个报告目录"),
-        long_help = tr!(
-            "Write a bug report folder for each defect\n\n\
-             Each folder has a report in English, the reduced scenario, and a script that \
-             reproduces it on real servers. Every finished seed is kept in DIR, so the same \
-             command continues an interrupted search. A comparison keeps its runs there, and \
-             does not repeat those of a side that it has compared before",
-            "为每个缺陷写一个报告目录\n\n\
-             每个目录包含一份英文报告、精简后的场景，以及在真实服务器上重现它的脚本。\
-             运行完的种子都保存在 DIR 中，因此同一条命令可以继续被中断的搜索。\
-             比较也把运行结果保存在那里，比较过的一方不再重复运行"
-        )
-    )]
+    #[arg(long, visible_alias = "out", value_name = "DIR", help = tr!(
+        "Write a bug report folder for each defect. Finished runs are kept there, so the same \
+         command continues an interrupted search",
+        "为每个缺陷写一个报告目录。已完成的运行也保存在那里，因此同一条命令可以继续被中断的搜索"
+    ))]
     report: Option<PathBuf>,
     #[arg(long, value_name = "PATH", requires = "findings", help = tr!(
-        "Repeat each finding on this redis-server or valkey-server, in virtual time and with its \
-         script. With --plant, also measure what `verify` notices beside it",
-        "在这个 redis-server 或 valkey-server 上重现每个发现：先用虚拟时间，再用脚本。\
-         与 --plant 一起使用时，还会测量 `verify` 与它对照能发现什么"
+        "Repeat each finding on this real server. With --plant, also measure what `verify` \
+         notices beside it",
+        "在这个真实服务器上重现每个发现。与 --plant 一起使用时，还会测量 `verify` 与它对照能发现什么"
     ))]
     verify: Vec<PathBuf>,
     #[arg(

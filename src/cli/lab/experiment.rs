@@ -29,13 +29,11 @@ pub struct ExperimentArgs {
         "比较一项设置的几个取值，例如 client.wait=off,1。可重复使用"
     ), long_help = tr!(
         "Compare these values of a setting, with the same seeds. Several sweeps form a grid\n\n\
-         KEY is a directive of redis.conf, a key of the scenario such as masters or client.rate, \
-         the version of all servers (version) or of one (node.n4.version), or a rule that differs \
-         between versions (election.delay). The value `off` turns a setting off",
+         KEY is a directive, a key of the scenario (client.rate), a version (node.n4.version) or \
+         a rule (election.delay). `off` turns it off",
         "用相同的种子比较一项设置的几个取值。重复使用时，运行所有组合\n\n\
-         KEY 可以是 redis.conf 的配置项、场景中的键（如 masters、client.rate）、\
-         所有服务器的版本（version）、单个节点的版本（node.n4.version），\
-         或版本规则（election.delay）。取值 `off` 表示关闭这项设置"
+         KEY 可以是配置项、场景中的键（client.rate）、版本（node.n4.version）或规则（election.delay）。\
+         `off` 表示关闭"
     ))]
     sweep: Vec<Sweep>,
     #[command(flatten)]
@@ -51,15 +49,9 @@ pub struct ExperimentArgs {
     #[command(flatten)]
     pub(super) outputs: Outputs,
     #[arg(long, value_name = "SHARE", conflicts_with = "shard", help = tr!(
-        "Stop a variant early once its median is this precise, such as 2%",
-        "中位数达到这个精度（如 2%）后，提前结束该取值的试验"
-    ), long_help = tr!(
-        "Stop a variant early once its median is this precise, such as 2%\n\n\
-         Compares the 95% confidence interval with the median of the first --metric, or of the \
-         outage. --trials is the maximum",
-        "中位数达到这个精度（如 2%）后，提前结束该取值的试验\n\n\
-         精度是 95% 置信区间相对于中位数的宽度，针对第一个 --metric，默认针对不可用时间。\
-         --trials 是试验次数的上限"
+        "Stop a variant once the 95% interval of its median is this narrow, such as 2%. Uses the \
+         first --metric, or the outage",
+        "中位数的 95% 置信区间窄到这个比例（如 2%）后，提前结束该取值的试验。针对第一个 --metric，默认针对不可用时间"
     ))]
     precision: Option<String>,
     #[arg(long, value_name = "DIR", help = tr!(
@@ -73,13 +65,9 @@ pub struct ExperimentArgs {
     ))]
     resume: bool,
     #[arg(long, value_name = "I/N", requires = "out", help = tr!(
-        "Run part I of N of the trials. `slotscope lab merge` joins the parts",
-        "把试验分成 N 份，只运行第 I 份。用 `slotscope lab merge` 合并"
-    ), long_help = tr!(
-        "Run part I of N of the trials. `slotscope lab merge` joins the parts\n\n\
-         `auto` or `auto/N` reads the part from a Slurm array or a Kubernetes indexed job",
-        "把试验分成 N 份，只运行第 I 份。用 `slotscope lab merge` 合并\n\n\
-         `auto` 或 `auto/N` 表示从 Slurm 的作业数组或 Kubernetes 的带索引作业中读取编号"
+        "Run part I of N, for `lab merge`. `auto` or `auto/N` reads I from a Slurm array or a \
+         Kubernetes indexed job",
+        "只运行 N 份中的第 I 份，之后用 `lab merge` 合并。`auto` 或 `auto/N` 表示从 Slurm 作业数组或 Kubernetes 带索引作业中读取编号"
     ))]
     shard: Option<String>,
 }

@@ -6,7 +6,7 @@ use std::process::ExitCode;
 
 use serde::Serialize;
 
-use super::{finish, verify::recording::Replay};
+use super::{finish, servers::describe_server_as, verify::recording::Replay};
 use crate::base::{Error, error, tr};
 use crate::files;
 use crate::lab::bounds::{Sample, Value};
@@ -26,6 +26,10 @@ pub mod versions;
     "Run a scenario many times, and compare settings or scenarios",
     "多次运行一个场景，比较不同的设置或场景"
 ))]
+#[command(mut_args = describe_server_as(tr!(
+    "Run this redis-server or valkey-server in virtual time. Several are compared, unless the scenario has an upgrade",
+    "在虚拟时间中运行这个 redis-server 或 valkey-server。给出多个时比较它们，除非场景中有升级"
+)))]
 pub struct LabArgs {
     #[command(subcommand)]
     command: Option<LabCommand>,

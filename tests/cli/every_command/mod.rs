@@ -237,3 +237,14 @@ fn rejects_files_that_are_not_scenarios() {
         assert_eq!(code, Some(2), "{text}");
     }
 }
+
+#[test]
+fn a_help_has_no_empty_default_and_compares_servers_only_where_it_can() {
+    for command in ["play", "export", "run", "explain", "serve", "lab budget", "lab", "hunt"] {
+        let help = output(program(command.split(' ')).arg("--help"));
+        help.lacks(&["[default: ]"]);
+        let server = help.out.lines().find(|line| line.trim_start().starts_with("--server"));
+        let compares = server.is_some_and(|line| line.contains("compared"));
+        assert_eq!(compares, ["lab", "hunt"].contains(&command), "{command}: {server:?}");
+    }
+}
