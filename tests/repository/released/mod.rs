@@ -244,6 +244,7 @@ fn a_saved_finding_still_breaks_its_check() {
         "half-hunt/no-ghost-keys-11/scenario.toml",
         "half-hunt/no-lost-time-8/scenario.toml",
         "report/scenario.toml",
+        "two-builds/valkey-9.1.0+a54269a7/seed-1/scenario.toml",
     ] {
         for version in versions_with(file) {
             assert_passes(&version.join(file));
@@ -302,7 +303,7 @@ fn keeps_finished_trials_on_real_servers() {
 /// replaces those.
 #[test]
 fn a_saved_branch_keeps_its_actions() {
-    for version in versions() {
+    for version in versions_with("branch.toml") {
         let dir = copy_to_temp_dir(&version);
         let words = ["run", "branch.toml", "--format", "json", "--trace", "trace.jsonl"];
         let text = fs::read_to_string(version.join("branch.toml")).expect("a scenario");
@@ -335,7 +336,7 @@ fn assert_compares_with_its_recording(version: &Path) {
 #[test]
 #[ignore = "slow: .ci/run slow"]
 fn compares_with_every_stored_recording() {
-    for version in versions() {
+    for version in versions_with("recording.json") {
         assert_compares_with_its_recording(&version);
     }
 }

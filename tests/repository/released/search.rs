@@ -4,37 +4,47 @@
 use std::fs;
 use std::path::Path;
 
-use super::{copy_to_temp_dir, versions_with};
+use super::{copy_to_temp_dir, versions_with, whole_lines};
 use crate::support::program::{Output, output, program};
 
 /// A search that was interrupted.
 struct Search {
+    release: &'static str,
     /// The folder of the one finding among the stored seeds.
     finding: &'static str,
     stored_seeds: u32,
     asked_seeds: u32,
-    /// A seed that shows a violation in `known.txt`.
-    known_seed: u32,
+    /// A seed that shows a violation in `known.txt`, if there is one among the first 200.
+    known_seed: Option<u32>,
 }
 
-const SEARCHES: [Search; 2] = [
+const SEARCHES: [Search; 3] = [
     Search {
+        release: "3",
         finding: "half-hunt/no-ghost-keys-11",
         stored_seeds: 47,
         asked_seeds: 60,
-        known_seed: 99,
+        known_seed: Some(99),
     },
     Search {
+        release: "4",
         finding: "half-hunt/no-lost-time-8",
         stored_seeds: 23,
         asked_seeds: 30,
-        known_seed: 11,
+        known_seed: Some(11),
+    },
+    Search {
+        release: "5",
+        finding: "half-hunt/no-lost-time-8",
+        stored_seeds: 16,
+        asked_seeds: 20,
+        known_seed: None,
     },
 ];
 
 /// Returns the search that a release stored.
 fn search_of(version: &Path) -> &'static Search {
-    SEARCHES.iter().find(|search| version.join(search.finding).exists()).expect("a row in SEARCHES")
+    SEARCHES.iter().find(|search| version.ends_with(search.release)).expect("a row in SEARCHES")
 }
 
 /// Runs a search of the stored scenario, with the stored list of known violations.
@@ -93,10 +103,28 @@ fn a_half_done_search_does_not_start_again() {
 #[test]
 fn reads_a_list_of_known_violations() {
     for version in versions_with("known.txt") {
-        let seeds = format!("{0}..{0}", search_of(&version).known_seed);
+        let Some(seed) = search_of(&version).known_seed else { continue };
+        let seeds = format!("{seed}..{seed}");
         let report = hunt(copy_to_temp_dir(&version).path(), &["--seeds", &seeds]);
         assert_eq!(report.code, Some(0), "{}", report.text());
         let counts_it = |line: &str| line.starts_with("1 ") && line.contains("known");
         assert!(report.out.lines().any(counts_it), "{}", report.text());
+    }
+}
+
+#[test]
+#[ignore = "slow: .ci/run slow"]
+fn a_comparison_keeps_the_runs_in_its_folder() {
+    for folder in ["half-comparison", "two-builds"] {
+        for version in versions_with(folder) {
+            let dir = copy_to_temp_dir(&version);
+            let command = "hunt compare.toml --versions valkey-9.1,valkey-8.0 \
+                           --faults repeated-failover --seeds 21..21 --out";
+            let report = output(program(command.split(' ')).arg(folder).current_dir(dir.path()));
+            assert!(matches!(report.code, Some(0 | 3)), "{}", report.text());
+            report.lacks(&["runs.jsonl"]);
+            let runs = |root: &Path| whole_lines(&root.join(folder).join("runs.jsonl"));
+            assert!(runs(dir.path()).starts_with(&runs(&version)), "{folder}");
+        }
     }
 }
