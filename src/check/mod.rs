@@ -268,6 +268,7 @@ impl Run {
         if self.is_search || script.breaks.iter().any(|broken| broken.is_for_searches()) {
             self.monitor.service.get_or_insert_default();
         }
+        self.monitor.counts_unsaved_epochs = script.breaks.iter().any(|it| it.is_about_epochs());
         while let Some(expectation) =
             script.expectations.get(self.verdicts.len()).filter(|e| e.at <= to)
         {

@@ -3,6 +3,7 @@
 use super::{InvariantId, Monitor, master_or_own_id};
 use crate::base::Dur;
 use crate::check::{judge::running_nodes, violation};
+use crate::redis::NodesFile;
 use crate::redis::bus::{Bus, node::Flags};
 use crate::trace::{Event, Fact, FailoverKind, HostId, NodeId};
 use crate::world::{World, plan::Action};
@@ -25,9 +26,8 @@ pub(super) fn changes_logging(command: &str) -> bool {
 impl Monitor {
     pub(super) fn check_epoch(&mut self, w: &World, e: &Event) {
         let Some(bus) = w.bus(e.host) else { return };
-        let id = bus.me().id;
         let epoch = bus.current_epoch;
-        let before = self.epochs.insert(id, epoch).unwrap_or(0);
+        let before = self.epochs.insert((e.host, bus.me().id), epoch).unwrap_or(0);
         if epoch < before {
             let who = w.names.host_name(e.host);
             self.record_violation(
@@ -35,6 +35,21 @@ impl Monitor {
                 e.at,
                 violation::epoch_fell(who, before, epoch),
             );
+        }
+    }
+
+    /// A new process only has to know the epoch in its nodes.conf, because Redis does not save one
+    /// that it merely hears of.
+    pub(super) fn load_epoch(&mut self, w: &World, host: HostId) {
+        if self.counts_unsaved_epochs {
+            return;
+        }
+        self.epochs.retain(|&(owner, _), _| owner != host);
+        let saved = w.hosts[host].disk.nodes_conf.as_ref().map(NodesFile::image);
+        if let Some(saved) = saved
+            && let Some(me) = saved.myself()
+        {
+            self.epochs.insert((host, me.id), saved.current_epoch);
         }
     }
 

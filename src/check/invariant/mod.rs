@@ -54,6 +54,10 @@ impl Invariant {
             || matches!(self.id, InvariantId::CommandsSucceed | InvariantId::NoLostTime)
     }
 
+    pub(super) fn is_about_epochs(&self) -> bool {
+        self.id == InvariantId::EpochGrows
+    }
+
     pub(super) fn is_about_crashes(&self) -> bool {
         self.id == InvariantId::NoCrashes
     }
@@ -92,7 +96,11 @@ pub struct Monitor {
     first_slots: BTreeMap<(HostId, u64), ClaimId>,
     /// The votes cast, keyed by voter and epoch.
     votes: BTreeMap<(NodeId, u64), CastVote>,
-    epochs: BTreeMap<NodeId, u64>,
+    /// The latest currentEpoch of each node.
+    epochs: BTreeMap<(HostId, NodeId), u64>,
+    /// Whether a restart must keep an epoch that was never saved. Scenarios that list `epoch-grows`
+    /// in `breaks` show that it does not.
+    pub(super) counts_unsaved_epochs: bool,
     elections: BTreeMap<u64, HostId>,
     candidates: BTreeSet<HostId>,
     /// The number of votes that each real candidate needed when it last asked for them.
@@ -301,7 +309,12 @@ impl Monitor {
                 self.last_fault = e.at;
                 self.may_miss_votes |= w.is_real() && changes_logging(text);
             }
-            Fact::Started { .. } => self.last_fault = e.at,
+            Fact::Started { .. } => {
+                self.last_fault = e.at;
+                if w.formed_at.is_some() {
+                    self.load_epoch(w, e.host);
+                }
+            }
             Fact::Pfail { node } | Fact::FailMessage { node, .. } => {
                 self.record_suspicion(e.host, node, SimTime::MAX);
             }

@@ -1,7 +1,7 @@
 //! The results of expectations and invariants in the report of a run.
 
 use crate::base::{Lang, localized, tr};
-use crate::check::{CheckedRun, InvariantStatus, Outcome, SkipReason};
+use crate::check::{CheckedRun, InvariantResult, InvariantStatus, Outcome, SkipReason};
 use crate::report::{Cell, Column, Report, Table, Tone, counted};
 use crate::world::World;
 
@@ -57,9 +57,10 @@ pub(in crate::cli) fn add_mishaps(report: &mut Report, w: &World) {
 pub(super) fn add_result(report: &mut Report, run: &CheckedRun) {
     let outcome = &run.outcome;
     let mut failures: Vec<String> = Vec::new();
-    failures.extend(
-        run.invariants.iter().filter(|f| !f.is_ok()).map(|f| tr!("FAILED: {f}", "失败：{f}")),
-    );
+    for result in run.invariants.iter().filter(|result| !result.is_ok()) {
+        let result = with_time(result, &outcome.world);
+        failures.push(tr!("FAILED: {result}", "失败：{result}"));
+    }
     failures.extend(outcome.verdicts.iter().filter(|v| !v.ok).map(ToString::to_string));
     let most = if report.is_verbose() { failures.len() } else { MAX_FAILURES };
     for failure in failures.iter().take(most) {
@@ -107,6 +108,15 @@ pub(super) fn add_result(report: &mut Report, run: &CheckedRun) {
     }
 }
 
+/// Describes the result of an invariant, and says when it was violated.
+fn with_time(result: &InvariantResult, w: &World) -> String {
+    let (Some((at, _)), Some(formed)) = (result.violation(), w.formed_at) else {
+        return result.to_string();
+    };
+    let time = at.since(formed).rounded();
+    tr!("{result} (at {time})", "{result}（{time} 时）")
+}
+
 /// Names the checks that apply to the run, but could not be made. "Lasting recovery" stands for
 /// all those that need a calm time after the last fault.
 fn unchecked(run: &CheckedRun) -> Vec<String> {
@@ -152,7 +162,7 @@ pub(super) fn add_all(report: &mut Report, run: &CheckedRun) {
         let name = finding.invariant.name;
         match finding.status {
             InvariantStatus::Passed => held.push(name),
-            InvariantStatus::Violated(..) => report.item(finding.to_string()),
+            InvariantStatus::Violated(..) => report.item(with_time(finding, &outcome.world)),
             InvariantStatus::Skipped(why) => {
                 match skipped.iter_mut().find(|(known, _)| *known == why) {
                     Some((_, names)) => names.push(name),

@@ -111,7 +111,7 @@ impl NodesFile {
 }
 
 impl NodesImage {
-    fn myself(&self) -> Option<&NodeLine> {
+    pub(crate) fn myself(&self) -> Option<&NodeLine> {
         self.nodes.iter().find(|line| line.flags.contains(Flags::MYSELF))
     }
 

@@ -142,3 +142,27 @@ fn what_can_never_work_is_rejected_before_the_run() {
         assert_eq!(output.code, Some(2), "{keys}");
     }
 }
+
+/// With this seed, n1 is killed after it has heard of an epoch that it never saves.
+const THREE_RESTARTS: &str = r#"
+seed = 2
+[cluster]
+form = "settled"
+config = { cluster-node-timeout = "500ms", repl-diskless-sync-delay = 0 }
+[[step]]
+at = "1s"
+do.kill = "any master"
+for = "1500ms"
+times = 3
+every = "4s"
+"#;
+
+#[test]
+fn a_restart_may_forget_an_epoch_that_was_not_saved() {
+    let plain = run_text(THREE_RESTARTS, "");
+    assert_eq!(plain.code, Some(0), "{}", plain.text());
+
+    let on_purpose = run_text(&format!("breaks = ['epoch-grows']{THREE_RESTARTS}"), "-v");
+    assert_eq!(on_purpose.code, Some(0), "{}", on_purpose.text());
+    on_purpose.has(&["the currentEpoch of n1 fell from 8 to 7 (at 10.5 s)"]);
+}
