@@ -104,6 +104,7 @@ fn why_no_effect(world: &World, action: &Action) -> Option<NoEffect> {
             let why = localized("There is no cut to heal.", "没有需要恢复的网络。");
             (!is_cut).then(|| NoEffect::Needless(why.into()))
         }
+        _ if world.prolongs_a_fault(action) => None,
         _ => why_no_effect_on(world, action.node()?, action),
     }
 }

@@ -1,6 +1,6 @@
 //! Applies faults and operator commands.
 
-use std::sync::Arc;
+use std::{collections::BTreeSet, sync::Arc};
 
 use super::host::{Host, Power, Program};
 use super::plan::Action;
@@ -42,15 +42,16 @@ impl World {
         self.perform(action);
     }
 
-    pub(super) fn perform(&mut self, action: &Action) {
-        self.apply(action);
+    /// Tells the observers what an action, or the end of a fault, has changed.
+    pub(super) fn note_changes_by(&mut self, action: &Action) {
         if matches!(action, Action::Cut { .. } | Action::Heal { .. }) {
             self.note_cuts();
         }
         self.note_all_stances();
     }
 
-    fn apply(&mut self, action: &Action) {
+    /// Applies an action without regard to other faults.
+    pub(super) fn apply(&mut self, action: &Action) {
         let world = HostId(u32::MAX);
         match action {
             Action::Kill { node } => {
@@ -104,22 +105,13 @@ impl World {
                 }
             }
             Action::Heal { from, to } => {
-                let all: Vec<(HostId, HostId)> = self.net.cuts.keys().copied().collect();
-                let named = self.pairs(from, to, true);
-                for (a, b) in all {
-                    if (from.is_empty() && to.is_empty()) || named.contains(&(a, b)) {
-                        self.net.cuts.remove(&(a, b));
-                        self.emit(world, FactId::NONE, Fact::LinkHealed { from: a, to: b });
-                    }
+                for (a, b) in self.cuts_between(from, to) {
+                    self.heal(a, b);
                 }
             }
             Action::Slow { from, to, extra } => {
-                for pair in self.pairs(from, to, true) {
-                    if *extra == Dur::ZERO {
-                        self.net.slow.remove(&pair);
-                    } else {
-                        self.net.slow.insert(pair, *extra);
-                    }
+                for (a, b) in self.pairs(from, to, true) {
+                    self.delay(a, b, *extra);
                 }
             }
             Action::ClockJump { node, by_us } => {
@@ -221,6 +213,19 @@ impl World {
         }
     }
 
+    pub(super) fn heal(&mut self, from: HostId, to: HostId) {
+        self.net.cuts.remove(&(from, to));
+        self.emit(HostId(u32::MAX), FactId::NONE, Fact::LinkHealed { from, to });
+    }
+
+    pub(super) fn delay(&mut self, from: HostId, to: HostId, extra: Dur) {
+        if extra == Dur::ZERO {
+            self.net.slow.remove(&(from, to));
+        } else {
+            self.net.slow.insert((from, to), extra);
+        }
+    }
+
     /// Kills a process and starts it again. In between, calls `change` if it is one of the plan's
     /// nodes.
     fn restart(&mut self, node: &str, wipe: bool, change: impl FnOnce(&mut World, HostId)) {
@@ -269,11 +274,23 @@ impl World {
         id.map_or_else(|| word.to_string(), |id| self.names.node_name(id).to_string())
     }
 
-    fn running(&self, node: &str) -> Option<HostId> {
+    pub(super) fn running(&self, node: &str) -> Option<HostId> {
         self.host(node).filter(|&h| self.hosts[h].power == Power::Up)
     }
 
-    fn pairs(&self, from: &[String], to: &[String], both: bool) -> Vec<(HostId, HostId)> {
+    /// Returns the cut links between two groups, or all of them if both groups are empty.
+    pub(super) fn cuts_between(&self, from: &[String], to: &[String]) -> Vec<(HostId, HostId)> {
+        let is_all = from.is_empty() && to.is_empty();
+        let named = BTreeSet::from_iter(self.pairs(from, to, true));
+        self.net.cuts.keys().copied().filter(|link| is_all || named.contains(link)).collect()
+    }
+
+    pub(super) fn pairs(
+        &self,
+        from: &[String],
+        to: &[String],
+        both: bool,
+    ) -> Vec<(HostId, HostId)> {
         let ids = |names: &[String]| -> Vec<HostId> {
             names.iter().filter_map(|n| self.host(n)).collect()
         };

@@ -52,6 +52,7 @@ impl World {
             mishaps: Vec::new(),
             stances: Default::default(),
             routines: Default::default(),
+            faults: Default::default(),
             readings: Default::default(),
             declared: plan.declared(),
             plan,

@@ -8,7 +8,8 @@
 //! (TCP), `process` (starting and killing processes, disks) and `act` (faults and operators'
 //! commands). `build`, `formation` and `settled` lead up to time zero, and `probe` answers
 //! questions about the state of a world. `routine` has the steps that are decided during the run,
-//! `readings` the figures over time, and `real` the hosts that run real servers.
+//! `faults` the rules for faults that overlap, `readings` the figures over time, and `real` the
+//! hosts that run real servers.
 //!
 //! ```
 //! use slotscope::base::Dur;
@@ -38,6 +39,7 @@ pub(crate) mod dataset;
 mod deprecated;
 mod event;
 mod external;
+mod faults;
 pub(crate) mod files;
 mod formation;
 #[doc(hidden)]
@@ -144,6 +146,7 @@ pub struct World {
     pub(crate) mishaps: Vec<real::Mishap>,
     pub(crate) stances: probe::stances::Stances,
     pub(crate) routines: routine::Routines,
+    faults: faults::Faults,
     readings: readings::Readings,
     /// A copy from the plan, because each turn needs it.
     declared: crate::params::Declared,

@@ -93,7 +93,9 @@ impl Plan {
         let is_as_in_11 = model == 11 || is_as_in_10 && !self.is_corrected_in_model_11();
         let is_as_in_12 = model == 12 || is_as_in_11 && !self.is_corrected_in_model_12();
         let is_as_in_13 = model == 13 || is_as_in_12 && !self.is_corrected_in_model_13();
-        model == MODEL || MODEL == 14 && is_as_in_13 && !self.is_corrected_in_model_14()
+        let is_as_in_14 = model == 14 || is_as_in_13 && !self.is_corrected_in_model_14();
+        // Model 15 corrected faults that overlap one with a duration.
+        model == MODEL || MODEL == 15 && is_as_in_14 && !self.has_fault_with_duration()
     }
 
     /// Turns `link.no-delay` on in the versions that had it before model 14. Returns whether the

@@ -40,8 +40,14 @@ impl World {
             return;
         }
         if h.program.is_none() && h.rules.real.is_some() {
-            return self.boot_real(host);
+            self.boot_real(host);
+        } else {
+            self.boot_simulated(host);
         }
+        self.apply_missed_faults(host);
+    }
+
+    fn boot_simulated(&mut self, host: HostId) {
         let plan = self.plan.clone();
         let h = &mut self.hosts[host];
         let mut disk = h.disk.clone();
@@ -117,6 +123,7 @@ impl World {
 
     fn forget_process(&mut self, host: HostId, fact: FactId, power: Power) {
         self.stop_real(host);
+        self.faults.note_exit(host);
         let h = &mut self.hosts[host];
         h.power = power;
         if let (Some(Program::Server(s)), Some(aof)) = (&h.program, &mut h.disk.aof) {

@@ -15,7 +15,7 @@ table! {
     say: Option<Spanned<Translatable>> = TRANSLATABLE, "none", "A comment for the reader, shown until the deployment changes, but for at least 2 s. Like `title`, one text or one per language.";
     r#do: Option<Spanned<Do>> = "one action", "none", "The action; see `do`.";
     r#for: Option<Spanned<Time>> = TIME, "none",
-        "After this time the fault is undone: nodes start or resume, links heal, and disks recover.";
+        "After this time the fault ends: nodes start or resume, links heal, and disks recover, unless another fault still affects them.";
     times: Option<Spanned<i64>> = "1 to 10000", "1", "How often the action happens. Its nodes are chosen anew each time.";
     every: Option<Spanned<Interval>> = "time, or range", "required with `times`",
         "The time from one action to the next. The seed picks it from a range such as `30s..5m`.";
@@ -114,7 +114,7 @@ table! {
     Slow = "do.slow", "";
     from: Option<Words> = NODES, "required", "The first group.";
     to: Option<Words> = NODES, "all others", "The second group.";
-    extra: Option<Time> = TIME, "required", "Additional latency in both directions. `0ms` restores the normal latency.";
+    extra: Option<Time> = TIME, "required", "Additional latency in both directions. `0ms` removes all of it, also that of `[network]`.";
 }
 
 table! {

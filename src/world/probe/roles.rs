@@ -3,6 +3,7 @@
 use std::cmp::Reverse;
 use std::sync::Arc;
 
+use crate::redis::Input;
 use crate::trace::HostId;
 use crate::world::World;
 
@@ -62,7 +63,9 @@ impl World {
 
     /// Returns whether a server has been told to stop, and has not ended yet.
     pub(in crate::world) fn is_shutting_down(&self, host: HostId) -> bool {
-        self.hosts[host].exiting.is_some()
+        let h = &self.hosts[host];
+        h.exiting.is_some()
+            || h.inbox.iter().any(|(input, _)| matches!(input, Input::Terminate))
             || self.server(host).is_some_and(|server| server.is_shutting_down())
     }
 }

@@ -11,6 +11,7 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
+use super::faults::FaultId;
 use super::plan::{Action, Plan, Step};
 use super::{Ev, World};
 use crate::base::{Dur, Rng, SimTime};
@@ -34,7 +35,7 @@ pub(crate) struct Schedule {
     pub times: u32,
     /// The shortest and the longest time from one fault to the next.
     pub every: (Dur, Dur),
-    /// After this time, each fault is undone.
+    /// After this time, each fault ends.
     pub lasts: Option<Dur>,
 }
 
@@ -61,10 +62,15 @@ impl Plan {
     pub(crate) fn has_routines(&self) -> bool {
         self.steps.iter().any(|step| Routine::of(&step.action).is_some())
     }
+
+    pub(super) fn has_fault_with_duration(&self) -> bool {
+        let mut routines = self.steps.iter().filter_map(|step| Routine::of(&step.action));
+        routines.any(|routine| matches!(routine, Routine::Fault(Schedule { lasts: Some(_), .. })))
+    }
 }
 
 impl Action {
-    /// Returns the action that ends this fault, if there is one.
+    /// Returns the action by which reports show the end of this fault, if it can end.
     pub(crate) fn undoing(&self) -> Option<Action> {
         Some(match self.clone() {
             Action::Kill { node } | Action::Terminate { node } | Action::Crash { node } => {
@@ -109,8 +115,16 @@ pub(crate) struct Progress {
     faults: u32,
     /// When the next fault is due. The first is due at once.
     next_fault: SimTime,
-    repairs: Vec<(SimTime, Action)>,
+    endings: Vec<Ending>,
     roll: Option<Roll>,
+}
+
+/// A fault that ends by itself.
+#[derive(Clone, Debug)]
+struct Ending {
+    due: SimTime,
+    id: FaultId,
+    fault: Action,
 }
 
 impl Progress {
@@ -142,7 +156,7 @@ impl World {
             setback: None,
             faults: 0,
             next_fault: SimTime::ZERO,
-            repairs: Vec::new(),
+            endings: Vec::new(),
             roll: None,
         });
     }
@@ -182,17 +196,15 @@ impl World {
         template: &Action,
         rng: &mut Rng,
     ) -> Option<SimTime> {
-        for (due, repair) in std::mem::take(&mut progress.repairs) {
-            if due > self.now {
-                progress.repairs.push((due, repair));
-            } else if repair
-                .node()
-                .and_then(|name| self.host(name))
-                .is_some_and(|host| self.is_shutting_down(host))
+        for ending in std::mem::take(&mut progress.endings) {
+            if ending.due > self.now {
+                progress.endings.push(ending);
+            } else if self.is_still_stopping(&ending.fault) {
+                progress.endings.push(Ending { due: self.now + POLL, ..ending });
+            } else if self.end_fault(ending.id, &ending.fault)
+                && let Some(repair) = ending.fault.undoing()
             {
-                progress.repairs.push((self.now + POLL, repair));
-            } else {
-                self.operate(repair);
+                self.remember(repair);
             }
         }
         if progress.faults < schedule.times && progress.next_fault <= self.now {
@@ -200,33 +212,41 @@ impl World {
             progress.faults += 1;
             progress.next_fault = self.now + least + Dur(rng.below64(most.0 - least.0 + 1));
             match self.resolve(template, rng) {
-                Ok(faults) => self.inject(faults, schedule.lasts, &mut progress.repairs),
+                Ok(faults) => self.inject(faults, schedule.lasts, &mut progress.endings),
                 Err(setback) => drop(progress.setback.get_or_insert((self.now, setback))),
             }
         }
         let next_fault = (progress.faults < schedule.times).then_some(progress.next_fault);
-        progress.repairs.iter().map(|(due, _)| *due).chain(next_fault).min()
+        progress.endings.iter().map(|ending| ending.due).chain(next_fault).min()
     }
 
-    fn inject(
-        &mut self,
-        faults: Vec<Action>,
-        lasts: Option<Dur>,
-        repairs: &mut Vec<(SimTime, Action)>,
-    ) {
+    /// Returns whether the fault is a SIGTERM whose process has yet to exit.
+    fn is_still_stopping(&self, fault: &Action) -> bool {
+        let Action::Terminate { node } = fault else { return false };
+        let Some(host) = self.running(node) else { return false };
+        // A real server does not tell whether it is waiting for its replicas.
+        self.faults.is_down_for_a_while(host) && (self.is_shutting_down(host) || self.is_real())
+    }
+
+    fn inject(&mut self, faults: Vec<Action>, lasts: Option<Dur>, endings: &mut Vec<Ending>) {
         for fault in faults {
-            if let Some((time, repair)) = lasts.zip(fault.undoing()) {
-                // A fault that comes again before it is over lasts longer.
-                repairs.retain(|(_, earlier)| *earlier != repair);
-                repairs.push((self.now + time, repair));
-            }
-            self.operate(fault);
+            let Some(time) = lasts else {
+                self.operate(fault);
+                continue;
+            };
+            let id = self.begin_fault(&fault);
+            self.remember(fault.clone());
+            endings.push(Ending { due: self.now + time, id, fault });
         }
     }
 
-    /// Applies an action, and remembers it for reports.
     fn operate(&mut self, action: Action) {
         self.act(&action);
+        self.remember(action);
+    }
+
+    /// Keeps an action for reports.
+    fn remember(&mut self, action: Action) {
         let at = self.now.since(self.formed_at.unwrap_or_default());
         self.routines.performed.push(Step { at, action });
     }

@@ -190,6 +190,7 @@ impl World {
             }
             RollStage::Down => {
                 wait_unless(waited >= rolling.down, Holdup::Time)?;
+                wait_unless(!self.faults.is_down_for_a_while(host), Holdup::Down(host))?;
                 self.start_again(node, rolling, template);
                 RollStage::Return
             }

@@ -133,3 +133,37 @@ fn sentinels_with_two_masters_name_neither() {
     let monitor = "s1> SENTINEL MONITOR other 127.0.0.9 6379 2";
     check(&served, &[(monitor, "+OK"), ("master-of", "-ERR cannot tell")]);
 }
+
+#[test]
+fn a_typed_fault_outlasts_a_fault_of_the_scenario() {
+    let dir = tempfile::tempdir().expect("a folder");
+    let file = dir.path().join("s.toml");
+    let scenario = r#"
+title = "Three nodes fail for a while"
+[cluster]
+form = "settled"
+[[step]]
+at = "1s"
+do.kill = ["n1", "n2"]
+for = "2s"
+[[step]]
+at = "1s"
+do.pause = "n3"
+for = "2s"
+"#;
+    std::fs::write(&file, scenario).expect("a file");
+    let served = Served::start(&[file.to_str().expect("UTF-8"), "--speed", "stop"]);
+    check(
+        &served,
+        &[
+            ("step 2s", "+OK"),
+            ("kill n1", "+OK"),
+            ("kill n1", "+n1 is already down."),
+            ("pause n3", "+OK"),
+            ("step 3s", "+OK"),
+            ("n1> PING", "-ERR n1 is not running."),
+            ("n2> PING", "+PONG"),
+            ("n3> PING", "-ERR n3 is paused."),
+        ],
+    );
+}

@@ -1,9 +1,10 @@
 //! A plan and a seed determine the run: every time, in every process, and however one moves through
 //! it. Tested with every scenario in the repository.
 //!
-//! `.ci/run` also compares the traces of debug and release builds.
+//! `.ci/run determinism` also compares the traces of debug and release builds.
 
 mod engine;
+mod faults;
 mod settled;
 mod shortcuts;
 
@@ -20,7 +21,7 @@ use crate::support::program::{output, program};
 use crate::support::sweep;
 
 /// Moments at which runs are compared, in milliseconds. Most scenarios have had their first fault
-/// by the last one, and `.ci/run` compares whole runs.
+/// by the last one, and `.ci/run determinism` compares whole runs.
 const MOMENTS: [u64; 5] = [1, 2_000, 7_300, 9_111, 14_000];
 
 fn files() -> Vec<PathBuf> {

@@ -299,3 +299,27 @@ fn a_master_of_valkey_notes_that_its_last_slot_is_gone() {
     let log = std::fs::read_to_string(folder.path("logs/n1.log")).expect("a log");
     assert!(log.contains("I am now an empty primary."), "{log}");
 }
+
+#[test]
+fn the_end_of_a_fault_leaves_others_in_force() {
+    let scenario = r#"
+title = "Faults that overlap"
+step = [
+    { at = "1s", do.kill = "n2", for = "2s" },
+    { at = "1s", do.cut.from = "n3", for = "20s" },
+    { at = "2s", do.kill = "n2", for = "4s" },
+    { at = "2s", do.cut.from = "n1", for = "1s" },
+    { at = "4s", do.command = { node = "n1", run = "SET cart 1" } },
+    { at = "5s", expect.role.n2 = "down" },
+    { at = "9s", expect.key = { node = "n2", name = "cart", value = "1" } },
+    { at = "9s", expect.key = { node = "n3", name = "cart" } },
+    # The shutdown waits ten seconds for n3.
+    { at = "9s", do.stop = "n1", for = "1s" },
+    { at = "22s", expect.role.n1 = "master", expect.happened = { what = "ready", on = "n1", since = "18s" } },
+]
+[replication]
+replicas = 2
+config = { repl-diskless-sync-delay = 0 }
+"#;
+    holds(&VERSIONS, scenario);
+}
