@@ -22,7 +22,7 @@ fn write(share: &Path, inside: &str, text: impl AsRef<[u8]>) -> io::Result<()> {
 fn main() -> Result<(), Box<dyn std::error::Error>> {
     let arguments: Vec<String> = std::env::args().collect();
     let [_, prefix, date] = &arguments[..] else {
-        return Err("usage: slotscope-packages PREFIX DATE".into());
+        return Err("usage: share PREFIX DATE".into());
     };
     let share = Path::new(prefix).join("share");
     for (page, text) in man::pages(date)? {

@@ -1,6 +1,11 @@
-//! Rules for all files: module docs, width of comments, `unsafe`, scenarios.
+//! Rules for all files: module docs, width of comments, `unsafe`, scenarios, packages.
 
-use super::{files_ending, no_mistakes, read, rust_files};
+use std::process::Command;
+
+use serde_json::Value;
+
+use super::{files_ending, no_mistakes, read, root, rust_files};
+use crate::support::program::output;
 
 #[test]
 fn every_module_file_has_a_header() {
@@ -117,4 +122,18 @@ fn scenarios_have_titles_and_expectations() {
         scenario_mistakes("x", "title = 'T'\n[[step]]\nexpect.cluster-state = 'ok'").len(),
         0
     );
+}
+
+/// Otherwise, `cargo install --git URL` needs the name of a package.
+#[test]
+fn only_one_package_has_a_program() {
+    let words = ["metadata", "--no-deps", "--offline", "--format-version", "1"];
+    let printed = output(Command::new(env!("CARGO")).args(words).current_dir(root()));
+    let metadata: Value = serde_json::from_str(&printed.out).expect(&printed.err);
+    let mut packages = metadata["packages"].as_array().expect("packages").clone();
+    packages.retain(|package| {
+        let targets = package["targets"].as_array().expect("targets");
+        targets.iter().any(|target| target["kind"][0] == "bin")
+    });
+    assert_eq!(Vec::from_iter(packages.iter().map(|package| &package["name"])), ["slotscope"]);
 }
