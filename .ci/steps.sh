@@ -10,8 +10,6 @@ TRIALS=400
 
 slotscope=$target/release/slotscope
 scratch=$(mktemp -d)
-# The profile of the steps that need no optimisation.
-profile='test'
 
 # ---- builds --------------------------------------------------------------------------------------
 
@@ -25,8 +23,12 @@ build_engine() {
     src/web/engine.sh
 }
 
+build_tests() {
+    cargo test --locked --no-run
+}
+
 build_optimised_tests() {
-    cargo test --locked --profile thorough --no-run
+    cargo test --locked --profile thorough --lib --test main --no-run
 }
 
 # ---- the source ----------------------------------------------------------------------------------
@@ -38,7 +40,7 @@ step_format() {
 
 step_clippy() {
     cargo clippy --version || rustup component add clippy
-    cargo clippy --locked --profile $profile --all-targets --workspace -- -D warnings
+    cargo clippy --locked --profile test --all-targets --workspace -- -D warnings
 }
 
 step_lint() {
@@ -46,7 +48,7 @@ step_lint() {
 }
 
 step_rustdoc() {
-    RUSTDOCFLAGS="-D warnings" cargo doc --locked --profile $profile --no-deps
+    RUSTDOCFLAGS="-D warnings" cargo doc --locked --profile test --no-deps
 }
 
 # Programs that only need hash slots compile nothing else.
@@ -78,12 +80,12 @@ END
 named_tests() {
     local minimum=$1 found
     shift
-    found=$(cargo test --locked --profile thorough --quiet "$@" -- --list | grep -c ': test$' || true)
+    found=$(cargo test --locked --quiet "$@" -- --list | grep -c ': test$' || true)
     if [ "$found" -lt "$minimum" ]; then
         echo "only $found tests match, not $minimum: cargo test $*" >&2
         return 1
     fi
-    cargo test --locked --profile thorough "$@"
+    cargo test --locked "$@"
 }
 
 # The README's command, on a machine without the tools that tests may skip.
@@ -91,7 +93,12 @@ step_tests() {
     mkdir -p "$scratch/basic"
     ln -sf /usr/bin/* "$(rustc --print sysroot)"/bin/* "$scratch/basic"
     rm -f "$scratch"/basic/{chromium,node,python,redis,shellcheck,valkey}*
-    PATH=$scratch/basic cargo test --locked --profile $profile
+    PATH=$scratch/basic cargo test
+}
+
+step_servers() {
+    install_test_tools
+    named_tests 60 --test main real::
 }
 
 step_exhaustive() {
@@ -108,7 +115,7 @@ step_slow() {
 step_reports() {
     install_test_tools
     build_release
-    SLOTSCOPE_BIN=$slotscope cargo test --locked --profile thorough --test main -- --ignored book:: optimised_
+    SLOTSCOPE_BIN=$slotscope cargo test --locked --profile thorough --test main -- --ignored optimised_
 }
 
 step_plans() {
@@ -122,7 +129,7 @@ step_plans() {
 }
 
 step_fuzz() {
-    SLOTSCOPE_FUZZ_CASES=$FUZZ_CASES named_tests 4 --lib mutated
+    SLOTSCOPE_FUZZ_CASES=$FUZZ_CASES named_tests 4 --profile thorough --lib mutated
 }
 
 # Runs the tests of the unsafe code with the address sanitizer. RUSTC_BOOTSTRAP allows this unstable
@@ -135,7 +142,7 @@ step_sanitizer() {
         *) echo "skipped: $triple has no kernels of its own"; return 0 ;;
     esac
     RUSTC_BOOTSTRAP=1 RUSTFLAGS=-Zsanitizer=address CARGO_TARGET_DIR="$target/sanitize" \
-        named_tests 15 -p slotscope-sanitize --target "$triple" slot::
+        named_tests 15 --profile thorough -p slotscope-sanitize --target "$triple" slot::
 }
 
 # Debug and release builds give the same results with any number of threads.
@@ -176,7 +183,8 @@ step_arm() {
     CARGO_TARGET_AARCH64_UNKNOWN_LINUX_GNU_LINKER=aarch64-linux-gnu-gcc \
         CARGO_TARGET_AARCH64_UNKNOWN_LINUX_GNU_RUNNER="qemu-aarch64 -L /usr/aarch64-linux-gnu" \
         CARGO_TARGET_DIR="$target/arm" SLOTSCOPE_KERNEL=pmull PROPTEST_CASES=50 \
-        named_tests 15 --config 'profile.thorough.package."*".opt-level=0' -p slotscope-sanitize --target $triple slot::
+        named_tests 15 --profile thorough --config 'profile.thorough.package."*".opt-level=0' \
+        -p slotscope-sanitize --target $triple slot::
 }
 
 step_windows() {
@@ -195,6 +203,12 @@ step_macos() {
 
 # ---- the book ------------------------------------------------------------------------------------
 
+step_commands() {
+    install_test_tools
+    build_release
+    SLOTSCOPE_BIN=$slotscope cargo test --locked --test main -- --ignored book::
+}
+
 step_book() {
     install_mdbook
     mdbook build book --dest-dir "$scratch/book"
@@ -207,7 +221,7 @@ step_page() {
     build_engine
     [ -e src/web/page/engine.js ] || { echo "skipped: there is no engine"; return 0; }
     build_release
-    step_book
+    [ -e "$scratch/book" ] || step_book
     tests/ui/page/run "$slotscope" "$scratch/book"
 }
 
@@ -316,4 +330,26 @@ step_packages() {
     try_archive
     try_wheel
     try_debian_package
+}
+
+try_install() { # try_install NAME SOURCE...: installs the program with cargo, and runs a failover
+    local root=$scratch/installed-$1
+    shift
+    # Without optimisation, which would take four times as long.
+    (cd "$scratch" && cargo install --locked --debug --target-dir "$target/installed" --root "$root" "$@")
+    (cd "$root" && bin/slotscope run failover) | tee "$root/report.txt"
+    grep -q 'n4 replaced n1' "$root/report.txt"
+}
+
+step_install() {
+    # A repository of its own has the working tree, and is never a shallow clone.
+    local repository=$scratch/repository
+    git init --quiet "$repository"
+    git --git-dir "$repository/.git" --work-tree . add --all
+    git -C "$repository" -c user.name=CI -c user.email=ci@localhost commit --quiet --message "The working tree"
+    try_install git --git "file://$repository"
+
+    cargo package --locked --allow-dirty --no-verify --target-dir "$scratch/packed"
+    tar -xzf "$scratch"/packed/package/slotscope-*.crate -C "$scratch/packed"
+    try_install package --path "$scratch"/packed/slotscope-*/
 }

@@ -100,7 +100,7 @@ fn pages_follow_the_rules() {
 }
 
 #[test]
-#[ignore = "slow: .ci/run reports"]
+#[ignore = "slow: .ci/run commands"]
 fn commands_print_what_the_pages_quote() {
     let program = optimised();
     let bless = var_os("SLOTSCOPE_BLESS").is_some_and(|value| value == "1");
