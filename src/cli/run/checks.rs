@@ -151,7 +151,7 @@ pub(super) fn add_all(report: &mut Report, run: &CheckedRun) {
     }
     let mut table = Table::new([Column::left(""), Column::right(""), Column::left("")]);
     for verdict in &outcome.verdicts {
-        table.row([result_cell(verdict.ok), verdict.at.rounded().into(), (&verdict.text).into()]);
+        table.row([result_cell(verdict.ok), verdict.at.readable().into(), (&verdict.text).into()]);
     }
     report.table(table);
 
