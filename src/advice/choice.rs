@@ -168,6 +168,7 @@ impl<'a> Contest<'a> {
             warnings: self.warnings(&answer, fallback.as_ref(), &printed),
             answer,
             fallback,
+            hazards: Vec::new(),
         };
         (advice, printed)
     }

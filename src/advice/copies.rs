@@ -127,7 +127,7 @@ impl Copies {
     }
 }
 
-fn is_harmless(step: &RemedyStep) -> bool {
+pub(super) fn is_harmless(step: &RemedyStep) -> bool {
     match step {
         RemedyStep::Wait(_)
         | RemedyStep::Sleep(_)

@@ -1,6 +1,7 @@
 //! The operator's names for the nodes of a rehearsal, and how to connect to them.
 
 use super::copies::Holding;
+use super::hazards::OtherGroups;
 use super::rehearsal::recovery_limit;
 use super::remedy::password;
 use crate::base::{Dur, Id as _};
@@ -20,6 +21,7 @@ pub(crate) struct Directory {
     pub user: Option<String>,
     /// How long a wait may take with a small dataset.
     pub patience: Dur,
+    pub other_groups: OtherGroups,
 }
 
 #[derive(Clone, Debug, Default)]
@@ -35,6 +37,12 @@ pub(crate) struct Contact {
     /// The environment variable with the node's password, unless it is [`PASSWORD`].
     pub password: Option<String>,
     pub is_sentinel: bool,
+    /// Whether the process does not exist before a plan starts it.
+    pub is_new: bool,
+    /// The host on which a real process runs. `None` if it may be any.
+    pub machine: Option<String>,
+    /// The path of a real server's dump, if the replies show it.
+    pub dump: Option<String>,
     /// Set for real servers that may have data.
     pub holding: Option<Holding>,
     /// Signs that a real process is still in the state on which a plan relies.
@@ -72,7 +80,7 @@ impl Directory {
                 ..Contact::default()
             });
         }
-        Directory { entries, user: None, patience: recovery_limit(w) }
+        Directory { entries, patience: recovery_limit(w), ..Directory::default() }
     }
 
     pub fn entry(&self, node: HostId) -> &Contact {

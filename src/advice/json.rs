@@ -94,7 +94,7 @@ impl Advice {
             answer: match self.answer {
                 Recommendation::Plan(_) => AnswerJson::Plan,
                 Recommendation::Depends(_) => AnswerJson::Depends,
-                Recommendation::NoRemedy => AnswerJson::NoRemedy,
+                Recommendation::NoRemedy | Recommendation::Withheld => AnswerJson::NoRemedy,
             },
             fallback: self.fallback.as_ref().map(|plan| plan.json(directory)),
             plans: self.plans().iter().map(|plan| plan.json(directory)).collect(),

@@ -13,7 +13,8 @@
 //! turns it into shell commands, and `saved` writes it as a scenario.
 //!
 //! A real deployment can differ from all its cases. So `copies` puts a copy before every step that
-//! could overwrite data, whatever the rehearsals have shown.
+//! could overwrite data, whatever the rehearsals have shown. `hazards` withholds the plans that
+//! could do harm where no copy helps.
 
 mod choice;
 pub(crate) mod clauses;
@@ -21,6 +22,7 @@ mod cluster;
 pub(crate) mod copies;
 pub(crate) mod diagnosis;
 pub(crate) mod directory;
+pub(crate) mod hazards;
 pub(crate) mod json;
 mod loss;
 mod operator;
@@ -43,6 +45,7 @@ pub(crate) use choice::advise;
 use copies::CopySource;
 use diagnosis::{Diagnosis, Scope};
 use directory::Directory;
+use hazards::Hazard;
 pub(crate) use rehearsal::RehearsalOutcome;
 use remedy::{Remedy, RemedyStep};
 pub(crate) use report::no_remedy;
@@ -125,6 +128,8 @@ pub(crate) struct Advice {
     /// depends on such a repair.
     pub fallback: Option<RepairPlan>,
     pub warnings: Vec<HarmfulRemedy>,
+    /// Why the plans, or else the fallback, are withheld.
+    hazards: Vec<Hazard>,
 }
 
 #[derive(Clone, Debug)]
@@ -135,6 +140,8 @@ pub(crate) enum Recommendation {
     Depends(Vec<RepairPlan>),
     /// No remedy improves anything.
     NoRemedy,
+    /// The plans have a [`Hazard`].
+    Withheld,
 }
 
 #[derive(Clone, Debug)]
@@ -172,6 +179,8 @@ enum Until {
     PlanIsImpossible,
     /// They are right in some cases.
     CaseIsKnown,
+    /// The plans that would say when to take them are withheld.
+    DataIsChosen,
     OutageIsOver,
 }
 
@@ -181,7 +190,7 @@ impl Advice {
         match &self.answer {
             Recommendation::Plan(plan) => std::slice::from_ref(plan),
             Recommendation::Depends(plans) => plans,
-            Recommendation::NoRemedy => &[],
+            Recommendation::NoRemedy | Recommendation::Withheld => &[],
         }
     }
 

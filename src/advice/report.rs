@@ -125,6 +125,10 @@ impl Advice {
                 report.aside(tr!("The commands for that: -v", "相应的命令：-v"));
             }
         }
+        if let Some(reason) = self.why_withheld(directory) {
+            report.answer(Tone::Strong, reason);
+            report.blank();
+        }
         for warning in &self.warnings {
             if let Some(text) = warning.text(directory) {
                 report.warning(text);
@@ -336,6 +340,10 @@ impl HarmfulRemedy {
             Until::CaseIsKnown => tr!(
                 "Do not {step} before you know which case applies.",
                 "弄清是哪种情况之前，不要{step}。"
+            ),
+            Until::DataIsChosen => tr!(
+                "Do not {step} before you have decided whose data to keep.",
+                "决定保留谁的数据之前，不要{step}。"
             ),
             Until::OutageIsOver => {
                 tr!("Do not {step} while this lasts.", "故障消除之前，不要{step}。")

@@ -13,10 +13,10 @@ use super::{
 };
 use crate::base::{Dur, Error, tr};
 use crate::report::{counted, grouped};
-use crate::what_if::evidence::Reading;
+use crate::what_if::evidence::{Evidence, Reading};
 use crate::what_if::grow::{add_host, add_masters};
 use crate::what_if::procedure::cluster::{ClusterChange, rehearse};
-use crate::what_if::procedure::{ProcedureJson, RehearsedProcedure};
+use crate::what_if::procedure::{ProcedureJson, RehearsedProcedure, Rejection, approve};
 use crate::what_if::survey::{Case, MOST_NODES, Observer as _, Survey, Weakening, worst_weakening};
 use crate::what_if::{
     Class, Layout,
@@ -38,8 +38,7 @@ struct ClusterFindings<'a> {
 #[derive(Default)]
 struct ClusterAdvice {
     plan: Option<RehearsedProcedure>,
-    /// Whether changes were found, but their rehearsal failed.
-    is_rejected: bool,
+    rejection: Option<Rejection>,
     /// Whether a third host is needed. With only two hosts, one of them always runs at least half
     /// of the masters.
     needs_host: bool,
@@ -75,7 +74,7 @@ pub(super) fn run(
     let mut survey = Survey::new(&layout, !args.single, &job);
     survey.simulate(args.node_timeout, args.trials, &job)?;
     let advice = if present.is_healthy() {
-        lang.scope(|| find_advice(args, &survey, &job))?
+        lang.scope(|| find_advice(args, &survey, &reading.evidence, &job))?
     } else {
         ClusterAdvice::default()
     };
@@ -103,7 +102,12 @@ fn is_master_down(layout: &Layout) -> bool {
 
 /// Finds changes that remove single points of failure, and rehearses them. Then simulates the
 /// previously fatal failures again.
-fn find_advice(args: &WhatIfArgs, survey: &Survey<'_>, job: &Job) -> Result<ClusterAdvice, Error> {
+fn find_advice(
+    args: &WhatIfArgs,
+    survey: &Survey<'_>,
+    evidence: &Evidence,
+    job: &Job,
+) -> Result<ClusterAdvice, Error> {
     let layout = survey.layout;
     // While a master is down, moving its replica would erase the last copy of its data.
     if is_master_down(layout) {
@@ -136,12 +140,16 @@ fn find_advice(args: &WhatIfArgs, survey: &Survey<'_>, job: &Job) -> Result<Clus
     if tasks.is_empty() {
         return Ok(ClusterAdvice { needs_host, ..ClusterAdvice::default() });
     }
-    let Some(plan) = rehearse(layout, &tasks, args.node_timeout, job) else {
-        return Ok(ClusterAdvice { needs_host, is_rejected: true, ..ClusterAdvice::default() });
+    let plan = match approve(rehearse(layout, &tasks, args.node_timeout, job), evidence, None) {
+        Ok(plan) => plan,
+        Err(rejection) => {
+            let rejection = Some(rejection);
+            return Ok(ClusterAdvice { needs_host, rejection, ..ClusterAdvice::default() });
+        }
     };
     Ok(ClusterAdvice {
         plan: Some(plan),
-        is_rejected: false,
+        rejection: None,
         needs_host,
         fatal_counts: (before, fatal(&after)),
         confirmed: survey.prove(&after, args.node_timeout, job)?.into(),
@@ -255,7 +263,7 @@ impl ClusterFindings<'_> {
             ));
         }
         match self.survey.layout.voters().count() {
-            _ if advice.plan.is_none() && !advice.is_rejected => {}
+            _ if advice.plan.is_none() && advice.rejection.is_none() => {}
             1 => needs.push(tr!(
                 "The cluster needs three masters with slots. If the only one fails, none can vote.",
                 "集群需要三个持有槽的主节点。唯一的主节点故障后，就没有节点能投票了。"
@@ -284,7 +292,7 @@ impl ClusterFindings<'_> {
         Repair {
             requirements: needs,
             plan: advice.plan.as_ref(),
-            is_rejected: advice.is_rejected,
+            rejection: advice.rejection.as_ref(),
             fatal_counts: advice.fatal_counts,
             confirmed: advice.confirmed,
             holds_after_failover: after_failover.is_none(),
@@ -303,6 +311,7 @@ impl ClusterFindings<'_> {
         notes.extend(already_down_note(&failing_addresses(layout)));
         notes.extend(GuessedHosts::of(&layout.members).map(|guess| guess.json_note()));
         notes.extend(layout.notes.iter().cloned());
+        notes.extend(advice.rejection.as_ref().and_then(Rejection::why_withheld));
         ClusterReportJson {
             present: self.present.json(),
             already_failing: failing_addresses(layout),

@@ -9,7 +9,7 @@ use crate::base::tr;
 use crate::cli::{format_progress, output};
 use crate::report::{Report, Tone, counted, grouped};
 use crate::what_if::Class;
-use crate::what_if::procedure::RehearsedProcedure;
+use crate::what_if::procedure::{RehearsedProcedure, Rejection};
 
 /// The default of `--show`, without and with `-v`.
 const DEFAULT_ROWS: usize = 4;
@@ -76,8 +76,7 @@ pub(super) struct Repair<'a> {
     /// Sentences that say what the deployment lacks.
     pub requirements: Vec<String>,
     pub plan: Option<&'a RehearsedProcedure>,
-    /// Whether changes were found, but their rehearsal failed.
-    pub is_rejected: bool,
+    pub rejection: Option<&'a Rejection>,
     /// Number of single points of failure before and after the changes.
     pub fatal_counts: (usize, usize),
     /// About the failures that are fatal without the changes.
@@ -259,7 +258,9 @@ impl SurveySummary<'_> {
     fn why_no_plan(&self) -> String {
         if self.stopped.is_some() {
             tr!("The search for changes that help was interrupted.", "寻找改进方案的过程被中断了。")
-        } else if self.repair.is_rejected {
+        } else if let Some(Rejection::Withheld(reason)) = self.repair.rejection {
+            reason.clone()
+        } else if self.repair.rejection.is_some() {
             tr!(
                 "Some changes would help, but their script failed its rehearsal and is not shown.",
                 "有些改动会有帮助，但对应的脚本没有通过演练，因此不予显示。"

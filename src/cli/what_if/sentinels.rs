@@ -15,11 +15,11 @@ use crate::base::{Dur, Error, tr};
 use crate::lab::parallel::par_map;
 use crate::report::counted;
 use crate::what_if::Class;
-use crate::what_if::evidence::{Address, Reading};
+use crate::what_if::evidence::{Address, Evidence, Reading};
 use crate::what_if::loss::{Unit, are_two};
 use crate::what_if::outages::{Downtime, Outages};
 use crate::what_if::procedure::sentinel::procedure;
-use crate::what_if::procedure::{ProcedureJson, RehearsedProcedure};
+use crate::what_if::procedure::{ProcedureJson, RehearsedProcedure, Rejection, approve};
 use crate::what_if::rearrange::{after_failovers, fatal_count, prove, prove_next, repair};
 use crate::what_if::sentinels::{ASKED, Judged, Part, Watch};
 use crate::what_if::survey::Observer as _;
@@ -37,8 +37,7 @@ struct SentinelCase {
 #[derive(Default)]
 struct SentinelAdvice {
     plan: Option<RehearsedProcedure>,
-    /// Whether changes were found, but their rehearsal failed.
-    is_rejected: bool,
+    rejection: Option<Rejection>,
     /// Number of single points of failure that remain.
     fatal: usize,
     /// Number of single points of failure after a failover, in the worst case.
@@ -89,7 +88,7 @@ pub(super) fn run(
     }
     job.bar.finish_and_clear();
     let advice = if job.goes_on() && present.is_healthy() {
-        lang.scope(|| find_advice(&watch, asked.as_ref(), &job))
+        lang.scope(|| find_advice(&watch, asked.as_ref(), &reading.evidence, &job))
     } else {
         no_advice(&watch)
     };
@@ -164,17 +163,24 @@ fn failing_addresses(watch: &Watch) -> Vec<&str> {
 }
 
 /// Finds changes that remove single points of failure, and rehearses them.
-fn find_advice(watch: &Watch, asked: Option<&Address>, job: &Job) -> SentinelAdvice {
+fn find_advice(
+    watch: &Watch,
+    asked: Option<&Address>,
+    evidence: &Evidence,
+    job: &Job,
+) -> SentinelAdvice {
     let (changes, after) = repair(watch, MAX_MOVES);
     if changes.is_empty() {
         return no_advice(watch);
     }
-    let Some(plan) = procedure(watch, asked, &changes).rehearse(job) else {
-        return SentinelAdvice { is_rejected: true, ..no_advice(watch) };
+    let rehearsed = procedure(watch, asked, &changes).rehearse(job);
+    let plan = match approve(rehearsed, evidence, Some(&watch.name)) {
+        Ok(plan) => plan,
+        Err(rejection) => return SentinelAdvice { rejection: Some(rejection), ..no_advice(watch) },
     };
     SentinelAdvice {
         plan: Some(plan),
-        is_rejected: false,
+        rejection: None,
         fatal: fatal_count(&after),
         fatal_after_failover: fatal_after_failover(&after),
         confirmed: prove(watch, &after, 1).into(),
@@ -287,7 +293,7 @@ impl SentinelFindings<'_> {
         Repair {
             requirements: if now == 0 && next > 0 { vec![risk(next)] } else { Vec::new() },
             plan: advice.plan.as_ref(),
-            is_rejected: advice.is_rejected,
+            rejection: advice.rejection.as_ref(),
             fatal_counts: (now, advice.fatal),
             confirmed: advice.confirmed,
             holds_after_failover: advice.fatal_after_failover == 0
@@ -307,6 +313,7 @@ impl SentinelFindings<'_> {
         let mut notes = self.present.json_notes();
         notes.extend(already_down_note(&failing_addresses(watch)));
         notes.extend(watch.json_notes());
+        notes.extend(advice.rejection.as_ref().and_then(Rejection::why_withheld));
         SentinelReportJson {
             present: self.present.json(),
             master: &watch.name,

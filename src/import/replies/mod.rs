@@ -163,6 +163,9 @@ fn settings_of(witness: &Witness) -> Fields {
             settings.insert(known.name.into(), value.clone());
         }
     }
+    // Each simulated server has a disk of its own.
+    settings.remove("dir");
+    settings.remove("dbfilename");
     for (field, name) in INFO_SETTINGS {
         if let Some(value) = witness.fields.get(field) {
             settings.insert(name.into(), value.clone());

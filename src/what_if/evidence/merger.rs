@@ -65,6 +65,7 @@ impl MergedWitness {
             witness.is_check = later.witness.is_check;
         }
         witness.fields.extend(later.witness.fields);
+        witness.lists_all_masters |= later.witness.lists_all_masters;
         witness.refusals.extend(later.witness.refusals);
         let lines = later.witness.record_lines;
         replace_records(witness, lines.into_iter().zip(later.witness.records).collect());
@@ -138,6 +139,11 @@ impl WitnessMerger {
     pub fn add_records(&mut self, source: &ReplySource, records: Vec<NumberedRecord>) {
         let at = self.find_or_add(source, |_| false);
         replace_records(self.mark_replied(at), records);
+    }
+
+    pub fn mark_all_masters_listed(&mut self, source: &ReplySource) {
+        let at = self.find_or_add(source, |_| false);
+        self.entries[at].witness.lists_all_masters = true;
     }
 
     /// Returns the witnesses, and adds the errors that they do not record to `complaints`.

@@ -10,6 +10,7 @@ mod merger;
 mod read;
 mod records;
 mod slots;
+mod surroundings;
 #[cfg(test)]
 mod tests;
 mod trouble;
@@ -114,6 +115,8 @@ pub(crate) fn questions(asked: Asked<'_>) -> Vec<Vec<&str>> {
     let info = vec!["info"];
     let min_replicas = vec!["config", "get", "min-replicas-*"];
     let save = vec!["config", "get", "save"];
+    let dir = vec!["config", "get", "dir"];
+    let dbfilename = vec!["config", "get", "dbfilename"];
     match asked {
         Asked::ClusterNode => vec![
             vec!["cluster", "nodes"],
@@ -122,6 +125,8 @@ pub(crate) fn questions(asked: Asked<'_>) -> Vec<Vec<&str>> {
             vec!["config", "get", "cluster-*"],
             min_replicas,
             save,
+            dir,
+            dbfilename,
         ],
         Asked::Sentinel(group) => vec![
             vec!["sentinel", "master", group],
@@ -130,7 +135,9 @@ pub(crate) fn questions(asked: Asked<'_>) -> Vec<Vec<&str>> {
             vec!["sentinel", "myid"],
             info,
         ],
-        Asked::Server => vec![info, min_replicas, save, vec!["pubsub", "numsub", HELLO]],
+        Asked::Server => {
+            vec![info, min_replicas, save, dir, dbfilename, vec!["pubsub", "numsub", HELLO]]
+        }
     }
 }
 
@@ -150,6 +157,8 @@ pub(crate) struct Witness {
     pub fields: Fields,
     /// The entries of SENTINEL MASTER, MASTERS, REPLICAS and SENTINELS.
     pub records: Vec<Fields>,
+    /// Whether `records` has the whole reply to SENTINEL MASTERS.
+    pub lists_all_masters: bool,
     /// The line on which each of `records` begins.
     pub record_lines: Vec<usize>,
     /// The errors in reply to the questions that only add details, by command.

@@ -255,6 +255,9 @@ impl ReplyCollector<'_> {
             let records =
                 records::records(lines).map_err(|error| vec![error.in_file(self.name)])?;
             self.records(&source, records);
+            if question.starts_with("sentinel masters") && !question.is_filtered {
+                self.merger.mark_all_masters_listed(&source);
+            }
         } else if let Some(fields) = short_reply(question, lines) {
             self.merger.add_fields(&source, fields);
         } else {

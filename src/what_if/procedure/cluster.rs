@@ -105,6 +105,7 @@ fn empty_procedure(layout: &Layout, tasks: &[ClusterChange], node_timeout_ms: u6
     let known = |m: &Member| Contact {
         id: Some(m.id.clone()),
         is_tls: m.tls,
+        machine: m.maybe.is_empty().then(|| m.host.clone()),
         ..entry(&m.addr, has_remote)
     };
     let mut entries: Vec<Contact> = layout.members.iter().map(known).collect();

@@ -17,6 +17,7 @@ use super::survey::Observer;
 use crate::advice::Case;
 use crate::advice::copies::{CopySource, Holding};
 use crate::advice::directory::{Contact, Directory, StateSign};
+use crate::advice::hazards::{self, hazards};
 use crate::advice::rehearsal::Rehearsal;
 use crate::advice::remedy::{Condition, Remedy, RemedyStep, StepArgument};
 use crate::advice::script::{self, ScriptBranch, commands, listing};
@@ -27,7 +28,7 @@ use crate::report::Report;
 use crate::scenario::{EPOCH_US, Scenario};
 use crate::slot::key_slot;
 use crate::trace::{HostId, Level};
-use crate::what_if::evidence::Address;
+use crate::what_if::evidence::{Address, Evidence};
 use crate::what_if::trouble::history::scenario;
 use crate::world::World;
 use crate::world::plan::{self, Action, Plan};
@@ -106,6 +107,41 @@ pub(crate) struct RehearsedProcedure {
     pub scenario: Scenario,
 }
 
+/// Why changes that would help get no script.
+pub(crate) enum Rejection {
+    FailedRehearsal,
+    /// The steps have a hazard, which these sentences describe.
+    Withheld(String),
+}
+
+impl Rejection {
+    /// Says why the steps are withheld. `None` if their rehearsal failed.
+    pub fn why_withheld(&self) -> Option<String> {
+        let Rejection::Withheld(reason) = self else { return None };
+        Some(reason.clone())
+    }
+}
+
+/// Returns the result of a rehearsal, unless it failed or its steps have a hazard. `group` is the
+/// sentinels' name for the master.
+pub(crate) fn approve(
+    rehearsed: Option<RehearsedProcedure>,
+    evidence: &Evidence,
+    group: Option<&str>,
+) -> Result<RehearsedProcedure, Rejection> {
+    let mut plan = rehearsed.ok_or(Rejection::FailedRehearsal)?;
+    evidence.add_surroundings(&mut plan.directory, group);
+    let hazards = hazards(&[&plan.remedy], &plan.directory);
+    if hazards.is_empty() {
+        return Ok(plan);
+    }
+    let lead = tr!(
+        "Some changes would help, but their script is not known to be safe, and is not shown.",
+        "有些改动会有帮助，但无法确认对应的脚本是否安全，因此不予显示。"
+    );
+    Err(Rejection::Withheld(hazards::explain(lead, &hazards, &plan.directory)))
+}
+
 impl RehearsedProcedure {
     pub fn script(&self) -> Vec<String> {
         script::lines(&[ScriptBranch::of(&self.remedy)], &self.directory)
@@ -139,7 +175,11 @@ impl Procedure {
         plan.translations = vec![translations_of(title), translations_of(CAPTION)];
         plan.epoch_us = EPOCH_US;
         Procedure {
-            directory: Directory { entries, user: None, patience: plan.recovery_time() },
+            directory: Directory {
+                entries,
+                patience: plan.recovery_time(),
+                ..Directory::default()
+            },
             plan,
             prologue: Vec::new(),
             steps: Vec::new(),
@@ -339,6 +379,11 @@ fn is_remote(address: &str) -> bool {
 
 /// Returns the entry of a process that the operator starts on a host.
 fn new_entry(name: &str, host: &str) -> Contact {
-    let host = host_name(host).replace('\n', " ");
-    Contact { name: tr!("{name} on {}", "{name}（{}）", printable(&host)), ..Contact::default() }
+    let shown = host_name(host).replace('\n', " ");
+    Contact {
+        name: tr!("{name} on {}", "{name}（{}）", printable(&shown)),
+        is_new: true,
+        machine: Some(host.into()),
+        ..Contact::default()
+    }
 }

@@ -92,6 +92,7 @@ fn empty_procedure(all: &Watch, asked: Option<&Address>) -> Procedure {
             (address, _) => entry(address, has_remote),
         });
         entries[i].is_sentinel = is_sentinel;
+        entries[i].machine = p.maybe.is_empty().then(|| p.host.clone());
         if !is_sentinel && !p.addr.is_empty() {
             add_data(&mut entries[i], 0, p.part == Part::Master, !p.down && !p.stale);
         }

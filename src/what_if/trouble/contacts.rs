@@ -25,7 +25,7 @@ impl Picture {
             }
             entries.push(entry);
         }
-        Directory { entries, user: self.user.clone(), patience }
+        Directory { entries, user: self.user.clone(), patience, ..Directory::default() }
     }
 
     fn holding(&self, server: usize) -> Holding {

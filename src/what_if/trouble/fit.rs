@@ -261,7 +261,7 @@ fn own_fields(
 ) -> Vec<(String, String)> {
     let node = &picture.nodes[speaker];
     let mut kept = fields.clone();
-    kept.retain(|name, value| !is_harmless(name, value) && name != HELLO);
+    kept.retain(|name, value| !is_harmless(name, value) && name != HELLO && name != "dir");
     kept.retain(|name, _| !OWN_SETTINGS.iter().any(|start| name.starts_with(start)));
     if node.is_too_old {
         // The simulated replica is set not to take over, which spares simulating its age.

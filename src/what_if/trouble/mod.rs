@@ -200,8 +200,10 @@ impl Trouble {
         }
         let worlds = Vec::from_iter(fitting.into_iter().map(|(world, _)| world));
         let cases = Vec::from_iter(worlds.iter().map(|world| world.case.clone()));
-        let advice = advise(&cases, workers)?;
-        let directory = picture.directory(recovery_limit(&cases[0].world));
+        let mut advice = advise(&cases, workers)?;
+        let mut directory = picture.directory(recovery_limit(&cases[0].world));
+        evidence.add_surroundings(&mut directory, picture.group.as_deref());
+        advice.withhold_hazards(&directory);
         self.outlook = Outlook::Rehearsed(Box::new(RehearsedAdvice { worlds, directory, advice }));
         Some(())
     }

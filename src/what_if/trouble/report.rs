@@ -38,6 +38,7 @@ pub(crate) struct TroubleJson<'a> {
     promise: Promise,
     standing: Option<&'static str>,
     verdict: String,
+    withheld: Option<String>,
 }
 
 /// What a rehearsal shows for certain.
@@ -402,6 +403,7 @@ impl Trouble {
             promise: self.promise(),
             standing: self.verdict.standing().map(Standing::name),
             verdict: self.verdict(),
+            withheld: self.rehearsed().and_then(|it| it.advice.why_withheld(&it.directory)),
         }
     }
 

@@ -8,6 +8,7 @@ mod incidents;
 mod live;
 mod script;
 mod trouble;
+mod withheld;
 
 use std::io::Write as _;
 use std::path::Path;
@@ -179,7 +180,7 @@ fn sentinels() -> String {
     );
     out += "name\n10.0.0.2:6379\nip\n10.0.0.2\nport\n6379\nflags\nslave\nmaster-host\n10.0.0.1\nslave-priority\n100\n";
     for ip in ["10.0.0.1", "10.0.0.3"] {
-        out += &format!("name\nx\nip\n{ip}\nport\n26379\nflags\nsentinel\n");
+        out += &format!("name\nx\nip\n{ip}\nport\n26379\nflags\nsentinel\nlink-refcount\n1\n");
     }
     out
 }
