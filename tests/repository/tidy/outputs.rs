@@ -316,7 +316,8 @@ fn the_page_of_outputs_is_up_to_date() {
          tests/repository/tidy/outputs.rs. Do not edit. -->\n# Output formats\n\nThe fields of \
          JSON, JSON lines and CSV. `rows[].n` is the field `n` of each element of `rows`. Names \
          in `<>` are\nplaceholders. New versions may add fields, but never remove them or change \
-         their meaning.\n",
+         their type.\n[Upgrade from an earlier release](upgrading.md) lists the fields whose \
+         meaning has changed.\n",
     );
     for o in &all.output {
         text.push_str(&format!(
