@@ -13,7 +13,9 @@ use super::steps::{self, with_key, with_steps};
 use super::words::in_original_run;
 use crate::base::{Dur, Error, Localized, error, localized};
 use crate::files::create_if_absent;
-use crate::scenario::{self, CaptionMark, Diagnostics, Named, Remarks, Source, lesson::Lang};
+use crate::scenario::{
+    self, CaptionMark, Diagnostics, Directives, Named, Remarks, Source, lesson::Lang,
+};
 use crate::trace::MODEL;
 use crate::world::plan::Action;
 
@@ -38,11 +40,16 @@ pub struct Run<'a> {
 /// # Errors
 /// Returns a message that explains what went wrong.
 pub fn save(run: &Run<'_>, file: &Path, lang: Lang) -> Result<(), String> {
-    try_save(run, file, lang).map_err(|why| why.to_string_in(lang))
+    try_save(run, file, Directives::Known, lang).map_err(|why| why.to_string_in(lang))
 }
 
 /// Like [`save`]. `lang` is the language of the remarks in the file.
-pub(crate) fn try_save(run: &Run<'_>, file: &Path, lang: Lang) -> Result<(), Error> {
+pub(crate) fn try_save(
+    run: &Run<'_>,
+    file: &Path,
+    directives: Directives,
+    lang: Lang,
+) -> Result<(), Error> {
     if file.symlink_metadata().is_ok() {
         return Err(name_taken(file));
     }
@@ -54,7 +61,7 @@ pub(crate) fn try_save(run: &Run<'_>, file: &Path, lang: Lang) -> Result<(), Err
     }
     let mut created = Created::default();
     let text = with_copied_files(run, file, &mut created)?;
-    let text = try_text_of(run, &text, dir, lang)?;
+    let text = try_text_of(run, &text, dir, directives, lang)?;
     if !create_if_absent(file, text.as_bytes())? {
         return Err(name_taken(file));
     }
@@ -74,7 +81,7 @@ fn name_taken(file: &Path) -> Error {
 /// # Errors
 /// Fails if the result is not a valid scenario.
 pub fn text_of(run: &Run<'_>, text: String, dir: &Path, lang: Lang) -> Result<String, String> {
-    try_text_of(run, &text, dir, lang).map_err(|why| why.to_string_in(lang))
+    try_text_of(run, &text, dir, Directives::Known, lang).map_err(|why| why.to_string_in(lang))
 }
 
 /// Like [`text_of`]. `lang` is the language of the remarks in the text.
@@ -82,9 +89,10 @@ pub(crate) fn try_text_of(
     run: &Run<'_>,
     text: &str,
     dir: &Path,
+    directives: Directives,
     lang: Lang,
 ) -> Result<String, Error> {
-    with_actions(run, text, dir, lang).map_err(|mistakes| {
+    with_actions(run, text, dir, directives, lang).map_err(|mistakes| {
         let mistakes = mistakes.to_string();
         error!("The saved scenario would not be valid: {mistakes}", "保存的场景无效：{mistakes}")
     })
@@ -94,9 +102,10 @@ fn with_actions(
     run: &Run<'_>,
     text: &str,
     dir: &Path,
+    directives: Directives,
     lang: Lang,
 ) -> Result<String, Box<Diagnostics>> {
-    let before = scenario::parse(&run.source.name, text, dir)?;
+    let (before, _) = scenario::parse_staged(&run.source.name, text, dir, directives)?;
     let mut text = with_key(text, "model", &MODEL.to_string());
     if before.seed != run.seed {
         text = with_key(&text, "seed", &run.seed.to_string());
@@ -110,8 +119,9 @@ fn with_actions(
     let mark: CaptionMark<'_> = &in_original_run;
     let other_run = first.map(|(at, _)| (*at, mark));
     let remarks = Remarks { lang, untrue: UNTRUE, broken: BROKEN, other_run: None };
-    let text = scenario::amended_with_mark(&run.source.name, &text, dir, &remarks, other_run)?;
-    scenario::parse(&run.source.name, &text, dir)?;
+    let text =
+        scenario::amended_with_mark(&run.source.name, &text, dir, directives, &remarks, other_run)?;
+    scenario::parse_staged(&run.source.name, &text, dir, directives)?;
     Ok(text)
 }
 

@@ -7,7 +7,7 @@ use std::{ops::Range, path::Path};
 use serde_spanned::Spanned;
 use toml::de::{DeArray, DeTable, DeValue};
 
-use super::{Diagnostics, diagnostics::line_of, parse, write::expectation};
+use super::{Diagnostics, Directives, diagnostics::line_of, parse_staged, write::expectation};
 use crate::base::{Dur, Lang, Localized};
 use crate::check::{self, Expect, Expectation};
 
@@ -41,9 +41,9 @@ pub fn amended(
     match remarks.other_run {
         Some((from, template)) => {
             let mark = |caption: &str, lang| template.get(lang).replace(CAPTION, caption);
-            amended_with_mark(name, text, dir, remarks, Some((from, &mark)))
+            amended_with_mark(name, text, dir, Directives::Known, remarks, Some((from, &mark)))
         }
-        None => amended_with_mark(name, text, dir, remarks, None),
+        None => amended_with_mark(name, text, dir, Directives::Known, remarks, None),
     }
 }
 
@@ -55,10 +55,11 @@ pub(crate) fn amended_with_mark(
     name: &str,
     text: &str,
     dir: &Path,
+    directives: Directives,
     remarks: &Remarks,
     other_run: Option<(Dur, CaptionMark<'_>)>,
 ) -> Result<String, Box<Diagnostics>> {
-    let scenario = parse(name, text, dir)?;
+    let (scenario, _) = parse_staged(name, text, dir, directives)?;
     let (untrue, findings) = check::untrue(&scenario.plan, &scenario.script, scenario.seed);
     let Ok(tree) = DeTable::parse(text) else { return Ok(text.to_string()) };
     let tree = tree.get_ref();
@@ -266,6 +267,7 @@ fn as_comment(remark: &str, lines: &str) -> String {
 mod tests {
     use super::*;
     use crate::base::localized;
+    use crate::scenario::parse;
     use crate::trace::Level;
 
     const REMARKS: Remarks = Remarks {

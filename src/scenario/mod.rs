@@ -307,7 +307,7 @@ fn encoding_note(shown: &str, encoding: &str) -> String {
 /// # Errors
 /// Returns all errors with their positions.
 pub fn parse(name: &str, text: &str, dir: &Path) -> Result<Scenario, Box<Diagnostics>> {
-    Ok(parse_staged(name, text, dir, real::directives_of_saved_runs())?.0)
+    Ok(parse_staged(name, text, dir, Directives::Known)?.0)
 }
 
 /// Like [`parse`], but also returns the staging.

@@ -1,7 +1,6 @@
 //! Scenarios on real programs, and what keeps them from running there.
 
 use std::collections::BTreeSet;
-use std::sync::atomic::{AtomicBool, Ordering};
 use std::{net::IpAddr, sync::Arc};
 
 use crate::base::{Error, error, text, tr};
@@ -32,17 +31,11 @@ impl Directives {
     pub fn new(has_real_servers: bool) -> Directives {
         if has_real_servers { Directives::Any } else { Directives::Known }
     }
-}
 
-static SAVES_REAL_RUNS: AtomicBool = AtomicBool::new(false);
-
-/// Sets the directives of [`parse`](super::parse), with which saved runs are checked.
-pub(crate) fn set_directives_of_saved_runs(directives: Directives) {
-    SAVES_REAL_RUNS.store(directives == Directives::Any, Ordering::Relaxed);
-}
-
-pub(super) fn directives_of_saved_runs() -> Directives {
-    Directives::new(SAVES_REAL_RUNS.load(Ordering::Relaxed))
+    /// Returns the directives that a saved run of this plan may have.
+    pub fn of(plan: &Plan) -> Directives {
+        Directives::new(plan.nodes.iter().any(|node| node.conf.written.is_for_real_server))
+    }
 }
 
 /// Returns the help for a directive that the model does not know.
@@ -243,4 +236,24 @@ fn loses_unsynced_writes(plan: &Plan, name: &str) -> bool {
             );
             starts && step.action.node() == Some(name)
         })
+}
+
+#[cfg(test)]
+mod tests {
+    use std::path::Path;
+
+    use super::*;
+    use crate::scenario::{parse, parse_staged, write};
+
+    #[test]
+    fn a_run_of_real_servers_is_saved_with_their_own_directives() {
+        let text = "title = 't'\n[replication]\nconfig = { brand-new-option = 1 }\n";
+        let (mut scenario, _) = parse_staged("t", text, Path::new(""), Directives::Any).unwrap();
+        for node in &mut Arc::make_mut(&mut scenario.plan).nodes {
+            Arc::make_mut(&mut node.conf).written.is_for_real_server = true;
+        }
+        let saved = write(&scenario).unwrap();
+        assert!(saved.contains("brand-new-option"), "{saved}");
+        assert!(parse("t", &saved, Path::new("")).is_err());
+    }
 }

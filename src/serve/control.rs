@@ -162,7 +162,13 @@ impl Server {
             ("save", [file]) => {
                 let end = self.world.now().since(self.formed_at);
                 self.record
-                    .save(&self.source, self.seed, end, Path::new(file))
+                    .save(
+                        &self.source,
+                        crate::scenario::Directives::of(&self.world.plan),
+                        self.seed,
+                        end,
+                        Path::new(file),
+                    )
                     .map(|()| Value::ok())
             }
             _ => match SERVE_COMMANDS.iter().find(|own| own.name == verb) {

@@ -5,9 +5,9 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use crate::base::{Dur, Error, Lang};
-use crate::player::save::{Run, save};
+use crate::player::save::{Run, try_save};
 use crate::redis::tools::clients::session::{ClientAction, Session, TimedAction};
-use crate::scenario::{Named, Source, named};
+use crate::scenario::{Directives, Named, Source, named};
 use crate::world::plan::Action;
 
 /// Name of the simulated client that represents all real clients.
@@ -63,7 +63,14 @@ impl Record {
     ///
     /// # Errors
     /// Fails if the session is too long or a file cannot be written.
-    pub fn save(&self, source: &Source, seed: u64, end: Dur, file: &Path) -> Result<(), Error> {
+    pub fn save(
+        &self,
+        source: &Source,
+        directives: Directives,
+        seed: u64,
+        end: Dur,
+        file: &Path,
+    ) -> Result<(), Error> {
         if self.is_full() {
             let most = MAX_RECORD >> 20;
             return Err(Error::new(format!(
@@ -89,11 +96,11 @@ impl Record {
         crate::files::ensure_writable(file)?;
         let replaced = set_aside(file);
         let run = Run { source: &source, named: &named, seed, actions: &self.actions, end };
-        let saved = save(&run, file, Lang::En);
+        let saved = try_save(&run, file, directives, Lang::En);
         for (path, aside) in replaced {
             let _ = if saved.is_ok() { fs::remove_file(aside) } else { fs::rename(aside, path) };
         }
-        Ok(saved?)
+        saved
     }
 }
 

@@ -384,7 +384,8 @@ impl Session {
         let names = scenario::named(&self.source).is_ok_and(|files| !files.is_empty());
         let whole = if names { scenario::write(&self.scenario).ok() } else { None };
         let text = whole.unwrap_or_else(|| self.source.text.clone());
-        let text = try_text_of(&run, &text, &self.source.dir, self.lang)?;
+        let text =
+            try_text_of(&run, &text, &self.source.dir, scenario::Directives::Known, self.lang)?;
         Ok(json!({"text": text, "file": format!("{}.toml", self.source.name)}))
     }
 

@@ -305,7 +305,6 @@ impl HuntArgs {
 
 fn try_run(args: &HuntArgs) -> Result<ExitCode, Error> {
     let options = args.options()?;
-    scenario::real::set_directives_of_saved_runs(args.servers.directives());
     if let Some(n) = args.threads {
         set_threads(n);
     }

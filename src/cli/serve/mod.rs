@@ -203,7 +203,6 @@ fn parse_directive(text: &str) -> Result<(String, String), Error> {
 /// Returns the scenario to serve, and its source, which is needed to save the session.
 fn load_deployment(args: &ServeArgs) -> Result<(Scenario, Source), Error> {
     let directives = args.servers.directives();
-    scenario::real::set_directives_of_saved_runs(directives);
     let read = |source: &Source| -> Result<Scenario, Error> {
         let mut scenario = Loaded::read(source.clone(), directives)?.scenario;
         args.servers.install(&mut scenario)?;

@@ -13,7 +13,7 @@ pub(super) use steps::expectation;
 pub(crate) use steps::step_text;
 pub use steps::{action_text, command_line};
 
-use super::{Scenario, lower::EPOCH_US, parse};
+use super::{Directives, Scenario, lower::EPOCH_US, parse_staged};
 use crate::base::{Dur, Lang, tr};
 use crate::check::Script;
 use crate::world::plan::{NodeSpec, Plan};
@@ -47,8 +47,9 @@ pub fn write(scenario: &Scenario) -> Result<String, String> {
         put_if(&mut out, !o.variants.is_empty(), "variants", list(&o.variants));
     }
     steps::write(&mut out, scenario)?;
-    let again = parse(&scenario.name, &out, Path::new(""))
-        .map_err(|e| tr!("cannot be written: {e}", "无法写成场景文件：{e}"))?;
+    let (again, _) =
+        parse_staged(&scenario.name, &out, Path::new(""), Directives::of(&scenario.plan))
+            .map_err(|e| tr!("cannot be written: {e}", "无法写成场景文件：{e}"))?;
     match first_difference(scenario, &again) {
         None => Ok(out),
         Some(what) => Err(tr!(
@@ -222,7 +223,8 @@ mod tests {
     #[test]
     fn writes_the_wall_clock() {
         let text = "title = \"t\"\nunix-time = 1700000000\n[cluster]\nform = \"nodes.conf\"\n";
-        let scenario = parse("t", text, Path::new("")).unwrap_or_else(|e| panic!("{e}"));
+        let scenario =
+            crate::scenario::parse("t", text, Path::new("")).unwrap_or_else(|e| panic!("{e}"));
         assert!(write(&scenario).expect("can be written").contains("\nunix-time = 1700000000\n"));
     }
 }

@@ -351,7 +351,7 @@ impl Model {
             actions: &actions,
             end: self.window.length(),
         };
-        try_save(&run, file, self.lang)
+        try_save(&run, file, crate::scenario::Directives::Known, self.lang)
     }
 
     /// Returns the console transcript up to the current time, including `help` output. The flag is
