@@ -7,6 +7,7 @@ mod compare;
 mod folder;
 mod interrupted;
 mod model;
+mod offered;
 mod outages;
 mod questions;
 mod recovery;

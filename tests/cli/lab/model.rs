@@ -8,6 +8,7 @@ use slotscope::lab::experiment::{Experiment, FORMAT, Identity};
 use slotscope::lab::provenance::MODEL;
 use slotscope::scenario;
 
+use super::offered::EXACT;
 use crate::support::sweep;
 
 /// Scenarios that together cover most of the model, some of them with other settings. The last is a
@@ -33,7 +34,10 @@ const QUICK: usize = 8;
 /// Returns a checksum of the scenario's first trial.
 fn digest(run: &str) -> u64 {
     let (name, setting) = run.split_once(' ').unwrap_or((run, ""));
-    let source = scenario::source(Path::new(name)).unwrap_or_else(|e| panic!("{e}"));
+    // A trial records each expectation, and the exact copy of a scenario has more of them.
+    let exact = Path::new(EXACT).join(format!("{name}.toml"));
+    let path = if exact.exists() { &exact } else { Path::new(name) };
+    let source = scenario::source(path).unwrap_or_else(|e| panic!("{e}"));
     let identity = Identity {
         format: FORMAT,
         scenario: name.into(),

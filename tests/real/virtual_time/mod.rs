@@ -183,7 +183,8 @@ fn the_ledger_counts_the_writes_that_real_servers_lose() {
 #[test]
 fn a_master_that_wakes_up_first_answers_the_writes_that_waited() {
     let Some(server) = servers().into_iter().next() else { return };
-    let run = output(&mut program(["run", "frozen-master", "--server", &server.path]));
+    let file = "tests/fixtures/exact/incidents/frozen-master.toml";
+    let run = output(&mut program(["run", file, "--server", &server.path]));
     assert_eq!(run.code, Some(0), "{}", run.text());
     run.has(&["a master was replaced while it was frozen"]);
 }

@@ -219,7 +219,8 @@ fn saved(file: &str, lang: Lang, keys: &str, place: &Path) -> String {
 #[ignore = "slow: .ci/run slow"]
 fn a_saved_branch_expects_its_own_outcome() {
     let dir = tempfile::tempdir().expect("a folder");
-    let text = saved("@/cluster/chapter-cluster.toml", Lang::En, "2K", &dir.path().join("a.toml"));
+    let exact = "tests/fixtures/exact/cluster/chapter-cluster.toml";
+    let text = saved(exact, Lang::En, "2K", &dir.path().join("a.toml"));
     assert!(text.contains("# not true in this run:\n# expect."), "{text}");
     assert!(text.contains("\n# expect.cluster-state = { all = \"ok\" }\n"), "{text}");
     assert!(text.contains(": n1 is killed."), "the narrator speaks of another run: {text}");
