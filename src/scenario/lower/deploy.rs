@@ -62,11 +62,12 @@ impl Lower {
         let custom = custom.or(overrides.iter().find_map(|node| role_key(node.get_ref())));
         let form = self.form(cluster, custom.clone());
         let confs = self.conf_files(cluster);
+        let shares_files = cluster.base_port.is_some();
         let masters = match (&cluster.masters, &confs) {
             _ if cluster.nodes.is_some() => {
                 self.number(&cluster.nodes, 1..=MAX_NODES as i64, "nodes").unwrap_or(3) as usize
             }
-            (None, Some(files)) => files.len() / (replicas + 1),
+            (None, Some(files)) if !shares_files => files.len() / (replicas + 1),
             _ => {
                 self.number(&cluster.masters, 1..=MAX_NODES as i64, "masters").unwrap_or(3) as usize
             }
@@ -82,10 +83,13 @@ impl Lower {
         if let (Some(files), Some(list)) = (&confs, &cluster.conf_files)
             && files.len() != total
             && !files.is_empty()
+            && !shares_files
         {
             let help = tr!(
-                "list one file per node, or change `masters` or `replicas-per-master`",
-                "请为每个节点列出一个文件，或修改 `masters`、`replicas-per-master`"
+                "list one file per node, or change `masters` or `replicas-per-master`. With \
+                 `base-port`, nodes can share files",
+                "请为每个节点列出一个文件，或修改 `masters`、`replicas-per-master`。\
+                 设置了 `base-port` 时，节点可以共用文件"
             );
             self.report(list.span(), file_count_mismatch(files.len(), total), help);
         }
@@ -158,9 +162,6 @@ impl Lower {
                     "请为每个节点列出一个文件，或删除这个键"
                 ),
             );
-        }
-        if let Some(port) = &cluster.base_port {
-            self.report_conflict(port.span(), "base-port", "conf-files");
         }
         let mut noted: Vec<String> = Vec::new();
         // If the scenario sets `cluster-enabled`, it overrides the value in every file.
@@ -290,7 +291,8 @@ impl Lower {
         total: usize,
     ) {
         let base = self.number(&cluster.base_port, 1..=65_535, "base-port").unwrap_or(DEFAULT_PORT);
-        if confs.is_none() && base + total as i64 > 65_536 {
+        let has_ports_in_a_row = confs.is_none() || cluster.base_port.is_some();
+        if has_ports_in_a_row && base + total as i64 > 65_536 {
             let place = cluster.base_port.as_ref().map_or(0..0, Spanned::span);
             let message = tr!(
                 "{total} nodes need ports beyond 65535 if the first is {base}",
@@ -307,7 +309,7 @@ impl Lower {
         for i in 0..total {
             let (mut conf, mut access) = match &confs {
                 Some(files) => {
-                    let read = files.get(i).cloned().flatten();
+                    let read = files.get(i % files.len().max(1)).cloned().flatten();
                     if read.is_none() {
                         self.unreadable_nodes.push(format!("n{}", i + 1));
                     }
@@ -315,11 +317,13 @@ impl Lower {
                 }
                 None => {
                     let mut conf = Config::default();
-                    conf.port = (base + i as i64).clamp(0, 65_535) as u16;
                     conf.cluster_enabled = !self.is_standalone;
                     (conf, Access::default())
                 }
             };
+            if has_ports_in_a_row {
+                conf.port = (base + i as i64).clamp(0, 65_535) as u16;
+            }
             self.apply_settings(&mut conf, &mut access, &cluster.config, i == 0);
             self.nodes.push(NodeSpec {
                 ip: ips.get(i).copied().unwrap_or(Address::LOCALHOST).into(),

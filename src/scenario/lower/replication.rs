@@ -33,6 +33,10 @@ impl Lower {
             ..Default::default()
         };
         let confs = self.conf_files(&nodes);
+        // The files name the port of their master.
+        if let (Some(_), Some(port)) = (&confs, &table.base_port) {
+            self.report_conflict(port.span(), "base-port", "conf-files");
+        }
         let replicas = self.number(&table.replicas, 0..=MAX_NODES as i64 - 1, "replicas");
         let total = match (&confs, replicas) {
             (Some(files), None) => files.len(),

@@ -6,11 +6,10 @@ use std::sync::Arc;
 use serde_spanned::Spanned;
 
 use super::super::schema::{self, Milliseconds};
-use super::{Lower, MAX_NODES, deploy::NodeConfig, span};
+use super::{Lower, MAX_NODES, deploy::NodeConfig};
 use crate::base::{Address, Dur, Error, text, tr};
 use crate::explain::sentinel::watched_replicas;
-use crate::params::{Config, MonitorConf, SENTINEL_PORT, SentinelConf, ignored_sentinel_option};
-use crate::redis::access::Access;
+use crate::params::{MonitorConf, SENTINEL_PORT, SentinelConf, ignored_sentinel_option};
 use crate::redis::rules::majority;
 use crate::report::reported_by;
 use crate::resp::split_args;
@@ -47,21 +46,16 @@ impl Lower {
                 let mut noted = Vec::new();
                 list.get_ref().iter().map(|f| self.sentinel_file(f, &mut noted)).collect()
             });
+        let has_ports_in_a_row = files.is_none() || settings.base_port.is_some();
         let count = match &files {
-            Some(files) => files.len(),
-            None => self.number(&settings.sentinels, 1..=99, "sentinels").unwrap_or(3) as usize,
+            Some(files) if !has_ports_in_a_row => files.len(),
+            _ => self.number(&settings.sentinels, 1..=99, "sentinels").unwrap_or(3) as usize,
         };
-        let keys = [
-            ("sentinels", span(&settings.sentinels)),
-            ("master", span(&settings.master)),
-            ("base-port", span(&settings.base_port)),
-        ];
-        for (key, place) in keys {
-            if files.is_some()
-                && let Some(place) = place
-            {
-                self.report_conflict(place, key, "conf-files");
-            }
+        if let (Some(count), false) = (&settings.sentinels, has_ports_in_a_row) {
+            self.report_conflict(count.span(), "sentinels", "conf-files");
+        }
+        if let (Some(name), Some(_)) = (&settings.master, &files) {
+            self.report_conflict(name.span(), "master", "conf-files");
         }
         let ips = self.ips(settings.ips.as_ref(), count);
         let watched = self.sentinel_conf(settings, master, count);
@@ -72,7 +66,8 @@ impl Lower {
         let rules = self.rules.clone();
         let rules = self.server_rules(&rules, settings.version.as_ref(), &settings.rules);
         for i in 0..count.min(MAX_NODES) {
-            let ((conf, access), sentinel) = match files.as_ref().and_then(|f| f.get(i)) {
+            let file = files.as_ref().and_then(|files| files.get(i % files.len().max(1)));
+            let ((mut conf, access), sentinel) = match file {
                 Some(Some((conf, read))) => {
                     let mut read = read.clone();
                     for monitor in &mut read.masters {
@@ -81,14 +76,13 @@ impl Lower {
                     (conf.clone(), read)
                 }
                 Some(None) => continue,
-                None => {
-                    let mut conf = Config::default();
-                    // Sentinels with the same address get consecutive ports.
-                    let before = ips.iter().take(i).filter(|&ip| Some(ip) == ips.get(i)).count();
-                    conf.port = base + before as u16;
-                    ((conf, Access::default()), watched.clone())
-                }
+                None => (NodeConfig::default(), watched.clone()),
             };
+            if has_ports_in_a_row {
+                // Sentinels with the same address get consecutive ports.
+                let before = ips.iter().take(i).filter(|&ip| Some(ip) == ips.get(i)).count();
+                conf.port = base + before as u16;
+            }
             self.nodes.push(NodeSpec {
                 ip: ips.get(i).copied().unwrap_or(Address::LOCALHOST).into(),
                 sentinel: Some(Arc::new(sentinel)),

@@ -11,7 +11,7 @@ use super::{
 table! {
     Cluster = "[cluster]", "The nodes are named n1, n2, and so on. Masters come first, then replicas.";
     masters: Option<Spanned<i64>> = "1 to 2000", "3",
-        "Number of masters. With `conf-files`, it follows from the number of files.";
+        "Number of masters. With `conf-files` and no `base-port`, it follows from the number of files.";
     replicas_per_master: Option<Spanned<i64>> = "0 to 1999", "1", "Number of replicas per master.";
     nodes: Option<Spanned<i64>> = "1 to 2000", "none",
         "Number of nodes, instead of the two keys above. Each is a master, unless its `[[node]]` has `replica-of`.";
@@ -20,7 +20,7 @@ table! {
     config: Named<Setting> = "table", "none",
         "Directives of redis.conf for all nodes, with Redis's names and units; see the [directives](directives.md). `rename-command` and `user` take one line of text for each command or user.";
     conf_files: Option<Spanned<Vec<Spanned<String>>>> = "list of paths", "none",
-        "One redis.conf per node, relative to the scenario. Directives without effect are listed in a note. `config` overrides them.";
+        "One redis.conf per node, relative to the scenario. With `base-port`, any number of nodes take the files in turn, but not their ports. Directives without effect are listed in a note. `config` overrides them.";
     ips: Option<Spanned<Words>> = "address, or list", "127.0.0.1",
         "One address for all nodes, one per node, or a pattern such as `10.0.0.N` or `fd00::N`, where `N` is the number of the node.";
     hosts: Vec<String> = "list of names", "none",
@@ -48,7 +48,7 @@ table! {
     base_port: Option<Spanned<i64>> = "port", "7000", "The port of n1. The other nodes have the following ports.";
     config: Named<Setting> = "table", "none", "As in `[cluster]`.";
     conf_files: Option<Spanned<Vec<Spanned<String>>>> = "list of paths", "none",
-        "As in `[cluster]`. Their `replicaof` lines determine the masters.";
+        "As in `[cluster]`, but not with `base-port`. Their `replicaof` lines determine the masters.";
     ips: Option<Spanned<Words>> = "address, or list", "127.0.0.1", "As in `[cluster]`.";
     hosts: Vec<String> = "list of names", "none", "As in `[cluster]`.";
     racks: Vec<String> = "list of names", "none", "As in `[cluster]`.";
@@ -64,7 +64,7 @@ table! {
     Sentinel = "[sentinel]",
         "Sentinels s1, s2, and so on, which monitor the master of `[replication]`. The steps begin when all of them know each other and every replica.";
     sentinels: Option<Spanned<i64>> = "1 to 99", "3",
-        "Number of sentinels. With `conf-files`, it follows from the number of files.";
+        "Number of sentinels. With `conf-files` and no `base-port`, it follows from the number of files.";
     master: Option<Spanned<String>> = "name", "mymaster", "The sentinels' name for the master.";
     quorum: Option<Spanned<i64>> = "1 to 99", "a majority",
         "Number of sentinels that must agree that the master is down before a failover starts.";
@@ -76,7 +76,7 @@ table! {
     base_port: Option<Spanned<i64>> = "port", "26379",
         "The port of s1. Sentinels with the same address have the following ports.";
     conf_files: Option<Spanned<Vec<Spanned<String>>>> = "list of paths", "none",
-        "One sentinel.conf per sentinel, relative to the scenario. `quorum`, `down-after-milliseconds`, `failover-timeout` and `parallel-syncs` override their settings. The other keys above cannot be combined with them.";
+        "One sentinel.conf per sentinel, relative to the scenario. `quorum`, `down-after-milliseconds`, `failover-timeout` and `parallel-syncs` override their settings. With `base-port`, any number of sentinels take the files in turn, but not their ports.";
     ips: Option<Spanned<Words>> = "address, or list", "127.0.0.1", "As in `[cluster]`.";
     hosts: Vec<String> = "list of names", "none",
         "As in `[cluster]`. A sentinel may share a machine with a data node.";

@@ -24,10 +24,10 @@ const LIBRARIES: &str = "client.library=jedis,lettuce";
 const CLUSTER: &[&str] = &[TIMEOUTS, VERSIONS, MASTERS, SHARD_SIZES, WAIT, LIBRARIES];
 const SENTINEL: &[&str] = &[DOWN_AFTER, VERSIONS, REPLICAS, WAIT, LIBRARIES];
 
-/// Each scenario with the sweeps that it accepts. The one with `conf-files` has six nodes.
+/// Each scenario with the sweeps that it accepts.
 const OFFERED: &[(&str, &[&str])] = &[
-    ("failover", &[TIMEOUTS, VERSIONS, "replicas-per-master=0", WAIT, LIBRARIES]),
-    ("sentinel-failover", &[DOWN_AFTER, VERSIONS, REPLICAS, "quorum=1,3"]),
+    ("failover", CLUSTER),
+    ("sentinel-failover", &[DOWN_AFTER, VERSIONS, REPLICAS, "quorum=1,3", "sentinels=2,5"]),
     ("frozen-master", &[TIMEOUTS, VERSIONS, MASTERS, SHARD_SIZES]),
     (
         "wait-is-no-promise",
