@@ -100,6 +100,9 @@ pub fn run(version: &Path, command: &str) -> Arc<Finished> {
         let words = slotscope::resp::split_args(command).expect("every quote is closed");
         let words: Vec<String> = words.into_iter().map(text).collect();
         let dir = copy_to_temp_dir(version);
+        for replies in words.iter().filter(|word| word.starts_with("replies/")) {
+            add_paths_of_dumps(&dir.path().join(replies));
+        }
         let out = slotscope(dir.path(), words.iter().map(String::as_str));
         let new = files(dir.path()).into_iter().filter_map(|path| {
             let inside = path.strip_prefix(dir.path()).expect("below the folder").to_path_buf();
@@ -115,6 +118,20 @@ pub fn run(version: &Path, command: &str) -> Arc<Finished> {
         })
     };
     Arc::clone(run.get_or_init(go))
+}
+
+/// Adds the replies which show that each server has files of its own. The stored replies come from
+/// one host and predate these questions, so their plans would be withheld, and with them the fields
+/// of a plan.
+fn add_paths_of_dumps(replies: &Path) {
+    let mut text = fs::read_to_string(replies).expect("replies");
+    let servers = text.lines().filter_map(|line| line.strip_suffix("> config get min-replicas-*"));
+    for server in Vec::from_iter(servers.map(String::from)) {
+        let (_, port) = server.rsplit_once(':').expect("an address");
+        text += &format!("{server}> config get dir\ndir\n/data/{port}\n");
+        text += &format!("{server}> config get dbfilename\ndbfilename\ndump.rdb\n");
+    }
+    fs::write(replies, text).expect("can write");
 }
 
 /// Returns the fields of a command's output: of the file it wrote under this name, or else of
