@@ -138,6 +138,8 @@ impl Search {
         if let Some(text) = store::scenario_without_writer(dir, &source) {
             source.text = text;
             Arc::make_mut(&mut self.hunt.base.plan).clients.clear();
+        } else if let Some(text) = store::equivalent_scenario(dir, &source) {
+            source.text = text;
         }
         let opened = SearchStore::open(dir, &self.hunt, &self.options, &source, servers)?;
         self.store = Some(opened.store);

@@ -19,6 +19,7 @@ use super::report::{pretty, rows::TrialRow};
 use crate::base::{Error, Lang, error, listed, text, tr};
 use crate::files;
 use crate::files::path_error;
+use crate::scenario::{Source, library};
 
 pub use super::remaining::missing;
 #[doc(hidden)]
@@ -51,6 +52,23 @@ pub struct Opened {
 /// Returns the version of the model that has simulated the trials of a folder.
 pub(super) fn model_of(dir: &Path) -> Option<u32> {
     Provenance::read(&dir.join(PROVENANCE)).ok()?.model
+}
+
+/// Gives each built-in scenario the text that it had when the folder's experiment began, because a
+/// release may have changed it. Returns whether any text was different.
+pub(crate) fn restore_built_in_scenarios(dir: &Path, sources: &mut [Source]) -> bool {
+    let Ok(saved) = Provenance::read(&dir.join(PROVENANCE)) else { return false };
+    let path_of = |source: &Source| library::find(&source.shown).unwrap_or(source.shown.clone());
+    let mut has_changed = false;
+    for (index, source) in sources.iter_mut().enumerate().take(1 + saved.other_texts.len()) {
+        let earlier = saved.source(index);
+        let is_built_in = library::has(&source.dir.to_string_lossy());
+        if is_built_in && path_of(source) == path_of(&earlier) {
+            has_changed |= source.text != earlier.text;
+            source.text = earlier.text;
+        }
+    }
+    has_changed
 }
 
 impl Store {

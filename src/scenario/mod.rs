@@ -89,6 +89,8 @@ pub use manual::reference_markdown;
 #[doc(hidden)]
 pub use named::{Named, named};
 pub(crate) use real::Directives;
+#[cfg(feature = "lab")]
+pub(crate) use write::have_same_plan;
 pub use write::{action_text, command_line, write};
 pub(crate) use write::{signed, step_text};
 

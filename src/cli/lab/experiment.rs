@@ -240,9 +240,17 @@ fn prepare(args: &LabArgs, sources: Vec<Source>) -> Result<(Experiment, Vec<Stri
     Ok((experiment, metrics))
 }
 
-pub(super) fn run(args: &LabArgs, sources: Vec<Source>) -> Result<ExitCode, Error> {
-    let (mut experiment, metrics) = prepare(args, sources)?;
+pub(super) fn run(args: &LabArgs, mut sources: Vec<Source>) -> Result<ExitCode, Error> {
     let options = &args.experiment;
+    if let Some(dir) = &options.out
+        && store::restore_built_in_scenarios(dir, &mut sources)
+    {
+        output::note(tr!(
+            "the built-in scenario has changed since this experiment began, so its earlier text is used",
+            "这个实验开始之后，内置场景有过改动，所以沿用当时的内容"
+        ));
+    }
+    let (mut experiment, metrics) = prepare(args, sources)?;
     let shard = match &options.shard {
         Some(text) => Shard::try_parse(text, |name| std::env::var(name).ok())?,
         None => Shard::WHOLE,

@@ -13,6 +13,7 @@ use crate::fidelity::compare::{Options, compare};
 use crate::fidelity::report::text;
 use crate::fidelity::wall_clock::{Subject, servers::Ports, servers::Program, trial};
 use crate::lab::experiment::{FORMAT, Identity, Shard, samples};
+use crate::lab::store::restore_built_in_scenarios;
 use crate::lab::{
     parallel::try_par_map, provenance::Provenance, report::rows::TrialRow, store::Store,
 };
@@ -157,8 +158,13 @@ fn try_run(args: &VerifyArgs) -> Result<ExitCode, Error> {
             "要比较两个程序，请用 `slotscope lab`"
         )));
     }
-    let Loaded { mut scenario, source, .. } =
-        Loaded::load_with(file, &args.set, Directives::Known)?;
+    let mut loaded = Loaded::load_with(file, &args.set, Directives::Known)?;
+    if let Some(dir) = &args.out
+        && restore_built_in_scenarios(dir, std::slice::from_mut(&mut loaded.source))
+    {
+        loaded = Loaded::read_with(loaded.source, &args.set, Directives::Known)?;
+    }
+    let Loaded { mut scenario, source, .. } = loaded;
     // Both sides must start in the same way.
     if let Some(note) = scenario.start_from_files() {
         output::note(note);

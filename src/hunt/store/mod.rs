@@ -18,7 +18,7 @@ use crate::files;
 use crate::files::path_error;
 use crate::lab::provenance::{Differences, Files, read_saved, refuse_if_different, settings_of};
 use crate::lab::{journal::Journal, report::pretty};
-use crate::scenario::{self, Source};
+use crate::scenario::{self, Directives, Source};
 use crate::trace::MODEL;
 
 const SAVED: &str = "search.json";
@@ -198,6 +198,15 @@ pub(super) fn is_from_before_stories(dir: &Path) -> bool {
         Ok(saved) => saved.provenance.model < FIRST_MODEL_WITH_STORIES || saved.lacks_stories,
         Err(_) => read_saved::<format1::Saved>(&path, FORMAT).is_ok(),
     }
+}
+
+/// Returns the folder's scenario, if it differs from `source` only in what a search ignores, such
+/// as the expectations.
+pub(super) fn equivalent_scenario(dir: &Path, source: &Source) -> Option<String> {
+    let saved = read_saved::<Saved>(&dir.join(SAVED), FORMAT).ok()?.provenance.scenario;
+    let parse =
+        |text| scenario::parse_staged(&source.name, text, &source.dir, Directives::Any).ok();
+    scenario::have_same_plan(&parse(&saved)?.0, &parse(&source.text)?.0).then_some(saved)
 }
 
 /// Returns the folder's scenario, if it is `hunt/sentinel` from a release in which that had no

@@ -59,6 +59,12 @@ pub fn write(scenario: &Scenario) -> Result<String, String> {
     }
 }
 
+/// Returns whether two scenarios have the same deployment, clients and steps.
+#[cfg(feature = "lab")]
+pub(crate) fn have_same_plan(a: &Scenario, b: &Scenario) -> bool {
+    first_difference(a, &Scenario { plan: b.plan.clone(), ..a.clone() }).is_none()
+}
+
 /// Describes the first difference between two scenarios. The patterns are exhaustive, so a new
 /// field causes a compile error until it is compared here.
 fn first_difference(a: &Scenario, b: &Scenario) -> Option<String> {

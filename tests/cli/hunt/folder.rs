@@ -397,3 +397,13 @@ fn a_search_of_sentinels_from_before_their_writer_continues_without_it() {
     assert_eq!(dir.hunt(&format!("earlier.toml {words} 1..1")).code, Some(0));
     dir.hunt(&format!("hunt/sentinel {words} 1..2")).has(&["not violated in 2 seeds"]);
 }
+
+#[test]
+fn a_search_continues_if_only_the_expectations_have_changed() {
+    let dir = Workdir::new();
+    let words = "--faults pause --check no-crashes --seeds";
+    let earlier = include_str!("../../fixtures/exact/cluster/two-replicas.toml");
+    fs::write(dir.path("earlier.toml"), earlier).expect("written");
+    assert_eq!(dir.hunt(&format!("earlier.toml {words} 1..1")).code, Some(0));
+    dir.hunt(&format!("two-replicas {words} 1..2")).has(&["not violated in 2 seeds"]);
+}

@@ -201,6 +201,18 @@ fn resumes_a_killed_experiment_in_full() {
     }
 }
 
+#[test]
+fn resumes_an_experiment_with_a_built_in_scenario_that_has_changed() {
+    for version in versions_with("built-in") {
+        let dir = copy_to_temp_dir(&version);
+        let command = "lab failover --trials 2 --out built-in --resume --format json";
+        let report = json(dir.path(), &Vec::from_iter(command.split(' ')), &[0]);
+        let stored = rows(&whole_lines(&version.join("built-in/trials-0-of-1.jsonl")));
+        let asked = Asked::read(&version.join("built-in"));
+        assert_complete(report["trials"].as_array().expect("trials"), &asked, &stored);
+    }
+}
+
 /// Checks that `lab merge` reports exactly the trials in these folders.
 fn assert_merges(version: &Path, folders: &[&str]) {
     let dir = copy_to_temp_dir(version);
