@@ -454,9 +454,9 @@ mod tests {
     /// Replies to the questions for a cluster node, on one connection.
     fn answer(listener: &TcpListener, table: &str) {
         let (mut stream, _) = listener.accept().unwrap();
-        let nothing = || Value::Array(Vec::new());
         let replies = [table, "role:master", "cluster_state:ok"].map(Value::bulk);
-        for reply in replies.into_iter().chain([nothing(), nothing(), nothing()]) {
+        let settings = vec![Value::Array(Vec::new()); 5];
+        for reply in replies.into_iter().chain(settings) {
             assert!(stream.read(&mut [0; 100]).unwrap() > 0);
             stream.write_all(&reply.to_bytes(Protocol::Resp2)).unwrap();
         }
