@@ -287,7 +287,8 @@ fn replays_a_session_of_real_clients() {
         let report = json(&version, &["run", "session.toml", "--format", "json"], &[0]);
         let stored = fs::read_to_string(version.join("session.json")).expect("the stored report");
         let stored: Value = serde_json::from_str(&stored).expect("JSON");
-        assert_eq!(report["failovers"][0]["victim"], "n1");
+        assert_eq!(report["failovers"][0]["victim"], stored["failovers"][0]["victim"]);
+        assert!(report["service"]["outage_ms"].as_f64() > Some(0.0), "n1 is killed");
         if report["model"] == stored["model"] {
             assert_eq!(report["digest"], stored["digest"]);
         }
