@@ -261,6 +261,11 @@ impl World {
         let dump = real.shared().machine.read_file(&process.conf.dbfilename);
         let dump = dump.and_then(|bytes| RdbFile::read_any_version(&bytes).ok());
         h.disk.rdb = dump.map(|file| Arc::new(file.rdb));
+        // The portrait may know of changes that the server has not saved.
+        let table = real.shared().machine.read_file(NODES_CONF);
+        if let Some(Ok(nodes)) = table.map(|file| NodesImage::read(&file, &mut self.names)) {
+            h.disk.nodes_conf = Some(NodesFile::Image(Arc::new(nodes)));
+        }
         // A server writes to its append-only file before it replies.
         if process.conf.appendonly
             && let Some(data) = real.data()

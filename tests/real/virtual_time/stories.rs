@@ -323,3 +323,20 @@ config = { repl-diskless-sync-delay = 0 }
 "#;
     holds(&VERSIONS, scenario);
 }
+
+#[test]
+fn a_restart_may_forget_an_epoch_that_was_not_saved() {
+    let scenario = r#"
+title = "A replica dies right after another one is promoted"
+end = "8s"
+step = [
+    { at = "1s", do.kill = "n1" },
+    { after.what = "promoted", do.kill = "n5", for = "1s" },
+    { at = "8s", expect.role.n5 = "replica" },
+]
+[cluster]
+form = "nodes.conf"
+config = { cluster-node-timeout = "1s" }
+"#;
+    holds(&["redis-7.0"], scenario);
+}
