@@ -278,10 +278,11 @@ impl<'a> TraceStory<'a> {
         apply_changes(first_masters(self.plan), &self.index.masters, time)
     }
 
-    /// Returns whether the event stops or freezes the host, or cuts one of its links.
+    /// Returns whether the event stops or freezes the host, or cuts one of its links that
+    /// worked until then.
     pub fn is_fault_of(self, e: &Event, host: HostId) -> bool {
         match e.fact {
-            Fact::LinkCut { from, to } => from == host || to == host,
+            Fact::LinkCut { from, to } => e.cause == FactId::NONE && (from == host || to == host),
             ref fact => {
                 e.host == host && (stops_process(fact) || matches!(fact, Fact::Busy { .. }))
             }

@@ -100,8 +100,10 @@ impl World {
             }
             Action::Cut { from, to, both } => {
                 for (a, b) in self.pairs(from, to, *both) {
-                    let fact = self.emit(world, FactId::NONE, Fact::LinkCut { from: a, to: b });
-                    self.net.cuts.insert((a, b), fact);
+                    // If the link is cut already, that first cut is the cause, and stays in force.
+                    let first = self.net.cuts.get(&(a, b)).copied().unwrap_or(FactId::NONE);
+                    let fact = self.emit(world, first, Fact::LinkCut { from: a, to: b });
+                    self.net.cuts.entry((a, b)).or_insert(fact);
                 }
             }
             Action::Heal { from, to } => {

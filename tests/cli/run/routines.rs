@@ -166,3 +166,21 @@ fn a_restart_may_forget_an_epoch_that_was_not_saved() {
     assert_eq!(on_purpose.code, Some(0), "{}", on_purpose.text());
     on_purpose.has(&["the currentEpoch of n1 fell from 8 to 7 (at 10.5 s)"]);
 }
+
+#[test]
+fn a_failover_counts_from_the_first_of_two_cuts() {
+    let scenario = r#"
+step = [
+    { at = "1s", do.cut.from = "n3" },
+    { at = "2s", do.cut.from = "n4", for = "100ms" },
+    { at = "2500ms", do.cut.from = "n3" },
+]
+[cluster]
+form = "settled"
+config = { cluster-node-timeout = "2s" }
+"#;
+    let once = json_of(scenario, "--set step.2=off --set step.1=off");
+    let again = json_of(scenario, "");
+    assert_eq!(once["failovers"][0]["victim"], "n3");
+    assert_eq!(again["failovers"][0]["injected_at_ms"], once["failovers"][0]["injected_at_ms"]);
+}
