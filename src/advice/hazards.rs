@@ -138,13 +138,17 @@ fn may_share_files(first: HostId, second: HostId, directory: &Directory) -> bool
     !(pair.into_iter().all(is_accounted_for) && has_dumps_named_by_port(directory))
 }
 
-/// Returns whether some dumps are known, and the path of each has the port of its own server.
+/// Returns whether some dumps are known, and the path of each has the port of its own server, but
+/// no other one.
 fn has_dumps_named_by_port(directory: &Directory) -> bool {
+    let addresses = directory.entries.iter().filter_map(|entry| entry.address.as_ref());
+    let ports = BTreeSet::from_iter(addresses.map(|(_, port)| *port));
     let mut is_shown = false;
     for entry in &directory.entries {
-        let (Some(dump), Some((_, port))) = (&entry.dump, &entry.address) else { continue };
-        let port = port.to_string();
-        if !dump.split(|letter: char| !letter.is_ascii_digit()).any(|number| number == port) {
+        let (Some(dump), Some((_, own))) = (&entry.dump, &entry.address) else { continue };
+        let words = dump.split(|letter: char| !letter.is_ascii_digit());
+        let numbers = BTreeSet::from_iter(words.filter_map(|word| word.parse().ok()));
+        if !numbers.intersection(&ports).eq([own]) {
             return false;
         }
         is_shown = true;

@@ -109,6 +109,7 @@ fn only_replies_that_show_different_files_allow_a_dump() {
         (replica("/data", "dump.rdb"), true),
         (earlier.clone() + &replica("/data/7003", "dump.rdb"), true),
         (earlier + &replica("/data", "dump.rdb"), false),
+        (replica("/data/7000-7003", "dump.rdb"), true),
         (replica("/data/17003", "dump.rdb"), true),
         (replica("/data/7003", "dump.rdb") + &other_host("/data"), true),
         (other_host("/data/7001"), true),
