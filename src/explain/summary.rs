@@ -298,7 +298,7 @@ impl Summary {
                 "No failover took place: {} was back after {}.",
                 "没有发生故障转移：{} 在 {} 后恢复运行。",
                 restart.master,
-                restart.to.since(restart.from).rounded()
+                restart.to.since(restart.from).readable()
             ),
             (restarts, _) => tr!(
                 "No failover took place, although masters were restarted {} times.",
