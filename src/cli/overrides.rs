@@ -35,6 +35,10 @@ impl Overrides {
         settings
     }
 
+    pub fn is_empty(&self) -> bool {
+        self.set.is_empty() && self.version.is_none()
+    }
+
     /// Returns the text of a scenario with the options applied, for pages and saved runs.
     pub fn apply(&self, mut source: Source, directives: Directives) -> Result<Source, Error> {
         let mut settings = self.settings();

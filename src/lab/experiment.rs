@@ -129,6 +129,9 @@ pub(super) fn load(source: &Source, settings: &[Setting]) -> Result<Scenario, Er
     if let Some(version) = version {
         Arc::make_mut(&mut scenario.plan).set_version(version);
     }
+    if !settings.is_empty() && source.is_built_in_story(&scenario) {
+        scenario.script.expectations.clear();
+    }
     Ok(scenario)
 }
 
@@ -461,15 +464,17 @@ impl Experiment {
     /// Runs the trial of this row again and returns whether the result is the same.
     pub(super) fn reproduces(&self, row: &TrialRow) -> bool {
         let Some(point) = self.grid.find(&row.variant) else { return false };
+        // A trial may have failed a check that is not made any more.
         if row.metrics.contains_key(RECOVERED) {
-            return self.trial(point, row.trial).agrees_with(row);
+            let again = self.trial(point, row.trial);
+            return TrialRow { ok: again.ok && row.ok, ..again }.agrees_with(row);
         }
         // Older versions did not wait for recovery, and also recorded times that were not final.
         let again = self.trial_of_length(point, row.trial, RunLength::Fixed);
         let agrees = |(name, then): (&String, &Option<f64>)| {
             metric::get(&again.metrics, name).is_none_or(|now| Some(now) == *then)
         };
-        (again.seed, again.ok, &again.digest) == (row.seed, row.ok, &row.digest)
+        (again.seed, again.ok && row.ok, &again.digest) == (row.seed, row.ok, &row.digest)
             && row.metrics.iter().all(agrees)
     }
 }

@@ -62,8 +62,7 @@ pub(crate) fn restore_built_in_scenarios(dir: &Path, sources: &mut [Source]) -> 
     let mut has_changed = false;
     for (index, source) in sources.iter_mut().enumerate().take(1 + saved.other_texts.len()) {
         let earlier = saved.source(index);
-        let is_built_in = library::has(&source.dir.to_string_lossy());
-        if is_built_in && path_of(source) == path_of(&earlier) {
+        if source.is_built_in() && path_of(source) == path_of(&earlier) {
             has_changed |= source.text != earlier.text;
             source.text = earlier.text;
         }

@@ -7,7 +7,7 @@
 use std::path::Path;
 
 use super::lesson::staging::Staging;
-use super::{Diagnostics, Directives, Scenario, Source, lower, read_source, vary};
+use super::{Diagnostics, Directives, Scenario, Source, library, lower, read_source, vary};
 use crate::base::Error;
 
 #[derive(Clone, Debug)]
@@ -16,6 +16,18 @@ pub(crate) struct Loaded {
     /// Empty unless the scenario is a lesson.
     pub staging: Staging,
     pub source: Source,
+}
+
+impl Source {
+    /// Returns whether the scenario's expectations only retell a built-in story, so that other
+    /// settings need not meet them. Those of a defect tell whether a change has fixed it.
+    pub(crate) fn is_built_in_story(&self, scenario: &Scenario) -> bool {
+        self.is_built_in() && scenario.script.breaks.is_empty()
+    }
+
+    pub(crate) fn is_built_in(&self) -> bool {
+        library::has(&self.dir.to_string_lossy())
+    }
 }
 
 impl Loaded {

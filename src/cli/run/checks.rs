@@ -2,6 +2,7 @@
 
 use crate::base::{Lang, localized, tr};
 use crate::check::{CheckedRun, InvariantResult, InvariantStatus, Outcome, SkipReason};
+use crate::cli::output;
 use crate::report::{Cell, Column, Report, Table, Tone, counted};
 use crate::world::World;
 
@@ -15,6 +16,19 @@ pub(in crate::cli) fn result_cell(ok: bool) -> Cell {
     } else {
         Cell::new(Tone::Bad, tr!("FAILED", "失败"))
     }
+}
+
+/// Turns the scenario's expectations that were not met into a note.
+pub(super) fn excuse_expectations(outcome: &mut Outcome) {
+    // The other verdicts, such as that on a rolling restart, have no line.
+    let unmet = Vec::from_iter(outcome.verdicts.extract_if(.., |v| !v.ok && v.line > 0));
+    let Some(first) = unmet.first() else { return };
+    output::note(tr!(
+        "with these settings, the run differs from the built-in story in {}, first at {}",
+        "在这些设置下，运行过程与内置场景的 {}不符，最早的一项在 {}",
+        counted(unmet.len(), "expectation", "项预期"),
+        first.at.readable()
+    ));
 }
 
 /// Says why the exit code is 1. `None` if the run has passed.

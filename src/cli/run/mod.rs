@@ -101,7 +101,10 @@ fn try_run(args: &RunArgs) -> Result<ExitCode, Error> {
         return Ok(Exit::Interrupted.into());
     };
     let lang = if is_for_people { Lang::current() } else { Lang::En };
-    let checked = lang.scope(|| run.conclude(&scenario.script));
+    let mut checked = lang.scope(|| run.conclude(&scenario.script));
+    if !args.overrides.is_empty() && source.is_built_in_story(&scenario) {
+        checks::excuse_expectations(&mut checked.outcome);
+    }
     let outcome = &checked.outcome;
     // The result is printed even if the files cannot be written.
     let written =
