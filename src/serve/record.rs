@@ -79,7 +79,11 @@ impl Record {
         }
         let mut named = named(source)?;
         let mut source = source.clone();
-        if !self.inputs.is_empty() {
+        // Faults of the network name the real clients too, even if none has connected.
+        let is_network_fault = |(_, action): &(Dur, Action)| {
+            matches!(action, Action::Cut { .. } | Action::Heal { .. } | Action::Slow { .. })
+        };
+        if !self.inputs.is_empty() || self.actions.iter().any(is_network_fault) {
             let name = file.with_extension("session");
             let name = name.file_name().unwrap_or_default().to_string_lossy().into_owned();
             let value = toml::Value::String(name.clone()).to_string();

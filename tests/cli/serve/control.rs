@@ -1,6 +1,7 @@
 //! The control port replies OK only to what it has done.
 
 use super::{Served, buffers::RawClient};
+use crate::support::program::{output, program};
 
 /// Sends each line, and checks the start of its reply.
 #[track_caller]
@@ -166,4 +167,14 @@ for = "2s"
             ("n3> PING", "-ERR n3 is paused."),
         ],
     );
+}
+
+#[test]
+fn a_cut_is_saved_before_any_client_has_connected() {
+    let dir = tempfile::tempdir().expect("a folder");
+    let file = dir.path().join("saved.toml");
+    let served = Served::start(&["--speed", "stop"]);
+    let save = format!("save {}", file.display());
+    check(&served, &[("cut n1", "+OK"), ("step 25s", "+OK"), (&save, "+OK")]);
+    output(program(["run"]).arg(&file)).has(&["replaced n1"]);
 }
