@@ -102,6 +102,19 @@ impl Faults {
         self.lists.get(&Target::Process(host)).is_some_and(|list| has_duration(list))
     }
 
+    /// Returns whether any fault other than `own` keeps the host's process down.
+    pub fn has_other_outage(&self, host: HostId, own: FaultId) -> bool {
+        let list = self.lists.get(&Target::Process(host));
+        list.is_some_and(|list| list.iter().any(|fault| fault.id != Some(own)))
+    }
+
+    /// Forgets that the host's process is down until it is started.
+    pub fn forget_lasting_outage(&mut self, host: HostId) {
+        if let Some(list) = self.lists.get_mut(&Target::Process(host)) {
+            list.retain(|fault| fault.id.is_some());
+        }
+    }
+
     pub fn note_exit(&mut self, host: HostId) {
         self.lists.retain(|target, _| !target.dies_with(host));
     }

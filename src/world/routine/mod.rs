@@ -63,9 +63,10 @@ impl Plan {
         self.steps.iter().any(|step| Routine::of(&step.action).is_some())
     }
 
+    /// Returns whether a step has a `for`, or is a rolling restart.
     pub(super) fn has_fault_with_duration(&self) -> bool {
         let mut routines = self.steps.iter().filter_map(|step| Routine::of(&step.action));
-        routines.any(|routine| matches!(routine, Routine::Fault(Schedule { lasts: Some(_), .. })))
+        routines.any(|routine| !matches!(routine, Routine::Fault(Schedule { lasts: None, .. })))
     }
 }
 

@@ -8,6 +8,7 @@ use serde::{Deserialize, Serialize};
 use super::{POLL, Progress, SEPARATOR, Setback};
 use crate::base::{Dur, Id as _, Rng, SimTime};
 use crate::trace::{HostId, NodeId};
+use crate::world::faults::FaultId;
 use crate::world::plan::Action;
 use crate::world::{World, probe};
 
@@ -85,6 +86,8 @@ pub(super) struct Roll {
     asked_at: Option<SimTime>,
     /// The id of the node in the cluster before its restart.
     old_id: Option<NodeId>,
+    /// The fault with which it has last stopped a node.
+    stop: Option<FaultId>,
 }
 
 impl Roll {
@@ -139,6 +142,9 @@ impl World {
             if self.now.since(roll.since) < rolling.patience {
                 return Some(self.now + POLL);
             }
+            if let Some(stop) = roll.stop {
+                self.end_fault(stop, template);
+            }
             progress.setback = Some((self.now, Setback::GaveUp(node, holdup)));
             break;
         }
@@ -158,6 +164,7 @@ impl World {
             holdup: Holdup::Time,
             asked_at: None,
             old_id: None,
+            stop: None,
         })
     }
 
@@ -177,11 +184,12 @@ impl World {
                     self.hand_over(roll, host)?;
                 }
                 roll.old_id = self.node_id(host);
-                self.operate(if rolling.kills {
-                    Action::Kill { node }
-                } else {
-                    Action::Terminate { node }
-                });
+                let signal =
+                    if rolling.kills { Action::Kill { node } } else { Action::Terminate { node } };
+                roll.stop = Some(self.begin_fault(&signal));
+                self.remember(signal);
+                // A node that was down before its turn is restarted like the others.
+                self.faults.forget_lasting_outage(host);
                 RollStage::Stop
             }
             RollStage::Stop => {
@@ -190,7 +198,8 @@ impl World {
             }
             RollStage::Down => {
                 wait_unless(waited >= rolling.down, Holdup::Time)?;
-                wait_unless(!self.faults.is_down_for_a_while(host), Holdup::Down(host))?;
+                let is_held = roll.stop.is_some_and(|own| self.faults.has_other_outage(host, own));
+                wait_unless(!is_held, Holdup::Down(host))?;
                 self.start_again(node, rolling, template);
                 RollStage::Return
             }

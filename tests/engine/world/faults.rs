@@ -347,3 +347,14 @@ fn a_restart_at_the_end_of_a_fault_leaves_the_node_running() {
          { at = '4s', expect.role.n2 = 'replica' }",
     );
 }
+
+#[test]
+fn a_rolling_restart_leaves_a_node_down_that_is_killed_during_its_turn() {
+    assert_story(
+        "{ at = '1s', do.kill = 'n2' },
+         { at = '2s', do.rolling-restart = { nodes = ['n2', 'n3'], down = '3s', ready = 'ping' } },
+         { at = '7s', do.kill = 'n3', expect.role.n2 = 'replica' },
+         { at = '15s', expect.role.n3 = 'down' },
+         { at = '16s', do.start = 'n3' }",
+    );
+}
