@@ -11,7 +11,7 @@ use super::library::Library;
 use super::shape::{Field, Reader};
 use super::{no_mistakes, page, read};
 use crate::repository::released::fields::{Fields, of_output};
-use crate::repository::released::{lists::fields_of, versions};
+use crate::repository::released::{lists::fields_of, versions_with};
 
 #[derive(Deserialize)]
 struct Outputs {
@@ -144,7 +144,8 @@ fn printed_fields_are_described() {
     let library = Library::read();
     let all = outputs();
     let mut reader = reader(&library, &all);
-    let version = versions().pop().expect("a version");
+    // The latest release that has all inputs of the commands.
+    let version = versions_with("recording.json").pop().expect("a version");
     let mut mistakes = Vec::new();
     for o in all.output.iter().filter(|o| !o.runs.is_empty()) {
         let mut rows = o.rows(&mut reader);
