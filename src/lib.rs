@@ -127,6 +127,7 @@
 //! | L3 | [`world`] | a deterministic world: hosts, network, plan, time travel |
 //! | L4 | `service` | when slots accepted writes, and otherwise why not |
 //! | L4 | [`check`] | expectations of a scenario, and invariants of every run |
+//! | L4 | `rerun` | what would happen if: a plan with a change, or a copy of a world |
 //! | L4 | [`explain`] | the phases, causes and votes of each failover |
 //! | L5 | [`scenario`] | scenario files |
 //! | L5 | `advice` | the verdict on a deployment, and remedies that have been rehearsed |
@@ -218,6 +219,9 @@ pub mod redis_output;
 #[cfg(feature = "engine")]
 #[deny(clippy::disallowed_types, clippy::disallowed_methods)]
 mod report;
+#[cfg(feature = "engine")]
+#[deny(clippy::disallowed_types, clippy::disallowed_methods)]
+mod rerun;
 #[cfg(feature = "engine")]
 #[deny(clippy::disallowed_types, clippy::disallowed_methods)]
 pub mod resp;

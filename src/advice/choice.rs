@@ -7,8 +7,9 @@ use super::diagnosis::{Diagnosis, ProblemKind, Standing};
 use super::operator::{Intent, approaches, propose};
 use super::rehearsal::{MANY_NODES, RehearsalOutcome, recovery_limit, rehearse};
 use super::remedy::{Remedy, RemedyStep};
-use super::{Advice, Case, HarmfulRemedy, Recommendation, RepairPlan, Until, Workers, map_with};
+use super::{Advice, Case, HarmfulRemedy, Recommendation, RepairPlan, Until};
 use crate::base::Dur;
+use crate::rerun::{Workers, map_with};
 use crate::trace::HostId;
 
 /// The number of seeds with which a remedy is rehearsed before it is printed.

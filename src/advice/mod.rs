@@ -34,7 +34,6 @@ pub(crate) mod saved;
 pub(crate) mod script;
 
 use std::collections::BTreeMap;
-use std::sync::OnceLock;
 
 use crate::base::{Dur, tr};
 use crate::check::Book;
@@ -241,34 +240,4 @@ impl RepairPlan {
             restored: self.restored(directory),
         }
     }
-}
-
-/// Carries out rehearsals. An implementation may use threads, show progress, and give up.
-pub(crate) trait Workers {
-    /// Calls `job` with each number below `count`, unless the work is cancelled.
-    fn run(&self, count: usize, job: &(dyn Fn(usize) + Sync));
-}
-
-/// Carries out one rehearsal after the other.
-pub(crate) struct OneByOne;
-
-impl Workers for OneByOne {
-    fn run(&self, count: usize, job: &(dyn Fn(usize) + Sync)) {
-        for number in 0..count {
-            job(number);
-        }
-    }
-}
-
-/// Returns the result of `work` for each item, or `None` if the work was cancelled.
-pub(crate) fn map_with<I: Sync, T: Send + Sync>(
-    workers: &dyn Workers,
-    items: &[I],
-    work: impl Fn(&I) -> T + Sync,
-) -> Option<Vec<T>> {
-    let results: Vec<OnceLock<T>> = items.iter().map(|_| OnceLock::new()).collect();
-    workers.run(items.len(), &|i| {
-        results[i].get_or_init(|| work(&items[i]));
-    });
-    results.into_iter().map(OnceLock::into_inner).collect()
 }

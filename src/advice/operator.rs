@@ -57,7 +57,7 @@ pub(super) struct Operator<'a> {
 
 impl Operator<'_> {
     pub fn world(&self) -> &World {
-        &self.rehearsal.world
+        &self.rehearsal.branch.world
     }
 
     pub fn diagnosis(&self) -> Diagnosis {

@@ -7,8 +7,8 @@ use super::diagnosis::{Diagnosis, Problem, ProblemKind, Scope, Standing, is_resp
 use super::loss::{self, Discard};
 use super::remedy::{Condition, Remedy, RemedyStep};
 use crate::base::{Dur, SimTime};
-use crate::check::Book;
 use crate::explain::gate::Gate;
+use crate::rerun::Branch;
 use crate::trace::HostId;
 use crate::world::World;
 use crate::world::host::Power;
@@ -105,8 +105,7 @@ pub(crate) fn rehearse(case: &Case, remedy: &Remedy, seed: u64) -> RehearsalOutc
 }
 
 pub(crate) struct Rehearsal {
-    pub world: World,
-    book: Option<Book>,
+    pub branch: Branch,
     scope: Scope,
     began: SimTime,
     next_check: SimTime,
@@ -127,15 +126,11 @@ pub(crate) struct Rehearsal {
 
 impl Rehearsal {
     pub fn new(case: &Case, seed: u64) -> Rehearsal {
-        let mut world = case.world.clone();
-        if seed > 0 {
-            world.branch(seed);
-        }
         let mut rehearsal = Rehearsal {
-            book: case.book.clone(),
+            branch: Branch::new(&case.world, case.book.as_ref(), seed),
             scope: case.scope(),
-            began: world.now(),
-            next_check: world.now(),
+            began: case.world.now(),
+            next_check: case.world.now(),
             last_diagnosis: Diagnosis::default(),
             writable_since: None,
             healthy_since: None,
@@ -144,7 +139,6 @@ impl Rehearsal {
             time_lost: Dur::ZERO,
             roles: Vec::new(),
             actions: Vec::new(),
-            world,
         };
         rehearsal.diagnose();
         rehearsal
@@ -156,8 +150,8 @@ impl Rehearsal {
         let mut open: BTreeSet<HostId> = BTreeSet::new();
         for (index, step) in remedy.steps.iter().enumerate() {
             let mut roles = Roles::new();
-            for (node, server) in self.world.servers() {
-                if is_responsive(&self.world, node) && !open.contains(&node) {
+            for (node, server) in self.branch.world.servers() {
+                if is_responsive(&self.branch.world, node) && !open.contains(&node) {
                     roles.insert(node, server.is_master());
                 }
             }
@@ -171,24 +165,24 @@ impl Rehearsal {
                 return false;
             }
         }
-        self.settle(recovery_limit(&self.world));
+        self.settle(recovery_limit(&self.branch.world));
         true
     }
 
     /// Carries out one step. Returns false if it gets an error, or is a wait that does not end.
     pub fn take_step(&mut self, step: &RemedyStep) -> bool {
-        let replies = self.world.replies.len();
-        let actions = step.actions(&self.world);
+        let replies = self.branch.world.replies.len();
+        let actions = step.actions(&self.branch.world);
         let expects_reply = !actions.is_empty() && !step.is_repair() && !step.may_fail();
         for action in actions {
             self.run_for(COMMAND_TIME);
-            self.world.act(&action);
-            self.actions.push((self.world.now(), action));
+            self.branch.world.act(&action);
+            self.actions.push((self.branch.world.now(), action));
         }
         if !matches!(step, RemedyStep::Wait(_)) {
             self.is_promoting = step.is_promotion();
         }
-        let limit = recovery_limit(&self.world);
+        let limit = recovery_limit(&self.branch.world);
         match step {
             RemedyStep::Wait(condition) => return self.wait(condition, limit),
             RemedyStep::Tool { .. } => {
@@ -202,33 +196,33 @@ impl Rehearsal {
             return true;
         }
         step.cluster_heir()
-            .is_some_and(|heir| Condition::IsMaster(vec![heir]).holds_in(&self.world))
+            .is_some_and(|heir| Condition::IsMaster(vec![heir]).holds_in(&self.branch.world))
     }
 
     /// Waits for the reply with this index, and returns whether it is no error.
     fn is_accepted(&mut self, reply: usize) -> bool {
-        let end = self.world.now() + REPLY_TIME;
-        while self.world.replies.len() <= reply && self.world.now() < end {
+        let end = self.branch.world.now() + REPLY_TIME;
+        while self.branch.world.replies.len() <= reply && self.branch.world.now() < end {
             self.run_for(COMMAND_TIME);
         }
-        self.world.replies.get(reply).is_some_and(|(.., value)| !value.is_error())
+        self.branch.world.replies.get(reply).is_some_and(|(.., value)| !value.is_error())
     }
 
     fn retry(&mut self, command: &RemedyStep, heirs: &[HostId]) -> bool {
-        let end = self.world.now() + reaction_time(&self.world);
+        let end = self.branch.world.now() + reaction_time(&self.branch.world);
         let is_promoted = Condition::IsMaster(heirs.to_vec());
         let mut is_accepted = false;
-        while !is_promoted.holds_in(&self.world) && self.world.now() < end {
+        while !is_promoted.holds_in(&self.branch.world) && self.branch.world.now() < end {
             is_accepted = is_accepted || self.take_step(command);
             self.run_for(RETRY);
         }
-        is_promoted.holds_in(&self.world)
+        is_promoted.holds_in(&self.branch.world)
     }
 
     pub fn wait(&mut self, condition: &Condition, limit: Dur) -> bool {
         self.run_for(COMMAND_TIME);
         let is_absent = |node: &HostId| {
-            let host = &self.world.hosts[*node];
+            let host = &self.branch.world.hosts[*node];
             host.paused || matches!(host.power, Power::Off | Power::Stopped)
         };
         // Nothing is gained by simulating a long wait that cannot end.
@@ -243,9 +237,9 @@ impl Rehearsal {
     }
 
     pub fn wait_until(&mut self, limit: Dur, is_over: impl Fn(&World) -> bool) -> bool {
-        let end = self.world.now() + limit;
-        while !is_over(&self.world) {
-            if self.world.now() >= end {
+        let end = self.branch.world.now() + limit;
+        while !is_over(&self.branch.world) {
+            if self.branch.world.now() >= end {
                 return false;
             }
             self.run_for(RETRY);
@@ -256,12 +250,12 @@ impl Rehearsal {
     /// Runs until nothing more is to be expected, but for at most `limit`. Returns whether the
     /// deployment is healthy.
     pub fn settle(&mut self, limit: Dur) -> bool {
-        let from = self.world.now();
-        let calm = reaction_time(&self.world);
-        while self.world.now() < from + limit {
+        let from = self.branch.world.now();
+        let calm = reaction_time(&self.branch.world);
+        while self.branch.world.now() < from + limit {
             self.run_for(CHECK_INTERVAL);
             let lasts = |since: Option<SimTime>, time: Dur| {
-                since.is_some_and(|since| self.world.now() >= since.max(from) + time)
+                since.is_some_and(|since| self.branch.world.now() >= since.max(from) + time)
             };
             let needs_repair = self.last_diagnosis.problems.iter().any(|p| p.kind.needs_repair());
             if lasts(self.healthy_since, MIN_HEALTHY_TIME)
@@ -274,48 +268,28 @@ impl Rehearsal {
     }
 
     pub fn run_for(&mut self, time: Dur) {
-        let end = self.world.now() + time;
+        let end = self.branch.world.now() + time;
         while self.next_check <= end {
-            self.run_until(self.next_check);
+            self.branch.run_until(self.next_check);
             self.diagnose();
         }
-        self.run_until(end);
-    }
-
-    fn run_until(&mut self, end: SimTime) {
-        if let Some(book) = &mut self.book {
-            book.watch(&self.world);
-            while self.world.step_until(end) {
-                book.watch(&self.world);
-            }
-        }
-        self.world.run_until(end);
+        self.branch.run_until(end);
     }
 
     fn diagnose(&mut self) {
-        let now = self.world.now();
+        let now = self.branch.world.now();
         self.next_check = now + CHECK_INTERVAL;
-        self.last_diagnosis = self.scope.first_problems(&self.world);
+        self.last_diagnosis = self.scope.first_problems(&self.branch.world);
         let standing = self.last_diagnosis.standing();
         let since = |holds: bool, since: Option<SimTime>| holds.then(|| since.unwrap_or(now));
         self.writable_since = since(standing.is_writable(), self.writable_since);
         self.healthy_since = since(standing == Standing::Healthy, self.healthy_since);
     }
 
-    /// Counts the writes that have been lost since the rehearsal began. `None` without clients.
-    fn lost_writes(&self, case: &Case) -> Option<u64> {
-        if case.world.plan.clients.is_empty() {
-            return None;
-        }
-        let (before, after) = case.book.as_ref().zip(self.book.as_ref())?;
-        let lost = |w: &World, book: &Book| book.closed_copy(w).lost_writes(w);
-        Some(lost(&self.world, after).count_not_in(&lost(&case.world, before), &self.world))
-    }
-
     fn outcome(mut self, case: &Case, is_finished: bool) -> RehearsalOutcome {
         self.diagnose();
-        let diagnosis = case.diagnose(&self.world);
-        let lost = self.lost_writes(case);
+        let diagnosis = case.diagnose(&self.branch.world);
+        let lost = self.branch.newly_lost(&case.world, case.book.as_ref());
         let was_down = |master: &HostId| !case.world.hosts[*master].is_up();
         let rivals =
             self.scope.first_problems(&case.world).nodes(ProblemKind::TwoMasters).into_iter();
@@ -323,15 +297,15 @@ impl Rehearsal {
         RehearsalOutcome {
             demoted: rivals.filter(|master| !diagnosis.service.writers.contains(master)).collect(),
             standing: diagnosis.standing(),
-            gate: diagnosis.stall(&self.world).map(|stall| stall.gate),
+            gate: diagnosis.stall(&self.branch.world).map(|stall| stall.gate),
             is_finished,
             writable_after: self.writable_since.map(after),
             healthy_after: self.healthy_since.map(after),
             was_ever_writable: diagnosis.standing().is_writable(),
             lost,
-            discards: loss::discards(case, &self.world, &diagnosis),
+            discards: loss::discards(case, &self.branch.world, &diagnosis),
             restarted: diagnosis.service.writers.iter().copied().filter(was_down).collect(),
-            resets: loss::count_resets(&case.world, &self.world, &diagnosis.service.writers),
+            resets: loss::count_resets(&case.world, &self.branch.world, &diagnosis.service.writers),
             problems: diagnosis.problems,
             roles: self.roles,
         }

@@ -29,6 +29,7 @@ pub(crate) fn scenario(history: &Scenario, case: &Case, plan: &RepairPlan) -> Sc
         steps.steps.push(Step { at: at.since(formed), action });
     }
     scenario.seed = case.world.seed;
-    scenario.script.end = Dur::secs(rehearsal.world.now().since(formed).as_ms().div_ceil(1000));
+    scenario.script.end =
+        Dur::secs(rehearsal.branch.world.now().since(formed).as_ms().div_ceil(1000));
     scenario
 }

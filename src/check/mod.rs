@@ -38,6 +38,7 @@ mod judge;
 pub mod ledger;
 mod mishap;
 mod onlooker;
+pub(crate) mod recovery;
 mod routines;
 mod service;
 mod shards;

@@ -3,12 +3,12 @@
 use std::fmt::Write;
 
 use super::export::length;
+use crate::check::recovery;
 use crate::fidelity::{recording, wall_clock};
 use crate::files::{size, table};
 use crate::import::compose;
 use crate::keys::{groups::MAX_GROUP_BYTES, read::MAX_KEY_BYTES};
 use crate::lab::experiment;
-use crate::lab::recovery;
 use crate::report::grouped;
 use crate::resp::RequestLimits;
 use crate::tui::{cast, html};

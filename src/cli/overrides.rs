@@ -4,8 +4,9 @@ use std::{path::Path, sync::Arc};
 
 use super::output;
 use crate::base::{Error, tr};
+use crate::check::recovery::RunLength;
 use crate::files::shell_quote;
-use crate::lab::{experiment::run_length, recovery::RunLength};
+use crate::lab::experiment::run_length;
 use crate::redis::rules::Version;
 use crate::scenario::{
     self, Directives, Loaded, Source, vary::Setting, vary::try_varied_text, vary::vary_staged,

@@ -10,8 +10,8 @@ use indicatif::{ProgressBar, ProgressStyle};
 
 use super::{exit::Exit, output};
 use crate::base::{Dur, Lang, SimTime, tr};
+use crate::check::recovery::RunLength;
 use crate::check::{Onlooker, Run};
-use crate::lab::recovery::RunLength;
 use crate::report::grouped;
 use crate::scenario::Scenario;
 use crate::trace::Level;
@@ -88,7 +88,7 @@ impl Job {
     }
 }
 
-impl crate::advice::Workers for Job {
+impl crate::rerun::Workers for Job {
     fn run(&self, count: usize, job: &(dyn Fn(usize) + Sync)) {
         self.bar.inc_length(count as u64);
         crate::lab::parallel::par_map_while(count, |number| {

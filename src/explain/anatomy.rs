@@ -1,6 +1,6 @@
 //! Finds the failovers in a trace and analyses each of them.
 
-use super::story::{StoryIndex, TraceStory, failed_node, is_candidacy, stops_process};
+use super::story::{StoryIndex, TraceStory, failed_node, is_candidacy};
 use super::votes::{ballots, losers};
 use super::{Failover, Times, mechanism::mechanisms, recap::Recap, steps};
 use crate::base::{SimTime, tr};
@@ -103,19 +103,13 @@ fn without_winner(
     )
 }
 
-/// Returns whether the event is a fault or a command that can begin a failover.
-pub(crate) fn is_trouble(fact: &Fact) -> bool {
-    let is_command = matches!(fact, Fact::ManualAccepted { .. } | Fact::TakingOver);
-    is_command || stops_process(fact) || matches!(fact, Fact::Busy { .. } | Fact::LinkCut { .. })
-}
-
 /// Returns the end of the time window for a failover that completed at `done`: just before the next
 /// fault or CLUSTER FAILOVER, or else the end of the run.
 fn end_of_window(story: TraceStory<'_>, done: SimTime) -> SimTime {
     let next = story
         .without_peer_reports()
         .between(done, story.end())
-        .find(|(_, e)| e.at > done && is_trouble(&e.fact));
+        .find(|(_, e)| e.at > done && e.fact.is_trouble());
     next.map_or(story.end(), |(_, e)| SimTime(e.at.0 - 1))
 }
 

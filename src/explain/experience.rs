@@ -1,10 +1,10 @@
 //! What a run was like apart from its failovers: requests, replication, stale reads and the work of
 //! redis-cli. Each figure is calculated here, for `run`, `explain` and `lab` alike.
 
-use super::syncs::{SyncCause, Syncs};
 use crate::base::{Dur, Histogram, tr};
 use crate::report::{bytes, counted, fine_percent, grouped};
 use crate::service::Span;
+use crate::service::syncs::{SyncCause, Syncs};
 use crate::trace::Fact;
 use crate::world::World;
 use crate::world::readings::{Period, Readings};

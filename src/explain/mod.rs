@@ -40,7 +40,7 @@ pub mod sentinel;
 mod steps;
 mod story;
 pub(crate) mod summary;
-pub(crate) mod syncs;
+mod syncs;
 mod votes;
 pub(crate) mod watch;
 mod words;
@@ -55,7 +55,7 @@ use recap::Recap;
 use story::{StoryIndex, TraceStory};
 
 pub use absence::{Absence, absences};
-pub(crate) use anatomy::{analyse, is_trouble};
+pub(crate) use anatomy::analyse;
 pub use anatomy::{failovers, unreplaced};
 pub use formation::waits_for;
 pub(crate) use lost::{last_owners, lost_master};

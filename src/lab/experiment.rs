@@ -12,13 +12,13 @@ use std::sync::Arc;
 use serde::{Deserialize, Serialize};
 
 use super::metric::{self, FAILED, RECOVERED};
-use super::recovery::RunLength;
 use super::store;
 use super::{
     formed::ClusterCache, measure::measure, provenance::Provenance, report::rows::TrialRow,
     samples::Samples,
 };
 use crate::base::{Error, Lang, error, text, tr};
+use crate::check::recovery::RunLength;
 use crate::check::{Onlooker, Outcome};
 use crate::real_server::Executable;
 use crate::redis::rules::Version;

@@ -4,7 +4,7 @@
 use std::collections::VecDeque;
 use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 
-use super::recovery::RunLength;
+use crate::check::recovery::RunLength;
 use crate::check::{Onlooker, Outcome, Run};
 use crate::scenario::Scenario;
 use crate::trace::Level;

@@ -8,12 +8,13 @@ use super::metric::{FAILED_SHARE, FULL_SYNCS, LAG, LATENCY_P99};
 use super::metric::{FAILOVER_AT_LEAST, RECOVERED, SLOTS_SERVED, VIOLATED};
 use super::metric::{FIRST_WRITE, GAP_AT_LEAST, GAP_OF, LOST_OF};
 use super::metric::{STALE_AGE, STALE_READS, TIME_TO_SYNC, TOOL_TIME};
-use super::recovery::{Recovery, recovery};
 use crate::base::{Dur, SimTime};
+use crate::check::recovery::{Recovery, recovery};
 use crate::check::{self, ledger};
+use crate::explain::experience::Experience;
 use crate::explain::sentinel::{Outcome, analyse};
-use crate::explain::{self, Failover, Phase, is_trouble, summary::Summary};
-use crate::explain::{experience::Experience, syncs::SyncCause};
+use crate::explain::{self, Failover, Phase, summary::Summary};
+use crate::service::syncs::SyncCause;
 use crate::service::{Account, Reason, Span};
 use crate::trace::phase::{self, Milestones};
 use crate::trace::{Fact, HostId, sentinel};
@@ -220,7 +221,7 @@ fn failover_lower_bound(w: &World, state: Recovery) -> Option<f64> {
 }
 
 fn last_trouble(w: &World) -> Option<SimTime> {
-    w.trace.events.iter().rfind(|event| is_trouble(&event.fact)).map(|event| event.at)
+    w.trace.events.iter().rfind(|event| event.fact.is_trouble()).map(|event| event.at)
 }
 
 fn ms(time: Dur) -> f64 {

@@ -52,7 +52,6 @@ pub(crate) mod metric;
 pub mod no_return;
 pub(crate) mod parallel;
 pub mod provenance;
-pub(crate) mod recovery;
 #[doc(hidden)]
 pub mod remaining;
 pub mod report;

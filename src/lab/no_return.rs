@@ -16,11 +16,12 @@ use super::formed::ClusterCache;
 use super::measure::measure;
 use super::metric;
 use super::parallel::par_map_while;
-use super::recovery::{Recovery, RunLength, recovery};
 use super::stats::{fisher_exact, wilson};
 use crate::base::{Dur, Error, Lang, error, listed, text, tr};
 use crate::check::invariant::{Judgement, violable};
+use crate::check::recovery::{Recovery, RunLength, recovery};
 use crate::check::{CheckedRun, InvariantStatus, Outcome, Run, Violation};
+use crate::rerun::continue_run;
 use crate::scenario::Scenario;
 use crate::trace::text::{headline_in, packet_kind};
 use crate::trace::{Event, Fact, Level};
@@ -633,9 +634,8 @@ impl BranchSearch<'_> {
         // Go round-robin over the branch points, so that an interrupted search has results for all
         // of them.
         let ended = par_map_while(times.len() * self.question.futures as usize, |i| {
-            let mut run = runs[i % times.len()].clone();
-            run.world.branch((i / times.len()) as u64 + 1);
-            run.advance_to_end(script, self.length);
+            let seed = (i / times.len()) as u64 + 1;
+            let run = continue_run(&runs[i % times.len()], script, self.length, seed);
             let has_recovered = recovery(&run.world) == Recovery::Complete;
             let so = self.question.ending.is_met(&run.finish(script));
             (self.on_progress)(1).then_some((so, has_recovered))

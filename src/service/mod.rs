@@ -16,7 +16,8 @@
 //!
 //! The world records what each node would do with a write (`world::probe::stances`). `replay` goes
 //! through that record, `places` decides who can reach whom, and `cluster` and `replication` say
-//! what is served. `stuck` compares the clients' gaps with the outages.
+//! what is served. `stuck` compares the clients' gaps with the outages, and `syncs` has the times
+//! in which replicas were out of sync.
 
 mod account;
 mod cluster;
@@ -24,6 +25,7 @@ mod places;
 mod replay;
 mod replication;
 mod stuck;
+pub(crate) mod syncs;
 
 use std::collections::BTreeSet;
 

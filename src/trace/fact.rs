@@ -618,6 +618,14 @@ pub enum Fact {
 }
 
 impl Fact {
+    /// Returns whether this is a fault or a command that can begin a failover.
+    pub(crate) fn is_trouble(&self) -> bool {
+        let is_command = matches!(self, Fact::ManualAccepted { .. } | Fact::TakingOver);
+        let is_stop = matches!(self, Fact::Killed | Fact::Crashed | Fact::Exited { .. });
+        let is_block = matches!(self, Fact::Paused | Fact::Busy { .. } | Fact::LinkCut { .. });
+        is_command || is_stop || is_block
+    }
+
     /// Returns whether this fact marks time zero, from which the scenario's step times are
     /// measured.
     pub fn is_time_zero(&self) -> bool {

@@ -30,7 +30,6 @@ use std::sync::Arc;
 use serde_json::{Value, json};
 
 use self::{branch::Branch, frame::ViewOptions};
-use crate::advice::OneByOne;
 use crate::base::{Dur, Error, Lang, SimTime, error, tr};
 use crate::player::adviser::{self, AdviceQuestion, Consultation};
 use crate::player::connection::PromptConnection;
@@ -40,6 +39,7 @@ use crate::player::pending::{MAX_WAIT, MAX_WAIT_IN_LESSON};
 use crate::player::save::{Run, try_text_of};
 use crate::player::speed::Speed;
 use crate::player::{branches, checks, files, panels, steps, words};
+use crate::rerun::OneByOne;
 use crate::scenario::lesson::{panel::Panel, recover, staging::Staging};
 use crate::scenario::vary::{Setting, varied_text};
 use crate::scenario::{self, Loaded, Scenario, Source};

@@ -8,13 +8,13 @@ use serde::Serialize;
 
 use super::{QuantilesJson, Threads, write_chart};
 use crate::base::{Error, Lang, error, listed, text, tr};
+use crate::check::recovery::RunLength;
 use crate::cli::destinations::Destinations;
 use crate::cli::exit::Exit;
 use crate::cli::{Job, explain::explain_missing_failover, finish, output, overrides::Overrides};
 use crate::explain::summary::abbreviated_names;
 use crate::lab::bounds;
 use crate::lab::budget::Trials;
-use crate::lab::recovery::RunLength;
 use crate::lab::report::chart::{Axis, Bar, Bars, Chart, Estimate, MAX_BARS, Plot};
 use crate::lab::report::{Scale, verdict::recovery_warning};
 use crate::lab::versions::{Cause, Figures, RuleEffect, Upgrade, figures_of_length, killing};

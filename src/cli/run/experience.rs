@@ -7,11 +7,11 @@ use serde::Serialize;
 use super::story::host_names;
 use crate::base::{Dur, Error, Histogram, SimTime, error, text, tr};
 use crate::explain::experience::Experience;
-use crate::explain::{recap::KeyMoment, syncs::Attempt};
+use crate::explain::recap::KeyMoment;
 use crate::lab::report::chart::Chart;
 use crate::lab::report::course::{self, Course};
 use crate::redis::tools::clients::ClientSpec;
-use crate::service::Span;
+use crate::service::{Span, syncs::Attempt};
 use crate::trace::HostId;
 use crate::world::{World, plan::Plan, readings::Period, routine::Choice, routine::Selector};
 

@@ -6,7 +6,7 @@ use super::attempt::{
     sentinel_event, voters_and_needed,
 };
 use crate::base::{SimTime, tr};
-use crate::explain::{self, is_trouble, recap::Recap};
+use crate::explain::{self, recap::Recap};
 use crate::trace::phase::{Milestones, Phase};
 use crate::trace::sentinel::{Detail, Kind};
 use crate::trace::{Event, Fact, HostId};
@@ -55,7 +55,7 @@ fn milestones(cx: &AttemptContext<'_>, is_manual: bool) -> Milestones {
     let promoted = cx.time_of(Kind::Promoted);
     // A write that follows the next fault says nothing about this failover.
     let is_undisturbed = |write: &SimTime| {
-        !cx.story.events(promoted.unwrap_or(*write), *write).any(|e| is_trouble(&e.fact))
+        !cx.story.events(promoted.unwrap_or(*write), *write).any(|e| e.fact.is_trouble())
     };
     let mut milestones = Milestones {
         by_sentinels: true,

@@ -4,7 +4,8 @@ use super::{FAILED_SHARE, INCIDENTS, full_syncs_by};
 use super::{LOST_BY, MECHANISM, Unsettled, phase_of, without_number};
 use crate::base::{Localized, localized, tr};
 use crate::check::Cause;
-use crate::explain::{Mechanism, syncs::SyncCause};
+use crate::explain::Mechanism;
+use crate::service::syncs::SyncCause;
 
 pub(super) struct Definition {
     /// A word in capitals is a placeholder.

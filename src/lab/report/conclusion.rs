@@ -8,13 +8,13 @@ use super::study::{MetricAtPoint, Study, scale};
 use super::topics::{describe_tail, describe_threshold, main_topic, topics};
 use super::{Scale, verdict::trials};
 use crate::base::{localized, tr};
+use crate::check::recovery::RunLength;
 use crate::lab::bounds::Value;
 use crate::lab::metric::{
     BUS_BYTES, DOWNTIME, INCIDENTS, OUTAGES, STUCK, TWO_MASTERS, allowed_downtime,
 };
 use crate::lab::metric::{EndDependence, FAILOVERS, FIRST_FAILOVER, GAP, GAP_OF, LOST, OUTAGE};
 use crate::lab::metric::{FULL_SYNCS, TIME_TO_SYNC};
-use crate::lab::recovery::RunLength;
 use crate::report::grouped;
 
 /// A difference is significant if its p-value is below this.

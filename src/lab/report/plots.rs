@@ -10,10 +10,10 @@ use super::sheets::usual_phases;
 use super::study::{Numeric, Study, scale};
 use super::topics::describe_tail;
 use crate::base::tr;
+use crate::check::recovery::RunLength;
 use crate::lab::bounds::Value;
 use crate::lab::metric::{self, DOWNTIME, EndDependence, GAP, GAP_OF, LOST, LOST_OF, OUTAGE};
 use crate::lab::metric::{FAILED_SHARE, FULL_SYNCS, LAG, TIME_TO_SYNC};
-use crate::lab::recovery::RunLength;
 use crate::lab::stats::wilson;
 use crate::report::wrap::width;
 

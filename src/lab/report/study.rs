@@ -8,6 +8,7 @@ use super::experiment::Results;
 use super::rows::TrialRow;
 use super::{Scale, format::cut};
 use crate::base::{Lang, tr};
+use crate::check::recovery::RunLength;
 use crate::explain::experience::SYNC_DOMINANCE;
 use crate::files::shell_quote;
 use crate::lab::bounds::{PairedDifferences, Sample, Value};
@@ -17,7 +18,6 @@ use crate::lab::metric::{
 };
 use crate::lab::metric::{FAILED_SHARE, FULL_SYNCS, LOST, TIME_TO_SYNC};
 use crate::lab::provenance::Provenance;
-use crate::lab::recovery::RunLength;
 use crate::lab::samples::Unit;
 use crate::report::{counted, wrap::width};
 use crate::scenario::vary::Setting;

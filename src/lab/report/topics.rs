@@ -6,11 +6,11 @@ use super::conclusion::SIGNIFICANCE;
 use super::verdict::trials;
 use super::{rows::TrialRow, study::Study};
 use crate::base::tr;
-use crate::explain::syncs::SyncCause;
 use crate::lab::bounds::Value;
 use crate::lab::metric::{self, DOWNTIME, INCIDENTS, LOST, OUTAGE, TIME_TO_SYNC, TOOL_TIME};
 use crate::lab::metric::{FAILED_SHARE, FULL_SYNCS, LAG, LATENCY_P99, STALE_AGE, STALE_READS};
 use crate::report::grouped;
+use crate::service::syncs::SyncCause;
 
 /// Returns the metrics that are not zero in all trials, the most important first. Beside an outage,
 /// only those count that do not simply follow from it.

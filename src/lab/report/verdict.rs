@@ -7,9 +7,9 @@ use super::rows::TrialRow;
 use super::sheets::Sheet;
 use super::study::Study;
 use crate::base::{listed, tr};
+use crate::check::recovery::RunLength;
 use crate::lab::experiment::{SCENARIO, SERVER};
 use crate::lab::metric::{self, GAP_AT_LEAST, HELD, NOT_VIOLATED, Unsettled, VIOLATED};
-use crate::lab::recovery::RunLength;
 use crate::report::{counted, grouped};
 
 /// Returns `1 trial`, `2 trials` and so on.

@@ -15,9 +15,10 @@ use self::task::PlanTask;
 use super::{accounts::counting_world, steps};
 use crate::advice::diagnosis::{Diagnosis, Stall, Standing};
 use crate::advice::directory::Directory;
-use crate::advice::{Advice, Case, Workers, advise};
+use crate::advice::{Advice, Case, advise};
 use crate::base::{Dur, Localized, SimTime, localized};
 use crate::check::Book;
+use crate::rerun::Workers;
 use crate::world::plan::{Action, Plan};
 use crate::world::{World, timeline::Timeline};
 

@@ -6,9 +6,9 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 use super::Model;
-use crate::advice::Workers;
 use crate::base::SimTime;
 use crate::player::adviser::{self, AdviceQuestion, Consultation, SheetEntry};
+use crate::rerun::Workers;
 use crate::tui::{panel::Panel, theme::Ink};
 
 /// How long one unit of work waits for the other thread.

@@ -269,26 +269,26 @@ impl Procedure {
         let prologue = keys.iter().map(write).chain(self.prologue.iter().cloned());
         for (action, time) in prologue.chain([caption]) {
             rehearsal.run_for(Dur::ms(1));
-            rehearsal.world.act(&action);
-            rehearsal.actions.push((rehearsal.world.now(), action));
+            rehearsal.branch.world.act(&action);
+            rehearsal.actions.push((rehearsal.branch.world.now(), action));
             rehearsal.run_for(time);
         }
-        let began = rehearsal.world.now();
+        let began = rehearsal.branch.world.now();
         for step in &self.steps {
             if !watch.goes_on() || !take(&mut rehearsal, step) {
                 return None;
             }
         }
-        let time = rehearsal.world.now().since(began);
+        let time = rehearsal.branch.world.now().since(began);
         rehearsal.run_for(AFTERMATH);
         let keys = keys.into_keys().map(String::into_bytes).collect();
-        if !self.goal.is_reached(&rehearsal.world, &keys) {
+        if !self.goal.is_reached(&rehearsal.branch.world, &keys) {
             return None;
         }
         for (at, action) in rehearsal.actions {
             plan.steps.push(plan::Step { at: at.since(formed), action });
         }
-        let end = Dur::secs(rehearsal.world.now().since(formed).as_ms().div_ceil(1000));
+        let end = Dur::secs(rehearsal.branch.world.now().since(formed).as_ms().div_ceil(1000));
         Some((time, scenario(plan, end)))
     }
 }

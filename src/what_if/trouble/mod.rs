@@ -26,10 +26,11 @@ mod verdict;
 
 use crate::advice::directory::Directory;
 use crate::advice::rehearsal::recovery_limit;
-use crate::advice::{Advice, Workers, advise, map_with, saved};
+use crate::advice::{Advice, advise, saved};
 use crate::base::{Dur, tr};
 use crate::explain::gate::Gate;
 use crate::redis::rules::Version;
+use crate::rerun::{Workers, map_with};
 use crate::scenario::Scenario;
 use crate::what_if::evidence::{Complaint, Evidence};
 use fit::ReplyDifference;

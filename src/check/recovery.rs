@@ -1,5 +1,5 @@
-//! Decides whether a deployment has recovered from its faults, so that experiments know which of
-//! their measurements are final.
+//! Decides whether a deployment has recovered from its faults, so that a run can end, and an
+//! experiment knows which of its measurements are final.
 //!
 //! A deployment has recovered when [`Service`] says that writes are served, and all has settled:
 //! the nodes that can reach each other agree, no failover is due or under way, and clients have
@@ -9,7 +9,6 @@ use std::collections::BTreeSet;
 
 use crate::base::{Dur, SimTime};
 use crate::check::{Run, Script, running_nodes};
-use crate::explain::is_trouble;
 use crate::params::Declared;
 use crate::redis::Addr;
 use crate::redis::ClusterShape as _;
@@ -271,7 +270,7 @@ fn reaches_majority(w: &World, host: HostId, bus: &Bus, voters: &[HostId]) -> bo
 /// Returns the masters that were replaced after the last fault or failover command.
 fn replaced_since_last_fault(w: &World) -> Vec<NodeId> {
     let mut replaced = Vec::new();
-    for event in w.trace.events.iter().rev().take_while(|event| !is_trouble(&event.fact)) {
+    for event in w.trace.events.iter().rev().take_while(|event| !event.fact.is_trouble()) {
         if let Fact::Promoted { from } = event.fact {
             replaced.push(from);
         }
