@@ -136,9 +136,9 @@ pub(crate) fn recovery(w: &World) -> Recovery {
 }
 
 /// Returns whether it is worth waiting for one of two masters to step down. Outside a cluster, one
-/// that is cut off never does, and without clients it loses no writes.
+/// that is cut off never does, and it loses no writes unless a client can reach it.
 fn is_rivalry_relevant(w: &World, service: &Service) -> bool {
-    if w.is_cluster() || !w.plan.clients.is_empty() {
+    if w.is_cluster() || service.is_split() {
         return true;
     }
     let rivals = &service.rivals;

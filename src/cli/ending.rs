@@ -4,6 +4,8 @@ use crate::advice::diagnosis::{Diagnosis, ProblemKind};
 use crate::advice::directory::Directory;
 use crate::advice::json::DiagnosisJson;
 use crate::base::tr;
+use crate::check::{Book, Outcome};
+use crate::explain::outage::names;
 use crate::explain::summary::{Lost, Summary, abbreviated_names};
 use crate::report::{Report, Tone, counted};
 use crate::service::Account;
@@ -17,6 +19,8 @@ const MAX_OUTAGES: usize = 2;
 
 pub(super) struct Ending<'a> {
     world: &'a World,
+    /// `None` if the writes are not counted.
+    book: Option<&'a Book>,
     /// `None` if the deployment did not form.
     diagnosis: Option<Diagnosis>,
     pub directory: Directory,
@@ -25,12 +29,19 @@ pub(super) struct Ending<'a> {
 impl<'a> Ending<'a> {
     pub fn of(world: &'a World) -> Ending<'a> {
         let diagnosis = world.formed_at.map(|_| Diagnosis::of(world));
-        Ending { world, diagnosis, directory: Directory::of_run(world) }
+        Ending { world, book: None, diagnosis, directory: Directory::of_run(world) }
+    }
+
+    pub fn of_run(outcome: &'a Outcome) -> Ending<'a> {
+        Ending { book: Some(&outcome.book), ..Ending::of(&outcome.world) }
     }
 
     /// Returns what became of the masters. One that has only moved does not count as lost.
     pub fn summary(&self) -> Summary {
         let mut summary = Summary::of(self.world);
+        if let Some(book) = self.book {
+            summary.add_losses(self.world, book);
+        }
         let Some(diagnosis) = &self.diagnosis else { return summary };
         let has = |kind: ProblemKind| !diagnosis.nodes(kind).is_empty();
         if has(ProblemKind::Moved) && !has(ProblemKind::LostMaster) {
@@ -39,18 +50,21 @@ impl<'a> Ending<'a> {
         summary
     }
 
-    /// Returns whether clients cannot write, or two masters accept their writes.
+    /// Returns whether clients cannot write, or can write to two masters.
     pub fn is_alarming(&self) -> bool {
-        self.diagnosis.as_ref().is_some_and(|diagnosis| !diagnosis.standing().is_writable())
+        self.diagnosis.as_ref().is_some_and(|it| !it.standing().is_writable() && !is_fenced(it))
     }
 
     pub fn has_problems(&self) -> bool {
         self.diagnosis.as_ref().is_some_and(|diagnosis| !diagnosis.problems.is_empty())
     }
 
-    /// Returns whether more is wrong than that nodes are down.
+    /// Returns whether more is wrong than that nodes are down or cut off.
     pub fn needs_plan(&self) -> bool {
         let Some(diagnosis) = &self.diagnosis else { return false };
+        if is_fenced(diagnosis) {
+            return false;
+        }
         let about_stopped_nodes = usize::from(!diagnosis.nodes(ProblemKind::Stopped).is_empty());
         self.is_alarming() || diagnosis.findings(&self.directory, true).len() > about_stopped_nodes
     }
@@ -102,6 +116,9 @@ impl<'a> Ending<'a> {
         if !self.is_alarming() && stuck.iter().any(|client| !client.span.is_over) {
             return tr!("At the end, the servers accept writes.", "结束时，服务器可以接受写入。");
         }
+        if is_fenced(diagnosis) {
+            return tr!("At the end, clients can write.", "结束时，客户端可以写入。");
+        }
         let verdict = diagnosis.verdict().to_lowercase();
         tr!("At the end, {verdict}", "结束时，{verdict}")
     }
@@ -117,6 +134,11 @@ impl<'a> Ending<'a> {
                 let repeated = problem.describe(&self.directory);
                 findings.retain(|finding| *finding != repeated);
             }
+            if problem.kind == ProblemKind::TwoMasters && is_fenced(diagnosis) {
+                let alarm = problem.describe(&self.directory);
+                findings.retain(|finding| *finding != alarm);
+                findings.insert(0, describe_fenced(self.world, diagnosis));
+            }
         }
         findings
     }
@@ -124,6 +146,28 @@ impl<'a> Ending<'a> {
     /// Returns the field `verdict`. Must be called in English.
     pub fn json(&self) -> Option<DiagnosisJson> {
         self.diagnosis.as_ref().map(|diagnosis| diagnosis.json(self.world, &self.directory))
+    }
+}
+
+/// Returns whether there are two masters, but clients can write, and reach only one of them.
+fn is_fenced(diagnosis: &Diagnosis) -> bool {
+    let service = &diagnosis.service;
+    service.has_two_masters() && service.is_up() && !service.is_split()
+}
+
+fn describe_fenced(w: &World, diagnosis: &Diagnosis) -> String {
+    let rivals = &diagnosis.service.cut_off_rivals;
+    let masters = names(w, rivals);
+    if rivals.len() == 1 {
+        tr!(
+            "{masters} is cut off and considers itself a master",
+            "{masters} 被隔离，仍自认为是主节点"
+        )
+    } else {
+        tr!(
+            "{masters} are cut off and consider themselves masters",
+            "{masters} 被隔离，仍自认为是主节点"
+        )
     }
 }
 

@@ -20,6 +20,7 @@ use progress::{ExitOnCtrlC, Job, format_progress, progress_bar, stop_on_ctrl_c};
 #[doc(hidden)]
 pub use deprecated::*;
 
+mod causes;
 mod deprecated;
 mod destinations;
 mod ending;

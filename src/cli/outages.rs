@@ -4,8 +4,11 @@ use std::cmp::Reverse;
 
 use serde::Serialize;
 
+use super::causes::FaultJson;
 use crate::base::{Dur, SimTime, tr};
-use crate::explain::outage::{self, spared_sentence, story, why_stuck};
+use crate::explain::blame::Blame;
+use crate::explain::grounds::grounds;
+use crate::explain::outage::{self, spared_sentence, stalls_sentence, story, why_stuck};
 use crate::explain::summary::Summary;
 use crate::report::{Cell, Column, Report, Table, Tone, counted, grouped};
 use crate::service::{Account, Outage, Reason, Span};
@@ -24,7 +27,7 @@ pub(super) fn add_table(report: &mut Report, w: &World, summary: &Summary) {
     for outage in &summary.account.outages {
         rows.push((outage.span, extent(outage), story(w, outage, &summary.failovers)));
     }
-    for time in &summary.account.two_masters {
+    for time in summary.account.splits() {
         let masters = outage::names(w, &time.masters);
         let text = tr!("two masters: {masters}", "两个主节点：{masters}");
         rows.push((time.span, String::new(), text));
@@ -72,9 +75,12 @@ fn extent(outage: &Outage) -> String {
     }
 }
 
-/// Adds what differed between clients: for whom the outage was shorter, and why some were stuck.
+/// Adds what else clients met: stalls, for whom the outage was shorter, and how some were stuck.
 /// Without `-v`, only for the one that was stuck for the longest time.
 pub(super) fn add_clients(report: &mut Report, w: &World, summary: &Summary) {
+    if let Some(sentence) = stalls_sentence(&summary.account) {
+        report.text(sentence);
+    }
     if let Some(sentence) = summary.account.longest_outage().and_then(|o| spared_sentence(w, o)) {
         report.text(sentence);
     }
@@ -93,6 +99,8 @@ pub(super) struct ServiceJson<'a> {
     downtime_ms: f64,
     /// The outages, in chronological order.
     outages: Vec<OutageJson<'a>>,
+    /// The times in which only forks held writes up. They have the fields of an outage.
+    stalls: Vec<OutageJson<'a>>,
     /// The times in which two masters accepted writes to one slot.
     two_masters: Vec<TwoMastersJson<'a>>,
     /// The clients that went without writes for much longer than the servers were down.
@@ -111,6 +119,8 @@ struct OutageJson<'a> {
     clients: Vec<&'a str>,
     /// What was wrong with each master, in the order in which it began.
     causes: Vec<CauseJson<'a>>,
+    /// The faults and commands behind it, as far as the run shows them.
+    faults: Vec<FaultJson<'a>>,
 }
 
 #[derive(Serialize)]
@@ -136,6 +146,8 @@ struct TwoMastersJson<'a> {
     to_ms: Option<f64>,
     /// The masters.
     masters: Vec<&'a str>,
+    /// For how much of that time clients could reach both.
+    in_reach_ms: f64,
 }
 
 #[derive(Serialize)]
@@ -148,7 +160,7 @@ struct StuckJson<'a> {
     to_ms: Option<f64>,
     /// For how much of that time the servers accepted writes.
     own_part_ms: f64,
-    /// Why, as a sentence that names the setting.
+    /// What the client met, as a sentence. `explain` finds the settings that would have helped.
     why: String,
 }
 
@@ -159,7 +171,13 @@ impl ServiceJson<'_> {
         let mut two_masters = Vec::new();
         for time in &account.two_masters {
             let (from_ms, to_ms) = ends(w, time.span);
-            two_masters.push(TwoMastersJson { from_ms, to_ms, masters: names(w, &time.masters) });
+            let masters = names(w, &time.masters);
+            two_masters.push(TwoMastersJson {
+                from_ms,
+                to_ms,
+                masters,
+                in_reach_ms: ms(time.in_reach),
+            });
         }
         let mut stuck_clients = Vec::new();
         for stuck in account.stuck_clients(w) {
@@ -176,6 +194,7 @@ impl ServiceJson<'_> {
             outage_ms: account.longest_outage().map_or(0.0, |outage| ms(outage.span.length())),
             downtime_ms: ms(account.downtime()),
             outages: account.outages.iter().map(|outage| outage_json(w, outage)).collect(),
+            stalls: account.stalls.iter().map(|stall| outage_json(w, stall)).collect(),
             two_masters,
             stuck_clients,
         }
@@ -202,18 +221,29 @@ fn outage_json<'a>(w: &'a World, outage: &Outage) -> OutageJson<'a> {
     }
     let (from_ms, to_ms) = ends(w, outage.span);
     let slots = outage.slots.to_string();
-    OutageJson { from_ms, to_ms, slots, clients: names(w, outage.clients.keys()), causes }
+    let mut blame = Blame::default();
+    for ground in grounds(w, outage) {
+        blame.add(ground.blame);
+    }
+    let clients = names(w, outage.clients.keys());
+    OutageJson { from_ms, to_ms, slots, clients, causes, faults: FaultJson::all(w, &blame) }
 }
 
-fn names<'a, 'b>(w: &'a World, hosts: impl IntoIterator<Item = &'b HostId>) -> Vec<&'a str> {
+pub(super) fn names<'a, 'b>(
+    w: &'a World,
+    hosts: impl IntoIterator<Item = &'b HostId>,
+) -> Vec<&'a str> {
     hosts.into_iter().map(|&host| w.names.host_name(host)).collect()
 }
 
 fn ends(w: &World, span: Span) -> (f64, Option<f64>) {
-    let since_formed = |at: SimTime| ms(at.since(w.formed_at.unwrap_or_default()));
-    (since_formed(span.from), span.is_over.then(|| since_formed(span.to)))
+    (since_formed(w, span.from), span.is_over.then(|| since_formed(w, span.to)))
 }
 
-fn ms(time: Dur) -> f64 {
+pub(super) fn since_formed(w: &World, at: SimTime) -> f64 {
+    ms(at.since(w.formed_at.unwrap_or_default()))
+}
+
+pub(super) fn ms(time: Dur) -> f64 {
     time.0 as f64 / 1000.0
 }

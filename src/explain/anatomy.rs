@@ -94,7 +94,7 @@ fn without_winner(
     victim_node: NodeId,
     at: SimTime,
 ) -> (Failover, Recap) {
-    let injected = story.last_fault(victim, at);
+    let injected = story.fault_behind_failure(victim, at);
     build(
         story,
         FailoverStart { kind: FailoverKind::Automatic, victim, victim_node, injected },
@@ -138,7 +138,7 @@ fn finished_failover(
             let failed = story.find_cause(promoted, |fact| {
                 matches!(fact, Fact::FailQuorum { .. } | Fact::FailMessage { .. })
             });
-            story.last_fault(victim, failed.and_then(|id| story.time(id)).unwrap_or(e.at))
+            story.fault_behind_failure(victim, failed.and_then(|id| story.time(id)).unwrap_or(e.at))
         }
     };
     let to = end_of_window(story, e.at);
@@ -211,7 +211,14 @@ fn build(
     let until = won_at.unwrap_or(to);
     // Without a fault, count from the delay that explains the first suspicion, or else from that
     // suspicion.
-    let without_fault = || match story.events(SimTime::ZERO, until).find(|e| suspected(e)) {
+    let first_lasting_suspicion = || {
+        let mut since: BTreeMap<HostId, &Event> = BTreeMap::new();
+        for e in story.events(SimTime::ZERO, until).filter(|e| suspected(e)) {
+            since.insert(e.host, e);
+        }
+        since.into_values().min_by_key(|e| e.at)
+    };
+    let without_fault = || match first_lasting_suspicion() {
         Some(e) => {
             story.delayed_since(start.victim, e.at, story.node_timeout(e.host)).unwrap_or(e.at)
         }

@@ -5,7 +5,8 @@
 //! state of a run, such as [`waits_for`], also look at the nodes themselves. Start with
 //! [`Failover`], then [`failovers`]. `votes` has the elections, `mechanism` the mechanisms, `story`
 //! the state of hosts at a given time, and `words` the sentences. [`sentinel`] does the same for
-//! failovers by sentinels. `summary` condenses both for reports.
+//! failovers by sentinels. `summary` condenses both for reports. `grounds` and `losses` say what
+//! was behind outages and lost writes, and `blame` finds the faults for them.
 //!
 //! ```
 //! use slotscope::explain::failovers;
@@ -26,11 +27,14 @@
 
 mod absence;
 mod anatomy;
+pub(crate) mod blame;
 mod by_command;
 pub(crate) mod copies;
 pub(crate) mod experience;
 mod formation;
 pub(crate) mod gate;
+pub(crate) mod grounds;
+pub(crate) mod losses;
 mod lost;
 mod mechanism;
 pub(crate) mod obstacle;

@@ -2,14 +2,18 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use super::grounds::{Backdrop, Ground, grounds};
+use super::losses::LostWrites;
 use super::recap::Recap;
 use super::summary::abbreviated_names;
 use crate::base::{Dur, SimTime, tr};
+use crate::check::ledger::LossCourse;
 use crate::redis::tools::clients::history::Setback;
 use crate::report::counted;
-use crate::service::{Account, Cause, MIN_OUTAGE, Outage, Reason, Refusal, StuckClient};
+use crate::service::{Account, MIN_OUTAGE, Outage, Reason, Refusal, StuckClient};
 use crate::trace::HostId;
 use crate::world::World;
+use crate::world::journal::FaultKind;
 
 /// The number of reasons that the story of an outage names.
 const MAX_REASONS: usize = 3;
@@ -35,14 +39,61 @@ pub(crate) fn outages_sentence(account: &Account) -> Option<String> {
     })
 }
 
-/// Says for how long two masters accepted writes. `None` if they never did.
-pub(crate) fn two_masters_sentence(account: &Account) -> Option<String> {
-    let last = account.two_masters.last()?;
-    let total = account.time_with_two_masters().readable();
-    Some(if last.span.is_over {
-        tr!("Two masters accepted writes for {total}.", "有 {total} 两个主节点同时接受写入。")
-    } else {
-        tr!("Two masters have accepted writes for {total}.", "两个主节点已同时接受写入 {total}。")
+/// Says for how long forks held writes up. `None` if they never did.
+pub(crate) fn stalls_sentence(account: &Account) -> Option<String> {
+    let longest = account.stalls.iter().map(|stall| stall.span.length()).max()?.readable();
+    Some(match account.stalls.len() {
+        1 => tr!("A fork stalled writes for {longest}.", "一次 fork 让写入停顿了 {longest}。"),
+        count => tr!(
+            "Forks stalled writes {count} times, for up to {longest}.",
+            "fork 让写入停顿了 {count} 次，最长 {longest}。"
+        ),
+    })
+}
+
+/// Says for how long a second master took writes that were lost. `None` if none did.
+pub(crate) fn second_master_sentence(
+    w: &World,
+    account: &Account,
+    losses: &[LostWrites],
+) -> Option<String> {
+    let mut masters = BTreeSet::new();
+    let mut total = Dur::ZERO;
+    for time in account.splits() {
+        let mut longest = Dur::ZERO;
+        for loss in losses.iter().map(|lost| lost.loss) {
+            let length = time.span.overlap(loss.at, loss.last_ack).min(time.in_reach);
+            if let LossCourse::Stray { master, .. } = loss.course
+                && time.masters.contains(&master)
+                && length >= MIN_OUTAGE
+            {
+                masters.insert(master);
+                longest = longest.max(length);
+            }
+        }
+        total += longest;
+    }
+    if masters.is_empty() {
+        return None;
+    }
+    let masters = names(w, &masters);
+    let total = total.readable();
+    Some(tr!(
+        "{masters} took writes as a second master for {total}.",
+        "{masters} 作为第二个主节点接受写入 {total}。"
+    ))
+}
+
+/// Says for how long clients could have written to two masters, for runs whose writes are not
+/// counted. `None` if they never could.
+pub(crate) fn split_sentence(account: &Account) -> Option<String> {
+    let total = Dur(account.splits().map(|time| time.in_reach.0).sum());
+    (total > Dur::ZERO).then(|| {
+        let total = total.readable();
+        tr!(
+            "For {total}, two masters would have accepted writes.",
+            "有 {total} 两个主节点都可以接受写入。"
+        )
     })
 }
 
@@ -57,54 +108,24 @@ pub(crate) fn stuck_sentence(w: &World, stuck: &StuckClient) -> String {
     }
 }
 
-/// Says why a client was stuck, and names the setting that is to blame.
+/// Says what a stuck client met. Only a rerun can tell which setting is to blame.
 pub(crate) fn why_stuck(w: &World, stuck: &StuckClient) -> String {
     let client = w.names.host_name(stuck.client);
     let time = stuck.own_part.rounded();
-    let blame = blame(w, stuck);
+    let setback = describe_setback(stuck);
     tr!(
-        "For {time}, the servers accepted writes, but {client} could not write: {blame}.",
-        "有 {time} 服务器可以接受写入，{client} 却写不进去：{blame}。"
+        "For {time}, the servers accepted writes, but {client} could not write: {setback}.",
+        "有 {time} 服务器可以接受写入，{client} 却写不进去：{setback}。"
     )
 }
 
-pub(crate) fn blame(w: &World, stuck: &StuckClient) -> String {
-    let Some(app) = w.client(stuck.client).and_then(|client| client.app()) else {
-        return tr!(
-            "it did not find the new master (see `library`)",
-            "它没有找到新的主节点（见 `library`）"
-        );
-    };
-    let spec = app.spec();
-    let library = spec.rules.name;
-    match (stuck.setback, spec.rules.timeout) {
-        (Setback::Unconfirmed, _) => {
-            let replicas = spec.wait.map_or(0, |(replicas, _)| replicas);
-            tr!(
-                "too few replicas confirmed its writes (`wait` = {replicas})",
-                "确认写入的从节点不够（`wait` = {replicas}）"
-            )
+pub(crate) fn describe_setback(stuck: &StuckClient) -> String {
+    match stuck.setback {
+        Setback::Unconfirmed => {
+            tr!("too few replicas confirmed its writes", "确认写入的从节点不够")
         }
-        (Setback::Waited, timeout) => {
-            let timeout = timeout.map_or_else(|| tr!("none", "无"), Dur::rounded);
-            let waited = tr!(
-                "its commands waited for replies that did not come (`timeout` = {timeout}, \
-                 `library` = {library})",
-                "它的命令一直在等待回复（`timeout` = {timeout}，`library` = {library}）"
-            );
-            if app.history.counts.dropped == 0 {
-                return waited;
-            }
-            let limit = spec.load.max_in_flight();
-            tr!(
-                "{waited}, and new ones were dropped (`in-flight` = {limit})",
-                "{waited}，新的命令则被丢弃（`in-flight` = {limit}）"
-            )
-        }
-        (Setback::Failed, _) => tr!(
-            "its commands kept failing, because it did not find the master (`library` = {library})",
-            "它没有找到主节点，命令一直失败（`library` = {library}）"
-        ),
+        Setback::Waited => tr!("its commands waited for replies", "它的命令一直在等待回复"),
+        Setback::Failed => tr!("its commands kept failing", "它的命令一直失败"),
     }
 }
 
@@ -154,13 +175,17 @@ pub(crate) fn story(w: &World, outage: &Outage, failovers: &[Recap]) -> String {
         [(at, only)] => clauses.extend(only.replacement().map(|clause| (at, clause))),
         [.., (at, _)] => clauses.push((at, counted(own.len(), "failover", "次故障转移"))),
     }
-    for group in main_reasons(outage).into_iter().take(MAX_REASONS) {
-        let clause = if group.reason == Reason::CutOff && !outage.out_of_reach.is_empty() {
-            describe_cuts(w, outage)
-        } else {
-            describe_reason(w, group.reason, &group.masters)
+    let grounds = grounds(w, outage);
+    for ground in grounds.iter().take(MAX_REASONS) {
+        let mut clause = match ground.backdrop {
+            Some(backdrop) => describe_backdrop(w, backdrop, &ground.masters),
+            None if ground.reason == Reason::CutOff && !outage.out_of_reach.is_empty() => {
+                describe_cuts(w, outage)
+            }
+            None => describe_reason(w, ground.reason, &ground.masters),
         };
-        clauses.push((group.began, clause));
+        clause.extend(hidden_fault(w, ground, &grounds));
+        clauses.push((ground.began, clause));
     }
     clauses.sort_by_key(|(at, _)| *at);
     Vec::from_iter(clauses.into_iter().map(|(_, clause)| clause)).join(&tr!("; ", "；"))
@@ -186,39 +211,53 @@ pub(crate) fn names<'a>(w: &World, hosts: impl IntoIterator<Item = &'a HostId>) 
     abbreviated_names(&Vec::from_iter(hosts.into_iter().map(|&host| w.names.host_name(host))))
 }
 
-/// The masters that had the same thing wrong with them during an outage.
-struct SharedReason {
-    reason: Reason,
-    began: SimTime,
-    masters: Vec<HostId>,
+/// Names a second fault of an absent master, which the first one has hidden from the account.
+fn hidden_fault(w: &World, ground: &Ground, all: &[Ground]) -> Option<String> {
+    if !ground.reason.is_absence() {
+        return None;
+    }
+    let is_told = |reason| all.iter().any(|other| other.reason == reason);
+    let hidden = ground.blame.faults(w).find(|fault| match fault.kind {
+        FaultKind::Cut => !is_told(Reason::CutOff),
+        FaultKind::Pause => !is_told(Reason::Frozen),
+        FaultKind::SlowCommand => !is_told(Reason::Busy),
+        _ => false,
+    })?;
+    let fault = super::blame::describe_fault(w, hidden);
+    Some(tr!(" (also: {fault})", "（同时：{fault}）"))
 }
 
-/// Returns the reasons in the order in which they began. Leaves out the brief ones, and those that
-/// follow from the absence of a master.
-fn main_reasons(outage: &Outage) -> Vec<SharedReason> {
-    let mut lengths: BTreeMap<Reason, Dur> = BTreeMap::new();
-    for (cause, span) in &outage.causes {
-        *lengths.entry(cause.reason).or_default() += span.length();
-    }
-    let longest = lengths.values().copied().max().unwrap_or_default();
-    let absences = outage.causes.iter().filter(|(cause, _)| cause.reason.is_absence());
-    let absent_until = absences.map(|(_, span)| span.to).max();
-    let mut reasons: Vec<SharedReason> = Vec::new();
-    for (cause, span) in &outage.causes {
-        let is_brief = lengths[&cause.reason] < MIN_OUTAGE.min(longest);
-        let is_consequence = cause.reason.may_follow_absence()
-            && absent_until.is_some_and(|until| span.to <= until + Dur::secs(1));
-        if is_brief || is_consequence {
-            continue;
+fn describe_backdrop(w: &World, backdrop: Backdrop, masters: &[HostId]) -> String {
+    let was = if masters.len() == 1 { "was" } else { "were" };
+    let masters = names(w, masters);
+    match backdrop {
+        Backdrop::Fork => tr!("{masters} {was} blocked by a fork", "{masters} 被 fork 阻塞"),
+        Backdrop::FinalSave => {
+            tr!("{masters} {was} saving before a shutdown", "{masters} 在关闭前保存数据")
         }
-        let &Cause { reason, master } = cause;
-        match reasons.iter_mut().find(|known| known.reason == reason) {
-            Some(known) if known.masters.contains(&master) => {}
-            Some(known) => known.masters.push(master),
-            None => reasons.push(SharedReason { reason, began: span.from, masters: vec![master] }),
+        Backdrop::SlowCommand => {
+            tr!("{masters} {was} blocked by a slow command", "{masters} 被慢命令阻塞")
         }
+        Backdrop::SlowDisk => tr!("{masters} waited for a slow disk", "{masters} 在等待缓慢的磁盘"),
+        Backdrop::Loading => {
+            tr!("{masters} {was} loading data after a restart", "{masters} 重启后在加载数据")
+        }
+        Backdrop::Starting => tr!(
+            "{masters} had just started, and did not serve yet",
+            "{masters} 刚刚启动，还没有开始服务"
+        ),
+        Backdrop::Failed(failed) => {
+            let failed = w.names.host_name(failed);
+            tr!(
+                "{masters} had marked {failed} FAIL (CLUSTERDOWN)",
+                "{masters} 把 {failed} 标记为 FAIL（CLUSTERDOWN）"
+            )
+        }
+        Backdrop::NoMajority => tr!(
+            "{masters} had no replies from a majority of the masters (CLUSTERDOWN)",
+            "{masters} 得不到多数主节点的回复（CLUSTERDOWN）"
+        ),
     }
-    reasons
 }
 
 /// Describes what was wrong with some masters, in a clause.

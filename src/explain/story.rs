@@ -10,6 +10,7 @@ use crate::redis::rules::{Rules, Version};
 use crate::trace::text::headline_in;
 use crate::trace::{Event, Fact, FactId, HostId, Names, NodeId, Trace};
 use crate::world::plan::{Action, Formation, Plan};
+use crate::world::routine::{Routine, Schedule};
 
 /// A trace with the context needed to interpret it.
 #[derive(Clone, Copy)]
@@ -298,6 +299,37 @@ impl<'a> TraceStory<'a> {
         story.between(at, at).find(|(_, e)| self.is_fault_of(e, host)).map(|(id, _)| id)
     }
 
+    /// Returns whether the node is unreachable at the given time, because its process is dead, paused
+    /// or busy, or one of its links is cut.
+    pub fn is_unreachable(self, host: HostId, at: SimTime) -> bool {
+        if !self.running(at).contains(&host) {
+            return true;
+        }
+        let mut cuts: BTreeSet<(HostId, HostId)> = BTreeSet::new();
+        let mut busy_until = SimTime::ZERO;
+        for (_, e) in self.without_peer_reports().between(SimTime::ZERO, at) {
+            match e.fact {
+                Fact::LinkCut { from, to } => {
+                    cuts.insert((from, to));
+                }
+                Fact::LinkHealed { from, to } => {
+                    cuts.remove(&(from, to));
+                }
+                Fact::Busy { time, .. } if e.host == host => busy_until = e.at + time,
+                _ => {}
+            }
+        }
+        busy_until >= at || cuts.iter().any(|&(a, b)| a == host || b == host)
+    }
+
+    /// Returns the fault that explains why a node was found to have failed at `at`. `None` if the
+    /// node could be reached during the timeout before.
+    pub fn fault_behind_failure(self, host: HostId, at: SimTime) -> Option<FactId> {
+        let silent_since = SimTime(at.0.saturating_sub(Dur::ms(self.node_timeout(host)).0));
+        let moment = [at, silent_since].into_iter().find(|&it| self.is_unreachable(host, it))?;
+        self.last_fault(host, moment)
+    }
+
     /// Returns when the host's process stopped or froze, if it is not running at `at`.
     pub fn down_since(self, host: HostId, at: SimTime) -> Option<SimTime> {
         let changes = &self.index.running;
@@ -343,10 +375,16 @@ impl<'a> TraceStory<'a> {
     pub fn delayed_since(self, host: HostId, at: SimTime, timeout_ms: u64) -> Option<SimTime> {
         let name = self.names.host_name(host);
         let mut delays = Vec::new();
-        for step in &self.plan.steps {
+        for (index, step) in self.plan.steps.iter().enumerate() {
             let Action::Slow { from, to, extra } = &step.action else { continue };
             let time = self.trace.time_zero() + step.at;
-            if time <= at && from.iter().chain(to).any(|node| node == name) {
+            // Messages that were sent just before its end are delayed, too.
+            let is_over = matches!(
+                self.plan.routine_at(index),
+                Some(Routine::Fault(Schedule { lasts: Some(lasts), .. }))
+                    if time + lasts + Dur::ms(timeout_ms) < at
+            );
+            if time <= at && !is_over && from.iter().chain(to).any(|node| node == name) {
                 delays.push((time, *extra));
             }
         }

@@ -13,19 +13,23 @@
 //!
 //! Outages come from [`crate::service`]. The phases are defined in [`crate::trace::phase`].
 
+use super::blame::just_before;
 use super::experience::{Experience, SYNC_DOMINANCE};
+use super::losses::{LostWrites, lost_writes};
 use super::obstacle::Obstacle;
-use super::outage::{outages_sentence, stuck_sentence, two_masters_sentence};
+use super::outage::{outages_sentence, second_master_sentence, split_sentence, stuck_sentence};
 use super::recap::{KeyMoment, Recap};
 use super::story::stops_process;
 use super::{
     Absence, Failover, absences, analyse, by_command, last_owners, lost_master, sentinel, waits_for,
 };
 use crate::base::{Id as _, SimTime, listed, tr};
+use crate::check::Book;
 use crate::report::{Report, counted};
 use crate::service::{Account, Service, Span, StuckClient};
 use crate::trace::{Event, Fact, HostId, NodeId};
 use crate::world::World;
+use crate::world::probe::stances::Role;
 
 /// The number of names from which on a list ends with "and N more".
 const MAX_NAMES: usize = 4;
@@ -37,6 +41,8 @@ pub(crate) struct Summary {
     pub account: Account,
     /// The worst comes first.
     pub stuck: Vec<StuckClient>,
+    /// The largest comes first. `None` if no writes were counted.
+    pub losses: Option<Vec<LostWrites>>,
     /// The failovers that promoted a replica, in the order of their promotions.
     pub failovers: Vec<Recap>,
     /// The last attempt to replace each master that was not replaced.
@@ -86,6 +92,14 @@ impl Summary {
             recap.link_to(w, &summary.account);
         }
         summary
+    }
+
+    /// Adds the lost writes. The book must be closed.
+    pub fn add_losses(&mut self, w: &World, book: &Book) {
+        if crate::check::ledger(w, book, None).sent > 0 {
+            let recaps = Vec::from_iter(self.failovers.iter().chain(&self.attempts));
+            self.losses = Some(lost_writes(w, book, &recaps));
+        }
     }
 
     fn add_cluster_failovers(&mut self, w: &World) {
@@ -183,7 +197,9 @@ impl Summary {
     fn add_restarts(&mut self, w: &World, away: &[Absence]) {
         for absence in away {
             let master = w.names.host_name(absence.host).to_string();
+            let before = w.stances.at(absence.host, just_before(absence.from));
             if let Some(to) = absence.to
+                && before.is_none_or(|(_, stance)| !matches!(stance.role, Role::Replica { .. }))
                 && !self.is_lost(&master)
             {
                 self.restarts.push(Restart { master, from: absence.from, to });
@@ -209,7 +225,12 @@ impl Summary {
         let is_whole = outage.span.is_over
             && recap.milestones.outage_start() == Some(outage.span.from)
             && recap.aftermath().is_none();
-        (is_whole && recap.outage.is_some() && self.account.two_masters.is_empty()).then_some(recap)
+        (is_whole && recap.outage.is_some() && !self.had_two_masters()).then_some(recap)
+    }
+
+    /// Returns whether clients could ever reach two masters of one slot.
+    pub fn had_two_masters(&self) -> bool {
+        self.account.splits().next().is_some()
     }
 
     /// Says in a few short sentences who replaced whom, and what users suffered.
@@ -226,7 +247,10 @@ impl Summary {
         if self.account.outages.is_empty() && !self.failovers.is_empty() {
             sentences.push(tr!("There was no outage.", "服务没有中断。"));
         }
-        sentences.extend(two_masters_sentence(&self.account));
+        sentences.extend(match &self.losses {
+            Some(losses) => second_master_sentence(w, &self.account, losses),
+            None => split_sentence(&self.account),
+        });
         sentences.extend(self.stuck.first().map(|stuck| stuck_sentence(w, stuck)));
         sentences.join(&tr!(" ", ""))
     }

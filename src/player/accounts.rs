@@ -6,7 +6,7 @@
 use std::sync::Arc;
 
 use super::service_cache::ServiceCache;
-use crate::base::{Dur, Lang, Localized, SimTime};
+use crate::base::{Dur, Lang, SimTime};
 use crate::check::ledger::WriteSet;
 use crate::check::{Book, Cause, Ledger, ledger};
 use crate::explain::{self, recap::Recap, summary::Lost};
@@ -144,14 +144,6 @@ impl Accounts {
 
     pub fn takeovers(&self, t: SimTime) -> &[Takeover] {
         &self.takeovers[..self.takeovers.partition_point(|o| o.at <= t)]
-    }
-
-    /// Returns what would have prevented the writes that were lost for this reason.
-    pub(crate) fn prevention(&self, cause: Cause) -> Localized {
-        match &self.counting_run {
-            Some((world, book)) => book.prevention(world, cause),
-            None => cause.advice(),
-        }
     }
 
     /// Returns all write count snapshots with their timestamps.

@@ -90,6 +90,8 @@ pub struct Registry {
     by_claim: BTreeMap<std::sync::Arc<SlotSet>, ClaimId>,
     claim_len: Vec<u16>,
     hosts: Vec<(String, Address)>,
+    /// The addresses that hosts have left, in chronological order.
+    former: Vec<(HostId, Address)>,
     /// Additional names of hosts.
     aliases: Vec<(String, HostId)>,
     /// Hosts whose names currently fail to resolve.
@@ -112,6 +114,7 @@ pub struct Registry {
 impl Default for Registry {
     fn default() -> Self {
         let mut r = Registry {
+            former: Vec::new(),
             nodes: Vec::new(),
             by_name: BTreeMap::new(),
             endpoints: Vec::new(),
@@ -239,7 +242,12 @@ impl Registry {
     }
     /// Changes the address of a host.
     pub fn move_host(&mut self, id: HostId, ip: Address) {
-        self.hosts[id.0 as usize].1 = ip;
+        let former = std::mem::replace(&mut self.hosts[id.0 as usize].1, ip);
+        self.former.push((id, former));
+    }
+    /// Returns the hosts that have moved away from an address, the latest first.
+    pub(crate) fn former_hosts(&self, ip: Address) -> impl Iterator<Item = HostId> {
+        self.former.iter().rev().filter(move |(_, former)| *former == ip).map(|(host, _)| *host)
     }
     /// The source address of the host's outgoing connections.
     pub fn host_ip(&self, id: HostId) -> Address {

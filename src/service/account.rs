@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::replay::StanceReplay;
-use super::{Cause, MIN_OUTAGE, Service};
+use super::{Cause, MIN_OUTAGE, Reason, Service};
 use crate::base::{Dur, SimTime};
 use crate::slot::SlotSet;
 use crate::trace::HostId;
@@ -59,11 +59,36 @@ pub(crate) struct Outage {
     pub out_of_reach: BTreeMap<HostId, BTreeSet<HostId>>,
 }
 
+impl Outage {
+    /// Returns whether the service was back too briefly to end this outage. Between two pieces of
+    /// work, however, a master serves all clients that have been waiting.
+    fn goes_on_in(&self, next: &Outage) -> bool {
+        let is_work =
+            |outage: &Outage| outage.causes.iter().all(|(it, _)| it.reason == Reason::Busy);
+        next.span.from.since(self.span.to) < MIN_OUTAGE && !(is_work(self) && is_work(next))
+    }
+
+    fn append(&mut self, next: Outage) {
+        self.span = Span { from: self.span.from, ..next.span };
+        self.slots.insert_all(&next.slots);
+        for (client, span) in next.clients {
+            let from = self.clients.get(&client).map_or(span.from, |known| known.from);
+            self.clients.insert(client, Span { from, ..span });
+        }
+        self.causes.extend(next.causes);
+        for (client, masters) in next.out_of_reach {
+            self.out_of_reach.entry(client).or_default().extend(masters);
+        }
+    }
+}
+
 /// An unbroken time in which two masters accepted writes to one slot.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct TwoMasters {
     pub span: Span,
     pub masters: BTreeSet<HostId>,
+    /// For how much of it clients could reach both.
+    pub in_reach: Dur,
 }
 
 /// What happened to the service from time zero until now. The last outage and the last time with
@@ -74,6 +99,8 @@ pub(crate) struct Account {
     pub outages: Vec<Outage>,
     /// In chronological order.
     pub two_masters: Vec<TwoMasters>,
+    /// The times in which only forks held writes up, in chronological order.
+    pub stalls: Vec<Outage>,
 }
 
 impl Account {
@@ -96,6 +123,11 @@ impl Account {
     /// Returns the sum of all outages.
     pub fn downtime(&self) -> Dur {
         Dur(self.outages.iter().map(|outage| outage.span.length().0).sum())
+    }
+
+    /// Returns the times with two masters in which clients could reach both.
+    pub fn splits(&self) -> impl Iterator<Item = &TwoMasters> {
+        self.two_masters.iter().filter(|time| time.in_reach >= MIN_OUTAGE)
     }
 
     pub fn time_with_two_masters(&self) -> Dur {
@@ -145,7 +177,8 @@ struct RecordReader {
 
 impl RecordReader {
     fn new(w: &World) -> RecordReader {
-        RecordReader { replay: StanceReplay::new(w), book: Bookkeeper::default(), position: None }
+        let book = Bookkeeper { detection_time: w.plan.detection_time(), ..Bookkeeper::default() };
+        RecordReader { replay: StanceReplay::new(w), book, position: None }
     }
 
     fn can_continue(&self, w: &World) -> bool {
@@ -180,7 +213,13 @@ struct Bookkeeper {
     outage: Option<Outage>,
     /// The causes that still hold, each with its index in `outage`.
     open_causes: BTreeMap<Cause, usize>,
+    /// Whether only forks have caused `outage` so far.
+    is_stall: bool,
+    /// Zero if nothing would replace a silent master.
+    detection_time: Dur,
     two_masters: Option<TwoMasters>,
+    /// The time of the latest state, if clients could reach two masters in it.
+    split_since: Option<SimTime>,
 }
 
 impl Bookkeeper {
@@ -190,15 +229,25 @@ impl Bookkeeper {
         } else {
             self.continue_outage(now, service);
         }
+        self.count_split_until(now);
         if service.has_two_masters() {
-            let new = || TwoMasters { span: Span::beginning_at(now), masters: BTreeSet::new() };
+            let span = Span::beginning_at(now);
+            let new = || TwoMasters { span, masters: BTreeSet::new(), in_reach: Dur::ZERO };
             self.two_masters.get_or_insert_with(new).masters.extend(&service.rivals);
+            self.split_since = service.is_split().then_some(now);
         } else {
             self.close_two_masters(now, true);
         }
     }
 
+    fn count_split_until(&mut self, now: SimTime) {
+        if let (Some(since), Some(time)) = (self.split_since.take(), &mut self.two_masters) {
+            time.in_reach += now.since(since);
+        }
+    }
+
     fn continue_outage(&mut self, now: SimTime, service: &Service) {
+        self.is_stall = service.is_stalled && (self.is_stall || self.outage.is_none());
         let outage = self.outage.get_or_insert_with(|| Outage {
             span: Span::beginning_at(now),
             slots: SlotSet::default(),
@@ -237,8 +286,14 @@ impl Bookkeeper {
                 *span = Span { from: span.from, to: now, is_over };
             }
         }
-        if !outage.span.is_latency() {
-            self.account.outages.push(outage);
+        if outage.span.is_latency() {
+            return;
+        }
+        let may_fail_over = (Dur(1)..=outage.span.length()).contains(&self.detection_time);
+        match self.account.outages.last_mut() {
+            _ if self.is_stall && !may_fail_over => self.account.stalls.push(outage),
+            Some(last) if last.goes_on_in(&outage) => last.append(outage),
+            _ => self.account.outages.push(outage),
         }
     }
 
@@ -252,6 +307,7 @@ impl Bookkeeper {
 
     fn finish(mut self, now: SimTime) -> Account {
         self.close_outage(now, false);
+        self.count_split_until(now);
         self.close_two_masters(now, false);
         self.account
     }

@@ -11,6 +11,7 @@
 //!   voters.
 //! - An **outage** is an unbroken time in which some slot is not served at some place. A slot
 //!   counts if it had a master at time zero, or has accepted writes since.
+//! - A **stall** is such a time that only forks cause, and that is too short for a failover.
 //! - **Two masters** is a time in which two masters accept writes to one slot, and clients may know
 //!   of both.
 //!
@@ -57,6 +58,10 @@ pub(crate) struct Service {
     pub rivals: BTreeSet<HostId>,
     /// The slots of a cluster that rivals share.
     pub contested: SlotSet,
+    /// The rivals that no place can reach.
+    pub cut_off_rivals: BTreeSet<HostId>,
+    /// Whether every master that does not serve is only busy with a fork.
+    pub is_stalled: bool,
 }
 
 /// Why the slots of a master are not served.
@@ -119,6 +124,11 @@ impl Service {
 
     pub fn has_two_masters(&self) -> bool {
         !self.rivals.is_empty()
+    }
+
+    /// Returns whether clients can reach two masters of one slot.
+    pub fn is_split(&self) -> bool {
+        self.cut_off_rivals.len() * 2 < self.rivals.len()
     }
 
     /// Returns what is wrong with a master, if its slots are not served.

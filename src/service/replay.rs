@@ -5,12 +5,12 @@ use std::sync::Arc;
 use super::cluster::ClusterState;
 use super::places::ClientPlaces;
 use super::replication::Replication;
-use super::{Reason, Service};
+use super::{Cause, Reason, Service};
 use crate::base::{IdVec, SimTime};
 use crate::slot::SlotSet;
 use crate::trace::HostId;
 use crate::world::World;
-use crate::world::probe::stances::{Answer, Change, Master, Role, Stance};
+use crate::world::probe::stances::{Answer, Change, Master, Role, Stance, Work};
 
 /// Its methods must be given worlds of one run.
 #[derive(Clone, Debug)]
@@ -160,12 +160,22 @@ impl StanceReplay {
     /// Returns the state at a time from the last applied change to the next one.
     pub fn service_at(&mut self, w: &World, now: SimTime) -> Service {
         self.nodes.now = now;
-        match &self.deployment {
+        let mut service = match &self.deployment {
             ReplayedDeployment::Cluster(cluster) => cluster.service(w, &self.nodes, &self.places),
             ReplayedDeployment::Replication(replication) => {
                 replication.service(&self.nodes, &self.places)
             }
+        };
+        for &rival in &service.rivals {
+            if !self.places.all.iter().any(|place| self.places.can_reach(place, rival)) {
+                service.cut_off_rivals.insert(rival);
+            }
         }
+        let is_fork = |cause: &Cause| {
+            cause.reason == Reason::Busy && self.nodes.stances[cause.master].work == Work::Fork
+        };
+        service.is_stalled = !service.causes.is_empty() && service.causes.iter().all(is_fork);
+        service
     }
 
     /// Removes the slots that cannot have an outage, because they have never been in service.

@@ -53,6 +53,7 @@ impl World {
             stances: Default::default(),
             routines: Default::default(),
             faults: Default::default(),
+            journal: Default::default(),
             readings: Default::default(),
             declared: plan.declared(),
             plan,

@@ -124,11 +124,25 @@ fn has_duration(list: &[Fault]) -> bool {
     list.iter().any(|fault| fault.id.is_some())
 }
 
+fn may_repair(action: &Action) -> bool {
+    matches!(
+        action,
+        Action::Start { .. }
+            | Action::Resume { .. }
+            | Action::Heal { .. }
+            | Action::Slow { .. }
+            | Action::DiskFull { .. }
+            | Action::SlowDisk { .. }
+            | Action::Error { .. }
+    )
+}
+
 impl World {
     /// Applies a fault that lasts until [`World::end_fault`] is called with the returned id.
     pub(super) fn begin_fault(&mut self, action: &Action) -> FaultId {
         self.faults.begun += 1;
         let id = FaultId(self.faults.begun);
+        self.enter_in_journal(action, Some(id));
         let mut targets = Vec::new();
         for (target, condition) in self.effects(action) {
             if condition == Condition::Normal {
@@ -151,6 +165,7 @@ impl World {
 
     /// Applies an action that has no duration.
     pub(super) fn perform(&mut self, action: &Action) {
+        self.enter_in_journal(action, None);
         let mut targets = Vec::new();
         if !self.faults.lists.is_empty() {
             for (target, condition) in self.effects(action) {
@@ -159,6 +174,9 @@ impl World {
             }
         }
         self.apply_to(&targets, action);
+        if may_repair(action) {
+            self.close_in_journal(action.node(), None);
+        }
     }
 
     fn apply_to(&mut self, targets: &[Target], action: &Action) {
@@ -186,6 +204,7 @@ impl World {
         }
         self.drop_needless_lists();
         self.note_changes_by(action);
+        self.close_in_journal(action.node(), Some(id));
         has_recovered
     }
 
@@ -224,6 +243,14 @@ impl World {
         effects
             .iter()
             .any(|(target, condition)| *condition != Condition::Normal && would_end(target))
+    }
+
+    /// Returns whether anything is still in the condition that a fault has asked for.
+    pub(super) fn is_in_force(&self, fault: &Action) -> bool {
+        self.effects(fault).iter().any(|(target, wanted)| {
+            let condition = self.condition(target);
+            condition != Condition::Normal && condition.delay() >= wanted.delay()
+        })
     }
 
     /// Returns the conditions that a fault or a repair asks for.

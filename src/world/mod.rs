@@ -8,8 +8,8 @@
 //! (TCP), `process` (starting and killing processes, disks) and `act` (faults and operators'
 //! commands). `build`, `formation` and `settled` lead up to time zero, and `probe` answers
 //! questions about the state of a world. `routine` has the steps that are decided during the run,
-//! `faults` the rules for faults that overlap, `readings` the figures over time, and `real` the
-//! hosts that run real servers.
+//! `faults` the rules for faults that overlap, `journal` their record, `readings` the figures over
+//! time, and `real` the hosts that run real servers.
 //!
 //! ```
 //! use slotscope::base::Dur;
@@ -46,6 +46,7 @@ mod formation;
 pub mod host;
 mod inbox;
 mod io;
+pub(crate) mod journal;
 pub mod net;
 pub mod plan;
 
@@ -147,6 +148,7 @@ pub struct World {
     pub(crate) stances: probe::stances::Stances,
     pub(crate) routines: routine::Routines,
     faults: faults::Faults,
+    pub(crate) journal: journal::Journal,
     readings: readings::Readings,
     /// A copy from the plan, because each turn needs it.
     declared: crate::params::Declared,

@@ -148,7 +148,7 @@ impl World {
                 Action::Cut { .. } | Action::Heal { .. } | Action::Slow { .. }
                     if due == self.now && plan.routine_at(step).is_none() =>
                 {
-                    self.perform(action);
+                    self.on_behalf_of_step(step, |w| w.perform(action));
                 }
                 _ => self.queue.push(due, Ev::Step(step as u32)),
             }

@@ -8,47 +8,25 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use super::loss::{Loss, LossCourse, OwnerChange, situation_now};
 use super::owners::{Move, Owners, Process};
 use super::record::{AckedWrites, WriteRecord};
 use super::{Cause, Ledger, WriteSet, clients};
 use crate::base::SimTime;
 use crate::check::shards::ShardHistory;
 use crate::redis::data::keyspace::Object;
-use crate::redis::tools::clients::history::{History, version};
+use crate::redis::tools::clients::history::{History, Register, version};
 use crate::redis::tools::clients::{App, Client, ClientSpec, Outcome, sentinel::SentinelClient};
 use crate::slot::key_slot;
 use crate::trace::{Fact, HostId};
 use crate::world::{World, host::Program};
-
-/// Slots that moved from one owner to another at the same time.
-#[derive(Clone, Debug)]
-pub(super) struct OwnerChange {
-    at: SimTime,
-    from: Option<Process>,
-    pub to: Process,
-    /// In ascending order.
-    slots: Vec<u16>,
-    pub cause: Cause,
-    /// Whether the old owner was running, and connected to the new one.
-    pub was_reachable: bool,
-    /// Whether the new owner had restarted, and not synchronised with a master since.
-    pub was_restarted: bool,
-}
 
 /// What has become of an acknowledged write.
 #[derive(Clone, Copy)]
 pub(super) enum WriteFate {
     Kept,
     Unserved,
-    Lost(Cause),
-}
-
-/// The kind of a node's last fault.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum LastFault {
-    Died,
-    Frozen,
-    CutOff,
+    Lost(Loss),
 }
 
 /// Tracks the outcome of all writes during a run. Call [`Book::watch`] after every event.
@@ -57,7 +35,6 @@ pub struct Book {
     events_seen: usize,
     owners: Owners,
     has_begun: bool,
-    faults: BTreeMap<HostId, LastFault>,
     /// Nodes that received CLUSTER FAILOVER with FORCE or TAKEOVER, and have not taken over any
     /// slots since.
     forced: Vec<HostId>,
@@ -69,20 +46,15 @@ pub struct Book {
     promoted_without_data: Vec<HostId>,
     shards: ShardHistory,
     records: BTreeMap<HostId, WriteRecord>,
-    pub(super) owner_changes: Vec<OwnerChange>,
+    owner_changes: Vec<OwnerChange>,
     /// Nodes that have not synchronised with a master since their last restart.
     restarted: BTreeSet<HostId>,
-    /// The largest number of replicas that a master has had.
-    pub(super) max_replicas: usize,
     /// For each write by a client without a [`History`], the number of leading entries in
     /// `owner_changes` that it is known to have survived.
     survived: BTreeMap<HostId, Vec<usize>>,
     /// The dispatched and recorded event counts at the time [`Book::close`] last settled all
     /// writes.
     closed_at: Option<(u64, usize)>,
-    /// Number of application writes lost to [`Cause::DiedFirst`] that had reached a replica other
-    /// than the promoted one.
-    pub(crate) on_other_replica: u64,
 }
 
 impl Book {
@@ -95,7 +67,6 @@ impl Book {
         let mut deleted = false;
         let mut given_up = false;
         let mut moved = false;
-        let mut synced = false;
         let mut fixes_started = Vec::new();
         let mut fixes_ended = Vec::new();
         for e in &events[self.events_seen..] {
@@ -103,15 +74,6 @@ impl Book {
                 self.promoted_without_data.push(e.host);
             }
             match &e.fact {
-                Fact::Killed | Fact::Crashed | Fact::Exited { .. } => {
-                    self.faults.insert(e.host, LastFault::Died);
-                }
-                Fact::Paused | Fact::Busy { .. } => {
-                    self.faults.insert(e.host, LastFault::Frozen);
-                }
-                Fact::LinkCut { from, to } => {
-                    self.faults.extend([(*from, LastFault::CutOff), (*to, LastFault::CutOff)]);
-                }
                 Fact::TakingOver | Fact::ManualAccepted { forced: true } => {
                     self.forced.push(e.host)
                 }
@@ -127,7 +89,6 @@ impl Book {
                 }
                 Fact::SyncDone | Fact::PartialResync { .. } => {
                     self.restarted.remove(&e.host);
-                    synced = true;
                 }
                 _ => {}
             }
@@ -141,9 +102,6 @@ impl Book {
             }
         }
         let moves = self.owners.update(w);
-        if w.formed_at.is_some() && (synced || !self.has_begun) {
-            self.max_replicas = self.max_replicas.max(max_replicas_per_master(w));
-        }
         if !self.has_begun {
             self.has_begun = w.formed_at.is_some();
         } else if !moves.is_empty() {
@@ -202,19 +160,12 @@ impl Book {
                 Some(change) => change.slots.extend(moved.slots.clone()),
                 None => {
                     let cause = self.cause(w, moved.from, moved.to);
-                    let was_reachable = moved.from.is_some_and(|from| {
-                        let old = from.host;
-                        let new = moved.to.host;
-                        let is_cut = w.net.is_cut(old, new) || w.net.is_cut(new, old);
-                        w.hosts[old].is_active() && !is_cut
-                    });
                     groups.push(OwnerChange {
                         at: w.now(),
                         from: moved.from,
                         to: moved.to,
                         slots: moved.slots.clone().collect(),
                         cause,
-                        was_reachable,
                         was_restarted: self.restarted.contains(&moved.to.host),
                     });
                 }
@@ -224,44 +175,10 @@ impl Book {
             let mut record = self.records.remove(&host).unwrap_or_default();
             record.read_history(w, app);
             for (key, register) in app.history.registers.iter() {
-                let of = |change: &&OwnerChange| change.slots.binary_search(&register.slot).is_ok();
                 if register.issued > 0
-                    && let Some(change) = groups.iter().find(of)
+                    && let Some(change) = groups.iter().find(|change| change.moves(register.slot))
                 {
-                    self.settle(
-                        w,
-                        &mut record,
-                        &app.history,
-                        key,
-                        change.from,
-                        Some(change.to.host),
-                    );
-                    record.recover(&app.history, key, version_on(w, change.to.host, app, key));
-                    record.keys.entry(key).owner_changes += 1;
-                    let has = self.last_write_on_owner(w, change.to, app, key);
-                    if change.cause == Cause::DiedFirst && has < register.acked {
-                        let is_other = |host| change.from.is_none_or(|from| from.host != host);
-                        let replicas =
-                            w.servers().filter(|(host, s)| s.repl.is_replica() && is_other(*host));
-                        let best = replicas
-                            .map(|(host, _)| version_on(w, host, app, key))
-                            .max()
-                            .unwrap_or(0);
-                        self.on_other_replica += record.mark_lost(
-                            &app.history,
-                            key,
-                            has,
-                            best.min(register.acked),
-                            change.cause,
-                        );
-                    }
-                    record.apply_owner_change(
-                        &app.history,
-                        key,
-                        has,
-                        change,
-                        self.is_return_of_former_owner(change, register.slot),
-                    );
+                    self.apply_change(w, &mut record, app, key, change);
                 }
             }
             self.records.insert(host, record);
@@ -272,6 +189,37 @@ impl Book {
         self.promoted_without_data.clear();
         let taken: Vec<HostId> = moves.iter().map(|m| m.to.host).collect();
         self.forced.retain(|h| !taken.contains(h));
+    }
+
+    fn apply_change(
+        &self,
+        w: &World,
+        record: &mut WriteRecord,
+        app: &App,
+        key: u32,
+        change: &OwnerChange,
+    ) {
+        let history = &app.history;
+        let register = history.register(key);
+        let new = change.to.host;
+        self.settle(w, record, history, key, change.from, Some(new));
+        record.recover(history, key, version_on(w, new, app, key));
+        record.keys.entry(key).owner_changes += 1;
+        let has = self.last_write_on_owner(w, change.to, app, key);
+        let old = change.from.map(|from| from.host);
+        let last_ack = old.and_then(|old| record.last_acks.get(&old).copied());
+        let loss = Loss::in_change(w, change, last_ack.unwrap_or(change.at));
+        if has < register.acked {
+            let replicas =
+                w.servers().filter(|(host, s)| s.repl.is_replica() && Some(*host) != old);
+            let copies = replicas.map(|(host, _)| (version_on(w, host, app, key), host));
+            if let Some((version, replica)) = copies.max() {
+                let loss = Loss { copy_on: Some(replica), ..loss };
+                record.mark_lost(history, key, has, version.min(register.acked), loss);
+            }
+        }
+        let returned = self.is_return_of_former_owner(change, register.slot).then_some(new);
+        record.apply_owner_change(history, key, has, loss, returned);
     }
 
     /// Records which writes survived this ownership change, so that a later loss is not blamed on
@@ -315,8 +263,7 @@ impl Book {
     /// Returns whether a former owner got the slot back without an orderly handover.
     fn is_return_of_former_owner(&self, change: &OwnerChange, slot: u16) -> bool {
         let was = |before: &OwnerChange| {
-            before.from.is_some_and(|f| f.host == change.to.host)
-                && before.slots.binary_search(&slot).is_ok()
+            before.from.is_some_and(|f| f.host == change.to.host) && before.moves(slot)
         };
         let other = change.from.is_some_and(|f| f.host != change.to.host);
         other
@@ -339,23 +286,19 @@ impl Book {
                     Some(s) if s.bus.is_some() => Cause::LeftBehind,
                     // The sentinels have replaced a master that is still running.
                     Some(s) if !s.repl.is_replica() && w.plan.has_sentinels() => {
-                        self.cause_from_fault(from.host)
+                        situation_now(w, from.host, to.host)
                     }
                     _ => Cause::Resynced,
                 }
             }
-            Some(from) => self.cause_from_fault(from.host),
+            Some(from) if self.owners.is_running(w, from) => situation_now(w, from.host, to.host),
+            Some(_) => Cause::DiedFirst,
             None => Cause::Unexplained,
         }
     }
 
-    fn cause_from_fault(&self, host: HostId) -> Cause {
-        match self.faults.get(&host) {
-            Some(LastFault::Died) => Cause::DiedFirst,
-            Some(LastFault::Frozen) => Cause::Frozen,
-            Some(LastFault::CutOff) => Cause::Partitioned,
-            None => Cause::Superseded,
-        }
+    fn changes_of(&self, slot: u16) -> impl DoubleEndedIterator<Item = &OwnerChange> {
+        self.owner_changes.iter().filter(move |change| change.moves(slot))
     }
 
     /// Decides whether the writes to a key that were acknowledged since the last call are kept or
@@ -370,7 +313,7 @@ impl Book {
         owner: Option<Process>,
         next: Option<HostId>,
     ) {
-        let acked = history.register(key).acked;
+        let Register { acked, slot, .. } = history.register(key);
         let settled = *record.keys.entry(key);
         if acked <= settled.upto {
             return;
@@ -382,7 +325,10 @@ impl Book {
             // became the owner.
             let from = from.max(settled.base);
             if stale && from < to {
-                record.mark_lost(history, key, from, to, self.cause_from_fault(by));
+                let last_ack = record.last_acks.get(&by).copied().unwrap_or(w.now());
+                let owner = owner.map(|owner| owner.host);
+                let loss = Loss::stray(w, by, owner, last_ack, self.changes_of(slot));
+                record.mark_lost(history, key, from, to, loss);
             }
         }
         record.keys.entry(key).upto = acked;
@@ -431,7 +377,8 @@ impl Book {
                         // replace them.
                         let late = has > 0 && app.history.acked_between(key, has - 1, has) == 0;
                         let cause = if late { Cause::Overtaken } else { cause };
-                        record.mark_lost(&app.history, key, has, register.acked, cause);
+                        let loss = Loss::found(w, cause, LossCourse::Other);
+                        record.mark_lost(&app.history, key, has, register.acked, loss);
                     }
                     None => record.unserved += record.count_kept(&app.history, key),
                 }
@@ -440,14 +387,15 @@ impl Book {
         }
     }
 
-    /// Returns whether the owner of a slot was restarted without data, and no node has served the
-    /// slot since.
-    fn is_erased(&self, w: &World, slot: u16) -> bool {
-        self.owners.owner_of(slot).is_some_and(|owner| {
-            !self.owners.is_running(w, owner)
-                && w.server(owner.host).is_some_and(|server| !server.loading)
-                && w.db(owner.host).is_some_and(|db| !db.has_keys())
-        })
+    /// Returns the loss of a slot's writes if its owner was restarted without data, and no node has
+    /// served the slot since.
+    fn erasure(&self, w: &World, slot: u16) -> Option<Loss> {
+        let owner = self.owners.owner_of(slot)?;
+        let is_erased = !self.owners.is_running(w, owner)
+            && w.server(owner.host).is_some_and(|server| !server.loading)
+            && w.db(owner.host).is_some_and(|db| !db.has_keys());
+        let course = LossCourse::Restart { master: owner.host };
+        is_erased.then(|| Loss::found(w, Cause::EmptyRestart, course))
     }
 
     /// Marks the unserved writes of erased slots as lost if no other node has them.
@@ -455,14 +403,11 @@ impl Book {
         for (host, app) in apps(w) {
             let mut record = self.records.remove(&host).unwrap_or_default();
             for (key, register) in app.history.registers.iter() {
-                if register.acked == 0 || !self.is_erased(w, register.slot) {
-                    continue;
-                }
+                let Some(loss) = self.erasure(w, register.slot) else { continue };
                 let name = app.key(key);
                 let newest = copies(w, &name).map(|value| write_number(Some(value))).max();
                 let has = newest.unwrap_or(0);
-                record.unserved -=
-                    record.mark_lost(&app.history, key, has, register.acked, Cause::EmptyRestart);
+                record.unserved -= record.mark_lost(&app.history, key, has, register.acked, loss);
             }
             self.records.insert(host, record);
         }
@@ -473,8 +418,8 @@ impl Book {
         if let Some(app) = client.app() {
             out.add(&app.history.counts);
             if let Some(record) = self.records.get(&host) {
-                for (&cause, &n) in &record.lost_by_cause {
-                    out.add_lost(cause, n);
+                for (loss, &n) in &record.losses {
+                    out.add_lost(loss.as_of_now(w).cause, n);
                 }
                 out.unserved += record.unserved;
             }
@@ -500,15 +445,18 @@ impl Book {
         };
         let has_copy = || copies(w, key.as_bytes()).any(|set| is_member(set, i));
         match self.owners.owner_of(write.slot).filter(|&o| self.owners.is_running(w, o)) {
-            None if self.is_erased(w, write.slot) && !has_copy() => {
-                WriteFate::Lost(Cause::EmptyRestart)
-            }
-            None => WriteFate::Unserved,
+            None => match self.erasure(w, write.slot) {
+                Some(loss) if !has_copy() => {
+                    WriteFate::Lost(Loss { acked_by: w.last_host_at(*node), ..loss })
+                }
+                _ => WriteFate::Unserved,
+            },
             Some(o) if has_member(w, o, key, i) => WriteFate::Kept,
             Some(_) => {
                 let at = SimTime(at.0.saturating_sub(w.plan.epoch_us));
                 let by = w.last_host_at(*node);
-                WriteFate::Lost(self.cause_of_loss(
+                WriteFate::Lost(self.loss_of_write(
+                    w,
                     by,
                     write.slot,
                     at,
@@ -553,7 +501,7 @@ impl Book {
             Some(_) => {
                 let at = SimTime(at.0.saturating_sub(w.plan.epoch_us));
                 let by = w.last_host_at(client.addrs[addr]);
-                WriteFate::Lost(self.cause_of_loss(by, slot, at, self.changes_survived(host, i)))
+                WriteFate::Lost(self.loss_of_write(w, by, slot, at, self.changes_survived(host, i)))
             }
         }
     }
@@ -588,50 +536,70 @@ impl Book {
         set
     }
 
-    /// Returns whether the sentinels have replaced a healthy master, and have since made it a
-    /// replica.
-    pub(super) fn has_demoted(&self, w: &World) -> bool {
-        let is_replica = |p: Process| w.server(p.host).is_some_and(|s| s.repl.is_replica());
-        let mut replaced = self.owner_changes.iter().filter(|cut| cut.cause == Cause::Superseded);
-        w.plan.has_sentinels() && replaced.any(|cut| cut.from.is_some_and(is_replica))
-    }
-
-    /// Returns whether an application has lost writes for this reason.
-    pub(super) fn has_lost(&self, client: HostId, cause: Cause) -> bool {
-        self.records.get(&client).is_some_and(|record| record.lost_by_cause.contains_key(&cause))
+    /// Returns how writes were lost, with their numbers. The book must be closed.
+    pub(crate) fn losses(&self, w: &World) -> BTreeMap<Loss, u64> {
+        let mut losses = BTreeMap::new();
+        for (loss, count) in self.records.values().flat_map(|record| &record.losses) {
+            *losses.entry(loss.as_of_now(w)).or_default() += count;
+        }
+        let mut fates = Vec::new();
+        for (host, client) in clients(w) {
+            fates.extend(client.acked().map(|i| self.fate(w, host, client, i)));
+        }
+        for host in w.hosts.ids() {
+            let Some(client) = w.sentinel_client(host) else { continue };
+            let writes = 0..client.acks.len();
+            fates.extend(writes.map(|i| self.fate_with_sentinels(w, host, client, i)));
+        }
+        // Like those of an application, the writes of one loss share the time of the last one.
+        let mut merged: BTreeMap<Loss, (SimTime, u64)> = BTreeMap::new();
+        for fate in fates {
+            let WriteFate::Lost(loss) = fate else { continue };
+            let (last, count) = merged.entry(Loss { last_ack: loss.at, ..loss }).or_default();
+            *last = loss.last_ack.max(*last);
+            *count += 1;
+        }
+        for (loss, (last_ack, count)) in merged {
+            *losses.entry(Loss { last_ack, ..loss }).or_default() += count;
+        }
+        losses
     }
 
     fn changes_survived(&self, client: HostId, write: usize) -> usize {
         self.survived.get(&client).and_then(|all| all.get(write)).copied().unwrap_or(0)
     }
 
-    /// Returns why a write that `by` acknowledged at time `at` was lost. The write is known to have
-    /// survived the first `survived` entries of `owner_changes`.
-    fn cause_of_loss(&self, by: Option<HostId>, slot: u16, at: SimTime, survived: usize) -> Cause {
-        let of_slot = |change: &&OwnerChange| change.slots.binary_search(&slot).is_ok();
-        let (by, at) = match self.owner_changes[..survived].iter().rfind(of_slot) {
+    /// Returns how a write was lost that a node acknowledged at a given time. The write is known to
+    /// have survived the first `survived` entries of `owner_changes`.
+    fn loss_of_write(
+        &self,
+        w: &World,
+        acked_by: Option<HostId>,
+        slot: u16,
+        acked_at: SimTime,
+        survived: usize,
+    ) -> Loss {
+        let (by, at) = match self.owner_changes[..survived].iter().rfind(|it| it.moves(slot)) {
             // The write survived this ownership change, so the new owner had it.
             Some(change) => (Some(change.to.host), SimTime(change.at.0 + 1)),
-            None => (by, at),
+            None => (acked_by, acked_at),
         };
-        let after = self.owner_changes.iter().filter(of_slot).find(|change| change.at >= at);
-        let before = self.owner_changes.iter().filter(of_slot).rfind(|change| change.at < at);
-        match (by, before, after) {
-            (Some(by), Some(before), _) if before.to.host != by => self.cause_from_fault(by),
-            (_, _, Some(after)) => after.cause,
-            (Some(by), None, None) if self.faults.contains_key(&by) => self.cause_from_fault(by),
-            _ => Cause::Unexplained,
-        }
+        let after = self.changes_of(slot).find(|change| change.at >= at);
+        let before = self.changes_of(slot).rfind(|change| change.at < at);
+        let owner = match (before, after) {
+            (Some(before), _) => Some(before.to.host),
+            (None, Some(_)) => by,
+            (None, None) => self.owners.owner_of(slot).map(|owner| owner.host),
+        };
+        let loss = match (by, after) {
+            (Some(by), _) if owner != Some(by) => {
+                Loss::stray(w, by, owner, at, self.changes_of(slot))
+            }
+            (_, Some(after)) => Loss::in_change(w, after, acked_at),
+            _ => Loss::found(w, Cause::Unexplained, LossCourse::Other),
+        };
+        Loss { acked_by, ..loss.as_of_now(w) }
     }
-}
-
-/// Returns the largest number of running replicas that follow the same master.
-fn max_replicas_per_master(w: &World) -> usize {
-    let mut counts = BTreeMap::new();
-    for master in w.servers().filter_map(|(_, s)| s.repl.masterhost) {
-        *counts.entry(master).or_insert(0) += 1;
-    }
-    counts.into_values().max().unwrap_or(0)
 }
 
 fn apps(w: &World) -> impl Iterator<Item = (HostId, &App)> {

@@ -1,5 +1,4 @@
-//! The write ledger: the outcome of every write, why acknowledged writes were lost, and how to
-//! prevent that.
+//! The write ledger: the outcome of every write, and how acknowledged writes were lost.
 //!
 //! A write is **kept** as long as the owner of its slot has it. It is **lost** when a replica
 //! without it is promoted, when its master restarts with less data, when its key is deleted, or
@@ -8,11 +7,12 @@
 //! replica that still has it is promoted.
 //!
 //! [`Book`] watches a run for such events. Most clients number their writes to a key, so it
-//! compares two numbers instead of storing every write. Start with [`Cause`], then `book`.
+//! compares two numbers instead of storing every write. Start with [`Cause`], then `loss` and
+//! `book`.
 
 mod book;
+mod loss;
 pub(super) mod owners;
-mod prevention;
 mod record;
 mod write_set;
 
@@ -26,6 +26,7 @@ use crate::world::{World, host::Program};
 
 pub use book::Book;
 use book::WriteFate;
+pub(crate) use loss::{Loss, LossCourse};
 pub(crate) use write_set::{WriteSet, unreplicated};
 
 /// The reason why an acknowledged write was lost.
@@ -40,8 +41,8 @@ pub enum Cause {
     Frozen,
     /// A master acknowledged the write while partitioned from its successor.
     Partitioned,
-    /// A master acknowledged the write after another node had taken over its slot, although the
-    /// master had no known fault.
+    /// A master acknowledged the write after another node had taken over its slot, although it was
+    /// neither frozen nor partitioned at that time.
     Superseded,
     /// The slot was assigned to another node, but the key was not moved there.
     LeftBehind,
@@ -284,7 +285,7 @@ impl Ledger {
         match fate {
             WriteFate::Kept => {}
             WriteFate::Unserved => self.unserved += 1,
-            WriteFate::Lost(cause) => self.add_lost(cause, 1),
+            WriteFate::Lost(loss) => self.add_lost(loss.cause, 1),
         }
     }
     fn add_lost(&mut self, cause: Cause, n: u64) {
@@ -319,11 +320,6 @@ pub(crate) fn ledger_of(w: &World, book: &Book, is_meant: &dyn Fn(HostId) -> boo
         {
             book.count_sentinel_client(w, host, client, &mut out);
         }
-    }
-    if book.has_demoted(w)
-        && let Some(dropped) = out.lost_by_cause.remove(&Cause::Superseded)
-    {
-        *out.lost_by_cause.entry(Cause::Resynced).or_default() += dropped;
     }
     out.kept = out.acked.saturating_sub(out.lost + out.unserved);
     out

@@ -4,9 +4,8 @@ use std::collections::BTreeMap;
 
 use smallvec::SmallVec;
 
-use super::Cause;
-use super::book::OwnerChange;
-use crate::base::SparseVec;
+use super::Loss;
+use crate::base::{SimTime, SparseVec};
 use crate::redis::tools::clients::{App, history::History};
 use crate::trace::HostId;
 use crate::world::World;
@@ -27,7 +26,7 @@ pub(super) struct Settled {
 pub(super) struct KeyLoss {
     pub from: u32,
     pub to: u32,
-    cause: Cause,
+    loss: Loss,
     /// The key's [`Settled::owner_changes`] at the time of the loss.
     era: u32,
 }
@@ -38,12 +37,14 @@ pub(super) struct WriteRecord {
     pub keys: SparseVec<Settled>,
     /// The losses of each key, in ascending order and without overlaps.
     pub lost: BTreeMap<u32, Vec<KeyLoss>>,
-    pub lost_by_cause: BTreeMap<Cause, u64>,
+    pub losses: BTreeMap<Loss, u64>,
     pub unserved: u64,
     /// For each key, the writes in [`History::changes`] and the nodes that acknowledged them.
     changes: SparseVec<SmallVec<[(u32, HostId); 1]>>,
     /// Number of entries of [`History::changes`] processed so far.
     changes_read: usize,
+    /// When each node last acknowledged a write.
+    pub last_acks: BTreeMap<HostId, SimTime>,
 }
 
 /// The writes of a key after `from`, up to and including `to`, which one node acknowledged.
@@ -62,6 +63,12 @@ impl WriteRecord {
             self.changes.entry(change.key).push((change.version, host));
         }
         self.changes_read = app.history.changes.len();
+        for (&addr, at) in app.topology.nodes.iter().zip(&app.history.last_acks) {
+            if let Some(host) = w.last_host_at(addr) {
+                let latest = self.last_acks.entry(host).or_default();
+                *latest = SimTime(at.0.saturating_sub(w.plan.epoch_us)).max(*latest);
+            }
+        }
     }
 
     /// Groups the writes after `from`, up to and including `to`, by the node that acknowledged
@@ -81,53 +88,57 @@ impl WriteRecord {
     }
 
     /// Marks the key's acknowledged writes as lost if they do not survive an ownership change. The
-    /// new owner has all writes up to number `has`. `back` is set if a former owner regained the
-    /// slot without an orderly handover.
+    /// new owner has all writes up to number `has`. `returned` is the new owner if it is a former
+    /// one that regained the slot without an orderly handover.
     pub fn apply_owner_change(
         &mut self,
         history: &History,
         key: u32,
         has: u32,
-        change: &OwnerChange,
-        back: bool,
+        loss: Loss,
+        returned: Option<HostId>,
     ) {
         let acked = history.register(key).acked;
         let all = self.writes_by_node(key, 0, u32::MAX);
         let by = all.iter().rfind(|writes| writes.from < has).map(|writes| writes.by);
-        if back && by == Some(change.to.host) {
+        if returned.is_some() && by == returned {
             // The returning owner has the writes that it accepted itself, but none that others
             // accepted in the meantime.
             let base = self.keys.entry(key).base;
             for AckedWrites { from, to, by } in self.writes_by_node(key, base, has.min(acked)) {
-                if by != change.to.host {
-                    self.mark_lost(history, key, from, to, change.cause);
+                if Some(by) != returned {
+                    self.mark_lost(history, key, from, to, loss);
                 }
             }
         }
-        self.mark_lost(history, key, has, acked, change.cause);
+        self.mark_lost(history, key, has, acked, loss);
         let settled = self.keys.entry(key);
         settled.upto = acked;
         settled.base = has;
     }
 
-    /// Marks the writes in the range `(from, to]` as lost. Returns the number of newly marked
-    /// writes.
+    /// Marks the writes in the range `(from, to]` as lost, and returns how many of them were not.
     pub fn mark_lost(
         &mut self,
         history: &History,
         key: u32,
         from: u32,
         to: u32,
-        cause: Cause,
+        loss: Loss,
     ) -> u64 {
-        if from >= to {
-            return 0;
+        let mut count = 0;
+        for AckedWrites { from, to, by } in self.writes_by_node(key, from, to) {
+            count += self.mark_range(history, key, from, to, Loss { acked_by: Some(by), ..loss });
         }
+        count
+    }
+
+    fn mark_range(&mut self, history: &History, key: u32, from: u32, to: u32, loss: Loss) -> u64 {
         let mut gaps = Vec::new();
         let mut next = from;
-        for loss in self.lost.get(&key).into_iter().flatten() {
-            gaps.push((next, loss.from.min(to)));
-            next = next.max(loss.to);
+        for known in self.lost.get(&key).into_iter().flatten() {
+            gaps.push((next, known.from.min(to)));
+            next = next.max(known.to);
         }
         gaps.push((next, to));
         gaps.retain(|&(from, to)| from < to && history.acked_between(key, from, to) > 0);
@@ -136,10 +147,10 @@ impl WriteRecord {
         }
         let era = self.keys.entry(key).owner_changes;
         let list = self.lost.entry(key).or_default();
-        list.extend(gaps.iter().map(|&(from, to)| KeyLoss { from, to, cause, era }));
-        list.sort_unstable_by_key(|loss| loss.from);
+        list.extend(gaps.iter().map(|&(from, to)| KeyLoss { from, to, loss, era }));
+        list.sort_unstable_by_key(|known| known.from);
         let count = gaps.iter().map(|&(from, to)| history.acked_between(key, from, to)).sum();
-        *self.lost_by_cause.entry(cause).or_default() += count;
+        *self.losses.entry(loss).or_default() += count;
         count
     }
 
@@ -155,14 +166,14 @@ impl WriteRecord {
             return;
         }
         let era = found.era;
-        for loss in list.iter_mut().filter(|loss| loss.era == era && loss.from < has) {
-            let end = loss.to.min(has);
-            *self.lost_by_cause.entry(loss.cause).or_default() -=
-                history.acked_between(key, loss.from, end);
-            loss.from = end;
+        for range in list.iter_mut().filter(|range| range.era == era && range.from < has) {
+            let end = range.to.min(has);
+            *self.losses.entry(range.loss).or_default() -=
+                history.acked_between(key, range.from, end);
+            range.from = end;
         }
         list.retain(|loss| loss.from < loss.to);
-        self.lost_by_cause.retain(|_, count| *count > 0);
+        self.losses.retain(|_, count| *count > 0);
     }
 
     /// Returns the number of acknowledged writes to the key that are not lost.

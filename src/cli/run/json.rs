@@ -8,6 +8,7 @@ use super::experience::{self, ChoiceJson, ReplicationJson, RequestsJson};
 use crate::advice::json::DiagnosisJson;
 use crate::base::Dur;
 use crate::check::{self, CheckedRun, Finding, Outcome, Verdict, ledger::Ledger};
+use crate::cli::causes::LossJson;
 use crate::cli::{ending::Ending, outages::ServiceJson};
 use crate::explain::{self, Failover, experience::Experience};
 use crate::redis::tools::clients::App;
@@ -23,6 +24,7 @@ pub(super) struct RunJson<'a> {
     verdict: Option<DiagnosisJson>,
     failovers: Vec<MomentsJson<'a>>,
     writes: WritesJson<'a>,
+    losses: Vec<LossJson<'a>>,
     requests: Option<RequestsJson>,
     replication: ReplicationJson<'a>,
     choices: Vec<ChoiceJson<'a>>,
@@ -139,6 +141,7 @@ impl<'a> RunJson<'a> {
         let w = &outcome.world;
         let failovers = explain::failovers(&w.trace, &w.names, &w.plan);
         let experience = Experience::of(w);
+        let ending = Ending::of_run(outcome);
         RunJson {
             header: HeaderJson {
                 scenario: &scenario.name,
@@ -152,7 +155,8 @@ impl<'a> RunJson<'a> {
                 stopped: run.is_stopped,
             },
             service: ServiceJson::of(w),
-            verdict: Ending::of(w).json(),
+            verdict: ending.json(),
+            losses: LossJson::all(w, &ending.summary()),
             failovers: failovers.iter().map(|failover| MomentsJson::of(failover, w)).collect(),
             writes: WritesJson::of(outcome),
             requests: experience::requests_json(&experience),

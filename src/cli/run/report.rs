@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use super::{checks, story::RunStory, timeline, writes::Writes};
 use crate::base::{Lang, tr};
 use crate::check::{CheckedRun, Outcome};
-use crate::cli::{ending::Ending, outages, output};
+use crate::cli::{causes, ending::Ending, outages, output};
 use crate::explain::experience::Experience;
 use crate::explain::summary::{Summary, abbreviated_names};
 use crate::lab::report::course::{self, Course};
@@ -41,7 +41,7 @@ struct RunReport<'a> {
 /// Builds the report of a run. Without `-v`, shortens it to fit on one screen if possible.
 pub(super) fn describe(scenario: &Scenario, checked: &CheckedRun, arguments: &str) -> Report {
     let outcome = &checked.outcome;
-    let ending = Ending::of(&outcome.world);
+    let ending = Ending::of_run(outcome);
     let summary = ending.summary();
     let writes = Writes::of(outcome);
     let experience = Experience::of(&outcome.world);
@@ -62,7 +62,7 @@ pub(super) fn describe(scenario: &Scenario, checked: &CheckedRun, arguments: &st
 
 /// Says in a few sentences what happened.
 pub(super) fn verdict(outcome: &Outcome) -> String {
-    let ending = Ending::of(&outcome.world);
+    let ending = Ending::of_run(outcome);
     join_verdict(&outcome.world, &ending, &ending.summary(), &Writes::of(outcome))
 }
 
@@ -137,7 +137,7 @@ impl RunReport<'_> {
         self.writes.add_clients(&mut report);
         self.add_replication(&mut report);
         outages::add_clients(&mut report, &self.checked.outcome.world, &self.summary);
-        self.writes.add_losses(&mut report);
+        causes::add_losses(&mut report, &self.checked.outcome.world, &self.summary);
         self.ending.add_state(&mut report, &self.summary.lost);
         checks::add_result(&mut report, self.checked);
         self.add_next_command(&mut report);
@@ -157,7 +157,7 @@ impl RunReport<'_> {
         self.writes.add_clients(&mut report);
         self.add_replication(&mut report);
         outages::add_clients(&mut report, w, &self.summary);
-        self.writes.add_losses(&mut report);
+        causes::add_losses(&mut report, &self.checked.outcome.world, &self.summary);
         add_health(&mut report, w);
         checks::add_all(&mut report, self.checked);
         let digest = w.trace.digest.value();

@@ -2,8 +2,8 @@
 
 use std::cmp::Reverse;
 
-use crate::base::{Dur, Lang, Localized, localized, tr};
-use crate::check::{self, Cause, Ledger, Outcome};
+use crate::base::{Dur, Localized, localized, tr};
+use crate::check::{self, Ledger, Outcome};
 use crate::report::{Cell, Column, Report, Table, counted, grouped};
 
 /// The number of clients that get a row without `-v`.
@@ -72,18 +72,9 @@ struct ClientWrites {
     longest_gap: Option<Dur>,
 }
 
-/// Lost writes with one cause.
-struct LostWrites {
-    writes: u64,
-    cause: Localized,
-    prevention: Localized,
-}
-
 pub(super) struct Writes {
     all: CommandFates,
     clients: Vec<ClientWrites>,
-    /// The largest comes first.
-    losses: Vec<LostWrites>,
 }
 
 impl Writes {
@@ -98,26 +89,7 @@ impl Writes {
                 clients.push(ClientWrites { name: name.into(), commands, longest_gap });
             }
         }
-        let mut losses = Vec::new();
-        for (&cause, &writes) in &all.ledger.lost_by_cause {
-            let prevention = outcome.book.prevention(w, cause);
-            // Some of the writes on another replica may have come back.
-            let on_other_replica = outcome.book.on_other_replica.min(writes);
-            let passed_over = if cause == Cause::DiedFirst { on_other_replica } else { 0 };
-            losses.push(LostWrites {
-                writes: writes - passed_over,
-                cause: cause.explanation(),
-                prevention,
-            });
-            let cause = localized(
-                "a replica had the data, but another one was promoted",
-                "有从节点收到了，但被提升的是另一个",
-            );
-            losses.push(LostWrites { writes: passed_over, cause, prevention });
-        }
-        losses.retain(|loss| loss.writes > 0);
-        losses.sort_by_key(|loss| Reverse(loss.writes));
-        Writes { all, clients, losses }
+        Writes { all, clients }
     }
 
     pub fn has_losses(&self) -> bool {
@@ -187,20 +159,6 @@ impl Writes {
         }
         report.blank();
         report.table(table);
-        report.blank();
-    }
-
-    /// Adds why writes were lost, and what would have prevented it. Without `-v`, only for the most
-    /// frequent cause.
-    pub fn add_losses(&self, report: &mut Report) {
-        let most = if report.is_verbose() { self.losses.len() } else { 1 };
-        for LostWrites { writes, cause, prevention } in self.losses.iter().take(most) {
-            let writes = counted(*writes, "lost write", "次写入丢失");
-            report.text(tr!("Cause of {writes}: {cause}.", "{writes}的原因：{cause}。"));
-            if !prevention.get(Lang::En).is_empty() {
-                report.text(tr!("To prevent this, {prevention}.", "预防办法：{prevention}。"));
-            }
-        }
         report.blank();
     }
 }

@@ -7,7 +7,7 @@ use super::{
     steps,
     votes::collect_votes,
 };
-use crate::base::{SimTime, tr};
+use crate::base::{Id as _, SimTime, tr};
 use crate::explain::recap::{KeyMoment, Recap};
 use crate::explain::story::{StoryIndex, TraceStory};
 use crate::redis::registry::Registry;
@@ -15,7 +15,7 @@ use crate::trace::sentinel::{Detail, Kind, Place, SentinelEvent, SentinelNote, W
 use crate::trace::thought::{DownWhy, Eligible, SentinelThought};
 use crate::trace::{Event, Fact, FactId, HostId, Trace};
 use crate::world::plan::{NodeSpec, Plan};
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 /// Returns every Sentinel failover attempt, in chronological order. The trace must contain all
 /// events up to `Level::Notice`.
@@ -55,11 +55,15 @@ pub(super) fn monitors_group(node: &NodeSpec, group: &str) -> bool {
     node.sentinel.iter().flat_map(|s| &s.masters).any(|m| m.name == group)
 }
 
-/// Returns the data node at an address.
+/// Returns the data node that has an address, or had it before it moved.
 pub(super) fn node_at(story: TraceStory<'_>, at: Place) -> Option<HostId> {
     let found =
         story.plan.nodes.iter().position(|n| n.sentinel.is_none() && n.listens_at(at.into()));
-    found.map(|i| HostId(i as u32))
+    let had_it = |&host: &HostId| {
+        let node = story.plan.nodes.get(host.index());
+        node.is_some_and(|node| node.sentinel.is_none() && node.conf.port == at.port)
+    };
+    found.map(|i| HostId(i as u32)).or_else(|| story.names.former_hosts(at.address()).find(had_it))
 }
 
 /// Returns the name of the node at an address, or the address if there is none.
@@ -132,7 +136,7 @@ fn attempt(story: TraceStory<'_>, id: FactId, e: &Event) -> Option<(Attempt, Rec
     } else {
         // Use the master's last fault before the first suspicion, provided the master was still
         // unreachable at that point.
-        host.filter(|&host| is_down(story, host, first))
+        host.filter(|&host| story.is_unreachable(host, first))
             .and_then(|host| story.last_fault(host, first))
     };
     let began = e.at;
@@ -187,29 +191,6 @@ fn attempt(story: TraceStory<'_>, id: FactId, e: &Event) -> Option<(Attempt, Rec
         group: group.to_string(),
     };
     Some((attempt, recap))
-}
-
-/// Returns whether the node is unreachable at the given time, because its process is dead, paused
-/// or busy, or one of its links is cut.
-pub(super) fn is_down(story: TraceStory<'_>, host: HostId, at: SimTime) -> bool {
-    if !story.running(at).contains(&host) {
-        return true;
-    }
-    let mut cuts: BTreeSet<(HostId, HostId)> = BTreeSet::new();
-    let mut busy_until = SimTime::ZERO;
-    for (_, e) in story.between(SimTime::ZERO, at) {
-        match e.fact {
-            Fact::LinkCut { from, to } => {
-                cuts.insert((from, to));
-            }
-            Fact::LinkHealed { from, to } => {
-                cuts.remove(&(from, to));
-            }
-            Fact::Busy { time, .. } if e.host == host => busy_until = e.at + time,
-            _ => {}
-        }
-    }
-    busy_until >= at || cuts.iter().any(|&(a, b)| a == host || b == host)
 }
 
 fn is_manual_request(e: &Event) -> bool {

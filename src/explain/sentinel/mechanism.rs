@@ -5,8 +5,8 @@ use std::collections::BTreeSet;
 
 use super::Vote;
 use super::attempt::{
-    AttemptContext, Suspicion, epoch_of, is_down, known_sentinels, ms_reported_as_replica, name_at,
-    node_at, sentinel_event, thought, voters_and_needed,
+    AttemptContext, Suspicion, epoch_of, known_sentinels, ms_reported_as_replica, name_at, node_at,
+    sentinel_event, thought, voters_and_needed,
 };
 use crate::base::{Dur, SimTime, listed, tr};
 use crate::explain::story::stops_process;
@@ -27,7 +27,7 @@ pub(super) fn mechanisms(
     master: Option<HostId>,
 ) -> Vec<String> {
     let all = [
-        describe_needless_failover(cx, master),
+        describe_running_master(cx, master),
         describe_rivals(cx),
         describe_missing_majority(cx, votes),
         describe_tilt(cx),
@@ -65,13 +65,13 @@ fn describe_end_of_tilt(cx: &AttemptContext<'_>) -> Option<String> {
     })
 }
 
-/// Explains why sentinels replaced a master that was running and reachable. Returns `None` if the
-/// master was down or unreachable.
-fn describe_needless_failover(cx: &AttemptContext<'_>, master: Option<HostId>) -> Option<String> {
+/// Says what the candidate saw of a master that was running. Returns `None` if the master was down
+/// or unreachable.
+fn describe_running_master(cx: &AttemptContext<'_>, master: Option<HostId>) -> Option<String> {
     let host = master?;
     let by = cx.name(cx.by);
     let &Suspicion { at, silent_ms: silent, .. } = cx.suspicions.iter().find(|s| s.by == cx.by)?;
-    if is_down(cx.story, host, at) {
+    if cx.story.is_unreachable(host, at) {
         return None;
     }
     let name = name_at(cx.story, cx.master);
@@ -85,29 +85,28 @@ fn describe_needless_failover(cx: &AttemptContext<'_>, master: Option<HostId>) -
         ));
     }
     let silent = Dur::ms(silent.max(0) as u64);
-    let mut sentences = vec![tr!(
-        "Unnecessary failover: {name} was running and could be reached.",
-        "不必要的故障转移：{name} 一直在运行，也连得上。"
-    )];
     // Find the sentinel's last master switch, which shows how long it had regarded this node as the
     // master.
     let taken = cx
         .story
         .events(SimTime::ZERO, at)
         .rfind(|e| e.host == cx.by && cx.event(e, Kind::Switch).is_some());
-    sentences.push(match taken.map(|e| at.since(e.at)).filter(|ago| *ago < silent + SIMULTANEOUS_WITHIN) {
-        Some(ago) => tr!(
-            "{by} had not heard from {name} since it switched to it {} earlier, because a sentinel \
-             reconnects at most once per second.",
-            "{by} 在 {} 前切换到 {name}，此后一直没有收到它的消息，因为哨兵每秒最多重连一次。",
+    let mut sentences = Vec::new();
+    match taken.map(|e| at.since(e.at)).filter(|ago| *ago < silent + SIMULTANEOUS_WITHIN) {
+        Some(ago) => sentences.push(tr!(
+            "{name} was running, but {by} had not heard from it since it switched to it {} \
+             earlier. A sentinel reconnects at most once per second.",
+            "{name} 在运行，但 {by} 在 {} 前切换到它之后一直没有收到它的消息。\
+             哨兵每秒最多重连一次。",
             ago.rounded()
-        ),
-        None => tr!(
-            "{by} had no valid reply from it for {}.",
-            "{by} 有 {} 没有得到它的有效回复。",
+        )),
+        None if silent == Dur::ZERO => return None,
+        None => sentences.push(tr!(
+            "{name} was running, but {by} had no valid reply from it for {}.",
+            "{name} 在运行，但 {by} 有 {} 没有得到它的有效回复。",
             silent.rounded()
-        ),
-    });
+        )),
+    }
     let opinions = cx.story.events(at, cx.began).find_map(|e| match thought(e)? {
         SentinelThought::Opinions { group, yes } if e.host == cx.by && **group == *cx.group => {
             Some(yes)

@@ -74,9 +74,9 @@ pub(super) fn lines(cx: &PanelContext<'_>) -> Vec<PanelLine> {
         let why = cause.text().get(cx.lang);
         let lost = tr!(cx.lang, " lost {count}: {why}", " 丢失 {count}：{why}");
         out.push(vec![(lost, Ink::Bad)]);
-        let advice = cx.accounts.prevention(*cause).get(cx.lang);
+        let advice = cause.advice().get(cx.lang);
         if !advice.is_empty() {
-            let text = tr!(cx.lang, "How to prevent this: {advice}.", "怎样避免：{advice}。");
+            let text = tr!(cx.lang, "The usual remedy: {advice}.", "常见的对策：{advice}。");
             out.push(vec![(format!("     {text}"), Ink::Text)]);
         }
     }

@@ -3,7 +3,7 @@
 use super::{Cue, Scene, Span};
 use crate::base::{Dur, Id, SimTime, localized, tr};
 use crate::check::Cause;
-use crate::explain::outage::{blame, why_stuck};
+use crate::explain::outage::{describe_setback, why_stuck};
 use crate::player::{panels::Ink, text::about};
 use crate::redis::tools::clients::ClientSpec;
 
@@ -129,7 +129,7 @@ impl Scene<'_> {
         }
         let client = self.name(stuck.client.index());
         let time = about(stuck.own_part);
-        let why = self.lang.scope(|| blame(self.world, stuck));
+        let why = self.lang.scope(|| describe_setback(stuck));
         Some(tr!(
             self.lang,
             "The servers are ready, but writes of {client} have been failing for {time}: {why}.",

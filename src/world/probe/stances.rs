@@ -31,6 +31,32 @@ pub(crate) struct Stance {
     pub is_blocked: bool,
     /// The end of the latest work that took at least [`MIN_OUTAGE`].
     pub busy_until: SimTime,
+    /// What that work was.
+    pub work: Work,
+    pub is_loading: bool,
+}
+
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(crate) enum Work {
+    Fork,
+    /// The dump before a shutdown.
+    FinalSave,
+    #[default]
+    Other,
+}
+
+impl Stance {
+    /// Returns whether the process runs, but would not reply.
+    pub fn is_silent_at(&self, at: SimTime) -> bool {
+        self.role != Role::Down && (self.is_frozen || self.is_blocked || at < self.busy_until)
+    }
+
+    pub fn refusal(&self) -> Option<Refusal> {
+        match self.role {
+            Role::Master(Master { answer: Answer::Refuses(refusal), .. }) => Some(refusal),
+            _ => None,
+        }
+    }
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -94,6 +120,18 @@ pub(crate) struct Stances {
 }
 
 impl Stances {
+    /// Returns the stance of a node at a moment, and since when it had it.
+    pub fn at(&self, node: HostId, at: SimTime) -> Option<(SimTime, &Stance)> {
+        let end = self.changes.partition_point(|(time, _)| *time <= at);
+        stances_of(node, &self.changes[..end]).next_back()
+    }
+
+    /// Returns the stances that a node took from a moment on.
+    pub fn since(&self, node: HostId, from: SimTime) -> impl Iterator<Item = (SimTime, &Stance)> {
+        let first = self.changes.partition_point(|(time, _)| *time < from);
+        stances_of(node, &self.changes[first..])
+    }
+
     fn record(&mut self, now: SimTime, host: HostId, stance: Stance) {
         self.revision += 1;
         let previous = std::mem::replace(&mut self.latest[host.index()], stance.clone());
@@ -121,7 +159,38 @@ impl Stances {
     }
 }
 
+fn stances_of(
+    node: HostId,
+    changes: &[(SimTime, Change)],
+) -> impl DoubleEndedIterator<Item = (SimTime, &Stance)> {
+    changes.iter().filter_map(move |(at, change)| match change {
+        Change::Stance(of, stance) if *of == node => Some((*at, stance)),
+        _ => None,
+    })
+}
+
 impl World {
+    /// Returns the sentinels or, in a cluster, the masters with slots. A node that was down at that
+    /// moment counts with its last role.
+    pub(crate) fn voters_at(&self, at: SimTime) -> BTreeSet<HostId> {
+        let mut voters = BTreeSet::new();
+        for (_, change) in self.stances.changes.iter().take_while(|(time, _)| *time <= at) {
+            let Change::Stance(node, stance) = change else { continue };
+            let votes = match &stance.role {
+                Role::Down => continue,
+                Role::Sentinel { .. } => true,
+                Role::Master(master) => master.slots.is_some_and(|it| it != ClaimId::EMPTY),
+                Role::Replica { .. } => false,
+            };
+            if votes {
+                voters.insert(*node);
+            } else {
+                voters.remove(node);
+            }
+        }
+        voters
+    }
+
     /// Returns the time up to which the record is final. Later changes may yet be forgotten.
     pub(crate) fn stances_settled_until(&self) -> Option<SimTime> {
         self.now.0.checked_sub(MIN_OUTAGE.0).map(SimTime)
@@ -152,11 +221,14 @@ impl World {
         }
         let is_long_busy = h.busy_until >= self.now + MIN_OUTAGE;
         let busy_until = if is_long_busy { h.busy_until } else { latest.busy_until };
+        let is_new_work = busy_until != latest.busy_until;
         let stance = Stance {
             role: self.role_of(h),
             is_frozen: h.paused,
             is_blocked: h.waits_for.is_some(),
             busy_until: busy_until.min(h.busy_until),
+            work: if is_new_work { self.work_of(h) } else { latest.work },
+            is_loading: h.server().is_some_and(|server| server.loading),
         };
         if stance != *latest {
             self.stances.record(self.now, host, stance);
@@ -169,6 +241,19 @@ impl World {
             self.stances.changes.push((self.now, Change::Cuts(cuts)));
             self.stances.revision += 1;
         }
+    }
+
+    /// Returns what takes most of the time for which a process has just become busy.
+    fn work_of(&self, host: &Host) -> Work {
+        if host.exiting.is_some() {
+            return Work::FinalSave;
+        }
+        let Some(persist) = host.server().map(|server| &server.persist) else { return Work::Other };
+        let second = host.clock.read(self.now).unix();
+        let has_forked = persist.child.as_ref().is_some_and(|child| child.since == second);
+        let time = host.busy_until.since(self.now);
+        let is_mostly_fork = persist.last_fork <= time && time < persist.last_fork * 2;
+        if has_forked && is_mostly_fork { Work::Fork } else { Work::Other }
     }
 
     fn role_of(&self, host: &Host) -> Role {

@@ -143,6 +143,7 @@ pub(crate) struct Routines {
     pub(super) performed: Vec<Step>,
     /// For each node of a cluster, a slot that its shard had at first.
     first_slots: BTreeMap<HostId, u16>,
+    are_cancelled: bool,
 }
 
 impl World {
@@ -162,8 +163,20 @@ impl World {
         });
     }
 
+    /// Drops the rest of the plan. Faults that would have ended by themselves stay.
+    pub(crate) fn cancel_steps(&mut self) {
+        self.routines.are_cancelled = true;
+        self.waiting.clear();
+    }
+
     /// Carries out a step that is due, or the next part of its routine.
     pub(super) fn take_step(&mut self, step: usize) {
+        if !self.routines.are_cancelled {
+            self.on_behalf_of_step(step, |w| w.go_on_with_step(step));
+        }
+    }
+
+    fn go_on_with_step(&mut self, step: usize) {
         let plan = self.plan.clone();
         let action = &plan.steps[step].action;
         let number = self.routines.all.iter().position(|progress| progress.step == step);

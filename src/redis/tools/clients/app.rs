@@ -723,7 +723,10 @@ impl App {
                 self.history.record_ack_time(key, version, cx.now);
             }
             match outcome {
-                Outcome::Acked => self.history.record_ack(key, version, node),
+                Outcome::Acked => {
+                    self.history.record_ack(key, version, node);
+                    self.history.record_last_ack(node, cx.now);
+                }
                 Outcome::Refused => self.history.record_refusal(key, version),
                 Outcome::Unknown => self.history.record_unknown(key, version),
             }

@@ -159,6 +159,8 @@ pub struct History {
     timed_acks: VecDeque<(u32, u32)>,
     /// When a command was last dropped.
     last_drop: NodeTime,
+    /// When each node last acknowledged a write.
+    pub(crate) last_acks: Vec<NodeTime>,
 }
 
 impl History {
@@ -196,6 +198,14 @@ impl History {
         debug_assert!(register.acked < version);
         register.acked = version;
         self.counts.acked += 1;
+    }
+
+    pub(super) fn record_last_ack(&mut self, via: Node, now: NodeTime) {
+        let node = usize::from(via);
+        if self.last_acks.len() <= node {
+            self.last_acks.resize(node + 1, NodeTime::default());
+        }
+        self.last_acks[node] = now;
     }
 
     pub(super) fn record_ack_time(&mut self, key: u32, version: u32, now: NodeTime) {

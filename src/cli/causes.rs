@@ -1,0 +1,127 @@
+//! The causes of lost writes, and the faults behind a harm, as `run` and `explain` print them.
+
+use serde::Serialize;
+
+use super::outages::{ms, names, since_formed};
+use crate::base::tr;
+use crate::explain::blame::{Blame, describe_fault};
+use crate::explain::losses::{LostWrites, Removal};
+use crate::explain::summary::Summary;
+use crate::report::{Report, counted};
+use crate::world::World;
+use crate::world::journal::{Entry, FaultKind};
+
+/// The number of causes that `-v` lists.
+const MAX_VERBOSE_LOSSES: usize = 20;
+
+/// Adds why writes were lost. Without `-v`, only for the largest loss.
+pub(super) fn add_losses(report: &mut Report, w: &World, summary: &Summary) {
+    let losses = summary.losses.as_deref().unwrap_or_default();
+    let most = if report.is_verbose() { MAX_VERBOSE_LOSSES } else { 1 };
+    let mut sentences = Vec::from_iter(losses.iter().take(most).map(|lost| lost.describe(w)));
+    let rest: u64 = losses.iter().skip(most).map(|lost| lost.count).sum();
+    if let Some(last) = sentences.last_mut().filter(|_| rest > 0) {
+        let rest = counted(rest, "more lost write", "次丢失的写入");
+        let place = if report.is_verbose() { "--format json" } else { "-v" };
+        *last += &tr!(" ({rest}: {place})", "（另有 {rest}：{place}）");
+    }
+    for sentence in sentences {
+        report.text(sentence);
+    }
+    report.blank();
+}
+
+/// A fault or a command that is behind a harm.
+#[derive(Serialize)]
+pub(super) struct FaultJson<'a> {
+    /// `kill`, `power-loss`, `stop`, `pause`, `busy`, `cut`, `slow`, `fill-disk`, `slow-disk`,
+    /// `error` or `command`.
+    kind: &'static str,
+    /// Its node; null for the network and for redis-cli.
+    node: Option<&'a str>,
+    /// When it began.
+    at_ms: f64,
+    /// The `at` of the step that it comes from; null if it comes from none.
+    step_at_ms: Option<f64>,
+    /// Its name in reports.
+    text: String,
+}
+
+impl FaultJson<'_> {
+    pub fn all<'a>(w: &'a World, blame: &Blame) -> Vec<FaultJson<'a>> {
+        let json = |fault: &Entry| FaultJson {
+            kind: kind_name(fault.kind),
+            node: fault.node.map(|node| w.names.host_name(node)),
+            at_ms: since_formed(w, fault.from),
+            step_at_ms: fault.step.map(ms),
+            text: describe_fault(w, fault),
+        };
+        blame.faults(w).map(json).collect()
+    }
+}
+
+fn kind_name(kind: FaultKind) -> &'static str {
+    match kind {
+        FaultKind::Kill => "kill",
+        FaultKind::PowerLoss => "power-loss",
+        FaultKind::Shutdown => "stop",
+        FaultKind::Pause => "pause",
+        FaultKind::SlowCommand => "busy",
+        FaultKind::Cut => "cut",
+        FaultKind::Delay => "slow",
+        FaultKind::FullDisk => "fill-disk",
+        FaultKind::SlowDisk => "slow-disk",
+        FaultKind::Errors => "error",
+        FaultKind::Command => "command",
+    }
+}
+
+/// Writes that were lost in the same way. Times are ms since the deployment was formed.
+#[derive(Serialize)]
+pub(super) struct LossJson<'a> {
+    /// Their number.
+    writes: u64,
+    /// The [cause](scenario.md#causes-of-lost-writes), as in `lost_by_cause`.
+    cause: &'static str,
+    /// The nodes that acknowledged them.
+    acked_by: Vec<&'a str>,
+    /// From when on the last of them was missing on the master of its slot.
+    at_ms: f64,
+    /// The event that removed the last copy; null if a node still has one, or if it is not known.
+    removal: Option<RemovalJson<'a>>,
+    /// The faults and commands behind the loss, as far as the run shows them.
+    faults: Vec<FaultJson<'a>>,
+    /// All of this in a few sentences.
+    text: String,
+}
+
+#[derive(Serialize)]
+struct RemovalJson<'a> {
+    /// The node that had the last copy.
+    node: &'a str,
+    /// `full-sync`, or `stop` if its process ended.
+    event: &'static str,
+    /// When.
+    at_ms: f64,
+}
+
+impl LossJson<'_> {
+    /// Must be called in English.
+    pub fn all<'a>(w: &'a World, summary: &Summary) -> Vec<LossJson<'a>> {
+        let removal = |Removal { node, at, is_by_sync }| RemovalJson {
+            node: w.names.host_name(node),
+            event: if is_by_sync { "full-sync" } else { "stop" },
+            at_ms: since_formed(w, at),
+        };
+        let json = |lost: &LostWrites| LossJson {
+            writes: lost.count,
+            cause: lost.loss.cause.name(),
+            acked_by: names(w, &lost.acked_by),
+            at_ms: since_formed(w, lost.loss.at.max(lost.loss.last_ack)),
+            removal: lost.removal.map(removal),
+            faults: FaultJson::all(w, &lost.blame),
+            text: lost.describe(w),
+        };
+        summary.losses.iter().flatten().map(json).collect()
+    }
+}

@@ -1,0 +1,152 @@
+//! What was behind an outage. The account only has what a client would have got, such as
+//! CLUSTERDOWN or no reply. This looks at the master at that moment.
+
+use std::collections::BTreeMap;
+
+use super::blame::{self, Blame, just_before};
+use crate::base::{Dur, SimTime};
+use crate::service::{Cause, MIN_OUTAGE, Outage, Reason, Refusal, Span};
+use crate::trace::{Fact, HostId};
+use crate::world::World;
+use crate::world::journal::FaultKind;
+use crate::world::probe::stances::{Role, Work};
+
+/// A master that has started in a cluster waits for 2 s, and then for its next cron.
+const START_DELAY: Dur = Dur::secs(3);
+/// A node updates its `cluster_state` within this time of the news that changes it.
+const STATE_DELAY: Dur = Dur::ms(200);
+
+/// The masters that had the same thing wrong with them during an outage.
+pub(crate) struct Ground {
+    pub reason: Reason,
+    pub backdrop: Option<Backdrop>,
+    pub began: SimTime,
+    pub masters: Vec<HostId>,
+    pub blame: Blame,
+}
+
+/// What lay behind a master that was busy, or that answered CLUSTERDOWN.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Backdrop {
+    Fork,
+    FinalSave,
+    SlowCommand,
+    SlowDisk,
+    Loading,
+    Starting,
+    /// It had marked this master FAIL.
+    Failed(HostId),
+    NoMajority,
+}
+
+/// Returns the grounds in the order in which they began. Leaves out the brief ones, and those that
+/// follow from the absence of a master.
+pub(crate) fn grounds(w: &World, outage: &Outage) -> Vec<Ground> {
+    let mut lengths: BTreeMap<Reason, Dur> = BTreeMap::new();
+    for (cause, span) in &outage.causes {
+        *lengths.entry(cause.reason).or_default() += span.length();
+    }
+    let longest = lengths.values().copied().max().unwrap_or_default();
+    let absences = outage.causes.iter().filter(|(cause, _)| cause.reason.is_absence());
+    let absent_until = absences.map(|(_, span)| span.to).max();
+    let mut grounds: Vec<Ground> = Vec::new();
+    for &(cause, span) in &outage.causes {
+        let is_brief = lengths[&cause.reason] < MIN_OUTAGE.min(longest);
+        let is_consequence = cause.reason.may_follow_absence()
+            && absent_until.is_some_and(|until| span.to <= until + Dur::secs(1));
+        if is_brief || is_consequence {
+            continue;
+        }
+        let Cause { reason, master } = cause;
+        let (backdrop, blame) = look_behind(w, outage, cause, span);
+        match grounds.iter_mut().find(|it| it.reason == reason && it.backdrop == backdrop) {
+            Some(known) => {
+                if !known.masters.contains(&master) {
+                    known.masters.push(master);
+                }
+                known.blame.add(blame);
+            }
+            None => {
+                let masters = vec![master];
+                grounds.push(Ground { reason, backdrop, began: span.from, masters, blame });
+            }
+        }
+    }
+    grounds
+}
+
+fn look_behind(w: &World, outage: &Outage, cause: Cause, span: Span) -> (Option<Backdrop>, Blame) {
+    let master = cause.master;
+    let blame = match cause.reason {
+        Reason::Down | Reason::Frozen | Reason::CutOff => absence(w, outage, master, span),
+        Reason::Busy => return (work(w, master, span.from), absence(w, outage, master, span)),
+        Reason::Refuses(Refusal::ClusterDown) => return cluster_down(w, master, span),
+        Reason::Refuses(Refusal::Loading) => blame::incapacity(w, master, span.from),
+        Reason::Refuses(Refusal::DiskError) => {
+            blame::on_node(w, master, FaultKind::FullDisk, span.from)
+        }
+        Reason::Refuses(Refusal::Other) => blame::on_node(w, master, FaultKind::Errors, span.from),
+        Reason::Paused => blame::last_command(w, span.from),
+        _ => Blame::default(),
+    };
+    (None, blame)
+}
+
+/// Returns the faults that began the absence of a master, and those that kept it away until its
+/// end. Any one of them may have been enough.
+fn absence(w: &World, outage: &Outage, master: HostId, span: Span) -> Blame {
+    let mut blame = Blame::default();
+    for at in [span.from, just_before(span.to).max(span.from)] {
+        blame.add(blame::incapacity(w, master, at));
+        for &client in outage.clients.keys() {
+            blame.add(blame::on_link(w, [master, client], FaultKind::Cut, at));
+        }
+        if outage.clients.is_empty() {
+            let faults = w.isolating_faults(master, at).into_iter();
+            blame.add(Blame::of(faults.filter(|fault| fault.kind == FaultKind::Cut)));
+        }
+    }
+    blame
+}
+
+fn work(w: &World, master: HostId, at: SimTime) -> Option<Backdrop> {
+    let has = |kind| !blame::on_node(w, master, kind, at).is_empty();
+    match w.stances.at(master, at)?.1.work {
+        _ if has(FaultKind::SlowCommand) => Some(Backdrop::SlowCommand),
+        Work::Fork => Some(Backdrop::Fork),
+        Work::FinalSave => Some(Backdrop::FinalSave),
+        Work::Other => has(FaultKind::SlowDisk).then_some(Backdrop::SlowDisk),
+    }
+}
+
+fn cluster_down(w: &World, master: HostId, span: Span) -> (Option<Backdrop>, Blame) {
+    let before = just_before(span.from);
+    if w.stances.at(master, before).is_some_and(|(_, stance)| stance.role == Role::Down) {
+        let loaded = w.stances.since(master, span.from).find(|(_, stance)| !stance.is_loading);
+        let loading = span.overlap(span.from, loaded.map_or(span.to, |(at, _)| at));
+        let backdrop = if loading * 2 >= span.length() {
+            Some(Backdrop::Loading)
+        } else {
+            (span.length() <= loading + START_DELAY).then_some(Backdrop::Starting)
+        };
+        return (backdrop, blame::last_stop(w, master, before));
+    }
+    let events = &w.trace.events[..w.trace.events.partition_point(|e| e.at <= span.from)];
+    let recent = events.iter().rev().take_while(|e| span.from.since(e.at) <= STATE_DELAY);
+    for event in recent.filter(|event| event.host == master) {
+        match event.fact {
+            Fact::FailQuorum { node, .. } | Fact::FailMessage { node, .. } => {
+                let failed = w.names.owner(node).filter(|it| w.voters_at(event.at).contains(it));
+                if let Some(failed) = failed {
+                    return (Some(Backdrop::Failed(failed)), blame::silence(w, failed, event.at));
+                }
+            }
+            Fact::Pfail { .. } => {
+                let faults = w.isolating_faults(master, event.at);
+                return (Some(Backdrop::NoMajority), Blame::of(faults));
+            }
+            _ => {}
+        }
+    }
+    (None, Blame::default())
+}

@@ -1,0 +1,264 @@
+//! The causes of lost writes: who acknowledged them and in which situation, what removed the last
+//! copy, and the faults behind that.
+
+use std::cmp::Reverse;
+use std::collections::BTreeSet;
+
+use super::blame::{self, Blame, is_stop};
+use super::outage::names;
+use super::recap::Recap;
+use crate::base::{Id as _, SimTime, tr};
+use crate::check::ledger::{Loss, LossCourse};
+use crate::check::{Book, Cause};
+use crate::report::counted;
+use crate::service::syncs::Syncs;
+use crate::trace::{Fact, HostId};
+use crate::world::World;
+use crate::world::journal::FaultKind;
+use crate::world::probe::stances::Role;
+
+/// Writes that were lost in the same way, through the same faults.
+#[derive(Clone, Debug)]
+pub(crate) struct LostWrites {
+    pub count: u64,
+    pub loss: Loss,
+    pub acked_by: BTreeSet<HostId>,
+    lag: Option<Lag>,
+    /// `None` if a node still has them, or the trace does not show it.
+    pub removal: Option<Removal>,
+    pub blame: Blame,
+}
+
+/// Why a successor did not receive the writes of its master.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Lag {
+    CutOff,
+    Down,
+    Frozen,
+    SlowLink,
+    OutOfSync,
+}
+
+/// The event that removed the last copy.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Removal {
+    pub node: HostId,
+    pub at: SimTime,
+    /// Otherwise its process ended, and it had no append-only file.
+    pub is_by_sync: bool,
+}
+
+/// Returns the losses of a run, the largest first. `recaps` are its failovers and failed attempts.
+pub(super) fn lost_writes(w: &World, book: &Book, recaps: &[&Recap]) -> Vec<LostWrites> {
+    let losses = book.losses(w);
+    if losses.is_empty() {
+        return Vec::new();
+    }
+    let syncs = Syncs::of(w);
+    let mut all: Vec<LostWrites> = Vec::new();
+    for (loss, count) in losses {
+        let (lag, mut blame) = lag(w, &syncs, loss);
+        blame.add(trigger(w, recaps, loss));
+        let is_same = |known: &&mut LostWrites| {
+            let Loss { cause, course, copy_on, .. } = known.loss;
+            (cause, course, copy_on) == (loss.cause, loss.course, loss.copy_on)
+                && known.blame == blame
+        };
+        if let Some(known) = all.iter_mut().find(is_same) {
+            known.count += count;
+            known.acked_by.extend(loss.acked_by);
+            known.loss.last_ack = known.loss.last_ack.max(loss.last_ack);
+        } else {
+            let acked_by = BTreeSet::from_iter(loss.acked_by);
+            all.push(LostWrites { count, loss, acked_by, lag, removal: removal(w, loss), blame });
+        }
+    }
+    all.sort_by_key(|lost| Reverse(lost.count));
+    all
+}
+
+/// Returns the situation between a master and the node that replaced it, when it acknowledged.
+fn lag(w: &World, syncs: &Syncs, loss: Loss) -> (Option<Lag>, Blame) {
+    let at = loss.last_ack;
+    let (master, successor) = match loss.course {
+        LossCourse::Unreplicated { master, successor, .. } => (master, successor),
+        LossCourse::Stray { master, owner: Some(owner), .. } => {
+            let cuts = blame::on_link(w, [master, owner], FaultKind::Cut, at);
+            return ((!cuts.is_empty()).then_some(Lag::CutOff), cuts);
+        }
+        _ => return (None, Blame::default()),
+    };
+    let mut blame = blame::on_link(w, [master, successor], FaultKind::Cut, at);
+    let mut lag = (!blame.is_empty()).then_some(Lag::CutOff);
+    let incapacity = blame::incapacity(w, successor, at);
+    if w.stances.at(successor, at).is_some_and(|(_, stance)| stance.role == Role::Down) {
+        lag = lag.or(Some(Lag::Down));
+    } else if incapacity.faults(w).any(|fault| fault.kind.freezes_process()) {
+        lag = lag.or(Some(Lag::Frozen));
+    }
+    blame.add(incapacity);
+    if matches!(loss.course, LossCourse::Unreplicated { had_restarted: true, .. }) {
+        blame.add(blame::last_stop(w, successor, loss.at));
+    }
+    if !blame.is_empty() {
+        return (lag, blame);
+    }
+    let delays = blame::on_link(w, [master, successor], FaultKind::Delay, at);
+    if !delays.is_empty() {
+        return (Some(Lag::SlowLink), delays);
+    }
+    let mut gaps = syncs.gaps.iter().filter(|(replica, _)| *replica == successor);
+    let is_out_of_sync = gaps.any(|(_, gap)| gap.from < at && at < gap.to);
+    (is_out_of_sync.then_some(Lag::OutOfSync), blame)
+}
+
+/// Returns what made the node that had the writes lose its place or its data.
+fn trigger(w: &World, recaps: &[&Recap], loss: Loss) -> Blame {
+    match loss.course {
+        LossCourse::Unreplicated { master, successor, .. } => {
+            let mut blame = replacement(w, recaps, [master, successor], loss.at);
+            blame.add(blame::incapacity(w, master, loss.at));
+            blame
+        }
+        LossCourse::Stray { master, owner: Some(owner), was_replaced: true } => {
+            replacement(w, recaps, [master, owner], loss.at)
+        }
+        LossCourse::Restart { master } => blame::last_stop(w, master, loss.at),
+        LossCourse::Other if matches!(loss.cause, Cause::Overtaken | Cause::Unexplained) => {
+            Blame::default()
+        }
+        LossCourse::Stray { .. } | LossCourse::Other => blame::last_command(w, loss.at),
+    }
+}
+
+/// Returns what began the failover in which a master was replaced at about this time.
+fn replacement(w: &World, recaps: &[&Recap], nodes: [HostId; 2], at: SimTime) -> Blame {
+    let [old, new] = nodes.map(|node| w.names.host_name(node));
+    let is_match = |recap: &&&Recap| {
+        recap.master == old
+            && recap.successor.as_deref().is_none_or(|successor| successor == new)
+            && recap.milestones.began <= Some(at)
+    };
+    let Some(recap) = recaps.iter().filter(is_match).max_by_key(|it| it.milestones.began) else {
+        return blame::last_command(w, at);
+    };
+    let times = recap.milestones;
+    if times.is_manual {
+        return blame::last_command(w, times.began.unwrap_or(at));
+    }
+    blame::silence(w, nodes[0], times.failed.or(times.suspected).unwrap_or(at))
+}
+
+fn removal(w: &World, loss: Loss) -> Option<Removal> {
+    let (node, mut since) = match loss.copy_on {
+        Some(replica) => (replica, loss.at),
+        None => (loss.course.master()?, loss.last_ack),
+    };
+    // The last reply may have arrived after its master had died.
+    if let Some((died, stance)) = w.stances.at(node, since)
+        && stance.role == Role::Down
+    {
+        since = died;
+    }
+    let is_restart = loss.course == LossCourse::Restart { master: node };
+    let has_aof = w.plan.nodes.get(node.index())?.conf.appendonly;
+    let events = &w.trace.events[w.trace.events.partition_point(|event| event.at < since)..];
+    for event in events.iter().filter(|event| event.host == node) {
+        let is_saved = has_aof || matches!(event.fact, Fact::Exited { .. });
+        let is_by_sync = matches!(event.fact, Fact::SyncFlushing | Fact::SyncDone);
+        if is_by_sync || is_stop(&event.fact) && (is_restart || !is_saved) {
+            return Some(Removal { node, at: event.at, is_by_sync });
+        }
+    }
+    None
+}
+
+impl LostWrites {
+    /// Names the faults, and says how they led to the loss.
+    pub fn describe(&self, w: &World) -> String {
+        let writes = counted(self.count, "lost write", "次写入丢失");
+        let course = self.course_clause(w);
+        let mut text = if self.blame.is_empty() {
+            tr!("Cause of {writes}: {course}.", "{writes}的原因：{course}。")
+        } else {
+            let faults = self.blame.describe(w);
+            let course = if self.loss.course == LossCourse::Other {
+                tr!("In short, {course}", "{course}")
+            } else {
+                course
+            };
+            tr!("Cause of {writes}: {faults}. {course}.", "{writes}的原因：{faults}。{course}。")
+        };
+        if let Some(Removal { node, at, is_by_sync: true }) = self.removal {
+            let node = w.names.host_name(node);
+            let at = at.since(w.formed_at.unwrap_or_default()).readable();
+            text += &tr!(
+                " A full synchronisation erased them on {node} at {at}.",
+                "{at} 时，全量同步清除了 {node} 上的这些写入。"
+            );
+        }
+        text
+    }
+
+    fn course_clause(&self, w: &World) -> String {
+        let name = |node| w.names.host_name(node);
+        match self.loss.course {
+            LossCourse::Unreplicated { master, successor, had_restarted } => {
+                let acknowledgement = self.acknowledgement(w, [master, successor]);
+                let successor = name(successor);
+                let takeover = match self.loss.copy_on.map(name) {
+                    Some(other) => tr!(
+                        "{successor} took over without them, although {other} had them",
+                        "{other} 收到了，接替的却是没有收到的 {successor}"
+                    ),
+                    None if had_restarted => tr!(
+                        "{successor} took over without them after its own restart",
+                        "{successor} 重启后没有这些写入就接替了"
+                    ),
+                    None => tr!(
+                        "{successor} took over without them",
+                        "{successor} 没有这些写入就接替了"
+                    ),
+                };
+                tr!("{acknowledgement}, and {takeover}", "{acknowledgement}；{takeover}")
+            }
+            LossCourse::Stray { master, owner: Some(owner), was_replaced: true } => {
+                let [master, owner] = [master, owner].map(name);
+                tr!(
+                    "{master} acknowledged them after {owner} had replaced it",
+                    "{master} 被 {owner} 接替之后，仍确认了这些写入"
+                )
+            }
+            LossCourse::Stray { master, .. } => tr!(
+                "{} acknowledged them while another node was the master",
+                "{} 确认这些写入时，主节点是另一个节点",
+                name(master)
+            ),
+            LossCourse::Restart { master } if self.loss.cause == Cause::EmptyRestart => {
+                tr!("{} came back without any data", "{} 重启后没有任何数据", name(master))
+            }
+            LossCourse::Restart { master } => tr!(
+                "{} came back from a file that lacked them",
+                "{} 重启时加载的文件里没有这些写入",
+                name(master)
+            ),
+            LossCourse::Other => self.loss.cause.explanation().to_string(),
+        }
+    }
+
+    fn acknowledgement(&self, w: &World, nodes: [HostId; 2]) -> String {
+        let [master, replica] = nodes.map(|node| w.names.host_name(node));
+        let by = names(w, &self.acked_by);
+        let situation = match self.lag {
+            Some(Lag::CutOff) => {
+                tr!("{replica} was cut off from {master}", "{replica} 与 {master} 之间网络不通")
+            }
+            Some(Lag::Down) => tr!("{replica} was down", "{replica} 下线"),
+            Some(Lag::Frozen) => tr!("{replica} was frozen", "{replica} 卡住"),
+            Some(Lag::SlowLink) => tr!("the link to {replica} was slow", "到 {replica} 的链路很慢"),
+            Some(Lag::OutOfSync) => tr!("{replica} was out of sync", "{replica} 没有同步"),
+            None => return tr!("{by} acknowledged them", "{by} 确认了这些写入"),
+        };
+        tr!("{by} acknowledged them while {situation}", "{by} 在 {situation}期间确认了这些写入")
+    }
+}

@@ -1,0 +1,186 @@
+//! The faults and commands that have been applied to the world, and for how long each was in force.
+//! Reports look here for the cause of a harm. Nothing in a run depends on it.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use super::World;
+use super::faults::FaultId;
+use super::plan::Action;
+use crate::base::{Dur, SimTime};
+use crate::trace::HostId;
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum FaultKind {
+    Kill,
+    PowerLoss,
+    Shutdown,
+    Pause,
+    SlowCommand,
+    Cut,
+    Delay,
+    FullDisk,
+    SlowDisk,
+    Errors,
+    /// An operator's command, or a call of redis-cli.
+    Command,
+}
+
+impl FaultKind {
+    fn of(action: &Action) -> Option<FaultKind> {
+        Some(match action {
+            Action::Kill { .. } => FaultKind::Kill,
+            Action::Crash { .. } => FaultKind::PowerLoss,
+            Action::Terminate { .. } => FaultKind::Shutdown,
+            Action::Pause { .. } => FaultKind::Pause,
+            Action::Busy { .. } => FaultKind::SlowCommand,
+            Action::Cut { .. } => FaultKind::Cut,
+            Action::Slow { extra, .. } if *extra > Dur::ZERO => FaultKind::Delay,
+            Action::DiskFull { full: true, .. } => FaultKind::FullDisk,
+            Action::SlowDisk { extra, .. } if *extra > Dur::ZERO => FaultKind::SlowDisk,
+            Action::Error { error: Some(_), .. } => FaultKind::Errors,
+            Action::Command { .. } | Action::RedisCli { .. } => FaultKind::Command,
+            _ => return None,
+        })
+    }
+
+    pub fn stops_process(self) -> bool {
+        matches!(self, FaultKind::Kill | FaultKind::PowerLoss | FaultKind::Shutdown)
+    }
+
+    pub fn freezes_process(self) -> bool {
+        matches!(self, FaultKind::Pause | FaultKind::SlowCommand)
+    }
+}
+
+/// A fault or a command in the journal.
+#[derive(Clone, Debug)]
+pub(crate) struct Entry {
+    /// Its place in the journal.
+    pub number: usize,
+    pub kind: FaultKind,
+    pub action: Arc<Action>,
+    /// `None` for a fault of the network, and for redis-cli.
+    pub node: Option<HostId>,
+    /// The two sides of a fault of the network.
+    pub sides: Arc<[BTreeSet<HostId>; 2]>,
+    /// The time in the plan of the step that it comes from.
+    pub step: Option<Dur>,
+    pub from: SimTime,
+    /// [`SimTime::MAX`] while it is in force.
+    pub until: SimTime,
+    id: Option<FaultId>,
+}
+
+impl Entry {
+    /// Returns whether it was in force at some time from `from` to `to`.
+    pub fn overlaps(&self, from: SimTime, to: SimTime) -> bool {
+        self.from <= to && (from < self.until || from <= self.from)
+    }
+
+    pub fn is_between(&self, a: HostId, b: HostId) -> bool {
+        let [near, far] = &*self.sides;
+        a != b && (near.contains(&a) && far.contains(&b) || near.contains(&b) && far.contains(&a))
+    }
+
+    /// Returns whether it keeps a reply from arriving within `timeout`.
+    fn blocks_links(&self, timeout: Dur) -> bool {
+        match *self.action {
+            Action::Cut { .. } => true,
+            Action::Slow { extra, .. } => extra * 2 >= timeout,
+            _ => false,
+        }
+    }
+}
+
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Journal {
+    /// In chronological order.
+    pub entries: Vec<Entry>,
+    /// The numbers of the entries that are in force.
+    open: Vec<usize>,
+    /// The time in the plan of the step that is being carried out.
+    step: Option<Dur>,
+}
+
+impl Journal {
+    pub fn in_force(&self, at: SimTime) -> impl Iterator<Item = &Entry> {
+        self.during(at, at)
+    }
+
+    pub fn during(&self, from: SimTime, to: SimTime) -> impl Iterator<Item = &Entry> {
+        self.entries.iter().filter(move |entry| entry.overlaps(from, to))
+    }
+}
+
+impl World {
+    /// Calls `work`, and attributes the entries that it causes to a step of the plan.
+    pub(super) fn on_behalf_of_step(&mut self, step: usize, work: impl FnOnce(&mut World)) {
+        let outer = self.journal.step.replace(self.plan.steps[step].at);
+        work(self);
+        self.journal.step = outer;
+    }
+
+    /// Enters an action that is about to be applied, unless it is harmless.
+    pub(super) fn enter_in_journal(&mut self, action: &Action, id: Option<FaultId>) {
+        let Some(kind) = FaultKind::of(action) else { return };
+        let until = match action {
+            Action::Busy { time, .. } => self.now + *time,
+            _ if kind == FaultKind::Command => self.now,
+            _ => SimTime::MAX,
+        };
+        let sides = match action {
+            Action::Cut { from, to, .. } | Action::Slow { from, to, .. } => {
+                [from, to].map(|names| names.iter().filter_map(|name| self.host(name)).collect())
+            }
+            _ => Default::default(),
+        };
+        let number = self.journal.entries.len();
+        if until == SimTime::MAX {
+            self.journal.open.push(number);
+        }
+        self.journal.entries.push(Entry {
+            number,
+            kind,
+            action: Arc::new(action.clone()),
+            node: action.node().and_then(|name| self.host(name)),
+            sides: Arc::new(sides),
+            step: self.journal.step,
+            from: self.now,
+            until,
+            id,
+        });
+    }
+
+    /// Closes the entry of the fault that has `ended`, and all those on the same node or on the
+    /// network that are no longer in force.
+    pub(super) fn close_in_journal(&mut self, node: Option<&str>, ended: Option<FaultId>) {
+        for number in std::mem::take(&mut self.journal.open) {
+            let entry = &self.journal.entries[number];
+            let has_ended = ended.is_some() && entry.id == ended;
+            if has_ended || entry.action.node() == node && !self.is_in_force(&entry.action) {
+                self.journal.entries[number].until = self.now;
+            } else {
+                self.journal.open.push(number);
+            }
+        }
+    }
+
+    /// Returns the faults of the network that together kept a node from at least half of the
+    /// voters at a moment, which are the sentinels or the masters. Empty if it reached more.
+    pub(crate) fn isolating_faults(&self, node: HostId, at: SimTime) -> Vec<&Entry> {
+        let timeout = self.plan.detection_time();
+        let mut faults = Vec::from_iter(self.journal.in_force(at));
+        faults.retain(|fault| fault.blocks_links(timeout));
+        if faults.is_empty() {
+            return faults;
+        }
+        let voters = self.voters_at(at);
+        faults.retain(|fault| voters.iter().any(|&voter| fault.is_between(node, voter)));
+        let is_lost = |voter: &&HostId| faults.iter().any(|fault| fault.is_between(node, **voter));
+        if voters.iter().filter(is_lost).count() * 2 < voters.len() {
+            faults.clear();
+        }
+        faults
+    }
+}
