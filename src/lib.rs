@@ -130,6 +130,7 @@
 //! | L4 | `rerun` | what would happen if: a plan with a change, or a copy of a world |
 //! | L4 | [`explain`] | the phases, causes and votes of each failover |
 //! | L5 | [`scenario`] | scenario files |
+//! | L5 | `hindsight` | the changes that would have reduced the harm of a run |
 //! | L5 | `advice` | the verdict on a deployment, and remedies that have been rehearsed |
 //! | L5 | `player` | everything that the terminal and the browser page share |
 //! | L5 | [`lab`] | experiments with many runs, their statistics and reports |
@@ -178,6 +179,9 @@ pub mod fidelity;
 #[doc(hidden)]
 #[deny(clippy::disallowed_types, clippy::disallowed_methods)]
 pub mod files;
+#[cfg(feature = "engine")]
+#[deny(clippy::disallowed_types, clippy::disallowed_methods)]
+mod hindsight;
 #[cfg(feature = "lab")]
 #[doc(hidden)]
 #[allow(clippy::disallowed_types)] // floats: nothing here flows back into a run

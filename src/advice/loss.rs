@@ -44,7 +44,9 @@ pub(super) fn discards(
     for node in before.node_hosts() {
         let had = before.dataset(node);
         let Some(data) = had.data.filter(|data| data.has_keys()) else { continue };
-        let is_continued = keepers.iter().any(|&keeper| continues_stream(after, keeper, had));
+        // Without a backlog, writes do not count towards the offset.
+        let is_continued = had.position.is_some_and(|(_, offset)| offset > 0)
+            && keepers.iter().any(|&keeper| after.continues_stream(keeper, had));
         if is_continued || kept.iter().any(|&kept| covers(kept, had)) {
             continue;
         }
@@ -85,26 +87,10 @@ fn missing_keys(data: &Databases, kept: &[Dataset<'_>]) -> u64 {
     missing
 }
 
-/// Returns whether the replication stream of a running node has passed through a dataset.
-fn continues_stream(w: &World, node: HostId, earlier: Dataset<'_>) -> bool {
-    let (Some(server), Some((id, offset))) = (w.server(node), earlier.position) else {
-        return false;
-    };
-    let repl = &server.repl;
-    // Without a backlog, writes do not count towards the offset.
-    if offset <= 0 {
-        return false;
-    }
-    let is_in_current_history = id == repl.replid && offset <= repl.offset;
-    let is_in_previous_history =
-        id == repl.replid2 && repl.second_offset.is_some_and(|end| offset < end);
-    is_in_current_history || is_in_previous_history
-}
-
 /// Counts the servers that ran `before`, and whose replication stream no writer has continued.
 pub(super) fn count_resets(before: &World, after: &World, writers: &[HostId]) -> usize {
     let is_reset = |node: HostId| {
-        !writers.iter().any(|&writer| continues_stream(after, writer, before.dataset(node)))
+        !writers.iter().any(|&writer| after.continues_stream(writer, before.dataset(node)))
     };
     before.servers().filter(|(node, server)| server.repl.offset > 0 && is_reset(*node)).count()
 }

@@ -25,6 +25,11 @@ impl Onlooker {
         Onlooker { look: Some(Arc::new(look)), ..Onlooker::default() }
     }
 
+    /// Stops the run before it has dispatched more than this many events.
+    pub fn with_limit(events: u64) -> Onlooker {
+        Onlooker::new(move |world| world.dispatched() + u64::from(EVENTS_PER_LOOK) <= events)
+    }
+
     pub(super) fn count_event(&mut self, world: &World) {
         self.events += 1;
         if self.events < EVENTS_PER_LOOK {

@@ -76,22 +76,41 @@ pub(crate) fn time_limit(plan: &Plan) -> Dur {
             longest_ms = longest_ms.max(master.down_after_ms.unsigned_abs() + ATTEMPTS * retry);
         }
     }
+    Dur::ms(longest_ms) + sync_time(plan) * ATTEMPTS + GRACE
+}
+
+/// Returns how long to wait for a recovery that needs no second attempt, even with slower timeouts.
+pub(crate) fn patience(plan: &Plan) -> Dur {
+    (plan.detection_time() + sync_time(plan)) * ATTEMPTS + GRACE
+}
+
+/// Returns how long a full synchronisation of the declared data takes.
+fn sync_time(plan: &Plan) -> Dur {
     let machine = &plan.host.machine;
     let Declared { keys, bytes, dump_rate, load_rate } = plan.declared();
-    let mut sync = Dur::ZERO;
-    if bytes > 0 {
-        let transfer = Dur::secs(bytes.checked_div(plan.network.bandwidth).unwrap_or(0))
-            .max(machine.copy(bytes));
-        sync = machine.dump_at(dump_rate, keys, bytes, true)
-            + transfer
-            + machine.load_at(load_rate, keys, bytes);
+    if bytes == 0 {
+        return Dur::ZERO;
     }
-    Dur::ms(longest_ms) + sync * ATTEMPTS + GRACE
+    let transfer =
+        Dur::secs(bytes.checked_div(plan.network.bandwidth).unwrap_or(0)).max(machine.copy(bytes));
+    machine.dump_at(dump_rate, keys, bytes, true)
+        + transfer
+        + machine.load_at(load_rate, keys, bytes)
 }
 
 impl Run {
     /// Advances to the end of the run, and returns its time since the deployment was formed.
     pub(crate) fn advance_to_end(&mut self, script: &Script, length: RunLength) -> Dur {
+        self.advance_within(script, length, time_limit(&self.world.plan))
+    }
+
+    /// Like [`Run::advance_to_end`], but waits for recovery only for `patience`.
+    pub(crate) fn advance_within(
+        &mut self,
+        script: &Script,
+        length: RunLength,
+        patience: Dur,
+    ) -> Dur {
         let Some(formed) = self.world.formed_at else { return Dur::ZERO };
         let mut end = script.over().max(self.world.now().since(formed));
         self.advance(script, end);
@@ -102,7 +121,7 @@ impl Run {
                 self.advance(script, end);
             }
             let last_step = if self.world.routines.all.is_empty() { script.over() } else { end };
-            let limit = last_step + time_limit(&self.world.plan);
+            let limit = last_step + patience;
             let is_over = |w: &World| recovery(w) == Recovery::Complete && !is_copying_ballast(w);
             while end < limit && !self.is_stopped() && !is_over(&self.world) {
                 end = (end + POLL).min(limit);

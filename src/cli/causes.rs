@@ -14,6 +14,12 @@ use crate::world::journal::{Entry, FaultKind};
 /// The number of causes that `-v` lists.
 const MAX_VERBOSE_LOSSES: usize = 20;
 
+pub(super) fn lost_sentence(lost: u64) -> String {
+    let writes = counted(lost, "acknowledged write", "次已确认的写入");
+    let were = if lost == 1 { "was" } else { "were" };
+    tr!("{writes} {were} lost.", "丢失了 {writes}。")
+}
+
 /// Adds why writes were lost. Without `-v`, only for the largest loss.
 pub(super) fn add_losses(report: &mut Report, w: &World, summary: &Summary) {
     let losses = summary.losses.as_deref().unwrap_or_default();

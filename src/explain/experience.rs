@@ -11,8 +11,6 @@ use crate::world::readings::{Period, Readings};
 
 /// A shorter lag is only that of the network.
 const NOTABLE_LAG: Dur = Dur::ms(200);
-/// A replica that returns after a failover needs less than this.
-const NOTABLE_GAP: Dur = Dur::secs(10);
 /// Short outages, such as those of forks, are a side effect if a replica is out of sync for this
 /// many times as long.
 pub(crate) const SYNC_DOMINANCE: u64 = 10;
@@ -67,22 +65,6 @@ impl Experience {
 
     pub fn has_notable_lag(&self) -> bool {
         self.total.lag >= NOTABLE_LAG
-    }
-
-    /// Returns whether synchronisations deserve a mention beside failovers and outages.
-    pub fn has_notable_syncs(&self) -> bool {
-        self.syncs.overflows > 0 || self.syncs.full() > 0 && self.longest_sync() >= NOTABLE_GAP
-    }
-
-    /// Returns the longest time from the start of a synchronisation until its replica was in sync.
-    fn longest_sync(&self) -> Dur {
-        let mut longest = Dur::ZERO;
-        for &(replica, gap) in &self.syncs.gaps {
-            if let Some(first) = self.syncs.attempts_in(replica, gap).next() {
-                longest = longest.max(gap.to.since(first.at));
-            }
-        }
-        longest
     }
 
     /// Says what a run without failovers and outages was about, if it was about any of this.

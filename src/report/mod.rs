@@ -21,6 +21,8 @@ pub(crate) use table::{Cell, Column, Table};
 
 /// The width of a report that is not printed to a terminal.
 pub(crate) const DEFAULT_WIDTH: usize = 80;
+/// The number of lines that a report should not exceed without `-v`.
+const SCREEN_LINES: usize = 24;
 const INDENT: &str = "  ";
 
 /// How much a report says.
@@ -153,6 +155,11 @@ impl Report {
         self.add(Block::Paragraph { indent: INDENT, tone: Tone::Plain, text: text.into() });
     }
 
+    /// Adds a paragraph that belongs to the command or the entry above it.
+    pub fn detail(&mut self, text: impl Into<String>) {
+        self.add(Block::Paragraph { indent: "    ", tone: Tone::Plain, text: text.into() });
+    }
+
     /// Adds a command or another line to copy. It is never wrapped.
     pub fn command(&mut self, command: impl AsRef<str>) {
         let text = format!("{INDENT}{}", command.as_ref());
@@ -200,6 +207,10 @@ impl Report {
         if self.detail != Detail::Answer {
             self.blocks.push(block);
         }
+    }
+
+    pub fn fits_screen(&self) -> bool {
+        self.render(Screen::PLAIN).lines().count() <= SCREEN_LINES
     }
 
     /// Lays the report out. Each line ends with a newline.

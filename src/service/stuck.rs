@@ -32,7 +32,7 @@ impl Account {
 
     fn stuck_client(&self, w: &World, client: HostId) -> Option<StuckClient> {
         let now = w.hosts[client].clock.read(w.now());
-        let struggle = longest_struggle(w, client, now)?;
+        let struggle = struggle_of(w, client, now)?;
         let true_time = |at: NodeTime| SimTime(w.now().0.saturating_sub(now.since(at).0));
         let from = true_time(struggle.from);
         let to = true_time(struggle.to);
@@ -47,7 +47,13 @@ impl Account {
     }
 }
 
-fn longest_struggle(w: &World, client: HostId, now: NodeTime) -> Option<Struggle> {
+/// Returns the longest time for which the writes of any client kept failing or waiting.
+pub(crate) fn longest_struggle(w: &World) -> Dur {
+    let struggle = |client: HostId| struggle_of(w, client, w.hosts[client].clock.read(w.now()));
+    w.hosts.ids().filter_map(struggle).map(|it| it.length()).max().unwrap_or_default()
+}
+
+fn struggle_of(w: &World, client: HostId, now: NodeTime) -> Option<Struggle> {
     if !w.hosts[client].is_active() {
         return None;
     }

@@ -9,6 +9,9 @@ use crate::redis::ReplId;
 use crate::trace::{Event, Fact, HostId};
 use crate::world::World;
 
+/// A replica that returns after a failover needs less than this.
+const NOTABLE_GAP: Dur = Dur::secs(10);
+
 /// Why a replica needed all data.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum SyncCause {
@@ -108,6 +111,22 @@ impl Syncs {
         let first = self.attempts.partition_point(|attempt| attempt.at < gap.from);
         let within = self.attempts[first..].iter().take_while(move |attempt| attempt.at <= gap.to);
         within.filter(move |attempt| attempt.replica == replica)
+    }
+
+    /// Returns whether synchronisations deserve a mention beside failovers and outages.
+    pub fn is_notable(&self) -> bool {
+        self.overflows > 0 || self.full() > 0 && self.longest_sync() >= NOTABLE_GAP
+    }
+
+    /// Returns the longest time from the start of a synchronisation until its replica was in sync.
+    fn longest_sync(&self) -> Dur {
+        let mut longest = Dur::ZERO;
+        for &(replica, gap) in &self.gaps {
+            if let Some(first) = self.attempts_in(replica, gap).next() {
+                longest = longest.max(gap.to.since(first.at));
+            }
+        }
+        longest
     }
 
     /// Returns the longest gap, unless another one is not over.

@@ -48,6 +48,18 @@ impl World {
         Dataset { data: Some(&rdb.data), position: rdb.repl.map(|(id, offset, _)| (id, offset)) }
     }
 
+    /// Returns whether the replication stream of a running node has passed through a dataset.
+    pub(crate) fn continues_stream(&self, node: HostId, earlier: Dataset<'_>) -> bool {
+        let (Some(server), Some((id, offset))) = (self.server(node), earlier.position) else {
+            return false;
+        };
+        let repl = &server.repl;
+        let is_in_current_history = id == repl.replid && offset <= repl.offset;
+        let is_in_previous_history =
+            id == repl.replid2 && repl.second_offset.is_some_and(|end| offset < end);
+        is_in_current_history || is_in_previous_history
+    }
+
     /// Returns the configuration with which a node would start.
     pub(crate) fn saved_config(&self, host: HostId) -> &Config {
         self.hosts[host].disk.conf.as_ref().unwrap_or(&self.plan.nodes[host.index()].conf)

@@ -1,14 +1,14 @@
-//! The default report: the outage and its largest share, the phases, and what would shorten it.
+//! The default report: the outage and its largest share, the phases, and the causes.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 use crate::base::{Dur, SimTime, tr};
-use crate::cli::{ending::Ending, outages};
+use crate::cli::{causes, ending::Ending, outages};
 use crate::explain::experience::Experience;
 use crate::explain::recap::Recap;
-use crate::explain::summary::{Lost, Summary, abbreviated_names};
+use crate::explain::summary::{Lost, Summary};
 use crate::report::{Column, Report, Table, Tone, percent};
-use crate::trace::phase::{Phase, PhaseTime};
+use crate::trace::phase::Phase;
 use crate::world::World;
 
 /// The number of failovers up to which each has a row. More are summarised by phase.
@@ -16,7 +16,7 @@ const MAX_ROWS: usize = 5;
 /// The number of moments that tell the story of a run without a failover.
 const MAX_MOMENTS: usize = 5;
 
-/// A part of an outage that has one cause, and one remedy.
+/// A part of an outage that has one cause.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 enum Share {
     Command,
@@ -27,22 +27,20 @@ enum Share {
     Promotion,
 }
 
-/// Adds everything but the details. `scenario` is the scenario with its options, as the words of a
-/// command.
-pub(super) fn add(
-    report: &mut Report,
-    w: &World,
-    summary: &Summary,
-    ending: &Ending<'_>,
-    scenario: &str,
-) {
+/// Adds what happened, and why.
+pub(super) fn add(report: &mut Report, w: &World, summary: &Summary, ending: &Ending<'_>) {
     let mut history = summary.verdict(w);
     if let Some(share) = summary.clean_failover().and_then(share_sentence)
         && summary.stuck.is_empty()
     {
         history = tr!("{history} {share}", "{history}{share}");
     }
-    report.answer(ending.tone(Tone::Strong), ending.append_verdict(history));
+    let mut verdict = ending.append_verdict(history);
+    let lost = summary.losses.iter().flatten().map(|lost| lost.count).sum();
+    if lost > 0 {
+        verdict = tr!("{verdict} {}", "{verdict}{}", causes::lost_sentence(lost));
+    }
+    report.answer(ending.tone(Tone::Strong), verdict);
     report.blank();
     if needs_table_of_outages(summary) {
         outages::add_table(report, w, summary);
@@ -52,9 +50,7 @@ pub(super) fn add(
         Some(slowest) if has_room => {
             add_failovers(report, w, summary, slowest);
             add_causes(report, summary, slowest);
-            if !add_obstacles(report, w, slowest) && is_timeout_to_blame(summary, slowest) {
-                add_remedy(report, w, slowest, scenario);
-            }
+            add_obstacles(report, w, slowest);
         }
         None if summary.lost.len() <= 1 || report.is_verbose() => add_moments(report, w, summary),
         _ => {}
@@ -68,14 +64,13 @@ pub(super) fn add(
             report.text(sentence);
         }
     }
-    add_restarts(report, summary);
+    causes::add_losses(report, w, summary);
     summary.add_remarks(report);
-    ending.add_state(report, &summary.lost);
 }
 
 /// Returns whether the headline and the story leave open when and why writes were down.
 fn needs_table_of_outages(summary: &Summary) -> bool {
-    if summary.account.outages.len() != 1 || !summary.account.two_masters.is_empty() {
+    if summary.account.outages.len() != 1 || summary.had_two_masters() {
         return true;
     }
     match &summary.failovers[..] {
@@ -85,16 +80,6 @@ fn needs_table_of_outages(summary: &Summary) -> bool {
         }
         _ => summary.clean_failover().is_none(),
     }
-}
-
-/// Returns whether a lower timeout would have helped most.
-fn is_timeout_to_blame(summary: &Summary, slowest: &Recap) -> bool {
-    let longest = summary.account.longest_outage().map(|outage| outage.span);
-    let is_main_part = slowest.aftermath() <= slowest.duration();
-    // A lower timeout would cause more failovers without a fault.
-    let have_faults = summary.failovers.iter().all(|recap| recap.trigger.is_some());
-    let explains_longest = longest.is_some() && slowest.outage == longest;
-    explains_longest && is_main_part && have_faults && summary.stuck.is_empty()
 }
 
 /// Says what took the longest in the outage of a failover.
@@ -111,11 +96,6 @@ fn share_sentence(recap: &Recap) -> Option<String> {
     let outage = recap.outage?.length();
     let percent = percent(length.min(outage).0, outage.0);
     Some(tr!("{what} took {percent} of that.", "其中 {percent} 的时间用于{what}。"))
-}
-
-fn phase_length(recap: &Recap, phase: Phase) -> Dur {
-    let time = recap.milestones.phases().into_iter().find(|time| time.phase == phase);
-    time.map_or(Dur::ZERO, PhaseTime::length)
 }
 
 fn largest_share(recap: &Recap) -> Option<(Share, Dur)> {
@@ -208,11 +188,11 @@ fn add_causes(report: &mut Report, summary: &Summary, slowest: &Recap) {
     }
 }
 
-/// Adds what stood in the way of a failover that had to wait, and returns whether anything did.
-/// That is gone when the run ends, so this repeats the run up to a quarter of the longest phase.
-fn add_obstacles(report: &mut Report, w: &World, recap: &Recap) -> bool {
+/// Adds what stood in the way of a failover that had to wait. That is gone when the run ends, so
+/// this repeats the run up to a quarter of the longest phase.
+fn add_obstacles(report: &mut Report, w: &World, recap: &Recap) {
     let Some(longest) = recap.shown_phases().into_iter().max_by_key(|time| time.length()) else {
-        return false;
+        return;
     };
     let has_waited = match longest.phase {
         Phase::Agreement | Phase::FailedAttempt | Phase::Wait => true,
@@ -220,7 +200,7 @@ fn add_obstacles(report: &mut Report, w: &World, recap: &Recap) -> bool {
         _ => false,
     };
     if !has_waited {
-        return false;
+        return;
     }
     let moment = longest.from + Dur(longest.length().0 / 4);
     let mut earlier = World::new(w.plan.clone(), w.seed, w.trace.level);
@@ -229,60 +209,13 @@ fn add_obstacles(report: &mut Report, w: &World, recap: &Recap) -> bool {
     let mut lost = Summary::of(&earlier).lost;
     lost.retain(|lost| lost.masters.contains(&recap.master));
     let Some(Lost { causes, .. }) = lost.first().filter(|lost| !lost.causes.is_empty()) else {
-        return false;
+        return;
     };
     let time = time_since_formed(w, moment);
     report.heading(tr!("What holds up the failover at {time}:", "{time} 时阻碍故障转移的原因："));
     for cause in causes {
         report.item(cause);
     }
-    true
-}
-
-/// Names the setting that determines the largest share of the outage, if one does.
-fn add_remedy(report: &mut Report, w: &World, recap: &Recap, scenario: &str) {
-    let Some((share, _)) = largest_share(recap) else { return };
-    let Some(host) = recap.first_to_suspect.as_ref().and_then(|name| w.host(name)) else { return };
-    let monitor = w.sentinel(host).map(|sentinel| sentinel.current_config().masters);
-    let (setting, ms) = match (share, monitor.as_deref(), w.server(host)) {
-        (Share::Detection, Some([only]), _) => {
-            ("down-after-milliseconds", only.down_after_ms as u64)
-        }
-        (Share::Retry, Some([only]), _) => ("failover-timeout", only.failover_timeout_ms as u64),
-        (Share::Detection | Share::Retry, None, Some(server)) => {
-            ("cluster-node-timeout", server.conf.cluster_node_timeout)
-        }
-        _ => return,
-    };
-    // Reports take up to a timeout to go around, and nodes send them about once per second.
-    let usual = Dur::ms(ms) + Dur::secs(1);
-    if share == Share::Detection && phase_length(recap, Phase::Agreement) > usual {
-        report.text(if recap.milestones.by_sentinels {
-            tr!(
-                "For longer than the timeout, too few sentinels reported the failure.",
-                "报告故障的哨兵一直不够，持续时间超过了超时本身。"
-            )
-        } else {
-            tr!(
-                "For longer than the timeout, too few masters reported the failure.",
-                "报告故障的主节点一直不够，持续时间超过了超时本身。"
-            )
-        });
-        return;
-    }
-    let now = Dur::ms(ms).readable();
-    if setting == "failover-timeout" {
-        report.text(tr!(
-            "To retry sooner, lower {setting} (now {now}).",
-            "要更早重试，可以调低 {setting}（现为 {now}）。"
-        ));
-        return;
-    }
-    report.text(tr!(
-        "To shorten the outage, lower {setting} (now {now}):",
-        "要缩短不可用时间，可以调低 {setting}（现为 {now}）："
-    ));
-    report.command(format!("slotscope lab budget {scenario}"));
 }
 
 /// Tells the story of a run in which no replica was promoted.
@@ -303,21 +236,6 @@ fn add_moments(report: &mut Report, w: &World, summary: &Summary) {
         for remark in summary.attempts.iter().flat_map(|attempt| &attempt.remarks).take(2) {
             report.text(remark);
         }
-    }
-}
-
-/// Says what a restart without a failover does to the data.
-fn add_restarts(report: &mut Report, summary: &Summary) {
-    let masters: BTreeSet<&String> =
-        summary.restarts.iter().map(|restart| &restart.master).collect();
-    if !masters.is_empty() {
-        report.text(tr!(
-            "{} restarted without being replaced. A master then has only the data that it saved, \
-             and any replicas copy that.",
-            "{} 没有被接替就重启了。这样的主节点只剩下已保存的数据，如果它有从节点，\
-             从节点也会照搬这些数据。",
-            abbreviated_names(&Vec::from_iter(masters))
-        ));
     }
 }
 

@@ -1,12 +1,14 @@
-//! `slotscope explain`: where the time of each failover went, or why a master was not replaced.
+//! `slotscope explain`: why writes were down or lost, and what would have helped.
 //!
 //! `answer` writes the default report. `cluster` and `sentinel` add the details of `-v`, and `json`
-//! has the same details for programs. `plan` rehearses the way out if the run ends in trouble.
+//! has the same details for programs. `reruns` tries what would have helped, and `plan` rehearses
+//! the way out if the run ends in trouble.
 
 mod answer;
 mod cluster;
 mod json;
 mod plan;
+mod reruns;
 mod sentinel;
 
 use std::path::{Path, PathBuf};
@@ -15,6 +17,7 @@ use std::{process::ExitCode, sync::Arc, sync::atomic::Ordering};
 use super::servers::{self, ServerOptions};
 use super::{Format, ending::Ending, finish, output, overrides::Overrides, stop_on_ctrl_c};
 use crate::base::{Error, Lang, error, text, tr};
+use crate::check::Outcome;
 use crate::cli::destinations::Destinations;
 use crate::cli::exit::Exit;
 use crate::cli::progress::run_to_end;
@@ -22,21 +25,24 @@ use crate::explain::outage::story;
 use crate::explain::recap::Recap;
 use crate::explain::summary::{Summary, abbreviated_names};
 use crate::fidelity::wall_clock::folder;
+use crate::hindsight::{self, Original};
 use crate::hunt::{self, report::ClientImpact};
 use crate::redis::bus::node::ME;
 use crate::report::{Column, Report, Table, Tone};
-use crate::scenario::{Loaded, Scenario};
+use crate::rerun::readiness::Victim;
+use crate::scenario::{Directives, Loaded, Scenario, Source};
 use crate::trace::Level;
 use crate::world::{World, plan::Plan};
 use plan::Rehearsed;
+use reruns::{DEFAULT_BUDGET, MAX_HELPS, Reruns};
 
 /// The number of failovers up to which `-v` explains each one.
 const MAX_IN_DETAIL: usize = 20;
 
 #[derive(clap::Args, Debug)]
 #[command(about = tr!(
-    "Show where the time of a failover went, or why there was none",
-    "说明故障转移的时间花在哪里，或者为什么没有发生"
+    "Show why writes were down or lost, and what would have helped",
+    "说明写入为什么中断或丢失，以及哪些改动有用"
 ))]
 pub struct ExplainArgs {
     #[arg(value_name = "FILE", help = tr!(
@@ -74,6 +80,11 @@ pub struct ExplainArgs {
         "即使运行结束时有问题，也不演练恢复方案。这样更快"
     ))]
     no_plan: bool,
+    #[arg(long, value_name = "EVENTS", default_value_t = DEFAULT_BUDGET, help = tr!(
+        "Limit for the reruns that find out what would have helped. 0 skips them",
+        "为找出有用的改动而重跑时，事件数的上限。0 表示不重跑"
+    ))]
+    budget: u64,
     #[arg(long, value_name = "DIR", conflicts_with_all = ["format", "paths"], help = tr!(
         "Write a bug report instead, as `hunt --report` does: a page, the scenario, and a script \
          for real servers",
@@ -128,7 +139,15 @@ fn try_run(args: &ExplainArgs) -> Result<ExitCode, Error> {
     if let Some(dir) = &args.log {
         servers::write_logs(dir, w)?;
     }
-    let ending = Ending::of(w);
+    let ending = Ending::of_run(&outcome);
+    let mut reruns = None;
+    if args.wants_reruns(w) && !is_stopped {
+        reruns = args.rerun(source, &scenario, &outcome, &ending)?;
+        if reruns.is_none() {
+            return Ok(Exit::Interrupted.into());
+        }
+    }
+    let reruns = reruns.as_ref();
     let mut rehearsed = None;
     if args.wants_plan(&ending) && !is_stopped {
         rehearsed = Rehearsed::rehearse(&outcome);
@@ -141,7 +160,7 @@ fn try_run(args: &ExplainArgs) -> Result<ExitCode, Error> {
     let saved = args.save.as_deref().map(|path| plan::save(path, &scenario, rehearsed));
     match args.format {
         Format::Text => {
-            let mut report = report(args, &scenario, w, &ending, rehearsed);
+            let mut report = report(args, &scenario, w, &ending, rehearsed, reruns);
             if let (Some(path), Some(Ok(()))) = (&args.save, &saved) {
                 plan::add_saved(&mut report, path);
             }
@@ -149,7 +168,8 @@ fn try_run(args: &ExplainArgs) -> Result<ExitCode, Error> {
         }
         Format::Json => {
             output::sorted_json(
-                &Lang::En.scope(|| json::ExplanationJson::of(&scenario, w, &ending, rehearsed)),
+                &Lang::En
+                    .scope(|| json::ExplanationJson::of(&scenario, w, &ending, rehearsed, reruns)),
             )?;
         }
     }
@@ -158,6 +178,38 @@ fn try_run(args: &ExplainArgs) -> Result<ExitCode, Error> {
 }
 
 impl ExplainArgs {
+    fn wants_reruns(&self, w: &World) -> bool {
+        let is_shown = matches!(self.format, Format::Json) || !output::report().is_quiet();
+        is_shown && self.budget > 0 && w.formed_at.is_some() && !w.is_real()
+    }
+
+    /// Returns `None` after Ctrl-C.
+    fn rerun(
+        &self,
+        source: Source,
+        scenario: &Scenario,
+        outcome: &Outcome,
+        ending: &Ending<'_>,
+    ) -> Result<Option<Reruns>, Error> {
+        let length = self.overrides.run_length(&source);
+        let source = self.overrides.apply(source, Directives::Known)?;
+        let mut changes = hindsight::changes(&source.text, &scenario.plan);
+        if self.overrides.version.is_some() {
+            // That option would override the setting that repeats such a change.
+            changes.retain(|change| change.settings.iter().all(|it| it.key != "version"));
+        }
+        let mut victims = Victim::all(&outcome.world);
+        let wants_all = matches!(self.format, Format::Json) || output::report().is_verbose();
+        if !wants_all {
+            victims.retain(|victim| ending.has_problems() && matches!(victim, Victim::Master(_)));
+        }
+        if ending.is_alarming() {
+            victims.clear();
+        }
+        let original = Original { source: &source, scenario, outcome, length };
+        Ok(Reruns::run(&original, changes, victims, self.budget))
+    }
+
     fn wants_plan(&self, ending: &Ending<'_>) -> bool {
         // Only the model can be branched to rehearse a plan.
         if self.no_plan || !self.servers.paths.is_empty() || !ending.has_problems() {
@@ -174,30 +226,59 @@ fn report(
     w: &World,
     ending: &Ending<'_>,
     rehearsed: Option<&Rehearsed>,
+    reruns: Option<&Reruns>,
 ) -> Report {
     let summary = ending.summary();
-    let mut report = output::report();
+    let mut history = output::report();
     if let Some(mishap) = w.mishaps.first() {
-        report.answer(Tone::Bad, tr!("{}.", "{}。", mishap.describe(w)));
-        super::run::add_mishaps(&mut report, w);
+        history.answer(Tone::Bad, tr!("{}.", "{}。", mishap.describe(w)));
+        super::run::add_mishaps(&mut history, w);
     }
-    answer::add(&mut report, w, &summary, ending, &args.overrides.command_words(&args.file));
-    if let Some(rehearsed) = rehearsed {
-        rehearsed.add_to(&mut report, &ending.directory);
-    }
-    if report.is_verbose() && summary.unformed.is_none() {
-        if w.plan.has_sentinels() {
-            sentinel::add(&mut report, w);
-            // These tables assume a deployment that works.
-            if !ending.is_alarming() {
-                sentinel::add_placements(&mut report, w);
-            }
-        } else {
-            cluster::add(&mut report, w);
+    answer::add(&mut history, w, &summary, ending);
+    let with_helps = |most: usize| {
+        let mut report = history.clone();
+        if let Some(reruns) = reruns {
+            reruns.add_helps(&mut report, most);
         }
+        report.blank();
+        ending.add_state(&mut report, &summary.lost);
+        if let Some(reruns) = reruns {
+            reruns.add_readiness(&mut report, w);
+        }
+        if let Some(rehearsed) = rehearsed {
+            rehearsed.add_to(&mut report, &ending.directory);
+        }
+        add_details(&mut report, w, &summary);
+        add_footer(&mut report, args, scenario, &summary, rehearsed);
+        report
+    };
+    if history.is_verbose() {
+        return with_helps(usize::MAX);
     }
+    let mut reports = (1..=MAX_HELPS).rev().map(with_helps);
+    reports.find(Report::fits_screen).unwrap_or_else(|| with_helps(1))
+}
+
+fn add_details(report: &mut Report, w: &World, summary: &Summary) {
+    if !report.is_verbose() || summary.unformed.is_some() {
+        return;
+    }
+    if w.plan.has_sentinels() {
+        sentinel::add(report, w);
+    } else {
+        cluster::add(report, w);
+    }
+}
+
+fn add_footer(
+    report: &mut Report,
+    args: &ExplainArgs,
+    scenario: &Scenario,
+    summary: &Summary,
+    rehearsed: Option<&Rehearsed>,
+) {
     report.blank();
-    add_notes(&mut report, scenario);
+    add_notes(report, scenario);
     if report.is_verbose() {
         report.aside(super::run::title(scenario, scenario.seed));
     } else if args.save.is_none() && rehearsed.is_some_and(|r| !r.advice.plans().is_empty()) {
@@ -215,7 +296,6 @@ fn report(
         report.aside(tr!("To see all events of this run:", "查看这次运行的全部事件："));
         report.command(format!("slotscope run {words} -v"));
     }
-    report
 }
 
 fn add_notes(report: &mut Report, scenario: &Scenario) {

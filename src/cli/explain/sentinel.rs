@@ -1,10 +1,9 @@
-//! The details of failovers by sentinels: phases, votes, the choice of a replica, timers, and which
-//! further host failures the deployment survives.
+//! The details of failovers by sentinels: phases, votes, the choice of a replica and timers.
 
 use super::{MAX_IN_DETAIL, add_mechanisms, add_reasons};
-use crate::base::{SimTime, listed, tr};
+use crate::base::{SimTime, tr};
 use crate::explain::recap::Recap;
-use crate::explain::sentinel::{Attempt, Clock, Outcome, Placement, analyse, placements_now};
+use crate::explain::sentinel::{Attempt, Clock, Outcome, analyse};
 use crate::redis::Addr;
 use crate::report::{Cell, Column, Report, Table, Tone, counted};
 use crate::world::World;
@@ -34,12 +33,6 @@ pub(super) fn add(report: &mut Report, w: &World) {
 
 fn has_failed_alike(a: &Attempt, b: &Attempt) -> bool {
     a.master == b.master && a.outcome == b.outcome && !matches!(a.outcome, Outcome::Promoted(_))
-}
-
-pub(super) fn add_placements(report: &mut Report, w: &World) {
-    for placement in placements_now(w) {
-        add_placement(report, w, &placement);
-    }
 }
 
 fn add_heading(report: &mut Report, w: &World, attempt: &Attempt, recap: &Recap) {
@@ -197,68 +190,4 @@ fn timer_bar(clock: &Clock, column: impl Fn(SimTime) -> u64) -> String {
         }
     };
     (0..BAR_WIDTH).map(cell).collect()
-}
-
-fn add_placement(report: &mut Report, w: &World, placement: &Placement) {
-    let Placement { group, quorum, .. } = placement;
-    let sentinels = counted(placement.sentinels, "sentinel", "个哨兵");
-    let votes = counted(placement.needed, "vote", "票");
-    report.heading(tr!(
-        "{group} when the run ends: {sentinels}, quorum {quorum}, {votes} to elect a leader",
-        "运行结束时的 {group}：{sentinels}，quorum 为 {quorum}，选出领头哨兵需要 {votes}"
-    ));
-    if !placement.gone.is_empty() {
-        report.item(tr!(
-            "missing, but counted: {}",
-            "已不存在，但仍计入总数：{}",
-            listed(&placement.gone)
-        ));
-    }
-    let is_running = |name: &String| w.host(name).is_some_and(|host| w.hosts[host].is_active());
-    // Losing a host on which nothing runs changes nothing.
-    let mut idle: Vec<&String> = Vec::new();
-    for (host, processes) in &placement.hosts {
-        let states: Vec<String> = processes.iter().map(|name| name_with_state(w, name)).collect();
-        if *processes != [host.clone()] {
-            report.item(tr!("{host}: {}", "{host}：{}", listed(&states)));
-        } else if states != *processes {
-            report.item(listed(&states));
-        }
-        if !processes.iter().any(is_running) {
-            idle.push(host);
-        }
-    }
-    let mut outcomes: Vec<(&str, Vec<String>)> = Vec::new();
-    for row in placement.rows.iter().filter(|row| !row.lost.iter().any(|host| idle.contains(&host)))
-    {
-        let lost = if row.lost.is_empty() { tr!("none", "无") } else { row.lost.join("+") };
-        match outcomes.iter_mut().find(|(verdict, _)| *verdict == row.verdict()) {
-            Some((_, all)) => all.push(lost),
-            None => outcomes.push((row.verdict(), vec![lost])),
-        }
-    }
-    let mut table = Table::new([
-        Column::left(tr!("if these hosts fail", "如果这些主机发生故障")),
-        Column::left(tr!("outcome", "结果")),
-    ]);
-    for (verdict, lost) in outcomes {
-        table.row([lost.join(", "), verdict.into()]);
-    }
-    report.blank();
-    report.table(table);
-}
-
-/// Returns the name of a process, with its state unless it is healthy.
-fn name_with_state(w: &World, name: &str) -> String {
-    match w.host(name) {
-        Some(host) if w.hosts[host].is_active() => {
-            if w.node_hosts().any(|other| w.is_cut_between(host, other)) {
-                tr!("{name} (has cut links)", "{name}（有连接被切断）")
-            } else {
-                name.into()
-            }
-        }
-        Some(host) if w.hosts[host].is_up() => tr!("{name} (paused)", "{name}（已暂停）"),
-        _ => tr!("{name} (down)", "{name}（已下线）"),
-    }
 }

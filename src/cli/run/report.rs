@@ -192,7 +192,7 @@ impl RunReport<'_> {
     fn add_replication(&self, report: &mut Report) {
         let w = &self.checked.outcome.world;
         let in_verdict = self.summary.topic(w);
-        if in_verdict.is_none() && !self.experience.has_notable_syncs() && !report.is_verbose() {
+        if in_verdict.is_none() && !self.experience.syncs.is_notable() && !report.is_verbose() {
             return;
         }
         let mut sentences = self.experience.sentences(w);

@@ -4,6 +4,7 @@ use std::cmp::Reverse;
 
 use crate::base::{Dur, Localized, localized, tr};
 use crate::check::{self, Ledger, Outcome};
+use crate::cli::causes::lost_sentence;
 use crate::report::{Cell, Column, Report, Table, counted, grouped};
 
 /// The number of clients that get a row without `-v`.
@@ -106,8 +107,7 @@ impl Writes {
         Some(if acked == 0 {
             tr!("No write was acknowledged.", "没有写入得到确认。")
         } else if lost > 0 {
-            let were = if lost == 1 { "was" } else { "were" };
-            tr!("{} {were} lost.", "丢失了 {}。", writes(lost))
+            lost_sentence(lost)
         } else if unserved > 0 {
             let are = if unserved == 1 { "is" } else { "are" };
             tr!("{} {are} unavailable.", "有 {}无法访问。", writes(unserved))

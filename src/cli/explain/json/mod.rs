@@ -3,16 +3,19 @@
 use serde::Serialize;
 
 use super::plan::Rehearsed;
+use super::reruns::Reruns;
 use crate::advice::json::{AdviceJson, DiagnosisJson};
 use crate::base::SimTime;
-use crate::cli::{ending::Ending, outages::ServiceJson};
+use crate::cli::{causes::LossJson, ending::Ending, outages::ServiceJson};
 use crate::explain::Phase;
 use crate::scenario::Scenario;
 use crate::world::World;
 use cluster::ClusterJson;
+use reruns::RerunsJson;
 use sentinel::SentinelJson;
 
 mod cluster;
+mod reruns;
 mod sentinel;
 
 #[derive(Serialize)]
@@ -21,6 +24,8 @@ pub(super) struct ExplanationJson<'a> {
     seed: u64,
     service: ServiceJson<'a>,
     verdict: Option<DiagnosisJson>,
+    losses: Vec<LossJson<'a>>,
+    reruns: Option<RerunsJson>,
     advice: Option<AdviceJson>,
     #[serde(flatten)]
     deployment: DeploymentJson<'a>,
@@ -51,6 +56,7 @@ impl<'a> ExplanationJson<'a> {
         w: &'a World,
         ending: &Ending<'_>,
         rehearsed: Option<&Rehearsed>,
+        reruns: Option<&Reruns>,
     ) -> Self {
         let directory = &ending.directory;
         let deployment = if w.plan.has_sentinels() {
@@ -64,6 +70,8 @@ impl<'a> ExplanationJson<'a> {
             seed: scenario.seed,
             service: ServiceJson::of(w),
             verdict: ending.json(),
+            losses: LossJson::all(w, &ending.summary()),
+            reruns: reruns.map(|reruns| RerunsJson::of(w, reruns)),
             advice: rehearsed.map(|rehearsed| rehearsed.advice.json(directory)),
             deployment,
         }

@@ -1,0 +1,142 @@
+//! The answers of reruns in `explain --format json`.
+
+use serde::Serialize;
+
+use crate::base::Dur;
+use crate::cli::explain::reruns::{Reruns, gain_text, outcome_name, price_text, victim_name};
+use crate::cli::outages::ms;
+use crate::hindsight::Change;
+use crate::rerun::readiness::Readiness;
+use crate::rerun::{Harm, HarmKind};
+use crate::world::World;
+
+#[derive(Serialize)]
+pub(super) struct RerunsJson {
+    /// The events that the reruns took from `--budget`.
+    events: u64,
+    /// The harm of the run; null if it had none that is worth a change.
+    harm: Option<HarmJson>,
+    /// The changes that would have helped, the best for each kind of harm first.
+    helps: Vec<HelpJson>,
+    /// The number of changes that were tried.
+    tried: usize,
+    /// The settings of each change for which the budget was too small.
+    untried: Vec<Vec<String>>,
+    /// What one more failure would do when the run ends. Empty if clients cannot write then.
+    readiness: Vec<ReadinessJson>,
+}
+
+#[derive(Serialize)]
+struct HarmJson {
+    /// Whether writes are still down when the run ends.
+    no_recovery: bool,
+    /// The acknowledged writes that were lost.
+    lost_writes: u64,
+    /// The sum of all outages.
+    downtime_ms: f64,
+    /// The longest time for which a client's writes kept failing or waiting.
+    stuck_client_ms: f64,
+    /// The longest time for which a replica was out of sync.
+    out_of_sync_ms: f64,
+    /// The number of slots in the longest outage.
+    slots: u64,
+}
+
+#[derive(Serialize)]
+struct HelpJson {
+    /// The values of `--set` that repeat it.
+    set: Vec<String>,
+    /// The harm with this change, and the same seed.
+    harm: HarmJson,
+    /// The worst field of `harm` that it reduces, also with other seeds.
+    reduces: &'static str,
+    /// The worst one that it increases; null if there is none.
+    increases: Option<&'static str>,
+    /// The gain in words.
+    gain: String,
+    /// The price in words.
+    price: String,
+}
+
+#[derive(Serialize)]
+struct ReadinessJson {
+    /// A master, `host:NAME` or `zone:NAME`.
+    victim: String,
+    /// `ready`, `loses-data` or `no-recovery`; null if the budget was too small.
+    outcome: Option<&'static str>,
+    /// For how long writes would be down; null unless they come back.
+    downtime_ms: Option<f64>,
+}
+
+impl RerunsJson {
+    /// Must be called in English.
+    pub fn of(w: &World, reruns: &Reruns) -> RerunsJson {
+        let mut json = RerunsJson {
+            events: reruns.events,
+            harm: None,
+            helps: Vec::new(),
+            tried: 0,
+            untried: Vec::new(),
+            readiness: Vec::new(),
+        };
+        if let Some(hindsight) = &reruns.hindsight {
+            json.harm = Some(HarmJson::of(&hindsight.harm));
+            json.tried = hindsight.tried;
+            json.untried = hindsight.untried.iter().map(settings).collect();
+            for help in &hindsight.helps {
+                json.helps.push(HelpJson {
+                    set: settings(&help.change),
+                    harm: HarmJson::of(&help.harm),
+                    reduces: field_name(help.gain),
+                    increases: help.price.map(field_name),
+                    gain: gain_text(&hindsight.harm, help),
+                    price: price_text(&hindsight.harm, help),
+                });
+            }
+        }
+        for (victim, answer) in &reruns.readiness {
+            let downtime_ms = match *answer {
+                Some(Readiness::Ready { downtime } | Readiness::LosesData { downtime }) => {
+                    Some(ms(downtime))
+                }
+                _ => None,
+            };
+            let outcome = answer.map(outcome_name);
+            json.readiness.push(ReadinessJson {
+                victim: victim_name(w, victim),
+                outcome,
+                downtime_ms,
+            });
+        }
+        json
+    }
+}
+
+impl HarmJson {
+    fn of(harm: &Harm) -> HarmJson {
+        let time = |kind| ms(Dur(harm.amount(kind).value));
+        HarmJson {
+            no_recovery: harm.amount(HarmKind::NoRecovery).is_notable,
+            lost_writes: harm.amount(HarmKind::LostWrites).value,
+            downtime_ms: time(HarmKind::Downtime),
+            stuck_client_ms: time(HarmKind::StuckClient),
+            out_of_sync_ms: time(HarmKind::OutOfSync),
+            slots: harm.amount(HarmKind::Slots).value,
+        }
+    }
+}
+
+fn field_name(kind: HarmKind) -> &'static str {
+    match kind {
+        HarmKind::NoRecovery => "no_recovery",
+        HarmKind::LostWrites => "lost_writes",
+        HarmKind::Downtime => "downtime_ms",
+        HarmKind::StuckClient => "stuck_client_ms",
+        HarmKind::OutOfSync => "out_of_sync_ms",
+        HarmKind::Slots => "slots",
+    }
+}
+
+fn settings(change: &Change) -> Vec<String> {
+    change.settings.iter().map(ToString::to_string).collect()
+}

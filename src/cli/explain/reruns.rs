@@ -1,0 +1,224 @@
+//! What `explain` finds out by reruns: what would have helped, and what the deployment would
+//! survive when the run ends.
+
+use crate::base::{Dur, tr};
+use crate::cli::Job;
+use crate::explain::summary::abbreviated_names;
+use crate::files::shell_quote;
+use crate::hindsight::{Change, Help, Hindsight, Original, hindsight};
+use crate::report::{Column, Report, Table, Tone, counted, grouped};
+use crate::rerun::readiness::{Readiness, Victim, readiness};
+use crate::rerun::{Amount, Budget, Harm, HarmKind};
+use crate::slot::SLOTS;
+use crate::world::World;
+
+/// The default for `--budget`. It takes a few seconds.
+pub(super) const DEFAULT_BUDGET: u64 = 10_000_000;
+/// The number of changes that are shown without `-v`, if the screen has room.
+pub(super) const MAX_HELPS: usize = 3;
+
+#[derive(Default)]
+pub(super) struct Reruns {
+    pub hindsight: Option<Hindsight>,
+    /// `None` for a victim for which the budget was too small.
+    pub readiness: Vec<(Victim, Option<Readiness>)>,
+    pub events: u64,
+}
+
+impl Reruns {
+    /// Returns `None` after Ctrl-C.
+    pub fn run(
+        original: &Original<'_>,
+        changes: Vec<Change>,
+        victims: Vec<Victim>,
+        events: u64,
+    ) -> Option<Reruns> {
+        let job = Job::new(0, &tr!("reruns", "次重跑"));
+        let mut budget = Budget::new(events, &job);
+        let hindsight = hindsight(original, changes, &mut budget);
+        let answers = readiness(&original.outcome.world, &victims, &mut budget);
+        job.bar.finish_and_clear();
+        let readiness = victims.into_iter().zip(answers).collect();
+        (!job.is_stopped()).then(|| Reruns { hindsight, readiness, events: budget.spent() })
+    }
+
+    /// Adds at most `most` of the changes that would have helped, and what was not tried.
+    pub fn add_helps(&self, report: &mut Report, most: usize) {
+        let Some(Hindsight { harm, helps, tried, untried }) = &self.hindsight else { return };
+        report.blank();
+        if !helps.is_empty() {
+            let heading = tr!("What would have helped:", "同样的故障下，这些改动有用：");
+            report.paragraph(Tone::Strong, heading);
+        } else if *tried > 0 {
+            let changes = counted(*tried, "change", "项改动");
+            report.text(tr!(
+                "Of {changes} tried with the same faults, none helped by more than chance.",
+                "用同样的故障试了 {changes}，没有一项的效果超出随机波动。"
+            ));
+        }
+        for help in helps.iter().take(most) {
+            report.command(options(&help.change));
+            let gain = gain_text(harm, help);
+            let price = price_text(harm, help);
+            report.detail(tr!("{gain}. Price: {price}.", "{gain}。代价：{price}。"));
+        }
+        if untried.is_empty() {
+            return;
+        }
+        let changes = counted(untried.len(), "change", "项改动");
+        if report.is_verbose() {
+            report.text(tr!("Not tried, for lack of --budget:", "--budget 不够，没有试："));
+            for change in untried {
+                report.command(options(change));
+            }
+        } else {
+            report.aside(tr!(
+                "Not tried, for lack of --budget: {changes}. -v lists them.",
+                "--budget 不够，还有 {changes}没有试。-v 会列出它们。"
+            ));
+        }
+    }
+
+    /// Adds a table with `-v`, and otherwise the worst that one more failure would do.
+    pub fn add_readiness(&self, report: &mut Report, w: &World) {
+        if report.is_verbose() {
+            return self.add_table_of_readiness(report, w);
+        }
+        // A host or zone may be a weak point by design, and is left to the table.
+        let mut masters = self.readiness.clone();
+        masters.retain(|(victim, _)| matches!(victim, Victim::Master(_)));
+        let Some(worst) = masters.iter().filter_map(|(_, answer)| *answer).max() else { return };
+        masters.retain(|(_, it)| it.is_some_and(|it| outcome_name(it) == outcome_name(worst)));
+        let names = Vec::from_iter(masters.iter().map(|(victim, _)| victim_name(w, victim)));
+        let mut who = abbreviated_names(&names);
+        if names.len() > 1 {
+            who = tr!("one of {who}", "{who} 之一");
+        }
+        match worst {
+            Readiness::Ready { .. } => {}
+            Readiness::LosesData { .. } => report.text(tr!(
+                "If {who} died now, its successor would lack data.",
+                "如果 {who} 现在宕机，接替者会缺少数据。"
+            )),
+            Readiness::NoRecovery => report.text(tr!(
+                "If {who} died now, writes would not come back.",
+                "如果 {who} 现在宕机，写入将无法恢复。"
+            )),
+        }
+    }
+
+    fn add_table_of_readiness(&self, report: &mut Report, w: &World) {
+        let mut table = Table::new([
+            Column::left(tr!("if this died now", "如果它现在宕机")),
+            Column::left(tr!("outcome", "结果")),
+        ]);
+        let mut untried = Vec::new();
+        for (victim, answer) in &self.readiness {
+            match answer {
+                Some(answer) => table.row([victim_name(w, victim), outcome_text(*answer)]),
+                None => untried.push(victim_name(w, victim)),
+            }
+        }
+        if !untried.is_empty() {
+            let text = tr!("not tried, for lack of --budget", "--budget 不够，没有试");
+            table.row([abbreviated_names(&untried), text]);
+        }
+        report.blank();
+        report.table(table);
+        report.blank();
+    }
+}
+
+/// Returns the options that repeat a change.
+fn options(change: &Change) -> String {
+    let option = |setting| format!("--set {}", shell_quote(&format!("{setting}")));
+    Vec::from_iter(change.settings.iter().map(option)).join(" ")
+}
+
+pub(super) fn gain_text(before: &Harm, help: &Help) -> String {
+    let kind = if help.gain == HarmKind::NoRecovery { HarmKind::Downtime } else { help.gain };
+    let [old, new] = [before, &help.harm].map(|harm| amount_text(kind, harm.amount(kind)));
+    match help.gain {
+        HarmKind::NoRecovery => {
+            tr!("Writes come back, downtime {new}", "写入得以恢复，不可用 {new}")
+        }
+        HarmKind::LostWrites => tr!("Lost writes: {new}, not {old}", "丢失写入从 {old} 降到 {new}"),
+        HarmKind::Downtime => tr!("Downtime: {new}, not {old}", "不可用时间从 {old} 降到 {new}"),
+        HarmKind::StuckClient => {
+            tr!("Client stuck: {new}, not {old}", "客户端写不进去的时间从 {old} 降到 {new}")
+        }
+        HarmKind::OutOfSync => {
+            tr!("Replica out of sync: {new}, not {old}", "从节点不同步的时间从 {old} 降到 {new}")
+        }
+        HarmKind::Slots => tr!("Slots down: {new}, not {old}", "不可用的槽从 {old} 减到 {new}"),
+    }
+}
+
+/// Returns the harm that the change adds with these faults, or else what it costs by its nature.
+pub(super) fn price_text(before: &Harm, help: &Help) -> String {
+    let Some(kind) = help.price else { return help.change.cost.to_string() };
+    let amount = help.harm.amount(kind);
+    let new = amount_text(kind, amount);
+    let is_shown = amount.is_notable && amount.weight() > before.amount(kind).weight();
+    match kind {
+        HarmKind::LostWrites if is_shown && !amount.is_open => {
+            counted(amount.value, "lost write", "次写入丢失")
+        }
+        HarmKind::LostWrites => tr!("more lost writes", "丢失更多写入"),
+        HarmKind::Downtime if is_shown => tr!("{new} of downtime", "不可用 {new}"),
+        HarmKind::NoRecovery | HarmKind::Downtime => tr!("more downtime", "不可用时间更长"),
+        HarmKind::StuckClient if amount.is_open => {
+            tr!("a client stays stuck", "客户端一直写不进去")
+        }
+        HarmKind::StuckClient if is_shown => {
+            tr!("a client is stuck for {new}", "客户端有 {new} 写不进去")
+        }
+        HarmKind::StuckClient => tr!("a client is stuck for longer", "客户端写不进去的时间更长"),
+        HarmKind::OutOfSync => tr!("a replica is out of sync for longer", "从节点不同步的时间更长"),
+        HarmKind::Slots => tr!("more slots are down", "不可用的槽更多"),
+    }
+}
+
+fn amount_text(kind: HarmKind, amount: Amount) -> String {
+    let text = match kind {
+        HarmKind::Slots if amount.value == u64::from(SLOTS) => tr!("all", "全部"),
+        HarmKind::LostWrites | HarmKind::Slots => grouped(amount.value),
+        _ => Dur(amount.value).readable(),
+    };
+    if amount.is_open { format!("≥{text}") } else { text }
+}
+
+pub(super) fn victim_name(w: &World, victim: &Victim) -> String {
+    match victim {
+        Victim::Master(node) => w.names.host_name(*node).into(),
+        Victim::Host(name) => format!("host:{name}"),
+        Victim::Zone(name) => format!("zone:{name}"),
+    }
+}
+
+/// Returns the name in JSON.
+pub(super) fn outcome_name(readiness: Readiness) -> &'static str {
+    match readiness {
+        Readiness::Ready { .. } => "ready",
+        Readiness::LosesData { .. } => "loses-data",
+        Readiness::NoRecovery => "no-recovery",
+    }
+}
+
+fn outcome_text(readiness: Readiness) -> String {
+    match readiness {
+        Readiness::Ready { downtime: Dur::ZERO } => tr!("writes go on", "写入不受影响"),
+        Readiness::Ready { downtime } => {
+            let time = downtime.readable();
+            tr!("writes are back after {time}, with the data", "{time} 后写入恢复，数据完整")
+        }
+        Readiness::LosesData { downtime } => {
+            let time = downtime.readable();
+            tr!(
+                "writes are back after {time}, but data is missing",
+                "{time} 后写入恢复，但缺少数据"
+            )
+        }
+        Readiness::NoRecovery => tr!("writes do not come back", "写入无法恢复"),
+    }
+}

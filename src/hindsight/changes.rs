@@ -1,0 +1,241 @@
+//! The changes that an engineer would consider. None of them has a rule for when it helps, because
+//! the rerun decides. A condition only leaves out what does not apply, or is already in force.
+
+use crate::base::{Bilingual, Dur, text};
+use crate::params::{AppendFsync, Config, MonitorConf};
+use crate::redis::rules::Version;
+use crate::redis::tools::clients::{AppSpec, ClientSpec};
+use crate::scenario::vary::Setting;
+use crate::world::plan::Plan;
+
+/// Timeouts are tried this many times shorter and longer.
+const TIMEOUT_FACTOR: u64 = 3;
+/// No shorter timeout is tried.
+const MIN_TIMEOUT: Dur = Dur::ms(500);
+
+#[derive(Clone, Debug)]
+pub(crate) struct Change {
+    pub settings: Vec<Setting>,
+    /// What it costs by its nature, even if the same faults do not show it.
+    pub cost: Bilingual,
+}
+
+#[derive(Default)]
+struct Changes(Vec<Change>);
+
+impl Changes {
+    /// `settings` are written as for `--set`, and separated by commas.
+    fn add(&mut self, settings: &str, cost: Bilingual) {
+        let settings = settings.split(", ").map(|it| it.parse().expect("KEY=VALUE")).collect();
+        self.0.push(Change { settings, cost });
+    }
+}
+
+/// Returns the changes for a scenario with this text and plan. If the budget is short, the first
+/// ones are tried.
+pub(crate) fn changes(text: &str, plan: &Plan) -> Vec<Change> {
+    let servers = Vec::from_iter(plan.nodes.iter().filter(|node| node.sentinel.is_none()));
+    let Some(server) = servers.first() else { return Vec::new() };
+    let conf = &server.conf;
+    let file: toml::Table = text.parse().unwrap_or_default();
+    let sentinels = Vec::from_iter(plan.nodes.iter().filter_map(|node| node.sentinel.as_ref()));
+    let mut changes = Changes::default();
+    let mut replicas = servers.len() - 1;
+    if conf.cluster_enabled {
+        let given = file.get("cluster").and_then(|table| table.get("replicas-per-master"));
+        replicas = given.and_then(toml::Value::as_integer).unwrap_or(1) as usize;
+        changes.add_for_cluster(conf, replicas);
+    } else {
+        if let Some(monitor) = sentinels.first().and_then(|conf| conf.masters.first()) {
+            changes.add_for_sentinels(monitor, sentinels.len());
+        }
+        changes
+            .add(&format!("replicas={}", replicas + 1), text!("one more server", "多一台服务器"));
+    }
+    let app = plan.clients.iter().find_map(|client| match &client.spec {
+        ClientSpec::App(app) => Some(app),
+        _ => None,
+    });
+    if let Some(app) = app {
+        changes.add_for_app(app, replicas);
+    }
+    changes.add_for_durability(conf, replicas);
+    changes.add_for_rolling_restarts(&file);
+    changes.add_for_synchronisation(conf);
+    changes.add_versions(server.rules.version);
+    changes.0
+}
+
+impl Changes {
+    fn add_timeouts(&mut self, key: &str, now: Dur) {
+        let shorter = Dur::ms(now.as_ms() / TIMEOUT_FACTOR / 100 * 100).max(MIN_TIMEOUT);
+        if shorter < now {
+            let time = shorter.readable();
+            self.add(
+                &format!("{key}={shorter}"),
+                text!("a pause of {time} can cause a failover", "停顿 {time} 就可能引发故障转移"),
+            );
+        }
+        self.add(
+            &format!("{key}={}", now * TIMEOUT_FACTOR),
+            text!("a dead master is noticed later", "主节点宕机后发现得更晚"),
+        );
+    }
+
+    fn add_for_cluster(&mut self, conf: &Config, replicas: usize) {
+        self.add_timeouts("cluster-node-timeout", Dur::ms(conf.cluster_node_timeout));
+        if conf.cluster_require_full_coverage {
+            self.add(
+                "cluster-require-full-coverage=no",
+                text!("the cluster serves with keys missing", "缺少一部分键时集群照常服务"),
+            );
+        }
+        self.add(
+            &format!("replicas-per-master={}", replicas + 1),
+            text!("one more server for each master", "每个主节点多一台服务器"),
+        );
+        if conf.cluster_replica_validity_factor > 0 {
+            self.add(
+                "cluster-replica-validity-factor=0",
+                text!("a replica with old data can take over", "数据过旧的从节点也能接替"),
+            );
+        }
+        if conf.cluster_replica_no_failover {
+            self.add(
+                "cluster-replica-no-failover=no",
+                text!("replicas take over unasked", "从节点会自行接替"),
+            );
+        }
+    }
+
+    fn add_for_sentinels(&mut self, monitor: &MonitorConf, sentinels: usize) {
+        self.add_timeouts("down-after-milliseconds", Dur::ms(monitor.down_after_ms.unsigned_abs()));
+        let retry = Dur::secs(10);
+        if Dur::ms(monitor.failover_timeout_ms.unsigned_abs()) > retry {
+            self.add(
+                &format!("failover-timeout={retry}"),
+                text!("a slow failover is given up sooner", "较慢的故障转移会更早被放弃"),
+            );
+        }
+        let majority = sentinels / 2 + 1;
+        if monitor.quorum > majority as i64 {
+            self.add(
+                &format!("quorum={majority}"),
+                text!("fewer sentinels have to agree", "需要达成一致的哨兵更少"),
+            );
+        }
+        self.add(
+            &format!("sentinels={}", sentinels + 2),
+            text!("two more sentinels", "多两个哨兵"),
+        );
+    }
+
+    fn add_for_app(&mut self, app: &AppSpec, replicas: usize) {
+        let confirmations = app.wait.map_or(0, |(count, _)| count as usize);
+        if confirmations == 0 && replicas > 0 {
+            self.add(
+                "client.wait=1",
+                text!("each write waits for a replica", "每次写入都要等从节点"),
+            );
+        }
+        if confirmations < replicas && replicas > 1 {
+            self.add(
+                &format!("client.wait={replicas}"),
+                text!("each write waits for all replicas", "每次写入都要等所有从节点"),
+            );
+        }
+        if confirmations > 0 {
+            self.add(
+                "client.wait=off",
+                text!("a failover can lose more writes", "故障转移可能丢失更多写入"),
+            );
+        }
+        if app.rules.timeout.is_none_or(|timeout| timeout > Dur::secs(1)) {
+            self.add("client.timeout=1s", text!("slow commands fail", "慢命令会失败"));
+        }
+        if app.rules.name != "plain" {
+            self.add(
+                "client.library=plain",
+                text!(
+                    "the client looks for the master after every failure",
+                    "客户端每次失败后都要重新查找主节点"
+                ),
+            );
+        }
+    }
+
+    fn add_for_durability(&mut self, conf: &Config, replicas: usize) {
+        if conf.min_replicas_to_write > 0 {
+            self.add(
+                "min-replicas-to-write=0",
+                text!("an isolated master accepts writes", "被隔离的主节点会继续接受写入"),
+            );
+        } else if replicas > 0 {
+            self.add(
+                "min-replicas-to-write=1, min-replicas-max-lag=2",
+                text!("a master without replicas refuses writes", "没有从节点的主节点会拒绝写入"),
+            );
+        }
+        if !conf.appendonly {
+            self.add("appendonly=yes", text!("every write goes to disk", "每次写入都要写盘"));
+        }
+        if conf.appendonly && conf.appendfsync == AppendFsync::Always {
+            self.add(
+                "appendfsync=everysec",
+                text!("a power loss costs the last second of writes", "断电会丢失最后一秒的写入"),
+            );
+        } else {
+            let settings = if conf.appendonly { "" } else { "appendonly=yes, " };
+            self.add(
+                &format!("{settings}appendfsync=always"),
+                text!("every write waits for the disk", "每次写入都要等磁盘"),
+            );
+        }
+        if conf.stop_writes_on_bgsave_error && !conf.save.is_empty() {
+            self.add(
+                "stop-writes-on-bgsave-error=no",
+                text!("failed dumps go unnoticed", "快照失败不易察觉"),
+            );
+        }
+    }
+
+    fn add_for_rolling_restarts(&mut self, file: &toml::Table) {
+        let steps = file.get("step").and_then(toml::Value::as_array);
+        for (index, step) in steps.into_iter().flatten().enumerate() {
+            let Some(options) = step.get("do").and_then(|it| it.get("rolling-restart")) else {
+                continue;
+            };
+            let key = format!("step.{index}.do.rolling-restart");
+            let cost = || text!("the restart takes longer", "重启耗时更长");
+            if options.get("handover") != Some(&true.into()) {
+                self.add(&format!("{key}.handover=true"), cost());
+            }
+            if options.get("ready") == Some(&"ping".into()) {
+                self.add(&format!("{key}.ready=in-sync"), cost());
+            }
+        }
+    }
+
+    fn add_for_synchronisation(&mut self, conf: &Config) {
+        let memory = || text!("the master needs more memory", "主节点需要更多内存");
+        if conf.repl_backlog_size < 1 << 30 {
+            self.add("repl-backlog-size=1gb", memory());
+        }
+        if conf.client_output_buffer_limit.replica.hard_bytes > 0 {
+            self.add("client-output-buffer-limit=replica 0 0 0", memory());
+        }
+        self.add(
+            &format!("repl-timeout={}", conf.repl_timeout.saturating_mul(10)),
+            text!("a dead link is noticed later", "链路断开后发现得更晚"),
+        );
+    }
+
+    /// Adds the newest version of the same server.
+    fn add_versions(&mut self, now: Version) {
+        let mut known = Version::ALL.into_iter();
+        let newest = known.rfind(|version| version.release().valkey == now.release().valkey);
+        if let Some(newest) = newest.filter(|&newest| newest != now) {
+            self.add(&format!("version={newest}"), text!("an upgrade", "需要升级"));
+        }
+    }
+}

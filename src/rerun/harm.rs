@@ -1,0 +1,105 @@
+//! What a run has cost, from the account of the service and the ledger of writes.
+
+use crate::base::Dur;
+use crate::check::recovery::RunLength;
+use crate::check::{Book, ledger};
+use crate::service::syncs::Syncs;
+use crate::service::{Account, Service, longest_struggle};
+use crate::world::World;
+
+/// A shorter downtime is not worth a change.
+const NOTABLE_DOWNTIME: Dur = Dur::secs(1);
+
+/// The kinds of harm, the worst first. The order decides what is said first, not what a user has to
+/// prefer.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum HarmKind {
+    /// Writes have not come back when the run ends.
+    NoRecovery,
+    /// The number of acknowledged writes that were lost.
+    LostWrites,
+    /// The sum of all outages, in µs.
+    Downtime,
+    /// The longest time for which a client's writes kept failing or waiting, in µs.
+    StuckClient,
+    /// The longest time for which a replica gave no protection, in µs.
+    OutOfSync,
+    /// The number of slots in the longest outage.
+    Slots,
+}
+
+impl HarmKind {
+    pub const ALL: [HarmKind; 6] = [
+        HarmKind::NoRecovery,
+        HarmKind::LostWrites,
+        HarmKind::Downtime,
+        HarmKind::StuckClient,
+        HarmKind::OutOfSync,
+        HarmKind::Slots,
+    ];
+}
+
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(crate) struct Amount {
+    pub value: u64,
+    /// Whether it was still growing when the run ended.
+    pub is_open: bool,
+    /// Whether it is more than any failure brings with it.
+    pub is_notable: bool,
+}
+
+impl Amount {
+    /// Stands for a harm that does not end. It exceeds all others, and can still be multiplied.
+    const ENDLESS: u64 = 1 << 48;
+
+    /// Returns the number by which amounts of one kind are compared.
+    pub fn weight(self) -> u64 {
+        if self.is_open { Amount::ENDLESS } else { self.value }
+    }
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct Harm([Amount; HarmKind::ALL.len()]);
+
+impl Harm {
+    /// Returns the harm of a run that has ended. Its trace must be at `Level::Notice` or above.
+    pub fn of(w: &World, book: &Book, length: RunLength) -> Harm {
+        let account = Account::of(w);
+        let is_down = account.open_outage().is_some();
+        let downtime = account.downtime();
+        let is_long = downtime >= NOTABLE_DOWNTIME;
+        let lost = ledger(w, book, None).lost;
+        // Such a run has only ended because of its time limit.
+        let is_losing =
+            lost > 0 && length == RunLength::UntilRecovered && Service::of(w).is_split();
+        let stuck = account.stuck_clients(w);
+        let syncs = Syncs::of(w);
+        let slots = account.longest_outage().map_or(0, |outage| outage.slots.len());
+        Harm(HarmKind::ALL.map(|kind| {
+            let (value, is_open, is_notable) = match kind {
+                HarmKind::NoRecovery => (0, is_down, is_down),
+                HarmKind::LostWrites => (lost, is_losing, lost > 0),
+                HarmKind::Downtime => (downtime.0, is_down, is_long),
+                HarmKind::StuckClient => {
+                    let is_open = is_down || stuck.iter().any(|client| !client.span.is_over);
+                    (longest_struggle(w).0, is_open, !stuck.is_empty())
+                }
+                HarmKind::OutOfSync => {
+                    let is_open = syncs.worst_gap().is_some_and(|(_, gap)| !gap.is_over);
+                    (syncs.longest_gap().0, is_open, syncs.is_notable())
+                }
+                HarmKind::Slots => (slots.into(), false, is_long),
+            };
+            Amount { value, is_open, is_notable }
+        }))
+    }
+
+    pub fn amount(&self, kind: HarmKind) -> Amount {
+        self.0[kind as usize]
+    }
+
+    /// Returns the kinds that are worth a mention, the worst first.
+    pub fn kinds(&self) -> impl Iterator<Item = HarmKind> {
+        HarmKind::ALL.into_iter().filter(|&kind| self.amount(kind).is_notable)
+    }
+}
