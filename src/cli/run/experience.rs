@@ -1,38 +1,15 @@
 //! Requests, replication and the choices of routines in the report of a run.
 
-use std::collections::BTreeSet;
-
 use serde::Serialize;
 
-use super::story::host_names;
-use crate::base::{Dur, Error, Histogram, SimTime, error, text, tr};
+use crate::base::{Dur, Error, Histogram, SimTime, error, text};
 use crate::explain::experience::Experience;
-use crate::explain::recap::KeyMoment;
 use crate::lab::report::chart::Chart;
 use crate::lab::report::course::{self, Course};
 use crate::redis::tools::clients::ClientSpec;
 use crate::service::{Span, syncs::Attempt};
 use crate::trace::HostId;
-use crate::world::{World, plan::Plan, readings::Period, routine::Choice, routine::Selector};
-
-/// Names the nodes that each selector has stood for.
-pub(super) fn choices(w: &World) -> Vec<KeyMoment> {
-    let mut moments = Vec::new();
-    for choice in &w.routines.choices {
-        let mut names = host_names(w, choice.hosts.iter().copied());
-        if let Selector::Any(_, group) = choice.selector {
-            let places =
-                choice.hosts.iter().filter_map(|&host| group.name_in(&w.hosts[host].place));
-            let places = Vec::from_iter(BTreeSet::from_iter(places).into_iter().cloned());
-            if !places.is_empty() {
-                names = tr!("{} ({names})", "{}（{names}）", places.join(", "));
-            }
-        }
-        let text = tr!("`{}`: {names}", "`{}`：{names}", choice.selector);
-        moments.push(KeyMoment { at: choice.at, text });
-    }
-    moments
-}
+use crate::world::{World, plan::Plan, readings::Period, routine::Choice};
 
 /// Checks that the scenario has a client whose requests [`chart`] can draw.
 pub(super) fn check_chart(plan: &Plan) -> Result<(), Error> {

@@ -5,6 +5,7 @@ mod experience;
 mod json;
 mod logs;
 mod report;
+mod series;
 pub(super) mod story;
 mod timeline;
 mod writes;

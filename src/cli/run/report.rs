@@ -18,7 +18,7 @@ use crate::world::{World, plan::Plan, probe::health::Overall};
 const SCREEN_LINES: usize = 24;
 /// The verdict should be within this many lines of the top of the report.
 const VERDICT_LINES: usize = 3;
-/// The number of moments in the longest and in the shortest story.
+/// The number of moments in the longest and in the shortest story. Faults may need more.
 const MAX_MOMENTS: usize = 12;
 const MIN_MOMENTS: usize = 2;
 const MOMENTS_BESIDE_PICTURE: usize = 6;
@@ -57,7 +57,8 @@ pub(super) fn describe(scenario: &Scenario, checked: &CheckedRun, arguments: &st
     let mut reports = with_picture
         .chain(without)
         .map(|(moments, has_picture)| run.short_report(&story, moments, has_picture));
-    reports.find(fits).unwrap_or_else(|| run.short_report(&story, MIN_MOMENTS, false))
+    // A report that needs scrolling anyway keeps its chart.
+    reports.find(fits).unwrap_or_else(|| run.short_report(&story, MOMENTS_BESIDE_PICTURE, true))
 }
 
 /// Says in a few sentences what happened.

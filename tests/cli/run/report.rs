@@ -80,8 +80,58 @@ fn many_steps_clients_and_failures_fit_one_screen() {
     };
     let steps: String = (11..50).map(step).collect();
     let report = run(&[CLUSTER, APP, "count = 30\n", KILL, &steps], &[]);
-    report.has(&["n1 is killed", "other events", "all 30", "other checks failed too"]);
+    report.has(&[
+        "n1 is killed",
+        "`PONG` (39 times, until 4.90 s)",
+        "all 30",
+        "other checks failed too",
+    ]);
     assert!(report.out.lines().count() <= 24, "{}", report.out);
+}
+
+#[test]
+fn the_report_grows_rather_than_lose_its_faults_and_commands() {
+    let mut steps = KILL.to_string();
+    for action in [
+        "slow = { from = 'n2', extra = '5ms' }\nfor = '1s'",
+        "pause = 'n5'\nfor = '100ms'",
+        "cut = { from = 'n5', to = 'n6' }\nfor = '200ms'",
+        "command = { node = 'n2', run = 'PING' }",
+    ] {
+        steps += &format!("[[step]]\nat = '6s'\ndo.{action}\n");
+    }
+    let unmet = "[[step]]\nat = '7s'\nexpect.role = { n2 = 'replica', n3 = 'replica' }\n";
+    let report = run(&[CLUSTER, APP, "count = 4\n", &steps, unmet], &[]);
+    report.has(&[
+        "n1 is killed",
+        "n4 wins the election",
+        "links of n2 get a delay",
+        "a delay on links of n2 ends",
+        "n5 is paused",
+        "n5 resumes",
+        "a partition separates",
+        "can reach",
+        "`PING`",
+        "\nsucceeded ",
+    ]);
+    assert!(report.out.lines().count() > 24, "{}", report.out);
+}
+
+#[test]
+fn a_flood_of_distinct_commands_is_counted() {
+    let step =
+        |i| format!("[[step]]\nat = '5s'\ndo.command = {{ node = 'n2', run = 'ECHO {i}' }}\n");
+    let steps: String = (0..40).map(step).collect();
+    let last = "[[step]]\nat = '7s'\ndo.pause = 'n5'\n";
+    run(&[CLUSTER, KILL, &steps, last], &[]).has(&["n5 is paused", "and 29 more commands"]);
+}
+
+#[test]
+fn a_sigterm_is_shown_if_the_process_does_not_exit() {
+    let stop = "[[step]]\nat = '2s'\ndo.stop = 'n4'\n";
+    run(&[CLUSTER, stop], &[]).lacks(&["SIGTERM"]);
+    let pause = "[[step]]\nat = '1s'\ndo.pause = 'n4'\n";
+    run(&[CLUSTER, pause, stop], &[]).has(&["2 s  n4 is sent SIGTERM"]);
 }
 
 #[test]

@@ -53,8 +53,42 @@ fn the_seed_makes_the_choices_and_the_report_names_them() {
     for pair in &pairs {
         assert_eq!(BTreeSet::from_iter(pair.split(' ')).len(), 2, "{pair}");
     }
-    run_text(&scenario, "--seed 1")
-        .has(&[&format!("`any 2 nodes`: {}", pairs[0].replace(' ', " and "))]);
+    let report = run_text(&scenario, "--seed 1");
+    report.has(&[&format!("{} are killed", pairs[0].replace(' ', " and "))]);
+    report.lacks(&["any 2 nodes"]);
+}
+
+#[test]
+fn a_fault_names_the_zone_that_was_chosen() {
+    for (fault, text) in [
+        ("do.kill = 'any zone'", ") are killed"),
+        ("do.cut.from = 'any zone'", ") from "),
+        ("do.slow = { from = 'any zone', extra = '5ms' }", ") get a delay"),
+    ] {
+        let report = run_text(&format!("end = '2s'\n{CLUSTER}{}", step(1, fault)), "");
+        report.has(&[" (zone ", text]);
+        report.lacks(&["any zone"]);
+    }
+}
+
+#[test]
+fn a_rolling_restart_takes_one_line_of_the_timeline() {
+    let steps = rolling("handover = true, down = '2s', ip = 'new'");
+    let report = run_text(&format!("{CLUSTER}{APP}{steps}"), "");
+    report.has(&[
+        "n6, n5, n4, n3, n2 and n1 are restarted in turn, until ",
+        "n6, n5, n4, n3, n2 and n1 get new addresses in turn, until ",
+        "receive `CLUSTER FAILOVER` in turn",
+    ]);
+}
+
+#[test]
+fn a_repeated_fault_and_its_end_take_one_line_each() {
+    let slow = "do.slow = { from = 'n4', extra = '5ms' }\nfor = '1s'\ntimes = 20\nevery = '2s'";
+    run_text(&format!("{CLUSTER}{}", step(1, slow)), "").has(&[
+        "links of n4 get a delay of 5 ms (20 times, until 39 s)",
+        "a delay on links of n4 ends (20 times, until 40 s)",
+    ]);
 }
 
 #[test]
