@@ -9,6 +9,8 @@ use crate::trace::Fact;
 use crate::world::World;
 use crate::world::readings::{Period, Readings};
 
+/// In a smaller sample, the 99th percentile says no more than the maximum.
+pub(crate) const MIN_P99_SAMPLE: u64 = 100;
 /// A shorter lag is only that of the network.
 const NOTABLE_LAG: Dur = Dur::ms(200);
 /// Short outages, such as those of forks, are a side effect if a replica is out of sync for this
@@ -104,6 +106,12 @@ impl Experience {
         let Some(max) = self.latencies.max().map(Dur::rounded) else { return Some(outcome) };
         let [median, p99] = [50, 99]
             .map(|percent| self.latencies.percentile(percent).unwrap_or_default().readable());
+        if self.latencies.count() < MIN_P99_SAMPLE {
+            return Some(tr!(
+                "{outcome} Latency: median {median}, max {max}.",
+                "{outcome}延迟：中位数 {median}，最长 {max}。"
+            ));
+        }
         Some(tr!(
             "{outcome} Latency: median {median}, p99 {p99}, max {max}.",
             "{outcome}延迟：中位数 {median}，p99 {p99}，最长 {max}。"

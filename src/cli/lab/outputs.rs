@@ -141,8 +141,8 @@ fn show(study: &Study<'_>, written: &[&Path]) -> Result<(), Error> {
     }
     if written.is_empty() && !report.is_verbose() {
         report.aside(tr!(
-            "All metrics: -v. A chart for a slide: --svg FILE",
-            "全部指标：-v。幻灯片用图：--svg FILE"
+            "More metrics: -v. A chart for a slide: --svg FILE",
+            "更多指标：-v。幻灯片用图：--svg FILE"
         ));
     }
     output::show(&report)

@@ -1,7 +1,7 @@
 //! The results of expectations and invariants in the report of a run.
 
 use crate::base::{Lang, localized, tr};
-use crate::check::{CheckedRun, InvariantResult, InvariantStatus, Outcome, SkipReason};
+use crate::check::{CheckedRun, InvariantResult, InvariantStatus, Outcome, SkipReason, Verdict};
 use crate::cli::output;
 use crate::report::{Cell, Column, Report, Table, Tone, counted};
 use crate::world::World;
@@ -20,8 +20,7 @@ pub(in crate::cli) fn result_cell(ok: bool) -> Cell {
 
 /// Turns the scenario's expectations that were not met into a note.
 pub(super) fn excuse_expectations(outcome: &mut Outcome) {
-    // The other verdicts, such as that on a rolling restart, have no line.
-    let unmet = Vec::from_iter(outcome.verdicts.extract_if(.., |v| !v.ok && v.line > 0));
+    let unmet = Vec::from_iter(outcome.verdicts.extract_if(.., |v| !v.ok && is_expectation(v)));
     let Some(first) = unmet.first() else { return };
     output::note(tr!(
         "with these settings, the run differs from the built-in story in {}, first at {}",
@@ -36,21 +35,45 @@ pub(super) fn failure(outcome: &Outcome) -> Option<String> {
     if let Some(mishap) = outcome.world.mishaps.first() {
         return Some(tr!("FAILED: {}.", "失败：{}。", mishap.describe(&outcome.world)));
     }
+    let unmet = || outcome.verdicts.iter().filter(|verdict| !verdict.ok);
+    if outcome.world.formed_at.is_none() && unmet().next().is_some() {
+        return Some(tr!("FAILED: the deployment was not formed.", "失败：部署没有组建完成。"));
+    }
+    let expectations = unmet().filter(|verdict| is_expectation(verdict)).count();
+    let steps = unmet().count() - expectations;
     let wrong = || outcome.findings.iter().filter(|finding| !finding.is_ok());
     let violated = wrong().filter(|finding| finding.is_broken()).count();
-    // The others were expected to be violated.
-    let unmet = outcome.verdicts.iter().filter(|v| !v.ok).count() + wrong().count() - violated;
-    let expectations = counted(unmet, "expectation", "项预期");
-    let invariants = counted(violated, "invariant", "个不变量");
-    Some(match (unmet, violated) {
-        (0, 0) => return None,
-        (_, 0) => tr!("FAILED: {expectations} not met.", "失败：{expectations}没有满足。"),
-        (0, _) => tr!("FAILED: {invariants} violated.", "失败：违反了 {invariants}。"),
-        _ => tr!(
-            "FAILED: {expectations} not met, {invariants} violated.",
-            "失败：{expectations}没有满足，违反了 {invariants}。"
-        ),
-    })
+    let not_violated = wrong().count() - violated;
+
+    let mut reasons = Vec::new();
+    if steps > 0 {
+        let steps = counted(steps, "step", "个步骤");
+        reasons.push(tr!("{steps} could not be completed", "{steps}没能完成"));
+    }
+    if expectations > 0 {
+        let expectations = counted(expectations, "expectation", "项预期");
+        reasons.push(tr!("{expectations} not met", "{expectations}没有满足"));
+    }
+    if violated > 0 {
+        let invariants = counted(violated, "invariant", "个不变量");
+        reasons.push(tr!("{invariants} violated", "违反了 {invariants}"));
+    }
+    if not_violated > 0 {
+        let invariants = counted(not_violated, "invariant", "个不变量");
+        reasons.push(tr!(
+            "{invariants} in `breaks` not violated",
+            "`breaks` 中有 {invariants}未被违反"
+        ));
+    }
+    if reasons.is_empty() {
+        return None;
+    }
+    Some(tr!("FAILED: {}.", "失败：{}。", reasons.join(&tr!(", ", "，"))))
+}
+
+/// The other verdicts, such as that on a rolling restart, have no line in the scenario.
+fn is_expectation(verdict: &Verdict) -> bool {
+    verdict.line > 0
 }
 
 /// Adds what the log says about the first real server that has ended against the plan.
@@ -103,7 +126,7 @@ pub(super) fn add_result(report: &mut Report, run: &CheckedRun) {
         0 => tr!("no invariant violated", "没有违反不变量"),
         n => tr!("{} violated as expected", "按预期违反了 {}", counted(n, "invariant", "个不变量")),
     };
-    let text = match outcome.verdicts.len() {
+    let text = match outcome.verdicts.iter().filter(|v| is_expectation(v)).count() {
         0 => tr!("ok: {invariants}", "通过：{invariants}"),
         n => tr!(
             "ok: {} met, {invariants}",
@@ -111,7 +134,8 @@ pub(super) fn add_result(report: &mut Report, run: &CheckedRun) {
             counted(n, "expectation", "项预期")
         ),
     };
-    let unchecked = unchecked(run).join(localized(", ", "、").get(Lang::current()));
+    let unchecked =
+        unchecked(run, report.is_verbose()).join(localized(", ", "、").get(Lang::current()));
     if unchecked.is_empty() {
         report.paragraph(Tone::Good, text);
     } else {
@@ -132,8 +156,9 @@ fn with_time(result: &InvariantResult, w: &World) -> String {
 }
 
 /// Names the checks that apply to the run, but could not be made. "Lasting recovery" stands for
-/// all those that need a calm time after the last fault.
-fn unchecked(run: &CheckedRun) -> Vec<String> {
+/// all those that need a calm time after the last fault. Most runs end before that, so
+/// only `-v` mentions it.
+fn unchecked(run: &CheckedRun, is_verbose: bool) -> Vec<String> {
     let is_cluster = run.outcome.world.plan.nodes.iter().any(|node| node.conf.cluster_enabled);
     let mut names = Vec::new();
     for result in &run.invariants {
@@ -143,7 +168,12 @@ fn unchecked(run: &CheckedRun) -> Vec<String> {
             SkipReason::NeverFormed
             | SkipReason::LinksCut
             | SkipReason::LinksSlow
-            | SkipReason::TooSoon => tr!("lasting recovery", "长期恢复情况"),
+            | SkipReason::TooSoon => {
+                if !is_verbose {
+                    continue;
+                }
+                tr!("lasting recovery", "长期恢复情况")
+            }
             // These invariants promise nothing about such a run.
             SkipReason::NotLogged
             | SkipReason::NoSentinels

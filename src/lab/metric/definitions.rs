@@ -674,6 +674,11 @@ pub(crate) fn is_of_experience(metric: &str) -> bool {
     (index(FAILED_SHARE)..=index(INCIDENTS)).contains(&index(metric))
 }
 
+/// Returns whether a metric times a step of the cluster protocol, such as `pfail_first`.
+pub(crate) fn is_internal_timer(metric: &str) -> bool {
+    (index("pfail_first")..=index("state_ok_last")).contains(&index(without_number(metric)))
+}
+
 pub(super) fn find(metric: &str) -> Option<&'static Definition> {
     METRICS.get(index(metric)?)
 }

@@ -17,7 +17,7 @@ use crate::scenario::Scenario;
 use crate::service::syncs::SyncCause;
 use crate::trace::phase::Phase;
 use definitions::{METRICS, Needs};
-pub(crate) use definitions::{is_of_experience, label, meaning, position};
+pub(crate) use definitions::{is_internal_timer, is_of_experience, label, meaning, position};
 
 /// The longest outage. Trials of earlier releases lack it.
 pub(crate) const OUTAGE: &str = "outage";

@@ -119,7 +119,7 @@ fn appendix(page: &mut HtmlReport, study: &Study<'_>) {
         page.element("h2", "", &all_metrics_heading());
         page.sheet(&sheets::typical_values(study, VARIANTS));
     } else {
-        page.element("h2", "", &tr!("All metrics", "全部指标"));
+        page.element("h2", "", &tr!("Metrics", "各项指标"));
         let (flags, numbers): (Vec<String>, Vec<String>) = study
             .metrics()
             .into_iter()

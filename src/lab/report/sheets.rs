@@ -6,6 +6,7 @@ use super::study::{Study, scale};
 use super::topics::{main_topic, topics};
 use super::{Scale, verdict::trials};
 use crate::base::{Lang, tr};
+use crate::explain::experience::MIN_P99_SAMPLE;
 use crate::lab::bounds::{Sample, Value};
 use crate::lab::metric::{self, EndDependence, FAILED, FAILOVERS, GAP, GAP_OF, LOST, LOST_OF};
 use crate::lab::metric::{BUS_BYTES, DOWNTIME, FAILED_SHARE, OUTAGE, OUTAGES, PHASE, TWO_MASTERS};
@@ -280,12 +281,17 @@ fn statistics(study: &Study<'_>) -> Vec<Statistic> {
             metrics.push(FAILOVERS.into());
         }
     }
+    let has_p99 = points.iter().all(|&point| study.trials(point).len() as u64 >= MIN_P99_SAMPLE);
     let mut columns = Vec::new();
     for (i, metric) in metrics.into_iter().enumerate() {
         columns.push(Statistic::Typical(metric.clone()));
         if i == 0 && EndDependence::of(&metric) != EndDependence::Flag {
-            let worst = if metric.starts_with(INCIDENTS) { [0.01, 0.0] } else { [0.99, 1.0] };
-            columns.extend(worst.map(|q| Statistic::Quantile(metric.clone(), q)));
+            let [tail, worst] =
+                if metric.starts_with(INCIDENTS) { [0.01, 0.0] } else { [0.99, 1.0] };
+            if has_p99 {
+                columns.push(Statistic::Quantile(metric.clone(), tail));
+            }
+            columns.push(Statistic::Quantile(metric, worst));
         }
     }
     if points.iter().any(|&point| study.not_recovered(point) > 0) {
@@ -447,7 +453,7 @@ pub(super) fn differences(study: &Study<'_>, metric: &str) -> Sheet {
     sheet
 }
 
-/// Lists the typical value of every metric in the first `most` variants.
+/// Lists the typical value of the metrics in the first `most` variants.
 pub(super) fn typical_values(study: &Study<'_>, most: usize) -> Sheet {
     let mut points = study.points();
     points.truncate(most);
@@ -469,6 +475,7 @@ pub(super) fn detailed_metrics(study: &Study<'_>) -> Vec<String> {
     let mut metrics = study.asked_metrics.clone();
     if metrics.is_empty() {
         metrics = study.results.metrics(&[]);
+        metrics.retain(|metric| !metric::is_internal_timer(metric));
         if study.has_metric(GAP) {
             metrics.push(GAP.into());
         }

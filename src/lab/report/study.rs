@@ -195,10 +195,12 @@ impl<'a> Study<'a> {
         names.filter_map(|metric| metric.strip_prefix(LOST_OF)).collect()
     }
 
-    /// Returns the names of all metrics that have values, in the order of reports.
+    /// Returns the names of the metrics that have values, in the order of reports. Internal timers
+    /// are left out, because the phases say the same.
     pub(super) fn metrics(&self) -> Vec<String> {
         let mut names: Vec<String> = self.results.known().into_iter().map(String::from).collect();
         names.retain(|metric| !metric::is_bound(metric) && self.has_metric(metric));
+        names.retain(|metric| !metric::is_internal_timer(metric));
         // Zero is only news for these.
         let is_verdict = |metric: &str| {
             [OUTAGE, LOST].contains(&metric) || EndDependence::of(metric) == EndDependence::Flag
@@ -214,6 +216,11 @@ impl<'a> Study<'a> {
             Some(stored) => metric::label(&format!("{HELD}{}", self.expectation(stored))),
             None => metric::label(metric),
         }
+    }
+
+    /// Returns false for the verdict on a step, which trials store like an expectation.
+    pub(super) fn has_expectation(&self, stored: &str) -> bool {
+        self.expectations.contains_key(stored)
     }
 
     pub(super) fn expectation(&self, stored: &str) -> String {

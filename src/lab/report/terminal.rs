@@ -167,7 +167,7 @@ fn details(report: &mut Report, study: &Study<'_>) {
 }
 
 pub(super) fn all_metrics_heading() -> String {
-    tr!("All metrics (medians, unless stated)", "全部指标（未注明的是中位数）")
+    tr!("Metrics (medians, unless stated)", "各项指标（未注明的是中位数）")
 }
 
 /// Returns the command that replays the worst trial, after the words that introduce it.

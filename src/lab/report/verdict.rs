@@ -177,7 +177,11 @@ impl Failures {
         }
         let failed = grouped(failed);
         let all = trials(study.results.rows.len());
-        let summary = if by_reason.keys().all(|reason| matches!(reason, FailureReason::Missed(_))) {
+        let is_expectation = |reason: &FailureReason<'_>| match reason {
+            FailureReason::Missed(text) => study.has_expectation(text),
+            _ => false,
+        };
+        let summary = if by_reason.keys().all(is_expectation) {
             tr!(
                 "FAILED: {failed} of {all} missed an expectation.",
                 "未通过：{all}中有 {failed} 次未满足预期。"

@@ -32,7 +32,40 @@ fn one_scenario_begins_with_its_outage_and_ends_with_its_slowest_trial() {
     assert!(printed.out.starts_with(&first), "{first}\n{}", printed.out);
     printed.has(&["    election delay", &format!("play t.toml --seed {seed} --set hz=20\n")]);
     printed.lacks(&["pfail_first"]);
-    lab(&scenario, &format!("{words} -v")).has(&["pfail_first", "95% interval"]);
+    let verbose = lab(&scenario, &format!("{words} -v"));
+    verbose.has(&["slots_served", "95% interval"]);
+    verbose.lacks(&["pfail_first", "state_ok_last"]);
+    lab(&scenario, &format!("{words} -v --metric pfail_first")).has(&["pfail_first"]);
+}
+
+#[test]
+fn a_comparison_leaves_out_internal_timers() {
+    let report = lab(&format!("{CLUSTER}{KILL}"), "t.toml --trials 1 --sweep hz=10,20 -v");
+    report.has(&["slots_served"]);
+    report.lacks(&["PFAIL"]);
+}
+
+#[test]
+fn a_comparison_has_a_p99_only_with_enough_trials() {
+    let scenario = format!("title = 't'\nend = '2s'\n[replication]\nreplicas = 0\n{KILL}");
+    let report =
+        |trials: u32| lab(&scenario, &format!("t.toml --trials {trials} --sweep hz=10,20"));
+    report(99).lacks(&["p99"]);
+    report(100).has(&["p99"]);
+}
+
+#[test]
+fn a_step_that_fails_is_not_a_missed_expectation() {
+    let scenario = format!("{CLUSTER}{KILL}[[step]]\nat = '1100ms'\ndo.kill = 'any 6 nodes'\n");
+    lab(&scenario, "t.toml --trials 1")
+        .has(&["FAILED: 1 of 1 trial did not pass.", "`any 6 nodes`"]);
+}
+
+#[test]
+fn help_leaves_recordings_to_verify() {
+    let help = lab("", "--help");
+    help.has(&["--sweep"]);
+    help.lacks(&["--compare", "--report"]);
 }
 
 #[test]

@@ -99,8 +99,8 @@ fn check_random_ends(name: &str, scenario: &str, last_step_ms: u64, within_ms: u
     let rows: Vec<Vec<String>> = table.lines().skip(2).map(cells).collect();
     let late = rows.last().expect("rows");
     for row in &rows {
-        // The median, p99 and maximum.
-        for column in 1..=3 {
+        // The median and the maximum.
+        for column in 1..=2 {
             let is_right = row[column].starts_with(['≥', '-']) || row[column] == late[column];
             assert!(is_right, "{name}, column {column}:\n{table}");
         }

@@ -65,8 +65,25 @@ fn a_failed_expectation_is_in_the_verdict_and_json_keeps_its_stored_text() {
 #[test]
 fn an_invariant_that_should_have_been_violated_fails_the_run() {
     let report = run(&["breaks = [\"one-vote-per-epoch\"]\n", CLUSTER], &[]);
-    report.has(&["FAILED: 1 expectation not met.", "one-vote-per-epoch held, but the scenario"]);
+    report.has(&[
+        "FAILED: 1 invariant in `breaks` not violated.",
+        "one-vote-per-epoch held, but the scenario",
+    ]);
     assert_eq!(report.code, Some(1));
+}
+
+#[test]
+fn only_verbose_says_that_lasting_recovery_was_not_checked() {
+    run(&[CLUSTER, KILL], &[]).has(&["ok: no invariant violated\n"]);
+    run(&[CLUSTER, KILL], &["-v"]).has(&["(not checked: lasting recovery)"]);
+}
+
+#[test]
+fn latency_has_a_p99_only_with_enough_requests() {
+    run(&[CLUSTER, APP], &[]).has(&["Latency: median", "p99"]);
+    let few = run(&[CLUSTER, APP], &["--set", "end=2s"]);
+    few.has(&["Latency: median", "max"]);
+    few.lacks(&["p99"]);
 }
 
 #[test]

@@ -80,6 +80,7 @@ fn a_rolling_restart_takes_one_line_of_the_timeline() {
         "n6, n5, n4, n3, n2 and n1 get new addresses in turn, until ",
         "receive `CLUSTER FAILOVER` in turn",
     ]);
+    report.lacks(&["expectation"]);
 }
 
 #[test]
@@ -143,6 +144,8 @@ fn a_selector_without_a_match_fails_the_run_with_the_reason() {
     let steps = step(1, "do.kill = 'n4'") + &step(2, "do.kill = 'replica of n1'");
     let output = run_text(&format!("{CLUSTER}{steps}"), "");
     output.has(&["`replica of n1`", "the shard of n1 had no running master with a replica"]);
+    output.has(&["FAILED: 1 step could not be completed."]);
+    output.lacks(&["expectation"]);
     assert_eq!(output.code, Some(1));
 }
 

@@ -33,9 +33,9 @@ fn election(failover: &str, command: &str) -> Folder {
 fn a_win_is_judged_by_the_logs_of_the_voters_unless_one_is_silent() {
     for server in servers() {
         for (failover, command, unchecked) in [
-            ("FORCE", "PING", "newer-claim-wins, lasting recovery)"),
-            ("TAKEOVER", "PING", "newer-claim-wins, lasting recovery)"),
-            ("FORCE", "CONFIG SET loglevel warning", "newer-claim-wins, win-by-majority,"),
+            ("FORCE", "PING", "newer-claim-wins)"),
+            ("TAKEOVER", "PING", "newer-claim-wins)"),
+            ("FORCE", "CONFIG SET loglevel warning", "newer-claim-wins, win-by-majority"),
         ] {
             let run = election(failover, command).run("run", &server.path, &[]);
             assert_eq!(run.code, Some(0), "{}", run.text());
