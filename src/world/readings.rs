@@ -46,6 +46,9 @@ struct MissingOffsets {
     offsets: VecDeque<(SimTime, i64)>,
     /// The master's offset at the reading before the first of `offsets`.
     reached: i64,
+    /// The offset up to which the replica has applied the stream. If it has never had this master's
+    /// history, the offset at which it began to follow.
+    applied: i64,
 }
 
 #[derive(Clone, Debug)]
@@ -118,15 +121,17 @@ impl Readings {
                 master,
                 offsets: VecDeque::new(),
                 reached: server.repl.offset,
+                applied: master_repl.offset,
             });
             missing.record(w.now(), master_repl.offset);
-            if let Some(offset) = position(&server.repl, master_repl) {
-                let next_end = master_repl.backlog.as_ref().and_then(|all| all.end_of_next(offset));
-                reading.lag =
-                    reading.lag.max(missing.age_of(next_end.unwrap_or(offset + 1), w.now()));
-                reading.lag_bytes =
-                    reading.lag_bytes.max((master_repl.offset - offset).max(0) as u64);
-            }
+            // A replica that waits for a snapshot or loads one applies nothing. The offset of a
+            // master that has restarted may have gone back.
+            let unchanged = missing.applied.min(master_repl.offset);
+            let offset = position(&server.repl, master_repl).unwrap_or(unchanged);
+            missing.applied = offset;
+            let next_end = master_repl.backlog.as_ref().and_then(|all| all.end_of_next(offset));
+            reading.lag = reading.lag.max(missing.age_of(next_end.unwrap_or(offset + 1), w.now()));
+            reading.lag_bytes = reading.lag_bytes.max((master_repl.offset - offset).max(0) as u64);
         }
     }
 

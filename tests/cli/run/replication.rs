@@ -86,6 +86,22 @@ fn the_lag_behind_a_slow_link_is_its_delay() {
 }
 
 #[test]
+fn a_replica_lags_throughout_a_full_synchronisation_on_either_channel() {
+    let data = "[data]\nsize = '1gb'\ndump-rate = '200mb'\nload-rate = '200mb'\n";
+    let scenario = format!("end = '20s'\n{PAIR}{data}{BUSY}{EMPTIED}");
+    for channel in ["no", "yes"] {
+        let run =
+            json_of(&scenario, &format!("--version redis-8.0 --set repl-rdb-channel={channel}"));
+        let gap = &run["replication"]["gaps"][0];
+        let ms = number(&gap["to_ms"]) - number(&gap["from_ms"]);
+        assert_close(peak(&run, "lag_ms"), ms, 0.05);
+        assert_close(peak(&run, "lag_bytes"), ms / 1000.0 * 10.0 * MB, 0.05);
+        let periods = run["requests"]["periods"].as_array().expect("periods");
+        assert!(number(&periods[periods.len() - 1]["lag_ms"]) < 100.0, "{channel}");
+    }
+}
+
+#[test]
 fn a_declared_dataset_takes_as_long_as_a_stored_one() {
     let time_to_sync = |settings: &str, data: &str| {
         let run = json_of(&format!("end = '6s'\n{PAIR}{settings}{data}{EMPTIED}"), "");
