@@ -210,7 +210,12 @@ impl Report {
     }
 
     pub fn fits_screen(&self) -> bool {
-        self.render(Screen::PLAIN).lines().count() <= SCREEN_LINES
+        self.height() <= SCREEN_LINES
+    }
+
+    /// Returns the number of lines at the default width.
+    pub fn height(&self) -> usize {
+        self.render(Screen::PLAIN).lines().count()
     }
 
     /// Lays the report out. Each line ends with a newline.

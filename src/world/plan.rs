@@ -95,7 +95,9 @@ impl Plan {
         let is_as_in_13 = model == 13 || is_as_in_12 && !self.is_corrected_in_model_13();
         let is_as_in_14 = model == 14 || is_as_in_13 && !self.is_corrected_in_model_14();
         // Model 15 corrected faults that overlap one with a duration.
-        model == MODEL || MODEL == 15 && is_as_in_14 && !self.has_fault_with_duration()
+        let is_as_in_15 = model == 15 || is_as_in_14 && !self.has_fault_with_duration();
+        // Model 16 corrected only what trials measure: outages, lag and the causes of lost writes.
+        model == MODEL || MODEL == 16 && is_as_in_15
     }
 
     /// Turns `link.no-delay` on in the versions that had it before model 14. Returns whether the

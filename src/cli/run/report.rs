@@ -9,19 +9,21 @@ use crate::cli::{causes, ending::Ending, outages, output};
 use crate::explain::experience::Experience;
 use crate::explain::summary::{Summary, abbreviated_names};
 use crate::lab::report::course::{self, Course};
-use crate::report::{DEFAULT_WIDTH, Report, Screen, Tone, counted, wrap};
+use crate::report::{DEFAULT_WIDTH, Report, Table, Tone, counted, wrap};
 use crate::scenario::Scenario;
 use crate::trace::MODEL;
 use crate::world::{World, plan::Plan, probe::health::Overall};
 
-/// The number of lines that a report should not exceed without `-v`.
-const SCREEN_LINES: usize = 24;
 /// The verdict should be within this many lines of the top of the report.
 const VERDICT_LINES: usize = 3;
 /// The number of moments in the longest and in the shortest story. Faults may need more.
 const MAX_MOMENTS: usize = 12;
 const MIN_MOMENTS: usize = 2;
 const MOMENTS_BESIDE_PICTURE: usize = 6;
+/// Faults and commands get this many lines even if the report then needs more than one screen.
+const MAX_FAULT_LINES: usize = 14;
+/// A report that is still longer than this keeps only the first of them.
+const MAX_LINES: usize = 30;
 /// The number of notes, or of reasons why a deployment does not form, without `-v`.
 const MAX_REMARKS: usize = 3;
 /// The number of failovers whose phases `-v` shows. The slowest ones are chosen.
@@ -50,15 +52,22 @@ pub(super) fn describe(scenario: &Scenario, checked: &CheckedRun, arguments: &st
         return run.full_report();
     }
     let story = RunStory::of(&outcome.world, &run.summary, scenario.lesson.is_some());
-    let fits = |report: &Report| report.render(Screen::PLAIN).lines().count() <= SCREEN_LINES;
     // Shorten the story somewhat before dropping the chart of requests.
     let with_picture = (MOMENTS_BESIDE_PICTURE..=MAX_MOMENTS).rev().map(|moments| (moments, true));
     let without = (MIN_MOMENTS..=MAX_MOMENTS).rev().map(|moments| (moments, false));
-    let mut reports = with_picture
-        .chain(without)
-        .map(|(moments, has_picture)| run.short_report(&story, moments, has_picture));
-    // A report that needs scrolling anyway keeps its chart.
-    reports.find(fits).unwrap_or_else(|| run.short_report(&story, MOMENTS_BESIDE_PICTURE, true))
+    for (moments, has_picture) in with_picture.chain(without) {
+        let report = run.short_report(story.table(moments, MAX_FAULT_LINES), has_picture);
+        if report.fits_screen() {
+            return report;
+        }
+    }
+    let mut report = run.short_report(story.table(MOMENTS_BESIDE_PICTURE, MAX_FAULT_LINES), true);
+    for faults in (MIN_MOMENTS..=MAX_FAULT_LINES).rev() {
+        if report.height() > MAX_LINES {
+            report = run.short_report(story.table(MIN_MOMENTS, faults), false);
+        }
+    }
+    report
 }
 
 /// Says in a few sentences what happened.
@@ -115,7 +124,7 @@ pub(in crate::cli) fn version_names(plan: &Plan) -> String {
 }
 
 impl RunReport<'_> {
-    fn short_report(&self, story: &RunStory, moments: usize, has_picture: bool) -> Report {
+    fn short_report(&self, story: Table, has_picture: bool) -> Report {
         let mut report = self.start_report();
         if let Some(conditions) = &self.summary.unformed {
             report.text(tr!("It is waiting for:", "它还在等待："));
@@ -127,7 +136,7 @@ impl RunReport<'_> {
                 report.item(tr!("and {more} more", "另有 {more} 项"));
             }
         }
-        report.table(story.table(moments));
+        report.table(story);
         // A single outage needs no table, because the story already describes it.
         if self.summary.account.outages.len() > 1 {
             outages::add_table(&mut report, &self.checked.outcome.world, &self.summary);

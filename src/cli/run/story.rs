@@ -17,8 +17,6 @@ use crate::world::{World, plan::Action};
 const MAX_LINE_CHARS: usize = 120;
 /// Longer replies are left to `-v`.
 const MAX_REPLY_BYTES: usize = 20;
-/// Faults and commands may take this many lines, however short the story should be.
-const MAX_REQUIRED_LINES: usize = 14;
 /// If a process needs longer to exit, the SIGTERM has its own line.
 const PROMPT_EXIT: Dur = Dur::secs(1);
 
@@ -90,9 +88,9 @@ impl RunStory {
         RunStory { lines, condensed }
     }
 
-    /// Returns a table with at most `most` rows, unless the faults and commands need more.
-    /// Narration is told whole or not at all.
-    pub fn table(&self, most: usize) -> Table {
+    /// Returns a table with at most `most` rows, unless the faults and commands need more. They
+    /// may take `most_faults` rows. Narration is told whole or not at all.
+    pub fn table(&self, most: usize, most_faults: usize) -> Table {
         let mut lines = self.lines.clone();
         if lines.len() > most {
             lines.retain(|line| line.rank != Rank::Narration);
@@ -103,7 +101,7 @@ impl RunStory {
         }
         let required = lines.iter().filter(|line| line.rank <= Rank::Command).count();
         // One row says what is left out.
-        let room = required.min(MAX_REQUIRED_LINES).max(most.saturating_sub(1));
+        let room = required.min(most_faults).max(most.saturating_sub(1));
         let mut by_rank = Vec::from_iter(0..lines.len());
         by_rank.sort_by_key(|&i| lines[i].rank);
         let shown = if lines.len() <= room + 1 { lines.len() } else { room };

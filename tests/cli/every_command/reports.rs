@@ -14,8 +14,6 @@ use crate::support::program::{Output, PROGRAM, optimised, output};
 const COLUMNS: usize = 80;
 /// The lines of a report without its commands to copy.
 const MOST_LINES: usize = 30;
-/// `run` may add its timeline, because it never drops a fault to fit a screen.
-const MOST_LINES_OF_RUN: usize = MOST_LINES + 15;
 const LANGUAGES: [&str; 2] = ["en", "zh"];
 
 /// A command line, and the folder in which it runs.
@@ -49,7 +47,6 @@ impl Case<'_> {
 
     /// `codes` are the exit codes that the command may have.
     fn flaws_of_report(&self, codes: &[i32]) -> Vec<String> {
-        let most = if self.line.starts_with("run ") { MOST_LINES_OF_RUN } else { MOST_LINES };
         let mut flaws = Vec::new();
         for lang in LANGUAGES {
             let report = self.run(lang, &[]);
@@ -60,7 +57,7 @@ impl Case<'_> {
             if !report.code.is_some_and(|code| codes.contains(&code)) {
                 flag("it fails");
             }
-            if report.out.lines().filter(|line| !is_command(line)).count() > most {
+            if report.out.lines().filter(|line| !is_command(line)).count() > MOST_LINES {
                 flag("longer than a screen");
             }
             let quiet = self.run(lang, &["-q"]).out;

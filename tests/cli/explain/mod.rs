@@ -2,6 +2,7 @@
 
 mod answer;
 mod incidents;
+mod judge;
 mod leftovers;
 mod names;
 mod outages;

@@ -1,0 +1,276 @@
+//! Judges the causes and the remedies of reports by experiment. It changes the scenario's file as a
+//! user would, and runs it with seeds that no report has used. Of those runs, it reads only figures.
+
+mod random;
+
+use std::io::Write as _;
+use std::ops::Range;
+use std::process::{Command, Stdio};
+
+use rayon::prelude::*;
+use serde_json::Value;
+
+use crate::support::program::optimised;
+use random::{Case, Step};
+
+const CASES: u64 = 300;
+const SEEDS_FOR_CAUSES: Range<u64> = 1000..1008;
+const SEEDS_FOR_CHANGES: Range<u64> = 1000..1016;
+/// Smaller harms vanish in the noise of the seeds.
+const MIN_OUTAGE_MS: f64 = 500.0;
+const MIN_LOST_WRITES: f64 = 5.0;
+
+fn json(command: &str, case: &Case, options: &[String]) -> Value {
+    let mut child = Command::new(optimised())
+        .args([command, "/dev/stdin", "--format", "json"])
+        .args(options)
+        .stdin(Stdio::piped())
+        .stdout(Stdio::piped())
+        .stderr(Stdio::piped())
+        .spawn()
+        .expect("the program starts");
+    child.stdin.take().expect("a pipe").write_all(case.text().as_bytes()).expect("it reads");
+    let output = child.wait_with_output().expect("the program ends");
+    let errors = String::from_utf8_lossy(&output.stderr);
+    serde_json::from_slice(&output.stdout).unwrap_or_else(|_| panic!("{}\n{errors}", case.text()))
+}
+
+fn run(case: &Case, seed: u64, settings: &[String]) -> Value {
+    let mut options = vec![format!("--seed={seed}")];
+    options.extend(settings.iter().map(|setting| format!("--set={setting}")));
+    json("run", case, &options)
+}
+
+fn list(value: &Value) -> &[Value] {
+    value.as_array().map_or(&[], Vec::as_slice)
+}
+
+fn number(value: &Value) -> f64 {
+    value.as_f64().unwrap_or_else(|| panic!("{value} is no number"))
+}
+
+/// Returns the end of a span. That of a span that is not over lies far in the future.
+fn end_ms(span: &Value) -> f64 {
+    span["to_ms"].as_f64().unwrap_or(1e9)
+}
+
+/// A report says that these steps have caused a harm.
+#[derive(Clone, Debug)]
+struct Claim {
+    /// The time of an outage. `None` for lost writes.
+    outage: Option<Range<f64>>,
+    amount: f64,
+    /// Later steps cannot be its cause.
+    until_ms: f64,
+    blamed: Vec<u64>,
+}
+
+#[derive(Debug, PartialEq)]
+enum Ruling {
+    Confirmed,
+    NothingBlamed,
+    /// The harm hardly occurs with other seeds.
+    Rare,
+    /// The harm stays without the blamed steps.
+    NotTheCause,
+    /// The harm neither needs this step, nor comes from it alone.
+    Innocent(u64),
+}
+
+fn claims(report: &Value) -> Vec<Claim> {
+    let blamed = |harm: &Value| {
+        let faults = list(&harm["faults"]).iter();
+        let mut steps = Vec::from_iter(faults.map(|fault| number(&fault["step_at_ms"]) as u64));
+        steps.sort_unstable();
+        steps.dedup();
+        steps
+    };
+    let mut claims = Vec::new();
+    for outage in list(&report["service"]["outages"]) {
+        let time = number(&outage["from_ms"])..end_ms(outage).min(number(&report["end_ms"]));
+        let amount = time.end - time.start;
+        if amount >= MIN_OUTAGE_MS {
+            let until_ms = time.end;
+            claims.push(Claim { outage: Some(time), amount, until_ms, blamed: blamed(outage) });
+        }
+    }
+    for loss in list(&report["losses"]) {
+        let amount = number(&loss["writes"]);
+        if amount >= MIN_LOST_WRITES {
+            let until_ms = number(&loss["at_ms"]);
+            claims.push(Claim { outage: None, amount, until_ms, blamed: blamed(loss) });
+        }
+    }
+    claims
+}
+
+impl Claim {
+    /// Returns the mean of this kind of harm without some steps.
+    fn harm_without(&self, case: &Case, undone: &[u64]) -> f64 {
+        let mut case = case.clone();
+        case.steps.retain(|it| it.at_ms as f64 <= self.until_ms && !undone.contains(&it.at_ms));
+        let end = [format!("end={}ms", (self.until_ms as u64).min(40_000) + 15_000)];
+        let mut sum = 0.0;
+        for seed in SEEDS_FOR_CAUSES {
+            let report = run(&case, seed, &end);
+            let Some(time) = &self.outage else {
+                sum += number(&report["writes"]["lost"]);
+                continue;
+            };
+            for outage in list(&report["service"]["outages"]) {
+                let from = number(&outage["from_ms"]).max(time.start);
+                sum += (end_ms(outage).min(time.end) - from).max(0.0);
+            }
+        }
+        sum / SEEDS_FOR_CAUSES.count() as f64
+    }
+
+    fn judge(&self, case: &Case) -> Ruling {
+        if self.blamed.is_empty() {
+            return Ruling::NothingBlamed;
+        }
+        let with_all = self.harm_without(case, &[]);
+        if with_all < self.amount / 4.0 {
+            return Ruling::Rare;
+        }
+        let is_smaller = |a: f64, b: f64| a < b - self.amount.min(with_all) / 10.0;
+        let with_none = self.harm_without(case, &self.blamed);
+        if !is_smaller(with_none, with_all) {
+            return Ruling::NotTheCause;
+        }
+        for &step in self.blamed.iter().filter(|_| self.blamed.len() > 1) {
+            let others = Vec::from_iter(self.blamed.iter().copied().filter(|&it| it != step));
+            let is_enough = || is_smaller(with_none, self.harm_without(case, &others));
+            if !is_smaller(self.harm_without(case, &[step]), with_all) && !is_enough() {
+                return Ruling::Innocent(step);
+            }
+        }
+        Ruling::Confirmed
+    }
+}
+
+fn sentinel_case(steps: &[(u64, &str)]) -> Case {
+    let deployment = "title = \"t\"\n[replication]\nreplicas = 1\nconfig.repl-diskless-sync-delay = 0\n\
+                      [sentinel]\ndown-after-milliseconds = 1000\n[[client]]\nkind = \"app\"\nrate = 5\n";
+    let steps = steps.iter().map(|&(at_ms, keys)| Step { at_ms, keys: keys.into() }).collect();
+    Case { deployment: deployment.into(), steps }
+}
+
+#[test]
+fn the_judge_rejects_a_fault_that_came_after_the_loss() {
+    let case = sentinel_case(&[
+        (1000, "do.command = { node = \"s1\", run = \"SENTINEL FAILOVER mymaster\" }"),
+        (20_000, "do.kill = \"n1\""),
+    ]);
+    let claim = claims(&run(&case, 1, &[])).remove(0);
+    assert_eq!((&claim.outage, &claim.blamed[..]), (&None, &[1000][..]));
+    assert_eq!(claim.judge(&case), Ruling::Confirmed);
+    assert_eq!(Claim { blamed: vec![20_000], ..claim }.judge(&case), Ruling::NotTheCause);
+}
+
+#[test]
+fn the_judge_wants_both_of_two_faults_that_each_suffice() {
+    let case = sentinel_case(&[(1000, "do.kill = \"n1\""), (1001, "do.pause = \"n1\"")]);
+    let claim = claims(&run(&case, 1, &[])).remove(0);
+    assert_eq!(claim.blamed, [1000, 1001]);
+    assert_eq!(Claim { blamed: vec![1000], ..claim }.judge(&case), Ruling::NotTheCause);
+}
+
+#[test]
+#[ignore = "slow"]
+fn optimised_undoing_what_a_report_blames_makes_the_harm_smaller() {
+    let judge = |number: u64| {
+        let case = Case::random(number);
+        let claims = claims(&run(&case, 1, &[]));
+        Vec::from_iter(claims.into_iter().map(|claim| (claim.judge(&case), claim, case.text())))
+    };
+    let rulings: Vec<_> = (0..CASES).into_par_iter().flat_map(judge).collect();
+    let count = |ruling: Ruling| rulings.iter().filter(|(it, ..)| *it == ruling).count();
+    let [confirmed, unblamed, rare] =
+        [Ruling::Confirmed, Ruling::NothingBlamed, Ruling::Rare].map(count);
+    println!("{} harms: {confirmed} confirmed, {unblamed} unblamed, {rare} rare", rulings.len());
+    for (ruling, claim, text) in &rulings {
+        if matches!(ruling, Ruling::NotTheCause | Ruling::Innocent(_)) {
+            println!("{ruling:?}: {claim:?}\n{text}");
+        }
+    }
+    assert_eq!(confirmed + unblamed + rare, rulings.len(), "some causes are wrong");
+    assert!(confirmed * 10 >= rulings.len() * 9, "saying nothing is no way to pass");
+}
+
+/// Returns a field of `reruns.harm`, from the figures that `run` has always had.
+fn harm(report: &Value, field: &str) -> f64 {
+    let length = |span: &Value| end_ms(span) - number(&span["from_ms"]);
+    let outages = list(&report["service"]["outages"]);
+    match field {
+        "no_recovery" => outages.iter().filter(|it| it["to_ms"].is_null()).count() as f64,
+        "lost_writes" => number(&report["writes"]["lost"]),
+        "downtime_ms" => outages.iter().map(length).sum(),
+        "stuck_client_ms" => number(&report["writes"]["clients"]["web"]["longest_gap_ms"]),
+        "out_of_sync_ms" => {
+            list(&report["replication"]["gaps"]).iter().map(length).fold(0.0, f64::max)
+        }
+        "slots" => {
+            let longest = outages.iter().max_by(|a, b| length(a).total_cmp(&length(b)));
+            longest.map_or(0.0, |outage| count_slots(outage["slots"].as_str().expect("ranges")))
+        }
+        _ => panic!("unknown harm {field}"),
+    }
+}
+
+fn count_slots(ranges: &str) -> f64 {
+    let mut count = 0.0;
+    for range in ranges.split([' ', ',']).filter(|range| !range.is_empty()) {
+        let (first, last) = range.split_once('-').unwrap_or((range, range));
+        let [first, last] = [first, last].map(|slot| slot.parse::<f64>().expect("a slot"));
+        count += last - first + 1.0;
+    }
+    count
+}
+
+/// Returns the number of changes that `explain` lists, and those that fail.
+fn judge_changes(case: &Case) -> (usize, Vec<String>) {
+    let explanation = json("explain", case, &["--no-plan".into()]);
+    let helps = list(&explanation["reruns"]["helps"]);
+    let mut unchanged = Vec::new();
+    let mut failures = Vec::new();
+    for help in helps {
+        if unchanged.is_empty() {
+            unchanged.extend(SEEDS_FOR_CHANGES.map(|seed| run(case, seed, &[])));
+        }
+        let settings: Vec<String> = serde_json::from_value(help["set"].clone()).expect("texts");
+        let field = help["reduces"].as_str().expect("a name");
+        let mut balance = 0;
+        for (seed, before) in SEEDS_FOR_CHANGES.zip(&unchanged) {
+            let after = harm(&run(case, seed, &settings), field);
+            balance += harm(before, field).total_cmp(&after) as i32;
+        }
+        if balance <= 0 {
+            failures.push(format!("no gain with other seeds: {help}\n{}", case.text()));
+        }
+        let repeated = run(case, 1, &settings);
+        let is_same = match field {
+            "lost_writes" => repeated["writes"]["lost"] == help["harm"][field],
+            "no_recovery" | "downtime_ms" => {
+                repeated["service"]["downtime_ms"] == help["harm"]["downtime_ms"]
+            }
+            _ => true,
+        };
+        if !is_same {
+            failures.push(format!("`--set` gives another figure: {help}\n{}", case.text()));
+        }
+    }
+    (helps.len(), failures)
+}
+
+#[test]
+#[ignore = "slow"]
+fn optimised_every_change_that_would_have_helped_helps_with_other_seeds() {
+    let judge = |number| judge_changes(&Case::random(number));
+    let (counts, failures): (Vec<_>, Vec<_>) = (0..CASES).into_par_iter().map(judge).unzip();
+    let changes: usize = counts.iter().sum();
+    let failures = failures.concat();
+    println!("{changes} changes, of which {} fail", failures.len());
+    assert!(failures.is_empty(), "{}", failures.join("\n"));
+    assert!(changes as u64 >= CASES / 2, "saying nothing is no way to pass");
+}
