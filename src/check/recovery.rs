@@ -185,7 +185,8 @@ fn is_work_under_way(w: &World) -> bool {
 
 fn has_unfinished_routine(w: &World) -> bool {
     let is_untriggered = |step| w.waiting.iter().any(|it| it.step == step && it.due.is_none());
-    w.routines.all.iter().any(|routine| !routine.is_over && !is_untriggered(routine.step))
+    let mut open = w.routines.all.iter().filter(|routine| !routine.is_over);
+    open.any(|routine| !is_untriggered(routine.step) && !w.awaits_frozen_process(routine))
 }
 
 /// Returns whether declared data is being loaded, or a replica waits for it.

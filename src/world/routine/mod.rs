@@ -234,6 +234,18 @@ impl World {
         progress.endings.iter().map(|ending| ending.due).chain(next_fault).min()
     }
 
+    /// Returns whether all that is left of a routine is to wait for paused processes to exit.
+    pub(crate) fn awaits_frozen_process(&self, progress: &Progress) -> bool {
+        let Some(Routine::Fault(schedule)) = self.plan.routine_at(progress.step) else {
+            return false;
+        };
+        let is_frozen = |ending: &Ending| {
+            let host = ending.fault.node().and_then(|node| self.running(node));
+            self.is_still_stopping(&ending.fault) && host.is_some_and(|it| self.hosts[it].paused)
+        };
+        progress.faults == schedule.times && progress.endings.iter().all(is_frozen)
+    }
+
     /// Returns whether the fault is a SIGTERM whose process has yet to exit.
     fn is_still_stopping(&self, fault: &Action) -> bool {
         let Action::Terminate { node } = fault else { return false };
