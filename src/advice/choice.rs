@@ -350,6 +350,8 @@ impl<'a> Contest<'a> {
             Some(_) => lost > self.best_outcome(case).lost,
             None => !victims.is_empty(),
         };
+        let forgone = self.best_outcome(case).rescued.saturating_sub(outcomes[case].rescued);
+        let lost = lost.map(|lost| lost + forgone);
         let steps = obvious_steps(*intent, steps, &self.cases[case], &self.diagnoses[case]);
         let case = &self.cases[case];
         let supposition = case.supposition.clone();

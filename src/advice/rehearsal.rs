@@ -54,6 +54,8 @@ pub(crate) struct RehearsalOutcome {
     pub roles: Vec<Roles>,
     /// The number of acknowledged writes that were lost meanwhile. `None` without clients.
     pub lost: Option<u64>,
+    /// The number of writes that counted as lost before, and are back.
+    pub(super) rescued: u64,
     /// The nodes that had data which the masters lack in the end.
     pub(super) discards: BTreeMap<HostId, Discard>,
     /// The masters that were down, and now serve whatever their files held.
@@ -86,6 +88,7 @@ impl RehearsalOutcome {
             known.retain(|node, role| roles.get(node) == Some(role));
         }
         self.lost = self.lost.max(other.lost);
+        self.rescued = self.rescued.min(other.rescued);
         self.resets = self.resets.max(other.resets);
         for (&node, &discard) in &other.discards {
             let known = self.discards.entry(node).or_insert(discard);
@@ -279,7 +282,11 @@ impl Rehearsal {
     fn diagnose(&mut self) {
         let now = self.branch.world.now();
         self.next_check = now + CHECK_INTERVAL;
-        self.last_diagnosis = self.scope.first_problems(&self.branch.world);
+        let diagnosis = self.scope.first_problems(&self.branch.world);
+        if diagnosis.service.is_stalled {
+            return;
+        }
+        self.last_diagnosis = diagnosis;
         let standing = self.last_diagnosis.standing();
         let since = |holds: bool, since: Option<SimTime>| holds.then(|| since.unwrap_or(now));
         self.writable_since = since(standing.is_writable(), self.writable_since);
@@ -289,7 +296,7 @@ impl Rehearsal {
     fn outcome(mut self, case: &Case, is_finished: bool) -> RehearsalOutcome {
         self.diagnose();
         let diagnosis = case.diagnose(&self.branch.world);
-        let lost = self.branch.newly_lost(&case.world, case.book.as_ref());
+        let balance = self.branch.balance(&case.world, case.book.as_ref());
         let was_down = |master: &HostId| !case.world.hosts[*master].is_up();
         let rivals =
             self.scope.first_problems(&case.world).nodes(ProblemKind::TwoMasters).into_iter();
@@ -302,7 +309,8 @@ impl Rehearsal {
             writable_after: self.writable_since.map(after),
             healthy_after: self.healthy_since.map(after),
             was_ever_writable: diagnosis.standing().is_writable(),
-            lost,
+            lost: balance.map(|balance| balance.lost),
+            rescued: balance.map_or(0, |balance| balance.rescued),
             discards: loss::discards(case, &self.branch.world, &diagnosis),
             restarted: diagnosis.service.writers.iter().copied().filter(was_down).collect(),
             resets: loss::count_resets(&case.world, &self.branch.world, &diagnosis.service.writers),

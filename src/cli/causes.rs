@@ -14,19 +14,15 @@ use crate::world::journal::{Entry, FaultKind};
 /// The number of causes that `-v` lists.
 const MAX_VERBOSE_LOSSES: usize = 20;
 
-pub(super) fn lost_sentence(lost: u64) -> String {
-    let writes = counted(lost, "acknowledged write", "次已确认的写入");
-    let were = if lost == 1 { "was" } else { "were" };
-    tr!("{writes} {were} lost.", "丢失了 {writes}。")
-}
-
 /// Adds why writes were lost. Without `-v`, only for the largest loss.
 pub(super) fn add_losses(report: &mut Report, w: &World, summary: &Summary) {
     let losses = summary.losses.as_deref().unwrap_or_default();
     let most = if report.is_verbose() { MAX_VERBOSE_LOSSES } else { 1 };
     let mut sentences = Vec::from_iter(losses.iter().take(most).map(|lost| lost.describe(w)));
     let rest: u64 = losses.iter().skip(most).map(|lost| lost.count).sum();
-    if let Some(last) = sentences.last_mut().filter(|_| rest > 0) {
+    if rest > 0
+        && let Some(last) = sentences.last_mut()
+    {
         let rest = counted(rest, "more lost write", "次丢失的写入");
         let place = if report.is_verbose() { "--format json" } else { "-v" };
         *last += &tr!(" ({rest}: {place})", "（另有 {rest}：{place}）");
@@ -91,6 +87,8 @@ pub(super) struct LossJson<'a> {
     cause: &'static str,
     /// The nodes that acknowledged them.
     acked_by: Vec<&'a str>,
+    /// When the master that had them last acknowledged a write.
+    last_ack_ms: f64,
     /// From when on the last of them was missing on the master of its slot.
     at_ms: f64,
     /// The event that removed the last copy; null if a node still has one, or if it is not known.
@@ -123,6 +121,7 @@ impl LossJson<'_> {
             writes: lost.count,
             cause: lost.loss.cause.name(),
             acked_by: names(w, &lost.acked_by),
+            last_ack_ms: since_formed(w, lost.loss.last_ack),
             at_ms: since_formed(w, lost.loss.at.max(lost.loss.last_ack)),
             removal: lost.removal.map(removal),
             faults: FaultJson::all(w, &lost.blame),

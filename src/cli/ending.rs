@@ -5,12 +5,14 @@ use crate::advice::directory::Directory;
 use crate::advice::json::DiagnosisJson;
 use crate::base::tr;
 use crate::check::{Book, Outcome};
+use crate::explain::blame::Blame;
 use crate::explain::outage::names;
 use crate::explain::summary::{Lost, Summary, abbreviated_names};
 use crate::report::{Report, Tone, counted};
 use crate::service::Account;
 use crate::trace::HostId;
 use crate::world::World;
+use crate::world::journal::{Entry, FaultKind};
 
 /// The number of findings that a report lists without `-v`.
 const MAX_FINDINGS: usize = 3;
@@ -50,7 +52,7 @@ impl<'a> Ending<'a> {
         summary
     }
 
-    /// Returns whether clients cannot write, or can write to two masters.
+    /// Returns whether clients cannot write, or can write to a master that was replaced.
     pub fn is_alarming(&self) -> bool {
         self.diagnosis.as_ref().is_some_and(|it| !it.standing().is_writable() && !is_fenced(it))
     }
@@ -134,6 +136,15 @@ impl<'a> Ending<'a> {
                 let repeated = problem.describe(&self.directory);
                 findings.retain(|finding| *finding != repeated);
             }
+            if problem.kind == ProblemKind::CutOff
+                && let Some(faults) = lasting_faults(self.world)
+            {
+                let vague = problem.describe(&self.directory);
+                for finding in findings.iter_mut().filter(|finding| **finding == vague) {
+                    finding.clone_from(&faults);
+                }
+                findings.retain(|finding| *finding != faults || !is_fenced(diagnosis));
+            }
             if problem.kind == ProblemKind::TwoMasters && is_fenced(diagnosis) {
                 let alarm = problem.describe(&self.directory);
                 findings.retain(|finding| *finding != alarm);
@@ -149,10 +160,19 @@ impl<'a> Ending<'a> {
     }
 }
 
-/// Returns whether there are two masters, but clients can write, and reach only one of them.
+/// Returns whether there are two masters, but clients can write, and reach only the new one.
 fn is_fenced(diagnosis: &Diagnosis) -> bool {
     let service = &diagnosis.service;
     service.has_two_masters() && service.is_up() && !service.is_split()
+}
+
+/// Names the faults of the network that are in force.
+fn lasting_faults(w: &World) -> Option<String> {
+    let is_of_network = |it: &&Entry| matches!(it.kind, FaultKind::Cut | FaultKind::Delay);
+    let blame = Blame::of(w.journal.in_force(w.now()).filter(is_of_network));
+    let faults = blame.describe(w);
+    let has = if blame.faults(w).count() == 1 { "has" } else { "have" };
+    (!blame.is_empty()).then(|| tr!("{faults} {has} not ended", "{faults}还没有结束"))
 }
 
 fn describe_fenced(w: &World, diagnosis: &Diagnosis) -> String {

@@ -6,8 +6,7 @@ use serde::Serialize;
 
 use super::causes::FaultJson;
 use crate::base::{Dur, SimTime, tr};
-use crate::explain::blame::Blame;
-use crate::explain::grounds::grounds;
+use crate::explain::grounds::behind_causes;
 use crate::explain::outage::{self, spared_sentence, stalls_sentence, story, why_stuck};
 use crate::explain::summary::Summary;
 use crate::report::{Cell, Column, Report, Table, Tone, counted, grouped};
@@ -67,11 +66,16 @@ pub(super) fn add_table(report: &mut Report, w: &World, summary: &Summary) {
     report.blank();
 }
 
-/// Says how many slots an outage affected at any time.
+/// Says how many slots were down at once.
 fn extent(outage: &Outage) -> String {
-    match outage.slots.len() {
-        SLOTS => tr!("all", "全部"),
-        slots => grouped(slots),
+    let most = u64::from(outage.most_slots);
+    let mean = outage.slot_time / outage.span.length().0.max(1);
+    if mean * 10 < most * 9 {
+        format!("≤{}", grouped(most))
+    } else if outage.most_slots == SLOTS {
+        tr!("all", "全部")
+    } else {
+        grouped(most)
     }
 }
 
@@ -119,8 +123,6 @@ struct OutageJson<'a> {
     clients: Vec<&'a str>,
     /// What was wrong with each master, in the order in which it began.
     causes: Vec<CauseJson<'a>>,
-    /// The faults and commands behind it, as far as the run shows them.
-    faults: Vec<FaultJson<'a>>,
 }
 
 #[derive(Serialize)]
@@ -136,6 +138,9 @@ struct CauseJson<'a> {
     from_ms: f64,
     /// When it ended; null if it had not when the run ended.
     to_ms: Option<f64>,
+    /// The faults and commands behind it, as far as the run shows them. A brief cause has none, and
+    /// neither has one that follows from the absence of another master.
+    faults: Vec<FaultJson<'a>>,
 }
 
 #[derive(Serialize)]
@@ -146,7 +151,7 @@ struct TwoMastersJson<'a> {
     to_ms: Option<f64>,
     /// The masters.
     masters: Vec<&'a str>,
-    /// For how much of that time clients could reach both.
+    /// For how much of that time clients could reach the one that had been replaced.
     in_reach_ms: f64,
 }
 
@@ -203,7 +208,7 @@ impl ServiceJson<'_> {
 
 fn outage_json<'a>(w: &'a World, outage: &Outage) -> OutageJson<'a> {
     let mut causes = Vec::new();
-    for &(cause, span) in &outage.causes {
+    for (&(cause, span), behind) in outage.causes.iter().zip(behind_causes(w, outage)) {
         let (from_ms, to_ms) = ends(w, span);
         let (reason, error) = match cause.reason {
             Reason::Down => ("down", None),
@@ -217,16 +222,12 @@ fn outage_json<'a>(w: &'a World, outage: &Outage) -> OutageJson<'a> {
             Reason::Unannounced => ("unannounced", None),
         };
         let master = w.names.host_name(cause.master);
-        causes.push(CauseJson { master, reason, error, from_ms, to_ms });
+        let faults = behind.map(|it| FaultJson::all(w, &it.blame)).unwrap_or_default();
+        causes.push(CauseJson { master, reason, error, from_ms, to_ms, faults });
     }
     let (from_ms, to_ms) = ends(w, outage.span);
     let slots = outage.slots.to_string();
-    let mut blame = Blame::default();
-    for ground in grounds(w, outage) {
-        blame.add(ground.blame);
-    }
-    let clients = names(w, outage.clients.keys());
-    OutageJson { from_ms, to_ms, slots, clients, causes, faults: FaultJson::all(w, &blame) }
+    OutageJson { from_ms, to_ms, slots, clients: names(w, outage.clients.keys()), causes }
 }
 
 pub(super) fn names<'a, 'b>(

@@ -12,6 +12,7 @@ use super::{exit::Exit, output};
 use crate::base::{Dur, Lang, SimTime, tr};
 use crate::check::recovery::RunLength;
 use crate::check::{Onlooker, Run};
+use crate::lab::parallel::set_threads;
 use crate::report::grouped;
 use crate::scenario::Scenario;
 use crate::trace::Level;
@@ -23,6 +24,24 @@ const QUIET_TIME: Duration = Duration::from_millis(500);
 const MANY_EVENTS: u64 = 1_000_000;
 
 static SLOW_FORMATION: Once = Once::new();
+
+#[derive(clap::Args, Debug)]
+pub(super) struct Threads {
+    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u16).range(1..=1024))]
+    #[arg(help = tr!(
+        "Number of worker threads. Does not change the results [default: one per core]",
+        "工作线程数，不影响结果 [默认：每个核心一个]"
+    ))]
+    threads: Option<u16>,
+}
+
+impl Threads {
+    pub fn apply(&self) {
+        if let Some(count) = self.threads {
+            set_threads(count);
+        }
+    }
+}
 
 /// Returns a progress bar that counts `unit`s. It is hidden unless stderr is a terminal.
 pub(super) fn progress_bar(total: u64, unit: &str) -> ProgressBar {

@@ -22,7 +22,7 @@ const COMMAND_WORDS: usize = 3;
 pub(crate) struct Blame(BTreeSet<usize>);
 
 impl Blame {
-    pub(super) fn of<'a>(faults: impl IntoIterator<Item = &'a Entry>) -> Blame {
+    pub fn of<'a>(faults: impl IntoIterator<Item = &'a Entry>) -> Blame {
         Blame(faults.into_iter().map(|fault| fault.number).collect())
     }
 
@@ -32,6 +32,18 @@ impl Blame {
 
     pub fn is_empty(&self) -> bool {
         self.0.is_empty()
+    }
+
+    /// Keeps only the faults that pass a test, unless none does.
+    pub(super) fn prefer(&mut self, w: &World, test: impl Fn(&Entry) -> bool) {
+        let preferred = Blame::of(self.faults(w).filter(|fault| test(fault)));
+        if !preferred.is_empty() {
+            *self = preferred;
+        }
+    }
+
+    pub(super) fn contains(&self, fault: &Entry) -> bool {
+        self.0.contains(&fault.number)
     }
 
     /// Returns the faults in chronological order.
@@ -45,7 +57,7 @@ impl Blame {
     }
 }
 
-pub(super) fn just_before(at: SimTime) -> SimTime {
+pub(crate) fn just_before(at: SimTime) -> SimTime {
     SimTime(at.0.saturating_sub(1))
 }
 
@@ -85,7 +97,12 @@ pub(super) fn silence(w: &World, master: HostId, agreed: SimTime) -> Blame {
     let began = SimTime(agreed.0.saturating_sub(w.plan.detection_time().0));
     let mut blame = Blame::default();
     for at in [began, agreed] {
-        blame.add(incapacity(w, master, at));
+        let is_down = w.stances.at(master, at).is_some_and(|(_, it)| it.is_down_or_exiting());
+        // A process that is blocked has not seen its SIGTERM yet.
+        let faults = incapacity(w, master, at);
+        blame.add(Blame::of(
+            faults.faults(w).filter(|it| is_down || it.kind != FaultKind::Shutdown),
+        ));
         blame.add(Blame::of(w.isolating_faults(master, at)));
         // Sentinels send PING, which a master also refuses if it cannot save.
         let refusal = w.stances.at(master, at).and_then(|(_, stance)| stance.refusal());
@@ -93,7 +110,22 @@ pub(super) fn silence(w: &World, master: HostId, agreed: SimTime) -> Blame {
             blame.add(on_node(w, master, FaultKind::FullDisk, at));
         }
     }
+    blame.prefer(w, |fault| outlasts_timeout(w, fault));
+    // The trace does not show what a delay has done, so it only counts if nothing else does.
+    blame.prefer(w, |fault| fault.kind != FaultKind::Delay);
     blame
+}
+
+/// Returns whether a fault is long enough to cause a failover by itself.
+pub(super) fn outlasts_timeout(w: &World, fault: &Entry) -> bool {
+    fault.length() >= w.plan.detection_time()
+}
+
+/// Returns what kept a replica from following its master: a fault of its own, or of their link.
+pub(super) fn broken_replication(w: &World, master: HostId, replica: HostId, at: SimTime) -> Blame {
+    let mut blame = on_link(w, [master, replica], FaultKind::Cut, at);
+    blame.add(incapacity(w, replica, at));
+    if blame.is_empty() { on_link(w, [master, replica], FaultKind::Delay, at) } else { blame }
 }
 
 /// Returns what had last ended the process of a node.

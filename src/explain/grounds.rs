@@ -8,7 +8,8 @@ use crate::base::{Dur, SimTime};
 use crate::service::{Cause, MIN_OUTAGE, Outage, Reason, Refusal, Span};
 use crate::trace::{Fact, HostId};
 use crate::world::World;
-use crate::world::journal::FaultKind;
+use crate::world::journal::{Entry, FaultKind};
+use crate::world::plan::Action;
 use crate::world::probe::stances::{Role, Work};
 
 /// A master that has started in a cluster waits for 2 s, and then for its next cron.
@@ -39,26 +40,34 @@ pub(crate) enum Backdrop {
     NoMajority,
 }
 
-/// Returns the grounds in the order in which they began. Leaves out the brief ones, and those that
-/// follow from the absence of a master.
-pub(crate) fn grounds(w: &World, outage: &Outage) -> Vec<Ground> {
-    let mut lengths: BTreeMap<Reason, Dur> = BTreeMap::new();
-    for (cause, span) in &outage.causes {
-        *lengths.entry(cause.reason).or_default() += span.length();
-    }
-    let longest = lengths.values().copied().max().unwrap_or_default();
-    let absences = outage.causes.iter().filter(|(cause, _)| cause.reason.is_absence());
-    let absent_until = absences.map(|(_, span)| span.to).max();
-    let mut grounds: Vec<Ground> = Vec::new();
-    for &(cause, span) in &outage.causes {
-        let is_brief = lengths[&cause.reason] < MIN_OUTAGE.min(longest);
-        let is_consequence = cause.reason.may_follow_absence()
-            && absent_until.is_some_and(|until| span.to <= until + Dur::secs(1));
-        if is_brief || is_consequence {
-            continue;
+impl Ground {
+    /// Returns whether its description makes clear that such a fault has happened.
+    pub fn tells(&self, kind: FaultKind) -> bool {
+        match (self.reason, self.backdrop) {
+            (_, Some(Backdrop::Loading | Backdrop::Starting | Backdrop::FinalSave))
+            | (Reason::Down | Reason::Refuses(Refusal::Loading), _) => kind.stops_process(),
+            (Reason::Frozen, _) => kind == FaultKind::Pause,
+            (Reason::Busy, _) => matches!(kind, FaultKind::SlowCommand | FaultKind::SlowDisk),
+            (Reason::CutOff, _) => kind == FaultKind::Cut,
+            (Reason::Refuses(Refusal::DiskError), _) => kind == FaultKind::FullDisk,
+            (Reason::Refuses(Refusal::Other), _) => kind == FaultKind::Errors,
+            _ => false,
         }
+    }
+}
+
+/// What lay behind one cause of an outage.
+pub(crate) struct Behind {
+    backdrop: Option<Backdrop>,
+    pub blame: Blame,
+}
+
+/// Returns the grounds in the order in which they began.
+pub(crate) fn grounds(w: &World, outage: &Outage) -> Vec<Ground> {
+    let mut grounds: Vec<Ground> = Vec::new();
+    for (&(cause, span), behind) in outage.causes.iter().zip(behind_causes(w, outage)) {
+        let Some(Behind { backdrop, blame }) = behind else { continue };
         let Cause { reason, master } = cause;
-        let (backdrop, blame) = look_behind(w, outage, cause, span);
         match grounds.iter_mut().find(|it| it.reason == reason && it.backdrop == backdrop) {
             Some(known) => {
                 if !known.masters.contains(&master) {
@@ -75,6 +84,43 @@ pub(crate) fn grounds(w: &World, outage: &Outage) -> Vec<Ground> {
     grounds
 }
 
+/// Looks behind each cause of an outage. `None` for a brief one, for a fork on the side, and for
+/// one that follows from the absence of a master.
+pub(crate) fn behind_causes(w: &World, outage: &Outage) -> Vec<Option<Behind>> {
+    let mut lengths: BTreeMap<Cause, Dur> = BTreeMap::new();
+    for (cause, span) in &outage.causes {
+        *lengths.entry(*cause).or_default() += span.length();
+    }
+    let longest = lengths.values().copied().max().unwrap_or_default();
+    let absences = outage.causes.iter().filter(|(cause, _)| cause.reason.is_absence());
+    let absent_until = absences.map(|(_, span)| span.to).max();
+    let mut all = Vec::new();
+    // A restart takes only milliseconds, and is told with what it leads to.
+    let mut restarts: BTreeMap<HostId, Blame> = BTreeMap::new();
+    for &(cause, span) in &outage.causes {
+        let is_brief = lengths[&cause] < MIN_OUTAGE.min(longest);
+        let is_consequence = cause.reason.may_follow_absence()
+            && absent_until.is_some_and(|until| span.to <= until + Dur::secs(1));
+        let Cause { reason, master } = cause;
+        if is_brief && reason == Reason::Down {
+            restarts.insert(master, blame::last_stop(w, master, span.from));
+        }
+        let is_stall = reason == Reason::Busy
+            && span.length() * 2 < outage.span.length()
+            && work(w, master, span.from) == Some(Backdrop::Fork);
+        if is_brief || is_consequence || is_stall {
+            all.push(None);
+            continue;
+        }
+        let (backdrop, mut blame) = look_behind(w, outage, cause, span);
+        if !reason.is_absence() {
+            blame.add(restarts.remove(&master).unwrap_or_default());
+        }
+        all.push(Some(Behind { backdrop, blame }));
+    }
+    all
+}
+
 fn look_behind(w: &World, outage: &Outage, cause: Cause, span: Span) -> (Option<Backdrop>, Blame) {
     let master = cause.master;
     let blame = match cause.reason {
@@ -86,6 +132,10 @@ fn look_behind(w: &World, outage: &Outage, cause: Cause, span: Span) -> (Option<
             blame::on_node(w, master, FaultKind::FullDisk, span.from)
         }
         Reason::Refuses(Refusal::Other) => blame::on_node(w, master, FaultKind::Errors, span.from),
+        Reason::Refuses(Refusal::TooFewReplicas) => missing_replicas(w, master, span),
+        Reason::Resigned if has_just_started(w, master, span.from) => {
+            blame::last_stop(w, master, span.from)
+        }
         Reason::Paused => blame::last_command(w, span.from),
         _ => Blame::default(),
     };
@@ -96,7 +146,7 @@ fn look_behind(w: &World, outage: &Outage, cause: Cause, span: Span) -> (Option<
 /// end. Any one of them may have been enough.
 fn absence(w: &World, outage: &Outage, master: HostId, span: Span) -> Blame {
     let mut blame = Blame::default();
-    for at in [span.from, just_before(span.to).max(span.from)] {
+    for at in ends(span) {
         blame.add(blame::incapacity(w, master, at));
         for &client in outage.clients.keys() {
             blame.add(blame::on_link(w, [master, client], FaultKind::Cut, at));
@@ -106,7 +156,41 @@ fn absence(w: &World, outage: &Outage, master: HostId, span: Span) -> Blame {
             blame.add(Blame::of(faults.filter(|fault| fault.kind == FaultKind::Cut)));
         }
     }
+    let is_shadowed = |fault: &Entry| {
+        let covers =
+            |other: &Entry| other.from <= fault.from + MIN_OUTAGE && other.until > fault.until;
+        let is_slight = !fault.kind.stops_process() && !blame::outlasts_timeout(w, fault);
+        is_slight && blame.faults(w).any(covers)
+    };
+    Blame::of(blame.faults(w).filter(|fault| !is_shadowed(fault)))
+}
+
+/// Returns what had taken the replicas from a master.
+fn missing_replicas(w: &World, master: HostId, span: Span) -> Blame {
+    let mut blame = Blame::default();
+    for replica in w.shard_mates_at(master, span.from) {
+        for at in ends(span) {
+            blame.add(blame::broken_replication(w, master, replica, at));
+        }
+    }
+    let max_lag = Dur::secs(w.saved_config(master).min_replicas_max_lag.into());
+    let is_harmless =
+        |it: &&Entry| matches!(*it.action, Action::Slow { extra, .. } if extra < max_lag);
+    blame = Blame::of(blame.faults(w).filter(|fault| !is_harmless(fault)));
+    if has_just_started(w, master, span.from) {
+        blame.add(blame::last_stop(w, master, span.from));
+    }
     blame
+}
+
+/// Returns the first and the last moment of a span.
+fn ends(span: Span) -> [SimTime; 2] {
+    [span.from, just_before(span.to).max(span.from)]
+}
+
+fn has_just_started(w: &World, master: HostId, at: SimTime) -> bool {
+    let before = w.stances.at(master, just_before(at));
+    before.is_some_and(|(_, stance)| stance.role == Role::Down || stance.is_loading)
 }
 
 fn work(w: &World, master: HostId, at: SimTime) -> Option<Backdrop> {

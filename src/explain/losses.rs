@@ -14,7 +14,7 @@ use crate::report::counted;
 use crate::service::syncs::Syncs;
 use crate::trace::{Fact, HostId};
 use crate::world::World;
-use crate::world::journal::FaultKind;
+use crate::world::journal::{Entry, FaultKind};
 use crate::world::probe::stances::Role;
 
 /// Writes that were lost in the same way, through the same faults.
@@ -57,8 +57,12 @@ pub(super) fn lost_writes(w: &World, book: &Book, recaps: &[&Recap]) -> Vec<Lost
     let syncs = Syncs::of(w);
     let mut all: Vec<LostWrites> = Vec::new();
     for (loss, count) in losses {
-        let (lag, mut blame) = lag(w, &syncs, loss);
-        blame.add(trigger(w, recaps, loss));
+        let (lag, behind_lag) = lag(w, &syncs, loss);
+        let triggers = trigger(w, recaps, loss);
+        let mut blame = triggers.clone();
+        blame.add(behind_lag.clone());
+        // A fault that both holds the writes back and ends the master's term needs no other.
+        blame.prefer(w, |fault| triggers.contains(fault) && behind_lag.contains(fault));
         let is_same = |known: &&mut LostWrites| {
             let Loss { cause, course, copy_on, .. } = known.loss;
             (cause, course, copy_on) == (loss.cause, loss.course, loss.copy_on)
@@ -77,39 +81,31 @@ pub(super) fn lost_writes(w: &World, book: &Book, recaps: &[&Recap]) -> Vec<Lost
     all
 }
 
-/// Returns the situation between a master and the node that replaced it, when it acknowledged.
+/// Returns why a successor lacked the writes, from its situation when they were acknowledged.
 fn lag(w: &World, syncs: &Syncs, loss: Loss) -> (Option<Lag>, Blame) {
-    let at = loss.last_ack;
-    let (master, successor) = match loss.course {
-        LossCourse::Unreplicated { master, successor, .. } => (master, successor),
-        LossCourse::Stray { master, owner: Some(owner), .. } => {
-            let cuts = blame::on_link(w, [master, owner], FaultKind::Cut, at);
-            return ((!cuts.is_empty()).then_some(Lag::CutOff), cuts);
-        }
-        _ => return (None, Blame::default()),
+    let LossCourse::Unreplicated { master, successor, had_restarted } = loss.course else {
+        return (None, Blame::default());
     };
-    let mut blame = blame::on_link(w, [master, successor], FaultKind::Cut, at);
-    let mut lag = (!blame.is_empty()).then_some(Lag::CutOff);
-    let incapacity = blame::incapacity(w, successor, at);
-    if w.stances.at(successor, at).is_some_and(|(_, stance)| stance.role == Role::Down) {
-        lag = lag.or(Some(Lag::Down));
-    } else if incapacity.faults(w).any(|fault| fault.kind.freezes_process()) {
-        lag = lag.or(Some(Lag::Frozen));
-    }
-    blame.add(incapacity);
-    if matches!(loss.course, LossCourse::Unreplicated { had_restarted: true, .. }) {
+    let at = loss.last_ack;
+    let mut blame = blame::broken_replication(w, master, successor, at);
+    let mut lag = blame.faults(w).find_map(|fault| match fault.kind {
+        FaultKind::Cut => Some(Lag::CutOff),
+        FaultKind::Delay => Some(Lag::SlowLink),
+        _ if w.stances.at(successor, at)?.1.role == Role::Down => Some(Lag::Down),
+        kind => kind.freezes_process().then_some(Lag::Frozen),
+    });
+    if had_restarted {
         blame.add(blame::last_stop(w, successor, loss.at));
     }
-    if !blame.is_empty() {
-        return (lag, blame);
-    }
-    let delays = blame::on_link(w, [master, successor], FaultKind::Delay, at);
-    if !delays.is_empty() {
-        return (Some(Lag::SlowLink), delays);
-    }
     let mut gaps = syncs.gaps.iter().filter(|(replica, _)| *replica == successor);
-    let is_out_of_sync = gaps.any(|(_, gap)| gap.from < at && at < gap.to);
-    (is_out_of_sync.then_some(Lag::OutOfSync), blame)
+    if blame.is_empty()
+        && let Some((_, gap)) = gaps.find(|(_, gap)| gap.from < at && at < gap.to)
+    {
+        lag = Some(Lag::OutOfSync);
+        blame = blame::broken_replication(w, master, successor, gap.from);
+        blame.add(blame::incapacity(w, master, gap.from));
+    }
+    (lag, blame)
 }
 
 /// Returns what made the node that had the writes lose its place or its data.
@@ -121,7 +117,9 @@ fn trigger(w: &World, recaps: &[&Recap], loss: Loss) -> Blame {
             blame
         }
         LossCourse::Stray { master, owner: Some(owner), was_replaced: true } => {
-            replacement(w, recaps, [master, owner], loss.at)
+            let mut blame = replacement(w, recaps, [master, owner], loss.at);
+            blame.add(later_absences(w, master, loss));
+            blame
         }
         LossCourse::Restart { master } => blame::last_stop(w, master, loss.at),
         LossCourse::Other if matches!(loss.cause, Cause::Overtaken | Cause::Unexplained) => {
@@ -129,6 +127,17 @@ fn trigger(w: &World, recaps: &[&Recap], loss: Loss) -> Blame {
         }
         LossCourse::Stray { .. } | LossCourse::Other => blame::last_command(w, loss.at),
     }
+}
+
+/// Returns the pauses and partitions that kept a replaced master from learning of its successor.
+fn later_absences(w: &World, master: HostId, loss: Loss) -> Blame {
+    let is_absence = |fault: &&Entry| {
+        let isolates =
+            || w.isolating_faults(master, fault.from).iter().any(|it| it.number == fault.number);
+        let freezes = fault.kind.freezes_process() && fault.node == Some(master);
+        blame::outlasts_timeout(w, fault) && (freezes || fault.kind == FaultKind::Cut && isolates())
+    };
+    Blame::of(w.journal.during(loss.at, loss.last_ack).filter(is_absence))
 }
 
 /// Returns what began the failover in which a master was replaced at about this time.
@@ -173,6 +182,14 @@ fn removal(w: &World, loss: Loss) -> Option<Removal> {
     None
 }
 
+/// Says how many writes were lost. `None` if none were.
+pub(super) fn lost_sentence(losses: &[LostWrites]) -> Option<String> {
+    let lost: u64 = losses.iter().map(|lost| lost.count).sum();
+    let writes = counted(lost, "acknowledged write", "次已确认的写入");
+    let were = if lost == 1 { "was" } else { "were" };
+    (lost > 0).then(|| tr!("{writes} {were} lost.", "丢失了 {writes}。"))
+}
+
 impl LostWrites {
     /// Names the faults, and says how they led to the loss.
     pub fn describe(&self, w: &World) -> String {
@@ -206,20 +223,17 @@ impl LostWrites {
             LossCourse::Unreplicated { master, successor, had_restarted } => {
                 let acknowledgement = self.acknowledgement(w, [master, successor]);
                 let successor = name(successor);
-                let takeover = match self.loss.copy_on.map(name) {
-                    Some(other) => tr!(
-                        "{successor} took over without them, although {other} had them",
-                        "{other} 收到了，接替的却是没有收到的 {successor}"
-                    ),
-                    None if had_restarted => tr!(
+                let mut takeover = if had_restarted {
+                    tr!(
                         "{successor} took over without them after its own restart",
                         "{successor} 重启后没有这些写入就接替了"
-                    ),
-                    None => tr!(
-                        "{successor} took over without them",
-                        "{successor} 没有这些写入就接替了"
-                    ),
+                    )
+                } else {
+                    tr!("{successor} took over without them", "{successor} 没有这些写入就接替了")
                 };
+                if let Some(other) = self.loss.copy_on.map(name) {
+                    takeover += &tr!(", although {other} had them", "，尽管 {other} 收到了");
+                }
                 tr!("{acknowledgement}, and {takeover}", "{acknowledgement}；{takeover}")
             }
             LossCourse::Stray { master, owner: Some(owner), was_replaced: true } => {

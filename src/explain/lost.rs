@@ -171,10 +171,20 @@ fn observer(connectivity: Connectivity<'_>, host: HostId, node: NodeId) -> Optio
     let views = || {
         let others =
             connectivity.0.node_hosts().filter(move |&h| h != host && connectivity.is_running(h));
-        others.filter_map(move |h| connectivity.0.bus(h))
+        others.filter_map(move |h| Some((h, connectivity.0.bus(h)?)))
     };
-    let knows_slots = |bus: &&Bus| bus.find(node).is_some_and(|row| bus.row(row).may_vote());
-    views().find(knows_slots).or_else(|| views().find(|bus| bus.find(node).is_some()))
+    let knows_slots =
+        |(_, bus): &(HostId, &Bus)| bus.find(node).is_some_and(|row| bus.row(row).may_vote());
+    let informed = views().filter(knows_slots).find(|&(h, _)| !is_outnumbered(connectivity.0, h));
+    let any =
+        || views().find(knows_slots).or_else(|| views().find(|(_, bus)| bus.find(node).is_some()));
+    informed.or_else(any).map(|(_, bus)| bus)
+}
+
+/// Returns whether a node is cut off from most nodes, so that its view of them may be outdated.
+pub(crate) fn is_outnumbered(w: &World, node: HostId) -> bool {
+    let cut = w.node_hosts().filter(|&other| Connectivity(w).is_cut(node, other));
+    !w.net.cuts.is_empty() && cut.count() * 2 > w.plan.nodes.len()
 }
 
 /// Returns the masters that own slots when the run ends, and the slots without an owner. If several

@@ -62,7 +62,7 @@ pub use absence::{Absence, absences};
 pub(crate) use anatomy::analyse;
 pub use anatomy::{failovers, unreplaced};
 pub use formation::waits_for;
-pub(crate) use lost::{last_owners, lost_master};
+pub(crate) use lost::{is_outnumbered, last_owners, lost_master};
 pub use mechanism::Mechanism;
 pub(crate) use story::failed_node;
 pub use story::rules_at;

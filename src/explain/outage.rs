@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use super::blame::Blame;
 use super::grounds::{Backdrop, Ground, grounds};
 use super::losses::LostWrites;
 use super::recap::Recap;
@@ -13,7 +14,7 @@ use crate::report::counted;
 use crate::service::{Account, MIN_OUTAGE, Outage, Reason, Refusal, StuckClient};
 use crate::trace::HostId;
 use crate::world::World;
-use crate::world::journal::FaultKind;
+use crate::world::journal::Entry;
 
 /// The number of reasons that the story of an outage names.
 const MAX_REASONS: usize = 3;
@@ -184,7 +185,7 @@ pub(crate) fn story(w: &World, outage: &Outage, failovers: &[Recap]) -> String {
             }
             None => describe_reason(w, ground.reason, &ground.masters),
         };
-        clause.extend(hidden_fault(w, ground, &grounds));
+        clause.extend(hidden_faults(w, ground, &grounds));
         clauses.push((ground.began, clause));
     }
     clauses.sort_by_key(|(at, _)| *at);
@@ -211,20 +212,19 @@ pub(crate) fn names<'a>(w: &World, hosts: impl IntoIterator<Item = &'a HostId>) 
     abbreviated_names(&Vec::from_iter(hosts.into_iter().map(|&host| w.names.host_name(host))))
 }
 
-/// Names a second fault of an absent master, which the first one has hidden from the account.
-fn hidden_fault(w: &World, ground: &Ground, all: &[Ground]) -> Option<String> {
-    if !ground.reason.is_absence() {
+/// Names the faults of a ground that the words for `all` grounds do not reveal.
+fn hidden_faults(w: &World, ground: &Ground, all: &[Ground]) -> Option<String> {
+    let is_told =
+        |fault: &Entry| all.iter().any(|it| it.blame.contains(fault) && it.tells(fault.kind));
+    let hidden = Blame::of(ground.blame.faults(w).filter(|fault| !is_told(fault)));
+    if hidden.is_empty() {
         return None;
     }
-    let is_told = |reason| all.iter().any(|other| other.reason == reason);
-    let hidden = ground.blame.faults(w).find(|fault| match fault.kind {
-        FaultKind::Cut => !is_told(Reason::CutOff),
-        FaultKind::Pause => !is_told(Reason::Frozen),
-        FaultKind::SlowCommand => !is_told(Reason::Busy),
-        _ => false,
-    })?;
-    let fault = super::blame::describe_fault(w, hidden);
-    Some(tr!(" (also: {fault})", "（同时：{fault}）"))
+    Some(if ground.blame.faults(w).any(is_told) && ground.reason.is_absence() {
+        tr!(" (also: {})", "（同时：{}）", hidden.describe(w))
+    } else {
+        tr!(", after {}", "，起因是 {}", ground.blame.describe(w))
+    })
 }
 
 fn describe_backdrop(w: &World, backdrop: Backdrop, masters: &[HostId]) -> String {

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use crate::base::{Dur, SimTime, tr};
 use crate::report::{Cell, Column, Report, Table, Tone, bar, counted};
-use crate::service::{Account, MIN_OUTAGE, Span};
+use crate::service::{Account, MIN_OUTAGE, Reason, Span};
 use crate::trace::phase::{Milestones, Phase, PhaseTime};
 use crate::world::World;
 
@@ -77,11 +77,17 @@ impl Recap {
         else {
             return;
         };
-        self.outage = account.outage_of(master, began, promoted).map(|outage| outage.span);
-        if let Some(outage) = self.outage
-            && self.client.is_none()
-        {
-            times.writable = outage.is_over.then_some(outage.to.max(promoted));
+        let Some(outage) = account.outage_of(master, began, promoted) else { return };
+        self.outage = Some(outage.span);
+        if self.client.is_none() {
+            // The outage may have ended because the old master came back.
+            let successor = self.successor.as_ref().and_then(|name| w.host(name));
+            let was_out_of_reach = outage.causes.iter().any(|(cause, span)| {
+                let is_last = span.to == outage.span.to;
+                is_last && Some(cause.master) == successor && cause.reason == Reason::CutOff
+            });
+            let has_served = outage.span.is_over && !was_out_of_reach;
+            times.writable = has_served.then_some(outage.span.to.max(promoted));
             self.has_first_write = false;
         }
     }
@@ -313,6 +319,9 @@ impl Recap {
         let new = self.successor.as_ref()?;
         Some(match &self.client {
             Some(client) => tr!("{client} writes to {new}", "{client} 成功写入 {new}"),
+            None if self.has_first_write => {
+                tr!("{new} gets its first write", "{new} 收到第一次写入")
+            }
             None => tr!("{new} is ready for writes", "{new} 可以接受写入"),
         })
     }

@@ -299,27 +299,28 @@ impl<'a> TraceStory<'a> {
         story.between(at, at).find(|(_, e)| self.is_fault_of(e, host)).map(|(id, _)| id)
     }
 
-    /// Returns whether the node is unreachable at the given time, because its process is dead, paused
-    /// or busy, or one of its links is cut.
+    /// Returns whether a node is dead, paused or busy, or one of its links is cut.
     pub fn is_unreachable(self, host: HostId, at: SimTime) -> bool {
-        if !self.running(at).contains(&host) {
-            return true;
-        }
-        let mut cuts: BTreeSet<(HostId, HostId)> = BTreeSet::new();
-        let mut busy_until = SimTime::ZERO;
-        for (_, e) in self.without_peer_reports().between(SimTime::ZERO, at) {
+        let is_busy = |e: &Event| match e.fact {
+            Fact::Busy { time, .. } => e.host == host && e.at + time >= at,
+            _ => false,
+        };
+        !self.running(at).contains(&host)
+            || self.without_peer_reports().events(SimTime::ZERO, at).any(is_busy)
+            || self.cuts(at).iter().any(|&(a, b)| a == host || b == host)
+    }
+
+    /// Returns the links that are cut at a moment, each from one host to another.
+    pub fn cuts(self, at: SimTime) -> BTreeSet<(HostId, HostId)> {
+        let mut cuts = BTreeSet::new();
+        for e in self.without_peer_reports().events(SimTime::ZERO, at) {
             match e.fact {
-                Fact::LinkCut { from, to } => {
-                    cuts.insert((from, to));
-                }
-                Fact::LinkHealed { from, to } => {
-                    cuts.remove(&(from, to));
-                }
-                Fact::Busy { time, .. } if e.host == host => busy_until = e.at + time,
+                Fact::LinkCut { from, to } => _ = cuts.insert((from, to)),
+                Fact::LinkHealed { from, to } => _ = cuts.remove(&(from, to)),
                 _ => {}
             }
         }
-        busy_until >= at || cuts.iter().any(|&(a, b)| a == host || b == host)
+        cuts
     }
 
     /// Returns the fault that explains why a node was found to have failed at `at`. `None` if the

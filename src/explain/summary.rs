@@ -15,7 +15,7 @@
 
 use super::blame::just_before;
 use super::experience::{Experience, SYNC_DOMINANCE};
-use super::losses::{LostWrites, lost_writes};
+use super::losses::{LostWrites, lost_sentence, lost_writes};
 use super::obstacle::Obstacle;
 use super::outage::{outages_sentence, second_master_sentence, split_sentence, stuck_sentence};
 use super::recap::{KeyMoment, Recap};
@@ -26,7 +26,7 @@ use super::{
 use crate::base::{Id as _, SimTime, listed, tr};
 use crate::check::Book;
 use crate::report::{Report, counted};
-use crate::service::{Account, Service, Span, StuckClient};
+use crate::service::{Account, Reason, Refusal, Service, Span, StuckClient};
 use crate::trace::{Event, Fact, HostId, NodeId};
 use crate::world::World;
 use crate::world::probe::stances::Role;
@@ -49,6 +49,8 @@ pub(crate) struct Summary {
     pub attempts: Vec<Recap>,
     /// The masters that are lost when the run ends.
     pub lost: Vec<Lost>,
+    /// Those of `lost` that run, but are out of the reach of clients or of the other masters.
+    isolated: Vec<String>,
     /// The masters that went down and came back without being replaced.
     pub restarts: Vec<Restart>,
     /// Sentences about other trouble, such as a command that timed out.
@@ -84,14 +86,34 @@ impl Summary {
         }
         summary.failovers.sort_by_key(|recap| recap.milestones.promoted);
         summary.account = Account::of(w);
-        if Service::of(w).is_up() {
-            summary.lost.clear();
-        }
+        summary.keep_lost_masters_that_do_not_serve(w);
         summary.stuck = summary.account.stuck_clients(w);
         for recap in &mut summary.failovers {
             recap.link_to(w, &summary.account);
         }
         summary
+    }
+
+    /// A node may be suspected by a few that are cut off themselves, and serve all the same.
+    fn keep_lost_masters_that_do_not_serve(&mut self, w: &World) {
+        let service = Service::of(w);
+        if service.is_up() {
+            return self.lost.clear();
+        }
+        let serves = |name: &String| {
+            let master = w.host(name).filter(|master| service.writers.contains(master));
+            master.is_some_and(|master| service.reason_of(master).is_none())
+        };
+        for lost in &mut self.lost {
+            lost.masters.retain(|name| !serves(name));
+        }
+        self.lost.retain(|lost| !lost.masters.is_empty());
+        for name in self.lost.iter().flat_map(|lost| &lost.masters) {
+            let reason = w.host(name).and_then(|master| service.reason_of(master));
+            if matches!(reason, Some(Reason::CutOff | Reason::Refuses(Refusal::ClusterDown))) {
+                self.isolated.push(name.clone());
+            }
+        }
     }
 
     /// Adds the lost writes. The book must be closed.
@@ -225,12 +247,7 @@ impl Summary {
         let is_whole = outage.span.is_over
             && recap.milestones.outage_start() == Some(outage.span.from)
             && recap.aftermath().is_none();
-        (is_whole && recap.outage.is_some() && !self.had_two_masters()).then_some(recap)
-    }
-
-    /// Returns whether clients could ever reach two masters of one slot.
-    pub fn had_two_masters(&self) -> bool {
-        self.account.splits().next().is_some()
+        (is_whole && recap.outage.is_some()).then_some(recap)
     }
 
     /// Says in a few short sentences who replaced whom, and what users suffered.
@@ -243,14 +260,20 @@ impl Summary {
         if sentences.is_empty() {
             sentences.push(self.topic(w).unwrap_or_else(|| self.no_failover_text()));
         }
-        sentences.extend(outages_sentence(&self.account));
-        if self.account.outages.is_empty() && !self.failovers.is_empty() {
-            sentences.push(tr!("There was no outage.", "服务没有中断。"));
+        // The worst harm comes first.
+        let mut outages = outages_sentence(&self.account);
+        if self.account.open_outage().is_some() {
+            sentences.extend(outages.take());
         }
+        sentences.extend(self.losses.as_deref().and_then(lost_sentence));
         sentences.extend(match &self.losses {
             Some(losses) => second_master_sentence(w, &self.account, losses),
             None => split_sentence(&self.account),
         });
+        sentences.extend(outages);
+        if self.account.outages.is_empty() && !self.failovers.is_empty() {
+            sentences.push(tr!("There was no outage.", "服务没有中断。"));
+        }
         sentences.extend(self.stuck.first().map(|stuck| stuck_sentence(w, stuck)));
         sentences.join(&tr!(" ", ""))
     }
@@ -287,17 +310,35 @@ impl Summary {
 
     /// Names the masters that are lost when the run ends.
     pub fn unreplaced_text(&self) -> Option<String> {
-        let masters: Vec<&String> = self.lost.iter().flat_map(|lost| &lost.masters).collect();
-        let names = abbreviated_names(&masters);
-        match masters.len() {
-            0 => None,
-            1 => {
-                Some(tr!("{names} failed and was not replaced.", "{names} 发生故障，没有被接替。"))
-            }
-            _ => {
-                Some(tr!("{names} failed and were not replaced.", "{names} 发生故障，没有被接替。"))
-            }
+        let masters = self.lost.iter().flat_map(|lost| &lost.masters);
+        let (isolated, failed): (Vec<_>, Vec<_>) =
+            masters.partition(|it| self.isolated.contains(it));
+        let was = |masters: &[&String]| if masters.len() == 1 { "was" } else { "were" };
+        let mut sentences = Vec::new();
+        if !failed.is_empty() {
+            let names = abbreviated_names(&failed);
+            let was = was(&failed);
+            sentences.push(tr!(
+                "{names} failed and {was} not replaced.",
+                "{names} 发生故障，没有被接替。"
+            ));
         }
+        if !isolated.is_empty() {
+            let names = abbreviated_names(&isolated);
+            let was = was(&isolated);
+            sentences.push(tr!(
+                "{names} {was} cut off and not replaced.",
+                "{names} 被隔离，没有被接替。"
+            ));
+        }
+        (!sentences.is_empty()).then(|| sentences.join(&tr!(" ", "")))
+    }
+
+    /// Returns whether enough nodes had agreed on the failure of a master before it was back.
+    pub fn was_found_down(&self, restart: &Restart) -> bool {
+        let own = self.attempts.iter().filter(|attempt| attempt.master == restart.master);
+        let mut agreements = own.filter_map(|attempt| attempt.milestones.failed);
+        agreements.any(|at| (restart.from..restart.to).contains(&at))
     }
 
     fn no_failover_text(&self) -> String {
@@ -312,6 +353,12 @@ impl Summary {
                 "{} was considered down, but was not replaced.",
                 "{} 曾被判定下线，但没有被接替。",
                 attempt.master
+            ),
+            ([restart], _) if self.was_found_down(restart) => tr!(
+                "{} was considered down, but nobody replaced it. It was back after {}.",
+                "{} 被判定下线，但没有被接替，在 {} 后恢复运行。",
+                restart.master,
+                restart.to.since(restart.from).readable()
             ),
             ([restart], _) if restart.from == restart.to => tr!(
                 "No failover took place: {} restarted at once.",

@@ -63,7 +63,30 @@ pub(crate) fn changes(text: &str, plan: &Plan) -> Vec<Change> {
     changes.add_for_rolling_restarts(&file);
     changes.add_for_synchronisation(conf);
     changes.add_versions(server.rules.version);
+    if lists_both_sides(&file) {
+        // A new node would be on neither side, and so would not meet the same faults.
+        let adds_nodes =
+            |it: &Setting| ["replicas", "replicas-per-master", "sentinels"].contains(&&*it.key);
+        changes.0.retain(|change| !change.settings.iter().any(adds_nodes));
+    }
     changes.0
+}
+
+/// Returns whether a fault of the network lists the nodes on its far side.
+fn lists_both_sides(file: &toml::Table) -> bool {
+    let mut faults = actions(file, "cut").chain(actions(file, "slow"));
+    faults.any(|(_, fault)| {
+        fault.get("to").and_then(|to| to.as_array()).is_some_and(|to| to.len() > 1)
+    })
+}
+
+/// Returns the options of each action of one kind, with the index of its step.
+fn actions<'a>(
+    file: &'a toml::Table,
+    kind: &str,
+) -> impl Iterator<Item = (usize, &'a toml::Value)> {
+    let steps = file.get("step").and_then(toml::Value::as_array).into_iter().flatten();
+    steps.enumerate().filter_map(move |(index, step)| Some((index, step.get("do")?.get(kind)?)))
 }
 
 impl Changes {
@@ -200,11 +223,7 @@ impl Changes {
     }
 
     fn add_for_rolling_restarts(&mut self, file: &toml::Table) {
-        let steps = file.get("step").and_then(toml::Value::as_array);
-        for (index, step) in steps.into_iter().flatten().enumerate() {
-            let Some(options) = step.get("do").and_then(|it| it.get("rolling-restart")) else {
-                continue;
-            };
+        for (index, options) in actions(file, "rolling-restart") {
             let key = format!("step.{index}.do.rolling-restart");
             let cost = || text!("the restart takes longer", "重启耗时更长");
             if options.get("handover") != Some(&true.into()) {

@@ -11,7 +11,7 @@ use std::sync::Arc;
 use crate::check::Outcome;
 use crate::check::recovery::RunLength;
 use crate::rerun::gain::{Differences, is_reduced};
-use crate::rerun::{Budget, Harm, HarmKind, Repeat};
+use crate::rerun::{Amount, Budget, Harm, HarmKind, Repeat};
 use crate::scenario::{Directives, Loaded, Scenario, Source};
 use crate::world::plan::Plan;
 pub(crate) use changes::{Change, changes};
@@ -201,13 +201,26 @@ impl Search<'_, '_> {
         Differences::of(amounts, self.harm.amount(kind))
     }
 
-    /// Finds the price of a confirmed gain. Nothing is worth the price that writes never come back.
+    fn is_price(&self, kind: HarmKind, changed: &[Harm]) -> bool {
+        // A shorter outage can have more slots down on average, and be no worse for that.
+        if kind == HarmKind::Slots || !changed.iter().any(|harm| harm.amount(kind).is_notable) {
+            return false;
+        }
+        // A harm may be open only because its run has ended sooner, so only what was seen counts.
+        let seen = |amount: Amount| Amount {
+            is_open: amount.is_open && kind == HarmKind::NoRecovery,
+            ..amount
+        };
+        let pairs = self.others.iter().zip(changed);
+        let amounts = pairs.map(|(before, after)| (before.amount(kind), seen(after.amount(kind))));
+        Differences::of(amounts, seen(self.harm.amount(kind))).is_loss(ERRORS_FOR_PRICE)
+    }
+
+    /// Finds the price of a confirmed gain. No gain is worth that writes never come back, and fewer
+    /// slots are worth no other harm.
     fn weigh(&self, candidate: &Candidate, gain: HarmKind, changed: &[Harm]) -> Finding {
-        let price = HarmKind::ALL.into_iter().find(|&kind| {
-            changed.iter().any(|harm| harm.amount(kind).is_notable)
-                && self.differences(kind, changed).is_loss(ERRORS_FOR_PRICE)
-        });
-        if price == Some(HarmKind::NoRecovery) {
+        let price = HarmKind::ALL.into_iter().find(|&kind| self.is_price(kind, changed));
+        if price == Some(HarmKind::NoRecovery) || gain == HarmKind::Slots && price.is_some() {
             return Finding::DoesNotHelp;
         }
         Finding::Helps(Help { change: candidate.change.clone(), harm: candidate.harm, gain, price })

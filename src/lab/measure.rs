@@ -147,7 +147,7 @@ fn add_replication_metrics(metrics: &mut Metrics, experience: &Experience) {
         count(&metric::full_syncs_by(cause), syncs.count(Some(cause)));
     }
     if experience.has_lag_readings {
-        count("bytes_lag", experience.total.lag_bytes);
+        count(metric::LAG_BYTES, experience.total.lag_bytes);
         count("bytes_output_buffer", experience.peak_buffer());
         metrics.insert(LAG.into(), Some(ms(experience.total.lag)));
     }

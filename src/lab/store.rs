@@ -10,7 +10,7 @@ use std::path::{Path, PathBuf};
 
 use super::experiment::{Experiment, FORMAT, Identity, Shard};
 use super::journal::{Journal, JournalLines};
-use super::metric::{NEW_MASTER, SLOTS_SERVED};
+use super::metric::{LAG, NEW_MASTER, SLOTS_SERVED};
 use super::provenance::{
     Differences, MODEL, Provenance, read_saved, refuse_if_different, use_a_new_folder,
 };
@@ -26,6 +26,7 @@ pub use super::remaining::missing;
 pub use crate::lab::deprecated::store::*;
 
 const PROVENANCE: &str = "experiment.json";
+const FIRST_MODEL_WITH_WHOLE_LAG: u32 = 16;
 
 /// An append-only store of finished trials, backed by a folder.
 #[derive(Debug)]
@@ -219,6 +220,14 @@ impl Store {
             opened.mixed_in_english = Some(Lang::En.scope(note));
         }
         opened.notes.push(note());
+        let has_lag = rows.iter().any(|row| row.metrics.contains_key(LAG));
+        if has_lag && older.is_some_and(|model| model < FIRST_MODEL_WITH_WHOLE_LAG) {
+            opened.notes.push(tr!(
+                "Its trials measured no lag while a replica needed a full synchronisation, so \
+                 `lag` and `bytes_lag` may be too low in them.",
+                "其中的试验没有计入全量同步期间的复制延迟，所以 `lag` 和 `bytes_lag` 可能偏低。"
+            ));
+        }
         Ok(opened)
     }
 

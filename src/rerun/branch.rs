@@ -27,15 +27,27 @@ impl Branch {
         self.world.run_until(end);
     }
 
-    /// Counts the writes that are lost here, but not in the original. `None` without clients.
-    pub fn newly_lost(&self, original: &World, book: Option<&Book>) -> Option<u64> {
+    /// Compares the lost writes with those of the original. `None` without clients.
+    pub fn balance(&self, original: &World, book: Option<&Book>) -> Option<Balance> {
         if original.plan.clients.is_empty() {
             return None;
         }
         let lost = |w: &World, book: &Book| book.closed_copy(w).lost_writes(w);
         let before = lost(original, book?);
-        Some(lost(&self.world, self.book.as_ref()?).count_not_in(&before, &self.world))
+        let after = lost(&self.world, self.book.as_ref()?);
+        Some(Balance {
+            lost: after.count_not_in(&before, &self.world),
+            rescued: before.count_not_in(&after, &self.world),
+        })
     }
+}
+
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Balance {
+    /// The writes that only the copy has lost.
+    pub lost: u64,
+    /// The writes that the original counts as lost, and that are back in the copy.
+    pub rescued: u64,
 }
 
 /// Like a [`Branch`], for a run with its checks. Returns the copy at the end of its script.

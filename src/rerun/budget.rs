@@ -2,7 +2,7 @@
 
 use super::{Workers, map_with};
 
-/// A rerun may use this multiple of the events that it is expected to need, or more if they are left.
+/// A rerun may use at least this multiple of the events that it is expected to need.
 const HEADROOM: u64 = 2;
 
 /// The events that reruns may still dispatch.

@@ -24,7 +24,7 @@ pub(crate) enum HarmKind {
     StuckClient,
     /// The longest time for which a replica gave no protection, in µs.
     OutOfSync,
-    /// The number of slots in the longest outage.
+    /// The mean number of slots that were down during the outages.
     Slots,
 }
 
@@ -74,7 +74,7 @@ impl Harm {
             lost > 0 && length == RunLength::UntilRecovered && Service::of(w).is_split();
         let stuck = account.stuck_clients(w);
         let syncs = Syncs::of(w);
-        let slots = account.longest_outage().map_or(0, |outage| outage.slots.len());
+        let slot_time: u64 = account.outages.iter().map(|outage| outage.slot_time).sum();
         Harm(HarmKind::ALL.map(|kind| {
             let (value, is_open, is_notable) = match kind {
                 HarmKind::NoRecovery => (0, is_down, is_down),
@@ -88,7 +88,7 @@ impl Harm {
                     let is_open = syncs.worst_gap().is_some_and(|(_, gap)| !gap.is_over);
                     (syncs.longest_gap().0, is_open, syncs.is_notable())
                 }
-                HarmKind::Slots => (slots.into(), false, is_long),
+                HarmKind::Slots => (slot_time / downtime.0.max(1), false, is_long),
             };
             Amount { value, is_open, is_notable }
         }))

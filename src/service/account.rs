@@ -51,6 +51,10 @@ pub(crate) struct Outage {
     pub span: Span,
     /// The slots that were affected at any time. Outside a cluster, these are all.
     pub slots: SlotSet,
+    /// The most slots that were not served at once, for more than latency.
+    pub most_slots: u16,
+    /// The sum of the times for which each slot was not served, in µs.
+    pub slot_time: u64,
     /// The clients that were affected, each with the part of the outage in which it was.
     pub clients: BTreeMap<HostId, Span>,
     /// In the order in which they began. They may overlap.
@@ -71,6 +75,8 @@ impl Outage {
     fn append(&mut self, next: Outage) {
         self.span = Span { from: self.span.from, ..next.span };
         self.slots.insert_all(&next.slots);
+        self.most_slots = self.most_slots.max(next.most_slots);
+        self.slot_time += next.slot_time;
         for (client, span) in next.clients {
             let from = self.clients.get(&client).map_or(span.from, |known| known.from);
             self.clients.insert(client, Span { from, ..span });
@@ -87,7 +93,7 @@ impl Outage {
 pub(crate) struct TwoMasters {
     pub span: Span,
     pub masters: BTreeSet<HostId>,
-    /// For how much of it clients could reach both.
+    /// For how much of it clients could reach the one that was replaced.
     pub in_reach: Dur,
 }
 
@@ -125,7 +131,7 @@ impl Account {
         Dur(self.outages.iter().map(|outage| outage.span.length().0).sum())
     }
 
-    /// Returns the times with two masters in which clients could reach both.
+    /// Returns the times with two masters in which clients could reach the one that was replaced.
     pub fn splits(&self) -> impl Iterator<Item = &TwoMasters> {
         self.two_masters.iter().filter(|time| time.in_reach >= MIN_OUTAGE)
     }
@@ -218,31 +224,43 @@ struct Bookkeeper {
     /// Zero if nothing would replace a silent master.
     detection_time: Dur,
     two_masters: Option<TwoMasters>,
-    /// The time of the latest state, if clients could reach two masters in it.
-    split_since: Option<SimTime>,
+    /// When the latest state began, the slots that it did not serve, and whether it was split.
+    since: SimTime,
+    unserved: u16,
+    is_split: bool,
 }
 
 impl Bookkeeper {
     fn note(&mut self, now: SimTime, service: &Service) {
+        self.count_time_until(now);
+        self.unserved = service.unserved.len();
+        self.is_split = service.is_split();
         if service.is_up() {
             self.close_outage(now, true);
         } else {
             self.continue_outage(now, service);
         }
-        self.count_split_until(now);
         if service.has_two_masters() {
             let span = Span::beginning_at(now);
             let new = || TwoMasters { span, masters: BTreeSet::new(), in_reach: Dur::ZERO };
             self.two_masters.get_or_insert_with(new).masters.extend(&service.rivals);
-            self.split_since = service.is_split().then_some(now);
         } else {
             self.close_two_masters(now, true);
         }
     }
 
-    fn count_split_until(&mut self, now: SimTime) {
-        if let (Some(since), Some(time)) = (self.split_since.take(), &mut self.two_masters) {
-            time.in_reach += now.since(since);
+    fn count_time_until(&mut self, now: SimTime) {
+        let elapsed = now.since(std::mem::replace(&mut self.since, now));
+        if let Some(outage) = &mut self.outage {
+            outage.slot_time += u64::from(self.unserved) * elapsed.0;
+            if elapsed >= MIN_OUTAGE {
+                outage.most_slots = outage.most_slots.max(self.unserved);
+            }
+        }
+        if self.is_split
+            && let Some(time) = &mut self.two_masters
+        {
+            time.in_reach += elapsed;
         }
     }
 
@@ -251,6 +269,8 @@ impl Bookkeeper {
         let outage = self.outage.get_or_insert_with(|| Outage {
             span: Span::beginning_at(now),
             slots: SlotSet::default(),
+            most_slots: service.unserved.len(),
+            slot_time: 0,
             clients: BTreeMap::new(),
             causes: Vec::new(),
             out_of_reach: BTreeMap::new(),
@@ -306,8 +326,8 @@ impl Bookkeeper {
     }
 
     fn finish(mut self, now: SimTime) -> Account {
+        self.count_time_until(now);
         self.close_outage(now, false);
-        self.count_split_until(now);
         self.close_two_masters(now, false);
         self.account
     }

@@ -65,6 +65,11 @@ impl ClusterState {
         owner.slots.insert_all(&gained);
     }
 
+    /// Returns whether a master was the last to begin claiming any of these slots.
+    pub fn is_latest(&self, master: HostId, slots: &SlotSet) -> bool {
+        self.owners.get(&master).is_some_and(|owner| overlaps(&owner.slots, slots))
+    }
+
     pub fn service(&self, w: &World, nodes: &Nodes, places: &ClientPlaces) -> Service {
         let writers = self.writers(w, nodes);
         let mut service = Service::default();

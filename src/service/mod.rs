@@ -58,7 +58,7 @@ pub(crate) struct Service {
     pub rivals: BTreeSet<HostId>,
     /// The slots of a cluster that rivals share.
     pub contested: SlotSet,
-    /// The rivals that no place can reach.
+    /// The rivals that have been replaced, and that no place can reach.
     pub cut_off_rivals: BTreeSet<HostId>,
     /// Whether every master that does not serve is only busy with a fork.
     pub is_stalled: bool,
@@ -126,7 +126,7 @@ impl Service {
         !self.rivals.is_empty()
     }
 
-    /// Returns whether clients can reach two masters of one slot.
+    /// Returns whether there are two masters, and clients can reach the one that was replaced.
     pub fn is_split(&self) -> bool {
         self.cut_off_rivals.len() * 2 < self.rivals.len()
     }

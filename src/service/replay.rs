@@ -167,7 +167,16 @@ impl StanceReplay {
             }
         };
         for &rival in &service.rivals {
-            if !self.places.all.iter().any(|place| self.places.can_reach(place, rival)) {
+            let is_latest = match &self.deployment {
+                ReplayedDeployment::Cluster(cluster) => {
+                    cluster.is_latest(rival, &service.contested)
+                }
+                ReplayedDeployment::Replication(replication) => {
+                    replication.is_latest(&self.nodes, rival)
+                }
+            };
+            let mut places = self.places.all.iter();
+            if !is_latest && !places.any(|place| self.places.can_reach(place, rival)) {
                 service.cut_off_rivals.insert(rival);
             }
         }

@@ -44,6 +44,16 @@ impl Replication {
         !self.latest_master.is_empty()
     }
 
+    /// Returns whether a master was the last to be promoted in its shard, or most sentinels name it.
+    pub fn is_latest(&self, nodes: &Nodes, master: HostId) -> bool {
+        let sentinels =
+            nodes.all().filter(|&node| matches!(nodes.role(node), Role::Sentinel { .. }));
+        let (naming, others): (Vec<_>, Vec<_>) =
+            sentinels.partition(|&sentinel| named_by(nodes, sentinel).contains(&master));
+        naming.len() > others.len()
+            || self.latest_master.get(&self.shard_of[master]) == Some(&master)
+    }
+
     /// Notes that a node has gone from one role to another.
     pub fn note(&mut self, node: HostId, previous: &Role, role: &Role) {
         if !matches!(role, Role::Master(_)) {

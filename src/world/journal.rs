@@ -78,6 +78,10 @@ impl Entry {
         self.from <= to && (from < self.until || from <= self.from)
     }
 
+    pub fn length(&self) -> Dur {
+        self.until.since(self.from)
+    }
+
     pub fn is_between(&self, a: HostId, b: HostId) -> bool {
         let [near, far] = &*self.sides;
         a != b && (near.contains(&a) && far.contains(&b) || near.contains(&b) && far.contains(&a))
@@ -166,8 +170,8 @@ impl World {
         }
     }
 
-    /// Returns the faults of the network that together kept a node from at least half of the
-    /// voters at a moment, which are the sentinels or the masters. Empty if it reached more.
+    /// Returns the faults of the network that kept a node from at least half of the voters at a
+    /// moment: those that did so alone, or else all that did so together.
     pub(crate) fn isolating_faults(&self, node: HostId, at: SimTime) -> Vec<&Entry> {
         let timeout = self.plan.detection_time();
         let mut faults = Vec::from_iter(self.journal.in_force(at));
@@ -176,9 +180,16 @@ impl World {
             return faults;
         }
         let voters = self.voters_at(at);
-        faults.retain(|fault| voters.iter().any(|&voter| fault.is_between(node, voter)));
-        let is_lost = |voter: &&HostId| faults.iter().any(|fault| fault.is_between(node, **voter));
-        if voters.iter().filter(is_lost).count() * 2 < voters.len() {
+        let isolate = |faults: &[&Entry]| {
+            let is_lost = |voter: &&HostId| faults.iter().any(|it| it.is_between(node, **voter));
+            let lost = voters.iter().filter(is_lost).count();
+            lost > 0 && lost * 2 >= voters.len()
+        };
+        if faults.iter().any(|&fault| isolate(&[fault])) {
+            faults.retain(|&fault| isolate(&[fault]));
+        } else if isolate(&faults) {
+            faults.retain(|fault| voters.iter().any(|&voter| fault.is_between(node, voter)));
+        } else {
             faults.clear();
         }
         faults

@@ -47,10 +47,15 @@ impl Output {
 }
 
 /// Returns a command that runs the program with these arguments, in English, and without input
-/// and colours. Its screen is so wide that no sentence is wrapped.
+/// and colours. Its screen is so wide that no sentence is wrapped. Reruns are slow without
+/// optimisation, so `explain` makes none unless it gets a `--budget`.
 pub fn program<A: AsRef<OsStr>>(args: impl IntoIterator<Item = A>) -> Command {
     let mut command = Command::new(PROGRAM);
-    command.args(args).stdin(Stdio::null());
+    let mut words = Vec::from_iter(args.into_iter().map(|word| word.as_ref().to_owned()));
+    if words.first().is_some_and(|word| word == "explain") && !words.contains(&"--budget".into()) {
+        words.insert(1, "--budget=0".into());
+    }
+    command.args(words).stdin(Stdio::null());
     command.env("NO_COLOR", "1").env("LC_ALL", "C.UTF-8").env("COLUMNS", "1000");
     command
 }

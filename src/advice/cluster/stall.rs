@@ -5,7 +5,7 @@ use std::cmp::Reverse;
 use super::views;
 use crate::advice::diagnosis::{Diagnosis, ProblemKind, Stall};
 use crate::explain::gate::Gate;
-use crate::explain::last_owners;
+use crate::explain::{is_outnumbered, last_owners, lost_master};
 use crate::redis::bus::Bus;
 use crate::redis::bus::node::{Flags, Row};
 use crate::redis::bus::nodes_conf::flags_text;
@@ -32,7 +32,12 @@ fn furthest_stall_of_suspected(
     diagnosis: &Diagnosis,
     masters: &[(HostId, NodeId)],
 ) -> Option<Stall> {
-    let suspected = masters.iter().filter(|(_, id)| is_suspected(w, diagnosis, *id));
+    // Clients on the small side wait for the network, and not for a failover of a healthy master.
+    let out_of_reach = diagnosis.nodes(ProblemKind::OutOfReach);
+    let suspected = masters.iter().filter(|&&(node, id)| {
+        let is_healthy = !out_of_reach.is_empty() && lost_master(w, node, Some(id)).is_none();
+        !is_healthy && is_suspected(w, diagnosis, id)
+    });
     let stalls = suspected.filter_map(|&(node, id)| stall_of(w, diagnosis, node, id));
     stalls.min_by_key(|stall| Reverse(stall.gate))
 }
@@ -60,9 +65,11 @@ fn stall_of(w: &World, diagnosis: &Diagnosis, master: HostId, id: NodeId) -> Opt
         let line = format!("Starting a failover election for epoch {}.", bus.election.epoch);
         return Some(Stall { gate: Gate::Votes, witness, line });
     }
-    let opinions = others().filter_map(|(node, bus)| Some((node, row(bus, id)?)));
-    let (witness, row) =
-        opinions.min_by_key(|(_, row)| (!row.failed(), !row.timed_out(), !row.may_vote()))?;
+    let mut opinions =
+        Vec::from_iter(others().filter_map(|(node, bus)| Some((node, row(bus, id)?))));
+    opinions.sort_by_key(|(_, row)| (!row.failed(), !row.timed_out(), !row.may_vote()));
+    let &(witness, row) =
+        opinions.iter().find(|(node, _)| !is_outnumbered(w, *node)).or(opinions.first())?;
     let gate = if row.failed() {
         Gate::Candidate
     } else if row.timed_out() {

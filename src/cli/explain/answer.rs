@@ -1,13 +1,15 @@
 //! The default report: the outage and its largest share, the phases, and the causes.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use crate::base::{Dur, SimTime, tr};
 use crate::cli::{causes, ending::Ending, outages};
+use crate::explain::blame::just_before;
 use crate::explain::experience::Experience;
 use crate::explain::recap::Recap;
-use crate::explain::summary::{Lost, Summary};
+use crate::explain::summary::{Lost, Restart, Summary, abbreviated_names};
 use crate::report::{Column, Report, Table, Tone, percent};
+use crate::trace::Fact;
 use crate::trace::phase::Phase;
 use crate::world::World;
 
@@ -28,24 +30,27 @@ enum Share {
 }
 
 /// Adds what happened, and why.
-pub(super) fn add(report: &mut Report, w: &World, summary: &Summary, ending: &Ending<'_>) {
+pub(super) fn add(
+    report: &mut Report,
+    w: &World,
+    summary: &Summary,
+    ending: &Ending<'_>,
+    has_phases: bool,
+) {
     let mut history = summary.verdict(w);
     if let Some(share) = summary.clean_failover().and_then(share_sentence)
         && summary.stuck.is_empty()
     {
         history = tr!("{history} {share}", "{history}{share}");
     }
-    let mut verdict = ending.append_verdict(history);
-    let lost = summary.losses.iter().flatten().map(|lost| lost.count).sum();
-    if lost > 0 {
-        verdict = tr!("{verdict} {}", "{verdict}{}", causes::lost_sentence(lost));
-    }
-    report.answer(ending.tone(Tone::Strong), verdict);
+    report.answer(ending.tone(Tone::Strong), ending.append_verdict(history));
     report.blank();
-    if needs_table_of_outages(summary) {
+    if needs_table_of_outages(summary)
+        || report.is_verbose() && summary.account.splits().count() > 0
+    {
         outages::add_table(report, w, summary);
     }
-    let has_room = !ending.is_alarming() || report.is_verbose();
+    let has_room = has_phases && !ending.is_alarming() || report.is_verbose();
     match summary.slowest() {
         Some(slowest) if has_room => {
             add_failovers(report, w, summary, slowest);
@@ -65,13 +70,14 @@ pub(super) fn add(report: &mut Report, w: &World, summary: &Summary, ending: &En
         }
     }
     causes::add_losses(report, w, summary);
+    add_empty_restarts(report, w, summary);
     summary.add_remarks(report);
 }
 
 /// Returns whether the headline and the story leave open when and why writes were down.
 fn needs_table_of_outages(summary: &Summary) -> bool {
-    if summary.account.outages.len() != 1 || summary.had_two_masters() {
-        return true;
+    if summary.account.outages.len() != 1 {
+        return !summary.account.outages.is_empty();
     }
     match &summary.failovers[..] {
         [] => summary.lost.is_empty(),
@@ -176,11 +182,12 @@ fn phase_spread_table(failovers: &[Recap]) -> Table {
 fn add_causes(report: &mut Report, summary: &Summary, slowest: &Recap) {
     report.blank();
     let unusual = [slowest].into_iter().chain(&summary.failovers).find(|r| !r.remarks.is_empty());
+    let has_delay = slowest.shown_phases().iter().any(|it| it.phase == Phase::ElectionDelay);
     match unusual {
         // The details have them all.
         Some(_) if report.is_verbose() => {}
         Some(recap) => report.text(recap.remarks[..recap.remarks.len().min(2)].join(&tr!(" ", ""))),
-        None if slowest.is_cluster_down => report.text(tr!(
+        None if slowest.is_cluster_down && has_delay => report.text(tr!(
             "During the election delay, the other masters refused all writes.",
             "在选举前等待期间，其他主节点拒绝一切写入。"
         )),
@@ -202,12 +209,15 @@ fn add_obstacles(report: &mut Report, w: &World, recap: &Recap) {
     if !has_waited {
         return;
     }
-    let moment = longest.from + Dur(longest.length().0 / 4);
+    add_obstacles_at(report, w, &recap.master, longest.from + Dur(longest.length().0 / 4));
+}
+
+fn add_obstacles_at(report: &mut Report, w: &World, master: &String, moment: SimTime) {
     let mut earlier = World::new(w.plan.clone(), w.seed, w.trace.level);
     earlier.run_until_formed();
     earlier.run_until(moment);
     let mut lost = Summary::of(&earlier).lost;
-    lost.retain(|lost| lost.masters.contains(&recap.master));
+    lost.retain(|lost| lost.masters.contains(master));
     let Some(Lost { causes, .. }) = lost.first().filter(|lost| !lost.causes.is_empty()) else {
         return;
     };
@@ -230,12 +240,35 @@ fn add_moments(report: &mut Report, w: &World, summary: &Summary) {
         table.row([String::new(), tr!("and {} more", "另有 {} 条", moments.len() - most)]);
     }
     report.table(table);
+    if let Some(restart) = summary.restarts.iter().find(|it| summary.was_found_down(it)) {
+        add_obstacles_at(report, w, &restart.master, just_before(restart.to));
+    }
     // The obstacles explain the masters that are still lost, and the details have all remarks.
     if summary.lost.is_empty() && !report.is_verbose() {
         report.blank();
         for remark in summary.attempts.iter().flat_map(|attempt| &attempt.remarks).take(2) {
             report.text(remark);
         }
+    }
+}
+
+/// Names the masters that came back without data. With clients, the lost writes say more.
+fn add_empty_restarts(report: &mut Report, w: &World, summary: &Summary) {
+    let is_empty = |restart: &&Restart| {
+        let later = &w.trace.events[w.trace.events.partition_point(|e| e.at < restart.to)..];
+        let own = later.iter().filter(|e| w.names.host_name(e.host) == restart.master);
+        let mut facts = own.map(|e| &e.fact);
+        let first = facts.find(|fact| matches!(fact, Fact::Loaded { .. } | Fact::Ready { .. }));
+        matches!(first, Some(Fact::Ready { .. }))
+    };
+    let masters =
+        BTreeSet::from_iter(summary.restarts.iter().filter(is_empty).map(|it| &it.master));
+    if summary.losses.is_none() && !masters.is_empty() {
+        report.text(tr!(
+            "{} had no file to load, and came back without data.",
+            "{} 没有可加载的文件，重启后没有数据。",
+            abbreviated_names(&Vec::from_iter(masters))
+        ));
     }
 }
 

@@ -20,7 +20,7 @@ use crate::base::{Error, Lang, error, text, tr};
 use crate::check::Outcome;
 use crate::cli::destinations::Destinations;
 use crate::cli::exit::Exit;
-use crate::cli::progress::run_to_end;
+use crate::cli::progress::{Threads, run_to_end};
 use crate::explain::outage::story;
 use crate::explain::recap::Recap;
 use crate::explain::summary::{Summary, abbreviated_names};
@@ -85,6 +85,8 @@ pub struct ExplainArgs {
         "为找出有用的改动而重跑时，事件数的上限。0 表示不重跑"
     ))]
     budget: u64,
+    #[command(flatten)]
+    threads: Threads,
     #[arg(long, value_name = "DIR", conflicts_with_all = ["format", "paths"], help = tr!(
         "Write a bug report instead, as `hunt --report` does: a page, the scenario, and a script \
          for real servers",
@@ -111,6 +113,7 @@ pub fn run(args: &ExplainArgs) -> ExitCode {
 }
 
 fn try_run(args: &ExplainArgs) -> Result<ExitCode, Error> {
+    args.threads.apply();
     let Loaded { mut scenario, source, .. } =
         args.overrides.load(&args.file, args.servers.directives())?;
     scenario.seed = args.seed.unwrap_or(scenario.seed);
@@ -229,14 +232,13 @@ fn report(
     reruns: Option<&Reruns>,
 ) -> Report {
     let summary = ending.summary();
-    let mut history = output::report();
-    if let Some(mishap) = w.mishaps.first() {
-        history.answer(Tone::Bad, tr!("{}.", "{}。", mishap.describe(w)));
-        super::run::add_mishaps(&mut history, w);
-    }
-    answer::add(&mut history, w, &summary, ending);
-    let with_helps = |most: usize| {
-        let mut report = history.clone();
+    let lay_out = |most: usize, has_phases: bool| {
+        let mut report = output::report();
+        if let Some(mishap) = w.mishaps.first() {
+            report.answer(Tone::Bad, tr!("{}.", "{}。", mishap.describe(w)));
+            super::run::add_mishaps(&mut report, w);
+        }
+        answer::add(&mut report, w, &summary, ending, has_phases);
         if let Some(reruns) = reruns {
             reruns.add_helps(&mut report, most);
         }
@@ -252,11 +254,17 @@ fn report(
         add_footer(&mut report, args, scenario, &summary, rehearsed);
         report
     };
-    if history.is_verbose() {
-        return with_helps(usize::MAX);
+    if output::report().is_verbose() {
+        return lay_out(usize::MAX, true);
     }
-    let mut reports = (1..=MAX_HELPS).rev().map(with_helps);
-    reports.find(Report::fits_screen).unwrap_or_else(|| with_helps(1))
+    let full = lay_out(MAX_HELPS, true);
+    if full.fits_screen() {
+        return full;
+    }
+    // The phases explain only the outage, so they give way to a worse harm.
+    let has_phases = summary.losses.as_ref().is_none_or(Vec::is_empty);
+    let mut shorter = (1..=MAX_HELPS).rev().map(|most| lay_out(most, has_phases));
+    shorter.find(Report::fits_screen).unwrap_or_else(|| lay_out(1, has_phases))
 }
 
 fn add_details(report: &mut Report, w: &World, summary: &Summary) {

@@ -9,7 +9,7 @@ use crate::hindsight::{Change, Help, Hindsight, Original, hindsight};
 use crate::report::{Column, Report, Table, Tone, counted, grouped};
 use crate::rerun::readiness::{Readiness, Victim, readiness};
 use crate::rerun::{Amount, Budget, Harm, HarmKind};
-use crate::slot::SLOTS;
+use crate::scenario::vary::Setting;
 use crate::world::World;
 
 /// The default for `--budget`. It takes a few seconds.
@@ -47,7 +47,13 @@ impl Reruns {
         let Some(Hindsight { harm, helps, tried, untried }) = &self.hindsight else { return };
         report.blank();
         if !helps.is_empty() {
-            let heading = tr!("What would have helped:", "同样的故障下，这些改动有用：");
+            let heading = match helps.len().saturating_sub(most) {
+                0 => tr!("What would have helped:", "同样的故障下，这些改动有用："),
+                more => tr!(
+                    "What would have helped ({more} more with -v):",
+                    "同样的故障下，这些改动有用（-v 另有 {more} 项）："
+                ),
+            };
             report.paragraph(Tone::Strong, heading);
         } else if *tried > 0 {
             let changes = counted(*tried, "change", "项改动");
@@ -131,14 +137,14 @@ impl Reruns {
 
 /// Returns the options that repeat a change.
 fn options(change: &Change) -> String {
-    let option = |setting| format!("--set {}", shell_quote(&format!("{setting}")));
+    let option = |Setting { key, value }: &Setting| format!("--set {key}={}", shell_quote(value));
     Vec::from_iter(change.settings.iter().map(option)).join(" ")
 }
 
 pub(super) fn gain_text(before: &Harm, help: &Help) -> String {
     let kind = if help.gain == HarmKind::NoRecovery { HarmKind::Downtime } else { help.gain };
     let [old, new] = [before, &help.harm].map(|harm| amount_text(kind, harm.amount(kind)));
-    match help.gain {
+    let gain = match help.gain {
         HarmKind::NoRecovery => {
             tr!("Writes come back, downtime {new}", "写入得以恢复，不可用 {new}")
         }
@@ -148,40 +154,56 @@ pub(super) fn gain_text(before: &Harm, help: &Help) -> String {
             tr!("Client stuck: {new}, not {old}", "客户端写不进去的时间从 {old} 降到 {new}")
         }
         HarmKind::OutOfSync => {
-            tr!("Replica out of sync: {new}, not {old}", "从节点不同步的时间从 {old} 降到 {new}")
+            tr!("Resynchronisation: {new}, not {old}", "重新同步的时间从 {old} 降到 {new}")
         }
-        HarmKind::Slots => tr!("Slots down: {new}, not {old}", "不可用的槽从 {old} 减到 {new}"),
+        HarmKind::Slots => tr!(
+            "Slots down, on average: {new}, not {old}",
+            "不可用的槽平均从 {old} 个减到 {new} 个"
+        ),
+    };
+    let stuck = help.harm.amount(HarmKind::StuckClient);
+    if kind != HarmKind::Downtime || !stuck.is_notable || help.price == Some(HarmKind::StuckClient)
+    {
+        return gain;
     }
+    let time = amount_text(HarmKind::StuckClient, stuck);
+    tr!("{gain}, but a client is stuck for {time}", "{gain}，但客户端有 {time} 写不进去")
 }
 
 /// Returns the harm that the change adds with these faults, or else what it costs by its nature.
 pub(super) fn price_text(before: &Harm, help: &Help) -> String {
     let Some(kind) = help.price else { return help.change.cost.to_string() };
-    let amount = help.harm.amount(kind);
-    let new = amount_text(kind, amount);
-    let is_shown = amount.is_notable && amount.weight() > before.amount(kind).weight();
-    match kind {
-        HarmKind::LostWrites if is_shown && !amount.is_open => {
-            counted(amount.value, "lost write", "次写入丢失")
+    let [old, new] = [before, &help.harm].map(|harm| harm.amount(kind));
+    let has_grown = new.is_notable && new.value > old.weight();
+    let amount = amount_text(kind, new);
+    let text = match (kind, has_grown) {
+        (HarmKind::LostWrites, true) => {
+            let writes = counted(new.value, "lost write", "次写入丢失");
+            if new.is_open { format!("≥{writes}") } else { writes }
         }
-        HarmKind::LostWrites => tr!("more lost writes", "丢失更多写入"),
-        HarmKind::Downtime if is_shown => tr!("{new} of downtime", "不可用 {new}"),
-        HarmKind::NoRecovery | HarmKind::Downtime => tr!("more downtime", "不可用时间更长"),
-        HarmKind::StuckClient if amount.is_open => {
-            tr!("a client stays stuck", "客户端一直写不进去")
+        (HarmKind::LostWrites, false) => tr!("more lost writes", "丢失更多写入"),
+        (HarmKind::StuckClient, true) => {
+            tr!("a client is stuck for {amount}", "客户端有 {amount} 写不进去")
         }
-        HarmKind::StuckClient if is_shown => {
-            tr!("a client is stuck for {new}", "客户端有 {new} 写不进去")
+        (HarmKind::StuckClient, false) => {
+            tr!("a client is stuck for longer", "客户端写不进去的时间更长")
         }
-        HarmKind::StuckClient => tr!("a client is stuck for longer", "客户端写不进去的时间更长"),
-        HarmKind::OutOfSync => tr!("a replica is out of sync for longer", "从节点不同步的时间更长"),
-        HarmKind::Slots => tr!("more slots are down", "不可用的槽更多"),
+        (HarmKind::OutOfSync, true) => tr!("{amount} to resynchronise", "重新同步需要 {amount}"),
+        (HarmKind::OutOfSync, false) => tr!("a longer resynchronisation", "重新同步的时间更长"),
+        (_, true) => tr!("{amount} of downtime", "不可用 {amount}"),
+        (_, false) => tr!("more downtime", "不可用时间更长"),
+    };
+    if !has_grown {
+        tr!("{text}, with other seeds", "换用其他种子时，{text}")
+    } else if old.is_notable {
+        tr!("{text}, not {}", "{text}（原为 {}）", amount_text(kind, old))
+    } else {
+        text
     }
 }
 
 fn amount_text(kind: HarmKind, amount: Amount) -> String {
     let text = match kind {
-        HarmKind::Slots if amount.value == u64::from(SLOTS) => tr!("all", "全部"),
         HarmKind::LostWrites | HarmKind::Slots => grouped(amount.value),
         _ => Dur(amount.value).readable(),
     };

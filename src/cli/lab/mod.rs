@@ -8,9 +8,9 @@ use serde::Serialize;
 
 use super::{finish, servers::describe_server_as, verify::recording::Replay};
 use crate::base::{Error, error, tr};
+use crate::cli::progress::Threads;
 use crate::files;
 use crate::lab::bounds::{Sample, Value};
-use crate::lab::parallel::set_threads;
 use crate::lab::report::chart::Chart;
 use crate::report::Report;
 use crate::scenario::{self, Loaded, Scenario};
@@ -63,24 +63,6 @@ pub struct LabArgs {
         "同 `slotscope verify --report`"
     ))]
     report: Option<PathBuf>,
-}
-
-#[derive(clap::Args, Debug)]
-struct Threads {
-    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u16).range(1..=1024))]
-    #[arg(help = tr!(
-        "Number of worker threads. Does not change the results [default: one per core]",
-        "工作线程数，不影响结果 [默认：每个核心一个]"
-    ))]
-    threads: Option<u16>,
-}
-
-impl Threads {
-    fn apply(&self) {
-        if let Some(count) = self.threads {
-            set_threads(count);
-        }
-    }
 }
 
 #[derive(clap::Subcommand, Debug)]

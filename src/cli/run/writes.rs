@@ -4,7 +4,6 @@ use std::cmp::Reverse;
 
 use crate::base::{Dur, Localized, localized, tr};
 use crate::check::{self, Ledger, Outcome};
-use crate::cli::causes::lost_sentence;
 use crate::report::{Cell, Column, Report, Table, counted, grouped};
 
 /// The number of clients that get a row without `-v`.
@@ -97,17 +96,15 @@ impl Writes {
         self.all.ledger.lost > 0
     }
 
-    /// Says whether acknowledged writes were lost. `None` if no client writes.
+    /// Says what became of the writes. `None` if no client writes, or if the verdict has losses.
     pub fn sentence(&self) -> Option<String> {
         let Ledger { sent, acked, lost, unserved, .. } = self.all.ledger;
         let writes = |n: u64| counted(n, "acknowledged write", "次已确认的写入");
-        if sent == 0 {
+        if sent == 0 || lost > 0 {
             return None;
         }
         Some(if acked == 0 {
             tr!("No write was acknowledged.", "没有写入得到确认。")
-        } else if lost > 0 {
-            lost_sentence(lost)
         } else if unserved > 0 {
             let are = if unserved == 1 { "is" } else { "are" };
             tr!("{} {are} unavailable.", "有 {}无法访问。", writes(unserved))

@@ -7,7 +7,7 @@ use super::{
     steps,
     votes::collect_votes,
 };
-use crate::base::{Id as _, SimTime, tr};
+use crate::base::{Dur, Id as _, SimTime, tr};
 use crate::explain::recap::{KeyMoment, Recap};
 use crate::explain::story::{StoryIndex, TraceStory};
 use crate::redis::registry::Registry;
@@ -128,8 +128,11 @@ fn attempt(story: TraceStory<'_>, id: FactId, e: &Event) -> Option<(Attempt, Rec
     let epoch = earlier().find_map(|x| epoch_of(sentinel_event(x)?))?;
     let AttemptCourse { outcome, ended, steps, chosen } = follow_attempt(story, id, by, &group);
     let manual = earlier().take_while(|x| x.at == e.at).any(is_manual_request);
-    let suspicions = suspicions(story, &group, master, e.at, ended);
+    let mut suspicions = suspicions(story, &group, master, e.at, ended);
     let host = node_at(story, master);
+    if let Some(host) = host {
+        drop_earlier_suspicions(story, &mut suspicions, host, by);
+    }
     let first = suspicions.first().map_or(e.at, |suspicion| suspicion.at);
     let injected = if manual {
         story.find_cause(id, |fact| matches!(fact, Fact::Command { .. }))
@@ -286,6 +289,28 @@ fn suspicions(
     let mut out = Vec::from_iter(seen.into_values());
     out.sort_by_key(|suspicion| suspicion.at);
     out
+}
+
+/// Drops the suspicions from a time at which the master still answered the candidate. They come
+/// from another fault, such as one that had cut off their own sentinel.
+fn drop_earlier_suspicions(
+    story: TraceStory<'_>,
+    suspicions: &mut Vec<Suspicion>,
+    master: HostId,
+    candidate: HostId,
+) {
+    let Some(&own) = suspicions.iter().find(|suspicion| suspicion.by == candidate) else { return };
+    let silence = Dur::ms(own.silent_ms.unsigned_abs());
+    suspicions.retain(|other| {
+        let is_earlier = silence > Dur::ZERO && other.at + silence < own.at;
+        let running = || story.running(other.at);
+        !is_earlier
+            || [master, candidate].iter().any(|host| !running().contains(host))
+            || story
+                .cuts(other.at)
+                .iter()
+                .any(|&(a, b)| [a, b].contains(&master) && [a, b].contains(&candidate))
+    });
 }
 
 fn replica_candidates(cx: &AttemptContext<'_>) -> Vec<Eligible> {

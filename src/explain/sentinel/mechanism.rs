@@ -71,7 +71,7 @@ fn describe_running_master(cx: &AttemptContext<'_>, master: Option<HostId>) -> O
     let host = master?;
     let by = cx.name(cx.by);
     let &Suspicion { at, silent_ms: silent, .. } = cx.suspicions.iter().find(|s| s.by == cx.by)?;
-    if cx.story.is_unreachable(host, at) {
+    if at > cx.began || cx.story.is_unreachable(host, at) {
         return None;
     }
     let name = name_at(cx.story, cx.master);

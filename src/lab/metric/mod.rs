@@ -47,6 +47,7 @@ pub(crate) const STALE_AGE: &str = "stale_age";
 pub(crate) const FAILED_SHARE: &str = "share_failed";
 pub(crate) const LATENCY_P99: &str = "latency_p99";
 pub(crate) const LAG: &str = "lag";
+pub(crate) const LAG_BYTES: &str = "bytes_lag";
 pub(crate) const FULL_SYNCS: &str = "n_full_syncs";
 pub(crate) const TIME_TO_SYNC: &str = "time_to_sync";
 pub(crate) const TOOL_TIME: &str = "reshard_time";
@@ -193,6 +194,11 @@ pub(crate) fn allowed_downtime(metric: &str) -> Option<f64> {
 /// Returns the metric that holds the lower bound of a time that [has one](has_own_bound).
 pub(super) fn bound_name(metric: &str) -> String {
     format!("{metric}{AT_LEAST}")
+}
+
+/// Returns whether the metric is the lag of replicas, in time or in bytes.
+pub(crate) fn is_lag(metric: &str) -> bool {
+    [LAG, LAG_BYTES].contains(&metric)
 }
 
 /// Returns false for a trial of an earlier release, which only measured failovers.

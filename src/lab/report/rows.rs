@@ -42,7 +42,7 @@ pub struct TrialRow {
 
 impl TrialRow {
     /// Returns whether two rows have the same results. Earlier releases measured less, so one
-    /// row may lack some metrics.
+    /// row may lack some metrics, and its lag may be too low.
     pub(crate) fn agrees_with(&self, other: &TrialRow) -> bool {
         (self.trial, self.seed, self.ok) == (other.trial, other.seed, other.ok)
             && (&self.variant, &self.digest) == (&other.variant, &other.digest)
@@ -53,6 +53,7 @@ impl TrialRow {
     fn confirms_metrics_of(&self, other: &TrialRow) -> bool {
         let are_alike = metric::has_account(&self.metrics) == metric::has_account(&other.metrics);
         other.metrics.iter().all(|(name, theirs)| match self.metrics.get(name) {
+            _ if metric::is_lag(name) => true,
             Some(mine) if are_alike => mine == theirs,
             None if are_alike => is_missing_in_old_releases(name),
             Some(Some(mine)) if !metric::is_corrected_by_account(name) => {

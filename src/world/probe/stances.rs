@@ -51,6 +51,10 @@ impl Stance {
         self.role != Role::Down && (self.is_frozen || self.is_blocked || at < self.busy_until)
     }
 
+    pub fn is_down_or_exiting(&self) -> bool {
+        self.role == Role::Down || self.work == Work::FinalSave
+    }
+
     pub fn refusal(&self) -> Option<Refusal> {
         match self.role {
             Role::Master(Master { answer: Answer::Refuses(refusal), .. }) => Some(refusal),
@@ -65,7 +69,7 @@ pub(crate) enum Role {
     #[default]
     Down,
     Master(Master),
-    /// `master` is only known outside a cluster.
+    /// In a cluster, `master` is the one that it had when it became a replica.
     Replica {
         master: Option<HostId>,
     },
@@ -191,6 +195,23 @@ impl World {
         voters
     }
 
+    /// Returns the other nodes of a node's shard: those that it had followed up to a moment, those
+    /// that had followed it, and so on.
+    pub(crate) fn shard_mates_at(&self, node: HostId, at: SimTime) -> BTreeSet<HostId> {
+        let mut links = Vec::new();
+        for (_, change) in self.stances.changes.iter().take_while(|(time, _)| *time <= at) {
+            if let Change::Stance(replica, Stance { role: Role::Replica { master }, .. }) = change {
+                links.extend(master.map(|master| [*replica, master]));
+            }
+        }
+        let mut shard = BTreeSet::from([node]);
+        while let Some(link) = links.iter().find(|[a, b]| shard.contains(a) != shard.contains(b)) {
+            shard.extend(link);
+        }
+        shard.remove(&node);
+        shard
+    }
+
     /// Returns the time up to which the record is final. Later changes may yet be forgotten.
     pub(crate) fn stances_settled_until(&self) -> Option<SimTime> {
         self.now.0.checked_sub(MIN_OUTAGE.0).map(SimTime)
@@ -221,13 +242,17 @@ impl World {
         }
         let is_long_busy = h.busy_until >= self.now + MIN_OUTAGE;
         let busy_until = if is_long_busy { h.busy_until } else { latest.busy_until };
-        let is_new_work = busy_until != latest.busy_until;
+        let work = match latest.role {
+            Role::Down => Work::Other,
+            _ if busy_until == latest.busy_until => latest.work,
+            _ => self.work_of(h),
+        };
         let stance = Stance {
             role: self.role_of(h),
             is_frozen: h.paused,
             is_blocked: h.waits_for.is_some(),
             busy_until: busy_until.min(h.busy_until),
-            work: if is_new_work { self.work_of(h) } else { latest.work },
+            work,
             is_loading: h.server().is_some_and(|server| server.loading),
         };
         if stance != *latest {
@@ -267,8 +292,11 @@ impl World {
     fn role_of_server(&self, host: &Host, server: &Server) -> Role {
         let bus = server.bus.as_ref();
         if !server.is_master() {
-            let address = if bus.is_some() { None } else { server.repl.masterhost };
-            return Role::Replica { master: address.and_then(|at| self.host_at(at)) };
+            let master = match bus {
+                Some(bus) => bus.me().slaveof.and_then(|master| self.names.owner(bus.id(master))),
+                None => server.repl.masterhost.and_then(|at| self.host_at(at)),
+            };
+            return Role::Replica { master };
         }
         Role::Master(Master {
             ip: host.ip,

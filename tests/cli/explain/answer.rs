@@ -1,34 +1,30 @@
-//! The first lines of `explain`: a true verdict, and advice only where it helps.
+//! The first lines of `explain`: a true verdict, and what held a failover up.
 
 use super::outages::{SAVED, with_cluster, with_scenario};
-use crate::support::program::{output, program};
 
 const KILL: (&str, &str) = ("5s", "kill = \"n1\"");
 const PLAIN: &str = "[replication]\nreplicas = 1\nconfig = { repl-diskless-sync-delay = 0 }";
 
 #[test]
-fn names_the_outage_its_largest_share_and_the_setting_behind_it() {
+fn names_the_outage_and_its_largest_share() {
     let args = ["explain", "--set", "cluster-node-timeout=5s", "--version", "valkey-9.1"];
     let report = with_cluster(&args, SAVED, &[KILL]);
     assert!(report.out.starts_with("n4 replaced n1. Outage: "), "{}", report.out);
-    report.has(&[
-        "Detecting the failure took ",
-        "lower cluster-node-timeout (now 5 s):\n  slotscope lab budget ",
-        " --version valkey-9.1\n",
-    ]);
+    report.has(&["Detecting the failure took "]);
+    report.lacks(&["election delay"]);
     report.lacks(&["chain of causes"]);
     with_cluster(&["explain", "-v"], SAVED, &[KILL]).has(&["chain of causes", "asked for votes"]);
 }
 
 #[test]
-fn a_lower_timeout_is_not_advised_if_something_else_took_the_time() {
+fn says_what_held_a_failover_up() {
     let steps = [("5s", "kill = [\"n1\", \"n2\"]"), ("15s", "start = \"n2\"")];
-    let report = with_cluster(&["explain"], SAVED, &steps);
-    report.has(&["1 of 3 masters with slots can vote", "n2 restarted without being replaced"]);
-    report.lacks(&["To shorten"]);
-    let report = output(&mut program(["explain", "needless-second-failover"]));
-    report.has(&["2 failovers.", "Unnecessary failover"]);
-    report.lacks(&["To shorten"]);
+    with_cluster(&["explain"], SAVED, &steps).has(&["1 of 3 masters with slots can vote"]);
+    let steps = [("2s", "kill = \"n4\""), KILL, ("20s", "start = \"n1\"")];
+    with_cluster(&["explain"], SAVED, &steps).has(&[
+        "n1 was considered down, but nobody replaced it. It was back after 15 s.",
+        "What holds up the failover at 20.0 s:",
+    ]);
 }
 
 #[test]

@@ -1,6 +1,8 @@
 //! `slotscope explain`.
 
 mod answer;
+mod causes;
+mod helps;
 mod incidents;
 mod judge;
 mod leftovers;

@@ -88,7 +88,7 @@ fn says_that_all_nodes_have_moved() {
     steps.extend(ips.iter().map(|step| ("8s", step.as_str())));
     let output = with_cluster(&["explain"], SAVED, &steps);
     output.has(&[
-        "n1, n2 and n3 failed and were not replaced.",
+        "n1, n2 and n3 were cut off and not replaced.",
         "each still connects to the old ones",
     ]);
     let meet: Vec<String> = (2..=6)
@@ -151,7 +151,7 @@ fn explains_who_stands_in_the_way() {
         // n2 and n3 are fine, although they cannot reach n1.
         (
             vec![("5s", cut), ("6s", "kill = \"n4\"")],
-            ["n4, its replica", "links of n1 are down"],
+            ["n4, its replica", "the partition at 5 s has not ended"],
             "n2 and n3 failed",
         ),
         (

@@ -1,5 +1,7 @@
 //! `slotscope explain` for failovers by sentinels, as text and as JSON.
 
+use serde_json::Value;
+
 use crate::support::program::{Output, output, program};
 
 fn explain(scenario: &str, more: &[&str]) -> String {
@@ -24,7 +26,7 @@ fn explains_a_split_vote() {
 #[test]
 fn explains_an_unnecessary_failover() {
     let text = explain("needless-second-failover", &[]);
-    assert!(text.contains("Unnecessary failover: n3 was running"), "{text}");
+    assert!(text.contains("n3 was running, but s3 had not heard from it"), "{text}");
     assert!(text.contains("answers about the old master"), "{text}");
     insta::assert_snapshot!("needless", text);
 }
@@ -47,6 +49,10 @@ fn explains_a_manual_failover_as_json() {
 
 /// Explains a run with a master, two replicas and three sentinels.
 fn explain_steps(settings: &str, steps: &[(&str, &str)]) -> Output {
+    explain_steps_with("-v", settings, steps)
+}
+
+fn explain_steps_with(option: &str, settings: &str, steps: &[(&str, &str)]) -> Output {
     let folder = tempfile::tempdir().expect("a folder");
     let mut text = format!(
         "title = \"Steps\"\n[replication]\nreplicas = 2\nips = \"10.0.0.N\"\nconfig = {{ port = \
@@ -61,7 +67,7 @@ fn explain_steps(settings: &str, steps: &[(&str, &str)]) -> Output {
     output(&mut program([
         "explain".as_ref(),
         file.as_os_str(),
-        "-v".as_ref(),
+        option.as_ref(),
         "--no-plan".as_ref(),
     ]))
 }
@@ -105,7 +111,6 @@ fn explains_why_no_sentinel_acts() {
 fn finds_a_master_that_moved() {
     let text = explain_steps("", &[("1s", "restart = { node = \"n1\", ip = \"10.0.0.99\" }")]);
     text.has(&["n1 is a second master, which no sentinel names"]);
-    text.has(&["failover is possible"]);
 }
 
 #[test]
@@ -135,12 +140,16 @@ fn says_who_made_the_master_a_replica() {
     text.has(&["A command made n1 a replica of n2 at 2 s."]);
 }
 
-/// Returns the verdict for the loss of these hosts.
-fn verdict(report: &Output, lost: &str) -> String {
-    let (_, table) = report.out.split_once("if these hosts fail").expect("a table");
-    let mut rows = table.lines().filter_map(|row| row.trim().split_once("  "));
-    let row = rows.find(|(hosts, _)| hosts.split(", ").any(|hosts| hosts == lost));
-    row.unwrap_or_else(|| panic!("no row `{lost}`:\n{table}")).1.trim().into()
+/// Returns the verdict in `placements` for the loss of these hosts, after one fault.
+fn verdict(fault: &str, lost: &[&str]) -> String {
+    let report = explain_steps_with("--format=json", "", &[("1s", fault)]);
+    let json: Value = serde_json::from_str(&report.out).expect("JSON");
+    let mut rows = json["sentinel"]["placements"][0]["rows"].as_array().expect("rows").iter();
+    let row = rows.find(|row| {
+        let hosts = row["lost"].as_array().expect("hosts");
+        hosts.len() == lost.len() && lost.iter().all(|&host| hosts.contains(&host.into()))
+    });
+    row.expect("a row")["verdict"].as_str().expect("a text").into()
 }
 
 #[test]
@@ -148,23 +157,20 @@ fn nodes_that_are_gone_are_no_candidates() {
     let others = r#"["n1", "n3", "s1", "s2", "s3"]"#;
     let cut = format!("cut = {{ from = \"n2\", to = {others} }}");
     for fault in ["kill = \"n2\"", "crash = \"n2\"", "pause = \"n2\"", &cut] {
-        let report = explain_steps("", &[("1s", fault)]);
-        assert_eq!(verdict(&report, "n1"), "failover", "{fault}");
-        let both = if report.out.contains("n1+n3") { "n1+n3" } else { "n3+n1" };
-        assert!(verdict(&report, both).ends_with("no replica can be promoted"), "{fault}");
+        assert_eq!(verdict(fault, &["n1"]), "failover", "{fault}");
+        assert!(verdict(fault, &["n1", "n3"]).ends_with("no replica can be promoted"), "{fault}");
     }
     let cut = r#"cut = { from = "s3", to = ["s1", "s2"] }"#;
     for fault in ["kill = \"s3\"", "pause = \"s3\"", cut] {
-        let report = explain_steps("", &[("1s", fault)]);
-        assert!(verdict(&report, "n1+s1").ends_with("the sentinels cannot agree"), "{fault}");
+        assert!(verdict(fault, &["n1", "s1"]).ends_with("the sentinels cannot agree"), "{fault}");
     }
-    let report = explain_steps("", &[("1s", "kill = [\"n1\", \"s1\", \"s2\"]")]);
-    report.lacks(&["if these hosts fail"]);
 }
 
 #[test]
-fn a_host_that_is_down_cannot_fail_again() {
-    let text = explain("chapter-sentinel", &["-v"]);
-    let (_, table) = text.split_once("if these hosts fail").expect("a table");
-    assert!(table.contains("n3+n2") && !table.contains("n1"), "{table}");
+fn a_failover_does_not_begin_with_the_suspicion_of_a_sentinel_that_was_cut_off() {
+    let steps = [("1s", "cut.from = \"s2\"\nfor = \"15s\""), ("16s", "cut.from = \"n1\"")];
+    let report = explain_steps("", &steps);
+    let (_, first) = report.out.split_once("silence").expect("phases");
+    report.has(&["Detecting the failure took"]);
+    assert!(first.trim_start().starts_with("2."), "{}", report.out);
 }

@@ -222,7 +222,7 @@ fn explains_why_a_master_was_not_replaced() {
         output.lacks(&["No failover took place"]);
     }
     run("back-at-once.toml").has(&["No failover took place: n1 restarted at once"]);
-    explain("back-at-once.toml").has(&["5 s  n1 goes down", "only the data that it saved"]);
+    explain("back-at-once.toml").has(&["5 s  n1 goes down", "came back without data"]);
 }
 
 #[test]
@@ -250,8 +250,8 @@ fn explains_partitioned_sentinels() {
 #[test]
 fn says_when_a_replica_had_the_lost_writes() {
     let (_, text) = crate::support::program::slotscope(["run", "oldest-data-wins"]);
-    let cause = " lost writes: a replica had the data, but another one was promoted.";
-    let count = text.lines().find_map(|line| line.strip_prefix("Cause of ")?.strip_suffix(cause));
+    let line = text.lines().find(|line| line.contains("although n4 had them")).expect("a cause");
+    let count = line.strip_prefix("Cause of ").and_then(|rest| rest.split(' ').next());
     let count = count.and_then(|count| count.replace(',', "").parse::<u64>().ok());
     assert!(count >= Some(1000), "{text}");
 }

@@ -78,23 +78,23 @@ fn an_idle_client_is_neither_an_outage_nor_stuck() {
 }
 
 #[test]
-fn a_stuck_client_is_named_with_the_setting_to_blame() {
+fn a_stuck_client_is_named_with_what_it_met() {
     let lettuce = slotscope("run kill.toml --set client.library=lettuce-7");
-    lettuce.has(&["Outage: 5.60 s. shop is still stuck after 40.0 s.", "`timeout` = 60 s"]);
-    lettuce.lacks(&["clients can write"]);
+    lettuce.has(&["Outage: 5.60 s. shop is still stuck after 40.0 s.", "waited for replies"]);
+    lettuce.lacks(&["clients can write", "`timeout`"]);
     let table = single_spaced(&lettuce.out);
     assert!(
         table.contains("refused pending dropped longest gap\n shop 742 678 0 0 64 3,758"),
         "{table}"
     );
-    slotscope("explain kill.toml --set client.library=lettuce-7").lacks(&["lower cluster-node"]);
-    slotscope("run kill.toml --set client.wait=1").has(&["is still stuck", "`wait` = 1"]);
+    slotscope("run kill.toml --set client.wait=1")
+        .has(&["is still stuck", "too few replicas confirmed"]);
 }
 
 #[test]
 fn a_client_that_stays_with_the_old_master_has_two_masters_and_no_outage() {
     let output = slotscope("run sentinel-split.toml");
-    output.has(&["There was no outage. Two masters accepted writes for 21.4 s."]);
+    output.has(&["n1 took writes as a second master for 21.4 s. There was no outage."]);
 }
 
 #[test]

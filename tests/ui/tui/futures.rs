@@ -355,7 +355,7 @@ fn jumps_to_lost_writes() {
     m.show_panel(Panel::Writes);
     settle(&mut m);
     let text = rows(&draw(&m)).join("\n");
-    assert!(text.contains("lost") && text.contains("How to prevent this"), "{text}");
+    assert!(text.contains("lost") && text.contains("The usual remedy"), "{text}");
     type_keys(&mut m, "0U");
     assert!(m.note.is_some(), "nothing before the beginning");
 }

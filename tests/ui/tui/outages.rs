@@ -158,7 +158,7 @@ fn a_pause_of_writes_is_an_outage_that_ends_by_itself() {
     assert_shows(
         &mut m,
         4_000,
-        &["Writes succeeded again after 2.00 s. Until then, n2 paused writes."],
+        &["Writes succeeded again after 2.00 s. Until then, n2 paused writes, after"],
     );
     assert_shows(&mut m, 2_500, &["n2 is holding writes back", "down for 1.50 s"]);
 }

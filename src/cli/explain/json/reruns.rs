@@ -38,7 +38,7 @@ struct HarmJson {
     stuck_client_ms: f64,
     /// The longest time for which a replica was out of sync.
     out_of_sync_ms: f64,
-    /// The number of slots in the longest outage.
+    /// The mean number of slots that were down during the outages.
     slots: u64,
 }
 

@@ -1,5 +1,6 @@
 //! Judges the causes and the remedies of reports by experiment. It changes the scenario's file as a
-//! user would, and runs it with seeds that no report has used. Of those runs, it reads only figures.
+//! user would, and runs it with seeds that no report has used. Of those runs, it reads only the
+//! figures, and none of the blame.
 
 mod random;
 
@@ -19,6 +20,8 @@ const SEEDS_FOR_CHANGES: Range<u64> = 1000..1016;
 /// Smaller harms vanish in the noise of the seeds.
 const MIN_OUTAGE_MS: f64 = 500.0;
 const MIN_LOST_WRITES: f64 = 5.0;
+/// With another seed, the same thing happens up to this much earlier.
+const JITTER_MS: f64 = 1500.0;
 
 fn json(command: &str, case: &Case, options: &[String]) -> Value {
     let mut child = Command::new(optimised())
@@ -54,15 +57,51 @@ fn end_ms(span: &Value) -> f64 {
     span["to_ms"].as_f64().unwrap_or(1e9)
 }
 
+fn causes(report: &Value) -> impl Iterator<Item = &Value> {
+    list(&report["service"]["outages"]).iter().flat_map(|outage| list(&outage["causes"]))
+}
+
 /// A report says that these steps have caused a harm.
 #[derive(Clone, Debug)]
 struct Claim {
-    /// The time of an outage. `None` for lost writes.
-    outage: Option<Range<f64>>,
+    harm: Harm,
     amount: f64,
     /// Later steps cannot be its cause.
     until_ms: f64,
     blamed: Vec<u64>,
+}
+
+#[derive(Clone, Debug)]
+enum Harm {
+    /// The slots of this master were down at this time.
+    Outage { master: Value, time: Range<f64> },
+    /// Lost writes that these nodes have acknowledged, the last of them at about this time.
+    Loss { acked_by: Vec<Value>, last_ack_ms: f64 },
+}
+
+impl Harm {
+    /// Returns how much of it another run has.
+    fn amount_in(&self, report: &Value) -> f64 {
+        let mut sum = 0.0;
+        match self {
+            Harm::Outage { master, time } => {
+                for cause in causes(report).filter(|cause| cause["master"] == *master) {
+                    let from = number(&cause["from_ms"]).max(time.start);
+                    sum += (end_ms(cause).min(time.end) - from).max(0.0);
+                }
+            }
+            Harm::Loss { acked_by, last_ack_ms } => {
+                for loss in list(&report["losses"]) {
+                    let is_earlier = number(&loss["last_ack_ms"]) < last_ack_ms - JITTER_MS;
+                    if !is_earlier && list(&loss["acked_by"]).iter().any(|it| acked_by.contains(it))
+                    {
+                        sum += number(&loss["writes"]);
+                    }
+                }
+            }
+        }
+        sum
+    }
 }
 
 #[derive(Debug, PartialEq)]
@@ -73,7 +112,7 @@ enum Ruling {
     Rare,
     /// The harm stays without the blamed steps.
     NotTheCause,
-    /// The harm neither needs this step, nor comes from it alone.
+    /// This step makes no difference, with or without any of the other blamed ones.
     Innocent(u64),
 }
 
@@ -87,41 +126,40 @@ fn claims(report: &Value) -> Vec<Claim> {
     };
     let mut claims = Vec::new();
     for outage in list(&report["service"]["outages"]) {
-        let time = number(&outage["from_ms"])..end_ms(outage).min(number(&report["end_ms"]));
-        let amount = time.end - time.start;
-        if amount >= MIN_OUTAGE_MS {
+        let mut causes = Vec::from_iter(list(&outage["causes"]));
+        // Of an outage for which nothing is blamed, one cause remains, to be counted as such.
+        let longest =
+            causes.iter().copied().max_by_key(|it| (end_ms(it) - number(&it["from_ms"])) as u64);
+        causes.retain(|cause| !blamed(cause).is_empty());
+        for cause in if causes.is_empty() { Vec::from_iter(longest) } else { causes } {
+            let time = number(&cause["from_ms"])..end_ms(cause).min(number(&report["end_ms"]));
+            let amount = time.end - time.start;
             let until_ms = time.end;
-            claims.push(Claim { outage: Some(time), amount, until_ms, blamed: blamed(outage) });
+            if amount >= MIN_OUTAGE_MS {
+                let harm = Harm::Outage { master: cause["master"].clone(), time };
+                claims.push(Claim { harm, amount, until_ms, blamed: blamed(cause) });
+            }
         }
     }
     for loss in list(&report["losses"]) {
         let amount = number(&loss["writes"]);
         if amount >= MIN_LOST_WRITES {
             let until_ms = number(&loss["at_ms"]);
-            claims.push(Claim { outage: None, amount, until_ms, blamed: blamed(loss) });
+            let acked_by = list(&loss["acked_by"]).to_vec();
+            let harm = Harm::Loss { acked_by, last_ack_ms: number(&loss["last_ack_ms"]) };
+            claims.push(Claim { harm, amount, until_ms, blamed: blamed(loss) });
         }
     }
     claims
 }
 
 impl Claim {
-    /// Returns the mean of this kind of harm without some steps.
-    fn harm_without(&self, case: &Case, undone: &[u64]) -> f64 {
+    /// Returns the mean of a harm without some steps.
+    fn without(&self, harm: &Harm, case: &Case, undone: &[u64]) -> f64 {
         let mut case = case.clone();
         case.steps.retain(|it| it.at_ms as f64 <= self.until_ms && !undone.contains(&it.at_ms));
         let end = [format!("end={}ms", (self.until_ms as u64).min(40_000) + 15_000)];
-        let mut sum = 0.0;
-        for seed in SEEDS_FOR_CAUSES {
-            let report = run(&case, seed, &end);
-            let Some(time) = &self.outage else {
-                sum += number(&report["writes"]["lost"]);
-                continue;
-            };
-            for outage in list(&report["service"]["outages"]) {
-                let from = number(&outage["from_ms"]).max(time.start);
-                sum += (end_ms(outage).min(time.end) - from).max(0.0);
-            }
-        }
+        let sum: f64 = SEEDS_FOR_CAUSES.map(|it| harm.amount_in(&run(&case, it, &end))).sum();
         sum / SEEDS_FOR_CAUSES.count() as f64
     }
 
@@ -129,23 +167,36 @@ impl Claim {
         if self.blamed.is_empty() {
             return Ruling::NothingBlamed;
         }
-        let with_all = self.harm_without(case, &[]);
+        let with_all = self.without(&self.harm, case, &[]);
         if with_all < self.amount / 4.0 {
             return Ruling::Rare;
         }
-        let is_smaller = |a: f64, b: f64| a < b - self.amount.min(with_all) / 10.0;
-        let with_none = self.harm_without(case, &self.blamed);
-        if !is_smaller(with_none, with_all) {
+        let margin = self.amount.min(with_all) / 10.0;
+        if self.without(&self.harm, case, &self.blamed) >= with_all - margin {
             return Ruling::NotTheCause;
         }
-        for &step in self.blamed.iter().filter(|_| self.blamed.len() > 1) {
-            let others = Vec::from_iter(self.blamed.iter().copied().filter(|&it| it != step));
-            let is_enough = || is_smaller(with_none, self.harm_without(case, &others));
-            if !is_smaller(self.harm_without(case, &[step]), with_all) && !is_enough() {
-                return Ruling::Innocent(step);
-            }
+        if self.blamed.len() > 1
+            && let Some(&step) = self.blamed.iter().find(|&&it| !self.matters(case, it, margin))
+        {
+            return Ruling::Innocent(step);
         }
         Ruling::Confirmed
+    }
+
+    /// Returns whether a step makes a difference, with or without any of the other blamed ones.
+    fn matters(&self, case: &Case, step: u64, margin: f64) -> bool {
+        // Alone, a fault may lose its writes earlier, or cause only the start of a long outage.
+        let (harm, margin) = match self.harm.clone() {
+            Harm::Loss { acked_by, .. } => (Harm::Loss { acked_by, last_ack_ms: 0.0 }, margin),
+            outage => (outage, margin.min(MIN_OUTAGE_MS)),
+        };
+        let others = Vec::from_iter(self.blamed.iter().copied().filter(|&it| it != step));
+        let mut backgrounds = vec![Vec::new(), others.clone()];
+        backgrounds.extend(others.iter().map(|&other| vec![other]));
+        backgrounds.iter().any(|undone| {
+            let also_step = [&undone[..], &[step]].concat();
+            self.without(&harm, case, &also_step) < self.without(&harm, case, undone) - margin
+        })
     }
 }
 
@@ -163,7 +214,7 @@ fn the_judge_rejects_a_fault_that_came_after_the_loss() {
         (20_000, "do.kill = \"n1\""),
     ]);
     let claim = claims(&run(&case, 1, &[])).remove(0);
-    assert_eq!((&claim.outage, &claim.blamed[..]), (&None, &[1000][..]));
+    assert!(matches!(claim.harm, Harm::Loss { .. }) && claim.blamed == [1000], "{claim:?}");
     assert_eq!(claim.judge(&case), Ruling::Confirmed);
     assert_eq!(Claim { blamed: vec![20_000], ..claim }.judge(&case), Ruling::NotTheCause);
 }
@@ -190,7 +241,7 @@ fn optimised_undoing_what_a_report_blames_makes_the_harm_smaller() {
         [Ruling::Confirmed, Ruling::NothingBlamed, Ruling::Rare].map(count);
     println!("{} harms: {confirmed} confirmed, {unblamed} unblamed, {rare} rare", rulings.len());
     for (ruling, claim, text) in &rulings {
-        if matches!(ruling, Ruling::NotTheCause | Ruling::Innocent(_)) {
+        if !matches!(ruling, Ruling::Confirmed | Ruling::Rare) {
             println!("{ruling:?}: {claim:?}\n{text}");
         }
     }

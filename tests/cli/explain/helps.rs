@@ -1,0 +1,72 @@
+//! What `explain` finds out by reruns: what would have helped, and what the deployment survives.
+
+use serde_json::{Value, json};
+
+use crate::support::program::{Output, in_inputs};
+
+fn explain(file: &str, options: &[&str]) -> Output {
+    in_inputs("causes", &[&["explain", file, "--no-plan"], options].concat())
+}
+
+fn reruns(file: &str, budget: &str, options: &[&str]) -> Value {
+    let output = explain(file, &[&["--format", "json", "--budget", budget], options].concat());
+    serde_json::from_str::<Value>(&output.out).expect("JSON")["reruns"].take()
+}
+
+#[test]
+fn lists_the_setting_that_frees_a_stuck_client_and_not_its_timeout() {
+    let report = explain("wait.toml", &["--budget", "1000000"]);
+    report.has(&[
+        "What would have helped:\n",
+        "  --set client.wait=off\n    Client stuck: 0 s, not ",
+    ]);
+    report.lacks(&["client.timeout", "Not tried"]);
+    in_inputs("causes", &["run", "wait.toml", "--set", "client.wait=off"]).lacks(&["stuck"]);
+}
+
+#[test]
+fn stays_within_its_budget_and_says_what_it_has_not_tried() {
+    let answer = reruns("wait.toml", "20000", &[]);
+    assert!(answer["events"].as_u64() <= Some(20_000), "{answer}");
+    assert!(answer["untried"].as_array().is_some_and(|untried| untried.len() > 3), "{answer}");
+    explain("wait.toml", &["--budget", "1"]).has(&["Not tried, for lack of --budget: "]);
+    explain("wait.toml", &["--budget", "0"]).lacks(&["Not tried", "helped"]);
+}
+
+#[test]
+fn the_answer_does_not_depend_on_the_threads() {
+    let with_threads = |count| reruns("wait.toml", "60000", &["--threads", count]);
+    let answer = with_threads("1");
+    assert!(answer["tried"].as_u64() > Some(0), "{answer}");
+    assert_eq!(answer, with_threads("5"));
+}
+
+/// Returns what the loss of each master, host or zone would do at the end of `ready.toml`.
+fn readiness(settings: &[&str]) -> Value {
+    let options = Vec::from_iter(settings.iter().flat_map(|setting| ["--set", setting]));
+    let answers = reruns("ready.toml", "1000000", &options)["readiness"].take();
+    let answers = answers.as_array().expect("a list").iter();
+    Value::from_iter(
+        answers.map(|it| (it["victim"].as_str().expect("a name"), it["outcome"].clone())),
+    )
+}
+
+#[test]
+fn readiness_comes_from_a_kill_in_a_copy_of_the_world() {
+    assert_eq!(
+        readiness(&[]),
+        json!({ "n1": "ready", "zone:a": "no-recovery", "zone:b": "ready" }),
+        "zone a has the master and two of three sentinels"
+    );
+    assert_eq!(readiness(&["node.n2.config.replica-priority=0"])["n1"], "no-recovery");
+    assert_eq!(readiness(&["step.0.do={cut={from='n1',to='n2'}}"])["n1"], "loses-data");
+    let needs_replica = readiness(&["min-replicas-to-write=1"]);
+    assert_eq!([&needs_replica["n1"], &needs_replica["zone:b"]], ["no-recovery"; 2]);
+}
+
+#[test]
+fn the_report_warns_if_a_master_has_lost_its_protection() {
+    let options = ["--budget", "1000000", "--set", "step.0.do={kill='n2'}"];
+    explain("ready.toml", &options).has(&["If n1 died now, writes would not come back."]);
+    explain("ready.toml", &options[..2]).lacks(&["died now"]);
+}
