@@ -1,5 +1,6 @@
-//! The time for advice after a cluster has lost the majority of its masters, beside the time of one
-//! plain run of that cluster: `cargo bench -p slotscope-benches --bench advice`.
+//! The time of `explain failover` beside that of its trials, and the time for advice after a
+//! cluster has lost the majority of its masters, beside one plain run of that cluster:
+//! `cargo bench -p slotscope-benches --bench advice`.
 
 #![allow(clippy::disallowed_types, clippy::disallowed_methods)] // uses clocks and floats
 
@@ -22,6 +23,8 @@ const CLUSTERS: [usize; 3] = [6, 30, 100];
 const MANY_NODES: usize = 500;
 const ASKED: usize = 252;
 const REPEATS: usize = 3;
+/// `explain failover` may cost as much as this many trials of it.
+const TRIALS: &str = "150";
 
 /// Returns a scenario in which just over half of the masters die.
 fn lost_majority(masters: usize) -> String {
@@ -58,18 +61,18 @@ fn transcript(text: &str, nodes: usize) -> String {
 }
 
 /// Returns the median time of a command, in seconds. Its report must contain `expected`.
-fn seconds(command: &str, file: &Path, expected: &str) -> f64 {
+fn seconds(command: &[&str], file: &Path, expected: &str) -> f64 {
     let mut times = Vec::new();
     for _ in 0..REPEATS {
         let mut program = Command::new(std::env::current_exe().expect("the benchmark is a file"));
         program.env(AS_PROGRAM, "1").env("COLUMNS", "1000");
-        program.arg(command).arg(file).args(["--lang", "en"]);
+        program.args(command).arg(file).args(["--lang", "en"]);
         let start = Instant::now();
         let output = program.output().expect("the program starts");
         times.push(start.elapsed().as_secs_f64());
         let report = String::from_utf8_lossy(&output.stdout);
         let errors = String::from_utf8_lossy(&output.stderr);
-        assert!(report.contains(expected), "{command} lacks `{expected}`:\n{report}{errors}");
+        assert!(report.contains(expected), "{command:?} lacks `{expected}`:\n{report}{errors}");
     }
     times.sort_by(f64::total_cmp);
     times[REPEATS / 2]
@@ -83,14 +86,25 @@ fn row(nodes: usize, has_plans: bool) {
     std::fs::write(&scenario, &text).expect("a file");
     std::fs::write(&replies, transcript(&text, nodes.min(ASKED))).expect("a file");
     if !has_plans {
-        let facts = seconds("what-if", &replies, "Clients cannot write");
+        let facts = seconds(&["what-if"], &replies, "Clients cannot write");
         println!("{nodes:>6} {:>9} {facts:>9.3} (facts only)", "");
         return;
     }
-    let run = seconds("run", &scenario, "cannot write");
-    let what_if = seconds("what-if", &replies, "In rehearsal");
-    let explain = seconds("explain", &scenario, "In rehearsal");
+    let run = seconds(&["run"], &scenario, "cannot write");
+    let what_if = seconds(&["what-if"], &replies, "In rehearsal");
+    let explain = seconds(&["explain", "--budget=0"], &scenario, "In rehearsal");
     println!("{nodes:>6} {run:>9.3} {what_if:>9.3} {explain:>9.3}");
+}
+
+fn reruns() {
+    let file = Path::new("failover");
+    let explain = seconds(&["explain", "--threads=1"], file, "What would have helped");
+    let trials = seconds(&["lab", "--threads=1", "--trials", TRIALS], file, "trials");
+    println!("`failover` on one thread, median of {REPEATS}");
+    println!(
+        "explain {explain:.2} s, {TRIALS} trials {trials:.2} s, ratio {:.2}",
+        explain / trials
+    );
 }
 
 fn main() -> ExitCode {
@@ -99,6 +113,9 @@ fn main() -> ExitCode {
     }
     // `cargo test --benches` only checks that it runs.
     let is_test = std::env::args().any(|argument| argument == "--test");
+    if !is_test {
+        reruns();
+    }
     println!("seconds after a lost majority, median of {REPEATS}");
     println!("{:>6} {:>9} {:>9} {:>9}", "nodes", "run", "what-if", "explain");
     if is_test {

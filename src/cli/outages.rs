@@ -103,8 +103,8 @@ pub(super) struct ServiceJson<'a> {
     downtime_ms: f64,
     /// The outages, in chronological order.
     outages: Vec<OutageJson<'a>>,
-    /// The times in which only forks held writes up. They have the fields of an outage.
-    stalls: Vec<OutageJson<'a>>,
+    /// The times in which only forks held writes up.
+    stalls: Vec<StallJson<'a>>,
     /// The times in which two masters accepted writes to one slot.
     two_masters: Vec<TwoMastersJson<'a>>,
     /// The clients that went without writes for much longer than the servers were down.
@@ -141,6 +141,16 @@ struct CauseJson<'a> {
     /// The faults and commands behind it, as far as the run shows them. A brief cause has none, and
     /// neither has one that follows from the absence of another master.
     faults: Vec<FaultJson<'a>>,
+}
+
+#[derive(Serialize)]
+struct StallJson<'a> {
+    /// When it began.
+    from_ms: f64,
+    /// When it ended; null if it had not when the run ended.
+    to_ms: Option<f64>,
+    /// The masters that forked.
+    masters: Vec<&'a str>,
 }
 
 #[derive(Serialize)]
@@ -199,11 +209,17 @@ impl ServiceJson<'_> {
             outage_ms: account.longest_outage().map_or(0.0, |outage| ms(outage.span.length())),
             downtime_ms: ms(account.downtime()),
             outages: account.outages.iter().map(|outage| outage_json(w, outage)).collect(),
-            stalls: account.stalls.iter().map(|stall| outage_json(w, stall)).collect(),
+            stalls: account.stalls.iter().map(|stall| stall_json(w, stall)).collect(),
             two_masters,
             stuck_clients,
         }
     }
+}
+
+fn stall_json<'a>(w: &'a World, stall: &Outage) -> StallJson<'a> {
+    let (from_ms, to_ms) = ends(w, stall.span);
+    let masters = names(w, stall.causes.iter().map(|(cause, _)| &cause.master));
+    StallJson { from_ms, to_ms, masters }
 }
 
 fn outage_json<'a>(w: &'a World, outage: &Outage) -> OutageJson<'a> {
