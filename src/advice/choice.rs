@@ -350,7 +350,7 @@ impl<'a> Contest<'a> {
             Some(_) => lost > self.best_outcome(case).lost,
             None => !victims.is_empty(),
         };
-        let forgone = self.best_outcome(case).rescued.saturating_sub(outcomes[case].rescued);
+        let forgone = outcomes[case].still_lost.saturating_sub(self.best_outcome(case).still_lost);
         let lost = lost.map(|lost| lost + forgone);
         let steps = obvious_steps(*intent, steps, &self.cases[case], &self.diagnoses[case]);
         let case = &self.cases[case];

@@ -483,25 +483,26 @@ pub(super) fn broken_links(w: &World) -> Vec<(HostId, HostId)> {
     w.net.cuts.keys().chain(slow.map(|(link, _)| link)).copied().collect()
 }
 
-/// Returns few nodes such that every broken link has one of them at an end.
+/// Returns the nodes among few hosts such that every broken link has one of them at an end. If those
+/// are only clients, it returns the nodes that they cannot reach.
 fn cut_off_nodes(w: &World) -> Vec<HostId> {
     let is_node = |host: HostId| host.index() < w.plan.nodes.len();
     let mut links = broken_links(w);
     links.retain(|&(from, to)| is_node(from) || is_node(to));
     let ends: BTreeSet<HostId> = links.iter().flat_map(|&(from, to)| [from, to]).collect();
-    if ends.len() == 2 {
-        return ends.into_iter().filter(|&end| is_node(end)).collect();
-    }
     let mut nodes = Vec::new();
-    while !links.is_empty() {
-        let mut ends = vec![0; w.hosts.len()];
+    while !links.is_empty() && ends.len() > 2 {
+        let mut counts = vec![0; w.hosts.len()];
         for (from, to) in &links {
-            ends[from.index()] += 1;
-            ends[to.index()] += 1;
+            counts[from.index()] += 1;
+            counts[to.index()] += 1;
         }
-        let most = w.node_hosts().min_by_key(|node| std::cmp::Reverse(ends[node.index()]));
+        let most = w.hosts.ids().min_by_key(|host| std::cmp::Reverse(counts[host.index()]));
         links.retain(|&(from, to)| Some(from) != most && Some(to) != most);
-        nodes.extend(most);
+        nodes.extend(most.filter(|&host| is_node(host)));
+    }
+    if nodes.is_empty() {
+        nodes.extend(ends.into_iter().filter(|&end| is_node(end)));
     }
     nodes
 }

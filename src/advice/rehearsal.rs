@@ -54,8 +54,8 @@ pub(crate) struct RehearsalOutcome {
     pub roles: Vec<Roles>,
     /// The number of acknowledged writes that were lost meanwhile. `None` without clients.
     pub lost: Option<u64>,
-    /// The number of writes that counted as lost before, and are back.
-    pub(super) rescued: u64,
+    /// The number of writes that counted as lost before, and have not come back.
+    pub(super) still_lost: u64,
     /// The nodes that had data which the masters lack in the end.
     pub(super) discards: BTreeMap<HostId, Discard>,
     /// The masters that were down, and now serve whatever their files held.
@@ -88,7 +88,7 @@ impl RehearsalOutcome {
             known.retain(|node, role| roles.get(node) == Some(role));
         }
         self.lost = self.lost.max(other.lost);
-        self.rescued = self.rescued.min(other.rescued);
+        self.still_lost = self.still_lost.max(other.still_lost);
         self.resets = self.resets.max(other.resets);
         for (&node, &discard) in &other.discards {
             let known = self.discards.entry(node).or_insert(discard);
@@ -310,7 +310,7 @@ impl Rehearsal {
             healthy_after: self.healthy_since.map(after),
             was_ever_writable: diagnosis.standing().is_writable(),
             lost: balance.map(|balance| balance.lost),
-            rescued: balance.map_or(0, |balance| balance.rescued),
+            still_lost: balance.map_or(0, |balance| balance.still_lost),
             discards: loss::discards(case, &self.branch.world, &diagnosis),
             restarted: diagnosis.service.writers.iter().copied().filter(was_down).collect(),
             resets: loss::count_resets(&case.world, &self.branch.world, &diagnosis.service.writers),

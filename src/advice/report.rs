@@ -69,6 +69,15 @@ impl Advice {
 
     /// Says what happens if nobody does anything. `None` if clients can write, and that stays so.
     pub fn forecast(&self) -> Option<String> {
+        self.forecast_with(self.idle.gate)
+    }
+
+    /// Like [`Advice::forecast`], for a report that has named the causes itself.
+    pub fn bare_forecast(&self) -> Option<String> {
+        self.forecast_with(None)
+    }
+
+    fn forecast_with(&self, gate: Option<Gate>) -> Option<String> {
         let patience = self.time_tried.rounded();
         Some(match self.idle.writable_after {
             Some(Dur::ZERO) => return None,
@@ -87,7 +96,7 @@ impl Advice {
                 "Left alone, two masters go on accepting writes (simulated for {patience}).",
                 "如果不干预，两个主节点会一直接受写入（模拟了 {patience}）。"
             ),
-            None => match self.idle.gate.map(Gate::failure) {
+            None => match gate.map(Gate::failure) {
                 Some(why) => tr!(
                     "Left alone, it does not recover: {why} (simulated for {patience}).",
                     "如果不干预，它不会恢复：{why}（模拟了 {patience}）。"
@@ -102,6 +111,15 @@ impl Advice {
 
     /// Adds the plans and the warnings.
     pub fn add_to(&self, report: &mut Report, directory: &Directory) {
+        self.add_plans(report, directory);
+        for warning in &self.warnings {
+            if let Some(text) = warning.text(directory) {
+                report.warning(text);
+            }
+        }
+    }
+
+    pub fn add_plans(&self, report: &mut Report, directory: &Directory) {
         for plan in self.plans() {
             report.blank();
             plan.add_to(report, directory);
@@ -128,11 +146,6 @@ impl Advice {
         if let Some(reason) = self.why_withheld(directory) {
             report.answer(Tone::Strong, reason);
             report.blank();
-        }
-        for warning in &self.warnings {
-            if let Some(text) = warning.text(directory) {
-                report.warning(text);
-            }
         }
     }
 
@@ -267,11 +280,20 @@ fn describe_cost(outcome: &RehearsalOutcome, directory: &Directory) -> Vec<Strin
     let losers: Vec<HostId> = outcome.discards.keys().copied().collect();
     let names = directory.names(&losers);
     let mut sentences = Vec::new();
+    let no_loss = if outcome.still_lost > 0 {
+        tr!("No further write is lost", "不会再丢失写入")
+    } else if !outcome.demoted.is_empty() {
+        tr!("No earlier write is lost", "已有的写入不会丢失")
+    } else if !losers.is_empty() {
+        tr!("No acknowledged write is lost", "已确认的写入不会丢失")
+    } else {
+        tr!("No write is lost", "不丢失写入")
+    };
     match outcome.lost {
-        Some(0) if losers.is_empty() => sentences.push(tr!("No write is lost.", "不丢失写入。")),
+        Some(0) if losers.is_empty() => sentences.push(tr!("{no_loss}.", "{no_loss}。")),
         Some(0) => sentences.push(tr!(
-            "No further write is lost, but old data that only {names} had is discarded.",
-            "不会再丢失写入，但只有 {names} 才有的旧数据会被丢弃。"
+            "{no_loss}, but old data that only {names} had is discarded.",
+            "{no_loss}，但只有 {names} 才有的旧数据会被丢弃。"
         )),
         Some(lost) => {
             let writes = counted(lost, "acknowledged write", "次已确认的写入");

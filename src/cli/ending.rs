@@ -102,7 +102,11 @@ impl<'a> Ending<'a> {
             report.text(one_line_verdict(self.final_verdict(diagnosis), &findings));
             return;
         }
-        findings.extend(diagnosis.stall_text(self.world, &self.directory));
+        // The step at which a failover is stuck is only a symptom, so a cause replaces it.
+        let has_cause = !explained.is_empty() || lost.is_empty() && !findings.is_empty();
+        if !has_cause || report.is_verbose() {
+            findings.extend(diagnosis.stall_text(self.world, &self.directory));
+        }
         if !findings.is_empty() {
             report.heading(tr!("What is wrong:", "问题所在："));
         }

@@ -35,9 +35,10 @@ impl Branch {
         let lost = |w: &World, book: &Book| book.closed_copy(w).lost_writes(w);
         let before = lost(original, book?);
         let after = lost(&self.world, self.book.as_ref()?);
+        let rescued = before.count_not_in(&after, &self.world);
         Some(Balance {
             lost: after.count_not_in(&before, &self.world),
-            rescued: before.count_not_in(&after, &self.world),
+            still_lost: before.len().saturating_sub(rescued),
         })
     }
 }
@@ -46,8 +47,8 @@ impl Branch {
 pub(crate) struct Balance {
     /// The writes that only the copy has lost.
     pub lost: u64,
-    /// The writes that the original counts as lost, and that are back in the copy.
-    pub rescued: u64,
+    /// The writes that the original counts as lost, and that the copy has not got back.
+    pub still_lost: u64,
 }
 
 /// Like a [`Branch`], for a run with its checks. Returns the copy at the end of its script.

@@ -114,7 +114,13 @@ fn check_replicas(w: &World, diagnosis: &mut Diagnosis) {
         }
     }
     diagnosis.add(ProblemKind::OutOfSync, out_of_sync);
-    let counts = replica_counts(w, &diagnosis.members);
+    let mut counts = replica_counts(w, &diagnosis.members);
+    // A master that is frozen or cut off may still claim the slots of its successor.
+    let service = &diagnosis.service;
+    counts.retain(|master, _| {
+        let serves = service.writers.contains(master) && !service.cut_off_rivals.contains(master);
+        serves || service.reason_of(*master).is_some()
+    });
     if counts.values().any(|&count| count == 0) && counts.values().any(|&count| count > 0) {
         diagnosis.add(ProblemKind::Idle, idle);
     }

@@ -248,7 +248,7 @@ fn report(
             reruns.add_readiness(&mut report, w);
         }
         if let Some(rehearsed) = rehearsed {
-            rehearsed.add_to(&mut report, &ending.directory);
+            rehearsed.add_to(&mut report, ending);
         }
         add_details(&mut report, w, &summary);
         add_footer(&mut report, args, scenario, &summary, rehearsed);

@@ -6,7 +6,7 @@ use crate::advice::directory::Directory;
 use crate::advice::{Advice, Case, advise, saved};
 use crate::base::{Error, error, tr};
 use crate::check::Outcome;
-use crate::cli::Job;
+use crate::cli::{Job, ending::Ending};
 use crate::files::{replace_file, shell_quote};
 use crate::report::Report;
 use crate::scenario::{self, Scenario};
@@ -26,11 +26,16 @@ impl Rehearsed {
         Some(Rehearsed { case, advice: advice? })
     }
 
-    pub fn add_to(&self, report: &mut Report, directory: &Directory) {
-        if let Some(forecast) = self.advice.forecast() {
+    pub fn add_to(&self, report: &mut Report, ending: &Ending<'_>) {
+        if let Some(forecast) = self.advice.bare_forecast() {
             report.text(forecast);
         }
-        self.advice.add_to(report, directory);
+        // While clients can write, nobody is tempted to do what the warnings are about.
+        if ending.is_alarming() || report.is_verbose() {
+            self.advice.add_to(report, &ending.directory);
+        } else {
+            self.advice.add_plans(report, &ending.directory);
+        }
     }
 
     /// Returns the forecast and the headline of the plan, as far as they exist.

@@ -63,7 +63,7 @@ fn says_what_held_up_a_failover_that_came_in_the_end() {
 /// The old master still has the writes that it lost, but going back to it loses the newer ones.
 #[test]
 fn writes_that_a_plan_brings_back_do_not_hide_those_that_it_loses() {
-    in_inputs("outage", &["explain", "needless-failover.toml"]).has(&[
+    in_inputs("outage", &["explain", "needless-failover.toml", "-v"]).has(&[
         "Nothing needs to be done.",
         "REPLICAOF NO ONE on n1 while this lasts. That loses ",
     ]);
@@ -77,7 +77,8 @@ fn says_that_masters_refuse_to_vote() {
         ("8s", "crash = \"n1\""),
     ];
     let output = with_cluster(&["explain"], SAVED, &steps);
-    output.has(&["the masters refuse to vote for n4", "no candidate has a majority"]);
+    output.has(&["the masters refuse to vote for n4"]);
+    with_cluster(&["explain", "-v"], SAVED, &steps).has(&["no candidate has a majority"]);
 }
 
 #[test]

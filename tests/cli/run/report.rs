@@ -42,10 +42,11 @@ fn every_run_ends_with_a_verdict() {
     let report = run(&outage, &[]);
     report.has(&[
         "n1 and n2 are frozen",
-        "too few nodes agree that the master has failed (n3 says `",
+        "1 of 3 masters with slots can vote",
         "A rehearsed plan: slotscope explain s.toml\n",
     ]);
-    report.lacks(&["have not been replaced", "Left alone"]);
+    run(&outage, &["-v"]).has(&["too few nodes agree that the master has failed (n3 says `"]);
+    report.lacks(&["have not been replaced", "Left alone", "too few nodes agree"]);
     assert_eq!(report.code, Some(0));
 }
 
