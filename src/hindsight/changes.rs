@@ -225,12 +225,17 @@ impl Changes {
     fn add_for_rolling_restarts(&mut self, file: &toml::Table) {
         for (index, options) in actions(file, "rolling-restart") {
             let key = format!("step.{index}.do.rolling-restart");
-            let cost = || text!("the restart takes longer", "重启耗时更长");
             if options.get("handover") != Some(&true.into()) {
-                self.add(&format!("{key}.handover=true"), cost());
+                self.add(
+                    &format!("{key}.handover=true"),
+                    text!("masters change places", "主节点会换位置"),
+                );
             }
             if options.get("ready") == Some(&"ping".into()) {
-                self.add(&format!("{key}.ready=in-sync"), cost());
+                self.add(
+                    &format!("{key}.ready=in-sync"),
+                    text!("each step waits for a synchronisation", "每一步都要等同步完成"),
+                );
             }
         }
     }

@@ -11,7 +11,7 @@ use std::sync::Arc;
 use crate::check::Outcome;
 use crate::check::recovery::RunLength;
 use crate::rerun::gain::{Differences, is_reduced};
-use crate::rerun::{Amount, Budget, Harm, HarmKind, Repeat};
+use crate::rerun::{Amount, Budget, Harm, HarmKind, Repeat, Rerun};
 use crate::scenario::{Directives, Loaded, Scenario, Source};
 use crate::world::plan::Plan;
 pub(crate) use changes::{Change, changes};
@@ -127,15 +127,16 @@ impl Search<'_, '_> {
             }
         }
         let runs = Vec::from_iter(changed.iter().map(|(_, plan)| (plan, self.seed)));
-        let harms = self.repeat.harms(&runs, self.budget);
+        let reruns = self.repeat.all(&runs, self.budget);
         let mut candidates = Vec::new();
-        for ((change, plan), harm) in changed.into_iter().zip(harms) {
-            let Some(harm) = harm else {
+        for ((change, plan), rerun) in changed.into_iter().zip(reruns) {
+            let Some(Rerun { harm, has_same_faults }) = rerun else {
                 out.untried.push(change);
                 continue;
             };
             out.tried += 1;
-            if !self.reduced_by(&harm).is_empty() && !self.stops_recovery(&harm) {
+            if has_same_faults && !self.reduced_by(&harm).is_empty() && !self.stops_recovery(&harm)
+            {
                 candidates.push(Candidate { change, plan, harm });
             }
         }
@@ -167,7 +168,10 @@ impl Search<'_, '_> {
                 return gain.map_or(Finding::OutOfBudget, |it| self.weigh(candidate, it, &changed));
             }
             open.retain(|&kind| self.differences(kind, &changed).is_gain(ERRORS_TO_GO_ON));
-            gain = open.iter().copied().find(|&it| self.differences(it, &changed).is_gain(errors));
+            gain = open.iter().copied().find(|&kind| {
+                let differences = self.differences(kind, &changed);
+                differences.is_gain(errors) && !differences.is_gamble()
+            });
             // A gain in a worse kind of harm may only need more seeds.
             if gain == open.first().copied() {
                 break;
@@ -192,7 +196,7 @@ impl Search<'_, '_> {
         }
         let seeds = (1..=SEEDS_PER_ROUND).map(|n| self.seed.wrapping_add((done + n) as u64));
         let runs = Vec::from_iter(seeds.map(|seed| (plan, seed)));
-        self.repeat.harms(&runs, self.budget).into_iter().collect()
+        self.repeat.all(&runs, self.budget).into_iter().map(|rerun| Some(rerun?.harm)).collect()
     }
 
     fn differences(&self, kind: HarmKind, changed: &[Harm]) -> Differences {
@@ -201,9 +205,15 @@ impl Search<'_, '_> {
         Differences::of(amounts, self.harm.amount(kind))
     }
 
-    fn is_price(&self, kind: HarmKind, changed: &[Harm]) -> bool {
-        // A shorter outage can have more slots down on average, and be no worse for that.
-        if kind == HarmKind::Slots || !changed.iter().any(|harm| harm.amount(kind).is_notable) {
+    /// Returns whether `run` with the change shows clearly more of a harm, be it only by chance.
+    fn has_grown(&self, kind: HarmKind, changed: &Harm) -> bool {
+        let [before, after] = [&self.harm, changed].map(|harm| harm.amount(kind));
+        after.is_notable && is_reduced(Amount { is_open: false, ..after }, before)
+    }
+
+    /// Returns whether a harm grows with the other seeds.
+    fn grows(&self, kind: HarmKind, changed: &[Harm]) -> bool {
+        if !changed.iter().any(|harm| harm.amount(kind).is_notable) {
             return false;
         }
         // A harm may be open only because its run has ended sooner, so only what was seen counts.
@@ -216,11 +226,23 @@ impl Search<'_, '_> {
         Differences::of(amounts, seen(self.harm.amount(kind))).is_loss(ERRORS_FOR_PRICE)
     }
 
-    /// Finds the price of a confirmed gain. No gain is worth that writes never come back, and fewer
-    /// slots are worth no other harm.
+    /// Finds the price of a confirmed gain, and whether the gain is worth it.
     fn weigh(&self, candidate: &Candidate, gain: HarmKind, changed: &[Harm]) -> Finding {
-        let price = HarmKind::ALL.into_iter().find(|&kind| self.is_price(kind, changed));
-        if price == Some(HarmKind::NoRecovery) || gain == HarmKind::Slots && price.is_some() {
+        let is_price = |&kind: &HarmKind| match (gain, kind) {
+            // A shorter outage can have more slots down on average, and be no worse for that. It
+            // can also leave a client waiting as long as before, which then counts as stuck.
+            (_, HarmKind::Slots)
+            | (HarmKind::NoRecovery | HarmKind::Downtime, HarmKind::StuckClient) => false,
+            _ => self.has_grown(kind, &candidate.harm) || self.grows(kind, changed),
+        };
+        let price = HarmKind::ALL.into_iter().find(is_price);
+        let is_worthless = match (gain, price) {
+            (_, Some(HarmKind::NoRecovery)) | (HarmKind::Slots, Some(_)) => true,
+            // The client then waits for the servers instead.
+            (HarmKind::StuckClient, _) => is_price(&HarmKind::Downtime),
+            _ => false,
+        };
+        if is_worthless {
             return Finding::DoesNotHelp;
         }
         Finding::Helps(Help { change: candidate.change.clone(), harm: candidate.harm, gain, price })

@@ -36,6 +36,11 @@ impl Differences {
         self.exceeds(self.0.iter().sum(), errors)
     }
 
+    /// Returns whether the harm grows with more than one seed in five, whatever its mean does.
+    pub fn is_gamble(&self) -> bool {
+        self.0.iter().filter(|&&difference| difference < 0).count() * 5 > self.0.len()
+    }
+
     /// Like [`Differences::is_gain`], for a harm that has grown.
     pub fn is_loss(&self, errors: i64) -> bool {
         self.exceeds(-self.0.iter().sum::<i64>(), errors)
@@ -69,6 +74,12 @@ mod tests {
         assert!(!differences(outages, [16, 21, 15, 19, 14, 18, 17, 16]).is_gain(6));
         assert!(!differences(outages, outages).is_gain(0));
         assert!(differences([7, 6, 8, 7, 6, 8, 7, 7], outages).is_loss(6));
+    }
+
+    #[test]
+    fn a_gain_that_often_backfires_is_a_gamble() {
+        assert!(differences([36; 8], [20, 20, 47, 20, 20, 47, 20, 20]).is_gamble());
+        assert!(!differences([36; 8], [20, 20, 47, 20, 20, 36, 20, 20]).is_gamble());
     }
 
     #[test]

@@ -4,7 +4,7 @@ use crate::base::Dur;
 use crate::check::recovery::RunLength;
 use crate::check::{Book, ledger};
 use crate::service::syncs::Syncs;
-use crate::service::{Account, Service, longest_struggle};
+use crate::service::{Account, Service};
 use crate::world::World;
 
 /// A shorter downtime is not worth a change.
@@ -20,11 +20,11 @@ pub(crate) enum HarmKind {
     LostWrites,
     /// The sum of all outages, in µs.
     Downtime,
-    /// The longest time for which a client's writes kept failing or waiting, in µs.
+    /// The time for which the worst of the stuck clients could not write, in µs.
     StuckClient,
     /// The longest time for which a replica gave no protection, in µs.
     OutOfSync,
-    /// The mean number of slots that were down during the outages.
+    /// The number of slots that stay down, or else their mean during the outages.
     Slots,
 }
 
@@ -65,14 +65,14 @@ impl Harm {
     /// Returns the harm of a run that has ended. Its trace must be at `Level::Notice` or above.
     pub fn of(w: &World, book: &Book, length: RunLength) -> Harm {
         let account = Account::of(w);
+        let service = Service::of(w);
         let is_down = account.open_outage().is_some();
         let downtime = account.downtime();
         let is_long = downtime >= NOTABLE_DOWNTIME;
         let lost = ledger(w, book, None).lost;
         // Such a run has only ended because of its time limit.
-        let is_losing =
-            lost > 0 && length == RunLength::UntilRecovered && Service::of(w).is_split();
-        let stuck = account.stuck_clients(w);
+        let is_losing = lost > 0 && length == RunLength::UntilRecovered && service.is_split();
+        let stuck = account.stuck_clients(w).first().map(|client| client.span);
         let syncs = Syncs::of(w);
         let slot_time: u64 = account.outages.iter().map(|outage| outage.slot_time).sum();
         Harm(HarmKind::ALL.map(|kind| {
@@ -81,13 +81,14 @@ impl Harm {
                 HarmKind::LostWrites => (lost, is_losing, lost > 0),
                 HarmKind::Downtime => (downtime.0, is_down, is_long),
                 HarmKind::StuckClient => {
-                    let is_open = is_down || stuck.iter().any(|client| !client.span.is_over);
-                    (longest_struggle(w).0, is_open, !stuck.is_empty())
+                    let time = stuck.map_or(0, |span| span.length().0);
+                    (time, stuck.is_some_and(|span| !span.is_over), stuck.is_some())
                 }
                 HarmKind::OutOfSync => {
                     let is_open = syncs.worst_gap().is_some_and(|(_, gap)| !gap.is_over);
                     (syncs.longest_gap().0, is_open, syncs.is_notable())
                 }
+                HarmKind::Slots if is_down => (service.unserved.len() as u64, false, is_long),
                 HarmKind::Slots => (slot_time / downtime.0.max(1), false, is_long),
             };
             Amount { value, is_open, is_notable }

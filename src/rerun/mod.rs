@@ -22,5 +22,5 @@ mod workers;
 pub(crate) use branch::{Branch, continue_run};
 pub(crate) use budget::Budget;
 pub(crate) use harm::{Amount, Harm, HarmKind};
-pub(crate) use repeat::Repeat;
+pub(crate) use repeat::{Repeat, Rerun};
 pub(crate) use workers::{OneByOne, Workers, map_with};

@@ -1,5 +1,6 @@
 //! Repeats a run from its start, with another plan or seed.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use super::budget::Spent;
@@ -7,8 +8,9 @@ use super::{Budget, Harm};
 use crate::base::Dur;
 use crate::check::recovery::{Recovery, RunLength, patience, recovery, time_limit};
 use crate::check::{Onlooker, Run, Script};
-use crate::trace::Level;
+use crate::trace::{Event, Fact, Level};
 use crate::world::World;
+use crate::world::journal::FaultKind;
 use crate::world::plan::Plan;
 
 /// How the reruns of one run are made.
@@ -20,6 +22,44 @@ pub(crate) struct Repeat {
     patience: Dur,
     /// The events that a rerun is expected to need.
     pub events: u64,
+    /// The names of the original's nodes.
+    nodes: BTreeSet<String>,
+    course: Course,
+}
+
+/// The result of one rerun.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Rerun {
+    pub harm: Harm,
+    /// A change may shift a rolling restart past another fault, or keep a step from happening.
+    pub has_same_faults: bool,
+}
+
+/// The faults that a run has met.
+struct Course {
+    /// In chronological order, each with the time of its step in the plan.
+    faults: Vec<(FaultKind, Option<Dur>)>,
+    /// The number of processes that ended with an error, and of commands that were refused.
+    errors: usize,
+}
+
+impl Course {
+    /// Leaves out the faults on other nodes than these, such as a replica that a change has added.
+    fn of(w: &World, nodes: &BTreeSet<String>) -> Course {
+        let mut faults = Vec::new();
+        for entry in &w.journal.entries {
+            let is_added = entry.node.is_some_and(|it| !nodes.contains(w.names.host_name(it)));
+            if entry.kind != FaultKind::Command && !is_added {
+                faults.push((entry.kind, entry.step));
+            }
+        }
+        let is_error = |event: &&Event| match &event.fact {
+            Fact::Exited { code } => *code != 0,
+            Fact::Command { reply, .. } => reply.starts_with("(error)"),
+            _ => false,
+        };
+        Course { faults, errors: w.trace.events.iter().filter(is_error).count() }
+    }
 }
 
 impl Repeat {
@@ -28,11 +68,14 @@ impl Repeat {
     pub fn of(original: &World, script: &Script, length: RunLength) -> Repeat {
         let end = script.over();
         let lasted = original.now().since(original.formed_at.unwrap_or_default());
+        let nodes = original.plan.nodes.iter().map(|node| node.name.clone()).collect();
         let mut repeat = Repeat {
             script: Script { end, ..Script::default() },
             length,
             patience: patience(&original.plan),
             events: original.dispatched(),
+            course: Course::of(original, &nodes),
+            nodes,
         };
         let overtime = lasted.saturating_sub(end);
         if recovery(original) == Recovery::Complete {
@@ -43,12 +86,12 @@ impl Repeat {
         repeat
     }
 
-    /// Returns the harm of each plan with its seed. `None` if the budget has run out before.
-    pub fn harms(&self, runs: &[(&Arc<Plan>, u64)], budget: &mut Budget<'_>) -> Vec<Option<Harm>> {
-        budget.spend(runs, self.events, |&(plan, seed), limit| self.harm(plan, seed, limit))
+    /// Runs each plan with its seed. `None` if the budget has run out before.
+    pub fn all(&self, runs: &[(&Arc<Plan>, u64)], budget: &mut Budget<'_>) -> Vec<Option<Rerun>> {
+        budget.spend(runs, self.events, |&(plan, seed), limit| self.one(plan, seed, limit))
     }
 
-    fn harm(&self, plan: &Arc<Plan>, seed: u64, limit: u64) -> Spent<Harm> {
+    fn one(&self, plan: &Arc<Plan>, seed: u64, limit: u64) -> Spent<Rerun> {
         let mut run = Run::watched(plan, seed, Level::Notice, Onlooker::with_limit(limit));
         run.advance_within(&self.script, self.length, self.patience.min(time_limit(plan)));
         let events = run.world.dispatched();
@@ -56,6 +99,9 @@ impl Repeat {
             return Spent { answer: None, events };
         }
         let outcome = run.finish(&self.script);
-        Spent { answer: Some(Harm::of(&outcome.world, &outcome.book, self.length)), events }
+        let harm = Harm::of(&outcome.world, &outcome.book, self.length);
+        let Course { faults, errors } = Course::of(&outcome.world, &self.nodes);
+        let has_same_faults = faults == self.course.faults && errors <= self.course.errors;
+        Spent { answer: Some(Rerun { harm, has_same_faults }), events }
     }
 }

@@ -33,7 +33,7 @@ use std::collections::BTreeSet;
 pub(crate) use crate::redis::server::refusal::Refusal;
 pub(crate) use crate::world::probe::stances::MIN_OUTAGE;
 pub(crate) use account::{Account, Outage, RunningAccount, Span};
-pub(crate) use stuck::{StuckClient, longest_struggle};
+pub(crate) use stuck::StuckClient;
 
 use crate::base::SimTime;
 use crate::slot::SlotSet;

@@ -6,8 +6,8 @@ use crate::redis::tools::clients::history::{Setback, Struggle};
 use crate::trace::HostId;
 use crate::world::World;
 
-/// A client counts as stuck if its own part of a gap is at least this long, and at least half as
-/// long as the servers' part.
+/// A client counts as stuck if its own part of a gap is at least this long, and either goes on
+/// or is at least half as long as the servers' part.
 const MIN_OWN_PART: Dur = Dur::secs(2);
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -42,15 +42,9 @@ impl Account {
         }
         let span = Span { from, to, is_over: struggle.is_over };
         let own_part = span.length().saturating_sub(servers_part);
-        let is_stuck = own_part >= MIN_OWN_PART && own_part * 2 >= servers_part;
+        let is_stuck = own_part >= MIN_OWN_PART && (own_part * 2 >= servers_part || !span.is_over);
         is_stuck.then_some(StuckClient { client, span, own_part, setback: struggle.setback })
     }
-}
-
-/// Returns the longest time for which the writes of any client kept failing or waiting.
-pub(crate) fn longest_struggle(w: &World) -> Dur {
-    let struggle = |client: HostId| struggle_of(w, client, w.hosts[client].clock.read(w.now()));
-    w.hosts.ids().filter_map(struggle).map(|it| it.length()).max().unwrap_or_default()
 }
 
 fn struggle_of(w: &World, client: HostId, now: NodeTime) -> Option<Struggle> {

@@ -58,8 +58,8 @@ impl Reruns {
         } else if *tried > 0 {
             let changes = counted(*tried, "change", "项改动");
             report.text(tr!(
-                "Of {changes} tried with the same faults, none helped by more than chance.",
-                "用同样的故障试了 {changes}，没有一项的效果超出随机波动。"
+                "Of {changes} tried with the same faults, none clearly helped.",
+                "用同样的故障试了 {changes}，没有一项有明显的效果。"
             ));
         }
         for help in helps.iter().take(most) {
@@ -156,17 +156,25 @@ pub(super) fn gain_text(before: &Harm, help: &Help) -> String {
         HarmKind::OutOfSync => {
             tr!("Resynchronisation: {new}, not {old}", "重新同步的时间从 {old} 降到 {new}")
         }
+        HarmKind::Slots if before.amount(HarmKind::NoRecovery).is_notable => {
+            tr!("Slots that stay down: {new}, not {old}", "始终不可用的槽从 {old} 个减到 {new} 个")
+        }
         HarmKind::Slots => tr!(
             "Slots down, on average: {new}, not {old}",
             "不可用的槽平均从 {old} 个减到 {new} 个"
         ),
     };
     let stuck = help.harm.amount(HarmKind::StuckClient);
-    if kind != HarmKind::Downtime || !stuck.is_notable || help.price == Some(HarmKind::StuckClient)
-    {
+    if kind != HarmKind::Downtime || !stuck.is_notable {
         return gain;
     }
     let time = amount_text(HarmKind::StuckClient, stuck);
+    if before.amount(HarmKind::StuckClient).is_notable {
+        return tr!(
+            "{gain}, but a client is still stuck for {time}",
+            "{gain}，但客户端仍有 {time} 写不进去"
+        );
+    }
     tr!("{gain}, but a client is stuck for {time}", "{gain}，但客户端有 {time} 写不进去")
 }
 

@@ -70,3 +70,14 @@ fn the_report_warns_if_a_master_has_lost_its_protection() {
     explain("ready.toml", &options).has(&["If n1 died now, writes would not come back."]);
     explain("ready.toml", &options[..2]).lacks(&["died now"]);
 }
+
+#[test]
+fn a_price_has_the_writes_that_run_shows_as_lost_with_the_change() {
+    let file = "shorter-timeout-loses.toml";
+    let changed = in_inputs("causes", &["run", file, "--set", "down-after-milliseconds=1s"]);
+    changed.has(&["acknowledged writes were lost"]);
+    let answer = reruns(file, "3000000", &[]);
+    let mut helps = answer["helps"].as_array().expect("a list").iter();
+    let help = helps.find(|help| help["set"] == json!(["down-after-milliseconds=1s"]));
+    assert_eq!(help.expect("it is listed")["increases"], "lost_writes");
+}

@@ -34,11 +34,11 @@ struct HarmJson {
     lost_writes: u64,
     /// The sum of all outages.
     downtime_ms: f64,
-    /// The longest time for which a client's writes kept failing or waiting.
+    /// The time for which the worst of the stuck clients could not write, or 0.
     stuck_client_ms: f64,
     /// The longest time for which a replica was out of sync.
     out_of_sync_ms: f64,
-    /// The mean number of slots that were down during the outages.
+    /// The number of slots that stay down, or else their mean during the outages.
     slots: u64,
 }
 

@@ -84,7 +84,7 @@ pub(crate) struct Struggle {
     pub from: NodeTime,
     pub to: NodeTime,
     pub is_over: bool,
-    /// The last one.
+    /// The last one, unless WAIT has failed for a third of the time.
     pub setback: Setback,
 }
 
@@ -105,6 +105,8 @@ pub struct Outage {
     /// The struggle since `last_ok`.
     struggle: Option<Struggle>,
     last_setback_at: NodeTime,
+    /// The part of `struggle` in which WAIT has failed.
+    unconfirmed: Dur,
     longest_struggle: Option<Struggle>,
 }
 
@@ -116,6 +118,11 @@ impl Outage {
         // Any client needs one more command to find out that its map is outdated, so the idle time
         // before the last one does not count.
         let to = previous + now.since(began.max(previous));
+        if setback == Setback::Unconfirmed {
+            self.unconfirmed += to.since(previous);
+        }
+        let is_mostly_wait = self.unconfirmed * 3 > to.since(from);
+        let setback = if is_mostly_wait { Setback::Unconfirmed } else { setback };
         self.struggle = Some(Struggle { from, to, is_over: false, setback });
     }
 
@@ -135,6 +142,7 @@ impl Outage {
             self.longest_struggle = Some(Struggle { is_over: true, ..struggle });
         }
         self.struggle = None;
+        self.unconfirmed = Dur::ZERO;
     }
 }
 
