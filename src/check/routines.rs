@@ -87,8 +87,8 @@ fn describe(w: &World, node: HostId, holdup: Holdup) -> String {
             name(host)
         ),
         Holdup::Sentinels => tr!(
-            "the sentinels had not found each other and all servers",
-            "哨兵还没有找到彼此和所有服务器"
+            "the sentinels were not in contact with each other and with all servers",
+            "哨兵还没有与彼此和所有服务器连通"
         ),
         Holdup::Time => tr!("its `down` or `pause` was not over", "`down` 或 `pause` 的时间还没到"),
     }

@@ -36,8 +36,8 @@ pub(super) fn add_losses(report: &mut Report, w: &World, summary: &Summary) {
 /// A fault or a command that is behind a harm.
 #[derive(Serialize)]
 pub(super) struct FaultJson<'a> {
-    /// `kill`, `power-loss`, `stop`, `pause`, `busy`, `cut`, `slow`, `fill-disk`, `slow-disk`,
-    /// `error` or `command`.
+    /// `kill`, `power-loss`, `stop`, `empty-disk`, `pause`, `busy`, `cut`, `slow`, `fill-disk`,
+    /// `slow-disk`, `error` or `command`.
     kind: &'static str,
     /// Its node; null for the network and for redis-cli.
     node: Option<&'a str>,
@@ -67,6 +67,7 @@ fn kind_name(kind: FaultKind) -> &'static str {
         FaultKind::Kill => "kill",
         FaultKind::PowerLoss => "power-loss",
         FaultKind::Shutdown => "stop",
+        FaultKind::EmptyDisk => "empty-disk",
         FaultKind::Pause => "pause",
         FaultKind::SlowCommand => "busy",
         FaultKind::Cut => "cut",

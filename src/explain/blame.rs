@@ -110,6 +110,12 @@ pub(super) fn silence(w: &World, master: HostId, agreed: SimTime) -> Blame {
             blame.add(on_node(w, master, FaultKind::FullDisk, at));
         }
     }
+    // The quorum of sentinels may be less than half of them.
+    if blame.is_empty() && w.plan.has_sentinels() {
+        for sentinel in w.voters_at(agreed) {
+            blame.add(on_link(w, [master, sentinel], FaultKind::Cut, agreed));
+        }
+    }
     blame.prefer(w, |fault| outlasts_timeout(w, fault));
     // The trace does not show what a delay has done, so it only counts if nothing else does.
     blame.prefer(w, |fault| fault.kind != FaultKind::Delay);
@@ -185,6 +191,9 @@ pub(crate) fn describe_fault(w: &World, fault: &Entry) -> String {
         }
         FaultKind::Kill => tr!("the kill of {node} at {at}", "{node} 在 {at} 时被杀死"),
         FaultKind::PowerLoss => tr!("the power loss of {node} at {at}", "{node} 在 {at} 时断电"),
+        FaultKind::EmptyDisk => {
+            tr!("the start of {node} with an empty disk at {at}", "{node} 在 {at} 时以空磁盘启动")
+        }
         FaultKind::Shutdown => tr!("the shutdown of {node} at {at}", "{node} 在 {at} 时关闭"),
         FaultKind::Pause => tr!("the pause of {node} at {at}", "{node} 在 {at} 时被暂停"),
         FaultKind::SlowCommand => {

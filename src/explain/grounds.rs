@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 
 use super::blame::{self, Blame, just_before};
 use crate::base::{Dur, SimTime};
+use crate::service::syncs::Syncs;
 use crate::service::{Cause, MIN_OUTAGE, Outage, Reason, Refusal, Span};
 use crate::trace::{Fact, HostId};
 use crate::world::World;
@@ -22,6 +23,8 @@ pub(crate) struct Ground {
     pub reason: Reason,
     pub backdrop: Option<Backdrop>,
     pub began: SimTime,
+    /// The time for which it held, summed over its masters.
+    pub length: Dur,
     pub masters: Vec<HostId>,
     pub blame: Blame,
 }
@@ -73,11 +76,13 @@ pub(crate) fn grounds(w: &World, outage: &Outage) -> Vec<Ground> {
                 if !known.masters.contains(&master) {
                     known.masters.push(master);
                 }
+                known.length += span.length();
                 known.blame.add(blame);
             }
             None => {
                 let masters = vec![master];
-                grounds.push(Ground { reason, backdrop, began: span.from, masters, blame });
+                let length = span.length();
+                grounds.push(Ground { reason, backdrop, began: span.from, length, masters, blame });
             }
         }
     }
@@ -99,9 +104,10 @@ pub(crate) fn behind_causes(w: &World, outage: &Outage) -> Vec<Option<Behind>> {
     let mut restarts: BTreeMap<HostId, Blame> = BTreeMap::new();
     for &(cause, span) in &outage.causes {
         let is_brief = lengths[&cause] < MIN_OUTAGE.min(longest);
-        let is_consequence = cause.reason.may_follow_absence()
-            && absent_until.is_some_and(|until| span.to <= until + Dur::secs(1));
         let Cause { reason, master } = cause;
+        let is_consequence = reason.may_follow_absence()
+            && absent_until.is_some_and(|until| span.to <= until + Dur::secs(1))
+            && !has_just_started(w, master, span.from);
         if is_brief && reason == Reason::Down {
             restarts.insert(master, blame::last_stop(w, master, span.from));
         }
@@ -113,19 +119,47 @@ pub(crate) fn behind_causes(w: &World, outage: &Outage) -> Vec<Option<Behind>> {
             continue;
         }
         let (backdrop, mut blame) = look_behind(w, outage, cause, span);
-        if !reason.is_absence() {
+        if !reason.is_absence() || w.is_cluster() && span.length() <= START_DELAY {
             blame.add(restarts.remove(&master).unwrap_or_default());
         }
         all.push(Some(Behind { backdrop, blame }));
     }
+    add_hidden_refusals(w, outage, &mut all);
     all
+}
+
+/// The account has one cause for a master at a time. A refusal that comes directly before or after
+/// another cause may have gone on beneath it, and would have been enough.
+fn add_hidden_refusals(w: &World, outage: &Outage, all: &mut [Option<Behind>]) {
+    let mut previous: BTreeMap<HostId, usize> = BTreeMap::new();
+    for (index, &(cause, span)) in outage.causes.iter().enumerate() {
+        if all[index].is_none() {
+            continue;
+        }
+        let Some(before) = previous.insert(cause.master, index) else { continue };
+        let (earlier, earlier_span) = outage.causes[before];
+        let Ok([Some(first), Some(second)]) = all.get_disjoint_mut([before, index]) else {
+            continue;
+        };
+        if span.from.since(earlier_span.to) >= MIN_OUTAGE {
+            continue;
+        }
+        if !earlier.reason.is_absence() {
+            second.blame.add(first.blame.clone());
+        }
+        if cause.reason == Reason::Refuses(Refusal::DiskError) {
+            first
+                .blame
+                .add(Blame::of(second.blame.faults(w).filter(|it| it.from < earlier_span.to)));
+        }
+    }
 }
 
 fn look_behind(w: &World, outage: &Outage, cause: Cause, span: Span) -> (Option<Backdrop>, Blame) {
     let master = cause.master;
     let blame = match cause.reason {
-        Reason::Down | Reason::Frozen | Reason::CutOff => absence(w, outage, master, span),
-        Reason::Busy => return (work(w, master, span.from), absence(w, outage, master, span)),
+        Reason::Down | Reason::Frozen | Reason::CutOff => absence(w, outage, cause, span),
+        Reason::Busy => return (work(w, master, span.from), absence(w, outage, cause, span)),
         Reason::Refuses(Refusal::ClusterDown) => return cluster_down(w, master, span),
         Reason::Refuses(Refusal::Loading) => blame::incapacity(w, master, span.from),
         Reason::Refuses(Refusal::DiskError) => {
@@ -144,7 +178,8 @@ fn look_behind(w: &World, outage: &Outage, cause: Cause, span: Span) -> (Option<
 
 /// Returns the faults that began the absence of a master, and those that kept it away until its
 /// end. Any one of them may have been enough.
-fn absence(w: &World, outage: &Outage, master: HostId, span: Span) -> Blame {
+fn absence(w: &World, outage: &Outage, cause: Cause, span: Span) -> Blame {
+    let master = cause.master;
     let mut blame = Blame::default();
     for at in ends(span) {
         blame.add(blame::incapacity(w, master, at));
@@ -152,31 +187,57 @@ fn absence(w: &World, outage: &Outage, master: HostId, span: Span) -> Blame {
             blame.add(blame::on_link(w, [master, client], FaultKind::Cut, at));
         }
         if outage.clients.is_empty() {
-            let faults = w.isolating_faults(master, at).into_iter();
-            blame.add(Blame::of(faults.filter(|fault| fault.kind == FaultKind::Cut)));
+            let isolation = w.isolating_faults(master, at).into_iter();
+            blame.add(Blame::of(isolation.filter(|fault| fault.kind == FaultKind::Cut)));
         }
+    }
+    // A master in a cluster stops serving once it has lost the majority.
+    if w.is_cluster() {
+        blame.add(long_isolation(w, master, span.from));
     }
     let is_shadowed = |fault: &Entry| {
         let covers =
             |other: &Entry| other.from <= fault.from + MIN_OUTAGE && other.until > fault.until;
         let is_slight = !fault.kind.stops_process() && !blame::outlasts_timeout(w, fault);
-        is_slight && blame.faults(w).any(covers)
+        let is_seen = cause.reason == Reason::CutOff && fault.kind == FaultKind::Cut;
+        is_slight && !is_seen && blame.faults(w).any(covers)
     };
     Blame::of(blame.faults(w).filter(|fault| !is_shadowed(fault)))
+}
+
+/// Returns the faults that had isolated a master for long enough to be noticed.
+fn long_isolation(w: &World, master: HostId, at: SimTime) -> Blame {
+    let began = SimTime(at.0.saturating_sub(w.plan.detection_time().0));
+    let isolation = w.isolating_faults(master, began);
+    Blame::of(isolation.into_iter().filter(|fault| fault.until > at))
 }
 
 /// Returns what had taken the replicas from a master.
 fn missing_replicas(w: &World, master: HostId, span: Span) -> Blame {
     let mut blame = Blame::default();
+    let conf = w.saved_config(master);
+    let max_lag = Dur::secs(conf.min_replicas_max_lag.into());
+    // A short delay does not interrupt a replica, but it does prolong a synchronisation.
+    let is_harmless = |fault: &Entry, replica, at| {
+        matches!(*fault.action, Action::Slow { extra, .. } if extra < max_lag)
+            && Syncs::of(w).gap_at(replica, at).is_none()
+    };
+    let mut unharmed = 0;
     for replica in w.shard_mates_at(master, span.from) {
-        for at in ends(span) {
-            blame.add(blame::broken_replication(w, master, replica, at));
+        let [first, last] = ends(span).map(|at| {
+            let faults = blame::broken_replication(w, master, replica, at);
+            Blame::of(faults.faults(w).filter(|fault| !is_harmless(fault, replica, at)))
+        });
+        if first.is_empty() && last.faults(w).all(|fault| fault.kind != FaultKind::Delay) {
+            unharmed += 1;
         }
+        blame.add(first);
+        blame.add(last);
     }
-    let max_lag = Dur::secs(w.saved_config(master).min_replicas_max_lag.into());
-    let is_harmless =
-        |it: &&Entry| matches!(*it.action, Action::Slow { extra, .. } if extra < max_lag);
-    blame = Blame::of(blame.faults(w).filter(|fault| !is_harmless(fault)));
+    // Enough replicas were well, so they had only not caught up yet.
+    if unharmed >= conf.min_replicas_to_write {
+        blame = Blame::default();
+    }
     if has_just_started(w, master, span.from) {
         blame.add(blame::last_stop(w, master, span.from));
     }
@@ -213,7 +274,12 @@ fn cluster_down(w: &World, master: HostId, span: Span) -> (Option<Backdrop>, Bla
         } else {
             (span.length() <= loading + START_DELAY).then_some(Backdrop::Starting)
         };
-        return (backdrop, blame::last_stop(w, master, before));
+        let mut blame = blame::last_stop(w, master, before);
+        blame.add(match backdrop {
+            Some(_) => long_isolation(w, master, span.from),
+            None => Blame::of(w.isolating_faults(master, span.from)),
+        });
+        return (backdrop, blame);
     }
     let events = &w.trace.events[..w.trace.events.partition_point(|e| e.at <= span.from)];
     let recent = events.iter().rev().take_while(|e| span.from.since(e.at) <= STATE_DELAY);

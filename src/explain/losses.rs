@@ -58,7 +58,7 @@ pub(super) fn lost_writes(w: &World, book: &Book, recaps: &[&Recap]) -> Vec<Lost
     let mut all: Vec<LostWrites> = Vec::new();
     for (loss, count) in losses {
         let (lag, behind_lag) = lag(w, &syncs, loss);
-        let triggers = trigger(w, recaps, loss);
+        let triggers = trigger(w, recaps, loss, !behind_lag.is_empty());
         let mut blame = triggers.clone();
         blame.add(behind_lag.clone());
         // A fault that both holds the writes back and ends the master's term needs no other.
@@ -97,9 +97,8 @@ fn lag(w: &World, syncs: &Syncs, loss: Loss) -> (Option<Lag>, Blame) {
     if had_restarted {
         blame.add(blame::last_stop(w, successor, loss.at));
     }
-    let mut gaps = syncs.gaps.iter().filter(|(replica, _)| *replica == successor);
     if blame.is_empty()
-        && let Some((_, gap)) = gaps.find(|(_, gap)| gap.from < at && at < gap.to)
+        && let Some(gap) = syncs.gap_at(successor, at)
     {
         lag = Some(Lag::OutOfSync);
         blame = blame::broken_replication(w, master, successor, gap.from);
@@ -109,19 +108,36 @@ fn lag(w: &World, syncs: &Syncs, loss: Loss) -> (Option<Lag>, Blame) {
 }
 
 /// Returns what made the node that had the writes lose its place or its data.
-fn trigger(w: &World, recaps: &[&Recap], loss: Loss) -> Blame {
+fn trigger(w: &World, recaps: &[&Recap], loss: Loss, has_lagged: bool) -> Blame {
     match loss.course {
         LossCourse::Unreplicated { master, successor, .. } => {
             let mut blame = replacement(w, recaps, [master, successor], loss.at);
-            blame.add(blame::incapacity(w, master, loss.at));
+            // A replica that keeps up would lose next to nothing through the master's fault alone.
+            if has_lagged || blame.is_empty() {
+                blame.add(blame::incapacity(w, master, loss.at));
+            }
             blame
         }
         LossCourse::Stray { master, owner: Some(owner), was_replaced: true } => {
             let mut blame = replacement(w, recaps, [master, owner], loss.at);
-            blame.add(later_absences(w, master, loss));
+            let lasts = |fault: &Entry| fault.until > loss.last_ack;
+            let later = later_absences(w, master, loss);
+            // Beside a fault that lasts throughout, a shorter one has added nothing.
+            let has_lasting = blame.faults(w).any(lasts);
+            blame.add(Blame::of(later.faults(w).filter(|fault| !has_lasting || lasts(fault))));
             blame
         }
-        LossCourse::Restart { master } => blame::last_stop(w, master, loss.at),
+        LossCourse::Restart { master } => {
+            let is_wipe = |it: &&Entry| it.kind == FaultKind::EmptyDisk && it.node == Some(master);
+            let wipes = Blame::of(w.journal.during(loss.last_ack, loss.at).filter(is_wipe));
+            let mut blame =
+                if wipes.is_empty() { blame::last_stop(w, master, loss.at) } else { wipes };
+            // What an isolated master acknowledges would be lost without the restart, too.
+            let isolation = w.isolating_faults(master, loss.last_ack).into_iter();
+            let dooms = |it: &&Entry| it.kind == FaultKind::Cut && blame::outlasts_timeout(w, it);
+            blame.add(Blame::of(isolation.filter(dooms)));
+            blame
+        }
         LossCourse::Other if matches!(loss.cause, Cause::Overtaken | Cause::Unexplained) => {
             Blame::default()
         }
@@ -249,7 +265,7 @@ impl LostWrites {
                 name(master)
             ),
             LossCourse::Restart { master } if self.loss.cause == Cause::EmptyRestart => {
-                tr!("{} came back without any data", "{} 重启后没有任何数据", name(master))
+                tr!("{} came back without them", "{} 重启后没有这些写入", name(master))
             }
             LossCourse::Restart { master } => tr!(
                 "{} came back from a file that lacked them",

@@ -80,7 +80,7 @@ pub(crate) fn lost_master(w: &World, host: HostId, node: Option<NodeId>) -> Opti
     }
     for holder in copies::cluster_holders(w, host, node, Some(bus)) {
         if holder.relation == Relation::Replica {
-            lost.replicas.push(electorate.candidate(holder.host, node));
+            lost.replicas.push(electorate.candidate(holder.host, host, node));
         }
     }
     lost.votes = match lost.candidate().and_then(|replica| w.host(&replica.name)) {
@@ -94,15 +94,17 @@ pub(crate) fn lost_master(w: &World, host: HostId, node: Option<NodeId>) -> Opti
 struct Electorate<'a> {
     connectivity: Connectivity<'a>,
     size: usize,
+    /// Those that still have their node id.
+    hosts: Vec<HostId>,
     running: Vec<HostId>,
 }
 
 impl<'a> Electorate<'a> {
     fn of(connectivity: Connectivity<'a>, bus: &Bus) -> Electorate<'a> {
         let voters: Vec<&Row> = bus.in_order().filter(|row| row.may_vote()).collect();
-        let hosts = voters.iter().filter_map(|row| connectivity.host(row));
-        let running = hosts.filter(|&host| connectivity.is_running(host)).collect();
-        Electorate { connectivity, size: voters.len(), running }
+        let hosts = Vec::from_iter(voters.iter().filter_map(|row| connectivity.host(row)));
+        let running = hosts.iter().copied().filter(|&host| connectivity.is_running(host)).collect();
+        Electorate { connectivity, size: voters.len(), hosts, running }
     }
 
     fn is_majority(&self, votes: usize) -> bool {
@@ -120,25 +122,24 @@ impl<'a> Electorate<'a> {
             return None;
         }
         let connectivity = self.connectivity;
-        let w = connectivity.0;
-        let others: Vec<HostId> = w
-            .node_hosts()
-            .filter(|&h| h != master && connectivity.is_running(h) && w.bus(h).is_some())
-            .collect();
-        if others.iter().any(|&other| connectivity.is_cut(other, master)) {
-            Some(MasterState::CutOff)
-        } else if others.iter().any(|&other| !connectivity.can_talk(other, master)) {
-            Some(MasterState::Moved)
-        } else {
-            None
+        let is_cut = |other: HostId| other != master && connectivity.is_cut(other, master);
+        let cut = self.hosts.iter().filter(|&&voter| is_cut(voter)).count();
+        if !self.is_majority(self.size - cut) {
+            return Some(MasterState::CutOff);
         }
+        let w = connectivity.0;
+        let mut others =
+            w.node_hosts().filter(|&h| connectivity.is_running(h) && w.bus(h).is_some());
+        let has_moved = others.any(|other| !is_cut(other) && !connectivity.can_talk(other, master));
+        has_moved.then_some(MasterState::Moved)
     }
 
     /// Returns what keeps a replica from replacing `master`.
-    fn candidate(&self, replica: HostId, master: NodeId) -> CandidateReplica {
+    fn candidate(&self, replica: HostId, host: HostId, master: NodeId) -> CandidateReplica {
         let w = self.connectivity.0;
         let server = w.server(replica);
         let epoch = known_epoch(w, replica, master);
+        let others = self.running.iter().filter(|&&voter| voter != host).count();
         let reached = self.reached_by(replica).count();
         let votes = self
             .reached_by(replica)
@@ -147,6 +148,7 @@ impl<'a> Electorate<'a> {
         CandidateReplica {
             name: w.names.host_name(replica).into(),
             is_down: !self.connectivity.is_running(replica),
+            is_cut_off: self.is_majority(others) && !self.is_majority(reached),
             no_failover: server.is_some_and(|s| s.conf.cluster_replica_no_failover),
             never_synced: server.is_some_and(|s| s.repl.last_io_for_failover() == 0),
             data_too_old: server.is_some_and(|s| {
@@ -181,10 +183,9 @@ fn observer(connectivity: Connectivity<'_>, host: HostId, node: NodeId) -> Optio
     informed.or_else(any).map(|(_, bus)| bus)
 }
 
-/// Returns whether a node is cut off from most nodes, so that its view of them may be outdated.
+/// Returns whether a node is cut off from most voters, so that its view may be outdated.
 pub(crate) fn is_outnumbered(w: &World, node: HostId) -> bool {
-    let cut = w.node_hosts().filter(|&other| Connectivity(w).is_cut(node, other));
-    !w.net.cuts.is_empty() && cut.count() * 2 > w.plan.nodes.len()
+    !w.net.cuts.is_empty() && !w.isolating_faults(node, w.now()).is_empty()
 }
 
 /// Returns the masters that own slots when the run ends, and the slots without an owner. If several

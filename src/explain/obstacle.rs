@@ -51,6 +51,8 @@ pub(crate) enum MasterState {
 pub(crate) struct CandidateReplica {
     pub name: String,
     pub is_down: bool,
+    /// Most masters with slots are running, but the replica cannot reach that many.
+    pub is_cut_off: bool,
     /// `cluster-replica-no-failover` is yes.
     pub no_failover: bool,
     /// The replica was disconnected from its master for longer than
@@ -72,6 +74,7 @@ pub(crate) enum Obstacle {
     Emptied { master: String },
     Moved,
     TooFewVotes { votes: usize, voters: usize },
+    CutOff { replica: String, votes: usize, voters: usize },
     NoAddress { master: String },
     NoReplica { master: String },
     ReplicasDown { replicas: Vec<String> },
@@ -113,6 +116,15 @@ impl Obstacle {
                     "{votes} of {voters} masters with slots can vote, and an election needs \
                      {needed}",
                     "{voters} 个持有槽的主节点中只有 {votes} 个能投票，而选举需要 {needed} 票"
+                )
+            }
+            Obstacle::CutOff { replica, votes, voters } => {
+                let needed = majority(*voters);
+                tr!(
+                    "{replica}, its replica, reaches {votes} of {voters} masters with slots, and \
+                     needs {needed} votes",
+                    "它的从节点 {replica} 只连得上 {voters} 个持有槽的主节点中的 {votes} 个，\
+                     而选举需要 {needed} 票"
                 )
             }
             Obstacle::NoAddress { master } => {
@@ -177,7 +189,7 @@ impl LostMaster<'_> {
             _ => {}
         }
         let mut out = Vec::new();
-        if self.votes <= self.voters / 2 {
+        if self.votes <= self.voters / 2 && !self.candidate().is_some_and(|it| it.is_cut_off) {
             out.push(Obstacle::TooFewVotes { votes: self.votes, voters: self.voters });
         }
         let is_unmarked =
@@ -201,6 +213,10 @@ impl LostMaster<'_> {
     fn obstacles_of(&self, candidate: &CandidateReplica) -> Vec<Obstacle> {
         let replica = || candidate.name.clone();
         let mut out = Vec::new();
+        if candidate.is_cut_off {
+            let LostMaster { votes, voters, .. } = *self;
+            out.push(Obstacle::CutOff { replica: replica(), votes, voters });
+        }
         if candidate.no_failover {
             out.push(Obstacle::NoFailover { replica: replica() });
         }

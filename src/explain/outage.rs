@@ -1,5 +1,6 @@
 //! The words for the account of the service.
 
+use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::blame::Blame;
@@ -167,17 +168,29 @@ pub(crate) fn spared_sentence(w: &World, outage: &Outage) -> Option<String> {
 /// Says what caused an outage, and which of the `failovers` took place in it.
 pub(crate) fn story(w: &World, outage: &Outage, failovers: &[Recap]) -> String {
     let mut clauses: Vec<(SimTime, String)> = Vec::new();
+    let mut grounds = grounds(w, outage);
+    let masters = Vec::from_iter(grounds.iter().flat_map(|ground| &ground.masters));
+    let is_concerned = |name: &String| w.host(name).is_some_and(|host| masters.contains(&&host));
     let mut own = Vec::new();
     for recap in failovers.iter().filter(|recap| recap.outage == Some(outage.span)) {
-        own.push((recap.milestones.promoted.unwrap_or(outage.span.to), recap));
+        // A handover in another shard only adds some milliseconds to its outage.
+        if !is_concerned(&recap.master) && !recap.successor.as_ref().is_some_and(is_concerned) {
+            continue;
+        }
+        // The old master may have come back and ended the outage before that.
+        let promoted = recap.milestones.promoted.filter(|&at| at <= outage.span.to + MIN_OUTAGE);
+        own.extend(promoted.map(|at| (at, recap)));
     }
     match own[..] {
         [] => {}
         [(at, only)] => clauses.extend(only.replacement().map(|clause| (at, clause))),
         [.., (at, _)] => clauses.push((at, counted(own.len(), "failover", "次故障转移"))),
     }
-    let grounds = grounds(w, outage);
-    for ground in grounds.iter().take(MAX_REASONS) {
+    grounds.sort_by_key(|ground| Reverse(ground.length));
+    let others = grounds.len().saturating_sub(MAX_REASONS);
+    grounds.truncate(MAX_REASONS);
+    grounds.sort_by_key(|ground| ground.began);
+    for ground in &grounds {
         let mut clause = match ground.backdrop {
             Some(backdrop) => describe_backdrop(w, backdrop, &ground.masters),
             None if ground.reason == Reason::CutOff && !outage.out_of_reach.is_empty() => {
@@ -189,6 +202,10 @@ pub(crate) fn story(w: &World, outage: &Outage, failovers: &[Recap]) -> String {
         clauses.push((ground.began, clause));
     }
     clauses.sort_by_key(|(at, _)| *at);
+    if others > 0 {
+        let others = counted(others, "briefer cause", "个较短的原因");
+        clauses.push((outage.span.to, tr!("and {others}", "另有 {others}")));
+    }
     Vec::from_iter(clauses.into_iter().map(|(_, clause)| clause)).join(&tr!("; ", "；"))
 }
 
@@ -220,8 +237,9 @@ fn hidden_faults(w: &World, ground: &Ground, all: &[Ground]) -> Option<String> {
     if hidden.is_empty() {
         return None;
     }
-    Some(if ground.blame.faults(w).any(is_told) && ground.reason.is_absence() {
-        tr!(" (also: {})", "（同时：{}）", hidden.describe(w))
+    let is_first_told = ground.blame.faults(w).next().is_some_and(is_told);
+    Some(if is_first_told && ground.reason.is_absence() {
+        tr!(" (overlapped by {})", "（与{}重叠）", hidden.describe(w))
     } else {
         tr!(", after {}", "，起因是 {}", ground.blame.describe(w))
     })

@@ -219,7 +219,7 @@ impl Recap {
                 tr!("{} waits before asking", "{} 等待，然后请求投票", candidate?)
             }
             Phase::Wait => tr!("{old} is down; no command yet", "{old} 已下线，还没有命令"),
-            Phase::Request => tr!("{old} pauses writes", "{old} 暂停写入"),
+            Phase::Request => tr!("until {old} pauses writes", "直到 {old} 暂停写入"),
             Phase::Offset => tr!("{old} sends its last offset", "{old} 发来最终的偏移量"),
             Phase::CatchUp => tr!("{} gets all of the data", "{} 收到全部数据", new?),
             Phase::Start => tr!("{} starts the failover", "{} 发起故障转移", candidate?),

@@ -68,7 +68,10 @@ fn milestones(story: TraceStory<'_>, failover: &Failover) -> Milestones {
         ..Milestones::default()
     };
     if failover.kind == FailoverKind::Automatic {
-        let is_retry = |at: &SimTime| failover.ballots.iter().any(|ballot| ballot.started < *at);
+        // An election before the failure was known came from a command, maybe in another shard.
+        let mut starts = Vec::from_iter(failover.ballots.iter().map(|ballot| ballot.started));
+        starts.retain(|&start| times.fail_first <= Some(start));
+        let is_retry = |at: &SimTime| starts.iter().any(|start| start < at);
         let retried = times.scheduled.filter(is_retry);
         return Milestones {
             suspected: times.pfail_first,

@@ -279,15 +279,27 @@ impl<'a> TraceStory<'a> {
         apply_changes(first_masters(self.plan), &self.index.masters, time)
     }
 
-    /// Returns whether the event stops or freezes the host, or cuts one of its links that
-    /// worked until then.
+    /// Returns whether the event stops or freezes the host, or cuts a link to a voter that worked
+    /// until then.
     pub fn is_fault_of(self, e: &Event, host: HostId) -> bool {
         match e.fact {
-            Fact::LinkCut { from, to } => e.cause == FactId::NONE && (from == host || to == host),
+            Fact::LinkCut { from, to } => {
+                e.cause == FactId::NONE && self.leads_to_voter(host, (from, to), e.at)
+            }
             ref fact => {
                 e.host == host && (stops_process(fact) || matches!(fact, Fact::Busy { .. }))
             }
         }
+    }
+
+    /// Returns whether a link is between a host and a node that has a say about its failure.
+    fn leads_to_voter(self, host: HostId, (from, to): (HostId, HostId), at: SimTime) -> bool {
+        if from != host && to != host {
+            return false;
+        }
+        let other = if from == host { to } else { from };
+        let node = self.plan.nodes.get(other.index());
+        node.is_some_and(|node| node.sentinel.is_some()) || self.masters(at).contains(&other)
     }
 
     /// Returns the host's most recent fault at or before `until`. If the host was already down or
@@ -299,7 +311,7 @@ impl<'a> TraceStory<'a> {
         story.between(at, at).find(|(_, e)| self.is_fault_of(e, host)).map(|(id, _)| id)
     }
 
-    /// Returns whether a node is dead, paused or busy, or one of its links is cut.
+    /// Returns whether a node is dead, paused or busy, or cut off from a voter.
     pub fn is_unreachable(self, host: HostId, at: SimTime) -> bool {
         let is_busy = |e: &Event| match e.fact {
             Fact::Busy { time, .. } => e.host == host && e.at + time >= at,
@@ -307,7 +319,7 @@ impl<'a> TraceStory<'a> {
         };
         !self.running(at).contains(&host)
             || self.without_peer_reports().events(SimTime::ZERO, at).any(is_busy)
-            || self.cuts(at).iter().any(|&(a, b)| a == host || b == host)
+            || self.cuts(at).into_iter().any(|link| self.leads_to_voter(host, link, at))
     }
 
     /// Returns the links that are cut at a moment, each from one host to another.

@@ -21,7 +21,8 @@ use super::outage::{outages_sentence, second_master_sentence, split_sentence, st
 use super::recap::{KeyMoment, Recap};
 use super::story::stops_process;
 use super::{
-    Absence, Failover, absences, analyse, by_command, last_owners, lost_master, sentinel, waits_for,
+    Absence, Failover, absences, analyse, by_command, is_outnumbered, last_owners, lost_master,
+    sentinel, waits_for,
 };
 use crate::base::{Id as _, SimTime, listed, tr};
 use crate::check::Book;
@@ -100,17 +101,19 @@ impl Summary {
         if service.is_up() {
             return self.lost.clear();
         }
-        let serves = |name: &String| {
-            let master = w.host(name).filter(|master| service.writers.contains(master));
-            master.is_some_and(|master| service.reason_of(master).is_none())
+        let reason_of = |name: &String| service.reason_of(w.host(name)?);
+        let serves = |name: &String| match (w.host(name), reason_of(name)) {
+            (Some(master), None) => service.writers.contains(&master),
+            // It is the clients that are cut off.
+            (Some(master), Some(Reason::CutOff)) => !is_outnumbered(w, master),
+            _ => false,
         };
         for lost in &mut self.lost {
             lost.masters.retain(|name| !serves(name));
         }
         self.lost.retain(|lost| !lost.masters.is_empty());
         for name in self.lost.iter().flat_map(|lost| &lost.masters) {
-            let reason = w.host(name).and_then(|master| service.reason_of(master));
-            if matches!(reason, Some(Reason::CutOff | Reason::Refuses(Refusal::ClusterDown))) {
+            if let Some(Reason::CutOff | Reason::Refuses(Refusal::ClusterDown)) = reason_of(name) {
                 self.isolated.push(name.clone());
             }
         }
@@ -154,6 +157,12 @@ impl Summary {
             {
                 recap.is_retry =
                     earlier.is_retry || earlier.milestones.given_up <= recap.milestones.asked;
+                // The time since the first agreement was not spent on detecting the failure.
+                let agreed = earlier.milestones.failed;
+                if recap.is_retry && agreed.is_some() && agreed < recap.milestones.failed {
+                    recap.milestones.failed = agreed;
+                    recap.agreeing = earlier.agreeing;
+                }
                 if recap.remarks.is_empty() {
                     recap.remarks = earlier.remarks;
                 }

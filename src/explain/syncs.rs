@@ -24,8 +24,8 @@ impl SyncCause {
                 "从节点没有可以接续的偏移量",
             ),
             SyncCause::OtherHistory => localized(
-                "the data of the replica was not part of its master's history",
-                "从节点的数据不属于主节点的复制历史",
+                "the replication id and offset of the replica were not in its master's history",
+                "从节点的复制 ID 和偏移量不在主节点的复制历史里",
             ),
             SyncCause::Backlog => localized(
                 "the replica had missed more than `repl-backlog-size` holds",

@@ -82,8 +82,9 @@ impl Drawback {
         let replicas = listed(replicas);
         match self {
             Drawback::Missing => tr!("{replicas} {is} not there", "{replicas} 不存在"),
-            Drawback::Down | Drawback::Unfit(Unfit::Down) => {
-                tr!("{replicas} {is} down", "{replicas} 已下线")
+            Drawback::Down => tr!("{replicas} {is} not running", "{replicas} 没有运行"),
+            Drawback::Unfit(Unfit::Down) => {
+                tr!("{replicas} {has} stopped answering", "{replicas} 不再应答")
             }
             Drawback::CutOff => tr!("{replicas} {is} cut off", "{replicas} 的网络不通"),
             Drawback::Unfit(Unfit::Disconnected) => {

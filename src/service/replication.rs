@@ -44,7 +44,7 @@ impl Replication {
         !self.latest_master.is_empty()
     }
 
-    /// Returns whether a master was the last to be promoted in its shard, or most sentinels name it.
+    /// Returns whether a master is the latest of its shard, or most sentinels name it.
     pub fn is_latest(&self, nodes: &Nodes, master: HostId) -> bool {
         let sentinels =
             nodes.all().filter(|&node| matches!(nodes.role(node), Role::Sentinel { .. }));
@@ -64,6 +64,12 @@ impl Replication {
             (Role::Replica { .. }, Role::Master(_)) => _ = self.latest_master.insert(shard, node),
             (_, Role::Master(_)) => _ = self.latest_master.entry(shard).or_insert(node),
             (_, Role::Replica { master: Some(master) }) => self.join(node, self.shard_of[*master]),
+            // Sentinels may also choose a node that has never stopped being a master.
+            (Role::Sentinel { masters: before }, Role::Sentinel { masters }) => {
+                for &master in masters.iter().filter(|master| !before.contains(master)) {
+                    self.latest_master.entry(self.shard_of[master]).and_modify(|it| *it = master);
+                }
+            }
             _ => {}
         }
     }

@@ -137,6 +137,12 @@ impl Syncs {
     pub fn longest_gap(&self) -> Dur {
         self.gaps.iter().map(|(_, span)| span.length()).max().unwrap_or_default()
     }
+
+    /// Returns the time out of sync in which a replica was at a moment.
+    pub fn gap_at(&self, replica: HostId, at: SimTime) -> Option<Span> {
+        let own = self.gaps.iter().filter(|(host, _)| *host == replica);
+        own.map(|(_, gap)| *gap).find(|gap| gap.from < at && at < gap.to)
+    }
 }
 
 impl SyncReader {

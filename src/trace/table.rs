@@ -751,6 +751,7 @@ facts! { names, lang;
         "copies {from} to {to}", "把 {from} 复制到 {to}";
     FileCopied { from, found: false, .. } => Headline Action,
         "finds no {from} to copy", "没有 {from} 可复制";
+    DiskSlowed { by } if by.0 == 0 => Headline Action, "has a fast disk again", "磁盘恢复正常速度";
     DiskSlowed { by } => Headline Action,
         "has a slow disk: each fsync takes {by} more", "磁盘变慢：每次 fsync 多用 {by}"
         [by = by.rounded()];

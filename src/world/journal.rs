@@ -15,6 +15,8 @@ pub(crate) enum FaultKind {
     Kill,
     PowerLoss,
     Shutdown,
+    /// A start without the files that the node had.
+    EmptyDisk,
     Pause,
     SlowCommand,
     Cut,
@@ -32,6 +34,7 @@ impl FaultKind {
             Action::Kill { .. } => FaultKind::Kill,
             Action::Crash { .. } => FaultKind::PowerLoss,
             Action::Terminate { .. } => FaultKind::Shutdown,
+            Action::Start { wipe: true, .. } => FaultKind::EmptyDisk,
             Action::Pause { .. } => FaultKind::Pause,
             Action::Busy { .. } => FaultKind::SlowCommand,
             Action::Cut { .. } => FaultKind::Cut,
@@ -130,7 +133,7 @@ impl World {
         let Some(kind) = FaultKind::of(action) else { return };
         let until = match action {
             Action::Busy { time, .. } => self.now + *time,
-            _ if kind == FaultKind::Command => self.now,
+            _ if matches!(kind, FaultKind::Command | FaultKind::EmptyDisk) => self.now,
             _ => SimTime::MAX,
         };
         let sides = match action {

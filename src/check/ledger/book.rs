@@ -204,12 +204,22 @@ impl Book {
         let new = change.to.host;
         self.settle(w, record, history, key, change.from, Some(new));
         record.recover(history, key, version_on(w, new, app, key));
+        record.restore(history, key, |loss| loss.is_still_on(w, new));
         record.keys.entry(key).owner_changes += 1;
         let has = self.last_write_on_owner(w, change.to, app, key);
         let old = change.from.map(|from| from.host);
         let last_ack = old.and_then(|old| record.last_acks.get(&old).copied());
         let loss = Loss::in_change(w, change, last_ack.unwrap_or(change.at));
         if has < register.acked {
+            // The new owner may have acknowledged some as a second master, and dropped them.
+            let base = record.keys.entry(key).base.max(has);
+            for AckedWrites { from, to, by } in record.writes_by_node(key, base, register.acked) {
+                if by == new && old != Some(new) {
+                    let last_ack = record.last_acks.get(&new).copied().unwrap_or(change.at);
+                    let stray = Loss::stray(w, new, old, last_ack, self.changes_of(register.slot));
+                    record.mark_lost(history, key, from, to, stray);
+                }
+            }
             let replicas =
                 w.servers().filter(|(host, s)| s.repl.is_replica() && Some(*host) != old);
             let copies = replicas.map(|(host, _)| (version_on(w, host, app, key), host));

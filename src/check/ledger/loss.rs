@@ -117,6 +117,17 @@ impl Loss {
         Loss { at: change.at, last_ack, ..Loss::found(w, cause, course) }
     }
 
+    /// Returns whether a node outside a cluster had the writes, and has been a master ever since.
+    pub(super) fn is_still_on(self, w: &World, node: HostId) -> bool {
+        let is_own = matches!(
+            self.course,
+            LossCourse::Unreplicated { master, .. } | LossCourse::Stray { master, .. } if master == node
+        );
+        let since = self.at.min(self.last_ack);
+        let mut stances = w.stances.at(node, since).into_iter().chain(w.stances.since(node, since));
+        is_own && !w.is_cluster() && stances.all(|(_, it)| matches!(it.role, Role::Master(_)))
+    }
+
     /// Corrects the cause if the sentinels have since made the master a replica.
     pub(super) fn as_of_now(mut self, w: &World) -> Loss {
         if self.cause == Cause::Superseded

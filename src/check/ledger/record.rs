@@ -176,6 +176,16 @@ impl WriteRecord {
         self.losses.retain(|_, count| *count > 0);
     }
 
+    /// Takes back the losses of a key whose writes are on its owner again.
+    pub fn restore(&mut self, history: &History, key: u32, is_back: impl Fn(Loss) -> bool) {
+        let Some(list) = self.lost.get_mut(&key) else { return };
+        for range in list.extract_if(.., |range| is_back(range.loss)) {
+            *self.losses.entry(range.loss).or_default() -=
+                history.acked_between(key, range.from, range.to);
+        }
+        self.losses.retain(|_, count| *count > 0);
+    }
+
     /// Returns the number of acknowledged writes to the key that are not lost.
     pub fn count_kept(&self, history: &History, key: u32) -> u64 {
         let losses = self.lost.get(&key).into_iter().flatten();

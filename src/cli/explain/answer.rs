@@ -9,6 +9,7 @@ use crate::explain::experience::Experience;
 use crate::explain::recap::Recap;
 use crate::explain::summary::{Lost, Restart, Summary, abbreviated_names};
 use crate::report::{Column, Report, Table, Tone, percent};
+use crate::service::MIN_OUTAGE;
 use crate::trace::Fact;
 use crate::trace::phase::Phase;
 use crate::world::World;
@@ -80,7 +81,10 @@ fn needs_table_of_outages(summary: &Summary) -> bool {
         return !summary.account.outages.is_empty();
     }
     match &summary.failovers[..] {
-        [] => summary.lost.is_empty(),
+        [] => {
+            let began = summary.account.outages[0].span.from + MIN_OUTAGE;
+            summary.lost.iter().all(|lost| lost.since.is_some_and(|since| since > began))
+        }
         [only] if only.milestones.is_planned() => {
             only.outage.is_none() || only.aftermath().is_some()
         }
@@ -97,7 +101,7 @@ fn share_sentence(recap: &Recap) -> Option<String> {
         Share::Retry => tr!("Waiting for another election", "等待再次选举"),
         Share::Election => tr!("The election", "选举"),
         Share::HandOver => tr!("Handing over", "交接"),
-        Share::Promotion => tr!("The promotion", "提升从节点"),
+        Share::Promotion => tr!("Selecting and promoting a replica", "选择并提升从节点"),
     };
     let outage = recap.outage?.length();
     let percent = percent(length.min(outage).0, outage.0);
