@@ -22,8 +22,9 @@ const MIN_MOMENTS: usize = 2;
 const MOMENTS_BESIDE_PICTURE: usize = 6;
 /// Faults and commands get this many lines even if the report then needs more than one screen.
 const MAX_FAULT_LINES: usize = 14;
-/// A report that is still longer than this keeps only the first of them.
+/// A report that is still longer than this keeps fewer of them, but never fewer than the minimum.
 const MAX_LINES: usize = 30;
+const MIN_FAULT_LINES: usize = 8;
 /// The number of notes, or of reasons why a deployment does not form, without `-v`.
 const MAX_REMARKS: usize = 3;
 /// The number of failovers whose phases `-v` shows. The slowest ones are chosen.
@@ -62,7 +63,7 @@ pub(super) fn describe(scenario: &Scenario, checked: &CheckedRun, arguments: &st
         }
     }
     let mut report = run.short_report(story.table(MOMENTS_BESIDE_PICTURE, MAX_FAULT_LINES), true);
-    for faults in (MIN_MOMENTS..=MAX_FAULT_LINES).rev() {
+    for faults in (MIN_FAULT_LINES..=MAX_FAULT_LINES).rev() {
         if report.height() > MAX_LINES {
             report = run.short_report(story.table(MIN_MOMENTS, faults), false);
         }
@@ -137,8 +138,7 @@ impl RunReport<'_> {
             }
         }
         report.table(story);
-        // A single outage needs no table, because the story already describes it.
-        if self.summary.account.outages.len() > 1 {
+        if self.needs_table_of_outages() {
             outages::add_table(&mut report, &self.checked.outcome.world, &self.summary);
         }
         if has_picture {
@@ -152,6 +152,13 @@ impl RunReport<'_> {
         checks::add_result(&mut report, self.checked);
         self.add_next_command(&mut report);
         report
+    }
+
+    /// The story describes a single outage, unless it would seem to come from a failover.
+    fn needs_table_of_outages(&self) -> bool {
+        let Summary { account, failovers, .. } = &self.summary;
+        let is_unrelated = !failovers.is_empty() && failovers.iter().all(|it| it.outage.is_none());
+        account.outages.len() > 1 || account.outages.len() == 1 && is_unrelated
     }
 
     fn full_report(&self) -> Report {

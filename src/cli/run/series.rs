@@ -1,13 +1,15 @@
 //! Condenses repeated faults and commands, such as those of a rolling restart, into single lines.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::mem::Discriminant;
 
 use super::story::{host_names, with_places};
-use crate::base::{SimTime, listed, tr};
+use crate::base::{Dur, SimTime, listed, tr};
 use crate::report::grouped;
 use crate::trace::{Fact, HostId};
 use crate::world::World;
+use crate::world::journal::Entry;
+use crate::world::routine::Routine;
 
 /// The shortest series that is condensed, if its line can name all hosts.
 const MIN_LENGTH: usize = 3;
@@ -61,9 +63,40 @@ pub(super) struct Series {
 
 /// Puts each operation into one series. Operations and series are in chronological order.
 pub(super) fn condense(w: &World, operations: &[Operation]) -> Vec<Series> {
-    let mut groups: Vec<Vec<usize>> = Vec::new();
+    let mut by_origin: BTreeMap<Option<Dur>, Vec<usize>> = BTreeMap::new();
     for (i, operation) in operations.iter().enumerate() {
-        match groups.iter_mut().find(|group| operations[group[0]].kind == operation.kind) {
+        by_origin.entry(rolling_restart_of(w, operation)).or_default().push(i);
+    }
+    let mut all = Vec::new();
+    for members in by_origin.into_values() {
+        all.extend(condense_some(w, operations, members));
+    }
+    all.sort_by_key(|series| series.members[0]);
+    all
+}
+
+/// Returns the time in the plan of the rolling restart to which an operation belongs. Another fault
+/// must not vanish in its line.
+fn rolling_restart_of(w: &World, operation: &Operation) -> Option<Dur> {
+    let steps = w.routines.all.iter().map(|routine| routine.step);
+    let mut rolling =
+        steps.filter(|&it| matches!(w.plan.routine_at(it), Some(Routine::Rolling(_))));
+    let host = *operation.hosts.first()?;
+    let entries = &w.journal.entries;
+    let earlier = &entries[..entries.partition_point(|entry| entry.from <= operation.at)];
+    let is_origin = |entry: &&Entry| match operation.kind {
+        OperationKind::Start | OperationKind::Shutdown => entry.kind.stops_process(),
+        _ => entry.from == operation.at,
+    };
+    let step =
+        earlier.iter().rev().filter(|entry| entry.node == Some(host)).find(is_origin)?.step?;
+    rolling.any(|it| w.plan.steps[it].at == step).then_some(step)
+}
+
+fn condense_some(w: &World, operations: &[Operation], members: Vec<usize>) -> Vec<Series> {
+    let mut groups: Vec<Vec<usize>> = Vec::new();
+    for i in members {
+        match groups.iter_mut().find(|group| operations[group[0]].kind == operations[i].kind) {
             Some(group) => group.push(i),
             None => groups.push(vec![i]),
         }
@@ -79,7 +112,6 @@ pub(super) fn condense(w: &World, operations: &[Operation]) -> Vec<Series> {
             all.push(Series { members: vec![i], text: operations[i].text.clone() });
         }
     }
-    all.sort_by_key(|series| series.members[0]);
     all
 }
 

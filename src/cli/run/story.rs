@@ -10,6 +10,7 @@ use crate::explain::summary::{Summary, abbreviated_names};
 use crate::report::{Cell, Column, Table, Tone, counted};
 use crate::trace::text::{Topic, headline_in};
 use crate::trace::{Event, Fact, HostId, Names as _};
+use crate::world::probe::stances::Role;
 use crate::world::routine::{Group, Selector};
 use crate::world::{World, plan::Action};
 
@@ -265,6 +266,9 @@ fn slow_shutdowns(w: &World, events: &[Event]) -> Vec<Operation> {
     for (at, step) in w.step_times().filter(|(at, _)| *at <= w.now()) {
         let Action::Terminate { node } = &step.action else { continue };
         let Some(host) = w.host(node) else { continue };
+        if w.stances.at(host, at).is_some_and(|(_, stance)| stance.role == Role::Down) {
+            continue;
+        }
         let later = &events[events.partition_point(|e| e.at < at)..];
         let mut soon = later.iter().take_while(|e| e.at <= at + PROMPT_EXIT);
         if soon.any(|e| e.host == host && matches!(e.fact, Fact::Exited { .. })) {
