@@ -183,14 +183,17 @@ fn is_in_short_pause(w: &World) -> bool {
     false
 }
 
-/// Checks that the outages of the finished run are those moments at which a slot was not served.
+/// Checks that the outages and stalls of the finished run are those moments at which a slot was not
+/// served. A very short interruption begins none, and a very short recovery ends none.
 fn check_history(w: &World, moments: &[(SimTime, bool)], tally: &mut Tally) {
     let account = Account::of(w);
     let changes = Vec::from_iter(w.stances.changes.iter().map(|(at, _)| *at));
     for &(at, was_up) in moments {
-        let is_in_outage = account.outages.iter().any(|o| o.span.from <= at && at < o.span.to);
-        let may_be_latency = changes.iter().any(|change| (at..at + MIN_OUTAGE).contains(change));
-        if is_in_outage == was_up && (was_up || !may_be_latency) {
+        let mut spans = account.outages.iter().chain(&account.stalls).map(|outage| outage.span);
+        let is_in_outage = spans.any(|span| span.from <= at && at < span.to);
+        let is_about_to_change =
+            changes.iter().any(|change| (at..at + MIN_OUTAGE).contains(change));
+        if is_in_outage == was_up && !is_about_to_change {
             tally
                 .mistakes
                 .push(format!("at {at:?}, up: {was_up}, but in an outage: {is_in_outage}"));

@@ -2,6 +2,8 @@
 //! user would, and runs it with seeds that no report has used. Of those runs, it reads only the
 //! figures, and none of the blame.
 
+#![allow(clippy::disallowed_types)] // the JSON has floats
+
 mod random;
 
 use std::io::Write as _;
@@ -73,8 +75,8 @@ struct Claim {
 
 #[derive(Clone, Debug)]
 enum Harm {
-    /// The slots of this master were down at this time.
-    Outage { master: Value, time: Range<f64> },
+    /// The slots of this master were down at this time, in an outage that began at `began_ms`.
+    Outage { master: Value, time: Range<f64>, began_ms: f64 },
     /// Lost writes that these nodes have acknowledged, the last of them at about this time.
     Loss { acked_by: Vec<Value>, last_ack_ms: f64 },
 }
@@ -84,7 +86,7 @@ impl Harm {
     fn amount_in(&self, report: &Value) -> f64 {
         let mut sum = 0.0;
         match self {
-            Harm::Outage { master, time } => {
+            Harm::Outage { master, time, .. } => {
                 for cause in causes(report).filter(|cause| cause["master"] == *master) {
                     let from = number(&cause["from_ms"]).max(time.start);
                     sum += (end_ms(cause).min(time.end) - from).max(0.0);
@@ -136,7 +138,8 @@ fn claims(report: &Value) -> Vec<Claim> {
             let amount = time.end - time.start;
             let until_ms = time.end;
             if amount >= MIN_OUTAGE_MS {
-                let harm = Harm::Outage { master: cause["master"].clone(), time };
+                let began_ms = number(&outage["from_ms"]);
+                let harm = Harm::Outage { master: cause["master"].clone(), time, began_ms };
                 claims.push(Claim { harm, amount, until_ms, blamed: blamed(cause) });
             }
         }
@@ -185,10 +188,13 @@ impl Claim {
 
     /// Returns whether a step makes a difference, with or without any of the other blamed ones.
     fn matters(&self, case: &Case, step: u64, margin: f64) -> bool {
-        // Alone, a fault may lose its writes earlier, or cause only the start of a long outage.
+        // Alone, a fault may do its harm earlier, or cause only the start of a long outage.
         let (harm, margin) = match self.harm.clone() {
             Harm::Loss { acked_by, .. } => (Harm::Loss { acked_by, last_ack_ms: 0.0 }, margin),
-            outage => (outage, margin.min(MIN_OUTAGE_MS)),
+            Harm::Outage { master, time, began_ms } => {
+                let harm = Harm::Outage { master, time: began_ms..time.end, began_ms };
+                (harm, margin.min(MIN_OUTAGE_MS))
+            }
         };
         let others = Vec::from_iter(self.blamed.iter().copied().filter(|&it| it != step));
         let mut backgrounds = vec![Vec::new(), others.clone()];
@@ -261,22 +267,10 @@ fn harm(report: &Value, field: &str) -> f64 {
         "out_of_sync_ms" => {
             list(&report["replication"]["gaps"]).iter().map(length).fold(0.0, f64::max)
         }
-        "slots" => {
-            let longest = outages.iter().max_by(|a, b| length(a).total_cmp(&length(b)));
-            longest.map_or(0.0, |outage| count_slots(outage["slots"].as_str().expect("ranges")))
-        }
+        // All masters have the same share of the slots.
+        "slots" => causes(report).map(length).sum::<f64>() / harm(report, "downtime_ms").max(1.0),
         _ => panic!("unknown harm {field}"),
     }
-}
-
-fn count_slots(ranges: &str) -> f64 {
-    let mut count = 0.0;
-    for range in ranges.split([' ', ',']).filter(|range| !range.is_empty()) {
-        let (first, last) = range.split_once('-').unwrap_or((range, range));
-        let [first, last] = [first, last].map(|slot| slot.parse::<f64>().expect("a slot"));
-        count += last - first + 1.0;
-    }
-    count
 }
 
 /// Returns the number of changes that `explain` lists, and those that fail.
