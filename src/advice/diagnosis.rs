@@ -483,8 +483,8 @@ pub(super) fn broken_links(w: &World) -> Vec<(HostId, HostId)> {
     w.net.cuts.keys().chain(slow.map(|(link, _)| link)).copied().collect()
 }
 
-/// Returns the nodes among few hosts such that every broken link has one of them at an end. If those
-/// are only clients, it returns the nodes that they cannot reach.
+/// Returns the nodes among few hosts such that every broken link has one of them at an end. If
+/// those are only clients, it returns the nodes that they cannot reach.
 fn cut_off_nodes(w: &World) -> Vec<HostId> {
     let is_node = |host: HostId| host.index() < w.plan.nodes.len();
     let mut links = broken_links(w);
