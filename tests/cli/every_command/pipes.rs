@@ -52,6 +52,7 @@ type Feed = (&'static str, &'static str);
 
 /// Each file, with the pipes that have the same stem. All paths are equally long, so that tables
 /// and sizes are equal too. The time limit ends a program that opens a named pipe again.
+/// Without `--foreground`, `timeout` passes on Ctrl-C twice, which changes the exit code.
 const FEEDS: [(Feed, &[Feed]); 2] = [
     (
         ("stdin.toml", r#"cp text stdin.toml; exec "$@""#),
@@ -59,7 +60,8 @@ const FEEDS: [(Feed, &[Feed]); 2] = [
             ("/dev/stdin", r#"exec "$@" < <(cat text)"#),
             (
                 "stdin.fifo",
-                r#"mkfifo stdin.fifo; timeout 600 cp text stdin.fifo & exec timeout 600 "$@""#,
+                r#"mkfifo stdin.fifo; timeout 600 cp text stdin.fifo &
+                   exec timeout --foreground 600 "$@""#,
             ),
         ],
     ),
