@@ -55,6 +55,7 @@ impl World {
             faults: Default::default(),
             journal: Default::default(),
             readings: Default::default(),
+            tap: None,
             declared: plan.declared(),
             plan,
         };

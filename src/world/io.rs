@@ -301,6 +301,7 @@ impl World {
         let bus = c.is_bus();
         let off = self.hosts.get(to).is_some_and(|h| h.power == Power::Off);
         if off || self.net.is_cut(from, to) || c.stuck(side) {
+            self.note_on_wire(id, side, flight, at, None);
             self.queue_lost(id, side, Some(flight), at);
             return;
         }
@@ -310,6 +311,7 @@ impl World {
             idle = at.since(self.hosts[to].last_poll.min(at));
         }
         let arrival = self.net.transmit(id, side, bytes, self.write, idle, at);
+        self.note_on_wire(id, side, flight, at, Some(arrival));
         if bus && side == SERVER {
             self.flush_when_acked(id);
         }
@@ -325,6 +327,7 @@ impl World {
         bytes: u32,
         arrival: SimTime,
     ) {
+        self.note_on_wire(id, side, flight, self.now, Some(arrival));
         let c = self.net.conn_mut(id);
         c.note_sent(side, bytes, self.write, arrival);
         let ev = Ev::Deliver { conn: id, generation: c.generation, side: side as u8, flight };

@@ -150,6 +150,8 @@ pub struct World {
     faults: faults::Faults,
     pub(crate) journal: journal::Journal,
     readings: readings::Readings,
+    /// `None` unless somebody watches the run.
+    tap: Option<probe::tap::Tap>,
     /// A copy from the plan, because each turn needs it.
     declared: crate::params::Declared,
 }

@@ -139,7 +139,8 @@ impl Timeline {
 
     /// Creates a timeline from a world that may already have run. It cannot seek to before the
     /// world's current time.
-    pub fn of(world: World, spacing: u64) -> Timeline {
+    pub fn of(mut world: World, spacing: u64) -> Timeline {
+        world.begin_tapping();
         let mut t = Timeline {
             checkpoints: Vec::new(),
             spacing: spacing.max(1),

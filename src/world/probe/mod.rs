@@ -17,6 +17,7 @@ pub(crate) mod ready;
 mod roles;
 pub mod sentinels;
 pub(crate) mod stances;
+pub(crate) mod tap;
 pub mod view;
 pub mod waits;
 

@@ -208,7 +208,7 @@ pub(super) fn instances(sentinel: &Sentinel) -> impl Iterator<Item = InstanceId>
 
 /// Maps S_DOWN (the opinion of one sentinel) to PFAIL, and O_DOWN (the opinion of a quorum) to
 /// FAIL.
-fn opinion(instance: &Instance) -> Opinion {
+pub(super) fn opinion(instance: &Instance) -> Opinion {
     if instance.has_any(InstanceFlags::O_DOWN) {
         Opinion::Failed
     } else if instance.has_any(InstanceFlags::S_DOWN) {

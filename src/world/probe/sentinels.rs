@@ -68,22 +68,14 @@ pub struct SentinelView {
     pub groups: Vec<GroupView>,
 }
 
-/// How long ago a sentinel last sent its master each of its regular messages.
-#[derive(Clone, Copy, Debug)]
-pub(crate) struct Signals {
-    pub ping: Option<Dur>,
-    pub hello: Dur,
-}
-
 impl World {
-    pub(crate) fn signals(&self, host: HostId, group: &str) -> Option<Signals> {
+    /// Returns how long ago a sentinel has sent its latest hello through its master.
+    pub(crate) fn time_since_hello(&self, host: HostId, group: &str) -> Option<Dur> {
         let sentinel = self.sentinel(host)?;
         let mut groups = sentinel.group_order.iter().map(|&id| &sentinel.groups[id]);
         let master = groups.find(|known| *known.name == *group)?.master;
         let now = self.hosts[host].clock.read(self.now()).ms() as i64;
-        let ago = |at: i64| Dur::ms((now - at).max(0) as u64);
-        let hello = ago(sentinel.instances[master].last_hello_sent);
-        Some(Signals { ping: sentinel.link(master).last_ping.map(ago), hello })
+        Some(Dur::ms((now - sentinel.instances[master].last_hello_sent).max(0) as u64))
     }
 
     /// Returns a view of every sentinel in the plan. Sentinels that are down have no groups.

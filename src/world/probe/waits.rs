@@ -1,5 +1,6 @@
 //! The time remaining until a node or sentinel suspects a silent peer.
 
+use super::view::Opinion;
 use crate::base::{Dur, Id};
 use crate::redis::sentinel::state::InstanceFlags;
 use crate::trace::HostId;
@@ -14,7 +15,52 @@ pub struct Wait {
     pub left: Dur,
 }
 
+/// What a cluster node or a sentinel knows about the life of a peer.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Silence {
+    /// The time since the last sign of life.
+    pub passed: Dur,
+    /// The part of it that counts towards the timeout, which begins with an unanswered PING.
+    pub unanswered: Dur,
+    /// The least time until the peer is suspected.
+    pub left: Dur,
+    pub opinion: Opinion,
+}
+
 impl World {
+    /// Returns `None` unless `by` runs and knows `of`.
+    pub(crate) fn silence(&self, by: HostId, of: HostId) -> Option<Silence> {
+        let now = self.hosts.get(by)?.clock.read(self.now()).ms();
+        if let Some(sentinel) = self.sentinel(by) {
+            let is_peer = |id: &_| self.last_host_at(sentinel.instances[*id].addr) == Some(of);
+            let id = super::no_cluster::instances(sentinel).find(is_peer)?;
+            let instance = &sentinel.instances[id];
+            let unanswered = sentinel.silent_for(id, now as _);
+            let length = |ms: i64| Dur::ms(ms.max(0) as u64);
+            return Some(Silence {
+                passed: length(now as i64 - sentinel.link(id).last_valid_reply),
+                unanswered: length(unanswered),
+                left: length(instance.down_after - unanswered),
+                opinion: super::no_cluster::opinion(instance),
+            });
+        }
+        let bus = self.bus(by)?;
+        let node = bus.find(self.node_id(of)?)?;
+        let row = bus.row(node);
+        let timeout = self.server(by)?.conf.cluster_node_timeout;
+        let left = match bus.pfail_time(node) {
+            Some(due) => due.ms().saturating_sub(now),
+            None if row.failed() || row.timed_out() => 0,
+            None => timeout,
+        };
+        Some(Silence {
+            passed: Dur::ms(now.saturating_sub(row.data_received.unwrap_or(row.created).ms())),
+            unanswered: Dur::ms(timeout.saturating_sub(left)),
+            left: Dur::ms(left),
+            opinion: super::view::opinion(row),
+        })
+    }
+
     /// Returns every pair of nodes in which one is waiting for the other's reply but does not
     /// suspect it yet.
     pub fn waits(&self) -> Vec<Wait> {
