@@ -110,7 +110,9 @@ pub fn open(lang: Option<Lang>, palette: Option<Palette>) -> ExitCode {
 
 /// Returns the library of built-in scenarios, along with the user's lesson progress.
 fn library(lang: Lang, theme: Theme) -> Library {
-    Library::new(lang, theme, progress::users_path())
+    let mut library = Library::new(lang, theme, progress::users_path());
+    library.is_still = std::env::var_os("SLOTSCOPE_NO_MOTION").is_some_and(|it| !it.is_empty());
+    library
 }
 
 /// Runs a terminal session that starts on the screen `first`.

@@ -267,7 +267,7 @@ pub const KEYMAP: &[Binding] = keymap! {
         PrevDisagreement ['D'] localized("the previous disagreement", "上一次分歧");
         NextLoss ['u'] localized("the next lost write", "下一次丢失已确认的写入");
         PrevLoss ['U'] localized("the previous lost write", "上一次丢失");
-        NextPacket ['r'] localized("the next packet that a node reads from the cluster bus", "下一个被节点读到的集群总线报文");
+        NextPacket ['r'] localized("the next packet that a node reads from the cluster bus; the stage opens it", "下一个被节点读到的集群总线报文；主画面会显示它的内容");
         PrevPacket ['R'] localized("the previous packet", "上一个报文");
         NextCron ['c'] localized("the next serverCron", "下一次 serverCron");
         PrevCron ['C'] localized("the previous serverCron", "上一次 serverCron");
@@ -410,7 +410,7 @@ impl Binding {
 pub fn reference_markdown() -> String {
     let mut out = String::from(
         "# Keyboard shortcuts\n\nThe mouse works, too. Click the chart to go to that time, or a \
-         node, an event, a slot or a panel\nto select it. The wheel scrolls events and panels, \
+         node, an event, a slot, a panel\nor a packet on the stage to select it. The wheel scrolls events and panels, \
          and zooms the chart.\n",
     );
     for group in Group::ALL {

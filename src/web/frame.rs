@@ -5,7 +5,7 @@ use serde_json::{Value, json};
 use super::Session;
 use crate::base::{Id, Lang, Localized, SimTime, localized};
 use crate::player::speed::Speed;
-use crate::player::stage::{Scene, Situation, Span, StageFrame, visible_time};
+use crate::player::stage::{PacketChoice, Scene, Situation, Span, StageFrame, visible_time};
 use crate::scenario::lesson::pointer::Pointer;
 use crate::trace::HostId;
 use crate::world::World;
@@ -26,6 +26,7 @@ pub(super) struct ViewOptions {
     pub observer: Option<usize>,
     /// The speed that the reader has chosen instead of the automatic one.
     pub speed: Option<Speed>,
+    pub packet: Option<PacketChoice>,
 }
 
 impl Session {
@@ -36,6 +37,9 @@ impl Session {
         let card = self.card(t);
         let mut cue = card.as_ref().map(|card| card.cue.clone()).unwrap_or_default();
         cue.eyes = options.observer;
+        cue.is_lesson = card.is_some();
+        cue.selected = options.selected.unwrap_or(0);
+        cue.packet = options.packet;
         let branch = self.branch();
         let scene_at = |speed: Speed| Scene::new(branch.moment(lang, visible_time(speed)));
         let mut scene = scene_at(options.speed.unwrap_or(Speed::REAL_TIME));

@@ -193,6 +193,7 @@ impl Session {
             observer: host_index(&request["as"], nodes + self.plan.clients.len())?,
             selected: host_index(&request["node"], nodes)?,
             speed: speed.map(Speed::from),
+            packet: serde_json::from_value(request["packet"].clone()).ok(),
         })
     }
 

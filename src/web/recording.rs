@@ -59,7 +59,8 @@ pub(super) fn frames(session: &mut Session, most: usize) -> Option<String> {
 
 /// Returns the parts of `stage` that differ from `shown`, and updates `shown`.
 fn changed_parts(shown: &mut Map<String, Value>, mut stage: Value) -> Value {
-    // Frames are too far apart for the dots that keep flowing along links.
+    // Frames are too far apart for packets, and for the dots that keep flowing along links.
+    stage["packets"] = json!([]);
     if let Some(arrows) = stage["arrows"].as_array_mut() {
         for arrow in arrows {
             if arrow["kind"] != "message" {

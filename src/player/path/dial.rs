@@ -110,5 +110,5 @@ fn comparison(dial: &Dial, runs: &[(usize, &NotchRun)], lang: Lang) -> Figure {
             rows.push(FigureRow { label, gauge, text: vec![Span::new(text, ink)] });
         }
     }
-    Figure { rows, lit: true }
+    Figure::new(rows, true)
 }

@@ -518,12 +518,21 @@ impl Scene<'_> {
             None => vec![Phrase::new(tr!(self.lang, "no master", "未监控"), Ink::Faint)],
         };
         let role = tr!(self.lang, "sentinel", "哨兵");
-        let timer = main_group(view).and_then(silence_timer);
+        let timer = main_group(view).and_then(|group| self.silence_timer(node, group));
         let state = lines
             .first()
             .filter(|opinion| opinion.ink != Ink::Text)
             .map(|opinion| Phrase::new(&opinion.forms[opinion.forms.len() - 1], opinion.ink));
         Actor { role, ink: Ink::Paused, lines, timer, state, ..self.bare_actor(node, '◇', cue) }
+    }
+
+    /// Returns how full a sentinel's timer for its master is, while that is silent.
+    fn silence_timer(&self, sentinel: usize, group: &GroupView) -> Option<u32> {
+        let master = &group.master;
+        if master.s_down || master.silent <= PING_OVERDUE_AFTER {
+            return None;
+        }
+        Some(self.timer(sentinel, self.host_named(&master.name)?)?.fill)
     }
 
     fn sentinel_opinion(&self, group: &GroupView) -> Phrase {
@@ -568,6 +577,14 @@ impl Scene<'_> {
             }
             Some(leader) => self.vote_line(leader),
             None if group.master.s_down => Phrase::new(NO_VOTE.get(self.lang), Ink::Faint),
+            None if group.sentinels.iter().any(|peer| peer.name == view.name) => {
+                let known = group.sentinels.len();
+                let forms = [
+                    tr!(self.lang, "knows {known}, one is itself", "认识 {known} 个，包括自己"),
+                    tr!(self.lang, "knows itself", "认识自己"),
+                ];
+                Phrase::of(forms, Ink::Warn)
+            }
             None => self.known_sentinels_line(group.sentinels.len()),
         }
     }
@@ -667,12 +684,6 @@ const NO_VOTE: Localized = localized("no vote", "未投票");
 /// Returns the master that a sentinel finds down or, if there is none, its first.
 pub(super) fn main_group(view: &SentinelView) -> Option<&GroupView> {
     view.groups.iter().find(|group| group.master.s_down).or(view.groups.first())
-}
-
-/// Returns how much of `down-after-milliseconds` has passed, while the master is silent.
-fn silence_timer(group: &GroupView) -> Option<u32> {
-    let wait = group.waits.iter().find(|wait| wait.name == "down-after")?;
-    (wait.passed > PING_OVERDUE_AFTER).then(|| fill(wait.passed, wait.whole))
 }
 
 /// Whether the sentinel has won its election, and is carrying out the failover.

@@ -1,9 +1,11 @@
 //! Links and messages between hosts.
 
-use super::timers::fill;
+use super::packet::packet_arrow;
+use super::timers::{fill, is_worrying};
 use super::{Arrow, ArrowKind, Cue, FULL_LENGTH, Scene, map::MovingSlot, pace::MAX_FLIGHT};
 use crate::base::{Dur, Id, SimTime, tr};
 use crate::player::panels::Ink;
+use crate::redis::bus::packet::Kind;
 use crate::scenario::lesson::pointer::Pointer;
 use crate::trace::{Event, Fact, HostId, NodeId};
 
@@ -58,13 +60,12 @@ impl Scene<'_> {
             let label = tr!(self.lang, "slot {slot}", "槽 {slot}");
             arrows.push(message(from, to, label, Ink::Accent));
         }
-        let has_command = arrows.iter().any(|arrow| arrow.from == self.operator());
-        let messages = self.cluster_messages(cue);
-        if messages.is_empty() && !has_command {
-            arrows.extend(self.unanswered_pings());
+        arrows.extend(self.cluster_messages(cue));
+        arrows.extend(self.sentinel_messages(cue));
+        for arrow in self.picked_arrow(cue).into_iter().chain(self.pointed_pings(cue, &arrows)) {
+            arrows.retain(|other| (other.from, other.to) != (arrow.from, arrow.to));
+            arrows.push(arrow);
         }
-        arrows.extend(messages);
-        arrows.extend(self.sentinel_messages(cue, has_command));
         for traffic in self.traffic_arrows() {
             if !arrows.iter().any(|other| (other.from, other.to) == (traffic.from, traffic.to)) {
                 arrows.push(traffic);
@@ -311,21 +312,35 @@ impl Scene<'_> {
         }
     }
 
-    /// Returns the PINGs of masters to another master that has been silent for a while.
-    fn unanswered_pings(&self) -> Vec<Arrow> {
-        let Some(failover) = self.failover.as_ref().filter(|f| f.winner.is_none()) else {
-            return Vec::new();
-        };
-        if self.is_cut_off(failover.victim) {
-            return Vec::new();
-        }
-        let mut arrows = Vec::new();
-        for wait in self.overdue.iter().filter(|wait| wait.of.index() == failover.victim) {
-            if self.is_master(wait.by.index()) {
-                let ping = message(wait.by.index(), failover.victim, "PING", Ink::Warn);
-                arrows.push(Arrow { broken: true, ..ping });
+    /// For each two nodes that the cue points at and that have no other arrow, shows that one waits
+    /// for the other, or else their latest PING.
+    fn pointed_pings(&self, cue: &Cue, arrows: &[Arrow]) -> Vec<Arrow> {
+        let mut pings = Vec::new();
+        for pointer in &cue.pointers {
+            let Pointer::Arrow(a, b) = pointer else { continue };
+            let Some((a, b)) = self.host_named(a).zip(self.host_named(b)) else { continue };
+            let joins = |from: usize, to: usize| (from, to) == (a, b) || (from, to) == (b, a);
+            if a.max(b) >= self.node_count() || arrows.iter().any(|it| joins(it.from, it.to)) {
+                continue;
             }
+            let waits = |&(node, peer): &(usize, usize)| {
+                let silence = self.world.silence(HostId::new(node), HostId::new(peer));
+                silence.is_some_and(|silence| is_worrying(&silence))
+            };
+            if let Some((from, to)) = [(a, b), (b, a)].into_iter().find(waits) {
+                let label = tr!(self.lang, "no reply", "没有响应");
+                pings.push(Arrow {
+                    label,
+                    broken: true,
+                    ..arrow(from, to, ArrowKind::Cut, Ink::Warn)
+                });
+                continue;
+            }
+            let latest = self.beats().rfind(|(packet, kind)| {
+                *kind == Kind::Ping && joins(packet.from.index(), packet.to.index())
+            });
+            pings.extend(latest.map(|(packet, _)| packet_arrow(packet)));
         }
-        arrows
+        pings
     }
 }

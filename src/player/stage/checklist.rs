@@ -30,7 +30,7 @@ impl Scene<'_> {
             let end = outage.is_over.then_some(outage.to);
             rows.push(self.checklist_row(end, tr!(self.lang, "writes succeed again", "恢复写入")));
         }
-        Some(Figure { rows, lit: false })
+        Some(Figure::new(rows, false))
     }
 
     fn checklist_row(&self, done_at: Option<SimTime>, step: String) -> FigureRow {

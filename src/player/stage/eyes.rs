@@ -41,6 +41,8 @@ impl Scene<'_> {
             client.lit |= client.host == eyes;
         }
         stage.wall = None;
+        stage.mesh.retain(|link| link.is_watched);
+        stage.packets.retain(|packet| packet.is_watched);
         stage.arrows.retain(|arrow| match arrow.kind {
             ArrowKind::Message => arrow.from == eyes || arrow.to == eyes,
             ArrowKind::Traffic => arrow.from == eyes,

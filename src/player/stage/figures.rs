@@ -19,10 +19,6 @@ const LONG_QUEUE: u64 = 1000;
 
 const NO_REPLY: Localized = localized("does not reply", "没有响应");
 
-fn row(label: impl Into<String>, text: Vec<Span>) -> FigureRow {
-    FigureRow { label: label.into(), gauge: None, text }
-}
-
 /// Returns a segment of `part / whole` that is visible, however small it is.
 fn segment(part: u64, whole: u64, texture: Texture, ink: Ink) -> Segment {
     let length = (part * u64::from(FULL_LENGTH)).div_ceil(whole.max(part).max(1)) as u32;
@@ -37,14 +33,15 @@ impl Scene<'_> {
     /// Returns the figures, most important first: those of the cue, then those that the moment
     /// suggests. A small screen may leave out any that are not lit.
     pub(super) fn figures(&self, cue: &Cue, at_risk: &AtRisk) -> Vec<Figure> {
-        let mut figures = Vec::new();
+        let mut figures = Vec::from_iter(self.picked_figure(cue));
         for pointer in &cue.pointers {
             if let Some(rows) = self.rows_for(pointer) {
-                figures.push(Figure { rows, lit: true });
+                figures.push(Figure::new(rows, true));
             }
         }
         figures.extend(cue.figures.iter().cloned());
         figures.extend(self.meters(cue));
+        figures.extend(self.timers_figure(cue));
         if cue.pointers.is_empty() {
             figures.extend(self.checklist());
             let lags =
@@ -52,7 +49,7 @@ impl Scene<'_> {
             if let Some(node) = (0..self.node_count()).find(lags)
                 && let Some(rows) = self.lag_rows(node)
             {
-                figures.push(Figure { rows, lit: false });
+                figures.push(Figure::new(rows, false));
             }
         }
         figures
@@ -122,7 +119,10 @@ impl Scene<'_> {
                 Ink::Node(shard),
             ));
         }
-        vec![row(tr!(self.lang, "key", "键"), shown), row(tr!(self.lang, "slot", "槽"), sum)]
+        vec![
+            FigureRow::text(tr!(self.lang, "key", "键"), shown),
+            FigureRow::text(tr!(self.lang, "slot", "槽"), sum),
+        ]
     }
 
     fn keys_per_master(&self) -> Option<Vec<FigureRow>> {
@@ -167,7 +167,7 @@ impl Scene<'_> {
         let name = self.name(observer);
         let view = self.world.view_in(Observer::Node(HostId::new(observer)), self.lang);
         if !view.observer_runs {
-            return vec![row(name, vec![Span::new(NO_REPLY.get(self.lang), Ink::Bad)])];
+            return vec![FigureRow::text(name, vec![Span::new(NO_REPLY.get(self.lang), Ink::Bad)])];
         }
         let labels = [
             (Role::Master, localized("masters", "主节点")),
@@ -190,7 +190,10 @@ impl Scene<'_> {
                     String::new()
                 };
                 let label = crate::player::text::padded(label.get(self.lang), 11);
-                rows.push(row(heading, [vec![Span::new(label, Ink::Faint)], entries].concat()));
+                rows.push(FigureRow::text(
+                    heading,
+                    [vec![Span::new(label, Ink::Faint)], entries].concat(),
+                ));
             }
         }
         rows
@@ -237,7 +240,7 @@ impl Scene<'_> {
             let label = tr!(self.lang, "{name} is {verdict}", "{name} {verdict}");
             let holders = self.names(&holders);
             let text = tr!(self.lang, "in the view of {holders}", "{holders} 这样认为");
-            rows.push(row(label, vec![Span::new(text, ink)]));
+            rows.push(FigureRow::text(label, vec![Span::new(text, ink)]));
         }
         (!rows.is_empty()).then_some(rows)
     }
@@ -256,7 +259,7 @@ impl Scene<'_> {
         };
         let name = self.name(node);
         let label = tr!(self.lang, "a monitor asks {name}", "监控询问 {name}");
-        vec![row(label, vec![report])]
+        vec![FigureRow::text(label, vec![report])]
     }
 
     fn memory_label(&self, node: usize) -> String {
@@ -273,7 +276,7 @@ impl Scene<'_> {
         let used = server.used_memory();
         let limit = server.conf.maxmemory;
         if limit == 0 {
-            return vec![row(label, vec![Span::new(format_bytes(used), Ink::Text)])];
+            return vec![FigureRow::text(label, vec![Span::new(format_bytes(used), Ink::Text)])];
         }
         let max = format_bytes(limit);
         let (text, ink) = if used >= limit {
@@ -334,7 +337,11 @@ impl Scene<'_> {
             localized("   ← so it would start empty", "   ← 所以下次启动时没有数据")
         };
         loaded.push(Span::new(next_start.get(self.lang), Ink::Accent));
-        vec![row(self.memory_label(node), vec![memory]), row("dump.rdb", dump), row("AOF", log)]
+        vec![
+            FigureRow::text(self.memory_label(node), vec![memory]),
+            FigureRow::text("dump.rdb", dump),
+            FigureRow::text("AOF", log),
+        ]
     }
 
     /// Counts the keys of a dataset, and names them if there are few.

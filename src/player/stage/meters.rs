@@ -40,11 +40,7 @@ impl Scene<'_> {
         }
         let lit = cue.has(&Pointer::Majority);
         let is_open = self.failover.as_ref().is_some_and(|failover| failover.winner.is_none());
-        if lit || is_open {
-            vec![Figure { rows: self.cluster_meters(cue), lit }]
-        } else {
-            Vec::new()
-        }
+        if lit || is_open { vec![Figure::new(self.cluster_meters(cue), lit)] } else { Vec::new() }
     }
 
     fn meter(
@@ -120,8 +116,8 @@ impl Scene<'_> {
         let ballot = self.sentinel_ballot(&groups);
         let election = self.election_meter(localized("majority", "多数派"), majority, ballot);
         Some(vec![
-            Figure { rows: vec![agreement], lit: cue.has(&Pointer::Quorum) },
-            Figure { rows: vec![election], lit: cue.has(&Pointer::Majority) },
+            Figure::new(vec![agreement], cue.has(&Pointer::Quorum)),
+            Figure::new(vec![election], cue.has(&Pointer::Majority)),
         ])
     }
 

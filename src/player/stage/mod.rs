@@ -19,11 +19,13 @@ mod figures;
 mod gossip;
 mod guide;
 mod harm;
+mod heartbeat;
 mod lanes;
 mod map;
 mod meters;
 mod outage;
 mod pace;
+mod packet;
 mod parts;
 mod shards;
 mod sides;
@@ -59,7 +61,7 @@ use crate::world::{World, timeline::Timeline};
 /// The largest deployment that the stage shows, in nodes.
 pub(crate) const MAX_NODES: usize = 200;
 
-/// What a lesson asks of the stage.
+/// What a lesson or the viewer asks of the stage.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Cue {
     pub pointers: Vec<Pointer>,
@@ -71,6 +73,11 @@ pub(crate) struct Cue {
     pub only_typed: bool,
     /// The node or client whose beliefs are shown instead of the truth.
     pub eyes: Option<usize>,
+    /// In a lesson, pointers take the place of the selection.
+    pub is_lesson: bool,
+    pub selected: usize,
+    /// The packet that the viewer has picked to read.
+    pub packet: Option<PacketChoice>,
 }
 
 impl Cue {
@@ -166,6 +173,8 @@ impl<'a> Scene<'a> {
             shards: columns.into_iter().map(column).collect(),
             sentinels: self.sentinel_actors(&sentinels, cue),
             wall: is_wall.then(wall),
+            mesh: self.mesh(cue),
+            packets: self.packets(cue),
             arrows: self.arrows(cue),
             figures: self.figures(cue, &at_risk),
             timeline: self.axis(cue, &at_risk),

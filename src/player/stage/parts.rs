@@ -4,7 +4,7 @@
 //! `lit` means that the current text points at the part. Hosts are numbered as in the plan: nodes,
 //! then clients, then the operator's redis-cli.
 
-use serde::{Serialize, Serializer};
+use serde::{Deserialize, Serialize, Serializer};
 
 use crate::player::panels::Ink;
 
@@ -24,6 +24,8 @@ pub(crate) struct StageFrame {
     pub shards: Vec<Vec<Actor>>,
     pub sentinels: Vec<Actor>,
     pub wall: Option<Wall>,
+    pub mesh: Vec<MeshLink>,
+    pub packets: Vec<ShownPacket>,
     pub arrows: Vec<Arrow>,
     pub figures: Vec<Figure>,
     pub timeline: TimeAxis,
@@ -126,6 +128,37 @@ pub(crate) struct Wall {
     pub lit: bool,
 }
 
+/// Two nodes that exchange heartbeats.
+#[derive(Clone, Copy, Debug, Serialize)]
+pub(crate) struct MeshLink {
+    pub a: usize,
+    pub b: usize,
+    /// Whether one of them is the node whose timers are shown.
+    pub is_watched: bool,
+}
+
+/// A heartbeat on its way. It lies beneath all other parts.
+#[derive(Clone, Debug, Serialize)]
+pub(crate) struct ShownPacket {
+    pub choice: PacketChoice,
+    /// `PING`, `PONG` or `MEET`.
+    pub label: String,
+    pub way: u32,
+    /// Whether it ends halfway.
+    pub is_lost: bool,
+    /// See [`MeshLink::is_watched`].
+    pub is_watched: bool,
+}
+
+/// Names the latest packet that one host had sent to another by some time.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct PacketChoice {
+    pub from: usize,
+    pub to: usize,
+    /// In microseconds since the run began.
+    pub sent: u64,
+}
+
 /// A link or a message between two hosts.
 #[derive(Clone, Debug, Serialize)]
 pub(crate) struct Arrow {
@@ -177,6 +210,18 @@ pub(crate) enum Gauge {
     Bar(Vec<Segment>),
     /// One dot for each voter, with a line after the number that is needed.
     Meter { count: usize, needed: usize, voters: usize, ink: Ink },
+    /// Small bars side by side, which take the whole row.
+    Timers(Vec<PeerTimer>),
+}
+
+/// For how long a node has not heard from a peer.
+#[derive(Clone, Debug, Serialize)]
+pub(crate) struct PeerTimer {
+    pub name: String,
+    pub fill: u32,
+    /// The time or, once it has run out, the verdict.
+    pub text: String,
+    pub ink: Ink,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
@@ -314,7 +359,28 @@ impl Phrase {
     }
 }
 
+impl Figure {
+    pub fn new(rows: Vec<FigureRow>, lit: bool) -> Figure {
+        Figure { rows, lit }
+    }
+}
+
+impl FigureRow {
+    /// Returns a row without a gauge.
+    pub fn text(label: impl Into<String>, text: Vec<Span>) -> FigureRow {
+        FigureRow { label: label.into(), gauge: None, text }
+    }
+}
+
 impl StageFrame {
+    /// Removes everything that travels.
+    pub fn hold_still(&mut self) {
+        self.packets.clear();
+        for arrow in &mut self.arrows {
+            arrow.way = None;
+        }
+    }
+
     /// Returns the side of the wall that a host is on, unless that is the largest one.
     pub fn side_of(&self, host: usize) -> Option<usize> {
         self.wall.as_ref()?.sides.iter().position(|side| side.contains(&host))

@@ -1,28 +1,65 @@
-//! The messages of sentinels: PINGs, hellos and votes.
+//! The messages of sentinels: hellos, votes, orders to replicas, and the questions of clients.
 
 use super::actors::main_group;
 use super::arrows::{NEWS_SHOWN, message};
-use super::{Arrow, Cue, Scene, timers::PING_OVERDUE_AFTER};
+use super::{Arrow, Cue, Scene};
 use crate::base::{Id, localized, tr};
 use crate::player::panels::Ink;
-use crate::redis::Addr;
+use crate::redis::{Addr, Message};
 use crate::scenario::lesson::pointer::Pointer;
 use crate::trace::Fact;
 use crate::trace::sentinel::Kind;
 use crate::world::probe::sentinels::SentinelView;
 
 impl Scene<'_> {
-    /// Returns the votes or else the hellos that bring news. Otherwise, sentinels only watch, which
-    /// gives way to a command.
-    pub(super) fn sentinel_messages(&self, cue: &Cue, has_command: bool) -> Vec<Arrow> {
+    /// Returns the votes, or else the orders and questions that follow them, or else the hellos
+    /// that bring news.
+    pub(super) fn sentinel_messages(&self, cue: &Cue) -> Vec<Arrow> {
         let mut views = self.world.sentinel_views();
         views.retain(|view| self.is_responsive(view.host.index()));
-        let mut arrows = self.sentinel_votes(&views);
-        if arrows.is_empty() && !cue.has(&Pointer::Hello) {
-            arrows = self.news_by_hello();
+        let orders = self.orders();
+        if !orders.is_empty() {
+            return orders.into_iter().chain(self.questions_of_clients()).collect();
         }
-        if arrows.is_empty() && (!has_command || cue.has(&Pointer::Hello)) {
-            arrows.extend(views.iter().filter_map(|view| self.regular_message(view, cue)));
+        let votes = self.sentinel_votes(&views);
+        if !votes.is_empty() {
+            return votes;
+        }
+        if cue.has(&Pointer::Hello) {
+            return views.iter().filter_map(|view| self.regular_hello(view)).collect();
+        }
+        self.news_by_hello()
+    }
+
+    /// Returns the latest REPLICAOF that each server has just got from a sentinel.
+    fn orders(&self) -> Vec<Arrow> {
+        let mut arrows: Vec<Arrow> = Vec::new();
+        for packet in self.world.tapped().rev() {
+            let Message::Request(words) = &packet.message else { continue };
+            let [command, host, port] = &words[..] else { continue };
+            let to = packet.to.index();
+            if *command != b"SLAVEOF" || arrows.iter().any(|arrow| arrow.to == to) {
+                continue;
+            }
+            let [host, port] = [host, port].map(|word| String::from_utf8_lossy(word));
+            let master = self.node_at(&format!("{host}:{port}")).map(|node| self.name(node).into());
+            let label = format!("REPLICAOF {}", master.unwrap_or(format!("{host} {port}")));
+            let order = message(packet.from.index(), to, label, Ink::Accent);
+            arrows.push(Arrow { broken: packet.arrives.is_none(), ..order });
+        }
+        arrows
+    }
+
+    /// Returns the latest request with which each client has asked a sentinel for the master.
+    fn questions_of_clients(&self) -> Vec<Arrow> {
+        let mut arrows = Vec::new();
+        for client in self.client_hosts() {
+            let question = self.world.tapped().rfind(|packet| {
+                let Message::Request(words) = &packet.message else { return false };
+                packet.from.index() == client && words[0].eq_ignore_ascii_case(b"SENTINEL")
+            });
+            let label = tr!(self.lang, "who is master?", "主节点是谁？");
+            arrows.extend(question.map(|it| message(client, it.to.index(), label, Ink::Accent)));
         }
         arrows
     }
@@ -71,20 +108,11 @@ impl Scene<'_> {
         arrows
     }
 
-    /// Returns a sentinel's PING to its master, or its hello if the cue points at that.
-    fn regular_message(&self, view: &SentinelView, cue: &Cue) -> Option<Arrow> {
+    /// Returns a sentinel's latest hello through its master.
+    fn regular_hello(&self, view: &SentinelView) -> Option<Arrow> {
         let group = main_group(view)?;
-        let from = view.host.index();
-        let to = self.host_named(&group.master.name)?;
-        let signals = self.world.signals(view.host, &group.name)?;
-        if cue.has(&Pointer::Hello) {
-            let way = self.way_after(signals.hello);
-            return Some(Arrow { way, lit: true, ..message(from, to, "hello", Ink::Accent) });
-        }
-        if group.master.silent > PING_OVERDUE_AFTER {
-            return Some(Arrow { broken: true, ..message(from, to, "PING", Ink::Warn) });
-        }
-        let way = signals.ping.and_then(|ago| self.way_after(ago));
-        Some(Arrow { way, ..message(from, to, "PING", Ink::Faint) })
+        let master = self.host_named(&group.master.name)?;
+        let way = self.way_after(self.world.time_since_hello(view.host, &group.name)?);
+        Some(Arrow { way, lit: true, ..message(view.host.index(), master, "hello", Ink::Accent) })
     }
 }

@@ -285,7 +285,7 @@ impl Scene<'_> {
             return None;
         }
         let rows: Vec<FigureRow> = strips.into_iter().map(|strip| self.strip_row(strip)).collect();
-        (!rows.is_empty()).then_some(Figure { rows, lit })
+        (!rows.is_empty()).then_some(Figure::new(rows, lit))
     }
 
     fn empty_strips(&self, by_shard: bool, cells: usize) -> Vec<Strip> {

@@ -36,10 +36,11 @@ pub(crate) enum Pointer {
     Gossip(String),
     Hello,
     Epoch(String),
+    Timers(String),
 }
 
 /// How each pointer is written, and what it shows.
-pub(crate) const FORMS: [(&str, &str); 25] = [
+pub(crate) const FORMS: [(&str, &str); 26] = [
     ("NAME", "a node or a client"),
     ("slots", "the slot map"),
     ("slot NUMBER", "one slot on the map"),
@@ -65,6 +66,7 @@ pub(crate) const FORMS: [(&str, &str); 25] = [
     ("gossip NODE", "how this cluster node has learned of the others"),
     ("hello", "the hello messages of sentinels"),
     ("epoch NODE", "the config epoch of this cluster node"),
+    ("timers NODE", "for how long this node or sentinel has not heard from each peer"),
 ];
 
 /// The phases that a lesson can point at, with their names in lesson files.
@@ -133,6 +135,7 @@ impl Pointer {
             ("conf", _) => Pointer::Conf(node()?),
             ("gossip", _) => Pointer::Gossip(node()?),
             ("epoch", _) => Pointer::Epoch(node()?),
+            ("timers", _) => Pointer::Timers(node()?),
             _ => {
                 let forms = FORMS[1..].iter().map(|(form, _)| *form);
                 let known: Vec<&str> = hosts.into_iter().chain(forms).collect();
@@ -179,6 +182,7 @@ impl fmt::Display for Pointer {
             Pointer::Gossip(node) => write!(f, "gossip {node}"),
             Pointer::Hello => f.write_str("hello"),
             Pointer::Epoch(node) => write!(f, "epoch {node}"),
+            Pointer::Timers(node) => write!(f, "timers {node}"),
         }
     }
 }

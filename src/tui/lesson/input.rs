@@ -3,6 +3,7 @@
 use ratatui::crossterm::event::{
     Event as TermEvent, KeyCode, KeyEvent, KeyModifiers, MouseButton, MouseEvent, MouseEventKind,
 };
+use ratatui::layout::Position;
 
 use super::{LOCK_TIME, LessonPlayer, Stage};
 use crate::base::{Dur, localized};
@@ -175,13 +176,16 @@ impl LessonPlayer {
 
     pub(super) fn handle_mouse(&mut self, mouse: MouseEvent) {
         let top = self.size.1.saturating_sub(self.layout.height);
+        let is_click = mouse.kind == MouseEventKind::Down(MouseButton::Left);
         let Some(row) = mouse.row.checked_sub(top) else {
             if !self.is_view_only() && !self.card.cue.is_blind {
                 update(&mut self.model, Msg::Term(TermEvent::Mouse(mouse)));
+            } else if is_click && self.model.shows_stage() && !self.model.playing {
+                self.model.pick_packet_at(Position { x: mouse.column, y: mouse.row });
             }
             return;
         };
-        if mouse.kind != MouseEventKind::Down(MouseButton::Left) {
+        if !is_click {
             return;
         }
         let is_input = |block: &CardBlock| {

@@ -284,6 +284,7 @@ impl LessonPlayer {
 
     /// Passes an input to the path.
     fn press(&mut self, input: LessonInput) {
+        self.model.pick_packet(None);
         let before = self.path.clock();
         let stays = matches!(input, LessonInput::Highlight(_) | LessonInput::Type(_));
         let now = self.now();
@@ -336,6 +337,7 @@ impl LessonPlayer {
         if run == LessonRun::Lesson {
             model.source = self.path.source().cloned();
         }
+        model.is_still = self.model.is_still;
         self.model = model;
         self.run = run;
         self.ready_at = None;

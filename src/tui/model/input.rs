@@ -23,6 +23,7 @@ const ONLY_IN_CLUSTER: Localized =
 impl Model {
     pub(super) fn handle_key(&mut self, key: KeyEvent) {
         self.note = None;
+        self.pick_packet(None);
         if self.interrupt_wait(key) {
             return;
         }
@@ -434,7 +435,10 @@ impl Model {
             return;
         }
         if self.shows_stage() {
-            if let Some(host) = stage::host_at(self, at) {
+            let host = stage::host_at(self, at);
+            if !self.pick_packet_at(at)
+                && let Some(host) = host
+            {
                 self.select_on_stage(host);
             }
             return;

@@ -131,6 +131,8 @@ pub struct Model {
 
     /// What a lesson asks of the stage.
     pub(crate) cue: Cue,
+    /// Whether nothing travels over the stage while the run plays.
+    pub(crate) is_still: bool,
     pub(crate) navigation: Navigation,
     timeline: Timeline,
     window: Window,
@@ -211,6 +213,7 @@ impl Model {
             narration: Narration::default(),
             navigation: Navigation::default(),
             cue: Cue::default(),
+            is_still: false,
         }
     }
 }

@@ -1,8 +1,8 @@
 //! Finds bus packets and serverCron calls, which are not in the trace.
 
 use super::Model;
-use crate::base::{Dur, SimTime, text, tr};
-use crate::player::text::about;
+use crate::base::{Dur, Id, SimTime, text, tr};
+use crate::player::{stage::PacketChoice, text::about};
 use crate::world::probe::messages::{Flight, Search, flights, ticks};
 
 // Search ranges for a packet or a serverCron call. Both happen several times a second, so the short
@@ -91,6 +91,10 @@ fn interval(nodes: u64) -> Dur {
     Dur((60_000_000 / (nodes * nodes / 10 + 2 * nodes).max(1)).clamp(20_000, 2_000_000))
 }
 
+fn choice_of(flight: &Flight) -> Option<PacketChoice> {
+    Some(PacketChoice { from: flight.from.index(), to: flight.to?.index(), sent: flight.read?.0 })
+}
+
 /// Events that the user can jump to, but that are not in the trace.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Untraced {
@@ -112,6 +116,7 @@ impl Model {
                     all.retain(|flight| flight.read.is_some_and(|t| t > from && t <= to));
                     all.sort_by_key(|flight| flight.read);
                     let flight = if forward { all.first() } else { all.last() };
+                    self.pick_packet(flight.and_then(choice_of));
                     flight
                         .map(|flight| (flight.read.unwrap_or_default(), self.flight_words(flight)))
                 }
@@ -128,7 +133,13 @@ impl Model {
             };
             if let Some((t, words)) = found {
                 self.seek(t);
-                self.note = Some(words);
+                // The stage shows the packet itself.
+                if what == Untraced::Cron
+                    || !self.shows_stage()
+                    || !self.timeline.world().is_tapped()
+                {
+                    self.note = Some(words);
+                }
                 return;
             }
         }

@@ -1,10 +1,14 @@
 //! The model's side of the stage: whether it is shown, what it shows, and at what speed.
 
+use ratatui::layout::Position;
+
 use super::{Model, REAL_TIME, is_landmark};
 use crate::base::{Dur, Id, SimTime};
 use crate::player::path;
 use crate::player::speed::Speed;
-use crate::player::stage::{self, Cue, ReplyLine, RunMoment, Scene, ShownExchange, StageFrame};
+use crate::player::stage::{
+    self, Cue, PacketChoice, ReplyLine, RunMoment, Scene, ShownExchange, StageFrame,
+};
 use crate::trace::HostId;
 use crate::tui::{panel::Panel, theme::Ink};
 use crate::world::{plan::Action, probe::view::Observer};
@@ -22,13 +26,16 @@ pub(super) struct StagePicture {
     speed: Speed,
     /// The client whose beliefs the stage shows. For a node, that is [`Model::observer`].
     client: Option<usize>,
+    /// The packet that the user reads, until the next key or click.
+    packet: Option<PacketChoice>,
 }
 
 impl Model {
     /// Starts the player with the stage shown.
     pub(crate) fn with_stage(mut self) -> Model {
         let speed = Speed::REAL_TIME;
-        self.picture = Some(StagePicture { is_wanted: true, lesson: None, speed, client: None });
+        self.picture =
+            Some(StagePicture { is_wanted: true, lesson: None, speed, client: None, packet: None });
         self
     }
 
@@ -89,6 +96,21 @@ impl Model {
         }
     }
 
+    /// Opens a packet on the stage, or closes it.
+    pub(crate) fn pick_packet(&mut self, packet: Option<PacketChoice>) {
+        if let Some(picture) = &mut self.picture {
+            picture.packet = packet;
+        }
+    }
+
+    /// Pauses and opens the packet at a position, if there is one. Returns whether there is.
+    pub(crate) fn pick_packet_at(&mut self, at: Position) -> bool {
+        let packet = crate::tui::stage::packet_at(self, at);
+        self.pick_packet(packet);
+        self.playing &= packet.is_none();
+        packet.is_some()
+    }
+
     pub(crate) fn scene(&self) -> Scene<'_> {
         Scene::new(RunMoment {
             timeline: &self.timeline,
@@ -105,7 +127,16 @@ impl Model {
 
     /// Returns the stage, with the output of the console's own commands in its transcript.
     pub(crate) fn stage(&self, scene: &Scene<'_>) -> StageFrame {
-        let mut stage = scene.stage(&Cue { eyes: self.eyes(), ..self.cue.clone() });
+        let mut stage = scene.stage(&Cue {
+            eyes: self.eyes(),
+            is_lesson: self.lesson.is_some(),
+            selected: self.node,
+            packet: self.picture.as_ref().and_then(|picture| picture.packet),
+            ..self.cue.clone()
+        });
+        if self.is_still && self.playing {
+            stage.hold_still();
+        }
         let last_action = self.timeline.actions().last().map(|(at, _)| *at);
         let printed =
             self.printed.iter().filter(|(at, _)| *at == self.now() && Some(*at) >= last_action);

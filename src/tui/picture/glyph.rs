@@ -1,4 +1,4 @@
-//! Blocks and box-drawing characters as shapes, because fonts leave gaps between them.
+//! Blocks, Braille and box-drawing characters as shapes, because fonts leave gaps between them.
 
 use super::{BACKGROUND, CELL_HEIGHT, CELL_WIDTH, CellStyle};
 
@@ -22,7 +22,8 @@ const LINES: [(&str, &str); 6] = [
 ];
 
 pub(super) fn is_shape(symbol: &str) -> bool {
-    symbol.len() > 1 && (block(symbol).is_some() || line(symbol).is_some())
+    symbol.len() > 1
+        && (block(symbol).is_some() || line(symbol).is_some() || braille(symbol).is_some())
 }
 
 /// Returns the element for `count` equal characters side by side, unless they are text.
@@ -44,6 +45,10 @@ pub(super) fn shape(
             "<path d=\"{path}\" stroke=\"{fg}\" fill=\"none\"{stroke}{opacity}/>\n"
         ));
     }
+    if let Some(bits) = braille(symbol) {
+        let path: String = cells.map(|x| dots_path(bits, x, y)).collect();
+        return Some(format!("<path d=\"{path}\" fill=\"{}\"{}/>\n", style.fg, style.opacity()));
+    }
     let Block { dx, dy, wide, high } = block(symbol)?;
     let rectangle = |x: u32, wide: u32| format!("M{} {}h{wide}v{high}h-{wide}z", x + dx, y + dy);
     let path: String = match wide {
@@ -64,6 +69,24 @@ pub(super) fn shape(
         );
     }
     Some(element + "\n")
+}
+
+/// Returns the dots of a Braille pattern, a bit for each.
+fn braille(symbol: &str) -> Option<u8> {
+    u8::try_from(u32::from(symbol.chars().next()?).checked_sub(0x2800)?).ok()
+}
+
+fn dots_path(bits: u8, x: u32, y: u32) -> String {
+    /// The column and the row of the dot for each bit.
+    const DOTS: [(u32, u32); 8] = [(0, 0), (0, 1), (0, 2), (1, 0), (1, 1), (1, 2), (0, 3), (1, 3)];
+    let mut path = String::new();
+    for (bit, (column, row)) in DOTS.into_iter().enumerate() {
+        if bits & 1 << bit != 0 {
+            let left = x + 1 + column * CELL_WIDTH / 2;
+            path += &format!("M{left} {}h2v2h-2z", y + 1 + row * CELL_HEIGHT / 4);
+        }
+    }
+    path
 }
 
 const HORIZONTAL: usize = 2 | 8;

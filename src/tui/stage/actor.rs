@@ -2,9 +2,10 @@
 
 use ratatui::layout::Rect;
 
+use super::figure::timer_bar;
 use super::{StageCanvas, columns, fitting};
 use crate::base::localized;
-use crate::player::stage::{Actor, FULL_LENGTH};
+use crate::player::stage::Actor;
 use crate::tui::{model::Model, theme::Ink};
 
 /// The corners from the top left to the bottom right, then the horizontal and the vertical line.
@@ -131,9 +132,7 @@ fn lines(actor: &Actor, room: u16) -> Vec<(String, Ink)> {
             && let Some(passed) = actor.timer
             && let Some(text) = fitting(line, room.saturating_sub(TIMER_WIDTH + 2))
         {
-            let full = (passed * u32::from(TIMER_WIDTH)).div_ceil(FULL_LENGTH) as usize;
-            let timer = "▆".repeat(full) + &"▁".repeat(usize::from(TIMER_WIDTH) - full);
-            lines.push((format!("{text} {timer}"), line.ink));
+            lines.push((format!("{text} {}", timer_bar(passed, TIMER_WIDTH)), line.ink));
         } else if let Some(text) = fitting(line, room) {
             lines.push((text.into(), line.ink));
         }

@@ -4,7 +4,7 @@ use ratatui::layout::Rect;
 
 use super::route::Board;
 use super::table::TableLayout;
-use super::{StageCanvas, actor, columns, wall};
+use super::{StageCanvas, actor, columns, mesh, wall};
 use crate::base::tr;
 use crate::player::stage::{Actor, Arrow, ArrowKind, StageFrame};
 use crate::tui::{model::Model, theme::Ink};
@@ -27,27 +27,37 @@ struct RowHeights {
     client: u16,
     top: u16,
     below: u16,
-    /// The free rows between two rows of hosts.
+    /// The free rows below the clients.
     lane: u16,
+    /// The free rows between two rows of nodes.
+    gap: u16,
 }
 
-const fn size(client: u16, top: u16, below: u16, lane: u16) -> RowHeights {
-    RowHeights { client, top, below, lane }
+/// Takes the heights in the order of the screen.
+const fn size(client: u16, lane: u16, top: u16, gap: u16, below: u16) -> RowHeights {
+    RowHeights { client, top, below, lane, gap }
 }
 
 /// From the smallest to the largest.
-const SIZES: [RowHeights; 11] = [
-    size(1, 1, 1, 0),
-    size(1, 1, 1, 1),
-    size(1, 2, 1, 1),
-    size(1, 2, 2, 1),
-    size(1, 3, 2, 1),
-    size(1, 3, 3, 1),
-    size(1, 3, 3, 2),
-    size(1, 4, 3, 2),
-    size(1, 4, 4, 2),
-    size(3, 4, 4, 2),
-    size(3, 4, 4, 3),
+const SIZES: [RowHeights; 18] = [
+    size(1, 0, 1, 0, 1),
+    size(1, 1, 1, 1, 1),
+    size(1, 1, 2, 1, 1),
+    size(1, 1, 2, 1, 2),
+    size(1, 1, 3, 1, 2),
+    size(1, 1, 3, 1, 3),
+    size(1, 1, 3, 2, 3),
+    size(1, 1, 3, 3, 3),
+    size(1, 1, 3, 4, 3),
+    size(1, 2, 3, 4, 3),
+    size(1, 2, 4, 4, 3),
+    size(1, 2, 4, 4, 4),
+    size(1, 2, 4, 5, 4),
+    size(3, 2, 4, 5, 4),
+    size(3, 2, 4, 7, 4),
+    size(3, 3, 4, 8, 4),
+    size(3, 3, 5, 10, 5),
+    size(3, 4, 5, 14, 5),
 ];
 /// The cast takes the rows for the sizes up to this one even from figures that could use them.
 const GUARANTEED_SIZE: usize = 3;
@@ -61,6 +71,8 @@ pub(super) struct HostArea {
 pub(super) struct Cast {
     pub area: Rect,
     pub places: Vec<HostArea>,
+    /// The free rows below the first row of nodes or, with sentinels, above those.
+    pub gap: Rect,
     /// Whether there is room for arrows between the hosts.
     has_lanes: bool,
     /// The number of clients for which there is no room.
@@ -85,7 +97,8 @@ impl Cast {
         let height = wanted.max(GUARANTEED_TABLE).min(room.height);
         let table = TableLayout::new(m, stage, Rect { height, ..room });
         let places = table.places();
-        Cast { area: table.area, places, has_lanes: false, left_out: 0, table: Some(table) }
+        let gap = Rect::default();
+        Cast { area: table.area, places, gap, has_lanes: false, left_out: 0, table: Some(table) }
     }
 
     pub fn is_table(&self) -> bool {
@@ -120,19 +133,21 @@ impl Cast {
         }
         let heads: Vec<HostArea> = places.iter().copied().filter(|p| p.area.y == top.y).collect();
         let mut bottom = places.iter().map(|place| place.area.bottom()).max().unwrap_or(top.y);
+        let mut gap = Rect { y: top.bottom(), height: size.gap, ..room };
         if !stage.sentinels.is_empty() {
+            gap.y = bottom;
             let height = if size.top == 1 { 1 } else { size.top.max(3) };
-            let row = Rect { y: bottom + size.lane, height, ..room };
+            let row = Rect { y: gap.bottom(), height, ..room };
             places.extend(in_a_row(&stage.sentinels.iter().collect::<Vec<_>>(), row, GUTTER)?);
             bottom = row.bottom();
         } else if bottom == top.bottom() && heads.len() > 1 {
-            bottom += size.lane;
+            bottom = gap.bottom();
         }
         let clients = place_clients(stage, &heads, Rect { height: size.client, ..room });
         let left_out = stage.clients.len() - clients.len();
         places.extend(clients);
         let area = Rect { height: bottom - room.y, ..room };
-        Some(Cast { area, places, has_lanes: size.lane > 0, left_out, table: None })
+        Some(Cast { area, places, gap, has_lanes: size.lane > 0, left_out, table: None })
     }
 
     /// Returns the wall and the ways of the arrows.
@@ -145,6 +160,7 @@ impl Cast {
             board.build_wall(wall::cells(wall, self));
         }
         let mut order: Vec<usize> = (0..stage.arrows.len()).collect();
+        order.retain(|&index| !mesh::is_straight(&stage.arrows[index], stage, self));
         // A command or a redirection needs the lane below the clients.
         let is_request = |arrow: &Arrow| {
             arrow.kind == ArrowKind::Message && stage.clients.iter().any(|c| c.host == arrow.from)
@@ -175,10 +191,12 @@ impl Cast {
             return;
         }
         let board = self.board(stage);
+        mesh::draw(stage, self, &board, canvas);
         if let Some(wall) = &stage.wall {
             wall::draw(wall, &board, canvas);
         }
         board.draw(&stage.arrows, canvas);
+        mesh::draw_arrows(stage, self, &board, canvas);
         for actor in stage.actors() {
             if let Some(area) = self.area_of(actor.host) {
                 actor::draw(m, actor, canvas, area);
@@ -224,7 +242,7 @@ fn place_shard(nodes: &[Actor], cell: Rect, size: RowHeights) -> Option<Vec<Host
     let (first, others) = nodes.split_first()?;
     let head = boxed(first, cell)?;
     let mut places = vec![head];
-    let row = Rect { y: cell.bottom() + size.lane, height: size.below, ..cell };
+    let row = Rect { y: cell.bottom() + size.gap, height: size.below, ..cell };
     let count = others.len() as u16;
     if count <= 1 || (cell.width + GUTTER) / count >= COMFORTABLE_BOX + GUTTER {
         let wide = count * (WIDEST_BOX + GUTTER);

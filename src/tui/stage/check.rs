@@ -2,7 +2,7 @@
 
 use ratatui::buffer::Buffer;
 
-use super::layout::StageLayout;
+use super::{layout::StageLayout, mesh};
 use crate::player::stage::{Actor, Cue, PhaseSpan, Phrase, SlotMap, StageFrame};
 use crate::scenario::lesson::pointer::Pointer;
 use crate::tui::{lesson::wrap::width, model::Model};
@@ -31,8 +31,8 @@ pub(crate) fn missing(m: &Model, screen: &Buffer) -> Vec<String> {
     let everything = rows(1, m.area().bottom());
     for pointer in &m.cue.pointers {
         // On a stage with only this pointer, everything that is lit belongs to it.
-        let cue =
-            Cue { pointers: vec![pointer.clone()], is_blind: m.cue.is_blind, ..Cue::default() };
+        let pointers = vec![pointer.clone()];
+        let cue = Cue { pointers, is_blind: m.cue.is_blind, is_lesson: true, ..Cue::default() };
         let parts = lit_parts(&scene.stage(&cue), &stage, &layout, screen, &everything);
         if parts.is_empty() || parts.contains(&false) {
             missing.push(pointer.to_string());
@@ -80,7 +80,10 @@ fn lit_parts(
     for arrow in alone.arrows.iter().filter(|arrow| arrow.lit) {
         let key = (arrow.from, arrow.to, arrow.kind);
         let index = stage.arrows.iter().position(|same| (same.from, same.to, same.kind) == key);
-        parts.push(index.is_some_and(|index| board.has_route(index)) && cast.has(&arrow.label));
+        let is_drawn = index.is_some_and(|index| {
+            board.has_route(index) || mesh::is_straight(arrow, stage, &layout.cast)
+        });
+        parts.push(is_drawn && cast.has(&arrow.label));
     }
     let figures = alone.figures.iter().chain(&alone.timeline.writes);
     for row in figures.filter(|figure| figure.lit).flat_map(|figure| &figure.rows) {

@@ -1,7 +1,7 @@
 //! Turns figures into lines: labels, gauges and texts in three columns.
 
 use super::{MarkedLine, columns};
-use crate::player::stage::{FULL_LENGTH, Figure, FigureRow, Gauge, Segment, Span};
+use crate::player::stage::{FULL_LENGTH, Figure, FigureRow, Gauge, PeerTimer, Segment, Span};
 use crate::player::text::padded;
 use crate::tui::{lesson::wrap::wrap, theme::Ink};
 
@@ -13,6 +13,12 @@ const TEXT_BESIDE_BAR: u16 = 30;
 const SPACED_VOTERS: usize = 7;
 /// With more voters, each dot stands for several.
 const MAX_DOTS: usize = 10;
+/// The narrowest and the widest bar of a timer, and the columns of its text.
+const MIN_TIMER: u16 = 3;
+const MAX_TIMER: u16 = 14;
+const TIMER_TEXT: u16 = 7;
+/// A cell of a timer, from empty to full.
+const TIMER_LEVELS: [char; 6] = ['▁', '▂', '▃', '▄', '▅', '▆'];
 
 /// Returns the lines of the figures. With `is_airy`, an empty line separates the larger ones.
 pub(super) fn lines<'a>(
@@ -46,7 +52,7 @@ pub(super) fn lines<'a>(
 fn row_lines(row: &FigureRow, labels: u16, bar: u16, width: u16) -> Vec<Vec<Span>> {
     let mut line = vec![Span::new(padded(&row.label, usize::from(labels)), Ink::Strong)];
     if let Some(gauge) = &row.gauge {
-        line.extend(gauge_spans(gauge, bar));
+        line.extend(gauge_spans(gauge, bar, width.saturating_sub(labels)));
         line.push(Span::new("  ", Ink::Text));
     }
     let indent: u16 = line.iter().map(|span| columns(&span.text)).sum();
@@ -72,8 +78,9 @@ fn row_lines(row: &FigureRow, labels: u16, bar: u16, width: u16) -> Vec<Vec<Span
     lines
 }
 
-fn gauge_spans(gauge: &Gauge, bar: u16) -> Vec<Span> {
+fn gauge_spans(gauge: &Gauge, bar: u16, room: u16) -> Vec<Span> {
     match *gauge {
+        Gauge::Timers(ref timers) => timer_spans(timers, room),
         Gauge::Bar(ref segments) => bar_spans(segments, bar),
         Gauge::Meter { count, needed, voters, ink } => {
             let voters = voters.max(needed);
@@ -90,6 +97,32 @@ fn gauge_spans(gauge: &Gauge, bar: u16) -> Vec<Span> {
             spans
         }
     }
+}
+
+/// Gives each timer an equal share of the room. Their texts need a wide screen.
+fn timer_spans(timers: &[PeerTimer], room: u16) -> Vec<Span> {
+    let name = timers.iter().map(|timer| columns(&timer.name)).max().unwrap_or(0);
+    let share = (room / timers.len() as u16).saturating_sub(name + 3);
+    let text = if share >= 2 * TIMER_TEXT { TIMER_TEXT } else { 0 };
+    let cells = (share - text).clamp(MIN_TIMER, MAX_TIMER);
+    let mut spans = Vec::new();
+    for timer in timers {
+        spans.push(Span::new(format!("{} ", timer.name), Ink::Text));
+        spans.push(Span::new(timer_bar(timer.fill, cells), timer.ink));
+        if text > 0 {
+            spans.push(Span::new(padded(&format!(" {}", timer.text), text.into()), timer.ink));
+        }
+        spans.push(Span::new("  ", Ink::Text));
+    }
+    spans
+}
+
+/// Returns a bar that fills cell by cell, each from the bottom.
+pub(super) fn timer_bar(fill: u32, cells: u16) -> String {
+    let per_cell = TIMER_LEVELS.len() as u32 - 1;
+    let filled = fill * u32::from(cells) * per_cell / FULL_LENGTH;
+    let level = |cell: u32| filled.saturating_sub(cell * per_cell).min(per_cell);
+    (0..cells.into()).map(|cell| TIMER_LEVELS[level(cell) as usize]).collect()
 }
 
 /// Draws each cell as the gravest of the segments in it, so that a short one is not lost.

@@ -9,7 +9,7 @@ use crate::tui::model::{Ask, Model, Overlay};
 use crate::tui::panel::Panel;
 
 /// The greatest width of the stage.
-const MAX_WIDTH: u16 = 150;
+const MAX_WIDTH: u16 = 200;
 /// The rows that the hosts leave for the timeline even if it needs fewer.
 const USUAL_TIMELINE_ROWS: u16 = 2;
 /// From this height on, empty rows separate the parts.
@@ -64,7 +64,7 @@ impl StageLayout {
         let gap = usize::from(!is_tight && !lit_figures.is_empty() && lit_reply > 0);
         let mut needed = (lit_figures.len() + gap + lit_reply) as u16;
         let usual_spare = (spare + for_timeline).saturating_sub(USUAL_TIMELINE_ROWS);
-        let reserved = USUAL_TIMELINE_ROWS + (usual_spare * 2 / 5).min(MAX_RESERVED_ROWS);
+        let reserved = USUAL_TIMELINE_ROWS + (usual_spare / 3).min(MAX_RESERVED_ROWS);
         let mut wanted = needed.max(reserved.saturating_sub(for_timeline));
 
         if is_console && stage.transcript.last().is_some_and(|exchange| exchange.is_fresh) {

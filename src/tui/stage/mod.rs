@@ -1,7 +1,7 @@
 //! Draws the stage in the terminal. What it shows comes from [`crate::player::stage`].
 //!
 //! `layout` shares out the rows, `cast` places the hosts, and `route` finds a way for each arrow.
-//! If there is no room for boxes, `table` lists the hosts.
+//! `mesh` has the direct lines between nodes. If there is no room for boxes, `table` lists the hosts.
 
 mod actor;
 mod axis;
@@ -12,6 +12,7 @@ mod frame;
 mod labels;
 mod layout;
 mod map;
+mod mesh;
 mod route;
 mod table;
 mod transcript;
@@ -27,7 +28,7 @@ use self::layout::StageLayout;
 use super::lesson::wrap::width;
 use super::model::Model;
 use super::theme::{Ink, Theme};
-use crate::player::stage::{Phrase, Span, StageFrame};
+use crate::player::stage::{PacketChoice, Phrase, Span, StageFrame};
 
 /// The rows of the header, the slot map and the timeline.
 pub(super) const MIN_ROWS: u16 = 5;
@@ -68,6 +69,12 @@ pub(super) fn host_at(m: &Model, at: Position) -> Option<usize> {
     let (_, layout) = lay_out(m, m.area());
     let host = layout.cast.places.iter().find(|place| place.area.contains(at))?.host;
     (host < host_count(m)).then_some(host)
+}
+
+/// Returns the packet that is drawn at a position.
+pub(super) fn packet_at(m: &Model, at: Position) -> Option<PacketChoice> {
+    let (stage, layout) = lay_out(m, m.area());
+    mesh::packet_at(&stage, &layout.cast, at)
 }
 
 /// Returns the nearest node in a direction from the selected one, such as `(1, 0)` for the right.

@@ -111,7 +111,7 @@ fn may_share_cells(a: &Arrow, b: &Arrow) -> bool {
     a.kind == b.kind && a.label == b.label && (a.from == b.from || is_message && a.to == b.to)
 }
 
-fn ink(arrow: &Arrow) -> Ink {
+pub(super) fn ink(arrow: &Arrow) -> Ink {
     if arrow.lit { Ink::Voice } else { arrow.ink }
 }
 
@@ -159,6 +159,12 @@ impl Board {
 
     pub fn is_wall(&self, at: Position) -> bool {
         self.cell(at).is_wall
+    }
+
+    /// Whether a cell is on the board, and has no box, wall or arrow.
+    pub fn is_free(&self, at: Position) -> bool {
+        let is_empty = |cell: &BoardCell| !cell.is_box && !cell.is_wall && cell.arrows.is_empty();
+        self.area.contains(at) && is_empty(self.cell(at))
     }
 
     pub fn wall(&self) -> impl Iterator<Item = Position> {

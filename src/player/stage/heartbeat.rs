@@ -1,0 +1,101 @@
+//! Who knows whom, and the PINGs and PONGs that travel between them.
+//!
+//! A packet takes a fraction of a millisecond. The stage stretches its way, and shows an answer
+//! only once the question is seen to have arrived.
+
+use super::timers::fill;
+use super::{Cue, FULL_LENGTH, MeshLink, PacketChoice, Scene, ShownPacket};
+use crate::base::{Dur, Id, SimTime};
+use crate::redis::Message;
+use crate::redis::bus::packet::Kind;
+use crate::resp::Value;
+use crate::trace::HostId;
+use crate::world::probe::tap::Tapped;
+use crate::world::probe::view::Opinion;
+
+/// The least time for which a packet is seen to travel.
+const TRAVEL_TIME: Dur = Dur::ms(400);
+/// With more nodes, the lines between them would be a grey area.
+const MAX_MESH: usize = 9;
+
+/// Returns the kind of a PING, a PONG or a MEET, on the cluster bus or among sentinels.
+pub(super) fn beat_of(message: &Message) -> Option<Kind> {
+    match message {
+        Message::Bus(packet) if packet.kind.is_heartbeat() => Some(packet.kind),
+        Message::Request(words) if words[0] == b"PING" => Some(Kind::Ping),
+        Message::Reply(Value::Status(text)) if text == "PONG" => Some(Kind::Pong),
+        _ => None,
+    }
+}
+
+/// Returns when a packet is seen to leave, and to arrive.
+fn shown_times(packet: &Tapped) -> (SimTime, SimTime) {
+    let is_answer = beat_of(&packet.message) == Some(Kind::Pong);
+    let leaves = if is_answer { packet.sent + TRAVEL_TIME } else { packet.sent };
+    (leaves, packet.arrives.unwrap_or(leaves).max(leaves + TRAVEL_TIME))
+}
+
+impl Scene<'_> {
+    /// Returns a line between each two running nodes of which one knows the other, unless it is cut.
+    pub(super) fn mesh(&self, cue: &Cue) -> Vec<MeshLink> {
+        if self.node_count() > MAX_MESH {
+            return Vec::new();
+        }
+        let watcher = self.watcher(cue);
+        let knows = |node: usize, other: usize| {
+            let silence = self.world.silence(HostId::new(node), HostId::new(other));
+            silence.is_some_and(|silence| silence.opinion != Opinion::Stranger)
+        };
+        let mut links = Vec::new();
+        for a in 0..self.node_count() {
+            for b in a + 1..self.node_count() {
+                let both_run = self.node(a).process.runs() && self.node(b).process.runs();
+                if both_run && !self.is_cut(a, b) && (knows(a, b) || knows(b, a)) {
+                    let is_watched = watcher == Some(a) || watcher == Some(b);
+                    links.push(MeshLink { a, b, is_watched });
+                }
+            }
+        }
+        links
+    }
+
+    /// Returns the heartbeats that are seen on their way.
+    pub(super) fn packets(&self, cue: &Cue) -> Vec<ShownPacket> {
+        let watcher = self.watcher(cue);
+        let mut packets = Vec::new();
+        for (packet, kind) in self.beats() {
+            let (leaves, arrives) = shown_times(packet);
+            if !(leaves..arrives).contains(&self.now()) {
+                continue;
+            }
+            let is_lost = packet.arrives.is_none();
+            let way = fill(self.now().since(leaves), arrives.since(leaves));
+            let (from, to) = (packet.from.index(), packet.to.index());
+            packets.push(ShownPacket {
+                choice: PacketChoice { from, to, sent: packet.sent.0 },
+                label: kind.name().to_uppercase(),
+                way: if is_lost { way.min(FULL_LENGTH / 2) } else { way },
+                is_lost,
+                is_watched: watcher == Some(from) || watcher == Some(to),
+            });
+        }
+        packets
+    }
+
+    /// Returns the latest heartbeats between nodes, the oldest first.
+    pub(super) fn beats(&self) -> impl DoubleEndedIterator<Item = (&Tapped, Kind)> {
+        let is_between_nodes = |it: &&Tapped| it.from.max(it.to).index() < self.node_count();
+        let packets = self.world.tapped().filter(is_between_nodes);
+        packets.filter_map(|packet| Some((packet, beat_of(&packet.message)?)))
+    }
+
+    /// If a sign of life is still seen on its way, returns the silence that it is going to end.
+    pub(super) fn silence_before_arrival(&self, node: usize, peer: usize) -> Option<Dur> {
+        let (packet, _) = self.beats().find(|&(packet, kind)| {
+            let is_sign = packet.arrives.is_some() && (self.is_cluster() || kind == Kind::Pong);
+            let ends = (packet.from.index(), packet.to.index());
+            is_sign && ends == (peer, node) && self.now() < shown_times(packet).1
+        })?;
+        Some(packet.silence? + self.now().since(packet.sent))
+    }
+}

@@ -1,0 +1,213 @@
+//! Draws the direct lines between nodes, and the packets on them. The lines consist of Braille
+//! dots, of which a cell has two columns and four rows.
+
+use std::collections::BTreeMap;
+
+use ratatui::layout::{Position, Rect};
+
+use super::cast::Cast;
+use super::route::{Board, ink};
+use super::{StageCanvas, columns};
+use crate::player::stage::{Arrow, ArrowKind, FULL_LENGTH, PacketChoice, ShownPacket, StageFrame};
+use crate::tui::theme::Ink;
+
+const DOT_COLUMNS: i32 = 2;
+const DOT_ROWS: i32 = 4;
+const EMPTY_PATTERN: u32 = 0x2800;
+/// The bit of each dot in a pattern, by its column and its row.
+const DOT_BITS: [[u8; 4]; 2] = [[0x01, 0x02, 0x04, 0x40], [0x08, 0x10, 0x20, 0x80]];
+/// The distance between two dots of a quiet line.
+const QUIET_SPACING: i32 = 3;
+/// The rows between the nodes that straight arrows need.
+const ROWS_FOR_ARROWS: u16 = 2;
+/// With fewer rows, only the lines of one node can be told apart.
+const ROWS_FOR_ALL_LINES: u16 = 4;
+
+/// The way from one box to another, in dots.
+#[derive(Clone, Copy)]
+struct Wire {
+    from: (i32, i32),
+    to: (i32, i32),
+    /// How far the middle of a wire within a row hangs down. Negative if it arches upwards.
+    sag: i32,
+}
+
+impl Wire {
+    fn between(cast: &Cast, from: usize, to: usize) -> Option<Wire> {
+        let from = cast.area_of(from)?;
+        let to = cast.area_of(to)?;
+        if from.y != to.y {
+            let is_down = from.y < to.y;
+            return Some(Wire {
+                from: end(from, to, is_down),
+                to: end(to, from, !is_down),
+                sag: 0,
+            });
+        }
+        let hangs = from.bottom() == cast.gap.y;
+        let depth = i32::from(cast.gap.height) * DOT_ROWS * i32::from(from.x.abs_diff(to.x))
+            / i32::from(cast.area.width);
+        let sag = if hangs { depth } else { -depth };
+        Some(Wire { from: end(from, to, hangs), to: end(to, from, hangs), sag })
+    }
+
+    /// Returns the dot after `step` of `steps` equal steps.
+    fn dot(self, step: i32, steps: i32) -> (i32, i32) {
+        let along = |from: i32, to: i32| (from * (steps - step) + to * step + steps / 2) / steps;
+        let sag = 4 * self.sag * step * (steps - step) / (steps * steps);
+        (along(self.from.0, self.to.0), along(self.from.1, self.to.1) + sag)
+    }
+
+    fn dots(self, spacing: i32) -> impl Iterator<Item = (i32, i32)> {
+        let length = (self.to.0 - self.from.0).abs().max((self.to.1 - self.from.1).abs());
+        let steps = (length / spacing).max(1);
+        (0..=steps).map(move |step| self.dot(step, steps))
+    }
+
+    fn cell(self, way: u32) -> Position {
+        cell_of(self.dot(way as i32, FULL_LENGTH as i32))
+    }
+}
+
+/// Returns the dot below or above a box at which its wire to a partner ends.
+fn end(host: Rect, partner: Rect, is_below: bool) -> (i32, i32) {
+    let middle = |area: Rect| i32::from(area.x + area.width / 2) * DOT_COLUMNS;
+    let reach = i32::from(host.width) * DOT_COLUMNS / 3;
+    let x = middle(host) + ((middle(partner) - middle(host)) / 8).clamp(-reach, reach);
+    let below = i32::from(host.bottom()) * DOT_ROWS;
+    let above = i32::from(host.y) * DOT_ROWS - 1;
+    (x, if is_below { below } else { above })
+}
+
+fn cell_of((x, y): (i32, i32)) -> Position {
+    Position { x: (x / DOT_COLUMNS) as u16, y: (y / DOT_ROWS) as u16 }
+}
+
+/// Returns the Braille pattern of each free cell that has some of the dots.
+fn patterns(dots: impl Iterator<Item = (i32, i32)>, board: &Board) -> Vec<(Position, char)> {
+    let mut bits: BTreeMap<Position, u8> = BTreeMap::new();
+    for (x, y) in dots.filter(|dot| board.is_free(cell_of(*dot))) {
+        let bit = DOT_BITS[(x % DOT_COLUMNS) as usize][(y % DOT_ROWS) as usize];
+        *bits.entry(cell_of((x, y))).or_default() |= bit;
+    }
+    let pattern = |bits: u8| char::from_u32(EMPTY_PATTERN + u32::from(bits)).unwrap_or(' ');
+    bits.into_iter().map(|(at, bits)| (at, pattern(bits))).collect()
+}
+
+/// Whether a host stands directly above or below the gap.
+fn is_at_gap(cast: &Cast, host: usize) -> bool {
+    let touches = |area: Rect| area.bottom() == cast.gap.y || area.y == cast.gap.bottom();
+    cast.area_of(host).is_some_and(touches)
+}
+
+/// Whether an arrow goes straight across the gap between servers and sentinels.
+pub(super) fn is_straight(arrow: &Arrow, stage: &StageFrame, cast: &Cast) -> bool {
+    let is_sentinel = |host: usize| stage.sentinels.iter().any(|actor| actor.host == host);
+    arrow.kind >= ArrowKind::Cut
+        && cast.gap.height >= ROWS_FOR_ARROWS
+        && is_sentinel(arrow.from) != is_sentinel(arrow.to)
+        && is_at_gap(cast, arrow.from)
+        && is_at_gap(cast, arrow.to)
+}
+
+/// Draws the lines and the packets on cells that nothing else needs.
+pub(super) fn draw(stage: &StageFrame, cast: &Cast, board: &Board, canvas: &mut StageCanvas<'_>) {
+    if cast.gap.height == 0 {
+        return;
+    }
+    let has_watcher = stage.mesh.iter().any(|link| link.is_watched);
+    let shows_all = cast.gap.height >= ROWS_FOR_ALL_LINES || !has_watcher;
+    let mut dots = Vec::new();
+    for link in stage.mesh.iter().filter(|link| shows_all || link.is_watched) {
+        let is_clear = is_at_gap(cast, link.a) && is_at_gap(cast, link.b);
+        if let Some(wire) = Wire::between(cast, link.a, link.b).filter(|_| is_clear) {
+            dots.extend(wire.dots(QUIET_SPACING));
+        }
+    }
+    let quiet = canvas.theme.style(Ink::Faint).dim();
+    for (at, pattern) in patterns(dots.into_iter(), board) {
+        canvas.styled(at.x, at.y, pattern.encode_utf8(&mut [0; 4]), quiet);
+    }
+    for (packet, area) in packet_areas(stage, cast, board) {
+        let sign = if packet.is_lost { '×' } else { '•' };
+        let text = if area.width > 1 { format!("{sign}{}", packet.label) } else { sign.into() };
+        canvas.text(
+            area.x,
+            area.y,
+            &text,
+            if packet.is_watched { Ink::Accent } else { Ink::Faint },
+        );
+    }
+}
+
+/// Returns the cells of each packet that has room. Those of the watcher have a label if it fits.
+fn packet_areas<'s>(
+    stage: &'s StageFrame,
+    cast: &Cast,
+    board: &Board,
+) -> Vec<(&'s ShownPacket, Rect)> {
+    let mut packets = Vec::from_iter(&stage.packets);
+    packets.sort_by_key(|packet| !packet.is_watched);
+    let mut areas: Vec<(&ShownPacket, Rect)> = Vec::new();
+    for packet in packets {
+        let PacketChoice { from, to, .. } = packet.choice;
+        let Some(wire) = Wire::between(cast, from, to) else { continue };
+        let at = wire.cell(packet.way);
+        let width = if packet.is_watched { 1 + columns(&packet.label) } else { 1 };
+        let is_free = |area: &Rect| {
+            area.positions().all(|at| board.is_free(at))
+                && areas.iter().all(|(_, other)| !other.intersects(*area))
+        };
+        let choices = [width, 1].map(|width| Rect::new(at.x, at.y, width, 1));
+        if let Some(area) = choices.into_iter().find(is_free) {
+            areas.push((packet, area));
+        }
+    }
+    areas
+}
+
+/// Returns the packet that is drawn at a position, or else right beside it.
+pub(super) fn packet_at(stage: &StageFrame, cast: &Cast, at: Position) -> Option<PacketChoice> {
+    let areas = packet_areas(stage, cast, &cast.board(stage));
+    let distance = |area: &Rect| at.x.abs_diff(at.x.clamp(area.x, area.right() - 1));
+    let near = areas.into_iter().filter(|(_, area)| area.y == at.y && distance(area) <= 1);
+    near.min_by_key(|(_, area)| distance(area)).map(|(packet, _)| packet.choice)
+}
+
+/// Draws the straight arrows, and then their labels.
+pub(super) fn draw_arrows(
+    stage: &StageFrame,
+    cast: &Cast,
+    board: &Board,
+    canvas: &mut StageCanvas<'_>,
+) {
+    let straight = stage.arrows.iter().filter(|arrow| is_straight(arrow, stage, cast));
+    let mut wires = Vec::new();
+    for arrow in straight {
+        wires.extend(Wire::between(cast, arrow.from, arrow.to).map(|wire| (arrow, wire)));
+    }
+    wires.sort_by_key(|(arrow, _)| arrow.lit);
+    for (arrow, wire) in &wires {
+        let spacing = if arrow.broken { QUIET_SPACING } else { 1 };
+        for (at, pattern) in patterns(wire.dots(spacing), board) {
+            canvas.sign(at.x, at.y, pattern, ink(arrow));
+        }
+    }
+    let mut taken = Vec::new();
+    for (arrow, wire) in wires.iter().filter(|(arrow, _)| !arrow.broken) {
+        let end = wire.cell(FULL_LENGTH);
+        canvas.sign(end.x, end.y, if wire.to.1 < wire.from.1 { '▲' } else { '▼' }, ink(arrow));
+        taken.push(Rect::new(end.x, end.y, 1, 1));
+    }
+    for (arrow, wire) in wires.iter().rev() {
+        let text = format!(" {}{} ", if arrow.broken { "╳ " } else { "" }, arrow.label);
+        let width = columns(&text);
+        let around = |at: Position| Rect::new(at.x.saturating_sub(width / 2), at.y, width, 1);
+        let places = [4, 2, 0, 6].map(|tenths| around(wire.cell(FULL_LENGTH * tenths / 10)));
+        let is_free = |area: &Rect| taken.iter().all(|other| !other.intersects(*area));
+        if let Some(area) = places.into_iter().find(is_free) {
+            canvas.label(area.x, area.y, &text, arrow.ink, arrow.lit);
+            taken.push(area);
+        }
+    }
+}
