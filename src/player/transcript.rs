@@ -26,6 +26,8 @@ pub(crate) struct CommandExchange {
     pub by_user: bool,
     /// The line as a person would type it, such as `n1> GET cart` or `kill n1`.
     pub command: String,
+    /// The words of the Redis command in it, if it has one.
+    pub request: Option<Vec<String>>,
     /// The node that the command was sent to, or the host of the redis-cli that it started.
     pub host: Option<HostId>,
     /// The output as redis-cli prints it on a terminal.
@@ -135,6 +137,7 @@ impl<'a> ExchangeReader<'a> {
             at,
             by_user,
             command: steps::echo(action),
+            request: action.request().map(<[String]>::to_vec),
             host: action.node().and_then(|node| self.world.host(node)),
             reply: Vec::new(),
             notes: Vec::new(),

@@ -2,7 +2,7 @@
 
 use super::timers::{PING_OVERDUE_AFTER, fill};
 use super::{
-    Actor, AtRisk, Cue, Phrase, Scene, format_bytes,
+    Actor, AtRisk, Cue, Phrase, Scene,
     writes::{only_reads, waits_for_replicas},
 };
 use crate::base::{Dur, Id, Localized, SimTime, localized, tr};
@@ -45,6 +45,7 @@ impl Scene<'_> {
             ink: Ink::Text,
             lines: Vec::new(),
             timer: None,
+            foot: None,
             state: None,
             slots: Vec::new(),
             is_served: None,
@@ -381,20 +382,12 @@ impl Scene<'_> {
         let mut lines = Vec::from_iter(self.redirection_line(node));
         let view = self.node(node);
         let master = self.master_of(node);
-        let behind = view.lag.unwrap_or(0) as u64;
         if self.lanes.at(node, self.now()).syncing {
             let forms = [
                 tr!(self.lang, "loading a full copy", "正在全量同步"),
                 tr!(self.lang, "syncing", "同步中"),
             ];
             lines.push(Phrase::of(forms, Ink::Accent));
-        } else if behind > 0 && master.is_some_and(|master| self.is_lagging(node, master)) {
-            let bytes = format_bytes(behind);
-            let forms = [
-                tr!(self.lang, "{bytes} behind", "落后 {bytes}"),
-                tr!(self.lang, "behind", "落后"),
-            ];
-            lines.push(Phrase::of(forms, Ink::Warn));
         }
         lines.extend(self.suspicion_line(node));
         let name = view.master.as_deref().unwrap_or_default();

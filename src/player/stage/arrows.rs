@@ -2,7 +2,9 @@
 
 use super::packet::packet_arrow;
 use super::timers::{fill, is_worrying};
-use super::{Arrow, ArrowKind, Cue, FULL_LENGTH, Scene, map::MovingSlot, pace::MAX_FLIGHT};
+use super::{
+    Arrow, ArrowKind, Cue, FULL_LENGTH, Scene, format_bytes, map::MovingSlot, pace::MAX_FLIGHT,
+};
 use crate::base::{Dur, Id, SimTime, tr};
 use crate::player::panels::Ink;
 use crate::redis::bus::packet::Kind;
@@ -10,7 +12,7 @@ use crate::scenario::lesson::pointer::Pointer;
 use crate::trace::{Event, Fact, HostId, NodeId};
 
 /// How long a command or a redirection stays on the stage.
-const COMMAND_SHOWN: Dur = Dur::secs(2);
+pub(super) const COMMAND_SHOWN: Dur = Dur::secs(2);
 /// How long a message that has changed something stays on the stage.
 pub(super) const NEWS_SHOWN: Dur = Dur::ms(800);
 /// How long a dot takes from one end of a link to the other.
@@ -130,6 +132,16 @@ impl Scene<'_> {
             if self.world.plan.clients.is_empty() || self.node(replica).link != Some(true) {
                 link.way = None;
             }
+            let behind = self.node(replica).lag.unwrap_or(0) as u64;
+            if behind > 0 && self.is_lagging(replica, master) {
+                let bytes = format_bytes(behind);
+                link.label = tr!(self.lang, "{bytes} behind", "落后 {bytes}");
+            } else if let Some(write) = self.travelling_write()
+                && self.holders().contains(&replica)
+            {
+                link.label = write;
+                link.way = Some(self.dot_position());
+            }
             arrows.push(link);
         }
         arrows
@@ -217,13 +229,14 @@ impl Scene<'_> {
         })
     }
 
-    /// Draws each bounce as two numbered arrows, along which a dot goes there, back and on.
+    /// Draws each bounce as two arrows, along which a dot goes there, back and on.
     fn command_arrows(&self) -> Vec<Arrow> {
         let bounces = self.redirections();
         let mut arrows = Vec::new();
         for bounce in &bounces {
             let mut first = message(bounce.client, bounce.from, bounce.word, Ink::Warn);
-            let mut second = message(bounce.client, bounce.to, "2", Ink::Good);
+            let again = tr!(self.lang, "again", "重发");
+            let mut second = message(bounce.client, bounce.to, again, Ink::Good);
             let way =
                 (self.now().since(bounce.at).0 * u64::from(FULL_LENGTH) / DOT_TRAVEL_TIME.0) as u32;
             match way / FULL_LENGTH {
@@ -233,7 +246,6 @@ impl Scene<'_> {
                 _ => {}
             }
             if bounce.is_retried {
-                first.label = format!("1 {}", bounce.word);
                 arrows.push(second);
             }
             arrows.push(first);
@@ -241,7 +253,13 @@ impl Scene<'_> {
         if bounces.iter().all(|bounce| bounce.client != self.operator())
             && let Some(command) = self.recent_commands().next()
         {
-            arrows.push(message(self.operator(), command.node, "", Ink::Accent));
+            let is_write =
+                self.followed_write().is_some_and(|write| write.is_sent_as(command.text));
+            let label = self.travelling_write().filter(|_| is_write).unwrap_or_default();
+            let passed = self.now().since(command.at);
+            let way = (passed < DOT_TRAVEL_TIME).then(|| fill(passed, DOT_TRAVEL_TIME));
+            arrows
+                .push(Arrow { way, ..message(self.operator(), command.node, label, Ink::Accent) });
         }
         arrows
     }

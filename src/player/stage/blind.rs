@@ -54,7 +54,7 @@ impl Scene<'_> {
     }
 
     /// Returns the node that a command went to, directly or through `redis-cli -p`.
-    fn target_node(&self, exchange: &CommandExchange) -> Option<usize> {
+    pub(super) fn target_node(&self, exchange: &CommandExchange) -> Option<usize> {
         let host = exchange.host.map(|host| host.index()).filter(|&host| host < self.node_count());
         host.or_else(|| {
             let mut words = exchange.command.split(' ').skip_while(|word| *word != "-p");

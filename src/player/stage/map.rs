@@ -42,6 +42,9 @@ impl Scene<'_> {
                 None => marks.push(SlotMark { slot, label, lit: false }),
             }
         }
+        if marks.is_empty() {
+            marks.extend(self.followed_slot());
+        }
         let ranges = if self.world.servers().next().is_some() {
             self.view.slots.iter().map(|run| self.actual_range(run)).collect()
         } else {

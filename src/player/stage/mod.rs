@@ -16,6 +16,7 @@ mod epochs;
 mod eyes;
 mod failover;
 mod figures;
+mod followed;
 mod gossip;
 mod guide;
 mod harm;
@@ -47,7 +48,9 @@ pub(crate) use table::{NodeGroup, StageTable};
 
 use std::{cell::OnceCell, collections::BTreeMap};
 
-use self::{failover::FailoverProgress, shards::StageShard, writes::AtRisk};
+use self::{
+    failover::FailoverProgress, followed::FollowedWrite, shards::StageShard, writes::AtRisk,
+};
 use super::{accounts::Accounts, panels::Ink, words};
 use crate::base::{Dur, Id, Lang, SimTime, tr};
 use crate::scenario::lesson::pointer::Pointer;
@@ -120,6 +123,7 @@ pub(crate) struct Scene<'a> {
     overdue: Vec<Wait>,
     /// See [`Scene::recent_events_of`].
     recent_events: OnceCell<BTreeMap<HostId, Vec<&'a Event>>>,
+    followed_write: OnceCell<Option<FollowedWrite>>,
     pub situation: Situation,
 }
 
@@ -142,6 +146,7 @@ impl<'a> Scene<'a> {
             failover: None,
             overdue: Vec::new(),
             recent_events: OnceCell::new(),
+            followed_write: OnceCell::new(),
             situation: Situation::Forming,
         };
         scene.shards = scene.find_shards();
@@ -162,9 +167,12 @@ impl<'a> Scene<'a> {
         let at_risk = self.writes_at_risk(cue);
         let is_wall = self.sides.len() > 1;
         let wall = || Wall { sides: self.sides[1..].to_vec(), lit: cue.has(&Pointer::Wall) };
-        let column = |nodes: Vec<usize>| {
-            nodes.into_iter().map(|node| self.server_actor(node, &at_risk, cue)).collect()
+        let named_keys = self.named_keys(cue);
+        let actor = |node: usize| Actor {
+            foot: self.keys_on(node, &named_keys),
+            ..self.server_actor(node, &at_risk, cue)
         };
+        let column = |nodes: Vec<usize>| nodes.into_iter().map(actor).collect();
         let (columns, sentinels) = self.seating();
         let mut stage = StageFrame {
             status: self.status(),

@@ -107,6 +107,8 @@ pub(crate) struct Actor {
     pub lines: Vec<Phrase>,
     /// If the first line is about a timeout or a delay, how much of it has passed.
     pub timer: Option<u32>,
+    /// A small mark at the lower edge: the named keys that the node holds. It is always shown.
+    pub foot: Option<Phrase>,
     /// What is unusual about a node, in words that name no other node. Shards whose nodes are in
     /// the same states share a row of the table.
     #[serde(skip)]

@@ -36,7 +36,10 @@ impl Scene<'_> {
                 None => sides.push(vec![client]),
             }
         }
-        sides[0].push(self.operator());
+        // No cut holds up the operator, whose redis-cli runs beside the node that it talks to.
+        let asked = self.world.replies.last().map(|(_, node, ..)| node.index());
+        let side = sides.iter().position(|side| asked.is_some_and(|node| side.contains(&node)));
+        sides[side.unwrap_or(0)].push(self.operator());
         sides
     }
 

@@ -37,10 +37,11 @@ pub(crate) enum Pointer {
     Hello,
     Epoch(String),
     Timers(String),
+    LastWrite,
 }
 
 /// How each pointer is written, and what it shows.
-pub(crate) const FORMS: [(&str, &str); 26] = [
+pub(crate) const FORMS: [(&str, &str); 27] = [
     ("NAME", "a node or a client"),
     ("slots", "the slot map"),
     ("slot NUMBER", "one slot on the map"),
@@ -67,6 +68,7 @@ pub(crate) const FORMS: [(&str, &str); 26] = [
     ("hello", "the hello messages of sentinels"),
     ("epoch NODE", "the config epoch of this cluster node"),
     ("timers NODE", "for how long this node or sentinel has not heard from each peer"),
+    ("last write", "the way of the latest SET: its slot, the replies, and the nodes that have it"),
 ];
 
 /// The phases that a lesson can point at, with their names in lesson files.
@@ -101,6 +103,7 @@ impl Pointer {
             ("majority", "") => Pointer::Majority,
             ("keys", "") => Pointer::Keys,
             ("hello", "") => Pointer::Hello,
+            ("last", "write") => Pointer::LastWrite,
             ("reply", _) => Pointer::Reply(rest.into()),
             ("key", _) if !rest.is_empty() => Pointer::Key(rest.into()),
             ("slot", _) => match rest.parse() {
@@ -183,6 +186,7 @@ impl fmt::Display for Pointer {
             Pointer::Hello => f.write_str("hello"),
             Pointer::Epoch(node) => write!(f, "epoch {node}"),
             Pointer::Timers(node) => write!(f, "timers {node}"),
+            Pointer::LastWrite => f.write_str("last write"),
         }
     }
 }

@@ -13,6 +13,8 @@ const PLAIN: [char; 6] = ['╭', '╮', '╰', '╯', '─', '│'];
 const LIT: [char; 6] = ['╔', '╗', '╚', '╝', '═', '║'];
 /// The columns of a timer.
 const TIMER_WIDTH: u16 = 5;
+/// The columns of a foot that is only a sign.
+const SHORTEST_FOOT: u16 = 3;
 
 /// Returns the columns that a client needs in a cell.
 pub(super) fn client_width(client: &Actor, cell: Rect) -> u16 {
@@ -50,7 +52,6 @@ pub(super) fn draw(m: &Model, actor: &Actor, canvas: &mut StageCanvas<'_>, area:
         canvas.sign(area.x, y, down, ink);
         canvas.sign(right, y, down, ink);
     }
-    title(m, actor, canvas, Rect { x: area.x + 1, width: area.width - 2, ..area });
 
     // The bottom border holds a line if there is no other room for it.
     let needed = if actor.sign == '◇' { 2 } else { 1 };
@@ -63,6 +64,17 @@ pub(super) fn draw(m: &Model, actor: &Actor, canvas: &mut StageCanvas<'_>, area:
             canvas.sign(end, y, ' ', ink);
         }
     }
+    let mut title_area = Rect { x: area.x + 1, width: area.width - 2, ..area };
+    let mut taken = area.x;
+    if rows == inside {
+        taken = foot(actor, canvas, Rect { y: bottom, ..title_area });
+    } else if let Some(phrase) = &actor.foot {
+        let room = title_area.width.saturating_sub(columns(&actor.name) + 5);
+        let wide = fitting(phrase, room).map_or(0, |text| columns(text) + 2);
+        title_area.width -= wide;
+        foot(actor, canvas, Rect { x: title_area.right(), width: wide, ..area });
+    }
+    title(m, actor, canvas, title_area);
     if is_selected(m, actor) && rows == inside {
         let is_down = m.shot.nodes[m.node].process.is_down();
         let key = if is_down {
@@ -71,13 +83,18 @@ pub(super) fn draw(m: &Model, actor: &Actor, canvas: &mut StageCanvas<'_>, area:
             localized(" K kill ", " K 杀死 ")
         };
         let key = m.say(key);
-        canvas.text(
-            right.saturating_sub(columns(key) + 1).max(area.x + 1),
-            bottom,
-            key,
-            Ink::Accent,
-        );
+        let x = right.saturating_sub(columns(key) + 1).max(area.x + 1);
+        if x >= taken {
+            canvas.text(x, bottom, key, Ink::Accent);
+        }
     }
+}
+
+/// Writes the foot at the left of a row, and returns the column after it.
+fn foot(actor: &Actor, canvas: &mut StageCanvas<'_>, row: Rect) -> u16 {
+    let Some(phrase) = &actor.foot else { return row.x };
+    let Some(text) = fitting(phrase, row.width.saturating_sub(2)) else { return row.x };
+    canvas.text(row.x, row.y, &format!(" {text} "), phrase.ink)
 }
 
 /// Writes the name, and returns the column after it.
@@ -117,11 +134,13 @@ fn title(m: &Model, actor: &Actor, canvas: &mut StageCanvas<'_>, area: Rect) {
 
 fn line(m: &Model, actor: &Actor, canvas: &mut StageCanvas<'_>, area: Rect) {
     let margin = u16::from(area.width > columns(&actor.name) + 3);
-    let x = sign_and_name(m, actor, canvas, area.x + margin, area.y);
-    let room = area.right().saturating_sub(x + 2);
+    let mut x = sign_and_name(m, actor, canvas, area.x + margin, area.y);
+    let for_foot = if actor.foot.is_some() { SHORTEST_FOOT } else { 0 };
+    let room = area.right().saturating_sub(x + 2 + for_foot);
     if let Some((text, ink)) = lines(actor, room).first() {
-        canvas.text(x + 2, area.y, text, *ink);
+        x = canvas.text(x + 2, area.y, text, *ink);
     }
+    foot(actor, canvas, Rect { x, width: area.right().saturating_sub(x), ..area });
 }
 
 /// Returns the lines that fit into `room` columns, the first with its timer if that fits, too.

@@ -351,7 +351,7 @@ impl Board {
             let line = junction(arms, if arrow.broken { DASHED } else { LIGHT });
             let sign = match line {
                 _ if dot == Some(index) && arrow.kind == ArrowKind::Message => '●',
-                '─' if dot == Some(index) => '•',
+                '─' | '│' if dot == Some(index) => '•',
                 line => line,
             };
             if !self.is_wall(at) {

@@ -1,0 +1,246 @@
+//! The keys that the learner or the lesson has named, and the way of the latest write.
+
+use super::arrows::COMMAND_SHOWN;
+use super::{Cue, Figure, FigureRow, Phrase, Scene, SlotMark, Span};
+use crate::base::{Bytes, Dur, Id, tr};
+use crate::files::printable;
+use crate::player::panels::Ink;
+use crate::player::transcript::{CommandExchange, CommandStatus, exchanges};
+use crate::redis::server::command::{self, CommandFlags};
+use crate::resp::quote;
+use crate::scenario::lesson::pointer::Pointer;
+use crate::slot::key_slot;
+use crate::trace::HostId;
+
+/// The sign of a key on the stage.
+const KEY_SIGN: char = '■';
+const MAX_NAMED_KEYS: usize = 3;
+/// Only this many steps before and after the present are searched for keys.
+const MAX_STEPS: usize = 50;
+/// The characters of a key that are shown at most and at least, and those of a value.
+const LONG_KEY: usize = 24;
+const SHORT_KEY: usize = 8;
+const LONG_VALUE: usize = 8;
+/// How long a write that has gone well stands out.
+const NEWS_FOR: Dur = Dur::secs(8);
+
+/// The operator's latest write.
+pub(super) struct FollowedWrite {
+    exchange: CommandExchange,
+    key: Bytes,
+    /// `None` if the command does not say what the key holds afterwards.
+    value: Option<Bytes>,
+}
+
+impl FollowedWrite {
+    /// Whether this is the text of its command in the trace.
+    pub fn is_sent_as(&self, text: &str) -> bool {
+        self.exchange.request.as_ref().is_some_and(|words| words.join(" ") == text)
+    }
+}
+
+/// Returns the keys of a request, and whether it writes them.
+fn keys_of(request: &[String]) -> (Vec<Bytes>, bool) {
+    let words: Vec<Bytes> = request.iter().map(|word| word.as_bytes().into()).collect();
+    match command::find(&words) {
+        Some(found) if command::arity_ok(found.spec.arity, words.len()) => {
+            let keys = found.spec.keys_of(&words).cloned().collect();
+            (keys, found.spec.flags.contains(CommandFlags::WRITE))
+        }
+        _ => (Vec::new(), false),
+    }
+}
+
+/// Returns a key or a value as one word of at most `most` characters.
+fn word(bytes: &[u8], most: usize) -> String {
+    let is_plain = |text: &&str| {
+        !text.is_empty() && !text.contains(char::is_whitespace) && printable(text) == *text
+    };
+    let text =
+        str::from_utf8(bytes).ok().filter(is_plain).map_or_else(|| quote(bytes), String::from);
+    if text.chars().count() <= most {
+        return text;
+    }
+    text.chars().take(most - 1).chain(['…']).collect()
+}
+
+/// Returns a key with its sign, and with its value if that is short.
+fn pair(key: &[u8], value: Option<&Bytes>) -> String {
+    let key = word(key, LONG_KEY);
+    match value.filter(|value| value.len() <= LONG_VALUE) {
+        Some(value) => format!("{KEY_SIGN} {key}={}", word(value, LONG_KEY)),
+        None => format!("{KEY_SIGN} {key}"),
+    }
+}
+
+impl Scene<'_> {
+    pub(super) fn followed_write(&self) -> Option<&FollowedWrite> {
+        let find = || {
+            exchanges(self.timeline, self.lang).into_iter().rev().find_map(|exchange| {
+                let request = exchange.request.as_ref()?;
+                let (keys, writes) = keys_of(request);
+                let key = keys.into_iter().next().filter(|_| writes)?;
+                let sets = ["SET", "MSET"].iter().any(|name| request[0].eq_ignore_ascii_case(name));
+                let value = sets.then(|| request[2].as_bytes().into());
+                Some(FollowedWrite { exchange, key, value })
+            })
+        };
+        self.followed_write.get_or_init(find).as_ref()
+    }
+
+    /// Returns the key of the latest write, those that the cue points at, those of other commands
+    /// so far, and those of the commands to come.
+    pub(super) fn named_keys(&self, cue: &Cue) -> Vec<Bytes> {
+        let mut named = Vec::from_iter(self.followed_write().map(|write| write.key.clone()));
+        for pointer in &cue.pointers {
+            if let Pointer::Key(key) = pointer {
+                named.push(key.as_bytes().into());
+            }
+        }
+        let mut steps = Vec::from_iter(self.world.step_times());
+        steps.sort_by_key(|(at, _)| *at);
+        let (past, future) = steps.split_at(steps.partition_point(|(at, _)| *at <= self.now()));
+        for (_, step) in past.iter().rev().take(MAX_STEPS).chain(future.iter().take(MAX_STEPS)) {
+            named.extend(step.action.request().into_iter().flat_map(|request| keys_of(request).0));
+        }
+        let mut distinct = Vec::new();
+        for key in named {
+            if distinct.len() < MAX_NAMED_KEYS && !distinct.contains(&key) {
+                distinct.push(key);
+            }
+        }
+        distinct
+    }
+
+    /// Returns `None` unless a running node has the key, and `Some(None)` unless it is a string.
+    fn held_value(&self, node: usize, key: &[u8]) -> Option<Option<&Bytes>> {
+        Some(self.world.server(HostId::new(node))?.db.database(0)?.get(key)?.string())
+    }
+
+    /// Lists those of the named keys that a node has in its memory.
+    pub(super) fn keys_on(&self, node: usize, named: &[Bytes]) -> Option<Phrase> {
+        let mut names = Vec::new();
+        let mut pairs = Vec::new();
+        let mut first = None;
+        for key in named {
+            let Some(value) = self.held_value(node, key) else { continue };
+            first.get_or_insert(key);
+            pairs.push(pair(key, value));
+            names.push(pair(key, None));
+        }
+        let short = word(first?, SHORT_KEY);
+        let more = if names.len() > 1 { format!(" +{}", names.len() - 1) } else { String::new() };
+        let forms = [
+            pairs.join(" "),
+            names.join(" "),
+            format!("{}{more}", pairs[0]),
+            format!("{}{more}", names[0]),
+            format!("{KEY_SIGN} {short}{more}"),
+            KEY_SIGN.into(),
+        ];
+        Some(Phrase::of(forms, Ink::Accent))
+    }
+
+    /// Returns the label of the latest write, while it is seen to travel.
+    pub(super) fn travelling_write(&self) -> Option<String> {
+        let write = self.followed_write().filter(|it| it.exchange.at >= self.ago(COMMAND_SHOWN))?;
+        Some(pair(&write.key, None))
+    }
+
+    /// Returns the running nodes that have what the latest write has stored.
+    pub(super) fn holders(&self) -> Vec<usize> {
+        let Some(FollowedWrite { key, value: Some(value), .. }) = self.followed_write() else {
+            return Vec::new();
+        };
+        let holds = |node: &usize| self.held_value(*node, key) == Some(Some(value));
+        (0..self.node_count()).filter(holds).collect()
+    }
+
+    pub(super) fn followed_slot(&self) -> Option<SlotMark> {
+        let key = &self.followed_write()?.key;
+        let label = Phrase::new(pair(key, None), Ink::Accent);
+        Some(SlotMark { slot: key_slot(key), label, lit: false })
+    }
+
+    /// Shows the stations of the latest write: its slot, the replies, and where it is now.
+    pub(super) fn write_figure(&self, cue: &Cue) -> Option<Figure> {
+        let FollowedWrite { exchange, key, value } = self.followed_write()?;
+        let mut stations = Vec::new();
+        if self.is_cluster() {
+            let slot = key_slot(key);
+            stations.push(Span::new(tr!(self.lang, "slot {slot}", "槽 {slot}"), Ink::Text));
+        }
+        let mut node = self.target_node(exchange)?;
+        for hop in &exchange.redirects {
+            stations.push(self.station(node, &hop.error, Ink::Warn));
+            node = self.node_at(&hop.to.to_string())?;
+        }
+        let reply = exchange.reply.first().map_or("", |line| line.trim_start_matches("(error) "));
+        stations.push(match exchange.status {
+            CommandStatus::Done if reply == "OK" => self.station(node, reply, Ink::Good),
+            CommandStatus::Failed => self.station(node, reply, Ink::Warn),
+            CommandStatus::Done => return None,
+            CommandStatus::Pending | CommandStatus::Refused => {
+                let node = self.name(node);
+                Span::new(tr!(self.lang, "{node}: no reply", "{node}：没有响应"), Ink::Warn)
+            }
+        });
+        let mut is_news = exchange.at >= self.ago(NEWS_FOR);
+        if exchange.status == CommandStatus::Failed {
+            stations.push(Span::new(tr!(self.lang, "not stored", "没有写入"), Ink::Warn));
+        } else if exchange.status == CommandStatus::Done {
+            value.as_ref()?;
+            let fate = self.fate(node, key_slot(key));
+            is_news |= fate.ink != Ink::Good;
+            stations.push(fate);
+        }
+        for station in &mut stations[1..] {
+            station.text.insert_str(0, " → ");
+        }
+        let row = FigureRow::text(pair(key, value.as_ref()), stations);
+        let lit = cue.has(&Pointer::LastWrite) || !cue.is_lesson && exchange.by_user && is_news;
+        Some(Figure::new(vec![row], lit))
+    }
+
+    /// Names a node and the first word of its reply.
+    fn station(&self, node: usize, reply: &str, ink: Ink) -> Span {
+        let node = self.name(node);
+        let word = reply.split(' ').next().unwrap_or_default();
+        Span::new(tr!(self.lang, "{node}: {word}", "{node}：{word}"), ink)
+    }
+
+    /// Says where the latest write is, which `taker` has acknowledged.
+    fn fate(&self, taker: usize, slot: u16) -> Span {
+        let mut holders = self.holders();
+        if holders.is_empty() {
+            let text = tr!(self.lang, "gone: no running node has it", "没了：运行中的节点都没有它");
+            return Span::new(text, Ink::Bad);
+        }
+        let names = self.names(&holders);
+        let shard = match self.shard_for(slot) {
+            Some(shard) if self.is_cluster() => self.shards.get(shard),
+            _ => self.shard_of(taker),
+        };
+        if let Some(master) = shard.map(|shard| shard.master)
+            && self.successor(taker).is_some()
+            && !holders.contains(&master)
+        {
+            let master = self.name(master);
+            let text = tr!(
+                self.lang,
+                "only on {names}, not on the new master {master}",
+                "只在 {names} 上，新的主节点 {master} 没有它"
+            );
+            return Span::new(text, Ink::Bad);
+        }
+        if holders.len() == 1 {
+            return Span::new(tr!(self.lang, "only on {names}", "只在 {names} 上"), Ink::Warn);
+        }
+        if !holders.contains(&taker) {
+            return Span::new(tr!(self.lang, "now on {names}", "现在在 {names} 上"), Ink::Good);
+        }
+        holders.retain(|&node| node != taker);
+        let copies = self.names(&holders);
+        Span::new(tr!(self.lang, "copied to {copies}", "已复制到 {copies}"), Ink::Good)
+    }
+}
