@@ -18,7 +18,7 @@ impl Scene<'_> {
     pub(super) fn epoch_line(&self, node: usize) -> Option<Phrase> {
         let epoch = self.own_epoch(node)?;
         let long = if self.successor(node).is_some() && !self.is_master(node) {
-            tr!(self.lang, "lost with epoch {epoch}", "纪元 {epoch}，落败")
+            tr!(self.lang, "older claim: epoch {epoch}", "旧的声明：纪元 {epoch}")
         } else {
             tr!(self.lang, "config epoch {epoch}", "配置纪元 {epoch}")
         };

@@ -1,4 +1,5 @@
-//! The stage as one node or client believes it to be, with a mark on each belief that is stale.
+//! The stage as one node or client believes it to be, with the truth as a mark on each belief that
+//! is stale.
 
 use super::arrows::arrow;
 use super::{Actor, ArrowKind, Cue, Fill, Phrase, Scene, Span, StageFrame};
@@ -27,12 +28,15 @@ impl Scene<'_> {
             let belief = beliefs[actor.host];
             if actor.host != eyes {
                 *actor = self.believed_actor(actor.host, belief, cue);
+            } else if self.is_responsive(eyes) && !self.is_sentinel(eyes) {
+                actor.lines = self.voice(eyes);
+                // A box may have room for only one line.
+                actor.lines.sort_by_key(|line| (line.ink != Ink::Bad, line.ink != Ink::Warn));
+                actor.timer = None;
             }
             if let Some(truth) = self.correction(actor.host, belief) {
                 actor.state = Some(Phrase::new(tr!(self.lang, "stale", "过时"), Ink::Warn));
-                actor.lines.insert(0, truth);
-                actor.timer = None;
-                actor.ink = Ink::Warn;
+                actor.foot = Some(truth);
                 stale += 1;
             }
             actor.lit |= actor.host == eyes;
@@ -67,23 +71,39 @@ impl Scene<'_> {
         stage.status = vec![Span::new(whose, Ink::Accent), verdict];
     }
 
-    /// Tells the reader whose beliefs the stage shows.
-    pub(super) fn introduce_view(&self, eyes: usize) -> Span {
+    /// Returns the caption of a view: what the host believes, in its own words.
+    pub(super) fn view_caption(&self, eyes: usize) -> Vec<Span> {
         let observer = self.name(eyes);
-        let text = if eyes < self.node_count() && !self.node(eyes).process.runs() {
-            tr!(
+        let words: String = if eyes >= self.node_count() {
+            let masters = self.names(&self.write_targets(eyes));
+            if masters.is_empty() {
+                tr!(self.lang, "I know no master.", "我不知道主节点是谁。")
+            } else {
+                tr!(self.lang, "My writes go to {masters}.", "我的写入发给 {masters}。")
+            }
+        } else if self.node(eyes).process.runs() {
+            self.speech(eyes).into_iter().map(|sentence| sentence.text).collect()
+        } else {
+            let text = tr!(
                 self.lang,
                 "{observer} is not running, so it believes nothing.",
                 "{observer} 没有运行，所以什么也不知道。"
-            )
-        } else {
-            tr!(
-                self.lang,
-                "The picture shows what {observer} believes. Nobody sees the whole truth.",
-                "画面是 {observer} 眼中的样子。没有谁能看到全部真相。"
-            )
+            );
+            return vec![Span::new(text, Ink::Accent)];
         };
-        Span::new(text, Ink::Accent)
+        let words = words.trim_end();
+        let legend = tr!(
+            self.lang,
+            "The picture shows what {observer} believes. Where it is wrong, ≠ marks the truth.",
+            "画面是 {observer} 眼中的样子。它弄错的地方，用 ≠ 标出实际情况。"
+        );
+        vec![
+            Span::new(
+                tr!(self.lang, "{observer}: “{words}”", "{observer}：“{words}”"),
+                Ink::Accent,
+            ),
+            Span::new(legend, Ink::Text),
+        ]
     }
 
     fn beliefs_of(&self, eyes: usize) -> Vec<NodeBelief> {
@@ -167,12 +187,10 @@ impl Scene<'_> {
         Phrase::new(tr!(self.lang, "copy of {master}", "{master} 的副本"), Ink::Faint)
     }
 
-    /// Marks the belief about a node as stale, if it is.
+    /// Returns the mark for a belief that is stale.
     fn correction(&self, node: usize, belief: NodeBelief) -> Option<Phrase> {
         let truth = self.truth_against(node, belief)?;
-        let long = tr!(self.lang, "stale: {truth}", "过时：{truth}");
-        let short = tr!(self.lang, "stale", "过时");
-        Some(Phrase::new(long, Ink::Warn).or(format!("≠ {truth}")).or(short))
+        Some(Phrase::new(format!("≠ {truth}"), Ink::Faint).or("≠"))
     }
 
     /// Says what is true of a node, if the belief about it is not.

@@ -41,6 +41,7 @@ impl Scene<'_> {
         }
         figures.extend(cue.figures.iter().cloned());
         figures.extend(self.write_figure(cue));
+        figures.extend(self.beliefs_figure(cue));
         figures.extend(self.meters(cue));
         figures.extend(self.timers_figure(cue));
         if cue.pointers.is_empty() {

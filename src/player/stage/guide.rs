@@ -22,10 +22,12 @@ impl Scene<'_> {
     /// The scenario's own narration stands alone only while no write fails, is at risk or is lost.
     /// `eyes` is the host whose beliefs the stage shows.
     pub fn guide(&self, narration: Option<&str>, eyes: Option<usize>) -> Guide {
+        if let Some(eyes) = eyes {
+            return Guide { facts: self.view_caption(eyes), hint: None };
+        }
         let harm = self.harm();
         let is_harmless = harm.is_empty() && !self.is_down() && !self.service.has_two_masters();
-        let mut facts = Vec::from_iter(eyes.map(|host| self.introduce_view(host)));
-        facts.extend(narration.map(|text| Span::new(text, Ink::Voice)));
+        let mut facts = Vec::from_iter(narration.map(|text| Span::new(text, Ink::Voice)));
         if narration.is_none() || !is_harmless {
             let needs_no_introduction = self.situation == Situation::Healthy && !facts.is_empty();
             let explanation = if needs_no_introduction { None } else { self.explanation() };

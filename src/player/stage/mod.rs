@@ -35,6 +35,7 @@ mod suspicion;
 mod table;
 mod timers;
 mod transcript;
+mod voice;
 mod watch;
 mod writes;
 

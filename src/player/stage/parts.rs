@@ -107,7 +107,8 @@ pub(crate) struct Actor {
     pub lines: Vec<Phrase>,
     /// If the first line is about a timeout or a delay, how much of it has passed.
     pub timer: Option<u32>,
-    /// A small mark at the lower edge: the named keys that the node holds. It is always shown.
+    /// A small mark at the lower edge: the named keys that the node holds, or the truth beside a
+    /// belief. It is always shown.
     pub foot: Option<Phrase>,
     /// What is unusual about a node, in words that name no other node. Shards whose nodes are in
     /// the same states share a row of the table.
@@ -189,12 +190,21 @@ pub(crate) enum ArrowKind {
     Message,
 }
 
-/// A small picture of one idea, such as a meter or the slot of a key. The labels, gauges and texts
-/// of its rows are aligned in three columns.
+/// A small picture of one idea, such as a meter or the slot of a key.
 #[derive(Clone, Debug, Serialize)]
 pub(crate) struct Figure {
     pub rows: Vec<FigureRow>,
+    pub shape: FigureShape,
     pub lit: bool,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "kebab-case")]
+pub(crate) enum FigureShape {
+    /// The labels, gauges and texts are aligned in three columns.
+    Rows,
+    /// Each row is a paragraph in a column of its own.
+    SideBySide,
 }
 
 #[derive(Clone, Debug, Serialize)]
@@ -363,7 +373,7 @@ impl Phrase {
 
 impl Figure {
     pub fn new(rows: Vec<FigureRow>, lit: bool) -> Figure {
-        Figure { rows, lit }
+        Figure { rows, shape: FigureShape::Rows, lit }
     }
 }
 

@@ -21,16 +21,21 @@ impl Scene<'_> {
         if self.world.net.cuts.is_empty() {
             return vec![(0..=self.operator()).collect()];
         }
+        self.sides_under(|a, b| self.is_cut(a, b))
+    }
+
+    /// Like [`Scene::find_sides`], for any cuts.
+    pub(super) fn sides_under(&self, is_cut: impl Fn(usize, usize) -> bool) -> Vec<Vec<usize>> {
         let mut sides: Vec<Vec<usize>> = Vec::new();
         for node in 0..self.node_count() {
-            let reaches = |side: &Vec<usize>| side.iter().any(|&other| !self.is_cut(node, other));
+            let reaches = |side: &Vec<usize>| side.iter().any(|&other| !is_cut(node, other));
             let (reached, others): (Vec<_>, Vec<_>) = sides.into_iter().partition(reaches);
             sides = others;
             sides.push(reached.into_iter().flatten().chain([node]).collect());
         }
         sides.sort_by_key(|side| std::cmp::Reverse(side.len()));
         for client in self.client_hosts() {
-            let is_reached = |&host: &usize| host < self.node_count() && !self.is_cut(client, host);
+            let is_reached = |&host: &usize| host < self.node_count() && !is_cut(client, host);
             match sides.iter_mut().find(|side| side.iter().any(is_reached)) {
                 Some(side) => side.push(client),
                 None => sides.push(vec![client]),

@@ -38,10 +38,11 @@ pub(crate) enum Pointer {
     Epoch(String),
     Timers(String),
     LastWrite,
+    Beliefs,
 }
 
 /// How each pointer is written, and what it shows.
-pub(crate) const FORMS: [(&str, &str); 27] = [
+pub(crate) const FORMS: [(&str, &str); 28] = [
     ("NAME", "a node or a client"),
     ("slots", "the slot map"),
     ("slot NUMBER", "one slot on the map"),
@@ -69,6 +70,7 @@ pub(crate) const FORMS: [(&str, &str); 27] = [
     ("epoch NODE", "the config epoch of this cluster node"),
     ("timers NODE", "for how long this node or sentinel has not heard from each peer"),
     ("last write", "the way of the latest SET: its slot, the replies, and the nodes that have it"),
+    ("beliefs", "what each side of a partition believes, until they have merged"),
 ];
 
 /// The phases that a lesson can point at, with their names in lesson files.
@@ -103,6 +105,7 @@ impl Pointer {
             ("majority", "") => Pointer::Majority,
             ("keys", "") => Pointer::Keys,
             ("hello", "") => Pointer::Hello,
+            ("beliefs", "") => Pointer::Beliefs,
             ("last", "write") => Pointer::LastWrite,
             ("reply", _) => Pointer::Reply(rest.into()),
             ("key", _) if !rest.is_empty() => Pointer::Key(rest.into()),
@@ -187,6 +190,7 @@ impl fmt::Display for Pointer {
             Pointer::Epoch(node) => write!(f, "epoch {node}"),
             Pointer::Timers(node) => write!(f, "timers {node}"),
             Pointer::LastWrite => f.write_str("last write"),
+            Pointer::Beliefs => f.write_str("beliefs"),
         }
     }
 }

@@ -3,7 +3,9 @@
 use ratatui::buffer::Buffer;
 
 use super::{layout::StageLayout, mesh};
-use crate::player::stage::{Actor, Cue, PhaseSpan, Phrase, SlotMap, StageFrame};
+use crate::player::stage::{
+    Actor, Cue, FigureRow, FigureShape, PhaseSpan, Phrase, SlotMap, Span, StageFrame,
+};
 use crate::scenario::lesson::pointer::Pointer;
 use crate::tui::{lesson::wrap::width, model::Model};
 
@@ -85,9 +87,8 @@ fn lit_parts(
         });
         parts.push(is_drawn && cast.has(&arrow.label));
     }
-    let figures = alone.figures.iter().chain(&alone.timeline.writes);
-    for row in figures.filter(|figure| figure.lit).flat_map(|figure| &figure.rows) {
-        parts.push(text.has(&row.label) && row.text.iter().all(|span| text.has(&span.text)));
+    for figure in alone.figures.iter().chain(&alone.timeline.writes).filter(|figure| figure.lit) {
+        parts.extend(figure.rows.iter().map(|row| text.has_row(row, figure.shape)));
     }
     if alone.timeline.lit {
         parts.push(true);
@@ -143,6 +144,15 @@ impl ScreenText {
 
     fn has_phrase(&self, phrase: &Phrase) -> bool {
         phrase.forms.iter().any(|form| self.has(form))
+    }
+
+    fn has_row(&self, row: &FigureRow, shape: FigureShape) -> bool {
+        let has_span = |span: &Span| match shape {
+            // The lines of a paragraph alternate with those of its neighbours.
+            FigureShape::SideBySide => span.text.chars().all(|sign| self.has(&sign.to_string())),
+            _ => self.has(&span.text),
+        };
+        self.has(&row.label) && row.text.iter().all(has_span)
     }
 
     /// Whether the map is there with its title, and with the owner of its largest range.

@@ -1,7 +1,9 @@
 //! Turns figures into lines: labels, gauges and texts in three columns.
 
 use super::{MarkedLine, columns};
-use crate::player::stage::{FULL_LENGTH, Figure, FigureRow, Gauge, PeerTimer, Segment, Span};
+use crate::player::stage::{
+    FULL_LENGTH, Figure, FigureRow, FigureShape, Gauge, PeerTimer, Segment, Span,
+};
 use crate::player::text::padded;
 use crate::tui::{lesson::wrap::wrap, theme::Ink};
 
@@ -13,6 +15,8 @@ const TEXT_BESIDE_BAR: u16 = 30;
 const SPACED_VOTERS: usize = 7;
 /// With more voters, each dot stands for several.
 const MAX_DOTS: usize = 10;
+/// What stands between the sides of a figure.
+const WALL: &str = " ┃ ";
 /// The narrowest and the widest bar of a timer, and the columns of its text.
 const MIN_TIMER: u16 = 3;
 const MAX_TIMER: u16 = 14;
@@ -40,11 +44,41 @@ pub(super) fn lines<'a>(
         let texts = rows().map(text).max().unwrap_or(0).max(TEXT_BESIDE_BAR);
         let bar = width.saturating_sub(labels + texts + 2).clamp(MIN_BAR, MAX_BAR);
         for figure in group {
+            if figure.shape == FigureShape::SideBySide {
+                lines.extend(side_by_side(figure, width));
+                continue;
+            }
             for row in &figure.rows {
                 let spans = row_lines(row, labels, bar, width);
                 lines.extend(spans.into_iter().map(|spans| MarkedLine { spans, lit: figure.lit }));
             }
         }
+    }
+    lines
+}
+
+/// Gives each row a column, with a wall between them.
+fn side_by_side(figure: &Figure, width: u16) -> Vec<MarkedLine> {
+    let count = figure.rows.len() as u16;
+    let share = (width + columns(WALL)) / count - columns(WALL);
+    let paragraph = |row: &FigureRow| row_lines(row, columns(&row.label) + 1, 0, share);
+    let paragraphs: Vec<Vec<Vec<Span>>> = figure.rows.iter().map(paragraph).collect();
+    let mut lines = Vec::new();
+    for y in 0..paragraphs.iter().map(Vec::len).max().unwrap_or(0) {
+        let mut spans: Vec<Span> = Vec::new();
+        for (index, paragraph) in paragraphs.iter().enumerate() {
+            let mut part = paragraph.get(y).cloned().unwrap_or_default();
+            if let Some(last) = part.last_mut() {
+                last.text.truncate(last.text.trim_end().len());
+            }
+            let used: u16 = part.iter().map(|span| columns(&span.text)).sum();
+            spans.extend(part);
+            if index + 1 < paragraphs.len() {
+                spans.push(Span::new(" ".repeat(share.saturating_sub(used).into()), Ink::Text));
+                spans.push(Span::new(WALL, Ink::Bad));
+            }
+        }
+        lines.push(MarkedLine { spans, lit: figure.lit });
     }
     lines
 }

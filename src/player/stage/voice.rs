@@ -1,0 +1,222 @@
+//! What a node believes, in its own words, and the beliefs of the sides of a partition.
+
+use std::cmp::Reverse;
+
+use super::actors::main_group;
+use super::timers::is_worrying;
+use super::{Cue, Figure, FigureRow, FigureShape, Phrase, Scene, Span, format_clock};
+use crate::base::{Dur, Id, tr};
+use crate::player::panels::Ink;
+use crate::scenario::lesson::pointer::Pointer;
+use crate::trace::HostId;
+use crate::world::probe::stances::Change;
+use crate::world::probe::view::Opinion;
+use crate::world::probe::waits::Silence;
+
+/// For how long after a partition its sides are still compared.
+const MERGE_SHOWN: Dur = Dur::secs(10);
+const MAX_SIDES: usize = 3;
+/// More nodes are counted instead of named.
+const MAX_NAMES: usize = 3;
+
+impl Scene<'_> {
+    /// Returns what a running node would say: its role, whom it misses, and what it does with
+    /// writes. The first form of each phrase is a sentence.
+    pub(super) fn voice(&self, node: usize) -> Vec<Phrase> {
+        let phrases = [self.own_role(node), self.own_worry(node), self.own_answer(node)];
+        phrases.into_iter().flatten().collect()
+    }
+
+    /// Joins the sentences of a voice.
+    pub(super) fn speech(&self, node: usize) -> Vec<Span> {
+        let gap = tr!(self.lang, " ", "");
+        let sentence = |phrase: Phrase| Span::new(format!("{}{gap}", phrase.forms[0]), phrase.ink);
+        self.voice(node).into_iter().map(sentence).collect()
+    }
+
+    /// Returns the master of a server's own shard, or the one that a sentinel watches.
+    fn believed_master(&self, node: usize) -> Option<usize> {
+        if self.is_sentinel(node) {
+            let views = self.world.sentinel_views();
+            let view = views.iter().find(|view| view.host.index() == node)?;
+            return self.host_named(&main_group(view)?.master.name);
+        }
+        if self.is_master(node) { Some(node) } else { self.master_of(node) }
+    }
+
+    fn own_role(&self, node: usize) -> Option<Phrase> {
+        let master = self.name(self.believed_master(node)?);
+        let text = if self.is_sentinel(node) {
+            tr!(self.lang, "{master} is the master.", "{master} 是主节点。")
+        } else if !self.is_master(node) {
+            tr!(self.lang, "I copy {master}.", "我复制 {master}。")
+        } else if let Some(slots) = self.world.claimed(HostId::new(node)) {
+            let count = slots.len();
+            match slots.ranges().first().map(|range| (*range.start(), *range.end())) {
+                None => tr!(self.lang, "I own no slots.", "我没有槽。"),
+                Some((slot, _)) if count == 1 => {
+                    tr!(self.lang, "I own slot {slot}.", "我负责槽 {slot}。")
+                }
+                Some((first, last)) if slots.ranges().len() == 1 => {
+                    tr!(self.lang, "I own slots {first}–{last}.", "我负责槽 {first}–{last}。")
+                }
+                Some(_) => tr!(self.lang, "I own {count} slots.", "我负责 {count} 个槽。"),
+            }
+        } else {
+            tr!(self.lang, "I am the master.", "我是主节点。")
+        };
+        Some(Phrase::new(text, Ink::Text))
+    }
+
+    /// Says which peers the node misses. `None` if it watches nobody, and misses nothing.
+    fn own_worry(&self, node: usize) -> Option<Phrase> {
+        let silences = self.silences(node);
+        if silences.is_empty() {
+            let text = tr!(self.lang, "My link to it is down.", "我和它的连接断了。");
+            return (self.node(node).link == Some(false)).then(|| Phrase::new(text, Ink::Warn));
+        }
+        let mut missed = Vec::from_iter(silences.iter().filter(|(_, it)| is_worrying(it)));
+        let time = |missed: &[&(usize, Silence)]| {
+            let shortest = missed.iter().map(|(_, silence)| silence.passed).min();
+            format_clock(shortest.unwrap_or_default().0 as i64)
+        };
+        let Some(worst) = missed.iter().map(|(_, silence)| severity(silence)).max() else {
+            return Some(Phrase::new(
+                tr!(self.lang, "All seems well.", "看起来一切正常。"),
+                Ink::Text,
+            ));
+        };
+        if missed.len() == silences.len() && missed.len() > 1 {
+            let time = time(&missed);
+            let forms = [
+                tr!(
+                    self.lang,
+                    "I have heard from nobody for {time}.",
+                    "我已经 {time} 没听到任何节点了。"
+                ),
+                tr!(self.lang, "I hear nobody.", "我听不到任何节点。"),
+            ];
+            return Some(Phrase::of(forms, Ink::Warn));
+        }
+        missed.retain(|(_, silence)| severity(silence) == worst);
+        let count = missed.len();
+        let who = match count {
+            ..=MAX_NAMES => self.names(&Vec::from_iter(missed.iter().map(|(peer, _)| *peer))),
+            _ => tr!(self.lang, "{count} nodes", "{count} 个节点"),
+        };
+        let time = time(&missed);
+        Some(match missed[0].1.opinion {
+            Opinion::Failed => Phrase::new(
+                tr!(self.lang, "I take {who} for dead.", "我认定 {who} 已下线。"),
+                Ink::Bad,
+            ),
+            Opinion::Suspected => {
+                Phrase::new(tr!(self.lang, "I suspect {who}.", "我怀疑 {who}。"), Ink::Warn)
+            }
+            _ => {
+                let forms = [
+                    tr!(
+                        self.lang,
+                        "I have not heard from {who} for {time}.",
+                        "我已经 {time} 没听到 {who} 了。"
+                    ),
+                    tr!(self.lang, "I wait for {who}.", "我在等 {who}。"),
+                ];
+                Phrase::of(forms, Ink::Warn)
+            }
+        })
+    }
+
+    /// Says what a master does with a write.
+    fn own_answer(&self, node: usize) -> Option<Phrase> {
+        if !self.is_master(node) || self.is_cluster() && self.node(node).slots == 0 {
+            return None;
+        }
+        let (_, stance) = self.world.stances.at(HostId::new(node), self.now())?;
+        Some(match stance.refusal() {
+            Some(_) => Phrase::new(tr!(self.lang, "I refuse writes.", "我拒绝写入。"), Ink::Bad),
+            None => Phrase::new(tr!(self.lang, "I accept writes.", "我接受写入。"), Ink::Good),
+        })
+    }
+
+    /// Lets a node of each side speak, during a partition and until the sides have just merged.
+    pub(super) fn beliefs_figure(&self, cue: &Cue) -> Option<Figure> {
+        let is_split = self.sides.len() > 1;
+        let sides = if is_split { self.sides.clone() } else { self.sides_before_healing()? };
+        let speakers = self.speakers(&sides);
+        if speakers.len() < 2 || cue.eyes.is_some() {
+            return None;
+        }
+        let lit = cue.has(&Pointer::Beliefs) || !cue.is_lesson;
+        let masters = Vec::from_iter(speakers.iter().map(|&node| self.believed_master(node)));
+        let agree = masters.iter().all(|master| *master == masters[0]);
+        let is_calm = |&node: &usize| !self.silences(node).iter().any(|(_, it)| is_worrying(it));
+        if let Some(master) = masters[0].filter(|_| !is_split && agree)
+            && speakers.iter().all(is_calm)
+        {
+            let master = self.name(master);
+            let label = tr!(self.lang, "both sides", "两边");
+            let text = tr!(self.lang, "{master} is the master.", "{master} 是主节点。");
+            return Some(Figure::new(
+                vec![FigureRow::text(label, vec![Span::new(text, Ink::Good)])],
+                lit,
+            ));
+        }
+        let row = |&node: &usize| {
+            let name = self.name(node);
+            FigureRow::text(tr!(self.lang, "{name}:", "{name}："), self.speech(node))
+        };
+        let rows = speakers.iter().map(row).collect();
+        Some(Figure { shape: FigureShape::SideBySide, ..Figure::new(rows, lit) })
+    }
+
+    /// Returns the sides of a partition that has just ended.
+    fn sides_before_healing(&self) -> Option<Vec<Vec<usize>>> {
+        let mut ended = self.now();
+        for (at, change) in self.world.stances.changes.iter().rev() {
+            let Change::Cuts(cuts) = change else { continue };
+            if ended < self.ago(MERGE_SHOWN) {
+                return None;
+            }
+            let sides = self.sides_under(|a, b| {
+                let [a, b] = [a, b].map(HostId::new);
+                cuts.contains(&(a, b)) || cuts.contains(&(b, a))
+            });
+            if sides.len() > 1 {
+                return Some(sides);
+            }
+            ended = *at;
+        }
+        None
+    }
+
+    /// Returns for each side, the largest last, the node that knows most about the shard at stake.
+    fn speakers(&self, sides: &[Vec<usize>]) -> Vec<usize> {
+        let can_speak = |node: &usize| *node < self.node_count() && self.is_responsive(*node);
+        let is_or_was_master = |node: usize| self.is_master(node) || self.successor(node).is_some();
+        let cut_off = sides[1..].iter().flatten().copied().filter(can_speak);
+        let at_stake =
+            cut_off.min_by_key(|&node| (!is_or_was_master(node), self.is_sentinel(node)));
+        let shard = at_stake.and_then(|node| self.shard_of(node)).or(self.shards.first());
+        let weight = |&node: &usize| {
+            let is_in_shard = shard.is_some_and(|shard| shard.nodes.contains(&node));
+            let is_master = is_or_was_master(node);
+            (
+                is_in_shard && is_master,
+                self.is_sentinel(node),
+                is_in_shard,
+                is_master,
+                Reverse(node),
+            )
+        };
+        let speaker = |side: &Vec<usize>| side.iter().copied().filter(can_speak).max_by_key(weight);
+        let mut speakers =
+            Vec::from_iter(sides[1..].iter().filter_map(speaker).take(MAX_SIDES - 1));
+        speakers.extend(speaker(&sides[0]));
+        speakers
+    }
+}
+
+fn severity(silence: &Silence) -> (bool, bool) {
+    (silence.opinion == Opinion::Failed, silence.opinion == Opinion::Suspected)
+}
