@@ -47,6 +47,7 @@ impl Scene<'_> {
             timer: None,
             foot: None,
             state: None,
+            target: None,
             slots: Vec::new(),
             is_served: None,
             lit: cue.has_host(name),
@@ -605,7 +606,9 @@ impl Scene<'_> {
             let own = recent.iter().filter(|write| write.client == client);
             let (succeeded, failed): (Vec<_>, Vec<_>) = own.partition(|write| write.succeeded());
             let lines = self.client_lines(client, succeeded.len(), failed.len());
-            actors.push(Actor { lines, ..self.bare_actor(client, '»', cue) });
+            let targets = self.write_targets(client);
+            let target = targets.first().copied().filter(|_| targets.len() == 1);
+            actors.push(Actor { lines, target, ..self.bare_actor(client, '»', cue) });
         }
         let is_command =
             |action: &Action| matches!(action, Action::Command { .. } | Action::RedisCli { .. });

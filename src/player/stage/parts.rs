@@ -114,6 +114,9 @@ pub(crate) struct Actor {
     /// the same states share a row of the table.
     #[serde(skip)]
     pub state: Option<Phrase>,
+    /// The only node that a client writes to.
+    #[serde(skip)]
+    pub target: Option<usize>,
     /// The first and the last slot of each range that it owns.
     #[serde(skip)]
     pub slots: Vec<(u16, u16)>,

@@ -6,7 +6,7 @@ use ratatui::layout::Rect;
 use super::labels::{self, Extent};
 use super::{StageCanvas, columns, figure, fitting};
 use crate::base::Lang;
-use crate::player::stage::{FigureRow, Gauge, OutageLane, TimeAxis, fold_lanes};
+use crate::player::stage::{FigureRow, Gauge, OutageLane, Texture, TimeAxis, fold_lanes};
 use crate::tui::{theme::Ink, view::shorten};
 
 /// The columns to the right of the scale, for one count of writes or for more. They do not follow
@@ -26,10 +26,11 @@ pub(super) struct AxisRows {
 impl AxisRows {
     pub fn least(axis: &TimeAxis) -> AxisRows {
         let is_lit = axis.writes.as_ref().is_some_and(|writes| writes.lit);
+        let with_losses = strips(axis).iter().filter(|strip| has_losses(strip)).count();
         AxisRows {
             labels: u16::from(axis.lane.is_some()),
             other_lanes: u16::from(!axis.other_lanes.is_empty()),
-            strips: if is_lit { strips(axis).len() as u16 } else { 0 },
+            strips: if is_lit { strips(axis).len() } else { with_losses } as u16,
         }
     }
 
@@ -46,7 +47,7 @@ impl AxisRows {
             rows.labels = 2;
         }
         let all_strips = strips(axis).len() as u16;
-        if free(rows) >= all_strips {
+        if free(rows) + rows.strips >= all_strips {
             rows.strips = all_strips;
         }
         rows.other_lanes += free(rows).saturating_sub(spared);
@@ -64,6 +65,11 @@ impl AxisRows {
 
 fn strips(axis: &TimeAxis) -> &[FigureRow] {
     axis.writes.as_ref().map_or(&[], |writes| &writes.rows)
+}
+
+fn has_losses(strip: &FigureRow) -> bool {
+    let Some(Gauge::Bar(segments)) = &strip.gauge else { return false };
+    segments.iter().any(|segment| segment.texture == Texture::Lost)
 }
 
 fn seconds(time: i64) -> String {
@@ -142,7 +148,9 @@ pub(super) fn draw(
             canvas.mark_margin(area, row);
         }
     }
-    for (y, strip) in (y + 1..).zip(&strips(axis)[..usize::from(rows.strips)]) {
+    let has_all = usize::from(rows.strips) == strips(axis).len();
+    let shown = strips(axis).iter().filter(|strip| has_all || has_losses(strip));
+    for (y, strip) in (y + 1..).zip(shown) {
         canvas.text(
             area.x,
             y,

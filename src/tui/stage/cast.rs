@@ -12,7 +12,9 @@ use crate::tui::{model::Model, theme::Ink};
 /// The columns between two boxes: one for a wall, and one on each side of it.
 const GUTTER: u16 = 3;
 const NARROWEST_BOX: u16 = 11;
-const WIDEST_BOX: u16 = 30;
+/// A box takes three quarters of a wide cell, within these limits.
+const WIDE_BOX: u16 = 30;
+const WIDEST_BOX: u16 = 42;
 /// Replicas stand side by side if each gets at least this width.
 const COMFORTABLE_BOX: u16 = 18;
 /// Replicas that stand below each other leave this many columns for the link from their master.
@@ -227,7 +229,7 @@ fn centred(cell: Rect, width: u16) -> Rect {
 /// Returns a box for an actor in the middle of a cell, unless the cell is too narrow.
 fn boxed(actor: &Actor, cell: Rect) -> Option<HostArea> {
     let fits = cell.width >= NARROWEST_BOX.max(columns(&actor.name) + 6);
-    let width = WIDEST_BOX.max(columns(&actor.name) + 6);
+    let width = (cell.width * 3 / 4).clamp(WIDE_BOX, WIDEST_BOX).max(columns(&actor.name) + 6);
     fits.then(|| HostArea { host: actor.host, area: centred(cell, width) })
 }
 
@@ -297,12 +299,7 @@ fn place_clients(stage: &StageFrame, heads: &[HostArea], row: Rect) -> Vec<HostA
 
 /// Returns the index of the head above the only shard that a client writes to.
 fn home_column(stage: &StageFrame, heads: &[HostArea], client: &Actor) -> Option<usize> {
-    let is_traffic = |kind| kind == ArrowKind::Traffic;
-    let mut arrows = stage.arrows.iter().filter(|a| a.from == client.host && is_traffic(a.kind));
-    let target = arrows.next()?.to;
-    if arrows.next().is_some() || stage.shards.len() < 2 {
-        return None;
-    }
+    let target = client.target.filter(|_| stage.shards.len() > 1)?;
     let shard = stage.shards.iter().find(|shard| shard.iter().any(|node| node.host == target))?;
     heads.iter().position(|head| head.host == shard[0].host)
 }
