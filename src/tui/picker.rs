@@ -10,6 +10,7 @@ use super::palette::{best_first, rank};
 use super::session::{Screen, ScreenRequest};
 use super::words::Localized;
 use super::{Msg, lesson::progress::Mark, model::Model, theme::Theme, view::list as drawn};
+use crate::player::words::is_listed;
 use crate::scenario::lesson::{Lang, Text};
 
 /// A lesson or a scenario that can be opened.
@@ -167,6 +168,8 @@ impl List {
             let mut seen = BTreeSet::new();
             let folders =
                 self.entries.iter().map(Entry::folder).filter(|folder| seen.insert(*folder));
+            let open = self.open_folder.map(|first| self.entries[first].folder());
+            let folders = folders.filter(|&folder| is_listed(folder) || open == Some(folder));
             for (n, folder) in folders.enumerate() {
                 let all =
                     || (0..self.entries.len()).filter(|&i| self.entries[i].folder() == folder);

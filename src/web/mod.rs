@@ -475,6 +475,7 @@ pub fn library(lang: Lang) -> Value {
         json!({
             "name": name,
             "group": words::folder(folder).map_or(folder, |heading| heading.get(lang)),
+            "isListed": words::is_listed(folder),
             "title": lesson.map_or(scenario.title_in(lang), |lesson| lesson.title.get(lang)),
             "lesson": lesson.map(|lesson| lesson.order),
             "section": lesson.map(|lesson| &lesson.chapter),

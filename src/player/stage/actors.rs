@@ -246,21 +246,28 @@ impl Scene<'_> {
         }
         lines.extend(self.suspicion_line(node));
         let slots = self.node(node).slots;
-        let keys = self.keys_line(node);
+        let keys = self.has_keys().then(|| self.keys_line(node));
         if slots > 0 {
-            let slots = self.slot_count(slots.into());
-            let has_dump = |host| {
-                let dump = self.world.hosts[host].disk.rdb.as_ref();
-                dump.is_some_and(|dump| dump.data.has_keys())
-            };
-            let has_keys = self.world.servers().any(|(host, s)| s.db.has_keys() || has_dump(host));
-            lines.extend(if has_keys { [keys, slots] } else { [slots, keys] });
+            lines.extend(keys);
+            lines.push(self.slot_count(slots.into()));
         } else if self.is_cluster() && lines.is_empty() {
             lines.push(Phrase::new(tr!(self.lang, "no slots", "没有槽"), Ink::Faint));
         } else {
-            lines.push(keys);
+            lines.extend(keys);
         }
         lines
+    }
+
+    /// Whether there are keys anywhere, or will be soon.
+    fn has_keys(&self) -> bool {
+        let has_dump = |node: usize| {
+            let dump = self.world.hosts[HostId::new(node)].disk.rdb.as_ref();
+            dump.is_some_and(|dump| dump.data.has_keys())
+        };
+        !self.client_hosts().is_empty()
+            || self.followed_write().is_some()
+            || self.world.servers().any(|(_, server)| server.db.has_keys())
+            || (0..self.node_count()).any(has_dump)
     }
 
     pub(super) fn keys_line(&self, node: usize) -> Phrase {
@@ -339,6 +346,7 @@ impl Scene<'_> {
     }
 
     /// Says which nodes this one suspects, or else has declared failed, unless all are replaced.
+    /// A node that does not run has that verdict in its own box.
     fn suspicion_line(&self, node: usize) -> Option<Phrase> {
         if self.view.nodes.iter().all(|other| other.doubts == 0) {
             return None;
@@ -357,11 +365,12 @@ impl Scene<'_> {
                 tr!(self.lang, "suspects {names}", "怀疑 {names}"),
                 tr!(self.lang, "suspects {count} nodes", "怀疑 {count} 个节点"),
                 tr!(self.lang, "{names}: PFAIL", "{names}：PFAIL"),
-                tr!(self.lang, "{count} PFAIL", "{count} 个 PFAIL"),
+                tr!(self.lang, "suspects {count}", "怀疑 {count} 个"),
             ];
             return Some(Phrase::of(forms, Ink::Warn));
         }
-        let failed = holding(Opinion::Failed);
+        let mut failed = holding(Opinion::Failed);
+        failed.retain(|&other| self.is_responsive(other));
         if failed.is_empty() {
             return None;
         }
@@ -411,7 +420,9 @@ impl Scene<'_> {
             ];
             Phrase::of(forms, Ink::Faint)
         });
-        lines.push(Phrase { ink: Ink::Faint, ..self.keys_line(node) });
+        if self.has_keys() {
+            lines.push(Phrase { ink: Ink::Faint, ..self.keys_line(node) });
+        }
         lines
     }
 

@@ -46,6 +46,8 @@ impl Scene<'_> {
         axis.lane = lanes.pop();
         axis.other_lanes = fold_lanes(&lanes, MAX_OTHER_LANES, self.lang);
         axis.writes = self.writes_figure(&writes, &axis, cue.has(&Pointer::Writes));
+        let is_blank = axis.lane.is_none() && axis.marks.is_empty() && axis.writes.is_none();
+        axis.is_hidden = cue.is_lesson && is_blank && !axis.lit;
         axis
     }
 

@@ -27,20 +27,24 @@ struct LatestBallot<'a> {
 }
 
 impl Scene<'_> {
-    /// Returns the meters of Sentinel, or those of a cluster while they matter.
+    /// Returns the meters that the cue points at. Otherwise, it is those at which somebody has
+    /// begun to count, and in a cluster only the latest.
     pub(super) fn meters(&self, cue: &Cue) -> Vec<Figure> {
         if !self.is_cluster() {
-            let mut meters = self.sentinel_meters(cue).unwrap_or_default();
-            // An empty meter would answer a lesson's question about how many votes are needed.
-            let is_idle = |figure: &Figure| {
-                matches!(figure.rows[0].gauge, Some(Gauge::Meter { count: 0, .. }))
-            };
-            meters.retain(|figure| figure.lit || cue.pointers.is_empty() || !is_idle(figure));
-            return meters;
+            return self.sentinel_meters(cue).unwrap_or_default();
         }
         let lit = cue.has(&Pointer::Majority);
         let is_open = self.failover.as_ref().is_some_and(|failover| failover.winner.is_none());
-        if lit || is_open { vec![Figure::new(self.cluster_meters(cue), lit)] } else { Vec::new() }
+        if !lit && !is_open {
+            return Vec::new();
+        }
+        let mut rows = self.cluster_meters(cue);
+        if !lit {
+            let election = rows.pop().filter(|_| self.cluster_ballot().is_some());
+            let is_counting = self.suspicion(cue).is_some_and(|suspicion| suspicion.count > 0);
+            rows = Vec::from_iter(election.or(rows.pop().filter(|_| is_counting)));
+        }
+        if rows.is_empty() { Vec::new() } else { vec![Figure::new(rows, lit)] }
     }
 
     fn meter(
@@ -114,11 +118,16 @@ impl Scene<'_> {
         let agreement = self.meter(label, quorum, text, count >= needed);
         let majority = VoterTally { needed: (group.voters / 2 + 1).max(needed), ..quorum };
         let ballot = self.sentinel_ballot(&groups);
+        let is_electing = ballot.is_some() && groups.iter().any(|(_, group)| group.master.s_down);
         let election = self.election_meter(localized("majority", "多数派"), majority, ballot);
-        Some(vec![
-            Figure::new(vec![agreement], cue.has(&Pointer::Quorum)),
-            Figure::new(vec![election], cue.has(&Pointer::Majority)),
-        ])
+        let mut meters = Vec::new();
+        if count > 0 || cue.has(&Pointer::Quorum) {
+            meters.push(Figure::new(vec![agreement], cue.has(&Pointer::Quorum)));
+        }
+        if is_electing || cue.has(&Pointer::Majority) {
+            meters.push(Figure::new(vec![election], cue.has(&Pointer::Majority)));
+        }
+        Some(meters)
     }
 
     /// Returns the sentinel with the most votes in the latest epoch.

@@ -277,6 +277,8 @@ pub(crate) struct TimeAxis {
     pub marks: Vec<TimeMark>,
     /// A bar from `from` to `to` for each client or shard.
     pub writes: Option<Figure>,
+    /// Whether it is left out, because time does not matter in this lesson so far.
+    pub is_hidden: bool,
     pub lit: bool,
 }
 

@@ -16,6 +16,13 @@ impl Scene<'_> {
     pub(super) fn transcript(&self, cue: &Cue) -> Vec<ShownExchange> {
         let mut all = exchanges(self.timeline, self.lang);
         all.retain(|exchange| exchange.by_user || !(cue.is_blind || cue.only_typed));
+        // The picture shows what a fault has done, and the scenario's earlier commands, too.
+        let latest = all.last().map_or(SimTime::ZERO, |exchange| exchange.at);
+        all.retain(|exchange| match &exchange.reply[..] {
+            [] => cue.is_blind || exchange.request.is_some() || !exchange.notes.is_empty(),
+            [reply] if &**reply == "OK" => exchange.by_user || exchange.at == latest,
+            _ => true,
+        });
         let first = all.len().saturating_sub(MAX_EXCHANGES);
         let mut shown: Vec<ShownExchange> =
             all[first..].iter().map(|e| exchange(e, self.ago(FRESH_FOR))).collect();
@@ -42,7 +49,6 @@ fn exchange(exchange: &transcript::CommandExchange, fresh_from: SimTime) -> Show
     reply.extend(exchange.notes.iter().map(|note| line(note, Ink::Faint)));
     let is_news =
         exchange.by_user || exchange.status == CommandStatus::Pending || exchange.at >= fresh_from;
-    // A fault has no reply, and the picture shows it anyway.
     let is_fresh = is_news && !reply.is_empty();
     ShownExchange { command: steps::with_names(&exchange.command), reply, is_fresh, lit: false }
 }

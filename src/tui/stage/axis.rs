@@ -15,11 +15,12 @@ const MARGINS: [u16; 2] = [15, 27];
 /// The columns to the left of the scale, if there is a lane.
 const TITLE_WIDTH: u16 = 14;
 
-/// How many rows each part gets. The scale and the lane below the labels have one.
+/// How many rows each part gets. The lane below the labels has one.
 #[derive(Clone, Copy)]
 pub(super) struct AxisRows {
     labels: u16,
     other_lanes: u16,
+    scale: u16,
     strips: u16,
 }
 
@@ -30,6 +31,7 @@ impl AxisRows {
         AxisRows {
             labels: u16::from(axis.lane.is_some()),
             other_lanes: u16::from(!axis.other_lanes.is_empty()),
+            scale: u16::from(!axis.is_hidden),
             strips: if is_lit { strips(axis).len() } else { with_losses } as u16,
         }
     }
@@ -59,7 +61,7 @@ impl AxisRows {
     }
 
     pub fn total(self) -> u16 {
-        self.labels + u16::from(self.labels > 0) + self.other_lanes + 1 + self.strips
+        self.labels + u16::from(self.labels > 0) + self.other_lanes + self.scale + self.strips
     }
 }
 
@@ -130,6 +132,9 @@ pub(super) fn draw(
     canvas: &mut StageCanvas<'_>,
     area: Rect,
 ) {
+    if axis.is_hidden {
+        return;
+    }
     let scale = AxisScale::new(axis, area);
     let mut y = area.y + rows.labels;
     if let Some(lane) = &axis.lane {

@@ -25,7 +25,8 @@ pub(crate) fn missing(m: &Model, screen: &Buffer) -> Vec<String> {
     }
     let timeline = rows(layout.timeline.y, layout.timeline.bottom());
     let has_phases = followed_phases(&stage).all(|phase| timeline.has(&phase.name));
-    if !has_phases || !timeline.has("├") || layout.timeline.bottom() > layout.guide.y {
+    let has_scale = stage.timeline.is_hidden || timeline.has("├");
+    if !has_phases || !has_scale || layout.timeline.bottom() > layout.guide.y {
         missing.push(Pointer::Timeline.to_string());
     }
 

@@ -73,7 +73,8 @@ pub(super) fn header(m: &Model, stage: &StageFrame, canvas: &mut StageCanvas<'_>
     let fits = titles.iter().find(|title| columns(title) <= room).or(titles.last());
     let title = shorten(fits.map_or("", String::as_str), usize::from(room));
     let end = canvas.text(area.x, area.y, &title, Ink::Strong);
-    if m.futures.len() > 1 && m.lesson.is_none() {
+    // The latest branch is named after an action that the timeline shows.
+    if m.future + 1 < m.futures.len() && m.lesson.is_none() {
         let branch = format!(" · {}", m.future_name(m.future));
         if columns(&title) + columns(&branch) <= room {
             canvas.text(end, area.y, &branch, Ink::Paused);
