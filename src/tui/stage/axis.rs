@@ -6,7 +6,7 @@ use ratatui::layout::Rect;
 use super::labels::{self, Extent};
 use super::{StageCanvas, columns, figure, fitting};
 use crate::base::Lang;
-use crate::player::stage::{FigureRow, Gauge, OutageLane, Texture, TimeAxis, fold_lanes};
+use crate::player::stage::{FigureRow, Gauge, OutageLane, Texture, TimeAxis, TimeMark, fold_lanes};
 use crate::tui::{theme::Ink, view::shorten};
 
 /// The columns to the right of the scale, for one count of writes or for more. They do not follow
@@ -21,6 +21,8 @@ pub(super) struct AxisRows {
     labels: u16,
     other_lanes: u16,
     scale: u16,
+    /// For the labels of marks that have no room on the scale.
+    marks: u16,
     strips: u16,
 }
 
@@ -32,6 +34,7 @@ impl AxisRows {
             labels: u16::from(axis.lane.is_some()),
             other_lanes: u16::from(!axis.other_lanes.is_empty()),
             scale: u16::from(!axis.is_hidden),
+            marks: 0,
             strips: if is_lit { strips(axis).len() } else { with_losses } as u16,
         }
     }
@@ -48,6 +51,9 @@ impl AxisRows {
         if free(rows) > 0 && !fit_one_row(extents.len()) {
             rows.labels = 2;
         }
+        if free(rows) > 0 && axis.marks.iter().any(|mark| !scale.has_room_for(mark)) {
+            rows.marks = 1;
+        }
         let all_strips = strips(axis).len() as u16;
         if free(rows) + rows.strips >= all_strips {
             rows.strips = all_strips;
@@ -61,7 +67,12 @@ impl AxisRows {
     }
 
     pub fn total(self) -> u16 {
-        self.labels + u16::from(self.labels > 0) + self.other_lanes + self.scale + self.strips
+        self.labels
+            + u16::from(self.labels > 0)
+            + self.other_lanes
+            + self.scale
+            + self.marks
+            + self.strips
     }
 }
 
@@ -112,6 +123,26 @@ impl<'a> AxisScale<'a> {
         self.left + self.width
     }
 
+    /// Returns the column of a mark or of the present, which leave the first one to the scale.
+    fn inner_column(&self, time: i64) -> u16 {
+        self.column(time).max(self.left + 1)
+    }
+
+    /// Returns the free columns to the right of a mark.
+    fn room_after(&self, mark: &TimeMark) -> u16 {
+        let x = self.inner_column(mark.at);
+        let later = self.axis.marks.iter().filter(|other| other.at > mark.at).map(|other| other.at);
+        let next = later.chain([self.axis.now]).map(|time| self.inner_column(time)).min();
+        next.unwrap_or(x).saturating_sub(x + 1)
+    }
+
+    fn has_room_for(&self, mark: &TimeMark) -> bool {
+        let is_latest = self.axis.marks.last().is_some_and(|last| last.at == mark.at);
+        let ahead = self.right().saturating_sub(self.inner_column(self.axis.now) + 2);
+        let room = self.room_after(mark).max(if is_latest { ahead } else { 0 });
+        columns(&mark.label.text) + 2 <= room
+    }
+
     fn extents<'l>(&self, lane: &'l OutageLane) -> Vec<Extent<'l>> {
         let mut extents = Vec::new();
         for phase in &lane.phases {
@@ -147,7 +178,11 @@ pub(super) fn draw(
         labels::draw_inside(&scale.extents(lane), canvas, y);
         y += 1;
     }
-    draw_scale(&scale, canvas, y);
+    draw_scale(&scale, rows.marks > 0, canvas, y);
+    if rows.marks > 0 {
+        y += 1;
+        draw_crowded_marks(&scale, canvas, Rect { y, ..area });
+    }
     if axis.lit {
         for row in area.y..=y {
             canvas.mark_margin(area, row);
@@ -186,9 +221,9 @@ fn draw_lane(lane: &OutageLane, scale: &AxisScale<'_>, canvas: &mut StageCanvas<
 }
 
 /// Draws the scale with the present, then the marks, then the ticks for which there is room.
-fn draw_scale(scale: &AxisScale<'_>, canvas: &mut StageCanvas<'_>, y: u16) {
+fn draw_scale(scale: &AxisScale<'_>, has_row_below: bool, canvas: &mut StageCanvas<'_>, y: u16) {
     let axis = scale.axis;
-    let column = |time: i64| scale.column(time).max(scale.left + 1);
+    let column = |time: i64| scale.inner_column(time);
     let now = column(axis.now);
     canvas.repeat(scale.left, y, '┄', scale.width, Ink::Faint);
     canvas.repeat(scale.left, y, '─', now - scale.left, Ink::Accent);
@@ -211,22 +246,40 @@ fn draw_scale(scale: &AxisScale<'_>, canvas: &mut StageCanvas<'_>, y: u16) {
         }
         is_inside && is_free
     };
-    for (age, mark) in axis.marks.iter().rev().enumerate() {
-        let text = format!(" {} ", mark.label.text);
-        let wide = columns(&text);
-        let x = column(mark.at);
-        let mut places = vec![x + 1, x.saturating_sub(wide)];
-        if age == 0 {
+    // A label follows its mark. To the left, it would seem to belong to the mark before.
+    for mark in axis.marks.iter().filter(|mark| scale.has_room_for(mark) || !has_row_below) {
+        let label = &mark.label.text;
+        let mut places = vec![column(mark.at) + 1];
+        let mut text = label.rsplit(' ').next().unwrap_or_default();
+        if scale.has_room_for(mark) {
             places.push(now + 1);
+            text = label;
         }
-        if let Some(x) = places.into_iter().find(|&x| claim(x, wide)) {
-            canvas.text(x, y, &text, mark.label.ink);
+        if let Some(x) = places.into_iter().find(|&x| claim(x, columns(text) + 2)) {
+            canvas.text(x, y, &format!(" {text} "), mark.label.ink);
         }
     }
     for time in (axis.from..axis.to).step_by(axis.step as usize).skip(1) {
         let text = format!("┼ {} ", seconds(time));
         if claim(scale.column(time), columns(&text)) {
             canvas.text(scale.column(time), y, &text, Ink::Faint);
+        }
+    }
+}
+
+/// Hangs the labels for which the scale has no room below their marks, the latest first.
+fn draw_crowded_marks(scale: &AxisScale<'_>, canvas: &mut StageCanvas<'_>, row: Rect) {
+    let mut free_until = row.right();
+    for mark in scale.axis.marks.iter().rev().filter(|mark| !scale.has_room_for(mark)) {
+        let x = scale.inner_column(mark.at);
+        let label = &mark.label.text;
+        let wide = columns(label) + 2;
+        if x + wide < free_until {
+            canvas.text(x, row.y, &format!("╰ {label}"), mark.label.ink);
+            free_until = x;
+        } else if x < free_until && x + 1 >= row.x + wide {
+            free_until = x + 1 - wide;
+            canvas.text(free_until, row.y, &format!("{label} ╯"), mark.label.ink);
         }
     }
 }
