@@ -1,13 +1,15 @@
-//! The dial: each turn runs the lesson with another setting, and compares it with its own run.
+//! The dial: the lesson is run with each value of a setting. A table compares them, and a turn
+//! puts one of the runs on the stage.
 
-use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use super::card::{Card, CardBlock, LessonInput};
 use super::{LessonClock, LessonPath, LessonRun, words};
 use crate::base::{Bilingual, Lang};
-use crate::player::stage::{FULL_LENGTH, Figure, FigureRow, Gauge, Segment, Span, Texture};
-use crate::player::{answers::labelled, panels::Ink};
+use crate::player::panels::Ink;
+use crate::player::stage::{
+    FULL_LENGTH, Figure, FigureRow, FigureShape, Gauge, Segment, Span, Texture,
+};
 use crate::scenario::lesson::staging::{Dial, NotchRun};
 use crate::world::plan::Plan;
 
@@ -16,9 +18,9 @@ pub(super) struct DialState {
     notch: usize,
     /// Whether the learner has turned the dial since coming to it.
     has_turned: bool,
-    /// The notches that have been run. An `Error` here would cost the page's session its
+    /// The run of each notch. An `Error` here would cost the page's session its
     /// `UnwindSafe`.
-    results: BTreeMap<usize, Result<NotchRun, Bilingual>>,
+    results: Vec<Result<NotchRun, Bilingual>>,
 }
 
 impl LessonPath {
@@ -32,12 +34,11 @@ impl LessonPath {
         if notch >= dial.notches.len() {
             return;
         }
-        let run = || {
-            dial.run(notch, source, &self.plan, self.seed)
-                .map_err(|why| Bilingual::new(|| why.to_string()))
-        };
-        let result = self.dial.results.entry(notch).or_insert_with(run);
-        let is_varied = notch != dial.start && result.is_ok();
+        for next in self.dial.results.len()..dial.notches.len() {
+            let run = dial.run(next, source, &self.plan, self.seed);
+            self.dial.results.push(run.map_err(|why| Bilingual::new(|| why.to_string())));
+        }
+        let is_varied = notch != dial.start && self.dial.results[notch].is_ok();
         self.clock = LessonClock::at(
             if is_varied { LessonRun::Dial(notch) } else { LessonRun::Lesson },
             dial.at,
@@ -59,7 +60,7 @@ impl LessonPath {
     }
 
     pub(super) fn turned_plan(&self, notch: usize) -> Arc<Plan> {
-        match self.dial.results.get(&notch) {
+        match self.dial.results.get(notch) {
             Some(Ok(turned)) => turned.plan.clone(),
             _ => self.plan.clone(),
         }
@@ -75,40 +76,39 @@ impl LessonPath {
         if !self.dial.has_turned {
             card.button(LessonInput::Enter, words::TURN.get(lang));
         }
-        let mut compared = vec![dial.start, self.dial.notch];
-        compared.dedup();
-        let mut runs = Vec::new();
-        for notch in compared {
-            match &self.dial.results[&notch] {
-                Ok(turned) => runs.push((notch, turned)),
-                Err(why) => card.code(why.get(lang).lines().map(String::from), Ink::Bad),
-            }
+        if let Some(Err(why)) = self.dial.results.get(self.dial.notch) {
+            card.code(why.get(lang).lines().map(String::from), Ink::Bad);
         }
         card.cue.pointers.clone_from(&dial.pointers);
-        card.cue.figures.push(comparison(dial, &runs, lang));
+        card.cue.figures.push(self.dial.comparison(dial, lang));
     }
 }
 
-/// Returns a bar for each measure and run. The first run is the lesson's own.
-fn comparison(dial: &Dial, runs: &[(usize, &NotchRun)], lang: Lang) -> Figure {
-    let mut rows = Vec::new();
-    for (i, reading) in dial.readings.iter().enumerate() {
-        let largest = runs.iter().filter_map(|(_, run)| run.numbers[i]).max().unwrap_or(0);
+impl DialState {
+    /// Returns a row for each value and a column for each measure. The bar is that of the first.
+    fn comparison(&self, dial: &Dial, lang: Lang) -> Figure {
+        let titles = dial.readings.iter().map(|it| Span::new(it.label.get(lang), Ink::Text));
+        let mut rows = vec![FigureRow::text(dial.label.get(lang), titles.collect())];
+        let runs = self.results.iter().enumerate();
+        let runs =
+            Vec::from_iter(runs.filter_map(|(notch, run)| Some((notch, run.as_ref().ok()?))));
+        let largest = runs.iter().filter_map(|(_, run)| run.numbers[0]).max().unwrap_or(0);
         for (notch, run) in runs {
-            let ink = if *notch == dial.start { Ink::Text } else { Ink::Accent };
-            let value = dial.notches[*notch].label.get(lang);
-            let label = format!("{} {value}", dial.label.get(lang));
-            let number = reading.text(run.numbers[i], lang);
-            let text = labelled(reading.label.get(lang), &number, lang);
-            let Some(n) = run.numbers[i] else {
-                rows.push(FigureRow { label, gauge: None, text: vec![Span::new(text, Ink::Warn)] });
-                continue;
-            };
-            let length =
-                (u128::from(n) * u128::from(FULL_LENGTH)).div_ceil(largest.max(1).into()) as u32;
-            let gauge = Some(Gauge::Bar(vec![Segment { length, texture: Texture::Solid, ink }]));
-            rows.push(FigureRow { label, gauge, text: vec![Span::new(text, ink)] });
+            let (sign, ink) =
+                if notch == self.notch { ('●', Ink::Accent) } else { ('○', Ink::Text) };
+            let part = u128::from(run.numbers[0].unwrap_or(0)) * u128::from(FULL_LENGTH);
+            let length = part.div_ceil(largest.max(1).into()) as u32;
+            let mut text = Vec::new();
+            for (reading, number) in dial.readings.iter().zip(&run.numbers) {
+                let ink = if number.is_some() { ink } else { Ink::Warn };
+                text.push(Span::new(reading.text(*number, lang), ink));
+            }
+            rows.push(FigureRow {
+                label: format!("{sign} {}", dial.notches[notch].label.get(lang)),
+                gauge: Some(Gauge::Bar(vec![Segment { length, texture: Texture::Solid, ink }])),
+                text,
+            });
         }
+        Figure { shape: FigureShape::Table, ..Figure::new(rows, true) }
     }
-    Figure::new(rows, true)
 }

@@ -208,6 +208,8 @@ pub(crate) enum FigureShape {
     Rows,
     /// Each row is a paragraph in a column of its own.
     SideBySide,
+    /// Each span of a text is a column. The first row has their titles, and no gauge.
+    Table,
 }
 
 #[derive(Clone, Debug, Serialize)]

@@ -7,7 +7,7 @@ use super::exam::{replay, replay_steps, shuffled};
 use super::goal::{Goal, GoalResult, check_all};
 use super::panel::Panel;
 use super::pointer::Pointer;
-use super::{Exercise, Measure, Shown, Text};
+use super::{Exercise, Measure, Shown, Text, TimeUnit};
 use crate::base::{Dur, Error, Lang, localized};
 use crate::check::Book;
 use crate::scenario::Directives;
@@ -259,6 +259,11 @@ impl Reading {
     /// Formats the result of a run.
     pub fn text(&self, number: Option<u64>, lang: Lang) -> String {
         match (number, &self.quantity, &self.none) {
+            (
+                Some(n),
+                Quantity::Number(Measure::Between { unit: TimeUnit::Milliseconds, .. }),
+                _,
+            ) => Dur::ms(n).rounded(),
             (Some(n), Quantity::Number(measure), _) => measure.with_unit(&n, lang),
             (Some(n), Quantity::Outage, _) => Dur(n).rounded(),
             (None, _, Some(none)) => none.get(lang).into(),

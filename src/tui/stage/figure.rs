@@ -44,25 +44,25 @@ pub(super) fn lines<'a>(
         let texts = rows().map(text).max().unwrap_or(0).max(TEXT_BESIDE_BAR);
         let bar = width.saturating_sub(labels + texts + 2).clamp(MIN_BAR, MAX_BAR);
         for figure in group {
-            if figure.shape == FigureShape::SideBySide {
-                lines.extend(side_by_side(figure, width));
-                continue;
-            }
-            for row in &figure.rows {
-                let spans = row_lines(row, labels, bar, width);
-                lines.extend(spans.into_iter().map(|spans| MarkedLine { spans, lit: figure.lit }));
-            }
+            let rows = match figure.shape {
+                FigureShape::Rows => {
+                    figure.rows.iter().flat_map(|row| row_lines(row, labels, bar, width)).collect()
+                }
+                FigureShape::SideBySide => side_by_side(&figure.rows, width),
+                FigureShape::Table => table(&figure.rows, labels, width),
+            };
+            lines.extend(rows.into_iter().map(|spans| MarkedLine { spans, lit: figure.lit }));
         }
     }
     lines
 }
 
 /// Gives each row a column, with a wall between them.
-fn side_by_side(figure: &Figure, width: u16) -> Vec<MarkedLine> {
-    let count = figure.rows.len() as u16;
+fn side_by_side(rows: &[FigureRow], width: u16) -> Vec<Vec<Span>> {
+    let count = rows.len() as u16;
     let share = (width + columns(WALL)) / count - columns(WALL);
     let paragraph = |row: &FigureRow| row_lines(row, columns(&row.label) + 1, 0, share);
-    let paragraphs: Vec<Vec<Vec<Span>>> = figure.rows.iter().map(paragraph).collect();
+    let paragraphs: Vec<Vec<Vec<Span>>> = rows.iter().map(paragraph).collect();
     let mut lines = Vec::new();
     for y in 0..paragraphs.iter().map(Vec::len).max().unwrap_or(0) {
         let mut spans: Vec<Span> = Vec::new();
@@ -78,7 +78,28 @@ fn side_by_side(figure: &Figure, width: u16) -> Vec<MarkedLine> {
                 spans.push(Span::new(WALL, Ink::Bad));
             }
         }
-        lines.push(MarkedLine { spans, lit: figure.lit });
+        lines.push(spans);
+    }
+    lines
+}
+
+/// Aligns the spans of all rows. The bars get the room that is left.
+fn table(rows: &[FigureRow], labels: u16, width: u16) -> Vec<Vec<Span>> {
+    let widest = |index: usize| rows.iter().map(|row| columns(&row.text[index].text)).max();
+    let widths =
+        Vec::from_iter((0..rows[0].text.len()).map(|index| widest(index).unwrap_or(0) + 2));
+    let bar = width.saturating_sub(labels + widths.iter().sum::<u16>()).min(MAX_BAR);
+    let mut lines = Vec::new();
+    for row in rows {
+        let mut line = vec![Span::new(padded(&row.label, labels.into()), Ink::Strong)];
+        match &row.gauge {
+            Some(gauge) if bar > 0 => line.extend(gauge_spans(gauge, bar, bar)),
+            _ => line.push(Span::new(" ".repeat(bar.into()), Ink::Text)),
+        }
+        for (span, &wide) in row.text.iter().zip(&widths) {
+            line.push(Span::new(padded(&format!("  {}", span.text), wide.into()), span.ink));
+        }
+        lines.push(line);
     }
     lines
 }
