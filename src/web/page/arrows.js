@@ -128,7 +128,9 @@ let tracks = [];
 function drawArrows(stage, boxes) {
   const arrows = stage.arrows.filter(({ from, to }) => from !== to && boxes.has(from) && boxes.has(to));
   const fixed = arrows.map((arrow) => ({ ...arrow, way: null }));
-  render($("arrows"), [fixed, arrows.length && [...boxes]], () => arrowShapes(arrows, boxes));
+  render($("arrows"), [fixed, arrows.length && [...boxes]], () =>
+    arrowShapes(arrows, boxes, stage.sentinels.length ? directRoute : route),
+  );
   for (const [i, { way }] of arrows.entries()) {
     const { path, dot } = tracks[i];
     dot.style.display = way == null ? "none" : "";
@@ -151,9 +153,9 @@ function drawArrows(stage, boxes) {
 
 /**
  * Returns the lines of all arrows, then their labels, which lie on top.
- * @param {Arrow[]} arrows @param {Map<number, Box>} boxes
+ * @param {Arrow[]} arrows @param {Map<number, Box>} boxes @param {typeof route} way
  */
-function arrowShapes(arrows, boxes) {
+function arrowShapes(arrows, boxes, way) {
   const all = [...boxes.values()];
   const grid = $("cards");
   const gap = parseFloat(getComputedStyle(grid).rowGap);
@@ -167,7 +169,7 @@ function arrowShapes(arrows, boxes) {
     const parallel = arrows.filter((other) => pairOf(other) === pairOf(arrow));
     const shift = (parallel.indexOf(arrow) - (parallel.length - 1) / 2) * 26;
     const [from, to] = [arrow.from, arrow.to].map((host) => /** @type {Box} */ (boxes.get(host)));
-    const d = route(from, to, all, shift, gap);
+    const d = way(from, to, all, shift, gap);
     const path = /** @type {SVGPathElement} */ (shape("path", { class: "line", d }));
     const dot = shape("circle", { r: 5 });
     tracks.push({ path, dot });

@@ -57,8 +57,8 @@ function listRow({ name, title, lesson, section }) {
 
 function drawList() {
   const wanted = searchInput.value.toLowerCase();
-  const found = library().filter(({ name, title, section }) =>
-    `${name} ${title} §${section ?? ""}`.toLowerCase().includes(wanted),
+  const found = library().filter(({ name, title, section, isListed }) =>
+    wanted ? `${name} ${title} §${section ?? ""}`.toLowerCase().includes(wanted) : isListed,
   );
   const rows = [...new Set(found.map((entry) => entry.group))].flatMap((group) => [
     el("h3", {}, group),

@@ -245,6 +245,7 @@ speedChoice.onchange = () => {
   view.speed = SPEEDS[speedChoice.selectedIndex - 1] ?? null;
   loadFrame();
 };
+$("scene").onpointerdown = () => view.packet && pickPacket(null);
 scrub.oninput = () => goToTime(Number(scrub.value));
 inside($("note"), "button").onclick = () => note("");
 prefersDark.addEventListener("change", () => view.version++);

@@ -39,6 +39,8 @@ const view = {
   as: -1,
   /** The selected node, or -1. */
   node: -1,
+  /** The packet that the reader has opened, until time moves. */
+  packet: /** @type {PacketChoice | null} */ (null),
   playing: false,
   /** Null is the automatic speed. */
   speed: /** @type {Speed | null} */ (null),
@@ -174,7 +176,7 @@ function loadFrame(since) {
   const t = Math.floor(view.t);
   const before = since == null ? 0 : pace();
   const [node, as] = [view.node, view.as].map((node) => (node < 0 ? undefined : node));
-  view.frame = ask({ do: "see", t, since, node, as, speed: view.speed });
+  view.frame = ask({ do: "see", t, since, node, as, speed: view.speed, packet: view.packet });
   if (since != null && view.frame.t > since && (view.live ? view.frame.t < t : pace() < before))
     view.t = view.frame.t;
   view.lessonOnRun = view.frame.lesson ?? view.lessonOnRun;
@@ -187,6 +189,7 @@ loadFrame.next = 0;
 
 /** @param {Micros} t */
 function seek(t) {
+  view.packet = null;
   view.t = clamp(Math.round(t), 0, view.info.end);
   reach(view.t + LOOK_AHEAD);
   loadFrame();
@@ -204,6 +207,7 @@ function goToTime(t) {
 function play(on) {
   if (view.playing === on) return;
   view.playing = on;
+  view.packet = null;
   view.version++;
 }
 

@@ -182,7 +182,12 @@ function cardContent({ actor, width }, { mostLines, hasTab }) {
     lines[0].classList.add("timer");
     lines[0].style.setProperty("--part", percent(actor.timer / WHOLE));
   }
-  return [head, el("span", { className: "lines" }, ...lines)];
+  const parts = [head, el("span", { className: "lines" }, ...lines)];
+  if (actor.foot) {
+    const text = fitting(actor.foot, room - 8, size - 1, 600) ?? actor.foot.forms.at(-1) ?? "";
+    parts.push(el("span", { className: "foot", "--c": colour(actor.foot.ink) }, text));
+  }
+  return parts;
 }
 
 /** Updates the card of a host, or creates it. @param {Place} place @param {CardStyle} style */
@@ -203,7 +208,8 @@ function drawCard(place, style) {
   card.style.fontSize = `${size}px`;
   card.style.setProperty("--pad", `${padding}px`);
   card.style.setProperty("--hue", mild(actor.ink));
-  const facts = [actor.role, whereabouts(actor), ...actor.lines.map((line) => line.forms[0])];
+  const phrases = [...actor.lines, actor.foot].map((phrase) => phrase?.forms[0]);
+  const facts = [actor.role, whereabouts(actor), ...phrases];
   card.title = card.ariaLabel = `${actor.name}: ${facts.filter(Boolean).join(", ")}`;
   return card;
 }

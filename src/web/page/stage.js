@@ -11,8 +11,16 @@ const MOST_DOTS = 15;
  */
 const CARD_LINES = [3, 2, 2, 1, 1, 1];
 
+/** @param {PeerTimer} timer */
+function timerOf({ name, fill, text, ink }) {
+  const filled = el("i", { className: "solid", "--part": percent(fill / WHOLE) });
+  const bar = el("span", { className: "gauge bar", ariaHidden: "true" }, filled);
+  return el("span", { "--c": colour(ink) }, el("b", {}, name), inked({ text, ink }), bar);
+}
+
 /** @param {Gauge} gauge */
 function gaugeOf(gauge) {
+  if ("timers" in gauge) return el("span", { className: "timers" }, ...gauge.timers.map(timerOf));
   if ("bar" in gauge) {
     const segments = gauge.bar.map(({ length, texture, ink }) =>
       el("i", {
@@ -54,15 +62,23 @@ function captionOf(span) {
   return caption;
 }
 
+/** Returns the cells of a row. @param {FigureRow} row @param {Figure["shape"]} shape */
+function cellsOf({ label, gauge, text }, shape) {
+  const name = el("span", { className: "name" }, label);
+  if (shape === "side-by-side") return [el("p", {}, name, " ", ...text.map(inked))];
+  if (shape === "table") return [name, gauge ? gaugeOf(gauge) : el("span"), ...text.map(inked)];
+  const value = el("span", { className: gauge ? "value" : "value long" }, ...text.map(captionOf));
+  if (!gauge) return [name, value];
+  return "timers" in gauge ? [name, gaugeOf(gauge)] : [name, gaugeOf(gauge), value];
+}
+
 /** @param {Figure} figure */
 function figureOf(figure) {
-  const cells = figure.rows.flatMap(({ label, gauge, text }) => [
-    el("span", { className: "name" }, label),
-    ...(gauge ? [gaugeOf(gauge)] : []),
-    el("span", { className: gauge ? "value" : "value long" }, ...text.map(captionOf)),
-  ]);
-  const hasBar = figure.rows.some(({ gauge }) => gauge && "bar" in gauge);
-  return el("div", { className: classOf(hasBar ? "figure with-bar" : "figure", figure) }, ...cells);
+  const { rows, shape } = figure;
+  const hasBar = shape === "rows" && rows.some(({ gauge }) => gauge && "bar" in gauge);
+  const className = classOf(`figure ${shape}${hasBar ? " with-bar" : ""}`, figure);
+  const cells = rows.flatMap((row) => cellsOf(row, shape));
+  return el("div", { className, "--columns": rows[0].text.length }, ...cells);
 }
 
 /** @param {Exchange} exchange */
@@ -159,5 +175,6 @@ function drawStage(stage) {
   const boxes = measureCards(fitCards(stage, !table));
   if (table) return;
   drawWall(stage.wall, boxes);
+  drawMesh(stage, boxes);
   drawArrows(stage, boxes);
 }

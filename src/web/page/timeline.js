@@ -150,6 +150,7 @@ function drawWrites(writes) {
 /** @param {Axis} axis */
 function drawTimeline(axis) {
   const box = $("timeline");
+  box.hidden = axis.is_hidden && !isFree();
   box.className = classOf(axis.writes ? "with-writes" : "", axis);
   const { lane, other_lanes, from, to } = axis;
   const width = box.clientWidth;

@@ -12,7 +12,7 @@ interface Requests {
   work: [{ events: number }, Work];
   chart: [{}, Chart];
   /** With `since`, the frame may be earlier than `t`, at the beginning of a vote. */
-  see: [{ t: Micros; since?: Micros; node?: NodeIndex; as?: number; speed: Speed | null }, Frame];
+  see: [{ t: Micros; since?: Micros; node?: NodeIndex; as?: number; speed: Speed | null; packet?: PacketChoice | null }, Frame];
   line: [{ t: Micros; line: string; node?: NodeIndex }, LineResult];
   /** Closes the advice. The line `advise` asks for it. */
   dismiss: [{}, {}];
@@ -145,6 +145,8 @@ interface Stage {
   /** What a small screen shows in place of the cards, if there are many. */
   table: Table | null;
   wall: Wall | null;
+  mesh: { a: number; b: number; is_watched: boolean }[];
+  packets: Packet[];
   arrows: Arrow[];
   figures: Figure[];
   timeline: Axis;
@@ -166,6 +168,7 @@ interface Actor {
   ink: Ink;
   lines: Phrase[];
   timer: number | null;
+  foot: Phrase | null;
   lit: boolean;
 }
 
@@ -174,6 +177,9 @@ interface Table {
   rows: { label: Phrase; cells: Group[][] }[];
 }
 interface Group { hosts: number[]; sign: string; ink: Ink; state: Phrase | null }
+
+interface PacketChoice { from: number; to: number; sent: number }
+interface Packet { choice: PacketChoice; label: string; way: number; is_lost: boolean; is_watched: boolean }
 
 interface Arrow {
   from: number;
@@ -186,9 +192,12 @@ interface Arrow {
   lit: boolean;
 }
 
-interface Figure { rows: { label: string; gauge: Gauge | null; text: Span[] }[]; lit: boolean }
+interface Figure { rows: FigureRow[]; shape: "rows" | "side-by-side" | "table"; lit: boolean }
+interface FigureRow { label: string; gauge: Gauge | null; text: Span[] }
+interface PeerTimer { name: string; fill: number; text: string; ink: Ink }
 type Gauge =
   | { bar: { length: number; texture: string; ink: Ink }[] }
+  | { timers: PeerTimer[] }
   | { meter: { count: number; needed: number; voters: number; ink: Ink } };
 
 interface Axis {
@@ -199,6 +208,7 @@ interface Axis {
   lane: Lane | null;
   other_lanes: Lane[];
   writes: Figure | null;
+  is_hidden: boolean;
   marks: { at: Micros; label: Span }[];
   lit: boolean;
 }
@@ -286,7 +296,7 @@ interface Totals {
 }
 
 /** An entry of the list of scenarios. `section` is a section of the textbook. */
-interface LibraryEntry { name: string; group: string; title: string; lesson: number | null; section: string | null }
+interface LibraryEntry { name: string; group: string; isListed: boolean; title: string; lesson: number | null; section: string | null }
 
 /** The parts of an address. book/src/browser.md describes them. */
 interface Link {

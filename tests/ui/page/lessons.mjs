@@ -47,7 +47,7 @@ export function flaws() {
   }
   require("#stage .lit", "a highlighted part", all("#stage .lit").length);
   if (view.info.cluster) require(".map .ranges", "the slot map");
-  require("#timeline", "the timeline");
+  if (!stage.timeline.is_hidden) require("#timeline", "the timeline");
   require("#lesson .main", "the main button");
   require(".choice", "a choice", all(".choice").length);
   const wide = all("html, #picture, #talk, #lesson .body").filter(
