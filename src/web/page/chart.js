@@ -116,8 +116,8 @@ function drawLane(pen, node, y) {
 }
 
 /** Returns the time under the pointer. @param {MouseEvent} event */
-function timeAt({ offsetX }) {
-  const part = clamp((offsetX - drawn.left) / (sheet.clientWidth - drawn.left), 0, 1);
+function timeAt({ clientX }) {
+  const part = clamp((offsetIn(sheet, clientX) - drawn.left) / (sheet.clientWidth - drawn.left), 0, 1);
   return drawn.from + part * (drawn.to - drawn.from);
 }
 

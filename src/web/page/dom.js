@@ -70,7 +70,18 @@ function reveal(box, element) {
   const outer = box.getBoundingClientRect();
   const inner = element.getBoundingClientRect();
   const below = Math.max(0, inner.bottom + 6 - outer.bottom);
-  box.scrollTop += Math.min(below, inner.top - 6 - outer.top);
+  const zoom = outer.height / box.offsetHeight || 1;
+  box.scrollTop += Math.min(below, inner.top - 6 - outer.top) / zoom;
+}
+
+/**
+ * Returns a horizontal position in the window as pixels from the left edge of an element. The two
+ * differ in a window that is large enough to enlarge the page.
+ * @param {HTMLElement} element @param {number} x
+ */
+function offsetIn(element, x) {
+  const { left, width } = element.getBoundingClientRect();
+  return ((x - left) * element.offsetWidth) / width;
 }
 
 /** The hues of the shards. The theme sets the lightness. The first ones are far from red. */

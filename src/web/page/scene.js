@@ -16,6 +16,10 @@ const NARROW = 140;
 const WIDE = 190;
 /** With more rows of cards, or with shards below each other, a table takes their place. */
 const MOST_CARD_ROWS = 5;
+/** The usual heights of a card and of the stage's other parts, and the limit for the gaps. */
+const CARD_HEIGHT = 80;
+const HEIGHT_AROUND_CARDS = 250;
+const WIDEST_GAP = 180;
 /** The distance between a card and the wall around it. */
 const WALL_MARGIN = 6;
 
@@ -219,6 +223,10 @@ function drawCards(stage, mostLines) {
   const grid = $("cards");
   const { places } = new Seating(stage, grid.clientWidth);
   grid.classList.toggle("flat", places.length > 1 && places.every((place) => place.row <= 1));
+  // The gaps depend on nothing that changes from one stop to the next.
+  const rows = Math.max(...places.map((place) => place.row)) + 1;
+  const spare = $("stage").clientHeight - HEIGHT_AROUND_CARDS - rows * CARD_HEIGHT;
+  $("picture").style.setProperty("--roomy-gap", `${Math.min(spare / rows, WIDEST_GAP)}px`);
   grid.style.setProperty("--lines", String(Math.min(mostLines, 2)));
   const cramped = places.filter((place) => place.actor.address && !addressFits(place));
   const all = places.map((place) => {

@@ -92,14 +92,15 @@ function drawPhases(axis, phases) {
     phases.map((phase) => phase.name),
     () => phases.map(({ name }) => el("button", { type: "button" }, el("b", {}, name), el("time"))),
   );
-  const track = $("scale").getBoundingClientRect();
-  const whole = $("timeline").getBoundingClientRect();
+  const track = $("scale");
+  const whole = $("timeline");
+  const left = whole.offsetLeft - track.offsetLeft;
   const labels = phases.map(({ from, to, name, took }) => ({
-    from: partOf(axis, from) * track.width,
-    to: partOf(axis, to) * track.width,
+    from: partOf(axis, from) * track.offsetWidth,
+    to: partOf(axis, to) * track.offsetWidth,
     length: textWidth(`${name} ${took}`, SCALE_SIZE, 600) + 10,
   }));
-  const spots = labelSpots(labels, whole.left - track.left + 6, whole.right - track.left - 6);
+  const spots = labelSpots(labels, left + 6, left + whole.offsetWidth - 6);
   box.style.setProperty("--rows", String(Math.max(0, ...spots.map(({ row }) => row))));
   for (const [i, phase] of phases.entries()) {
     const label = /** @type {HTMLButtonElement} */ (box.children[i]);
