@@ -134,32 +134,60 @@ function drawScale(axis) {
   ]);
 }
 
-/** @param {Figure | null} writes */
-function drawWrites(writes) {
+/** @param {Axis} own The axis of the writes. @param {Axis} shown */
+function drawWrites(own, shown) {
+  const { writes } = own;
   const box = $("writes");
+  box.style.setProperty("--shift", percent((own.from - shown.from) / (shown.to - shown.from)));
+  box.style.setProperty("--span", percent((own.to - own.from) / (shown.to - shown.from)));
   box.hidden = !writes;
   box.classList.toggle("lit", Boolean(writes?.lit));
   render(box, writes, () =>
     (writes?.rows ?? []).flatMap(({ label, gauge, text }) => [
       el("b", { className: "name" }, label),
-      gauge ? gaugeOf(gauge) : el("span"),
+      el("span", { className: "track" }, ...(gauge ? [gaugeOf(gauge)] : [])),
       el("span", { className: "value" }, ...text.map(captionOf)),
     ]),
   );
 }
 
-/** @param {Axis} axis */
-function drawTimeline(axis) {
+/** The stretch of time that stands still while the reader drags the present. */
+let dragged = /** @type {Pick<Axis, "from" | "to" | "step"> | null} */ (null);
+
+/** Goes to the time under the pointer, which may be beyond the ends. @param {PointerEvent} event */
+function dragTo({ clientX }) {
+  if (!dragged) return;
+  const part = offsetIn($("scale"), clientX) / $("scale").offsetWidth;
+  goToTime(dragged.from + part * (dragged.to - dragged.from));
+}
+
+$("scale").onpointerdown = (event) => {
+  if (!isFree()) return;
+  const { from, to, step } = view.frame.stage.timeline;
+  dragged = { from, to, step };
+  $("scale").setPointerCapture(event.pointerId);
+  dragTo(event);
+};
+$("scale").onpointermove = dragTo;
+$("scale").onlostpointercapture = () => {
+  dragged = null;
+  view.version++;
+};
+
+/** @param {Axis} own */
+function drawTimeline(own) {
+  const axis = { ...own, ...dragged };
   const box = $("timeline");
   box.hidden = axis.is_hidden && !isFree();
   box.className = classOf(axis.writes ? "with-writes" : "", axis);
+  box.classList.toggle("free", isFree());
   const { lane, other_lanes, from, to } = axis;
   const width = box.clientWidth;
   $("story").hidden = !lane;
   put($("story"), (lane && fitting(lane.title, width, 13, 600)) ?? "");
   const lanes = lane ? [...other_lanes, lane] : [];
   render($("lanes"), [lanes, from, to, width], () => lanes.flatMap((it) => laneRow(axis, it)));
-  drawWrites(axis.writes);
+  drawWrites(own, axis);
   drawScale(axis);
   drawPhases(axis, lane?.phases ?? []);
 }
