@@ -168,17 +168,18 @@ function outageText(outage) {
   return outage === 0 ? say("none") : about(outage);
 }
 
-/** Compares the outage for different timeouts. In a run without faults, a master is killed. */
+/** Returns whether there has been an outage or a failover that is worth comparing. */
+const hasOutage = () => view.frame.stage.timeline.lane !== null;
+
+/** Compares the outage for different timeouts. */
 function drawTried() {
   const { info } = view;
   const box = $("tried");
   const [key, value] = Object.entries(info.settings).find(([, value]) => value != null) ?? [];
-  const isWanted = view.live && !info.teaches && info.nodes.length <= MOST_REPEATED;
+  const isWanted = view.live && !info.teaches && hasOutage() && info.nodes.length <= MOST_REPEATED;
   box.hidden = !isWanted || !key || (!view.counted && !box.childElementCount);
   if (box.hidden || !view.counted || !key || value == null) return;
-  const victim = view.frame.stage.shards[0][0].name;
-  const isQuiet = !info.actions.length && !info.hasFaults;
-  compareTimeouts(key, value, isQuiet ? [[1_000_000, `kill ${victim}`]] : info.actions);
+  compareTimeouts(key, value, info.actions);
   render(box, [[...tried.by].join(), value, tried.run], () => {
     const longest = Math.max(1, ...[...tried.by.values()].filter(Number.isFinite));
     const rows = timeouts(value).map((ms) => {
@@ -191,7 +192,8 @@ function drawTried() {
       return row;
     });
     const name = say(info.cluster ? "nodeTimeout" : "downAfter");
-    return [el("h2", {}, isQuiet ? say("triedKill", victim, name) : say("tried", name)), ...rows];
+    const price = el("p", { className: "soft" }, say("triedPrice"));
+    return [el("h2", {}, say("tried", name)), ...rows, price];
   });
 }
 
@@ -201,7 +203,8 @@ function drawTried() {
 function drawBranches() {
   const box = $("branches");
   const { branches, current, actions, teaches } = view.info;
-  box.hidden = branches.length < 2 || teaches;
+  // The original branch has no outage, but needs the table to lead back to the others.
+  box.hidden = branches.length < 2 || teaches || (current > 0 && !hasOutage());
   if (box.hidden || (view.playing && performance.now() - drawBranches.at < 250)) return;
   drawBranches.at = performance.now();
   if (!box.childElementCount)

@@ -75,8 +75,10 @@ const WORDS = {
   nodeTimeout: ["node timeout", "节点超时"],
   downAfter: ["down-after time", "主观下线时间"],
   tried: ["Outage by {0}", "{0}对中断时间的影响"],
-  triedKill: ["Outage by {1}, if {0} is killed", "杀死 {0} 时，{1}对中断时间的影响"],
-
+  triedPrice: [
+    "The price of a short one: a master that only stalls for that long is replaced, too.",
+    "调短的代价：主节点只是卡顿了这么久，也会被换掉。",
+  ],
   // Details.
   details: ["Details", "详情"],
   lanes: ["Nodes over time", "各节点的状态变化"],
