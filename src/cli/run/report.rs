@@ -24,7 +24,7 @@ const MOMENTS_BESIDE_PICTURE: usize = 6;
 const MAX_FAULT_LINES: usize = 14;
 /// A report that is still longer than this keeps fewer of them, but never fewer than the minimum.
 const MAX_LINES: usize = 30;
-const MIN_FAULT_LINES: usize = 8;
+const MIN_FAULT_LINES: usize = 6;
 /// The number of notes, or of reasons why a deployment does not form, without `-v`.
 const MAX_REMARKS: usize = 3;
 /// The number of failovers whose phases `-v` shows. The slowest ones are chosen.
