@@ -125,7 +125,11 @@ const INCIDENTS: &[Incident] = &[
         &[OUTAGE, "CONFIG", "has not become a master"],
         &["without effect", "n2 replaced n1"],
     ),
-    ("sentinel/no-channels", &[OUTAGE, "__sentinel__:hello", "no-good-slave", "acl setuser"], &[]),
+    (
+        "sentinel/no-channels",
+        &[OUTAGE, "no replica was suitable", "__sentinel__:hello", "acl setuser"],
+        &[],
+    ),
     ("sentinel/by-name", &["sentinel resolve-hostnames yes"], &[]),
 ];
 
