@@ -32,7 +32,7 @@ pub fn info(sentinel: &mut Sentinel, cx: &mut Cx<'_>, _: ConnId, words: &Words) 
         section(sentinel, cx, name, &mut out);
         parts.push(out.0);
     }
-    Ok(Value::bulk(parts.join("\r\n")))
+    Ok(Value::text(parts.join("\r\n")))
 }
 
 fn section(sentinel: &Sentinel, cx: &Cx<'_>, name: &str, out: &mut InfoText) {
