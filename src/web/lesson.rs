@@ -112,6 +112,9 @@ impl Session {
     /// Opens the run that the path shows, and tells the page where in it to be.
     fn follow_path(&mut self, before: Option<LessonClock>) -> Result<Value, Error> {
         self.is_key_moment = false;
+        while let Some(path) = self.path.as_mut().filter(|path| path.has_dial_work()) {
+            path.work_on_dial();
+        }
         let path = self.path.as_ref().ok_or_else(|| misuse("no lesson has been started"))?;
         let clock = path.clock();
         let has_moved = before != Some(clock);

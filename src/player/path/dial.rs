@@ -1,10 +1,11 @@
 //! The dial: the lesson is run with each value of a setting. A table compares them, and a turn
 //! puts one of the runs on the stage.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use super::card::{Card, CardBlock, LessonInput};
-use super::{LessonClock, LessonPath, LessonRun, words};
+use super::{LessonClock, LessonPath, LessonRun, Stop, words};
 use crate::base::{Bilingual, Lang};
 use crate::player::panels::Ink;
 use crate::player::stage::{
@@ -18,9 +19,9 @@ pub(super) struct DialState {
     notch: usize,
     /// Whether the learner has turned the dial since coming to it.
     has_turned: bool,
-    /// The run of each notch. An `Error` here would cost the page's session its
+    /// The notches that have been run. An `Error` here would cost the page's session its
     /// `UnwindSafe`.
-    results: Vec<Result<NotchRun, Bilingual>>,
+    results: BTreeMap<usize, Result<NotchRun, Bilingual>>,
 }
 
 impl LessonPath {
@@ -29,16 +30,44 @@ impl LessonPath {
         self.dial.has_turned = false;
     }
 
-    pub(super) fn turn_dial(&mut self, notch: usize) {
+    /// Runs a notch, unless that has been done.
+    fn run_notch(&mut self, notch: usize) {
         let (Some(dial), Some(source)) = (&self.staging.dial, &self.source) else { return };
         if notch >= dial.notches.len() {
             return;
         }
-        for next in self.dial.results.len()..dial.notches.len() {
-            let run = dial.run(next, source, &self.plan, self.seed);
-            self.dial.results.push(run.map_err(|why| Bilingual::new(|| why.to_string())));
+        self.dial.results.entry(notch).or_insert_with(|| {
+            let run = dial.run(notch, source, &self.plan, self.seed);
+            run.map_err(|why| Bilingual::new(|| why.to_string()))
+        });
+    }
+
+    /// Returns a notch whose row the dial on the screen still lacks.
+    fn missing_notch(&self) -> Option<usize> {
+        if self.stop() != Stop::Dial || self.source.is_none() {
+            return None;
         }
-        let is_varied = notch != dial.start && self.dial.results[notch].is_ok();
+        let dial = self.staging.dial.as_ref()?;
+        (0..dial.notches.len()).find(|notch| !self.dial.results.contains_key(notch))
+    }
+
+    pub fn has_dial_work(&self) -> bool {
+        self.missing_notch().is_some()
+    }
+
+    /// Fills one more row of the dial, so that a screen can be drawn between two runs.
+    pub fn work_on_dial(&mut self) {
+        if let Some(notch) = self.missing_notch() {
+            self.run_notch(notch);
+        }
+    }
+
+    pub(super) fn turn_dial(&mut self, notch: usize) {
+        self.run_notch(notch);
+        let (Some(dial), Some(result)) = (&self.staging.dial, self.dial.results.get(&notch)) else {
+            return;
+        };
+        let is_varied = notch != dial.start && result.is_ok();
         self.clock = LessonClock::at(
             if is_varied { LessonRun::Dial(notch) } else { LessonRun::Lesson },
             dial.at,
@@ -60,7 +89,7 @@ impl LessonPath {
     }
 
     pub(super) fn turned_plan(&self, notch: usize) -> Arc<Plan> {
-        match self.dial.results.get(notch) {
+        match self.dial.results.get(&notch) {
             Some(Ok(turned)) => turned.plan.clone(),
             _ => self.plan.clone(),
         }
@@ -76,7 +105,7 @@ impl LessonPath {
         if !self.dial.has_turned {
             card.button(LessonInput::Enter, words::TURN.get(lang));
         }
-        if let Some(Err(why)) = self.dial.results.get(self.dial.notch) {
+        if let Some(Err(why)) = self.dial.results.get(&self.dial.notch) {
             card.code(why.get(lang).lines().map(String::from), Ink::Bad);
         }
         card.cue.pointers.clone_from(&dial.pointers);
@@ -89,22 +118,24 @@ impl DialState {
     fn comparison(&self, dial: &Dial, lang: Lang) -> Figure {
         let titles = dial.readings.iter().map(|it| Span::new(it.label.get(lang), Ink::Text));
         let mut rows = vec![FigureRow::text(dial.label.get(lang), titles.collect())];
-        let runs = self.results.iter().enumerate();
-        let runs =
-            Vec::from_iter(runs.filter_map(|(notch, run)| Some((notch, run.as_ref().ok()?))));
-        let largest = runs.iter().filter_map(|(_, run)| run.numbers[0]).max().unwrap_or(0);
-        for (notch, run) in runs {
+        let numbers = |notch: usize| Some(&self.results.get(&notch)?.as_ref().ok()?.numbers);
+        let first_number = |notch: usize| numbers(notch).and_then(|numbers| numbers[0]);
+        let largest = (0..dial.notches.len()).filter_map(first_number).max().unwrap_or(0);
+        for (notch, value) in dial.notches.iter().enumerate() {
             let (sign, ink) =
                 if notch == self.notch { ('●', Ink::Accent) } else { ('○', Ink::Text) };
-            let part = u128::from(run.numbers[0].unwrap_or(0)) * u128::from(FULL_LENGTH);
+            let part = u128::from(first_number(notch).unwrap_or(0)) * u128::from(FULL_LENGTH);
             let length = part.div_ceil(largest.max(1).into()) as u32;
             let mut text = Vec::new();
-            for (reading, number) in dial.readings.iter().zip(&run.numbers) {
-                let ink = if number.is_some() { ink } else { Ink::Warn };
-                text.push(Span::new(reading.text(*number, lang), ink));
+            for (index, reading) in dial.readings.iter().enumerate() {
+                text.push(match numbers(notch).map(|numbers| numbers[index]) {
+                    None => Span::new("…", Ink::Faint),
+                    Some(None) => Span::new(reading.text(None, lang), Ink::Warn),
+                    Some(number) => Span::new(reading.text(number, lang), ink),
+                });
             }
             rows.push(FigureRow {
-                label: format!("{sign} {}", dial.notches[notch].label.get(lang)),
+                label: format!("{sign} {}", value.label.get(lang)),
                 gauge: Some(Gauge::Bar(vec![Segment { length, texture: Texture::Solid, ink }])),
                 text,
             });

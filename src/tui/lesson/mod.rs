@@ -257,6 +257,10 @@ impl LessonPlayer {
                 self.locked_for = Dur(self.locked_for.0.saturating_sub(passed.0));
                 update(&mut self.model, msg);
             }
+            Msg::Work(_) if !self.model.is_working() && self.path.has_dial_work() => {
+                self.path.work_on_dial();
+                self.refresh();
+            }
             msg => update(&mut self.model, msg),
         }
         self.follow_clock();
@@ -465,7 +469,7 @@ impl Screen for LessonPlayer {
         self.model.playing || self.locked_for > Dur::ZERO
     }
     fn is_working(&self) -> bool {
-        self.model.is_working()
+        self.model.is_working() || self.path.has_dial_work()
     }
     fn has_quit(&self) -> bool {
         LessonPlayer::has_quit(self)

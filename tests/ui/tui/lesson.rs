@@ -63,6 +63,8 @@ impl Learner {
         while self.player.model.is_working() {
             self.player.update(Msg::Work(100_000));
         }
+        // Spare time goes to the other value of the dial.
+        self.player.update(Msg::Work(100_000));
         self.player.update(Msg::Present);
         self
     }
@@ -292,15 +294,10 @@ fn shows_the_slot_of_a_key_as_it_is_typed() {
 }
 
 #[test]
-fn the_dial_shows_before_and_after() {
+fn the_dial_has_a_row_for_each_value() {
     let mut learner = Learner::of(SMALL);
-    learner.go_to("Turn the dial").sees("timeout 1000 ").sees_no("timeout 60000 ").sees("● n4");
-    learner
-        .press(Right)
-        .sees("timeout 1000 ")
-        .sees("timeout 60000 ")
-        .sees("no failover")
-        .sees("○ n4");
+    learner.go_to("Turn the dial").sees("▌● 1000 ").sees("▌○ 60000 ").sees("no failover");
+    learner.sees("● n4").press(Right).sees("▌○ 1000 ").sees("▌● 60000 ").sees("○ n4");
     learner.press(Right).sees("● 60000").press(Left).sees("● 1000").sees("● n4");
     learner.press(Enter).sees("Spot the bug (§1.4)");
 }
