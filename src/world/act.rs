@@ -340,7 +340,9 @@ impl World {
         });
         let text: Arc<str> = words.join(" ").into();
         let fact = self.emit(host, FactId::NONE, Fact::Command { text, reply: "".into() });
-        let message = Message::Request(request(words));
+        let words = request(words);
+        self.note_command(host, fact, &words);
+        let message = Message::Request(words);
         let tag = self.net.conn(conn).tags[net::SERVER];
         self.asked.push(UnansweredCommand { node: host, conn, fact });
         self.input(host, Input::Message { conn, tag, message }, fact);
@@ -374,6 +376,7 @@ impl World {
         let text: Vec<_> = words.iter().map(|word| String::from_utf8_lossy(word)).collect();
         let command = Fact::Command { text: text.join(" ").into(), reply: "".into() };
         let fact = self.emit(server, FactId::NONE, command);
+        self.note_command(server, fact, &words);
         // Connection ids are reused, and the previous connection may have closed without a reply.
         self.asked.retain(|earlier| earlier.conn != conn);
         self.asked.push(UnansweredCommand { node: server, conn, fact });
@@ -401,6 +404,7 @@ impl World {
         cause: FactId,
         value: crate::resp::Value,
     ) {
+        self.note_reply(host, cause);
         let shown: Arc<str> = value.to_string().into();
         if let Some(e) = self.trace.events.get_mut(cause.0 as usize)
             && let Fact::Command { reply, .. } = &mut e.fact

@@ -56,6 +56,7 @@ impl World {
             journal: Default::default(),
             readings: Default::default(),
             tap: None,
+            last_write: None,
             declared: plan.declared(),
             plan,
         };

@@ -152,6 +152,7 @@ pub struct World {
     readings: readings::Readings,
     /// `None` unless somebody watches the run.
     tap: Option<probe::tap::Tap>,
+    last_write: Option<probe::last_write::LastWrite>,
     /// A copy from the plan, because each turn needs it.
     declared: crate::params::Declared,
 }

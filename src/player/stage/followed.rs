@@ -6,11 +6,11 @@ use crate::base::{Bytes, Dur, Id, tr};
 use crate::files::printable;
 use crate::player::panels::Ink;
 use crate::player::transcript::{CommandExchange, CommandStatus, exchanges};
-use crate::redis::server::command::{self, CommandFlags};
 use crate::resp::quote;
 use crate::scenario::lesson::pointer::Pointer;
 use crate::slot::key_slot;
 use crate::trace::HostId;
+use crate::world::probe::last_write::{LastWrite, StoredKey, keys_of, written_key};
 
 /// The sign of a key on the stage.
 const KEY_SIGN: char = '■';
@@ -28,8 +28,6 @@ const NEWS_FOR: Dur = Dur::secs(8);
 pub(super) struct FollowedWrite {
     exchange: CommandExchange,
     key: Bytes,
-    /// `None` if the command does not say what the key holds afterwards.
-    value: Option<Bytes>,
 }
 
 impl FollowedWrite {
@@ -39,16 +37,8 @@ impl FollowedWrite {
     }
 }
 
-/// Returns the keys of a request, and whether it writes them.
-fn keys_of(request: &[String]) -> (Vec<Bytes>, bool) {
-    let words: Vec<Bytes> = request.iter().map(|word| word.as_bytes().into()).collect();
-    match command::find(&words) {
-        Some(found) if command::arity_ok(found.spec.arity, words.len()) => {
-            let keys = found.spec.keys_of(&words).cloned().collect();
-            (keys, found.spec.flags.contains(CommandFlags::WRITE))
-        }
-        _ => (Vec::new(), false),
-    }
+fn words_of(request: &[String]) -> Vec<Bytes> {
+    request.iter().map(|word| word.as_bytes().into()).collect()
 }
 
 /// Returns a key or a value as one word of at most `most` characters.
@@ -58,8 +48,16 @@ fn word(bytes: &[u8], most: usize) -> String {
     };
     let text =
         str::from_utf8(bytes).ok().filter(is_plain).map_or_else(|| quote(bytes), String::from);
+    shortened(&text, most)
+}
+
+fn error_code(reply: &str) -> &str {
+    reply.trim_start_matches("(error) ").split(' ').next().unwrap_or_default()
+}
+
+fn shortened(text: &str, most: usize) -> String {
     if text.chars().count() <= most {
-        return text;
+        return text.into();
     }
     text.chars().take(most - 1).chain(['…']).collect()
 }
@@ -77,12 +75,8 @@ impl Scene<'_> {
     pub(super) fn followed_write(&self) -> Option<&FollowedWrite> {
         let find = || {
             exchanges(self.timeline, self.lang).into_iter().rev().find_map(|exchange| {
-                let request = exchange.request.as_ref()?;
-                let (keys, writes) = keys_of(request);
-                let key = keys.into_iter().next().filter(|_| writes)?;
-                let sets = ["SET", "MSET"].iter().any(|name| request[0].eq_ignore_ascii_case(name));
-                let value = sets.then(|| request[2].as_bytes().into());
-                Some(FollowedWrite { exchange, key, value })
+                let key = written_key(&words_of(exchange.request.as_ref()?))?;
+                Some(FollowedWrite { exchange, key })
             })
         };
         self.followed_write.get_or_init(find).as_ref()
@@ -101,7 +95,7 @@ impl Scene<'_> {
         steps.sort_by_key(|(at, _)| *at);
         let (past, future) = steps.split_at(steps.partition_point(|(at, _)| *at <= self.now()));
         for (_, step) in past.iter().rev().take(MAX_STEPS).chain(future.iter().take(MAX_STEPS)) {
-            named.extend(step.action.request().into_iter().flat_map(|request| keys_of(request).0));
+            named.extend(keys_of(&words_of(step.action.request().unwrap_or_default())));
         }
         let mut distinct = Vec::new();
         for key in named {
@@ -112,9 +106,14 @@ impl Scene<'_> {
         distinct
     }
 
-    /// Returns `None` unless a running node has the key, and `Some(None)` unless it is a string.
-    fn held_value(&self, node: usize, key: &[u8]) -> Option<Option<&Bytes>> {
-        Some(self.world.server(HostId::new(node))?.db.database(0)?.get(key)?.string())
+    fn stored(&self, node: usize, key: &[u8]) -> Option<StoredKey> {
+        self.world.stored_key(HostId::new(node), key)
+    }
+
+    /// Returns what the latest write has done, once a node has accepted it.
+    fn effect(&self) -> Option<&LastWrite> {
+        let write = self.followed_write().filter(|it| it.exchange.status == CommandStatus::Done)?;
+        self.world.last_write().filter(|effect| effect.key == write.key)
     }
 
     /// Lists those of the named keys that a node has in its memory.
@@ -123,13 +122,17 @@ impl Scene<'_> {
         let mut pairs = Vec::new();
         let mut first = None;
         for key in named {
-            let Some(value) = self.held_value(node, key) else { continue };
+            let Some(stored) = self.stored(node, key) else { continue };
             first.get_or_insert(key);
-            pairs.push(pair(key, value));
+            pairs.push(pair(key, stored.object.string()));
             names.push(pair(key, None));
         }
         let short = word(first?, SHORT_KEY);
-        let more = if names.len() > 1 { format!(" +{}", names.len() - 1) } else { String::new() };
+        let more = if names.len() > 1 {
+            format!(" +{}{KEY_SIGN}", names.len() - 1)
+        } else {
+            String::new()
+        };
         let forms = [
             pairs.join(" "),
             names.join(" "),
@@ -149,10 +152,11 @@ impl Scene<'_> {
 
     /// Returns the running nodes that have what the latest write has stored.
     pub(super) fn holders(&self) -> Vec<usize> {
-        let Some(FollowedWrite { key, value: Some(value), .. }) = self.followed_write() else {
+        let Some(LastWrite { key, after: Some(after), .. }) = self.effect() else {
             return Vec::new();
         };
-        let holds = |node: &usize| self.held_value(*node, key) == Some(Some(value));
+        let holds =
+            |node: &usize| self.stored(*node, key).is_some_and(|it| it.object == after.object);
         (0..self.node_count()).filter(holds).collect()
     }
 
@@ -164,7 +168,7 @@ impl Scene<'_> {
 
     /// Shows the stations of the latest write: its slot, the replies, and where it is now.
     pub(super) fn write_figure(&self, cue: &Cue) -> Option<Figure> {
-        let FollowedWrite { exchange, key, value } = self.followed_write()?;
+        let FollowedWrite { exchange, key } = self.followed_write()?;
         let mut stations = Vec::new();
         if self.is_cluster() {
             let slot = key_slot(key);
@@ -172,14 +176,13 @@ impl Scene<'_> {
         }
         let mut node = self.target_node(exchange)?;
         for hop in &exchange.redirects {
-            stations.push(self.station(node, &hop.error, Ink::Warn));
+            stations.push(self.station(node, error_code(&hop.error), Ink::Warn));
             node = self.node_at(&hop.to.to_string())?;
         }
-        let reply = exchange.reply.first().map_or("", |line| line.trim_start_matches("(error) "));
+        let reply = exchange.reply.first().map_or("", |line| line);
         stations.push(match exchange.status {
-            CommandStatus::Done if reply == "OK" => self.station(node, reply, Ink::Good),
-            CommandStatus::Failed => self.station(node, reply, Ink::Warn),
-            CommandStatus::Done => return None,
+            CommandStatus::Done => self.station(node, reply, Ink::Good),
+            CommandStatus::Failed => self.station(node, error_code(reply), Ink::Warn),
             CommandStatus::Pending | CommandStatus::Refused => {
                 let node = self.name(node);
                 Span::new(tr!(self.lang, "{node}: no reply", "{node}：没有响应"), Ink::Warn)
@@ -188,36 +191,43 @@ impl Scene<'_> {
         let mut is_news = exchange.at >= self.ago(NEWS_FOR);
         if exchange.status == CommandStatus::Failed {
             stations.push(Span::new(tr!(self.lang, "not stored", "没有写入"), Ink::Warn));
-        } else if exchange.status == CommandStatus::Done {
-            value.as_ref()?;
-            let fate = self.fate(node, key_slot(key));
-            is_news |= fate.ink != Ink::Good;
+        } else if let Some(effect) = self.effect() {
+            let fate = self.fate(effect, node);
+            is_news |= matches!(fate.ink, Ink::Warn | Ink::Bad);
             stations.push(fate);
         }
         for station in &mut stations[1..] {
             station.text.insert_str(0, " → ");
         }
-        let row = FigureRow::text(pair(key, value.as_ref()), stations);
+        let value = self.effect().and_then(|effect| effect.after.as_ref()?.object.string());
+        let row = FigureRow::text(pair(key, value), stations);
         let lit = cue.has(&Pointer::LastWrite) || !cue.is_lesson && exchange.by_user && is_news;
         Some(Figure::new(vec![row], lit))
     }
 
-    /// Names a node and the first word of its reply.
     fn station(&self, node: usize, reply: &str, ink: Ink) -> Span {
         let node = self.name(node);
-        let word = reply.split(' ').next().unwrap_or_default();
-        Span::new(tr!(self.lang, "{node}: {word}", "{node}：{word}"), ink)
+        let reply = shortened(reply, LONG_KEY);
+        Span::new(tr!(self.lang, "{node}: {reply}", "{node}：{reply}"), ink)
     }
 
     /// Says where the latest write is, which `taker` has acknowledged.
-    fn fate(&self, taker: usize, slot: u16) -> Span {
+    fn fate(&self, effect: &LastWrite, taker: usize) -> Span {
+        if effect.after == effect.before {
+            return Span::new(tr!(self.lang, "no change", "没有改动"), Ink::Text);
+        }
+        let Some(after) = &effect.after else { return self.fate_of_deletion(&effect.key) };
+        let now_ms = self.world.hosts[HostId::new(taker)].clock.read(self.now()).ms();
+        if after.expires.is_some_and(|expires| expires < now_ms) {
+            return Span::new(tr!(self.lang, "expired", "已过期"), Ink::Text);
+        }
         let mut holders = self.holders();
         if holders.is_empty() {
             let text = tr!(self.lang, "gone: no running node has it", "没了：运行中的节点都没有它");
             return Span::new(text, Ink::Bad);
         }
         let names = self.names(&holders);
-        let shard = match self.shard_for(slot) {
+        let shard = match self.shard_for(key_slot(&effect.key)) {
             Some(shard) if self.is_cluster() => self.shards.get(shard),
             _ => self.shard_of(taker),
         };
@@ -242,5 +252,15 @@ impl Scene<'_> {
         holders.retain(|&node| node != taker);
         let copies = self.names(&holders);
         Span::new(tr!(self.lang, "copied to {copies}", "已复制到 {copies}"), Ink::Good)
+    }
+
+    fn fate_of_deletion(&self, key: &[u8]) -> Span {
+        let has_it = |node: &usize| self.stored(*node, key).is_some();
+        let names = self.names(&Vec::from_iter((0..self.node_count()).filter(has_it)));
+        if names.is_empty() {
+            return Span::new(tr!(self.lang, "deleted", "已删除"), Ink::Good);
+        }
+        let text = tr!(self.lang, "deleted, but it is on {names}", "已删除，但 {names} 上有它");
+        Span::new(text, Ink::Warn)
     }
 }

@@ -69,7 +69,10 @@ pub(crate) const FORMS: [(&str, &str); 28] = [
     ("hello", "the hello messages of sentinels"),
     ("epoch NODE", "the config epoch of this cluster node"),
     ("timers NODE", "for how long this node or sentinel has not heard from each peer"),
-    ("last write", "the way of the latest SET: its slot, the replies, and the nodes that have it"),
+    (
+        "last write",
+        "the way of the latest write: its slot, the replies, and the nodes that have it",
+    ),
     ("beliefs", "what each side of a partition believes, until they have merged"),
 ];
 

@@ -9,6 +9,7 @@ mod connectivity;
 pub mod health;
 pub mod inspect;
 pub mod lanes;
+pub(crate) mod last_write;
 pub mod messages;
 mod no_cluster;
 mod owners;
