@@ -66,6 +66,14 @@ impl AxisRows {
         rows
     }
 
+    /// Returns the further row that phases need if their labels do not fit into one.
+    pub fn for_more_labels(axis: &TimeAxis, width: u16) -> u16 {
+        let area = Rect::new(0, 0, width, 1);
+        let scale = AxisScale::new(axis, area);
+        let is_crowded = |lane| labels::arrange(&scale.extents(lane), 1, 0, area).is_none();
+        u16::from(axis.lane.as_ref().is_some_and(is_crowded))
+    }
+
     pub fn total(self) -> u16 {
         self.labels
             + u16::from(self.labels > 0)
@@ -250,7 +258,7 @@ fn draw_scale(scale: &AxisScale<'_>, has_row_below: bool, canvas: &mut StageCanv
     for mark in axis.marks.iter().filter(|mark| scale.has_room_for(mark) || !has_row_below) {
         let label = &mark.label.text;
         let mut places = vec![column(mark.at) + 1];
-        let mut text = label.rsplit(' ').next().unwrap_or_default();
+        let mut text = label.split(' ').next().unwrap_or_default();
         if scale.has_room_for(mark) {
             places.push(now + 1);
             text = label;

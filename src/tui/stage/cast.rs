@@ -197,8 +197,8 @@ impl Cast {
         if let Some(wall) = &stage.wall {
             wall::draw(wall, &board, canvas);
         }
-        board.draw(&stage.arrows, canvas);
-        mesh::draw_arrows(stage, self, &board, canvas);
+        let labels = board.draw(&stage.arrows, canvas);
+        mesh::draw_arrows(stage, self, &board, labels, canvas);
         for actor in stage.actors() {
             if let Some(area) = self.area_of(actor.host) {
                 actor::draw(m, actor, canvas, area);
@@ -247,7 +247,7 @@ fn place_shard(nodes: &[Actor], cell: Rect, size: RowHeights) -> Option<Vec<Host
     let row = Rect { y: cell.bottom() + size.gap, height: size.below, ..cell };
     let count = others.len() as u16;
     if count <= 1 || (cell.width + GUTTER) / count >= COMFORTABLE_BOX + GUTTER {
-        let wide = count * (WIDEST_BOX + GUTTER);
+        let wide = count * (WIDEST_BOX * 4 / 3 + GUTTER);
         places.extend(in_a_row(&others.iter().collect::<Vec<_>>(), centred(row, wide), GUTTER)?);
         return Some(places);
     }
@@ -299,7 +299,10 @@ fn place_clients(stage: &StageFrame, heads: &[HostArea], row: Rect) -> Vec<HostA
 
 /// Returns the index of the head above the only shard that a client writes to.
 fn home_column(stage: &StageFrame, heads: &[HostArea], client: &Actor) -> Option<usize> {
-    let target = client.target.filter(|_| stage.shards.len() > 1)?;
+    if stage.shards.len() < 2 {
+        return None;
+    }
+    let target = client.target?;
     let shard = stage.shards.iter().find(|shard| shard.iter().any(|node| node.host == target))?;
     heads.iter().position(|head| head.host == shard[0].host)
 }

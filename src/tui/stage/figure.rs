@@ -32,7 +32,8 @@ pub(super) fn lines<'a>(
 ) -> Vec<MarkedLine> {
     let figures: Vec<&Figure> = figures.collect();
     // Figures of one row, such as two meters, are aligned with each other.
-    let groups = figures.chunk_by(|a, b| a.rows.len() == 1 && b.rows.len() == 1);
+    let is_aligned = |figure: &Figure| matches!(&figure.rows[..], [row] if !matches!(row.gauge, Some(Gauge::Timers(_))));
+    let groups = figures.chunk_by(|a, b| is_aligned(a) && is_aligned(b));
     let mut lines = Vec::new();
     for group in groups {
         if is_airy && !lines.is_empty() {
@@ -116,8 +117,13 @@ fn row_lines(row: &FigureRow, labels: u16, bar: u16, width: u16) -> Vec<Vec<Span
     let mut used = 0;
     for span in &row.text {
         let wide = columns(span.text.trim_end());
-        let parts =
-            if wide > room { wrap(&span.text, usize::from(room)) } else { vec![span.text.clone()] };
+        let mut parts = vec![span.text.clone()];
+        if wide > room {
+            parts = wrap(&span.text, usize::from(room));
+            if let Some(last) = parts.last_mut() {
+                last.push_str(&span.text[span.text.trim_end().len()..]);
+            }
+        }
         for mut part in parts {
             if used > 0 && used + columns(part.trim_end()) > room {
                 let margin = Span::new(" ".repeat(usize::from(indent)), Ink::Text);

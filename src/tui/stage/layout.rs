@@ -14,6 +14,8 @@ const MAX_WIDTH: u16 = 200;
 const USUAL_TIMELINE_ROWS: u16 = 2;
 /// From this height on, empty rows separate the parts.
 const SPACIOUS_HEIGHT: u16 = 26;
+/// Below this height, empty rows between figures and replies would crowd out some of them.
+const AIRY_NOTES_HEIGHT: u16 = 44;
 /// The hosts leave at most this many rows free for figures that nothing points at.
 const MAX_RESERVED_ROWS: u16 = 16;
 /// A row each for the clients, the masters and the replicas.
@@ -58,14 +60,16 @@ impl StageLayout {
         let spare = shared.saturating_sub(guide_rows);
 
         let is_console = is_console(m);
-        let is_tight = air == 0;
+        let is_tight = area.height < AIRY_NOTES_HEIGHT;
         let lit_figures = figure::lines(stage.figures.iter().filter(|f| f.lit), width, !is_tight);
         let lit_reply = transcript::min_rows(&stage.transcript, width, is_tight);
         let gap = usize::from(!is_tight && !lit_figures.is_empty() && lit_reply > 0);
         let mut needed = (lit_figures.len() + gap + lit_reply) as u16;
         let usual_spare = (spare + for_timeline).saturating_sub(USUAL_TIMELINE_ROWS);
         let reserved = USUAL_TIMELINE_ROWS + (usual_spare / 3).min(MAX_RESERVED_ROWS);
-        let mut wanted = needed.max(reserved.saturating_sub(for_timeline));
+        let reserved = if stage.timeline.is_hidden { reserved / 2 } else { reserved };
+        let for_labels = axis::AxisRows::for_more_labels(&stage.timeline, width);
+        let mut wanted = (needed + for_labels).max(reserved.saturating_sub(for_timeline));
 
         if is_console && stage.transcript.last().is_some_and(|exchange| exchange.is_fresh) {
             // The hosts give way to a reply that then fits. Otherwise they keep a few rows.

@@ -3,12 +3,14 @@
 
 use std::collections::BTreeMap;
 
-use ratatui::layout::{Position, Rect};
+use ratatui::layout::{Margin, Position, Rect};
 
 use super::cast::Cast;
 use super::route::{Board, ink};
 use super::{StageCanvas, columns};
-use crate::player::stage::{Arrow, ArrowKind, FULL_LENGTH, PacketChoice, ShownPacket, StageFrame};
+use crate::player::stage::{
+    Arrow, ArrowKind, FULL_LENGTH, MeshLink, PacketChoice, ShownPacket, StageFrame,
+};
 use crate::tui::theme::Ink;
 
 const DOT_COLUMNS: i32 = 2;
@@ -16,12 +18,13 @@ const DOT_ROWS: i32 = 4;
 const EMPTY_PATTERN: u32 = 0x2800;
 /// The bit of each dot in a pattern, by its column and its row.
 const DOT_BITS: [[u8; 4]; 2] = [[0x01, 0x02, 0x04, 0x40], [0x08, 0x10, 0x20, 0x80]];
-/// The distance between two dots of a quiet line.
-const QUIET_SPACING: i32 = 3;
-/// The rows between the nodes that straight arrows need.
-const ROWS_FOR_ARROWS: u16 = 2;
-/// With fewer rows, only the lines of one node can be told apart.
-const ROWS_FOR_ALL_LINES: u16 = 4;
+/// The distance between two dots of a broken line.
+const BROKEN_SPACING: i32 = 2;
+/// The rows between the nodes that a line needs.
+const ROWS_FOR_LINES: u16 = 2;
+/// The rows in which all lines can be told apart, and those in which they leave room for labels.
+const ROWS_FOR_MESH: u16 = 3;
+const ROWS_FOR_MESH_AND_LABELS: u16 = 6;
 
 /// The way from one box to another, in dots.
 #[derive(Clone, Copy)]
@@ -46,7 +49,9 @@ impl Wire {
         }
         let hangs = from.bottom() == cast.gap.y;
         let depth = i32::from(cast.gap.height) * DOT_ROWS * i32::from(from.x.abs_diff(to.x))
-            / i32::from(cast.area.width);
+            / i32::from(cast.area.width)
+            * 2
+            / 3;
         let sag = if hangs { depth } else { -depth };
         Some(Wire { from: end(from, to, hangs), to: end(to, from, hangs), sag })
     }
@@ -104,33 +109,43 @@ fn is_at_gap(cast: &Cast, host: usize) -> bool {
 pub(super) fn is_straight(arrow: &Arrow, stage: &StageFrame, cast: &Cast) -> bool {
     let is_sentinel = |host: usize| stage.sentinels.iter().any(|actor| actor.host == host);
     arrow.kind >= ArrowKind::Cut
-        && cast.gap.height >= ROWS_FOR_ARROWS
+        && cast.gap.height >= ROWS_FOR_LINES
         && is_sentinel(arrow.from) != is_sentinel(arrow.to)
         && is_at_gap(cast, arrow.from)
         && is_at_gap(cast, arrow.to)
 }
 
-/// Draws the lines and the packets on cells that nothing else needs.
-pub(super) fn draw(stage: &StageFrame, cast: &Cast, board: &Board, canvas: &mut StageCanvas<'_>) {
-    if cast.gap.height == 0 {
-        return;
+/// Returns the lines that can be told apart: all, those of the watcher, or none. They give way to
+/// messages.
+fn visible_links(stage: &StageFrame, cast: &Cast) -> Vec<MeshLink> {
+    let has_arrows = stage.arrows.iter().any(|arrow| is_straight(arrow, stage, cast));
+    if cast.gap.height < ROWS_FOR_LINES || has_arrows {
+        return Vec::new();
     }
     let has_watcher = stage.mesh.iter().any(|link| link.is_watched);
-    let shows_all = cast.gap.height >= ROWS_FOR_ALL_LINES || !has_watcher;
-    let mut dots = Vec::new();
-    for link in stage.mesh.iter().filter(|link| shows_all || link.is_watched) {
-        let is_clear = is_at_gap(cast, link.a) && is_at_gap(cast, link.b);
-        if let Some(wire) = Wire::between(cast, link.a, link.b).filter(|_| is_clear) {
-            dots.extend(wire.dots(QUIET_SPACING));
-        }
+    let needed = if has_watcher { ROWS_FOR_MESH_AND_LABELS } else { ROWS_FOR_MESH };
+    let is_sparse = stage.mesh.len() < cast.places.len();
+    let is_busy =
+        stage.arrows.iter().any(|it| it.kind == ArrowKind::Message && is_at_gap(cast, it.from));
+    if has_watcher && is_busy && !is_sparse {
+        return Vec::new();
     }
+    let shows_all = is_sparse || cast.gap.height >= needed;
+    let mut links = stage.mesh.clone();
+    links.retain(|link| shows_all || link.is_watched);
+    links.retain(|link| is_at_gap(cast, link.a) && is_at_gap(cast, link.b));
+    links
+}
+
+/// Draws the lines and the packets on cells that nothing else needs.
+pub(super) fn draw(stage: &StageFrame, cast: &Cast, board: &Board, canvas: &mut StageCanvas<'_>) {
+    let links = visible_links(stage, cast);
+    let wires = links.iter().filter_map(|link| Wire::between(cast, link.a, link.b));
     let quiet = canvas.theme.style(Ink::Faint).dim();
-    for (at, pattern) in patterns(dots.into_iter(), board) {
+    for (at, pattern) in patterns(wires.flat_map(|wire| wire.dots(1)), board) {
         canvas.styled(at.x, at.y, pattern.encode_utf8(&mut [0; 4]), quiet);
     }
-    for (packet, area) in packet_areas(stage, cast, board) {
-        let sign = if packet.is_lost { '×' } else { '•' };
-        let text = if area.width > 1 { format!("{sign}{}", packet.label) } else { sign.into() };
+    for PlacedPacket { packet, text, area } in place_packets(stage, cast, board) {
         canvas.text(
             area.x,
             area.y,
@@ -140,45 +155,71 @@ pub(super) fn draw(stage: &StageFrame, cast: &Cast, board: &Board, canvas: &mut 
     }
 }
 
-/// Returns the cells of each packet that has room. Those of the watcher have a label if it fits.
-fn packet_areas<'s>(
-    stage: &'s StageFrame,
-    cast: &Cast,
-    board: &Board,
-) -> Vec<(&'s ShownPacket, Rect)> {
+struct PlacedPacket<'s> {
+    packet: &'s ShownPacket,
+    text: String,
+    area: Rect,
+}
+
+/// Returns the packets that have room. Those of the watcher have a label, unless a message on the
+/// stage matters more.
+fn place_packets<'s>(stage: &'s StageFrame, cast: &Cast, board: &Board) -> Vec<PlacedPacket<'s>> {
+    let links = visible_links(stage, cast);
+    let has_line = |PacketChoice { from, to, .. }: PacketChoice| {
+        links.iter().any(|link| (link.a, link.b) == (from.min(to), from.max(to)))
+    };
+    let is_quiet = stage.arrows.iter().all(|arrow| arrow.kind < ArrowKind::Cut);
     let mut packets = Vec::from_iter(&stage.packets);
+    packets.retain(|packet| has_line(packet.choice) || is_quiet && packet.is_watched);
     packets.sort_by_key(|packet| !packet.is_watched);
-    let mut areas: Vec<(&ShownPacket, Rect)> = Vec::new();
+    let mut placed: Vec<PlacedPacket<'_>> = Vec::new();
     for packet in packets {
-        let PacketChoice { from, to, .. } = packet.choice;
-        let Some(wire) = Wire::between(cast, from, to) else { continue };
-        let at = wire.cell(packet.way);
-        let width = if packet.is_watched { 1 + columns(&packet.label) } else { 1 };
-        let is_free = |area: &Rect| {
-            area.positions().all(|at| board.is_free(at))
-                && areas.iter().all(|(_, other)| !other.intersects(*area))
+        let Some(wire) = Wire::between(cast, packet.choice.from, packet.choice.to) else {
+            continue;
         };
-        let choices = [width, 1].map(|width| Rect::new(at.x, at.y, width, 1));
-        if let Some(area) = choices.into_iter().find(is_free) {
-            areas.push((packet, area));
+        let mut texts = vec![String::from(if packet.is_lost { "×" } else { "•" })];
+        if packet.is_watched && is_quiet && !packet.is_lost {
+            let label = &packet.label;
+            let across = wire.to.0 - wire.from.0;
+            let down = wire.to.1 - wire.from.1;
+            let text = match (across.abs() > down.abs(), across < 0, down < 0) {
+                (true, true, _) => format!("◂{label}"),
+                (true, false, _) => format!("{label}▸"),
+                (false, _, true) => format!("{label}▴"),
+                (false, _, false) => format!("{label}▾"),
+            };
+            texts.insert(0, text);
         }
+        let at = wire.cell(packet.way);
+        let place = |text: String| {
+            let area = Rect::new(at.x.saturating_sub(columns(&text) / 2), at.y, columns(&text), 1);
+            PlacedPacket { packet, text, area }
+        };
+        let is_free = |it: &PlacedPacket<'_>| {
+            let with_margin = it.area.outer(Margin::new(1, 0));
+            it.area.positions().all(|at| board.is_free(at))
+                && placed.iter().all(|other| !other.area.intersects(with_margin))
+        };
+        let free = texts.into_iter().map(place).find(is_free);
+        placed.extend(free);
     }
-    areas
+    placed
 }
 
 /// Returns the packet that is drawn at a position, or else right beside it.
 pub(super) fn packet_at(stage: &StageFrame, cast: &Cast, at: Position) -> Option<PacketChoice> {
-    let areas = packet_areas(stage, cast, &cast.board(stage));
-    let distance = |area: &Rect| at.x.abs_diff(at.x.clamp(area.x, area.right() - 1));
-    let near = areas.into_iter().filter(|(_, area)| area.y == at.y && distance(area) <= 1);
-    near.min_by_key(|(_, area)| distance(area)).map(|(packet, _)| packet.choice)
+    let distance = |area: Rect| at.x.abs_diff(at.x.clamp(area.x, area.right() - 1));
+    let mut placed = place_packets(stage, cast, &cast.board(stage));
+    placed.retain(|it| it.area.y == at.y && distance(it.area) <= 1);
+    placed.into_iter().min_by_key(|it| distance(it.area)).map(|it| it.packet.choice)
 }
 
-/// Draws the straight arrows, and then their labels.
+/// Draws the straight arrows, and then their labels. `taken` has the labels of the other arrows.
 pub(super) fn draw_arrows(
     stage: &StageFrame,
     cast: &Cast,
     board: &Board,
+    mut taken: Vec<Rect>,
     canvas: &mut StageCanvas<'_>,
 ) {
     let straight = stage.arrows.iter().filter(|arrow| is_straight(arrow, stage, cast));
@@ -188,12 +229,13 @@ pub(super) fn draw_arrows(
     }
     wires.sort_by_key(|(arrow, _)| arrow.lit);
     for (arrow, wire) in &wires {
-        let spacing = if arrow.broken { QUIET_SPACING } else { 1 };
+        let spacing = if arrow.broken { BROKEN_SPACING } else { 1 };
         for (at, pattern) in patterns(wire.dots(spacing), board) {
-            canvas.sign(at.x, at.y, pattern, ink(arrow));
+            if !taken.iter().any(|label| label.contains(at)) {
+                canvas.sign(at.x, at.y, pattern, ink(arrow));
+            }
         }
     }
-    let mut taken = Vec::new();
     for (arrow, wire) in wires.iter().filter(|(arrow, _)| !arrow.broken) {
         let end = wire.cell(FULL_LENGTH);
         canvas.sign(end.x, end.y, if wire.to.1 < wire.from.1 { '▲' } else { '▼' }, ink(arrow));
@@ -203,7 +245,7 @@ pub(super) fn draw_arrows(
         let text = format!(" {}{} ", if arrow.broken { "╳ " } else { "" }, arrow.label);
         let width = columns(&text);
         let around = |at: Position| Rect::new(at.x.saturating_sub(width / 2), at.y, width, 1);
-        let places = [4, 2, 0, 6].map(|tenths| around(wire.cell(FULL_LENGTH * tenths / 10)));
+        let places = [4, 2, 0, 6, 8].map(|tenths| around(wire.cell(FULL_LENGTH * tenths / 10)));
         let is_free = |area: &Rect| taken.iter().all(|other| !other.intersects(*area));
         if let Some(area) = places.into_iter().find(is_free) {
             canvas.label(area.x, area.y, &text, arrow.ink, arrow.lit);

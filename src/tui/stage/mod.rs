@@ -1,7 +1,8 @@
 //! Draws the stage in the terminal. What it shows comes from [`crate::player::stage`].
 //!
 //! `layout` shares out the rows, `cast` places the hosts, and `route` finds a way for each arrow.
-//! `mesh` has the direct lines between nodes. If there is no room for boxes, `table` lists the hosts.
+//! `mesh` has the direct lines between nodes. If there is no room for boxes, `table` lists the
+//! hosts.
 
 mod actor;
 mod axis;

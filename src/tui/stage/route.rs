@@ -302,7 +302,8 @@ impl Board {
 
     // ---- drawing --------------------------------------------------------------------------------
 
-    pub fn draw(&self, arrows: &[Arrow], canvas: &mut StageCanvas<'_>) {
+    /// Draws the arrows, and returns the areas of their labels.
+    pub fn draw(&self, arrows: &[Arrow], canvas: &mut StageCanvas<'_>) -> Vec<Rect> {
         let mut ways: Vec<&Route> = self.routes.iter().collect();
         ways.sort_by_key(|way| {
             let arrow = &arrows[way.arrow];
@@ -338,6 +339,7 @@ impl Board {
                 labels.push((area, way));
             }
         }
+        labels.into_iter().map(|(area, _)| area).collect()
     }
 
     /// Draws the line of an arrow, and the dot that travels along it.
@@ -351,7 +353,8 @@ impl Board {
             let line = junction(arms, if arrow.broken { DASHED } else { LIGHT });
             let sign = match line {
                 _ if dot == Some(index) && arrow.kind == ArrowKind::Message => '●',
-                '─' | '│' if dot == Some(index) => '•',
+                '─' if dot == Some(index) => '•',
+                '│' if dot == Some(index) && way.cells.len() > 2 => '•',
                 line => line,
             };
             if !self.is_wall(at) {
