@@ -44,14 +44,21 @@ async function pickPacket(packet) {
   loadFrame();
 }
 
-/** @param {Packet} packet @param {Map<number, Box>} boxes */
-function packetShape({ choice, label, way, is_lost, is_watched }, boxes) {
+/**
+ * Returns a dot. It has a label if it is watched, and if that finds room beside those in `taken`.
+ * @param {Packet} packet @param {Map<number, Box>} boxes @param {Omit<Box, "row">[]} taken
+ */
+function packetShape({ choice, label, way, is_lost, is_watched }, boxes, taken) {
   const wire = wireBetween(choice.from, choice.to, boxes);
   const { x, y } = pointAt(wire, Number(wire.dataset.from) === choice.from ? way / WHOLE : 1 - way / WHOLE);
   const className = `packet ${label.toLowerCase()}${is_watched ? " watched" : ""}${is_lost ? " lost" : ""}`;
   const packet = shape("g", { class: className, transform: `translate(${x} ${y})` });
   packet.append(shape("circle", { class: "target", r: 11 }), shape("circle", { r: 3.5 }));
-  if (is_watched) packet.append(shape("text", { x: 7, y: 3.5 }, label));
+  const spot = { left: x - 4, right: x + 7 + textWidth(label, 10, 600), top: y - 5, bottom: y + 5 };
+  if (is_watched && !taken.some((other) => overlaps(spot, other))) {
+    packet.append(shape("text", { x: 7, y: 3.5 }, label));
+    taken.push(spot);
+  }
   // A packet is replaced in every frame, so it would miss a click.
   packet.onpointerdown = (event) => {
     event.stopPropagation();
@@ -70,5 +77,8 @@ function drawMesh({ mesh, packets }, boxes) {
       return wire;
     });
   });
-  render($("packets"), [packets, [...boxes]], () => packets.map((it) => packetShape(it, boxes)));
+  render($("packets"), [packets, [...boxes]], () => {
+    const taken = [...boxes.values()];
+    return packets.map((packet) => packetShape(packet, boxes, taken));
+  });
 }

@@ -188,7 +188,7 @@ function cardContent({ actor, width }, { mostLines, hasTab }) {
   }
   const parts = [head, el("span", { className: "lines" }, ...lines)];
   if (actor.foot) {
-    const text = fitting(actor.foot, room - 8, size - 1, 600) ?? actor.foot.forms.at(-1) ?? "";
+    const text = fitting(actor.foot, width < NARROW ? width + 4 : room, size - 1, 600) ?? actor.foot.forms.at(-1) ?? "";
     parts.push(el("span", { className: "foot", "--c": colour(actor.foot.ink) }, text));
   }
   return parts;
