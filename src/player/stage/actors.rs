@@ -2,7 +2,7 @@
 
 use super::timers::{PING_OVERDUE_AFTER, fill};
 use super::{
-    Actor, AtRisk, Cue, Phrase, Scene,
+    Actor, AtRisk, Cue, Phrase, Scene, format_bytes,
     writes::{only_reads, waits_for_replicas},
 };
 use crate::base::{Dur, Id, Localized, SimTime, localized, tr};
@@ -367,7 +367,12 @@ impl Scene<'_> {
                 tr!(self.lang, "{names}: PFAIL", "{names}：PFAIL"),
                 tr!(self.lang, "suspects {count}", "怀疑 {count} 个"),
             ];
-            return Some(Phrase::of(forms, Ink::Warn));
+            let mut line = Phrase::of(forms, Ink::Warn);
+            if count == 1 && self.first_to_suspect(suspects[0]) == Some(node) {
+                let first = tr!(self.lang, "first to suspect {names}", "最先怀疑 {names}");
+                line.forms.insert(0, first);
+            }
+            return Some(line);
         }
         let mut failed = holding(Opinion::Failed);
         failed.retain(|&other| self.is_responsive(other));
@@ -388,6 +393,16 @@ impl Scene<'_> {
         self.world.opinion(HostId::new(holder), HostId::new(about))
     }
 
+    /// Says how far a replica is behind, if something keeps it from following its master.
+    pub(super) fn lag_text(&self, replica: usize) -> Option<String> {
+        let behind = self.node(replica).lag? as u64;
+        if behind == 0 || !self.is_lagging(replica, self.master_of(replica)?) {
+            return None;
+        }
+        let bytes = format_bytes(behind);
+        Some(tr!(self.lang, "{bytes} behind", "落后 {bytes}"))
+    }
+
     fn replica_lines(&self, node: usize) -> Vec<Phrase> {
         let mut lines = Vec::from_iter(self.redirection_line(node));
         let view = self.node(node);
@@ -398,6 +413,8 @@ impl Scene<'_> {
                 tr!(self.lang, "syncing", "同步中"),
             ];
             lines.push(Phrase::of(forms, Ink::Accent));
+        } else if let Some(behind) = self.lag_text(node) {
+            lines.push(Phrase::new(behind, Ink::Warn).or(tr!(self.lang, "behind", "落后")));
         }
         lines.extend(self.suspicion_line(node));
         let name = view.master.as_deref().unwrap_or_default();
@@ -519,7 +536,9 @@ impl Scene<'_> {
             return actor;
         }
         let lines = match main_group(view) {
-            Some(group) => vec![self.sentinel_opinion(group), self.sentinel_vote(view, group)],
+            Some(group) => {
+                vec![self.sentinel_opinion(node, group), self.sentinel_vote(view, group)]
+            }
             None => vec![Phrase::new(tr!(self.lang, "no master", "未监控"), Ink::Faint)],
         };
         let role = tr!(self.lang, "sentinel", "哨兵");
@@ -540,11 +559,15 @@ impl Scene<'_> {
         Some(self.timer(sentinel, self.host_named(&master.name)?)?.fill)
     }
 
-    fn sentinel_opinion(&self, group: &GroupView) -> Phrase {
+    fn sentinel_opinion(&self, sentinel: usize, group: &GroupView) -> Phrase {
         let master = &group.master;
         let name = &master.name;
+        let first = self.host_named(name).and_then(|master| self.first_to_suspect(master));
         if master.o_down {
             Phrase::new(format!("{name} ODOWN"), Ink::Bad).or("ODOWN")
+        } else if master.s_down && first == Some(sentinel) {
+            let text = tr!(self.lang, "{name} SDOWN, the first", "{name} SDOWN，最先");
+            Phrase::new(text, Ink::Warn).or(format!("{name} SDOWN")).or("SDOWN")
         } else if master.s_down {
             Phrase::new(format!("{name} SDOWN"), Ink::Warn).or("SDOWN")
         } else if master.silent > PING_OVERDUE_AFTER {
@@ -618,7 +641,7 @@ impl Scene<'_> {
             let (succeeded, failed): (Vec<_>, Vec<_>) = own.partition(|write| write.succeeded());
             let lines = self.client_lines(client, succeeded.len(), failed.len());
             let targets = self.write_targets(client);
-            let target = targets.first().copied().filter(|_| targets.len() == 1);
+            let target = if let [only] = targets[..] { Some(only) } else { None };
             actors.push(Actor { lines, target, ..self.bare_actor(client, '»', cue) });
         }
         let is_command =

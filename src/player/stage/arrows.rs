@@ -2,9 +2,7 @@
 
 use super::packet::packet_arrow;
 use super::timers::{fill, is_worrying};
-use super::{
-    Arrow, ArrowKind, Cue, FULL_LENGTH, Scene, format_bytes, map::MovingSlot, pace::MAX_FLIGHT,
-};
+use super::{Arrow, ArrowKind, Cue, FULL_LENGTH, Scene, map::MovingSlot, pace::MAX_FLIGHT};
 use crate::base::{Dur, Id, SimTime, tr};
 use crate::player::panels::Ink;
 use crate::redis::bus::packet::Kind;
@@ -132,10 +130,8 @@ impl Scene<'_> {
             if self.world.plan.clients.is_empty() || self.node(replica).link != Some(true) {
                 link.way = None;
             }
-            let behind = self.node(replica).lag.unwrap_or(0) as u64;
-            if behind > 0 && self.is_lagging(replica, master) {
-                let bytes = format_bytes(behind);
-                link.label = tr!(self.lang, "{bytes} behind", "落后 {bytes}");
+            if let Some(behind) = self.lag_text(replica) {
+                link.label = behind;
             } else if let Some(write) = self.travelling_write()
                 && self.holders().contains(&replica)
             {
@@ -234,7 +230,9 @@ impl Scene<'_> {
         let bounces = self.redirections();
         let mut arrows = Vec::new();
         for bounce in &bounces {
-            let mut first = message(bounce.client, bounce.from, bounce.word, Ink::Warn);
+            let word = bounce.word;
+            let refusal = tr!(self.lang, "gets {word}", "收到 {word}");
+            let mut first = message(bounce.client, bounce.from, refusal, Ink::Warn);
             let again = tr!(self.lang, "again", "重发");
             let mut second = message(bounce.client, bounce.to, again, Ink::Good);
             let way =
@@ -255,7 +253,8 @@ impl Scene<'_> {
         {
             let is_write =
                 self.followed_write().is_some_and(|write| write.is_sent_as(command.text));
-            let label = self.travelling_write().filter(|_| is_write).unwrap_or_default();
+            let label =
+                if is_write { self.travelling_write().unwrap_or_default() } else { String::new() };
             let passed = self.now().since(command.at);
             let way = (passed < DOT_TRAVEL_TIME).then(|| fill(passed, DOT_TRAVEL_TIME));
             arrows
@@ -342,8 +341,7 @@ impl Scene<'_> {
                 continue;
             }
             let waits = |&(node, peer): &(usize, usize)| {
-                let silence = self.world.silence(HostId::new(node), HostId::new(peer));
-                silence.is_some_and(|silence| is_worrying(&silence))
+                self.silence(node, peer).is_some_and(|silence| is_worrying(&silence))
             };
             if let Some((from, to)) = [(a, b), (b, a)].into_iter().find(waits) {
                 let label = tr!(self.lang, "no reply", "没有响应");

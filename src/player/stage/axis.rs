@@ -118,6 +118,7 @@ pub(super) fn time_marks<'a>(actions: impl Iterator<Item = (Dur, &'a Action)>) -
             Action::Cut { from, to, both } if to.len() < MAX_NAMES => {
                 format!("cut {}{}{}", from.join(" "), if *both { "–" } else { "→" }, to.join(" "))
             }
+            Action::Cut { from, both: false, .. } => format!("cut {}→", from.join(" ")),
             Action::Slow { from, to, extra } if to.len() == 1 => {
                 format!("slow {}–{} {extra}", from.join(" "), to[0])
             }
@@ -129,7 +130,9 @@ pub(super) fn time_marks<'a>(actions: impl Iterator<Item = (Dur, &'a Action)>) -
             && let Some((verb, rest)) = text.split_once(' ')
             && last.label.text.split(' ').next() == Some(verb)
         {
-            last.label.text += &format!(" {rest}");
+            // Two cuts are not one cut around all their hosts.
+            let comma = if action.node().is_some() { "" } else { "," };
+            last.label.text += &format!("{comma} {rest}");
         } else {
             marks.push(TimeMark { at, label: Span::new(text, ink) });
         }

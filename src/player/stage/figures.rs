@@ -43,6 +43,7 @@ impl Scene<'_> {
         figures.extend(self.write_figure(cue));
         figures.extend(self.beliefs_figure(cue));
         figures.extend(self.meters(cue));
+        figures.extend(self.recent_acquaintances(cue));
         figures.extend(self.timers_figure(cue));
         if cue.pointers.is_empty() {
             figures.extend(self.checklist());

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use super::arrows::{NEWS_SHOWN, message};
-use super::{Arrow, Cue, FigureRow, Scene, Span};
+use super::{Arrow, Cue, Figure, FigureRow, Scene, Span};
 use crate::base::{Dur, Id, SimTime, tr};
 use crate::player::panels::Ink;
 use crate::scenario::lesson::pointer::Pointer;
@@ -73,6 +73,17 @@ impl Scene<'_> {
             Arrow { way, lit, ..message(teller, hearer, told, Ink::Accent) },
             Arrow { lit, ..message(hearer, newcomer, contact, Ink::Good) },
         ]
+    }
+
+    /// Says how the selected node has learned of the others, while that is news.
+    pub(super) fn recent_acquaintances(&self, cue: &Cue) -> Option<Figure> {
+        if cue.is_lesson {
+            return None;
+        }
+        let watcher = self.watcher(cue)?;
+        let mut recent = self.discoveries_since(self.ago(MAX_BURST).max(self.formed_at()));
+        recent.find(|discovery| discovery.hearer == watcher)?;
+        Some(Figure::new(self.acquaintances(watcher)?, false))
     }
 
     /// Lists the nodes that one node knows, by how it has learned of them.

@@ -9,14 +9,12 @@ use crate::base::{Dur, Id, SimTime};
 use crate::redis::Message;
 use crate::redis::bus::packet::Kind;
 use crate::resp::Value;
-use crate::trace::HostId;
 use crate::world::probe::tap::Tapped;
-use crate::world::probe::view::Opinion;
 
 /// The least time for which a packet is seen to travel.
 const TRAVEL_TIME: Dur = Dur::ms(400);
-/// With more nodes, the lines between them would be a grey area.
-const MAX_MESH: usize = 9;
+/// With more nodes, only the watcher has lines, because all would be a thicket.
+const MAX_MESH: usize = 8;
 
 /// Returns the kind of a PING, a PONG or a MEET, on the cluster bus or among sentinels.
 pub(super) fn beat_of(message: &Message) -> Option<Kind> {
@@ -36,16 +34,13 @@ fn shown_times(packet: &Tapped) -> (SimTime, SimTime) {
 }
 
 impl Scene<'_> {
-    /// Returns a line between each two running nodes of which one knows the other, unless it is cut.
+    /// Returns a line between two running nodes if one knows the other, and their link works.
     pub(super) fn mesh(&self, cue: &Cue) -> Vec<MeshLink> {
-        if self.node_count() > MAX_MESH {
+        if !self.world.is_tapped() {
             return Vec::new();
         }
         let watcher = self.watcher(cue);
-        let knows = |node: usize, other: usize| {
-            let silence = self.world.silence(HostId::new(node), HostId::new(other));
-            silence.is_some_and(|silence| silence.opinion != Opinion::Stranger)
-        };
+        let knows = |node: usize, other: usize| self.silence(node, other).is_some();
         let mut links = Vec::new();
         for a in 0..self.node_count() {
             for b in a + 1..self.node_count() {
@@ -56,6 +51,7 @@ impl Scene<'_> {
                 }
             }
         }
+        links.retain(|link| link.is_watched || self.node_count() <= MAX_MESH);
         links
     }
 
@@ -70,7 +66,8 @@ impl Scene<'_> {
             }
             let is_lost = packet.arrives.is_none();
             let way = fill(self.now().since(leaves), arrives.since(leaves));
-            let (from, to) = (packet.from.index(), packet.to.index());
+            let from = packet.from.index();
+            let to = packet.to.index();
             packets.push(ShownPacket {
                 choice: PacketChoice { from, to, sent: packet.sent.0 },
                 label: kind.name().to_uppercase(),
@@ -79,6 +76,7 @@ impl Scene<'_> {
                 is_watched: watcher == Some(from) || watcher == Some(to),
             });
         }
+        packets.retain(|packet| packet.is_watched || self.node_count() <= MAX_MESH);
         packets
     }
 

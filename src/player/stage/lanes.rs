@@ -82,7 +82,7 @@ impl Scene<'_> {
     /// Returns the part of an outage that follows a promotion, if it is more than latency.
     fn aftermath(&self, outage: Span, promoted: SimTime) -> Option<PhaseSpan> {
         let span = Span { from: promoted, ..outage };
-        let name = tr!(self.lang, "afterwards", "此后");
+        let name = tr!(self.lang, "still down", "仍不可用");
         (span.length() >= MIN_OUTAGE).then(|| self.phase_span(name, span, Ink::Bad))
     }
 
@@ -106,6 +106,19 @@ impl Scene<'_> {
             let title = tr!(self.lang, "{winner} replaces {victim}", "{winner} 接替 {victim}");
             return Phrase::new(title, Ink::Strong).or(pair);
         };
+        // Beside a longer lane, a bare number would pass for its length.
+        if failover.outage.is_some_and(|span| span.from > failover.began + MIN_OUTAGE) {
+            let forms = [
+                tr!(
+                    self.lang,
+                    "{winner} replaces {victim}, outage {outage}",
+                    "{winner} 接替 {victim}，不可用 {outage}"
+                ),
+                tr!(self.lang, "{pair}, outage {outage}", "{pair}，不可用 {outage}"),
+                tr!(self.lang, "{winner} replaces {victim}", "{winner} 接替 {victim}"),
+            ];
+            return Phrase::of(forms, Ink::Strong).or(pair);
+        }
         let title = tr!(
             self.lang,
             "{winner} replaces {victim}: {outage}",

@@ -34,17 +34,24 @@ impl Scene<'_> {
             return self.sentinel_meters(cue).unwrap_or_default();
         }
         let lit = cue.has(&Pointer::Majority);
-        let is_open = self.failover.as_ref().is_some_and(|failover| failover.winner.is_none());
-        if !lit && !is_open {
+        if !lit && !self.is_failover_open() {
             return Vec::new();
         }
         let mut rows = self.cluster_meters(cue);
-        if !lit {
-            let election = rows.pop().filter(|_| self.cluster_ballot().is_some());
-            let is_counting = self.suspicion(cue).is_some_and(|suspicion| suspicion.count > 0);
-            rows = Vec::from_iter(election.or(rows.pop().filter(|_| is_counting)));
+        if lit {
+            return vec![Figure::new(rows, true)];
         }
-        if rows.is_empty() { Vec::new() } else { vec![Figure::new(rows, lit)] }
+        if self.cluster_ballot().is_none() {
+            if self.suspicion(cue).is_none_or(|suspicion| suspicion.count == 0) {
+                return Vec::new();
+            }
+            rows.pop();
+        }
+        Vec::from_iter(rows.pop().map(|row| Figure::new(vec![row], false)))
+    }
+
+    fn is_failover_open(&self) -> bool {
+        self.failover.as_ref().is_some_and(|failover| failover.winner.is_none())
     }
 
     fn meter(
@@ -118,7 +125,7 @@ impl Scene<'_> {
         let agreement = self.meter(label, quorum, text, count >= needed);
         let majority = VoterTally { needed: (group.voters / 2 + 1).max(needed), ..quorum };
         let ballot = self.sentinel_ballot(&groups);
-        let is_electing = ballot.is_some() && groups.iter().any(|(_, group)| group.master.s_down);
+        let is_electing = ballot.is_some() && self.is_failover_open();
         let election = self.election_meter(localized("majority", "多数派"), majority, ballot);
         let mut meters = Vec::new();
         if count > 0 || cue.has(&Pointer::Quorum) {

@@ -1,6 +1,6 @@
 //! Groups all hosts into the sides of a partition, and seats the nodes of each side together.
 
-use super::Scene;
+use super::{Scene, arrows::COMMAND_SHOWN};
 use crate::base::Id;
 use crate::trace::HostId;
 
@@ -42,7 +42,8 @@ impl Scene<'_> {
             }
         }
         // No cut holds up the operator, whose redis-cli runs beside the node that it talks to.
-        let asked = self.world.replies.last().map(|(_, node, ..)| node.index());
+        let reply = self.world.replies.last().filter(|(at, ..)| *at >= self.ago(COMMAND_SHOWN));
+        let asked = reply.map(|(_, node, ..)| node.index());
         let side = sides.iter().position(|side| asked.is_some_and(|node| side.contains(&node)));
         sides[side.unwrap_or(0)].push(self.operator());
         sides

@@ -4,14 +4,14 @@ use super::{Cue, FULL_LENGTH, Figure, FigureRow, Gauge, PeerTimer, Phrase, Scene
 use crate::base::{Dur, Id, tr};
 use crate::player::panels::Ink;
 use crate::scenario::lesson::pointer::Pointer;
-use crate::trace::HostId;
+use crate::trace::{Fact, HostId, phase::Phase, sentinel::Kind};
 use crate::world::probe::view::Opinion;
 use crate::world::probe::waits::{Silence, Wait};
 
 /// A PING is normally answered much sooner.
 pub(super) const PING_OVERDUE_AFTER: Dur = Dur::ms(200);
-/// A row has room for this many timers.
-const MAX_TIMERS: usize = 6;
+const TIMERS_IN_ROW: usize = 6;
+const MAX_TIMERS: usize = 2 * TIMERS_IN_ROW;
 
 /// Returns how full a timer is.
 pub(super) fn fill(passed: Dur, whole: Dur) -> u32 {
@@ -42,45 +42,77 @@ impl Scene<'_> {
         [cue.selected].into_iter().chain(0..self.node_count()).find(has_timers)
     }
 
-    /// Returns each peer that a node watches, with the time for which it has been silent.
-    pub(super) fn silences(&self, node: usize) -> Vec<(usize, Silence)> {
-        let mut silences = Vec::new();
-        for peer in (0..self.node_count()).filter(|&peer| peer != node) {
-            let silence = self.world.silence(HostId::new(node), HostId::new(peer));
-            silences.extend(silence.map(|silence| (peer, silence)));
-        }
-        silences.retain(|(_, silence)| silence.opinion != Opinion::Stranger);
-        silences
+    /// Returns for how long a node has not heard from a peer that it knows.
+    pub(super) fn silence(&self, node: usize, peer: usize) -> Option<Silence> {
+        let silence = self.world.silence(HostId::new(node), HostId::new(peer))?;
+        (silence.opinion != Opinion::Stranger).then_some(silence)
     }
 
-    /// Returns a node's timer for a peer. It is empty after a sign of life, and full at the timeout.
+    /// Returns each peer that a node watches, with its silence.
+    pub(super) fn silences(&self, node: usize) -> Vec<(usize, Silence)> {
+        let peers = (0..self.node_count()).filter(|&peer| peer != node);
+        peers.filter_map(|peer| Some((peer, self.silence(node, peer)?))).collect()
+    }
+
+    /// Returns a node's timer for a peer. It empties when a sign of life is seen to arrive, and is
+    /// full at the timeout. Its text is the true time, which does not wait for the picture.
     pub(super) fn timer(&self, node: usize, peer: usize) -> Option<PeerTimer> {
-        let silence = self.world.silence(HostId::new(node), HostId::new(peer))?;
-        let passed = self.silence_before_arrival(node, peer).unwrap_or(silence.passed);
+        let silence = self.silence(node, peer)?;
+        let time = format_clock(silence.passed.0 as i64);
         let (text, ink) = match silence.opinion {
             Opinion::Suspected | Opinion::Failed => self.verdict(silence.opinion),
-            _ if is_worrying(&silence) => (format_clock(passed.0 as i64), Ink::Warn),
-            _ => (format_clock(passed.0 as i64), Ink::Faint),
+            _ if is_worrying(&silence) => (time, Ink::Warn),
+            _ => (time, Ink::Faint),
         };
+        let passed = self.silence_before_arrival(node, peer).unwrap_or(silence.passed);
         let fill = fill(passed, passed + silence.left);
         Some(PeerTimer { name: self.name(peer).into(), fill, text, ink })
     }
 
     pub(super) fn timers_figure(&self, cue: &Cue) -> Option<Figure> {
         let watcher = self.watcher(cue)?;
-        let mut silences = self.silences(watcher);
-        silences.sort_by_key(|(_, silence)| !is_worrying(silence));
-        silences.truncate(MAX_TIMERS);
-        silences.sort_by_key(|(peer, _)| *peer);
-        let timers: Vec<PeerTimer> =
-            silences.iter().filter_map(|(peer, _)| self.timer(watcher, *peer)).collect();
-        if timers.is_empty() {
-            return None;
+        let (mut missed, mut heard): (Vec<_>, Vec<_>) =
+            self.silences(watcher).into_iter().partition(|(_, silence)| is_worrying(silence));
+        let peers = missed.len() + heard.len();
+        // If not all fit, neither kind crowds out the other.
+        heard.truncate(MAX_TIMERS.saturating_sub(missed.len()).max(MAX_TIMERS / 2));
+        missed.truncate(MAX_TIMERS - heard.len());
+        let mut shown = [missed, heard].concat();
+        shown.sort_by_key(|(peer, _)| *peer);
+        let per_row = shown.len().div_ceil(shown.len().div_ceil(TIMERS_IN_ROW).max(1));
+        let mut rows = Vec::new();
+        for row in shown.chunks(per_row.max(1)) {
+            let timers = row.iter().filter_map(|(peer, _)| self.timer(watcher, *peer)).collect();
+            rows.push(FigureRow {
+                gauge: Some(Gauge::Timers(timers)),
+                ..FigureRow::text("", Vec::new())
+            });
         }
         let name = self.name(watcher);
-        let label = tr!(self.lang, "timers of {name}", "{name} 的计时器");
-        let row = FigureRow { label, gauge: Some(Gauge::Timers(timers)), text: Vec::new() };
-        Some(Figure::new(vec![row], cue.has(&Pointer::Timers(name.into()))))
+        rows.first_mut()?.label = tr!(self.lang, "timers of {name}", "{name} 的计时器");
+        if peers > MAX_TIMERS {
+            rows[1].label = tr!(self.lang, "{MAX_TIMERS} of {peers}", "{MAX_TIMERS}/{peers}");
+        }
+        Some(Figure::new(rows, cue.has(&Pointer::Timers(name.into()))))
+    }
+
+    /// Returns the node or the sentinel whose timer for a master has run out first, while its
+    /// failover is under way.
+    pub(super) fn first_to_suspect(&self, victim: usize) -> Option<usize> {
+        let failover =
+            self.failover.as_ref().filter(|it| it.victim == victim && it.winner.is_none());
+        let suspected = failover?.end_of(Phase::Silence)?;
+        let port = self.world.plan.nodes[victim].addr().port;
+        let mut events = self.events_since(suspected).iter().take_while(|it| it.at == suspected);
+        let first = events.find(|event| match &event.fact {
+            Fact::Pfail { node } => self.owner(*node) == Some(victim),
+            Fact::Sentinel(news) => {
+                news.event == Kind::Sdown
+                    && news.about.as_ref().is_some_and(|it| it.at.port == port)
+            }
+            _ => false,
+        })?;
+        Some(first.host.index())
     }
 
     /// Returns the PINGs of running cluster nodes that have gone unanswered for a while.

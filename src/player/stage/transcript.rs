@@ -17,10 +17,12 @@ impl Scene<'_> {
         let mut all = exchanges(self.timeline, self.lang);
         all.retain(|exchange| exchange.by_user || !(cue.is_blind || cue.only_typed));
         // The picture shows what a fault has done, and the scenario's earlier commands, too.
+        let is_pointed_at = cue.pointers.iter().any(|it| matches!(it, Pointer::Reply(_)));
         let latest = all.last().map_or(SimTime::ZERO, |exchange| exchange.at);
+        let news_from = if is_pointed_at { latest } else { self.ago(FRESH_FOR) };
         all.retain(|exchange| match &exchange.reply[..] {
             [] => cue.is_blind || exchange.request.is_some() || !exchange.notes.is_empty(),
-            [reply] if &**reply == "OK" => exchange.by_user || exchange.at == latest,
+            [reply] if &**reply == "OK" => exchange.by_user || exchange.at >= news_from,
             _ => true,
         });
         let first = all.len().saturating_sub(MAX_EXCHANGES);

@@ -76,10 +76,6 @@ impl Scene<'_> {
             return (self.node(node).link == Some(false)).then(|| Phrase::new(text, Ink::Warn));
         }
         let mut missed = Vec::from_iter(silences.iter().filter(|(_, it)| is_worrying(it)));
-        let time = |missed: &[&(usize, Silence)]| {
-            let shortest = missed.iter().map(|(_, silence)| silence.passed).min();
-            format_clock(shortest.unwrap_or_default().0 as i64)
-        };
         let Some(worst) = missed.iter().map(|(_, silence)| severity(silence)).max() else {
             return Some(Phrase::new(
                 tr!(self.lang, "All seems well.", "看起来一切正常。"),
@@ -87,7 +83,8 @@ impl Scene<'_> {
             ));
         };
         if missed.len() == silences.len() && missed.len() > 1 {
-            let time = time(&missed);
+            let shortest = missed.iter().map(|(_, silence)| silence.passed).min()?;
+            let time = format_clock(shortest.0 as i64);
             let forms = [
                 tr!(
                     self.lang,
@@ -104,7 +101,6 @@ impl Scene<'_> {
             ..=MAX_NAMES => self.names(&Vec::from_iter(missed.iter().map(|(peer, _)| *peer))),
             _ => tr!(self.lang, "{count} nodes", "{count} 个节点"),
         };
-        let time = time(&missed);
         Some(match missed[0].1.opinion {
             Opinion::Failed => Phrase::new(
                 tr!(self.lang, "I take {who} for dead.", "我认定 {who} 已下线。"),
@@ -113,22 +109,16 @@ impl Scene<'_> {
             Opinion::Suspected => {
                 Phrase::new(tr!(self.lang, "I suspect {who}.", "我怀疑 {who}。"), Ink::Warn)
             }
-            _ => {
-                let forms = [
-                    tr!(
-                        self.lang,
-                        "I have not heard from {who} for {time}.",
-                        "我已经 {time} 没听到 {who} 了。"
-                    ),
-                    tr!(self.lang, "I wait for {who}.", "我在等 {who}。"),
-                ];
-                Phrase::of(forms, Ink::Warn)
-            }
+            _ => Phrase::new(tr!(self.lang, "I wait for {who}.", "我在等 {who}。"), Ink::Warn),
         })
     }
 
-    /// Says what a master does with a write.
+    /// Says what a master does with a write, or that a replica finds the whole cluster down.
     fn own_answer(&self, node: usize) -> Option<Phrase> {
+        if !self.is_master(node) && self.node(node).state_ok == Some(false) {
+            let text = tr!(self.lang, "The cluster is down.", "集群不可用。");
+            return Some(Phrase::new(text, Ink::Bad));
+        }
         if !self.is_master(node) || self.is_cluster() && self.node(node).slots == 0 {
             return None;
         }
@@ -151,7 +141,9 @@ impl Scene<'_> {
         let masters = Vec::from_iter(speakers.iter().map(|&node| self.believed_master(node)));
         let agree = masters.iter().all(|master| *master == masters[0]);
         let is_calm = |&node: &usize| !self.silences(node).iter().any(|(_, it)| is_worrying(it));
-        if let Some(master) = masters[0].filter(|_| !is_split && agree)
+        if let Some(master) = masters[0]
+            && !is_split
+            && agree
             && speakers.iter().all(is_calm)
         {
             let master = self.name(master);

@@ -23,11 +23,13 @@ const ONLY_IN_CLUSTER: Localized =
 impl Model {
     pub(super) fn handle_key(&mut self, key: KeyEvent) {
         self.note = None;
-        self.pick_packet(None);
         if self.interrupt_wait(key) {
             return;
         }
         let action = keys::action(key);
+        if !matches!(action, Some(Action::NextPacket | Action::PrevPacket)) {
+            self.pick_packet(None);
+        }
         if action == Some(Action::Quit) && !self.is_typing(key) {
             self.quit = true;
             return;
@@ -213,6 +215,13 @@ impl Model {
             if let Some(host) = stage::neighbour(self, (dx as i32, dy as i32)) {
                 self.select_on_stage(host);
             }
+            return;
+        }
+        if matches!(action, Action::NextPacket | Action::PrevPacket)
+            && self.shows_stage()
+            && self.timeline.world().plan.has_sentinels()
+        {
+            self.pick_neighbouring_packet(action == Action::NextPacket);
             return;
         }
         if action.needs_cluster() && !self.is_cluster() {

@@ -103,6 +103,18 @@ impl Model {
         }
     }
 
+    /// Pauses and opens the next or the previous one of the packets on the stage.
+    pub(super) fn pick_neighbouring_packet(&mut self, is_forward: bool) {
+        self.playing = false;
+        let mut packets = self.stage(&self.scene()).packets;
+        if !is_forward {
+            packets.reverse();
+        }
+        let open = self.picture.as_ref().and_then(|picture| picture.packet);
+        let after = packets.iter().skip_while(|packet| Some(packet.choice) != open).nth(1);
+        self.pick_packet(after.or(packets.first()).map(|packet| packet.choice));
+    }
+
     /// Pauses and opens the packet at a position, if there is one. Returns whether there is.
     pub(crate) fn pick_packet_at(&mut self, at: Position) -> bool {
         let packet = crate::tui::stage::packet_at(self, at);
