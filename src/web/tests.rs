@@ -1,6 +1,7 @@
 //! Tests that send the same requests as the browser page.
 
 mod captions;
+mod stage;
 
 use serde_json::{Value, json};
 

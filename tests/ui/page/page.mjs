@@ -230,6 +230,38 @@ step("the details end at the present", async () => {
   await page.close();
 });
 
+/** Clicks the middle of an element with real events of the mouse. */
+async function clickOn(page, locator) {
+  const { x, y, width, height } = await locator.boundingBox();
+  await page.mouse.click(x + width / 2, y + height / 2);
+  await drawn(page);
+}
+
+step("a click opens a packet, and reduced motion hides those that move", async () => {
+  const page = await visit(`${home}#run=cluster/sandbox&t=3.1`, { reducedMotion: "reduce" });
+  assert.equal(await page.locator("#mesh path").count(), 15);
+  await clickOn(page, page.locator(".packet.watched .target").last());
+  assert.match(await text(page, ".figure.lit"), /P[IO]NG n\d → n\d[^]*gossip\s+n\d is fine/);
+  await page.locator("#play").click();
+  await page.locator(".figure.lit").waitFor({ state: "detached" });
+  await page.waitForFunction(() => view.frame.stage.packets.length > 0);
+  assert.equal(await page.locator(".packet:visible").count(), 0);
+  await page.close();
+});
+
+step("on a projector, the stage is large and its axis can be dragged", async () => {
+  const viewport = { width: 1920, height: 1080 };
+  const page = await visit(`${home}#run=cluster/sandbox&t=8`, { viewport });
+  assert.ok((await page.locator("#cards").boundingBox()).height > viewport.height * 0.4);
+  const { x, y, width } = await page.locator("#scale").boundingBox();
+  await page.mouse.move(x + width * 0.8, y + 8);
+  await page.mouse.down();
+  await page.mouse.move(x + width * 0.3, y + 8, { steps: 4 });
+  await page.mouse.up();
+  assert.ok(Math.abs((await page.evaluate(() => view.t)) - 3e6) < 1e5);
+  await page.close();
+});
+
 step("the chart of a large cluster has only the nodes that fail", async () => {
   const page = await visit(`${home}#run=operations/large-cluster`);
   await page.locator("#details summary").click();

@@ -133,7 +133,7 @@ fn explains_the_first_kill_step_by_step() {
     let took: f64 = took.expect("how long").parse().expect("seconds");
     assert!((5.0..9.0).contains(&took), "a timeout of 5 s and an election: {took}\n{screen}");
     // The timeline and the steps say where the seconds went.
-    v.sees("silence").sees("first write").resize((120, 44));
+    v.sees("silence").sees("first write").resize((120, 58));
     v.sees("no reply, so others suspect n1");
     v.sees("Press Enter to see why in lesson 18")
         .sees("l to begin with lesson 1")
@@ -329,7 +329,8 @@ fn explains_a_failover_in_the_terms_of_sentinel() {
     v.type_in("K")
         .until("✗ n1")
         .sees("each sentinel waits for a reply")
-        .sees("quorum")
+        .sees("timers of s1")
+        .until("quorum")
         .sees_no("PFAIL");
     v.until("Writes succeeded again after").sees("see why in lesson 13");
 }
@@ -367,8 +368,9 @@ fn lists_lessons_and_groups() {
     let mut v = Visitor::new(Lang::En, (80, 24));
     v.type_in("l").sees("Lessons").sees("0/23").press(KeyCode::End).sees("▸ ");
     let screen = v.screen();
-    assert!(screen.lines().filter(|l| l.contains("▸ ")).count() >= 7, "{screen}");
-    v.sees_no("ok-fail-ok").press(KeyCode::Enter).press(KeyCode::Down).sees("ok-fail-ok");
+    assert!(screen.lines().filter(|l| l.contains("▸ ")).count() >= 6, "{screen}");
+    v.sees_no("Rare bugs").sees_no("maintainers").press(KeyCode::Up);
+    v.sees_no("split-vote").press(KeyCode::Enter).press(KeyCode::Down).sees("split-vote");
     v.type_in("20").sees("▶   20  ").press(KeyCode::Enter).sees_lesson(20);
     v.type_in("q").sees("▶ …").type_in("?").sees("Keys of the list").press(KeyCode::Esc);
     v.press(KeyCode::Esc).sees("Press K to kill a master.");

@@ -2,7 +2,9 @@
 
 use std::path::Path;
 
-use ratatui::crossterm::event::{Event, KeyCode};
+use ratatui::crossterm::event::{
+    Event, KeyCode, KeyModifiers, MouseButton, MouseEvent, MouseEventKind,
+};
 use rayon::prelude::*;
 use slotscope::base::Dur;
 use slotscope::scenario::lesson::Lang;
@@ -225,7 +227,7 @@ fn zone_cut(masters: usize) -> Model {
 
 #[test]
 fn a_large_cluster_keeps_its_client_its_zones_and_its_wall() {
-    for (masters, unserved) in [(6, "✗ 0–2730"), (10, "✗ 4 shards"), (50, "✗ 17 shards")] {
+    for (masters, unserved) in [(6, "✗ 0–2730"), (10, "✗ 0–1637"), (50, "✗ 17 shards")] {
         let mut m = zone_cut(masters);
         go(&mut m, 1_500);
         let (wall, _) = place(&m, "┃");
@@ -348,7 +350,8 @@ fn a_request_bounces_on_moved() {
     line(&mut m, "redis-cli -c -p 7000 set foo 1");
     assert_eq!(place(&m, "MOVED: go to n3").1, place(&m, "n1 master").1 + 1);
     assert!(place(&m, "gets the second try").0 > place(&m, "n2 master").0 + 20);
-    place(&m, " 1 MOVED ");
+    place(&m, " gets MOVED ");
+    place(&m, "slot 12182 → n1: MOVED → n3: OK");
 }
 
 #[test]
@@ -420,9 +423,10 @@ fn one_key_shows_what_a_node_or_a_client_believes() {
     go(&mut m, 15_000);
     let truth = screen(&m);
     type_keys(&mut m, "i");
-    for text in ["n1's map", "n1 (stale: now n4)", "stale: n4 took over", "stale: it is master"] {
+    for text in ["n1's map", "n1 (stale: now n4)", "I own slots 0–5460", "≠ it is master"] {
         place(&m, text);
     }
+    assert!(place(&m, "I refuse writes").1 < place(&m, "≠ n4 took over").1, "{}", screen(&m));
     // The view follows the selection, also to a client.
     type_keys(&mut m, "2");
     assert!(rows(&draw(&m))[0].contains("as n2 sees it"), "{}", screen(&m));
@@ -430,9 +434,94 @@ fn one_key_shows_what_a_node_or_a_client_believes() {
     assert!(!rows(&draw(&m))[2].contains("stale"), "{}", screen(&m));
     key(&mut m, KeyCode::Up);
     place(&m, "app's map");
+    place(&m, "My writes go to n1 n2 n3");
     place(&m, "n1 (stale");
     type_keys(&mut m, "i1");
     assert_eq!(screen(&m), truth);
+}
+
+/// Returns how many cells of a timer in the row of timers are full.
+fn timer(m: &Model, peer: &str) -> usize {
+    let row = rows(&draw(m)).swap_remove(place(m, "timers of ").1);
+    let bar = row.rsplit(&format!("{peer} ")).next().and_then(|it| it.split(' ').next());
+    bar.map_or(0, |bar| bar.matches('▆').count())
+}
+
+#[test]
+fn a_pong_resets_a_timer_and_a_kill_lets_it_fill() {
+    let mut m = built_in("@/cluster/sandbox.toml");
+    resize(&mut m, LARGE);
+    let mut fills = Vec::new();
+    for ms in (1_000..6_000).step_by(500) {
+        go(&mut m, ms);
+        fills.push(timer(&m, "n3"));
+    }
+    assert!(!fills.is_sorted(), "{fills:?}");
+    line(&mut m, "kill n3");
+    let highest = fills.iter().copied().max();
+    fills.clear();
+    for ms in (7_000..14_000).step_by(1_000) {
+        go(&mut m, ms);
+        fills.push(timer(&m, "n3"));
+    }
+    assert!(fills.is_sorted() && fills.last().copied() > highest, "{fills:?}");
+}
+
+#[test]
+fn a_click_opens_a_packet_with_its_gossip() {
+    let mut m = built_in("@/cluster/sandbox.toml");
+    resize(&mut m, LARGE);
+    go(&mut m, 3_100);
+    let (x, y) = place(&m, "PONG");
+    let kind = MouseEventKind::Down(MouseButton::Left);
+    let click = MouseEvent { kind, column: x as u16, row: y as u16, modifiers: KeyModifiers::NONE };
+    update(&mut m, Msg::Term(Event::Mouse(click)));
+    settle(&mut m);
+    assert_eq!(place(&m, "gossip").1, place(&m, " kB, takes ").1 + 1);
+    place(&m, " is fine");
+    key(&mut m, KeyCode::Right);
+    assert!(!screen(&m).contains("gossip"), "{}", screen(&m));
+    type_keys(&mut m, "r");
+    place(&m, "gossip");
+}
+
+#[test]
+fn any_write_is_followed_by_what_it_has_done_to_its_key() {
+    let mut m = built_in("@/cluster/sandbox.toml");
+    resize(&mut m, LARGE);
+    for (ms, command, row) in [
+        (1_000, "SET ticket 5", "n1: OK → copied to n4"),
+        (2_000, "INCR ticket", "■ ticket=6  slot 4549 → n1: (integer) 6 → copied to n4"),
+        (3_000, "SET ticket 1 NX", "■ ticket=6  slot 4549 → n1: (nil) → no change"),
+        (4_000, "LPUSH ticket a", "n1: WRONGTYPE → not stored"),
+        (5_000, "DEL ticket", "n1: (integer) 1 → deleted"),
+        (6_000, "SET ticket 1 PX 100", "n1: OK → expired"),
+    ] {
+        go(&mut m, ms);
+        line(&mut m, &format!("n1> {command}"));
+        go(&mut m, ms + 500);
+        place(&m, row);
+    }
+}
+
+#[test]
+fn the_sides_of_a_partition_disagree_until_it_heals() {
+    let mut m = built_in("@/cluster/sandbox.toml");
+    resize(&mut m, LARGE);
+    go(&mut m, 1_000);
+    line(&mut m, "cut n1 app");
+    go(&mut m, 2_000);
+    line(&mut m, "n1> SET ticket 1");
+    go(&mut m, 4_000);
+    assert_eq!(place(&m, "n1: I own slots 0–5460").1, place(&m, "n4: I copy n1").1);
+    place(&m, "n1: OK → only on n1");
+    go(&mut m, 13_000);
+    assert_eq!(place(&m, "n1: I own slots 0–5460").1, place(&m, "n4: I own slots 0–5460").1);
+    place(&m, "only on n1, not on the new master n4");
+    line(&mut m, "heal");
+    go(&mut m, 21_000);
+    assert_eq!(place(&m, "both sides").1, place(&m, "n4 is the master.").1);
+    place(&m, "gone: no running node has it");
 }
 
 #[test]
