@@ -75,6 +75,18 @@ function route(from, to, all, shift, gap) {
   return `M${points[0].x} ${points[0].y}${curves.join("")}`;
 }
 
+/**
+ * Returns a level path between two cards of one row, unless another one stands between them.
+ * @param {Box} from @param {Box} to @param {Box[]} all
+ */
+function levelRoute(from, to, all) {
+  const [start, end] = from.left < to.left ? [from.right, to.left] : [from.left, to.right];
+  const isInTheWay = (/** @type {Box} */ box) =>
+    box.row === from.row && box.left > Math.min(start, end) && box.right < Math.max(start, end);
+  if (from.row !== to.row || all.some(isInTheWay)) return null;
+  return `M${start} ${(from.top + from.bottom) / 2}H${end}`;
+}
+
 /** Returns the point at a fraction of a path. @param {SVGPathElement} path @param {number} part */
 const pointAt = (path, part) => path.getPointAtLength(path.getTotalLength() * part);
 
@@ -169,7 +181,8 @@ function arrowShapes(arrows, boxes, way) {
     const parallel = arrows.filter((other) => pairOf(other) === pairOf(arrow));
     const shift = (parallel.indexOf(arrow) - (parallel.length - 1) / 2) * 26;
     const [from, to] = [arrow.from, arrow.to].map((host) => /** @type {Box} */ (boxes.get(host)));
-    const d = way(from, to, all, shift, gap);
+    const isLink = arrow.kind === "replication" && !arrow.label;
+    const d = (isLink && levelRoute(from, to, all)) || way(from, to, all, shift, gap);
     const path = /** @type {SVGPathElement} */ (shape("path", { class: "line", d }));
     const dot = shape("circle", { r: 5 });
     tracks.push({ path, dot });

@@ -34,6 +34,18 @@ function rowsOf(list, most) {
   return rows;
 }
 
+/**
+ * Returns the columns of servers. Above sentinels, a few servers stand in one row, with the first
+ * in the middle, so that each sentinel has a straight line to each of them.
+ * @param {Stage} stage
+ */
+function columnsOf({ shards, sentinels }) {
+  if (!sentinels.length || shards.length !== 1 || shards[0].length > 3) return shards;
+  const [first, ...others] = shards[0];
+  const row = others.length === 2 ? [others[0], first, others[1]] : shards[0];
+  return row.map((server) => [server]);
+}
+
 /** Assigns each card its row and its horizontal position. */
 class Seating {
   /** @param {Stage} stage @param {number} width */
@@ -47,7 +59,7 @@ class Seating {
     this.places = [];
     const clientRows = rowsOf(stage.clients, this.columns);
     this.row = clientRows.length;
-    for (const group of [stage.shards, stage.sentinels.map((sentinel) => [sentinel])]) {
+    for (const group of [columnsOf(stage), stage.sentinels.map((sentinel) => [sentinel])]) {
       const rows = rowsOf(group, this.columns);
       for (const shards of rows) this.seatShards(shards, rows[0].length);
     }
