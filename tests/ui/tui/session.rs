@@ -275,12 +275,13 @@ fn glossary_and_lessons_open_on_every_screen() {
 #[test]
 #[ignore = "slow: .ci/run slow"]
 fn shows_votes_on_their_way() {
-    let mut v = Visitor::new(Lang::En, (120, 44));
+    let mut v = Visitor::new(Lang::En, (120, 58));
     v.wait(1.0).type_in("K").wait(0.5).sees("  2x").sees("PING");
     let screen = v.screen();
     let killed = screen.lines().find(|l| l.contains("n1 stops answering")).expect("the first step");
     let at = killed.split_whitespace().nth(1).expect("its time");
-    assert!(at.starts_with("1.") && screen.contains(&format!("at +{at}")), "{at}:\n{screen}");
+    assert!(at.starts_with("1."), "{at}:\n{screen}");
+    v.press(KeyCode::Tab).sees(&format!("at +{at}")).press(KeyCode::Tab);
     v.until("refuses commands").sees("0.2x").until("vote?").sees("0.0002x").until("yes");
     v.until("1 of 2 votes")
         .until("replaced by n4")
@@ -293,7 +294,7 @@ fn shows_votes_on_their_way() {
 fn explains_a_partition() {
     let mut v = Visitor::new(Lang::En, (80, 24));
     v.type_in(":cut n1").press(KeyCode::Enter).press(KeyCode::Esc).press(KeyCode::Esc);
-    v.until("n4 took over from n1").sees("◆ cut n1").sees("silence").resize((120, 44));
+    v.until("n4 took over from n1").sees("◆ cut n1").sees("silence").resize((120, 66));
     v.sees("n1 stops answering").sees("the other masters elect it");
     // Now the client is on the side of the old master.
     let mut v = Visitor::new(Lang::En, (80, 24));
