@@ -240,6 +240,7 @@ impl Board {
         let state = |at: Position, heading: Heading| self.index(at) * 4 + heading as usize;
         let mut came_from: Vec<Option<Option<(Position, Heading)>>> =
             vec![None; self.cells.len() * 4];
+        let mut cheapest = vec![u32::MAX; came_from.len()];
         let mut open = BinaryHeap::new();
         for Port { at, away: heading, cost } in self.ports(arrows, arrow, from, to) {
             let cost = cost + self.cost(arrows, arrow, at, heading);
@@ -256,7 +257,9 @@ impl Board {
             }
             let before = before.map(|((y, x), heading)| (Position { x, y }, heading));
             came_from[state(at, heading)] = Some(before);
-            for goal in goals.iter().filter(|goal| goal.at == at) {
+            let is_beside_target = estimate == cost;
+            let near = if is_beside_target { &goals[..] } else { &[] };
+            for goal in near.iter().filter(|goal| goal.at == at) {
                 let head = goal.away.opposite();
                 let total = cost + goal.cost + turn_cost(heading, head);
                 if best.is_none_or(|(least, ..)| total < least) {
@@ -265,17 +268,17 @@ impl Board {
             }
             for next in Heading::ALL.into_iter().filter(|next| *next != heading.opposite()) {
                 let Some(ahead) = self.step(at, next) else { continue };
-                if !self.cell(ahead).is_box && came_from[state(ahead, next)].is_none() {
-                    let cost =
-                        cost + turn_cost(heading, next) + self.cost(arrows, arrow, ahead, next);
-                    open.push(Reverse((
-                        cost + least_cost(ahead, to),
-                        cost,
-                        (ahead.y, ahead.x),
-                        next,
-                        Some(((y, x), heading)),
-                    )));
+                if self.cell(ahead).is_box || came_from[state(ahead, next)].is_some() {
+                    continue;
                 }
+                let cost = cost + turn_cost(heading, next) + self.cost(arrows, arrow, ahead, next);
+                if cost > cheapest[state(ahead, next)] {
+                    continue;
+                }
+                cheapest[state(ahead, next)] = cost;
+                let estimate = cost + least_cost(ahead, to);
+                let before = Some(((y, x), heading));
+                open.push(Reverse((estimate, cost, (ahead.y, ahead.x), next, before)));
             }
         }
         let Some((_, at, heading, head)) = best else { return };
