@@ -338,7 +338,7 @@ for (const language of ["en", "zh"]) {
 }
 
 step("the check of the lessons notices what is hidden or too wide", async () => {
-  const page = await open(`${home}#run=lessons/06-hash-slots&lesson=1&picture=1`, {
+  const page = await open(`${home}#run=lessons/07-distribution&lesson=1&picture=1`, {
     viewport: PHONE,
   });
   assert.deepEqual(await page.evaluate(flaws), []);
