@@ -59,7 +59,7 @@ const SIZES: [RowHeights; 18] = [
     size(3, 2, 4, 7, 4),
     size(3, 3, 4, 8, 4),
     size(3, 3, 5, 10, 5),
-    size(3, 4, 5, 14, 5),
+    size(3, 3, 5, 14, 5),
 ];
 /// The cast takes the rows for the sizes up to this one even from figures that could use them.
 const GUARANTEED_SIZE: usize = 3;

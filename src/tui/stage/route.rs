@@ -24,6 +24,9 @@ const OBSTACLE_COST: u32 = 80;
 /// For each column between the end of a link and the middle of its box.
 const OFF_CENTRE_COST: u32 = 6;
 
+/// A way stays within this many rows of its two boxes, which keeps the search small.
+const MAX_DETOUR: u16 = 3;
+
 /// See [`junction`].
 const LIGHT: &str = "─│─╰││╭├─╯─┴╮┤┬┼";
 const DASHED: &str = "╌╎╌╰╎╎╭├╌╯╌┴╮┤┬┼";
@@ -237,6 +240,8 @@ impl Board {
     pub fn route(&mut self, arrows: &[Arrow], index: usize, from: Rect, to: Rect) {
         let arrow = &arrows[index];
         let goals = self.ports(arrows, arrow, to, from);
+        let span = from.union(to);
+        let rows = span.y.saturating_sub(MAX_DETOUR)..span.bottom() + MAX_DETOUR;
         let state = |at: Position, heading: Heading| self.index(at) * 4 + heading as usize;
         let mut came_from: Vec<Option<Option<(Position, Heading)>>> =
             vec![None; self.cells.len() * 4];
@@ -267,7 +272,10 @@ impl Board {
                 }
             }
             for next in Heading::ALL.into_iter().filter(|next| *next != heading.opposite()) {
-                let Some(ahead) = self.step(at, next) else { continue };
+                let Some(ahead) = self.step(at, next).filter(|ahead| rows.contains(&ahead.y))
+                else {
+                    continue;
+                };
                 if self.cell(ahead).is_box || came_from[state(ahead, next)].is_some() {
                     continue;
                 }
