@@ -41,7 +41,7 @@ const fn size(client: u16, lane: u16, top: u16, gap: u16, below: u16) -> RowHeig
 }
 
 /// From the smallest to the largest.
-const SIZES: [RowHeights; 18] = [
+const SIZES: [RowHeights; 17] = [
     size(1, 0, 1, 0, 1),
     size(1, 1, 1, 1, 1),
     size(1, 1, 2, 1, 1),
@@ -59,7 +59,6 @@ const SIZES: [RowHeights; 18] = [
     size(3, 2, 4, 7, 4),
     size(3, 3, 4, 8, 4),
     size(3, 3, 5, 10, 5),
-    size(3, 3, 5, 14, 5),
 ];
 /// The cast takes the rows for the sizes up to this one even from figures that could use them.
 const GUARANTEED_SIZE: usize = 3;

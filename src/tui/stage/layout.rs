@@ -9,7 +9,7 @@ use crate::tui::model::{Ask, Model, Overlay};
 use crate::tui::panel::Panel;
 
 /// The greatest width of the stage.
-const MAX_WIDTH: u16 = 200;
+const MAX_WIDTH: u16 = 180;
 /// The rows that the hosts leave for the timeline even if it needs fewer.
 const USUAL_TIMELINE_ROWS: u16 = 2;
 /// From this height on, empty rows separate the parts.

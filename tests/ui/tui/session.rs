@@ -294,7 +294,7 @@ fn shows_votes_on_their_way() {
 fn explains_a_partition() {
     let mut v = Visitor::new(Lang::En, (80, 24));
     v.type_in(":cut n1").press(KeyCode::Enter).press(KeyCode::Esc).press(KeyCode::Esc);
-    v.until("n4 took over from n1").sees("◆ cut n1").sees("silence").resize((120, 66));
+    v.until("n4 took over from n1").sees("◆ cut n1").sees("silence").resize((120, 62));
     v.sees("n1 stops answering").sees("the other masters elect it");
     // Now the client is on the side of the old master.
     let mut v = Visitor::new(Lang::En, (80, 24));
