@@ -53,12 +53,12 @@ pub struct LabArgs {
     experiment: experiment::ExperimentArgs,
     #[command(flatten)]
     threads: Threads,
-    #[arg(long, value_name = "RECORDING", hide = true, help = tr!(
+    #[arg(long, value_name = "RECORDING", hide_short_help = true, help = tr!(
         "Same as `slotscope verify --compare`",
         "同 `slotscope verify --compare`"
     ))]
     compare: Option<PathBuf>,
-    #[arg(long, value_name = "FILE", requires = "compare", hide = true, help = tr!(
+    #[arg(long, value_name = "FILE", requires = "compare", hide_short_help = true, help = tr!(
         "Same as `slotscope verify --report`",
         "同 `slotscope verify --report`"
     ))]

@@ -64,8 +64,7 @@ fn a_step_that_fails_is_not_a_missed_expectation() {
 #[test]
 fn help_leaves_recordings_to_verify() {
     let help = lab("", "--help");
-    help.has(&["--sweep"]);
-    help.lacks(&["--compare", "--report"]);
+    help.has(&["--sweep", "slotscope verify --compare", "slotscope verify --report"]);
 }
 
 #[test]
