@@ -95,7 +95,7 @@ const INCIDENTS: &[Incident] = &[
     ("sentinel/valkey9-failover", &[OUTAGE, STUCK, "all is healthy"], &["sentinel failover"]),
     (
         "sentinel/two-masters",
-        &["At the end, two masters accept writes", "n1 and n3", "Repair the network", "n1 accepts"],
+        &["At the end, two masters accept writes", "n1 and n3", "Repair the network", "n3 accepts"],
         &[],
     ),
     ("sentinel/no-master", &[OUTAGE, "there is no master"], &[]),
