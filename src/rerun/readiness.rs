@@ -5,9 +5,9 @@ use std::collections::BTreeSet;
 
 use super::budget::Spent;
 use super::{Branch, Budget};
-use crate::base::{Dur, Id as _};
+use crate::base::{Dur, Id as _, SimTime};
 use crate::check::recovery::time_limit;
-use crate::service::{Account, Service, Watch};
+use crate::service::{Account, RunningAccount, Service};
 use crate::trace::HostId;
 use crate::world::World;
 use crate::world::plan::{Action, Place};
@@ -42,7 +42,8 @@ pub(crate) enum Readiness {
 impl Victim {
     /// Returns the present masters, and the hosts and zones in which something runs.
     pub fn all(w: &World) -> Vec<Victim> {
-        let mut victims = BTreeSet::from_iter(masters(w).into_iter().map(Victim::Master));
+        let masters = masters(&Service::of(w));
+        let mut victims = BTreeSet::from_iter(masters.into_iter().map(Victim::Master));
         for node in w.node_hosts().filter(|&node| w.hosts[node].is_up()) {
             let Place { host, zone, .. } = &w.plan.nodes[node.index()].place;
             victims.extend(host.clone().map(Victim::Host));
@@ -71,53 +72,93 @@ pub(crate) fn readiness(
 }
 
 /// Returns the masters to which clients can write.
-fn masters(w: &World) -> Vec<HostId> {
-    let Service { mut writers, cut_off_rivals, .. } = Service::of(w);
-    writers.retain(|master| !cut_off_rivals.contains(master));
-    writers
+pub(crate) fn masters(service: &Service) -> Vec<HostId> {
+    let writers = service.writers.iter().copied();
+    writers.filter(|master| !service.cut_off_rivals.contains(master)).collect()
 }
 
 fn kill(original: &World, victim: &Victim, limit: u64) -> Spent<Readiness> {
-    let mut w = Branch::new(original, None, 0).world;
-    w.cancel_steps();
-    for host in w.hosts.ids() {
-        w.stop_client(host);
-    }
-    for node in original.node_hosts().filter(|&node| victim.includes(original, node)) {
-        let node = original.names.host_name(node).to_string();
-        let is_process = matches!(victim, Victim::Master(_));
-        w.act(&if is_process { Action::Kill { node } } else { Action::Crash { node } });
-    }
-    let last_event = original.dispatched() + limit;
-    let answer = match await_writes(&mut w, last_event) {
-        Some(true) => Some(judge_recovery(original, &w, victim)),
-        Some(false) => Some(Readiness::NoRecovery),
-        None => None,
-    };
-    Spent { answer, events: w.dispatched() - original.dispatched() }
+    let mut drill = Drill::begin(original, victim.clone());
+    let answer = drill.advance(original, limit, |_| {});
+    Spent { answer, events: drill.world.dispatched() - original.dispatched() }
 }
 
-/// Returns whether writes come back and stay. `None` if that is still open after `last_event`.
-fn await_writes(w: &mut World, last_event: u64) -> Option<bool> {
-    let calm = CALM + time_to_miss_a_replica(w);
-    let deadline = w.now() + time_limit(&w.plan);
-    let mut service = Watch::default();
-    let mut up_since = w.now();
-    while w.now() < deadline {
-        let next = w.now() + POLL;
-        while w.step_until(next) {
-            if w.dispatched() >= last_event {
-                return None;
+/// A copy of a world in which a victim has died. It can be run in slices.
+#[derive(Clone, Debug)]
+pub(crate) struct Drill {
+    pub world: World,
+    victim: Victim,
+    account: RunningAccount,
+    /// When the copy was last looked at, and when it was last found without service.
+    looked_at: SimTime,
+    up_since: SimTime,
+}
+
+impl Drill {
+    pub fn begin(original: &World, victim: Victim) -> Drill {
+        let mut world = Branch::new(original, None, 0).world;
+        world.cancel_steps();
+        for host in world.hosts.ids() {
+            world.stop_client(host);
+        }
+        for node in original.node_hosts().filter(|&node| victim.includes(original, node)) {
+            let node = original.names.host_name(node).to_string();
+            let is_process = matches!(victim, Victim::Master(_));
+            world.act(&if is_process { Action::Kill { node } } else { Action::Crash { node } });
+        }
+        let now = world.now();
+        Drill { world, victim, account: RunningAccount::default(), looked_at: now, up_since: now }
+    }
+
+    /// Dispatches at most this many events. Returns `None` if the answer needs more. Shows the copy
+    /// to `while_down` whenever it is found without service.
+    pub fn advance(
+        &mut self,
+        original: &World,
+        events: u64,
+        mut while_down: impl FnMut(&World),
+    ) -> Option<Readiness> {
+        let last_event = self.world.dispatched().saturating_add(events);
+        let calm = CALM + time_to_miss_a_replica(&self.world);
+        let deadline = original.now() + time_limit(&original.plan);
+        while self.looked_at < deadline {
+            let next = self.looked_at + POLL;
+            while self.world.step_until(next) {
+                if self.world.dispatched() >= last_event {
+                    return None;
+                }
+            }
+            self.world.run_until(next);
+            self.looked_at = next;
+            let (service, account) = self.account.read(&self.world);
+            if !service.is_up() {
+                self.up_since = next;
+                while_down(&self.world);
+            } else if next.since(self.up_since) >= calm {
+                return Some(self.judge_recovery(original, &service, &account));
             }
         }
-        w.run_until(next);
-        if !service.look(w, next).is_up() {
-            up_since = next;
-        } else if next.since(up_since) >= calm {
-            return Some(true);
+        Some(Readiness::NoRecovery)
+    }
+
+    fn judge_recovery(&self, before: &World, service: &Service, account: &Account) -> Readiness {
+        let after = &self.world;
+        let mut downtime = Dur::ZERO;
+        for outage in &account.outages {
+            downtime += outage.span.overlap(before.now(), after.now());
+        }
+        let successors = masters(service);
+        let is_continued = |master: HostId| {
+            successors.iter().any(|&node| after.continues_stream(node, before.dataset(master)))
+        };
+        let mut dead = masters(&Service::of(before));
+        dead.retain(|&master| self.victim.includes(before, master));
+        if dead.into_iter().all(is_continued) {
+            Readiness::Ready { downtime }
+        } else {
+            Readiness::LosesData { downtime }
         }
     }
-    Some(false)
 }
 
 /// Returns for how long a master that needs replicas still counts one that has fallen silent.
@@ -126,21 +167,4 @@ fn time_to_miss_a_replica(w: &World) -> Dur {
     let lags =
         confs.filter(|conf| conf.min_replicas_to_write > 0).map(|it| it.min_replicas_max_lag);
     Dur::secs(lags.max().unwrap_or(0).into())
-}
-
-fn judge_recovery(before: &World, after: &World, victim: &Victim) -> Readiness {
-    let mut downtime = Dur::ZERO;
-    for outage in Account::of(after).outages {
-        downtime += outage.span.overlap(before.now(), after.now());
-    }
-    let successors = masters(after);
-    let is_continued = |master: HostId| {
-        successors.iter().any(|&node| after.continues_stream(node, before.dataset(master)))
-    };
-    let mut dead = masters(before).into_iter().filter(|&master| victim.includes(before, master));
-    if dead.all(is_continued) {
-        Readiness::Ready { downtime }
-    } else {
-        Readiness::LosesData { downtime }
-    }
 }
