@@ -145,7 +145,15 @@ impl<'a> Electorate<'a> {
             .reached_by(replica)
             .filter(|&voter| known_epoch(w, voter, master) <= epoch)
             .count();
+        let knows_it = |voter: &HostId| {
+            w.node_id(replica).is_none_or(|id| known_epoch(w, *voter, id).is_some())
+        };
+        let mut strangers = Vec::from_iter(self.reached_by(replica).filter(|it| !knows_it(it)));
+        if !self.is_majority(reached) || self.is_majority(reached - strangers.len()) {
+            strangers.clear();
+        }
         CandidateReplica {
+            unknown_to: strangers.into_iter().map(|it| w.names.host_name(it).into()).collect(),
             name: w.names.host_name(replica).into(),
             is_down: !self.connectivity.is_running(replica),
             is_cut_off: self.is_majority(others) && !self.is_majority(reached),

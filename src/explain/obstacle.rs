@@ -3,7 +3,7 @@
 //! `lost` describes the master as a [`LostMaster`], and [`LostMaster::obstacles`] returns what
 //! prevents a failover.
 
-use crate::base::tr;
+use crate::base::{listed, tr};
 use crate::redis::rules::majority;
 use crate::redis::rules::{Cluster, Rules, Version};
 
@@ -53,12 +53,14 @@ pub(crate) struct CandidateReplica {
     pub is_down: bool,
     /// Most masters with slots are running, but the replica cannot reach that many.
     pub is_cut_off: bool,
+    /// The masters whose votes it needs, and that do not have it in their table.
+    pub unknown_to: Vec<String>,
     /// `cluster-replica-no-failover` is yes.
     pub no_failover: bool,
     /// The replica was disconnected from its master for longer than
     /// `cluster-replica-validity-factor` allows.
     pub data_too_old: bool,
-    /// Whether it has had no link to its master since it started, which Redis counts as too old.
+    /// Whether it has had no link to its master yet, which Redis counts as too old.
     pub never_synced: bool,
     /// Masters refuse to vote for the replica, because they have seen a newer configEpoch for its
     /// master.
@@ -75,6 +77,7 @@ pub(crate) enum Obstacle {
     Moved,
     TooFewVotes { votes: usize, voters: usize },
     CutOff { replica: String, votes: usize, voters: usize },
+    Unknown { replica: String, voters: Vec<String> },
     NoAddress { master: String },
     NoReplica { master: String },
     ReplicasDown { replicas: Vec<String> },
@@ -127,6 +130,11 @@ impl Obstacle {
                      而选举需要 {needed} 票"
                 )
             }
+            Obstacle::Unknown { replica, voters } => tr!(
+                "{replica}, its replica, gets too few votes, because it is unknown to {}",
+                "{} 不认识它的从节点 {replica}，所以票数不够",
+                listed(voters)
+            ),
             Obstacle::NoAddress { master } => {
                 let marks = |v: &Version| Rules::of(*v).cluster.noaddr_is_fail;
                 let since = Version::ALL.into_iter().find(marks).unwrap_or_default();
@@ -162,8 +170,8 @@ impl Obstacle {
                 )
             }
             Obstacle::NeverSynced { replica } => tr!(
-                "{replica} may not take over: it has not reached its master since it started",
-                "{replica} 不能接管：它启动后还没有连上过主节点"
+                "{replica} may not take over: it has not yet synchronised with its master",
+                "{replica} 不能接管：它还没有完成与主节点的同步"
             ),
             Obstacle::EpochTooOld { replica, master } => {
                 tr!(
@@ -216,6 +224,10 @@ impl LostMaster<'_> {
         if candidate.is_cut_off {
             let LostMaster { votes, voters, .. } = *self;
             out.push(Obstacle::CutOff { replica: replica(), votes, voters });
+        }
+        if !candidate.unknown_to.is_empty() {
+            let voters = candidate.unknown_to.clone();
+            out.push(Obstacle::Unknown { replica: replica(), voters });
         }
         if candidate.no_failover {
             out.push(Obstacle::NoFailover { replica: replica() });

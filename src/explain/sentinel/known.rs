@@ -1,13 +1,14 @@
 //! Extracts the sentinels' view of each master from a simulated world.
 
 use super::attempt::sentinel_event;
-use crate::base::{Address, Id as _, SimTime};
+use crate::base::{Address, Id as _, SimTime, listed, tr};
 use crate::explain::summary::{Lost, stopped_at};
 use crate::explain::watch::{
     Drawback, KnownPeer, KnownReplica, MonitoredMaster, SentinelKnowledge, UnresolvedName,
 };
 use crate::params::{MonitorConf, SentinelConf};
 use crate::redis::Addr;
+use crate::redis::rules::majority;
 use crate::redis::sentinel::state::InstanceFlags;
 use crate::trace::{HostId, sentinel::Kind, sentinel::SentinelEvent, thought::Unfit};
 use crate::world::World;
@@ -197,9 +198,36 @@ pub(crate) fn lost_masters(w: &World) -> Vec<Lost> {
     let mut all = Vec::new();
     for watch in monitored_masters(w, Horizon::Now).iter().filter(|watch| watch.is_down) {
         let is_forced = watch.sentinels.iter().any(|s| s.is_forcing && reaches(&s.name, &s.name));
-        let causes = if is_forced { Vec::new() } else { watch.obstacles(&reaches) };
+        let mut causes = if is_forced { Vec::new() } else { watch.obstacles(&reaches) };
+        if !causes.is_empty() {
+            causes.splice(0..0, describe_leavers(w, watch));
+        }
         let since = w.host(&watch.master).and_then(|host| stopped_at(w, host));
         all.push(Lost { masters: vec![watch.master.clone()], since, causes });
     }
     all
+}
+
+/// Names the running sentinels that no longer monitor a master, if the others are too few.
+fn describe_leavers(w: &World, watch: &MonitoredMaster) -> Option<String> {
+    let mut leavers = Vec::new();
+    for (host, sentinel) in w.sentinels() {
+        let node = w.plan.nodes.get(host.index())?;
+        let mut monitored = node.sentinel.iter().flat_map(|conf| &conf.masters);
+        if monitored.any(|it| it.name == watch.group) && sentinel.group(&watch.group).is_none() {
+            leavers.push(node.name.as_str());
+        }
+    }
+    let running = Vec::from_iter(watch.sentinels.iter().filter(|s| can_reach(w, &s.name, &s.name)));
+    let needed = |s: &&SentinelKnowledge| majority(s.known_sentinels()).max(s.quorum);
+    let are_too_few = running.iter().all(|s| running.len() < needed(s));
+    let monitor = if leavers.len() == 1 { "monitors" } else { "monitor" };
+    (are_too_few && !leavers.is_empty()).then(|| {
+        tr!(
+            "{} no longer {monitor} {}, which leaves too few sentinels",
+            "{} 不再监控 {}，剩下的哨兵不够",
+            listed(&leavers),
+            watch.master
+        )
+    })
 }

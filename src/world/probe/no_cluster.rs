@@ -84,7 +84,7 @@ impl World {
         }
     }
 
-    pub(super) fn sentinels(&self) -> impl Iterator<Item = (HostId, &Sentinel)> {
+    pub(crate) fn sentinels(&self) -> impl Iterator<Item = (HostId, &Sentinel)> {
         self.node_hosts().filter_map(|h| Some((h, self.sentinel(h)?)))
     }
 
