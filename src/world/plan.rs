@@ -644,7 +644,10 @@ impl Action {
             Action::Command { words, .. } => Some(words),
             Action::RedisCli { words, .. } => {
                 // Options and addresses come first, and none of them is the name of a command.
-                let is_command = |word: &String| command::lookup(word.as_bytes()).is_some();
+                let is_command = |word: &String| {
+                    command::lookup(word.as_bytes()).is_some()
+                        || word.eq_ignore_ascii_case("sentinel")
+                };
                 words.iter().position(is_command).map(|first| &words[first..])
             }
             _ => None,
