@@ -5,6 +5,8 @@
 
 use std::sync::Arc;
 
+use super::last_action::Snapshots;
+use super::protection::Protection;
 use super::service_cache::ServiceCache;
 use crate::base::{Dur, Lang, SimTime};
 use crate::check::ledger::WriteSet;
@@ -56,6 +58,10 @@ pub struct Accounts {
     counted_service: ServiceCache,
     /// The service of the run on the screen, which may be at another time than the counting run.
     shown_service: ServiceCache,
+    /// What the death of each master would do.
+    pub(super) protection: Protection,
+    /// The world around the latest action.
+    pub(super) around_action: Snapshots,
     promotions: Vec<Recap>,
     takeovers: Vec<Takeover>,
     /// The length of the trace when it was last searched for promotions.
@@ -78,6 +84,8 @@ impl Accounts {
             outages: Vec::new(),
             counted_service: ServiceCache::default(),
             shown_service: ServiceCache::default(),
+            protection: Protection::default(),
+            around_action: Snapshots::default(),
             promotions: Vec::new(),
             takeovers: Vec::new(),
             searched_events: 0,
@@ -135,6 +143,11 @@ impl Accounts {
     /// do not depend on how far writes have been counted.
     pub(crate) fn service(&self, timeline: &Timeline) -> (Service, Account) {
         self.shown_service.read(timeline.world())
+    }
+
+    /// Returns whether every slot is served at the current time of the timeline.
+    pub(super) fn is_served(&self, timeline: &Timeline) -> bool {
+        self.shown_service.is_up(timeline.world())
     }
 
     /// Returns the masters that have not been replaced at the current time of the timeline.

@@ -7,6 +7,8 @@
 //!   file.
 //! - `branches` keeps the unmodified run, and [`accounts`] counts writes, outages and takeovers.
 //! - `service_cache` keeps the account of the service between frames.
+//! - `protection` finds out whether each shard would survive its master.
+//! - `last_action` finds the latest command or fault, and what has changed since.
 //! - `adviser` rehearses remedies for a moment of the run, and follows the user through the plan.
 //! - `failovers` has the phases that pictures draw, and `speed` the type of playback speeds.
 //! - `landmarks` are the events that matter most, and `narration` ends a scenario's lines by them.
@@ -30,10 +32,12 @@ mod deprecated;
 pub(crate) mod failovers;
 pub(crate) mod files;
 pub(crate) mod landmarks;
+mod last_action;
 pub(crate) mod narration;
 pub(crate) mod panels;
 pub(crate) mod path;
 pub(crate) mod pending;
+pub(crate) mod protection;
 pub mod save;
 mod service_cache;
 pub(crate) mod speed;

@@ -47,6 +47,11 @@ impl ServiceCache {
         (entry.service.clone(), entry.account.clone())
     }
 
+    /// Returns whether every slot is served.
+    pub fn is_up(&self, w: &World) -> bool {
+        self.current_entry(w).service.is_up()
+    }
+
     /// Returns [`Summary::lost`], as it was at most [`OBSTACLE_PERIOD`] away from now.
     pub fn lost_masters(&self, w: &World, lang: Lang) -> Vec<Lost> {
         let mut entry = self.current_entry(w);

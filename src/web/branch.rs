@@ -201,6 +201,15 @@ impl Branch {
         }
     }
 
+    /// Works on the protection of the shards at that moment. Returns whether more is to do.
+    pub fn judge_protection(&mut self, events: u64) -> bool {
+        let timeline = self.seek_timeline.as_ref().unwrap_or(&self.ahead);
+        if self.accounts.is_protection_due(timeline) {
+            self.accounts.judge_protection(timeline, events);
+        }
+        self.accounts.is_protection_due(timeline)
+    }
+
     /// Returns the moment for which the branch has been prepared.
     pub fn moment(&self, lang: Lang, on_screen: Dur) -> stage::RunMoment<'_> {
         let timeline = self.current_timeline();

@@ -17,6 +17,8 @@ const MAX_OBSERVERS: usize = 12;
 const MAX_SHARDS_AS_CARDS: usize = 4;
 const MAX_NODES_AS_CARDS: usize = 12;
 const TABLE_ROWS: usize = 6;
+/// The events that a frame spends on finding out which shards are protected.
+const EVENTS_PER_FRAME: u64 = 2000;
 
 /// How the reader looks at a moment.
 #[derive(Clone, Copy, Default)]
@@ -35,6 +37,8 @@ impl Session {
         self.branch_mut().prepare(t);
         self.follow_advice();
         let card = self.card(t);
+        // In a lesson, the marks would give away the answers to its questions.
+        let is_unfinished = card.is_none() && self.branch_mut().judge_protection(EVENTS_PER_FRAME);
         let mut cue = card.as_ref().map(|card| card.cue.clone()).unwrap_or_default();
         cue.eyes = options.observer;
         cue.is_lesson = card.is_some();
@@ -70,7 +74,18 @@ impl Session {
             "hasTrouble": card.is_none() && scene.has_trouble(),
             "advice": self.consultation.as_ref().map(|advice| advice.sheet(lang)),
             "actions": actions,
+            "isUnfinished": is_unfinished,
         })
+    }
+
+    /// Like [`Session::frame`], with all the time that it needs.
+    pub(super) fn finished_frame(&mut self, t: SimTime, options: ViewOptions) -> Value {
+        let frame = self.frame(t, options);
+        if frame["isUnfinished"] == false {
+            return frame;
+        }
+        while self.branch_mut().judge_protection(u64::MAX) {}
+        self.frame(t, options)
     }
 
     /// The scenario's narration is left out once the reader has changed the run.

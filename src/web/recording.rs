@@ -30,7 +30,7 @@ pub(super) fn frames(session: &mut Session, most: usize) -> Option<String> {
     let mut stage = Map::new();
     let mut busy_frames = 0;
     loop {
-        let mut frame = session.frame(t, ViewOptions::default());
+        let mut frame = session.finished_frame(t, ViewOptions::default());
         frame["stage"] = changed_parts(&mut stage, frame["stage"].take());
         text.push_str(&frame.to_string());
         if text.len() > most {

@@ -1,5 +1,6 @@
 //! Tests that send the same requests as the browser page.
 
+mod answers;
 mod captions;
 mod stage;
 
@@ -25,8 +26,14 @@ fn finish(session: &mut Session) {
     while ask(session, json!({"do": "work", "events": 20_000}))["counted"] != true {}
 }
 
+/// Asks for a frame until it is finished, as the page does.
 fn see(session: &mut Session, t: u64) -> Value {
-    ask(session, json!({"do": "see", "t": t}))
+    loop {
+        let frame = ask(session, json!({"do": "see", "t": t}));
+        if frame["isUnfinished"] != true {
+            return frame;
+        }
+    }
 }
 
 fn items(list: &Value) -> &[Value] {

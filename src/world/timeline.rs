@@ -66,6 +66,18 @@ impl Replay {
         &self.world
     }
 
+    /// Processes at most `events` of the events before the replayed period. Returns true once the
+    /// world is at the start of that period.
+    pub(crate) fn approach(&mut self, events: u64) -> bool {
+        let mut left = events;
+        self.run(self.from, &mut left, |w| _ = w.step())
+    }
+
+    /// Returns the world. Its trace lacks the past, so it is cheap to copy.
+    pub(crate) fn into_world(self) -> World {
+        self.world
+    }
+
     /// Processes at most `events` events. Within the replayed period, `step` is called for each
     /// event and must dispatch it. Returns true once the end of the period is reached.
     pub fn advance(&mut self, events: u64, mut step: impl FnMut(&mut World)) -> bool {
@@ -257,6 +269,13 @@ impl Timeline {
         let actions =
             self.actions[c.actions_done..].iter().filter(|(at, _)| *at <= to).cloned().collect();
         Replay { world: c.world.clone(), actions, from, to, level, has_begun: false }
+    }
+
+    /// Returns the world as it was at a time, without the earlier part of its trace.
+    pub(crate) fn world_at(&self, at: SimTime) -> World {
+        let mut replay = self.replay(at, at, Level::Headline);
+        replay.approach(u64::MAX);
+        replay.into_world()
     }
 
     /// Returns the plan with the user's actions as steps. With the same seed, that plan gives the

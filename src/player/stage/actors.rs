@@ -46,6 +46,7 @@ impl Scene<'_> {
             lines: Vec::new(),
             timer: None,
             foot: None,
+            mark: None,
             state: None,
             target: None,
             slots: Vec::new(),
@@ -146,6 +147,8 @@ impl Scene<'_> {
             (localized("syncing", "同步中"), Ink::Accent)
         } else if is_replica && self.master_of(node).is_some_and(|it| self.is_lagging(node, it)) {
             (localized("no link", "断开"), Ink::Faint)
+        } else if let Some(mark) = self.protection_mark(node).filter(|it| it.ink != Ink::Good) {
+            return Some(mark);
         } else if !is_replica && self.has_won_last(node) {
             (localized("took over", "已接替"), Ink::Good)
         } else {
@@ -536,6 +539,10 @@ impl Scene<'_> {
             return actor;
         }
         let lines = match main_group(view) {
+            Some(group) if view.tilt => {
+                let forms = [tr!(self.lang, "TILT: stands by", "TILT：暂不行动"), "TILT".into()];
+                vec![Phrase::of(forms, Ink::Warn), self.sentinel_vote(view, group)]
+            }
             Some(group) => {
                 vec![self.sentinel_opinion(node, group), self.sentinel_vote(view, group)]
             }

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use super::lanes::fold_lanes;
 use super::{AtRisk, Cue, Scene, Span, Texture, TimeAxis, TimeMark};
-use crate::base::Dur;
+use crate::base::{Dur, Id as _};
 use crate::player::{panels::Ink, steps};
 use crate::scenario::lesson::pointer::Pointer;
 use crate::world::{World, plan::Action};
@@ -91,6 +91,14 @@ pub(crate) fn past_marks(w: &World) -> Vec<TimeMark> {
                 if stopped.remove(node) =>
             {
                 action = Action::Start { node: node.clone(), wipe: *wipe };
+            }
+            Action::Cut { from, to, both } => {
+                let hosts = from.iter().filter_map(|name| w.host(name));
+                let nodes = hosts.filter(|host| host.index() < w.plan.nodes.len()).collect();
+                if let Some(zone) = super::sides::zone_of(w, &nodes) {
+                    let from = vec![format!("zone {zone}")];
+                    action = Action::Cut { from, to: to.clone(), both: *both };
+                }
             }
             _ => {}
         }

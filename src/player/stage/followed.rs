@@ -37,7 +37,7 @@ impl FollowedWrite {
     }
 }
 
-fn words_of(request: &[String]) -> Vec<Bytes> {
+pub(super) fn words_of(request: &[String]) -> Vec<Bytes> {
     request.iter().map(|word| word.as_bytes().into()).collect()
 }
 
@@ -51,11 +51,15 @@ fn word(bytes: &[u8], most: usize) -> String {
     shortened(&text, most)
 }
 
-fn error_code(reply: &str) -> &str {
+pub(super) fn key_name(key: &[u8]) -> String {
+    word(key, LONG_KEY)
+}
+
+pub(super) fn error_code(reply: &str) -> &str {
     reply.trim_start_matches("(error) ").split(' ').next().unwrap_or_default()
 }
 
-fn shortened(text: &str, most: usize) -> String {
+pub(super) fn shortened(text: &str, most: usize) -> String {
     if text.chars().count() <= most {
         return text.into();
     }

@@ -3,13 +3,14 @@
 //!
 //! A [`Scene`] works out what is going on at a [`RunMoment`], and [`Scene::stage`] turns that into
 //! the [`StageFrame`] to draw. Both depend only on the past, so going back in time shows the same
-//! picture. Start with `parts`. Each other file builds one kind of part.
+//! picture. Start with `parts`. `caption` has the sentences, and each other file
+//! builds one kind of part.
 
 mod actors;
 mod arrows;
 pub(crate) mod axis;
-mod background;
 mod blind;
+mod caption;
 mod checklist;
 mod conf;
 mod epochs;
@@ -18,13 +19,10 @@ mod failover;
 mod figures;
 mod followed;
 mod gossip;
-mod guide;
-mod harm;
 mod heartbeat;
 mod lanes;
 mod map;
 mod meters;
-mod outage;
 mod pace;
 mod packet;
 mod parts;
@@ -39,7 +37,7 @@ mod voice;
 mod watch;
 mod writes;
 
-pub(crate) use guide::Guide;
+pub(crate) use caption::Guide;
 pub(crate) use lanes::fold_lanes;
 pub(crate) use pace::{look_ahead, rewind_to_vote, visible_time};
 pub(crate) use parts::*;
@@ -52,7 +50,7 @@ use std::{cell::OnceCell, collections::BTreeMap};
 use self::{
     failover::FailoverProgress, followed::FollowedWrite, shards::StageShard, writes::AtRisk,
 };
-use super::{accounts::Accounts, panels::Ink, words};
+use super::{accounts::Accounts, panels::Ink, protection::Prospect, words};
 use crate::base::{Dur, Id, Lang, SimTime, tr};
 use crate::scenario::lesson::pointer::Pointer;
 use crate::service::{Account, Service};
@@ -117,8 +115,9 @@ pub(crate) struct Scene<'a> {
     view: ClusterView,
     service: Service,
     account: Account,
+    prospects: &'a [Prospect],
     shards: Vec<StageShard>,
-    /// The groups of hosts that can reach each other, the one with the most nodes first.
+    /// The groups of hosts that can reach each other, the main one first.
     sides: Vec<Vec<usize>>,
     failover: Option<FailoverProgress>,
     overdue: Vec<Wait>,
@@ -142,6 +141,7 @@ impl<'a> Scene<'a> {
             view: world.view_in(Observer::Truth, moment.lang),
             service,
             account,
+            prospects: moment.accounts.prospects(moment.timeline),
             shards: Vec::new(),
             sides: Vec::new(),
             failover: None,
@@ -171,6 +171,7 @@ impl<'a> Scene<'a> {
         let named_keys = self.named_keys(cue);
         let actor = |node: usize| Actor {
             foot: self.keys_on(node, &named_keys),
+            mark: self.protection_mark(node).filter(|_| cue.eyes.is_none()),
             ..self.server_actor(node, &at_risk, cue)
         };
         let column = |nodes: Vec<usize>| nodes.into_iter().map(actor).collect();
@@ -217,6 +218,10 @@ impl<'a> Scene<'a> {
             Span::new(tr!(self.lang, "{missing} nodes down", "{missing} 个节点不可用"), Ink::Warn)
         } else if level == HealthLevel::Healthy && !self.world.net.cuts.is_empty() {
             Span::new(tr!(self.lang, "link cut", "链路断开"), Ink::Warn)
+        } else if level == HealthLevel::Healthy && self.failing_client().is_some() {
+            Span::new(tr!(self.lang, "writes fail", "写入失败"), Ink::Warn)
+        } else if level == HealthLevel::Healthy && self.is_unprotected() {
+            Span::new(tr!(self.lang, "unprotected", "缺少保护"), Ink::Warn)
         } else {
             Span::new(words::health(level).get(self.lang), level.into())
         };

@@ -110,6 +110,8 @@ pub(crate) struct Actor {
     /// A small mark at the lower edge: the named keys that the node holds, or the truth beside a
     /// belief. It is always shown.
     pub foot: Option<Phrase>,
+    /// On a master, whether its shard would survive its death.
+    pub mark: Option<Phrase>,
     /// What is unusual about a node, in words that name no other node. Shards whose nodes are in
     /// the same states share a row of the table.
     #[serde(skip)]
@@ -129,7 +131,7 @@ pub(crate) struct Actor {
 /// A partition.
 #[derive(Clone, Debug, Serialize)]
 pub(crate) struct Wall {
-    /// The hosts of each side except the largest.
+    /// The hosts of each side except the main one.
     pub sides: Vec<Vec<usize>>,
     pub lit: bool,
 }
@@ -400,7 +402,7 @@ impl StageFrame {
         }
     }
 
-    /// Returns the side of the wall that a host is on, unless that is the largest one.
+    /// Returns the side of the wall that a host is on, unless that is the main one.
     pub fn side_of(&self, host: usize) -> Option<usize> {
         self.wall.as_ref()?.sides.iter().position(|side| side.contains(&host))
     }

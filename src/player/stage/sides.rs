@@ -1,8 +1,20 @@
 //! Groups all hosts into the sides of a partition, and seats the nodes of each side together.
 
+use std::collections::BTreeSet;
+
 use super::{Scene, arrows::COMMAND_SHOWN};
 use crate::base::Id;
 use crate::trace::HostId;
+use crate::world::World;
+
+/// Returns the zone that consists of just these nodes, if there are several.
+pub(super) fn zone_of<'a>(w: &'a World, nodes: &BTreeSet<HostId>) -> Option<&'a str> {
+    let zone_of = |node: HostId| w.plan.nodes.get(node.index())?.place.zone.as_deref();
+    let zone = zone_of(*nodes.first()?)?;
+    let is_inside = |node: &HostId| w.hosts[*node].boots > 0 && zone_of(*node) == Some(zone);
+    let whole = BTreeSet::from_iter(w.node_hosts().filter(is_inside));
+    (nodes.len() > 1 && whole == *nodes).then_some(zone)
+}
 
 impl Scene<'_> {
     /// Whether the network between two hosts is cut in at least one direction.
@@ -10,12 +22,12 @@ impl Scene<'_> {
         self.world.is_cut_between(HostId::new(a), HostId::new(b))
     }
 
-    /// Whether a node is behind a wall, apart from most other nodes.
+    /// Whether a node is behind a wall, apart from the main side.
     pub(super) fn is_cut_off(&self, node: usize) -> bool {
         !self.sides[0].contains(&node)
     }
 
-    /// Returns the groups of nodes that can reach each other, the largest first. A client is on the
+    /// Returns the groups of nodes that can reach each other, the main one first. A client is on the
     /// first side that it can reach.
     pub(super) fn find_sides(&self) -> Vec<Vec<usize>> {
         if self.world.net.cuts.is_empty() {
@@ -33,7 +45,12 @@ impl Scene<'_> {
             sides = others;
             sides.push(reached.into_iter().flatten().chain([node]).collect());
         }
-        sides.sort_by_key(|side| std::cmp::Reverse(side.len()));
+        // A cluster goes on where most of its masters are, even if more nodes are elsewhere.
+        let masters = if self.is_cluster() { self.voting_nodes() } else { Vec::new() };
+        let has_majority = |side: &[usize]| {
+            masters.iter().filter(|master| side.contains(master)).count() * 2 > masters.len()
+        };
+        sides.sort_by_key(|side| std::cmp::Reverse((has_majority(side), side.len())));
         for client in self.client_hosts() {
             let is_reached = |&host: &usize| host < self.node_count() && !is_cut(client, host);
             match sides.iter_mut().find(|side| side.iter().any(is_reached)) {
@@ -49,7 +66,7 @@ impl Scene<'_> {
         sides
     }
 
-    /// Orders hosts by their side, the largest last.
+    /// Orders hosts by their side, the main one last.
     fn side_rank(&self, host: usize) -> usize {
         let side = self.sides[1..].iter().position(|side| side.contains(&host));
         side.unwrap_or(usize::MAX)

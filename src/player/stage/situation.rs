@@ -1,8 +1,10 @@
 //! The state of the deployment in one word, from which the guide and the playback speed follow.
 
+use std::collections::BTreeSet;
+
 use super::actors::is_leading;
 use super::{Scene, shards::StageShard};
-use crate::base::{Id, SimTime};
+use crate::base::Id;
 use crate::redis::rules::majority;
 use crate::service::{MIN_OUTAGE, Reason};
 use crate::trace::{CantFailover, HostId};
@@ -55,17 +57,8 @@ pub(crate) enum Situation {
     TwoMasters,
     /// Writes have been lost without an outage.
     Damaged,
-    /// Only replicas or sentinels are down, frozen or cut off. This one went last.
-    SpareMissing(usize),
-    /// This server runs as a master, but gets no writes.
-    Idle(usize),
-    /// Only links are cut or slow, such as this one.
-    BadLink(usize, usize),
-    /// The master works, but too few sentinels are left to replace it.
-    Unguarded {
-        left: usize,
-        needed: usize,
-    },
+    /// Writes are served, although a fault is in force.
+    Weakened,
     /// This master is down or cut off, and nothing can replace it.
     ShardLost(usize),
     /// Too few masters or sentinels are running to elect anyone.
@@ -96,13 +89,7 @@ impl Situation {
     pub fn is_calm(self) -> bool {
         matches!(
             self,
-            Situation::Healthy
-                | Situation::Restored
-                | Situation::Damaged
-                | Situation::SpareMissing(_)
-                | Situation::Idle(_)
-                | Situation::BadLink(..)
-                | Situation::Unguarded { .. }
+            Situation::Healthy | Situation::Restored | Situation::Damaged | Situation::Weakened
         )
     }
 }
@@ -133,81 +120,38 @@ impl Scene<'_> {
         (is_spreading && self.is_down()).then_some(Situation::Won { victim, winner })
     }
 
+    /// A failover or an outage that is over remains the subject until the next command or fault.
     fn served_situation(&self) -> Situation {
-        let failover = self.failover.as_ref();
-        let promoted = failover.map(|failover| failover.last_phase_end());
-        if let Some(weakness) = self.weakness_since(promoted) {
-            return weakness;
-        }
-        let Some((failover, winner)) = failover.and_then(|it| Some((it, it.winner?))) else {
-            if !self.account.outages.is_empty() {
-                return Situation::Restored;
-            }
-            if let Some(node) = (0..self.node_count()).find(|&node| self.is_idle(node)) {
-                // After SENTINEL FAILOVER, the new master is one before any sentinel names it.
-                let promotion = (0..self.node_count()).find_map(|master| self.election(master));
-                return promotion.unwrap_or(Situation::Idle(node));
-            }
-            return if self.loss().is_some() { Situation::Damaged } else { Situation::Healthy };
-        };
-        let victim = failover.victim;
-        let is_master = self.is_master(winner);
-        let is_back = self.is_responsive(victim) && !self.is_master(victim);
-        if is_master && failover.current.is_some() {
-            Situation::Won { victim, winner }
-        } else if self.world.plan.has_sentinels()
-            && self.is_idle(victim)
-            && !self.is_cut_off(victim)
+        if let Some(failover) = &self.failover
+            && let Some(winner) = failover.winner
         {
-            Situation::Idle(victim)
-        } else if is_master && is_back && !failover.is_manual {
-            Situation::Returned { victim, winner }
-        } else {
-            Situation::Recovered { victim, winner }
-        }
-    }
-
-    /// Returns what is wrong although writes are served, unless it is older than the promotion.
-    fn weakness_since(&self, promoted: Option<SimTime>) -> Option<Situation> {
-        if self.world.plan.has_sentinels()
-            && let Some((left, needed)) = self.missing_majority()
-        {
-            return Some(Situation::Unguarded { left, needed });
-        }
-        let spares = (0..self.node_count()).filter(|&node| self.is_spare(node));
-        let last_gone = spares.filter_map(|node| Some((self.fault_time(node)?, node))).max();
-        if let Some((_, node)) = last_gone.filter(|(at, _)| Some(*at) > promoted) {
-            return Some(Situation::SpareMissing(node));
-        }
-        let net = &self.world.net;
-        let mut links = Vec::new();
-        for (link, fact) in &net.cuts {
-            if self.timeline.record().get(fact.index()).map(|event| event.at) > promoted {
-                links.push(link);
+            let victim = failover.victim;
+            let is_master = self.is_master(winner);
+            if is_master && failover.current.is_some() {
+                return Situation::Won { victim, winner };
             }
+            if self.is_news(failover.served_at()) {
+                let is_back = self.is_responsive(victim) && !self.is_master(victim);
+                if is_master && is_back && !failover.is_manual {
+                    return Situation::Returned { victim, winner };
+                }
+                return Situation::Recovered { victim, winner };
+            }
+        } else if self.account.outages.last().is_some_and(|outage| self.is_news(outage.span.to)) {
+            return Situation::Restored;
+        } else if (0..self.node_count()).any(|node| self.is_stray(node))
+            // After SENTINEL FAILOVER, the new master is one before any sentinel names it.
+            && let Some(promotion) = (0..self.node_count()).find_map(|it| self.election(it))
+        {
+            return promotion;
         }
-        if promoted.is_none() {
-            links.extend(net.slow.keys());
-        }
-        links.first().map(|(from, to)| Situation::BadLink(from.index(), to.index()))
-    }
-
-    /// Whether a master is left out of a deployment that works without it.
-    fn is_idle(&self, node: usize) -> bool {
-        let writers = &self.service.writers;
-        let is_left_out = if self.is_cluster() {
-            self.shard_of(node).is_none()
+        if !self.faults(&BTreeSet::new()).is_empty() {
+            Situation::Weakened
+        } else if self.loss().is_some() {
+            Situation::Damaged
         } else {
-            self.world.plan.has_sentinels() && self.watchers_of(node).is_empty()
-        };
-        is_left_out && self.is_responsive(node) && self.is_master(node) && !writers.is_empty()
-    }
-
-    /// Whether a node is a sentinel or a replica. A replaced master is neither until it rejoins.
-    fn is_spare(&self, node: usize) -> bool {
-        let follows = self.shard_of(node).is_some_and(|shard| shard.master != node);
-        let has_rejoined = self.successor(node).is_none() || self.master_of(node).is_some();
-        self.is_sentinel(node) || follows && has_rejoined
+            Situation::Healthy
+        }
     }
 
     /// Reads the step of a failover from what the nodes think now. Its history would mislead,

@@ -182,7 +182,7 @@ impl Scene<'_> {
         None
     }
 
-    /// Returns for each side, the largest last, the node that knows most about the shard at stake.
+    /// Returns for each side, the main one last, the node that knows most about the shard at stake.
     fn speakers(&self, sides: &[Vec<usize>]) -> Vec<usize> {
         let can_speak = |node: &usize| *node < self.node_count() && self.is_responsive(*node);
         let is_or_was_master = |node: usize| self.is_master(node) || self.successor(node).is_some();

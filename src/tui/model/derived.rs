@@ -53,7 +53,15 @@ impl Model {
         }
         let behind = self.compared().is_some_and(|t| t.now() != self.now());
         let looks = self.panel == Panel::Packets && !self.has_packets();
-        behind || looks || self.branch_to_count().is_some() || self.is_rehearsing()
+        let is_counting = self.branch_to_count().is_some();
+        behind || looks || is_counting || self.wants_protection() || self.is_rehearsing()
+    }
+
+    /// In a lesson, the marks would give away the answers to its questions.
+    fn wants_protection(&self) -> bool {
+        self.shows_stage()
+            && self.lesson.is_none()
+            && self.accounts.is_protection_due(&self.timeline)
     }
 
     pub(super) fn wants_accounts(&self) -> bool {
@@ -81,6 +89,8 @@ impl Model {
             self.look_for_packets(events);
         } else if let Some(branch) = self.branch_to_count() {
             self.count_writes(branch, events);
+        } else if self.wants_protection() {
+            self.accounts.judge_protection(&self.timeline, events);
         } else {
             self.collect_advice();
         }

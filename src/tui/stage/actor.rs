@@ -74,6 +74,7 @@ pub(super) fn draw(m: &Model, actor: &Actor, canvas: &mut StageCanvas<'_>, area:
         title_area.width -= wide;
         foot(actor, canvas, Rect { x: title_area.right(), width: wide, ..area });
     }
+    title_area.width -= mark(actor, canvas, title_area);
     title(m, actor, canvas, title_area);
     if is_selected(m, actor) && rows == inside {
         let is_down = m.shot.nodes[m.node].process.is_down();
@@ -88,6 +89,24 @@ pub(super) fn draw(m: &Model, actor: &Actor, canvas: &mut StageCanvas<'_>, area:
             canvas.text(x, bottom, key, Ink::Accent);
         }
     }
+}
+
+/// Writes the mark at the right of a row, and returns its columns. The name stays, and so do the
+/// role and the address unless the mark is a warning.
+fn mark(actor: &Actor, canvas: &mut StageCanvas<'_>, row: Rect) -> u16 {
+    let Some(phrase) = &actor.mark else { return 0 };
+    let beside_name = row.width.saturating_sub(columns(&actor.name) + 5);
+    let details = [&actor.role, &actor.zone, &actor.address].map(|text| columns(text) + 1);
+    let room = match phrase.ink {
+        Ink::Good => beside_name.saturating_sub(details.iter().sum()),
+        _ => beside_name,
+    };
+    let Some(text) = fitting(phrase, room).or(fitting(phrase, beside_name.min(1))) else {
+        return 0;
+    };
+    let wide = columns(text) + 2;
+    canvas.text(row.right() - wide, row.y, &format!(" {text} "), phrase.ink);
+    wide
 }
 
 /// Writes the foot at the left of a row, and returns the column after it.

@@ -3,7 +3,7 @@
 use ratatui::layout::Rect;
 
 use super::{StageCanvas, columns};
-use crate::base::{localized, tr};
+use crate::base::{Lang, localized, tr};
 use crate::player::stage::{Guide, Scene, Situation, Span, StageFrame, format_clock};
 use crate::tui::lesson::wrap::wrap;
 use crate::tui::model::{Model, Overlay};
@@ -26,7 +26,11 @@ pub(super) fn guide_lines(m: &Model, scene: &Scene<'_>, width: u16, most: u16) -
     };
     let (facts, hints) = sentences(m, scene);
     let mut lines = advice::lines(m, width, usize::from(most).max(rows));
-    lines.extend(facts.into_iter().flat_map(wrapped));
+    let mut caption = Vec::from_iter(facts.iter().cloned().flat_map(wrapped));
+    if caption.len() > rows + 1 {
+        caption = paragraphs(facts, m.lang).into_iter().flat_map(wrapped).collect();
+    }
+    lines.extend(caption);
     // A long caption may take one more row for a hint. A hint is left out rather than cut off.
     let rows = rows.max(usize::from(most).min(lines.len() + 1));
     for hint in hints.into_iter().map(wrapped) {
@@ -35,6 +39,18 @@ pub(super) fn guide_lines(m: &Model, scene: &Scene<'_>, width: u16, most: u16) -
         }
     }
     lines
+}
+
+/// Joins neighbouring sentences of one colour, so that they take fewer rows.
+fn paragraphs(sentences: Vec<Span>, lang: Lang) -> Vec<Span> {
+    let mut paragraphs: Vec<Span> = Vec::new();
+    for sentence in sentences {
+        match paragraphs.last_mut().filter(|last| last.ink == sentence.ink) {
+            Some(last) => last.text = tr!(lang, "{} {}", "{}{}", last.text, sentence.text),
+            None => paragraphs.push(sentence),
+        }
+    }
+    paragraphs
 }
 
 /// Returns the rows that the stage leaves for these lines.
@@ -100,7 +116,7 @@ fn sentences(m: &Model, scene: &Scene<'_>) -> (Vec<Span>, Vec<Span>) {
     if m.has_advice() {
         return (Vec::new(), Vec::new());
     }
-    let Guide { mut facts, hint } = scene.guide(m.narration(), m.eyes());
+    let Guide { facts, hint, is_introduction } = scene.guide(m.narration(), m.eyes());
     if m.eyes().is_some() {
         let keys = localized(
             "Select another node or a client, or press i for the truth.",
@@ -113,8 +129,7 @@ fn sentences(m: &Model, scene: &Scene<'_>) -> (Vec<Span>, Vec<Span>) {
     }
     if scene.situation == Situation::Healthy && !m.is_sandbox() {
         // Only a sandbox introduces itself.
-        facts.remove(0);
-        return (facts, Vec::new());
+        return (if is_introduction { Vec::new() } else { facts }, Vec::new());
     }
     let invitations = invitation(m, scene).into_iter().chain(offer(m, scene));
     let hints = hint.into_iter().chain(invitations.map(|text| Span::new(text, Ink::Voice)));

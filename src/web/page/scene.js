@@ -203,6 +203,10 @@ function cardContent({ actor, width }, { mostLines, hasTab }) {
     const text = fitting(actor.foot, width < NARROW ? width + 4 : room, size - 1, 600) ?? actor.foot.forms.at(-1) ?? "";
     parts.push(el("span", { className: "foot", "--c": colour(actor.foot.ink) }, text));
   }
+  if (actor.mark) {
+    const text = fitting(actor.mark, actor.foot ? room / 2 : room, size - 1, 600) ?? actor.mark.forms.at(-1) ?? "";
+    parts.push(el("span", { className: "foot shield", "--c": colour(actor.mark.ink) }, text));
+  }
   return parts;
 }
 
@@ -224,7 +228,7 @@ function drawCard(place, style) {
   card.style.fontSize = `${size}px`;
   card.style.setProperty("--pad", `${padding}px`);
   card.style.setProperty("--hue", mild(actor.ink));
-  const phrases = [...actor.lines, actor.foot].map((phrase) => phrase?.forms[0]);
+  const phrases = [...actor.lines, actor.foot, actor.mark].map((phrase) => phrase?.forms[0]);
   const facts = [actor.role, whereabouts(actor), ...phrases];
   card.title = card.ariaLabel = `${actor.name}: ${facts.filter(Boolean).join(", ")}`;
   return card;

@@ -114,6 +114,8 @@ interface Frame {
   lesson: string | null;
   /** Whether the page offers to rehearse remedies. */
   hasTrouble: boolean;
+  /** Whether asking for this moment again will add to the frame. */
+  isUnfinished: boolean;
   /** The advice that the reader has asked for, until it expires. */
   advice: AdviceEntry[] | null;
   /** The buttons of the selected node, with their lines for the console. */
@@ -169,6 +171,7 @@ interface Actor {
   lines: Phrase[];
   timer: number | null;
   foot: Phrase | null;
+  mark: Phrase | null;
   lit: boolean;
 }
 

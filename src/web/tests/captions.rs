@@ -7,7 +7,7 @@ use serde_json::{Value, json};
 
 use super::{ask, finish, items, open, see};
 use crate::base::{Dur, Id, Rng, SimTime, sweep};
-use crate::check::Ledger;
+use crate::check::{Ledger, recovery::time_limit};
 use crate::redis::bus::time::Mstime;
 use crate::redis::sentinel::state::FailoverState;
 use crate::scenario::library;
@@ -17,7 +17,7 @@ use crate::web::{Session, recording};
 use crate::world::World;
 use crate::world::probe::view::Opinion;
 
-const SANDBOXES: [&str; 2] = ["cluster/sandbox", "sentinel/sandbox"];
+pub(super) const SANDBOXES: [&str; 2] = ["cluster/sandbox", "sentinel/sandbox"];
 /// What a caption says only while all slots are served.
 const ALL_CLEAR: [&str; 3] = ["succeeded again", "still succeed", "imulated Redis"];
 /// For this long, a loss has only just happened.
@@ -85,6 +85,11 @@ impl Truth {
             let words = words_for(cause.reason);
             // A long list of names is cut short.
             let is_named = text.contains(master) || text.contains(" more ");
+            // If clients are cut off, their side is to blame.
+            let mut clients = self.service.cut_pairs.iter().map(|(client, _)| *client);
+            let is_named = is_named
+                || cause.reason == Reason::CutOff
+                    && clients.any(|client| text.contains(self.world.names.host_name(client)));
             if !is_named || !words.iter().any(|word| text.contains(word)) {
                 return Some(format!("it does not name {cause:?}"));
             }
@@ -204,7 +209,7 @@ fn words_for(reason: Reason) -> Vec<&'static str> {
 }
 
 /// Returns the sentences that come from the state, without narration and hints.
-fn caption(frame: &Value) -> Vec<String> {
+pub(super) fn caption(frame: &Value) -> Vec<String> {
     let text = |span: &Value| span["text"].as_str().expect("a text").to_string();
     items(&frame["guide"]).iter().filter(|span| span["ink"] != "voice").map(text).collect()
 }
@@ -229,14 +234,14 @@ impl Look {
     }
 }
 
-fn formed(name: &str) -> Session {
+pub(super) fn formed(name: &str) -> Session {
     let mut session = open(name);
     while ask(&mut session, json!({"do": "work", "events": 1000}))["formed"] != true {}
     session
 }
 
 /// Takes a few random actions in a sandbox, and looks twice after each.
-fn play(seed: u64) -> Vec<Look> {
+fn play(seed: u64) -> (Session, Vec<Look>) {
     let mut rng = Rng::named(seed, "captions");
     let sandbox = SANDBOXES[seed as usize % SANDBOXES.len()];
     let mut session = formed(sandbox);
@@ -265,7 +270,7 @@ fn play(seed: u64) -> Vec<Look> {
             looks.push(Look::at(&mut session, t, &story));
         }
     }
-    looks
+    (session, looks)
 }
 
 #[track_caller]
@@ -277,41 +282,35 @@ fn assert_no_mistakes(mistakes: &[String]) {
 fn the_caption_follows_random_actions() {
     let mut mistakes = Vec::new();
     for seed in 0..sweep::choose(10, 500) {
-        mistakes.extend(play(seed).iter().find_map(Look::mistake));
+        mistakes.extend(play(seed).1.iter().find_map(Look::mistake));
     }
     assert_no_mistakes(&mistakes);
 }
 
+/// The learner does what a drill has done in a copy, with the clients at work.
 #[test]
-fn the_caption_says_what_lies_behind_a_trouble() {
-    let [cluster, sentinel] = SANDBOXES;
-    // Each line is typed 12 s after the one before it.
-    let cases: [(&str, &[&str], u64, &str); 10] = [
-        (cluster, &["n2> CLIENT PAUSE 30000 WRITE"], 11, "The pause ends in at most 20"),
-        (cluster, &["n1> CLUSTER DELSLOTS 100"], 8, "n1 knows no owner of 1 slot"),
-        (cluster, &["cut n4 from n2", "kill n1"], 35, "Its replica n4 cannot reach n2"),
-        (cluster, &["kill n3", "start-empty n3"], 20, "n3 is back, but knows no other node"),
-        (cluster, &["n1> CONFIG SET min-replicas-to-write 1", "pause n4"], 30, "n4 is frozen"),
-        (sentinel, &["n1> REPLICAOF 127.0.0.1 6380"], 7, "plus 20 s"),
-        (sentinel, &["n1> CONFIG SET save \"1 1\"", "fill-disk n1"], 30, "disk of n1 is full"),
-        (sentinel, &["cut n1 from s1 s2"], 4, "s1 and s2 cannot reach it"),
-        (sentinel, &["cut s1 from n1"], 20, "Only s1 finds n1 down"),
-        (sentinel, &["kill n1", "kill n2 n3", "start n1"], 40, "suitable"),
-    ];
+fn the_mark_of_a_master_foretells_what_killing_it_does() {
     let mut mistakes = Vec::new();
-    for (sandbox, lines, seconds, expected) in cases {
-        let mut session = formed(sandbox);
-        for (line, at) in lines.iter().zip((1..).step_by(12)) {
-            ask(&mut session, json!({"do": "line", "t": Dur::secs(at).0, "line": line}));
+    let mut seen = BTreeMap::new();
+    for seed in 0..sweep::choose(8, 300) {
+        let (mut session, looks) = play(seed);
+        let Some(Look { story, truth, .. }) = looks.last() else { continue };
+        let t = truth.world.since_formed(truth.world.now()) as u64;
+        let frame = see(&mut session, t);
+        let nodes = items(&frame["stage"]["shards"]).iter().flat_map(items);
+        let marked =
+            nodes.filter_map(|it| Some((it["name"].as_str()?, it["mark"]["ink"].as_str()?)));
+        let Some((master, ink)) = marked.min_by_key(|(_, ink)| *ink) else { continue };
+        ask(&mut session, json!({"do": "line", "t": t, "line": format!("kill {master}")}));
+        let end = session.branch().absolute(t as i64) + time_limit(&session.plan);
+        let is_served = Service::of(session.branch_mut().seek(end).world()).is_up();
+        if is_served == (ink == "bad") {
+            mistakes.push(format!("seed {seed}, {story}: the mark of {master} was {ink}"));
         }
-        let look = Look::at(&mut session, Dur::secs(seconds).0, "");
-        let caption = look.caption.join(" ");
-        if !caption.contains(expected) {
-            mistakes.push(format!("{lines:?} lacks `{expected}`: {caption}"));
-        }
-        mistakes.extend(look.mistake());
+        *seen.entry(is_served).or_insert(0) += 1;
     }
     assert_no_mistakes(&mistakes);
+    assert_eq!(seen.len(), 2, "{seen:?}");
 }
 
 #[test]

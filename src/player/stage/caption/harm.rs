@@ -1,9 +1,9 @@
 //! The captions about the clients: writes that are lost, at risk or stuck, and stale reads.
 
-use super::{Cue, Scene, Span};
 use crate::base::{Dur, Id, SimTime, localized, tr};
 use crate::check::Cause;
 use crate::explain::outage::{describe_setback, why_stuck};
+use crate::player::stage::{Cue, Scene, Span};
 use crate::player::{panels::Ink, text::about};
 use crate::redis::tools::clients::ClientSpec;
 
@@ -36,6 +36,7 @@ impl Scene<'_> {
         sentences.extend(self.stale_reads());
         if !self.is_down() {
             let stuck = self.stuck_client().or_else(|| self.tied_client());
+            let stuck = stuck.or_else(|| self.failing_client());
             sentences.extend(stuck.map(|text| Span::new(text, Ink::Warn)));
         }
         sentences
@@ -96,10 +97,11 @@ impl Scene<'_> {
 
     /// Returns the cause of the latest loss, and how many writes it has cost. `None` if that loss
     /// is old news.
-    pub(super) fn loss(&self) -> Option<(Cause, u64)> {
+    pub(in crate::player::stage) fn loss(&self) -> Option<(Cause, u64)> {
         let (at, cause) = self.accounts.latest_cause_of_loss(self.now())?;
         let count = *self.accounts.at(self.now())?.lost_by_cause.get(&cause)?;
-        let is_outdated = self.account.outages.last().is_some_and(|outage| outage.span.from > at);
+        let has_later_outage = self.account.outages.last().is_some_and(|it| it.span.from > at);
+        let is_outdated = has_later_outage || !self.is_news(at);
         (count > 0 && (at >= self.ago(HARM_SHOWN) || !is_outdated)).then_some((cause, count))
     }
 
@@ -134,6 +136,32 @@ impl Scene<'_> {
             self.lang,
             "The servers are ready, but writes of {client} have been failing for {time}: {why}.",
             "服务器可以接受写入，但 {client} 的写入已经持续失败了 {time}：{why}。"
+        ))
+    }
+
+    /// Whether the servers accept writes, and no client fails all the same.
+    pub(super) fn are_writes_fine(&self) -> bool {
+        let mut stuck = self.account.stuck_clients(self.world).into_iter();
+        !self.is_down() && stuck.all(|it| it.span.is_over) && self.failing_client().is_none()
+    }
+
+    /// Counts the failures of a client in the last second, unless an outage accounts for them.
+    pub(in crate::player::stage) fn failing_client(&self) -> Option<String> {
+        let since = self.ago(Dur::secs(1));
+        let outage = self.account.outages.last();
+        if outage.is_some_and(|it| !it.span.is_over || it.span.to > self.ago(HARM_SHOWN)) {
+            return None;
+        }
+        let mut writes = self.writes_since(since);
+        let client = writes.iter().find(|write| !write.succeeded())?.client;
+        writes.retain(|write| write.client == client);
+        let failed = writes.iter().filter(|write| !write.succeeded()).count();
+        let all = writes.len();
+        let client = self.name(client);
+        Some(tr!(
+            self.lang,
+            "{failed} of the last {all} writes of {client} have failed or timed out.",
+            "{client} 最近的 {all} 次写入中，有 {failed} 次失败或超时。"
         ))
     }
 

@@ -2,9 +2,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::{Scene, Situation};
-use crate::base::{Id, Lang, localized, tr};
+use crate::base::{Dur, Id, Lang, localized, tr};
 use crate::explain::outage::{names, story};
+use crate::player::stage::{Scene, Situation};
 use crate::player::text::about;
 use crate::service::{Cause, Reason, Refusal};
 use crate::slot::SLOTS;
@@ -13,12 +13,12 @@ use crate::world::probe::view::Process;
 
 impl Scene<'_> {
     /// Whether a slot that has had a master is not served.
-    pub(super) fn is_down(&self) -> bool {
+    pub(in crate::player::stage) fn is_down(&self) -> bool {
         !self.service.causes.is_empty()
     }
 
     /// Returns why no replica replaces this master, as a clause.
-    pub(super) fn obstacle(&self, master: usize) -> Option<String> {
+    pub(in crate::player::stage) fn obstacle(&self, master: usize) -> Option<String> {
         let all = self.accounts.lost_masters(self.timeline, self.lang);
         let name = self.name(master);
         let lost = all.into_iter().find(|lost| lost.masters.iter().any(|other| other == name))?;
@@ -50,6 +50,13 @@ impl Scene<'_> {
         let state = self.describe_causes(None)?;
         let Some(outage) = self.account.open_outage() else { return Some(self.sentence(&state)) };
         let time = about(outage.span.length());
+        if self.service.causes.iter().all(|cause| cause.reason == Reason::BrokenMigration) {
+            return Some(tr!(
+                self.lang,
+                "{state}. Keys that the slot has already are still served.",
+                "{state}。槽里已有的键不受影响。"
+            ));
+        }
         Some(if self.service.unserved.len() < SLOTS {
             tr!(
                 self.lang,
@@ -137,6 +144,11 @@ impl Scene<'_> {
                     "{winner} 接替了 {victim}。{time} 之后恢复写入。"
                 )
             }
+            None if took == Dur::ZERO => tr!(
+                self.lang,
+                "{winner} took over from {victim} at once. There was no outage.",
+                "{winner} 立即接替了 {victim}。服务没有中断。"
+            ),
             None => {
                 let time = about(took);
                 tr!(
@@ -201,8 +213,18 @@ impl Scene<'_> {
             cause.reason == Reason::Refuses(Refusal::ClusterDown)
                 && self.is_cut_off(cause.master.index())
         };
+        let is_replaced =
+            |node: &HostId| self.is_cut_off(node.index()) && self.successor(node.index()).is_some();
+        let replaced = BTreeSet::from_iter(self.world.node_hosts().filter(is_replaced));
         let clients = self.listed(&clients);
-        Some(if self.service.causes.iter().any(is_refused) {
+        Some(if !replaced.is_empty() {
+            tr!(
+                self.lang,
+                "The other side has replaced {}, but {clients} cannot get there.",
+                "另一侧已经接替了 {}，但 {clients} 连不过去。",
+                self.listed(&replaced)
+            )
+        } else if self.service.causes.iter().any(is_refused) {
             tr!(
                 self.lang,
                 "The masters near {clients} are a minority, and refuse writes until the network \
@@ -220,23 +242,26 @@ impl Scene<'_> {
 
     /// Says why masters without a fault refuse writes, unless a failover will end that.
     fn explain_stopped_cluster(&self) -> Option<String> {
-        let mut reasons = self.service.causes.iter().map(|cause| cause.reason);
-        let has_stopped = reasons.any(|reason| reason == Reason::Refuses(Refusal::ClusterDown));
-        if !has_stopped || self.service.absent_masters().is_empty() {
+        let stopped = Reason::Refuses(Refusal::ClusterDown);
+        let causes = self.service.causes.iter().filter(|cause| cause.reason == stopped);
+        let masters = BTreeSet::from_iter(causes.map(|cause| cause.master));
+        if masters.is_empty() || self.service.absent_masters().is_empty() {
             return None;
         }
-        let text = match self.situation {
-            Situation::NoMajority { .. } => localized(
-                "Without a majority, the other masters refuse writes too.",
-                "凑不成多数，其余主节点也拒绝写入。",
-            ),
-            Situation::ShardLost(_) | Situation::Unserved => localized(
-                "While a slot has no working master, the others refuse writes too.",
-                "只要有槽没有可用的主节点，其余主节点也拒绝写入。",
-            ),
-            _ => return None,
-        };
-        Some(text.get(self.lang).to_string())
+        let refuse = self.with_verb(&masters, "refuses", "refuse");
+        match self.situation {
+            Situation::NoMajority { .. } => Some(tr!(
+                self.lang,
+                "Without a majority, {refuse} writes too.",
+                "凑不成多数，{refuse} 也拒绝写入。"
+            )),
+            Situation::ShardLost(_) | Situation::Unserved => Some(tr!(
+                self.lang,
+                "While a slot has no working master, {refuse} writes too.",
+                "只要有槽没有可用的主节点，{refuse} 也拒绝写入。"
+            )),
+            _ => None,
+        }
     }
 
     /// Says what a master that has just started is waiting for.
@@ -317,11 +342,7 @@ impl Scene<'_> {
             Process::Paused => Reason::Frozen,
             process if process.is_down() => Reason::Down,
             _ if self.is_cut_off(node) && self.service.reason_of(host) != Some(Reason::Busy) => {
-                return Some(tr!(
-                    self.lang,
-                    "{name} is cut off from most nodes",
-                    "{name} 与多数节点断开了"
-                ));
+                return Some(self.describe_isolation(&BTreeSet::from([host])));
             }
             Process::Starting => {
                 return Some(tr!(self.lang, "{name} is starting", "{name} 正在启动"));
@@ -368,25 +389,14 @@ impl Scene<'_> {
         let pairs = self.service.cut_pairs.iter().filter(|(_, master)| masters.contains(master));
         let clients = BTreeSet::from_iter(pairs.map(|(client, _)| *client));
         let are_isolated = masters.iter().all(|master| self.is_cut_off(master.index()));
-        let names = self.listed(masters);
-        let subject = if masters.len() == 1 {
-            tr!(self.lang, "{names} is", "{names}")
-        } else {
-            tr!(self.lang, "{names} are", "{names}")
-        };
-        match reason {
-            Reason::Down => tr!(self.lang, "{subject} down", "{subject} 宕机了"),
-            Reason::Frozen => tr!(self.lang, "{subject} frozen", "{subject} 被暂停了"),
-            Reason::Busy => {
-                tr!(self.lang, "{subject} blocked by slow work", "{subject} 被耗时的操作阻塞了")
-            }
-            Reason::CutOff if are_isolated => {
-                tr!(self.lang, "{subject} cut off from most nodes", "{subject} 与多数节点断开了")
-            }
-            Reason::CutOff if clients.is_empty() => {
-                tr!(self.lang, "{subject} cut off", "{subject} 的网络不通")
-            }
-            Reason::CutOff => {
+        let subject = self.with_verb(masters, "is", "are");
+        let holds_client = |side: &&Vec<usize>| clients.iter().any(|it| side.contains(&it.index()));
+        match self.sides[1..].iter().find(holds_client) {
+            _ if reason != Reason::CutOff => self.describe_state(reason, &subject),
+            Some(side) => self.describe_side(side),
+            None if are_isolated => self.describe_isolation(masters),
+            None if clients.is_empty() => self.describe_state(reason, &subject),
+            None => {
                 let clients = self.listed(&clients);
                 tr!(
                     self.lang,
@@ -394,6 +404,28 @@ impl Scene<'_> {
                     "{subject} 与 {clients} 之间的网络不通"
                 )
             }
+        }
+    }
+
+    fn describe_isolation(&self, nodes: &BTreeSet<HostId>) -> String {
+        let subject = self.with_verb(nodes, "is", "are");
+        let on_main_side = self.sides[0].iter().filter(|&&host| host < self.node_count()).count();
+        if self.is_cluster() && on_main_side * 2 < self.node_count() {
+            tr!(self.lang, "{subject} cut off from most masters", "{subject} 与多数主节点断开了")
+        } else {
+            tr!(self.lang, "{subject} cut off from most nodes", "{subject} 与多数节点断开了")
+        }
+    }
+
+    /// In English, `subject` ends with a form of "to be".
+    pub(super) fn describe_state(&self, reason: Reason, subject: &str) -> String {
+        match reason {
+            Reason::Down => tr!(self.lang, "{subject} down", "{subject} 宕机了"),
+            Reason::Frozen => tr!(self.lang, "{subject} frozen", "{subject} 被暂停了"),
+            Reason::Busy => {
+                tr!(self.lang, "{subject} blocked by slow work", "{subject} 被耗时的操作阻塞了")
+            }
+            Reason::CutOff => tr!(self.lang, "{subject} cut off", "{subject} 的网络不通"),
             Reason::Resigned if !self.is_cluster() => tr!(
                 self.lang,
                 "{subject} no longer the master, and no other node has taken over",
@@ -412,7 +444,7 @@ impl Scene<'_> {
                 "{subject} sending new keys to a node that does not take them",
                 "{subject} 把新的键转给了不接收它们的节点"
             ),
-            Reason::Refuses(refusal) => describe_refusal(&subject, refusal, self.lang),
+            Reason::Refuses(refusal) => describe_refusal(subject, refusal, self.lang),
             Reason::Unannounced => tr!(
                 self.lang,
                 "{subject} ready for writes, but no sentinel in reach sends clients there",

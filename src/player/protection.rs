@@ -1,0 +1,182 @@
+//! Finds out whether each shard would survive its master, by killing it in a copy of the world.
+//!
+//! The work is done in slices between frames. The moment that is judged depends only on the run, so
+//! going back in time gives the same answers.
+
+use super::accounts::Accounts;
+use crate::base::{Bilingual, Dur, SimTime};
+use crate::check::recovery::time_limit;
+use crate::explain::{lost_master, sentinel};
+use crate::rerun::readiness::{Drill, Readiness, Victim, masters};
+use crate::service::{Cause, Service};
+use crate::trace::{HostId, Level};
+use crate::world::World;
+use crate::world::timeline::{Replay, Timeline};
+
+/// The largest deployment that is judged, in nodes.
+const MAX_NODES: usize = 30;
+/// A drill that needs more events than this has no answer.
+const MAX_EVENTS: u64 = 2_000_000;
+/// Time alone can make a replica unfit, so a run is judged this often for a while after a step.
+const PERIOD: Dur = Dur::secs(2);
+/// A failover is overdue after this multiple of the time that detects a failure.
+const OVERDUE_AFTER: u64 = 3;
+
+/// What the death of a master would do.
+#[derive(Clone, Debug)]
+pub(crate) struct Prospect {
+    pub master: HostId,
+    pub readiness: Readiness,
+    /// Why no replica would take over, as a clause.
+    pub obstacle: Option<Bilingual>,
+    /// Why writes would stay down.
+    pub causes: Vec<Cause>,
+}
+
+/// Belongs to one run. It must be replaced when an action changes that run.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Protection {
+    /// The moment that was judged last, with its answers.
+    known: Option<(SimTime, Vec<Prospect>)>,
+    /// The moment that is being judged.
+    work: Option<(SimTime, Work)>,
+}
+
+#[derive(Clone, Debug)]
+enum Work {
+    /// A copy of the world is on its way to the moment.
+    Approach(Box<Replay>),
+    Drills(Box<Drills>),
+}
+
+#[derive(Clone, Debug)]
+struct Drills {
+    world: World,
+    /// The masters that have no answer yet. The drill is about the last one.
+    masters: Vec<HostId>,
+    drill: Option<Drill>,
+    /// The first obstacle in that drill. Later ones may only follow from the long wait.
+    obstacle: Option<Bilingual>,
+    prospects: Vec<Prospect>,
+}
+
+impl Accounts {
+    /// Returns the prospects of the masters. Empty while they are unknown or writes are down.
+    pub(crate) fn prospects(&self, timeline: &Timeline) -> &[Prospect] {
+        let (Some(moment), Some((judged, prospects))) =
+            (self.moment_to_judge(timeline), &self.protection.known)
+        else {
+            return &[];
+        };
+        // The previous answers stay for the few frames that the next ones take.
+        let is_recent = *judged <= moment && moment.since(*judged) <= PERIOD;
+        if is_recent { prospects } else { &[] }
+    }
+
+    /// Returns whether [`Accounts::judge_protection`] has work to do.
+    pub(crate) fn is_protection_due(&self, timeline: &Timeline) -> bool {
+        let judged = self.protection.known.as_ref().map(|(at, _)| *at);
+        self.moment_to_judge(timeline).is_some_and(|moment| judged != Some(moment))
+    }
+
+    /// Dispatches at most this many events in the copies.
+    pub(crate) fn judge_protection(&mut self, timeline: &Timeline, events: u64) {
+        let Some(moment) = self.moment_to_judge(timeline) else { return };
+        let protection = &mut self.protection;
+        // Work on a recent moment goes on, or a busy run would never get an answer.
+        protection.work.take_if(|(at, _)| *at > moment || moment.since(*at) > PERIOD);
+        let (at, work) = protection.work.take().unwrap_or_else(|| {
+            (moment, Work::Approach(Box::new(timeline.replay(moment, moment, Level::Headline))))
+        });
+        match work {
+            Work::Approach(mut replay) => {
+                let next = if replay.approach(events) {
+                    Work::Drills(Box::new(Drills::of(replay.into_world())))
+                } else {
+                    Work::Approach(replay)
+                };
+                protection.work = Some((at, next));
+            }
+            Work::Drills(mut drills) => {
+                drills.advance(events);
+                if drills.masters.is_empty() {
+                    protection.known = Some((at, drills.prospects));
+                } else {
+                    protection.work = Some((at, Work::Drills(drills)));
+                }
+            }
+        }
+    }
+
+    /// Returns the latest time at which the answers may have changed. `None` while writes are down,
+    /// or redis-cli is changing the cluster.
+    fn moment_to_judge(&self, timeline: &Timeline) -> Option<SimTime> {
+        let w = timeline.world();
+        let formed = w.formed_at?;
+        let is_tool_running = w.tools().any(|tool| !tool.is_done() && !tool.is_listening());
+        if w.plan.nodes.len() > MAX_NODES || is_tool_running || !self.is_served(timeline) {
+            return None;
+        }
+        let steps = w.step_times().map(|(at, _)| at).filter(|at| *at <= w.now());
+        let periodic = match steps.max() {
+            Some(step) => {
+                let age = w.now().since(step).min(time_limit(&w.plan));
+                step + PERIOD * (age.0 / PERIOD.0)
+            }
+            None => formed,
+        };
+        let since = periodic.max(SimTime(w.now().0.saturating_sub(PERIOD.0)));
+        let mut recent = w.trace.events.iter().rev().take_while(|event| event.at > since);
+        let change = recent.find(|event| event.fact.level() <= Level::Notice);
+        Some(change.map_or(periodic, |event| event.at))
+    }
+}
+
+impl Drills {
+    fn of(world: World) -> Drills {
+        let mut masters = masters(&Service::of(&world));
+        masters.reverse();
+        Drills { world, masters, drill: None, obstacle: None, prospects: Vec::new() }
+    }
+
+    fn advance(&mut self, events: u64) {
+        let Some(&master) = self.masters.last() else { return };
+        let begin = || Drill::begin(&self.world, Victim::Master(master));
+        let drill = self.drill.get_or_insert_with(begin);
+        let overdue = self.world.now() + self.world.plan.detection_time() * OVERDUE_AFTER;
+        let look_for_obstacle = |w: &World| {
+            if self.obstacle.is_none() && w.now() >= overdue && obstacle(w, master).is_some() {
+                self.obstacle = Some(Bilingual::new(|| obstacle(w, master).unwrap_or_default()));
+            }
+        };
+        if let Some(readiness) = drill.advance(&self.world, events, look_for_obstacle) {
+            let service = Service::of(&drill.world);
+            let is_unreplaced = service.absent_masters().contains(&master);
+            self.prospects.push(Prospect {
+                master,
+                readiness,
+                obstacle: self.obstacle.take().filter(|_| is_unreplaced),
+                causes: Vec::from_iter(service.causes),
+            });
+        } else if drill.world.dispatched() < self.world.dispatched() + MAX_EVENTS {
+            return;
+        }
+        self.masters.pop();
+        self.drill = None;
+        self.obstacle = None;
+    }
+}
+
+/// Says why a dead master has not been replaced, in the current language.
+fn obstacle(w: &World, master: HostId) -> Option<String> {
+    let name = w.names.host_name(master);
+    let mut monitored = sentinel::lost_masters(w).into_iter();
+    if let Some(lost) = monitored.find(|lost| lost.masters.iter().any(|other| other == name)) {
+        return lost.causes.into_iter().next();
+    }
+    // The sentinels may not have found it down yet, or may have replaced it.
+    if w.sentinels().any(|(_, sentinel)| !sentinel.group_order.is_empty()) {
+        return None;
+    }
+    Some(lost_master(w, master, w.node_id(master))?.obstacles().first()?.describe())
+}

@@ -1,0 +1,127 @@
+//! What the death of a master would do: a sentence, and a mark on each master.
+
+use std::collections::BTreeSet;
+
+use crate::base::{Dur, Id, tr};
+use crate::player::panels::Ink;
+use crate::player::protection::Prospect;
+use crate::player::stage::{Phrase, Scene, Span};
+use crate::rerun::readiness::Readiness;
+
+impl Scene<'_> {
+    pub(in crate::player::stage) fn protection_mark(&self, node: usize) -> Option<Phrase> {
+        let prospect = self.prospects.iter().find(|it| it.master.index() == node)?;
+        Some(match prospect.readiness {
+            Readiness::Ready { .. } => {
+                Phrase::new(tr!(self.lang, "✓ protected", "✓ 有保护"), Ink::Good).or("✓")
+            }
+            Readiness::LosesData { .. } => {
+                Phrase::new(tr!(self.lang, "! data at risk", "! 数据有风险"), Ink::Warn).or("!")
+            }
+            Readiness::NoRecovery => {
+                Phrase::new(tr!(self.lang, "! unprotected", "! 无保护"), Ink::Bad).or("!")
+            }
+        })
+    }
+
+    fn worst_prospect(&self) -> Option<&Prospect> {
+        self.prospects.iter().rev().max_by_key(|prospect| prospect.readiness)
+    }
+
+    /// Whether the death of some master would cost more than a failover.
+    pub(in crate::player::stage) fn is_unprotected(&self) -> bool {
+        self.worst_prospect().is_some_and(|it| !matches!(it.readiness, Readiness::Ready { .. }))
+    }
+
+    pub(super) fn lesson_on_protection(&self) -> Option<&'static str> {
+        match self.worst_prospect()?.readiness {
+            Readiness::Ready { .. } => None,
+            Readiness::LosesData { .. } => Some("lessons/20-lost-writes"),
+            Readiness::NoRecovery if self.is_cluster() => Some("lessons/19-failed-slots"),
+            Readiness::NoRecovery => Some("lessons/15-quorum"),
+        }
+    }
+
+    /// Names the harm that the death of a master would do, or else the time of a failover.
+    pub(super) fn explain_protection(&self) -> Option<Span> {
+        let mut lost = Vec::new();
+        let mut lagging = None;
+        let mut longest = None;
+        for prospect in self.prospects {
+            match prospect.readiness {
+                Readiness::Ready { downtime } => longest = longest.max(Some(downtime)),
+                Readiness::LosesData { .. } => lagging = lagging.or(Some(prospect.master)),
+                Readiness::NoRecovery => lost.push(prospect),
+            }
+        }
+        let mut warnings = Vec::new();
+        if let Some((first, others)) = lost.split_first() {
+            warnings.push(self.explain_lack_of_protection(first));
+            let others = BTreeSet::from_iter(others.iter().map(|it| it.master));
+            if !others.is_empty() {
+                let others = self.with_verb(&others, "is", "are");
+                warnings.push(tr!(self.lang, "{others} no better off.", "{others} 也一样。"));
+            }
+        }
+        if let Some(master) = lagging {
+            warnings.push(tr!(
+                self.lang,
+                "If {} died now, a replica would take over without the latest writes.",
+                "如果 {} 现在宕机，接替它的从节点会缺少最近的写入。",
+                self.name(master.index())
+            ));
+        }
+        if warnings.is_empty() {
+            return longest.map(|downtime| self.explain_readiness(downtime));
+        }
+        Some(Span::new(warnings.join(&tr!(self.lang, " ", "")), Ink::Warn))
+    }
+
+    fn explain_readiness(&self, downtime: Dur) -> Span {
+        let seconds = downtime.as_ms().div_ceil(1000);
+        let text = if let [only] = self.prospects {
+            let master = self.name(only.master.index());
+            tr!(
+                self.lang,
+                "If {master} died now, a replica would take over in about {seconds} s.",
+                "如果 {master} 现在宕机，大约 {seconds} 秒后会有从节点接替。"
+            )
+        } else {
+            tr!(
+                self.lang,
+                "If any master died now, a replica would take over within about {seconds} s.",
+                "任何一个主节点现在宕机，大约 {seconds} 秒内都会有从节点接替。"
+            )
+        };
+        Span::new(text, Ink::Text)
+    }
+
+    fn explain_lack_of_protection(&self, prospect: &Prospect) -> String {
+        let master = self.name(prospect.master.index());
+        if let Some(obstacle) = &prospect.obstacle {
+            let obstacle = obstacle.get(self.lang);
+            return tr!(
+                self.lang,
+                "If {master} died now, nothing would replace it: {obstacle}.",
+                "如果 {master} 现在宕机，没有节点会接替它：{obstacle}。"
+            );
+        }
+        match prospect.causes.iter().find(|cause| cause.master != prospect.master) {
+            Some(cause) if !prospect.causes.iter().any(|it| it.master == prospect.master) => {
+                let successor = self.name(cause.master.index());
+                let subject = tr!(self.lang, "{successor} would be", "{successor}");
+                let state = self.describe_state(cause.reason, &subject);
+                tr!(
+                    self.lang,
+                    "If {master} died now, writes would stay down: {state}.",
+                    "如果 {master} 现在宕机，写入不会恢复：届时 {state}。"
+                )
+            }
+            _ => tr!(
+                self.lang,
+                "If {master} died now, nothing would replace it.",
+                "如果 {master} 现在宕机，没有节点会接替它。"
+            ),
+        }
+    }
+}

@@ -1,0 +1,125 @@
+//! What the sandbox answers to a learner's lines: the whole caption, the marks and the lesson.
+//!
+//! `INSTA_UPDATE=always cargo test --lib answers` updates the snapshots.
+
+use std::fmt::Write as _;
+
+use serde_json::json;
+
+use super::captions::{SANDBOXES, caption, formed};
+use super::{ask, items, see};
+use crate::base::{Dur, Lang};
+
+/// Types the lines of a story, which `;` separates, and returns what the stage then says. A number
+/// lets that many seconds pass.
+fn answer(sandbox: &str, story: &str, lang: Lang) -> String {
+    let mut session = formed(sandbox);
+    session.lang = lang;
+    let mut t = Dur::secs(1).0;
+    for line in story.split("; ") {
+        t = match line.parse() {
+            Ok(seconds) => t + Dur::secs(seconds).0,
+            Err(_) => {
+                let reply = ask(&mut session, json!({"do": "line", "t": t, "line": line}));
+                reply["done"].as_u64().expect("a time")
+            }
+        };
+    }
+    let frame = see(&mut session, t);
+    let mut text = format!("> {story}\n");
+    for sentence in caption(&frame) {
+        writeln!(text, "  {sentence}").expect("memory");
+    }
+    let mut notes = Vec::new();
+    for node in items(&frame["stage"]["shards"]).iter().flat_map(items) {
+        if let (Some(name), Some(mark)) = (node["name"].as_str(), node["mark"]["forms"][1].as_str())
+        {
+            notes.push(format!("{name} {mark}"));
+        }
+    }
+    notes.extend(frame["lesson"].as_str().map(String::from));
+    text + &format!("  [{}]\n", notes.join(", "))
+}
+
+fn answers(sandbox: &str, stories: &[&str], lang: Lang) -> String {
+    String::from_iter(stories.iter().map(|story| answer(sandbox, story, lang)))
+}
+
+#[test]
+fn replies_are_explained() {
+    let stories = [
+        "n1> SET foo bar",
+        "redis-cli -c -p 7000 SET foo bar",
+        "n6> GET foo",
+        "n6> READONLY; n6> GET foo",
+        "n1> MSET a 1 b 2",
+        "n2> MSET {user}a 1 {user}b 2",
+        "n1> CLUSTER FAILOVER",
+        "n1> SELECT 1",
+        "n1> CLUSTER NODES",
+        "n1> TIME",
+        "kill n4; n4> PING",
+        "redis-cli --cluster del-node n1 n2",
+    ];
+    insta::assert_snapshot!(answers(SANDBOXES[0], &stories, Lang::En));
+}
+
+#[test]
+fn changes_are_named() {
+    let stories = [
+        "redis-cli --cluster reshard n1 --cluster-from n1 --cluster-to n2 --cluster-slots 20 \
+         --cluster-yes; 1",
+        "n5> CLUSTER REPLICATE n1; 1",
+        "n1> CLUSTER FORGET n5; 1",
+        "clock n1 +60s; 2",
+        "n4> CLUSTER RESET; 1",
+        "n1> CONFIG SET cluster-node-timeout 20000",
+        "n1> CLUSTER SETSLOT 100 MIGRATING n2; 3",
+        "n4> CLUSTER FAILOVER; 1",
+        "kill n3; 12; start-empty n3; 2",
+    ];
+    insta::assert_snapshot!(answers(SANDBOXES[0], &stories, Lang::En));
+}
+
+#[test]
+fn faults_are_named_with_what_they_leave_unprotected() {
+    let stories = [
+        "kill n4 n5 n6; 2",
+        "kill n1; 10",
+        "kill n1; 10; start n1; 8",
+        "cut n1 from n4; 3",
+        "cut n1 from n2; 8",
+        "cut n4 from n2; kill n1; 22",
+        "cut n1 app; 16",
+        "slow n1 3s; 10",
+        "n2> CLIENT PAUSE 30000 WRITE; 10",
+        "n1> CLUSTER DELSLOTS 100; 7",
+        "n4> CONFIG SET min-replicas-to-write 1",
+    ];
+    insta::assert_snapshot!(answers(SANDBOXES[0], &stories, Lang::En));
+}
+
+const UNDER_SENTINELS: [&str; 10] = [
+    "n2> SET foo bar",
+    "s1> SENTINEL REMOVE mymaster; s2> SENTINEL REMOVE mymaster; 2",
+    "clock s1 +60s; 2",
+    "kill s1 s2; 2",
+    "n2> REPLICAOF NO ONE; 2",
+    "n2> REPLICAOF NO ONE; 30",
+    "n1> REPLICAOF 127.0.0.1 6380; 6",
+    "cut s1 from n1; 8",
+    "n1> CONFIG SET save \"1 1\"; fill-disk n1; 5",
+    "kill n1; 12; kill n2 n3; 12; start n1; 15",
+];
+
+#[test]
+fn sentinels_get_the_same_answers() {
+    insta::assert_snapshot!(answers(SANDBOXES[1], &UNDER_SENTINELS, Lang::En));
+}
+
+#[test]
+fn answers_exist_in_chinese() {
+    let stories = ["n1> SET foo bar", "n4> CLUSTER REPLICATE n4", "n5> CLUSTER REPLICATE n1; 1"];
+    let of_cluster = answers(SANDBOXES[0], &stories, Lang::Zh);
+    insta::assert_snapshot!(of_cluster + &answers(SANDBOXES[1], &UNDER_SENTINELS[..5], Lang::Zh));
+}
