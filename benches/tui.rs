@@ -1,8 +1,8 @@
 //! How long a frame takes, a turn of a lesson's dial, and going to another moment of a long run.
 //!
 //! `cargo bench --bench tui` fails if a floor is missed. The floors: a frame of the stage or of any
-//! panel under 4 ms for six nodes and under 16 ms for a hundred, at every size; a turn of a dial
-//! under 200 ms; a seek in ten minutes of six nodes with a client under 16 ms at the median and 50
+//! panel under 4 ms for six nodes and under 16 ms for a hundred, at every size; a slice of the
+//! work on protection under 4 ms; a turn of a dial under 200 ms; a seek in ten minutes of six nodes with a client under 16 ms at the median and 50
 //! ms at worst; less than 256 MiB of memory for that run.
 //!
 //! A frame is a fresh look at a moment that was not shown before, and the drawing of it. Each is
@@ -231,6 +231,56 @@ fn lessons() -> bool {
         & verdict("turn of a dial (floor 200 ms)", &turn, is_turn_quick)
 }
 
+/// Returns the time of each slice of work that follows a seek, as the terminal does it between
+/// frames. The writes have been counted, so that work is about the masters' protection.
+fn slices_after_seek(m: &mut Model, to: SimTime) -> Vec<Duration> {
+    m.seek(to);
+    while m.is_waiting() {
+        update(m, Msg::Work(u64::MAX));
+    }
+    let mut slices = Vec::new();
+    while m.is_working() {
+        let begun = Instant::now();
+        update(m, Msg::Work(500));
+        slices.push(begun.elapsed());
+    }
+    slices
+}
+
+fn protection() -> bool {
+    let reshard = "do.redis-cli.run = '--cluster reshard {n1} --cluster-from {n1.id} --cluster-to \
+                   {n2.id} --cluster-slots 1000 --cluster-yes'";
+    let steps = [
+        ("one replica down", "do.kill = 'n4'"),
+        ("all replicas down", "do.kill = ['n4', 'n5', 'n6']"),
+        ("1000 slots moved", reshard),
+    ];
+    println!("\nprotection of six nodes, ms: all slices, the longest slice");
+    let mut worst = Duration::ZERO;
+    for (name, step) in steps {
+        let text = format!(
+            "title = 'Protection'\nend = '60s'\n[cluster]\nmasters = 3\nreplicas-per-master = 1\n\
+             config = {{ cluster-node-timeout = 5000 }}\n[[client]]\nkind = 'app'\nname = 'app'\n\
+             rate = 100\n[[step]]\nat = '1s'\n{step}\n"
+        );
+        let scenario = scenario::parse(name, &text, Path::new("")).expect("a scenario");
+        let mut m = Home::new(model(&scenario), &[]).model;
+        let end = m.end();
+        slices_after_seek(&mut m, end);
+        let mut best = (Duration::MAX, Duration::MAX);
+        for round in 1..=ROUNDS as u64 {
+            let slices = slices_after_seek(&mut m, SimTime(end.0 - Dur::secs(5 * round).0));
+            let longest = slices.iter().max().expect("some work");
+            best = best.min((*longest, slices.iter().sum()));
+        }
+        let (longest, all) = best;
+        println!("{name:<24}{:>8}{:>8}", ms(all), ms(longest));
+        worst = worst.max(longest);
+    }
+    let figure = format!("{} ms", ms(worst));
+    verdict("slice of protection (floor 4 ms)", &figure, worst < Duration::from_millis(4))
+}
+
 fn verdict(what: &str, figure: &str, good: bool) -> bool {
     println!("{} {what}: {figure}", if good { "ok  " } else { "FAIL" });
     good
@@ -295,6 +345,7 @@ fn check_seeks(scenario: &Scenario) -> bool {
 fn main() {
     let mut good = check_seeks(&long());
     good &= check_frames("6 nodes", &small(), Duration::from_millis(4));
+    good &= protection();
     good &= lessons();
     good &= check_frames("100 nodes", &large(), Duration::from_millis(16));
     println!("\n{}", if good { "all floors hold" } else { "not all floors hold" });
