@@ -194,6 +194,19 @@ let lastTick = 0;
 let shownVersion = -1;
 let rememberedAt = 0;
 
+/**
+ * Whether a button is held down. Nothing is drawn meanwhile, because the browser drops a click if
+ * its element is replaced or moves away before the release.
+ */
+let isPressed = false;
+/** @param {PointerEvent} event */
+function holdPicture({ target, button }) {
+  isPressed = button === 0 && target instanceof Element && !!target.closest("button, summary");
+}
+addEventListener("pointerdown", holdPicture, { capture: true });
+for (const end of ["pointerup", "pointercancel", "contextmenu", "blur"])
+  addEventListener(end, () => (isPressed = false));
+
 /** Computes, plays and draws. @param {number} now */
 function tick(now) {
   if (document.body.dataset.broken) return;
@@ -207,7 +220,7 @@ function tick(now) {
   $("wait").hidden = view.formed;
   $("stage").classList.toggle("forming", !view.formed);
   if (!view.formed) put($("wait"), say(view.done ? "unformed" : "forming"));
-  else if (view.version !== shownVersion) draw();
+  else if (view.version !== shownVersion && !isPressed) draw();
   // Browsers limit how often the address may change.
   if (view.live && view.formed && now - rememberedAt > 1000) {
     rememberedAt = now;

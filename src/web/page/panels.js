@@ -21,8 +21,17 @@ function drawGuide() {
   );
   const finished = finishedLessons();
   const next = info.lessons.findIndex((name) => !finished.includes(name)) + 1;
-  const key = [view.canRun, next, view.lessonOnRun, info.name, frame.hasTrouble, frame.situation];
+  const state = [frame.hasTrouble, frame.situation, isFirstScreen()];
+  const key = [view.canRun, next, view.lessonOnRun, info.name, state];
   render(inside(box, ".acts"), key, () => (view.canRun ? offers(next) : []));
+}
+
+const isFirstScreen = () => view.info.name === "cluster/sandbox" && !view.info.actions.length;
+
+async function openSentinel() {
+  const { playing } = view;
+  await choose("sentinel/sandbox");
+  play(playing);
 }
 
 /**
@@ -47,6 +56,7 @@ function offers(next) {
     all.splice(place, 0, button(say("advise"), advise));
   }
   if (all.length < 2) all.push(button(say("allLessons"), showList));
+  if (isFirstScreen()) all.push(button(say("trySentinel"), openSentinel));
   all[0].className = "main";
   return all;
 }

@@ -135,6 +135,46 @@ step("the page starts by itself, and the first kill leads to a failover", async 
   await page.close();
 });
 
+/** Presses the mouse at a fraction of an element's box, holds it as a hand does, and releases it. */
+async function clickByHand(page, locator, across, down) {
+  const { x, y, width, height } = await locator.boundingBox();
+  await page.mouse.move(x + across * width, y + down * height);
+  await page.mouse.down();
+  await page.waitForTimeout(100);
+  await page.mouse.up();
+  await drawn(page);
+}
+
+step("every click counts while the clock runs", async () => {
+  const page = await open(home);
+  await page.waitForFunction(() => view.playing && view.t > 0);
+  let selected = 0;
+  for (let i = 0; i < 100; i++) {
+    const node = i % 6;
+    const [across, down] = [i % 10, Math.floor(i / 10)].map((tenth) => 0.08 + 0.093 * tenth);
+    await clickByHand(page, card(page, `n${node + 1}`), across, down);
+    if (await page.evaluate((node) => view.playing && view.node === node, node)) selected++;
+  }
+  assert.equal(selected, 100);
+
+  // The label of a phase moves, and its time changes in every frame.
+  await page.evaluate(() => perform("kill n1"));
+  const phase = page.locator(".phase time").first();
+  await phase.waitFor();
+  await page.waitForFunction(() => view.t > view.info.actions[0][0] + 1e6);
+  await clickByHand(page, phase, 0.5, 0.5);
+  assert.ok(await page.evaluate(() => view.t < view.info.actions[0][0] + 1e6));
+  await page.close();
+});
+
+step("the first screen offers Sentinel", async () => {
+  const page = await open(home);
+  await buttonNamed(page, "Try Sentinel").click();
+  await card(page, "s1").waitFor();
+  await page.waitForFunction(() => view.playing && view.t > 0);
+  await page.close();
+});
+
 step("with reduced motion, nothing moves by itself", async () => {
   const page = await visit(home, { reducedMotion: "reduce" });
   assert.equal(await page.evaluate(() => view.playing), false);
