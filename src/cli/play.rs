@@ -220,11 +220,14 @@ fn make_picture(args: &PlayArgs, scenario: &Scenario, seed: u64) -> Result<Strin
     Ok(model.lang.scope(|| picture::picture(&model)))
 }
 
+/// Presses keys as shortcuts. The prompt appears only afterwards, so that it takes none of them.
 pub(super) fn press_keys(model: &mut Model, keys: &str) {
+    model.show_prompt(false);
     for c in keys.chars() {
         tui::press(model, c);
         settle(model);
     }
+    model.show_prompt(true);
 }
 
 /// Parses a time such as `12` or `250ms`, counted from the formation of the deployment.

@@ -22,6 +22,8 @@ pub(crate) struct Offers {
     pub has_begun: bool,
     /// Lesson counts, as (finished, total).
     pub finished: (usize, usize),
+    /// The catalog indices of the sandboxes, each with the word that opens it at the prompt.
+    sandboxes: Vec<(&'static str, usize)>,
 }
 
 impl Offers {
@@ -31,7 +33,13 @@ impl Offers {
             all.push(Offer { entry, lesson: lesson.clone() });
         }
         let finished = all.iter().filter(|offer| !offer.lesson.is_unfinished()).count();
+        let mut sandboxes = Vec::new();
+        for kind in ["cluster", "sentinel"] {
+            let name = format!("{kind}/sandbox");
+            sandboxes.extend(entries.iter().position(|e| e.name == name).map(|at| (kind, at)));
+        }
         Offers {
+            sandboxes,
             finished: (finished, all.len()),
             next: all.iter().find(|offer| offer.lesson.is_unfinished()).cloned(),
             all,
@@ -46,6 +54,13 @@ impl Model {
         let offers = &self.navigation.offers;
         let explains = |offer: &&Offer| Some(&*offer.lesson.name) == self.lesson_on_the_run();
         offers.all.iter().find(explains).or(offers.next.as_ref())
+    }
+
+    /// Returns the catalog index of the sandbox that a line asks for: `cluster` or `sentinel`.
+    pub(crate) fn sandbox_named(&self, line: &str) -> Option<usize> {
+        let kind = line.strip_suffix("/sandbox").unwrap_or(line);
+        let mut sandboxes = self.navigation.offers.sandboxes.iter();
+        sandboxes.find(|(word, _)| word.eq_ignore_ascii_case(kind)).map(|(_, entry)| *entry)
     }
 }
 

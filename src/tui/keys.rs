@@ -310,7 +310,7 @@ pub const KEYMAP: &[Binding] = keymap! {
         KillOrStart ['K'] localized("kill the selected node (kill -9), or start it again", "杀死选中的节点（kill -9），或重新启动它"), footer 14 localized("kill", "杀死");
         PauseOrResume ['S'] localized("pause (SIGSTOP) or resume the selected node", "暂停选中的节点（SIGSTOP），或让它继续");
         Acts ['!'] localized("open the menu of actions on the selected node", "打开对选中节点的操作菜单"), footer 8 localized("act", "操作");
-        Console [':'] localized("open the console for Redis commands, redis-cli and faults", "打开控制台：Redis 命令、redis-cli、故障"), footer 9 localized("console", "控制台");
+        Console [':'] localized("type Redis commands, redis-cli and faults, at the prompt or in the console", "在提示符或控制台输入 Redis 命令、redis-cli 和故障"), footer 9 localized("console", "控制台");
         LessonHint ['H'] localized("rehearse remedies, and show the best plan; in an exercise, show the next hint", "演练各种办法，给出最好的方案；在练习中显示下一条提示");
         Undo [Backspace] localized("go back to just before your last action, and pause", "回到你上一次操作之前并暂停");
     }
@@ -335,21 +335,21 @@ pub const KEYMAP: &[Binding] = keymap! {
         Palette ['T'] localized("switch colours: Okabe-Ito, only brightness and glyphs, none", "换颜色：Okabe-Ito、只用明暗和字形、无颜色");
         Everything [(CTRL 'p')] localized("open the command palette: search keys, panels, nodes, faults, lessons and scenarios", "打开命令面板：搜索按键、面板、节点、故障、课程、场景");
         Help ['?' 'h'] localized("help: keys and symbols", "帮助：按键与符号"), footer 0 localized("help", "帮助");
-        Back [Esc] localized("close the open panel or menu, then clear the search and the filter", "关闭打开的面板或菜单，再清除搜索和过滤");
+        Back [Esc] localized("close what is open, or clear the search; then switch from the prompt to shortcuts", "关闭打开的内容或清除搜索；再按则从提示符切换到快捷键");
         Quit ['q' (CTRL 'c')] localized("quit; first q returns to the list, and ctrl c ends a wait", "退出；q 先回到列表，ctrl c 先结束等待"), footer 13 localized("quit", "退出");
     }
 };
 
 /// The most useful keys while the cluster picture is shown.
 pub(crate) const PICTURE_KEYS: [Action; 12] = [
+    Action::Console,
     Action::KillOrStart,
     Action::NodeDown,
-    Action::ObserveNode,
     Action::PlayPause,
+    Action::ObserveNode,
     Action::Lessons,
     Action::Picture,
     Action::Proceed,
-    Action::Console,
     Action::LessonWords,
     Action::Undo,
     Action::Help,
@@ -409,7 +409,20 @@ impl Binding {
 /// Returns the book's key reference page as Markdown.
 pub fn reference_markdown() -> String {
     let mut out = String::from(
-        "# Keyboard shortcuts\n\nThe mouse works, too. Click the chart to go to that time, or a \
+        "# Keyboard shortcuts\n\n\
+         The stage of a sandbox or a scenario has a prompt. What you type there is a \
+         [command](../scenarios.md#from-the-player), and the clock keeps running.\n\n\
+         | at the prompt | action |\n| --- | --- |\n\
+         | space, enter, tab, arrows, ? | the shortcuts below, while the line is empty |\n\
+         | ↑ | the previous command, once there is one |\n\
+         | tab | completes the line |\n\
+         | pgup, pgdn | scroll a long reply |\n\
+         | one character, then enter | runs that shortcut: `q` and enter quits |\n\
+         | `lessons`, `glossary`, `undo`, `quit` | the same as l, G, backspace and q |\n\
+         | `cluster`, `sentinel` | opens that sandbox |\n\
+         | esc | empties the line or closes a reply, and then switches to shortcuts until you press : |\n\n\
+         In the details, and for `export --keys`, every key is a shortcut.\n\n\
+         The mouse works, too. Click the chart to go to that time, or a \
          node, an event, a slot, a panel\nor a packet on the stage to select it. The wheel scrolls events and panels, \
          and zooms the chart.\n",
     );

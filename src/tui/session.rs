@@ -369,7 +369,14 @@ impl Session {
         let top = self.top_mut();
         match command {
             PaletteCommand::Press(key) => {
-                top.update(Msg::Term(Event::Key(KeyEvent::new(key.0, key.1))))
+                let key = KeyEvent::new(key.0, key.1);
+                match top.player().filter(|m| m.prompt_has_focus()) {
+                    Some(m) => {
+                        m.handle_shortcut(key);
+                        m.hold_for_overlay();
+                    }
+                    None => top.update(Msg::Term(Event::Key(key))),
+                }
             }
             PaletteCommand::Line(line) => top.update(Msg::Line(line)),
             PaletteCommand::Show(panel) => {

@@ -9,6 +9,9 @@ pub use crate::player::words::{health, loss, phase, process, remedy, topic};
 #[doc(hidden)]
 pub use crate::tui::deprecated::words::*;
 
+pub(crate) const TYPE_COMMAND: Localized = localized("type a command", "输入命令");
+pub(crate) const SMALL_CTRL_C: Localized = localized("Press Ctrl-C to quit.", "按 Ctrl-C 退出。");
+
 macro_rules! localized {
     ($($name:ident: $en:literal, $zh:literal;)*) => {
         $(pub const $name: Localized = localized($en, $zh);)*

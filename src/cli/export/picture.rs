@@ -194,6 +194,7 @@ impl PictureArgs {
         if let Some(out) = &self.animation {
             let mut m = player();
             m.navigation.offers = Offers::new(&Library::new(lang, theme, None).entries());
+            m.show_prompt(true);
             write_output(out, &lang.scope(|| self.animate(m))?)?;
             receipt.add_file(out, &tr!("It plays in any browser.", "可以在任意浏览器中播放。"));
         }

@@ -366,7 +366,9 @@ impl Model {
 
     /// Opens the console with `line` prefilled.
     pub(crate) fn open_console(&mut self, line: String) {
-        self.show_panel(Panel::Console);
+        if !self.focus_prompt() {
+            self.show_panel(Panel::Console);
+        }
         self.overlay = Overlay::Asking(Ask::Console, line);
         self.hold_for_overlay();
     }

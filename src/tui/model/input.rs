@@ -22,6 +22,18 @@ const ONLY_IN_CLUSTER: Localized =
 
 impl Model {
     pub(super) fn handle_key(&mut self, key: KeyEvent) {
+        if self.is_for_prompt(key) {
+            self.prompt_key(key);
+        } else {
+            self.handle_shortcut(key);
+        }
+    }
+
+    /// Handles a key as if the stage had no prompt.
+    pub(crate) fn handle_shortcut(&mut self, key: KeyEvent) {
+        if self.prompt_line().is_some() {
+            self.overlay = Overlay::None;
+        }
         self.note = None;
         if self.interrupt_wait(key) {
             return;
@@ -37,7 +49,7 @@ impl Model {
         self.derived.invalidate();
         match std::mem::replace(&mut self.overlay, Overlay::None) {
             Overlay::Asking(Ask::Console, line) => self.console_key(key, line),
-            Overlay::Asking(ask, line) => self.prompt_key(key, ask, line),
+            Overlay::Asking(ask, line) => self.question_key(key, ask, line),
             Overlay::Panels => self.choose_panel(key),
             Overlay::Acts => self.choose_action(key),
             overlay => match action {
@@ -50,7 +62,8 @@ impl Model {
     /// Returns whether a key must be queued until a quick command has finished, or until the
     /// current seek completes because it would change the run or earlier keys are already queued.
     pub(super) fn must_wait(&self, key: KeyEvent) -> bool {
-        let action = keys::action(key);
+        let is_text = self.is_for_prompt(key);
+        let action = if is_text { None } else { keys::action(key) };
         let acts = match &self.overlay {
             Overlay::Asking(Ask::Console, _) => key.code == KeyCode::Enter,
             Overlay::Acts => true,
@@ -62,18 +75,22 @@ impl Model {
             }
             _ => false,
         };
-        let is_behind_seek = self.is_seeking() && (acts || self.playback.has_queued_keys());
-        (is_behind_seek || self.is_finishing_command()) && action != Some(Action::Quit)
+        let is_busy = self.is_seeking() || self.is_forming_for_prompt();
+        let is_behind_seek = is_busy && (acts || self.playback.has_queued_keys());
+        // Behind queued keys, a letter may turn out to be part of a command.
+        let is_letter = self.has_prompt() && self.playback.has_queued_keys();
+        (is_behind_seek || self.is_finishing_command())
+            && (is_letter || action != Some(Action::Quit))
     }
 
     /// Whether a key is text input or selects from a menu.
     fn is_typing(&self, key: KeyEvent) -> bool {
-        matches!(self.overlay, Overlay::Asking(..) | Overlay::Panels | Overlay::Acts)
+        self.overlay.takes_letters()
             && matches!(key.code, KeyCode::Char(_))
             && !key.modifiers.contains(KeyModifiers::CONTROL)
     }
 
-    fn prompt_key(&mut self, key: KeyEvent, ask: Ask, mut line: String) {
+    fn question_key(&mut self, key: KeyEvent, ask: Ask, mut line: String) {
         match key.code {
             KeyCode::Esc => return,
             KeyCode::Enter => {
@@ -112,7 +129,7 @@ impl Model {
         Ok(())
     }
 
-    fn console_key(&mut self, key: KeyEvent, mut line: String) {
+    pub(super) fn console_key(&mut self, key: KeyEvent, mut line: String) {
         match key.code {
             KeyCode::Esc => return,
             KeyCode::Enter => {
@@ -171,6 +188,9 @@ impl Model {
             Action::Why => {
                 self.overlay = if overlay == Overlay::Why { Overlay::None } else { Overlay::Why }
             }
+            Action::Back if overlay == Overlay::None && self.esc_leaves_prompt() => {
+                self.focus_shortcuts()
+            }
             Action::Back => self.back(overlay),
             _ if is_help(&overlay) => self.scroll_help(overlay, action),
             _ => {
@@ -212,7 +232,12 @@ impl Model {
         if self.shows_stage()
             && let Some((dx, dy)) = keys::direction(keys::Key::of(key))
         {
-            if let Some(host) = stage::neighbour(self, (dx as i32, dy as i32)) {
+            let mut next = stage::neighbour(self, (dx as i32, dy as i32));
+            // At the prompt ↑ recalls a command, so ← and → also lead to the other rows.
+            if next.is_none() && dx != 0 && self.prompt_has_focus() {
+                next = stage::neighbour(self, (0, dx as i32));
+            }
+            if let Some(host) = next {
                 self.select_on_stage(host);
             }
             return;
@@ -322,7 +347,12 @@ impl Model {
             | Action::LessonUp
             | Action::LessonDown => {}
             Action::LessonWords => self.overlay = Overlay::Glossary(0),
-            Action::Picture => self.show_stage(!self.shows_stage()),
+            Action::Picture if self.shows_stage() => {
+                self.show_stage(false);
+                // In the details, only the console shows advice.
+                self.show_panel(if self.has_advice() { Panel::Console } else { Panel::Events });
+            }
+            Action::Picture => self.show_stage(true),
             Action::Lessons => self.navigation.request = Some(ScreenRequest::List),
             Action::Proceed => {
                 self.navigation.request = self.offer().map(|o| ScreenRequest::Open(o.entry))

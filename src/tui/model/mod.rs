@@ -14,6 +14,7 @@ mod overlay;
 mod packets;
 mod picture;
 mod playback;
+mod prompt;
 mod queries;
 mod time;
 mod totals;
@@ -52,6 +53,7 @@ use history::LineHistory;
 use narration::Narration;
 use picture::StagePicture;
 use playback::Playback;
+use prompt::Prompt;
 use window::{Window, estimated_end};
 
 /// The index of real time in [`SPEEDS`].
@@ -140,6 +142,7 @@ pub struct Model {
     narration: Narration,
     events: EventList,
     history: LineHistory,
+    prompt: Prompt,
     connection: PromptConnection,
     derived: Derived,
     advice: AdviceState,
@@ -206,6 +209,7 @@ impl Model {
             playback: Playback::default(),
             events: EventList::new(),
             history: LineHistory::default(),
+            prompt: Prompt::default(),
             connection: PromptConnection::default(),
             derived: Derived::default(),
             advice: AdviceState::default(),

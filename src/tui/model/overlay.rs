@@ -50,4 +50,9 @@ impl Overlay {
     pub(super) fn pauses_run(&self) -> bool {
         !matches!(self, Overlay::None | Overlay::Why)
     }
+
+    /// Returns whether letters are text or choices of a menu here.
+    pub(super) fn takes_letters(&self) -> bool {
+        matches!(self, Overlay::Asking(..) | Overlay::Panels | Overlay::Acts)
+    }
 }

@@ -150,8 +150,11 @@ impl Model {
             stage.hold_still();
         }
         let last_action = self.timeline.actions().last().map(|(at, _)| *at);
+        // The clock runs on below a prompt, and the output stays until the next command.
+        let latest = self.printed.last().map(|(at, _)| *at).filter(|_| self.has_prompt());
+        let moment = latest.map_or(self.now(), |at| at.min(self.now()));
         let printed =
-            self.printed.iter().filter(|(at, _)| *at == self.now() && Some(*at) >= last_action);
+            self.printed.iter().filter(|(at, _)| *at == moment && Some(*at) >= last_action);
         let line = |(_, text): &(SimTime, String)| ReplyLine {
             text: text.clone(),
             ink: Ink::Text,

@@ -73,9 +73,14 @@ impl Model {
         self.playback.lesson_speed = factor;
     }
 
+    /// Whether a popup or the console keeps the run from playing. The stage's prompt does not.
+    pub(super) fn is_held_by_overlay(&self) -> bool {
+        self.overlay.pauses_run() && self.prompt_line().is_none()
+    }
+
     /// Pauses playback while a popup needs the user's attention, and resumes it afterwards.
     pub(in crate::tui) fn hold_for_overlay(&mut self) {
-        if !self.overlay.pauses_run() {
+        if !self.is_held_by_overlay() {
             self.playing |= std::mem::take(&mut self.playback.is_suspended);
         } else if self.playback.awaited.is_none() {
             self.playback.is_suspended |= std::mem::take(&mut self.playing);

@@ -141,17 +141,17 @@ impl Model {
         if self.playing && self.is_scripted() && self.now() == self.end() {
             self.playing = false;
             self.notify(localized(
-                "The end. Press 0 to watch it again, l for other scenarios, or go back and change \
-                 something.",
-                "结束了。按 0 重看一遍，按 l 看其他场景，也可以倒回去做点改变。",
+                "The end. Press Home to watch it again, or go back and change something.",
+                "结束了。按 Home 重看一遍，也可以倒回去做点改变。",
             ));
         }
     }
 
     /// Hides the note after a few seconds of playback, because it covers the key hints in the
-    /// footer.
+    /// footer. Above the prompt, it stays until the next command.
     fn expire_note(&mut self, passed: Dur) {
-        if self.note.is_none() || !self.playing || self.playback.awaited.is_some() {
+        let covers_keys = self.note.is_some() && !self.prompt_has_focus();
+        if !covers_keys || !self.playing || self.playback.awaited.is_some() {
             self.playback.restart_note();
         } else if self.playback.show_note_for(passed) > MIN_READING_TIME {
             self.note = None;
@@ -162,6 +162,7 @@ impl Model {
         self.advance(events);
         while !self.is_seeking()
             && !self.is_finishing_command()
+            && !self.is_forming_for_prompt()
             && let Some(key) = self.playback.next_key()
         {
             self.handle_key(key);

@@ -49,7 +49,7 @@ impl Model {
     pub(super) fn wait_for_reply(&mut self) {
         let Some(&(at, _)) = self.timeline.actions().last() else { return };
         // If the run was only paused by a menu, it resumes by itself.
-        let runs = self.playing || self.playback.is_suspended && !self.overlay.pauses_run();
+        let runs = self.playing || self.playback.is_suspended && !self.is_held_by_overlay();
         if at == self.now() && !runs && self.needs_time() {
             self.playback.awaited = Some(AwaitedCommand { at, waited: Dur::ZERO });
             self.playback.goal = SeekGoal::At(at + QUICK_COMMAND);
@@ -183,6 +183,7 @@ impl Model {
 
     /// Scrolls to the first line of a long reply, once it has arrived.
     pub(super) fn scroll_to_reply(&mut self) {
+        self.unfold_long_reply();
         if self.playback.is_reply_due && !is_pending(&self.timeline) {
             self.playback.is_reply_due = false;
             if self.shows_stage() {

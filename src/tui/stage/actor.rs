@@ -76,7 +76,7 @@ pub(super) fn draw(m: &Model, actor: &Actor, canvas: &mut StageCanvas<'_>, area:
     }
     title_area.width -= mark(actor, canvas, title_area);
     title(m, actor, canvas, title_area);
-    if is_selected(m, actor) && rows == inside {
+    if is_selected(m, actor) && rows == inside && !m.prompt_has_focus() {
         let is_down = m.shot.nodes[m.node].process.is_down();
         let key = if is_down {
             localized(" K start ", " K 启动 ")

@@ -8,6 +8,7 @@ use crate::player::stage::{Guide, Scene, Situation, Span, StageFrame, format_clo
 use crate::tui::lesson::wrap::wrap;
 use crate::tui::model::{Model, Overlay};
 use crate::tui::{theme::Ink, theme::prose, view::advice, view::note_lines, view::shorten};
+use crate::world::probe::view::Role;
 
 /// The rows of the guide. Lessons have their own texts instead.
 const GUIDE_ROWS: u16 = 3;
@@ -65,7 +66,7 @@ fn text_width(width: u16) -> usize {
 
 /// Returns the rows for the prompt and the note, or for the keys. A lesson shows the keys itself.
 pub(super) fn footer_rows(m: &Model) -> u16 {
-    let is_asking = matches!(m.overlay, Overlay::Asking(..));
+    let is_asking = matches!(m.overlay, Overlay::Asking(..)) || m.prompt_line().is_some();
     let for_keys = u16::from(m.reserved.1 == 0);
     for_keys.max(u16::from(is_asking) + note_lines(m).len() as u16)
 }
@@ -119,8 +120,8 @@ fn sentences(m: &Model, scene: &Scene<'_>) -> (Vec<Span>, Vec<Span>) {
     let Guide { facts, hint, is_introduction } = scene.guide(m.narration(), m.eyes());
     if m.eyes().is_some() {
         let keys = localized(
-            "Select another node or a client, or press i for the truth.",
-            "可以换一个节点或客户端，按 i 回到实际情况。",
+            "Select another node or a client, or press Esc for the truth.",
+            "可以换一个节点或客户端，按 Esc 回到实际情况。",
         );
         return (facts, vec![Span::new(m.say(keys), Ink::Voice)]);
     }
@@ -137,6 +138,9 @@ fn sentences(m: &Model, scene: &Scene<'_>) -> (Vec<Span>, Vec<Span>) {
 }
 
 fn invitation(m: &Model, scene: &Scene<'_>) -> Option<String> {
+    if m.prompt_has_focus() {
+        return invitation_to_type(m, scene);
+    }
     let text = match scene.situation {
         _ if scene.is_stuck() => localized(
             "Press H to rehearse remedies, and see what to do.",
@@ -155,13 +159,47 @@ fn invitation(m: &Model, scene: &Scene<'_>) -> Option<String> {
     Some(m.say(text).into())
 }
 
+fn invitation_to_type(m: &Model, scene: &Scene<'_>) -> Option<String> {
+    if scene.is_stuck() {
+        return Some(tr!(
+            m.lang,
+            "Type “advise” to rehearse remedies, and see what to do.",
+            "输入“advise”演练各种办法，看看该怎么做。"
+        ));
+    }
+    if scene.lesson().is_some() || !scene.situation.is_calm() {
+        return None;
+    }
+    let is_master = |node: &usize| {
+        let node = &m.shot.nodes[*node];
+        node.role == Role::Master && !node.process.is_down() && (node.slots > 0 || !m.is_cluster())
+    };
+    let master = m.node_name([m.node].into_iter().chain(0..m.nodes()).find(is_master)?);
+    let is_untouched = m.timeline().actions().is_empty();
+    Some(if is_untouched && m.is_cluster() && m.sandbox_named("sentinel").is_some() {
+        tr!(
+            m.lang,
+            "Type “kill {master}” to kill a master, or “sentinel” to try Sentinel instead.",
+            "输入“kill {master}”杀死一个主节点，或输入“sentinel”试试哨兵。"
+        )
+    } else {
+        tr!(m.lang, "Type “kill {master}” to kill a master.", "输入“kill {master}”杀死一个主节点。")
+    })
+}
+
 /// Returns a sentence suggesting the lesson that Enter opens. Returns `None` if there is no such
 /// lesson, or while the cluster is forming or has a failure that needs the user's attention.
 fn offer(m: &Model, scene: &Scene<'_>) -> Option<String> {
     let offer = m.offer()?;
     let number = offer.lesson.number.unwrap_or(0);
     let title = offer.lesson.title.get(m.lang);
-    if scene.lesson().is_some() {
+    if scene.lesson().is_some() && m.prompt_has_focus() {
+        Some(tr!(
+            m.lang,
+            "Press Enter to see why in lesson {number}, or type “lessons” for all of them.",
+            "按 Enter 到第 {number} 课看看为什么，或输入“lessons”查看全部课程。"
+        ))
+    } else if scene.lesson().is_some() {
         Some(tr!(
             m.lang,
             "Press Enter to see why in lesson {number}, or l to begin with lesson 1.",

@@ -109,7 +109,8 @@ impl StageLayout {
 
 /// Whether the user is typing commands, so that their replies matter most.
 fn is_console(m: &Model) -> bool {
-    m.panel == Panel::Console || matches!(m.overlay, Overlay::Asking(Ask::Console, _))
+    let is_open = matches!(m.overlay, Overlay::Asking(Ask::Console, _));
+    m.panel == Panel::Console || is_open && !m.prompt_has_focus()
 }
 
 /// Returns the rows of the meters that nothing points at.

@@ -3,6 +3,7 @@
 use ratatui::layout::Rect;
 
 use super::{StageCanvas, columns, fitting};
+use crate::base::{Localized, localized};
 use crate::player::stage::{Fill, SlotMap, SlotRange};
 use crate::slot::SLOTS;
 use crate::tui::theme::Ink;
@@ -10,16 +11,19 @@ use crate::tui::theme::Ink;
 /// Without hues, neighbouring owners differ in texture.
 const OWNED: [char; 2] = ['█', '▓'];
 
+/// Says at the left end of the scale what the bar shows.
+pub(super) const FIRST_SLOT: Localized = localized("hash slots: 0", "哈希槽：0");
+
 pub(super) fn rows(maps: &[SlotMap]) -> u16 {
     if maps.is_empty() { 0 } else { 1 + maps.len() as u16 }
 }
 
-pub(super) fn draw(maps: &[SlotMap], canvas: &mut StageCanvas<'_>, area: Rect) {
+pub(super) fn draw(maps: &[SlotMap], first_slot: &str, canvas: &mut StageCanvas<'_>, area: Rect) {
     let Some(actual) = maps.first() else { return };
     let titles = maps.iter().map(|map| columns(&map.title)).max().unwrap_or(0);
     let margin = if titles > 0 { (titles + 1).min(area.width / 2) } else { 0 };
     let bars = Rect { x: area.x + margin, width: area.width - margin, ..area };
-    scale(actual, canvas, bars);
+    scale(actual, first_slot, canvas, bars);
     for (y, map) in (area.y + 1..).zip(maps) {
         canvas.label(area.x, y, &map.title, Ink::Strong, map.lit);
         bar(map, canvas, Rect { y, height: 1, ..bars });
@@ -53,7 +57,7 @@ fn column_of(slot: u16, ranges: &[SlotRange], edges: &[u16]) -> u16 {
 }
 
 /// Draws the marks, and the first slot of each range where there is room for it.
-fn scale(map: &SlotMap, canvas: &mut StageCanvas<'_>, area: Rect) {
+fn scale(map: &SlotMap, first_slot: &str, canvas: &mut StageCanvas<'_>, area: Rect) {
     let edges = edges(&map.ranges, area.width);
     let mut taken: Vec<(u16, u16)> = Vec::new();
     let mut claim = |from: u16, wide: u16| {
@@ -84,7 +88,7 @@ fn scale(map: &SlotMap, canvas: &mut StageCanvas<'_>, area: Rect) {
     let last = (SLOTS - 1).to_string();
     let end = (area.width.saturating_sub(columns(&last)), last);
     let starts = map.ranges.iter().zip(&edges).map(|(range, &x)| (x, range.first.to_string()));
-    for (x, number) in [end].into_iter().chain(starts) {
+    for (x, number) in [end, (0, first_slot.into())].into_iter().chain(starts) {
         if claim(x, columns(&number)) {
             canvas.text(area.x + x, area.y, &number, if map.lit { Ink::Voice } else { Ink::Faint });
         }

@@ -47,7 +47,9 @@ pub(super) fn draw(m: &Model, buffer: &mut Buffer) {
     let (stage, layout) = lay_out(m, buffer.area);
     let mut canvas = StageCanvas { buffer, theme: m.theme };
     frame::header(m, &stage, &mut canvas, layout.header);
-    map::draw(&stage.maps, &mut canvas, layout.maps);
+    // A lesson introduces the map itself.
+    let first_slot = if m.has_prompt() { m.say(map::FIRST_SLOT) } else { "0" };
+    map::draw(&stage.maps, first_slot, &mut canvas, layout.maps);
     layout.cast.draw(m, &stage, &mut canvas);
     axis::draw(&stage.timeline, layout.timeline_rows, m.lang, &mut canvas, layout.timeline);
     canvas.lines(layout.notes, &layout.note_lines);

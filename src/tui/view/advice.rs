@@ -66,7 +66,7 @@ fn hint(m: &Model) -> Option<Localized> {
     let consultation = m.consultation()?;
     let is_typing = matches!(m.overlay, Overlay::Asking(Ask::Console, _));
     if consultation.next_line().is_some() {
-        return Some(if is_typing {
+        return Some(if is_typing || m.prompt_has_focus() {
             localized("Press Tab to fill in the next step.", "按 Tab 填入下一步。")
         } else {
             localized("Press : and Tab to fill in the next step.", "按 : 再按 Tab，填入下一步。")
@@ -74,7 +74,7 @@ fn hint(m: &Model) -> Option<Localized> {
     }
     let needs_time = consultation.is_waiting() || consultation.has_begun();
     if needs_time && !m.playing {
-        return Some(if is_typing {
+        return Some(if is_typing && !m.prompt_has_focus() {
             localized("Press Esc, so that time can run.", "按 Esc 关闭控制台，时间才能继续走。")
         } else {
             localized("Press Space to let time run.", "按空格让时间走起来。")

@@ -11,6 +11,7 @@ mod nodes;
 mod overlay;
 mod packets;
 pub(super) mod palette;
+mod prompt;
 mod sentinels;
 mod slot;
 mod slots;
@@ -250,7 +251,8 @@ pub(super) fn too_small(m: &Model, frame: &mut Frame<'_>, all: Rect, needs: Stri
             all.height
         ),
         needs,
-        m.say(words::SMALL_QUIT).to_string(),
+        m.say(if m.prompt_has_focus() { words::SMALL_CTRL_C } else { words::SMALL_QUIT })
+            .to_string(),
     ];
     for (i, line) in lines.iter().enumerate() {
         put(frame, all, i as u16, line, m.theme.style(Ink::Text));
@@ -404,6 +406,11 @@ fn draw_narration(m: &Model, frame: &mut Frame<'_>, area: Rect, said: &str) {
 
 fn footer(m: &Model, frame: &mut Frame<'_>, area: Rect) {
     let theme = m.theme;
+    if let Some(line) = m.prompt_line() {
+        prompt::draw(m, frame, area, line);
+        note(m, frame, Rect { height: area.y, y: 0, ..area });
+        return;
+    }
     if let Overlay::Asking(ask, line) = &m.overlay {
         let question = match ask {
             // The line already names a node, so leave it out of the prompt.
@@ -476,7 +483,6 @@ impl FooterKey {
 /// Returns as many of the footer's keyboard shortcuts as fit in `room` cells, most important first.
 /// The keys for help and for quitting are always among them.
 fn footer_keys(m: &Model, room: usize) -> Vec<Span<'static>> {
-    let theme = m.theme;
     let has_picture = m.shows_stage();
     let rank = |binding: &Binding| {
         if has_picture {
@@ -498,6 +504,7 @@ fn footer_keys(m: &Model, room: usize) -> Vec<Span<'static>> {
             Action::PlayPause if m.playing => m.say(words::PAUSE).to_string(),
             Action::KillOrStart if is_down => m.say(localized("start", "启动")).to_string(),
             Action::Picture if has_picture => m.say(localized("details", "详情")).to_string(),
+            Action::Console if has_picture => m.say(words::TYPE_COMMAND).to_string(),
             Action::Proceed => match m.offer() {
                 Some(o) => tr!(m.lang, "lesson {}", "第 {} 课", o.lesson.number.unwrap_or(0)),
                 None => continue,
@@ -516,6 +523,12 @@ fn footer_keys(m: &Model, room: usize) -> Vec<Span<'static>> {
         let is_essential = matches!(binding.action, Action::Help | Action::Quit);
         keys.push(FooterKey { key, name, is_essential });
     }
+    fitting_keys(m, keys, room)
+}
+
+/// Returns a row of keys, without the last ones if they do not fit in `room` cells.
+fn fitting_keys(m: &Model, mut keys: Vec<FooterKey>, room: usize) -> Vec<Span<'static>> {
+    let theme = m.theme;
     // The row begins with one blank, and the two after the last key may be cut off.
     while keys.iter().map(FooterKey::width).sum::<usize>() > room + 1
         && let Some(last) = keys.iter().rposition(|key| !key.is_essential)

@@ -112,6 +112,15 @@ fn first_page(m: &Model, frame: &mut Frame<'_>, all: Rect) {
     let width = all.width.min(78);
     let column = usize::from(width).saturating_sub(2);
     let mut lines = Vec::new();
+    if m.prompt_has_focus() {
+        let typing = localized(
+            "Type a command, such as help. For a shortcut, type its letter and press enter, or \
+             press esc first.",
+            "直接输入命令，例如 help。要用快捷键，可以输入它的字母再按 enter，或先按 esc。",
+        );
+        let text = wrap(m.say(typing), column.saturating_sub(3));
+        lines.extend(text.iter().map(|line| m.theme.line(format!("  {line}"), Ink::Accent)));
+    }
     for binding in FIRST_KEYS.iter().filter_map(|a| KEYMAP.iter().find(|b| b.action == *a)) {
         if binding.action == Action::NodeDown {
             let arrows = if m.shows_stage() { "← ↑ ↓ →" } else { "↑ ↓" };

@@ -24,7 +24,7 @@ run_in_terminal() {
     local screen=$RESULTS/$1.out code=$RESULTS/$1.code
     {
         until [ -e "$code" ] || grep -qsF '[?1049h' "$screen"; do sleep 0.02; done
-        printf q
+        printf 'q\r'
         until [ -e "$code" ]; do sleep 0.02; done
     } | {
         script -qefc "stty cols 100 rows 30; $2" /dev/null >"$screen" 2>&1

@@ -222,8 +222,9 @@ fn printed(words: &[&str]) -> String {
 #[test]
 #[ignore = "slow: .ci/run slow"]
 fn the_pictures_of_the_readme_are_up_to_date() {
-    let kill = "export sandbox --animation - --at 4s --keys K --until 15s --size 100x30 --frames 5";
-    page("book/src/images/failover.svg", &printed(&kill.split(' ').collect::<Vec<_>>()));
+    let kill = "export sandbox --animation - --at 4s --until 15s --size 100x30 --frames 5";
+    let words: Vec<&str> = kill.split(' ').chain(["--do", "kill n1"]).collect();
+    page("book/src/images/failover.svg", &printed(&words));
     let file = "scenarios/cluster/chapter-cluster.toml";
     let size = ["--size", "110x32", "--speed", "2", "--frames", "4"];
     let cast = printed(

@@ -553,7 +553,7 @@ step("the animation in the README plays a failover", async () => {
       return shown.map((group) => group.textContent).join(" ");
     });
   };
-  assert.match(await wordsAt(1), /Press K to kill a master/);
+  assert.match(await wordsAt(1), /kill n1.* to kill a master/);
   assert.doesNotMatch(await wordsAt(1), /took over/);
   assert.match(await wordsAt(25), /n4 took over from n1/);
   await page.close();

@@ -7,18 +7,6 @@ use super::session::Visitor;
 
 const HEALTHY: &str = "Clients can write, the replicas follow, and all agree.";
 
-/// Runs a line in the console, and closes the console.
-fn enter(v: &mut Visitor, line: &str) {
-    v.type_in(":").type_in(line).press(KeyCode::Enter);
-    close_console(v);
-}
-
-fn close_console(v: &mut Visitor) {
-    while v.screen().lines().last().is_some_and(|row| row.contains('▏')) {
-        v.press(KeyCode::Esc);
-    }
-}
-
 /// Returns the text of the guide in one line.
 fn guide(v: &Visitor) -> String {
     let screen = v.screen();
@@ -43,7 +31,6 @@ fn follow_plan(v: &mut Visitor) -> (Vec<String>, u64) {
     let most_lost = number_after(&advice, "loses up to ").unwrap_or(0);
     let lost_before = lost(v);
     let mut typed = Vec::new();
-    v.type_in(":");
     for _ in 0..300 {
         let screen = v.screen();
         let Some((_, step)) = screen.lines().find_map(|row| row.split_once("┃ ▶ ")) else {
@@ -56,7 +43,6 @@ fn follow_plan(v: &mut Visitor) -> (Vec<String>, u64) {
             typed.push(step.to_string());
         }
     }
-    close_console(v);
     if v.screen().lines().next().is_some_and(|header| header.contains('‖')) {
         v.type_in(" ");
     }
@@ -65,7 +51,7 @@ fn follow_plan(v: &mut Visitor) -> (Vec<String>, u64) {
             v.wait(0.5);
         }
     }
-    v.type_in("H").sees(HEALTHY);
+    v.enter("advise").sees(HEALTHY);
     let lost = lost(v) - lost_before;
     assert!(lost <= most_lost, "{lost} writes were lost:\n{advice}");
     assert_eq!(lost > 0, most_lost > 0, "{advice}");
@@ -78,10 +64,10 @@ fn leads_a_cluster_without_a_majority_back_to_health() {
     let mut v = Visitor::new(Lang::En, (80, 24));
     v.wait(1.0);
     // n4 misses the writes of the last second.
-    enter(&mut v, "cut n4 from n1");
+    v.enter("cut n4 from n1");
     v.wait(1.0);
-    enter(&mut v, "kill n1 n2");
-    v.wait(7.0).sees("Press H to rehearse remedies").type_in("H");
+    v.enter("kill n1 n2");
+    v.wait(7.0).sees("“advise” to rehearse remedies").enter("advise");
     v.sees("Clients cannot write").sees("too few nodes agree that the master has");
     v.sees("Left alone, it does not recover").sees("Do not start n1");
     let (typed, lost) = follow_plan(&mut v);
@@ -93,7 +79,7 @@ fn leads_a_cluster_without_a_majority_back_to_health() {
 fn leads_sentinels_without_a_quorum_back_to_health() {
     let mut v = Visitor::new(Lang::En, (80, 24));
     v.palette().type_in("sentinel/sandbox").press(KeyCode::Enter).wait(1.0);
-    enter(&mut v, "kill n1 s1 s2");
+    v.enter("kill n1 s1 s2");
     // Nobody has to ask once the outage is overdue.
     v.wait(10.0).sees_no("Left alone").until("Left alone, it does not recover");
     let (typed, lost) = follow_plan(&mut v);
@@ -106,28 +92,27 @@ fn advice_lasts_until_the_user_does_something_else() {
     let mut v = Visitor::new(Lang::Zh, (80, 24));
     // A wide character is followed by an empty cell.
     let shows = |v: &Visitor, text: &str| v.screen().replace(' ', "").contains(text);
-    enter(&mut v, "kill n5 n6");
-    enter(&mut v, "advise");
-    enter(&mut v, "n3> PING");
+    v.enter("kill n5 n6");
+    v.enter("advise");
+    v.enter("n3> PING");
     assert!(shows(&v, "方案：") && shows(&v, "▶startn5"), "{}", v.screen());
-    v.type_in(":").press(KeyCode::Tab).press(KeyCode::Enter).sees("✓ start n5");
-    close_console(&mut v);
+    v.press(KeyCode::Tab).press(KeyCode::Enter).sees("✓ start n5");
     // The details have the advice in their console.
-    v.press(KeyCode::Tab).sees("▶ start n6");
-    enter(&mut v, "pause n4");
+    v.press(KeyCode::Tab).sees("> start n6▏").press(KeyCode::Esc);
+    v.palette().enter("在主画面和详细表格之间切换").sees("▶ start n6").enter(":pause n4");
     assert!(!shows(&v, "方案"), "{}", v.screen());
 }
 
 #[test]
 fn advice_ends_with_esc_or_a_rewind() {
     let mut v = Visitor::new(Lang::En, (80, 24));
-    v.wait(2.0).type_in("H").sees(HEALTHY).press(KeyCode::Esc).sees_no(HEALTHY);
-    v.type_in("H").sees(HEALTHY).type_in(",").sees_no(HEALTHY);
+    v.wait(2.0).enter("advise").sees(HEALTHY).press(KeyCode::Esc).sees_no(HEALTHY);
+    v.enter("advise").sees(HEALTHY).enter(",").sees_no(HEALTHY);
 }
 
 #[test]
 fn gives_no_advice_in_an_exercise() {
     let mut v = Visitor::new(Lang::En, (80, 24));
-    v.type_in("l").type_in("19").press(KeyCode::Enter).type_in("L").until("enter check");
+    v.enter("lessons").type_in("19").press(KeyCode::Enter).type_in("L").until("enter check");
     v.type_in("advise").press(KeyCode::Enter).sees("There is no advice in a lesson");
 }

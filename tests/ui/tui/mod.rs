@@ -12,6 +12,7 @@ mod moments;
 mod outages;
 mod outputs;
 mod phases;
+mod prompt;
 mod sandbox;
 mod screen;
 mod session;

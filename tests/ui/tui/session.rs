@@ -43,6 +43,13 @@ impl Visitor {
         Visitor::after(&[], lang, size)
     }
 
+    /// Opens the program, and switches from the prompt to shortcuts.
+    pub fn with_shortcuts(lang: Lang, size: (u16, u16)) -> Visitor {
+        let mut v = Visitor::new(lang, size);
+        v.press(KeyCode::Esc);
+        v
+    }
+
     fn settle(&mut self) {
         while self.session.is_working() {
             self.session.update(Msg::Work(10_000));
@@ -67,6 +74,13 @@ impl Visitor {
             self.press(KeyCode::Char(c));
         }
         self
+    }
+    /// Types a line, and presses Enter.
+    pub fn enter(&mut self, line: &str) -> &mut Visitor {
+        self.type_in(line).press(KeyCode::Enter)
+    }
+    pub fn has_quit(&self) -> bool {
+        self.session.has_quit()
     }
     pub fn palette(&mut self) -> &mut Visitor {
         self.press_with(KeyCode::Char('p'), KeyModifiers::CONTROL)
@@ -105,7 +119,7 @@ impl Visitor {
     }
     /// The title of a lesson is shortened to fit, but always has its number first.
     #[track_caller]
-    fn sees_lesson(&mut self, number: u32) -> &mut Visitor {
+    pub fn sees_lesson(&mut self, number: u32) -> &mut Visitor {
         let screen = self.screen();
         let title = screen.trim_start().trim_start_matches("Lesson ");
         assert!(title.starts_with(&format!("{number} ")), "not lesson {number}:\n{screen}");
@@ -121,8 +135,8 @@ impl Visitor {
 
 #[test]
 fn explains_the_first_kill_step_by_step() {
-    let mut v = Visitor::new(Lang::En, (80, 24));
-    v.sees("Press K to kill a master.").sees("lesson 1").sees("lessons");
+    let mut v = Visitor::with_shortcuts(Lang::En, (80, 24));
+    v.sees("Press K to kill a master.").sees("lesson 1");
     v.wait(3.0).sees_no("×");
     v.type_in("K").wait(1.0).sees("n1 is down, but nobody suspects it yet").sees("K start");
     v.until("so others suspect it (PFAIL)")
@@ -149,7 +163,7 @@ fn explains_the_first_kill_step_by_step() {
 
 #[test]
 fn explains_an_empty_restart_and_offers_its_lesson() {
-    let mut v = Visitor::new(Lang::En, (80, 24));
+    let mut v = Visitor::with_shortcuts(Lang::En, (80, 24));
     v.wait(3.0).type_in("K").wait(0.5).type_in("K").until("Writes succeeded again");
     v.until("The cause: a master restarted without data").sees_no("Press K to kill");
     v.sees("lesson 22").press(KeyCode::Enter).sees_lesson(22);
@@ -157,7 +171,7 @@ fn explains_an_empty_restart_and_offers_its_lesson() {
 
 #[test]
 fn explains_each_kind_of_kill() {
-    let mut v = Visitor::new(Lang::En, (120, 36));
+    let mut v = Visitor::with_shortcuts(Lang::En, (120, 36));
     v.press(KeyCode::Down).type_in("K").wait(1.0).sees("n4 is down. It is only a replica");
     v.press(KeyCode::Up).type_in("K").wait(1.0).sees("n1 is down, and n4").sees("K start");
     // The arrows move as the boxes lie, and `k` only moves up.
@@ -172,14 +186,14 @@ fn explains_each_kind_of_kill() {
 
 #[test]
 fn rewinding_pauses() {
-    let mut v = Visitor::new(Lang::En, (80, 24));
+    let mut v = Visitor::with_shortcuts(Lang::En, (80, 24));
     v.wait(1.0).type_in("K").wait(1.0).sees("n1 is down");
     v.press(KeyCode::Backspace).wait(2.0).sees("‖").sees_no("n1 is down");
 }
 
 #[test]
 fn a_long_reply_shows_from_its_first_line() {
-    let mut v = Visitor::new(Lang::En, (80, 24));
+    let mut v = Visitor::with_shortcuts(Lang::En, (80, 24));
     v.wait(1.0).type_in(":cluster info").press(KeyCode::Enter).wait(0.5);
     v.sees("cluster_state:ok").sees("pgdn shows more");
     v.press(KeyCode::PageDown).sees_no("cluster_state:ok");
@@ -187,7 +201,7 @@ fn a_long_reply_shows_from_its_first_line() {
 
 #[test]
 fn ctrl_c_cancels_a_command_before_it_quits() {
-    let mut v = Visitor::new(Lang::En, (80, 24));
+    let mut v = Visitor::with_shortcuts(Lang::En, (80, 24));
     let ctrl_c = |v: &mut Visitor| {
         v.press_with(KeyCode::Char('c'), KeyModifiers::CONTROL).session.has_quit()
     };
@@ -205,7 +219,7 @@ fn ctrl_c_cancels_a_command_before_it_quits() {
 
 #[test]
 fn ctrl_c_does_not_leave_the_exam_while_a_command_hangs() {
-    let mut v = Visitor::new(Lang::En, (80, 24));
+    let mut v = Visitor::with_shortcuts(Lang::En, (80, 24));
     v.type_in("l23").press(KeyCode::Enter).type_in("Lredis-cli --cluster check n1");
     v.press(KeyCode::Enter).wait(1.0).sees("which does not respond");
     assert!(!v.press_with(KeyCode::Char('c'), KeyModifiers::CONTROL).session.has_quit());
@@ -215,14 +229,15 @@ fn ctrl_c_does_not_leave_the_exam_while_a_command_hangs() {
 #[test]
 fn enter_continues_with_the_next_lesson() {
     let mut v = Visitor::after(&["01-one-node", "02-architecture"], Lang::En, (80, 24));
-    v.sees("Enter for lesson 3").sees("lessons 2/23").press(KeyCode::Enter).sees_lesson(3);
+    v.sees("Enter for lesson 3").press(KeyCode::Esc).resize((120, 36));
+    v.sees("lessons 2/23").press(KeyCode::Enter).sees_lesson(3);
     v.type_in("q").sees("2/").sees("✓").press(KeyCode::Enter).sees_lesson(3);
     assert!(v.home.path().join("lessons").exists());
 }
 
 #[test]
 fn a_solved_lesson_leads_to_the_next() {
-    let mut v = Visitor::new(Lang::En, (80, 24));
+    let mut v = Visitor::with_shortcuts(Lang::En, (80, 24));
     v.type_in("l6").sees("Hash slots (§5.3.1)").press(KeyCode::Enter).sees("Lesson 6 of 23");
     v.type_in("Ln2> SET {user:1001}:cart pen");
     for _ in 0..10 {
@@ -237,7 +252,7 @@ fn a_solved_lesson_leads_to_the_next() {
 
 #[test]
 fn tab_switches_between_picture_and_tables() {
-    let mut v = Visitor::new(Lang::En, (120, 36));
+    let mut v = Visitor::with_shortcuts(Lang::En, (120, 36));
     v.press(KeyCode::Tab)
         .sees("Nodes and time")
         .press(KeyCode::Esc)
@@ -248,7 +263,7 @@ fn tab_switches_between_picture_and_tables() {
         .sees("Press K to kill a master.");
     // The console is part of the stage. The view of a node needs the tables.
     v.type_in(":").sees("5461 slots").sees("n1> ▏").type_in("PING").press(KeyCode::Enter);
-    v.press(KeyCode::Esc).press(KeyCode::Esc).sees_no("n1> ▏").sees("PONG").sees("5461 slots");
+    v.press(KeyCode::Esc).sees_no("n1> ▏").sees("PONG").sees("5461 slots");
     v.type_in("i").sees("as n1 sees it").type_in("t").sees("5461 slots");
     // Keys of the chart and of exercises have no effect here.
     let before = v.screen();
@@ -259,7 +274,7 @@ fn tab_switches_between_picture_and_tables() {
 /// Each key opens the same in the details of every screen, also in a lesson.
 #[test]
 fn glossary_and_lessons_open_on_every_screen() {
-    let mut v = Visitor::new(Lang::En, (80, 24));
+    let mut v = Visitor::with_shortcuts(Lang::En, (80, 24));
     for screen in ["cluster/sandbox", "two-clusters", "lost writes"] {
         v.palette().type_in(screen).press(KeyCode::Enter).press(KeyCode::Tab);
         v.type_in("G")
@@ -275,7 +290,7 @@ fn glossary_and_lessons_open_on_every_screen() {
 #[test]
 #[ignore = "slow: .ci/run slow"]
 fn shows_votes_on_their_way() {
-    let mut v = Visitor::new(Lang::En, (120, 58));
+    let mut v = Visitor::with_shortcuts(Lang::En, (120, 58));
     v.wait(1.0).type_in("K").wait(0.5).sees("  2x").sees("PING");
     let screen = v.screen();
     let killed = screen.lines().find(|l| l.contains("n1 stops answering")).expect("the first step");
@@ -292,12 +307,12 @@ fn shows_votes_on_their_way() {
 #[test]
 #[ignore = "slow: .ci/run slow"]
 fn explains_a_partition() {
-    let mut v = Visitor::new(Lang::En, (80, 24));
+    let mut v = Visitor::with_shortcuts(Lang::En, (80, 24));
     v.type_in(":cut n1").press(KeyCode::Enter).press(KeyCode::Esc).press(KeyCode::Esc);
     v.until("n4 took over from n1").sees("◆ cut n1").sees("silence").resize((120, 62));
     v.sees("n1 stops answering").sees("the other masters elect it");
     // Now the client is on the side of the old master.
-    let mut v = Visitor::new(Lang::En, (80, 24));
+    let mut v = Visitor::with_shortcuts(Lang::En, (80, 24));
     v.type_in(":cut n1 app")
         .press(KeyCode::Enter)
         .press(KeyCode::Esc)
@@ -311,23 +326,17 @@ fn explains_a_partition() {
 #[test]
 fn says_why_a_replica_does_not_take_over() {
     let mut v = Visitor::new(Lang::En, (80, 24));
-    for line in ["kill n4", "kill n1", "start n4"] {
-        v.type_in(":").type_in(line).press(KeyCode::Enter).press(KeyCode::Esc).press(KeyCode::Esc);
-    }
+    v.enter("kill n4").enter("kill n1").enter("start n4").wait(0.2);
     v.until("n1 is down, and n4").sees("may not take over");
-    v.sees("Press H to rehearse remedies");
-    v.type_in(":start n1")
-        .press(KeyCode::Enter)
-        .press(KeyCode::Esc)
-        .press(KeyCode::Esc)
-        .until("healthy");
+    v.sees("Type “advise” to rehearse remedies");
+    v.enter("start n1").until("healthy");
 }
 
 #[test]
 fn explains_a_failover_in_the_terms_of_sentinel() {
-    let mut v = Visitor::new(Lang::En, (80, 24));
+    let mut v = Visitor::with_shortcuts(Lang::En, (80, 24));
     v.palette().type_in("sentinel/sandbox").press(KeyCode::Enter).wait(0.5);
-    v.type_in("K")
+    v.enter("kill n1")
         .until("✗ n1")
         .sees("each sentinel waits for a reply")
         .sees("timers of s1")
@@ -338,7 +347,7 @@ fn explains_a_failover_in_the_terms_of_sentinel() {
 
 #[test]
 fn shows_a_slot_on_its_way_and_the_redirection() {
-    let mut v = Visitor::new(Lang::En, (80, 24));
+    let mut v = Visitor::with_shortcuts(Lang::En, (80, 24));
     v.palette()
         .type_in("half-moved")
         .press(KeyCode::Enter)
@@ -351,7 +360,7 @@ fn shows_a_slot_on_its_way_and_the_redirection() {
 #[test]
 #[ignore = "slow: .ci/run slow"]
 fn an_incident_ends() {
-    let mut v = Visitor::new(Lang::En, (80, 24));
+    let mut v = Visitor::with_shortcuts(Lang::En, (80, 24));
     v.palette().type_in("two-clusters").press(KeyCode::Enter).sees("You are called");
     for _ in 0..40 {
         if v.screen().contains("The end.") {
@@ -366,7 +375,7 @@ fn an_incident_ends() {
 
 #[test]
 fn lists_lessons_and_groups() {
-    let mut v = Visitor::new(Lang::En, (80, 24));
+    let mut v = Visitor::with_shortcuts(Lang::En, (80, 24));
     v.type_in("l").sees("Lessons").sees("0/23").press(KeyCode::End).sees("▸ ");
     let screen = v.screen();
     assert!(screen.lines().filter(|l| l.contains("▸ ")).count() >= 6, "{screen}");
@@ -381,7 +390,7 @@ fn lists_lessons_and_groups() {
 
 #[test]
 fn searches_names_titles_and_numbers_in_both_languages() {
-    let mut v = Visitor::new(Lang::En, (120, 36));
+    let mut v = Visitor::with_shortcuts(Lang::En, (120, 36));
     for (query, found) in [
         ("frozen", "frozen-master"),
         ("split-vote", "split-vote"),
@@ -402,7 +411,7 @@ fn searches_names_titles_and_numbers_in_both_languages() {
 
 #[test]
 fn the_palette_runs_actions_panels_and_scenarios() {
-    let mut v = Visitor::new(Lang::En, (120, 36));
+    let mut v = Visitor::with_shortcuts(Lang::En, (120, 36));
     v.palette().sees("Commands: type a few letters").type_in("kill n2").press(KeyCode::Enter);
     v.wait(0.5).sees("n2 is down, but nobody suspects it yet");
     v.palette()
@@ -436,7 +445,7 @@ fn the_palette_runs_actions_panels_and_scenarios() {
 /// Esc closes a list that was opened from a lesson and returns there.
 #[test]
 fn esc_returns_to_the_previous_screen() {
-    let mut v = Visitor::new(Lang::En, (80, 24));
+    let mut v = Visitor::with_shortcuts(Lang::En, (80, 24));
     v.press(KeyCode::Enter).press(KeyCode::Enter).wait(2.0);
     v.palette().type_in("all lessons").press(KeyCode::Enter).sees("lessons completed");
     v.type_in("/")
@@ -454,7 +463,7 @@ fn the_home_screen_at_three_sizes_in_both_languages() {
             let mut v = Visitor::new(lang, (w, h));
             v.wait(4.0);
             let mut pictures = vec![v.screen()];
-            pictures.push(v.type_in("K").wait(2.0).screen());
+            pictures.push(v.enter("kill n1").wait(2.0).screen());
             pictures.push(v.wait(8.0).screen());
             insta::assert_snapshot!(format!("home_{}_{w}x{h}", lang.name()), pictures.join("\n\n"));
         }
@@ -466,7 +475,7 @@ fn the_list_and_the_palette_at_three_sizes() {
     for lang in [Lang::En, Lang::Zh] {
         for (w, h) in sweep::every(3, SIZES) {
             let mut v = Visitor::after(&["01-one-node"], lang, (w, h));
-            let mut pictures = vec![v.type_in("l").screen()];
+            let mut pictures = vec![v.enter("lessons").screen()];
             pictures.push(v.type_in("/failover").screen());
             v.press(KeyCode::Esc).press(KeyCode::Esc);
             pictures.push(v.palette().type_in("n3").screen());
@@ -477,7 +486,7 @@ fn the_list_and_the_palette_at_three_sizes() {
 
 #[test]
 fn the_home_screen_draws_at_every_size() {
-    let mut v = Visitor::new(Lang::Zh, (80, 24));
+    let mut v = Visitor::with_shortcuts(Lang::Zh, (80, 24));
     v.type_in("K").wait(3.0);
     for size in [(60, 18), (72, 22), (73, 23), (99, 30), (260, 100), (400, 20), (20, 5), (1, 1)] {
         v.resize(size);

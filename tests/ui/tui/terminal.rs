@@ -93,7 +93,7 @@ fn restores_the_terminal_however_the_player_ends() {
         skip("script is not installed");
         return;
     }
-    for how in ["q", "\u{3}", "TERM"] {
+    for how in ["q\r", "\u{3}", "TERM"] {
         let dir = tempfile::tempdir().expect("a folder");
         let out = dir.path().join("typescript");
         let mut script = play(&out);

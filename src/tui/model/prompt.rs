@@ -1,0 +1,183 @@
+//! The prompt below the stage of a sandbox or a scenario. While it has the focus, what the user
+//! types is a command, and the clock keeps running.
+//!
+//! Its line is that of the console, in [`Overlay::Asking`]. Lessons open the console themselves.
+
+use ratatui::crossterm::event::{KeyCode, KeyEvent, KeyModifiers};
+
+use super::{Ask, Model, Overlay};
+use crate::base::Dur;
+use crate::player::transcript::{CommandStatus, exchanges};
+use crate::tui::keys::{self, Binding, KEYMAP, Key};
+use crate::tui::{panel::Panel, session::ScreenRequest};
+
+/// Words that the prompt accepts in place of a shortcut.
+const WORDS: [(&str, keys::Action); 5] = [
+    ("lessons", keys::Action::Lessons),
+    ("glossary", keys::Action::LessonWords),
+    ("undo", keys::Action::Undo),
+    ("quit", keys::Action::Quit),
+    ("exit", keys::Action::Quit),
+];
+
+/// A reply of up to this many lines fits below the stage as it is.
+const SHORT_REPLY_LINES: usize = 3;
+/// The stage keeps its size during a command that takes longer, to show what the command does.
+const QUICK_REPLY: Dur = Dur::ms(500);
+
+#[derive(Default)]
+pub(super) struct Prompt {
+    /// `None` if the player has no prompt.
+    focus: Option<Focus>,
+    /// Whether the reply to the latest line has yet to arrive.
+    awaits_reply: bool,
+}
+
+/// What the letters of the keyboard do on the stage.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Focus {
+    Line,
+    Shortcuts,
+}
+
+impl Model {
+    /// Puts a prompt below the stage, with the focus, or takes it away.
+    pub(crate) fn show_prompt(&mut self, is_shown: bool) {
+        self.prompt.focus = is_shown.then_some(Focus::Line);
+    }
+
+    pub(crate) fn has_prompt(&self) -> bool {
+        self.prompt.focus.is_some()
+    }
+
+    /// Whether the stage is shown, and letters go to its prompt.
+    pub(crate) fn prompt_has_focus(&self) -> bool {
+        self.prompt.focus == Some(Focus::Line) && self.shows_stage()
+    }
+
+    /// Returns the text at the prompt, if it has the focus and no popup is open.
+    pub(crate) fn prompt_line(&self) -> Option<&str> {
+        match &self.overlay {
+            _ if !self.prompt_has_focus() => None,
+            Overlay::None => Some(""),
+            Overlay::Asking(Ask::Console, line) => Some(line),
+            _ => None,
+        }
+    }
+
+    /// Whether a line must wait, because the deployment is not ready for it yet.
+    pub(super) fn is_forming_for_prompt(&self) -> bool {
+        self.is_forming() && self.prompt_has_focus()
+    }
+
+    /// Gives the focus to the prompt. Returns false if there is none on the screen.
+    pub(super) fn focus_prompt(&mut self) -> bool {
+        let is_shown = self.has_prompt() && self.shows_stage();
+        if is_shown {
+            self.prompt.focus = Some(Focus::Line);
+        }
+        is_shown
+    }
+
+    /// Whether Esc would switch from the prompt to shortcuts, because nothing else is open.
+    pub(crate) fn esc_leaves_prompt(&self) -> bool {
+        let is_plain = self.panel == Panel::Events && !self.has_advice() && self.eyes().is_none();
+        is_plain && self.prompt_line() == Some("")
+    }
+
+    pub(super) fn focus_shortcuts(&mut self) {
+        self.prompt.focus = Some(Focus::Shortcuts);
+    }
+
+    /// Whether a key edits the prompt's line. All other keys are shortcuts.
+    pub(super) fn is_for_prompt(&self, key: KeyEvent) -> bool {
+        let is_held = key.modifiers.intersects(KeyModifiers::CONTROL | KeyModifiers::ALT);
+        let begins_line = !is_held && key.code.as_char().is_some_and(|c| !matches!(c, ' ' | '?'));
+        match self.prompt_line() {
+            Some("") => match key.code {
+                // Backspace must not undo an action when it is held down to empty the line.
+                KeyCode::Backspace | KeyCode::PageUp | KeyCode::PageDown => true,
+                KeyCode::Up => !self.history.is_empty(),
+                KeyCode::Tab => self.consultation().is_some_and(|it| it.next_line().is_some()),
+                _ => begins_line,
+            },
+            Some(_) => true,
+            // A command closes a popup that is only there to be read.
+            None => self.prompt_has_focus() && !self.overlay.takes_letters() && begins_line,
+        }
+    }
+
+    pub(super) fn prompt_key(&mut self, key: KeyEvent) {
+        let line = self.prompt_line().unwrap_or("").to_string();
+        self.overlay = Overlay::Asking(Ask::Console, line.clone());
+        self.derived.invalidate();
+        self.pick_packet(None);
+        if self.interrupt_wait(key) {
+            return;
+        }
+        match key.code {
+            KeyCode::Enter => self.submit_line(line.trim()),
+            KeyCode::Esc => self.overlay = Overlay::None,
+            // This key opens the console elsewhere.
+            KeyCode::Char(':') if line.is_empty() => {}
+            KeyCode::PageUp if self.panel != Panel::Console => self.show_panel(Panel::Console),
+            _ => self.console_key(key, line),
+        }
+        if self.prompt_line() == Some("") {
+            self.overlay = Overlay::None;
+        }
+    }
+
+    fn submit_line(&mut self, line: &str) {
+        self.note = None;
+        self.overlay = Overlay::None;
+        if let Some(key) = self.shortcut_for(line) {
+            self.handle_shortcut(KeyEvent::new(key.0, key.1));
+            return;
+        }
+        if let Some(entry) = self.sandbox_named(line) {
+            self.navigation.request = Some(ScreenRequest::Open(entry));
+            return;
+        }
+        let actions = self.timeline.actions().len();
+        self.show_panel(Panel::Events);
+        // The console stays open if the line leads to the details.
+        self.overlay = Overlay::Asking(Ask::Console, String::new());
+        self.run_line(line);
+        self.prompt.awaits_reply = self.timeline.actions().len() != actions;
+    }
+
+    /// Returns the key that a line represents: it is one of [`WORDS`], or the key's character.
+    fn shortcut_for(&self, line: &str) -> Option<Key> {
+        let binding = self.binding_for(line)?;
+        let mut keys = binding.keys.iter().copied();
+        Some(keys.find(|key| key.to_string() == line).unwrap_or(binding.keys[0]))
+    }
+
+    /// Returns the shortcut that Enter would run in place of this line.
+    pub(crate) fn binding_for(&self, line: &str) -> Option<&'static Binding> {
+        let action = match line.parse::<char>() {
+            Ok(c) => keys::action(KeyEvent::from(KeyCode::Char(c)))?,
+            Err(_) => WORDS.iter().find(|(word, _)| word.eq_ignore_ascii_case(line))?.1,
+        };
+        KEYMAP.iter().find(|binding| binding.action == action)
+    }
+
+    /// Makes room for the reply to the latest line, if it is long and has come at once.
+    pub(super) fn unfold_long_reply(&mut self) {
+        if !self.prompt.awaits_reply {
+            return;
+        }
+        let latest = exchanges(&self.timeline, self.lang).into_iter().rfind(|it| it.by_user);
+        let Some(latest) = latest else { return };
+        let is_quick = self.now().since(latest.at) <= QUICK_REPLY;
+        if latest.status == CommandStatus::Pending && is_quick {
+            return;
+        }
+        self.prompt.awaits_reply = false;
+        let is_long = latest.reply.len() > SHORT_REPLY_LINES;
+        if is_long && latest.status != CommandStatus::Pending && self.shows_stage() {
+            self.show_panel(Panel::Console);
+        }
+    }
+}

@@ -1,0 +1,86 @@
+//! Draws the prompt below the stage. The keys that work there share its row.
+
+use ratatui::text::{Line, Span};
+use ratatui::{Frame, layout::Rect};
+
+use super::{FooterKey, fitting_keys, put_line, shorten, width};
+use crate::base::tr;
+use crate::tui::words::{self, Localized, localized};
+use crate::tui::{console, model::Model, theme::Ink};
+
+pub(super) fn draw(m: &Model, frame: &mut Frame<'_>, area: Rect, line: &str) {
+    let theme = m.theme;
+    let name = if line.starts_with("redis-") || console::named(line).is_some() {
+        " > ".into()
+    } else {
+        format!(" {}> ", m.node_name(m.node))
+    };
+    let room = usize::from(area.width).saturating_sub(width(&name) + 2);
+    let mut left = vec![Span::styled(name, theme.style(Ink::Accent).bold())];
+    left.push(theme.span(format!("{}▏", end_of(line, room)), Ink::Strong));
+    if line.is_empty() {
+        left.push(theme.span(m.say(words::TYPE_COMMAND), Ink::Faint));
+    }
+    let left = Line::from(left);
+    let room = usize::from(area.width).saturating_sub(left.width() + 2);
+    put_line(frame, area, 0, left);
+
+    let right = Line::from(if line.is_empty() {
+        fitting_keys(m, keys(m), room)
+    } else {
+        help(m, line, room)
+    });
+    let wide = right.width().min(room + 1) as u16;
+    put_line(frame, Rect { x: area.right() - wide, width: wide, ..area }, 0, right);
+}
+
+/// Returns as much of the end of a line as fits, because the cursor is there.
+fn end_of(mut line: &str, room: usize) -> &str {
+    while width(line) > room {
+        line = &line[line.ceil_char_boundary(1)..];
+    }
+    line
+}
+
+/// Returns the keys that work while the line is empty, the most important first.
+fn keys(m: &Model) -> Vec<FooterKey> {
+    let key = |key: &str, name: Localized| FooterKey {
+        key: key.into(),
+        name: m.say(name).into(),
+        is_essential: false,
+    };
+    let escape = if m.esc_leaves_prompt() {
+        localized("shortcuts", "快捷键")
+    } else {
+        localized("close", "关闭")
+    };
+    let play = if m.playing { words::PAUSE } else { localized("play", "播放") };
+    vec![
+        key(m.say(words::SPACE), play),
+        key("tab", localized("details", "详情")),
+        FooterKey { is_essential: true, ..key("esc", escape) },
+        key("←→", localized("select", "选择")),
+        FooterKey { is_essential: true, ..key("?", localized("help", "帮助")) },
+        FooterKey { is_essential: true, ..key("^C", localized("quit", "退出")) },
+    ]
+}
+
+/// Says what Enter would do with a line that represents a shortcut, or how the line may go on.
+fn help(m: &Model, line: &str, room: usize) -> Vec<Span<'static>> {
+    let text = match m.binding_for(line.trim()) {
+        Some(binding) => tr!(m.lang, "enter: {}", "enter：{}", m.say(binding.help)),
+        None => {
+            let done = line.rfind(' ').map_or(0, |blank| blank + 1);
+            let all = console::completions(line, &m.timeline().world().plan);
+            let rests: Vec<&str> = all.iter().filter_map(|it| it.get(done..)).collect();
+            if rests.is_empty() {
+                return Vec::new();
+            }
+            tr!(m.lang, "tab: {}", "tab：{}", rests.join("  "))
+        }
+    };
+    if room < 12 {
+        return Vec::new();
+    }
+    vec![m.theme.span(format!("{} ", shorten(&text, room - 1)), Ink::Faint)]
+}
