@@ -25,6 +25,8 @@ pub(super) struct Replication {
     monitored: BTreeSet<HostId>,
     /// The masters that a sentinel has named since they became masters or started.
     announced: BTreeSet<HostId>,
+    /// The masters that no sentinel has named, although they ran beside one that was named.
+    strays: BTreeSet<HostId>,
     /// The master that a place, by its index, was last sent to, with the address that it had then.
     in_use: BTreeMap<(usize, ReplicationShard), (HostId, Ipv4Addr)>,
 }
@@ -36,6 +38,7 @@ impl Replication {
             latest_master: BTreeMap::new(),
             monitored: BTreeSet::new(),
             announced: BTreeSet::new(),
+            strays: BTreeSet::new(),
             in_use: BTreeMap::new(),
         }
     }
@@ -58,6 +61,7 @@ impl Replication {
     pub fn note(&mut self, node: HostId, previous: &Role, role: &Role) {
         if !matches!(role, Role::Master(_)) {
             self.announced.remove(&node);
+            self.strays.remove(&node);
         }
         let shard = self.shard_of[node];
         match (previous, role) {
@@ -96,6 +100,14 @@ impl Replication {
                 self.monitored.insert(named);
                 if nodes.master(named).is_some() {
                     self.announced.insert(named);
+                    self.strays.remove(&named);
+                }
+                if let Some(&latest) = self.latest_master.get(&self.shard_of[named])
+                    && nodes.accepts_writes(named)
+                    && nodes.master(latest).is_some()
+                    && !self.announced.contains(&latest)
+                {
+                    self.strays.insert(latest);
                 }
             }
         }
@@ -156,7 +168,7 @@ impl Replication {
                 continue;
             }
             let reachable = used.filter(|&master| places.can_reach(place, master));
-            let master = self.master_to_blame(nodes, shard, reachable);
+            let master = self.master_to_blame(nodes, shard, reachable, &named);
             let reason = reason(nodes, master, places.can_reach(place, master));
             service.add_cause(Cause { reason, master }, &place.clients);
             service.clients.extend(&place.clients);
@@ -168,13 +180,24 @@ impl Replication {
     }
 
     /// A place that still talks to its master suffers from that one, and others from the latest.
+    /// If that is a stray, they suffer from the one that the sentinels name.
     fn master_to_blame(
         &self,
         nodes: &Nodes,
         shard: ReplicationShard,
         used: Option<HostId>,
+        named: &BTreeSet<HostId>,
     ) -> HostId {
-        used.filter(|&master| nodes.silence(master).is_none()).unwrap_or(self.latest_master[&shard])
+        if let Some(master) = used.filter(|&master| nodes.silence(master).is_none()) {
+            return master;
+        }
+        let latest = self.latest_master[&shard];
+        let is_missed =
+            |&&node: &&HostId| self.shard_of[node] == shard && nodes.silence(node).is_some();
+        match named.iter().find(is_missed) {
+            Some(&missed) if self.strays.contains(&latest) => missed,
+            _ => latest,
+        }
     }
 }
 
