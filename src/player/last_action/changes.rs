@@ -15,6 +15,10 @@ const SENTINEL_OPTIONS: [&str; 4] =
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(in crate::player) enum Change {
+    /// The node was frozen, and has kept its role.
+    Resumed {
+        node: HostId,
+    },
     /// The node runs, and was down or frozen in between. `is_new` if it has never run before.
     Back {
         node: HostId,
@@ -92,11 +96,15 @@ fn process_or_role(before: &World, after: &World, node: HostId) -> Option<Change
     if !new.is_active() {
         return None;
     }
-    if !old.is_active() || old.boots != new.boots {
-        return Some(Change::Back { node, is_new: old.boots == 0 });
-    }
     let role = |w: &World| (w.view_role(node), w.followed_by(node));
-    (role(before) != role(after)).then_some(Change::Role { node })
+    let has_same_role = role(before) == role(after);
+    if old.is_active() && old.boots == new.boots {
+        (!has_same_role).then_some(Change::Role { node })
+    } else if has_same_role && old.paused && old.boots == new.boots {
+        Some(Change::Resumed { node })
+    } else {
+        Some(Change::Back { node, is_new: old.boots == 0 })
+    }
 }
 
 fn slots(before: &World, after: &World) -> Vec<Change> {

@@ -91,6 +91,8 @@ fn faults_are_named_with_what_they_leave_unprotected() {
         "cut n1 from n2; 8",
         "cut n4 from n2; kill n1; 22",
         "cut n1 app; 16",
+        "cut n1 n2; 10",
+        "n2> CONFIG SET cluster-require-full-coverage no; kill n1 n4; 10",
         "slow n1 3s; 10",
         "n2> CLIENT PAUSE 30000 WRITE; 10",
         "n1> CLUSTER DELSLOTS 100; 7",
@@ -99,7 +101,7 @@ fn faults_are_named_with_what_they_leave_unprotected() {
     insta::assert_snapshot!(answers(SANDBOXES[0], &stories, Lang::En));
 }
 
-const UNDER_SENTINELS: [&str; 10] = [
+const UNDER_SENTINELS: [&str; 11] = [
     "n2> SET foo bar",
     "s1> SENTINEL REMOVE mymaster; s2> SENTINEL REMOVE mymaster; 2",
     "clock s1 +60s; 2",
@@ -107,6 +109,7 @@ const UNDER_SENTINELS: [&str; 10] = [
     "n2> REPLICAOF NO ONE; 2",
     "n2> REPLICAOF NO ONE; 30",
     "n1> REPLICAOF 127.0.0.1 6380; 6",
+    "n2> REPLICAOF NO ONE; 3; kill n1; 9",
     "cut s1 from n1; 8",
     "n1> CONFIG SET save \"1 1\"; fill-disk n1; 5",
     "kill n1; 12; kill n2 n3; 12; start n1; 15",

@@ -149,6 +149,14 @@ impl Scene<'_> {
             Change::Back { node, .. } => {
                 tr!("{} is back as {}.", "{} 回来了，是{}。", name(node), role(node))
             }
+            Change::Resumed { node } => {
+                tr!(
+                    "{} runs again, and is still {}.",
+                    "{} 恢复了运行，仍是{}。",
+                    name(node),
+                    role(node)
+                )
+            }
             Change::Role { node } => {
                 tr!("{} has become {}.", "{} 成了{}。", name(node), role(node))
             }

@@ -3,13 +3,15 @@
 use crate::base::{Dur, Id, tr};
 use crate::player::stage::{Scene, Situation};
 use crate::player::text::about;
+use crate::redis::bus::failover::Election;
 use crate::service::{Cause, Reason, Refusal};
-use crate::trace::{Fact, HostId, sentinel::Kind};
+use crate::trace::{CantFailover, Fact, HostId, sentinel::Kind};
 
 impl Scene<'_> {
     pub(super) fn background(&self) -> Option<String> {
         match self.situation {
             Situation::Unserved => self.service.causes.iter().find_map(|it| self.behind(*it)),
+            Situation::Failed(master) if self.is_cluster() => self.explain_lost_election(master),
             Situation::Failed(_) => self.explain_wait_after_attempt(),
             _ => None,
         }
@@ -54,6 +56,19 @@ impl Scene<'_> {
             self.lang,
             "{master} knows no owner of {slots}, and waits until every slot has one.",
             "在 {master} 看来有 {slots} 没有主节点，它要等所有槽都分配好。"
+        ))
+    }
+
+    fn explain_lost_election(&self, master: usize) -> Option<String> {
+        let has_lost = |election: &Election| election.cant == Some(CantFailover::Expired);
+        let replica = self.shard_of(master)?.nodes.iter().find(|&&node| {
+            self.world.bus(HostId::new(node)).is_some_and(|bus| has_lost(&bus.election))
+        })?;
+        let replica = self.name(*replica);
+        Some(tr!(
+            self.lang,
+            "{replica} got too few votes, and tries again four node timeouts after its last attempt.",
+            "{replica} 得票不够，要在上次尝试的四倍节点超时之后才会重试。"
         ))
     }
 

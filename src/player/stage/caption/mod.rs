@@ -85,6 +85,9 @@ impl Scene<'_> {
         {
             told.insert(HostId::new(victim));
         }
+        if let Situation::ShardLost(master) = self.situation {
+            told.extend(self.silent_replicas_of_lost(master));
+        }
         let faults = self.faults(&told).into_iter().take(MAX_FAULTS);
         sentences.extend(faults.map(|clause| self.sentence(&clause)));
         if self.situation == Situation::Weakened && self.are_writes_fine() {

@@ -46,6 +46,16 @@ impl Scene<'_> {
         }
     }
 
+    /// Returns the replicas of a lost master, if none replies. Its obstacle names them then.
+    pub(super) fn silent_replicas_of_lost(&self, master: usize) -> Vec<HostId> {
+        let nodes = self.shard_of(master).into_iter().flat_map(|shard| &shard.nodes);
+        let replicas = Vec::from_iter(nodes.filter(|&&node| self.master_of(node) == Some(master)));
+        if replicas.iter().any(|&&replica| self.is_responsive(replica)) {
+            return Vec::new();
+        }
+        replicas.into_iter().map(|&replica| HostId::new(replica)).collect()
+    }
+
     pub(super) fn explain_unserved(&self) -> Option<String> {
         let state = self.describe_causes(None)?;
         let Some(outage) = self.account.open_outage() else { return Some(self.sentence(&state)) };
@@ -194,6 +204,7 @@ impl Scene<'_> {
         }
         sentences
             .extend(self.explain_stranded_clients().or_else(|| self.explain_stopped_cluster()));
+        sentences.extend(self.explain_partial_coverage());
         if self.service.has_two_masters() && self.situation != Situation::TwoMasters {
             sentences.push(self.explain_two_masters());
         }
@@ -262,6 +273,22 @@ impl Scene<'_> {
             )),
             _ => None,
         }
+    }
+
+    /// Names the masters that go on although another is lost, because a setting lets them.
+    fn explain_partial_coverage(&self) -> Option<String> {
+        let is_tolerant = |master: &HostId| {
+            self.world.server(*master).is_some_and(|it| !it.conf.cluster_require_full_coverage)
+        };
+        let masters = BTreeSet::from_iter(self.service.writers.iter().copied().filter(is_tolerant));
+        (self.is_stuck() && self.is_cluster() && !masters.is_empty()).then(|| {
+            tr!(
+                self.lang,
+                "With cluster-require-full-coverage no, {} writes.",
+                "{} 的 cluster-require-full-coverage 为 no，所以仍然接受写入。",
+                self.with_verb(&masters, "still accepts", "still accept")
+            )
+        })
     }
 
     /// Says what a master that has just started is waiting for.

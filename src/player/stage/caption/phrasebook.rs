@@ -123,8 +123,8 @@ const REPLIES: &[Meaning] = meanings! {
         "This covers only the keys in one node's memory, not those of other masters."
         "这只涉及一个节点内存里的键，不包括其他主节点的键。"
     "flushall|flushdb" => "22-backup",
-        "This empties one master, and its replicas repeat it at once: a replica is no backup."
-        "这会清空一个主节点，它的从节点也马上照做：从节点不是备份。"
+        "A flush empties one master, and its replicas follow at once: a replica is no backup."
+        "FLUSH 命令只清空一个主节点，它的从节点也马上照做：从节点不是备份。"
     "publish",
         "The reply counts only this node's subscribers, although the message reaches other nodes too."
         "返回值只统计这个节点上的订阅者，不过消息也会传到其他节点。"
@@ -162,8 +162,8 @@ const REPLIES: &[Meaning] = meanings! {
         "This counts the other masters that have told this node of their suspicion."
         "返回有几个其他主节点向这个节点报告过怀疑。"
     "cluster delslots|cluster delslotsrange|cluster flushslots" => "19-failed-slots",
-        "This erases the owner of slots in one node's view. The others keep theirs."
-        "这只在一个节点的视图里清除槽的归属，其他节点的视图不变。"
+        "The owner of these slots is erased in one node's view. The others keep theirs."
+        "槽的归属只在一个节点的视图里被清除，其他节点的视图不变。"
     "cluster saveconfig" => "03-config",
         "This writes nodes.conf, which a node also does by itself after every change."
         "这会写入 nodes.conf；每次有变化，节点自己也会写。"
@@ -177,8 +177,8 @@ const REPLIES: &[Meaning] = meanings! {
         "Sentinels find each other by hello messages. A dead one stays listed, and counts for the majority."
         "哨兵通过 hello 消息互相发现。宕机的哨兵仍在列表里，计算多数时也算在内。"
     "sentinel get-master-addr-by-name" => "16-sentinel-clients",
-        "This is how clients find the master. A sentinel names a dead one until it is replaced."
-        "客户端就是这样找到主节点的。主节点宕机后，哨兵仍会返回它，直到它被接替。"
+        "This is how clients find the master. The reply changes only with a failover, not when a master dies."
+        "客户端就是这样找到主节点的。只有完成故障转移，返回的地址才会变；主节点宕机时并不会变。"
 };
 
 const COMMANDS: &[Meaning] = meanings! {

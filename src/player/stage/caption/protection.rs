@@ -102,8 +102,8 @@ impl Scene<'_> {
             let obstacle = obstacle.get(self.lang);
             return tr!(
                 self.lang,
-                "If {master} died now, nothing would replace it: {obstacle}.",
-                "如果 {master} 现在宕机，没有节点会接替它：{obstacle}。"
+                "If {master} died now, nothing would replace it, because {obstacle}.",
+                "如果 {master} 现在宕机，没有节点会接替它，因为 {obstacle}。"
             );
         }
         match prospect.causes.iter().find(|cause| cause.master != prospect.master) {

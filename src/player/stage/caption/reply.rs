@@ -215,7 +215,7 @@ impl Scene<'_> {
         } else if is_its_replica {
             tr!(
                 self.lang,
-                "{place}. {from} replied MOVED to its master {to}: a replica takes no writes, and \
+                "{place}. {from} replied MOVED and named its master {to}: a replica takes no writes, and \
                  reads only after READONLY.",
                 "{place}。{from} 返回 MOVED，指向它的主节点 {to}：从节点不接受写入，READONLY \
                  之后才提供读取。"
