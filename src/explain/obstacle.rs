@@ -131,7 +131,7 @@ impl Obstacle {
                 )
             }
             Obstacle::Unknown { replica, voters } => tr!(
-                "{replica}, its replica, gets too few votes, because it is unknown to {}",
+                "{replica}, its replica, is unknown to {}, and so gets too few votes",
                 "{} 不认识它的从节点 {replica}，所以票数不够",
                 listed(voters)
             ),
