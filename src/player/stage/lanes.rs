@@ -42,6 +42,9 @@ impl Scene<'_> {
         let is_blocked = !is_over && self.situation == Situation::ShardLost(failover.victim);
         match phase {
             Phase::ElectionDelay | Phase::Votes if is_blocked => localized("stuck", "无法接替"),
+            Phase::Votes if !is_over && self.situation == Situation::Failed(failover.victim) => {
+                localized("wait for a retry", "等待重试")
+            }
             Phase::Agreement if !is_over => localized(phase.name().en, "等待共识"),
             _ => failovers::label(phase, !self.is_cluster()),
         }

@@ -210,6 +210,8 @@ impl<'a> Scene<'a> {
             Span::new(tr!(self.lang, "memory full", "内存已满"), Ink::Bad)
         } else if self.service.has_two_masters() {
             Span::new(tr!(self.lang, "two masters", "两个主节点"), Ink::Bad)
+        } else if self.is_only_migration_broken() {
+            Span::new(tr!(self.lang, "new keys fail", "新键写不进"), Ink::Bad)
         } else if level != HealthLevel::Unhealthy && self.is_down() {
             Span::new(tr!(self.lang, "writes down", "无法写入"), Ink::Bad)
         } else if level != HealthLevel::Unhealthy && missing == 1 {

@@ -17,6 +17,11 @@ impl Scene<'_> {
         !self.service.causes.is_empty()
     }
 
+    /// Whether the only writes that would fail are those of new keys to a half-moved slot.
+    pub(in crate::player::stage) fn is_only_migration_broken(&self) -> bool {
+        self.is_down() && self.service.causes.iter().all(|it| it.reason == Reason::BrokenMigration)
+    }
+
     /// Returns why no replica replaces this master, as a clause.
     pub(in crate::player::stage) fn obstacle(&self, master: usize) -> Option<String> {
         let all = self.accounts.lost_masters(self.timeline, self.lang);
@@ -60,7 +65,7 @@ impl Scene<'_> {
         let state = self.describe_causes(None)?;
         let Some(outage) = self.account.open_outage() else { return Some(self.sentence(&state)) };
         let time = about(outage.span.length());
-        if self.service.causes.iter().all(|cause| cause.reason == Reason::BrokenMigration) {
+        if self.is_only_migration_broken() {
             return Some(tr!(
                 self.lang,
                 "{state}. Keys that the slot has already are still served.",
