@@ -4,13 +4,12 @@
 use super::card::{Card, LessonInput};
 use super::{LessonClock, LessonPath, LessonRun, words};
 use crate::base::{Dur, Lang, SimTime, tr};
-use crate::params::ignored_in_command;
 use crate::player::answers::{labelled, with_unit};
 use crate::player::panels::Ink;
 use crate::player::{steps, text::seconds};
-use crate::scenario::lesson::Text;
-use crate::scenario::lesson::exam::{Change, replay};
-use crate::scenario::lesson::goal::{GoalResult, all_met, check_all};
+use crate::scenario::lesson::assignment::Assignment;
+use crate::scenario::lesson::exam::Change;
+use crate::scenario::lesson::goal::{GoalResult, all_met};
 use crate::scenario::lesson::staging::Mistake;
 use crate::world::plan::{Action, Step};
 
@@ -48,6 +47,12 @@ struct CheckResult {
     left_at: Dur,
 }
 
+impl CheckResult {
+    fn is_harmful(&self) -> bool {
+        self.results.iter().any(|met| met.is_about_harm && !met.ok)
+    }
+}
+
 /// Returns the console lines that carry out `steps` in a run that has paused at `now`.
 pub(crate) fn solution_lines(steps: &[Step], mut now: Dur) -> Vec<String> {
     let mut lines = Vec::new();
@@ -62,27 +67,14 @@ pub(crate) fn solution_lines(steps: &[Step], mut now: Dur) -> Vec<String> {
     lines
 }
 
-/// Returns a missed goal if the learner has changed a setting that the simulator ignores. On a
-/// real server it has an effect, which may be to destroy the data.
-fn unsimulated_setting(attempt: ExerciseAttempt<'_>) -> Option<GoalResult> {
-    let requests = attempt.actions.iter().filter_map(|(_, action)| action.request());
-    let setting = requests.filter_map(ignored_in_command).flat_map(|(_, all)| all).next()?;
-    let name = &setting.name;
-    let text = |lang| {
-        tr!(
-            lang,
-            "Start over, and do without `{name}`, whose effect is not simulated",
-            "请重新开始，不要用 `{name}`，它的效果没有模拟"
-        )
-    };
-    let text = Text { en: text(Lang::En), zh: text(Lang::Zh) };
-    Some(GoalResult { at: attempt.now, text, ..GoalResult::default() })
-}
-
 /// Returns a goal's line with its number. `without` is the goal without the learner's actions.
 pub(super) fn goal_line(met: &GoalResult, without: Option<&GoalResult>, lang: Lang) -> String {
     let line = goal_text(met, without, lang);
-    if met.ok { line } else { tr!(lang, "Not yet: {line}", "未达成：{line}") }
+    if met.ok || met.is_about_harm {
+        line
+    } else {
+        tr!(lang, "Not yet: {line}", "未达成：{line}")
+    }
 }
 
 fn goal_text(met: &GoalResult, without: Option<&GoalResult>, lang: Lang) -> String {
@@ -105,6 +97,10 @@ fn goal_text(met: &GoalResult, without: Option<&GoalResult>, lang: Lang) -> Stri
 }
 
 impl LessonPath {
+    pub fn assignment(&self) -> &Assignment {
+        &self.assignment
+    }
+
     pub fn has_passed(&self) -> bool {
         self.exercise.has_passed
     }
@@ -139,14 +135,14 @@ impl LessonPath {
         self.exercise.checked = None;
         self.exercise.outcome = None;
         self.clock =
-            LessonClock::at(LessonRun::Exercise(self.exercise.starts), self.staging.exercise.pause);
+            LessonClock::at(LessonRun::Exercise(self.exercise.starts), self.assignment.task.pause);
     }
 
     /// Returns what Enter does while the learner works. `Skip` means going on unsolved.
     fn next_help(&self, attempt: ExerciseAttempt<'_>) -> LessonInput {
         if self.exercise.checked.as_deref() != Some(attempt.actions) {
             LessonInput::Check
-        } else if self.exercise.hints < self.lesson.exercise.hints.len() {
+        } else if self.exercise.hints < self.assignment.exercise.hints.len() {
             LessonInput::Hint
         } else if !self.exercise.shows_solution {
             LessonInput::Solution
@@ -173,7 +169,7 @@ impl LessonPath {
                 return;
             }
         }
-        let hints = self.lesson.exercise.hints.len();
+        let hints = self.assignment.exercise.hints.len();
         match input {
             LessonInput::Enter => self.handle_exercise_input(&self.next_help(attempt), attempt),
             LessonInput::Check => self.check_exercise(attempt),
@@ -191,15 +187,9 @@ impl LessonPath {
     }
 
     fn check_exercise(&mut self, attempt: ExerciseAttempt<'_>) {
-        let plan = self.lesson.exercise.plan(&self.plan);
-        let end = self.lesson.exercise.end.max(attempt.now);
-        let goals = &self.staging.exercise.goals;
-        let run = |actions| {
-            let (w, book) = replay(&plan, self.seed, actions, end);
-            check_all(goals, &w, &book, &[])
-        };
-        let mut results = run(attempt.actions);
-        results.extend(unsimulated_setting(attempt));
+        let end = self.assignment.exercise.end.max(attempt.now);
+        let answer = self.assignment.steps_of(attempt.actions);
+        let results = self.assignment.check(&answer, end);
         let earlier = self.exercise.checked.as_ref().map_or(0, Vec::len);
         let mut outcome = CheckResult {
             results,
@@ -209,7 +199,7 @@ impl LessonPath {
             left_at: attempt.now,
         };
         if all_met(&outcome.results) {
-            outcome.baseline = run(&[]);
+            outcome.baseline = self.assignment.check_goals(&[], end);
             self.exercise.has_passed = true;
         } else {
             // The latest commands explain the result better than those of an earlier try.
@@ -218,12 +208,14 @@ impl LessonPath {
                 ..attempt
             };
             let made_in = |attempt| {
-                let mut mistakes = self.staging.exercise.mistakes.iter();
+                let mut mistakes = self.assignment.task.mistakes.iter();
                 mistakes.position(|mistake| self.has_made(mistake, attempt, &outcome.results))
             };
             outcome.mistake = made_in(latest).or_else(|| made_in(attempt));
-            if outcome.mistake.is_none() && !attempt.actions.is_empty() {
-                self.exercise.hints = self.lesson.exercise.hints.len().min(self.exercise.hints + 1);
+            let lacks_advice = outcome.mistake.is_none() && !outcome.is_harmful();
+            if lacks_advice && !attempt.actions.is_empty() {
+                self.exercise.hints =
+                    self.assignment.exercise.hints.len().min(self.exercise.hints + 1);
             }
         }
         self.exercise.checked = Some(attempt.actions.to_vec());
@@ -247,13 +239,12 @@ impl LessonPath {
         if !has_typed {
             return false;
         }
-        let exercise = &self.lesson.exercise;
-        let expected = self.staging.exercise.run(exercise, &mistake.steps, &self.plan, self.seed);
+        let expected = self.assignment.check(&mistake.steps, Dur::ZERO);
         expected.iter().zip(results).all(|(a, b)| a.ok == b.ok)
     }
 
     pub(super) fn exercise_card(&self, card: &mut Card, attempt: ExerciseAttempt<'_>, lang: Lang) {
-        let task = &self.staging.exercise;
+        let task = &self.assignment.task;
         card.heading = words::EXERCISE.get(lang).into();
         card.cue.is_blind = task.blind;
         card.cue.pointers.clone_from(&task.pointers);
@@ -277,9 +268,11 @@ impl LessonPath {
         card.cue.only_typed = !attempt.actions.is_empty();
         if let Some(i) = outcome.mistake {
             card.text(task.mistakes[i].why.get(lang), Ink::Voice);
+        } else if outcome.is_harmful() {
+            card.text(words::UNDO_HARM.get(lang), Ink::Voice);
         } else if attempt.actions.is_empty() {
             card.text(words::NOTHING_DONE.get(lang), Ink::Voice);
-        } else if let Some(hint) = self.lesson.exercise.hints[..self.exercise.hints].last() {
+        } else if let Some(hint) = self.assignment.exercise.hints[..self.exercise.hints].last() {
             card.text(hint.get(lang), Ink::Voice);
         }
         if attempt.actions.is_empty() {
@@ -297,22 +290,22 @@ impl LessonPath {
     /// the exercise has killed it.
     fn example_node(&self) -> &str {
         let is_killed = |name: &str| {
-            let mut steps = self.lesson.exercise.steps.iter();
+            let mut steps = self.assignment.exercise.steps.iter();
             steps.any(|step| matches!(&step.action, Action::Kill { node } if node == name))
         };
-        let nodes = &self.plan.nodes;
+        let nodes = &self.assignment.plan.nodes;
         let sentinels = nodes.iter().filter(|node| node.sentinel.is_some());
         let mut candidates = sentinels.chain(&nodes[1..]);
         &candidates.find(|node| !is_killed(&node.name)).unwrap_or(&nodes[0]).name
     }
 
     fn task_card(&self, card: &mut Card, attempt: ExerciseAttempt<'_>, lang: Lang) {
-        let exercise = &self.lesson.exercise;
+        let exercise = &self.assignment.exercise;
         card.has_console = true;
         if self.exercise.shows_solution {
             card.heading = words::SOLUTION.get(lang).into();
             card.aside(exercise.task.get(lang));
-            card.code(solution_lines(&exercise.solution, self.staging.exercise.pause), Ink::Text);
+            card.code(solution_lines(&exercise.solution, self.assignment.task.pause), Ink::Text);
         } else if let Some(i) = self.exercise.hints.checked_sub(1) {
             card.text(exercise.task.get(lang), Ink::Voice);
             let hint = exercise.hints[i].get(lang);

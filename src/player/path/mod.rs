@@ -16,6 +16,8 @@ mod card;
 mod dial;
 mod exercise;
 mod question;
+#[cfg(test)]
+mod tests;
 mod words;
 
 use std::sync::Arc;
@@ -32,6 +34,7 @@ use super::answers::command;
 use super::panels::Ink;
 use super::stage::Phrase;
 use crate::base::{Dur, Lang, tr};
+use crate::scenario::lesson::assignment::Assignment;
 use crate::scenario::lesson::pointer::Pointer;
 use crate::scenario::lesson::staging::Staging;
 use crate::scenario::lesson::with_section;
@@ -108,6 +111,7 @@ struct ScheduledStop {
 pub(crate) struct LessonPath {
     lesson: Arc<Lesson>,
     staging: Staging,
+    assignment: Assignment,
     /// The lesson's file, which the dial varies.
     source: Option<Source>,
     plan: Arc<Plan>,
@@ -210,6 +214,7 @@ impl LessonPath {
         let is_built_in =
             library::find(&scenario.name).is_some_and(|p| p.starts_with("@/lessons/"));
         Some(LessonPath {
+            assignment: Assignment::new(&lesson, &staging, &scenario.plan, seed),
             plan: scenario.plan.clone(),
             seed,
             end: scenario.script.end,
@@ -256,9 +261,7 @@ impl LessonPath {
                 let bug = &self.staging.bugs[bug];
                 (bug.variants[variant].plan(&self.plan), bug.end)
             }
-            LessonRun::Exercise(_) => {
-                (self.lesson.exercise.plan(&self.plan), self.lesson.exercise.end)
-            }
+            LessonRun::Exercise(_) => (self.assignment.plan.clone(), self.assignment.exercise.end),
         }
     }
 

@@ -53,6 +53,8 @@ localized! {
     PICK: "What should replace the marked code?", "标出的代码应该换成哪一个？";
     CHECKING: "The run goes on to its end.", "继续运行到结束。";
     NOTHING_DONE: "This is what happens if you do nothing.", "什么都不做，结果就是这样。";
+    UNDO_HARM: "The goals are met, but at too high a price. Undo that, or start over.",
+        "目标达成了，但代价太大。请撤销这个操作，或者重新开始。";
     STILL_COUNT: "Your commands so far still count, unless you start over.",
         "除非重新开始，之前输入的命令仍然有效。";
 }

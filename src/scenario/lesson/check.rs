@@ -1,10 +1,11 @@
 //! Verifies that a lesson's run bears out what its file says.
 
+use super::assignment::Assignment;
 use super::goal::{GoalResult, all_met};
 use super::page::answer;
 use super::staging::{Dial, Staging};
 use super::{Lang, Lesson};
-use crate::base::tr;
+use crate::base::{Dur, tr};
 use crate::check::{CheckedRun, run_for_people};
 use crate::report::counted;
 use crate::scenario::Loaded;
@@ -65,25 +66,28 @@ pub(crate) fn verify(loaded: &Loaded, lesson: &Lesson, lang: Lang) -> Checks {
         );
         checks.add(passing.len() == 1, text);
     }
-    let task = &staging.exercise;
-    let unsolved = task.run(&lesson.exercise, &[], &scenario.plan, scenario.seed);
+    let assignment = Assignment::new(lesson, staging, &scenario.plan, scenario.seed);
+    verify_assignment(&mut checks, &assignment, lang);
+    checks
+}
+
+fn verify_assignment(checks: &mut Checks, assignment: &Assignment, lang: Lang) {
+    let unsolved = assignment.check(&[], Dur::ZERO);
     checks.add(
         !all_met(&unsolved),
         tr!("exercise unsolved: {}", "不做练习时：{}", failures(&unsolved)),
     );
-    for (i, mistake) in task.mistakes.iter().enumerate() {
-        let results = task.run(&lesson.exercise, &mistake.steps, &scenario.plan, scenario.seed);
+    for (i, mistake) in assignment.task.mistakes.iter().enumerate() {
+        let results = assignment.check(&mistake.steps, Dur::ZERO);
         checks.add(
             !all_met(&results),
             tr!("exercise mistake {}: {}", "练习的错误做法 {}：{}", i + 1, failures(&results)),
         );
     }
-    for met in task.run(&lesson.exercise, &lesson.exercise.solution, &scenario.plan, scenario.seed)
-    {
+    for met in assignment.check(&assignment.exercise.solution, Dur::ZERO) {
         checks
             .add(met.ok, tr!("exercise solved: {}", "按参考答案完成练习：{}", met.text.get(lang)));
     }
-    checks
 }
 
 fn failures(results: &[GoalResult]) -> String {

@@ -43,6 +43,8 @@ pub(crate) struct GoalResult {
     /// What was observed. Empty if the goal has a text of its own.
     pub seen: Text,
     pub number: Option<(Measure, u64)>,
+    /// Whether it comes from the check for needless harm. Then `text` is the finding.
+    pub is_about_harm: bool,
 }
 
 /// Checks goals in the current state of `w`. `printed` is the output of a script.

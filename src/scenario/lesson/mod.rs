@@ -3,12 +3,15 @@
 //! Lessons do not hard-code their answers. The answer to a [`Prediction`] is either measured in the
 //! run ([`Measure`]) or is the choice whose expectations hold. An [`Exercise`] is checked with the
 //! same expectations as a scenario (`exam`). Start with [`Lesson`], then `exam`. `staging` has
-//! what the texts point at, and the stops between the run and the exercise.
+//! what the texts point at, and the stops between the run and the exercise. `assignment`
+//! checks a learner's answer, and `harm` is the part of that check that all exercises share.
 
+pub(crate) mod assignment;
 pub(crate) mod check;
 pub mod exam;
 pub mod glossary;
 pub(crate) mod goal;
+mod harm;
 pub mod page;
 pub mod panel;
 pub(crate) mod pointer;

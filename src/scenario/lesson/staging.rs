@@ -3,11 +3,11 @@
 
 use std::sync::Arc;
 
-use super::exam::{replay, replay_steps, shuffled};
+use super::exam::{replay, shuffled};
 use super::goal::{Goal, GoalResult, check_all};
 use super::panel::Panel;
 use super::pointer::Pointer;
-use super::{Exercise, Measure, Shown, Text, TimeUnit};
+use super::{Measure, Shown, Text, TimeUnit};
 use crate::base::{Dur, Error, Lang, localized};
 use crate::check::Book;
 use crate::scenario::Directives;
@@ -131,7 +131,7 @@ pub(crate) struct Variant {
     pub why: Option<Text>,
 }
 
-/// What a lesson adds to its [`Exercise`].
+/// What a lesson adds to its [`Exercise`](super::Exercise).
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Task {
     pub pointers: Vec<Pointer>,
@@ -196,20 +196,6 @@ impl Dial {
             }
         }
         numbers
-    }
-}
-
-impl Task {
-    /// Checks the goals after `steps`, such as those of the solution.
-    pub fn run(
-        &self,
-        exercise: &Exercise,
-        steps: &[Step],
-        lesson: &Plan,
-        seed: u64,
-    ) -> Vec<GoalResult> {
-        let (w, book) = replay_steps(&exercise.plan(lesson), seed, steps, exercise.end);
-        check_all(&self.goals, &w, &book, &[])
     }
 }
 

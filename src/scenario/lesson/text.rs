@@ -16,6 +16,11 @@ impl Text {
         Text { en: text.into(), zh: text.into() }
     }
 
+    /// Returns the text that `make` gives for each language.
+    pub(crate) fn of(make: impl Fn(Lang) -> String) -> Text {
+        Text { en: make(Lang::En), zh: make(Lang::Zh) }
+    }
+
     pub fn get(&self, lang: Lang) -> &str {
         match lang {
             Lang::En => &self.en,

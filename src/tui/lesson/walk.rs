@@ -199,7 +199,7 @@ impl Walker<'_> {
             }
             self.check_screen("");
             if self.player().path.shows_solution() && self.player().card.has_console {
-                let solution = self.player().lesson.exercise.solution.clone();
+                let solution = self.player().path.assignment().exercise.solution.clone();
                 self.try_steps(&solution, &tr!("the solution", "参考答案"));
                 if !self.player().has_passed() {
                     let why = tr!(
@@ -217,7 +217,7 @@ impl Walker<'_> {
 
     /// Types steps into the console, and checks the exercise.
     fn try_steps(&mut self, steps: &[Step], what: &str) {
-        for line in solution_lines(steps, self.player().path.staging().exercise.pause) {
+        for line in solution_lines(steps, self.player().path.assignment().task.pause) {
             self.settle();
             for c in line.chars() {
                 self.key(KeyCode::Char(c));
@@ -279,7 +279,8 @@ impl Walker<'_> {
                 }
             }
         }
-        for (i, mistake) in staging.exercise.mistakes.iter().enumerate() {
+        let mistakes = self.player().path.assignment().task.mistakes.clone();
+        for (i, mistake) in mistakes.iter().enumerate() {
             let what = tr!("mistake {}", "第 {} 种错误做法", i + 1);
             self.choose(LessonInput::Exercise);
             self.try_steps(&mistake.steps, &what);

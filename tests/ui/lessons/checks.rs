@@ -74,7 +74,7 @@ fn the_check_finds_each_kind_of_flaw() {
                 "FAILED  Who takes over? -> ?",
                 "FAILED  dial does not change outage",
                 "FAILED  bug 1: exactly one fix must pass, and these do: [1, 2]",
-                "FAILED  exercise mistake 1: 0 of 1 goal not met",
+                "FAILED  exercise mistake 1: 0 of 2 goals not met",
             ],
         ),
         (

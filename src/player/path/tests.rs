@@ -1,0 +1,151 @@
+//! Answers to the exercises of the built-in lessons, as a learner would type them.
+
+use std::path::Path;
+
+use rayon::prelude::*;
+
+use crate::base::{Dur, Lang, sweep};
+use crate::player::console::{self, Request};
+use crate::scenario::lesson::assignment::Assignment;
+use crate::scenario::{Loaded, library};
+use crate::world::plan::Step;
+
+fn load(lesson: usize) -> Loaded {
+    Loaded::load(Path::new(&lesson.to_string())).expect("a built-in lesson")
+}
+
+fn assignment_of(loaded: &Loaded, seed: u64) -> Assignment {
+    let lesson = loaded.scenario.lesson.as_ref().expect("a lesson");
+    Assignment::new(lesson, &loaded.staging, &loaded.scenario.plan, seed)
+}
+
+fn assignment(lesson: usize) -> Assignment {
+    let loaded = load(lesson);
+    assignment_of(&loaded, loaded.scenario.seed)
+}
+
+/// Converts console lines, which are separated by `;`. `solve` stands for the solution.
+fn typed(assignment: &Assignment, lines: &str) -> Vec<Step> {
+    let mut now = assignment.task.pause;
+    let mut steps = Vec::new();
+    for line in lines.split(';').map(str::trim) {
+        if line == "solve" {
+            let delay = now.saturating_sub(assignment.task.pause);
+            for Step { at, action } in assignment.exercise.solution.clone() {
+                now = at + delay;
+                steps.push(Step { at: now, action });
+            }
+            continue;
+        }
+        match console::parse(line, &assignment.plan, 0).expect(line) {
+            Request::GoTo(time) => now = Dur(console::parse_time(&time).expect(line) as u64),
+            Request::Do(all) => {
+                steps.extend(all.into_iter().map(|action| Step { at: now, action }))
+            }
+            _ => panic!("`{line}` does nothing"),
+        }
+        // As on a timeline, no two lines have the same time.
+        now += Dur(1);
+    }
+    steps
+}
+
+/// Returns the lines of the goals that an answer misses.
+fn missed(assignment: &Assignment, lines: &str) -> Vec<String> {
+    let steps = typed(assignment, lines);
+    let results = assignment.check(&steps, steps.last().map_or(Dur::ZERO, |step| step.at));
+    results.iter().filter(|met| !met.ok).map(|met| met.text.get(Lang::En).into()).collect()
+}
+
+/// The faults that may pass. The task asks for them, or its own steps leave that node dead.
+const ASKED_FOR: [(usize, &str); 0] = [];
+
+#[test]
+fn no_exercise_passes_with_a_fault_that_it_does_not_ask_for() {
+    let all = Vec::from_iter((1..=library::count()).map(|lesson| (lesson, assignment(lesson))));
+    let mut cases = Vec::new();
+    for (lesson, assignment) in &all {
+        for node in &assignment.plan.nodes {
+            for verb in ["kill", "pause", "cut"] {
+                let fault = format!("{verb} {}", node.name);
+                for lines in [fault.clone(), format!("{fault}; solve"), format!("solve; {fault}")] {
+                    cases.push((*lesson, assignment, lines));
+                }
+            }
+        }
+    }
+    let cases = sweep::every(149, cases);
+    let passes = |(lesson, assignment, lines): &(usize, &Assignment, String)| {
+        missed(assignment, lines).is_empty().then(|| (*lesson, lines.clone()))
+    };
+    let mut passed: Vec<(usize, String)> = cases.par_iter().filter_map(passes).collect();
+    println!("{} of {} answers pass: {passed:#?}", passed.len(), cases.len());
+    passed.retain(|(lesson, lines)| {
+        !ASKED_FOR.iter().any(|(other, fault)| other == lesson && lines.contains(fault))
+    });
+    assert_eq!(passed, []);
+}
+
+#[test]
+fn a_harmful_answer_is_told_what_it_has_harmed() {
+    let cases = [
+        (20, "kill n4", "You left n4 down, which"),
+        (13, "s1> sentinel set mymaster down-after-milliseconds 10000; kill s2", "left s2 down"),
+        (21, "cut n5; solve", "the link between n1 and n5"),
+        (6, "solve; n4> SHUTDOWN NOSAVE", "You left n4 down"),
+        (6, "solve; n4> CONFIG SET cluster-replica-no-failover yes", "If n1 died now"),
+        (6, "solve; n1> CONFIG SET maxmemory 1", "Some writes still fail"),
+        (6, "solve; pause n1; go 5; resume n1", "stops writes for 4"),
+        (18, "solve; n5> CLUSTER RESET", "fewer replicas in sync"),
+        (19, "solve; n1> FLUSHALL", "loses acknowledged writes"),
+        (19, "solve; fill-disk n4", "You left n4 with a fault"),
+    ];
+    for (lesson, lines, wanted) in sweep::every(4, cases) {
+        let missed = missed(&assignment(lesson), lines);
+        assert!(missed.iter().any(|it| it.contains(wanted)), "{lesson}: {lines}: {missed:?}");
+    }
+}
+
+#[test]
+fn other_valid_answers_pass() {
+    let timeout = |sentinel: &str, ms: u32| {
+        format!("{sentinel}> SENTINEL SET mymaster down-after-milliseconds {ms}")
+    };
+    let lag = "n1> CONFIG SET min-replicas-max-lag 2; n1> CONFIG SET min-replicas-to-write 1";
+    let rebalance = "redis-cli --cluster rebalance n1 --cluster-use-empty-masters";
+    let cases: Vec<(usize, String)> = vec![
+        (2, "kill n1 n5 n6".into()),
+        (2, "kill n4; go 4; kill n5; go 6; kill n3".into()),
+        (2, "kill n1; go 15; kill n2; go 30; kill n6".into()),
+        (1, "go 2; solve".into()),
+        (3, "go 6; solve".into()),
+        (4, "redis-cli --cluster create n6 n4 n5 n3 n2 n1 --cluster-replicas 1".into()),
+        (5, "go 14; solve".into()),
+        (6, "solve; kill n4; go 5; start n4".into()),
+        (6, "solve; go 3; n4> CLUSTER FAILOVER".into()),
+        (9, "go 7; solve".into()),
+        (10, format!("redis-cli --cluster add-node n8 n1 --cluster-slave; go 15; {rebalance}")),
+        (11, "go 20; solve".into()),
+        (12, "go 9; solve; go 12; stop n4".into()),
+        (13, format!("{}; {}", timeout("s2", 8000), timeout("s3", 8000))),
+        (13, ["s1", "s2", "s3"].map(|sentinel| timeout(sentinel, 14_000)).join(";")),
+        (14, "go 8; solve".into()),
+        (15, "go 9; solve".into()),
+        (16, "go 30; solve".into()),
+        (17, "go 5; cut n1 from n3; cut n2 from n3".into()),
+        (17, "solve; go 16; heal".into()),
+        (18, "go 7; solve".into()),
+        (19, "go 14; solve; n4> CONFIG SET cluster-require-full-coverage no".into()),
+        (20, format!("go 8; {lag}")),
+        (21, "n1> SET {bar}bonus 100; n1> WAIT 1 0; go 9; kill n1".into()),
+        (22, "go 25; solve; go 35; start n6".into()),
+        (23, "go 50; solve".into()),
+    ];
+    let failure = |(lesson, lines): (usize, String)| {
+        let missed = missed(&assignment(lesson), &lines);
+        (!missed.is_empty()).then(|| format!("{lesson}: {lines}: {missed:?}"))
+    };
+    let failures: Vec<String> =
+        sweep::every(9, cases).into_par_iter().filter_map(failure).collect();
+    assert!(failures.is_empty(), "{failures:#?}");
+}

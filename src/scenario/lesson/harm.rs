@@ -1,0 +1,295 @@
+//! The check that all exercises share: an answer does no harm that the task does not ask for.
+//!
+//! The run of the exercise's solution shows what the task allows. An answer is compared with it by
+//! the faults that it leaves, by its lost writes and downtime, and by what the deployment would
+//! survive afterwards. Harm that also happens without any answer is not held against the learner.
+
+use std::cell::LazyCell;
+use std::collections::BTreeSet;
+
+use crate::base::{Dur, Lang, SimTime, tr};
+use crate::check::Book;
+use crate::check::recovery::RunLength;
+use crate::redis::repl::LinkState;
+use crate::rerun::readiness::{Readiness, Victim, readiness};
+use crate::rerun::{Budget, Harm, HarmKind, OneByOne};
+use crate::trace::HostId;
+use crate::world::World;
+use crate::world::journal::{Entry, FaultKind};
+
+/// Another timing, or another value of a setting, may multiply the solution's harm by this factor.
+const TOLERANCE: u64 = 2;
+/// The downtime that an answer may add to that, for example by a handover.
+const SPARE_DOWNTIME: Dur = Dur::secs(2);
+/// The writes that any failover may lose by chance, because they were on their way to the replica.
+const WRITES_IN_FLIGHT: u64 = 2;
+/// The time that failovers and synchronisations get to finish before readiness is compared.
+const TIME_TO_SETTLE: Dur = Dur::secs(15);
+/// The events that it may take to find out whether one master would be replaced.
+const EVENTS_PER_MASTER: u64 = 300_000;
+
+/// The run of an exercise at its end.
+pub(super) struct EndedRun {
+    pub world: World,
+    pub book: Book,
+    /// When the learner, or the solution, has acted.
+    pub acted_at: Vec<SimTime>,
+}
+
+/// A fault of one node or of one link.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Trouble {
+    Down(HostId),
+    Frozen(HostId),
+    /// Its disk is full or slow, or it replies with errors.
+    Impaired(HostId),
+    Cut(HostId, HostId),
+    Slow(HostId, HostId),
+}
+
+/// The way in which an answer is worse than the task allows.
+#[derive(Debug)]
+pub(super) enum NeedlessHarm {
+    Fault(Trouble),
+    TooManyFaults { caused: usize, needed: usize },
+    NoRecovery,
+    LostWrites { lost: u64, needed: u64 },
+    Downtime { down: Dur, needed: Dur },
+    Unprotected(HostId),
+    FewerReplicas { left: usize, possible: usize },
+}
+
+/// Returns the first needless harm of an answer. `idle` makes the run without any answer.
+pub(super) fn needless_harm(
+    answer: &EndedRun,
+    solution: &EndedRun,
+    idle: impl FnOnce() -> EndedRun,
+) -> Option<NeedlessHarm> {
+    needless_fault(answer, solution)
+        .or_else(|| needless_cost(answer, solution, idle))
+        .or_else(|| lost_protection(&settled(&answer.world), &settled(&solution.world)))
+}
+
+impl Trouble {
+    fn all_of(entry: &Entry) -> Vec<Trouble> {
+        let [near, far] = &*entry.sides;
+        let links = near.iter().flat_map(|&a| far.iter().map(move |&b| (a.min(b), a.max(b))));
+        match (entry.kind, entry.node) {
+            (FaultKind::Command | FaultKind::EmptyDisk, _) => Vec::new(),
+            (FaultKind::Cut, _) => links.map(|(a, b)| Trouble::Cut(a, b)).collect(),
+            (FaultKind::Delay, _) => links.map(|(a, b)| Trouble::Slow(a, b)).collect(),
+            (kind, Some(node)) if kind.stops_process() => vec![Trouble::Down(node)],
+            (kind, Some(node)) if kind.freezes_process() => vec![Trouble::Frozen(node)],
+            (_, node) => Vec::from_iter(node.map(Trouble::Impaired)),
+        }
+    }
+
+    fn is_like(self, other: Trouble) -> bool {
+        std::mem::discriminant(&self) == std::mem::discriminant(&other)
+    }
+}
+
+impl EndedRun {
+    fn is_own(&self, entry: &Entry) -> bool {
+        entry.step.is_none() && self.acted_at.contains(&entry.from)
+    }
+
+    /// Returns the faults that are in force at the end, and the answer's own faults that it has not
+    /// undone itself.
+    fn troubles(&self) -> BTreeSet<Trouble> {
+        let w = &self.world;
+        let down = w.node_hosts().filter(|&node| w.process(node).is_down());
+        let mut troubles = BTreeSet::from_iter(down.map(Trouble::Down));
+        for entry in &w.journal.entries {
+            let mut caused = Trouble::all_of(entry);
+            if entry.until > w.now() {
+                caused.retain(|it| !matches!(*it, Trouble::Cut(a, b) if !w.is_cut_between(a, b)));
+                troubles.extend(caused);
+            } else if self.is_own(entry) && !self.acted_at.contains(&entry.until) {
+                troubles.extend(caused);
+            }
+        }
+        troubles
+    }
+
+    fn harm(&self) -> Harm {
+        Harm::of(&self.world, &self.book, RunLength::Fixed)
+    }
+}
+
+/// A fault that the solution causes itself is one that the task asks for. The answer may cause it
+/// on any other node or link instead.
+fn needless_fault(answer: &EndedRun, solution: &EndedRun) -> Option<NeedlessHarm> {
+    let left = answer.troubles();
+    let allowed = solution.troubles();
+    let own = solution.world.journal.entries.iter().filter(|entry| solution.is_own(entry));
+    let mut asked_for = BTreeSet::from_iter(own.flat_map(Trouble::all_of));
+    asked_for.retain(|trouble| allowed.contains(trouble));
+    for &trouble in left.difference(&allowed) {
+        let other = left.difference(&allowed).filter(|it| it.is_like(trouble)).count();
+        let unused = asked_for.difference(&left).filter(|it| it.is_like(trouble)).count();
+        if unused == 0 {
+            return Some(NeedlessHarm::Fault(trouble));
+        }
+        if other > unused {
+            let needed = asked_for.iter().filter(|it| it.is_like(trouble)).count();
+            return Some(NeedlessHarm::TooManyFaults { caused: needed + other - unused, needed });
+        }
+    }
+    None
+}
+
+fn needless_cost(
+    answer: &EndedRun,
+    solution: &EndedRun,
+    idle: impl FnOnce() -> EndedRun,
+) -> Option<NeedlessHarm> {
+    let caused = answer.harm();
+    let needed = solution.harm();
+    let idle = LazyCell::new(|| idle().harm());
+    let value = |harm: &Harm, kind| harm.amount(kind).value;
+    let slots_left_down = |harm: &Harm| {
+        if harm.amount(HarmKind::NoRecovery).is_open { value(harm, HarmKind::Slots) } else { 0 }
+    };
+    // Shards differ a little in size, and the task may leave the choice of one to the learner.
+    if slots_left_down(&caused) * 10 > slots_left_down(&needed) * 11 {
+        return Some(NeedlessHarm::NoRecovery);
+    }
+    let exceeds = |kind, spare: u64| {
+        value(&caused, kind) > value(&needed, kind) * TOLERANCE + spare
+            && value(&caused, kind) > value(&idle, kind) + spare
+    };
+    let has_failover = !solution.world.promotions().is_empty();
+    if exceeds(HarmKind::LostWrites, if has_failover { WRITES_IN_FLIGHT } else { 0 }) {
+        return Some(NeedlessHarm::LostWrites {
+            lost: value(&caused, HarmKind::LostWrites),
+            needed: value(&needed, HarmKind::LostWrites),
+        });
+    }
+    if exceeds(HarmKind::Downtime, SPARE_DOWNTIME.0) {
+        return Some(NeedlessHarm::Downtime {
+            down: Dur(value(&caused, HarmKind::Downtime)),
+            needed: Dur(value(&needed, HarmKind::Downtime)),
+        });
+    }
+    None
+}
+
+fn settled(ended: &World) -> World {
+    let mut w = ended.clone();
+    for host in w.hosts.ids() {
+        w.stop_client(host);
+    }
+    w.run_for(TIME_TO_SETTLE);
+    w
+}
+
+/// Compares numbers, not names, because an answer may leave other nodes as masters.
+fn lost_protection(answer: &World, solution: &World) -> Option<NeedlessHarm> {
+    let unprotected = unprotected_masters(answer);
+    if !unprotected.is_empty() {
+        let allowed = unprotected_masters(solution);
+        if unprotected.len() > allowed.len() {
+            return unprotected.difference(&allowed).next().copied().map(NeedlessHarm::Unprotected);
+        }
+    }
+    let left = replicas_in_sync(answer);
+    let possible = replicas_in_sync(solution);
+    (left < possible).then_some(NeedlessHarm::FewerReplicas { left, possible })
+}
+
+/// Returns the masters whose death would end the service or lose data.
+fn unprotected_masters(w: &World) -> BTreeSet<HostId> {
+    let mut unprotected = BTreeSet::new();
+    for victim in Victim::all(w) {
+        let Victim::Master(master) = victim else { continue };
+        let mut budget = Budget::new(EVENTS_PER_MASTER + 2 * w.dispatched(), &OneByOne);
+        let is_ready = !w.followers(master).is_empty()
+            && matches!(readiness(w, &[victim], &mut budget)[..], [Some(Readiness::Ready { .. })]);
+        if !is_ready {
+            unprotected.insert(master);
+        }
+    }
+    unprotected
+}
+
+fn replicas_in_sync(w: &World) -> usize {
+    let links = w.servers().map(|(_, server)| &server.repl);
+    links.filter(|repl| repl.is_replica() && repl.state == LinkState::Connected).count()
+}
+
+impl NeedlessHarm {
+    /// Tells the learner what they have harmed.
+    pub fn sentence(&self, w: &World, lang: Lang) -> String {
+        match *self {
+            NeedlessHarm::Fault(trouble) => {
+                let what = trouble.clause(w, lang);
+                tr!(lang, "{what}, which the task does not ask for.", "{what}，题目没有这样要求。")
+            }
+            NeedlessHarm::TooManyFaults { caused, needed } => tr!(
+                lang,
+                "You caused {caused} such faults, and the task needs only {needed}.",
+                "你制造了 {caused} 处这样的故障，而题目只需要 {needed} 处。"
+            ),
+            NeedlessHarm::NoRecovery => tr!(
+                lang,
+                "Some writes still fail at the end, although they could succeed.",
+                "到结束时仍有写入失败，而它们本来可以成功。"
+            ),
+            NeedlessHarm::LostWrites { lost, needed } => tr!(
+                lang,
+                "Your answer loses acknowledged writes: {lost}, where the solution loses {needed}.",
+                "你的做法丢失了 {lost} 次已确认的写入，而参考答案丢失 {needed} 次。"
+            ),
+            NeedlessHarm::Downtime { down, needed } => {
+                let down = down.rounded();
+                let needed = needed.rounded();
+                tr!(
+                    lang,
+                    "Your answer stops writes for {down}, and the solution for {needed}.",
+                    "你的做法让写入中断了 {down}，而参考答案是 {needed}。"
+                )
+            }
+            NeedlessHarm::Unprotected(master) => {
+                let master = w.names.host_name(master);
+                tr!(
+                    lang,
+                    "If {master} died now, no replica could take over its writes.",
+                    "如果 {master} 现在宕机，没有从节点能接手它的写入。"
+                )
+            }
+            NeedlessHarm::FewerReplicas { left, possible } => tr!(
+                lang,
+                "Your answer leaves fewer replicas in sync: {left} instead of {possible}.",
+                "你的做法让保持同步的从节点从 {possible} 个减少到 {left} 个。"
+            ),
+        }
+    }
+}
+
+impl Trouble {
+    fn clause(self, w: &World, lang: Lang) -> String {
+        let name = |host| w.names.host_name(host);
+        match self {
+            Trouble::Down(node) => tr!(lang, "You left {} down", "你让 {} 停机了", name(node)),
+            Trouble::Frozen(node) => tr!(lang, "You left {} frozen", "你让 {} 卡住了", name(node)),
+            Trouble::Impaired(node) => {
+                tr!(lang, "You left {} with a fault", "你给 {} 留下了故障", name(node))
+            }
+            Trouble::Cut(a, b) => tr!(
+                lang,
+                "You left the link between {} and {} cut",
+                "你切断了 {} 和 {} 之间的网络",
+                name(a),
+                name(b)
+            ),
+            Trouble::Slow(a, b) => tr!(
+                lang,
+                "You left the link between {} and {} slow",
+                "你拖慢了 {} 和 {} 之间的网络",
+                name(a),
+                name(b)
+            ),
+        }
+    }
+}
