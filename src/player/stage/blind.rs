@@ -9,11 +9,14 @@ use super::{
 use crate::base::{Id, SimTime, localized, tr};
 use crate::player::panels::Ink;
 use crate::player::transcript::{CommandExchange, CommandStatus, exchanges};
-use crate::redis_output::{NodeFlags, NodeLine, parse_cli, parse_nodes, parse_shards, parse_slots};
+use crate::redis::tools::cli::connect_error;
+use crate::redis_output::{
+    NodeFlags, NodeLine, parse_check, parse_cli, parse_nodes, parse_shards, parse_slots,
+};
 use crate::scenario::lesson::pointer::Pointer;
 use crate::slot::SLOTS;
 
-/// The latest reply to CLUSTER NODES.
+/// The latest reply to CLUSTER NODES, or the latest check of `redis-cli --cluster`.
 struct NodesReply {
     by: usize,
     at: SimTime,
@@ -25,6 +28,18 @@ struct RepliedClaim {
     slots: (u16, u16),
     owner: Option<usize>,
     has_failed: bool,
+}
+
+fn is_cluster_tool(exchange: &CommandExchange) -> bool {
+    exchange.command.starts_with("redis-cli ") && exchange.command.contains(" --cluster ")
+}
+
+/// Returns the nodes that `redis-cli --cluster` has reached and listed in its check.
+fn checked_nodes(exchange: &CommandExchange) -> Vec<NodeLine> {
+    if !is_cluster_tool(exchange) {
+        return Vec::new();
+    }
+    parse_check(exchange.reply.join("\n")).map_or(Vec::new(), |check| check.nodes)
 }
 
 impl Scene<'_> {
@@ -64,12 +79,31 @@ impl Scene<'_> {
     }
 
     fn nodes_reply(&self, exchange: &CommandExchange) -> Option<NodesReply> {
-        if !exchange.command.to_uppercase().ends_with("CLUSTER NODES") {
-            return None;
-        }
-        let lines = parse_nodes(exchange.reply.join("\n")).ok()?.nodes;
-        let by = self.target_node(exchange)?;
+        let lines = if exchange.command.to_uppercase().ends_with("CLUSTER NODES") {
+            parse_nodes(exchange.reply.join("\n")).ok()?.nodes
+        } else {
+            checked_nodes(exchange)
+        };
+        let by = self.asked_node(exchange)?;
         (!lines.is_empty()).then_some(NodesReply { by, at: exchange.at, lines })
+    }
+
+    /// Like [`Scene::target_node`], but also knows the node at which `redis-cli --cluster` starts.
+    fn asked_node(&self, exchange: &CommandExchange) -> Option<usize> {
+        if is_cluster_tool(exchange) {
+            return exchange.command.split(' ').find_map(|word| self.node_at(word));
+        }
+        self.target_node(exchange)
+    }
+
+    /// Returns what the output of `redis-cli --cluster` says about its connection to a node.
+    fn outcome_of_tool(&self, exchange: &CommandExchange, node: usize) -> Option<CommandStatus> {
+        if checked_nodes(exchange).iter().any(|line| self.reported_node(line) == Some(node)) {
+            return Some(CommandStatus::Done);
+        }
+        let refusal = connect_error(self.world.plan.nodes[node].addr(), "");
+        let is_refused = exchange.reply.iter().any(|line| line.starts_with(&refusal));
+        is_refused.then_some(CommandStatus::Refused)
     }
 
     fn reported_node(&self, line: &NodeLine) -> Option<usize> {
@@ -81,6 +115,9 @@ impl Scene<'_> {
         // A fault such as `start n1` is no question.
         if !exchange.command.contains("> ") && !exchange.command.starts_with("redis-cli") {
             return None;
+        }
+        if is_cluster_tool(exchange) {
+            return self.outcome_of_tool(exchange, node);
         }
         let hops = exchange.redirects.iter().map(|hop| self.node_at(&hop.to.to_string()));
         let way = Vec::from_iter([self.target_node(exchange)].into_iter().chain(hops));
@@ -238,7 +275,7 @@ impl Scene<'_> {
         marks.extend(self.moved_mark(asked));
         let lit = cue.has(&Pointer::Slots);
         let report = asked.iter().rev().find_map(|exchange| {
-            Some((self.target_node(exchange)?, exchange.at, self.claims_in(exchange)?))
+            Some((self.asked_node(exchange)?, exchange.at, self.claims_in(exchange)?))
         });
         let Some((by, at, claims)) = report else {
             let unknown = tr!(
