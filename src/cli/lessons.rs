@@ -1,5 +1,7 @@
 //! `slotscope lessons`: lists, prints and verifies the lessons.
 
+mod replay;
+
 use std::io::{self, Write};
 use std::{path::PathBuf, process::ExitCode};
 
@@ -71,6 +73,11 @@ pub struct LessonsArgs {
         "以 JSON 输出课程脚本的每个版本及其收到的回复"
     ))]
     scripts: bool,
+    #[arg(long, value_name = "RESULT.json", group = "mode", help = tr!(
+        "Run the commands in a saved result of the exam again, and check them",
+        "重新运行已保存的考试结果中的命令，并检查是否解决"
+    ))]
+    replay: Option<PathBuf>,
     #[arg(from_global)]
     lang: Option<Lang>,
 }
@@ -131,6 +138,12 @@ fn try_run(args: &LessonsArgs) -> Result<ExitCode, Error> {
     }
     if args.svg.is_some() && args.names.len() > 1 {
         return Err(error!("--svg takes one lesson", "--svg 一次只能处理一课"));
+    }
+    if let Some(file) = &args.replay {
+        if args.names.len() > 1 {
+            return Err(error!("--replay takes one lesson", "--replay 一次只能处理一课"));
+        }
+        return replay::run(file, args.names.first());
     }
     let mut files = args.names.clone();
     if files.is_empty() {

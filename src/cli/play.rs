@@ -1,5 +1,6 @@
 //! `slotscope play`: runs the terminal player, or saves one of its screens as a picture.
 
+use std::hash::{BuildHasher as _, RandomState};
 use std::io::IsTerminal;
 use std::path::{Path, PathBuf};
 use std::{process::ExitCode, sync::Arc};
@@ -39,8 +40,8 @@ pub struct PlayArgs {
     ))]
     live: Option<u16>,
     #[arg(long, value_name = "N", help = tr!(
-        "Random seed [default: the scenario's]",
-        "随机种子 [默认：场景中的种子]"
+        "Random seed [default: the scenario's, or a new one for the exam]",
+        "随机种子 [默认：场景中的种子；考试每次用新的种子]"
     ))]
     seed: Option<u64>,
     #[command(flatten)]
@@ -112,7 +113,13 @@ pub fn open(lang: Option<Lang>, palette: Option<Palette>) -> ExitCode {
 fn library(lang: Lang, theme: Theme) -> Library {
     let mut library = Library::new(lang, theme, progress::users_path());
     library.is_still = std::env::var_os("SLOTSCOPE_NO_MOTION").is_some_and(|it| !it.is_empty());
+    library.fresh_seed = Some(fresh_seed);
     library
+}
+
+/// Returns a seed of four digits, which is easy to pass on.
+fn fresh_seed() -> u64 {
+    1000 + RandomState::new().hash_one(()) % 9000
 }
 
 /// Runs a terminal session that starts on the screen `first`.
@@ -158,8 +165,8 @@ fn introduction() -> Report {
 
 fn play(args: &PlayArgs, file: &Path) -> Result<(), Error> {
     let mut loaded = args.overrides.load(file, Directives::Known)?;
-    let seed = args.seed.unwrap_or(loaded.scenario.seed);
     if let Some(out) = &args.picture {
+        let seed = args.seed.unwrap_or(loaded.scenario.seed);
         Destinations::default().file_or_stdout("--picture", Some(out)).check()?;
         return write_output(out, &make_picture(args, &loaded.scenario, seed)?);
     }
@@ -172,6 +179,7 @@ fn play(args: &PlayArgs, file: &Path) -> Result<(), Error> {
         )));
     }
     let library = library(lessons::resolve_lang(args.lang), theme(args.palette)?);
+    let seed = args.seed.unwrap_or_else(|| library.seed_for(&loaded));
     run_session(library.screen_of(loaded, seed), library)
 }
 

@@ -9,6 +9,7 @@ mod data;
 mod deploy;
 mod expect;
 mod ignored;
+mod incident;
 mod layout;
 mod leftovers;
 mod lesson;

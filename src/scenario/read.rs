@@ -132,6 +132,10 @@ impl Reader {
         }
     }
 
+    pub fn has_problems(&self) -> bool {
+        !self.problems.is_empty()
+    }
+
     /// Reports a value of the wrong type.
     pub fn report_wrong_type<T>(&mut self, value: &Value<'_>, wanted: impl Display) -> Option<T> {
         self.report(value.span(), mismatch(value, wanted), None);

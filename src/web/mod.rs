@@ -212,7 +212,7 @@ impl Session {
         let branch =
             |b: &Branch| json!({"parted": b.forked_at.map(|t| b.relative(t)), "parent": b.parent});
         let lesson = self.scenario.lesson.as_deref();
-        json!({
+        let mut info = json!({
             "name": scenario::library::inside(&self.source.shown),
             "title": self.scenario.title_in(self.lang),
             "lang": self.lang.name(),
@@ -236,7 +236,11 @@ impl Session {
             "branches": self.branches.iter().map(branch).collect::<Vec<_>>(),
             "current": self.current,
             "actions": branch::actions(self.branch()),
-        })
+        });
+        if self.staging.draws_incident() {
+            info["drawsIncident"] = true.into();
+        }
+        info
     }
 
     /// Returns the name, title and description of each text panel that applies to the deployment.

@@ -30,6 +30,16 @@ pub(crate) enum LessonInput {
     Solution,
     /// Go to the exercise, or start it again.
     Exercise,
+    /// Save the card's [`ReportFile`]. The front end does that.
+    Save,
+}
+
+/// The result of an exam, as a JSON file.
+#[derive(Clone, Debug, Serialize)]
+pub(crate) struct ReportFile {
+    /// The name of the file without its extension.
+    pub stem: String,
+    pub text: String,
 }
 
 #[derive(Clone, Debug, Default, Serialize)]
@@ -43,6 +53,7 @@ pub(crate) struct Card {
     pub buttons: Vec<Button>,
     /// Whether the learner types commands now.
     pub has_console: bool,
+    pub report: Option<ReportFile>,
     #[serde(skip)]
     pub cue: Cue,
 }

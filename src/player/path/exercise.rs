@@ -9,7 +9,7 @@ use crate::player::panels::Ink;
 use crate::player::{steps, text::seconds};
 use crate::scenario::lesson::assignment::Assignment;
 use crate::scenario::lesson::exam::Change;
-use crate::scenario::lesson::goal::{GoalResult, all_met};
+use crate::scenario::lesson::goal::{GoalResult, all_met, repaired_faults};
 use crate::scenario::lesson::staging::Mistake;
 use crate::world::plan::{Action, Step};
 
@@ -25,14 +25,24 @@ pub(crate) struct ExerciseAttempt<'a> {
 #[derive(Default)]
 pub(super) struct ExerciseState {
     starts: usize,
-    /// The number of hints that have been given.
-    hints: usize,
+    /// The indices of the hints that have been given, the latest last.
+    hints: Vec<usize>,
+    /// The faults that were repaired at the last check or hint.
+    repaired: Vec<usize>,
     shows_solution: bool,
     has_passed: bool,
     /// The actions of the last check.
     checked: Option<Vec<(SimTime, Action)>>,
     /// The result of the last check, while it is shown.
     outcome: Option<CheckResult>,
+    /// The answer that has passed, or else the one that was checked last.
+    best: Option<CheckedAnswer>,
+}
+
+pub(super) struct CheckedAnswer {
+    pub steps: Vec<Step>,
+    pub checked_at: Dur,
+    pub repaired: Vec<usize>,
 }
 
 struct CheckResult {
@@ -68,7 +78,7 @@ pub(crate) fn solution_lines(steps: &[Step], mut now: Dur) -> Vec<String> {
 }
 
 /// Returns a goal's line with its number. `without` is the goal without the learner's actions.
-pub(super) fn goal_line(met: &GoalResult, without: Option<&GoalResult>, lang: Lang) -> String {
+pub(crate) fn goal_line(met: &GoalResult, without: Option<&GoalResult>, lang: Lang) -> String {
     let line = goal_text(met, without, lang);
     if met.ok || met.is_about_harm {
         line
@@ -106,7 +116,7 @@ impl LessonPath {
     }
 
     pub fn hints(&self) -> usize {
-        self.exercise.hints
+        self.exercise.hints.len()
     }
 
     pub fn shows_solution(&self) -> bool {
@@ -133,16 +143,45 @@ impl LessonPath {
     pub(super) fn begin_exercise(&mut self) {
         self.exercise.starts += 1;
         self.exercise.checked = None;
+        self.exercise.repaired.clear();
         self.exercise.outcome = None;
         self.clock =
             LessonClock::at(LessonRun::Exercise(self.exercise.starts), self.assignment.task.pause);
+    }
+
+    pub(super) fn best_answer(&self) -> Option<&CheckedAnswer> {
+        self.exercise.best.as_ref()
+    }
+
+    /// Returns whether a hint is about something that is still wrong.
+    fn is_relevant(&self, hint: usize) -> bool {
+        self.assignment.hint_topics()[hint].is_none_or(|it| !self.exercise.repaired.contains(&it))
+    }
+
+    fn next_hint(&self) -> Option<usize> {
+        let mut all = 0..self.assignment.exercise.hints.len();
+        all.find(|hint| self.is_relevant(*hint) && !self.exercise.hints.contains(hint))
+    }
+
+    fn current_hint(&self) -> Option<usize> {
+        self.exercise.hints.iter().copied().rfind(|&hint| self.is_relevant(hint))
+    }
+
+    fn give_hint(&mut self, attempt: ExerciseAttempt<'_>) {
+        let is_checked = self.exercise.checked.as_deref() == Some(attempt.actions);
+        if !is_checked && !self.assignment.faults.is_empty() {
+            let answer = self.assignment.steps_of(attempt.actions);
+            self.exercise.repaired =
+                repaired_faults(&self.assignment.check_goals(&answer, attempt.now));
+        }
+        self.exercise.hints.extend(self.next_hint());
     }
 
     /// Returns what Enter does while the learner works. `Skip` means going on unsolved.
     fn next_help(&self, attempt: ExerciseAttempt<'_>) -> LessonInput {
         if self.exercise.checked.as_deref() != Some(attempt.actions) {
             LessonInput::Check
-        } else if self.exercise.hints < self.assignment.exercise.hints.len() {
+        } else if self.next_hint().is_some() {
             LessonInput::Hint
         } else if !self.exercise.shows_solution {
             LessonInput::Solution
@@ -169,16 +208,15 @@ impl LessonPath {
                 return;
             }
         }
-        let hints = self.assignment.exercise.hints.len();
         match input {
             LessonInput::Enter => self.handle_exercise_input(&self.next_help(attempt), attempt),
             LessonInput::Check => self.check_exercise(attempt),
-            LessonInput::Hint => self.exercise.hints = hints.min(self.exercise.hints + 1),
+            LessonInput::Hint => self.give_hint(attempt),
             LessonInput::Solution => {
                 // The solution is written for a run in which nothing else has been done.
                 self.begin_exercise();
                 self.exercise.checked = Some(Vec::new());
-                self.exercise.hints = hints;
+                self.exercise.hints = (0..self.assignment.exercise.hints.len()).collect();
                 self.exercise.shows_solution = true;
             }
             LessonInput::Skip => self.forward(),
@@ -190,6 +228,11 @@ impl LessonPath {
         let end = self.assignment.exercise.end.max(attempt.now);
         let answer = self.assignment.steps_of(attempt.actions);
         let results = self.assignment.check(&answer, end);
+        self.exercise.repaired = repaired_faults(&results);
+        if all_met(&results) || !self.exercise.has_passed {
+            let repaired = self.exercise.repaired.clone();
+            self.exercise.best = Some(CheckedAnswer { steps: answer, checked_at: end, repaired });
+        }
         let earlier = self.exercise.checked.as_ref().map_or(0, Vec::len);
         let mut outcome = CheckResult {
             results,
@@ -213,9 +256,9 @@ impl LessonPath {
             };
             outcome.mistake = made_in(latest).or_else(|| made_in(attempt));
             let lacks_advice = outcome.mistake.is_none() && !outcome.is_harmful();
-            if lacks_advice && !attempt.actions.is_empty() {
-                self.exercise.hints =
-                    self.assignment.exercise.hints.len().min(self.exercise.hints + 1);
+            // The result of an exam counts the hints, so there they come only on request.
+            if lacks_advice && !attempt.actions.is_empty() && self.assignment.faults.is_empty() {
+                self.exercise.hints.extend(self.next_hint());
             }
         }
         self.exercise.checked = Some(attempt.actions.to_vec());
@@ -246,6 +289,9 @@ impl LessonPath {
     pub(super) fn exercise_card(&self, card: &mut Card, attempt: ExerciseAttempt<'_>, lang: Lang) {
         let task = &self.assignment.task;
         card.heading = words::EXERCISE.get(lang).into();
+        if !self.assignment.faults.is_empty() {
+            card.heading += &tr!(lang, " · seed {}", " · 种子 {}", self.seed);
+        }
         card.cue.is_blind = task.blind;
         card.cue.pointers.clone_from(&task.pointers);
         let Some(outcome) = &self.exercise.outcome else {
@@ -272,8 +318,8 @@ impl LessonPath {
             card.text(words::UNDO_HARM.get(lang), Ink::Voice);
         } else if attempt.actions.is_empty() {
             card.text(words::NOTHING_DONE.get(lang), Ink::Voice);
-        } else if let Some(hint) = self.assignment.exercise.hints[..self.exercise.hints].last() {
-            card.text(hint.get(lang), Ink::Voice);
+        } else if let Some(hint) = self.current_hint() {
+            card.text(self.assignment.exercise.hints[hint].get(lang), Ink::Voice);
         }
         if attempt.actions.is_empty() {
             card.button(LessonInput::Enter, words::CONTINUE.get(lang));
@@ -287,11 +333,12 @@ impl LessonPath {
     }
 
     /// Returns a node to which the card suggests a command: a sentinel or the second node, unless
-    /// the exercise has killed it.
+    /// the exercise has killed it. With drawn faults, skipping a node would give it away.
     fn example_node(&self) -> &str {
         let is_killed = |name: &str| {
             let mut steps = self.assignment.exercise.steps.iter();
-            steps.any(|step| matches!(&step.action, Action::Kill { node } if node == name))
+            self.assignment.faults.is_empty()
+                && steps.any(|step| matches!(&step.action, Action::Kill { node } if node == name))
         };
         let nodes = &self.assignment.plan.nodes;
         let sentinels = nodes.iter().filter(|node| node.sentinel.is_some());
@@ -306,11 +353,12 @@ impl LessonPath {
             card.heading = words::SOLUTION.get(lang).into();
             card.aside(exercise.task.get(lang));
             card.code(solution_lines(&exercise.solution, self.assignment.task.pause), Ink::Text);
-        } else if let Some(i) = self.exercise.hints.checked_sub(1) {
+        } else if let Some(i) = self.current_hint() {
             card.text(exercise.task.get(lang), Ink::Voice);
             let hint = exercise.hints[i].get(lang);
-            let number = i + 1;
-            let count = exercise.hints.len();
+            let topics = self.assignment.hint_topics();
+            let number = topics[..=i].iter().filter(|topic| **topic == topics[i]).count();
+            let count = topics.iter().filter(|topic| **topic == topics[i]).count();
             let text =
                 tr!(lang, "Hint {number} of {count}: {hint}", "提示 {number}/{count}：{hint}");
             card.text(&text, Ink::Text);

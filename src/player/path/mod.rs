@@ -9,13 +9,15 @@
 //!   [`LessonPath::arrive`].
 //!
 //! The path measures answers and goals in runs of its own, so it never reads that timeline.
-//! `question`, `dial`, `bug` and `exercise` each have the state and the cards of one kind of stop.
+//! `question`, `dial`, `bug`, `exercise` and `report` each have the state and the cards of one kind
+//! of stop.
 
 mod bug;
 mod card;
 mod dial;
 mod exercise;
 mod question;
+mod report;
 #[cfg(test)]
 mod tests;
 mod words;
@@ -28,8 +30,9 @@ use self::bug::BugState;
 pub(crate) use self::card::{Card, CardBlock, CardChoice, LessonInput, TextPiece};
 use self::dial::DialState;
 use self::exercise::ExerciseState;
-pub(crate) use self::exercise::{ExerciseAttempt, solution_lines};
+pub(crate) use self::exercise::{ExerciseAttempt, goal_line, solution_lines};
 pub use self::question::Reply;
+pub(crate) use self::report::ExamReport;
 use super::answers::command;
 use super::panels::Ink;
 use super::stage::Phrase;
@@ -58,6 +61,8 @@ pub(crate) enum Stop {
     Dial,
     Bug(usize),
     Exercise,
+    /// The result of an exercise that was drawn from the seed.
+    Report,
     Summary,
     Notes,
     Commands,
@@ -109,6 +114,7 @@ struct ScheduledStop {
 
 /// A learner's way through one lesson.
 pub(crate) struct LessonPath {
+    name: String,
     lesson: Arc<Lesson>,
     staging: Staging,
     assignment: Assignment,
@@ -189,7 +195,11 @@ fn stops(lesson: &Lesson, staging: &Staging) -> Vec<ScheduledStop> {
         rest.push(Stop::Dial);
     }
     rest.extend((0..staging.bugs.len()).map(Stop::Bug));
-    rest.extend([Stop::Exercise, Stop::Summary]);
+    rest.push(Stop::Exercise);
+    if staging.draws_incident() {
+        rest.push(Stop::Report);
+    }
+    rest.push(Stop::Summary);
     if !lesson.notes.is_empty() {
         rest.push(Stop::Notes);
     }
@@ -214,6 +224,7 @@ impl LessonPath {
         let is_built_in =
             library::find(&scenario.name).is_some_and(|p| p.starts_with("@/lessons/"));
         Some(LessonPath {
+            name: scenario.name.clone(),
             assignment: Assignment::new(&lesson, &staging, &scenario.plan, seed),
             plan: scenario.plan.clone(),
             seed,
@@ -437,6 +448,7 @@ impl LessonPath {
             Stop::Answer(i) => self.answer_card(&mut card, i, lang),
             Stop::Keys => self.keys_card(&mut card, lang),
             Stop::Dial => self.dial_card(&mut card, lang),
+            Stop::Report => self.report_card(&mut card, lang),
             Stop::Summary => self.summary_card(&mut card, lang),
             Stop::Notes => {
                 card.heading = words::NOTES.get(lang).into();

@@ -1,12 +1,16 @@
 //! Answers to the exercises of the built-in lessons, as a learner would type them.
 
+use std::collections::BTreeSet;
 use std::path::Path;
 
 use rayon::prelude::*;
 
+use super::{ExerciseAttempt, LessonInput, LessonPath, Stop, solution_lines};
 use crate::base::{Dur, Lang, sweep};
 use crate::player::console::{self, Request};
 use crate::scenario::lesson::assignment::Assignment;
+use crate::scenario::lesson::exam::replay;
+use crate::scenario::lesson::goal::all_met;
 use crate::scenario::{Loaded, library};
 use crate::world::plan::Step;
 
@@ -98,7 +102,7 @@ fn a_harmful_answer_is_told_what_it_has_harmed() {
         (6, "solve; pause n1; go 5; resume n1", "stops writes for 4"),
         (18, "solve; n5> CLUSTER RESET", "fewer replicas in sync"),
         (19, "solve; n1> FLUSHALL", "loses acknowledged writes"),
-        (19, "solve; fill-disk n4", "You left n4 with a fault"),
+        (19, "solve; slow-disk n4 10ms", "You left n4 with a fault"),
     ];
     for (lesson, lines, wanted) in sweep::every(4, cases) {
         let missed = missed(&assignment(lesson), lines);
@@ -118,7 +122,7 @@ fn other_valid_answers_pass() {
         (2, "kill n4; go 4; kill n5; go 6; kill n3".into()),
         (2, "kill n1; go 15; kill n2; go 30; kill n6".into()),
         (1, "go 2; solve".into()),
-        (3, "go 6; solve".into()),
+        (3, "go 4; solve".into()),
         (4, "redis-cli --cluster create n6 n4 n5 n3 n2 n1 --cluster-replicas 1".into()),
         (5, "go 14; solve".into()),
         (6, "solve; kill n4; go 5; start n4".into()),
@@ -137,7 +141,7 @@ fn other_valid_answers_pass() {
         (18, "go 7; solve".into()),
         (19, "go 14; solve; n4> CONFIG SET cluster-require-full-coverage no".into()),
         (20, format!("go 8; {lag}")),
-        (21, "n1> SET {bar}bonus 100; n1> WAIT 1 0; go 9; kill n1".into()),
+        (21, "n1> SET {bar}bonus 100; n1> WAIT 1 0; go 12; kill n1".into()),
         (22, "go 25; solve; go 35; start n6".into()),
         (23, "go 50; solve".into()),
     ];
@@ -148,4 +152,69 @@ fn other_valid_answers_pass() {
     let failures: Vec<String> =
         sweep::every(9, cases).into_par_iter().filter_map(failure).collect();
     assert!(failures.is_empty(), "{failures:#?}");
+}
+
+const EXAM: usize = 23;
+
+fn faults_of(assignment: &Assignment) -> Vec<String> {
+    assignment.faults.iter().map(|fault| fault.what.en.clone()).collect()
+}
+
+#[test]
+fn the_exam_draws_many_incidents_on_all_its_topics() {
+    let exam = load(EXAM);
+    let incidents =
+        BTreeSet::from_iter((1..=200).map(|seed| faults_of(&assignment_of(&exam, seed))));
+    println!("200 seeds give {} incidents", incidents.len());
+    assert!(incidents.len() > 120, "{}", incidents.len());
+    for topic in ["sentinel", "hash tag", "backup", "slot"] {
+        let count = incidents.iter().filter(|faults| faults.concat().contains(topic)).count();
+        assert!(count >= 10, "{topic}: {count}");
+    }
+}
+
+#[test]
+fn each_seed_of_the_exam_is_solved_by_its_solution_and_not_by_waiting() {
+    let exam = load(EXAM);
+    let flaw = |seed: u64| {
+        let assignment = assignment_of(&exam, seed);
+        let lines = solution_lines(&assignment.exercise.solution, assignment.task.pause);
+        let mut flaws = missed(&assignment, &lines.join(";"));
+        let waited = assignment.check(&[], Dur::secs(120));
+        if all_met(&waited) || waited.iter().any(|met| !met.repaired.is_empty()) {
+            flaws.push("waiting repairs a fault".into());
+        }
+        (!flaws.is_empty()).then(|| format!("{seed}: {:?}: {flaws:?}", faults_of(&assignment)))
+    };
+    let flaws: Vec<String> = sweep::every(200, 1..=200).into_par_iter().filter_map(flaw).collect();
+    assert!(flaws.is_empty(), "{flaws:#?}");
+}
+
+#[test]
+fn the_story_of_the_exam_has_the_same_answers_with_any_seed() {
+    let scenario = load(EXAM).scenario;
+    let truths = |seed| scenario.lesson.as_ref().expect("a lesson").truths(&scenario.plan, seed);
+    let wanted = truths(scenario.seed);
+    for seed in sweep::every(40, 1000..1040) {
+        assert_eq!(truths(seed), wanted, "{seed}");
+    }
+}
+
+#[test]
+fn a_hint_of_the_exam_is_about_a_fault_that_is_left() {
+    let exam = load(EXAM);
+    let mut path = LessonPath::new(&exam.scenario, exam.staging, None, 1).expect("a lesson");
+    path.visit(Stop::Exercise);
+    let Assignment { plan, faults, .. } = path.assignment().clone();
+    let formed = replay(&plan, 1, &[], Dur::ZERO).0.formed_at.expect("formed");
+    let repairs = faults[..2].iter().flat_map(|fault| &fault.solution);
+    let mut actions = Vec::from_iter(repairs.map(|step| (formed + step.at, step.action.clone())));
+    actions.sort_by_key(|(at, _)| *at);
+    for (actions, fault) in [(&[][..], &faults[0]), (&actions[..], &faults[2])] {
+        let attempt = ExerciseAttempt { actions, now: Dur::secs(40) };
+        path.press(LessonInput::Hint, attempt);
+        let card = serde_json::to_string(&path.card(attempt, Lang::En)).expect("JSON");
+        let start = fault.hints[0].en.split('`').next().unwrap_or_default();
+        assert!(card.contains(&format!("Hint 1 of 2: {start}")), "{card}");
+    }
 }

@@ -19,6 +19,7 @@ localized! {
     SOLUTION: "A solution to type", "参考答案，请照着输入";
     NOT_YET: "Not solved yet", "还没完成";
     SOLVED: "Solved", "练习完成";
+    YOUR_RESULT: "Your result", "你的成绩";
     SUMMARY: "Summary", "小结";
     NOTES: "Notes on the textbook", "教材勘误与补充";
     COMMANDS: "On a real deployment", "在真实环境中";
@@ -42,6 +43,7 @@ localized! {
     GET_SOLUTION: "see the solution", "看答案";
     GIVE_UP: "go on unsolved", "跳过练习";
     START_OVER: "start over", "重新开始";
+    SAVE_RESULT: "save it to hand in", "保存以便提交";
     NEXT_LESSON: "next lesson", "下一课";
     ALL_LESSONS: "all lessons", "课程列表";
 }

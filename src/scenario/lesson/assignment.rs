@@ -6,6 +6,7 @@ use std::sync::Arc;
 use super::exam::replay;
 use super::goal::{GoalResult, all_met, check_all};
 use super::harm::{EndedRun, needless_harm};
+use super::incident::{Fault, Pool};
 use super::staging::{Staging, Task};
 use super::{Exercise, Lesson, Text};
 use crate::base::{Dur, SimTime, tr};
@@ -16,6 +17,8 @@ use crate::world::plan::{Action, Plan, Step};
 pub(crate) struct Assignment {
     pub exercise: Exercise,
     pub task: Task,
+    /// The faults that the seed has drawn. `exercise` has their steps, hints and solutions.
+    pub faults: Vec<Fault>,
     /// The deployment with the exercise's steps.
     pub plan: Arc<Plan>,
     pub seed: u64,
@@ -23,8 +26,29 @@ pub(crate) struct Assignment {
 
 impl Assignment {
     pub fn new(lesson: &Lesson, staging: &Staging, plan: &Plan, seed: u64) -> Assignment {
-        let exercise = lesson.exercise.clone();
-        Assignment { plan: exercise.plan(plan), exercise, task: staging.exercise.clone(), seed }
+        let Some(pool) = Pool::of_seed(&staging.pools, seed) else {
+            let exercise = lesson.exercise.clone();
+            let task = staging.exercise.clone();
+            return Assignment { plan: exercise.plan(plan), exercise, task, faults: vec![], seed };
+        };
+        let faults = pool.draw(seed);
+        let mut exercise = pool.exercise_with(&faults);
+        for report in faults.iter().flat_map(|fault| &fault.report) {
+            let task = &exercise.task;
+            exercise.task = Text::of(|lang| format!("{}\n\n{}", task.get(lang), report.get(lang)));
+        }
+        let plan = exercise.plan(pool.deployment.as_deref().unwrap_or(plan));
+        Assignment { exercise, task: pool.task.clone(), faults, plan, seed }
+    }
+
+    /// Returns for each hint of the exercise the index of the fault that it is about, if any.
+    pub fn hint_topics(&self) -> Vec<Option<usize>> {
+        let mut topics = Vec::new();
+        for (i, fault) in self.faults.iter().enumerate() {
+            topics.extend(fault.hints.iter().map(|_| Some(i)));
+        }
+        let general = self.exercise.hints.len() - topics.len();
+        [vec![None; general], topics].concat()
     }
 
     /// Converts the actions of a timeline to steps, whose times count from the formation.
@@ -39,15 +63,14 @@ impl Assignment {
 
     /// Checks only the exercise's own goals.
     pub fn check_goals(&self, answer: &[Step], now: Dur) -> Vec<GoalResult> {
-        let run = self.run(answer, now);
-        check_all(&self.task.goals, &run.world, &run.book, &[])
+        self.own_results(&self.run(answer, now))
     }
 
     /// Checks an answer at the end of the exercise or at `now`, whichever is later. If it meets the
     /// exercise's own goals, one more result says whether it has done needless harm.
     pub fn check(&self, answer: &[Step], now: Dur) -> Vec<GoalResult> {
         let run = self.run(answer, now);
-        let mut results = check_all(&self.task.goals, &run.world, &run.book, &[]);
+        let mut results = self.own_results(&run);
         let at = self.exercise.end.max(now);
         if let Some(text) = unsimulated_setting(answer) {
             results.push(GoalResult { at, text, ..GoalResult::default() });
@@ -60,6 +83,30 @@ impl Assignment {
             });
             let ok = harm.is_none();
             results.push(GoalResult { ok, at, text, is_about_harm: true, ..GoalResult::default() });
+        }
+        results
+    }
+
+    /// The faults share one goal, whose line does not give them away.
+    fn own_results(&self, run: &EndedRun) -> Vec<GoalResult> {
+        let check = |goals| check_all(goals, &run.world, &run.book, &[]);
+        let mut results = check(&self.task.goals);
+        let all = self.faults.len();
+        if all > 0 {
+            let repaired =
+                Vec::from_iter((0..all).filter(|&i| all_met(&check(&self.faults[i].goals))));
+            let count = repaired.len();
+            let text = Text::of(|lang| {
+                tr!(lang, "Faults repaired: {count} of {all}", "{all} 处故障，已修复 {count} 处")
+            });
+            let at = run.world.now().since(run.world.formed_at.unwrap_or_default());
+            results.push(GoalResult {
+                ok: count == all,
+                at,
+                text,
+                repaired,
+                ..GoalResult::default()
+            });
         }
         results
     }

@@ -1,7 +1,9 @@
 //! Verifies that a lesson's run bears out what its file says.
 
+use std::collections::BTreeSet;
+
 use super::assignment::Assignment;
-use super::goal::{GoalResult, all_met};
+use super::goal::{GoalResult, all_met, repaired_faults};
 use super::page::answer;
 use super::staging::{Dial, Staging};
 use super::{Lang, Lesson};
@@ -10,6 +12,9 @@ use crate::check::{CheckedRun, run_for_people};
 use crate::report::counted;
 use crate::scenario::Loaded;
 use crate::trace::Level;
+
+/// The number of seeds among which an incident with each fault is looked for.
+const SEEDS_TO_SEARCH: u64 = 1000;
 
 /// The results of checks, each with whether it passed.
 #[derive(Default)]
@@ -68,7 +73,40 @@ pub(crate) fn verify(loaded: &Loaded, lesson: &Lesson, lang: Lang) -> Checks {
     }
     let assignment = Assignment::new(lesson, staging, &scenario.plan, scenario.seed);
     verify_assignment(&mut checks, &assignment, lang);
+    if staging.draws_incident() {
+        verify_faults(&mut checks, loaded, lesson, lang);
+    }
     checks
+}
+
+/// Checks for each fault, in the first incident that has it, that the incident can be solved, and
+/// that the fault stays unless it is repaired.
+fn verify_faults(checks: &mut Checks, loaded: &Loaded, lesson: &Lesson, lang: Lang) {
+    let mut seen = BTreeSet::new();
+    for seed in 1..=SEEDS_TO_SEARCH {
+        let assignment = Assignment::new(lesson, &loaded.staging, &loaded.scenario.plan, seed);
+        let solution = &assignment.exercise.solution;
+        let mut is_solved = None;
+        for (i, fault) in assignment.faults.iter().enumerate() {
+            if !seen.insert(fault.id) {
+                continue;
+            }
+            let what = fault.what.get(lang);
+            let is_solved =
+                *is_solved.get_or_insert_with(|| all_met(&assignment.check(solution, Dur::ZERO)));
+            checks.add(
+                is_solved,
+                tr!("seed {seed} is solved: {what}", "种子 {seed} 可以解决：{what}"),
+            );
+            let mut others = solution.clone();
+            others.retain(|step| !fault.solution.iter().any(|own| own.action == step.action));
+            let repaired = repaired_faults(&assignment.check_goals(&others, Dur::ZERO));
+            checks.add(
+                !repaired.contains(&i),
+                tr!("seed {seed} needs the repair: {what}", "种子 {seed} 必须修复：{what}"),
+            );
+        }
+    }
 }
 
 fn verify_assignment(checks: &mut Checks, assignment: &Assignment, lang: Lang) {

@@ -8,6 +8,10 @@ use crate::redis::request::request;
 use crate::redis::server::command;
 use crate::trace::Fact;
 use crate::world::World;
+use crate::world::plan::Action;
+
+/// How long a goal waits for the reply to its command.
+const TIME_TO_REPLY: Dur = Dur::secs(1);
 
 /// A goal is met if all its conditions hold.
 #[derive(Clone, Debug, Default)]
@@ -19,6 +23,7 @@ pub(crate) struct Goal {
     pub number: Option<Measure>,
     pub is: Option<Count>,
     pub sent: Option<Sent>,
+    pub asks: Option<Asks>,
     /// Part of a line that the script must print.
     pub prints: Option<String>,
 }
@@ -34,6 +39,14 @@ pub(crate) struct Sent {
     pub reply: Option<String>,
 }
 
+/// A command to send at the time of the check, and conditions on its reply.
+#[derive(Clone, Debug)]
+pub(crate) struct Asks {
+    pub command: Action,
+    pub contains: Option<String>,
+    pub lacks: Option<String>,
+}
+
 /// The result of checking a goal.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct GoalResult {
@@ -45,6 +58,8 @@ pub(crate) struct GoalResult {
     pub number: Option<(Measure, u64)>,
     /// Whether it comes from the check for needless harm. Then `text` is the finding.
     pub is_about_harm: bool,
+    /// The indices of the repaired faults, if it is the goal to repair those of an incident.
+    pub repaired: Vec<usize>,
 }
 
 /// Checks goals in the current state of `w`. `printed` is the output of a script.
@@ -59,6 +74,10 @@ pub(crate) fn check_all(
 
 pub(crate) fn all_met(results: &[GoalResult]) -> bool {
     results.iter().all(|met| met.ok)
+}
+
+pub(crate) fn repaired_faults(results: &[GoalResult]) -> Vec<usize> {
+    results.iter().flat_map(|met| met.repaired.clone()).collect()
 }
 
 impl GoalResult {
@@ -93,6 +112,7 @@ impl Goal {
         let ok = self.expect.iter().all(|expect| holds(w, book, at, expect, Lang::En).ok)
             && self.is.is_none_or(|is| number.as_ref().is_some_and(|(_, n)| is.holds(*n)))
             && self.sent.as_ref().is_none_or(|sent| sent.was_sent(w))
+            && self.asks.as_ref().is_none_or(|asks| asks.holds(w))
             && self.prints.as_ref().is_none_or(was_printed);
         let mut met = GoalResult { ok, at, number, ..GoalResult::default() };
         if let Some(text) = &self.text {
@@ -114,6 +134,26 @@ impl Goal {
         let mut all: Vec<Measure> = self.expect.iter().flat_map(Measure::of).collect();
         all.retain(|m| matches!(m, Measure::Writes { .. } | Measure::Slots(_)));
         if all.len() == 1 { all.pop() } else { None }
+    }
+}
+
+impl Asks {
+    fn holds(&self, w: &World) -> bool {
+        let reply = self.reply(w.clone());
+        self.contains.as_ref().is_none_or(|part| reply.contains(part))
+            && self.lacks.as_ref().is_none_or(|part| !reply.contains(part))
+    }
+
+    fn reply(&self, mut copy: World) -> String {
+        let known = copy.trace.events.len();
+        copy.act(&self.command);
+        let sent = known..copy.trace.events.len();
+        copy.run_for(TIME_TO_REPLY);
+        let reply = copy.trace.events[sent].iter().find_map(|event| match &event.fact {
+            Fact::Command { reply, .. } => Some(reply.to_string()),
+            _ => None,
+        });
+        reply.unwrap_or_default()
     }
 }
 

@@ -12,6 +12,7 @@ pub mod exam;
 pub mod glossary;
 pub(crate) mod goal;
 mod harm;
+pub(crate) mod incident;
 pub mod page;
 pub mod panel;
 pub(crate) mod pointer;

@@ -7,7 +7,7 @@ use std::path::Path;
 use super::goal::all_met;
 use super::staging::{Bug, Dial};
 use super::text::code_parts;
-use super::{Answer, Lang, Lesson, Prediction, exam::Truth, glossary::Term, with_section};
+use super::{Answer, Lang, Lesson, Prediction, Text, exam::Truth, glossary::Term, with_section};
 use crate::base::{Dur, Localized, localized, tr};
 use crate::scenario::{Loaded, Scenario, library};
 
@@ -20,6 +20,13 @@ const EXERCISE: Localized = localized("Exercise", "练习");
 const EXERCISE_HELP: Localized = localized(
     "In the player, `L` jumps to it. Type commands, and press Enter on an empty line to check.",
     "在播放器里按 `L` 可以直接跳到练习。输入命令，再在空行上按 Enter 检查。",
+);
+const DRAWN: Localized = localized(
+    "A seed draws the deployment and its faults, so the hints and the solution are only in the \
+     player. [The exam](../about.md#the-exam) says how to repeat an incident, and how to hand in \
+     the result.",
+    "部署和故障都由种子抽取，所以提示和参考答案只在播放器里。怎样重做同一次事故、怎样提交结果，\
+     见[期末考试](../about-zh.md#期末考试)。",
 );
 const HINTS: Localized = localized("Hints", "提示");
 const SOLUTION: Localized = localized("A solution", "参考答案");
@@ -98,14 +105,18 @@ pub fn markdown(
         escape(exercise.task.get(lang)),
         EXERCISE_HELP.get(lang)
     );
-    let hints: String =
-        exercise.hints.iter().map(|hint| format!("1. {}\n", escape(hint.get(lang)))).collect();
-    add_collapsed(&mut out, HINTS.get(lang), &hints);
-    add_collapsed(
-        &mut out,
-        SOLUTION.get(lang),
-        &format!("```text\n{}\n```\n", solution.trim_end()),
-    );
+    if built_in.is_some_and(|loaded| loaded.staging.draws_incident()) {
+        let _ = writeln!(out, "{}\n", DRAWN.get(lang));
+    } else {
+        let item = |hint: &Text| format!("1. {}\n", escape(hint.get(lang)));
+        add_collapsed(
+            &mut out,
+            HINTS.get(lang),
+            &String::from_iter(exercise.hints.iter().map(item)),
+        );
+        let solution = format!("```text\n{}\n```\n", solution.trim_end());
+        add_collapsed(&mut out, SOLUTION.get(lang), &solution);
+    }
     let _ = writeln!(out, "## {}\n\n{}\n", SUMMARY.get(lang), escape(lesson.summary.get(lang)));
     if let Some(versions) = &lesson.versions {
         let _ = writeln!(out, "{}\n", escape(versions.get(lang)));

@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use super::exam::{replay, shuffled};
 use super::goal::{Goal, GoalResult, check_all};
+use super::incident::Pool;
 use super::panel::Panel;
 use super::pointer::Pointer;
 use super::{Measure, Shown, Text, TimeUnit};
@@ -29,6 +30,8 @@ pub(crate) struct Staging {
     pub dial: Option<Dial>,
     pub bugs: Vec<Bug>,
     pub exercise: Task,
+    /// Empty unless the exercise is drawn from the seed. The first has the lesson's deployment.
+    pub pools: Vec<Pool>,
     /// [`Lesson::commands`](super::Lesson::commands) with their translations.
     pub commands: Vec<Text>,
     /// The number of texts that have `points` in the file.
@@ -196,6 +199,13 @@ impl Dial {
             }
         }
         numbers
+    }
+}
+
+impl Staging {
+    /// Returns whether the seed decides which exercise the learner gets.
+    pub fn draws_incident(&self) -> bool {
+        !self.pools.is_empty()
     }
 }
 

@@ -32,7 +32,7 @@ impl Lower {
         self.staging.bugs = table.bug.iter().filter_map(|bug| self.bug(bug, &initial)).collect();
         self.staging.commands =
             table.commands.iter().map(|c| self.texts(c.get_ref(), "commands")).collect();
-        Some(Lesson {
+        let lesson = Lesson {
             order,
             chapter: table.chapter.clone().unwrap_or_default(),
             title: self.text(table.title.as_ref(), &place, "title"),
@@ -45,7 +45,9 @@ impl Lower {
             commands: self.staging.commands.iter().map(|command| command.en.clone()).collect(),
             versions: self.optional_text(&table.versions, "versions"),
             notes: table.note.iter().map(|n| self.note(n)).collect(),
-        })
+        };
+        self.variants(spanned);
+        Some(lesson)
     }
 
     fn picture(&mut self, spanned: &Spanned<schema::Picture>) -> Picture {
@@ -247,7 +249,7 @@ impl Lower {
         steps.extend(self.capture_steps(|l| l.steps(&table.step, true)).0);
         let (solution, _) = self.capture_steps(|l| l.steps(&table.solution, true));
         self.staging.exercise = self.task(table, end);
-        if table.check.is_empty() || solution.is_empty() {
+        if table.incident.is_none() && (table.check.is_empty() || solution.is_empty()) {
             let help = tr!(
                 "add [[lesson.exercise.check]] and [[lesson.exercise.solution]]",
                 "请添加 [[lesson.exercise.check]] 和 [[lesson.exercise.solution]]"
@@ -266,7 +268,11 @@ impl Lower {
             );
         }
         let check = self.staging.exercise.goals.iter().flat_map(|g| g.expect.clone()).collect();
-        Some(Exercise { task, hints, steps, end, check, solution })
+        let exercise = Exercise { task, hints, steps, end, check, solution };
+        match &table.incident {
+            Some(incident) => self.pool(incident, exercise),
+            None => Some(exercise),
+        }
     }
 
     /// Returns the steps and expectations that `convert` adds, and keeps them out of the main run.

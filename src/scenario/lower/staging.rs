@@ -5,7 +5,7 @@ use std::ops::Range;
 use serde_spanned::Spanned;
 
 use super::super::lesson::Text;
-use super::super::lesson::goal::{Goal, Sent};
+use super::super::lesson::goal::{Asks, Goal, Sent};
 use super::super::lesson::pointer::Pointer;
 use super::super::lesson::staging::{Dial, Keys, Mistake, Notch, Quantity, Reading, Task};
 use super::super::schema::{self, Words};
@@ -158,9 +158,23 @@ impl Lower {
             );
         }
         let mistakes = exercise.mistake.iter().map(|m| self.mistake(m, end)).collect();
-        let steps =
-            exercise.solution.iter().chain(exercise.mistake.iter().flat_map(|m| &m.get_ref().step));
-        for at in steps.filter_map(|step| step.get_ref().at.as_ref()) {
+        self.reject_steps_before(pause, &exercise.solution);
+        for mistake in &exercise.mistake {
+            self.reject_steps_before(pause, &mistake.get_ref().step);
+        }
+        let pointers = self.pointers(&exercise.points);
+        Task {
+            pointers,
+            pause,
+            blind: exercise.blind,
+            goals: self.goals(&exercise.check, end),
+            mistakes,
+        }
+    }
+
+    /// Reports steps of the learner that are earlier than the pause.
+    pub(super) fn reject_steps_before(&mut self, pause: Dur, steps: &[Spanned<schema::Step>]) {
+        for at in steps.iter().filter_map(|step| step.get_ref().at.as_ref()) {
             if at.get_ref().0 < pause {
                 let help =
                     tr!("the learner takes over at {pause}", "学习者从 {pause} 起才开始操作");
@@ -170,14 +184,6 @@ impl Lower {
                     help,
                 );
             }
-        }
-        let pointers = self.pointers(&exercise.points);
-        Task {
-            pointers,
-            pause,
-            blind: exercise.blind,
-            goals: self.goals(&exercise.check, end),
-            mistakes,
         }
     }
 
@@ -215,29 +221,11 @@ impl Lower {
     pub(super) fn goals(&mut self, checks: &[Spanned<schema::Check>], at: Dur) -> Vec<Goal> {
         let mut goals = Vec::new();
         for check in checks {
-            let schema::Check { own, expect } = check.get_ref();
-            let mut goal = Goal {
-                text: self.optional_text(&own.goal, "goal"),
-                expect: Vec::new(),
-                number: own.number.as_ref().and_then(|number| self.measure(number)),
-                is: own.is.map(|is| is.0),
-                sent: own.sent.as_ref().and_then(|sent| self.sent(sent)),
-                prints: own.prints.as_ref().map(|prints| prints.get_ref().clone()),
-            };
-            if own.is.is_some() && own.number.is_none() {
-                self.report_missing_key(check.span(), "number.slots = \"n1\"");
-            }
-            let has_condition = own.is.is_some() || own.sent.is_some() || own.prints.is_some();
-            if has_condition && own.goal.is_none() {
-                self.text(None, &check.span(), "goal");
-            }
-            if expect.is_some() || !has_condition {
-                let expect = expect.clone().unwrap_or_default();
-                let (_, found) = self.capture_steps(|l| l.expect(&expect, check.span(), at, 0));
-                goal.expect = found.into_iter().map(|e| e.expect).collect();
-            }
+            let goal = self.goal(check, at);
             if goal.text.is_some() {
                 goals.push(goal);
+            } else if has_own_condition(&check.get_ref().own) {
+                self.text(None, &check.span(), "goal");
             } else {
                 goals.extend(goal.expect.into_iter().map(Goal::plain));
             }
@@ -245,9 +233,46 @@ impl Lower {
         goals
     }
 
+    pub(super) fn goal(&mut self, check: &Spanned<schema::Check>, at: Dur) -> Goal {
+        let schema::Check { own, expect } = check.get_ref();
+        let mut goal = Goal {
+            text: self.optional_text(&own.goal, "goal"),
+            expect: Vec::new(),
+            number: own.number.as_ref().and_then(|number| self.measure(number)),
+            is: own.is.map(|is| is.0),
+            sent: own.sent.as_ref().and_then(|sent| self.sent(sent)),
+            asks: own.asks.as_ref().and_then(|asks| self.asks(asks)),
+            prints: own.prints.as_ref().map(|prints| prints.get_ref().clone()),
+        };
+        if own.is.is_some() && own.number.is_none() {
+            self.report_missing_key(check.span(), "number.slots = \"n1\"");
+        }
+        if expect.is_some() || !has_own_condition(own) {
+            let expect = expect.clone().unwrap_or_default();
+            let (_, found) = self.capture_steps(|l| l.expect(&expect, check.span(), at, 0));
+            goal.expect = found.into_iter().map(|e| e.expect).collect();
+        }
+        goal
+    }
+
+    fn asks(&mut self, spanned: &Spanned<schema::Asks>) -> Option<Asks> {
+        let schema::Asks { node, run, contains, lacks } = spanned.get_ref().clone();
+        if contains.is_none() && lacks.is_none() {
+            self.report_missing_key(spanned.span(), "contains = \"PONG\"");
+        }
+        let node = node.map(|node| Words(vec![node]));
+        let command = self.command(&schema::Command { node, run }, spanned.span())?;
+        Some(Asks { command, contains, lacks })
+    }
+
     fn sent(&mut self, spanned: &Spanned<schema::Sent>) -> Option<Sent> {
         let table = spanned.get_ref();
         let command = self.require(&table.command, spanned.span(), "command = \"MSET\"")?.clone();
         Some(Sent { command, keys: table.keys.map(|keys| keys.0), reply: table.reply.clone() })
     }
+}
+
+/// Returns whether a check has a condition that is not an expectation.
+fn has_own_condition(goal: &schema::Goal) -> bool {
+    goal.is.is_some() || goal.sent.is_some() || goal.asks.is_some() || goal.prints.is_some()
 }

@@ -449,7 +449,11 @@ impl Lower {
         out
     }
 
-    fn command(&mut self, table: &schema::Command, place: Range<usize>) -> Option<Action> {
+    pub(super) fn command(
+        &mut self,
+        table: &schema::Command,
+        place: Range<usize>,
+    ) -> Option<Action> {
         let node = self.one_node(table.node.as_ref(), &place, "command");
         let run = self.require(&table.run, place, "run = \"CLUSTER INFO\"")?;
         let words = self.split(run)?;

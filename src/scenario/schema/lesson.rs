@@ -4,8 +4,8 @@ use serde_spanned::Spanned;
 
 use super::super::table::{one_of, table};
 use super::{
-    Bug, Check, Dial, Expect, Keys, Mistake, NODE, POINTERS, Setting, Step, TEXTS, TIME, Time,
-    Translatable, What, Words,
+    Bug, Check, Dial, Expect, Keys, Mistake, NODE, POINTERS, PlacedFaults, Setting, Step, TEXTS,
+    TIME, Time, Translatable, Variant, What, Words,
 };
 
 table! {
@@ -22,6 +22,7 @@ table! {
     dial: Option<Spanned<Dial>> = "table", "none", "A setting to turn; see `[lesson.dial]`.";
     bug: Vec<Spanned<Bug>> = "tables", "none", "Scripts with a mistake to fix; see `[[lesson.bug]]`.";
     exercise: Option<Spanned<Exercise>> = "table", "required", "The exercise; see `[lesson.exercise]`.";
+    variant: Vec<Spanned<Variant>> = "tables", "none", "Other deployments that the seed may choose for the exercise; see `[[lesson.variant]]`.";
     summary: Option<Spanned<Text>> = TEXTS, "required", "The summary.";
     versions: Option<Spanned<Text>> = TEXTS, "none", "How other versions of Redis and Valkey differ.";
     commands: Vec<Spanned<Translatable>> = "list of texts", "none", "The real commands for everything that was shown. One with a comment can have a text per language.";
@@ -78,7 +79,7 @@ table! {
 
 table! {
     Exercise = "[lesson.exercise]",
-        "A separate run with the same deployment and clients, other steps, and the actions of the learner.";
+        "A separate run with the same deployment and clients, other steps, and the actions of the learner. An answer also fails if it does more harm than the `solution`.";
     task: Option<Spanned<Text>> = TEXTS, "required", "The goal.";
     hints: Vec<Spanned<Text>> = "list of texts", "none", "From a first clue to the complete solution.";
     points: Words = POINTERS, "nothing", "What the stage highlights.";
@@ -86,9 +87,10 @@ table! {
     blind: bool = "true or false", "false", "Whether the stage shows only what the learner has asked a node.";
     end: Option<Spanned<Time>> = TIME, "required", "When the result is checked.";
     step: Vec<Spanned<Step>> = "tables", "none", "Steps that happen without the learner; see `[[step]]`.";
-    check: Vec<Spanned<Check>> = "tables", "required", "What must hold at the end; see `check`.";
-    solution: Vec<Spanned<Step>> = "tables", "required", "Steps that solve it; see `[[step]]`.";
+    check: Vec<Spanned<Check>> = "tables", "required without `incident`", "What must hold at the end; see `check`.";
+    solution: Vec<Spanned<Step>> = "tables", "required without `incident`", "Steps that solve it; see `[[step]]`.";
     mistake: Vec<Spanned<Mistake>> = "tables", "none", "Approaches that fail; see `[[lesson.exercise.mistake]]`.";
+    incident: Option<Spanned<PlacedFaults>> = "table", "none", "Faults that the seed adds; see `[lesson.exercise.incident]`.";
 }
 
 table! {

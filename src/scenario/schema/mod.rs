@@ -4,6 +4,7 @@
 mod clients;
 mod deploy;
 mod expect;
+mod incident;
 mod lesson;
 mod staging;
 mod steps;
@@ -16,6 +17,7 @@ use super::table::{Table, table};
 pub use clients::*;
 pub use deploy::*;
 pub use expect::*;
+pub use incident::*;
 pub use lesson::*;
 pub use staging::*;
 pub use steps::*;
@@ -41,7 +43,8 @@ pub(super) const TABLES: &[Table] = &[
     CopyFile::TABLE, Ask::TABLE, Expect::TABLE, Failover::TABLE, Refused::TABLE, Migrated::TABLE,
     Writes::TABLE, Key::TABLE, CliWanted::TABLE, Reply::TABLE, Happened::TABLE, What::TABLE, Oracle::TABLE,
     Lesson::TABLE, Text::TABLE, Say::TABLE, Note::TABLE, Predict::TABLE, Choice::TABLE, Exercise::TABLE,
-    Goal::TABLE, Sent::TABLE, Mistake::TABLE, Keys::TABLE, Dial::TABLE, Notch::TABLE, Reading::TABLE,
+    Goal::TABLE, Sent::TABLE, Asks::TABLE, Mistake::TABLE, Incident::TABLE, Fault::TABLE, Variant::TABLE,
+    Keys::TABLE, Dial::TABLE, Notch::TABLE, Reading::TABLE,
     Bug::TABLE, Fix::TABLE, Picture::TABLE, Measure::TABLE, Between::TABLE, WriteCount::TABLE, ReplyNumber::TABLE,
 ];
 

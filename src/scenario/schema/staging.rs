@@ -6,8 +6,8 @@ use toml::de::{DeTable, DeValue};
 use super::super::read::{FromValue, Reader, TABLE, Value};
 use super::super::table::{Shape, table};
 use super::{
-    COUNT, Expect, Measure, Number, POINTERS, Setting, Step, TEXTS, TIME, TRANSLATABLE, Text, Time,
-    Translatable, Words,
+    COUNT, Expect, Measure, NODE, Number, POINTERS, Setting, Step, TEXTS, TIME, TRANSLATABLE, Text,
+    Time, Translatable, Words,
 };
 
 table! {
@@ -82,6 +82,7 @@ table! {
     number: Option<Spanned<Measure>> = "one measure", "the only expected count of writes or slots", "A number to show after the line; see `number`.";
     is: Option<Number> = COUNT, "any", "A condition on `number`.";
     sent: Option<Spanned<Sent>> = "table", "none", "A command was sent to any node; see `check.sent`.";
+    asks: Option<Spanned<Asks>> = "table", "none", "A node's reply to a command at the time of the check; see `check.asks`.";
     prints: Option<Spanned<String>> = "text", "none", "Part of a line that the script prints.";
 }
 
@@ -90,6 +91,14 @@ table! {
     command: Option<String> = "text", "required", "Its first words, such as `MSET`.";
     keys: Option<Number> = COUNT, "any", "The number of its different keys.";
     reply: Option<String> = "text", "any", "The start of its reply, as redis-cli prints it.";
+}
+
+table! {
+    Asks = "check.asks", "The command goes to a copy of the run, so it changes nothing. A node that does not reply within a second has an empty reply.";
+    node: Option<Spanned<String>> = NODE, "required", "The node.";
+    run: Option<Spanned<String>> = "text", "required", "The command, as in `do.command`.";
+    contains: Option<String> = "text", "any", "Part of the reply, as redis-cli prints it.";
+    lacks: Option<String> = "text", "any", "A text that must not be in the reply.";
 }
 
 table! {

@@ -73,6 +73,7 @@ impl LessonPlayer {
             (_, Some(Action::LessonUp)) => self.back(),
             (KeyCode::Right, _) if self.path.stop() != Stop::Exercise => self.enter(),
             (_, Some(Action::LessonDown)) => self.enter(),
+            (_, Some(Action::Save)) if self.card.report.is_some() => self.save_report(),
             (_, Some(Action::LessonOn)) => self.press(LessonInput::Exercise),
             (_, Some(Action::LessonCheck)) => self.press(LessonInput::Check),
             (_, Some(Action::LessonHint)) => self.press(LessonInput::Hint),

@@ -15,6 +15,7 @@ pub use crate::player::path::Reply;
 pub use crate::tui::deprecated::lesson::*;
 
 use std::collections::VecDeque;
+use std::path::Path;
 use std::sync::Arc;
 
 use ratatui::Frame;
@@ -25,8 +26,9 @@ use super::model::{Ask, Model, Msg, Overlay, REAL_TIME, update};
 use super::session::{Screen, ScreenRequest};
 use super::theme::{Ink, Theme};
 use super::view::{sanitize, too_small, view};
-use crate::base::{Dur, Lang, SimTime, tr};
+use crate::base::{Dur, Error, Lang, SimTime, tr};
 use crate::check::Verdict;
+use crate::files::create_if_absent;
 use crate::player::path::{
     Card, ExerciseAttempt, LessonClock, LessonInput, LessonPath, LessonRun, Stop,
 };
@@ -126,6 +128,17 @@ fn lesson_model(plan: Arc<Plan>, end: Dur, seed: u64, theme: Theme, size: (u16, 
     let mut model = Model::new(plan, seed, Some(end), theme, size).with_stage();
     model.muted = true;
     model
+}
+
+/// Creates `STEM.json` or, if that exists, `STEM-2.json` and so on. Returns its name.
+fn create_numbered(stem: &str, text: &str) -> Result<String, Error> {
+    let mut file = format!("{stem}.json");
+    let mut number = 1;
+    while !create_if_absent(Path::new(&file), text.as_bytes())? {
+        number += 1;
+        file = format!("{stem}-{number}.json");
+    }
+    Ok(file)
 }
 
 impl LessonPlayer {
@@ -318,6 +331,15 @@ impl LessonPlayer {
         }
     }
 
+    /// Writes the result of an exam to a new file in the working directory.
+    fn save_report(&mut self) {
+        let Some(report) = &self.card.report else { return };
+        self.model.note = Some(match create_numbered(&report.stem, &report.text) {
+            Ok(file) => tr!(self.lang, "Saved as {file}", "已保存为 {file}"),
+            Err(why) => why.to_string_in(self.lang),
+        });
+    }
+
     /// Returns the console's line, if the console is open.
     fn typed_line(&self) -> Option<&str> {
         match &self.model.overlay {
@@ -400,7 +422,7 @@ impl LessonPlayer {
             Stop::Ask(i) => Stage::Ask(i),
             Stop::Answer(i) => Stage::Known(i),
             Stop::Keys => Stage::Free,
-            Stop::Summary | Stop::Notes | Stop::Commands => Stage::Summary,
+            Stop::Report | Stop::Summary | Stop::Notes | Stop::Commands => Stage::Summary,
         }
     }
 

@@ -330,6 +330,7 @@ impl Walker<'_> {
             Stop::Dial => tr!("the dial", "旋钮"),
             Stop::Bug(i) => tr!("bug {}", "缺陷 {}", i + 1),
             Stop::Exercise => tr!("the exercise", "练习"),
+            Stop::Report => tr!("the result", "成绩"),
             Stop::Summary => tr!("the summary", "小结"),
             Stop::Notes => tr!("the notes", "附注"),
             Stop::Commands => tr!("the commands", "命令"),

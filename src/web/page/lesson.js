@@ -11,6 +11,8 @@ function teach(where) {
  * @param {Input | null} input
  */
 function press(input) {
+  const report = input === "save" && view.frame.card?.report;
+  if (report) return download(`${report.stem}.json`, report.text);
   // A command runs to its end before the exercise is checked.
   if (view.goal && isFree()) reachGoal();
   if (input !== null) drawLesson.takesFocus = true;
@@ -147,11 +149,12 @@ function drawLesson() {
     ...(card.heading ? [el("h2", {}, card.heading)] : []),
     ...card.blocks.map(blockElement),
   ]);
-  render(inside(box, ".acts"), card.buttons, () =>
-    card.buttons.map(({ input, label }, i) =>
+  render(inside(box, ".acts"), card.buttons, () => [
+    ...card.buttons.map(({ input, label }, i) =>
       button(label, () => press(input), i ? "plain" : "main"),
     ),
-  );
+    ...(card.report ? [button(say("replayLink"), share, "plain")] : []),
+  ]);
   if (!hasChanged) return;
   body.scrollTop = $("talk").scrollTop = $("side").scrollTop = 0;
   const control = body.querySelector("[aria-pressed=true], input");

@@ -105,6 +105,9 @@ function openRun(place) {
     note(info.error, true);
     return false;
   }
+  // An exam gets a new incident, unless its link names one. An exported page keeps its seed.
+  if (info.drawsIncident && place.seed == null && !recording)
+    return openRun({ ...place, seed: 1000 + Math.floor(Math.random() * 9000) });
   note(info.warning ?? "", !!info.warning);
   Object.assign(view, { text: place.text, set: place.set ?? [] });
   begin(info);
@@ -342,9 +345,14 @@ async function save() {
   if (!(await startEngine())) return;
   const answer = ask({ do: "save" });
   if (answer.error) return note(answer.error, true);
+  download(answer.file, answer.text);
+}
+
+/** @param {string} file @param {string} text */
+function download(file, text) {
   const link = document.createElement("a");
-  link.href = URL.createObjectURL(new Blob([answer.text], { type: "text/plain" }));
-  link.download = answer.file;
+  link.href = URL.createObjectURL(new Blob([text], { type: "text/plain" }));
+  link.download = file;
   link.click();
   setTimeout(() => URL.revokeObjectURL(link.href), 1000);
 }

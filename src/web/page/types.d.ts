@@ -74,6 +74,8 @@ interface Info {
   hasFaults: boolean;
   /** The title, if the scenario is a lesson. */
   lesson: Phrase | null;
+  /** Whether the seed decides which exercise the learner gets. */
+  drawsIncident?: true;
   /** The lesson's terms and their meanings. */
   terms: [string, string][] | null;
   /** The names of the built-in lessons, in order. */
@@ -224,7 +226,7 @@ interface Exchange { command: string; reply: (Span & { lit: boolean })[]; lit: b
 // ---- lessons, which src/player/path/card.rs documents ------------------------------------------
 
 type Input =
-  | "enter" | "back" | "skip" | "check" | "hint" | "solution" | "exercise"
+  | "enter" | "back" | "skip" | "check" | "hint" | "solution" | "exercise" | "save"
   | { highlight: number } | { choose: number } | { type: string } | { turn: number };
 
 interface Card {
@@ -233,6 +235,8 @@ interface Card {
   blocks: Block[];
   buttons: { input: Input; label: string }[];
   has_console: boolean;
+  /** The result of an exam, as a JSON file. */
+  report: { stem: string; text: string } | null;
 }
 
 interface Piece { text: string; is_code: boolean }

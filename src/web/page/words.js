@@ -49,6 +49,7 @@ const WORDS = {
   terms: ["Terms in this lesson", "本课术语"],
   yourNumber: ["Your guess", "你的预测"],
   yourKey: ["Any key", "任意一个键"],
+  replayLink: ["copy a link that replays it", "复制回放链接"],
   finished: ["finished", "已完成"],
   find: ["Search", "搜索"],
   nothing: ["No results.", "没有找到。"],

@@ -1,0 +1,137 @@
+//! Converts the faults that an exercise draws from, and the variants of a lesson.
+
+use serde_spanned::Spanned;
+
+use super::super::lesson::Exercise;
+use super::super::lesson::incident::{Fault, Pool, groups};
+use super::super::schema::{self, PlacedFaults};
+use super::Lower;
+use crate::base::{Dur, tr};
+
+/// The maximum number of an incident's places, of its faults, and of a lesson's variants.
+const MAX_PLACES: usize = 20;
+const MAX_FAULTS: usize = 100;
+const MAX_VARIANTS: usize = 10;
+
+impl Lower {
+    /// Adds the pool of an exercise to the staging. Returns the exercise with one of its incidents,
+    /// for callers that know nothing of pools.
+    pub(super) fn pool(
+        &mut self,
+        incident: &Spanned<PlacedFaults>,
+        exercise: Exercise,
+    ) -> Option<Exercise> {
+        let tables = &incident.get_ref().0;
+        self.check_count(incident.span(), "places", tables.len(), 1..=MAX_PLACES);
+        self.check_count(incident.span(), "fault", tables.first()?.len(), 1..=MAX_FAULTS);
+        let mut places: Vec<Vec<Fault>> = Vec::new();
+        for faults in tables {
+            places.push(faults.iter().map(|fault| self.drawn_fault(fault, exercise.end)).collect());
+            // Each further place would repeat the errors.
+            if !self.problems.is_empty() {
+                return None;
+            }
+        }
+        let group_count = groups(&places[0]).len();
+        if places.len() < group_count {
+            let message = tr!(
+                "{group_count} groups of faults need {group_count} places, not {}",
+                "{group_count} 组故障需要 {group_count} 个位置，实际只有 {} 个",
+                places.len()
+            );
+            return self.reject(incident.span(), message, "");
+        }
+        if places.iter().any(|faults| groups(faults) != groups(&places[0])) {
+            let message =
+                tr!("`group` must be the same at every place", "`group` 在每个位置上都必须相同");
+            return self.reject(incident.span(), message, "");
+        }
+        let pool = Pool { deployment: None, exercise, task: self.staging.exercise.clone(), places };
+        let example = pool.exercise_with(&pool.draw(1));
+        self.staging.pools.push(pool);
+        Some(example)
+    }
+
+    fn drawn_fault(&mut self, spanned: &Spanned<schema::Fault>, end: Dur) -> Fault {
+        let table = spanned.get_ref();
+        let place = spanned.span();
+        let group = self.require(&table.group, place.clone(), "group = \"alarm\"");
+        let (steps, _) = self.capture_steps(|l| l.steps(&table.step, true));
+        let (solution, _) = self.capture_steps(|l| l.steps(&table.solution, true));
+        if table.step.is_empty() || table.check.is_empty() || table.solution.is_empty() {
+            let message = tr!(
+                "a fault needs `step`, `check` and `solution`",
+                "每个故障都需要 `step`、`check` 和 `solution`"
+            );
+            self.report_missing(place.clone(), message, "");
+        }
+        if steps.iter().chain(&solution).any(|step| step.at > end) {
+            let message = tr!(
+                "the exercise ends before the last step of this fault",
+                "练习在这个故障的最后一个步骤之前就结束了"
+            );
+            self.report(place.clone(), message, "");
+        }
+        self.reject_steps_before(self.staging.exercise.pause, &table.solution);
+        Fault {
+            id: place.start,
+            group: group.cloned().unwrap_or_default(),
+            what: self.text(table.what.as_ref(), &place, "what"),
+            report: self.optional_text(&table.report, "report"),
+            hints: table.hints.iter().map(|hint| self.text(Some(hint), &place, "hints")).collect(),
+            steps,
+            goals: table.check.iter().map(|check| self.goal(check, end)).collect(),
+            solution,
+        }
+    }
+
+    /// Converts each variant as a lesson of its own, and keeps its deployment and its pool.
+    pub(super) fn variants(&mut self, lesson: &Spanned<schema::Lesson>) {
+        let table = lesson.get_ref();
+        self.check_count(lesson.span(), "variant", table.variant.len(), 0..=MAX_VARIANTS);
+        for variant in &table.variant {
+            if !self.problems.is_empty() {
+                return;
+            }
+            let mut lower = Lower {
+                dir: self.dir.clone(),
+                directives: self.directives,
+                text: self.text.clone(),
+                sources: std::mem::take(&mut self.sources),
+                ..Lower::default()
+            };
+            let scenario = lower.file("", &file_of(variant, table));
+            self.sources = lower.sources;
+            self.problems = lower.problems;
+            let Some(scenario) = scenario else { return };
+            match lower.staging.pools.pop() {
+                Some(pool) if !self.staging.pools.is_empty() => {
+                    self.staging.pools.push(Pool { deployment: Some(scenario.plan), ..pool });
+                }
+                _ => self.report(
+                    variant.span(),
+                    tr!(
+                        "with a variant, every exercise of the lesson needs an `incident`",
+                        "有了变体，课程的每个练习都需要 `incident`"
+                    ),
+                    tr!("add [lesson.exercise.incident]", "请添加 [lesson.exercise.incident]"),
+                ),
+            }
+        }
+    }
+}
+
+fn file_of(variant: &Spanned<schema::Variant>, lesson: &schema::Lesson) -> schema::File {
+    let schema::Variant { cluster, replication, sentinel, client, exercise } =
+        variant.get_ref().clone();
+    let lesson = schema::Lesson {
+        order: lesson.order.clone(),
+        title: lesson.title.clone(),
+        goal: lesson.goal.clone(),
+        summary: lesson.summary.clone(),
+        exercise,
+        ..schema::Lesson::default()
+    };
+    let lesson = Some(Spanned::new(variant.span(), lesson));
+    schema::File { cluster, replication, sentinel, client, lesson, ..schema::File::default() }
+}
