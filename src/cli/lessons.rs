@@ -15,6 +15,7 @@ use crate::base::{Error, error, text, tr};
 use crate::cli::exit::Exit;
 use crate::report::{Cell, Column, Report, Table, Tone, counted};
 use crate::scenario::lesson::check::{Checks, verify, verify_completeness};
+use crate::scenario::lesson::course::{self, CORE_SIGN};
 use crate::scenario::lesson::with_section;
 use crate::scenario::lesson::{Answer, Lang, Lesson, Prediction, page::NOTES, scripts};
 use crate::scenario::{Loaded, library};
@@ -190,16 +191,20 @@ fn title(lesson: &Lesson) -> String {
 
 fn list(lessons: &[LoadedLesson]) -> Report {
     let mut report = output::report();
-    let mut table = Table::new([Column::right(""), Column::left(""), Column::left("")]);
-    for LoadedLesson { content, lesson, .. } in lessons {
-        let name = if report.is_verbose() { content.scenario.name.as_str() } else { "" };
-        table.row([
-            lesson.order.to_string().into(),
-            title(lesson).into(),
-            Cell::new(Tone::Dim, name),
-        ]);
+    let lang = Lang::current();
+    for section in lessons.chunk_by(|_, next| !course::begins_section(next.lesson.order)) {
+        report.heading(course::section_of(section[0].lesson.order).get(lang));
+        let mut table = Table::new([Column::right(""), Column::left(""), Column::left("")]);
+        for LoadedLesson { content, lesson, .. } in section {
+            let name = if report.is_verbose() { content.scenario.name.as_str() } else { "" };
+            let star = if course::is_core(lesson.order) { CORE_SIGN } else { '·' };
+            let number = format!("{:>2} {star}", lesson.order);
+            table.row([number.into(), title(lesson).into(), Cell::new(Tone::Dim, name)]);
+        }
+        report.table(table);
     }
-    report.table(table);
+    report.blank();
+    report.text(course::core_legend(lang));
     let count = counted(lessons.len(), "lesson", "节课");
     let start =
         tr!("{count}. Start one with: slotscope play 1", "共 {count}。开始学习：slotscope play 1");

@@ -42,7 +42,7 @@ pub(crate) fn folder(name: &str) -> Option<Localized> {
 
 /// Whether the lists of the player show a folder. A search also finds those of the maintainers.
 pub(crate) fn is_listed(folder: &str) -> bool {
-    !matches!(folder, "debates" | "regressions")
+    !matches!(folder, "hunt" | "debates" | "regressions")
 }
 
 /// Returns a one-word label for a process state.

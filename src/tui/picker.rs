@@ -1,4 +1,5 @@
-//! The list of lessons and scenarios. Lessons come first, everything else is grouped by folder.
+//! The list of lessons and scenarios. Lessons come first, by section. Everything else is grouped by
+//! folder.
 
 use ratatui::Frame;
 use ratatui::crossterm::event::{
@@ -11,7 +12,7 @@ use super::session::{Screen, ScreenRequest};
 use super::words::Localized;
 use super::{Msg, lesson::progress::Mark, model::Model, theme::Theme, view::list as drawn};
 use crate::player::words::is_listed;
-use crate::scenario::lesson::{Lang, Text};
+use crate::scenario::lesson::{Lang, Text, course::begins_section};
 
 /// A lesson or a scenario that can be opened.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -30,6 +31,11 @@ pub struct Entry {
 impl Entry {
     pub fn folder(&self) -> &str {
         self.name.split_once('/').map_or("", |(folder, _)| folder)
+    }
+
+    /// Returns the number of a built-in lesson.
+    pub(super) fn number_in_course(&self) -> Option<u32> {
+        if self.folder() == "lessons" { self.number } else { None }
     }
 
     /// Whether this is a lesson that the learner hasn't completed.
@@ -72,9 +78,17 @@ pub fn group(folder: &str) -> Option<Localized> {
 pub(super) enum ListRow {
     /// The heading of the folder that is always open.
     Head(usize),
+    /// The heading of the section of the course that begins with this lesson.
+    Section(u32),
     /// A folder that the user can open and close.
     Folder(usize),
     Entry(usize),
+}
+
+impl ListRow {
+    fn is_heading(self) -> bool {
+        matches!(self, ListRow::Head(_) | ListRow::Section(_))
+    }
 }
 
 pub struct List {
@@ -176,15 +190,16 @@ impl List {
                 let first = all().next().unwrap_or(0);
                 self.rows.push(if n == 0 { ListRow::Head(first) } else { ListRow::Folder(first) });
                 if n == 0 || self.open_folder == Some(first) {
-                    self.rows.extend(all().map(ListRow::Entry));
+                    for i in all() {
+                        let number = self.entries[i].number_in_course();
+                        self.rows
+                            .extend(number.filter(|n| begins_section(*n)).map(ListRow::Section));
+                        self.rows.push(ListRow::Entry(i));
+                    }
                 }
             }
         }
-        let last = self.rows.len().saturating_sub(1);
-        self.chosen = self.chosen.min(last);
-        if matches!(self.rows.get(self.chosen), Some(ListRow::Head(_))) {
-            self.chosen = last.min(1);
-        }
+        self.move_selection(0);
     }
 
     /// Returns the number of entries in the folder whose first entry is `first`.
@@ -238,9 +253,10 @@ impl List {
     pub(super) fn move_selection(&mut self, by: i64) {
         let last = self.rows.len().saturating_sub(1) as i64;
         let to = (self.chosen as i64 + by).clamp(0, last) as usize;
-        // Headings can't be selected.
-        self.chosen = if matches!(self.rows.get(to), Some(ListRow::Head(_))) { to + 1 } else { to };
-        self.chosen = self.chosen.min(last as usize);
+        let can_select = |row: &usize| !self.rows[*row].is_heading();
+        let below = (to..self.rows.len()).find(can_select);
+        let above = (0..self.rows.len().min(to + 1)).rfind(can_select);
+        self.chosen = if by < 0 { above.or(below) } else { below.or(above) }.unwrap_or(0);
     }
 
     fn enter(&mut self) {

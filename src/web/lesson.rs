@@ -127,8 +127,7 @@ impl Session {
             self.current = 0;
         }
         self.end = self.end.max(clock.to);
-        let order = self.scenario.lesson.as_ref().map_or(0, |lesson| lesson.order as usize);
-        let next = if path.has_next() { names().into_iter().nth(order) } else { None };
+        let next = path.next_lesson().and_then(|next| names().into_iter().nth(next as usize - 1));
         Ok(json!({
             "info": self.info(),
             "isNewRun": is_new_run,

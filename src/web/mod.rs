@@ -40,7 +40,7 @@ use crate::player::save::{Run, try_text_of};
 use crate::player::speed::Speed;
 use crate::player::{branches, checks, files, panels, steps, words};
 use crate::rerun::OneByOne;
-use crate::scenario::lesson::{panel::Panel, recover, staging::Staging};
+use crate::scenario::lesson::{course, panel::Panel, recover, staging::Staging};
 use crate::scenario::vary::{Setting, varied_text};
 use crate::scenario::{self, Loaded, Scenario, Source};
 use crate::trace::{Level, MODEL};
@@ -476,9 +476,12 @@ pub fn library(lang: Lang) -> Value {
         let name = scenario::library::inside(&path);
         let folder = name.split('/').next().unwrap_or_default();
         let lesson = scenario.lesson.as_deref();
+        let section = lesson.map(|lesson| course::section_of(lesson.order));
+        let is_core = lesson.is_some_and(|lesson| course::is_core(lesson.order));
         json!({
             "name": name,
-            "group": words::folder(folder).map_or(folder, |heading| heading.get(lang)),
+            "group": section.or(words::folder(folder)).map_or(folder, |heading| heading.get(lang)),
+            "core": is_core.then(|| course::core_legend(lang)),
             "isListed": words::is_listed(folder),
             "title": lesson.map_or(scenario.title_in(lang), |lesson| lesson.title.get(lang)),
             "lesson": lesson.map(|lesson| lesson.order),

@@ -30,6 +30,8 @@ pub(crate) enum LessonInput {
     Solution,
     /// Go to the exercise, or start it again.
     Exercise,
+    /// At the last stop, go on with the next lesson of the core path.
+    Core,
     /// Save the card's [`ReportFile`]. The front end does that.
     Save,
 }

@@ -38,6 +38,7 @@ use super::panels::Ink;
 use super::stage::Phrase;
 use crate::base::{Dur, Lang, tr};
 use crate::scenario::lesson::assignment::Assignment;
+use crate::scenario::lesson::course::{self, CORE_SIGN};
 use crate::scenario::lesson::pointer::Pointer;
 use crate::scenario::lesson::staging::Staging;
 use crate::scenario::lesson::with_section;
@@ -137,6 +138,8 @@ pub(crate) struct LessonPath {
     bug: BugState,
     exercise: ExerciseState,
     is_finished: bool,
+    /// Whether the learner has left for the next lesson of the core path.
+    follows_core: bool,
 }
 
 /// Returns the title of a lesson, with its number and its section of the textbook.
@@ -240,6 +243,7 @@ impl LessonPath {
             bug: BugState::default(),
             exercise: ExerciseState::default(),
             is_finished: false,
+            follows_core: false,
             lesson,
             staging,
             source,
@@ -298,15 +302,29 @@ impl LessonPath {
         self.is_finished
     }
 
-    /// Returns whether a built-in lesson follows this one.
-    pub fn has_next(&self) -> bool {
-        self.has_next
+    /// Returns the number of the built-in lesson to open when this one is finished.
+    pub fn next_lesson(&self) -> Option<u32> {
+        if self.follows_core {
+            return self.core_shortcut();
+        }
+        self.has_next.then_some(self.lesson.order + 1)
+    }
+
+    /// Returns the next lesson of the core path, if the last stop offers it beside the next lesson.
+    fn core_shortcut(&self) -> Option<u32> {
+        let order = self.lesson.order;
+        if !self.has_next || !course::is_core(order) || self.index + 1 < self.stops.len() {
+            return None;
+        }
+        course::next_core(order).filter(|next| *next > order + 1)
     }
 
     /// Handles an input. `attempt` matters only in the exercise.
     pub fn press(&mut self, input: LessonInput, attempt: ExerciseAttempt<'_>) {
         self.is_finished = false;
+        self.follows_core = input == LessonInput::Core && self.core_shortcut().is_some();
         match (input, self.stop()) {
+            _ if self.follows_core => self.is_finished = true,
             (LessonInput::Exercise, _) => self.visit(Stop::Exercise),
             (LessonInput::Back, _) => self.back(),
             (LessonInput::Enter, _) if self.clock.is_playing() => self.arrive(),
@@ -471,6 +489,14 @@ impl LessonPath {
                 (true, false) => words::ALL_LESSONS,
             };
             card.button(LessonInput::Enter, label.get(lang));
+        }
+        if let Some(next) = self.core_shortcut() {
+            let label = tr!(
+                lang,
+                "{CORE_SIGN} core path: lesson {next}",
+                "{CORE_SIGN} 核心路线：第 {next} 课"
+            );
+            card.button(LessonInput::Core, &label);
         }
         if self.index > 0 && self.stop() != Stop::Exercise {
             card.button(LessonInput::Back, words::BACK.get(lang));

@@ -218,3 +218,18 @@ fn a_hint_of_the_exam_is_about_a_fault_that_is_left() {
         assert!(card.contains(&format!("Hint 1 of 2: {start}")), "{card}");
     }
 }
+
+#[test]
+fn the_last_stop_of_a_core_lesson_offers_the_next_one() {
+    for (lesson, input, next) in [
+        (7, LessonInput::Core, Some(11)),
+        (7, LessonInput::Enter, Some(8)),
+        (8, LessonInput::Core, None),
+    ] {
+        let Loaded { scenario, staging, .. } = load(lesson);
+        let mut path = LessonPath::new(&scenario, staging, None, 1).expect("a lesson");
+        path.visit(Stop::Commands);
+        path.press(input, ExerciseAttempt::default());
+        assert_eq!(path.is_finished().then(|| path.next_lesson()).flatten(), next, "{lesson}");
+    }
+}

@@ -8,6 +8,7 @@
 
 pub(crate) mod assignment;
 pub(crate) mod check;
+pub(crate) mod course;
 pub mod exam;
 pub mod glossary;
 pub(crate) mod goal;

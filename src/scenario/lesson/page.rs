@@ -4,6 +4,7 @@ use std::fmt::Write as _;
 
 use std::path::Path;
 
+use super::course::{self, CORE_SIGN};
 use super::goal::all_met;
 use super::staging::{Bug, Dial};
 use super::text::code_parts;
@@ -11,7 +12,6 @@ use super::{Answer, Lang, Lesson, Prediction, Text, exam::Truth, glossary::Term,
 use crate::base::{Dur, Localized, localized, tr};
 use crate::scenario::{Loaded, Scenario, library};
 
-const PLAY: Localized = localized("▶ Play this lesson", "▶ 播放这一课");
 const WORDS: Localized = localized("New words", "新术语");
 const OLD_WORDS: Localized = localized("Words from earlier lessons", "前面课程里的术语");
 const NARRATION: Localized = localized("What happens", "过程");
@@ -60,7 +60,15 @@ pub fn markdown(
     let mut out = format!("# {}. {title}\n\n", lesson.order);
     let root = images.split("images").next().unwrap_or_default();
     let address = format!("{root}web/index.html#run=lessons/{name}&lesson=1&lang={}", lang.name());
-    let _ = writeln!(out, "<a class=\"play\" href=\"{address}\">{}</a>\n", PLAY.get(lang));
+    if built_in.is_some() {
+        let _ = writeln!(out, "{}\n", place_in_course(lesson.order, lang));
+    }
+    let _ = writeln!(
+        out,
+        "<iframe class=\"run\" src=\"{address}\" title=\"{}\"></iframe>\n\n[{}]({address})\n",
+        RUN.get(lang),
+        OWN_WINDOW.get(lang)
+    );
     let goal = escape(lesson.goal.get(lang));
     out += &tr!(lang, "**Goal.** {goal}\n\n", "**目标**：{goal}\n\n");
     let number = lesson.order;
@@ -91,12 +99,6 @@ pub fn markdown(
         }
         commands = staging.commands.iter().map(|command| command.get(lang).into()).collect();
     }
-    let title = RUN.get(lang);
-    let alone = OWN_WINDOW.get(lang);
-    let frame = format!(
-        "<iframe class=\"run\" src=\"{address}\" title=\"{title}\" loading=\"lazy\"></iframe>"
-    );
-    let _ = writeln!(out, "## {title}\n\n{frame}\n\n[{alone}]({address})\n");
     let exercise = &lesson.exercise;
     let _ = writeln!(
         out,
@@ -129,6 +131,28 @@ pub fn markdown(
         let _ = writeln!(out, "- §{} {}", note.section, escape(note.text.get(lang)));
     }
     out
+}
+
+/// Names the section of a built-in lesson and, on the core path, links to the next lesson of that.
+fn place_in_course(lesson: u32, lang: Lang) -> String {
+    let section = course::section_of(lesson).get(lang);
+    if !course::is_core(lesson) {
+        return section.into();
+    }
+    let next = course::next_core(lesson).and_then(|n| Some((n, library::find(&n.to_string())?)));
+    let Some((next, path)) = next else {
+        return tr!(
+            lang,
+            "{section} · {CORE_SIGN} The core path ends with this lesson.",
+            "{section} · {CORE_SIGN} 这是核心路线的最后一课。"
+        );
+    };
+    let file = library::inside(&path).trim_start_matches("lessons/");
+    tr!(
+        lang,
+        "{section} · {CORE_SIGN} On the core path, which goes on with [lesson {next}]({file}.md).",
+        "{section} · {CORE_SIGN} 核心路线上的一课，下一站是[第 {next} 课]({file}.md)。"
+    )
 }
 
 /// Returns the built-in scenario of this name, if it has this lesson.

@@ -19,6 +19,11 @@ impl LessonPlayer {
             self.press(LessonInput::Exercise);
             return;
         }
+        let offers_core = self.card.buttons.iter().any(|button| button.input == LessonInput::Core);
+        if is_ctrl && key.code == KeyCode::Char('n') && offers_core {
+            self.press(LessonInput::Core);
+            return;
+        }
         if key.code == KeyCode::Enter
             && let Some(line) = self.typed_line()
         {

@@ -307,9 +307,8 @@ impl LessonPlayer {
         let now = self.now();
         self.path.press(input, ExerciseAttempt { actions: self.model.timeline().actions(), now });
         if self.path.is_finished() {
-            let next = ScreenRequest::Lesson(self.lesson.order + 1);
-            self.model.navigation.request =
-                Some(if self.path.has_next() { next } else { ScreenRequest::Finished });
+            let next = self.path.next_lesson().map(ScreenRequest::Lesson);
+            self.model.navigation.request = next.or(Some(ScreenRequest::Finished));
             self.quit = true;
             return;
         }

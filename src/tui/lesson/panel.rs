@@ -239,6 +239,7 @@ fn keys(player: &LessonPlayer) -> Vec<(&'static str, String)> {
         let key = match button.input {
             LessonInput::Back => "←",
             LessonInput::Exercise => "ctrl-r",
+            LessonInput::Core => "ctrl-n",
             LessonInput::Save => "ctrl-s",
             _ => "enter",
         };

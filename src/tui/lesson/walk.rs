@@ -185,11 +185,11 @@ impl Walker<'_> {
 
     fn walk_main_path(&mut self) {
         let order = self.player().lesson.order;
-        let has_next = self.player().path.has_next();
+        let next_lesson = self.player().path.next_lesson();
         for _ in 0..MAX_PRESSES {
             match self.session.lesson().map(|player| player.lesson.order) {
                 Some(current) if current == order => {}
-                next if next == has_next.then_some(order + 1) => return,
+                next if next == next_lesson => return,
                 _ => {
                     self.walk
                         .obstacles

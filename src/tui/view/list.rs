@@ -5,6 +5,7 @@ use ratatui::{Frame, layout::Rect};
 
 use super::{padded, popup, put, put_line, sanitize, shorten};
 use crate::base::tr;
+use crate::scenario::lesson::course::{self, CORE_SIGN};
 use crate::tui::lesson::banner;
 use crate::tui::lesson::wrap::{width, wrap};
 use crate::tui::picker::{Entry, List, ListRow, group};
@@ -110,7 +111,18 @@ fn spans(list: &List, row: ListRow, chosen: bool, room: usize) -> Vec<Span<'stat
         group(folder).map_or(folder.to_string(), |s| s.get(list.lang).to_string())
     };
     match row {
-        ListRow::Head(first) => vec![theme.span(format!(" {}", name_of(first)), Ink::Accent)],
+        ListRow::Head(first) => {
+            let mut spans = vec![theme.span(format!(" {}", name_of(first)), Ink::Accent)];
+            if list.entries[first].number_in_course().is_some() {
+                spans
+                    .push(theme.span(format!("   {}", course::core_legend(list.lang)), Ink::Faint));
+            }
+            spans
+        }
+        ListRow::Section(lesson) => {
+            let heading = course::section_of(lesson).get(list.lang);
+            vec![theme.span(format!("   {heading}"), Ink::Accent)]
+        }
         ListRow::Folder(first) => {
             let open = if list.is_unfolded(first) { "▾ " } else { "▸ " };
             vec![
@@ -129,8 +141,10 @@ fn spans(list: &List, row: ListRow, chosen: bool, room: usize) -> Vec<Span<'stat
             };
             // Lessons are labelled with their number, and scenarios with the name used on the
             // command line.
+            let is_core = entry.number_in_course().is_some_and(course::is_core);
+            let star = if is_core { CORE_SIGN } else { ' ' };
             let (number, last) = match entry.number {
-                Some(n) => (format!(" {n:>2}  "), score),
+                Some(n) => (format!(" {n:>2} {star} "), score),
                 // There is no space for the name, but the description beside the list shows it.
                 None if room < usize::from(list.width()) => ("   ".into(), String::new()),
                 None => ("   ".into(), list.short_name(entry).to_string()),

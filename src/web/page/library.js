@@ -42,13 +42,14 @@ async function openText(text, file) {
 }
 
 /** @param {LibraryEntry} entry */
-function listRow({ name, title, lesson, section }) {
+function listRow({ name, title, lesson, section, core }) {
   const row = button("", () => choose(name), "plain");
   const done = finishedLessons().includes(name)
     ? [" ", el("span", { className: "good", title: say("finished") }, "✓")]
     : [];
   row.append(
     el("b", {}, lesson ? String(lesson) : "·"),
+    el("span", { className: "core", title: core ?? "" }, core ? "★" : ""),
     el("span", {}, title, ...done),
     el("small", {}, section ? `§${section}` : ""),
   );
@@ -64,6 +65,8 @@ function drawList() {
     el("h3", {}, group),
     el("ul", {}, ...found.filter((entry) => entry.group === group).map(listRow)),
   ]);
+  const legend = found.find((entry) => entry.core)?.core;
+  if (legend) rows.unshift(el("p", { className: "core" }, legend));
   inside(listDialog, "div").replaceChildren(
     ...(rows.length ? rows : [el("p", {}, say("nothing"))]),
   );

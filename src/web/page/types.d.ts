@@ -226,7 +226,7 @@ interface Exchange { command: string; reply: (Span & { lit: boolean })[]; lit: b
 // ---- lessons, which src/player/path/card.rs documents ------------------------------------------
 
 type Input =
-  | "enter" | "back" | "skip" | "check" | "hint" | "solution" | "exercise" | "save"
+  | "enter" | "back" | "skip" | "check" | "hint" | "solution" | "exercise" | "core" | "save"
   | { highlight: number } | { choose: number } | { type: string } | { turn: number };
 
 interface Card {
@@ -303,7 +303,11 @@ interface Totals {
 }
 
 /** An entry of the list of scenarios. `section` is a section of the textbook. */
-interface LibraryEntry { name: string; group: string; isListed: boolean; title: string; lesson: number | null; section: string | null }
+interface LibraryEntry {
+  name: string; group: string; isListed: boolean; title: string; lesson: number | null; section: string | null;
+  /** For a lesson of the core path, the line that explains its star. */
+  core: string | null;
+}
 
 /** The parts of an address. book/src/browser.md describes them. */
 interface Link {

@@ -273,14 +273,27 @@ fn the_glossary_is_up_to_date() {
 
 #[test]
 fn the_summary_has_the_lessons() {
+    let all = lessons();
     for lang in Lang::ALL {
-        let row = |(name, scenario): &(String, slotscope::scenario::Scenario)| {
+        // The program's list has the sections and the core path.
+        let list = printed(&["lessons", "--lang", lang.name()]);
+        let lines = Vec::from_iter(list.lines());
+        let mut rows = String::new();
+        for (name, scenario) in &all {
             let lesson = scenario.lesson.as_ref().expect("a lesson");
+            let number = lesson.order;
+            let is_its_row = |line: &&str| {
+                line.starts_with(' ') && line.trim_start().starts_with(&format!("{number} "))
+            };
+            let row = lines.iter().position(is_its_row).expect("a row for each lesson");
+            if !lines[row - 1].starts_with(' ') {
+                rows += &format!("    - [{}]()\n", lines[row - 1]);
+            }
+            let star = if lines[row].contains('★') { " ★" } else { "" };
             let title = lesson.title.get(lang);
             let folder = lang.name();
-            format!("    - [{}. {title}](lessons/{folder}/{name}.md)\n", lesson.order)
-        };
-        let rows: String = lessons().iter().map(row).collect();
+            rows += &format!("        - [{number}. {title}{star}](lessons/{folder}/{name}.md)\n");
+        }
         check_generated_part("book/src/SUMMARY.md", &format!("lessons in {}", lang.name()), &rows);
     }
 }

@@ -214,6 +214,7 @@ fn lists_prints_and_checks_lessons() {
     let (list, code) = slotscope(&["lessons", "--lang", "en"]);
     assert_eq!(code, Some(0));
     assert!(list.contains("slotscope play 1") && list.contains("Hash slots (§5.3.1)"), "{list}");
+    assert!(list.contains("5.3 Sharding the data") && list.contains("★ the core path"), "{list}");
     let (list, _) = slotscope(&["lessons"]);
     assert!(list.contains("哈希槽"), "LANG decides: {list}");
     let (told, code) = slotscope(&["lessons", "06-hash-slots"]);
