@@ -4,7 +4,7 @@ use serde::{Deserialize, Serialize};
 
 use super::card::{Card, LessonInput, ReportFile};
 use super::{LessonPath, words};
-use crate::base::{Lang, tr};
+use crate::base::{Dur, Lang, tr};
 use crate::files::shell_quote;
 use crate::player::panels::Ink;
 use crate::player::{steps, text::seconds};
@@ -65,11 +65,14 @@ impl ExamReport {
     }
 }
 
+fn timestamp(at: Dur) -> String {
+    seconds(at.0 as i64, 6).trim_start_matches('+').into()
+}
+
 impl LessonPath {
     fn report(&self) -> ExamReport {
         let answer = self.best_answer();
-        let line =
-            |step: &Step| format!("{} {}", seconds(step.at.0 as i64, 6), steps::line(&step.action));
+        let line = |step: &Step| format!("{} {}", timestamp(step.at), steps::line(&step.action));
         let checked_at = answer.map_or(self.assignment.exercise.end, |answer| answer.checked_at);
         ExamReport {
             format: ExamReport::FORMAT,
@@ -81,7 +84,7 @@ impl LessonPath {
             predictions: self.replies.len(),
             hints: self.hints(),
             saw_solution: self.shows_solution(),
-            checked_at: seconds(checked_at.0 as i64, 6),
+            checked_at: timestamp(checked_at),
             commands: answer.iter().flat_map(|answer| &answer.steps).map(line).collect(),
         }
     }
@@ -103,7 +106,7 @@ impl LessonPath {
             Some(source) if !source.is_built_in() => shell_quote(&source.shown).to_string(),
             _ => self.lesson.order.to_string(),
         };
-        let command = format!("slotscope play {lesson} --seed {}", self.seed);
+        let command = ["slotscope", "play", &lesson, "--seed", &self.seed.to_string()].join(" ");
         let again = tr!(lang, "The same incident again: `{command}`", "重做这次事故：`{command}`");
         card.text(&again, Ink::Text);
         card.button(LessonInput::Enter, words::CONTINUE.get(lang));

@@ -7,9 +7,10 @@ use rayon::prelude::*;
 
 use super::{ExerciseAttempt, LessonInput, LessonPath, Stop, solution_lines};
 use crate::base::{Dur, Lang, sweep};
+use crate::player::checks::check_faults;
 use crate::player::console::{self, Request};
 use crate::scenario::lesson::assignment::Assignment;
-use crate::scenario::lesson::exam::replay;
+use crate::scenario::lesson::exam::{replay, replay_steps};
 use crate::scenario::lesson::goal::all_met;
 use crate::scenario::{Loaded, library};
 use crate::world::plan::Step;
@@ -61,8 +62,16 @@ fn missed(assignment: &Assignment, lines: &str) -> Vec<String> {
     results.iter().filter(|met| !met.ok).map(|met| met.text.get(Lang::En).into()).collect()
 }
 
-/// The faults that may pass. The task asks for them, or its own steps leave that node dead.
-const ASKED_FOR: [(usize, &str); 0] = [];
+/// The faults that a task asks for, and that the sweep finds together with the solution.
+const ASKED_FOR: [(usize, &str); 3] = [(2, "kill n2"), (2, "kill n4"), (2, "kill n6")];
+
+/// Returns whether the console would carry out a fault after some steps. It refuses to kill a dead
+/// node, for example.
+fn has_effect(assignment: &Assignment, before: &[Step], fault: &Step) -> bool {
+    let (world, _) = replay_steps(&assignment.plan, assignment.seed, before, fault.at);
+    check_faults(&world, vec![fault.action.clone()], Lang::En)
+        .is_ok_and(|it| !it.actions.is_empty())
+}
 
 #[test]
 fn no_exercise_passes_with_a_fault_that_it_does_not_ask_for() {
@@ -82,12 +91,22 @@ fn no_exercise_passes_with_a_fault_that_it_does_not_ask_for() {
     let passes = |(lesson, assignment, lines): &(usize, &Assignment, String)| {
         missed(assignment, lines).is_empty().then(|| (*lesson, lines.clone()))
     };
-    let mut passed: Vec<(usize, String)> = cases.par_iter().filter_map(passes).collect();
-    println!("{} of {} answers pass: {passed:#?}", passed.len(), cases.len());
-    passed.retain(|(lesson, lines)| {
-        !ASKED_FOR.iter().any(|(other, fault)| other == lesson && lines.contains(fault))
-    });
-    assert_eq!(passed, []);
+    let passed: Vec<(usize, String)> = cases.par_iter().filter_map(passes).collect();
+    println!("{} of {} answers pass", passed.len(), cases.len());
+    let mut wrong = Vec::new();
+    for (lesson, lines) in passed {
+        let assignment = &all[lesson - 1].1;
+        let steps = typed(assignment, &lines);
+        let fault = if lines.starts_with("solve") { steps.len() - 1 } else { 0 };
+        if !has_effect(assignment, &steps[..fault], &steps[fault]) {
+            println!("without effect: {lesson}: {lines}");
+        } else if ASKED_FOR.iter().any(|(other, it)| *other == lesson && lines.contains(it)) {
+            println!("asked for: {lesson}: {lines}");
+        } else {
+            wrong.push((lesson, lines));
+        }
+    }
+    assert_eq!(wrong, []);
 }
 
 #[test]

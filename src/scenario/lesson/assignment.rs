@@ -97,7 +97,7 @@ impl Assignment {
                 Vec::from_iter((0..all).filter(|&i| all_met(&check(&self.faults[i].goals))));
             let count = repaired.len();
             let text = Text::of(|lang| {
-                tr!(lang, "Faults repaired: {count} of {all}", "{all} 处故障，已修复 {count} 处")
+                tr!(lang, "{count} of {all} faults repaired", "{all} 处故障，已修复 {count} 处")
             });
             let at = run.world.now().since(run.world.formed_at.unwrap_or_default());
             results.push(GoalResult {

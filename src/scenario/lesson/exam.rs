@@ -67,7 +67,7 @@ pub fn replay(
 }
 
 /// Like [`replay`], for actions whose times are relative to when the deployment was formed.
-fn replay_steps(plan: &Arc<Plan>, seed: u64, steps: &[Step], to: Dur) -> (World, Book) {
+pub(crate) fn replay_steps(plan: &Arc<Plan>, seed: u64, steps: &[Step], to: Dur) -> (World, Book) {
     let formed = replay(plan, seed, &[], Dur::ZERO).0.formed_at.unwrap_or_default();
     let actions: Vec<_> = steps.iter().map(|s| (formed + s.at, s.action.clone())).collect();
     replay(plan, seed, &actions, to)

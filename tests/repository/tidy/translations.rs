@@ -12,7 +12,7 @@ fn sources() -> Vec<String> {
         ["src/tui/view", "src/tui/model", "src/tui/lesson", "src/player", "src/web"]
             .iter()
             .flat_map(|folder| files_ending(folder, ".rs"))
-            .filter(|path| !path.starts_with("src/web/tests"))
+            .filter(|path| !path.starts_with("src/web/tests") && !path.ends_with("/tests.rs"))
             .filter(|path| path != "src/tui/lesson/walk.rs") // a report of the command line
             .collect();
     for name in [

@@ -115,6 +115,43 @@ fn lessons_of_earlier_releases_play_to_their_end() {
 
 #[test]
 #[ignore = "slow: .ci/run slow"]
+fn the_exam_of_an_earlier_release_passes_its_check() {
+    let root = env!("CARGO_MANIFEST_DIR");
+    let file = format!("{root}/tests/fixtures/released/4/other-lessons/23-exam.toml");
+    let checked = lessons(&[&file, "--check"]);
+    assert_eq!(checked.code, Some(0), "{}", checked.text());
+}
+
+#[test]
+fn a_replay_checks_the_commands_of_a_result_and_not_its_claim() {
+    let saved = include_str!("23-exam-seed-1.json");
+    let replay = |text: &str| {
+        let dir = tempfile::tempdir().expect("a folder");
+        let file = dir.path().join("result.json");
+        std::fs::write(&file, text).expect("written");
+        lessons(&["--replay", file.to_str().expect("a path")])
+    };
+    let solved = replay(saved);
+    solved.has(&["Seed 1: solved with 5 commands.", "n2> config set maxmemory 0"]);
+    assert_eq!(solved.code, Some(0));
+    let unsolved = replay(&saved.replace("n6> config set", "n5> config set"));
+    unsolved.has(&["Seed 1: not solved.", "The file says the opposite.", "2 of 3 faults"]);
+    assert_eq!(unsolved.code, Some(1));
+    for (old, new, wanted) in [
+        ("\"seed\": 1,", "", "not the result of an exam"),
+        ("\"format\": 1", "\"format\": 2", "a newer version"),
+        ("23-exam", "mine", "`mine` is not a built-in lesson"),
+        ("\"60.000000", "\"99999", "must be between"),
+        ("n2> config set maxmemory 0", "help", "does not act on a node"),
+    ] {
+        let refused = replay(&saved.replace(old, new));
+        refused.has(&["result.json", wanted]);
+        assert_eq!(refused.code, Some(2));
+    }
+}
+
+#[test]
+#[ignore = "slow: .ci/run slow"]
 fn prints_screens_and_pictures() {
     let screens = on_text(SMALL, &["--screens"]);
     screens.has(&["==== screen 2: text 1 at 0 s", "First, code.", "the result of mistake 1"]);

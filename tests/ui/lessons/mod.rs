@@ -181,6 +181,23 @@ fn explains_errors_in_pointers_dials_bugs_and_goals() {
 }
 
 #[test]
+fn explains_each_error_in_an_incident_once() {
+    let exam = include_str!("../../../scenarios/lessons/23-exam.toml");
+    for (old, new, wanted) in [
+        ("do.pause = \"$master\"", "do.pause = \"$mister\"", "there is no node `$mister`"),
+        ("do.pause = \"$sentinel\"", "do.pause = \"s9\"", "there is no node `s9`"),
+        ("group = \"keys\"", "group = \"fourth\"", "4 groups of faults need 4 places"),
+        ("group = \"keys\"", "gruop = \"keys\"", "did you mean `group`?"),
+        (", lacks = \"OOM\"", "", "missing key `contains`"),
+        ("\"25s\", do.heal", "\"5s\", do.heal", "earlier than the pause"),
+    ] {
+        let text = exam.replacen(old, new, 1);
+        let errors = scenario::parse("exam", &text, std::path::Path::new("")).expect_err(new);
+        assert_eq!(errors.to_string().matches(wanted).count(), 1, "`{wanted}` in {errors}");
+    }
+}
+
+#[test]
 #[ignore = "slow: .ci/run slow"]
 fn no_position_of_the_right_answer_dominates() {
     let mut words = vec!["lessons", "--lang", "en"];
