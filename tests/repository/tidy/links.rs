@@ -91,14 +91,17 @@ fn pages_of_the_book_are_in_its_summary() {
 fn the_summary_has_the_title_of_each_page() {
     let mut summary = String::new();
     for line in read(SUMMARY).lines() {
-        let (Some((indent, _)), Some(link)) = (line.split_once('['), links(line.trim()).pop())
-        else {
+        // A section of the course has no page.
+        let link = links(line.trim()).pop().filter(|link| !link.is_empty());
+        let (Some((indent, _)), Some(link)) = (line.split_once('['), link) else {
             summary += &format!("{line}\n");
             continue;
         };
         let text = read(&format!("book/src/{link}"));
         let title = text.lines().find_map(|line| line.strip_prefix("# "));
-        summary += &format!("{indent}[{}]({link})\n", without_section(title.expect("a title")));
+        let title = without_section(title.expect("a title"));
+        let star = if line.contains(" ★]") { " ★" } else { "" };
+        summary += &format!("{indent}[{title}{star}]({link})\n");
     }
     page(SUMMARY, &summary);
 }

@@ -86,7 +86,7 @@ step("the first screen offers lesson 1 at every size", async () => {
   // The list begins with the lessons, and has no raw names of folders.
   await page.locator("#open").click();
   const headings = await page.locator("#list h3").allInnerTexts();
-  assert.equal(headings[0], "Lessons");
+  assert.equal(headings[0], "5.1 Why a cluster");
   assert.deepEqual(
     headings.filter((heading) => /^[a-z]/.test(heading)),
     [],
@@ -397,7 +397,7 @@ step("the check of the lessons notices what is hidden or too wide", async () => 
 });
 
 step("the exam shows only what the learner has asked", async () => {
-  const page = await visit(`${home}#run=lessons/${lessons.at(-1)}&exercise=1&t=30&node=n2&as=n1`);
+  const page = await visit(`${home}#run=lessons/${lessons.at(-1)}&seed=1&exercise=1&t=30&node=n2&as=n1`);
   assert.equal(await page.evaluate(() => view.info.blind), true);
   await card(page, "n2").click();
   await drawn(page);

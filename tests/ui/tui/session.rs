@@ -220,10 +220,19 @@ fn ctrl_c_cancels_a_command_before_it_quits() {
 #[test]
 fn ctrl_c_does_not_leave_the_exam_while_a_command_hangs() {
     let mut v = Visitor::with_shortcuts(Lang::En, (80, 24));
-    v.type_in("l23").press(KeyCode::Enter).type_in("Lredis-cli --cluster check n1");
+    v.type_in("l23").press(KeyCode::Enter).type_in("Lpause n4").press(KeyCode::Enter);
+    v.type_in("redis-cli --cluster check n1");
     v.press(KeyCode::Enter).wait(1.0).sees("which does not respond");
     assert!(!v.press_with(KeyCode::Char('c'), KeyModifiers::CONTROL).session.has_quit());
     v.sees("stays in the background").type_in("ping").press(KeyCode::Enter).sees("PONG");
+}
+
+#[test]
+fn the_blind_stage_of_the_exam_learns_from_a_check() {
+    let mut v = Visitor::with_shortcuts(Lang::En, (120, 36));
+    v.type_in("l23").press(KeyCode::Enter).type_in("Lkill n5").press(KeyCode::Enter);
+    v.sees("not asked").type_in("redis-cli --cluster check n1").press(KeyCode::Enter).wait(1.0);
+    v.sees_no("not asked").sees("unreachable").sees("n1 at 25");
 }
 
 #[test]
@@ -378,10 +387,10 @@ fn lists_lessons_and_groups() {
     let mut v = Visitor::with_shortcuts(Lang::En, (80, 24));
     v.type_in("l").sees("Lessons").sees("0/23").press(KeyCode::End).sees("▸ ");
     let screen = v.screen();
-    assert!(screen.lines().filter(|l| l.contains("▸ ")).count() >= 6, "{screen}");
-    v.sees_no("Rare bugs").sees_no("maintainers").press(KeyCode::Up);
+    assert!(screen.lines().filter(|l| l.contains("▸ ")).count() >= 5, "{screen}");
+    v.sees_no("Rare bugs").sees_no("maintainers").sees_no("finding bugs");
     v.sees_no("split-vote").press(KeyCode::Enter).press(KeyCode::Down).sees("split-vote");
-    v.type_in("20").sees("▶   20  ").press(KeyCode::Enter).sees_lesson(20);
+    v.type_in("20").sees("▶   20 ★").press(KeyCode::Enter).sees_lesson(20);
     v.type_in("q").sees("▶ …").type_in("?").sees("Keys of the list").press(KeyCode::Esc);
     v.press(KeyCode::Esc).sees("Press K to kill a master.");
     v.type_in("lq");
