@@ -57,7 +57,7 @@ pub(crate) const ATTEMPTS: u64 = 4;
 /// Time for everything that does not depend on a timeout, such as clients that reconnect.
 pub(crate) const GRACE: Dur = Dur::secs(60);
 /// How often a run that waits for recovery looks at the deployment.
-const POLL: Dur = Dur::secs(1);
+pub(crate) const POLL: Dur = Dur::secs(1);
 /// The number of a client's keys that are searched for one that belongs to a given master.
 const KEYS_SEARCHED: u32 = 100_000;
 
@@ -122,14 +122,18 @@ impl Run {
             }
             let last_step = if self.world.routines.all.is_empty() { script.over() } else { end };
             let limit = last_step + patience;
-            let is_over = |w: &World| recovery(w) == Recovery::Complete && !is_copying_ballast(w);
-            while end < limit && !self.is_stopped() && !is_over(&self.world) {
+            while end < limit && !self.is_stopped() && !is_at_end(&self.world) {
                 end = (end + POLL).min(limit);
                 self.advance(script, end);
             }
         }
         end
     }
+}
+
+/// Returns whether a run that waits for recovery can end.
+pub(crate) fn is_at_end(w: &World) -> bool {
+    recovery(w) == Recovery::Complete && !is_copying_ballast(w)
 }
 
 /// Returns how far the deployment has recovered. All steps with a fixed time must be over.

@@ -2,10 +2,12 @@
 //!
 //! Each change is first tried with the seed of the run. If it clearly reduces a harm there, it is
 //! compared with the unchanged plan over other seeds, until its gain either exceeds their spread or
-//! turns out to be chance. `changes` lists what is tried.
+//! turns out to be chance. `changes` lists what is tried, and `words` describes the result.
 
 mod changes;
+pub(crate) mod words;
 
+use std::collections::VecDeque;
 use std::sync::Arc;
 
 use crate::check::Outcome;
@@ -66,20 +68,30 @@ struct Candidate {
     harm: Harm,
 }
 
-enum Finding {
-    Helps(Help),
-    DoesNotHelp,
-    OutOfBudget,
+/// What other seeds have shown of a candidate so far.
+#[derive(Default)]
+struct Confirmation {
+    /// The harms of the changed plan.
+    changed: Vec<Harm>,
+    /// The kinds of harm that it turned out not to reduce.
+    ruled_out: Vec<HarmKind>,
+    gain: Option<HarmKind>,
 }
 
-struct Search<'a, 'b> {
-    plan: &'a Arc<Plan>,
+/// A search in progress. It names the reruns that it needs, and its caller carries them out.
+pub(crate) struct ChangeSearch {
+    pub repeat: Repeat,
+    plan: Arc<Plan>,
     seed: u64,
-    harm: Harm,
-    repeat: Repeat,
+    found: Hindsight,
+    /// The changes that have yet to be tried with the seed of the run.
+    unscreened: Vec<(Change, Arc<Plan>)>,
+    /// The best first.
+    candidates: VecDeque<Candidate>,
+    /// Of the first candidate.
+    confirmation: Confirmation,
     /// The harms of the unchanged plan with the other seeds, as far as they were needed.
     others: Vec<Harm>,
-    budget: &'a mut Budget<'b>,
 }
 
 /// Tries the changes. `None` if the run had no harm worth a change.
@@ -88,53 +100,108 @@ pub(crate) fn hindsight(
     changes: Vec<Change>,
     budget: &mut Budget<'_>,
 ) -> Option<Hindsight> {
-    let Original { source, scenario, outcome, length } = *original;
-    let harm = Harm::of(&outcome.world, &outcome.book, length);
-    harm.kinds().next()?;
-    let repeat = Repeat::of(&outcome.world, &scenario.script, length);
-    let seed = outcome.world.seed;
-    let mut search =
-        Search { plan: &scenario.plan, seed, harm, repeat, others: Vec::new(), budget };
-    let mut hindsight = Hindsight { harm, helps: Vec::new(), tried: 0, untried: Vec::new() };
-    for candidate in search.screen(source, changes, &mut hindsight) {
-        match search.confirm(&candidate) {
-            Finding::Helps(help) => hindsight.helps.push(help),
-            Finding::DoesNotHelp => {}
-            Finding::OutOfBudget => {
-                hindsight.tried -= 1;
-                hindsight.untried.push(candidate.change);
-            }
-        }
+    let mut search = ChangeSearch::new(original, changes, budget)?;
+    while let Some(runs) = search.next_runs(budget) {
+        let reruns = search.repeat.all(&runs, budget);
+        search.enter(reruns);
     }
-    hindsight.helps = best_first(hindsight.helps);
-    Some(hindsight)
+    Some(search.result())
 }
 
-impl Search<'_, '_> {
-    /// Tries each change with the seed of the run. Returns those that help, the best first.
-    fn screen(&mut self, source: &Source, all: Vec<Change>, out: &mut Hindsight) -> Vec<Candidate> {
+impl ChangeSearch {
+    /// `None` if the run had no harm worth a change.
+    pub fn new(
+        original: &Original<'_>,
+        changes: Vec<Change>,
+        budget: &Budget<'_>,
+    ) -> Option<ChangeSearch> {
+        let Original { source, scenario, outcome, length } = *original;
+        let harm = Harm::of(&outcome.world, &outcome.book, length);
+        harm.kinds().next()?;
+        let repeat = Repeat::of(&outcome.world, &scenario.script, length);
         // It is no use to find a candidate that cannot be confirmed.
-        let most =
-            self.budget.affordable(self.repeat.events).saturating_sub(SEEDS_PER_ROUND * 3 / 2);
-        let mut changed: Vec<(Change, Arc<Plan>)> = Vec::new();
-        for change in all {
-            if changed.len() == most {
-                out.untried.push(change);
+        let most = budget.affordable(repeat.events).saturating_sub(SEEDS_PER_ROUND * 3 / 2);
+        let mut unscreened = Vec::new();
+        let mut untried = Vec::new();
+        for change in changes {
+            if unscreened.len() == most {
+                untried.push(change);
             } else if let Ok(loaded) =
                 Loaded::read_with(source.clone(), &change.settings, Directives::Known)
             {
-                changed.push((change, loaded.scenario.plan));
+                unscreened.push((change, loaded.scenario.plan));
             }
         }
-        let runs = Vec::from_iter(changed.iter().map(|(_, plan)| (plan, self.seed)));
-        let reruns = self.repeat.all(&runs, self.budget);
+        Some(ChangeSearch {
+            repeat,
+            plan: Arc::clone(&scenario.plan),
+            seed: outcome.world.seed,
+            found: Hindsight { harm, helps: Vec::new(), tried: 0, untried },
+            unscreened,
+            candidates: VecDeque::new(),
+            confirmation: Confirmation::default(),
+            others: Vec::new(),
+        })
+    }
+
+    /// Returns the plans and seeds to run next. `None` once the search is over.
+    pub fn next_runs(&mut self, budget: &Budget<'_>) -> Option<Vec<(Arc<Plan>, u64)>> {
+        if !self.unscreened.is_empty() {
+            let plans = self.unscreened.iter().map(|(_, plan)| Arc::clone(plan));
+            return Some(plans.map(|plan| (plan, self.seed)).collect());
+        }
+        while !self.candidates.is_empty() && budget.affordable(self.repeat.events) < SEEDS_PER_ROUND
+        {
+            self.give_up_on_candidate();
+        }
+        let candidate = self.candidates.front()?;
+        let plan = if self.needs_others() { &self.plan } else { &candidate.plan };
+        let done = self.confirmation.changed.len();
+        let seeds = (1..=SEEDS_PER_ROUND).map(|n| self.seed.wrapping_add((done + n) as u64));
+        Some(seeds.map(|seed| (Arc::clone(plan), seed)).collect())
+    }
+
+    /// Takes the results of [`ChangeSearch::next_runs`], with `None` where the budget ran out.
+    pub fn enter(&mut self, reruns: Vec<Option<Rerun>>) {
+        if !self.unscreened.is_empty() {
+            return self.screen(reruns);
+        }
+        let harms = reruns.into_iter().map(|rerun| Some(rerun?.harm));
+        match harms.collect::<Option<Vec<Harm>>>() {
+            None => self.give_up_on_candidate(),
+            Some(harms) if self.needs_others() => self.others.extend(harms),
+            Some(harms) => self.confirm(harms),
+        }
+    }
+
+    /// Returns the number of reruns that are expected from now on, with those of the next call of
+    /// [`ChangeSearch::next_runs`].
+    pub fn expected_runs(&self) -> usize {
+        // About one change in five helps with the seed of the run.
+        let candidates = self.candidates.len() + self.unscreened.len() / 5;
+        let rounds = candidates + usize::from(self.needs_others());
+        self.unscreened.len() + rounds * SEEDS_PER_ROUND
+    }
+
+    pub fn result(&self) -> Hindsight {
+        Hindsight { helps: best_first(self.found.helps.clone()), ..self.found.clone() }
+    }
+
+    /// Returns whether the unchanged plan has yet to run with the seeds of the next round.
+    fn needs_others(&self) -> bool {
+        self.others.len() == self.confirmation.changed.len()
+    }
+
+    /// Keeps the changes that help with the seed of the run.
+    fn screen(&mut self, reruns: Vec<Option<Rerun>>) {
         let mut candidates = Vec::new();
-        for ((change, plan), rerun) in changed.into_iter().zip(reruns) {
+        for ((change, plan), rerun) in std::mem::take(&mut self.unscreened).into_iter().zip(reruns)
+        {
             let Some(Rerun { harm, has_same_faults }) = rerun else {
-                out.untried.push(change);
+                self.found.untried.push(change);
                 continue;
             };
-            out.tried += 1;
+            self.found.tried += 1;
             if has_same_faults && !self.reduced_by(&harm).is_empty() && !self.stops_recovery(&harm)
             {
                 candidates.push(Candidate { change, plan, harm });
@@ -144,70 +211,74 @@ impl Search<'_, '_> {
             let worst = self.reduced_by(&candidate.harm)[0];
             (worst, candidate.harm.amount(worst).weight())
         });
-        candidates
+        self.candidates = candidates.into();
     }
 
     /// Returns the harms of the run that are clearly smaller in a changed one, the worst first.
     fn reduced_by(&self, changed: &Harm) -> Vec<HarmKind> {
         let is_smaller =
-            |&kind: &HarmKind| is_reduced(self.harm.amount(kind), changed.amount(kind));
-        self.harm.kinds().filter(is_smaller).collect()
+            |&kind: &HarmKind| is_reduced(self.found.harm.amount(kind), changed.amount(kind));
+        self.found.harm.kinds().filter(is_smaller).collect()
     }
 
     fn stops_recovery(&self, changed: &Harm) -> bool {
         let is_down = |harm: &Harm| harm.amount(HarmKind::NoRecovery).is_notable;
-        is_down(changed) && !is_down(&self.harm)
+        is_down(changed) && !is_down(&self.found.harm)
     }
 
-    fn confirm(&mut self, candidate: &Candidate) -> Finding {
-        let mut open = self.reduced_by(&candidate.harm);
-        let mut changed: Vec<Harm> = Vec::new();
-        let mut gain = None;
-        for errors in ERRORS_TO_CONFIRM {
-            if self.add_round(&candidate.plan, &mut changed).is_none() {
-                return gain.map_or(Finding::OutOfBudget, |it| self.weigh(candidate, it, &changed));
-            }
-            open.retain(|&kind| self.differences(kind, &changed).is_gain(ERRORS_TO_GO_ON));
-            gain = open.iter().copied().find(|&kind| {
-                let differences = self.differences(kind, &changed);
-                differences.is_gain(errors) && !differences.is_gamble()
-            });
-            // A gain in a worse kind of harm may only need more seeds.
-            if gain == open.first().copied() {
-                break;
+    /// Adds a round of seeds for the first candidate.
+    fn confirm(&mut self, harms: Vec<Harm>) {
+        let Confirmation { mut changed, mut ruled_out, .. } =
+            std::mem::take(&mut self.confirmation);
+        let round = changed.len() / SEEDS_PER_ROUND;
+        changed.extend(harms);
+        let mut open = Vec::new();
+        for kind in self.reduced_by(&self.candidates[0].harm) {
+            if !self.differences(kind, &changed).is_gain(ERRORS_TO_GO_ON) {
+                ruled_out.push(kind);
+            } else if !ruled_out.contains(&kind) {
+                open.push(kind);
             }
         }
-        gain.map_or(Finding::DoesNotHelp, |gain| self.weigh(candidate, gain, &changed))
+        let gain = open.iter().copied().find(|&kind| {
+            let differences = self.differences(kind, &changed);
+            differences.is_gain(ERRORS_TO_CONFIRM[round]) && !differences.is_gamble()
+        });
+        self.confirmation = Confirmation { changed, ruled_out, gain };
+        // A gain in a worse kind of harm may only need more seeds.
+        if gain == open.first().copied() || round + 1 == ERRORS_TO_CONFIRM.len() {
+            self.conclude_candidate();
+        }
     }
 
-    /// Adds the harms of more seeds. `None` if the budget does not allow a whole round.
-    fn add_round(&mut self, plan: &Arc<Plan>, changed: &mut Vec<Harm>) -> Option<()> {
-        if self.others.len() == changed.len() {
-            let harms = self.round(self.plan, changed.len())?;
-            self.others.extend(harms);
+    /// Ends the confirmation of the first candidate for lack of budget.
+    fn give_up_on_candidate(&mut self) {
+        if self.confirmation.gain.is_none() {
+            self.found.tried -= 1;
+            self.found.untried.push(self.candidates[0].change.clone());
         }
-        changed.extend(self.round(plan, changed.len())?);
-        Some(())
+        self.conclude_candidate();
     }
 
-    fn round(&mut self, plan: &Arc<Plan>, done: usize) -> Option<Vec<Harm>> {
-        if self.budget.affordable(self.repeat.events) < SEEDS_PER_ROUND {
-            return None;
+    fn conclude_candidate(&mut self) {
+        let Confirmation { changed, gain, .. } = std::mem::take(&mut self.confirmation);
+        if let Some(candidate) = self.candidates.pop_front()
+            && let Some(gain) = gain
+            && let Some(help) = self.weigh(candidate, gain, &changed)
+        {
+            self.found.helps.push(help);
         }
-        let seeds = (1..=SEEDS_PER_ROUND).map(|n| self.seed.wrapping_add((done + n) as u64));
-        let runs = Vec::from_iter(seeds.map(|seed| (plan, seed)));
-        self.repeat.all(&runs, self.budget).into_iter().map(|rerun| Some(rerun?.harm)).collect()
     }
 
     fn differences(&self, kind: HarmKind, changed: &[Harm]) -> Differences {
         let pairs = self.others.iter().zip(changed);
         let amounts = pairs.map(|(before, after)| (before.amount(kind), after.amount(kind)));
-        Differences::of(amounts, self.harm.amount(kind))
+        Differences::of(amounts, self.found.harm.amount(kind))
     }
 
     /// Returns whether `run` with the change shows clearly more of a harm, be it only by chance.
     fn has_grown(&self, kind: HarmKind, changed: &Harm) -> bool {
-        let [before, after] = [&self.harm, changed].map(|harm| harm.amount(kind));
+        let [before, after] = [&self.found.harm, changed].map(|harm| harm.amount(kind));
         after.is_notable && is_reduced(Amount { is_open: false, ..after }, before)
     }
 
@@ -223,11 +294,11 @@ impl Search<'_, '_> {
         };
         let pairs = self.others.iter().zip(changed);
         let amounts = pairs.map(|(before, after)| (before.amount(kind), seen(after.amount(kind))));
-        Differences::of(amounts, seen(self.harm.amount(kind))).is_loss(ERRORS_FOR_PRICE)
+        Differences::of(amounts, seen(self.found.harm.amount(kind))).is_loss(ERRORS_FOR_PRICE)
     }
 
-    /// Finds the price of a confirmed gain, and whether the gain is worth it.
-    fn weigh(&self, candidate: &Candidate, gain: HarmKind, changed: &[Harm]) -> Finding {
+    /// Finds the price of a confirmed gain. `None` if the gain is not worth it.
+    fn weigh(&self, candidate: Candidate, gain: HarmKind, changed: &[Harm]) -> Option<Help> {
         let is_price = |&kind: &HarmKind| match (gain, kind) {
             // A shorter outage can have more slots down on average, and be no worse for that. It
             // can also leave a client waiting as long as before, which then counts as stuck.
@@ -243,9 +314,9 @@ impl Search<'_, '_> {
             _ => false,
         };
         if is_worthless {
-            return Finding::DoesNotHelp;
+            return None;
         }
-        Finding::Helps(Help { change: candidate.change.clone(), harm: candidate.harm, gain, price })
+        Some(Help { change: candidate.change, harm: candidate.harm, gain, price })
     }
 }
 

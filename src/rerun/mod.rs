@@ -17,10 +17,12 @@ pub(crate) mod gain;
 mod harm;
 pub(crate) mod readiness;
 mod repeat;
+mod sliced;
 mod workers;
 
 pub(crate) use branch::{Branch, continue_run};
 pub(crate) use budget::Budget;
 pub(crate) use harm::{Amount, Harm, HarmKind};
 pub(crate) use repeat::{Repeat, Rerun};
+pub(crate) use sliced::SlicedRun;
 pub(crate) use workers::{OneByOne, Workers, map_with};

@@ -4,19 +4,19 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use super::budget::Spent;
-use super::{Budget, Harm};
+use super::{Budget, Harm, SlicedRun};
 use crate::base::Dur;
-use crate::check::recovery::{Recovery, RunLength, patience, recovery, time_limit};
-use crate::check::{Onlooker, Run, Script};
-use crate::trace::{Event, Fact, Level};
+use crate::check::Script;
+use crate::check::recovery::{Recovery, RunLength, patience, recovery};
+use crate::trace::{Event, Fact};
 use crate::world::World;
 use crate::world::journal::FaultKind;
 use crate::world::plan::Plan;
 
 /// How the reruns of one run are made.
 pub(crate) struct Repeat {
-    /// Has no expectations, only the end.
-    script: Script,
+    /// The end of the script.
+    end: Dur,
     length: RunLength,
     /// For how long a rerun waits for recovery after its last step.
     patience: Dur,
@@ -70,7 +70,7 @@ impl Repeat {
         let lasted = original.now().since(original.formed_at.unwrap_or_default());
         let nodes = original.plan.nodes.iter().map(|node| node.name.clone()).collect();
         let mut repeat = Repeat {
-            script: Script { end, ..Script::default() },
+            end,
             length,
             patience: patience(&original.plan),
             events: original.dispatched(),
@@ -87,21 +87,25 @@ impl Repeat {
     }
 
     /// Runs each plan with its seed. `None` if the budget has run out before.
-    pub fn all(&self, runs: &[(&Arc<Plan>, u64)], budget: &mut Budget<'_>) -> Vec<Option<Rerun>> {
-        budget.spend(runs, self.events, |&(plan, seed), limit| self.one(plan, seed, limit))
+    pub fn all(&self, runs: &[(Arc<Plan>, u64)], budget: &mut Budget<'_>) -> Vec<Option<Rerun>> {
+        budget.spend(runs, self.events, |(plan, seed), limit| {
+            let mut run = self.begin(plan, *seed, limit);
+            run.advance_to_end();
+            Spent { events: run.dispatched(), answer: self.conclude(run) }
+        })
     }
 
-    fn one(&self, plan: &Arc<Plan>, seed: u64, limit: u64) -> Spent<Rerun> {
-        let mut run = Run::watched(plan, seed, Level::Notice, Onlooker::with_limit(limit));
-        run.advance_within(&self.script, self.length, self.patience.min(time_limit(plan)));
-        let events = run.world.dispatched();
-        if run.is_stopped() || run.world.formed_at.is_none() {
-            return Spent { answer: None, events };
-        }
-        let outcome = run.finish(&self.script);
+    /// Begins one rerun, which may dispatch `limit` events.
+    pub fn begin(&self, plan: &Arc<Plan>, seed: u64, limit: u64) -> SlicedRun {
+        SlicedRun::new(plan, seed, self.end, self.length, self.patience, limit)
+    }
+
+    /// Measures a rerun that has ended. `None` if it has hit its limit.
+    pub fn conclude(&self, run: SlicedRun) -> Option<Rerun> {
+        let outcome = run.finish()?;
         let harm = Harm::of(&outcome.world, &outcome.book, self.length);
         let Course { faults, errors } = Course::of(&outcome.world, &self.nodes);
         let has_same_faults = faults == self.course.faults && errors <= self.course.errors;
-        Spent { answer: Some(Rerun { harm, has_same_faults }), events }
+        Some(Rerun { harm, has_same_faults })
     }
 }

@@ -5,10 +5,11 @@ use crate::base::{Dur, tr};
 use crate::cli::Job;
 use crate::explain::summary::abbreviated_names;
 use crate::files::shell_quote;
-use crate::hindsight::{Change, Help, Hindsight, Original, hindsight};
-use crate::report::{Column, Report, Table, Tone, counted, grouped};
+use crate::hindsight::words::{gain_text, no_help_text, price_text};
+use crate::hindsight::{Change, Hindsight, Original, hindsight};
+use crate::report::{Column, Report, Table, Tone, counted};
+use crate::rerun::Budget;
 use crate::rerun::readiness::{Readiness, Victim, readiness};
-use crate::rerun::{Amount, Budget, Harm, HarmKind};
 use crate::scenario::vary::Setting;
 use crate::world::World;
 
@@ -56,11 +57,7 @@ impl Reruns {
             };
             report.paragraph(Tone::Strong, heading);
         } else if *tried > 0 {
-            let changes = counted(*tried, "change", "项改动");
-            report.text(tr!(
-                "Of {changes} tried with the same faults, none clearly helped.",
-                "用同样的故障试了 {changes}，没有一项有明显的效果。"
-            ));
+            report.text(no_help_text(*tried));
         }
         for help in helps.iter().take(most) {
             report.command(options(&help.change));
@@ -139,83 +136,6 @@ impl Reruns {
 fn options(change: &Change) -> String {
     let option = |Setting { key, value }: &Setting| format!("--set {key}={}", shell_quote(value));
     Vec::from_iter(change.settings.iter().map(option)).join(" ")
-}
-
-pub(super) fn gain_text(before: &Harm, help: &Help) -> String {
-    let kind = if help.gain == HarmKind::NoRecovery { HarmKind::Downtime } else { help.gain };
-    let [old, new] = [before, &help.harm].map(|harm| amount_text(kind, harm.amount(kind)));
-    let gain = match help.gain {
-        HarmKind::NoRecovery => {
-            tr!("Writes come back, downtime {new}", "写入得以恢复，不可用 {new}")
-        }
-        HarmKind::LostWrites => tr!("Lost writes: {new}, not {old}", "丢失写入从 {old} 降到 {new}"),
-        HarmKind::Downtime => tr!("Downtime: {new}, not {old}", "不可用时间从 {old} 降到 {new}"),
-        HarmKind::StuckClient => {
-            tr!("Client stuck: {new}, not {old}", "客户端写不进去的时间从 {old} 降到 {new}")
-        }
-        HarmKind::OutOfSync => {
-            tr!("Resynchronisation: {new}, not {old}", "重新同步的时间从 {old} 降到 {new}")
-        }
-        HarmKind::Slots if before.amount(HarmKind::NoRecovery).is_notable => {
-            tr!("Slots that stay down: {new}, not {old}", "始终不可用的槽从 {old} 个减到 {new} 个")
-        }
-        HarmKind::Slots => tr!(
-            "Slots down, on average: {new}, not {old}",
-            "不可用的槽平均从 {old} 个减到 {new} 个"
-        ),
-    };
-    let stuck = help.harm.amount(HarmKind::StuckClient);
-    if kind != HarmKind::Downtime || !stuck.is_notable {
-        return gain;
-    }
-    let time = amount_text(HarmKind::StuckClient, stuck);
-    if before.amount(HarmKind::StuckClient).is_notable {
-        return tr!(
-            "{gain}, but a client is still stuck for {time}",
-            "{gain}，但客户端仍有 {time} 写不进去"
-        );
-    }
-    tr!("{gain}, but a client is stuck for {time}", "{gain}，但客户端有 {time} 写不进去")
-}
-
-/// Returns the harm that the change adds with these faults, or else what it costs by its nature.
-pub(super) fn price_text(before: &Harm, help: &Help) -> String {
-    let Some(kind) = help.price else { return help.change.cost.to_string() };
-    let [old, new] = [before, &help.harm].map(|harm| harm.amount(kind));
-    let has_grown = new.is_notable && new.value > old.weight();
-    let amount = amount_text(kind, new);
-    let text = match (kind, has_grown) {
-        (HarmKind::LostWrites, true) => {
-            let writes = counted(new.value, "lost write", "次写入丢失");
-            if new.is_open { format!("≥{writes}") } else { writes }
-        }
-        (HarmKind::LostWrites, false) => tr!("more lost writes", "丢失更多写入"),
-        (HarmKind::StuckClient, true) => {
-            tr!("a client is stuck for {amount}", "客户端有 {amount} 写不进去")
-        }
-        (HarmKind::StuckClient, false) => {
-            tr!("a client is stuck for longer", "客户端写不进去的时间更长")
-        }
-        (HarmKind::OutOfSync, true) => tr!("{amount} to resynchronise", "重新同步需要 {amount}"),
-        (HarmKind::OutOfSync, false) => tr!("a longer resynchronisation", "重新同步的时间更长"),
-        (_, true) => tr!("{amount} of downtime", "不可用 {amount}"),
-        (_, false) => tr!("more downtime", "不可用时间更长"),
-    };
-    if !has_grown {
-        tr!("{text}, with other seeds", "换用其他种子时，{text}")
-    } else if old.is_notable {
-        tr!("{text}, not {}", "{text}（原为 {}）", amount_text(kind, old))
-    } else {
-        text
-    }
-}
-
-fn amount_text(kind: HarmKind, amount: Amount) -> String {
-    let text = match kind {
-        HarmKind::LostWrites | HarmKind::Slots => grouped(amount.value),
-        _ => Dur(amount.value).readable(),
-    };
-    if amount.is_open { format!("≥{text}") } else { text }
 }
 
 pub(super) fn victim_name(w: &World, victim: &Victim) -> String {

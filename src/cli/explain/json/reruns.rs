@@ -3,9 +3,10 @@
 use serde::Serialize;
 
 use crate::base::Dur;
-use crate::cli::explain::reruns::{Reruns, gain_text, outcome_name, price_text, victim_name};
+use crate::cli::explain::reruns::{Reruns, outcome_name, victim_name};
 use crate::cli::outages::ms;
 use crate::hindsight::Change;
+use crate::hindsight::words::{gain_text, price_text};
 use crate::rerun::readiness::Readiness;
 use crate::rerun::{Harm, HarmKind};
 use crate::world::World;
