@@ -83,7 +83,16 @@ impl Verb {
     pub fn is_fault(&self) -> bool {
         !matches!(
             self.word,
-            "ls" | "advise" | "go" | "when" | "slot" | "name" | "save" | "steps" | "help"
+            "ls" | "advise"
+                | "review"
+                | "challenges"
+                | "go"
+                | "when"
+                | "slot"
+                | "name"
+                | "save"
+                | "steps"
+                | "help"
         )
     }
 }
@@ -118,6 +127,8 @@ pub const VERBS: &[Verb] = verbs! {
     "cp" "FILE FILE" localized("copy a file: cp n1:dump.rdb /backup/n1.rdb", "复制文件：cp n1:dump.rdb /backup/n1.rdb");
     "rm" "FILE..." localized("remove a file: rm n1:appendonlydir", "删除文件：rm n1:appendonlydir");
     "advise" "" localized("rehearse remedies from this moment, and show the best plan", "从这一刻起演练各种办法，给出最好的方案");
+    "review" "[NUMBER|back]" localized("find what would have helped, replay with one of those changes, or go back", "复盘：找出有用的改动，用其中一项重放，或回到自己的运行");
+    "challenges" "[NUMBER]" localized("list the sandbox's challenges, or show a solution of one", "列出沙盒的挑战，或查看其中一项的答案");
     "go" "TIME" localized("go to a time: 12.5, 250ms, 2m", "跳到某个时间：12.5、250ms、2m");
     "when" "NODE NODE [ok|pfail|fail]" localized("go to the last moment when the first node saw the second one like this", "跳到第一个节点最后一次认为第二个节点处于该状态的时刻");
     "slot" "NUMBER or KEY" localized("look up a slot", "查看一个槽");

@@ -10,6 +10,7 @@
 //! - `protection` finds out whether each shard would survive its master.
 //! - `last_action` finds the latest command or fault, and what has changed since.
 //! - `adviser` rehearses remedies for a moment of the run, and follows the user through the plan.
+//! - `coach` has the challenges of the sandboxes, and finds out what would have helped in a run.
 //! - `failovers` has the phases that pictures draw, and `speed` the type of playback speeds.
 //! - `landmarks` are the events that matter most, and `narration` ends a scenario's lines by them.
 //! - `path` leads through a lesson, stop by stop.
@@ -26,6 +27,7 @@ pub(crate) mod adviser;
 pub mod answers;
 pub(crate) mod branches;
 pub(crate) mod checks;
+pub(crate) mod coach;
 pub(crate) mod connection;
 pub mod console;
 mod deprecated;

@@ -98,12 +98,13 @@ pub(crate) fn try_text_of(
     })
 }
 
-fn with_actions(
+/// Adds the user's actions, the seed, the end time and the model version to the text of the
+/// scenario. Its expectations stay, whether they hold or not.
+pub(super) fn with_run(
     run: &Run<'_>,
     text: &str,
     dir: &Path,
     directives: Directives,
-    lang: Lang,
 ) -> Result<String, Box<Diagnostics>> {
     let (before, _) = scenario::parse_staged(&run.source.name, text, dir, directives)?;
     let mut text = with_key(text, "model", &MODEL.to_string());
@@ -113,7 +114,17 @@ fn with_actions(
     if before.script.end < run.end {
         text = with_key(&text, "end", &format!("\"{}\"", run.end));
     }
-    let text = with_steps(&text, &before.plan, run.actions);
+    Ok(with_steps(&text, &before.plan, run.actions))
+}
+
+fn with_actions(
+    run: &Run<'_>,
+    text: &str,
+    dir: &Path,
+    directives: Directives,
+    lang: Lang,
+) -> Result<String, Box<Diagnostics>> {
+    let text = with_run(run, text, dir, directives)?;
     // The actions may have changed the run enough to invalidate the scenario's expectations.
     let first = run.actions.iter().find(|(_, action)| steps::changes(action));
     let mark: CaptionMark<'_> = &in_original_run;

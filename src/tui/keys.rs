@@ -5,6 +5,7 @@ use ratatui::crossterm::event::{KeyCode, KeyEvent, KeyModifiers};
 
 use super::words::{self, Localized, localized};
 use crate::base::Lang;
+use crate::player::coach;
 
 /// An action that a key triggers.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -340,6 +341,37 @@ pub const KEYMAP: &[Binding] = keymap! {
     }
 };
 
+/// A key that runs a line of the console.
+pub(crate) struct LineKey {
+    pub key: Key,
+    pub line: &'static str,
+    pub group: Group,
+    pub help: Localized,
+}
+
+pub(crate) const LINE_KEYS: [LineKey; 2] = [
+    LineKey {
+        key: key!((CTRL 'g')),
+        line: coach::CHALLENGES,
+        group: Group::Break,
+        help: localized("list the challenges of a sandbox", "列出沙盒的挑战"),
+    },
+    LineKey {
+        key: key!((CTRL 'r')),
+        line: coach::REVIEW,
+        group: Group::Break,
+        help: localized(
+            "after an outage or a lost write, show what would have helped",
+            "出现中断或丢失写入后，看看怎样才能减少损失",
+        ),
+    },
+];
+
+/// Returns the console line that a key press runs, if any.
+pub(crate) fn line(event: KeyEvent) -> Option<&'static str> {
+    LINE_KEYS.iter().find(|it| it.key == Key::of(event)).map(|it| it.line)
+}
+
 /// The most useful keys while the cluster picture is shown.
 pub(crate) const PICTURE_KEYS: [Action; 12] = [
     Action::Console,
@@ -432,6 +464,9 @@ pub fn reference_markdown() -> String {
             let keys = binding.keys_text().replace('\\', "\\\\").replace('|', "\\|");
             out.push_str(&format!("| {keys} | {} |\n", binding.help.en));
         }
+        for LineKey { key, help, .. } in LINE_KEYS.iter().filter(|it| it.group == group) {
+            out.push_str(&format!("| {key} | {} |\n", help.en));
+        }
     }
     out
 }
@@ -442,7 +477,8 @@ mod tests {
 
     #[test]
     fn each_key_has_one_action() {
-        let all: Vec<Key> = KEYMAP.iter().flat_map(|b| b.keys.iter().copied()).collect();
+        let mut all: Vec<Key> = KEYMAP.iter().flat_map(|b| b.keys.iter().copied()).collect();
+        all.extend(LINE_KEYS.map(|it| it.key));
         for (i, k) in all.iter().enumerate() {
             assert!(!all[..i].contains(k), "{k}");
         }

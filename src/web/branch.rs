@@ -8,6 +8,7 @@ use serde_json::{Value, json};
 use crate::base::{Dur, Error, Lang, SimTime};
 use crate::explain;
 use crate::player::adviser::{Consultation, needs_time};
+use crate::player::coach::WatchedRun;
 use crate::player::failovers;
 use crate::player::panels::{self, Details};
 use crate::player::stage::{self, rewind_to_vote};
@@ -220,6 +221,11 @@ impl Branch {
             lang,
             message_time: on_screen,
         }
+    }
+
+    /// Like [`Branch::moment`], for the coach.
+    pub fn watched_run(&self) -> WatchedRun<'_> {
+        WatchedRun { timeline: self.current_timeline(), accounts: &self.accounts }
     }
 
     /// Returns the scenario's line for that moment.

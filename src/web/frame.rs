@@ -36,6 +36,7 @@ impl Session {
         let lang = self.lang;
         self.branch_mut().prepare(t);
         self.follow_advice();
+        let coach = self.coach_frame();
         let card = self.card(t);
         // In a lesson, the marks would give away the answers to its questions.
         let is_unfinished = card.is_none() && self.branch_mut().judge_protection(EVENTS_PER_FRAME);
@@ -62,9 +63,11 @@ impl Session {
             Some(_) => (Vec::new(), ""),
             None => (self.guide(&scene, cue.eyes), situation_name(&scene)),
         };
+        let mut stage = scene.stage(&cue);
+        self.coach.hide_unneeded_zones(&mut stage);
         json!({
             "t": branch.relative(t),
-            "stage": stage_json(&scene.stage(&cue), options.selected, lang),
+            "stage": stage_json(&stage, options.selected, lang),
             "points": cue.pointers.iter().map(Pointer::to_string).collect::<Vec<_>>(),
             "speed": speed,
             "card": card,
@@ -73,6 +76,7 @@ impl Session {
             "lesson": scene.lesson(),
             "hasTrouble": card.is_none() && scene.has_trouble(),
             "advice": self.consultation.as_ref().map(|advice| advice.sheet(lang)),
+            "coach": coach,
             "actions": actions,
             "isUnfinished": is_unfinished,
         })
@@ -91,9 +95,11 @@ impl Session {
     /// The scenario's narration is left out once the reader has changed the run.
     fn guide(&self, scene: &Scene<'_>, eyes: Option<usize>) -> Vec<Span> {
         let branch = self.branch();
-        let said = if branch.forked_at.is_none() { branch.narration() } else { None };
+        let replay = self.coach.replay_caption(self.lang);
+        let is_as_written = branch.forked_at.is_none() && replay.is_none();
+        let said = if is_as_written { branch.narration() } else { None };
         let guide = scene.guide(said.map(|text| self.plan.text_in(text, self.lang)), eyes);
-        guide.facts.into_iter().chain(guide.hint).collect()
+        replay.into_iter().chain(guide.facts).chain(guide.hint).collect()
     }
 }
 

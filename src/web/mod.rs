@@ -9,6 +9,7 @@
 
 mod branch;
 mod chart;
+mod coach;
 mod deprecated;
 mod frame;
 mod lesson;
@@ -32,6 +33,7 @@ use serde_json::{Value, json};
 use self::{branch::Branch, frame::ViewOptions};
 use crate::base::{Dur, Error, Lang, SimTime, error, tr};
 use crate::player::adviser::{self, AdviceQuestion, Consultation};
+use crate::player::coach::Coach;
 use crate::player::connection::PromptConnection;
 use crate::player::console::{self, Request};
 use crate::player::path::{self, LessonPath};
@@ -73,6 +75,9 @@ pub struct Session {
     /// The advice that the page shows for the current branch.
     consultation: Option<Consultation>,
     connection: PromptConnection,
+    coach: Coach,
+    /// The reader's own run, while this session replays its faults with a change.
+    own_run: Option<Box<Session>>,
 }
 
 /// The result of [`Session::ask`]. The error is the text that the page shows.
@@ -109,6 +114,8 @@ impl Session {
         let seed = seed.unwrap_or(scenario.seed);
         let branches = vec![Branch::new(&plan, seed)];
         Session {
+            coach: Coach::new(&source),
+            own_run: None,
             scenario,
             staging,
             source,
@@ -172,14 +179,19 @@ impl Session {
                 self.consultation = None;
                 Ok(json!({}))
             }
+            "menu" => Ok(self.use_menu(request)),
             "branch" => {
+                self.coach.close_review();
                 self.consultation = None;
                 let branch = request["branch"].as_u64().unwrap_or(0) as usize;
                 self.current = branch.min(self.branches.len() - 1);
                 Ok(self.info())
             }
             "save" => self.save(),
-            "teach" => self.start_lesson(request),
+            "teach" => {
+                self.coach = Coach::default();
+                self.start_lesson(request)
+            }
             "press" => self.press(&request["input"], t),
             "digest" => Ok(self.digest()),
             other => Err(misuse(&format!("unknown request: {other}"))),
@@ -275,6 +287,9 @@ impl Session {
         if adviser::is_request(line) {
             return self.advise(t);
         }
+        if Coach::understands(line) {
+            return self.ask_coach(t, line);
+        }
         if let Some(listing) = files::list(line, self.branch_mut().seek(t).world(), lang) {
             return Ok(json!({"print": listing?.join("\n")}));
         }
@@ -291,6 +306,7 @@ impl Session {
                     return Err(Error::new(checked.needless.join(" ")));
                 }
                 self.follow_advice();
+                self.coach.close_review();
                 self.act(t, checked.actions)?;
                 let limit = if self.path.is_some() { MAX_WAIT_IN_LESSON } else { MAX_WAIT };
                 // The page has yet to play this time, so only a copy of the advice runs ahead.

@@ -2,6 +2,7 @@
 
 mod answers;
 mod captions;
+mod coach;
 mod stage;
 
 use serde_json::{Value, json};

@@ -86,7 +86,7 @@ fn export(args: &ExportArgs) -> Result<(), Error> {
         fs::create_dir_all(dir).map_err(|e| path_error(dir, &e))?;
     }
     let mut receipt = Receipt::new();
-    args.picture.draw(scenario, seed, lang, &mut receipt)?;
+    args.picture.draw(scenario, source, seed, lang, &mut receipt)?;
     if let Some(path) = &args.html {
         write_output(path, &web_page(&loaded, seed, lang)?)?;
         receipt.add_file(path, &tr!("It replays the run offline.", "它可以离线回放这次运行。"));

@@ -13,7 +13,7 @@ use crate::cli::play::{new_model, parse_moment, parse_palette, parse_size, press
 use crate::cli::{finish, lessons, output, overrides::Overrides};
 use crate::files;
 use crate::report::grouped;
-use crate::scenario::{Directives, Scenario, lesson::Lang};
+use crate::scenario::{Directives, Loaded, Scenario, Source, lesson::Lang};
 use crate::tui::cast::{self, Recording, settle};
 use crate::tui::picture::Animation;
 use crate::tui::theme::{Depth, Palette, Theme};
@@ -145,11 +145,12 @@ pub fn run(args: &ShotArgs) -> ExitCode {
 }
 
 fn shoot(args: &ShotArgs) -> Result<(), Error> {
-    let scenario = args.overrides.load(&args.file, Directives::Known)?.scenario;
+    let Loaded { scenario, source, .. } = args.overrides.load(&args.file, Directives::Known)?;
+    let source = args.overrides.apply(source, Directives::Known)?;
     let seed = args.seed.unwrap_or(scenario.seed);
     args.picture.destinations().check()?;
     let mut receipt = Receipt::new();
-    args.picture.draw(&scenario, seed, args.lang.unwrap_or_default(), &mut receipt)?;
+    args.picture.draw(&scenario, &source, seed, args.lang.unwrap_or_default(), &mut receipt)?;
     receipt.show()
 }
 
@@ -165,6 +166,7 @@ impl PictureArgs {
     pub(super) fn draw(
         &self,
         scenario: &Scenario,
+        source: &Source,
         seed: u64,
         lang: Lang,
         receipt: &mut Receipt,
@@ -186,8 +188,9 @@ impl PictureArgs {
         )?;
         let theme = Theme::new(Depth::True).with(self.palette.unwrap_or_default());
         let player = || {
-            let mut m = new_model(scenario, seed, theme, size);
+            let mut m = new_model(scenario, seed, theme, size).with_coach(source);
             m.lang = lang;
+            m.source = Some(source.clone());
             settle(&mut m);
             m
         };

@@ -4,6 +4,7 @@ use std::path::Path;
 
 use super::{Accounts, Ask, Model, Overlay, time::SeekGoal};
 use crate::base::{Dur, Error, Id, SimTime, error, text, tr};
+use crate::player::coach::Coach;
 use crate::player::connection::PromptConnection;
 use crate::player::save::{Run, try_save};
 use crate::player::{adviser, branches, checks, files, transcript::transcript};
@@ -107,6 +108,9 @@ impl Model {
             self.ask_for_advice();
             return Ok(());
         }
+        if Coach::understands(line) {
+            return self.ask_coach(line);
+        }
         if let Some(files) = files::list(line, self.timeline.world(), self.lang) {
             self.print(line, files?);
             return Ok(());
@@ -191,6 +195,7 @@ impl Model {
         self.playback.goal = SeekGoal::Nothing;
         self.events.cursor = None;
         self.stop_rehearsing();
+        self.coach.close_review();
         let now = self.now();
         if branches::needs_new_branch(&self.timeline, now, &actions) {
             self.fork(steps::branch_name(first, self.relative(now), self.lang));

@@ -54,7 +54,8 @@ impl Model {
         let behind = self.compared().is_some_and(|t| t.now() != self.now());
         let looks = self.panel == Panel::Packets && !self.has_packets();
         let is_counting = self.branch_to_count().is_some();
-        behind || looks || is_counting || self.wants_protection() || self.is_rehearsing()
+        let has_reruns = self.is_rehearsing() || self.coach.is_working();
+        behind || looks || is_counting || self.wants_protection() || has_reruns
     }
 
     /// In a lesson, the marks would give away the answers to its questions.
@@ -91,6 +92,8 @@ impl Model {
             self.count_writes(branch, events);
         } else if self.wants_protection() {
             self.accounts.judge_protection(&self.timeline, events);
+        } else if self.coach.is_working() {
+            self.coach.work(events);
         } else {
             self.collect_advice();
         }
@@ -139,6 +142,7 @@ impl Model {
         self.update_narration();
         self.update_picture();
         self.update_advice();
+        self.let_coach_watch();
         self.seen = match self.observer {
             Observer::Truth => Vec::new(),
             Observer::Node(by) => {

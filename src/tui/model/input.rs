@@ -22,6 +22,9 @@ const ONLY_IN_CLUSTER: Localized =
 
 impl Model {
     pub(super) fn handle_key(&mut self, key: KeyEvent) {
+        if self.coach_key(key) {
+            return;
+        }
         if self.is_for_prompt(key) {
             self.prompt_key(key);
         } else {
@@ -75,6 +78,7 @@ impl Model {
             }
             _ => false,
         };
+        let acts = acts || keys::line(key).is_some();
         let is_busy = self.is_seeking() || self.is_forming_for_prompt();
         let is_behind_seek = is_busy && (acts || self.playback.has_queued_keys());
         // Behind queued keys, a letter may turn out to be part of a command.
@@ -467,6 +471,10 @@ impl Model {
     }
 
     fn click(&mut self, areas: &Areas, at: Position) {
+        if self.coach.has_menu() {
+            self.coach.close_menu();
+            return;
+        }
         if is_help(&self.overlay)
             || matches!(self.overlay, Overlay::Panels | Overlay::Acts | Overlay::Steps)
         {

@@ -3,6 +3,7 @@
 
 mod actions;
 mod advice;
+mod coach;
 mod derived;
 mod events;
 mod history;
@@ -29,7 +30,7 @@ use std::sync::Arc;
 
 use super::{home::Offers, panel::Panel, session::ScreenRequest, theme::Theme};
 use crate::base::{Dur, SimTime};
-use crate::player::{connection::PromptConnection, stage::Cue};
+use crate::player::{coach::Coach, connection::PromptConnection, stage::Cue};
 use crate::scenario::{Lesson, lesson::Lang};
 use crate::trace::Level;
 use crate::world::probe::lanes::{LaneState, Lanes};
@@ -136,6 +137,9 @@ pub struct Model {
     /// Whether nothing travels over the stage while the run plays.
     pub(crate) is_still: bool,
     pub(crate) navigation: Navigation,
+    pub(crate) coach: Coach,
+    /// The user's own run, while this player replays its faults with a change.
+    own_run: Option<Box<Model>>,
     timeline: Timeline,
     window: Window,
     playback: Playback,
@@ -216,6 +220,8 @@ impl Model {
             picture: None,
             narration: Narration::default(),
             navigation: Navigation::default(),
+            coach: Coach::default(),
+            own_run: None,
             cue: Cue::default(),
             is_still: false,
         }

@@ -29,6 +29,9 @@ impl Model {
     }
 
     fn current_narration(&self) -> Option<String> {
+        if self.coach.is_replaying() {
+            return None;
+        }
         let (at, text) = narration::current(&self.timeline, &self.accounts)?;
         Some(self.marked(at, self.translated(text).to_string()))
     }

@@ -146,6 +146,7 @@ impl Model {
             packet: self.picture.as_ref().and_then(|picture| picture.packet),
             ..self.cue.clone()
         });
+        self.coach.hide_unneeded_zones(&mut stage);
         if self.is_still && self.playing {
             stage.hold_still();
         }

@@ -80,7 +80,7 @@ impl Model {
 
     /// Pauses playback while a popup needs the user's attention, and resumes it afterwards.
     pub(in crate::tui) fn hold_for_overlay(&mut self) {
-        if !self.is_held_by_overlay() {
+        if !self.is_held_by_overlay() && !self.coach.has_menu() {
             self.playing |= std::mem::take(&mut self.playback.is_suspended);
         } else if self.playback.awaited.is_none() {
             self.playback.is_suspended |= std::mem::take(&mut self.playing);

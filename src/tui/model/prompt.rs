@@ -81,8 +81,13 @@ impl Model {
 
     /// Whether Esc would switch from the prompt to shortcuts, because nothing else is open.
     pub(crate) fn esc_leaves_prompt(&self) -> bool {
+        self.is_plain_stage() && self.prompt_line() == Some("")
+    }
+
+    /// Whether the stage shows the truth, with neither advice nor a long reply.
+    pub(super) fn is_plain_stage(&self) -> bool {
         let is_plain = self.panel == Panel::Events && !self.has_advice() && self.eyes().is_none();
-        is_plain && self.prompt_line() == Some("")
+        is_plain && self.shows_stage()
     }
 
     pub(super) fn focus_shortcuts(&mut self) {

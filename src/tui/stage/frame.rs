@@ -25,7 +25,8 @@ pub(super) fn guide_lines(m: &Model, scene: &Scene<'_>, width: u16, most: u16) -
         let lines = wrap(&sentence.text.replace('`', ""), width).into_iter();
         Vec::from_iter(lines.map(|line| Span::new(line, sentence.ink)))
     };
-    let (facts, hints) = sentences(m, scene);
+    let (mut facts, mut hints) = sentences(m, scene);
+    add_review(m, scene, &mut facts, &mut hints);
     let mut lines = advice::lines(m, width, usize::from(most).max(rows));
     let mut caption = Vec::from_iter(facts.iter().cloned().flat_map(wrapped));
     if caption.len() > rows + 1 {
@@ -89,12 +90,19 @@ pub(super) fn header(m: &Model, stage: &StageFrame, canvas: &mut StageCanvas<'_>
     let titles = m.titles();
     let fits = titles.iter().find(|title| columns(title) <= room).or(titles.last());
     let title = shorten(fits.map_or("", String::as_str), usize::from(room));
-    let end = canvas.text(area.x, area.y, &title, Ink::Strong);
+    let mut end = canvas.text(area.x, area.y, &title, Ink::Strong);
     // The latest branch is named after an action that the timeline shows.
     if m.future + 1 < m.futures.len() && m.lesson.is_none() {
         let branch = format!(" · {}", m.future_name(m.future));
         if columns(&title) + columns(&branch) <= room {
-            canvas.text(end, area.y, &branch, Ink::Paused);
+            end = canvas.text(end, area.y, &branch, Ink::Paused);
+        }
+    }
+    if let Some((reached, all)) = m.coach.score() {
+        let score = tr!(m.lang, " challenges {reached}/{all}", " 挑战 {reached}/{all}");
+        let spans = [Span::new("   ^G", Ink::Accent), Span::new(score, Ink::Text)];
+        if end + spans.iter().map(|span| columns(&span.text)).sum::<u16>() <= area.x + room {
+            canvas.spans(end, area.y, &spans);
         }
     }
 }
@@ -135,6 +143,24 @@ fn sentences(m: &Model, scene: &Scene<'_>) -> (Vec<Span>, Vec<Span>) {
     let invitations = invitation(m, scene).into_iter().chain(offer(m, scene));
     let hints = hint.into_iter().chain(invitations.map(|text| Span::new(text, Ink::Voice)));
     (facts, hints.collect())
+}
+
+/// Says what a replay has changed or, once the user's own damage is over, offers a review.
+fn add_review(m: &Model, scene: &Scene<'_>, facts: &mut Vec<Span>, hints: &mut Vec<Span>) {
+    if let Some(caption) = m.coach.replay_caption(m.lang) {
+        facts.insert(0, caption);
+        let keys = localized(
+            "Press Esc to go back to your own run, or Ctrl-R for the other changes.",
+            "按 Esc 回到你自己的运行，按 Ctrl-R 看其他改动。",
+        );
+        *hints = Vec::from_iter(m.esc_ends_replay().then(|| Span::new(m.say(keys), Ink::Voice)));
+    } else if m.coach.offers_review() && scene.situation.is_calm() && !m.has_advice() {
+        let offer = localized(
+            "Press Ctrl-R to see what would have helped.",
+            "按 Ctrl-R 复盘，看看怎样才能减少损失。",
+        );
+        hints.push(Span::new(m.say(offer), Ink::Voice));
+    }
 }
 
 fn invitation(m: &Model, scene: &Scene<'_>) -> Option<String> {

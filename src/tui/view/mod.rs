@@ -7,6 +7,7 @@ mod chart;
 pub(super) mod console;
 mod events;
 pub(super) mod list;
+mod menu;
 mod nodes;
 mod overlay;
 mod packets;
@@ -96,6 +97,9 @@ fn screen(m: &Model, frame: &mut Frame<'_>) {
         Overlay::Steps => overlay::steps(m, frame, all),
         Overlay::Glossary(skip) => overlay::glossary(m, frame, all, *skip),
         _ => {}
+    }
+    if let Some(menu) = m.coach.menu(m.lang) {
+        menu::draw(m, frame, all, &menu);
     }
 }
 
@@ -498,7 +502,7 @@ fn footer_keys(m: &Model, room: usize) -> Vec<Span<'static>> {
         works.filter_map(|binding| Some((rank(binding)?, binding.footer?.1, binding))).collect();
     wanted.sort_by_key(|(rank, ..)| *rank);
     let is_down = m.shot.nodes.get(m.node).is_some_and(|n| n.process.is_down());
-    let mut keys = Vec::new();
+    let mut keys = Vec::from_iter(review_key(m));
     for (_, name, binding) in wanted {
         let name = match binding.action {
             Action::PlayPause if m.playing => m.say(words::PAUSE).to_string(),
@@ -524,6 +528,12 @@ fn footer_keys(m: &Model, room: usize) -> Vec<Span<'static>> {
         keys.push(FooterKey { key, name, is_essential });
     }
     fitting_keys(m, keys, room)
+}
+
+/// Returns the key that shows what would have helped, once there is damage.
+fn review_key(m: &Model) -> Option<FooterKey> {
+    let name = m.say(localized("review", "复盘")).into();
+    m.coach.offers_review().then(|| FooterKey { key: "^R".into(), name, is_essential: false })
 }
 
 /// Returns a row of keys, without the last ones if they do not fit in `room` cells.

@@ -8,7 +8,7 @@ use super::{chart, padded, popup, put_line};
 use crate::base::tr;
 use crate::scenario::lesson::glossary::{GLOSSARY, Term};
 use crate::trace::text::Topic;
-use crate::tui::keys::{Action, Group, KEYMAP};
+use crate::tui::keys::{Action, Group, KEYMAP, LINE_KEYS};
 use crate::tui::lesson::wrap::{width as columns, wrap};
 use crate::tui::text::{about, seconds};
 use crate::tui::words::{self, Localized, localized};
@@ -150,6 +150,9 @@ fn key_lines(m: &Model, column: usize) -> Vec<Line<'static>> {
             if m.is_cluster() || !binding.action.needs_cluster() {
                 lines.extend(key_entry(m, &binding.keys_in(m.lang), m.say(binding.help), column));
             }
+        }
+        for it in LINE_KEYS.iter().filter(|it| it.group == group) {
+            lines.extend(key_entry(m, &it.key.name(m.lang), m.say(it.help), column));
         }
     }
     lines

@@ -3,7 +3,7 @@
 use ratatui::text::{Line, Span};
 use ratatui::{Frame, layout::Rect};
 
-use super::{FooterKey, fitting_keys, put_line, shorten, width};
+use super::{FooterKey, fitting_keys, put_line, review_key, shorten, width};
 use crate::base::tr;
 use crate::tui::words::{self, Localized, localized};
 use crate::tui::{console, model::Model, theme::Ink};
@@ -44,25 +44,32 @@ fn end_of(mut line: &str, room: usize) -> &str {
 
 /// Returns the keys that work while the line is empty, the most important first.
 fn keys(m: &Model) -> Vec<FooterKey> {
+    if m.coach.has_menu() {
+        // The menu lists its own keys.
+        return Vec::new();
+    }
     let key = |key: &str, name: Localized| FooterKey {
         key: key.into(),
         name: m.say(name).into(),
         is_essential: false,
     };
-    let escape = if m.esc_leaves_prompt() {
+    let escape = if m.esc_ends_replay() {
+        localized("your run", "返回")
+    } else if m.esc_leaves_prompt() {
         localized("shortcuts", "快捷键")
     } else {
         localized("close", "关闭")
     };
     let play = if m.playing { words::PAUSE } else { localized("play", "播放") };
-    vec![
+    let others = [
         key(m.say(words::SPACE), play),
         key("tab", localized("details", "详情")),
         FooterKey { is_essential: true, ..key("esc", escape) },
         key("←→", localized("select", "选择")),
         FooterKey { is_essential: true, ..key("?", localized("help", "帮助")) },
         FooterKey { is_essential: true, ..key("^C", localized("quit", "退出")) },
-    ]
+    ];
+    review_key(m).into_iter().chain(others).collect()
 }
 
 /// Says what Enter would do with a line that represents a shortcut, or how the line may go on.

@@ -73,7 +73,8 @@ function digitKey(index) {
 
 function escapeKey() {
   note("");
-  if (view.node >= 0 || view.as >= 0) select(-1);
+  if (view.frame.coach.menu) useMenu({ close: true });
+  else if (view.node >= 0 || view.as >= 0) select(-1);
 }
 
 /** @param {Input} input */
@@ -114,6 +115,8 @@ const ENGINE_KEYS = [
   ["Backspace", "undo", undo],
   ["L", "k_exercise", inLesson("exercise")],
   ["H", "k_hint", () => (view.info.teaches ? press("hint") : advise())],
+  ["c", "k_challenges", () => perform(CHALLENGES)],
+  ["r", "k_review", () => perform(REVIEW)],
   ["l", "open", showList],
 ];
 

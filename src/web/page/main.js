@@ -211,7 +211,8 @@ for (const end of ["pointerup", "pointercancel", "contextmenu", "blur"])
 function tick(now) {
   if (document.body.dataset.broken) return;
   requestAnimationFrame(tick);
-  if (!(view.done && view.counted)) work(view.playing ? BUDGET : 2 * BUDGET);
+  if (view.formed && hasReruns()) workOnReruns(2 * BUDGET);
+  else if (!(view.done && view.counted)) work(view.playing ? BUDGET : 2 * BUDGET);
   if (!view.playing || now >= loadFrame.next) {
     advance(Math.min(250, now - lastTick));
     lastTick = now;
@@ -235,6 +236,7 @@ function draw() {
   drawHeader();
   drawTransport();
   drawGuide();
+  drawMenu();
   drawAdvice();
   drawNode();
   drawTried();

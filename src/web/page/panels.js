@@ -21,8 +21,10 @@ function drawGuide() {
   );
   const finished = finishedLessons();
   const next = info.lessons.findIndex((name) => !finished.includes(name)) + 1;
+  const { score, offersReview, isReplaying } = frame.coach;
   const state = [frame.hasTrouble, frame.situation, isFirstScreen()];
-  const key = [view.canRun, next, view.lessonOnRun, info.name, state];
+  const coach = [score, offersReview, isReplaying];
+  const key = [view.canRun, next, view.lessonOnRun, info.name, state, coach];
   render(inside(box, ".acts"), key, () => (view.canRun ? offers(next) : []));
 }
 
@@ -45,6 +47,7 @@ function offers(next) {
   const restart = async () =>
     (await startEngine()) && goTo({ ...currentLink(), t: 0, actions: [], lesson: true });
   const all = [];
+  if (view.frame.coach.isReplaying) return coachOffers();
   if (lesson) {
     all.push(button(say("thisLesson"), restart));
   } else {
@@ -58,7 +61,7 @@ function offers(next) {
   if (all.length < 2) all.push(button(say("allLessons"), showList));
   if (isFirstScreen()) all.push(button(say("trySentinel"), openSentinel));
   all[0].className = "main";
-  return all;
+  return [...all, ...coachOffers()];
 }
 
 // ---- the selected node -------------------------------------------------------------------------
@@ -187,7 +190,9 @@ function drawTried() {
   const box = $("tried");
   const [key, value] = Object.entries(info.settings).find(([, value]) => value != null) ?? [];
   const isWanted = view.live && !info.teaches && hasOutage() && info.nodes.length <= MOST_REPEATED;
-  box.hidden = !isWanted || !key || (!view.counted && !box.childElementCount);
+  // Another timeout would open another run, with no way back from a replay.
+  const isOwnRun = !view.frame.coach.isReplaying;
+  box.hidden = !isWanted || !isOwnRun || !key || (!view.counted && !box.childElementCount);
   if (box.hidden || !view.counted || !key || value == null) return;
   compareTimeouts(key, value, info.actions);
   render(box, [[...tried.by].join(), value, tried.run], () => {

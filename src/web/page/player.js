@@ -182,6 +182,7 @@ function loadFrame(since) {
   view.frame = ask({ do: "see", t, since, node, as, speed: view.speed, packet: view.packet });
   if (since != null && view.frame.t > since && (view.live ? view.frame.t < t : pace() < before))
     view.t = view.frame.t;
+  if (view.frame.coach.news) note(view.frame.coach.news);
   view.lessonOnRun = view.frame.lesson ?? view.lessonOnRun;
   view.version++;
   // Frames of large deployments are slow, so they leave time for input.
@@ -266,6 +267,7 @@ async function perform(line) {
   if (answer.done != null && !view.playing) waitFor(answer.done);
   if (answer.go != null) goToTime(answer.go);
   if (answer.save != null) save();
+  followCoach(answer);
 }
 
 /** Says who owns a slot, according to the map on the stage. @param {number} slot */

@@ -16,6 +16,8 @@ interface Requests {
   line: [{ t: Micros; line: string; node?: NodeIndex }, LineResult];
   /** Closes the advice. The line `advise` asks for it. */
   dismiss: [{}, {}];
+  /** Highlights a row of the menu, spends events on its reruns, or closes it. */
+  menu: [{ row?: number; events?: number; close?: boolean }, Menu | null];
   complete: [{ line: string }, { line: string; all: string[] }];
   console: [{ t: Micros }, ConsoleLine[]];
   panel: [{ panel: string; t: Micros; node: NodeIndex }, PanelLine[]];
@@ -49,6 +51,12 @@ interface LineResult {
   select?: NodeIndex;
   save?: string;
   print?: string;
+  /** Whether the frames now have a menu. */
+  menu?: boolean;
+  /** A run with the same faults and one change has taken the place of the reader's own. */
+  replay?: { info: Info; text: string; t: Micros };
+  /** The reader's own run is back. */
+  own?: Info;
   error?: string;
 }
 
@@ -120,8 +128,32 @@ interface Frame {
   isUnfinished: boolean;
   /** The advice that the reader has asked for, until it expires. */
   advice: AdviceEntry[] | null;
+  coach: Coach;
   /** The buttons of the selected node, with their lines for the console. */
   actions: { label: string; line: string }[];
+}
+
+interface Coach {
+  /** Announces a challenge, in the first frame in which it is reached. */
+  news: string | null;
+  /** The number of challenges that are reached, and of all. */
+  score: [number, number] | null;
+  offersReview: boolean;
+  isReplaying: boolean;
+  menu: Menu | null;
+}
+
+/** The challenges, or the changes that would have helped. */
+interface Menu {
+  title: string;
+  intro: string;
+  /** Of the reruns, in thousandths. */
+  progress: number | null;
+  rows: { text: string; summary: string; is_ticked: boolean }[];
+  chosen: number;
+  /** The paragraphs about the chosen row, and what can be done with it. */
+  details: Span[];
+  pick: { label: string; line: string } | null;
 }
 
 /** A sentence of the advice, or a step of its plan. */

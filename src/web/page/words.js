@@ -60,6 +60,10 @@ const WORDS = {
   advise: ["What should I do?", "该怎么做？"],
   advice: ["Advice", "建议"],
   rehearsing: ["Rehearsing remedies…", "正在演练各种办法……"],
+  challenges: ["Challenges {0}/{1}", "挑战 {0}/{1}"],
+  review: ["What would have helped?", "怎样才能减少损失？"],
+  reruns: ["Progress of the reruns", "重跑的进度"],
+  ownRun: ["Back to your own run", "回到你自己的运行"],
   console: ["Console", "控制台"],
   consoleHint: ["a command for {0}, or help", "发给 {0} 的命令，或 help"],
   history: ["All output", "全部输出"],
@@ -146,6 +150,8 @@ const WORDS = {
   k_console: ["type a command", "控制台"],
   k_exercise: ["start the exercise of the lesson", "开始本课的练习"],
   k_hint: ["rehearse remedies; in an exercise, show a hint", "演练各种办法；在练习中显示提示"],
+  k_challenges: ["list the challenges of a sandbox", "列出沙盒的挑战"],
+  k_review: ["after an outage or a lost write, show what would have helped", "出现中断或丢失写入后，看看怎样才能减少损失"],
   k_help: ["show this help", "本页"],
 };
 

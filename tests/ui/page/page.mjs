@@ -207,6 +207,31 @@ step("the rehearsed plan ends an outage, and loses no write", async () => {
   await page.close();
 });
 
+step("a challenge is ticked off, and the faults are replayed with a change", async () => {
+  const page = await open(`${home}#run=cluster/sandbox&do=1+kill+n1&t=2`);
+  await buttonNamed(page, "Challenges 0/6").click();
+  assert.match(await text(page, "#menu .details"), /longer than the node timeout/);
+  await goToSecond(page, 12);
+  assert.match(await text(page, "#note"), /Challenge done \(1 of 6\): Have a dead master/);
+  assert.match(await text(page, "#menu .ticked"), /Have a dead master replaced/);
+
+  await buttonNamed(page, "What would have helped?").click();
+  // The page draws while the reruns proceed.
+  await page.waitForFunction(() => document.querySelector("#menu progress").value > 0);
+  await buttonNamed(page, "Replay with this change").click();
+  await page.waitForFunction(() => view.playing && view.t > 1.2e6);
+  assert.match(await text(page, "#guide"), /Replay with cluster-node-timeout=1600ms. Downtime/);
+  await goToSecond(page, 5);
+  assert.match(await labelOf(page, "n4"), /master/);
+
+  await buttonNamed(page, "Back to your own run").click();
+  await drawn(page);
+  assert.equal(await page.evaluate(() => view.t), 12e6);
+  await goToSecond(page, 5);
+  assert.match(await labelOf(page, "n4"), /replica/);
+  await page.close();
+});
+
 step("a partition is a wall, with each client on its side", async () => {
   const page = await open(`${home}#run=cluster/sandbox&do=1+cut+n1&t=3`, { viewport: PHONE });
   assert.match(await text(page, "#status"), /partitioned/);

@@ -4,6 +4,7 @@
 //! engine. `INSTA_UPDATE=always cargo test --test main tui` updates them.
 
 mod advice;
+mod coach;
 mod console;
 mod futures;
 mod keys;

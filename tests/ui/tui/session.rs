@@ -82,8 +82,11 @@ impl Visitor {
     pub fn has_quit(&self) -> bool {
         self.session.has_quit()
     }
+    pub fn ctrl(&mut self, letter: char) -> &mut Visitor {
+        self.press_with(KeyCode::Char(letter), KeyModifiers::CONTROL)
+    }
     pub fn palette(&mut self) -> &mut Visitor {
-        self.press_with(KeyCode::Char('p'), KeyModifiers::CONTROL)
+        self.ctrl('p')
     }
 
     /// Lets time pass.
