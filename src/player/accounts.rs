@@ -182,7 +182,6 @@ impl Accounts {
             if world.next_time().is_none_or(|next| next > to) {
                 world.run_until(to);
                 self.take_snapshot(&world, &book);
-                self.update_promotions(&world);
                 break;
             }
             let before = world.trace.events.len();
@@ -197,6 +196,7 @@ impl Accounts {
                 self.take_snapshot(&world, &book);
             }
         }
+        self.update_promotions(&world);
         self.update_outages(&world);
         self.counting_run = Some((world, book));
     }
