@@ -10,6 +10,7 @@ mod deploy;
 mod expect;
 mod ignored;
 mod incident;
+mod late;
 mod layout;
 mod leftovers;
 mod lesson;
@@ -146,9 +147,11 @@ struct Lower {
 impl Lower {
     fn file(&mut self, name: &str, file: &schema::File) -> Option<Scenario> {
         let cluster = file.cluster.clone().map(Spanned::into_inner);
-        let nodes = file.node.iter().cloned();
-        let (watchers, nodes): (Vec<_>, Vec<_>) =
-            nodes.partition(|node| file.sentinel.is_some() && sentinel::is_sentinel(node));
+        let (late, nodes): (Vec<_>, Vec<_>) =
+            file.node.iter().cloned().partition(|node| node.get_ref().late);
+        let (watchers, nodes): (Vec<_>, Vec<_>) = nodes
+            .into_iter()
+            .partition(|node| file.sentinel.is_some() && sentinel::is_sentinel(node));
         let formation = match (&cluster, &file.replication) {
             (Some(_), Some(r)) => {
                 let help = tr!(
@@ -192,6 +195,7 @@ impl Lower {
         self.note_lost_names(&network);
         let machine = self.declare_data(&file.data);
         self.clients(&file.client);
+        self.late_nodes(&late);
         self.reject_twins();
         self.has_invalid_hosts = !self.problems.is_empty();
         for slow in &file.network.slow {

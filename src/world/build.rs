@@ -114,6 +114,7 @@ impl World {
     fn add_nodes(&mut self) {
         let plan = self.plan.clone();
         self.net.reserve(plan.nodes.iter().filter(|n| n.conf.cluster_enabled).count());
+        self.net.late_hosts = plan.known_nodes().count() as u32..plan.nodes.len() as u32;
         for node in &plan.nodes {
             let id = self.add_host(&node.name, node.ip, node.clock);
             self.hosts[id].place = node.place.clone();

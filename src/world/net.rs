@@ -62,6 +62,9 @@ pub struct Waiting {
 /// Latency between a node and a real program. The real sockets add their own latency.
 const REAL_WAY: Dur = Dur::us(1);
 
+/// See [`Network::number_of`].
+const FIRST_LATE_NUMBER: u32 = 20_000;
+
 /// All connections, and the messages in flight.
 #[derive(Clone, Debug)]
 pub struct Network {
@@ -69,6 +72,8 @@ pub struct Network {
     pub conns: Vec<Conn>,
     /// A copy of each connection's hosts, so that `ends_of` need not read all of `conns`.
     hosts: Vec<[HostId; 2]>,
+    /// The ids of the late nodes.
+    pub(super) late_hosts: std::ops::Range<u32>,
     pub(crate) flights: Vec<InFlight>,
     free_flights: Vec<Flight>,
     /// Messages waiting to be sent or retransmitted, keyed by connection and side.
@@ -105,6 +110,7 @@ impl Network {
             model,
             conns: Vec::new(),
             hosts: Vec::new(),
+            late_hosts: 0..0,
             flights: Vec::new(),
             free_flights: Vec::new(),
             waiting: BTreeMap::new(),
@@ -122,6 +128,19 @@ impl Network {
         self.conns.reserve(nodes * nodes);
     }
 
+    /// Returns the number from which a host's latencies and process ids are derived. Late nodes
+    /// are counted apart, so that they change nothing for the hosts after them.
+    pub(super) fn number_of(&self, host: HostId) -> u32 {
+        let late = &self.late_hosts;
+        if late.contains(&host.0) {
+            FIRST_LATE_NUMBER + host.0 - late.start
+        } else if host.0 >= late.end && host.0 != u32::MAX {
+            host.0 - (late.end - late.start)
+        } else {
+            host.0
+        }
+    }
+
     /// Starts a connection attempt using `id`, which must be free.
     pub fn open(&mut self, id: ConnId, attempt: Attempt) {
         let Attempt { client, server, bus, zones_differ, real, tag, at } = attempt;
@@ -131,7 +150,7 @@ impl Network {
             self.conns.push(UNUSED);
             self.hosts.push(UNUSED.hosts);
         }
-        let name = u64::from(client.0) << 32 | u64::from(server.0);
+        let name = u64::from(self.number_of(client)) << 32 | u64::from(self.number_of(server));
         self.hosts[index] = [client, server];
         self.conns[index] = Conn {
             hosts: [client, server],

@@ -278,6 +278,10 @@ impl Plan {
     pub(crate) fn has_upgrade(&self) -> bool {
         self.steps.iter().any(|step| matches!(step.action, Action::Upgrade { .. }))
     }
+    /// Returns the nodes that clients are configured with: all but the late ones, which come last.
+    pub(crate) fn known_nodes(&self) -> impl Iterator<Item = &NodeSpec> {
+        self.nodes.iter().filter(|node| !node.conf.is_late)
+    }
     pub fn has_sentinels(&self) -> bool {
         self.nodes.iter().any(|n| n.sentinel.is_some())
     }
@@ -311,14 +315,14 @@ impl Plan {
 
 impl crate::redis::ClusterShape for Plan {
     fn addresses(&self) -> Vec<Addr> {
-        self.nodes.iter().map(NodeSpec::addr).collect()
+        self.known_nodes().map(NodeSpec::addr).collect()
     }
 
     fn discovery(&self) -> Discovery {
         if self.nodes.iter().any(|n| n.conf.cluster_enabled) {
             return Discovery::Cluster;
         }
-        let sentinels = self.nodes.iter().filter(|n| n.sentinel.is_some());
+        let sentinels = self.known_nodes().filter(|n| n.sentinel.is_some());
         let confs = self.nodes.iter().filter_map(|n| n.sentinel.as_ref());
         match confs.flat_map(|conf| &conf.masters).next() {
             Some(master) => Discovery::Sentinel {

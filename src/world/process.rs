@@ -15,7 +15,7 @@ impl World {
         if h.power == Power::Up || h.power == Power::Starting {
             return;
         }
-        let pid = 1000 + 100 * host.0 + h.boots + 1;
+        let pid = 1000 + 100 * self.net.number_of(host) + h.boots + 1;
         self.launch(host, pid, cause);
     }
 

@@ -169,6 +169,16 @@ impl Timeline {
         t
     }
 
+    /// Returns this run, with its actions and at its current time, for a plan that has additional
+    /// late nodes.
+    pub(crate) fn with_plan(&self, plan: Arc<Plan>) -> Timeline {
+        let start = &self.checkpoints[0].world;
+        let mut timeline = Timeline::new(plan, start.seed, start.trace.level);
+        timeline.actions.clone_from(&self.actions);
+        timeline.seek(self.now());
+        timeline
+    }
+
     /// Returns the world at the current time.
     pub fn world(&self) -> &World {
         &self.now

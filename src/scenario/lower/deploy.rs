@@ -491,7 +491,7 @@ impl Lower {
 
     /// Adds a node that is not initially part of the cluster. It gets the first node's
     /// configuration and the next free port, and stays down until a step starts it.
-    fn extra_node(&mut self, name: &Spanned<String>) -> usize {
+    pub(super) fn extra_node(&mut self, name: &Spanned<String>) -> usize {
         let own_name = self.new_name(name);
         if self.nodes.len() >= MAX_NODES {
             self.report(name.span(), too_many(NODES, MAX_NODES), "");

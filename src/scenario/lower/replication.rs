@@ -74,7 +74,7 @@ impl Lower {
 
     /// Replaces node names in `replicaof` with addresses. Host names are left for the servers to
     /// resolve.
-    fn resolve_masters(&mut self, overrides: &[Spanned<schema::Node>]) {
+    pub(super) fn resolve_masters(&mut self, overrides: &[Spanned<schema::Node>]) {
         for i in 0..self.nodes.len() {
             let Some(of) = self.nodes[i].conf.replicaof.clone() else { continue };
             if Address::parse_ip(&of.host).is_some() {

@@ -125,9 +125,11 @@ table! {
 
 table! {
     Node = "[[node]]", "Settings of an individual node. It may be a sentinel (s1, s2, ...).";
-    name: Option<Spanned<String>> = NODE, "required", "The node: n1, n2, and so on. With `extra`, a new name.";
+    name: Option<Spanned<String>> = NODE, "required", "The node: n1, n2, and so on. With `extra` or `late`, a new name.";
     extra: bool = "true or false", "false",
         "Whether this is an additional node that does not join the cluster at first and waits for `do.start`. It has the configuration of n1 and the next free port.";
+    late: bool = "true or false", "false",
+        "Like `extra`, but clients are not told of the node, and the run is the same as without it until `do.start`. A name such as s4 makes it a sentinel like s1. The player saves the nodes that you start in this form.";
     ip: Option<Spanned<String>> = "address", "the cluster's", "Its address.";
     config: Named<Setting> = "table", "none", "Directives of redis.conf for this node, such as its `port`.";
     slots: Option<Spanned<String>> = "slots", "a share of the rest",

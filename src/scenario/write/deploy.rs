@@ -28,8 +28,8 @@ struct Inherited {
 }
 
 pub(super) fn write(out: &mut String, plan: &Plan) -> Result<(), Error> {
-    let sentinels: Vec<&NodeSpec> = plan.nodes.iter().filter(|n| n.sentinel.is_some()).collect();
-    let data: Vec<&NodeSpec> = plan.nodes.iter().filter(|n| n.sentinel.is_none()).collect();
+    let (sentinels, data): (Vec<&NodeSpec>, Vec<&NodeSpec>) =
+        plan.known_nodes().partition(|n| n.sentinel.is_some());
     let (deployed, extra): (Vec<&NodeSpec>, Vec<&NodeSpec>) =
         data.iter().partition(|n| n.start.is_by_itself());
     let Some(first) = deployed.first() else {
@@ -90,6 +90,22 @@ pub(super) fn write(out: &mut String, plan: &Plan) -> Result<(), Error> {
         };
         let lines = n.sentinel.as_ref().map_or(Vec::new(), |own| own.amendments(&watched));
         let mut text = String::new();
+        put_if(&mut text, !lines.is_empty(), "conf-lines", list(&lines));
+        node(out, n, &base, text);
+    }
+    for n in plan.nodes.iter().filter(|n| n.conf.is_late) {
+        let model = sentinels.first().filter(|_| n.sentinel.is_some()).unwrap_or(first);
+        let mut conf = (*model.conf).clone();
+        conf.replicaof = None;
+        let base = Inherited {
+            conf,
+            rules: model.rules.clone(),
+            ip: Address::UNSPECIFIED,
+            place: Place::default(),
+            access_lines: model.access.lines.len(),
+        };
+        let lines = n.sentinel.as_ref().map_or(Vec::new(), |own| own.amendments(&watched));
+        let mut text = String::from("late = true\n");
         put_if(&mut text, !lines.is_empty(), "conf-lines", list(&lines));
         node(out, n, &base, text);
     }
