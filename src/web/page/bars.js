@@ -37,7 +37,7 @@ function boundaries(map, width) {
   const size = (/** @type {SlotRange} */ range) => range.last - range.first;
   const inner = map.ranges.slice(1).sort((a, b) => size(b) - size(a));
   const labels = [
-    { at: 0, text: map.title || say("slot", 0) },
+    { at: 0, text: map.title || (view.info.teaches ? say("slot", 0) : say("firstSlot")) },
     { at: 1, text: String(SLOTS - 1) },
     ...inner.map(({ first }) => ({ at: first / SLOTS, text: String(first) })),
   ];
@@ -104,5 +104,5 @@ function drawMaps(maps) {
   const box = $("maps");
   box.hidden = !maps.length;
   const width = box.clientWidth;
-  render(box, [maps, width], () => maps.map((map, i) => slotMap(map, i, width)));
+  render(box, [maps, width, view.info.teaches], () => maps.map((map, i) => slotMap(map, i, width)));
 }
