@@ -531,6 +531,11 @@ fn judge_order(w: &World, patterns: &[Pattern], wording: Wording) -> Evaluation 
     (true, tr!(lang, "in this order", "顺序如此"))
 }
 
+/// Returns whether the nodes of a cluster agree about its members, their roles and the slots.
+pub(crate) fn nodes_agree(w: &World) -> bool {
+    judge_agreement(w, Lang::En).0
+}
+
 fn judge_agreement(w: &World, lang: Lang) -> Evaluation {
     let mut views = running_nodes(w).filter(|(_, bus)| bus.nodes.len() > 1);
     let Some((first, reference)) = views.next() else { return (false, NO_NODE.get(lang).into()) };

@@ -59,7 +59,7 @@ pub use instead::untrue;
 pub use invariant::{Finding, Invariant, Judgement, Monitor};
 pub(crate) use invariant::{InvariantResult, InvariantStatus};
 pub use judge::judge;
-pub(crate) use judge::{judge_in, last_reply, role_of, running_nodes};
+pub(crate) use judge::{judge_in, last_reply, nodes_agree, role_of, running_nodes};
 pub use ledger::{Book, Cause, Ledger, ledger};
 pub(crate) use onlooker::Onlooker;
 pub(crate) use service::Downtime;

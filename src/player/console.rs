@@ -3,13 +3,14 @@
 //! A line can be:
 //! - a command for a node: `7003> CLUSTER FAILOVER FORCE`, or `PING` for the selected node
 //! - a redis-cli invocation: `redis-cli -c -p 7000 GET cart`, `redis-cli --cluster check n1`
+//! - a server to start: `redis-server --port 7006 --cluster-enabled yes`
 //! - a file operation: `cp n1:dump.rdb /backup/n1.rdb`, `rm n1:appendonlydir`, `ls n1`
 //! - a fault, written as in scenario files: `kill n1`, `cut n1 from n2`, `slow n1 50ms`
 //! - a command for the player: `go 12.5`, `when n3 n1 pfail`, `save my.toml`
 //!
 //! Menus and keys produce the same lines.
 
-use super::files;
+use super::{files, launch::Launch, shell};
 use crate::base::{Bilingual, Dur, Error, Localized, error, localized, text};
 use crate::files::lookalike;
 #[doc(hidden)]
@@ -79,9 +80,10 @@ pub struct Verb {
 }
 
 impl Verb {
-    /// Returns whether the command acts on the deployment rather than the player.
+    /// Returns whether the command acts on the deployment's hosts. The others need a player.
     pub fn is_fault(&self) -> bool {
-        !matches!(
+        let adds_nodes = matches!(self.word, "redis-server" | "redis-sentinel");
+        let is_for_player = matches!(
             self.word,
             "ls" | "advise"
                 | "review"
@@ -93,7 +95,8 @@ impl Verb {
                 | "save"
                 | "steps"
                 | "help"
-        )
+        );
+        !adds_nodes && !is_for_player
     }
 }
 
@@ -106,7 +109,7 @@ macro_rules! verbs {
 /// All console commands that aren't Redis commands.
 pub const VERBS: &[Verb] = verbs! {
     "kill" "NODE..." localized("kill -9", "kill -9（立即杀死）");
-    "start" "NODE..." localized("start it again, with the data on its disk", "重新启动，磁盘上的数据还在");
+    "start" "NODE..." localized("start it again with the data on its disk, or a new node", "重新启动，磁盘上的数据还在；也可以启动新节点");
     "start-empty" "NODE..." localized("start it again with an empty disk", "清空磁盘后重新启动");
     "restart" "NODE..." localized("kill -9, then restart immediately", "kill -9，然后马上重新启动");
     "stop" "NODE..." localized("SIGTERM", "SIGTERM（正常停止）");
@@ -123,6 +126,8 @@ pub const VERBS: &[Verb] = verbs! {
     "slow-disk" "NODE TIME" localized("make each fsync take this much longer", "让每次 fsync 多用这么久");
     "error" "NODE COMMAND [TEXT]" localized("make it answer COMMAND with this error; leave out TEXT to restore normal replies", "让节点对某个命令返回这个错误；不写错误文字则恢复正常");
     "redis-cli" "ARGUMENTS" localized("run redis-cli; a node's name works as an address or an id", "运行 redis-cli；节点名可以代替地址或 ID");
+    "redis-server" "--port PORT ..." localized("start a new node; other options are directives", "启动一个新节点；其他选项就是配置项");
+    "redis-sentinel" "--port PORT" localized("start a new sentinel", "启动一个新哨兵");
     "ls" "[NODE]" localized("list a node's files, or your own", "列出节点的文件，或你自己的文件");
     "cp" "FILE FILE" localized("copy a file: cp n1:dump.rdb /backup/n1.rdb", "复制文件：cp n1:dump.rdb /backup/n1.rdb");
     "rm" "FILE..." localized("remove a file: rm n1:appendonlydir", "删除文件：rm n1:appendonlydir");
@@ -141,7 +146,8 @@ pub const VERBS: &[Verb] = verbs! {
 /// Returns the lines that `help` prints. The faults come first.
 pub(crate) fn help(is_cluster: bool, lang: Lang) -> Vec<String> {
     let any = localized("any Redis command, sent to a node", "任何 Redis 命令，发给某个节点");
-    let verbs = VERBS.iter().filter(|verb| is_cluster || !matches!(verb.word, "slot" | "when"));
+    let absent: &[&str] = if is_cluster { &["redis-sentinel"] } else { &["slot", "when"] };
+    let verbs = VERBS.iter().filter(|verb| !absent.contains(&verb.word));
     let mut rows: Vec<_> = verbs.map(|v| (format!("{} {}", v.word, v.form), v.what)).collect();
     let redis_cli = VERBS.iter().position(|verb| verb.word == "redis-cli").unwrap_or(rows.len());
     rows.insert(redis_cli, ("NODE> COMMAND".into(), any));
@@ -240,7 +246,7 @@ pub(crate) fn parse_among(
     plan: &Plan,
     selected: usize,
 ) -> Result<Request, Error> {
-    let line = line.trim();
+    let line = shell::without_prefix(line);
     let plain = lookalike::plain(line);
     let is_verb = |word: &str| VERBS.iter().any(|verb| verb.word == word);
     // A command for a node may contain keys, which keep their bytes.
@@ -275,6 +281,7 @@ pub(crate) fn parse_among(
     if !names_node && is_verb(verb) {
         return VerbLine { verb, arguments: &words[1..], text: rest, plan }.parse();
     }
+    shell::check_program(&words, plan)?;
     super::checks::check_spelling(&words, if names_node { &[] } else { verbs })?;
     let node = plan.nodes[node].name.clone();
     let words: Vec<String> = words.iter().map(|w| with_ip_and_port(w, plan)).collect();
@@ -282,13 +289,18 @@ pub(crate) fn parse_among(
     Ok(Request::Do(vec![Action::Command { node, words }]))
 }
 
-/// Finds a node by its name or its port.
+/// Finds a node by its name, its port or its address.
 pub(super) fn find_node(plan: &Plan, word: &str) -> Result<usize, Error> {
-    plan.nodes.iter().position(|n| n.is_called_by(word)).ok_or_else(|| {
-        let names: Vec<&str> = node_names(plan).take(MAX_LISTED_NODES).collect();
-        let names = names.join(", ");
-        error!("No node is named `{word}`. Nodes: {names}", "没有节点 `{word}`。现有节点：{names}")
-    })
+    plan.nodes.iter().position(|n| n.is_called_by(word) || n.addr().to_string() == word).ok_or_else(
+        || {
+            let names: Vec<&str> = node_names(plan).take(MAX_LISTED_NODES).collect();
+            let names = names.join(", ");
+            error!(
+                "No node is named `{word}`. Nodes: {names}",
+                "没有节点 `{word}`。现有节点：{names}"
+            )
+        },
+    )
 }
 
 fn node_names(plan: &Plan) -> impl Iterator<Item = &str> {
@@ -388,6 +400,10 @@ impl VerbLine<'_> {
                 Action::Error { node, command: command.clone(), error }
             }
             ("redis-cli", words) => parse_redis_cli(words, self.plan)?,
+            ("redis-server" | "redis-sentinel", words) => Action::Start {
+                node: Launch::parse(self.verb, words)?.node(self.plan)?,
+                wipe: false,
+            },
             ("cp", [from, to]) => Action::Copy { from: self.file(from)?, to: self.file(to)? },
             _ => return Err(self.usage()),
         })
@@ -484,6 +500,7 @@ fn parse_redis_cli(words: &[String], plan: &Plan) -> Result<Action, Error> {
         words = words.iter().map(|w| with_addresses(w, plan)).collect();
     }
     let words = typed::redis_cli_with_nodes(&words, &plan.nodes);
+    shell::check_reshard(&words, plan)?;
     CommandLine::parse(&words)?;
     let answers = if has_subcommand(&words) { vec!["yes".into()] } else { Vec::new() };
     Ok(Action::RedisCli { words, answers })

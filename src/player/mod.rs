@@ -2,6 +2,7 @@
 //!
 //! - [`console`] parses a line that the user types, and [`transcript`] lists the replies.
 //! - `pending` decides whether time must run for a command, and `files` has the file commands.
+//! - `launch` adds the nodes that a line starts, and `shell` answers the other lines of tutorials.
 //! - `checks` finds typos in a line, and faults that would do nothing.
 //! - [`steps`] writes actions as scenario steps, and [`save`] writes a whole run as a scenario
 //!   file.
@@ -35,6 +36,7 @@ pub(crate) mod failovers;
 pub(crate) mod files;
 pub(crate) mod landmarks;
 mod last_action;
+pub(crate) mod launch;
 pub(crate) mod narration;
 pub(crate) mod panels;
 pub(crate) mod path;
@@ -42,6 +44,7 @@ pub(crate) mod pending;
 pub(crate) mod protection;
 pub mod save;
 mod service_cache;
+mod shell;
 pub(crate) mod speed;
 pub(crate) mod stage;
 pub mod steps;

@@ -1,7 +1,8 @@
 //! Decides whether time must run for the user's last command to finish.
 
 use crate::base::{Dur, Id};
-use crate::redis::{Addr, tools::cli::Admin};
+use crate::check;
+use crate::redis::{Addr, tools::cli::Admin, tools::cli::has_subcommand};
 use crate::trace::{Event, Fact, FactId, HostId, sentinel::Kind};
 use crate::world::{World, plan::Action, probe::view::Process, timeline::Timeline};
 
@@ -9,6 +10,9 @@ use crate::world::{World, plan::Action, probe::view::Process, timeline::Timeline
 pub(crate) const MAX_WAIT: Dur = Dur::secs(120);
 /// The limit in a lesson, where an exercise may have a deadline.
 pub(crate) const MAX_WAIT_IN_LESSON: Dur = Dur::secs(20);
+
+/// The longest wait for the nodes to agree after redis-cli has changed the cluster.
+const MAX_GOSSIP_TIME: Dur = Dur::secs(10);
 
 /// The server that a command is waiting for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -74,6 +78,31 @@ pub(crate) fn is_pending(timeline: &Timeline) -> bool {
         }
         _ => false,
     }
+}
+
+/// Returns whether the user's last action is still starting a node or running `redis-cli
+/// --cluster`, or whether gossip is still spreading what that has changed.
+pub(crate) fn is_changing_cluster(timeline: &Timeline) -> bool {
+    let world = timeline.world();
+    match timeline.actions().iter().rfind(|(at, _)| *at <= world.now()) {
+        Some((_, Action::Start { .. })) => is_pending(timeline),
+        Some((_, Action::RedisCli { words, .. })) if has_subcommand(words) => {
+            let changes = changes_cluster(words.iter().map(String::as_str));
+            let events = world.trace.events.iter().rev();
+            let mut recent = events.take_while(|e| world.now().since(e.at) < MAX_GOSSIP_TIME);
+            is_pending(timeline)
+                || changes
+                    && !check::nodes_agree(world)
+                    && recent.any(|e| matches!(e.fact, Fact::ToolEnded { code: 0 }))
+        }
+        _ => false,
+    }
+}
+
+/// Returns whether the words of a line run `redis-cli --cluster` to change members or slots.
+pub(crate) fn changes_cluster<'a>(words: impl Iterator<Item = &'a str>) -> bool {
+    let subcommand = words.skip_while(|word| *word != "--cluster").nth(1);
+    matches!(subcommand, Some("add-node" | "del-node" | "reshard" | "rebalance" | "fix"))
 }
 
 fn is_command(event: &Event) -> bool {

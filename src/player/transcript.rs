@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use super::pending::{CommandBlocker, blocker};
-use super::steps;
+use super::{shell, steps};
 use crate::base::{Dur, Id, Lang, Localized, SimTime, localized, tr};
 use crate::params::{ignored_in_command, without_effect};
 use crate::redis::{Addr, tools::cli::Redirect, tools::cli::connect_error};
@@ -146,7 +146,13 @@ impl<'a> ExchangeReader<'a> {
         };
         match action {
             Action::Command { node, .. } => self.read_command(node, &mut exchange),
-            Action::RedisCli { .. } => self.read_redis_cli(&mut exchange),
+            Action::RedisCli { words, .. } => {
+                self.read_redis_cli(&mut exchange);
+                if matches!(exchange.status, CommandStatus::Failed | CommandStatus::Refused) {
+                    let hint = shell::hint_after_failure(words, &self.world.plan, self.lang);
+                    exchange.notes.extend(hint.filter(|_| by_user));
+                }
+            }
             Action::Copy { from, to } => self.read_copy(from, to, &mut exchange),
             _ => {}
         }

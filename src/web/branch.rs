@@ -72,6 +72,14 @@ impl Branch {
         }
     }
 
+    /// Continues with a plan that has additional late nodes.
+    pub fn add_nodes(&mut self, plan: &Arc<Plan>) {
+        self.ahead = self.current_timeline().with_plan(Arc::clone(plan));
+        self.seek_timeline = None;
+        self.roles.resize(plan.nodes.len(), Role::Unknown);
+        self.restart_accounts();
+    }
+
     /// Returns the name of the branch, which is empty for the original run.
     pub fn name(&self, lang: Lang) -> String {
         let from_action = || {
@@ -269,6 +277,10 @@ impl Branch {
         for action in actions {
             self.ahead.act(action);
         }
+        self.restart_accounts();
+    }
+
+    fn restart_accounts(&mut self) {
         self.lanes = Lanes::new(&self.ahead.world().plan);
         self.accounts = Accounts::new(&self.ahead);
         self.begin_lanes();

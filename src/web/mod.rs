@@ -40,7 +40,7 @@ use crate::player::path::{self, LessonPath};
 use crate::player::pending::{MAX_WAIT, MAX_WAIT_IN_LESSON};
 use crate::player::save::{Run, try_text_of};
 use crate::player::speed::Speed;
-use crate::player::{branches, checks, files, panels, steps, words};
+use crate::player::{branches, checks, files, launch, panels, steps, words};
 use crate::rerun::OneByOne;
 use crate::scenario::lesson::{course, panel::Panel, recover, staging::Staging};
 use crate::scenario::vary::{Setting, varied_text};
@@ -169,7 +169,14 @@ impl Session {
             "beliefs" => Ok(json!(frame::beliefs(self.branch_mut().seek(t).world()))),
             "totals" => Ok(self.branches.iter_mut().map(|b| b.totals(t, lang)).collect()),
             "outage" => Ok(self.branch_mut().totals(t, lang)),
-            "line" => self.run_line(t, line, selected),
+            "line" => {
+                let greeting = self.add_nodes_of(line)?;
+                let mut result = self.run_line(t, line, selected)?;
+                if let Some(greeting) = greeting {
+                    result["added"] = json!({"note": greeting, "text": self.source.text});
+                }
+                Ok(result)
+            }
             "complete" => {
                 let all = console::completions(line, &self.plan);
                 Ok(json!({"line": console::complete(line, &self.plan), "all": all}))
@@ -279,6 +286,24 @@ impl Session {
         }
         let counted = self.branches.iter().all(is_ready);
         Ok(json!({"formed": formed, "known": known, "done": done, "counted": counted}))
+    }
+
+    /// Adds the nodes that a line starts, if the run lacks them. Returns a note about them.
+    fn add_nodes_of(&mut self, line: &str) -> Result<Option<String>, Error> {
+        // A lesson runs plans of its own.
+        if self.path.is_some() || !self.branch().is_formed() {
+            return Ok(None);
+        }
+        let nodes = launch::new_nodes(line, &self.plan)?;
+        let Some(first) = nodes.first() else { return Ok(None) };
+        Loaded { scenario: self.scenario, staging: self.staging, source: self.source } =
+            launch::with_nodes(&self.source, &nodes, line)?;
+        self.plan = Arc::clone(&self.scenario.plan);
+        self.consultation = None;
+        for branch in &mut self.branches {
+            branch.add_nodes(&self.plan);
+        }
+        Ok(Some(first.greeting(&self.plan, self.lang)))
     }
 
     /// Runs a console line at time `t` of the run.

@@ -115,6 +115,9 @@ impl Model {
             self.print(line, files?);
             return Ok(());
         }
+        if let Some(greeting) = self.add_nodes_of(line)? {
+            self.note = Some(greeting);
+        }
         let plan = &self.timeline.world().plan;
         if let Some(connection) = PromptConnection::opened_by(line, plan) {
             self.note = Some(connection.greeting(plan, self.lang));

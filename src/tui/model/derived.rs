@@ -38,6 +38,11 @@ impl Derived {
         self.roles_known
     }
 
+    /// Makes room for nodes that did not run when the deployment was formed.
+    pub(super) fn add_nodes(&mut self, count: usize) {
+        self.formed_roles.extend(vec![Role::Unknown; count]);
+    }
+
     /// Discards everything that differs between branches.
     fn reset(&mut self) {
         let formed_roles = std::mem::take(&mut self.formed_roles);

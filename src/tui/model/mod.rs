@@ -6,6 +6,7 @@ mod advice;
 mod coach;
 mod derived;
 mod events;
+mod grow;
 mod history;
 mod input;
 mod live;

@@ -3,10 +3,13 @@
 //!
 //! Its line is that of the console, in [`Overlay::Asking`]. Lessons open the console themselves.
 
+use std::collections::VecDeque;
+
 use ratatui::crossterm::event::{KeyCode, KeyEvent, KeyModifiers};
 
 use super::{Ask, Model, Overlay};
-use crate::base::Dur;
+use crate::base::{Dur, text};
+use crate::player::pending::{changes_cluster, is_changing_cluster};
 use crate::player::transcript::{CommandStatus, exchanges};
 use crate::tui::keys::{self, Binding, KEYMAP, Key};
 use crate::tui::{panel::Panel, session::ScreenRequest};
@@ -31,6 +34,8 @@ pub(super) struct Prompt {
     focus: Option<Focus>,
     /// Whether the reply to the latest line has yet to arrive.
     awaits_reply: bool,
+    /// The lines that wait for an earlier one to finish, as in a shell.
+    waiting: VecDeque<String>,
 }
 
 /// What the letters of the keyboard do on the stage.
@@ -117,7 +122,7 @@ impl Model {
         self.overlay = Overlay::Asking(Ask::Console, line.clone());
         self.derived.invalidate();
         self.pick_packet(None);
-        if self.interrupt_wait(key) {
+        if key.code == KeyCode::Enter && self.keep_for_later(&line) || self.interrupt_wait(key) {
             return;
         }
         match key.code {
@@ -133,6 +138,52 @@ impl Model {
         }
     }
 
+    /// Keeps a line that is not ready to run: it ends in a backslash, or needs the result of the
+    /// line before it. Returns whether it does.
+    fn keep_for_later(&mut self, line: &str) -> bool {
+        if let Some(beginning) = line.trim_end().strip_suffix('\\') {
+            self.overlay = Overlay::Asking(Ask::Console, format!("{beginning} "));
+            return true;
+        }
+        // Faults and Redis commands do not wait, so that they can disturb a reshard.
+        let needs_result = line.contains("redis-") || !self.prompt.waiting.is_empty();
+        if !needs_result || !self.playing || !is_changing_cluster(&self.timeline) {
+            return false;
+        }
+        self.prompt.waiting.push_back(line.trim().into());
+        self.overlay = Overlay::None;
+        let count = self.prompt.waiting.len();
+        self.notify(text!(
+            "Waiting for the previous command. Ctrl-C drops the waiting lines ({count}).",
+            "正在等待上一条命令。按 Ctrl-C 丢弃排队的 {count} 条命令。"
+        ));
+        true
+    }
+
+    /// Runs the waiting lines whose turn has come. The user may be typing another one.
+    pub(super) fn run_waiting_lines(&mut self) {
+        while !self.prompt.waiting.is_empty()
+            && !self.is_waiting()
+            && !(self.playing && is_changing_cluster(&self.timeline))
+            && let Some(line) = self.prompt.waiting.pop_front()
+        {
+            let overlay = self.overlay.clone();
+            self.submit_line(&line);
+            if self.prompt_line().is_some() {
+                self.overlay = overlay;
+            }
+        }
+    }
+
+    /// Drops the waiting lines. Returns whether there were any.
+    pub(super) fn drop_waiting_lines(&mut self) -> bool {
+        let had_lines = !std::mem::take(&mut self.prompt.waiting).is_empty();
+        if had_lines {
+            self.note = None;
+        }
+        had_lines
+    }
+
     fn submit_line(&mut self, line: &str) {
         self.note = None;
         self.overlay = Overlay::None;
@@ -145,7 +196,9 @@ impl Model {
             return;
         }
         let actions = self.timeline.actions().len();
-        self.show_panel(Panel::Events);
+        if self.shows_stage() {
+            self.show_panel(Panel::Events);
+        }
         // The console stays open if the line leads to the details.
         self.overlay = Overlay::Asking(Ask::Console, String::new());
         self.run_line(line);
@@ -168,7 +221,8 @@ impl Model {
         KEYMAP.iter().find(|binding| binding.action == action)
     }
 
-    /// Makes room for the reply to the latest line, if it is long and has come at once.
+    /// Makes room for the reply to the latest line, if it is long, has come at once, and tells
+    /// more than the stage does.
     pub(super) fn unfold_long_reply(&mut self) {
         if !self.prompt.awaits_reply {
             return;
@@ -181,7 +235,12 @@ impl Model {
         }
         self.prompt.awaits_reply = false;
         let is_long = latest.reply.len() > SHORT_REPLY_LINES;
-        if is_long && latest.status != CommandStatus::Pending && self.shows_stage() {
+        let is_on_stage = match latest.status {
+            CommandStatus::Pending => true,
+            CommandStatus::Done => changes_cluster(latest.command.split(' ')),
+            CommandStatus::Failed | CommandStatus::Refused => false,
+        };
+        if is_long && !is_on_stage && self.shows_stage() {
             self.show_panel(Panel::Console);
         }
     }

@@ -160,6 +160,7 @@ impl Model {
 
     pub(super) fn work(&mut self, events: u64) {
         self.advance(events);
+        self.run_waiting_lines();
         while !self.is_seeking()
             && !self.is_finishing_command()
             && !self.is_forming_for_prompt()

@@ -160,6 +160,9 @@ impl Model {
     /// Returns false if there was neither.
     pub(crate) fn cancel_command(&mut self) -> bool {
         self.derived.invalidate();
+        if self.drop_waiting_lines() {
+            return true;
+        }
         let latest = exchanges(&self.timeline, self.lang).into_iter().rfind(|it| it.by_user);
         let hanging = latest.filter(|it| it.status == CommandStatus::Pending).map(|it| it.at);
         if self.playback.awaited.is_some() {

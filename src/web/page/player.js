@@ -260,7 +260,9 @@ async function perform(line) {
   if (view.goal) reachGoal();
   const answer = ask({ do: "line", t: Math.floor(view.t), line, node: Math.max(0, view.node) });
   if (answer.error) return note(answer.error, true);
-  note("");
+  note(answer.added?.note ?? "");
+  // Links need the scenario with the new node, and the hosts after it have new numbers.
+  if (answer.added) Object.assign(view, { text: answer.added.text, as: -1, packet: null });
   printText(answer.print ?? (answer.slot == null ? "" : ownerOf(answer.slot)));
   if (answer.select != null) select(answer.select);
   if (answer.info) continueFrom(answer.info);

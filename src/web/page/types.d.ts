@@ -43,6 +43,8 @@ type EngineExports = { memory: WebAssembly.Memory; room(length: number): number;
 /** The effect of a line of the console. */
 interface LineResult {
   info?: Info;
+  /** If the line has added a node: what to say about it, and the scenario that has it. */
+  added?: { note: string; text: string };
   /** When the command has finished. */
   done?: Micros;
   go?: Micros;

@@ -167,6 +167,23 @@ step("every click counts while the clock runs", async () => {
   await page.close();
 });
 
+step("a new node joins the cluster, and a link keeps it", async () => {
+  const page = await open(home);
+  const input = page.locator("#console input");
+  await input.fill("redis-server --port 7100 --cluster-enabled yes");
+  await input.press("Enter");
+  await page.locator('.actor.master[aria-label^="n7: "]').waitFor();
+  await input.fill("redis-cli --cluster add-node 127.0.0.1:7100 n1 --cluster-slave");
+  await input.press("Enter");
+  const replica = page.locator('.actor.replica[aria-label^="n7: "]');
+  await replica.waitFor();
+  await page.evaluate(() => (play(false), remember()));
+  await page.reload();
+  await replica.waitFor();
+  assert.match(await labelOf(page, "n7"), /7100/);
+  await page.close();
+});
+
 step("the first screen offers Sentinel", async () => {
   const page = await open(home);
   await buttonNamed(page, "Try Sentinel").click();

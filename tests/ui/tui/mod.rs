@@ -10,6 +10,7 @@ mod futures;
 mod keys;
 mod lesson;
 mod moments;
+mod new_nodes;
 mod outages;
 mod outputs;
 mod phases;

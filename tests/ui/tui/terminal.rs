@@ -10,9 +10,14 @@ use std::process::{Child, Command, Stdio};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
+use slotscope::base::{Dur, Lang, SimTime};
+use slotscope::player::transcript::transcript;
 use slotscope::scenario::load;
+use slotscope::trace::Level;
 use slotscope::tui::Model;
 use slotscope::tui::theme::{Depth, Theme};
+use slotscope::world::plan::Plan;
+use slotscope::world::timeline::Timeline;
 
 use crate::support::program::PROGRAM;
 use crate::support::skip;
@@ -185,6 +190,75 @@ fn a_solved_exercise_survives_a_kill() {
     assert!(Command::new("kill").args(["-KILL", &pid]).status().expect("kill runs").success());
     assert!(wait_for_exit(&mut script) && solved, "{}", text(&out));
     assert!(progress().starts_with("06-hash-slots passed 0 "), "{}", progress());
+}
+
+/// Repeats the steps of a saved run as actions, and returns their transcript.
+fn transcript_of(saved: &Path) -> String {
+    let scenario = load(saved).expect("the saved run");
+    let mut plan = Plan::clone(&scenario.plan);
+    let steps = std::mem::take(&mut plan.steps);
+    let mut run = Timeline::new(Arc::new(plan), scenario.seed, Level::Headline);
+    assert!(run.run_until_formed());
+    let formed = run.now();
+    for step in steps {
+        run.seek(SimTime((formed + step.at).0 - 1));
+        run.act(step.action);
+    }
+    run.seek(run.now() + Dur::secs(1));
+    transcript(&run, Lang::En).into_iter().map(|(.., line)| line + "\n").collect()
+}
+
+/// The lines are typed at once, as if pasted. The saved run tells what they have done.
+#[test]
+fn a_tutorials_commands_work_from_the_first_screen() {
+    if !has_script() {
+        skip("script is not installed");
+        return;
+    }
+    let dir = tempfile::tempdir().expect("a folder");
+    let out = dir.path().join("typescript");
+    let saved = dir.path().join("typed.toml");
+    let program = format!("env XDG_STATE_HOME={} {PROGRAM} --lang en", dir.path().display());
+    let mut script = on_terminal(&program, &out);
+    assert!(wait_for(|| text(&out).contains(ENTER_SCREEN)), "{}", text(&out));
+    let reshard = |from: &str, to: &str| {
+        format!(
+            "redis-cli --cluster reshard --cluster-to {to} --cluster-from {from} \
+             --cluster-slots 20 127.0.0.1:7000"
+        )
+    };
+    for line in [
+        "set foo bar",
+        "redis-server /opt/redis-cluster/7006/redis.conf",
+        "redis-cli --cluster add-node 127.0.0.1:7006 127.0.0.1:7000",
+        &reshard("n1", "n7"),
+        "redis-cli -p 7006 cluster nodes",
+        &reshard("n7", "n1"),
+        "redis-cli --cluster del-node 127.0.0.1:7000 n7",
+        "redis-cli -p 7000 cluster info",
+        &format!("save {}", saved.display()),
+    ] {
+        press(&mut script, &format!("{line}\r"));
+    }
+    let is_saved = (0..4).any(|_| wait_for(|| saved.exists()));
+    press(&mut script, "quit\r");
+    assert!(wait_for_exit(&mut script) && is_saved, "{}", text(&out));
+
+    let replies = transcript_of(&saved);
+    let mut rest = &replies[..];
+    for expected in [
+        "MOVED 12182",
+        "[OK] New node added correctly.",
+        "Moving slot 19 from 127.0.0.1:7000 to 127.0.0.1:7006",
+        " connected 0-19\n",
+        "Moving slot 19 from 127.0.0.1:7006 to 127.0.0.1:7000",
+        "Sending CLUSTER RESET SOFT to the deleted node",
+        "cluster_state:ok",
+        "cluster_known_nodes:6",
+    ] {
+        let at = rest.find(expected).unwrap_or_else(|| panic!("no `{expected}`:\n{replies}"));
+        rest = &rest[at..];
+    }
 }
 
 /// Set for the process that must panic.

@@ -1,0 +1,241 @@
+//! Lines that start a server: `redis-server`, `redis-sentinel`, and `start` with a new name.
+//!
+//! A node that the deployment lacks is added to the scenario as a late node, which leaves the run so
+//! far as it is. The line then starts it like any other node.
+
+use super::{console, shell};
+use crate::base::{Error, Lang, error, tr};
+use crate::files::lookalike;
+use crate::params::{Config, Source as DirectiveSource};
+use crate::resp::split_args;
+use crate::scenario::{Directives, Loaded, Source};
+use crate::world::plan::{NodeSpec, Plan};
+
+const SERVER_PORT: u16 = 6379;
+const SENTINEL_PORT: u16 = 26379;
+/// The highest number in the name of a new node.
+const MAX_NUMBER: u16 = 99;
+
+/// What a command line of redis-server or redis-sentinel asks for.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Launch {
+    is_sentinel: bool,
+    port: u16,
+    /// Whether it names a configuration file, which represents the settings of the other nodes.
+    has_file: bool,
+    /// The directives besides `port`, each with its arguments.
+    directives: Vec<(String, Vec<String>)>,
+}
+
+/// A node that the scenario does not have yet.
+pub(crate) struct NewNode {
+    name: String,
+    launch: Launch,
+}
+
+impl Launch {
+    /// Reads the arguments of a program. The name of a configuration file tells the port, as in
+    /// `7006/redis.conf`.
+    pub fn parse(program: &str, arguments: &[String]) -> Result<Launch, Error> {
+        let mut launch = Launch { is_sentinel: program == "redis-sentinel", ..Launch::default() };
+        let mut port = None;
+        for word in arguments.iter().filter(|word| *word != "&") {
+            match (word.strip_prefix("--"), launch.directives.last_mut()) {
+                (Some("sentinel"), _) => launch.is_sentinel = true,
+                (Some(name), _) => launch.directives.push((name.to_lowercase(), Vec::new())),
+                (None, Some((_, values))) => values.push(word.clone()),
+                (None, None) => {
+                    launch.has_file = true;
+                    let numbers = word.rsplit(|c: char| !c.is_ascii_digit());
+                    port = numbers.filter(|it| it.len() >= 4).find_map(|it| it.parse().ok());
+                }
+            }
+        }
+        for (_, values) in launch.directives.extract_if(.., |(name, _)| name == "port") {
+            let text = values.join(" ");
+            port = Some(text.parse().ok().filter(|port| *port > 0).ok_or_else(|| {
+                error!(
+                    "`--port {text}`: the port must be a number from 1 to 65535.",
+                    "`--port {text}`：端口必须是 1 到 65535 之间的数字。"
+                )
+            })?);
+        }
+        launch.port = port.unwrap_or(if launch.is_sentinel { SENTINEL_PORT } else { SERVER_PORT });
+        Ok(launch)
+    }
+
+    /// Returns the name of the node that this starts.
+    pub fn node(&self, plan: &Plan) -> Result<String, Error> {
+        let port = self.port;
+        let Some(node) = plan.nodes.iter().find(|node| node.conf.port == port) else {
+            return Err(error!(
+                "No node of this run has port {port}, and none can be added here.",
+                "这次运行中没有节点使用端口 {port}，这里也不能新增节点。"
+            ));
+        };
+        let name = &node.name;
+        if node.sentinel.is_some() != self.is_sentinel || !self.agrees_with(&node.conf) {
+            let other = free_line(plan, self.is_sentinel);
+            return Err(error!(
+                "Port {port} belongs to {name}, which has other settings. Type `start {name}`, or \
+                 `{other}` for a new node.",
+                "端口 {port} 属于 {name}，而它的配置不同。请输入 `start {name}`，或用 `{other}` \
+                 启动新节点。"
+            ));
+        }
+        Ok(name.clone())
+    }
+
+    /// Whether a configuration already has all the directives that have an effect.
+    fn agrees_with(&self, conf: &Config) -> bool {
+        let mut changed = conf.clone();
+        self.directives.iter().all(|(name, values)| {
+            let values: Vec<&str> = values.iter().map(String::as_str).collect();
+            changed.set(name, &values, DirectiveSource::File).is_ok()
+                && changed.value(name) == conf.value(name)
+        })
+    }
+
+    /// Checks that the new node would be of a kind that the deployment has.
+    fn check_kind(&self, plan: &Plan) -> Result<(), Error> {
+        let is_cluster = is_cluster(plan);
+        let server = free_line(plan, false);
+        if self.is_sentinel && !plan.has_sentinels() {
+            return Err(error!(
+                "This deployment has no sentinels. Open `sentinel/sandbox` for those, or start a \
+                 node with `{server}`.",
+                "这个部署没有哨兵。想试哨兵请打开 `sentinel/sandbox`，启动节点请用 `{server}`。"
+            ));
+        }
+        let setting = self.directives.iter().rfind(|(name, _)| name == "cluster-enabled");
+        let wants_cluster = match setting {
+            Some((_, values)) => values.join(" ").eq_ignore_ascii_case("yes"),
+            None => self.has_file && is_cluster,
+        };
+        if wants_cluster && !is_cluster {
+            return Err(error!(
+                "This deployment is not a cluster. Type `{server}`.",
+                "这个部署不是集群。请输入 `{server}`。"
+            ));
+        }
+        if is_cluster && !wants_cluster {
+            return Err(error!(
+                "A node needs cluster mode to join this cluster. Type `{server}`.",
+                "节点要开启集群模式才能加入这个集群。请输入 `{server}`。"
+            ));
+        }
+        Ok(())
+    }
+}
+
+fn is_cluster(plan: &Plan) -> bool {
+    plan.nodes.iter().any(|node| node.conf.cluster_enabled)
+}
+
+fn first_of_kind(plan: &Plan, is_sentinel: bool) -> Option<&NodeSpec> {
+    plan.nodes.iter().find(|node| node.sentinel.is_some() == is_sentinel)
+}
+
+/// Returns the names and ports that new nodes may have. The numbers of both go up together, so n7
+/// has port 7006 if n1 has 7000.
+fn free_seats(plan: &Plan, is_sentinel: bool) -> Vec<(String, u16)> {
+    let Some(first) = first_of_kind(plan, is_sentinel) else { return Vec::new() };
+    let letter = if is_sentinel { 's' } else { 'n' };
+    let mut seats = Vec::new();
+    for number in 1..=MAX_NUMBER {
+        let name = format!("{letter}{number}");
+        let port = first.conf.port.saturating_add(number - 1);
+        if !plan.nodes.iter().any(|node| node.name == name || node.conf.port == port) {
+            seats.push((name, port));
+        }
+    }
+    seats
+}
+
+/// Returns a line that starts a new node on the next free port.
+pub(super) fn free_line(plan: &Plan, is_sentinel: bool) -> String {
+    let port = free_seats(plan, is_sentinel).first().map_or(SERVER_PORT, |(_, port)| *port);
+    match is_sentinel {
+        true => format!("redis-sentinel sentinel-{port}.conf"),
+        false if is_cluster(plan) => format!("redis-server --port {port} --cluster-enabled yes"),
+        false => format!("redis-server --port {port}"),
+    }
+}
+
+/// Returns the nodes that a line would start, and that the plan lacks.
+pub(crate) fn new_nodes(line: &str, plan: &Plan) -> Result<Vec<NewNode>, Error> {
+    let words =
+        split_args(lookalike::plain(shell::without_prefix(line)).as_bytes()).unwrap_or_default();
+    let words: Vec<String> = words.iter().map(|it| String::from_utf8_lossy(it).into()).collect();
+    let Some((verb, arguments)) = words.split_first() else { return Ok(Vec::new()) };
+    let mut nodes = Vec::new();
+    match verb.as_str() {
+        "start" | "start-empty" => {
+            for is_sentinel in [false, true] {
+                for (name, port) in free_seats(plan, is_sentinel) {
+                    if arguments.contains(&name) || arguments.contains(&port.to_string()) {
+                        let launch = Launch { is_sentinel, port, ..Launch::default() };
+                        nodes.push(NewNode { name, launch });
+                    }
+                }
+            }
+        }
+        "redis-server" | "redis-sentinel" => {
+            let launch = Launch::parse(verb, arguments)?;
+            if plan.nodes.iter().all(|node| node.conf.port != launch.port) {
+                launch.check_kind(plan)?;
+                let seats = free_seats(plan, launch.is_sentinel);
+                let seat = seats.iter().find(|(_, port)| *port == launch.port).or(seats.first());
+                nodes.extend(seat.map(|(name, _)| NewNode { name: name.clone(), launch }));
+            }
+        }
+        _ => {}
+    }
+    Ok(nodes)
+}
+
+impl NewNode {
+    /// Returns the node's table in a scenario file.
+    fn table(&self) -> String {
+        let quoted = |text: &str| toml::Value::from(text).to_string();
+        let mut config = vec![format!("port = {}", self.launch.port)];
+        for (name, values) in &self.launch.directives {
+            let is_bare = name.chars().all(|c| c.is_ascii_alphanumeric() || c == '-');
+            let key = if is_bare && !name.is_empty() { name.clone() } else { quoted(name) };
+            config.push(format!("{key} = {}", quoted(&values.join(" "))));
+        }
+        let (name, config) = (&self.name, config.join(", "));
+        format!("\n[[node]]\nname = \"{name}\"\nlate = true\nconfig = {{ {config} }}\n")
+    }
+
+    /// Says what the node is, and how to put it to use.
+    pub fn greeting(&self, plan: &Plan, lang: Lang) -> String {
+        let name = &self.name;
+        let first = first_of_kind(plan, self.launch.is_sentinel).map_or("", |node| &node.name);
+        let what = tr!(lang, "{name} is configured like {first}.", "{name} 的配置沿用 {first}。");
+        let has_master = |(name, _): &(String, _)| name == "replicaof" || name == "slaveof";
+        let next = if is_cluster(plan) {
+            format!("redis-cli --cluster add-node {name} {first}")
+        } else if self.launch.is_sentinel || self.launch.directives.iter().any(has_master) {
+            return what;
+        } else {
+            format!("{name}> REPLICAOF {first}")
+        };
+        tr!(lang, "{what} To add it: {next}", "{what}让它加入：{next}")
+    }
+}
+
+/// Returns the scenario with these nodes, if `line` is valid for it.
+pub(crate) fn with_nodes(source: &Source, nodes: &[NewNode], line: &str) -> Result<Loaded, Error> {
+    let mut source = source.clone();
+    source.text.extend(nodes.iter().map(NewNode::table));
+    let loaded = Loaded::read(source, Directives::Known).map_err(|mistakes| {
+        let problem = &mistakes.problems[0];
+        let help = problem.help.iter().filter(|help| !help.is_empty());
+        let parts: Vec<&str> = [&problem.message].into_iter().chain(help).map(|it| &**it).collect();
+        let why = parts.join("; ");
+        error!("The node cannot start: {why}", "节点无法启动：{why}")
+    })?;
+    console::parse(line, &loaded.scenario.plan, 0)?;
+    Ok(loaded)
+}

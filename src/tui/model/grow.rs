@@ -1,0 +1,39 @@
+//! Adds the nodes that the user starts to the run, in all its branches.
+
+use std::sync::Arc;
+
+use super::{Accounts, Model};
+use crate::base::Error;
+use crate::player::launch;
+
+impl Model {
+    /// Adds the nodes that a line starts, if the run lacks them. Returns a note about them.
+    pub(super) fn add_nodes_of(&mut self, line: &str) -> Result<Option<String>, Error> {
+        // A lesson runs plans of its own.
+        let Some(source) = self.source.as_ref().filter(|_| self.lesson.is_none()) else {
+            return Ok(None);
+        };
+        let nodes = launch::new_nodes(line, &self.timeline.world().plan)?;
+        let Some(first) = nodes.first() else { return Ok(None) };
+        let loaded = self.lang.scope(|| launch::with_nodes(source, &nodes, line))?;
+        let plan = loaded.scenario.plan;
+        self.source = Some(loaded.source);
+
+        self.timeline = self.timeline.with_plan(Arc::clone(&plan));
+        self.accounts = Accounts::new(&self.timeline);
+        for future in &mut self.futures {
+            if let Some(timeline) = &mut future.timeline {
+                *timeline = timeline.with_plan(Arc::clone(&plan));
+                future.accounts = Some(Accounts::new(timeline));
+            }
+        }
+        // The hosts after the nodes have new numbers.
+        self.look_through(None);
+        self.pick_packet(None);
+        self.drop_advice();
+        self.events.cursor = None;
+        self.derived.add_nodes(nodes.len());
+        self.reset_derived();
+        Ok(Some(first.greeting(&plan, self.lang)))
+    }
+}
