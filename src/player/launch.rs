@@ -1,7 +1,7 @@
 //! Lines that start a server: `redis-server`, `redis-sentinel`, and `start` with a new name.
 //!
-//! A node that the deployment lacks is added to the scenario as a late node, which leaves the run so
-//! far as it is. The line then starts it like any other node.
+//! A node that the deployment lacks is added to the scenario as a late node, which leaves the run
+//! so far as it is. The line then starts it like any other node.
 
 use super::{console, shell};
 use crate::base::{Error, Lang, error, tr};
@@ -204,8 +204,9 @@ impl NewNode {
             let key = if is_bare && !name.is_empty() { name.clone() } else { quoted(name) };
             config.push(format!("{key} = {}", quoted(&values.join(" "))));
         }
-        let (name, config) = (&self.name, config.join(", "));
-        format!("\n[[node]]\nname = \"{name}\"\nlate = true\nconfig = {{ {config} }}\n")
+        let mut table = format!("\n[[node]]\nname = \"{}\"\nlate = true\n", self.name);
+        table.push_str(&format!("config = {{ {} }}\n", config.join(", ")));
+        table
     }
 
     /// Says what the node is, and how to put it to use.

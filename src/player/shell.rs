@@ -29,7 +29,7 @@ const PROGRAMS: [&str; 20] = [
     "yum",
 ];
 
-/// Removes a shell's prompt and `sudo` from a line, and the folder from the name of a Redis program.
+/// Removes a shell's prompt, `sudo`, and the folder of a Redis program from a line.
 pub(super) fn without_prefix(line: &str) -> &str {
     let line = line.trim().trim_start_matches("$ ").trim_start_matches("sudo ").trim_start();
     let program = line.split(' ').next().unwrap_or("");

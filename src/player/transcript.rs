@@ -148,9 +148,11 @@ impl<'a> ExchangeReader<'a> {
             Action::Command { node, .. } => self.read_command(node, &mut exchange),
             Action::RedisCli { words, .. } => {
                 self.read_redis_cli(&mut exchange);
-                if matches!(exchange.status, CommandStatus::Failed | CommandStatus::Refused) {
+                let has_failed =
+                    matches!(exchange.status, CommandStatus::Failed | CommandStatus::Refused);
+                if has_failed && by_user {
                     let hint = shell::hint_after_failure(words, &self.world.plan, self.lang);
-                    exchange.notes.extend(hint.filter(|_| by_user));
+                    exchange.notes.extend(hint);
                 }
             }
             Action::Copy { from, to } => self.read_copy(from, to, &mut exchange),

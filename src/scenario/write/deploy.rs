@@ -94,7 +94,7 @@ pub(super) fn write(out: &mut String, plan: &Plan) -> Result<(), Error> {
         node(out, n, &base, text);
     }
     for n in plan.nodes.iter().filter(|n| n.conf.is_late) {
-        let model = sentinels.first().filter(|_| n.sentinel.is_some()).unwrap_or(first);
+        let model = if n.sentinel.is_some() { sentinels[0] } else { first };
         let mut conf = (*model.conf).clone();
         conf.replicaof = None;
         let base = Inherited {

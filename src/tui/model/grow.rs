@@ -10,9 +10,10 @@ impl Model {
     /// Adds the nodes that a line starts, if the run lacks them. Returns a note about them.
     pub(super) fn add_nodes_of(&mut self, line: &str) -> Result<Option<String>, Error> {
         // A lesson runs plans of its own.
-        let Some(source) = self.source.as_ref().filter(|_| self.lesson.is_none()) else {
+        if self.lesson.is_some() {
             return Ok(None);
-        };
+        }
+        let Some(source) = &self.source else { return Ok(None) };
         let nodes = launch::new_nodes(line, &self.timeline.world().plan)?;
         let Some(first) = nodes.first() else { return Ok(None) };
         let loaded = self.lang.scope(|| launch::with_nodes(source, &nodes, line))?;

@@ -152,8 +152,10 @@ impl Model {
         }
         let last_action = self.timeline.actions().last().map(|(at, _)| *at);
         // The clock runs on below a prompt, and the output stays until the next command.
-        let latest = self.printed.last().map(|(at, _)| *at).filter(|_| self.has_prompt());
-        let moment = latest.map_or(self.now(), |at| at.min(self.now()));
+        let moment = match self.printed.last() {
+            Some((at, _)) if self.has_prompt() => self.now().min(*at),
+            _ => self.now(),
+        };
         let printed =
             self.printed.iter().filter(|(at, _)| *at == moment && Some(*at) >= last_action);
         let line = |(_, text): &(SimTime, String)| ReplyLine {

@@ -162,11 +162,11 @@ impl Model {
 
     /// Runs the waiting lines whose turn has come. The user may be typing another one.
     pub(super) fn run_waiting_lines(&mut self) {
-        while !self.prompt.waiting.is_empty()
-            && !self.is_waiting()
-            && !(self.playing && is_changing_cluster(&self.timeline))
-            && let Some(line) = self.prompt.waiting.pop_front()
-        {
+        while !self.prompt.waiting.is_empty() && !self.is_waiting() {
+            if self.playing && is_changing_cluster(&self.timeline) {
+                return;
+            }
+            let line = self.prompt.waiting.pop_front().unwrap_or_default();
             let overlay = self.overlay.clone();
             self.submit_line(&line);
             if self.prompt_line().is_some() {

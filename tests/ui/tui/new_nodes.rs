@@ -37,11 +37,12 @@ fn a_new_node_leaves_the_past_as_it_was() {
         line(&mut m, "redis-cli -p n2 INFO server");
         line(&mut m, "restart n2");
         go(&mut m, 2_000);
-        let (before, printed, nodes) = (history(&m), m.transcript(), m.nodes());
+        let before = (history(&m), m.transcript());
+        let nodes = m.nodes();
         line(&mut m, start);
         assert_eq!(m.nodes(), nodes + 2, "{:?}", m.note);
         go(&mut m, 2_000);
-        assert_eq!((history(&m), m.transcript()), (before, printed), "{file}");
+        assert_eq!((history(&m), m.transcript()), before, "{file}");
     }
 }
 
