@@ -155,7 +155,7 @@ impl Drills {
             self.prospects.push(Prospect {
                 master,
                 readiness,
-                obstacle: self.obstacle.take().filter(|_| is_unreplaced),
+                obstacle: if is_unreplaced { self.obstacle.take() } else { None },
                 causes: Vec::from_iter(service.causes),
             });
         } else if drill.world.dispatched() < self.world.dispatched() + MAX_EVENTS {

@@ -92,7 +92,8 @@ pub(in crate::player) fn between(before: &World, after: &World) -> Vec<Change> {
 }
 
 fn process_or_role(before: &World, after: &World, node: HostId) -> Option<Change> {
-    let (old, new) = (&before.hosts[node], &after.hosts[node]);
+    let old = &before.hosts[node];
+    let new = &after.hosts[node];
     if !new.is_active() {
         return None;
     }
@@ -129,7 +130,8 @@ fn slots(before: &World, after: &World) -> Vec<Change> {
 }
 
 fn open_slots(before: &World, after: &World, node: HostId) -> Option<Change> {
-    let (old, new) = (before.bus(node)?, after.bus(node)?);
+    let old = before.bus(node)?;
+    let new = after.bus(node)?;
     let marks = [
         (&old.migrating_to, &new.migrating_to, true),
         (&old.importing_from, &new.importing_from, false),
@@ -167,7 +169,8 @@ fn members(before: &World, after: &World, nodes: &[HostId]) -> Vec<Change> {
     let mut known: BTreeMap<Hosts, Hosts> = BTreeMap::new();
     let mut forgotten: BTreeMap<Hosts, Hosts> = BTreeMap::new();
     for &node in nodes.iter().filter(|&&it| groups(before, it) == groups(after, it)) {
-        let (old, new) = (known_by(before, node), known_by(after, node));
+        let old = known_by(before, node);
+        let new = known_by(after, node);
         // Of a node that joins or leaves, it is enough to say who knows it.
         if old.is_empty() || new.is_empty() {
             continue;
@@ -192,7 +195,8 @@ fn groups(w: &World, node: HostId) -> BTreeSet<&str> {
 fn monitors(before: &World, after: &World, nodes: &[HostId]) -> Vec<Change> {
     let mut changes = Vec::new();
     for &by in nodes {
-        let (old, new) = (groups(before, by), groups(after, by));
+        let old = groups(before, by);
+        let new = groups(after, by);
         for &group in old.difference(&new) {
             changes.push(Change::Unmonitored { group: group.into(), by });
         }

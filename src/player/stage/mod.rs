@@ -171,7 +171,7 @@ impl<'a> Scene<'a> {
         let named_keys = self.named_keys(cue);
         let actor = |node: usize| Actor {
             foot: self.keys_on(node, &named_keys),
-            mark: self.protection_mark(node).filter(|_| cue.eyes.is_none()),
+            mark: if cue.eyes.is_none() { self.protection_mark(node) } else { None },
             ..self.server_actor(node, &at_risk, cue)
         };
         let column = |nodes: Vec<usize>| nodes.into_iter().map(actor).collect();

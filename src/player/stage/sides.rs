@@ -27,8 +27,8 @@ impl Scene<'_> {
         !self.sides[0].contains(&node)
     }
 
-    /// Returns the groups of nodes that can reach each other, the main one first. A client is on the
-    /// first side that it can reach.
+    /// Returns the groups of nodes that can reach each other, the main one first. A client is on
+    /// the first side that it can reach.
     pub(super) fn find_sides(&self) -> Vec<Vec<usize>> {
         if self.world.net.cuts.is_empty() {
             return vec![(0..=self.operator()).collect()];

@@ -164,7 +164,8 @@ impl Scene<'_> {
                 describe_slots(*count, from.as_ref().map(name), to.as_ref().map(name))
             }
             Change::OpenSlot { node, slot, peer, is_migrating } => {
-                let (node, peer) = (name(node), name(peer));
+                let node = name(node);
+                let peer = name(peer);
                 if *is_migrating {
                     tr!(
                         "{node} has marked slot {slot} as migrating to {peer}.",
@@ -249,10 +250,9 @@ fn meaning_of_fault(action: &Action) -> Option<&'static Meaning> {
 
 fn describe_slots(count: usize, from: Option<&str>, to: Option<&str>) -> String {
     let slots = counted(count, "slot", "个槽");
-    let have = if count == 1 { "has" } else { "have" };
     match (from, to) {
         (Some(from), Some(to)) => {
-            tr!("{slots} {have} moved from {from} to {to}.", "{slots}从 {from} 转到了 {to}。")
+            tr!("{to} now owns {slots} that {from} had.", "{from} 的 {slots}现在归 {to}。")
         }
         (Some(from), None) => tr!("{from} has given up {slots}.", "{from} 放弃了 {slots}。"),
         (None, to) => {

@@ -102,7 +102,8 @@ impl Scene<'_> {
         let side_of = |host: usize| self.sides.iter().position(|side| side.contains(&host));
         let mut apart: BTreeMap<HostId, Hosts> = BTreeMap::new();
         for &(from, to) in self.world.net.cuts.keys() {
-            let (a, b) = (from.index(), to.index());
+            let a = from.index();
+            let b = to.index();
             if side_of(a) == side_of(b) && self.is_in_use(a) && self.is_in_use(b) {
                 apart.entry(from).or_default().insert(to);
                 apart.entry(to).or_default().insert(from);

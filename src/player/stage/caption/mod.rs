@@ -53,7 +53,8 @@ impl Scene<'_> {
             }
             return Guide { facts, hint: None, is_introduction: false };
         }
-        let (action, state) = (self.explain_action(), self.state());
+        let action = self.explain_action();
+        let state = self.state();
         // The worst harm comes first. Without one, the learner wants to know what the action did.
         let mut facts = Vec::new();
         if self.situation.is_calm() && harm.is_empty() {

@@ -109,12 +109,12 @@ impl Scene<'_> {
         match prospect.causes.iter().find(|cause| cause.master != prospect.master) {
             Some(cause) if !prospect.causes.iter().any(|it| it.master == prospect.master) => {
                 let successor = self.name(cause.master.index());
-                let subject = tr!(self.lang, "{successor} would be", "{successor}");
+                let subject = tr!(self.lang, "{successor} would be", "届时 {successor}");
                 let state = self.describe_state(cause.reason, &subject);
                 tr!(
                     self.lang,
                     "If {master} died now, writes would stay down: {state}.",
-                    "如果 {master} 现在宕机，写入不会恢复：届时 {state}。"
+                    "如果 {master} 现在宕机，写入不会恢复：{state}。"
                 )
             }
             _ => tr!(

@@ -1,7 +1,7 @@
 //! What the reply to the latest command means.
 
 use super::phrasebook::{self, Meaning};
-use crate::base::{Bytes, Id, Lang, tr};
+use crate::base::{Bytes, Id, tr};
 use crate::files::printable;
 use crate::player::last_action::{LastAction, Snapshot};
 use crate::player::stage::Scene;
@@ -82,7 +82,10 @@ impl Reply<'_> {
 
     pub fn lesson(&self, is_cluster: bool) -> Option<&'static str> {
         let of_key = || {
-            let key = self.keys().into_iter().next().filter(|_| is_cluster)?;
+            if !is_cluster {
+                return None;
+            }
+            let key = self.keys().into_iter().next()?;
             let has_tag = hash_tag(&key).len() < key.len();
             match self.exchange.redirects.first() {
                 Some(hop) => phrasebook::error(error_code(&hop.error))?.lesson,
@@ -131,11 +134,11 @@ impl Scene<'_> {
         if exchange.status == CommandStatus::Pending {
             return Some(tr!(self.lang, "redis-cli is still at work.", "redis-cli 还在执行。"));
         }
-        let marks = ["[ERR] ", "[WARNING] ", "*** ", "Could not connect"];
+        let marks = ["[ERR] ", "[WARNING] ", "*** "];
         let marked = |mark: &&str| exchange.reply.iter().find(|line| line.starts_with(*mark));
-        let has_failed = exchange.status != CommandStatus::Done;
-        let line =
-            marks.iter().find_map(marked).or(exchange.reply.last().filter(|_| has_failed))?;
+        let last =
+            if exchange.status == CommandStatus::Done { None } else { exchange.reply.last() };
+        let line = marks.iter().find_map(marked).or(last)?;
         let complaint = printable(line.trim_start_matches("*** ").trim_end_matches(['.', '!']));
         Some(tr!(self.lang, "redis-cli reports: {complaint}.", "redis-cli 报告：{complaint}。"))
     }
@@ -154,7 +157,8 @@ impl Scene<'_> {
             && let Some((one, slot)) = slots.next()
             && let Some((other, other_slot)) = slots.find(|(_, other)| *other != slot)
         {
-            let (one, other) = (key_name(one), key_name(other));
+            let one = key_name(one);
+            let other = key_name(other);
             return vec![tr!(
                 self.lang,
                 "{one} is in slot {slot} and {other} in slot {other_slot}, so {name} has refused.",
@@ -190,8 +194,10 @@ impl Scene<'_> {
 
     /// Returns the node that a MOVED or an ASK names.
     fn redirection_target(&self, error: &str) -> Option<usize> {
-        let [code, _, address] = Vec::from_iter(error.split(' '))[..] else { return None };
-        self.node_at(address).filter(|_| matches!(code, "MOVED" | "ASK"))
+        let ["MOVED" | "ASK", _, address] = Vec::from_iter(error.split(' '))[..] else {
+            return None;
+        };
+        self.node_at(address)
     }
 
     fn explain_redirection(
@@ -205,7 +211,8 @@ impl Scene<'_> {
         let place = self.describe_slot_of(key);
         let is_its_replica =
             snapshot.before.followed_by(HostId::new(from)) == Some(HostId::new(to));
-        let (from, to) = (self.name(from), self.name(to));
+        let from = self.name(from);
+        let to = self.name(to);
         vec![if code == "ASK" {
             tr!(
                 self.lang,
@@ -258,8 +265,7 @@ impl Scene<'_> {
         };
         let mut sentences = Vec::new();
         let host = HostId::new(node);
-        let hop = reply.exchange.redirects.first();
-        if let Some(hop) = hop.filter(|_| self.is_cluster()) {
+        if let Some(hop) = reply.exchange.redirects.first() {
             let asked = reply.addressee(self.world).map_or("", |asked| self.name(asked));
             sentences.push(tr!(
                 self.lang,
@@ -315,7 +321,8 @@ impl Scene<'_> {
         let written = write.filter(|it| it.after != it.before).and_then(|it| it.after.as_ref());
         let now_ms = before.hosts[HostId::new(node)].clock.read(before.now()).ms();
         let has_expired = written.and_then(|it| it.expires).is_some_and(|at| at < now_ms);
-        let (node, key) = (self.name(node), key_name(key));
+        let node = self.name(node);
+        let key = key_name(key);
         Some(match (stored, written) {
             _ if has_expired => tr!(self.lang, "{key} has expired.", "{key} 已经过期。"),
             (Some(stored), Some(written)) if stored.object == written.object => tr!(
@@ -333,19 +340,16 @@ impl Scene<'_> {
         })
     }
 
-    /// Describes a command that the phrasebook lacks. The command table has only English.
+    /// Describes a command that the phrasebook lacks, with the words of its help.
     fn summary_of(&self, reply: &Reply<'_>, node: &str) -> Option<String> {
         if reply.meaning().is_some() {
             return None;
         }
-        let found = command::find(&words_of(reply.words())).filter(|_| self.lang == Lang::En);
-        Some(match found.map(|it| it.spec.summary.trim_end_matches('.')) {
-            Some(summary) => format!("{node} has run this for itself alone: {summary}."),
-            None => tr!(
-                self.lang,
-                "{node} has run the command for itself alone.",
-                "{node} 执行了这条命令，它只涉及这一个节点。"
-            ),
-        })
+        let summary = command::find(&words_of(reply.words()))?.spec.summary.trim_end_matches('.');
+        Some(tr!(
+            self.lang,
+            "{node} has run the command for itself alone: “{summary}”.",
+            "{node} 执行了这条命令，它只涉及这一个节点：“{summary}”。"
+        ))
     }
 }
