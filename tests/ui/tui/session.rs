@@ -175,7 +175,7 @@ fn explains_an_empty_restart_and_offers_its_lesson() {
 #[test]
 fn explains_each_kind_of_kill() {
     let mut v = Visitor::with_shortcuts(Lang::En, (120, 36));
-    v.press(KeyCode::Down).type_in("K").wait(1.0).sees("n4 is down. It is only a replica");
+    v.press(KeyCode::Down).type_in("K").wait(1.0).sees("If n1 died now, nothing would replace it");
     v.press(KeyCode::Up).type_in("K").wait(1.0).sees("n1 is down, and n4").sees("K start");
     // The arrows move as the boxes lie, and `k` only moves up.
     v.press(KeyCode::Right)
@@ -184,7 +184,7 @@ fn explains_each_kind_of_kill() {
         .wait(1.0)
         .sees_no("it needs the votes");
     v.type_in("K").wait(1.0).sees("it needs the votes of 2 masters");
-    v.type_in("K").type_in("1K").until("n4 is down. It is only a replica");
+    v.type_in("K").type_in("1K").until("If n1 died now, nothing would replace it");
 }
 
 #[test]

@@ -245,8 +245,8 @@ fn a_large_cluster_keeps_its_client_its_zones_and_its_wall() {
 #[test]
 fn one_side_of_a_partition_is_one_enclosure() {
     for (sandbox, cut, inside, outside) in [
-        ("cluster", "cut n1 n5", ["n1 master", "n5 replica"], "n2 master"),
-        ("sentinel", "cut n1 s1 app", ["n1 master", "s1 sentinel"], "n2 replica"),
+        ("cluster", "cut n1 n5", ["● n1", "○ n5"], "● n2"),
+        ("sentinel", "cut n1 s1 app", ["● n1", "◇ s1"], "○ n2"),
     ] {
         let mut m = built_in(&format!("@/{sandbox}/sandbox.toml"));
         go(&mut m, 1_000);
@@ -381,13 +381,13 @@ fn says_why_no_replica_takes_over() {
 #[test]
 fn names_what_is_wrong_although_writes_succeed() {
     for (sandbox, action, says) in [
-        ("cluster", "n4> CLUSTER RESET HARD", "n4 has no slots and copies no master"),
-        ("cluster", "slow n2 100ms", "The network of n2 is slow"),
-        ("cluster", "cut n1 from n2", "The link between n1 and n2 is cut"),
-        ("cluster", "pause n4", "n4 is frozen. It is only a replica"),
-        ("sentinel", "n2> REPLICAOF NO ONE", "will make it a replica again"),
-        ("sentinel", "kill s1", "s1 is down. It is only a sentinel"),
-        ("sentinel", "kill s1 s2 s3", "a failover would need 2 sentinels, and can get 0"),
+        ("cluster", "n4> CLUSTER RESET HARD", "n4 knows no other node"),
+        ("cluster", "slow n2 100ms", "Packets to and from n2 take 100 ms longer"),
+        ("cluster", "cut n1 from n2", "n1 cannot reach n2"),
+        ("cluster", "pause n4", "n4 is frozen."),
+        ("sentinel", "n2> REPLICAOF NO ONE", "but the sentinels name another one"),
+        ("sentinel", "kill s1", "a replica would take over in about"),
+        ("sentinel", "kill s1 s2 s3", "because no sentinel of mymaster is running"),
     ] {
         let mut m = built_in(&format!("@/{sandbox}/sandbox.toml"));
         go(&mut m, 1_000);
