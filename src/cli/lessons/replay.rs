@@ -118,7 +118,7 @@ fn describe(
     let mut checks = Table::new([Column::left(""), Column::left("")]);
     let repaired = repaired_faults(results);
     for (i, fault) in assignment.faults.iter().enumerate() {
-        checks.row([result_cell(repaired.contains(&i)), fault.what.get(lang).into()]);
+        checks.row([result_cell(repaired.contains(&i)), fault.cause.get(lang).into()]);
     }
     for met in results {
         checks.row([result_cell(met.ok), goal_line(met, None, lang).into()]);

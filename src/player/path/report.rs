@@ -100,7 +100,7 @@ impl LessonPath {
         );
         for (i, fault) in self.assignment.faults.iter().enumerate() {
             let is_repaired = self.best_answer().is_some_and(|it| it.repaired.contains(&i));
-            card.verdict(is_repaired, fault.what.get(lang));
+            card.verdict(is_repaired, fault.cause.get(lang));
         }
         let lesson = match &self.source {
             Some(source) if !source.is_built_in() => shell_quote(&source.shown).to_string(),

@@ -176,7 +176,7 @@ fn other_valid_answers_pass() {
 const EXAM: usize = 23;
 
 fn faults_of(assignment: &Assignment) -> Vec<String> {
-    assignment.faults.iter().map(|fault| fault.what.en.clone()).collect()
+    assignment.faults.iter().map(|fault| fault.cause.en.clone()).collect()
 }
 
 #[test]

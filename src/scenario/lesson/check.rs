@@ -91,7 +91,7 @@ fn verify_faults(checks: &mut Checks, loaded: &Loaded, lesson: &Lesson, lang: La
             if !seen.insert(fault.id) {
                 continue;
             }
-            let what = fault.what.get(lang);
+            let what = fault.cause.get(lang);
             let is_solved =
                 *is_solved.get_or_insert_with(|| all_met(&assignment.check(solution, Dur::ZERO)));
             checks.add(

@@ -28,7 +28,7 @@ pub(crate) struct Fault {
     pub id: usize,
     pub group: String,
     /// What was wrong, for the result.
-    pub what: Text,
+    pub cause: Text,
     /// What the task says about it.
     pub report: Option<Text>,
     pub hints: Vec<Text>,

@@ -76,7 +76,7 @@ impl Lower {
         Fault {
             id: place.start,
             group: group.cloned().unwrap_or_default(),
-            what: self.text(table.what.as_ref(), &place, "what"),
+            cause: self.text(table.cause.as_ref(), &place, "cause"),
             report: self.optional_text(&table.report, "report"),
             hints: table.hints.iter().map(|hint| self.text(Some(hint), &place, "hints")).collect(),
             steps,

@@ -20,7 +20,7 @@ table! {
 table! {
     Fault = "incident.fault", "The learner is told only how many faults are repaired. The result names them.";
     group: Option<String> = "text", "required", "Any name. Hints follow the order of the groups.";
-    what: Option<Spanned<Text>> = TEXTS, "required", "What was wrong.";
+    cause: Option<Spanned<Text>> = TEXTS, "required", "What was wrong.";
     report: Option<Spanned<Text>> = TEXTS, "none", "A sentence to add to the task, if the nodes do not show the fault.";
     hints: Vec<Spanned<Text>> = "list of texts", "none", "Offered while the fault is not repaired.";
     step: Vec<Spanned<Step>> = "tables", "required", "Steps that cause it; see `[[step]]`.";
