@@ -14,7 +14,7 @@ use crate::resp::RequestLimits;
 use crate::tui::{cast, html};
 use crate::world::timeline;
 use crate::{ingest, what_if, what_if::trouble};
-use crate::{params, redis_output, scenario, serve};
+use crate::{params, player, redis_output, scenario, serve};
 
 /// The name of a limit, the maximum, and the effect of exceeding it.
 type Limit = (&'static str, String, &'static str);
@@ -108,6 +108,11 @@ fn output_limits() -> Vec<Limit> {
             "events of a run that the player lists one by one",
             grouped(timeline::MAX_DEBUG_FACTS),
             "later events of level debug, such as each write, are left out",
+        ),
+        (
+            "deployment in which the player marks protected masters, and reviews a run",
+            format!("{} nodes", player::MAX_RERUN_NODES),
+            "no marks, and no review",
         ),
         ("connections to a served deployment", grouped(serve::MAX_CONNECTIONS), REJECTED),
         (

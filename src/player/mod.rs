@@ -51,3 +51,6 @@ pub mod steps;
 pub mod text;
 pub mod transcript;
 pub mod words;
+
+/// The largest deployment, in nodes, for which the player runs copies between frames.
+pub(crate) const MAX_RERUN_NODES: usize = 30;

@@ -3,7 +3,7 @@
 //! The work is done in slices between frames. The moment that is judged depends only on the run, so
 //! going back in time gives the same answers.
 
-use super::accounts::Accounts;
+use super::{MAX_RERUN_NODES, accounts::Accounts};
 use crate::base::{Bilingual, Dur, SimTime};
 use crate::check::recovery::time_limit;
 use crate::explain::{lost_master, sentinel};
@@ -13,8 +13,6 @@ use crate::trace::{HostId, Level};
 use crate::world::World;
 use crate::world::timeline::{Replay, Timeline};
 
-/// The largest deployment that is judged, in nodes.
-const MAX_NODES: usize = 30;
 /// A drill that needs more events than this has no answer.
 const MAX_EVENTS: u64 = 2_000_000;
 /// Time alone can make a replica unfit, so a run is judged this often for a while after a step.
@@ -114,7 +112,7 @@ impl Accounts {
         let w = timeline.world();
         let formed = w.formed_at?;
         let is_tool_running = w.tools().any(|tool| !tool.is_done() && !tool.is_listening());
-        if w.plan.nodes.len() > MAX_NODES || is_tool_running || !self.is_served(timeline) {
+        if w.plan.nodes.len() > MAX_RERUN_NODES || is_tool_running || !self.is_served(timeline) {
             return None;
         }
         let steps = w.step_times().map(|(at, _)| at).filter(|at| *at <= w.now());

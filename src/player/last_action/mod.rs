@@ -8,6 +8,7 @@ pub(super) mod changes;
 use std::collections::BTreeSet;
 use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 
+use super::MAX_RERUN_NODES;
 use crate::base::{Dur, SimTime};
 use crate::trace::HostId;
 use crate::world::{World, plan::Action, timeline::Timeline};
@@ -16,8 +17,6 @@ use crate::world::{World, plan::Action, timeline::Timeline};
 const SAME_LINE: Dur = Dur::ms(1);
 /// What an action changes by itself has changed after this time.
 const SETTLED_AFTER: Dur = Dur::ms(200);
-/// The largest deployment in which a refused command is tried on the other nodes.
-const MAX_TRIED_NODES: usize = 30;
 
 pub(super) struct LastAction<'a> {
     /// When the first of its steps happened.
@@ -105,6 +104,6 @@ impl Snapshot {
             reply.is_some_and(|(.., value)| !value.is_error())
         };
         let try_all = || before.node_hosts().filter(accepts).collect();
-        (before.plan.nodes.len() <= MAX_TRIED_NODES).then(|| self.takers.get_or_init(try_all))
+        (before.plan.nodes.len() <= MAX_RERUN_NODES).then(|| self.takers.get_or_init(try_all))
     }
 }

@@ -9,15 +9,13 @@ use super::{REVIEW, WatchedRun, line_to_own_run, row_index};
 use crate::base::{Dur, Error, error, tr};
 use crate::hindsight::words::{amount_text, gain_text, no_help_text, price_text};
 use crate::hindsight::{Help, Hindsight};
-use crate::player::{panels::Ink, save, stage::Span, steps};
+use crate::player::{MAX_RERUN_NODES, panels::Ink, save, stage::Span, steps};
 use crate::report::counted;
 use crate::rerun::{Harm, HarmKind};
 use crate::scenario::vary::try_varied_text;
 use crate::scenario::{Directives, Loaded, Source};
 use crate::world::plan::{Action, Plan};
 
-/// A larger deployment takes longer than a frame to form.
-const MAX_NODES: usize = 30;
 /// The most changes that are listed.
 const MAX_HELPS: usize = 4;
 /// A replay begins this long before the first fault, and ends this long after the unchanged run.
@@ -25,7 +23,7 @@ const LEAD_IN: Dur = Dur::secs(1);
 const LEAD_OUT: Dur = Dur::secs(5);
 
 pub(super) fn is_small(plan: &Plan) -> bool {
-    plan.nodes.len() <= MAX_NODES
+    plan.nodes.len() <= MAX_RERUN_NODES
 }
 
 /// The user's faults as the steps of a scenario with one change.
@@ -58,9 +56,10 @@ impl Review {
         let world = run.timeline.world();
         if !is_small(&world.plan) {
             return Err(error!(
-                "The player reviews at most {MAX_NODES} nodes. Save this run, and pass the file to \
-                 `slotscope explain`.",
-                "播放器最多能复盘 {MAX_NODES} 个节点。请保存这次运行，再用 `slotscope explain` 分析。"
+                "The player reviews at most {MAX_RERUN_NODES} nodes. Save this run, and pass the \
+                 file to `slotscope explain`.",
+                "播放器最多能复盘 {MAX_RERUN_NODES} 个节点。请保存这次运行，再用 `slotscope explain` \
+                 分析。"
             ));
         }
         let evidence = Evidence::of(run);
