@@ -29,6 +29,11 @@ fn moments() -> impl Iterator<Item = u64> {
     (0..60).map(|index| index * 37 % 60 * (LENGTH_US / 61) + 7_000)
 }
 
+/// Does not wait for the marks of the masters.
+fn stage_at(session: &mut Session, t: u64) -> Value {
+    ask(session, json!({"do": "see", "t": t}))["stage"].take()
+}
+
 fn host(number: &Value) -> HostId {
     HostId::new(number.as_u64().expect("a host") as usize)
 }
@@ -66,7 +71,7 @@ fn every_message_on_the_stage_of_a_cluster_is_a_packet_of_the_run() {
         let nodes = session.plan.nodes.len();
         for t in moments() {
             let now = formed + Dur(t);
-            let stage = see(&mut session, t)["stage"].take();
+            let stage = stage_at(&mut session, t);
             for packet in items(&stage["packets"]) {
                 let label = packet["label"].as_str().expect("a label");
                 // TCP may send a packet again, long after the node has.
@@ -96,7 +101,7 @@ fn every_heartbeat_of_a_sentinel_is_one_that_it_has_counted() {
     let mut session = played("sentinel/sandbox", &[(1_000, "kill n1")]);
     let mut packets = Vec::new();
     for t in moments() {
-        packets.extend(items(&see(&mut session, t)["stage"]["packets"]).to_vec());
+        packets.extend(items(&stage_at(&mut session, t)["packets"]).to_vec());
     }
     packets.sort_by_key(|packet| packet["choice"]["sent"].as_u64());
     assert!(packets.len() > 200, "{}", packets.len());
@@ -124,7 +129,7 @@ fn a_followed_key_is_shown_exactly_on_the_nodes_that_have_it() {
     let mut session = played("cluster/sandbox", &lines);
     let mut states = Vec::new();
     for t in moments() {
-        let stage = see(&mut session, t)["stage"].take();
+        let stage = stage_at(&mut session, t);
         let mut shown = Vec::new();
         let mut asked = Vec::new();
         for actor in items(&stage["shards"]).iter().flat_map(items) {

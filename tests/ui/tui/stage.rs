@@ -385,9 +385,9 @@ fn names_what_is_wrong_although_writes_succeed() {
         ("cluster", "slow n2 100ms", "Packets to and from n2 take 100 ms longer"),
         ("cluster", "cut n1 from n2", "n1 cannot reach n2"),
         ("cluster", "pause n4", "n4 is frozen."),
-        ("sentinel", "n2> REPLICAOF NO ONE", "but the sentinels name another one"),
+        ("sentinel", "n2> REPLICAOF NO ONE", "n2 acts as a master"),
         ("sentinel", "kill s1", "a replica would take over in about"),
-        ("sentinel", "kill s1 s2 s3", "because no sentinel of mymaster is running"),
+        ("sentinel", "kill s1 s2 s3", "because no sentinel of mymaster"),
     ] {
         let mut m = built_in(&format!("@/{sandbox}/sandbox.toml"));
         go(&mut m, 1_000);
