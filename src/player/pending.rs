@@ -11,6 +11,8 @@ pub(crate) const MAX_WAIT: Dur = Dur::secs(120);
 /// The limit in a lesson, where an exercise may have a deadline.
 pub(crate) const MAX_WAIT_IN_LESSON: Dur = Dur::secs(20);
 
+/// A command that takes longer is blocked or held up, and the user may want to interfere.
+const ORDINARY_REPLY: Dur = Dur::ms(200);
 /// The longest wait for the nodes to agree after redis-cli has changed the cluster.
 const MAX_GOSSIP_TIME: Dur = Dur::secs(10);
 
@@ -78,6 +80,13 @@ pub(crate) fn is_pending(timeline: &Timeline) -> bool {
         }
         _ => false,
     }
+}
+
+/// Returns whether redis-cli has only just sent the user's last command, and has no reply yet.
+pub(crate) fn is_reply_imminent(timeline: &Timeline) -> bool {
+    let last = timeline.actions().iter().rfind(|(at, _)| *at <= timeline.now());
+    let Some((at, Action::RedisCli { .. })) = last else { return false };
+    timeline.now().since(*at) < ORDINARY_REPLY && is_pending(timeline)
 }
 
 /// Returns whether the user's last action is still starting a node or running `redis-cli

@@ -9,7 +9,7 @@ use ratatui::crossterm::event::{KeyCode, KeyEvent, KeyModifiers};
 
 use super::{Ask, Model, Overlay};
 use crate::base::{Dur, text};
-use crate::player::pending::{changes_cluster, is_changing_cluster};
+use crate::player::pending::{changes_cluster, is_changing_cluster, is_reply_imminent};
 use crate::player::transcript::{CommandStatus, exchanges};
 use crate::tui::keys::{self, Binding, KEYMAP, Key};
 use crate::tui::{panel::Panel, session::ScreenRequest};
@@ -147,7 +147,8 @@ impl Model {
         }
         // Faults and Redis commands do not wait, so that they can disturb a reshard.
         let needs_result = line.contains("redis-") || !self.prompt.waiting.is_empty();
-        if !needs_result || !self.playing || !is_changing_cluster(&self.timeline) {
+        let is_early = needs_result && is_changing_cluster(&self.timeline);
+        if !self.playing || !is_early && !is_reply_imminent(&self.timeline) {
             return false;
         }
         self.prompt.waiting.push_back(line.trim().into());
@@ -163,7 +164,8 @@ impl Model {
     /// Runs the waiting lines whose turn has come. The user may be typing another one.
     pub(super) fn run_waiting_lines(&mut self) {
         while !self.prompt.waiting.is_empty() && !self.is_waiting() {
-            if self.playing && is_changing_cluster(&self.timeline) {
+            let is_busy = is_changing_cluster(&self.timeline) || is_reply_imminent(&self.timeline);
+            if self.playing && is_busy {
                 return;
             }
             let line = self.prompt.waiting.pop_front().unwrap_or_default();

@@ -22,6 +22,16 @@ fn the_first_screen_has_a_prompt_and_says_what_to_type() {
 }
 
 #[test]
+fn a_pasted_read_waits_for_the_write_before_it() {
+    let mut v = visitor();
+    v.enter("redis-cli -c -p 7000");
+    for line in ["SET user:1001 a", "GET user:1001"] {
+        v.type_in(line).press(KeyCode::Enter);
+    }
+    v.wait(1.0).sees("GET user:1001").sees("has the value of the latest write");
+}
+
+#[test]
 fn commands_get_their_replies_while_the_clock_runs() {
     let mut v = visitor();
     for (line, reply) in [

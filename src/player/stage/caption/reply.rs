@@ -316,6 +316,10 @@ impl Scene<'_> {
 
     /// Compares what a node had of a key with the learner's latest write.
     fn explain_read(&self, key: &[u8], node: usize, before: &World) -> Option<String> {
+        // A write that was still on its way may have arrived before the read, or after it.
+        if before.tools().any(|tool| !tool.is_done()) {
+            return None;
+        }
         let stored = before.stored_key(HostId::new(node), key);
         let write = before.last_write().filter(|write| *write.key == *key);
         let written = write.filter(|it| it.after != it.before).and_then(|it| it.after.as_ref());
