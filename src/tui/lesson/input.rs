@@ -58,12 +58,19 @@ impl LessonPlayer {
             return;
         }
         let is_checked = self.path.stop() == Stop::Exercise && !self.card.has_console;
+        let is_unsolved = is_checked && !self.path.clock().is_playing() && !self.path.has_passed();
         let has_field = self
             .card
             .blocks
             .iter()
             .any(|block| matches!(block, CardBlock::Field { is_number: false, .. }));
         match (key.code, keys::action(key)) {
+            (KeyCode::Char(c), _)
+                if is_unsolved && c.is_ascii_lowercase() && c != 'q' && !is_ctrl =>
+            {
+                self.press(LessonInput::Enter);
+                self.model.open_console(c.into());
+            }
             // The learner may still be typing a command, or trying to move the cursor.
             (KeyCode::Char(c), _) if is_checked && c.is_alphanumeric() && c != 'q' => {}
             (KeyCode::Left | KeyCode::Right, _) if has_field => {}
