@@ -161,7 +161,9 @@ fn key_lines(m: &Model, column: usize) -> Vec<Line<'static>> {
 fn sign_lines(m: &Model, column: usize) -> Vec<Line<'static>> {
     let title = |name: Localized| m.theme.line(m.say(name), Ink::Accent);
     let explain = |(sign, means): (&str, Localized)| key_entry(m, sign, m.say(means), column);
-    let mut lines = vec![title(words::SIGNS_CHART)];
+    let mut lines = vec![title(localized("Masters on the stage", "画面上的主节点"))];
+    lines.extend(MASTER_SIGNS.into_iter().flat_map(explain));
+    lines.push(title(words::SIGNS_CHART));
     lines.extend(LANE_SIGNS.into_iter().flat_map(explain));
     if m.is_cluster() {
         lines.extend(CLUSTER_SIGNS.into_iter().flat_map(explain));
@@ -203,6 +205,11 @@ const FIRST_KEYS: [Action; 13] = [
     Action::Quit,
 ];
 
+#[rustfmt::skip]
+const MASTER_SIGNS: [(&str, Localized); 2] = [
+    ("✓", localized("if it died now, a replica would take over", "现在宕机的话，会有从节点接替")),
+    ("!", localized("its death would lose writes, or stop them", "现在宕机的话，写入会丢失或一直中断")),
+];
 #[rustfmt::skip]
 const LANE_SIGNS: [(&str, Localized); 4] = [
     ("━ ─", localized("master, replica", "正常的主节点、从节点")),
