@@ -12,7 +12,7 @@ use crate::tui::theme::Ink;
 const OWNED: [char; 2] = ['█', '▓'];
 
 /// Says at the left end of the scale what the bar shows.
-pub(super) const FIRST_SLOT: Localized = localized("16384 hash slots: 0", "16384 个哈希槽：0");
+pub(super) const FIRST_SLOT: Localized = localized("hash slots from 0", "哈希槽 0");
 
 pub(super) fn rows(maps: &[SlotMap]) -> u16 {
     if maps.is_empty() { 0 } else { 1 + maps.len() as u16 }

@@ -44,7 +44,7 @@ const WORDS = {
   lessonOnRun: ["Lesson {0} explains this", "第 {0} 课详解这个过程"],
   thisLesson: ["Start this lesson", "开始这一课"],
   trySentinel: ["Try Sentinel", "试试哨兵"],
-  firstSlot: ["16384 hash slots: 0", "16384 个哈希槽：0"],
+  firstSlot: ["hash slots from 0", "哈希槽 0"],
   allLessons: ["All lessons", "全部课程"],
   lesson: ["Lesson", "课程"],
   terms: ["Terms in this lesson", "本课术语"],

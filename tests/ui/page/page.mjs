@@ -56,7 +56,7 @@ step("the first picture needs no engine", async () => {
   await page.route("**/engine.js", () => {});
   await page.goto(home, { waitUntil: "commit" });
   await page.waitForFunction(() => document.querySelectorAll(".actor").length === 7);
-  assert.match(await text(page, "#maps"), /16384 hash slots: 0.*5461/s);
+  assert.match(await text(page, "#maps"), /hash slots from 0.*5461/s);
   assert.match(await text(page, "header"), /Redis Cluster, simulated/);
   await page.close();
   const context = await browser.newContext({ javaScriptEnabled: false });
