@@ -5,14 +5,14 @@
 
 use std::sync::Arc;
 
-use super::last_action::Snapshots;
+use super::last_action::{LastAction, Snapshots};
 use super::protection::Protection;
 use super::service_cache::ServiceCache;
 use crate::base::{Dur, Lang, SimTime};
 use crate::check::ledger::WriteSet;
 use crate::check::{Book, Cause, Ledger, ledger};
 use crate::explain::{self, recap::Recap, summary::Lost};
-use crate::service::{Account, Service, Span};
+use crate::service::{Account, RunningAccount, Service, Span};
 use crate::trace::{Event, Fact, Level, sentinel::Kind};
 use crate::world::{World, plan::Plan, timeline::Timeline};
 
@@ -143,6 +143,24 @@ impl Accounts {
     /// do not depend on how far writes have been counted.
     pub(crate) fn service(&self, timeline: &Timeline) -> (Service, Account) {
         self.shown_service.read(timeline.world())
+    }
+
+    /// Returns the account that has followed the run on the screen.
+    pub(super) fn running_account(&self) -> RunningAccount {
+        self.shown_service.running_account()
+    }
+
+    /// Returns whether the caption would have to replay the run up to the latest action.
+    pub(crate) fn is_snapshot_due(&self, timeline: &Timeline) -> bool {
+        let last = LastAction::of(timeline.world(), |_| true);
+        last.is_some_and(|last| !self.around_action.has(&last))
+    }
+
+    /// Does that replay now, so that no frame has to.
+    pub(crate) fn prepare_snapshot(&self, timeline: &Timeline) {
+        if let Some(last) = LastAction::of(timeline.world(), |_| true) {
+            self.around_action.of(timeline, &last);
+        }
     }
 
     /// Returns whether every slot is served at the current time of the timeline.

@@ -8,7 +8,7 @@ use crate::base::{Bilingual, Dur, SimTime};
 use crate::check::recovery::time_limit;
 use crate::explain::{lost_master, sentinel};
 use crate::rerun::readiness::{Drill, Readiness, Victim, masters};
-use crate::service::{Cause, Service};
+use crate::service::{Cause, RunningAccount};
 use crate::trace::{HostId, Level};
 use crate::world::World;
 use crate::world::timeline::{Replay, Timeline};
@@ -50,6 +50,7 @@ enum Work {
 #[derive(Clone, Debug)]
 struct Drills {
     world: World,
+    account: RunningAccount,
     /// The masters that have no answer yet. The drill is about the last one.
     masters: Vec<HostId>,
     drill: Option<Drill>,
@@ -80,6 +81,7 @@ impl Accounts {
     /// Dispatches at most this many events in the copies.
     pub(crate) fn judge_protection(&mut self, timeline: &Timeline, events: u64) {
         let Some(moment) = self.moment_to_judge(timeline) else { return };
+        let account = self.running_account();
         let protection = &mut self.protection;
         // Work on a recent moment goes on, or a busy run would never get an answer.
         protection.work.take_if(|(at, _)| *at > moment || moment.since(*at) > PERIOD);
@@ -89,7 +91,7 @@ impl Accounts {
         match work {
             Work::Approach(mut replay) => {
                 let next = if replay.approach(events) {
-                    Work::Drills(Box::new(Drills::of(replay.into_world())))
+                    Work::Drills(Box::new(Drills::of(replay.into_world(), account)))
                 } else {
                     Work::Approach(replay)
                 };
@@ -131,15 +133,15 @@ impl Accounts {
 }
 
 impl Drills {
-    fn of(world: World) -> Drills {
-        let mut masters = masters(&Service::of(&world));
+    fn of(world: World, mut account: RunningAccount) -> Drills {
+        let mut masters = masters(&account.read(&world).0);
         masters.reverse();
-        Drills { world, masters, drill: None, obstacle: None, prospects: Vec::new() }
+        Drills { world, account, masters, drill: None, obstacle: None, prospects: Vec::new() }
     }
 
     fn advance(&mut self, events: u64) {
         let Some(&master) = self.masters.last() else { return };
-        let begin = || Drill::begin(&self.world, Victim::Master(master));
+        let begin = || Drill::begin(&self.world, &Victim::Master(master), self.account.clone());
         let drill = self.drill.get_or_insert_with(begin);
         let overdue = self.world.now() + self.world.plan.detection_time() * OVERDUE_AFTER;
         let look_for_obstacle = |w: &World| {
@@ -148,7 +150,7 @@ impl Drills {
             }
         };
         if let Some(readiness) = drill.advance(&self.world, events, look_for_obstacle) {
-            let service = Service::of(&drill.world);
+            let service = drill.service();
             let is_unreplaced = service.absent_masters().contains(&master);
             self.prospects.push(Prospect {
                 master,

@@ -47,6 +47,10 @@ impl ServiceCache {
         (entry.service.clone(), entry.account.clone())
     }
 
+    pub fn running_account(&self) -> RunningAccount {
+        self.lock().running.clone()
+    }
+
     /// Returns whether every slot is served.
     pub fn is_up(&self, w: &World) -> bool {
         self.current_entry(w).service.is_up()

@@ -78,7 +78,7 @@ pub(crate) fn masters(service: &Service) -> Vec<HostId> {
 }
 
 fn kill(original: &World, victim: &Victim, limit: u64) -> Spent<Readiness> {
-    let mut drill = Drill::begin(original, victim.clone());
+    let mut drill = Drill::begin(original, victim, RunningAccount::default());
     let answer = drill.advance(original, limit, |_| {});
     Spent { answer, events: drill.world.dispatched() - original.dispatched() }
 }
@@ -87,7 +87,8 @@ fn kill(original: &World, victim: &Victim, limit: u64) -> Spent<Readiness> {
 #[derive(Clone, Debug)]
 pub(crate) struct Drill {
     pub world: World,
-    victim: Victim,
+    /// The masters among the victims.
+    dead: Vec<HostId>,
     account: RunningAccount,
     /// When the copy was last looked at, and when it was last found without service.
     looked_at: SimTime,
@@ -95,7 +96,10 @@ pub(crate) struct Drill {
 }
 
 impl Drill {
-    pub fn begin(original: &World, victim: Victim) -> Drill {
+    /// `account` saves time if it has followed the original's run.
+    pub fn begin(original: &World, victim: &Victim, mut account: RunningAccount) -> Drill {
+        let mut dead = masters(&account.read(original).0);
+        dead.retain(|&master| victim.includes(original, master));
         let mut world = Branch::new(original, None, 0).world;
         world.cancel_steps();
         for host in world.hosts.ids() {
@@ -107,7 +111,11 @@ impl Drill {
             world.act(&if is_process { Action::Kill { node } } else { Action::Crash { node } });
         }
         let now = world.now();
-        Drill { world, victim, account: RunningAccount::default(), looked_at: now, up_since: now }
+        Drill { world, dead, account, looked_at: now, up_since: now }
+    }
+
+    pub fn service(&mut self) -> Service {
+        self.account.read(&self.world).0
     }
 
     /// Dispatches at most this many events. Returns `None` if the answer needs more. Shows the copy
@@ -151,9 +159,7 @@ impl Drill {
         let is_continued = |master: HostId| {
             successors.iter().any(|&node| after.continues_stream(node, before.dataset(master)))
         };
-        let mut dead = masters(&Service::of(before));
-        dead.retain(|&master| self.victim.includes(before, master));
-        if dead.into_iter().all(is_continued) {
+        if self.dead.iter().copied().all(is_continued) {
             Readiness::Ready { downtime }
         } else {
             Readiness::LosesData { downtime }

@@ -70,6 +70,11 @@ impl Clone for Snapshots {
 }
 
 impl Snapshots {
+    pub fn has(&self, action: &LastAction<'_>) -> bool {
+        let kept = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        kept.as_ref().is_some_and(|snapshot| snapshot.at == action.at)
+    }
+
     pub fn of(&self, timeline: &Timeline, action: &LastAction<'_>) -> Arc<Snapshot> {
         let mut kept = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         kept.take_if(|snapshot| snapshot.at != action.at);
