@@ -60,7 +60,12 @@ impl Model {
         let looks = self.panel == Panel::Packets && !self.has_packets();
         let is_counting = self.branch_to_count().is_some();
         let has_reruns = self.is_rehearsing() || self.coach.is_working();
-        behind || looks || is_counting || self.wants_protection() || has_reruns
+        let lacks_caption = self.wants_snapshot() || self.wants_protection();
+        behind || looks || is_counting || lacks_caption || has_reruns
+    }
+
+    fn wants_snapshot(&self) -> bool {
+        self.shows_stage() && self.lesson.is_none() && self.accounts.is_snapshot_due(&self.timeline)
     }
 
     /// In a lesson, the marks would give away the answers to its questions.
@@ -95,6 +100,8 @@ impl Model {
             self.look_for_packets(events);
         } else if let Some(branch) = self.branch_to_count() {
             self.count_writes(branch, events);
+        } else if self.wants_snapshot() {
+            self.accounts.prepare_snapshot(&self.timeline);
         } else if self.wants_protection() {
             self.accounts.judge_protection(&self.timeline, events);
         } else if self.coach.is_working() {
