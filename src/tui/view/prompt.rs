@@ -69,7 +69,14 @@ fn keys(m: &Model) -> Vec<FooterKey> {
         FooterKey { is_essential: true, ..key("?", localized("help", "帮助")) },
         FooterKey { is_essential: true, ..key("^C", localized("quit", "退出")) },
     ];
-    review_key(m).into_iter().chain(others).collect()
+    review_key(m).into_iter().chain(progress(m)).chain(others).collect()
+}
+
+/// Returns the word that lists the lessons, with the number of those that are passed.
+fn progress(m: &Model) -> Option<FooterKey> {
+    let (finished, all) = m.navigation.offers.finished;
+    let name = format!("{finished}/{all}");
+    (finished > 0).then(|| FooterKey { key: "lessons".into(), name, is_essential: false })
 }
 
 /// Says what Enter would do with a line that represents a shortcut, or how the line may go on.

@@ -241,7 +241,7 @@ fn the_blind_stage_of_the_exam_learns_from_a_check() {
 #[test]
 fn enter_continues_with_the_next_lesson() {
     let mut v = Visitor::after(&["01-one-node", "02-architecture"], Lang::En, (80, 24));
-    v.sees("Enter for lesson 3").press(KeyCode::Esc).resize((120, 36));
+    v.sees("Enter for lesson 3").sees("lessons 2/23").press(KeyCode::Esc).resize((120, 36));
     v.sees("lessons 2/23").press(KeyCode::Enter).sees_lesson(3);
     v.type_in("q").sees("2/").sees("✓").press(KeyCode::Enter).sees_lesson(3);
     assert!(v.home.path().join("lessons").exists());
