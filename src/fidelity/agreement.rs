@@ -11,7 +11,7 @@ use super::report::text;
 use crate::base::{Lang, tr};
 use crate::lab::experiment::samples;
 use crate::lab::measure::measure;
-use crate::lab::metric::{self, HELD, LOST_BY, MECHANISM, NOT_VIOLATED, VIOLATED};
+use crate::lab::metric::{self, Metric};
 use crate::lab::report::rows::TrialRow;
 use crate::lab::samples::{Samples, Unit};
 use crate::lab::stats::{self, Bootstrap};
@@ -25,7 +25,7 @@ const MIN_MS: f64 = 50.0;
 const CLOSE_MS: f64 = 25.0;
 /// Metrics that depend on the simulator as well as on the servers. The rates include the time until
 /// the simulator notices that the deployment has formed, and it polls real programs less often.
-const BOOKKEEPING: [&str; 3] = ["n_events", "bus_messages_per_s", "bytes_bus_per_s"];
+const BOOKKEEPING: [Metric; 3] = [Metric::Events, Metric::BusMessages, Metric::BusBytes];
 /// The number of bootstrap resamples. It is lower than for a recording, because a table has
 /// hundreds of comparisons.
 const RESAMPLES: u32 = 4000;
@@ -105,15 +105,15 @@ fn remove_incomparable_metrics(simulated: &mut [TrialRow], real: &mut [TrialRow]
     // Real trials that an earlier release stored lack some metrics.
     let has_account = |row: &TrialRow| metric::has_account(&row.metrics);
     let real_lacks_account = simulated.iter().any(has_account) && !real.iter().all(has_account);
+    let is_incomparable = |metric: Metric| {
+        real_lacks_account && (metric.needs_account() || metric.is_bound())
+            // Work takes no time on real servers, and their logs say less about replication.
+            || metric.is_of_experience()
+            || matches!(metric, Metric::Mechanism(_))
+            || BOOKKEEPING.contains(&metric)
+    };
     for row in simulated.iter_mut().chain(real) {
-        if real_lacks_account {
-            row.metrics.retain(|name, _| !metric::needs_account(name) && !metric::is_bound(name));
-        }
-        // Work takes no time on real servers, and their logs say less about replication.
-        row.metrics.retain(|name, _| !metric::is_of_experience(name));
-        row.metrics.retain(|name, _| {
-            !name.starts_with(MECHANISM) && !BOOKKEEPING.contains(&name.as_str())
-        });
+        row.metrics.retain(|name, _| !is_incomparable(Metric::parse(name)));
     }
 }
 
@@ -123,8 +123,10 @@ fn fill_missing_metrics(simulated: &mut [TrialRow], real: &mut [TrialRow]) {
     for name in names.cloned().collect::<BTreeSet<String>>() {
         // Trials omit counts of violations and losses that are zero. Any other metric stays without
         // a value, so that a time that one side never has is compared by how often it occurs.
-        let is_count =
-            [VIOLATED, NOT_VIOLATED, LOST_BY].iter().any(|prefix| name.starts_with(prefix));
+        let is_count = matches!(
+            Metric::parse(&name),
+            Metric::Violated(_) | Metric::NotViolated(_) | Metric::LostBy(_)
+        );
         for row in simulated.iter_mut().chain(real.iter_mut()) {
             row.metrics.entry(name.clone()).or_insert(is_count.then_some(0.0));
         }
@@ -144,8 +146,12 @@ pub(crate) enum Judgement {
 impl Judgement {
     pub fn of(comparison: &Comparison) -> Judgement {
         let mut rows = Vec::from_iter(comparison.failures());
-        let is_outcome =
-            |row: &Row| [HELD, VIOLATED, NOT_VIOLATED].iter().any(|p| row.metric.starts_with(p));
+        let is_outcome = |row: &Row| {
+            matches!(
+                Metric::parse(&row.metric),
+                Metric::Held(_) | Metric::Violated(_) | Metric::NotViolated(_)
+            )
+        };
         rows.sort_by_key(|row| !is_outcome(row));
         if rows.is_empty() {
             Judgement::Agrees

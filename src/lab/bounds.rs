@@ -5,11 +5,15 @@
 
 use std::fmt;
 
+use super::binomial::{share_interval, sign_test};
 use super::report::number;
-use super::stats::{Bootstrap, Difference, Interval, Summary, quantile, sorted, wilson};
+use super::stats::{Bootstrap, Difference, Interval, Summary, quantile, sorted};
 
 /// Takes the place of infinity, which would turn into NaN when quantiles are interpolated.
 const UNBOUNDED: f64 = 1e200;
+
+/// Two values that differ by less than this share count as the same.
+pub(crate) const NOTICEABLE: f64 = 0.03;
 
 /// A measurement or a statistic.
 #[derive(Clone, Copy, Debug, PartialEq)]
@@ -87,6 +91,11 @@ impl Sample {
         &self.exact
     }
 
+    /// Returns the number of values that are known to be at least `level`.
+    pub(crate) fn at_least(&self, level: f64) -> usize {
+        self.len() - self.low.partition_point(|&value| value < level)
+    }
+
     pub(crate) fn is_exact(&self) -> bool {
         self.exact.len() == self.len()
     }
@@ -103,6 +112,16 @@ impl Sample {
         Some(if low == high { Value::Exact(low) } else { Value::AtLeast(low) })
     }
 
+    /// Returns whether there are enough values for one to lie beyond the quantile `q`.
+    pub(crate) fn supports(&self, q: f64) -> bool {
+        q == 1.0 || q <= 0.5 || (self.len() as f64 * (1.0 - q) + 1e-9) >= 1.0
+    }
+
+    /// Like [`Sample::quantile`], but `None` unless the sample [supports](Sample::supports) it.
+    pub(crate) fn supported_quantile(&self, q: f64) -> Option<Value> {
+        if self.supports(q) { self.quantile(q) } else { None }
+    }
+
     pub(crate) fn mean(&self) -> Option<Value> {
         if self.low.is_empty() {
             return None;
@@ -113,23 +132,18 @@ impl Sample {
 
     /// Summarises the sample, which comes from `trials` trials. Statistics that are not exact, and
     /// open ends of intervals, are NaN.
-    pub(crate) fn summary(
-        &self,
-        name: &str,
-        trials: usize,
-        bootstrap: Bootstrap,
-    ) -> Option<Summary> {
-        let low = Summary::of(name, &self.low, trials, bootstrap)?;
+    pub(crate) fn summary(&self, trials: usize) -> Option<Summary> {
+        let low = Summary::of_sorted(&self.low, trials)?;
         if self.is_exact() {
             return Some(low);
         }
-        let high = Summary::of(name, &self.high, trials, bootstrap)?;
+        let high = Summary::of_sorted(&self.high, trials)?;
         let n = self.exact.len();
         Some(Summary {
             n,
             trials,
             share: n as f64 / trials as f64,
-            share_interval: wilson(n, trials),
+            share_interval: share_interval(n, trials),
             min: exact_or_nan(low.min, high.min),
             p10: exact_or_nan(low.p10, high.p10),
             median: exact_or_nan(low.median, high.median),
@@ -141,6 +155,12 @@ impl Sample {
             mean: f64::NAN,
             difference: None,
         })
+    }
+
+    /// Returns the 95% bootstrap interval of the median. An open end is NaN.
+    pub(crate) fn bootstrap_median(&self, name: &str, bootstrap: Bootstrap) -> Option<Interval> {
+        let around = |values| bootstrap.quantile_interval(name, values, 0.5, 0.95);
+        Some(union_of_intervals(around(&self.low)?, around(&self.high)?))
     }
 }
 
@@ -174,15 +194,7 @@ impl PairedDifferences {
     pub(crate) fn sign_test(&self) -> f64 {
         let above = self.low.iter().filter(|&&low| low > 0.0).count();
         let below = self.low.iter().filter(|&&low| low < 0.0).count();
-        // The terms of the binomial distribution are too small for a float, so use logarithms.
-        let pairs = above + below;
-        let mut ln_term = -(pairs as f64) * std::f64::consts::LN_2;
-        let mut tail = 0.0;
-        for k in 0..=below {
-            tail += libm::exp(ln_term);
-            ln_term += libm::log((pairs - k) as f64 / (k + 1) as f64);
-        }
-        (2.0 * tail).min(1.0)
+        sign_test(above, below)
     }
 
     /// Returns the median, if it is exact.
@@ -193,13 +205,10 @@ impl PairedDifferences {
     }
 
     /// Returns the median with its confidence interval, if the median is exact.
-    pub(crate) fn summary(&self, name: &str, bootstrap: Bootstrap) -> Option<Difference> {
+    pub(crate) fn summary(&self) -> Option<Difference> {
         let median = self.median()?;
-        let low = Difference::of(name, &self.low, bootstrap)?;
-        if self.low == self.high {
-            return Some(low);
-        }
-        let high = Difference::of(name, &self.high, bootstrap)?;
+        let low = Difference::of(&self.low)?;
+        let high = Difference::of(&self.high)?;
         Some(Difference { median, interval: union_of_intervals(low.interval, high.interval) })
     }
 }
@@ -229,7 +238,7 @@ mod tests {
         assert_eq!(one_open.quantile(1.0), Some(AtLeast(5.0)));
         let two_open = sample(&[Exact(1.0), AtLeast(5.0), AtLeast(5.0)]);
         assert_eq!(two_open.quantile(0.5).map(|v| v.to_string()).as_deref(), Some("≥5"));
-        let summary = one_open.summary("x", 3, Bootstrap::default()).expect("values");
+        let summary = one_open.summary(3).expect("values");
         assert_eq!((summary.n, summary.median), (2, 2.0));
         assert!(summary.max.is_nan() && summary.median_interval.high.is_nan());
     }

@@ -9,16 +9,20 @@
 //! never cause one, so they count towards the rate but are not simulated. If the scenario has no
 //! fault, its first master is killed.
 //!
+//! A timeout is only recommended if the upper end of a 95% interval meets the goal. While the
+//! interval leaves that open, more trials are run.
+//!
 //! Start with [`Pauses`], then [`budget`].
 
 use std::{ops::RangeInclusive, sync::Arc};
 
+use super::binomial::{share_interval, trials_to_rule_out};
 use super::bounds::{Sample, Value};
 use super::formed::ClusterCache;
 use super::measure::{Metrics, measure};
-use super::metric::{self, FAILOVERS, NEW_MASTER, OUTAGE, PHASE, SLOTS_SERVED};
+use super::metric::{self, Metric};
 use super::parallel::par_map_while;
-use super::{stats::wilson, steps::is_fault};
+use super::steps::is_fault;
 use crate::base::{Dur, Error, Quantiles, Rng, error, text, tr};
 use crate::check::recovery::RunLength;
 use crate::check::{Run, Script};
@@ -152,6 +156,53 @@ pub(crate) struct MeasuredCost {
     pub false_per_week_at_most: f64,
     pub outage: Sample,
     pub phases: Vec<(&'static str, Sample)>,
+    trials: TimeoutTrials,
+}
+
+/// What a timeout has to achieve.
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum Goal {
+    /// At most one outage in a hundred is longer than this.
+    Outage(Dur),
+    /// There are at most this many unnecessary failovers per week.
+    Failovers(f64),
+}
+
+/// More trials than this are only run if the user asks for them.
+const MAX_TRIALS: usize = 3000;
+
+/// How often the trials have missed a goal, and how often they may.
+struct Tally {
+    misses: usize,
+    trials: usize,
+    allowed_share: f64,
+}
+
+impl Tally {
+    fn is_met(&self) -> bool {
+        share_interval(self.misses, self.trials).high <= self.allowed_share
+    }
+
+    fn is_missed(&self) -> bool {
+        share_interval(self.misses, self.trials).low > self.allowed_share
+    }
+
+    /// Returns the number of trials at which to look again. `None` if the answer is known, or if
+    /// there is little hope that [`MAX_TRIALS`] will show the goal to be met.
+    fn next_look(&self) -> Option<usize> {
+        let fewest = trials_to_rule_out(self.allowed_share);
+        let is_hopeless = self.allowed_share <= 0.0
+            || self.trials as f64 >= fewest
+                && self.misses as f64 > self.allowed_share * self.trials as f64;
+        if self.is_met() || self.is_missed() || is_hopeless {
+            return None;
+        }
+        let mut next = (2 * self.trials).min(MAX_TRIALS);
+        if self.trials < fewest as usize {
+            next = next.min(fewest as usize);
+        }
+        (next > self.trials && fewest <= MAX_TRIALS as f64).then_some(next)
+    }
 }
 
 impl MeasuredCost {
@@ -174,12 +225,52 @@ impl MeasuredCost {
         self.cost.unserved == self.runs
     }
 
-    /// Returns whether the p99 of the outage is known to be at most `limit`.
-    pub(crate) fn is_within(&self, limit: Dur) -> bool {
-        let p99 = self.outage.quantile(0.99).and_then(Value::exact);
-        p99.is_some_and(|ms| ms * 1000.0 <= limit.0 as f64)
+    fn tally(&self, goal: Goal) -> Tally {
+        match goal {
+            Goal::Outage(limit) => {
+                let within = self.cost.outage.partition_point(|ms| ms * 1000.0 <= limit.0 as f64);
+                Tally { misses: self.runs - within, trials: self.runs, allowed_share: 0.01 }
+            }
+            Goal::Failovers(limit) => {
+                let pauses = self.trials.long_pauses_per_week();
+                let allowed_share = if pauses <= limit { 1.0 } else { limit / pauses };
+                Tally { misses: self.cost.failovers, trials: self.cost.paused, allowed_share }
+            }
+        }
+    }
+
+    /// Returns whether the trials show that the timeout meets a goal.
+    pub(crate) fn meets(&self, goal: Goal) -> bool {
+        self.tally(goal).is_met()
+    }
+
+    /// Returns whether the trials show that the timeout misses a goal.
+    pub(crate) fn misses(&self, goal: Goal) -> bool {
+        self.tally(goal).is_missed()
+    }
+
+    /// Returns how many trials to add, in order to learn whether the timeout meets a goal.
+    pub(crate) fn missing_trials(&self, goal: Goal) -> Option<usize> {
+        let tally = self.tally(goal);
+        Some(tally.next_look()? - tally.trials)
+    }
+
+    /// Returns whether the timeout meets a goal, or more trials could still show that.
+    pub(crate) fn may_meet(&self, goal: Goal) -> bool {
+        self.meets(goal) || self.missing_trials(goal).is_some()
+    }
+
+    /// Runs more trials of the kind that a goal depends on. `tick` is as in [`budget`].
+    pub(crate) fn add_trials(&mut self, goal: Goal, count: usize, tick: Tick<'_>) {
+        match goal {
+            Goal::Outage(_) => self.trials.add_runs(count, tick),
+            Goal::Failovers(_) => self.trials.add_pauses(count, tick),
+        }
+        *self = self.trials.clone().measure();
     }
 }
+
+type Tick<'a> = &'a (dyn Fn() -> bool + Sync);
 
 /// The number of runs and the first seed. Runs use consecutive seeds.
 #[derive(Clone, Copy, Debug)]
@@ -267,8 +358,21 @@ pub(crate) fn measure_timeouts(
         if let Some(program) = program {
             scenario.install(program)?;
         }
-        let Some(cost) = measure_timeout(&scenario, timeout, pauses, trials, tick) else { break };
-        out.push(cost);
+        scenario.script.expectations.clear();
+        let mut of_timeout = TimeoutTrials {
+            scenario,
+            formed: ClusterCache::default(),
+            timeout,
+            pauses,
+            first_seed: trials.first_seed,
+            runs: Vec::new(),
+            failed_over: Vec::new(),
+        };
+        of_timeout.add_runs_with_pauses(trials.count as usize, tick);
+        if of_timeout.runs.is_empty() {
+            break;
+        }
+        out.push(of_timeout.measure());
     }
     Ok(out)
 }
@@ -305,65 +409,108 @@ fn initial_masters(plan: &Plan) -> Vec<&str> {
     data().take(count).map(|n| n.name.as_str()).collect()
 }
 
-fn measure_timeout(
-    scenario: &Scenario,
+/// The trials of one timeout. Both kinds use consecutive seeds.
+#[derive(Clone, Debug)]
+struct TimeoutTrials {
+    scenario: Scenario,
+    formed: ClusterCache,
     timeout: u64,
     pauses: Pauses,
-    trials: Trials,
-    tick: &(dyn Fn() -> bool + Sync),
-) -> Option<MeasuredCost> {
-    let mut scenario = scenario.clone();
-    scenario.script.expectations.clear();
-    let formed = ClusterCache::default();
-    let beyond = pauses.share_at_least(Dur::ms(timeout / 2));
-    let run = |k: usize| {
-        let seed = trials.first_seed.wrapping_add(k as u64);
-        let metrics =
-            measure(&formed.run(&scenario, seed, Level::Notice, RunLength::UntilRecovered));
-        let failed_over =
-            (beyond > 0).then(|| pause_causes_failover(&scenario, timeout, pauses, beyond, seed));
-        tick().then_some((metrics, failed_over))
-    };
-    let (runs, failed_over): (Vec<Metrics>, Vec<Option<bool>>) =
-        par_map_while(trials.count as usize, run).into_iter().unzip();
-    if runs.is_empty() {
-        return None;
+    first_seed: u64,
+    /// The runs of the scenario.
+    runs: Vec<Metrics>,
+    /// Whether each simulated pause caused a failover.
+    failed_over: Vec<bool>,
+}
+
+impl TimeoutTrials {
+    /// Returns the share of pauses that are long enough to be simulated, multiplied by 2^32.
+    fn long_share(&self) -> u64 {
+        self.pauses.share_at_least(Dur::ms(self.timeout / 2))
     }
-    let sample =
-        |name: &str| -> Sample { runs.iter().filter_map(|run| metric::value(run, name)).collect() };
-    let outage = sample(OUTAGE);
-    let new_master = if scenario.plan.has_sentinels() { NEW_MASTER } else { SLOTS_SERVED };
-    let mut phases: Vec<(&str, Sample)> = metric::phase_keys()
-        .into_iter()
-        .map(|name| (name, sample(&format!("{PHASE}{name}"))))
-        .collect();
-    phases.retain(|(_, lengths)| !lengths.is_blank());
-    let paused = failed_over.iter().flatten().count();
-    let failovers = failed_over.iter().filter(|&&run| run == Some(true)).count();
-    let share = beyond as f64 / (1u64 << 32) as f64;
-    let chance = failovers as f64 / paused.max(1) as f64;
-    let long_pauses_per_week =
-        pauses.per_week * initial_masters(&scenario.plan).len() as f64 * share;
-    let cost = Cost {
-        timeout,
-        phases: phases.iter().map(|(name, all)| (name.to_string(), all.exact().to_vec())).collect(),
-        unserved: runs.len() - outage.exact().len(),
-        outage: outage.exact().to_vec(),
-        paused,
-        failovers,
-        false_per_week: long_pauses_per_week * chance,
-    };
-    Some(MeasuredCost {
-        cost,
-        runs: runs.len(),
-        not_recovered: runs.iter().filter(|run| !metric::has_recovered(run)).count(),
-        with_failover: runs.iter().filter(|run| metric::get(run, FAILOVERS) > Some(0.0)).count(),
-        with_new_master: sample(new_master).exact().len(),
-        has_result: runs.iter().any(metric::has_failover_or_ended_outage),
-        false_per_week_at_most: long_pauses_per_week * wilson(failovers, paused).high,
-        outage,
-        phases,
-    })
+
+    fn long_pauses_per_week(&self) -> f64 {
+        let share = self.long_share() as f64 / (1u64 << 32) as f64;
+        self.pauses.per_week * initial_masters(&self.scenario.plan).len() as f64 * share
+    }
+
+    fn run(&self, index: usize) -> Metrics {
+        let seed = self.first_seed.wrapping_add(index as u64);
+        measure(&self.formed.run(&self.scenario, seed, Level::Notice, RunLength::UntilRecovered))
+    }
+
+    /// Returns whether a pause causes a failover. `None` if no pause is long enough for that.
+    fn pause(&self, index: usize) -> Option<bool> {
+        let seed = self.first_seed.wrapping_add(index as u64);
+        let long = self.long_share();
+        (long > 0)
+            .then(|| pause_causes_failover(&self.scenario, self.timeout, self.pauses, long, seed))
+    }
+
+    fn add_runs_with_pauses(&mut self, count: usize, tick: Tick<'_>) {
+        let both = |index| {
+            let results = (self.run(index), self.pause(index));
+            tick().then_some(results)
+        };
+        for (metrics, failed_over) in par_map_while(count, both) {
+            self.runs.push(metrics);
+            self.failed_over.extend(failed_over);
+        }
+    }
+
+    fn add_runs(&mut self, count: usize, tick: Tick<'_>) {
+        let done = self.runs.len();
+        let runs = par_map_while(count, |index| tick().then(|| self.run(done + index)));
+        self.runs.extend(runs);
+    }
+
+    fn add_pauses(&mut self, count: usize, tick: Tick<'_>) {
+        let done = self.failed_over.len();
+        let pauses = par_map_while(count, |index| tick().then(|| self.pause(done + index))?);
+        self.failed_over.extend(pauses);
+    }
+
+    fn measure(self) -> MeasuredCost {
+        let runs = &self.runs;
+        let sample =
+            |metric: Metric| Sample::from_iter(runs.iter().filter_map(|it| metric.value(it)));
+        let outage = sample(Metric::Outage);
+        let new_master = if self.scenario.plan.has_sentinels() {
+            Metric::NewMaster
+        } else {
+            Metric::SlotsServed
+        };
+        let keys = metric::phase_keys().into_iter();
+        let mut phases = Vec::from_iter(keys.map(|key| (key, sample(Metric::Phase(key.into())))));
+        phases.retain(|(_, lengths)| !lengths.is_blank());
+        let paused = self.failed_over.len();
+        let failovers = self.failed_over.iter().filter(|&&failed_over| failed_over).count();
+        let long_pauses = self.long_pauses_per_week();
+        let cost = Cost {
+            timeout: self.timeout,
+            phases: phases
+                .iter()
+                .map(|(key, all)| (key.to_string(), all.exact().to_vec()))
+                .collect(),
+            unserved: runs.len() - outage.exact().len(),
+            outage: outage.exact().to_vec(),
+            paused,
+            failovers,
+            false_per_week: long_pauses * (failovers as f64 / paused.max(1) as f64),
+        };
+        MeasuredCost {
+            cost,
+            runs: runs.len(),
+            not_recovered: runs.iter().filter(|run| !metric::has_recovered(run)).count(),
+            with_failover: runs.iter().filter(|run| Metric::Failovers.is_positive(run)).count(),
+            with_new_master: sample(new_master).exact().len(),
+            has_result: runs.iter().any(metric::has_failover_or_ended_outage),
+            false_per_week_at_most: long_pauses * share_interval(failovers, paused).high,
+            outage,
+            phases,
+            trials: self,
+        }
+    }
 }
 
 /// Pauses a random master and returns whether that caused a failover. `beyond` is the share of
@@ -407,15 +554,23 @@ pub fn recommended(costs: &[Cost], limit: f64) -> Option<&Cost> {
 /// The shortest and the longest timeout that can be measured, in ms.
 pub(crate) const TIMEOUTS: RangeInclusive<u64> = 100..=600_000;
 
-/// Returns the longest timeout whose p99 outage is within `limit`.
-pub(crate) fn longest_within(measured: &[MeasuredCost], limit: Dur) -> Option<&MeasuredCost> {
-    measured.iter().filter(|m| m.is_within(limit)).max_by_key(|m| m.cost.timeout)
+/// Returns the index of the best timeout that [may meet](MeasuredCost::may_meet) a goal: the
+/// longest for a limit of the outage, and otherwise the one with the shortest outage.
+pub(crate) fn best_candidate(measured: &[MeasuredCost], goal: Goal) -> Option<usize> {
+    let candidates = measured.iter().filter(|m| m.may_meet(goal)).map(|m| m.cost.clone());
+    let candidates = Vec::from_iter(candidates);
+    let best = match goal {
+        Goal::Outage(_) => candidates.iter().max_by_key(|cost| cost.timeout)?,
+        Goal::Failovers(_) => recommended(&candidates, f64::INFINITY)?,
+    };
+    measured.iter().position(|m| m.cost.timeout == best.timeout)
 }
 
-/// Returns the round timeout to measure next in a binary search for [`longest_within`], or `None`
-/// if the search is over.
+/// Returns the round timeout to measure next in a binary search for the longest one whose outage
+/// stays within `limit`, or `None` if the search is over.
 pub(crate) fn next_timeout(measured: &[MeasuredCost], limit: Dur) -> Option<u64> {
-    let good = longest_within(measured, limit).map_or(0, |m| m.cost.timeout);
+    let best = best_candidate(measured, Goal::Outage(limit));
+    let good = best.map_or(0, |index| measured[index].cost.timeout);
     let too_long = measured.iter().map(|m| m.cost.timeout).filter(|&ms| ms > good).min();
     round_timeout_between(good, too_long, limit)
 }
@@ -498,6 +653,31 @@ mod tests {
         let costs = [cost(1000, 2000.0, 10), cost(5000, 8000.0, 0)];
         assert_eq!((costs[0].outage_at(0.5), costs[0].outage_at(0.99)), (Some(2000.0), None));
         assert_eq!(recommended(&costs, 1.0).map(|cost| cost.timeout), Some(5000));
+    }
+
+    /// Runs trials that miss with this chance until the tally is decided.
+    fn is_accepted(chance: f64, rng: &mut Rng) -> bool {
+        let mut tally = Tally { misses: 0, trials: 0, allowed_share: 0.01 };
+        let mut next = Some(20);
+        while let Some(trials) = next {
+            for _ in tally.trials..trials {
+                tally.misses += usize::from(f64::from(rng.below(100_000)) < chance * 100_000.0);
+            }
+            tally.trials = trials;
+            next = tally.next_look();
+        }
+        tally.is_met()
+    }
+
+    #[test]
+    fn looking_again_rarely_accepts_a_timeout_that_misses_its_goal() {
+        let mut rng = Rng::named(1, "tally");
+        let mut accepted =
+            |chance| -> u32 { (0..200).map(|_| u32::from(is_accepted(chance, &mut rng))).sum() };
+        assert_eq!(accepted(0.0), 200);
+        assert!(accepted(0.003) >= 190);
+        assert!(accepted(0.0101) <= 16);
+        assert_eq!(accepted(0.03), 0);
     }
 
     #[test]

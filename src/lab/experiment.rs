@@ -11,20 +11,22 @@ use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
-use super::metric::{self, FAILED, RECOVERED};
+use super::metric::{self, Metric};
 use super::store;
 use super::{
     formed::ClusterCache, measure::measure, provenance::Provenance, report::rows::TrialRow,
     samples::Samples,
 };
-use crate::base::{Error, Lang, error, text, tr};
+use crate::base::{Dur, Error, Lang, error, text, tr};
 use crate::check::recovery::RunLength;
 use crate::check::{Onlooker, Outcome};
 use crate::real_server::Executable;
 use crate::redis::rules::Version;
 use crate::report::grouped;
+use crate::scenario::faults::{FAULT, NO_FAULT, StandardFault};
 use crate::scenario::vary::{OFF, Setting, vary_staged};
-use crate::scenario::{Directives, Named, Scenario, Source, named};
+use crate::scenario::{Directives, Named, Scenario, Source, has_key, named};
+use crate::world::World;
 
 #[doc(hidden)]
 pub use crate::lab::deprecated::experiment::*;
@@ -138,10 +140,14 @@ pub(super) fn load(source: &Source, settings: &[Setting]) -> Result<Scenario, Er
 /// Returns when a run of the scenario with this text and these settings ends: at its `end`, or else
 /// once it has recovered. The scenario's other files need not exist.
 pub(crate) fn run_length(scenario: &str, settings: &[Setting]) -> RunLength {
-    let has_end = match settings.iter().rfind(|setting| setting.key == "end") {
-        Some(end) => end.value != OFF,
-        None => crate::scenario::has_end(scenario),
-    };
+    let mut has_end = has_key(scenario, "end");
+    for Setting { key, value } in settings {
+        if key == "end" {
+            has_end = value != OFF;
+        } else if key == FAULT && value != NO_FAULT {
+            has_end = false;
+        }
+    }
     if has_end { RunLength::Fixed } else { RunLength::UntilRecovered }
 }
 
@@ -217,6 +223,8 @@ impl Grid {
             let words: Vec<String> = sweeps
                 .iter()
                 .zip(&at)
+                // Earlier releases ran a review's files only without a fault, under these labels.
+                .filter(|(s, v)| s.key != FAULT || s.values[**v] != NO_FAULT)
                 .map(|(s, &v)| format!("{}={}", s.key, s.values[v]))
                 .collect();
             let label = if words.is_empty() { identity.scenario.clone() } else { words.join(" ") };
@@ -241,6 +249,18 @@ impl Grid {
     /// Returns the index of a point's scenario.
     pub(crate) fn scenario_of(&self, point: usize) -> usize {
         if self.scenario_count() > 1 { self.points[point].at[0] } else { 0 }
+    }
+
+    /// Returns the faults of a review, in which the other sweeps are compared under each of them.
+    /// Empty for other experiments.
+    pub(crate) fn faults(&self) -> Vec<&'static StandardFault> {
+        match &self.identity.sweeps[..] {
+            [_, .., last] if last.key == FAULT => {
+                let faults = last.values.iter().map(|name| StandardFault::find(name));
+                faults.collect::<Result<_, _>>().unwrap_or_default()
+            }
+            _ => Vec::new(),
+        }
     }
 
     /// Returns all settings that change the scenario at a point.
@@ -407,13 +427,47 @@ impl Experiment {
     ///
     /// # Errors
     /// If no trial can have it.
-    pub(crate) fn metric(&self, name: &str) -> Result<String, Error> {
+    pub(crate) fn metric(&self, name: &str) -> Result<Metric, Error> {
         let has_sentinels = self.scenarios.iter().all(|s| s.plan.has_sentinels());
-        let name = metric::canonical(name, has_sentinels);
-        if name != FAILED {
-            metric::check(&name, &self.scenarios)?;
+        let metric = Metric::from_option(name, has_sentinels);
+        if !metric.is_derived() {
+            metric::check(&metric, &self.scenarios)?;
         }
-        Ok(name)
+        Ok(metric)
+    }
+
+    /// Returns the sweep of the standard faults that suit all points. `None` unless the experiment
+    /// compares several deployments without steps.
+    pub(crate) fn sweep_of_faults(&self) -> Option<Sweep> {
+        let has_steps = self.sources.iter().any(|source| has_key(&source.text, "step"));
+        let has_fault = self.grid.settings(0).iter().any(|setting| setting.key == FAULT);
+        if self.sources.len() < 2 || has_steps || has_fault {
+            return None;
+        }
+        let plans = Vec::from_iter(self.scenarios.iter().map(|scenario| &*scenario.plan));
+        let faults = StandardFault::suiting(&plans);
+        let values = Vec::from_iter(faults.iter().map(|fault| fault.name.to_string()));
+        (!values.is_empty()).then(|| Sweep { key: FAULT.into(), values })
+    }
+
+    /// Returns whether the trials of some point go on until they have recovered.
+    pub(crate) fn waits_for_recovery(&self) -> bool {
+        self.lengths.contains(&RunLength::UntilRecovered)
+    }
+
+    /// Repeats trial `i` of a point up to `end`. Returns `None` if the onlooker stops it.
+    pub(crate) fn world_at(
+        &self,
+        point: usize,
+        i: u64,
+        end: Dur,
+        onlooker: Onlooker,
+    ) -> Option<World> {
+        let seed = self.grid.identity.first_seed.wrapping_add(i);
+        let mut scenario = self.scenarios[point].clone();
+        scenario.script.end = end;
+        let level = scenario.explained_at();
+        Some(self.clusters.run_watched(&scenario, seed, level, RunLength::Fixed, onlooker)?.world)
     }
 
     /// Runs trial `i` of a point. Its seed is the same at every point. If the scenario has no
@@ -465,14 +519,14 @@ impl Experiment {
     pub(super) fn reproduces(&self, row: &TrialRow) -> bool {
         let Some(point) = self.grid.find(&row.variant) else { return false };
         // A trial may have failed a check that is not made any more.
-        if row.metrics.contains_key(RECOVERED) {
+        if Metric::Recovered.is_in(&row.metrics) {
             let again = self.trial(point, row.trial);
             return TrialRow { ok: again.ok && row.ok, ..again }.agrees_with(row);
         }
         // Older versions did not wait for recovery, and also recorded times that were not final.
         let again = self.trial_of_length(point, row.trial, RunLength::Fixed);
         let agrees = |(name, then): (&String, &Option<f64>)| {
-            metric::get(&again.metrics, name).is_none_or(|now| Some(now) == *then)
+            Metric::parse(name).get(&again.metrics).is_none_or(|now| Some(now) == *then)
         };
         (again.seed, again.ok && row.ok, &again.digest) == (row.seed, row.ok, &row.digest)
             && row.metrics.iter().all(agrees)

@@ -2,12 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use super::metric::{self, HELD, LOST_BY, MECHANISM, NEW_MASTER, NOT_VIOLATED, PHASE};
-use super::metric::{DOWNTIME, OUTAGE, OUTAGES, STUCK, TWO_MASTERS, Unsettled};
-use super::metric::{FAILED_SHARE, FULL_SYNCS, LAG, LATENCY_P99};
-use super::metric::{FAILOVER_AT_LEAST, RECOVERED, SLOTS_SERVED, VIOLATED};
-use super::metric::{FIRST_WRITE, GAP_AT_LEAST, GAP_OF, LOST_OF};
-use super::metric::{STALE_AGE, STALE_READS, TIME_TO_SYNC, TOOL_TIME};
+use super::metric::{self, Metric, Unsettled};
 use crate::base::{Dur, SimTime};
 use crate::check::recovery::{Recovery, recovery};
 use crate::check::{self, ledger};
@@ -29,7 +24,7 @@ pub fn measure(outcome: &check::Outcome) -> Metrics {
     let w = &outcome.world;
     let state = recovery(w);
     let mut m = Metrics::new();
-    m.insert(RECOVERED.into(), Some(f64::from(state == Recovery::Complete)));
+    m.insert(Metric::Recovered.name(), Some(f64::from(state == Recovery::Complete)));
     let (account, won, tried) = if w.plan.has_sentinels() {
         let (won, tried) = add_sentinel_failovers(&mut m, w, state);
         (Account::of(w), won, tried)
@@ -43,32 +38,32 @@ pub fn measure(outcome: &check::Outcome) -> Metrics {
         (summary.account, summary.failovers.len(), summary.failovers.len())
     };
     add_service_metrics(&mut m, w, state, &account);
-    let mut count = |name: &str, n: u64| m.insert(name.to_string(), Some(n as f64));
-    count("n_failovers", won as u64);
-    count("n_elections_without_winner", (tried - won) as u64);
+    let mut count = |metric: Metric, n: u64| m.insert(metric.name(), Some(n as f64));
+    count(Metric::Failovers, won as u64);
+    count(Metric::FailedFailovers, (tried - won) as u64);
     let writes = check::ledger(w, &outcome.book, None);
     if writes.sent > 0 {
-        for (name, n) in [
-            ("n_writes_sent", writes.sent),
-            ("n_writes_acked", writes.acked),
-            ("n_writes_kept", writes.kept),
-            ("n_writes_lost", writes.lost),
-            ("n_writes_refused", writes.refused),
-            ("n_writes_unknown", writes.unknown),
-            (STALE_READS, writes.stale_reads),
+        for (metric, n) in [
+            (Metric::WritesSent, writes.sent),
+            (Metric::WritesAcked, writes.acked),
+            (Metric::WritesKept, writes.kept),
+            (Metric::Lost, writes.lost),
+            (Metric::WritesRefused, writes.refused),
+            (Metric::WritesUnknown, writes.unknown),
+            (Metric::StaleReads, writes.stale_reads),
         ] {
-            count(name, n);
+            count(metric, n);
         }
         for (cause, n) in &writes.lost_by_cause {
-            count(&format!("{LOST_BY}{}", cause.name()), *n);
+            count(Metric::LostBy(cause.name().into()), *n);
         }
     }
-    count("n_events", w.dispatched());
+    count(Metric::Events, w.dispatched());
     let seconds = w.now().since(w.net.counted_from).0 as f64 / 1e6;
     if seconds > 0.0 {
         let rate = |n: u64| Some((n as f64 / seconds * 10.0).round() / 10.0);
-        m.insert(metric::BUS_BYTES.into(), rate(w.net.bus_bytes.iter().sum()));
-        m.insert("bus_messages_per_s".into(), rate(w.net.bus_messages.iter().sum()));
+        m.insert(Metric::BusBytes.name(), rate(w.net.bus_bytes.iter().sum()));
+        m.insert(Metric::BusMessages.name(), rate(w.net.bus_messages.iter().sum()));
     }
     add_client_metrics(&mut m, outcome);
     if w.formed_at.is_some() {
@@ -78,14 +73,14 @@ pub fn measure(outcome: &check::Outcome) -> Metrics {
     }
     for verdict in &outcome.verdicts {
         // The same expectation can be checked at several times.
-        let held = m.entry(format!("{HELD}{}", verdict.text)).or_insert(Some(1.0));
+        let held = m.entry(Metric::Held(verdict.text.clone()).name()).or_insert(Some(1.0));
         if !verdict.ok {
             *held = Some(0.0);
         }
     }
     for finding in outcome.findings.iter().filter(|finding| !finding.is_ok()) {
-        let prefix = if finding.expected { NOT_VIOLATED } else { VIOLATED };
-        m.insert(format!("{prefix}{}", finding.invariant.name), Some(1.0));
+        let new = if finding.expected { Metric::NotViolated } else { Metric::Violated };
+        m.insert(new(finding.invariant.name.into()).name(), Some(1.0));
     }
     m
 }
@@ -93,18 +88,21 @@ pub fn measure(outcome: &check::Outcome) -> Metrics {
 /// Adds the metrics that come from the account of the service.
 fn add_service_metrics(metrics: &mut Metrics, w: &World, state: Recovery, account: &Account) {
     if w.formed_at.is_none() {
-        metrics.extend([OUTAGE, DOWNTIME, OUTAGES, TWO_MASTERS].map(|name| (name.into(), None)));
+        metrics.extend(
+            [Metric::Outage, Metric::Downtime, Metric::Outages, Metric::TwoMasters]
+                .map(|metric| (metric.name(), None)),
+        );
         return;
     }
     let is_served = account.open_outage().is_none();
     let longest = account.longest_outage().map_or(Dur::ZERO, |outage| outage.span.length());
-    add_time(metrics, OUTAGE, longest, is_served);
-    add_time(metrics, DOWNTIME, account.downtime(), is_served);
-    metrics.insert(OUTAGES.into(), Some(account.outages.len() as f64));
+    add_time(metrics, Metric::Outage, longest, is_served);
+    add_time(metrics, Metric::Downtime, account.downtime(), is_served);
+    metrics.insert(Metric::Outages.name(), Some(account.outages.len() as f64));
     let has_one_master = account.two_masters.last().is_none_or(|time| time.span.is_over);
-    add_time(metrics, TWO_MASTERS, account.time_with_two_masters(), has_one_master);
+    add_time(metrics, Metric::TwoMasters, account.time_with_two_masters(), has_one_master);
     if is_served && let Some(unsettled) = Unsettled::of(state) {
-        metrics.insert(unsettled.metric(), Some(1.0));
+        metrics.insert(Metric::from(unsettled).name(), Some(1.0));
     }
     let stuck = account.stuck_clients(w);
     if stuck.is_empty() {
@@ -112,52 +110,55 @@ fn add_service_metrics(metrics: &mut Metrics, w: &World, state: Recovery, accoun
     }
     for (group, names) in client_groups(&w.plan) {
         if stuck.iter().any(|stuck| names.contains(&w.names.host_name(stuck.client))) {
-            metrics.insert(format!("{STUCK}{group}"), Some(1.0));
+            metrics.insert(Metric::Stuck(group.into()).name(), Some(1.0));
         }
     }
 }
 
 fn add_request_metrics(metrics: &mut Metrics, experience: &Experience) {
     if let Some((_, span)) = experience.tool {
-        add_time(metrics, TOOL_TIME, span.length(), span.is_over);
+        add_time(metrics, Metric::ReshardTime, span.length(), span.is_over);
     }
     if experience.requests() > 0 {
         let share = experience.total.failed as f64 / experience.requests() as f64;
-        metrics.insert(FAILED_SHARE.into(), Some(share));
+        metrics.insert(Metric::FailedShare.name(), Some(share));
     }
     if let Some(max) = experience.latencies.max() {
-        metrics.insert("latency_median".into(), experience.latencies.percentile(50).map(ms));
-        metrics.insert(LATENCY_P99.into(), experience.latencies.percentile(99).map(ms));
-        metrics.insert("latency_max".into(), Some(ms(max)));
+        metrics.insert(Metric::LatencyMedian.name(), experience.latencies.percentile(50).map(ms));
+        metrics.insert(Metric::LatencyP99.name(), experience.latencies.percentile(99).map(ms));
+        metrics.insert(Metric::LatencyMax.name(), Some(ms(max)));
     }
     if experience.reads > 0 {
-        metrics.insert(STALE_AGE.into(), Some(ms(experience.stale_ages.max().unwrap_or_default())));
+        metrics.insert(
+            Metric::StaleAge.name(),
+            Some(ms(experience.stale_ages.max().unwrap_or_default())),
+        );
     }
 }
 
 fn add_replication_metrics(metrics: &mut Metrics, experience: &Experience) {
     let syncs = &experience.syncs;
     let is_in_sync = syncs.gaps.iter().all(|(_, gap)| gap.is_over);
-    add_time(metrics, TIME_TO_SYNC, syncs.longest_gap(), is_in_sync);
-    let mut count = |name: &str, n: u64| metrics.insert(name.into(), Some(n as f64));
-    count(FULL_SYNCS, syncs.full());
-    count("n_partial_syncs", syncs.count(None));
-    count("n_buffer_overflows", syncs.overflows);
+    add_time(metrics, Metric::TimeToSync, syncs.longest_gap(), is_in_sync);
+    let mut count = |metric: Metric, n: u64| metrics.insert(metric.name(), Some(n as f64));
+    count(Metric::FullSyncs, syncs.full());
+    count(Metric::PartialSyncs, syncs.count(None));
+    count(Metric::BufferOverflows, syncs.overflows);
     for cause in SyncCause::ALL.into_iter().filter(|&cause| syncs.count(Some(cause)) > 0) {
-        count(&metric::full_syncs_by(cause), syncs.count(Some(cause)));
+        count(Metric::from(cause), syncs.count(Some(cause)));
     }
     if experience.has_lag_readings {
-        count(metric::LAG_BYTES, experience.total.lag_bytes);
-        count("bytes_output_buffer", experience.peak_buffer());
-        metrics.insert(LAG.into(), Some(ms(experience.total.lag)));
+        count(Metric::LagBytes, experience.total.lag_bytes);
+        count(Metric::OutputBuffer, experience.peak_buffer());
+        metrics.insert(Metric::Lag.name(), Some(ms(experience.total.lag)));
     }
 }
 
 /// Adds a time. One that is not over is stored as a lower bound.
-fn add_time(metrics: &mut Metrics, name: &str, time: Dur, is_over: bool) {
-    metrics.insert(name.into(), is_over.then(|| ms(time)));
-    if !is_over {
-        metrics.insert(metric::bound_name(name), Some(ms(time)));
+fn add_time(metrics: &mut Metrics, metric: Metric, time: Dur, is_over: bool) {
+    metrics.insert(metric.name(), is_over.then(|| ms(time)));
+    if !is_over && let Some(bound) = metric.bound() {
+        metrics.insert(bound.name(), Some(ms(time)));
     }
 }
 
@@ -192,7 +193,7 @@ fn add_client_metrics(metrics: &mut Metrics, outcome: &check::Outcome) {
         if writes.sent == 0 {
             continue;
         }
-        metrics.insert(format!("{LOST_OF}{group}"), Some(writes.lost as f64));
+        metrics.insert(Metric::LostOf(group.into()).name(), Some(writes.lost as f64));
         let longest_after = |wait: Dur| {
             let gaps = ledger::longest_gaps_after(w, wait).filter(|(host, _)| hosts.contains(host));
             gaps.map(|(_, gap)| gap.unwrap_or((w.now() + wait).since(formed))).max()
@@ -200,10 +201,10 @@ fn add_client_metrics(metrics: &mut Metrics, outcome: &check::Outcome) {
         let gap = longest_after(Dur::ZERO);
         let is_growing = longest_after(Dur(10)) != gap;
         if is_growing || !metric::has_recovered(metrics) {
-            metrics.insert(format!("{GAP_OF}{group}"), None);
-            metrics.insert(format!("{GAP_AT_LEAST}{group}"), gap.map(ms));
+            metrics.insert(Metric::GapOf(group.into()).name(), None);
+            metrics.insert(Metric::GapAtLeast(group.into()).name(), gap.map(ms));
         } else {
-            metrics.insert(format!("{GAP_OF}{group}"), gap.map(ms));
+            metrics.insert(Metric::GapOf(group.into()).name(), gap.map(ms));
         }
     }
 }
@@ -244,16 +245,15 @@ fn add_cluster_failovers(
         let refusal = refusal_of_winner(f, account);
         if i == 0 && f.winner.is_some() {
             let refused = refusal.map(|span| ms(span.to.since(f.injected_at)));
-            let bound =
-                refused.or(metric::get(&times, SLOTS_SERVED)).or(metric::get(&times, "won"));
-            metrics.insert(FAILOVER_AT_LEAST.into(), bound);
+            let bound = refused.or(Metric::SlotsServed.get(&times)).or(Metric::Won.get(&times));
+            metrics.insert(Metric::FailoverAtLeast.name(), bound);
         }
         // What follows the next fault is not part of this failover.
         let is_over = f.times.won.is_some_and(|won| last_trouble > Some(won));
         if state != Recovery::Complete && !is_over {
             let is_only_one = failovers.len() == 1 && state == Recovery::MastersDown(1);
             for (name, time) in &mut times {
-                if !is_final(w, f, metric::without_number(name), is_only_one) {
+                if !is_final(w, f, Metric::parse(name).in_first_failover(), is_only_one) {
                     *time = None;
                 }
             }
@@ -263,18 +263,18 @@ fn add_cluster_failovers(
         }
         metrics.extend(times);
         for mechanism in &f.mechanisms {
-            metrics.insert(format!("{MECHANISM}{}", mechanism.name()), Some(1.0));
+            metrics.insert(Metric::Mechanism(mechanism.name().into()).name(), Some(1.0));
         }
     }
     let won = failovers.iter().filter(|f| f.winner.is_some()).count();
     if won == 0
         && let Some(bound) = failover_lower_bound(w, state)
     {
-        metrics.insert(FAILOVER_AT_LEAST.into(), Some(bound));
-        metrics.insert(SLOTS_SERVED.into(), None);
-        metrics.insert("won".into(), None);
-    } else if metric::get(metrics, SLOTS_SERVED).is_some() {
-        metrics.remove(FAILOVER_AT_LEAST);
+        metrics.insert(Metric::FailoverAtLeast.name(), Some(bound));
+        metrics.insert(Metric::SlotsServed.name(), None);
+        metrics.insert(Metric::Won.name(), None);
+    } else if Metric::SlotsServed.get(metrics).is_some() {
+        metrics.remove(&Metric::FailoverAtLeast.name());
     }
     (won, failovers.len())
 }
@@ -296,9 +296,10 @@ fn refusal_of_winner(failover: &Failover, account: &Account) -> Option<Span> {
 fn wait_for_end_of_refusal(times: &mut Metrics, failover: &Failover, refusal: Span) {
     let end = refusal.is_over.then_some(refusal.to);
     for (name, time) in times {
-        let start = if metric::without_number(name) == SLOTS_SERVED {
+        let metric = Metric::parse(name);
+        let start = if *metric.in_first_failover() == Metric::SlotsServed {
             Some(failover.injected_at)
-        } else if metric::phase_of(name) == Some(phase::Phase::FirstWrite) {
+        } else if metric.phase() == Some(phase::Phase::FirstWrite) {
             failover.times.won
         } else {
             continue;
@@ -309,16 +310,21 @@ fn wait_for_end_of_refusal(times: &mut Metrics, failover: &Failover, refusal: Sp
 
 /// Returns whether a time of a failover would stay the same if the run went on. `is_only_one` says
 /// that no other master is waiting to be replaced, which could change the order of the failovers.
-fn is_final(w: &World, failover: &Failover, name: &str, is_only_one: bool) -> bool {
-    let name = name.strip_prefix(PHASE).unwrap_or(name);
+fn is_final(w: &World, failover: &Failover, time: &Metric, is_only_one: bool) -> bool {
+    use phase::Phase::{Agreement, FirstWrite, Propagation, Silence};
     if failover.winner.is_none() {
-        return is_only_one
-            && ["pfail_first", "fail_first", "silence", "agreement"].contains(&name);
+        let is_detection = matches!(time, Metric::PfailFirst | Metric::FailFirst)
+            || matches!(time.phase(), Some(Silence | Agreement));
+        return is_only_one && is_detection;
     }
-    match name {
-        "pfail_last" | "fail_last" | "views_converged" | "state_ok_last" | "propagation" => false,
+    match (time, time.phase()) {
+        (
+            Metric::PfailLast | Metric::FailLast | Metric::ViewsConverged | Metric::StateOkLast,
+            _,
+        )
+        | (_, Some(Propagation)) => false,
         // Until a client has written, this is when the winner was ready.
-        SLOTS_SERVED | "first write" => {
+        (Metric::SlotsServed, _) | (_, Some(FirstWrite)) => {
             match failover.chain.last().and_then(|&id| w.trace.get(id)).map(|event| &event.fact) {
                 Some(Fact::WriteAccepted { .. }) => true,
                 Some(Fact::StateChanged { .. }) => w.plan.clients.is_empty(),
@@ -338,21 +344,21 @@ fn add_sentinel_failovers(metrics: &mut Metrics, w: &World, state: Recovery) -> 
     let is_promotion =
         |fact: &Fact| matches!(fact, Fact::Sentinel(e) if e.event == sentinel::Kind::Promoted);
     if let Some((first, recap)) = done.first() {
-        metrics.insert(NEW_MASTER.into(), first.outage().map(ms));
+        metrics.insert(Metric::NewMaster.name(), first.outage().map(ms));
         add_phases(metrics, &first.phases);
         if !w.plan.clients.is_empty() {
             add_first_write(metrics, &recap.milestones, state);
         }
         if state != Recovery::Complete {
             // These phases end when the last sentinel and the first client have followed.
-            metrics.remove(&format!("{PHASE}switch"));
-            metrics.remove(&format!("{PHASE}first write"));
+            metrics.remove(&Metric::of_phase(phase::Phase::Propagation, true).name());
+            metrics.remove(&Metric::of_phase(phase::Phase::FirstWrite, false).name());
         }
     } else if let Some(bound) = failover_lower_bound(w, state)
         && !w.trace.events.iter().any(|event| is_promotion(&event.fact))
     {
-        metrics.insert(FAILOVER_AT_LEAST.into(), Some(bound));
-        metrics.insert(NEW_MASTER.into(), None);
+        metrics.insert(Metric::FailoverAtLeast.name(), Some(bound));
+        metrics.insert(Metric::NewMaster.name(), None);
     }
     (done.len(), attempts.len())
 }
@@ -361,10 +367,13 @@ fn add_sentinel_failovers(metrics: &mut Metrics, w: &World, state: Recovery) -> 
 fn add_first_write(metrics: &mut Metrics, milestones: &Milestones, state: Recovery) {
     let is_waiting = matches!(state, Recovery::ClientsWaiting | Recovery::Refusing);
     let is_pending = milestones.writable.is_none() && is_waiting;
-    metrics.insert(FIRST_WRITE.into(), if is_pending { None } else { milestones.outage().map(ms) });
+    metrics.insert(
+        Metric::FirstWrite.name(),
+        if is_pending { None } else { milestones.outage().map(ms) },
+    );
     for time in milestones.phases() {
         if time.phase == phase::Phase::FirstWrite {
-            metrics.insert(format!("{PHASE}{}", time.phase.key(true)), Some(ms(time.length())));
+            metrics.insert(Metric::of_phase(time.phase, true).name(), Some(ms(time.length())));
         }
     }
 }
@@ -372,20 +381,24 @@ fn add_first_write(metrics: &mut Metrics, milestones: &Milestones, state: Recove
 /// Adds the timings of failover `i`, counting from 0. For the first failover, also adds the phase
 /// durations.
 pub fn moments(metrics: &mut Metrics, failover: &Failover, i: usize) {
-    let prefix = if i == 0 { String::new() } else { format!("#{} ", i + 1) };
     for (name, t) in failover.times.moments() {
-        metrics.insert(format!("{prefix}{name}"), t.map(|t| failover.since(t) as f64 / 1000.0));
+        let first = Metric::parse(name);
+        let metric = if i == 0 { first } else { Metric::Later(i as u32 + 1, Box::new(first)) };
+        metrics.insert(metric.name(), t.map(|t| failover.since(t) as f64 / 1000.0));
     }
     if i > 0 {
         return;
     }
-    metrics.insert("announced_delay".into(), failover.times.announced_delay_ms.map(|ms| ms as f64));
+    metrics.insert(
+        Metric::AnnouncedDelay.name(),
+        failover.times.announced_delay_ms.map(|ms| ms as f64),
+    );
     add_phases(metrics, &failover.phases);
 }
 
 fn add_phases(metrics: &mut Metrics, phases: &[Phase]) {
     for (name, length) in explain::lengths(phases) {
-        metrics.insert(format!("{PHASE}{name}"), Some(ms(length)));
+        metrics.insert(Metric::Phase(name.into()).name(), Some(ms(length)));
     }
 }
 

@@ -37,6 +37,7 @@
 //! assert!(median("cluster-node-timeout=1000") < median("cluster-node-timeout=2000"));
 //! ```
 
+pub(crate) mod binomial;
 pub(crate) mod bounds;
 #[doc(hidden)]
 pub mod budget;

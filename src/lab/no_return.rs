@@ -11,12 +11,13 @@ use std::{collections::BTreeMap, fmt, slice, str::FromStr};
 
 use serde::Serialize;
 
+use super::binomial::share_interval;
 use super::bounds::Value;
 use super::formed::ClusterCache;
 use super::measure::measure;
-use super::metric;
+use super::metric::{self, Metric};
 use super::parallel::par_map_while;
-use super::stats::{fisher_exact, wilson};
+use super::stats::fisher_exact;
 use crate::base::{Dur, Error, Lang, error, listed, text, tr};
 use crate::check::invariant::{Judgement, violable};
 use crate::check::recovery::{Recovery, RunLength, recovery};
@@ -156,15 +157,15 @@ impl Ending {
     fn is_met(&self, outcome: &Outcome) -> Option<bool> {
         match self {
             Ending::Metric { name, operator, value } => {
-                match metric::value(&measure(outcome), name) {
+                match Metric::parse(name).value(&measure(outcome)) {
                     Some(got) => operator.decides(got, *value),
                     None => Some(false),
                 }
             }
-            Ending::Never { name } if metric::is_service_time(name) => {
+            Ending::Never { name } if Metric::parse(name).is_service_time() => {
                 Ending::zero(name).is_met(outcome)
             }
-            Ending::Never { name } => Some(metric::get(&measure(outcome), name).is_none()),
+            Ending::Never { name } => Some(Metric::parse(name).get(&measure(outcome)).is_none()),
             Ending::Breaks { invariant } => {
                 let found = outcome.findings.iter().find(|f| f.invariant.name == *invariant);
                 Some(found.is_some_and(|finding| matches!(finding.held, Judgement::No { .. })))
@@ -176,14 +177,16 @@ impl Ending {
     /// everything else in the current language.
     fn evidence(&self, run: &CheckedRun) -> String {
         match self {
-            Ending::Metric { name, .. } => match metric::value(&measure(&run.outcome), name) {
-                Some(got) => format!("{}{}", got.prefix(), got.low()),
-                None => tr!("it did not happen", "没有发生"),
-            },
-            Ending::Never { name } if metric::is_service_time(name) => {
+            Ending::Metric { name, .. } => {
+                match Metric::parse(name).value(&measure(&run.outcome)) {
+                    Some(got) => format!("{}{}", got.prefix(), got.low()),
+                    None => tr!("it did not happen", "没有发生"),
+                }
+            }
+            Ending::Never { name } if Metric::parse(name).is_service_time() => {
                 Ending::zero(name).evidence(run)
             }
-            Ending::Never { name } => match metric::get(&measure(&run.outcome), name) {
+            Ending::Never { name } => match Metric::parse(name).get(&measure(&run.outcome)) {
                 Some(got) => tr!("it happened at {got} ms", "发生在 {got} ms"),
                 None => tr!("it did not happen before the run ended", "直到运行结束都没有发生"),
             },
@@ -241,9 +244,9 @@ impl Moment {
     fn leaps_from(&self, other: &Moment) -> bool {
         self.so.abs_diff(other.so) * 100 >= MIN_LEAP_PERCENT * self.of
     }
-    /// Returns the 95% Wilson score interval for the outcome's probability.
+    /// Returns the 95% confidence interval for the outcome's probability.
     pub fn interval(&self) -> (f64, f64) {
-        let i = wilson(self.so as usize, self.of as usize);
+        let i = share_interval(self.so as usize, self.of as usize);
         (i.low, i.high)
     }
 }
@@ -361,7 +364,7 @@ pub(crate) fn examine_runs_of_length(
     go: &(dyn Fn(u64) -> bool + Sync),
 ) -> Result<Option<Examined>, Error> {
     if let Ending::Metric { name, .. } | Ending::Never { name } = &question.ending {
-        metric::check(name, slice::from_ref(question.scenario))?;
+        metric::check(&Metric::parse(name), slice::from_ref(question.scenario))?;
     }
     let script = &question.scenario.script;
     let formed = Run::new(&question.scenario.plan, question.seed, question.scenario.explained_at());

@@ -6,16 +6,17 @@ use std::collections::BTreeSet;
 
 use super::bounds::{Sample, Value};
 use super::experiment::{Grid, Shard};
-use super::metric;
+use super::metric::Metric;
 use super::report::rows::TrialRow;
-use super::stats::{Bootstrap, Summary};
+use super::stats::Bootstrap;
 use crate::base::{Error, error, text, tr};
 use crate::report::grouped;
 
 /// Number of trials after which a point's precision is first checked. The count doubles for each
 /// further check. Fixed checkpoints make the result independent of the number of threads.
 const FIRST_CHECK: u64 = 50;
-/// Bootstrap settings for all of an experiment's confidence intervals.
+/// The bootstrap that decides when a median is precise enough. With another rule, stored
+/// experiments would seem unfinished.
 pub const RESAMPLES: Bootstrap = Bootstrap { seed: 0, resamples: 2000 };
 
 /// Returns the shard's trials that aren't in `rows`, as `(point, number)`.
@@ -80,11 +81,14 @@ impl<'a> Remaining<'a> {
     /// Returns the metric's values for each point as `(trial number, value)`, sorted by trial.
     fn values(&self, rows: &[TrialRow], name: &str) -> Vec<Vec<(u64, Value)>> {
         // Earlier releases stored their default as `slots_served`, also with sentinels.
-        let name = if name == metric::SLOTS_SERVED { metric::FIRST_FAILOVER } else { name };
+        let metric = match Metric::parse(name) {
+            Metric::SlotsServed => Metric::FirstFailover,
+            other => other,
+        };
         let numbers = self.grid.numbers();
         let mut values = vec![Vec::new(); self.checks.len()];
         for row in rows {
-            let value = metric::value(&row.metrics, name);
+            let value = metric.value(&row.metrics);
             if let (Some(&point), Some(x)) = (numbers.get(row.variant.as_str()), value) {
                 values[point].push((row.trial, x));
             }
@@ -159,8 +163,8 @@ fn is_median_precise(sample: &Sample, share: f64, bootstrap: Bootstrap) -> bool 
     if sample.len() < 10 {
         return false;
     }
-    let Some(summary) = sample.summary("precision", sample.len(), bootstrap) else { return false };
-    let Summary { median, median_interval: interval, .. } = summary;
+    let Some(Value::Exact(median)) = sample.quantile(0.5) else { return false };
+    let Some(interval) = sample.bootstrap_median("precision", bootstrap) else { return false };
     let tolerance = share * median.abs();
     median - interval.low <= tolerance && interval.high - median <= tolerance
 }

@@ -21,6 +21,7 @@
 
 use serde::Serialize;
 
+use super::binomial::{quantile_ranks, share_interval};
 use crate::base::Rng;
 use crate::base::rng::{Counter, scale};
 
@@ -262,17 +263,23 @@ impl Bootstrap {
 pub struct Difference {
     /// Median of the differences.
     pub median: f64,
-    /// 95% bootstrap confidence interval for `median`.
+    /// Confidence interval for `median`: 95% from 6 pairs on, and before that their whole range.
     pub interval: Interval,
 }
 
 impl Difference {
-    /// Returns the median of the differences in `pairs` with its 95% confidence interval. `None` if
-    /// there are no pairs.
-    pub(crate) fn of(name: &str, pairs: &[f64], bootstrap: Bootstrap) -> Option<Difference> {
-        let interval = bootstrap.quantile_interval(name, pairs, 0.5, 0.95)?;
-        Some(Difference { median: quantile(&sorted(pairs), 0.5)?, interval })
+    /// Returns the median of the differences in `pairs` with its interval. `None` if there are no
+    /// pairs.
+    pub(crate) fn of(pairs: &[f64]) -> Option<Difference> {
+        let pairs = sorted(pairs);
+        Some(Difference { median: quantile(&pairs, 0.5)?, interval: interval_around(&pairs, 0.5) })
     }
+}
+
+/// Returns the two values that enclose the quantile `q`. There must be at least one.
+fn interval_around(sorted: &[f64], q: f64) -> Interval {
+    let ranks = quantile_ranks(sorted.len(), q);
+    Interval { low: sorted[ranks.low], high: sorted[ranks.high] }
 }
 
 /// Statistics of one sample. In the results of an experiment, a statistic is NaN if trials that
@@ -285,7 +292,7 @@ pub struct Summary {
     pub trials: usize,
     /// Share of the trials in which the metric has a value, 0 to 1.
     pub share: f64,
-    /// 95% Wilson score interval for `share`.
+    /// 95% confidence interval for `share`.
     pub share_interval: Interval,
     /// Minimum.
     pub min: f64,
@@ -293,11 +300,11 @@ pub struct Summary {
     pub p10: f64,
     /// Median.
     pub median: f64,
-    /// 95% bootstrap confidence interval for the median.
+    /// Confidence interval for the median: 95% from 6 values on, and before that their whole range.
     pub median_interval: Interval,
     /// 90th percentile.
     pub p90: f64,
-    /// 95% bootstrap confidence interval for the 90th percentile.
+    /// Confidence interval for the 90th percentile: 95% from 36 values on, and less before.
     pub p90_interval: Interval,
     /// 99th percentile.
     pub p99: f64,
@@ -311,26 +318,30 @@ pub struct Summary {
 }
 
 impl Summary {
-    /// Summarises the values of one metric in `trials` trials. `None` if there are no values.
-    pub fn of(name: &str, values: &[f64], trials: usize, bootstrap: Bootstrap) -> Option<Summary> {
-        let v = sorted(values);
-        let at = |q| quantile(&v, q);
-        let around = |q| bootstrap.quantile_interval(name, &v, q, 0.95);
-        let trials = trials.max(v.len());
+    /// Summarises the values of one metric in `trials` trials. `None` if there are no values. The
+    /// name and the bootstrap are unused, because the intervals come from the ranks of the values.
+    pub fn of(_: &str, values: &[f64], trials: usize, _: Bootstrap) -> Option<Summary> {
+        Summary::of_sorted(&sorted(values), trials)
+    }
+
+    pub(crate) fn of_sorted(values: &[f64], trials: usize) -> Option<Summary> {
+        let at = |q| quantile(values, q);
+        let n = values.len();
+        let trials = trials.max(n);
         Some(Summary {
-            n: v.len(),
-            trials,
-            share: v.len() as f64 / trials.max(1) as f64,
-            share_interval: wilson(v.len(), trials),
             min: at(0.0)?,
             p10: at(0.1)?,
             median: at(0.5)?,
-            median_interval: around(0.5)?,
             p90: at(0.9)?,
-            p90_interval: around(0.9)?,
             p99: at(0.99)?,
             max: at(1.0)?,
-            mean: v.iter().sum::<f64>() / v.len() as f64,
+            mean: values.iter().sum::<f64>() / n as f64,
+            median_interval: interval_around(values, 0.5),
+            p90_interval: interval_around(values, 0.9),
+            n,
+            trials,
+            share: n as f64 / trials as f64,
+            share_interval: share_interval(n, trials),
             difference: None,
         })
     }

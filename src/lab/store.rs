@@ -8,9 +8,9 @@
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use super::experiment::{Experiment, FORMAT, Identity, Shard};
+use super::experiment::{Experiment, FORMAT, Identity, Shard, Sweep};
 use super::journal::{Journal, JournalLines};
-use super::metric::{LAG, NEW_MASTER, SLOTS_SERVED};
+use super::metric::Metric;
 use super::provenance::{
     Differences, MODEL, Provenance, read_saved, refuse_if_different, use_a_new_folder,
 };
@@ -53,6 +53,11 @@ pub struct Opened {
 /// Returns the version of the model that has simulated the trials of a folder.
 pub(super) fn model_of(dir: &Path) -> Option<u32> {
     Provenance::read(&dir.join(PROVENANCE)).ok()?.model
+}
+
+/// Returns the sweeps of a folder's experiment, if it has begun.
+pub(crate) fn sweeps_of(dir: &Path) -> Option<Vec<Sweep>> {
+    Some(Provenance::read(&dir.join(PROVENANCE)).ok()?.identity.sweeps)
 }
 
 /// Gives each built-in scenario the text that it had when the folder's experiment began, because a
@@ -220,7 +225,7 @@ impl Store {
             opened.mixed_in_english = Some(Lang::En.scope(note));
         }
         opened.notes.push(note());
-        let has_lag = rows.iter().any(|row| row.metrics.contains_key(LAG));
+        let has_lag = rows.iter().any(|row| Metric::Lag.is_in(&row.metrics));
         if has_lag && older.is_some_and(|model| model < FIRST_MODEL_WITH_WHOLE_LAG) {
             opened.notes.push(tr!(
                 "Its trials measured no lag while a replica needed a full synchronisation, so \
@@ -346,9 +351,9 @@ pub(crate) fn try_merge_with_notes(dirs: &[PathBuf]) -> Result<Merged, Error> {
 
 /// Returns the metric that a folder's `--precision` refers to, if earlier releases stored the
 /// outage under this name.
-pub(crate) fn earlier_precision_metric(dir: &Path) -> Option<&'static str> {
+pub(crate) fn earlier_precision_metric(dir: &Path) -> Option<Metric> {
     let (saved, _) = Provenance::read(&dir.join(PROVENANCE)).ok()?.identity.precision?;
-    [SLOTS_SERVED, NEW_MASTER].into_iter().find(|name| *name == saved)
+    Some(Metric::parse(&saved)).filter(|it| matches!(it, Metric::SlotsServed | Metric::NewMaster))
 }
 
 /// Returns the warning for a folder that is marked as mixed.

@@ -10,10 +10,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use super::bounds::{PairedDifferences, Sample, Value};
+use super::bounds::{NOTICEABLE, PairedDifferences, Sample, Value};
 use super::measure::measure;
-use super::metric::{self, OUTAGE, PHASE};
-use super::report::conclusion::SIGNIFICANCE;
+use super::metric::{self, Metric};
 use super::{budget::Trials, formed::ClusterCache, parallel::try_par_map};
 use crate::check::recovery::RunLength;
 use crate::redis::rules::{Rule, Rules, Version, all};
@@ -24,8 +23,8 @@ use crate::world::plan::Action;
 /// The number of seeds that tell whether rules have any effect. A cause must change the outage of
 /// three seeds in four, so the chance that it changes none of these is below 0.4%.
 const PROBES: u64 = 4;
-/// A change by less than this share of the median outage is not explained.
-const NOTICEABLE: f64 = 0.03;
+/// A difference is significant if its p-value is below this.
+const SIGNIFICANCE: f64 = 0.01;
 
 /// A time in each run, in the order of the seeds. `None` if a run doesn't have it.
 type BySeed = Vec<Option<Value>>;
@@ -238,27 +237,25 @@ fn run_figures(
     let outcome = formed.run(scenario, seed, Level::Notice, length);
     let w = &outcome.world;
     let metrics = measure(&outcome);
-    let get = |name: &str| metric::get(&metrics, name);
-    let replaced = get("n_failovers").unwrap_or_default() as usize;
+    let replaced = Metric::Failovers.get(&metrics).unwrap_or_default() as usize;
     let elections =
         w.trace.events.iter().filter(|e| matches!(e.fact, Fact::ElectionStarted { .. })).count();
     let mut phases = BTreeMap::new();
     // Later phases are not part of the outage.
     for phase in Phase::ALL.into_iter().filter(|&phase| phase <= Phase::Promotion) {
-        let name = format!("{PHASE}{}", phase.key(w.plan.has_sentinels()));
-        if let Some(length) = metric::value(&metrics, &name) {
+        if let Some(length) = Metric::of_phase(phase, w.plan.has_sentinels()).value(&metrics) {
             phases.insert(phase, length);
         }
     }
     RunFigures {
-        outage: metric::value(&metrics, OUTAGE),
+        outage: Metric::Outage.value(&metrics),
         has_result: metric::has_failover_or_ended_outage(&metrics),
         phases,
-        lost: metric::value(&metrics, "n_writes_lost"),
+        lost: Metric::Lost.value(&metrics),
         has_recovered: metric::has_recovered(&metrics),
         elections: if w.plan.has_sentinels() { replaced } else { elections },
         replaced,
-        messages: get("bus_messages_per_s").unwrap_or_default(),
+        messages: Metric::BusMessages.get(&metrics).unwrap_or_default(),
     }
 }
 

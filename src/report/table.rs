@@ -15,23 +15,29 @@ const MIN_TEXT_WIDTH: usize = 24;
 pub(crate) struct Column {
     title: String,
     is_right_aligned: bool,
-    wraps: bool,
+    /// The number of columns to which its cells may be wrapped. `None` if they never are.
+    narrowest: Option<usize>,
 }
 
 impl Column {
     /// A column of text. Its cells may be wrapped.
     pub fn left(title: impl Into<String>) -> Column {
-        Column { title: title.into(), is_right_aligned: false, wraps: true }
+        Column { title: title.into(), is_right_aligned: false, narrowest: Some(MIN_TEXT_WIDTH) }
+    }
+
+    /// A column of a few words, which gives way rather than let the table be split.
+    pub fn narrow(title: impl Into<String>, narrowest: usize) -> Column {
+        Column { narrowest: Some(narrowest), ..Column::left(title) }
     }
 
     /// A column of names or bars. Its cells are never wrapped.
     pub fn fixed(title: impl Into<String>) -> Column {
-        Column { title: title.into(), is_right_aligned: false, wraps: false }
+        Column { title: title.into(), is_right_aligned: false, narrowest: None }
     }
 
     /// A column of numbers or times. Its cells are never wrapped.
     pub fn right(title: impl Into<String>) -> Column {
-        Column { title: title.into(), is_right_aligned: true, wraps: false }
+        Column { title: title.into(), is_right_aligned: true, narrowest: None }
     }
 }
 
@@ -129,7 +135,7 @@ impl Table {
         let title = &self.header[index].text;
         let widest = self.rows.iter().map(|row| width(&row[index].text)).max().unwrap_or(0);
         let column = &self.columns[index];
-        let least = if column.wraps { widest.min(MIN_TEXT_WIDTH) } else { widest };
+        let least = column.narrowest.map_or(widest, |narrowest| widest.min(narrowest));
         let title_width = title.lines().map(width).max().unwrap_or(0);
         let room = widest.max(title_width);
         // A line of a title takes about two lines at most.

@@ -39,6 +39,7 @@ mod amend;
 mod deprecated;
 mod diagnostics;
 pub(crate) mod draft;
+pub(crate) mod faults;
 mod json_schema;
 #[doc(hidden)]
 pub mod lesson;
@@ -328,10 +329,10 @@ pub(crate) fn parse_staged(
     Ok((scenario, staging))
 }
 
-/// Returns whether the text of a scenario says when the run ends.
-pub(crate) fn has_end(text: &str) -> bool {
+/// Returns whether the text of a scenario has a key at its top level.
+pub(crate) fn has_key(text: &str, key: &str) -> bool {
     let (text, _) = read::without_paste(text.into());
-    text.parse().is_ok_and(|file: toml::Table| file.contains_key("end"))
+    text.parse().is_ok_and(|file: toml::Table| file.contains_key(key))
 }
 
 /// Reads a text file from the disk or from [`library`]. The error message does not contain the

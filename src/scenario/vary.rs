@@ -8,12 +8,13 @@
 //! n4.
 //!
 //! The value `off` removes a key of the scenario, and gives a directive or a rule the value that
-//! turns it off.
+//! turns it off. The key `fault` replaces the steps with a [standard fault](super::faults).
 
 use std::{path::Path, str::FromStr};
 
 use toml::{Table, Value};
 
+use super::faults::{FAULT, StandardFault};
 use super::{
     Directives, Scenario, lesson::staging::Staging, parse_staged, schema::File, schema::TABLES,
 };
@@ -164,6 +165,10 @@ fn apply(file: &mut Table, setting: &Setting, directives: Directives) -> Result<
     let explain = |error: Error| {
         error.within(|why| text!("cannot set {setting}: {why}", "无法设置 {setting}：{why}"))
     };
+    if setting.key == FAULT {
+        StandardFault::find(&setting.value)?.apply(file);
+        return Ok(());
+    }
     let mut path = path_of(&setting.key, file, directives)?;
     // `client.wait=1` is short for `client.wait.replicas=1`, and WAIT is nothing without it.
     if path.ends_with(&["wait", "replicas"]) {

@@ -10,7 +10,7 @@ use crate::trace::{Event, Fact, HostId};
 use crate::world::World;
 
 /// A replica that returns after a failover needs less than this.
-const NOTABLE_GAP: Dur = Dur::secs(10);
+pub(crate) const NOTABLE_GAP: Dur = Dur::secs(10);
 
 /// Why a replica needed all data.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -35,11 +35,6 @@ impl SyncCause {
         SyncCause::Interrupted,
         SyncCause::Unknown,
     ];
-
-    /// Returns whether a full synchronisation with this cause follows one that has failed.
-    pub fn is_repetition(self) -> bool {
-        matches!(self, SyncCause::OutputBuffer | SyncCause::Timeout | SyncCause::Interrupted)
-    }
 }
 
 /// A synchronisation that has begun.

@@ -13,9 +13,8 @@ use crate::cli::exit::Exit;
 use crate::cli::{Format, Job, finish, format_progress, output, parse_milliseconds};
 use crate::cli::{explain::explain_missing_failover, overrides::Overrides, servers::ServerOptions};
 use crate::lab::bounds::Sample;
-use crate::lab::budget::{Cost, Detector, MeasuredCost, Pauses, TIMEOUTS, Trials};
-use crate::lab::budget::{add_missing_fault, longest_within, measure_timeouts};
-use crate::lab::budget::{next_timeout, recommended};
+use crate::lab::budget::{Detector, Goal, MeasuredCost, Pauses, TIMEOUTS, Trials};
+use crate::lab::budget::{add_missing_fault, best_candidate, measure_timeouts, next_timeout};
 use crate::lab::report::Scale;
 use crate::lab::report::chart::{Axis, Chart, Estimate, Guide, Line, Lines, Plot};
 use crate::real_server::Executable;
@@ -78,7 +77,10 @@ pub struct BudgetArgs {
         value_name = "N",
         default_value_t = 200,
         value_parser = clap::value_parser!(u64).range(1..=1_000_000),
-        help = tr!("Number of trials for each timeout", "每个超时时间的试验次数")
+        help = tr!(
+            "Number of trials for each timeout. The best ones get more if a recommendation needs them",
+            "每个超时时间的试验次数。如果不足以做出推荐，会为最好的几个追加试验"
+        )
     )]
     trials: u64,
     #[arg(long, value_name = "N", default_value_t = 1, help = tr!(
@@ -99,6 +101,12 @@ pub struct BudgetArgs {
     svg: Option<PathBuf>,
     #[arg(long, value_enum, default_value_t = Format::Text, help = tr!("Output format", "输出格式"))]
     format: Format,
+}
+
+impl BudgetArgs {
+    fn goal(&self) -> Goal {
+        self.max_outage.map_or(Goal::Failovers(self.limit), Goal::Outage)
+    }
 }
 
 const DEFAULT_TIMEOUTS: [u64; 6] = [1000, 2000, 5000, 10_000, 15_000, 30_000];
@@ -176,7 +184,8 @@ struct Interruption {
     done: u64,
 }
 
-/// Measures the listed timeouts, and then those that the search for `--max-outage` needs.
+/// Measures the listed timeouts and those that the search for `--max-outage` needs, and gives the
+/// best one more trials until it is confirmed or ruled out.
 fn measure(
     args: &BudgetArgs,
     source: &Source,
@@ -194,14 +203,23 @@ fn measure(
         measure_timeouts(source, program, all, args.pauses, trials, &|| job.advance(1))
     };
     let mut measured = run(&timeouts)?;
-    if let Some(limit) = args.max_outage {
-        while !job.is_stopped()
-            && let Some(timeout) = next_timeout(&measured, limit)
-        {
+    let goal = args.goal();
+    while !job.is_stopped() {
+        if let Some(timeout) = args.max_outage.and_then(|limit| next_timeout(&measured, limit)) {
             planned += args.trials;
             job.bar.set_length(planned);
             measured.extend(run(&[timeout])?);
+        } else if let Some(best) = best_candidate(&measured, goal)
+            && let Some(count) = measured[best].missing_trials(goal)
+        {
+            planned += count as u64;
+            job.bar.set_length(planned);
+            measured[best].add_trials(goal, count, &|| job.advance(1));
+        } else {
+            break;
         }
+    }
+    if args.max_outage.is_some() {
         measured.sort_by_key(|m| m.cost.timeout);
     }
     let done = job.bar.position().min(planned);
@@ -221,7 +239,7 @@ struct BudgetReport<'a> {
 }
 
 fn outage_text(measured: &MeasuredCost, quantile: f64) -> String {
-    Scale::Time.cell(measured.outage.quantile(quantile))
+    Scale::Time.cell(measured.outage.supported_quantile(quantile))
 }
 
 fn timeout_text(measured: &MeasuredCost) -> String {
@@ -243,12 +261,7 @@ impl BudgetReport<'_> {
         if self.stopped.is_some() {
             return None;
         }
-        if let Some(limit) = self.args.max_outage {
-            return longest_within(&self.measured, limit);
-        }
-        let costs: Vec<Cost> = self.measured.iter().map(|m| m.cost.clone()).collect();
-        let timeout = recommended(&costs, self.args.limit)?.timeout;
-        self.measured.iter().find(|m| m.cost.timeout == timeout)
+        Some(&self.measured[best_candidate(&self.measured, self.args.goal())?])
     }
 
     fn sorted(&self) -> Vec<&MeasuredCost> {
@@ -260,10 +273,10 @@ impl BudgetReport<'_> {
     fn verdict(&self) -> String {
         let Some(choice) = self.recommendation() else { return self.why_no_recommendation() };
         let setting = format!("{} {}", self.detector.directive(), choice.cost.timeout);
-        let p99 = outage_text(choice, 0.99);
         let trials = counted(choice.runs, "trial", "次试验");
         if let Some(limit) = self.args.max_outage {
             let limit = limit.rounded();
+            let p99 = outage_text(choice, 0.99);
             return tr!(
                 "Use {setting}: the longest timeout tried whose p99 outage is within {limit} \
                  ({p99} in {trials}).",
@@ -272,11 +285,12 @@ impl BudgetReport<'_> {
             );
         }
         let limit = failover_rate_text(self.args.limit);
+        let longest = outage_text(choice, 1.0);
         tr!(
-            "Use {setting}: of the timeouts with at most {limit}, it has the shortest outage \
-             (p99 {p99} in {trials}).",
-            "请使用 {setting}：在不超过{limit}的超时时间中，它的不可用时间最短（{trials}的 p99 为 \
-             {p99}）。"
+            "Use {setting}: of the timeouts with at most {limit}, it has the shortest outage (up to \
+             {longest} in {trials}).",
+            "请使用 {setting}：在不超过{limit}的超时时间中，它的不可用时间最短（{trials}中最长 \
+             {longest}）。"
         )
     }
 
@@ -293,31 +307,41 @@ impl BudgetReport<'_> {
                 "不做推荐：无论使用哪个超时时间，都没有一次试验恢复。"
             );
         }
+        let goal = self.args.goal();
+        if let Some(open) = self.measured.iter().find(|m| !m.meets(goal) && !m.misses(goal)) {
+            let timeout = timeout_text(open);
+            return tr!(
+                "No timeout is recommended: the trials cannot show whether {timeout} stays within the \
+                 limit. Give it more --trials, or try other --timeouts.",
+                "不做推荐：这些试验无法确定 {timeout} 是否满足限制。请增加 --trials，或用 \
+                 --timeouts 尝试其他取值。"
+            );
+        }
         if let Some(limit) = self.args.max_outage {
             let limit = limit.rounded();
-            let known = |m: &'_ MeasuredCost| m.outage.quantile(0.99)?.exact();
-            let all = self.measured.iter().filter_map(|m| Some((known(m)?, timeout_text(m))));
-            let Some((p99, timeout)) = all.min_by(|a, b| a.0.total_cmp(&b.0)) else {
+            let longest = |m: &'_ MeasuredCost| m.outage.quantile(1.0)?.exact();
+            let all = self.measured.iter().filter_map(|m| Some((longest(m)?, timeout_text(m))));
+            let Some((longest, timeout)) = all.min_by(|a, b| a.0.total_cmp(&b.0)) else {
                 return tr!(
-                    "No timeout is known to keep the outage within {limit}: with each one, the \
-                     p99 outage is unknown.",
-                    "无法确认有哪个超时时间能让不可用时间不超过 {limit}：它们的 p99 不可用时间都未知。"
+                    "No timeout keeps the outage within {limit}: with each one, some trials never \
+                     recover.",
+                    "没有哪个超时时间能让不可用时间不超过 {limit}：每个取值都有试验始终未恢复。"
                 );
             };
-            let p99 = Scale::Time.exact(p99);
+            let longest = Scale::Time.exact(longest);
             return tr!(
                 "No timeout that was tried keeps the p99 outage within {limit}. The best is \
-                 {p99}, with a timeout of {timeout}.",
+                 {timeout}, with outages of up to {longest}.",
                 "试过的超时时间都不能让 p99 不可用时间保持在 {limit} 以内。\
-                 最好的结果是 {p99}，对应的超时时间为 {timeout}。"
+                 最好的是 {timeout}，不可用时间最长 {longest}。"
             );
         }
         let limit = failover_rate_text(self.args.limit);
-        if self.measured.iter().any(|m| m.cost.false_per_week <= self.args.limit) {
+        if self.measured.iter().any(|m| m.meets(goal)) {
             return tr!(
-                "No timeout is recommended: for those with at most {limit}, the p99 outage is \
-                 unknown.",
-                "不做推荐：不超过{limit}的那些超时时间，其 p99 不可用时间未知。"
+                "No timeout is recommended: with those that have at most {limit}, some trials \
+                 never recover.",
+                "不做推荐：不超过{limit}的那些超时时间，都有试验始终未恢复。"
             );
         }
         tr!(
@@ -387,14 +411,8 @@ impl BudgetReport<'_> {
             return;
         }
         if self.args.max_outage.is_some() {
-            report.text(tr!("This costs about {cost}.", "代价约为{cost}。"));
-        }
-        if choice.false_per_week_at_most > limit {
-            report.note(tr!(
-                "with so few --trials, the rate could be as high as {} per week (95%)",
-                "--trials 太少，实际频率可能高达每周 {} 次（95%）",
-                Scale::Number.exact(choice.false_per_week_at_most)
-            ));
+            let most = failover_rate_text(choice.false_per_week_at_most);
+            report.text(tr!("This costs at most {most} (95%).", "代价至多为{most}（95%）。"));
         }
     }
 
@@ -412,14 +430,18 @@ impl BudgetReport<'_> {
 
     fn write_table(&self, report: &mut Report, has_open_trials: bool) {
         let open_title =
-            if has_open_trials { tr!("not recovered", "未恢复") } else { String::new() };
+            if has_open_trials { tr!("not\nrecovered", "未恢复") } else { String::new() };
+        let has_p99 = self.measured.iter().any(|m| m.outage.supports(0.99));
         let mut table = Table::new([
             Column::left(""),
             Column::right(tr!("timeout", "超时时间")),
-            Column::right(tr!("median outage", "不可用时间中位数")),
-            Column::right("p99"),
+            Column::right(tr!("trials", "试验次数")),
+            Column::right(tr!("outage\nmedian", "不可用时间\n中位数")),
+            Column::right(if has_p99 { "p99" } else { "" }),
+            Column::right(tr!("max", "最大")),
             Column::right(open_title),
-            Column::right(tr!("unnecessary failovers per week", "每周不必要的故障转移")),
+            Column::right(tr!("unnecessary\nfailovers a week", "每周不必要的\n故障转移")),
+            Column::right(tr!("at most\n(95%)", "至多\n（95%）")),
         ]);
         let sorted = self.sorted();
         let choice = self.recommendation().map(|measured| measured.cost.timeout);
@@ -432,10 +454,13 @@ impl BudgetReport<'_> {
             let cells = [
                 if is_choice { ">".into() } else { String::new() },
                 timeout_text(measured),
+                grouped(measured.runs),
                 outage_text(measured, 0.5),
-                outage_text(measured, 0.99),
+                if has_p99 { outage_text(measured, 0.99) } else { String::new() },
+                outage_text(measured, 1.0),
                 if has_open_trials { grouped(measured.cost.unserved) } else { String::new() },
-                Scale::Number.exact(measured.rounded_failover_rate(self.args.limit)),
+                self.rate_cell(measured),
+                Scale::Number.exact(measured.false_per_week_at_most),
             ];
             let tone = if is_choice { Tone::Good } else { Tone::Plain };
             table.row(cells.map(|text| Cell::new(tone, text)));
@@ -446,19 +471,29 @@ impl BudgetReport<'_> {
         }
     }
 
+    /// Writes the rate of unnecessary failovers. That none was seen says nothing if the pauses were
+    /// too few to rule out the limit.
+    fn rate_cell(&self, measured: &MeasuredCost) -> String {
+        if measured.cost.failovers == 0 && !measured.meets(Goal::Failovers(self.args.limit)) {
+            return "?".into();
+        }
+        Scale::Number.exact(measured.rounded_failover_rate(self.args.limit))
+    }
+
     fn write_details(&self, report: &mut Report, measured: &MeasuredCost) {
         report.heading(format!("{} {}", self.detector.directive(), measured.cost.timeout));
         let mut table = Table::new([
             Column::left(tr!("phase", "阶段")),
             Column::right(tr!("median", "中位数")),
             Column::right("p90"),
-            Column::right("p99"),
+            Column::right(tr!("max", "最大")),
             Column::left(""),
         ]);
         let median = |times: &Sample| times.quantile(0.5).map_or(0, |ms| ms.low() as u64);
         let mut add = |name: String, times: &Sample, remark: String| {
-            let [p50, p90, p99] = [0.5, 0.9, 0.99].map(|q| Scale::Time.cell(times.quantile(q)));
-            table.row([name, p50, p90, p99, remark]);
+            let [median, p90, max] =
+                [0.5, 0.9, 1.0].map(|q| Scale::Time.cell(times.supported_quantile(q)));
+            table.row([name, median, p90, max, remark]);
         };
         let trials = counted(measured.runs, "trial", "次试验");
         for (key, times) in &measured.phases {
@@ -522,15 +557,24 @@ impl BudgetReport<'_> {
             guides.push(Guide::Vertical(choice.cost.timeout as f64, label));
         }
         let trials = counted(self.args.trials, "trial", "次试验");
+        let tail = if self.measured.iter().all(|m| m.outage.supports(0.99)) {
+            line("p99".into(), 0.99)
+        } else {
+            line(tr!("longest", "最长"), 1.0)
+        };
         Chart {
             title: self.verdict(),
-            subtitle: tr!("{} ({trials} per timeout)", "{}（每个超时时间 {trials}）", self.title),
+            subtitle: tr!(
+                "{} (at least {trials} per timeout)",
+                "{}（每个超时时间至少 {trials}）",
+                self.title
+            ),
             caption: self.pause_assumption(),
             plot: Plot::Lines(Lines {
                 x: Axis { title: self.detector.directive().into(), scale: Scale::Time },
                 y: Axis { title: tr!("outage", "不可用时间"), scale: Scale::Time },
                 legend_title: String::new(),
-                lines: vec![line(tr!("median", "中位数"), 0.5), line("p99".into(), 0.99)],
+                lines: vec![line(tr!("median", "中位数"), 0.5), tail],
                 guides,
             })
             .with_room_for_no_recovery(),
@@ -572,6 +616,7 @@ struct CostJson {
     pauses_that_failed_over: usize,
     phases_ms: BTreeMap<&'static str, QuantilesJson>,
     timeout_ms: u64,
+    trials: usize,
     unserved: usize,
 }
 
@@ -589,6 +634,7 @@ impl CostJson {
             pauses_that_failed_over: measured.cost.failovers,
             phases_ms: measured.phases.iter().map(|(name, times)| (*name, spread(times))).collect(),
             timeout_ms: measured.cost.timeout,
+            trials: measured.runs,
             unserved: measured.runs - measured.with_new_master,
         }
     }

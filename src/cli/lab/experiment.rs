@@ -6,20 +6,19 @@ use std::{process::ExitCode, sync::OnceLock};
 
 use super::LabArgs;
 use super::outputs::{Finished, Outputs, remove_leftovers};
-use crate::base::{Error, Lang, error, text, tr};
+use crate::base::{Dur, Error, Lang, error, text, tr};
 use crate::cli::exit::Exit;
 use crate::cli::servers::{ServerOptions, write_logs};
 use crate::cli::{Job, output, overrides::Overrides};
 use crate::lab::experiment::{
     Experiment, FORMAT, Grid, Identity, SCENARIO, SERVER, Shard, Sweep, VERSION_OPTION,
 };
-use crate::lab::metric::{self, FAILED, FIRST_FAILOVER, GAP, GAP_OF, NEW_MASTER, OUTAGE};
+use crate::lab::metric::{self, Metric};
 use crate::lab::parallel::par_filter_map;
 use crate::lab::remaining::{Progress, Remaining, missing, try_share};
-use crate::lab::report::course::{self, Course};
-use crate::lab::report::{rows::TrialRow, verdict};
+use crate::lab::report::{course, rows::TrialRow, verdict};
 use crate::lab::store::{self, Store};
-use crate::scenario::{Loaded, Source, vary::Setting};
+use crate::scenario::{Loaded, Source, faults::FAULT, vary::Setting};
 use crate::world::World;
 
 #[derive(clap::Args, Debug)]
@@ -92,6 +91,7 @@ impl ExperimentArgs {
             (self.log.is_some(), "--log"),
             (self.outputs.html.is_some(), "--html"),
             (self.outputs.svg.is_some(), "--svg"),
+            (self.outputs.fail_if_worse, "--fail-if-worse"),
         ]
         .into_iter()
         .find_map(|(given, name)| given.then_some(name))
@@ -120,6 +120,7 @@ pub(super) fn merge(args: &MergeArgs) -> Result<ExitCode, Error> {
         output::note(note);
     }
     let grid = Grid::try_new(merged.identity)?;
+    args.outputs.check(&grid)?;
     let rows = merged.rows;
     let points = grid.numbers();
     if let Some(row) = rows.iter().find(|row| !points.contains_key(row.variant.as_str())) {
@@ -158,21 +159,21 @@ pub(super) fn merge(args: &MergeArgs) -> Result<ExitCode, Error> {
 }
 
 /// Returns the metrics that these names mean, if the trials have them.
-fn stored_metrics(names: &[String], rows: &[TrialRow]) -> Result<Vec<String>, Error> {
+fn stored_metrics(names: &[String], rows: &[TrialRow]) -> Result<Vec<Metric>, Error> {
     let stored: BTreeSet<&String> = rows.iter().flat_map(|row| row.metrics.keys()).collect();
-    let mut known: Vec<String> = stored.into_iter().cloned().collect();
-    let has_sentinels = known.iter().any(|metric| metric == NEW_MASTER);
-    if known.iter().any(|metric| metric.starts_with(GAP_OF)) {
-        known.push(GAP.into());
+    let mut known = Vec::from_iter(stored.into_iter().map(|name| Metric::parse(name)));
+    let has_sentinels = known.contains(&Metric::NewMaster);
+    if known.iter().any(|metric| matches!(metric, Metric::GapOf(_))) {
+        known.push(Metric::Gap);
     }
-    known.extend([OUTAGE, FIRST_FAILOVER, FAILED].map(String::from));
+    known.extend([Metric::Outage, Metric::FirstFailover]);
     let mut metrics = Vec::new();
     for name in names {
-        let name = metric::canonical(name, has_sentinels);
-        if !known.contains(&name) && metric::allowed_downtime(&name).is_none() {
-            return Err(metric::unknown_metric_error(&name, &known));
+        let metric = Metric::from_option(name, has_sentinels);
+        if !known.contains(&metric) && !metric.is_derived() {
+            return Err(metric::unknown_metric_error(&metric, known));
         }
-        metrics.push(name);
+        metrics.push(metric);
     }
     Ok(metrics)
 }
@@ -189,7 +190,7 @@ fn scenario_sweep(sources: &[Source]) -> Result<Sweep, Error> {
 }
 
 /// Returns the experiment and the metrics to report, or the first error in the options.
-fn prepare(args: &LabArgs, sources: Vec<Source>) -> Result<(Experiment, Vec<String>), Error> {
+fn prepare(args: &LabArgs, sources: Vec<Source>) -> Result<(Experiment, Vec<Metric>), Error> {
     let options = &args.experiment;
     let mut settings: Vec<String> = options.overrides.set.iter().map(Setting::to_string).collect();
     settings.extend(options.overrides.version.map(|version| format!("{VERSION_OPTION}={version}")));
@@ -209,7 +210,7 @@ fn prepare(args: &LabArgs, sources: Vec<Source>) -> Result<(Experiment, Vec<Stri
         [program] => settings.push(format!("{SERVER}={program}")),
         _ => sweeps.push(Sweep { key: SERVER.into(), values }),
     }
-    let identity = Identity {
+    let mut identity = Identity {
         format: FORMAT,
         scenario: sources[0].name.clone(),
         title: String::new(),
@@ -220,19 +221,27 @@ fn prepare(args: &LabArgs, sources: Vec<Source>) -> Result<(Experiment, Vec<Stri
         trials: args.trials,
         precision: None,
     };
-    let mut experiment = Experiment::of(sources, identity, &programs)?;
+    let mut experiment = Experiment::of(sources.clone(), identity.clone(), &programs)?;
+    // Earlier releases ran such files without faults, and their folders can still be resumed.
+    let saved_sweeps = options.out.as_deref().and_then(store::sweeps_of);
+    let may_review = saved_sweeps.is_none_or(|all| all.iter().any(|sweep| sweep.key == FAULT));
+    if may_review && let Some(faults) = experiment.sweep_of_faults() {
+        identity.sweeps.push(faults);
+        experiment = Experiment::of(sources, identity, &programs)?;
+    }
+    options.outputs.check(&experiment.grid)?;
     let names = &options.outputs.metric;
     let metrics =
         names.iter().map(|name| experiment.metric(name)).collect::<Result<Vec<_>, _>>()?;
     if let Some(precision) = &options.precision {
         try_share(precision)?;
-        let mut metric = metrics.first().map_or(OUTAGE, String::as_str);
-        if [OUTAGE, metric::FIRST_WRITE].contains(&metric)
+        let mut metric = metrics.first().cloned().unwrap_or(Metric::Outage);
+        if matches!(metric, Metric::Outage | Metric::FirstWrite)
             && let Some(earlier) = options.out.as_deref().and_then(store::earlier_precision_metric)
         {
             metric = earlier;
         }
-        experiment.grid.identity.precision = Some((metric.into(), precision.clone()));
+        experiment.grid.identity.precision = Some((metric.name(), precision.clone()));
     }
     for note in experiment.notes() {
         output::note(note);
@@ -290,7 +299,7 @@ pub(super) fn run(args: &LabArgs, mut sources: Vec<Source>) -> Result<ExitCode, 
     if let Some(dir) = folder {
         remove_leftovers(dir);
     }
-    let (rows, courses) =
+    let (rows, lengths) =
         run_trials(&experiment, shard, rows, store.as_ref(), options.log.as_deref())?;
     let stopped = Progress::of(&experiment.grid, &rows, shard);
     if let Some(progress) = stopped {
@@ -309,6 +318,13 @@ pub(super) fn run(args: &LabArgs, mut sources: Vec<Source>) -> Result<ExitCode, 
             dir.display()
         ));
     } else if !rows.is_empty() {
+        let mut courses = Vec::new();
+        let has_failures = rows.iter().any(|row| Metric::FailedShare.is_positive(&row.metrics));
+        if has_failures && stopped.is_none() && options.outputs.shows_requests(&metrics) {
+            let job = Job::new(0, &tr!("trials", "次试验"));
+            courses = course::repeat(&experiment, &lengths, || job.onlooker());
+            job.bar.finish_and_clear();
+        }
         let finished = Finished {
             grid: &experiment.grid,
             provenance: &experiment.provenance(),
@@ -339,19 +355,19 @@ fn resume_help() -> String {
 }
 
 /// Runs the remaining trials. Stops early if the user interrupts or a result cannot be stored.
-/// Returns all trials, and for each point the courses of those that have run now.
+/// Returns all trials, and for each point the lengths of those that have run now and can be drawn.
 fn run_trials(
     experiment: &Experiment,
     shard: Shard,
     mut rows: Vec<TrialRow>,
     store: Option<&Store>,
     logs: Option<&Path>,
-) -> Result<(Vec<TrialRow>, Vec<Vec<Course>>), Error> {
+) -> Result<(Vec<TrialRow>, Vec<Vec<Dur>>), Error> {
     let job =
         Job::new(missing(&experiment.grid, &[], shard).len() as u64, &tr!("trials", "次试验"));
     job.advance(rows.len() as u64);
     let points = experiment.grid.points.len();
-    let mut courses = vec![Vec::new(); points];
+    let mut lengths = vec![Vec::new(); points];
     let store_error = OnceLock::new();
     let mishaps = std::sync::Mutex::new(std::collections::BTreeMap::new());
     let should_stop = || job.is_stopped() || store_error.get().is_some();
@@ -371,7 +387,8 @@ fn run_trials(
         }
         job.advance(1);
         let is_drawn = points <= course::MAX_VARIANTS && trial < course::MAX_TRIALS;
-        Some((point, row, is_drawn.then(|| Course::of(&outcome.world)).flatten()))
+        let length = outcome.world.formed_at.map(|formed| outcome.world.now().since(formed));
+        Some((point, row, if is_drawn { length } else { None }))
     };
     let mut remaining = Remaining::new(&experiment.grid, shard)?;
     while !should_stop() {
@@ -379,9 +396,9 @@ fn run_trials(
         if todo.is_empty() {
             break;
         }
-        for (point, row, course) in par_filter_map(todo.len(), |i| run(todo[i])) {
+        for (point, row, length) in par_filter_map(todo.len(), |i| run(todo[i])) {
             rows.push(row);
-            courses[point].extend(course);
+            lengths[point].extend(length);
         }
     }
     job.bar.finish_and_clear();
@@ -390,7 +407,7 @@ fn run_trials(
     }
     match store_error.into_inner() {
         Some(error) => Err(error.with_help(resume_help())),
-        None => Ok((rows, courses)),
+        None => Ok((rows, lengths)),
     }
 }
 

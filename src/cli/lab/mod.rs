@@ -34,8 +34,8 @@ pub struct LabArgs {
     #[command(subcommand)]
     command: Option<LabCommand>,
     #[arg(value_name = "FILE", required = true, help = tr!(
-        "Scenario file, or name of a built-in scenario. Several are compared",
-        "场景文件或内置场景的名称。给出多个时，比较它们"
+        "Scenario file, or name of a built-in scenario. Several are compared, under standard faults if they have no steps",
+        "场景文件或内置场景的名称。给出多个时，比较它们；如果都没有步骤，则使用标准故障"
     ))]
     files: Vec<PathBuf>,
     #[arg(long, value_name = "N", default_value_t = 100, help = tr!(

@@ -4,12 +4,13 @@ use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
 use super::{LabFormat, wrote_message};
-use crate::base::{Error, Lang, tr};
+use crate::base::{Error, Lang, error, text, tr};
 use crate::cli::destinations::Destinations;
 use crate::cli::exit::Exit;
 use crate::cli::output;
 use crate::files;
 use crate::lab::experiment::Grid;
+use crate::lab::metric::Metric;
 use crate::lab::provenance::{Provenance, shared_clusters};
 use crate::lab::remaining::RESAMPLES;
 use crate::lab::report::experiment::{Results, full_text, mark_older_trials, older_trials_notes};
@@ -42,6 +43,11 @@ pub(super) struct Outputs {
     #[arg(long, value_enum, default_value_t = LabFormat::Text)]
     #[arg(help = tr!("Output format", "输出格式"))]
     pub format: LabFormat,
+    #[arg(long, help = tr!(
+        "Exit with 1 if the scorecard calls any variant worse than the first one",
+        "如果记分卡判定某种取值比第一种更差，则以 1 退出"
+    ))]
+    pub fail_if_worse: bool,
 }
 
 /// The trials of an experiment, and what its reports need to know besides.
@@ -52,7 +58,7 @@ pub(super) struct Finished<'a> {
     /// The requests over time of each point, as far as they are known.
     pub courses: Vec<Vec<Course>>,
     /// The metrics of `--metric`.
-    pub metrics: Vec<String>,
+    pub metrics: Vec<Metric>,
     /// The warning that a folder mixes two experiments, in English and in the current language.
     pub mixed_warning: Option<(String, String)>,
 }
@@ -66,8 +72,26 @@ impl Outputs {
             .folder_with("--out", folder, REPORTS)
     }
 
+    /// Checks that the options suit an experiment.
+    pub fn check(&self, grid: &Grid) -> Result<(), Error> {
+        if self.fail_if_worse && grid.points.len() == 1 {
+            return Err(error!(
+                "--fail-if-worse needs something to compare",
+                "--fail-if-worse 需要有可比较的对象"
+            )
+            .with_help(text!("name two files, or add --sweep", "请给出两个文件，或加上 --sweep")));
+        }
+        Ok(())
+    }
+
+    /// Returns whether a report will show the requests over time.
+    pub fn shows_requests(&self, metrics: &[Metric]) -> bool {
+        plots::is_about_requests(metrics) || self.html.is_some() || output::report().is_verbose()
+    }
+
     /// Prints the report and writes its files. Each output is tried even if another one fails.
-    /// Returns exit code 1 if an expectation or an invariant failed in any trial.
+    /// Returns exit code 1 if an expectation or an invariant failed in any trial, or for
+    /// `--fail-if-worse`.
     pub fn write(&self, finished: Finished<'_>, folder: Option<&Path>) -> Result<ExitCode, Error> {
         let Finished { grid, provenance, mut rows, courses, metrics, mixed_warning: mixed } =
             finished;
@@ -103,14 +127,23 @@ impl Outputs {
             errors.push(error);
         }
         Error::check_all(errors)?;
-        Ok(Exit::Failed.when(results.rows.iter().any(|row| !row.ok)))
+        let mut has_failed = Failures::of(&study).is_some();
+        if self.fail_if_worse {
+            if let Some(reason) = verdict::worse_variant(&study) {
+                output::warn(reason);
+                has_failed = true;
+            } else if let Some(doubt) = verdict::suspected_variant(&study) {
+                output::warn(doubt);
+            }
+        }
+        Ok(Exit::Failed.when(has_failed))
     }
 
     fn print(&self, study: &Study<'_>, written: &[&Path]) -> Result<(), Error> {
         let results = study.results;
         let printed = match self.format {
             LabFormat::Text => return show(study, written),
-            LabFormat::Json => output::stream_json(|out| json::write(results, out)),
+            LabFormat::Json => output::stream_json(|out| json::write(study, out)),
             LabFormat::Jsonl => {
                 output::stream_json(|out| rows::write_json_lines(out, &results.rows))
             }
@@ -152,8 +185,8 @@ fn show(study: &Study<'_>, written: &[&Path]) -> Result<(), Error> {
 fn write_reports(study: &Study<'_>, dir: &Path) -> Vec<Error> {
     let mut json = Vec::new();
     let mut csv = Vec::new();
-    let rendered = json::write(study.results, &mut json)
-        .and_then(|()| rows::write_csv(&mut csv, &study.results.rows));
+    let rendered =
+        json::write(study, &mut json).and_then(|()| rows::write_csv(&mut csv, &study.results.rows));
     if let Err(error) = rendered {
         return vec![Error::new(error.to_string())];
     }

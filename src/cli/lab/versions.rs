@@ -393,12 +393,14 @@ impl KilledCase {
     }
 
     fn write_table(&self, report: &mut Report) {
-        let mut columns: Vec<(String, CellFn)> = vec![
-            (tr!("median outage", "不可用时间中位数"), |row| {
+        let mut columns: Vec<(String, CellFn)> =
+            vec![(tr!("median outage", "不可用时间中位数"), |row| {
                 Scale::Time.cell(row.outage(0.5))
-            }),
-            ("p99".into(), |row| Scale::Time.cell(row.outage(0.99))),
-        ];
+            })];
+        if self.rows.iter().all(|row| row.figures.outages().supports(0.99)) {
+            columns.push(("p99".into(), |row| Scale::Time.cell(row.outage(0.99))));
+        }
+        columns.push((tr!("max", "最大"), |row| Scale::Time.cell(row.outage(1.0))));
         if self.rows.len() > 2 && self.rows.iter().any(|row| row.change.is_some()) {
             columns.push((tr!("change", "变化"), |row| {
                 row.change.map(format_signed_time).unwrap_or_default()
@@ -592,8 +594,8 @@ impl VersionComparison<'_> {
             title: self.verdict(),
             subtitle: self.subject(),
             caption: tr!(
-                "Bars: median. Whiskers: 5th to 95th percentile.",
-                "条形：中位数。须线：第 5 到第 95 百分位。"
+                "Bars: median. Whiskers: shortest to longest trial.",
+                "条形：中位数。须线：最短到最长的试验。"
             ),
             plot: Plot::Bars(Bars {
                 axis: Axis { title: tr!("outage", "不可用时间"), scale: Scale::Time },
@@ -610,7 +612,7 @@ impl VersionComparison<'_> {
         const COLUMNS: [&str; 7] = [
             "version",
             "outage ms",
-            "p99",
+            "max",
             "not recovered",
             "lost writes",
             "elections",
@@ -720,7 +722,7 @@ fn markdown_cells(row: &VersionRow) -> [String; 7] {
     [
         row.version.name(),
         cell(row.outage(0.5), 0),
-        cell(row.outage(0.99), 0),
+        cell(row.outage(1.0), 0),
         row.figures.not_recovered.to_string(),
         cell(row.figures.losses.mean(), 1),
         row.elections().map_or("?".into(), |n| format!("{n:.2}")),

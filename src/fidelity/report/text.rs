@@ -83,7 +83,7 @@ pub(crate) fn describe_side(
 /// Says in one phrase how a metric differs.
 pub(crate) fn difference(row: &Row) -> String {
     // The name of an expectation may quote a reply of several lines.
-    let name = crate::lab::metric::label(&row.metric);
+    let name = crate::lab::metric::Metric::parse(&row.metric).label();
     let name = Vec::from_iter(name.lines()).join(" ");
     let simulated = median_or_share(row, &row.simulated);
     let real = median_or_share(row, &row.recorded);

@@ -1,7 +1,9 @@
 //! The meaning of each metric. Reports and the reference page of outputs are made from this table.
 
-use super::{FAILED_SHARE, INCIDENTS, full_syncs_by};
-use super::{LOST_BY, MECHANISM, Unsettled, phase_of, without_number};
+use std::mem::{Discriminant, discriminant};
+use std::sync::LazyLock;
+
+use super::{EndDependence, Metric, Unsettled};
 use crate::base::{Localized, localized, tr};
 use crate::check::Cause;
 use crate::explain::Mechanism;
@@ -10,6 +12,9 @@ use crate::service::syncs::SyncCause;
 pub(super) struct Definition {
     /// A word in capitals is a placeholder.
     pub name: &'static str,
+    /// Makes the metric from the value of the placeholder.
+    pub new: fn(String) -> Metric,
+    pub dependence: EndDependence,
     pub needs: Needs,
     /// Makes a noun phrase from the value of the placeholder.
     label: fn(&str) -> String,
@@ -31,10 +36,11 @@ pub(super) enum Needs {
     Report,
 }
 
-/// In the order in which reports list them.
 pub(super) const METRICS: &[Definition] = &[
     Definition {
         name: "outage",
+        new: |_| Metric::Outage,
+        dependence: EndDependence::Time,
         needs: Needs::Nothing,
         label: |_| tr!("outage", "不可用时间"),
         meaning: localized(
@@ -45,18 +51,24 @@ pub(super) const METRICS: &[Definition] = &[
     },
     Definition {
         name: "total_downtime",
+        new: |_| Metric::Downtime,
+        dependence: EndDependence::Time,
         needs: Needs::Nothing,
-        label: |_| tr!("total downtime", "不可用总时长"),
+        label: |_| tr!("downtime", "不可用总时长"),
         meaning: localized("The sum of all outages.", "所有不可用时间之和。"),
     },
     Definition {
         name: "n_outages",
+        new: |_| Metric::Outages,
+        dependence: EndDependence::Count,
         needs: Needs::Nothing,
         label: |_| tr!("outages", "不可用次数"),
         meaning: localized("The number of outages.", "出现不可用的次数。"),
     },
     Definition {
         name: "two_masters",
+        new: |_| Metric::TwoMasters,
+        dependence: EndDependence::Time,
         needs: Needs::Nothing,
         label: |_| tr!("time with two masters", "双主时长"),
         meaning: localized(
@@ -66,6 +78,8 @@ pub(super) const METRICS: &[Definition] = &[
     },
     Definition {
         name: "outage_at_least",
+        new: |_| Metric::OutageAtLeast,
+        dependence: EndDependence::Total,
         needs: Needs::Nothing,
         label: |_| tr!("lower bound of the outage", "不可用时间的下界"),
         meaning: localized(
@@ -75,8 +89,10 @@ pub(super) const METRICS: &[Definition] = &[
     },
     Definition {
         name: "total_downtime_at_least",
+        new: |_| Metric::DowntimeAtLeast,
+        dependence: EndDependence::Total,
         needs: Needs::Nothing,
-        label: |_| tr!("lower bound of the total downtime", "不可用总时长的下界"),
+        label: |_| tr!("lower bound of the downtime", "不可用总时长的下界"),
         meaning: localized(
             "A lower bound for `total_downtime`, if the trial ended during an outage.",
             "试验结束时仍不可用，则为 `total_downtime` 的下界。",
@@ -84,6 +100,8 @@ pub(super) const METRICS: &[Definition] = &[
     },
     Definition {
         name: "two_masters_at_least",
+        new: |_| Metric::TwoMastersAtLeast,
+        dependence: EndDependence::Total,
         needs: Needs::Nothing,
         label: |_| tr!("lower bound of the time with two masters", "双主时长的下界"),
         meaning: localized(
@@ -93,6 +111,8 @@ pub(super) const METRICS: &[Definition] = &[
     },
     Definition {
         name: "first_failover",
+        new: |_| Metric::FirstFailover,
+        dependence: EndDependence::Time,
         needs: Needs::Failovers,
         label: |_| tr!("length of the first failover", "第一次故障转移的时长"),
         meaning: localized(
@@ -103,6 +123,8 @@ pub(super) const METRICS: &[Definition] = &[
     },
     Definition {
         name: "slots_served",
+        new: |_| Metric::SlotsServed,
+        dependence: EndDependence::Time,
         needs: Needs::Cluster,
         label: |_| tr!("time until the new master serves", "新主节点开始服务的用时"),
         meaning: localized(
@@ -114,6 +136,8 @@ pub(super) const METRICS: &[Definition] = &[
     },
     Definition {
         name: "first_write",
+        new: |_| Metric::FirstWrite,
+        dependence: EndDependence::Time,
         needs: Needs::Sentinels,
         label: |_| tr!("time to the first write", "第一次写入的用时"),
         meaning: localized(
@@ -125,6 +149,8 @@ pub(super) const METRICS: &[Definition] = &[
     },
     Definition {
         name: "new_master",
+        new: |_| Metric::NewMaster,
+        dependence: EndDependence::Time,
         needs: Needs::Sentinels,
         label: |_| tr!("time to the promotion", "完成提升的用时"),
         meaning: localized(
@@ -135,6 +161,8 @@ pub(super) const METRICS: &[Definition] = &[
     },
     Definition {
         name: "failover_at_least",
+        new: |_| Metric::FailoverAtLeast,
+        dependence: EndDependence::Total,
         needs: Needs::Failovers,
         label: |_| tr!("lower bound of the first failover", "第一次故障转移时长的下界"),
         meaning: localized(
@@ -144,6 +172,8 @@ pub(super) const METRICS: &[Definition] = &[
     },
     Definition {
         name: "phase: PHASE",
+        new: Metric::Phase,
+        dependence: EndDependence::Time,
         needs: Needs::Failovers,
         label: |phase| tr!("time in the phase \"{phase}\"", "“{phase}”阶段的时长"),
         meaning: localized(
@@ -153,6 +183,8 @@ pub(super) const METRICS: &[Definition] = &[
     },
     Definition {
         name: "pfail_first",
+        new: |_| Metric::PfailFirst,
+        dependence: EndDependence::Time,
         needs: Needs::Cluster,
         label: |_| tr!("time to the first PFAIL", "首个 PFAIL 的用时"),
         meaning: localized(
@@ -162,6 +194,8 @@ pub(super) const METRICS: &[Definition] = &[
     },
     Definition {
         name: "pfail_last",
+        new: |_| Metric::PfailLast,
+        dependence: EndDependence::Time,
         needs: Needs::Cluster,
         label: |_| tr!("time to the last PFAIL", "最后一个 PFAIL 的用时"),
         meaning: localized(
@@ -171,6 +205,8 @@ pub(super) const METRICS: &[Definition] = &[
     },
     Definition {
         name: "fail_first",
+        new: |_| Metric::FailFirst,
+        dependence: EndDependence::Time,
         needs: Needs::Cluster,
         label: |_| tr!("time to the first FAIL", "首个 FAIL 的用时"),
         meaning: localized(
@@ -180,6 +216,8 @@ pub(super) const METRICS: &[Definition] = &[
     },
     Definition {
         name: "fail_last",
+        new: |_| Metric::FailLast,
+        dependence: EndDependence::Time,
         needs: Needs::Cluster,
         label: |_| tr!("time to the last FAIL", "最后一个 FAIL 的用时"),
         meaning: localized(
@@ -189,6 +227,8 @@ pub(super) const METRICS: &[Definition] = &[
     },
     Definition {
         name: "scheduled",
+        new: |_| Metric::Scheduled,
+        dependence: EndDependence::Time,
         needs: Needs::Cluster,
         label: |_| tr!("time until the election is scheduled", "排定选举的用时"),
         meaning: localized(
@@ -198,6 +238,8 @@ pub(super) const METRICS: &[Definition] = &[
     },
     Definition {
         name: "announced_delay",
+        new: |_| Metric::AnnouncedDelay,
+        dependence: EndDependence::Time,
         needs: Needs::Cluster,
         label: |_| tr!("announced election delay", "宣布的选举延迟"),
         meaning: localized(
@@ -207,6 +249,8 @@ pub(super) const METRICS: &[Definition] = &[
     },
     Definition {
         name: "election_start",
+        new: |_| Metric::ElectionStart,
+        dependence: EndDependence::Time,
         needs: Needs::Cluster,
         label: |_| tr!("time to the election", "发起选举的用时"),
         meaning: localized(
@@ -216,6 +260,8 @@ pub(super) const METRICS: &[Definition] = &[
     },
     Definition {
         name: "vote_first",
+        new: |_| Metric::VoteFirst,
+        dependence: EndDependence::Time,
         needs: Needs::Cluster,
         label: |_| tr!("time to the first vote", "第一票的用时"),
         meaning: localized(
@@ -225,6 +271,8 @@ pub(super) const METRICS: &[Definition] = &[
     },
     Definition {
         name: "won",
+        new: |_| Metric::Won,
+        dependence: EndDependence::Time,
         needs: Needs::Cluster,
         label: |_| tr!("time until the election is won", "当选的用时"),
         meaning: localized(
@@ -234,6 +282,8 @@ pub(super) const METRICS: &[Definition] = &[
     },
     Definition {
         name: "views_converged",
+        new: |_| Metric::ViewsConverged,
+        dependence: EndDependence::Time,
         needs: Needs::Cluster,
         label: |_| tr!("time until all nodes agree", "全体节点达成一致的用时"),
         meaning: localized(
@@ -243,6 +293,8 @@ pub(super) const METRICS: &[Definition] = &[
     },
     Definition {
         name: "state_ok_last",
+        new: |_| Metric::StateOkLast,
+        dependence: EndDependence::Time,
         needs: Needs::Cluster,
         label: |_| tr!("time until all nodes are ok", "全体节点恢复正常的用时"),
         meaning: localized(
@@ -253,8 +305,10 @@ pub(super) const METRICS: &[Definition] = &[
     },
     Definition {
         name: "#N METRIC",
+        new: |_| Metric::Later(2, Box::new(Metric::Won)),
+        dependence: EndDependence::Time,
         needs: Needs::Cluster,
-        label: label_in_later_failover,
+        label: str::to_string,
         meaning: localized(
             "The same times for later failovers, such as `#2 won`.",
             "之后各次故障转移的同类时间，例如 `#2 won`。",
@@ -262,6 +316,8 @@ pub(super) const METRICS: &[Definition] = &[
     },
     Definition {
         name: "longest_gap",
+        new: |_| Metric::Gap,
+        dependence: EndDependence::Time,
         needs: Needs::Clients,
         label: |_| tr!("longest gap", "最长中断"),
         meaning: localized(
@@ -272,6 +328,8 @@ pub(super) const METRICS: &[Definition] = &[
     },
     Definition {
         name: "longest_gap: CLIENT",
+        new: Metric::GapOf,
+        dependence: EndDependence::Time,
         needs: Needs::Clients,
         label: |client| tr!("longest gap of {client}", "{client} 的最长中断"),
         meaning: localized(
@@ -281,6 +339,8 @@ pub(super) const METRICS: &[Definition] = &[
     },
     Definition {
         name: "longest_gap_at_least: CLIENT",
+        new: Metric::GapAtLeast,
+        dependence: EndDependence::Total,
         needs: Needs::Clients,
         label: |client| {
             tr!("lower bound of the longest gap of {client}", "{client} 的最长中断的下界")
@@ -292,6 +352,8 @@ pub(super) const METRICS: &[Definition] = &[
     },
     Definition {
         name: "n_writes_lost",
+        new: |_| Metric::Lost,
+        dependence: EndDependence::Count,
         needs: Needs::Clients,
         label: |_| tr!("lost writes", "丢失的写入数"),
         meaning: localized(
@@ -301,18 +363,24 @@ pub(super) const METRICS: &[Definition] = &[
     },
     Definition {
         name: "lost_writes: CLIENT",
+        new: Metric::LostOf,
+        dependence: EndDependence::Count,
         needs: Needs::Clients,
         label: |client| tr!("lost writes of {client}", "{client} 丢失的写入数"),
         meaning: localized("The lost writes of one client.", "单个客户端丢失的写入。"),
     },
     Definition {
         name: "n_writes_lost: CAUSE",
+        new: Metric::LostBy,
+        dependence: EndDependence::Count,
         needs: Needs::Clients,
         label: |cause| tr!("lost writes ({cause})", "丢失的写入数（{cause}）"),
         meaning: localized("The writes that were lost for one reason.", "因某个原因丢失的写入。"),
     },
     Definition {
         name: "n_failovers",
+        new: |_| Metric::Failovers,
+        dependence: EndDependence::Count,
         needs: Needs::Nothing,
         label: |_| tr!("failovers", "故障转移次数"),
         meaning: localized(
@@ -322,6 +390,8 @@ pub(super) const METRICS: &[Definition] = &[
     },
     Definition {
         name: "n_elections_without_winner",
+        new: |_| Metric::FailedFailovers,
+        dependence: EndDependence::Count,
         needs: Needs::Nothing,
         label: |_| tr!("failed failovers", "失败的故障转移次数"),
         meaning: localized(
@@ -331,6 +401,8 @@ pub(super) const METRICS: &[Definition] = &[
     },
     Definition {
         name: "n_writes_sent",
+        new: |_| Metric::WritesSent,
+        dependence: EndDependence::Total,
         needs: Needs::Clients,
         label: |_| tr!("sent writes", "发出的写入数"),
         meaning: localized(
@@ -340,6 +412,8 @@ pub(super) const METRICS: &[Definition] = &[
     },
     Definition {
         name: "n_writes_acked",
+        new: |_| Metric::WritesAcked,
+        dependence: EndDependence::Total,
         needs: Needs::Clients,
         label: |_| tr!("acknowledged writes", "已确认的写入数"),
         meaning: localized(
@@ -349,6 +423,8 @@ pub(super) const METRICS: &[Definition] = &[
     },
     Definition {
         name: "n_writes_kept",
+        new: |_| Metric::WritesKept,
+        dependence: EndDependence::Total,
         needs: Needs::Clients,
         label: |_| tr!("surviving writes", "保留的写入数"),
         meaning: localized(
@@ -358,6 +434,8 @@ pub(super) const METRICS: &[Definition] = &[
     },
     Definition {
         name: "n_writes_refused",
+        new: |_| Metric::WritesRefused,
+        dependence: EndDependence::Total,
         needs: Needs::Clients,
         label: |_| tr!("refused writes", "被拒绝的写入数"),
         meaning: localized(
@@ -369,6 +447,8 @@ pub(super) const METRICS: &[Definition] = &[
     },
     Definition {
         name: "n_writes_unknown",
+        new: |_| Metric::WritesUnknown,
+        dependence: EndDependence::Total,
         needs: Needs::Clients,
         label: |_| tr!("unanswered writes", "结果不明的写入数"),
         meaning: localized(
@@ -378,6 +458,8 @@ pub(super) const METRICS: &[Definition] = &[
     },
     Definition {
         name: "n_stale_reads",
+        new: |_| Metric::StaleReads,
+        dependence: EndDependence::Total,
         needs: Needs::Clients,
         label: |_| tr!("stale reads", "读到旧值的次数"),
         meaning: localized(
@@ -387,6 +469,8 @@ pub(super) const METRICS: &[Definition] = &[
     },
     Definition {
         name: "share_failed",
+        new: |_| Metric::FailedShare,
+        dependence: EndDependence::Total,
         needs: Needs::Apps,
         label: |_| tr!("share of failed requests", "失败请求的比例"),
         meaning: localized(
@@ -397,6 +481,8 @@ pub(super) const METRICS: &[Definition] = &[
     },
     Definition {
         name: "latency_median",
+        new: |_| Metric::LatencyMedian,
+        dependence: EndDependence::Time,
         needs: Needs::Apps,
         label: |_| tr!("median latency", "延迟的中位数"),
         meaning: localized(
@@ -408,18 +494,24 @@ pub(super) const METRICS: &[Definition] = &[
     },
     Definition {
         name: "latency_p99",
+        new: |_| Metric::LatencyP99,
+        dependence: EndDependence::Time,
         needs: Needs::Apps,
         label: |_| tr!("p99 latency", "p99 延迟"),
         meaning: localized("The 99th percentile of the same times.", "上述时间的第 99 百分位。"),
     },
     Definition {
         name: "latency_max",
+        new: |_| Metric::LatencyMax,
+        dependence: EndDependence::Time,
         needs: Needs::Apps,
         label: |_| tr!("maximum latency", "最大延迟"),
         meaning: localized("The longest of the same times.", "上述时间中最长的一个。"),
     },
     Definition {
         name: "stale_age",
+        new: |_| Metric::StaleAge,
+        dependence: EndDependence::Time,
         needs: Needs::Apps,
         label: |_| tr!("age of the stalest read", "最旧一次读取的过时时长"),
         meaning: localized(
@@ -429,6 +521,8 @@ pub(super) const METRICS: &[Definition] = &[
     },
     Definition {
         name: "lag",
+        new: |_| Metric::Lag,
+        dependence: EndDependence::Time,
         needs: Needs::Apps,
         label: |_| tr!("peak replication lag", "复制延迟的峰值"),
         meaning: localized(
@@ -440,6 +534,8 @@ pub(super) const METRICS: &[Definition] = &[
     },
     Definition {
         name: "bytes_lag",
+        new: |_| Metric::LagBytes,
+        dependence: EndDependence::Total,
         needs: Needs::Apps,
         label: |_| tr!("peak lag in bytes", "复制延迟字节数的峰值"),
         meaning: localized(
@@ -450,6 +546,8 @@ pub(super) const METRICS: &[Definition] = &[
     },
     Definition {
         name: "bytes_output_buffer",
+        new: |_| Metric::OutputBuffer,
+        dependence: EndDependence::Total,
         needs: Needs::Apps,
         label: |_| tr!("peak output buffer", "输出缓冲区的峰值"),
         meaning: localized(
@@ -459,6 +557,8 @@ pub(super) const METRICS: &[Definition] = &[
     },
     Definition {
         name: "time_to_sync",
+        new: |_| Metric::TimeToSync,
+        dependence: EndDependence::Time,
         needs: Needs::Nothing,
         label: |_| tr!("time until a replica is in sync", "从节点恢复同步的用时"),
         meaning: localized(
@@ -469,6 +569,8 @@ pub(super) const METRICS: &[Definition] = &[
     },
     Definition {
         name: "time_to_sync_at_least",
+        new: |_| Metric::TimeToSyncAtLeast,
+        dependence: EndDependence::Total,
         needs: Needs::Nothing,
         label: |_| {
             tr!("lower bound of the time until a replica is in sync", "从节点恢复同步用时的下界")
@@ -480,12 +582,16 @@ pub(super) const METRICS: &[Definition] = &[
     },
     Definition {
         name: "n_full_syncs",
+        new: |_| Metric::FullSyncs,
+        dependence: EndDependence::Count,
         needs: Needs::Nothing,
         label: |_| tr!("full synchronisations", "全量同步次数"),
         meaning: localized("Full synchronisations that began.", "发起的全量同步。"),
     },
     Definition {
         name: "n_full_syncs: CAUSE",
+        new: Metric::FullSyncsBy,
+        dependence: EndDependence::Count,
         needs: Needs::Nothing,
         label: |cause| tr!("full synchronisations ({cause})", "全量同步次数（{cause}）"),
         meaning: localized(
@@ -496,6 +602,8 @@ pub(super) const METRICS: &[Definition] = &[
     },
     Definition {
         name: "n_partial_syncs",
+        new: |_| Metric::PartialSyncs,
+        dependence: EndDependence::Count,
         needs: Needs::Nothing,
         label: |_| tr!("partial synchronisations", "部分同步次数"),
         meaning: localized(
@@ -505,6 +613,8 @@ pub(super) const METRICS: &[Definition] = &[
     },
     Definition {
         name: "n_buffer_overflows",
+        new: |_| Metric::BufferOverflows,
+        dependence: EndDependence::Count,
         needs: Needs::Nothing,
         label: |_| tr!("overflows of output buffers", "输出缓冲区溢出次数"),
         meaning: localized(
@@ -514,6 +624,8 @@ pub(super) const METRICS: &[Definition] = &[
     },
     Definition {
         name: "reshard_time",
+        new: |_| Metric::ReshardTime,
+        dependence: EndDependence::Time,
         needs: Needs::Cluster,
         label: |_| tr!("length of the reshard", "迁移槽的用时"),
         meaning: localized(
@@ -523,6 +635,8 @@ pub(super) const METRICS: &[Definition] = &[
     },
     Definition {
         name: "reshard_time_at_least",
+        new: |_| Metric::ReshardTimeAtLeast,
+        dependence: EndDependence::Total,
         needs: Needs::Cluster,
         label: |_| tr!("lower bound of the length of the reshard", "迁移槽用时的下界"),
         meaning: localized(
@@ -532,22 +646,23 @@ pub(super) const METRICS: &[Definition] = &[
     },
     Definition {
         name: "n_incidents: PERCENT",
+        new: Metric::Incidents,
+        dependence: EndDependence::Total,
         needs: Needs::Report,
         label: |percent| {
-            tr!(
-                "such incidents that fit into {percent} a month",
-                "{percent} 的可用性每月容许的此类事故次数"
-            )
+            tr!("incidents a month within {percent}", "{percent} 的可用性每月容许的此类事故次数")
         },
         meaning: localized(
-            "How often `total_downtime` fits into what this availability allows in 30 days. \
-             `--metric 99.95%` is short for it.",
-            "这一可用性在 30 天内容许的不可用时间是 `total_downtime` 的多少倍。\
+            "How often the mean `total_downtime` fits into what this availability allows in 30 \
+             days. `--metric 99.95%` is short for it.",
+            "这一可用性在 30 天内容许的不可用时间是 `total_downtime` 平均值的多少倍。\
              可简写为 `--metric 99.95%`。",
         ),
     },
     Definition {
         name: "bytes_bus_per_s",
+        new: |_| Metric::BusBytes,
+        dependence: EndDependence::Total,
         needs: Needs::Nothing,
         label: |_| tr!("bus bytes per second", "每秒总线字节数"),
         meaning: localized(
@@ -557,6 +672,8 @@ pub(super) const METRICS: &[Definition] = &[
     },
     Definition {
         name: "bus_messages_per_s",
+        new: |_| Metric::BusMessages,
+        dependence: EndDependence::Total,
         needs: Needs::Nothing,
         label: |_| tr!("bus messages per second", "每秒总线消息数"),
         meaning: localized(
@@ -566,12 +683,16 @@ pub(super) const METRICS: &[Definition] = &[
     },
     Definition {
         name: "n_events",
+        new: |_| Metric::Events,
+        dependence: EndDependence::Total,
         needs: Needs::Nothing,
         label: |_| tr!("simulated events", "模拟的事件数"),
         meaning: localized("Events that the simulator dispatched.", "模拟器处理的事件。"),
     },
     Definition {
         name: "recovered",
+        new: |_| Metric::Recovered,
+        dependence: EndDependence::Flag,
         needs: Needs::Nothing,
         label: |_| tr!("trials that recovered", "已恢复的试验"),
         meaning: localized(
@@ -580,7 +701,31 @@ pub(super) const METRICS: &[Definition] = &[
         ),
     },
     Definition {
+        name: "no_recovery",
+        new: |_| Metric::NoRecovery,
+        dependence: EndDependence::Flag,
+        needs: Needs::Report,
+        label: |_| tr!("trials that never recovered", "始终未恢复的试验"),
+        meaning: localized(
+            "Whether the trial ended during an outage.",
+            "试验结束时，仍有槽无法写入。",
+        ),
+    },
+    Definition {
+        name: "data_wiped",
+        new: |_| Metric::DataWiped,
+        dependence: EndDependence::Flag,
+        needs: Needs::Report,
+        label: |_| tr!("trials in which a master's data was wiped", "主节点数据被清空的试验"),
+        meaning: localized(
+            "Whether writes were lost because a master restarted without its data.",
+            "有写入因为主节点重启后没有数据而丢失。",
+        ),
+    },
+    Definition {
         name: "unsettled: WHAT",
+        new: Metric::Unsettled,
+        dependence: EndDependence::Flag,
         needs: Needs::Nothing,
         label: |what| tr!("trials in which, at the end, {what}", "结束时{what}的试验"),
         meaning: localized(
@@ -591,6 +736,8 @@ pub(super) const METRICS: &[Definition] = &[
     },
     Definition {
         name: "stuck: CLIENT",
+        new: Metric::Stuck,
+        dependence: EndDependence::Flag,
         needs: Needs::Clients,
         label: |client| tr!("trials in which {client} was stuck", "{client} 卡住的试验"),
         meaning: localized(
@@ -600,6 +747,8 @@ pub(super) const METRICS: &[Definition] = &[
     },
     Definition {
         name: "failed",
+        new: |_| Metric::Failed,
+        dependence: EndDependence::Flag,
         needs: Needs::Report,
         label: |_| tr!("failed trials", "未通过的试验"),
         meaning: localized(
@@ -609,6 +758,8 @@ pub(super) const METRICS: &[Definition] = &[
     },
     Definition {
         name: "mechanism: MECHANISM",
+        new: Metric::Mechanism,
+        dependence: EndDependence::Flag,
         needs: Needs::Cluster,
         label: |mechanism| tr!("trials with \"{mechanism}\"", "出现“{mechanism}”的试验"),
         meaning: localized(
@@ -618,6 +769,8 @@ pub(super) const METRICS: &[Definition] = &[
     },
     Definition {
         name: "held: EXPECTATION",
+        new: Metric::Held,
+        dependence: EndDependence::Flag,
         needs: Needs::Nothing,
         label: |expectation| tr!("trials that met \"{expectation}\"", "满足“{expectation}”的试验"),
         meaning: localized(
@@ -627,6 +780,8 @@ pub(super) const METRICS: &[Definition] = &[
     },
     Definition {
         name: "violated: INVARIANT",
+        new: Metric::Violated,
+        dependence: EndDependence::Flag,
         needs: Needs::Nothing,
         label: |invariant| tr!("trials that violated {invariant}", "违反 {invariant} 的试验"),
         meaning: localized(
@@ -636,6 +791,8 @@ pub(super) const METRICS: &[Definition] = &[
     },
     Definition {
         name: "not violated: INVARIANT",
+        new: Metric::NotViolated,
+        dependence: EndDependence::Flag,
         needs: Needs::Nothing,
         label: |invariant| {
             tr!("trials that did not violate {invariant}", "没有违反 {invariant} 的试验")
@@ -661,75 +818,77 @@ const MECHANISMS_IN_CHINESE: [&str; Mechanism::NAMES.len()] = [
     "延迟确认",
 ];
 
-fn index(metric: &str) -> Option<usize> {
-    let metric = if without_number(metric) == metric { metric } else { "#N METRIC" };
-    METRICS.iter().position(|known| match (known.name.split_once(": "), metric.split_once(": ")) {
-        (Some((family, _)), Some((start, _))) => family == start,
-        _ => known.name == metric,
-    })
-}
+impl Metric {
+    /// Returns `None` for [`Metric::Other`].
+    pub(super) fn definition(&self) -> Option<&'static Definition> {
+        static VARIANTS: LazyLock<Vec<Discriminant<Metric>>> = LazyLock::new(|| {
+            METRICS.iter().map(|known| discriminant(&(known.new)(String::new()))).collect()
+        });
+        let variant = discriminant(self);
+        METRICS.get(VARIANTS.iter().position(|known| *known == variant)?)
+    }
 
-/// Returns whether a metric is about requests, replication or the work of redis-cli.
-pub(crate) fn is_of_experience(metric: &str) -> bool {
-    (index(FAILED_SHARE)..=index(INCIDENTS)).contains(&index(metric))
-}
+    /// Returns a noun phrase, such as `lost writes of app`.
+    pub(crate) fn label(&self) -> String {
+        match self.definition() {
+            Some(known) => (known.label)(&self.placeholder()),
+            None => self.name(),
+        }
+    }
 
-/// Returns whether a metric times a step of the cluster protocol, such as `pfail_first`.
-pub(crate) fn is_internal_timer(metric: &str) -> bool {
-    (index("pfail_first")..=index("state_ok_last")).contains(&index(without_number(metric)))
-}
+    pub(crate) fn meaning(&self) -> String {
+        self.definition().map(|known| known.meaning.to_string()).unwrap_or_default()
+    }
 
-pub(super) fn find(metric: &str) -> Option<&'static Definition> {
-    METRICS.get(index(metric)?)
-}
-
-/// Returns a key that sorts metrics as reports list them.
-pub(crate) fn position(metric: &str) -> impl Ord + use<> {
-    (index(metric).unwrap_or(METRICS.len()), phase_of(metric), metric.to_string())
-}
-
-/// Returns a noun phrase for a metric, such as `lost writes of app`. A metric of a recording has
-/// only its name.
-pub(crate) fn label(metric: &str) -> String {
-    match find(metric) {
-        Some(known) => (known.label)(&placeholder(metric)),
-        None => metric.into(),
+    /// Returns the value of the name's placeholder, in the current language.
+    fn placeholder(&self) -> String {
+        let stored = self.argument().unwrap_or_default();
+        let translated = match self {
+            Metric::Later(number, time) => {
+                let time = time.label();
+                Some(tr!("{time} in failover {number}", "第 {number} 次故障转移中{time}"))
+            }
+            Metric::Phase(_) => self.phase().map(|phase| phase.name().to_string()),
+            Metric::LostBy(_) => {
+                let cause = Cause::ALL.into_iter().find(|cause| cause.name() == stored);
+                cause.map(|cause| cause.text().to_string())
+            }
+            Metric::FullSyncsBy(_) => {
+                let cause = SyncCause::ALL.into_iter().find(|&it| Metric::from(it) == *self);
+                cause.map(|cause| cause.name().to_string())
+            }
+            Metric::Unsettled(_) => {
+                let what = Unsettled::ALL.into_iter().find(|&it| Metric::from(it) == *self);
+                what.map(|what| what.text().to_string())
+            }
+            Metric::Mechanism(_) => {
+                let index = Mechanism::NAMES.iter().position(|&name| name == stored);
+                index.map(|i| localized(Mechanism::NAMES[i], MECHANISMS_IN_CHINESE[i]).to_string())
+            }
+            _ => None,
+        };
+        translated.unwrap_or_else(|| stored.into())
     }
 }
 
-/// Returns the label of a metric such as `#2 won`.
-fn label_in_later_failover(metric: &str) -> String {
-    let (number, time) = metric.trim_start_matches('#').split_once(' ').unwrap_or_default();
-    let time = label(time);
-    tr!("{time} in failover {number}", "第 {number} 次故障转移中{time}")
-}
+#[cfg(test)]
+mod tests {
+    use super::*;
 
-/// Returns what follows the colon of a metric's name, in the current language. For a later
-/// failover, it is the whole name.
-fn placeholder(metric: &str) -> String {
-    if without_number(metric) != metric {
-        return metric.into();
+    #[test]
+    fn each_metric_is_read_back_from_its_name_and_reports_keep_the_order_of_the_table() {
+        let all = Vec::from_iter(METRICS.iter().map(|known| (known.new)("a: b".into())));
+        for metric in &all {
+            assert_eq!(Metric::parse(&metric.name()), *metric);
+        }
+        assert!(all.is_sorted_by(|a, b| a < b));
     }
-    if let Some(phase) = phase_of(metric) {
-        return phase.name().to_string();
-    }
-    let lost_by = metric.strip_prefix(LOST_BY);
-    if let Some(cause) = Cause::ALL.into_iter().find(|cause| lost_by == Some(cause.name())) {
-        return cause.text().to_string();
-    }
-    if let Some(cause) = SyncCause::ALL.into_iter().find(|&cause| full_syncs_by(cause) == metric) {
-        return cause.name().to_string();
-    }
-    if let Some(unsettled) = Unsettled::ALL.into_iter().find(|known| known.metric() == metric) {
-        return unsettled.text().to_string();
-    }
-    let mechanism = metric.strip_prefix(MECHANISM);
-    if let Some(i) = Mechanism::NAMES.iter().position(|&name| mechanism == Some(name)) {
-        return localized(Mechanism::NAMES[i], MECHANISMS_IN_CHINESE[i]).to_string();
-    }
-    metric.split_once(": ").map_or("", |(_, rest)| rest).into()
-}
 
-pub(crate) fn meaning(metric: &str) -> String {
-    find(metric).map(|known| known.meaning.to_string()).unwrap_or_default()
+    #[test]
+    fn a_name_that_only_resembles_a_metric_is_another_one() {
+        for name in ["outages", "outage: x", "stuck", "#1 won", "#2 outage", "#02 won", "#N METRIC"]
+        {
+            assert_eq!(Metric::parse(name), Metric::Other(name.into()));
+        }
+    }
 }

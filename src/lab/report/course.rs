@@ -4,13 +4,15 @@ use super::Scale;
 use super::chart::{Axis, Estimate, Line, Mark, Panel, Plot, Timeline};
 use super::spark::{Glyphs, sparkline};
 use crate::base::{Dur, tr};
+use crate::check::Onlooker;
 use crate::lab::bounds::{Sample, Value};
+use crate::lab::{experiment::Experiment, parallel::par_filter_map};
 use crate::player::{panels::Ink, stage::axis::past_marks};
 use crate::report::{Report, fine_percent, wrap::padded, wrap::width};
 use crate::world::{World, readings::Period};
 
 /// A band is made of the first trials, at most this many.
-pub(crate) const MAX_TRIALS: u64 = 100;
+pub(crate) const MAX_TRIALS: u64 = 20;
 /// Each variant needs a panel of its own.
 pub(crate) const MAX_VARIANTS: usize = 3;
 /// The greatest numbers of points in a picture and in a terminal.
@@ -52,6 +54,30 @@ impl Course {
     pub fn has_failures(&self) -> bool {
         self.periods.iter().any(|period| period.failed > 0)
     }
+}
+
+/// Returns the courses of each point's first trials, which have taken these `lengths`. A trial ends
+/// as soon as it has recovered, so they are repeated up to a common end that leaves some calm.
+pub(crate) fn repeat(
+    experiment: &Experiment,
+    lengths: &[Vec<Dur>],
+    onlooker: impl Fn() -> Onlooker + Sync,
+) -> Vec<Vec<Course>> {
+    let mut end = Dur::ZERO;
+    for lengths in lengths {
+        let mut sorted = lengths.clone();
+        sorted.sort();
+        end = end.max(sorted.get(sorted.len() / 2).copied().unwrap_or_default());
+    }
+    if experiment.waits_for_recovery() {
+        end = Dur::secs((end.as_ms() * 5 / 4).div_ceil(1000));
+    }
+    let courses = |(point, lengths): (usize, &Vec<Dur>)| {
+        par_filter_map(lengths.len(), |trial| {
+            Course::of(&experiment.world_at(point, trial as u64, end, onlooker())?)
+        })
+    };
+    lengths.iter().enumerate().map(courses).collect()
 }
 
 /// The courses of one variant on a common grid.
@@ -173,7 +199,7 @@ pub(crate) fn add_to(report: &mut Report, courses: &[Course]) {
     ];
     if courses.len() > 1 {
         let worst = failed.iter().filter_map(|it| Some(it.spread?.1)).collect();
-        rows.push(SparkRow::with_peak(tr!("failed, p95", "失败 p95"), worst));
+        rows.push(SparkRow::with_peak(tr!("failed, worst", "失败（最差）"), worst));
     }
     let indent = rows.iter().map(|row| width(&row.title) + 2).max().unwrap_or(0);
     let top = rows.iter().map(|row| peak(&row.rates)).fold(0.0, f64::max);

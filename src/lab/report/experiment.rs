@@ -9,10 +9,10 @@ use super::{terminal, verdict};
 use crate::base::{Lang, tr};
 use crate::lab::bounds::{PairedDifferences, Sample};
 use crate::lab::experiment::{Grid, Point, Shard, samples};
-use crate::lab::metric::{self, EndDependence, NEW_MASTER, OUTAGE, RECOVERED, SLOTS_SERVED};
+use crate::lab::metric::{self, EndDependence, Metric};
 use crate::lab::provenance::Provenance;
 use crate::lab::samples::Samples;
-use crate::lab::stats::{Bootstrap, Summary};
+use crate::lab::stats::Bootstrap;
 use crate::lab::{parallel::par_filter_map, remaining::Progress};
 use crate::report::{Detail, Report, Screen, ascii};
 
@@ -30,8 +30,8 @@ pub struct Results<'a> {
     pub notes: Vec<String>,
 }
 
-/// The metrics that get their own table in a detailed report, if they have any values. Bus traffic
-/// is only shown if there is no outage, because it depends on how long the run goes on after one.
+/// The main metrics of an experiment, for [`Results::metrics`]. Bus traffic
+/// only counts if there is no outage, because it depends on how long the run goes on after one.
 pub const MAIN: &[&str] = &[
     "outage",
     "slots_served",
@@ -45,18 +45,19 @@ pub const MAIN: &[&str] = &[
 ];
 
 impl<'a> Results<'a> {
-    /// Summarises the rows, which may be in any order.
-    pub fn new(grid: &'a Grid, mut rows: Vec<TrialRow>, bootstrap: Bootstrap) -> Results<'a> {
+    /// Summarises the rows, which may be in any order. The bootstrap is unused, because the
+    /// intervals come from the ranks of the values.
+    pub fn new(grid: &'a Grid, mut rows: Vec<TrialRow>, _: Bootstrap) -> Results<'a> {
         grid.in_order(&mut rows);
         let marked = mark_older_trials(&mut rows);
         let notes = Lang::En.scope(|| older_trials_notes(&rows, marked));
         let samples = samples(&rows);
         let mut results = Results { grid, rows, samples, summary: SummaryTable::new(), notes };
-        results.summary = results.summarise(bootstrap);
+        results.summary = results.summarise();
         results
     }
 
-    fn summarise(&self, bootstrap: Bootstrap) -> SummaryTable {
+    fn summarise(&self) -> SummaryTable {
         let metrics = self.known();
         let mut table = SummaryTable::new();
         for (point, Point { label, .. }) in self.grid.points.iter().enumerate() {
@@ -65,15 +66,13 @@ impl<'a> Results<'a> {
                 continue;
             }
             let summaries = par_filter_map(metrics.len(), |i| {
-                let metric = metrics[i];
-                let sample = Some(self.sample(point, metric)).filter(|s| !s.is_blank())?;
-                let mut summary =
-                    sample.summary(&format!("{label} {metric}"), trials, bootstrap)?;
+                let metric = Metric::parse(metrics[i]);
+                let sample = Some(self.sample(point, &metric)).filter(|s| !s.is_blank())?;
+                let mut summary = sample.summary(trials)?;
                 if point > 0 {
-                    let name = format!("paired {metric} {label}");
-                    summary.difference = self.paired(point, metric).summary(&name, bootstrap);
+                    summary.difference = self.paired(point, &metric).summary();
                 }
-                Some((metric.to_string(), summary))
+                Some((metrics[i].to_string(), summary))
             });
             table.insert(label.clone(), summaries.into_iter().collect());
         }
@@ -88,18 +87,13 @@ impl<'a> Results<'a> {
     }
 
     /// Returns what the trials of a point say about a metric.
-    pub(super) fn sample(&self, point: usize, metric: &str) -> Sample {
-        self.trials(point).iter().filter_map(|row| metric::value(&row.metrics, metric)).collect()
-    }
-
-    /// Returns the number of a point's trials that have not recovered.
-    pub(super) fn not_recovered(&self, point: usize) -> usize {
-        verdict::not_recovered(self.trials(point))
+    pub(super) fn sample(&self, point: usize, metric: &Metric) -> Sample {
+        self.trials(point).iter().filter_map(|row| metric.value(&row.metrics)).collect()
     }
 
     /// Returns the differences in a metric between a point and the first point, seed by seed.
-    fn paired(&self, point: usize, name: &str) -> PairedDifferences {
-        paired(self.trials(point), self.trials(0), |row| metric::value(&row.metrics, name))
+    pub(super) fn paired(&self, point: usize, metric: &Metric) -> PairedDifferences {
+        paired(self.trials(point), self.trials(0), |row| metric.value(&row.metrics))
     }
 
     /// Returns the progress of the experiment, or `None` if it is finished.
@@ -113,13 +107,15 @@ impl<'a> Results<'a> {
         if !asked.is_empty() {
             return asked.to_vec();
         }
-        let has = |metric: &str| self.summary.values().any(|table| table.contains_key(metric));
-        let has_outage = has(SLOTS_SERVED) || has(NEW_MASTER) || self.has_outage();
-        let is_shown = |metric: &str| match metric {
-            OUTAGE => has_outage && self.has_account(),
-            _ => has(metric) && !(has_outage && EndDependence::of(metric) == EndDependence::Total),
+        let has = |it: &Metric| self.summary.values().any(|table| table.contains_key(&it.name()));
+        let has_outage = has(&Metric::SlotsServed)
+            || has(&Metric::NewMaster)
+            || self.rows.iter().any(|row| Metric::Outages.is_positive(&row.metrics));
+        let is_shown = |metric: Metric| match metric {
+            Metric::Outage => has_outage && self.has_account(),
+            _ => has(&metric) && !(has_outage && metric.dependence() == EndDependence::Total),
         };
-        MAIN.iter().filter(|metric| is_shown(metric)).map(|metric| metric.to_string()).collect()
+        MAIN.iter().filter(|name| is_shown(Metric::parse(name))).map(|it| it.to_string()).collect()
     }
 
     /// Returns false if an earlier release stored some of the trials.
@@ -127,20 +123,10 @@ impl<'a> Results<'a> {
         self.rows.iter().all(|row| metric::has_account(&row.metrics))
     }
 
-    /// Returns whether any trial had an outage.
-    pub(super) fn has_outage(&self) -> bool {
-        self.rows.iter().any(|row| metric::get(&row.metrics, metric::OUTAGES) > Some(0.0))
-    }
-
     /// Returns the names of all metrics, sorted.
     pub fn known(&self) -> Vec<&str> {
         let all = self.samples.variants.values().flat_map(|v| v.metrics.keys().map(String::as_str));
         all.collect::<BTreeSet<_>>().into_iter().collect()
-    }
-
-    /// Returns the summary of a metric at a point, if it has values there.
-    pub(super) fn summary_of(&self, point: usize, metric: &str) -> Option<&Summary> {
-        self.summary.get(&self.grid.points[point].label)?.get(metric)
     }
 
     /// Returns a metric's measured values at a point, in the order of trials.
@@ -156,7 +142,7 @@ impl<'a> Results<'a> {
     /// Subtracts a metric's value at the first point from its value at `point`, for each seed that
     /// has both.
     pub fn differences(&self, point: usize, metric: &str) -> Vec<f64> {
-        self.paired(point, metric).exact()
+        self.paired(point, &Metric::parse(metric)).exact()
     }
 
     /// Returns the share of a point's trials that are [`ok`](TrialRow::ok).
@@ -179,14 +165,14 @@ impl<'a> Results<'a> {
 /// of such trials.
 pub(crate) fn mark_older_trials(rows: &mut [TrialRow]) -> usize {
     let has_outage = |row: &TrialRow| {
-        [SLOTS_SERVED, NEW_MASTER].iter().any(|name| metric::get(&row.metrics, name).is_some())
+        Metric::SlotsServed.get(&row.metrics).or(Metric::NewMaster.get(&row.metrics)).is_some()
     };
     let is_outage_usual = rows.iter().any(has_outage);
     let mut marked = 0;
-    for row in rows.iter_mut().filter(|row| !row.metrics.contains_key(RECOVERED)) {
-        let is_unfinished = metric::get(&row.metrics, "n_elections_without_winner") > Some(0.0);
+    for row in rows.iter_mut().filter(|row| !Metric::Recovered.is_in(&row.metrics)) {
+        let is_unfinished = Metric::FailedFailovers.is_positive(&row.metrics);
         if !has_outage(row) && (is_outage_usual || is_unfinished) {
-            row.metrics.insert(RECOVERED.into(), Some(0.0));
+            row.metrics.insert(Metric::Recovered.name(), Some(0.0));
             marked += 1;
         }
     }
@@ -228,7 +214,8 @@ fn unfinished_trials_note(marked: usize) -> Option<String> {
 /// contains all confidence intervals.
 pub fn text(results: &Results<'_>, asked: &[String], _: Bootstrap, glyphs: Glyphs) -> String {
     let provenance = Provenance::from(results.grid.identity.clone());
-    let text = full_text(&Study::new(results, &provenance, asked));
+    let asked = Vec::from_iter(asked.iter().map(|name| Metric::parse(name)));
+    let text = full_text(&Study::new(results, &provenance, &asked));
     if glyphs == Glyphs::Ascii { ascii(&text) } else { text }
 }
 
@@ -253,8 +240,9 @@ pub struct Medians<'a> {
 /// Returns the medians of a metric as a grid, or `None` if there are not exactly two sweeps.
 pub fn medians<'r>(r: &'r Results<'_>, metric: &str) -> Option<Medians<'r>> {
     let [down, across] = &r.grid.identity.sweeps[..] else { return None };
+    let metric = Metric::parse(metric);
     let cells =
-        (0..r.grid.points.len()).map(|p| r.sample(p, metric).quantile(0.5)?.exact()).collect();
+        (0..r.grid.points.len()).map(|p| r.sample(p, &metric).quantile(0.5)?.exact()).collect();
     Some(Medians { down: &down.values, across: &across.values, cells })
 }
 
@@ -331,6 +319,17 @@ mod tests {
             assert!(text.contains(progress), "{text}");
             assert!(page.contains(progress));
             assert_eq!(Results::new(&e, rows(&e), b).stopped_at(), None);
+        }
+    }
+
+    #[test]
+    fn results_without_trials_have_a_report() {
+        let b = Bootstrap::default();
+        for sweeps in [vec![], vec!["loss=0%,1%"]] {
+            let e = grid(&sweeps);
+            let r = Results::new(&e, Vec::new(), b);
+            assert!(text(&r, &[], b, Glyphs::Ascii).contains("0 of "));
+            assert!(html::page(&r, &[], b).ends_with("</html>\n"));
         }
     }
 

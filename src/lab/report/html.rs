@@ -3,37 +3,44 @@
 use std::fmt::Write as _;
 
 use super::chart::Chart;
-use super::conclusion::{Conclusion, finding};
+use super::conclusion::{Conclusion, about};
 use super::experiment::Results;
 use super::sheets::{self, Sheet};
 use super::study::Study;
 use super::terminal::{VARIANTS, all_metrics_heading, worst_trial};
-use super::topics::main_topic;
 use super::verdict::{self, Failures};
-use super::{format::capitalised, plots};
+use super::{availability, format::capitalised, plots, scorecard};
 use crate::base::{Lang, tr};
 use crate::files::printable;
-use crate::lab::metric::{self, EndDependence, FAILOVERS, GAP, LOST, TWO_MASTERS};
+use crate::lab::metric::Metric;
 use crate::lab::provenance::Provenance;
 use crate::lab::stats::Bootstrap;
+use crate::report::Tone;
 
 const STYLE: &str = include_str!("report.css");
+/// The length of the scorecard at the top of the page. If that is not all, the rest follows later.
+const SCORECARD_LINES: usize = 30;
 
 /// Renders the page. The bootstrap argument is unused, because `results` already contains all
 /// confidence intervals.
 pub fn page(results: &Results<'_>, asked: &[String], _: Bootstrap) -> String {
-    render(&Study::new(results, &Provenance::from(results.grid.identity.clone()), asked))
+    let asked = Vec::from_iter(asked.iter().map(|name| Metric::parse(name)));
+    render(&Study::new(results, &Provenance::from(results.grid.identity.clone()), &asked))
 }
 
 pub(crate) fn render(study: &Study<'_>) -> String {
     let conclusion = Conclusion::of(study);
-    let main = &conclusion.main;
     let mut page = HtmlReport::default();
-    page.element("h1", "", &main.sentence);
-    for sentence in &conclusion.others {
-        page.element("p", "second", sentence);
+    page.element("h1", "", &conclusion.first().text);
+    for sentence in &conclusion.sentences[1..] {
+        page.element("p", "second", &sentence.text);
     }
     page.element("p", "aside", &study.subject());
+    let scorecard = scorecard::sheet(study, &conclusion, SCORECARD_LINES);
+    page.sheet(&scorecard);
+    if let Some(legend) = scorecard::verdict_legend(study, &scorecard) {
+        page.element("p", "aside", &legend);
+    }
     let failures = Failures::of(study);
     if let Some(failures) = &failures {
         page.element("p", "failed", &failures.summary);
@@ -42,12 +49,14 @@ pub(crate) fn render(study: &Study<'_>) -> String {
     for warning in verdict::warnings(study).iter().chain(&study.notes).chain(&idle_sweeps) {
         page.element("p", "warning", warning);
     }
-    page.figure(&plots::main_chart(study, main), &main.metric);
-    page.sheet(&sheets::overview(study, usize::MAX, false));
-    if let Some(remark) = verdict::waiting_clients(study) {
+    page.figure(&plots::main_chart(study, conclusion.first()), "conclusion");
+    for sheet in availability::sheets(study) {
+        page.sheet(&sheet);
+    }
+    if let Some(remark) = verdict::client_remark(study) {
         page.element("p", "aside", &remark);
     }
-    if let Some((intro, command)) = worst_trial(study, &main.metric) {
+    if let Some((intro, command)) = worst_trial(study, &conclusion) {
         page.element("p", "", &intro);
         page.element("pre", "", &command);
     }
@@ -56,13 +65,18 @@ pub(crate) fn render(study: &Study<'_>) -> String {
         page.sheet(&failures.sheet(tr!("reason", "原因"), usize::MAX));
     }
     let heading = tr!("Requests over time", "请求随时间的变化");
-    if !plots::is_about_requests(study, main)
+    if !plots::is_about_requests(&study.asked_metrics)
         && let Some(chart) = plots::requests(study, heading.clone())
     {
         page.element("h2", "", &heading);
         page.figure(&chart, "requests");
     }
-    sections(&mut page, study, &main.metric);
+    let whole = scorecard::sheet(study, &conclusion, usize::MAX);
+    if whole.rows.len() > scorecard.rows.len() {
+        page.element("h2", "", &tr!("The whole scorecard", "完整的记分卡"));
+        page.sheet(&whole);
+    }
+    sections(&mut page, study, &conclusion);
     appendix(&mut page, study);
     format!(
         "<!doctype html>\n<html lang=\"{}\"><head><meta charset=\"utf-8\">\
@@ -74,33 +88,21 @@ pub(crate) fn render(study: &Study<'_>) -> String {
     )
 }
 
-/// Adds a section for each metric that matters, beginning with the main one.
-fn sections(page: &mut HtmlReport, study: &Study<'_>, main: &str) {
-    let mut metrics = study.asked_metrics.clone();
-    if metrics.is_empty() {
-        metrics.push(main.into());
-        let is_telling = |metric: &&str| {
-            let measured = study.measured(metric);
-            let is_varied = measured.windows(2).any(|pair| pair[0].value != pair[1].value);
-            measured.iter().any(|at| at.value.low() > 0.0) && (*metric != FAILOVERS || is_varied)
-        };
-        let others = [study.outage, TWO_MASTERS, LOST, GAP, FAILOVERS]
-            .into_iter()
-            .chain(main_topic(study))
-            .filter(|metric| *metric != main);
-        metrics.extend(others.filter(is_telling).map(String::from));
-    }
-    for metric in &metrics {
+/// Adds a section for each metric that matters.
+fn sections(page: &mut HtmlReport, study: &Study<'_>, conclusion: &Conclusion<'_>) {
+    for metric in &sheets::detailed_metrics(study) {
         page.element("h2", "", &capitalised(&study.label(metric)));
-        page.element("p", "aside", &metric::meaning(metric));
-        if metric != main {
-            let sentence = finding(study, metric).sentence;
-            page.element("p", "", &sentence);
-            page.figure(&plots::chart(study, metric, sentence), metric);
+        page.element("p", "aside", &metric.meaning());
+        let rows = study.scorecard.rows_of(metric);
+        let is_drawn = conclusion.first().exhibits.iter().any(|it| it.row.metric == *metric);
+        if !is_drawn && !rows.is_empty() {
+            let sentence = about(study, &rows);
+            page.element("p", "", &sentence.text);
+            page.figure(&plots::chart(study, &sentence), &metric.name());
         }
         page.sheet(&sheets::details(study, metric));
         page.sheet(&sheets::differences(study, metric));
-        if metric == study.outage {
+        if *metric == study.downtime {
             let cumulative = study.is_comparison().then(|| plots::cumulative(study, metric));
             for (chart, name) in
                 [(plots::phases(study), "phases"), (cumulative.flatten(), "distribution")]
@@ -120,10 +122,8 @@ fn appendix(page: &mut HtmlReport, study: &Study<'_>) {
         page.sheet(&sheets::typical_values(study, VARIANTS));
     } else {
         page.element("h2", "", &tr!("Metrics", "各项指标"));
-        let (flags, numbers): (Vec<String>, Vec<String>) = study
-            .metrics()
-            .into_iter()
-            .partition(|metric| EndDependence::of(metric) == EndDependence::Flag);
+        let (flags, numbers): (Vec<_>, Vec<_>) =
+            study.metrics().into_iter().partition(Metric::is_flag);
         let mut sheet = sheets::metrics(study, &numbers);
         for (row, metric) in sheet.rows.iter_mut().zip(&numbers) {
             row[0] = study.label(metric);
@@ -143,8 +143,8 @@ fn appendix(page: &mut HtmlReport, study: &Study<'_>) {
     }
     let seed = study.results.grid.identity.first_seed;
     let footer = tr!(
-        "Simulated by Slotscope, from seed {seed} on. Intervals are from a bootstrap.",
-        "由 Slotscope 模拟，种子从 {seed} 开始。区间用自助法估计。"
+        "Simulated by Slotscope, from seed {seed} on.",
+        "由 Slotscope 模拟，种子从 {seed} 开始。"
     );
     page.element("p", "aside", &footer);
 }
@@ -183,17 +183,32 @@ impl HtmlReport {
             return;
         }
         self.0 += "<div class=\"wide\"><table>\n";
-        let has_titles = sheet.titles.iter().any(|title| !title.is_empty());
-        let titles = has_titles.then_some(("th", &sheet.titles));
-        for (tag, row) in titles.into_iter().chain(sheet.rows.iter().map(|row| ("td", row))) {
-            self.0 += "<tr>";
-            for (i, cell) in row.iter().enumerate() {
-                let class = if i < sheet.labels { " class=\"label\"" } else { "" };
-                let _ = write!(self.0, "<{tag}{class}>{}</{tag}>", escape(cell));
+        if sheet.titles.iter().any(|title| !title.is_empty()) {
+            self.cells("th", &sheet.titles, sheet.labels);
+            self.0 += "</tr>\n";
+        }
+        for (index, row) in sheet.rows.iter().enumerate() {
+            self.cells("td", row, sheet.labels);
+            if let Some((tone, text)) = sheet.remarks.get(index) {
+                let class = match tone {
+                    Tone::Good => "label good",
+                    Tone::Bad => "label bad",
+                    _ => "label aside",
+                };
+                let _ = write!(self.0, "<td class=\"{class}\">{}</td>", escape(text));
             }
             self.0 += "</tr>\n";
         }
         self.0 += "</table></div>\n";
+    }
+
+    /// Begins a row of a table.
+    fn cells(&mut self, tag: &str, cells: &[String], labels: usize) {
+        self.0 += "<tr>";
+        for (i, cell) in cells.iter().enumerate() {
+            let class = if i < labels { " class=\"label\"" } else { "" };
+            let _ = write!(self.0, "<{tag}{class}>{}</{tag}>", escape(cell));
+        }
     }
 }
 

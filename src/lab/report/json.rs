@@ -5,9 +5,12 @@ use std::io::{self, Write};
 
 use serde::Serialize;
 
-use super::experiment::Results;
 use super::rows::write_json_with;
+use super::scorecard::{Row, Side, Verdict};
+use super::study::Study;
+use crate::lab::binomial::{CONFIDENCE, quantile_ranks};
 use crate::lab::bounds::{Sample, Value};
+use crate::lab::metric::Metric;
 use crate::lab::stats::Summary;
 
 /// The statistics of one metric at one point. Those that are not exact are null.
@@ -18,25 +21,108 @@ struct Statistics<'a> {
     not_recovered: usize,
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     at_least: BTreeMap<&'static str, f64>,
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    confidence: BTreeMap<&'static str, f64>,
 }
 
-/// Writes all trials and their statistics.
+/// One row of the scorecard at one point.
+#[derive(Serialize)]
+struct Score<'a> {
+    /// The metric that measures the harm. `time_to_sync` only counts in trials with a full
+    /// synchronisation, and `share_failed` includes writes that hang, unless `--metric` names it.
+    metric: String,
+    /// The standard fault, in a review.
+    fault: Option<&'static str>,
+    /// The point of the grid.
+    variant: &'a str,
+    /// The number of trials that have the metric.
+    trials: usize,
+    /// The number of those in which it is above zero.
+    harmed: usize,
+    /// The median of those that recover, or of all of them if none does.
+    typical: Option<f64>,
+    /// Their maximum.
+    worst: Option<f64>,
+    /// Whether some of them only have a lower bound, which `typical` and `worst` then use.
+    has_lower_bounds: bool,
+    /// Against the first variant: `better`, `worse`, `same` or `cannot_tell`. For a metric that is
+    /// no harm, `lower` and `higher` replace the first two.
+    verdict: Option<&'static str>,
+    /// With `cannot_tell`, the number of trials that would tell, unless only longer ones would.
+    trials_to_tell: Option<usize>,
+}
+
+impl<'a> Score<'a> {
+    fn of(study: &'a Study<'_>, row: &Row, side: &Side) -> Score<'a> {
+        let verdict = row.verdict(side);
+        let harmed = side.harmed();
+        Score {
+            metric: row.metric.name(),
+            fault: row.fault.map(|fault| fault.name),
+            variant: &study.results.grid.points[side.point].label,
+            trials: side.trials.len(),
+            harmed: harmed.len(),
+            typical: side.typical().map(Value::low),
+            worst: side.worst().map(Value::low),
+            has_lower_bounds: !harmed.is_exact(),
+            verdict: verdict.map(|verdict| match verdict {
+                Verdict::Better => "better",
+                Verdict::Worse => "worse",
+                Verdict::Lower => "lower",
+                Verdict::Higher => "higher",
+                Verdict::Same => "same",
+                Verdict::CannotTell(_) => "cannot_tell",
+            }),
+            trials_to_tell: match verdict {
+                Some(Verdict::CannotTell(trials)) => trials,
+                _ => None,
+            },
+        }
+    }
+}
+
+/// Writes all trials, their statistics and the scorecard.
 ///
 /// # Errors
 /// If writing fails.
-pub(crate) fn write(results: &Results<'_>, out: &mut impl Write) -> io::Result<()> {
+pub(crate) fn write(study: &Study<'_>, out: &mut impl Write) -> io::Result<()> {
+    let results = study.results;
     let mut points = BTreeMap::new();
     for (p, point) in results.grid.points.iter().enumerate() {
         let Some(summaries) = results.summary.get(&point.label) else { continue };
-        let not_recovered = results.not_recovered(p);
+        let not_recovered = study.not_recovered(p);
         let mut metrics = BTreeMap::new();
-        for (metric, summary) in summaries {
-            let at_least = lower_bounds(&results.sample(p, metric));
-            metrics.insert(metric, Statistics { summary, not_recovered, at_least });
+        for (name, summary) in summaries {
+            let metric = Metric::parse(name);
+            let sample = results.sample(p, &metric);
+            let pairs = summary.difference.map(|_| results.paired(p, &metric).len());
+            let at_least = lower_bounds(&sample);
+            let confidence = low_confidences(sample.len(), pairs);
+            metrics.insert(name, Statistics { summary, not_recovered, at_least, confidence });
         }
         points.insert(&point.label, metrics);
     }
-    write_json_with(out, &results.rows, &points, results.stopped_at(), &results.notes)
+    let mut scores = Vec::new();
+    for row in &study.scorecard.rows {
+        scores.extend(row.measured().map(|side| Score::of(study, row, side)));
+    }
+    let mut more = Vec::new();
+    if !results.notes.is_empty() {
+        more.push(("notes", serde_json::to_string(&results.notes)?));
+    }
+    more.push(("scorecard", serde_json::to_string(&scores)?));
+    write_json_with(out, &results.rows, &points, results.stopped_at(), &more)
+}
+
+/// Returns the confidence of each interval that has too few values for 95%, by its field.
+fn low_confidences(values: usize, pairs: Option<usize>) -> BTreeMap<&'static str, f64> {
+    let mut all = BTreeMap::from([
+        ("median_interval", quantile_ranks(values, 0.5).confidence),
+        ("p90_interval", quantile_ranks(values, 0.9).confidence),
+    ]);
+    all.extend(pairs.map(|pairs| ("difference", quantile_ranks(pairs, 0.5).confidence)));
+    all.retain(|_, confidence| *confidence < CONFIDENCE);
+    all
 }
 
 /// Returns the lower bounds of the statistics that are not exact, by the name of their field.

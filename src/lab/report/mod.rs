@@ -1,28 +1,32 @@
 //! Reports of an experiment as text, HTML, JSON and CSV. All numbers come from
 //! [`stats`](super::stats).
 //!
-//! For people, `study` names the variants and metrics, `conclusion` says what they show, and
-//! `sheets` and `plots` make the tables and charts that `terminal` and `html` put together.
+//! For people, `study` names the variants and metrics, and `scorecard` judges them. `conclusion`
+//! puts that into words, and `sheets` and `plots` into the tables and charts that `terminal` and
+//! `html` put together.
 
+mod availability;
 pub(crate) mod chart;
 #[doc(hidden)]
 pub mod charts;
 pub(crate) mod conclusion;
 pub(crate) mod course;
+mod dots;
 pub mod experiment;
 mod format;
 #[doc(hidden)]
 pub mod html;
 pub(crate) mod json;
 pub(crate) mod odds;
+mod phrases;
 pub(crate) mod plots;
 pub mod rows;
+pub(crate) mod scorecard;
 mod sheets;
 #[doc(hidden)]
 pub mod spark;
 pub(crate) mod study;
 pub(crate) mod terminal;
-mod topics;
 pub(crate) mod verdict;
 
 use std::io::Write;

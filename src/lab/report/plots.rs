@@ -1,21 +1,20 @@
 //! Chooses the chart that suits an experiment.
 
-use super::Scale;
+use std::collections::BTreeMap;
+
 use super::chart::{Axis, Bar, Bars, Chart, Estimate, Grid, Histogram, Line, Lines};
-use super::chart::{MAX_BARS, MAX_LINES, Plot};
-use super::conclusion::{Conclusion, MetricFinding};
-use super::course;
+use super::chart::{MAX_BARS, MAX_LINES, MAX_STRIPS, Plot};
+use super::conclusion::{Conclusion, Exhibit, Sentence};
 use super::format::capitalised;
+use super::phrases::Measure;
+use super::scorecard::{self, Role, Row, Side, Strength};
 use super::sheets::usual_phases;
-use super::study::{Numeric, Study, scale};
-use super::topics::describe_tail;
+use super::study::{Numeric, Study};
+use super::{Scale, availability, course, dots};
 use crate::base::tr;
-use crate::check::recovery::RunLength;
+use crate::lab::binomial::share_interval;
 use crate::lab::bounds::Value;
-use crate::lab::metric::{self, DOWNTIME, EndDependence, GAP, GAP_OF, LOST, LOST_OF, OUTAGE};
-use crate::lab::metric::{FAILED_SHARE, FULL_SYNCS, LAG, TIME_TO_SYNC};
-use crate::lab::stats::wilson;
-use crate::report::wrap::width;
+use crate::lab::metric::{EndDependence, Metric};
 
 /// Values of a numeric sweep that are closer than this share of its range are shown as bars.
 const CLOSEST: f64 = 0.05;
@@ -24,143 +23,235 @@ const MAX_CELLS: usize = 20;
 /// The number of steps to which a cumulative distribution is reduced.
 const STEPS: usize = 500;
 
-/// Returns the chart of an experiment's main finding, as SVG.
+/// Returns the chart of a report's first sentence, as SVG.
 pub(crate) fn slide(study: &Study<'_>) -> String {
-    let main = Conclusion::of(study).main;
-    main_chart(study, &main).svg()
+    main_chart(study, Conclusion::of(study).first()).svg()
 }
 
-pub(super) fn main_chart(study: &Study<'_>, main: &MetricFinding) -> Chart {
-    let title = main.sentence.clone();
-    if describe_tail(study, &main.metric).is_some()
-        && let Some(chart) = cumulative(study, &main.metric)
-    {
-        return Chart { title, ..chart };
-    }
-    if is_about_requests(study, main)
+pub(super) fn main_chart(study: &Study<'_>, sentence: &Sentence<'_>) -> Chart {
+    let title = sentence.text.clone();
+    if is_about_requests(&study.asked_metrics)
+        && sentence.exhibits.iter().all(is_visible_in_requests)
         && let Some(chart) = requests(study, title.clone())
     {
         return chart;
     }
-    // A count of one or none makes a poor picture of what a full synchronisation costs.
-    if main.metric == FULL_SYNCS && study.asked_metrics.is_empty() {
-        return chart(study, if study.has_metric(LAG) { LAG } else { TIME_TO_SYNC }, title);
+    if study.is_comparison()
+        && let Some(metric) = study.asked_metrics.first()
+        && let Some(allowed) = metric.allowed_downtime()
+    {
+        let series = Series::of_incidents(study, metric, sentence.exhibits[0].row, allowed);
+        return with_titles(study, &series, title, comparison(study, &series));
     }
-    chart(study, &main.metric, title)
+    chart(study, sentence)
 }
 
-/// Returns whether the requests over time show a finding best.
-pub(super) fn is_about_requests(study: &Study<'_>, main: &MetricFinding) -> bool {
-    main.metric == FAILED_SHARE || main.metric == DOWNTIME && study.asked_metrics.is_empty()
+/// Returns whether the requests over time show best what was asked for.
+pub(crate) fn is_about_requests(asked: &[Metric]) -> bool {
+    asked.first() == Some(&Metric::FailedShare)
+}
+
+fn is_visible_in_requests(exhibit: &Exhibit<'_>) -> bool {
+    matches!(exhibit.row.metric, Metric::FailedShare | Metric::Downtime | Metric::Gap)
 }
 
 /// Draws the requests over time. `None` if none failed, or their courses are not known.
 pub(super) fn requests(study: &Study<'_>, title: String) -> Option<Chart> {
-    let plot = course::plot(&study.courses_with_failures()?, false);
-    Some(with_titles(study, FAILED_SHARE, title, plot))
+    let courses = study.courses_with_failures()?;
+    let trials = courses.iter().map(|(_, courses)| courses.len()).max()?;
+    let caption = tr!(
+        "Line: median of the first {trials} trials. Band: their lowest and highest value.",
+        "折线：前 {trials} 次试验的中位数。色带：它们的最低值到最高值。"
+    );
+    Some(Chart { title, subtitle: study.subject(), caption, plot: course::plot(&courses, false) })
 }
 
-pub(super) fn chart(study: &Study<'_>, metric: &str, title: String) -> Chart {
-    let plot = if study.is_comparison() {
-        comparison(study, metric)
-    } else if EndDependence::of(metric) == EndDependence::Flag {
-        bars(study, metric)
-    } else {
-        let axis = Axis { title: capitalised(&study.label(metric)), scale: scale(metric) };
-        Plot::Histogram(Histogram { axis, sample: study.sample(0, metric) })
+/// Draws what a sentence says: as one dot for each trial if there is room, and otherwise as one
+/// figure for each variant.
+pub(super) fn chart(study: &Study<'_>, sentence: &Sentence<'_>) -> Chart {
+    let title = sentence.text.clone();
+    let Exhibit { row, finding } = sentence.exhibits[0];
+    let measure = match finding {
+        Some(finding) => Measure::of(&finding),
+        None if row.metric.is_flag() => Measure::Share,
+        None => Measure::Typical,
     };
-    with_titles(study, metric, title, plot)
-}
-
-pub(super) fn with_titles(study: &Study<'_>, metric: &str, title: String, plot: Plot) -> Chart {
-    let plot = plot.with_room_for_no_recovery();
-    Chart { title, subtitle: study.subject(), caption: caption(study, metric, &plot), plot }
-}
-
-fn caption(study: &Study<'_>, metric: &str, plot: &Plot) -> String {
-    let is_flag = EndDependence::of(metric) == EndDependence::Flag;
-    let centre = match EndDependence::of(metric) {
-        EndDependence::Flag => tr!("share of trials", "试验所占的比例"),
-        EndDependence::Count => tr!("mean", "平均值"),
-        EndDependence::Time | EndDependence::Total => tr!("median", "中位数"),
-    };
-    let mut spread = tr!("5th to 95th percentile", "第 5 到第 95 百分位");
-    if is_flag {
-        spread = tr!("95% confidence interval", "95% 置信区间");
+    let has_values = |exhibit: &Exhibit<'_>| !dots::drawn_row(study, exhibit.row).metric.is_flag();
+    if row.sides.len() <= MAX_STRIPS && sentence.exhibits.iter().all(has_values) {
+        let is_trend = study.keys().len() == 1 && study.numeric(0).is_some_and(|it| is_spread(&it));
+        if !study.is_comparison() {
+            let row = dots::drawn_row(study, row);
+            let axis = axis(study, row);
+            let plot =
+                Plot::Histogram(Histogram { axis, sample: dots::sample(&row.sides[0], row) });
+            return Chart { title, subtitle: study.subject(), caption: String::new(), plot };
+        }
+        let is_clear = finding.is_some_and(|it| it.strength >= Strength::Suspected);
+        if !is_trend || !is_clear || measure != Measure::Typical || sentence.exhibits.len() > 1 {
+            return dots::chart(study, sentence);
+        }
     }
-    let variants = study.points().len();
-    match plot {
-        Plot::Histogram(_) | Plot::HeatMap(_) | Plot::Distributions(_) => String::new(),
-        Plot::Lines(_) | Plot::Timeline(_) => {
+    let series = Series::of_row(study, row, measure);
+    with_titles(study, &series, title, comparison(study, &series))
+}
+
+pub(super) fn axis(study: &Study<'_>, row: &Row) -> Axis {
+    let mut title = capitalised(&scorecard::label(study, row));
+    if row.metric == Metric::FailedShare && row.role == Role::Harm {
+        title = tr!("Requests that failed or hung", "失败或挂起的请求");
+    }
+    Axis { title, scale: row.metric.scale() }
+}
+
+/// One figure for each of some points of the grid.
+pub(super) struct Series {
+    axis: Axis,
+    /// What the figure is, and what its spread is.
+    centre: String,
+    spread: Option<String>,
+    estimates: BTreeMap<usize, Estimate>,
+}
+
+impl Series {
+    fn new(axis: Axis, centre: String, spread: Option<String>) -> Series {
+        Series { axis, centre, spread, estimates: BTreeMap::new() }
+    }
+
+    fn of_row(study: &Study<'_>, row: &Row, measure: Measure) -> Series {
+        if matches!(measure, Measure::Typical | Measure::Mean) {
+            let centre = tr!("typical trial", "典型的试验");
+            let mut series = Series::new(axis(study, row), centre, Some(all_trials()));
+            series.estimates.extend(row.measured().filter_map(|it| Some((it.point, typical(it)?))));
+            return series;
+        }
+        let mut title = capitalised(&scorecard::label(study, row));
+        if let Measure::ShareFrom(level) = measure {
+            title =
+                tr!("{title}: at least {}", "{title}：至少 {}", row.metric.scale().exact(level));
+        }
+        let mut series = Series::new(
+            Axis { title, scale: Scale::Share },
+            tr!("share of trials", "试验所占的比例"),
+            Some(tr!("95% confidence interval", "95% 置信区间")),
+        );
+        for side in row.measured() {
+            let count = measure.count(row, side);
+            let interval = share_interval(count, side.trials.len());
+            let share = Estimate::of(Value::Exact(count as f64 / side.trials.len() as f64));
+            let spread = Some((interval.low, interval.high));
+            series.estimates.insert(side.point, Estimate { spread, ..share });
+        }
+        series
+    }
+
+    fn of_incidents(study: &Study<'_>, metric: &Metric, row: &Row, allowed: f64) -> Series {
+        let axis = Axis { title: capitalised(&study.label(metric)), scale: Scale::Number };
+        let mut series =
+            Series::new(axis, tr!("from the mean downtime", "按平均不可用时长计算"), None);
+        for side in row.measured() {
+            let count = availability::incidents(side, allowed).unwrap_or(0.0);
+            if count.is_finite() {
+                let not_recovered = side.never_recovered();
+                let estimate = Estimate { not_recovered, ..Estimate::of(Value::Exact(count)) };
+                series.estimates.insert(side.point, estimate);
+            }
+        }
+        series
+    }
+
+    /// Returns the median of a metric at each point, or its mean if it is a count.
+    pub fn of_centres(study: &Study<'_>, metric: &Metric) -> Series {
+        let centre = match metric.dependence() {
+            EndDependence::Count | EndDependence::Flag => tr!("mean", "平均值"),
+            EndDependence::Time | EndDependence::Total => tr!("median", "中位数"),
+        };
+        let axis = Axis { title: capitalised(&study.label(metric)), scale: metric.scale() };
+        let mut series = Series::new(axis, centre, Some(all_trials()));
+        for point in study.points() {
+            let sample = study.sample(point, metric);
+            let estimate = Estimate::median(&sample, sample.len() - sample.exact().len());
+            if let Some((estimate, value)) = estimate.zip(study.centre(point, metric)) {
+                series.estimates.insert(point, Estimate { value, ..estimate });
+            }
+        }
+        series
+    }
+
+    fn axis(&self) -> Axis {
+        Axis { title: self.axis.title.clone(), scale: self.axis.scale }
+    }
+
+    fn at(&self, point: usize) -> Option<Estimate> {
+        self.estimates.get(&point).copied()
+    }
+}
+
+fn all_trials() -> String {
+    tr!("lowest to highest trial", "最低到最高的试验")
+}
+
+fn typical(side: &Side) -> Option<Estimate> {
+    let estimate = Estimate::median(&side.sample(), side.never_recovered())?;
+    Some(Estimate { value: side.typical().unwrap_or(estimate.value), ..estimate })
+}
+
+pub(super) fn with_titles(study: &Study<'_>, series: &Series, title: String, plot: Plot) -> Chart {
+    let centre = &series.centre;
+    let mut caption = match (&plot, &series.spread) {
+        (Plot::Lines(_), Some(spread)) => {
             tr!("Line: {centre}. Band: {spread}.", "折线：{centre}。色带：{spread}。")
         }
-        Plot::Bars(bars) if bars.bars.len() < variants => tr!(
-            "Bars: {centre}. Whiskers: {spread}. Only the first {MAX_BARS} of {variants} variants.",
-            "条形：{centre}。横线：{spread}。只画出 {variants} 种取值中的前 {MAX_BARS} 种。"
-        ),
-        Plot::Bars(_) => {
+        (Plot::Bars(_), Some(spread)) => {
             tr!("Bars: {centre}. Whiskers: {spread}.", "条形：{centre}。横线：{spread}。")
         }
-        Plot::Grid(_) if study.points().iter().any(|&point| study.not_recovered(point) > 0) => tr!(
-            "Cells: {centre}. Orange corners: some trials did not recover.",
-            "格内数字：{centre}。橙色角标：有试验未恢复。"
-        ),
-        Plot::Grid(_) => tr!("Cells: {centre}.", "格内数字：{centre}。"),
-    }
-}
-
-fn axis(study: &Study<'_>, metric: &str) -> Axis {
-    let label = study.label(metric);
-    let title = match EndDependence::of(metric) {
-        EndDependence::Count => tr!("{label} per trial", "{label}（每次试验）"),
-        _ => label,
+        _ => tr!("Figures: {centre}.", "数字：{centre}。"),
     };
-    Axis { title: capitalised(&title), scale: scale(metric) }
+    let variants = series.estimates.len();
+    match &plot {
+        Plot::Bars(bars) if bars.bars.len() < variants => {
+            caption = tr!(
+                "{caption} Only the first {MAX_BARS} of {variants} variants.",
+                "{caption}只画出 {variants} 种取值中的前 {MAX_BARS} 种。"
+            );
+        }
+        Plot::Grid(_) if series.estimates.values().any(|it| it.not_recovered > 0) => {
+            caption = tr!(
+                "{caption} Orange corners: some trials did not recover.",
+                "{caption}橙色角标：有试验未恢复。"
+            );
+        }
+        _ => {}
+    }
+    Chart { title, subtitle: study.subject(), caption, plot }
 }
 
-fn estimate(study: &Study<'_>, point: usize, metric: &str) -> Option<Estimate> {
-    let value = study.typical(point, metric)?;
-    let sample = study.sample(point, metric);
-    if EndDependence::of(metric) == EndDependence::Flag {
-        let interval = wilson(study.count(point, metric), sample.len());
-        return Some(Estimate {
-            spread: Some((interval.low, interval.high)),
-            ..Estimate::of(value)
-        });
-    }
-    let mut not_recovered = study.not_recovered(point);
-    if metric::has_own_bound(metric) {
-        not_recovered = sample.len() - sample.exact().len();
-    }
-    let never_recovers = [OUTAGE, DOWNTIME].contains(&metric)
-        && study.stays_down(point)
-        && study.run_length(point) == RunLength::UntilRecovered;
-    Some(Estimate { value, never_recovers, ..Estimate::median(&sample, not_recovered)? })
-}
-
-/// The values of one sweep, in one colour for each client or for each value of another sweep.
+/// The values of one sweep, in one colour for each value of another sweep.
 struct SweepLayout {
     sweep: usize,
     legend_title: String,
     /// The name of each colour, with an estimate for each value of the sweep.
-    series: Vec<(String, Vec<Option<Estimate>>)>,
+    colours: Vec<(String, Vec<Option<Estimate>>)>,
 }
 
-fn comparison(study: &Study<'_>, metric: &str) -> Plot {
+fn comparison(study: &Study<'_>, series: &Series) -> Plot {
     let layout = match study.keys().len() {
-        1 => by_client(study, metric),
-        2 => by_other_sweep(study, metric),
-        _ => return bars(study, metric),
+        1 => {
+            let estimates = (0..study.results.grid.points.len()).map(|it| series.at(it)).collect();
+            let colours = vec![(String::new(), estimates)];
+            SweepLayout { sweep: 0, legend_title: String::new(), colours }
+        }
+        2 if study.faults.is_empty() => by_other_sweep(study, series),
+        _ => return bars(study, series),
     };
-    let colours = layout.series.len();
+    let colours = layout.colours.len();
     let count = colours * study.values(layout.sweep).len();
     let numeric = study.numeric(layout.sweep).filter(|sweep| is_spread(sweep) || count > MAX_BARS);
     match numeric {
-        Some(numeric) if colours <= MAX_LINES => lines(study, metric, layout, numeric),
+        Some(numeric) if colours <= MAX_LINES => lines(series, layout, numeric),
         _ if colours > 1 && colours <= MAX_LINES && count <= MAX_BARS => {
-            grouped_bars(study, metric, layout)
+            grouped_bars(study, series, layout)
         }
-        _ => grid(study, metric).unwrap_or_else(|| bars(study, metric)),
+        _ => grid(study, series).unwrap_or_else(|| bars(study, series)),
     }
 }
 
@@ -169,114 +260,92 @@ fn is_spread(sweep: &Numeric) -> bool {
     gaps().fold(f64::INFINITY, f64::min) >= CLOSEST * gaps().sum::<f64>()
 }
 
-fn by_client(study: &Study<'_>, metric: &str) -> SweepLayout {
-    let points = 0..study.results.grid.points.len();
-    let estimates = |metric: &str| points.clone().map(|p| estimate(study, p, metric)).collect();
-    let clients = study.clients();
-    let prefix = [(LOST, LOST_OF), (GAP, GAP_OF)].into_iter().find(|(total, _)| *total == metric);
-    let fits = (2..=MAX_LINES).contains(&clients.len()) && clients.len() * points.len() <= MAX_BARS;
-    let series = match prefix {
-        Some((_, prefix)) if fits => {
-            let of = |client: &&str| (client.to_string(), estimates(&format!("{prefix}{client}")));
-            clients.iter().map(of).collect()
-        }
-        _ => vec![(String::new(), estimates(metric))],
-    };
-    SweepLayout { sweep: 0, legend_title: tr!("client", "客户端"), series }
-}
-
-fn by_other_sweep(study: &Study<'_>, metric: &str) -> SweepLayout {
+fn by_other_sweep(study: &Study<'_>, series: &Series) -> SweepLayout {
     let rank = |sweep: usize| (study.numeric(sweep).is_some(), study.values(sweep).len());
     let sweep = usize::from(rank(1) > rank(0));
     let other = 1 - sweep;
-    let mut series: Vec<_> =
+    let mut colours: Vec<_> =
         study.values(other).into_iter().map(|name| (name, Vec::new())).collect();
     for (index, point) in study.results.grid.points.iter().enumerate() {
-        series[point.at[other]].1.push(estimate(study, index, metric));
+        colours[point.at[other]].1.push(series.at(index));
     }
-    SweepLayout { sweep, legend_title: study.keys().swap_remove(other), series }
+    SweepLayout { sweep, legend_title: study.keys().swap_remove(other), colours }
 }
 
-fn lines(study: &Study<'_>, metric: &str, layout: SweepLayout, numeric: Numeric) -> Plot {
+fn lines(series: &Series, layout: SweepLayout, numeric: Numeric) -> Plot {
     let line = |(name, estimates): (String, Vec<Option<Estimate>>)| {
         let points = numeric.values.iter().filter_map(|&(index, x)| Some((x, estimates[index]?)));
         Line { name, points: points.collect() }
     };
     Plot::Lines(Lines {
-        lines: layout.series.into_iter().map(line).collect(),
+        lines: layout.colours.into_iter().map(line).collect(),
         x: Axis { title: numeric.title, scale: numeric.scale },
-        y: axis(study, metric),
+        y: series.axis(),
         legend_title: layout.legend_title,
         guides: Vec::new(),
     })
 }
 
-fn grouped_bars(study: &Study<'_>, metric: &str, layout: SweepLayout) -> Plot {
+fn grouped_bars(study: &Study<'_>, series: &Series, layout: SweepLayout) -> Plot {
     let mut bars = Vec::new();
     for (index, label) in study.values(layout.sweep).into_iter().enumerate() {
-        for (series, (_, estimates)) in layout.series.iter().enumerate() {
-            bars.push(Bar { series, ..Bar::new(label.clone(), estimates[index]) });
+        for (colour, (_, estimates)) in layout.colours.iter().enumerate() {
+            bars.push(Bar { series: colour, ..Bar::new(label.clone(), estimates[index]) });
         }
     }
     Plot::Bars(Bars {
-        axis: axis(study, metric),
+        axis: series.axis(),
         labels_title: study.keys().swap_remove(layout.sweep),
         legend_title: layout.legend_title,
-        legend: layout.series.into_iter().map(|(name, _)| name).collect(),
+        legend: layout.colours.into_iter().map(|(name, _)| name).collect(),
         bars,
     })
 }
 
-/// Returns the points that fit into a bar chart with their labels, and the title of these.
-fn labelled_points(study: &Study<'_>) -> (Vec<(usize, String)>, String) {
-    let mut points = study.points();
-    points.truncate(MAX_BARS);
-    if points.iter().all(|&point| width(&study.name(point)) <= 24) {
-        return (
-            points.into_iter().map(|point| (point, study.name(point))).collect(),
-            String::new(),
-        );
-    }
-    let labels = points.into_iter().map(|point| (point, study.values_label(point))).collect();
-    (labels, study.keys().join(" / "))
-}
-
-/// Draws one bar for each variant.
-pub(super) fn bars(study: &Study<'_>, metric: &str) -> Plot {
-    let (points, labels_title) = labelled_points(study);
-    let bar = |(point, label)| Bar::new(label, estimate(study, point, metric));
+/// Draws one bar for each point.
+pub(super) fn bars(study: &Study<'_>, series: &Series) -> Plot {
+    let bar = |(&point, &estimate)| Bar::new(study.values_label(point), Some(estimate));
     Plot::Bars(Bars {
-        axis: axis(study, metric),
-        labels_title,
+        axis: series.axis(),
+        labels_title: study.keys().join(" / "),
         legend_title: String::new(),
         legend: Vec::new(),
-        bars: points.into_iter().map(bar).collect(),
+        bars: series.estimates.iter().take(MAX_BARS).map(bar).collect(),
     })
 }
 
 /// Draws a heat map. `None` unless there are two sweeps that fit.
-pub(super) fn grid(study: &Study<'_>, metric: &str) -> Option<Plot> {
+pub(super) fn grid(study: &Study<'_>, series: &Series) -> Option<Plot> {
     let [rows_title, columns_title] = study.keys().try_into().ok()?;
     let rows = study.values(0);
     let columns = study.values(1);
     if rows.len().max(columns.len()) > MAX_CELLS {
         return None;
     }
-    let cells = (0..rows.len() * columns.len()).map(|p| estimate(study, p, metric)).collect();
-    Some(Plot::Grid(Grid { scale: scale(metric), rows_title, rows, columns_title, columns, cells }))
+    let cells = (0..rows.len() * columns.len()).map(|p| series.at(p)).collect();
+    Some(Plot::Grid(Grid {
+        scale: series.axis.scale,
+        rows_title,
+        rows,
+        columns_title,
+        columns,
+        cells,
+    }))
 }
 
 /// Draws the median length of each phase of the outage. `None` if no trial has one.
 pub(super) fn phases(study: &Study<'_>) -> Option<Chart> {
-    let (points, labels_title) = labelled_points(study);
-    let usual: Vec<_> = points.iter().map(|(point, _)| usual_phases(study, *point)).collect();
+    let mut points = study.points();
+    points.truncate(MAX_BARS);
+    let usual = Vec::from_iter(points.iter().map(|&point| usual_phases(study, point)));
     let mut phases: Vec<_> = usual.iter().flatten().map(|(phase, _)| *phase).collect();
     phases.sort();
     phases.dedup();
     let mut bars = Vec::new();
-    for ((point, label), usual) in points.into_iter().zip(&usual) {
+    for (point, usual) in points.into_iter().zip(&usual) {
+        let label = study.values_label(point);
         let length = |phase| match usual.iter().find(|(other, _)| other == phase) {
-            Some((_, metric)) => study.typical(point, metric)?.exact(),
+            Some((_, metric)) => study.centre(point, metric)?.exact(),
             None => Some(0.0),
         };
         let parts: Option<Vec<f64>> = phases.iter().map(length).collect();
@@ -295,7 +364,7 @@ pub(super) fn phases(study: &Study<'_>) -> Option<Chart> {
         axis: Axis {
             title: tr!("Time since the fault", "故障后经过的时间"), scale: Scale::Time
         },
-        labels_title,
+        labels_title: study.keys().join(" / "),
         legend_title: String::new(),
         legend: phases.iter().map(|phase| phase.name().to_string()).collect(),
         bars,
@@ -313,7 +382,7 @@ pub(super) fn phases(study: &Study<'_>) -> Option<Chart> {
 
 /// Draws the cumulative distribution of a metric in each variant. `None` if no variant has it, or
 /// too many do.
-pub(super) fn cumulative(study: &Study<'_>, metric: &str) -> Option<Chart> {
+pub(super) fn cumulative(study: &Study<'_>, metric: &Metric) -> Option<Chart> {
     let mut lines = Vec::new();
     for point in study.points() {
         let sample = study.sample(point, metric);
@@ -338,7 +407,7 @@ pub(super) fn cumulative(study: &Study<'_>, metric: &str) -> Option<Chart> {
     let title = tr!("Distribution of the {label}", "{label}的分布");
     let share = tr!("Trials with at most this value", "不超过该值的试验");
     let plot = Plot::Lines(Lines {
-        x: Axis { title: capitalised(&label), scale: scale(metric) },
+        x: Axis { title: capitalised(&label), scale: metric.scale() },
         y: Axis { title: share, scale: Scale::Share },
         legend_title: study.keys().join(" / "),
         lines,

@@ -13,7 +13,7 @@ use super::sheets::{all_statistics, statistics_sheet};
 use super::{Scale, spark::Glyphs, verdict::trials};
 use crate::base::tr;
 use crate::lab::bounds::Value;
-use crate::lab::metric::{self, is_missing_in_old_releases};
+use crate::lab::metric::{self, Metric};
 use crate::lab::samples::{Samples, Unit, VariantSamples};
 use crate::lab::stats::{Bootstrap, Summary};
 use crate::lab::{parallel::par_filter_map, remaining::Progress};
@@ -41,6 +41,16 @@ pub struct TrialRow {
 }
 
 impl TrialRow {
+    /// Returns what the trial says about a metric. A flag that it lacks is 0.
+    pub(crate) fn value(&self, metric: &Metric) -> Option<Value> {
+        let stored = metric.value(&self.metrics);
+        match metric {
+            Metric::Failed => Some(Value::Exact(f64::from(!self.ok))),
+            Metric::Held(_) | Metric::Recovered | Metric::DataWiped => stored,
+            _ => stored.or(metric.is_flag().then_some(Value::Exact(0.0))),
+        }
+    }
+
     /// Returns whether two rows have the same results. Earlier releases measured less, so one
     /// row may lack some metrics, and its lag may be too low.
     pub(crate) fn agrees_with(&self, other: &TrialRow) -> bool {
@@ -52,15 +62,18 @@ impl TrialRow {
 
     fn confirms_metrics_of(&self, other: &TrialRow) -> bool {
         let are_alike = metric::has_account(&self.metrics) == metric::has_account(&other.metrics);
-        other.metrics.iter().all(|(name, theirs)| match self.metrics.get(name) {
-            _ if metric::is_lag(name) => true,
-            Some(mine) if are_alike => mine == theirs,
-            None if are_alike => is_missing_in_old_releases(name),
-            Some(Some(mine)) if !metric::is_corrected_by_account(name) => {
-                theirs.is_none_or(|theirs| theirs == *mine)
+        other.metrics.iter().all(|(name, theirs)| {
+            let metric = Metric::parse(name);
+            match self.metrics.get(name) {
+                _ if matches!(metric, Metric::Lag | Metric::LagBytes) => true,
+                Some(mine) if are_alike => mine == theirs,
+                None if are_alike => metric.is_missing_in_old_releases(),
+                Some(Some(mine)) if !metric.is_corrected_by_account() => {
+                    theirs.is_none_or(|theirs| theirs == *mine)
+                }
+                // The releases differ in which values they consider final.
+                _ => true,
             }
-            // The releases differ in which values they consider final.
-            _ => true,
         })
     }
 }
@@ -109,13 +122,13 @@ pub fn write_json_of<T: Serialize>(
     write_json_with(out, trials, summary, stopped, &[])
 }
 
-/// Like [`write_json_of`], with warnings for readers of the report.
+/// Like [`write_json_of`], with more fields, each given by its name and its value as JSON.
 pub(crate) fn write_json_with<T: Serialize>(
     out: &mut impl Write,
     trials: impl IntoIterator<Item = T>,
     summary: &impl Serialize,
     stopped: Option<Progress>,
-    notes: &[String],
+    more: &[(&str, String)],
 ) -> io::Result<()> {
     let out: &mut dyn Write = out;
     write!(out, "{{\"trials\":[")?;
@@ -128,9 +141,8 @@ pub(crate) fn write_json_with<T: Serialize>(
     if let Some(Progress { finished, planned, .. }) = stopped {
         write!(out, ",\"finished\":{finished},\"planned\":{planned}")?;
     }
-    if !notes.is_empty() {
-        write!(out, ",\"notes\":")?;
-        serde_json::to_writer(&mut *out, notes)?;
+    for (name, json) in more {
+        write!(out, ",\"{name}\":{json}")?;
     }
     writeln!(out, "}}")
 }
@@ -160,11 +172,8 @@ pub fn write_csv(out: &mut impl Write, trials: &[TrialRow]) -> io::Result<()> {
     // The columns of earlier releases keep their positions.
     let mut metrics: Vec<&String> = metrics.into_iter().collect();
     metrics.sort_by_key(|name| {
-        (
-            metric::is_of_experience(name),
-            metric::needs_account(name),
-            is_missing_in_old_releases(name),
-        )
+        let metric = Metric::parse(name);
+        (metric.is_of_experience(), metric.needs_account(), metric.is_missing_in_old_releases())
     });
     write!(out, "trial,seed,variant,ok,digest")?;
     for metric in &metrics {

@@ -6,34 +6,34 @@ use std::collections::{BTreeMap, BTreeSet};
 use super::course::Course;
 use super::experiment::Results;
 use super::rows::TrialRow;
+use super::scorecard::{Case, Scorecard};
 use super::{Scale, format::cut};
 use crate::base::{Lang, tr};
 use crate::check::recovery::RunLength;
-use crate::explain::experience::SYNC_DOMINANCE;
 use crate::files::shell_quote;
 use crate::lab::bounds::{PairedDifferences, Sample, Value};
 use crate::lab::experiment::{SCENARIO, SERVER, VERSION_OPTION, load, run_length};
-use crate::lab::metric::{
-    self, EndDependence, FAILED, FAILOVERS, FIRST_FAILOVER, HELD, LOST_OF, OUTAGE,
-};
-use crate::lab::metric::{FAILED_SHARE, FULL_SYNCS, LOST, TIME_TO_SYNC};
+use crate::lab::metric::{EndDependence, Metric};
 use crate::lab::provenance::Provenance;
-use crate::lab::samples::Unit;
 use crate::report::{counted, wrap::width};
+use crate::scenario::faults::{NO_FAULT, StandardFault};
 use crate::scenario::vary::Setting;
 
 /// The number of columns that a value of a sweep may take in a label.
 const MAX_VALUE: usize = 40;
-/// The length limit for the name of a variant in a sentence.
+/// The length limit for the name of a variant in a sentence, for each sweep.
 const MAX_NAME: usize = 34;
 
 pub(crate) struct Study<'a> {
     pub results: &'a Results<'a>,
     pub provenance: &'a Provenance,
     /// The metrics of `--metric`.
-    pub asked_metrics: Vec<String>,
-    /// [`OUTAGE`] or, if an earlier release stored some trials without it, [`FIRST_FAILOVER`].
-    pub(super) outage: &'static str,
+    pub asked_metrics: Vec<Metric>,
+    /// The downtime or, if an earlier release stored some trials without it, the first failover.
+    pub(super) downtime: Metric,
+    /// The faults of a review. Each variant has a point for each of them. Otherwise empty.
+    pub(super) faults: Vec<&'static StandardFault>,
+    pub scorecard: Scorecard,
     /// The notes of the results, which a caller may translate.
     pub notes: Vec<String>,
     /// The requests over time in the first trials of each point. Stored trials lack them.
@@ -45,15 +45,8 @@ pub(crate) struct Study<'a> {
     expectations: BTreeMap<String, String>,
 }
 
-/// One metric at one point.
-pub(super) struct MetricAtPoint {
-    pub point: usize,
-    /// The [typical](Study::typical) value.
-    pub value: Value,
-}
-
 impl<'a> Study<'a> {
-    pub fn new(results: &'a Results<'a>, provenance: &'a Provenance, asked: &[String]) -> Self {
+    pub fn new(results: &'a Results<'a>, provenance: &'a Provenance, asked: &[Metric]) -> Self {
         let grid = results.grid;
         let numbers = grid.numbers();
         let mut trials: Vec<&[TrialRow]> = vec![&[]; grid.points.len()];
@@ -79,13 +72,28 @@ impl<'a> Study<'a> {
             }
         }
         let notes = results.notes.clone();
-        let outage = if results.has_account() { OUTAGE } else { FIRST_FAILOVER };
-        let asked = asked.iter().map(|metric| if metric == OUTAGE { outage } else { metric });
+        let mut asked_metrics = asked.to_vec();
+        let mut downtime = Metric::Downtime;
+        if !results.has_account() {
+            downtime = Metric::FirstFailover;
+            for metric in asked_metrics.iter_mut().filter(|metric| **metric == Metric::Outage) {
+                *metric = Metric::FirstFailover;
+            }
+        }
+        let faults = grid.faults();
+        let count = faults.len().max(1);
+        let case = |index: usize| {
+            let variants = trials.iter().copied().enumerate().skip(index).step_by(count).collect();
+            Case { fault: faults.get(index).copied(), variants }
+        };
+        let scorecard = Scorecard::new(&Vec::from_iter((0..count).map(case)), &asked_metrics);
         Study {
             results,
             provenance,
-            asked_metrics: asked.map(String::from).collect(),
-            outage,
+            asked_metrics,
+            downtime,
+            faults,
+            scorecard,
             notes,
             courses: Vec::new(),
             trials,
@@ -99,31 +107,34 @@ impl<'a> Study<'a> {
         (0..self.trials.len()).filter(|&point| !self.trials[point].is_empty()).collect()
     }
 
-    pub(super) fn is_comparison(&self) -> bool {
-        self.trials.len() > 1
+    /// Returns the points whose trials must pass. A standard fault is there to do harm.
+    pub(super) fn checked_points(&self) -> Vec<usize> {
+        let mut points = self.points();
+        if !self.faults.is_empty() {
+            points.retain(|point| self.faults[point % self.faults.len()].name == NO_FAULT);
+        }
+        points
+    }
+
+    pub(crate) fn is_comparison(&self) -> bool {
+        self.trials.len() > self.faults.len().max(1)
     }
 
     pub(super) fn trials(&self, point: usize) -> &'a [TrialRow] {
         self.trials[point]
     }
 
-    pub(super) fn sample(&self, point: usize, metric: &str) -> Sample {
-        self.trials[point].iter().filter_map(|row| value(row, metric)).collect()
+    pub(super) fn sample(&self, point: usize, metric: &Metric) -> Sample {
+        self.trials[point].iter().filter_map(|row| row.value(metric)).collect()
     }
 
     /// Returns whether the failovers of a point are those of sentinels.
     pub(super) fn has_sentinels(&self, point: usize) -> bool {
-        self.trials[point].iter().any(|row| row.metrics.contains_key(metric::NEW_MASTER))
+        self.trials[point].iter().any(|row| Metric::NewMaster.is_in(&row.metrics))
     }
 
     pub(super) fn not_recovered(&self, point: usize) -> usize {
         super::verdict::not_recovered(self.trials[point])
-    }
-
-    /// Returns whether all trials of a point ended during an outage.
-    pub(super) fn stays_down(&self, point: usize) -> bool {
-        let rows = self.trials[point];
-        !rows.is_empty() && rows.iter().all(|row| metric::is_down_at_end(&row.metrics))
     }
 
     pub(super) fn run_length(&self, point: usize) -> RunLength {
@@ -131,41 +142,22 @@ impl<'a> Study<'a> {
         run_length(&self.provenance.source(grid.scenario_of(point)).text, &grid.settings(point))
     }
 
-    /// Returns whether the outage is worth showing: some trial had one, or had a failover.
-    pub(super) fn shows_outage(&self) -> bool {
-        if self.outage != OUTAGE {
-            return self.has_metric(self.outage);
-        }
-        self.has_occurred(FAILOVERS) || self.results.has_outage() && !self.is_about_syncs()
-    }
-
-    /// Returns whether the outages are only a side effect of long synchronisations.
-    fn is_about_syncs(&self) -> bool {
-        let longest = |metric| {
-            let medians = self.measured(metric).into_iter().map(|at| at.value.low());
-            medians.fold(0.0, f64::max)
-        };
-        self.has_occurred(FULL_SYNCS)
-            && self.points().into_iter().all(|point| self.sample(point, OUTAGE).is_exact())
-            && longest(TIME_TO_SYNC) > longest(OUTAGE) * SYNC_DOMINANCE as f64
-    }
-
     /// Returns whether a metric is above zero in any trial.
-    pub(super) fn has_occurred(&self, metric: &str) -> bool {
+    pub(super) fn has_occurred(&self, metric: &Metric) -> bool {
         self.points().into_iter().any(|point| self.count(point, metric) > 0)
     }
 
     /// Returns the number of a point's trials in which a metric is above zero.
-    pub(super) fn count(&self, point: usize, metric: &str) -> usize {
-        let values = self.trials[point].iter().filter_map(|row| value(row, metric));
+    pub(super) fn count(&self, point: usize, metric: &Metric) -> usize {
+        let values = self.trials[point].iter().filter_map(|row| row.value(metric));
         values.filter(|value| value.low() > 0.0).count()
     }
 
-    /// Returns the mean of a metric that [is averaged](is_averaged), and otherwise its median.
+    /// Returns the mean of a count or a flag, whose median is often 0, and otherwise the median.
     /// `None` if nothing is known about it.
-    pub(super) fn typical(&self, point: usize, metric: &str) -> Option<Value> {
+    pub(super) fn centre(&self, point: usize, metric: &Metric) -> Option<Value> {
         let sample = self.sample(point, metric);
-        if is_averaged(metric) {
+        if matches!(metric.dependence(), EndDependence::Count | EndDependence::Flag) {
             sample.mean()
         } else if sample.is_blank() {
             None
@@ -174,47 +166,48 @@ impl<'a> Study<'a> {
         }
     }
 
-    /// Returns the points that have a typical value of a metric.
-    pub(super) fn measured(&self, metric: &str) -> Vec<MetricAtPoint> {
-        let at = |point| Some(MetricAtPoint { point, value: self.typical(point, metric)? });
-        self.points().into_iter().filter_map(at).collect()
-    }
-
-    pub(super) fn has_metric(&self, metric: &str) -> bool {
-        self.points().into_iter().any(|point| self.typical(point, metric).is_some())
+    pub(super) fn has_metric(&self, metric: &Metric) -> bool {
+        self.points().into_iter().any(|point| self.centre(point, metric).is_some())
     }
 
     /// Subtracts a metric at the point `base` from that at `point`, seed by seed.
-    pub(super) fn differences(&self, point: usize, base: usize, metric: &str) -> PairedDifferences {
-        paired(self.trials[point], self.trials[base], |row| value(row, metric))
+    pub(super) fn differences(
+        &self,
+        point: usize,
+        base: usize,
+        metric: &Metric,
+    ) -> PairedDifferences {
+        paired(self.trials[point], self.trials[base], |row| row.value(metric))
+    }
+
+    /// Returns the metrics that the trials have stored.
+    pub(super) fn stored_metrics(&self) -> impl Iterator<Item = Metric> {
+        self.results.known().into_iter().map(Metric::parse)
     }
 
     /// Returns the names of the clients that wrote.
-    pub(super) fn clients(&self) -> Vec<&'a str> {
-        let names = self.results.known().into_iter();
-        names.filter_map(|metric| metric.strip_prefix(LOST_OF)).collect()
+    pub(super) fn clients(&self) -> Vec<String> {
+        let client = |metric| if let Metric::LostOf(client) = metric { Some(client) } else { None };
+        self.stored_metrics().filter_map(client).collect()
     }
 
-    /// Returns the names of the metrics that have values, in the order of reports. Internal timers
-    /// are left out, because the phases say the same.
-    pub(super) fn metrics(&self) -> Vec<String> {
-        let mut names: Vec<String> = self.results.known().into_iter().map(String::from).collect();
-        names.retain(|metric| !metric::is_bound(metric) && self.has_metric(metric));
-        names.retain(|metric| !metric::is_internal_timer(metric));
+    /// Returns the metrics that have values, in the order of reports. Internal timers are left
+    /// out, because the phases say the same.
+    pub(super) fn metrics(&self) -> Vec<Metric> {
+        let mut metrics = Vec::from_iter(self.stored_metrics());
+        metrics.retain(|it| !it.is_bound() && !it.is_internal_timer() && self.has_metric(it));
         // Zero is only news for these.
-        let is_verdict = |metric: &str| {
-            [OUTAGE, LOST].contains(&metric) || EndDependence::of(metric) == EndDependence::Flag
-        };
-        names.retain(|metric| is_verdict(metric) || self.has_occurred(metric));
-        names.sort_by_cached_key(|metric| metric::position(metric));
-        names
+        let is_verdict = |it: &Metric| matches!(it, Metric::Outage | Metric::Lost) || it.is_flag();
+        metrics.retain(|metric| is_verdict(metric) || self.has_occurred(metric));
+        metrics.sort_by_cached_key(Metric::position);
+        metrics
     }
 
     /// Returns a noun phrase for a metric.
-    pub(super) fn label(&self, metric: &str) -> String {
-        match metric.strip_prefix(HELD) {
-            Some(stored) => metric::label(&format!("{HELD}{}", self.expectation(stored))),
-            None => metric::label(metric),
+    pub(super) fn label(&self, metric: &Metric) -> String {
+        match metric {
+            Metric::Held(stored) => Metric::Held(self.expectation(stored)).label(),
+            _ => metric.label(),
         }
     }
 
@@ -233,6 +226,11 @@ impl<'a> Study<'a> {
         let mut title = self.title.clone();
         if grid.scenario_count() > 1 {
             title = counted(grid.scenario_count(), "scenario", "个场景");
+        }
+        let faults = self.faults.iter().filter(|fault| fault.name != NO_FAULT).count();
+        if faults > 0 {
+            let faults = counted(faults, "standard fault", "种标准故障");
+            title = tr!("{title} under {faults}", "{title}，{faults}");
         }
         let sizes: BTreeSet<usize> = self.trials.iter().map(|rows| rows.len()).collect();
         let each = counted(sizes.last().copied().unwrap_or(0), "trial", "次试验");
@@ -254,6 +252,24 @@ impl<'a> Study<'a> {
             if key == SCENARIO { tr!("scenario", "场景") } else { self.without_step(key).into() }
         };
         sweeps.map(|sweep| title(&sweep.key)).collect()
+    }
+
+    /// Returns the number of sweeps that tell variants apart. The faults of a review do not.
+    fn variant_sweeps(&self) -> usize {
+        self.results.grid.identity.sweeps.len() - usize::from(!self.faults.is_empty())
+    }
+
+    pub(super) fn variant_keys(&self) -> Vec<String> {
+        self.keys()[..self.variant_sweeps()].to_vec()
+    }
+
+    /// Names the variant of a point by its values: `5 s / off`.
+    pub(super) fn variant_label(&self, point: usize) -> String {
+        self.values_at(point)[..self.variant_sweeps()].join(" / ")
+    }
+
+    pub(super) fn variant_settings(&self, point: usize) -> impl Iterator<Item = Setting> {
+        self.results.grid.swept_settings(point).take(self.variant_sweeps())
     }
 
     /// Leaves out `step.do.` if the key of an action is the only one that is varied.
@@ -285,35 +301,29 @@ impl<'a> Study<'a> {
         indices.map(|(sweep, &index)| self.values(sweep).swap_remove(index)).collect()
     }
 
-    /// Names a point by its values: `5 s / off`.
+    /// Names a point by all of its values.
     pub(super) fn values_label(&self, point: usize) -> String {
         self.values_at(point).join(" / ")
     }
 
-    /// Names a point by its scenario and its settings: `client.wait=off`.
-    pub(super) fn name(&self, point: usize) -> String {
-        let word = |s: Setting| {
-            if s.key == SCENARIO { s.value } else { self.without_step(&s.to_string()).into() }
-        };
-        self.results.grid.swept_settings(point).map(word).collect::<Vec<_>>().join(" ")
-    }
-
-    /// Names a point in a sentence. A long name has only the ends of its keys, or only its values.
-    pub(super) fn name_in_sentence(&self, point: usize) -> String {
-        let word = |s: Setting| match s.key.rsplit_once('.') {
-            _ if s.key == SCENARIO => s.value,
-            Some((_, last)) => format!("{last}={}", s.value),
-            None => s.to_string(),
-        };
-        let words = Vec::from_iter(self.results.grid.swept_settings(point).map(word));
-        let mut names = [self.name(point), words.join(" ")].into_iter();
-        let fitting = names.find(|name| width(name) <= MAX_NAME);
-        fitting.unwrap_or_else(|| cut(&self.values_label(point), MAX_NAME))
-    }
-
-    /// Names a point after another one has been named.
-    pub(super) fn contrasting_name(&self, point: usize) -> String {
-        if self.keys().len() == 1 { self.values_label(point) } else { self.name_in_sentence(point) }
+    /// Names the variant of a point in a sentence: `client.wait=off`. A long name has only the ends
+    /// of its keys, or only its values.
+    pub(crate) fn name_in_sentence(&self, point: usize) -> String {
+        let file = self.provenance.source(self.results.grid.scenario_of(point)).shown;
+        let mut whole = Vec::new();
+        let mut short = Vec::new();
+        for Setting { key, value } in self.variant_settings(point) {
+            if key == SCENARIO {
+                whole.push(file.clone());
+                short.push(value);
+            } else {
+                whole.push(format!("{}={value}", self.without_step(&key)));
+                short.push(format!("{}={value}", key.rsplit('.').next().unwrap_or_default()));
+            }
+        }
+        let room = MAX_NAME * self.variant_sweeps().clamp(1, 2);
+        let fitting = [whole.join(" "), short.join(" ")].into_iter().find(|it| width(it) <= room);
+        fitting.unwrap_or_else(|| cut(&self.variant_label(point), room))
     }
 
     /// Returns the courses of each variant with its name, if all have some and a request failed.
@@ -350,7 +360,7 @@ impl<'a> Study<'a> {
             }
         }
         if let Some((metric, share)) = &identity.precision {
-            if metric != OUTAGE {
+            if Metric::parse(metric) != Metric::Outage {
                 command += &format!(" --metric {}", shell_quote(metric));
             }
             command += &format!(" --precision {}", shell_quote(share));
@@ -359,11 +369,11 @@ impl<'a> Study<'a> {
     }
 
     /// Returns the command that shows a trial: in the player, unless it ran on real servers.
-    pub(super) fn replay_command(&self, point: usize, row: &TrialRow) -> String {
+    pub(super) fn replay_command(&self, point: usize, seed: u64) -> String {
         let grid = self.results.grid;
         let file = self.provenance.source(grid.scenario_of(point)).shown;
         let verb = if self.provenance.programs.is_empty() { "play" } else { "run" };
-        let mut command = format!("slotscope {verb} {} --seed {}", shell_quote(&file), row.seed);
+        let mut command = format!("slotscope {verb} {} --seed {seed}", shell_quote(&file));
         for setting in grid.settings(point) {
             command += &self.option(&setting);
         }
@@ -386,19 +396,6 @@ impl<'a> Study<'a> {
     }
 }
 
-/// Returns what a trial says about a metric. A flag that it lacks is 0.
-pub(super) fn value(row: &TrialRow, metric: &str) -> Option<Value> {
-    if metric == FAILED {
-        return Some(Value::Exact(f64::from(!row.ok)));
-    }
-    metric::value(&row.metrics, metric).or(defaults_to_zero(metric).then_some(Value::Exact(0.0)))
-}
-
-fn defaults_to_zero(metric: &str) -> bool {
-    let is_flag = EndDependence::of(metric) == EndDependence::Flag;
-    is_flag && !metric.starts_with(HELD) && metric != metric::RECOVERED
-}
-
 /// Returns the differences between the trials of two points that have the same seed.
 pub(super) fn paired(
     rows: &[TrialRow],
@@ -414,21 +411,6 @@ pub(super) fn paired(
         }
     }
     differences
-}
-
-/// Returns whether a metric is compared by its mean. The median of a rare count is always 0.
-fn is_averaged(metric: &str) -> bool {
-    matches!(EndDependence::of(metric), EndDependence::Count | EndDependence::Flag)
-}
-
-pub(super) fn scale(metric: &str) -> Scale {
-    match EndDependence::of(metric) {
-        EndDependence::Time => Scale::Time,
-        EndDependence::Flag => Scale::Share,
-        EndDependence::Total if metric == FAILED_SHARE => Scale::FineShare,
-        EndDependence::Total if Unit::of(metric) == Unit::Bytes => Scale::Size,
-        EndDependence::Count | EndDependence::Total => Scale::Number,
-    }
 }
 
 /// A sweep whose values are all numbers of one kind.

@@ -1,18 +1,18 @@
 //! The report of an experiment on a terminal.
 
-use super::conclusion::Conclusion;
+use super::conclusion::{Conclusion, Exhibit};
 use super::plots::is_about_requests;
-use super::rows::TrialRow;
+use super::scorecard::{self, Amount, Role, Row, Side, Strength};
 use super::sheets::{self, Sheet};
-use super::study::{Study, value};
+use super::study::Study;
 use super::verdict::{self, Failures, trials};
-use super::{course, format::capitalised};
+use super::{availability, course, format::capitalised};
 use crate::base::tr;
-use crate::lab::metric::{self, EndDependence, FAILED, GAP, LOST};
-use crate::report::{DEFAULT_WIDTH, Report, Tone, wrap::wrap};
+use crate::lab::metric::{EndDependence, Metric};
+use crate::report::{DEFAULT_WIDTH, Report, Tone, counted, wrap::wrap};
 
 /// The numbers of rows and of reasons for failures that fit on one screen with the rest.
-const ROWS: usize = 10;
+const ROWS: usize = 12;
 const REASONS: usize = 3;
 /// The number of variants whose other metrics `-v` lists.
 pub(super) const VARIANTS: usize = 12;
@@ -21,8 +21,8 @@ pub(crate) fn describe(report: &mut Report, study: &Study<'_>) {
     let conclusion = Conclusion::of(study);
     let failures = Failures::of(study);
     let lines = if failures.is_some() { 2 } else { 3 };
-    let mut shown = conclusion.others.len();
-    while shown > 0 && wrap(&conclusion.text(shown), DEFAULT_WIDTH).len() > lines {
+    let mut shown = conclusion.sentences.len();
+    while shown > 1 && wrap(&conclusion.text(shown), DEFAULT_WIDTH).len() > lines {
         shown -= 1;
     }
     report.answer(Tone::Strong, conclusion.text(shown));
@@ -34,18 +34,25 @@ pub(crate) fn describe(report: &mut Report, study: &Study<'_>) {
 
     let is_verbose = report.is_verbose();
     let most = |limit: usize| if is_verbose { usize::MAX } else { limit };
-    table(report, &sheets::overview(study, most(ROWS), true));
-    if !study.is_comparison() {
-        let mut flags = study.asked_metrics.clone();
-        flags.retain(|metric| EndDependence::of(metric) == EndDependence::Flag);
-        report.table(sheets::flags(study, &flags).table());
+    let scorecard = scorecard::sheet(study, &conclusion, most(ROWS));
+    report.table(scorecard.table());
+    if scorecard.omitted > 0 {
+        let lines = counted(scorecard.omitted, "more line", "行");
+        report.item(tr!("and {lines} (-v)", "还有 {lines}（-v）"));
+    }
+    if let Some(legend) = scorecard::verdict_legend(study, &scorecard) {
+        report.aside(legend);
+    }
+    for sheet in availability::sheets(study) {
+        report.blank();
+        table(report, &sheet);
     }
     report.blank();
-    if is_verbose || is_about_requests(study, &conclusion.main) {
+    if is_verbose || is_about_requests(&study.asked_metrics) {
         add_requests(report, study);
     }
-    for sentence in &conclusion.others[shown..] {
-        report.text(sentence);
+    for sentence in &conclusion.sentences[shown..] {
+        report.text(&sentence.text);
     }
     remarks(report, study);
     if let Some(failures) = &failures {
@@ -57,7 +64,7 @@ pub(crate) fn describe(report: &mut Report, study: &Study<'_>) {
         details(report, study);
     }
     report.blank();
-    if let Some((intro, command)) = worst_trial(study, &conclusion.main.metric) {
+    if let Some((intro, command)) = worst_trial(study, &conclusion) {
         report.text(intro);
         report.command(command);
     }
@@ -87,9 +94,9 @@ fn remarks(report: &mut Report, study: &Study<'_>) {
     if let Some(remark) = repeated_elections(study) {
         report.text(remark);
     }
-    let shows_gaps = study.asked_metrics.is_empty()
-        || study.asked_metrics.iter().any(|name| name.starts_with(GAP));
-    if shows_gaps && let Some(remark) = verdict::waiting_clients(study) {
+    let is_gap = |metric: &Metric| matches!(metric, Metric::Gap | Metric::GapOf(_));
+    let shows_gaps = study.asked_metrics.is_empty() || study.asked_metrics.iter().any(is_gap);
+    if shows_gaps && let Some(remark) = verdict::client_remark(study) {
         report.text(remark);
     }
     for warning in verdict::warnings(study) {
@@ -105,8 +112,8 @@ fn repeated_elections(study: &Study<'_>) -> Option<String> {
     if study.is_comparison() || !study.asked_metrics.is_empty() {
         return None;
     }
-    let split = study.count(0, "mechanism: split vote");
-    let repeated = study.count(0, "mechanism: retry after a failed election");
+    let split = study.count(0, &Metric::Mechanism("split vote".into()));
+    let repeated = study.count(0, &Metric::Mechanism("retry after a failed election".into()));
     if split > 0 {
         let trials = trials(split);
         return Some(tr!(
@@ -123,13 +130,10 @@ fn details(report: &mut Report, study: &Study<'_>) {
         let all = if study.asked_metrics.is_empty() {
             study.metrics()
         } else {
-            study.asked_metrics.clone()
+            sheets::detailed_metrics(study)
         };
-        let of_kind = |kinds: &[EndDependence]| -> Vec<String> {
-            all.iter()
-                .filter(|metric| kinds.contains(&EndDependence::of(metric)))
-                .cloned()
-                .collect()
+        let of_kind = |kinds: &[EndDependence]| -> Vec<Metric> {
+            all.iter().filter(|metric| kinds.contains(&metric.dependence())).cloned().collect()
         };
         let mut tables = vec![
             (
@@ -155,7 +159,7 @@ fn details(report: &mut Report, study: &Study<'_>) {
     }
     for metric in sheets::detailed_metrics(study) {
         let label = capitalised(&study.label(&metric));
-        report.heading(tr!("{label} (`{}`)", "{label}（`{}`）", metric::display_name(&metric)));
+        report.heading(tr!("{label} (`{}`)", "{label}（`{}`）", metric.display_name()));
         report.table(sheets::details(study, &metric).table());
         report.blank();
         report.table(sheets::differences(study, &metric).table());
@@ -171,34 +175,39 @@ pub(super) fn all_metrics_heading() -> String {
 }
 
 /// Returns the command that replays the worst trial, after the words that introduce it.
-pub(super) fn worst_trial(study: &Study<'_>, main: &str) -> Option<(String, String)> {
-    let mut candidates = vec![
-        (study.outage, tr!("Replay the slowest trial:", "回放最慢的一次试验：")),
-        (FAILED, tr!("Replay the first trial that failed:", "回放第一次未通过的试验：")),
-    ];
-    if main == FAILED {
-        candidates.reverse();
-    } else if main == LOST {
-        let intro =
-            tr!("Replay the trial that lost the most writes:", "回放丢失写入最多的一次试验：");
-        candidates.insert(0, (LOST, intro));
+pub(super) fn worst_trial(
+    study: &Study<'_>,
+    conclusion: &Conclusion<'_>,
+) -> Option<(String, String)> {
+    let differs =
+        |it: &&Exhibit<'_>| it.finding.is_some_and(|it| it.strength >= Strength::Suspected);
+    let cited = conclusion.first().exhibits.iter().filter(differs).map(|exhibit| exhibit.row);
+    let is_harm = |row: &&Row| row.is_judged() && row.role != Role::Cost;
+    for row in cited.chain(&study.scorecard.rows).filter(is_harm) {
+        if let Some((side, amount)) = highest(row) {
+            let seed = study.results.grid.identity.first_seed.wrapping_add(amount.trial);
+            let intro = tr!("Replay the worst trial:", "回放最差的一次试验：");
+            return Some((intro, study.replay_command(side.point, seed)));
+        }
     }
-    candidates.into_iter().find_map(|(metric, intro)| {
-        let (point, row) = highest(study, metric)?;
-        Some((intro, study.replay_command(point, row)))
-    })
+    for point in study.checked_points() {
+        if let Some(row) = study.trials(point).iter().find(|row| !row.ok) {
+            let intro = tr!("Replay the first trial that failed:", "回放第一次未通过的试验：");
+            return Some((intro, study.replay_command(point, row.seed)));
+        }
+    }
+    None
 }
 
-/// Returns the first trial with the highest value of a metric, unless that is zero.
-fn highest<'a>(study: &Study<'a>, metric: &str) -> Option<(usize, &'a TrialRow)> {
+/// Returns the first trial with the highest value of a row, unless that is zero.
+fn highest(row: &Row) -> Option<(&Side, &Amount)> {
     let mut found = None;
     let mut most = 0.0;
-    for point in study.points() {
-        for row in study.trials(point) {
-            let low = value(row, metric).map_or(0.0, |value| value.low());
-            if low > most {
-                most = low;
-                found = Some((point, row));
+    for side in &row.sides {
+        for amount in &side.trials {
+            if amount.value.low() > most {
+                most = amount.value.low();
+                found = Some((side, amount));
             }
         }
     }

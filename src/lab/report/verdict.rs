@@ -5,12 +5,14 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::rows::TrialRow;
 use super::sheets::Sheet;
-use super::study::Study;
+use super::{Scale, phrases::contrast, scorecard::Strength, study::Study};
 use crate::base::{listed, tr};
 use crate::check::recovery::RunLength;
+use crate::lab::bounds::Value;
 use crate::lab::experiment::{SCENARIO, SERVER};
-use crate::lab::metric::{self, GAP_AT_LEAST, HELD, NOT_VIOLATED, Unsettled, VIOLATED};
+use crate::lab::metric::{self, Metric, Unsettled};
 use crate::report::{counted, grouped};
+use crate::scenario::faults::FAULT;
 
 /// Returns `1 trial`, `2 trials` and so on.
 pub(crate) fn trials(count: usize) -> String {
@@ -49,7 +51,7 @@ pub(crate) fn warnings(study: &Study<'_>) -> Vec<String> {
     let all = trials(study.results.rows.len());
     let mut warnings = Vec::from_iter(outage_warning(study, &all));
     for unsettled in Unsettled::ALL {
-        let metric = unsettled.metric();
+        let metric = Metric::from(unsettled);
         let count: usize = study.points().iter().map(|&point| study.count(point, &metric)).sum();
         if count > 0 {
             let count = grouped(count);
@@ -84,7 +86,7 @@ pub(super) fn sweeps_without_effect(study: &Study<'_>) -> Vec<String> {
     let mut notes = Vec::new();
     for (index, sweep) in study.results.grid.identity.sweeps.iter().enumerate() {
         let key = sweep.key.as_str();
-        if [SCENARIO, SERVER].contains(&key) || !is_without_effect(study, index) {
+        if [SCENARIO, SERVER, FAULT].contains(&key) || !is_without_effect(study, index) {
             continue;
         }
         notes.push(if key.ends_with("cluster-node-timeout") && study.has_sentinels(0) {
@@ -118,17 +120,43 @@ fn is_without_effect(study: &Study<'_>, sweep: usize) -> bool {
     first_rows.len() < study.results.rows.len() && study.results.stopped_at().is_none()
 }
 
+/// Says why `--fail-if-worse` fails, if it does.
+pub(crate) fn worse_variant(study: &Study<'_>) -> Option<String> {
+    let contrast = contrast(study, &study.scorecard.first_worse(Strength::Shown)?, true);
+    Some(tr!("--fail-if-worse fails: {contrast}", "--fail-if-worse 未通过：{contrast}"))
+}
+
+/// Says that `--fail-if-worse` may only pass for lack of trials, if so.
+pub(crate) fn suspected_variant(study: &Study<'_>) -> Option<String> {
+    let finding = study.scorecard.first_worse(Strength::Suspected)?;
+    let contrast = contrast(study, &finding, true);
+    let needed = trials(finding.trials_to_tell());
+    Some(tr!(
+        "--fail-if-worse passes, but {contrast}. {needed} would tell whether that is chance",
+        "--fail-if-worse 已通过，但{contrast}。需要 {needed}才能判断这是否出于偶然"
+    ))
+}
+
+/// Returns what the gaps of the scorecard do not say about the clients.
+pub(super) fn client_remark(study: &Study<'_>) -> Option<String> {
+    if !study.faults.is_empty() {
+        return None;
+    }
+    stuck_client(study).or_else(|| waiting_clients(study))
+}
+
 /// Says which clients were still waiting when a trial ended, although the servers had recovered.
-pub(super) fn waiting_clients(study: &Study<'_>) -> Option<String> {
+fn waiting_clients(study: &Study<'_>) -> Option<String> {
+    let writers = study.clients();
     let mut clients = BTreeSet::new();
     let mut count = 0;
     for row in study.results.rows.iter().filter(|row| metric::has_recovered(&row.metrics)) {
-        let names = row.metrics.keys().filter_map(|name| name.strip_prefix(GAP_AT_LEAST));
-        let names: Vec<&str> = names.collect();
+        let mut names = writers.clone();
+        names.retain(|client| Metric::GapAtLeast(client.clone()).is_in(&row.metrics));
         count += usize::from(!names.is_empty());
         clients.extend(names);
     }
-    let clients: Vec<&str> = clients.into_iter().collect();
+    let clients = Vec::from_iter(clients);
     let who = match clients.len() {
         0 => return None,
         1..=3 => listed(&clients),
@@ -138,6 +166,34 @@ pub(super) fn waiting_clients(study: &Study<'_>) -> Option<String> {
     Some(tr!(
         "{trials} ended during the longest gap of {who}, which is then a lower bound (≥).",
         "有 {trials}结束时，{who} 仍未恢复写入，其最长中断只是下界（≥）。"
+    ))
+}
+
+/// Names the client that was stuck for the longest time, in any variant.
+fn stuck_client(study: &Study<'_>) -> Option<String> {
+    let mut worst: Option<(usize, String, Value)> = None;
+    for client in study.clients() {
+        let stuck = Metric::Stuck(client.clone());
+        let gap = Metric::GapOf(client.clone());
+        for point in study.points() {
+            let rows = study.trials(point).iter().filter(|row| stuck.is_positive(&row.metrics));
+            if let Some(longest) = rows.filter_map(|row| row.value(&gap)).reduce(Value::max)
+                && worst.as_ref().is_none_or(|(.., most)| longest.low() > most.low())
+            {
+                worst = Some((point, client.clone(), longest));
+            }
+        }
+    }
+    let (point, client, longest) = worst?;
+    let some = grouped(study.count(point, &Metric::Stuck(client.clone())));
+    let mut all = trials(study.trials(point).len());
+    if study.is_comparison() {
+        all = tr!("{all} with {}", "{} 的 {all}", study.name_in_sentence(point));
+    }
+    let gap = Scale::Time.value(longest);
+    Some(tr!(
+        "In {some} of {all}, {client} was stuck much longer than the servers (longest gap: {gap}).",
+        "{all}中有 {some} 次，{client} 写不进去的时间远长于服务器不可用的时间（最长中断 {gap}）。"
     ))
 }
 
@@ -162,9 +218,9 @@ struct ReasonSummary {
 impl Failures {
     /// Returns `None` if all trials passed.
     pub fn of(study: &Study<'_>) -> Option<Failures> {
-        let mut by_reason: BTreeMap<FailureReason<'_>, Vec<(usize, &TrialRow)>> = BTreeMap::new();
+        let mut by_reason: BTreeMap<FailureReason, Vec<(usize, &TrialRow)>> = BTreeMap::new();
         let mut failed = 0;
-        for point in study.points() {
+        for point in study.checked_points() {
             for row in study.trials(point).iter().filter(|row| !row.ok) {
                 failed += 1;
                 for reason in reasons(row) {
@@ -177,7 +233,7 @@ impl Failures {
         }
         let failed = grouped(failed);
         let all = trials(study.results.rows.len());
-        let is_expectation = |reason: &FailureReason<'_>| match reason {
+        let is_expectation = |reason: &FailureReason| match reason {
             FailureReason::Missed(text) => study.has_expectation(text),
             _ => false,
         };
@@ -199,7 +255,7 @@ impl Failures {
         };
         let mut by_reason: Vec<_> = by_reason.into_iter().collect();
         by_reason.sort_by_key(|(_, rows)| std::cmp::Reverse(rows.len()));
-        let cause = |(reason, rows): &(FailureReason<'_>, Vec<(usize, &TrialRow)>)| {
+        let cause = |(reason, rows): &(FailureReason, Vec<(usize, &TrialRow)>)| {
             let (point, first) = rows[0];
             let values = study.values_at(point);
             ReasonSummary { text: reason.text(study), count: rows.len(), seed: first.seed, values }
@@ -249,14 +305,14 @@ pub(super) fn omitted_note(omitted: usize) -> Option<String> {
 }
 
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
-enum FailureReason<'a> {
-    Violated(&'a str),
-    Missed(&'a str),
-    NotViolated(&'a str),
+enum FailureReason {
+    Violated(String),
+    Missed(String),
+    NotViolated(String),
     NotStored,
 }
 
-impl FailureReason<'_> {
+impl FailureReason {
     fn text(&self, study: &Study<'_>) -> String {
         match self {
             FailureReason::Violated(name) => {
@@ -276,17 +332,14 @@ impl FailureReason<'_> {
     }
 }
 
-fn reasons(row: &TrialRow) -> Vec<FailureReason<'_>> {
+fn reasons(row: &TrialRow) -> Vec<FailureReason> {
     let mut reasons = Vec::new();
     for (name, value) in &row.metrics {
-        if let Some(expectation) = name.strip_prefix(HELD)
-            && *value == Some(0.0)
-        {
-            reasons.push(FailureReason::Missed(expectation));
-        } else if let Some(invariant) = name.strip_prefix(VIOLATED) {
-            reasons.push(FailureReason::Violated(invariant));
-        } else if let Some(invariant) = name.strip_prefix(NOT_VIOLATED) {
-            reasons.push(FailureReason::NotViolated(invariant));
+        match Metric::parse(name) {
+            Metric::Held(text) if *value == Some(0.0) => reasons.push(FailureReason::Missed(text)),
+            Metric::Violated(invariant) => reasons.push(FailureReason::Violated(invariant)),
+            Metric::NotViolated(invariant) => reasons.push(FailureReason::NotViolated(invariant)),
+            _ => {}
         }
     }
     if reasons.is_empty() {

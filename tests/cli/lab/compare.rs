@@ -13,7 +13,7 @@ pub(super) fn partition() -> String {
 }
 
 #[test]
-fn one_scenario_begins_with_its_outage_and_ends_with_its_slowest_trial() {
+fn one_scenario_begins_with_its_downtime_and_ends_with_its_worst_trial() {
     let scenario = format!("{CLUSTER}{APP}{KILL}");
     let words = "t.toml --trials 5 --seed 3 --set hz=20";
     let report = json(&lab(&scenario, &format!("{words} --format json")).out);
@@ -25,7 +25,7 @@ fn one_scenario_begins_with_its_outage_and_ends_with_its_slowest_trial() {
 
     let printed = lab(&scenario, words);
     let first = format!(
-        "The median outage is {:.2} s, and the longest is {:.2} s.",
+        "The typical downtime was {:.2} s, and the maximum {:.2} s.",
         seconds("median"),
         seconds("max")
     );
@@ -41,17 +41,29 @@ fn one_scenario_begins_with_its_outage_and_ends_with_its_slowest_trial() {
 #[test]
 fn a_comparison_leaves_out_internal_timers() {
     let report = lab(&format!("{CLUSTER}{KILL}"), "t.toml --trials 1 --sweep hz=10,20 -v");
-    report.has(&["slots_served"]);
+    report.has(&["time until the new master serves"]);
     report.lacks(&["PFAIL"]);
 }
 
 #[test]
-fn a_comparison_has_a_p99_only_with_enough_trials() {
-    let scenario = format!("title = 't'\nend = '2s'\n[replication]\nreplicas = 0\n{KILL}");
-    let report =
-        |trials: u32| lab(&scenario, &format!("t.toml --trials {trials} --sweep hz=10,20"));
-    report(99).lacks(&["p99"]);
-    report(100).has(&["p99"]);
+fn quantiles_and_intervals_need_enough_trials() {
+    let scenario =
+        format!("title = 't'\nend = '3s'\n[replication]\nreplicas = 0\n{KILL}for = '1s'\n");
+    let cells = |trials: u32| {
+        let report = lab(&scenario, &format!("t.toml --trials {trials} --metric outage -v")).out;
+        let row = report.lines().rfind(|line| line.starts_with("  outage")).expect("a row");
+        let cells = row.split("  ").map(str::trim).filter(|cell| !cell.is_empty());
+        // The interval and the p90 follow the name, the number of trials and the median.
+        Vec::from_iter(cells.skip(3).take(2).map(|cell| cell != "-"))
+    };
+    assert_eq!(
+        [5, 6, 9, 10].map(cells),
+        [[false, false], [true, false], [true, false], [true, true]]
+    );
+
+    let report = json(&lab(&scenario, "t.toml --trials 3 --format json").out);
+    let confidence = &report["summary"]["t"]["outage"]["confidence"];
+    assert_eq!(*confidence, serde_json::json!({ "median_interval": 0.75, "p90_interval": 0.27 }));
 }
 
 #[test]
@@ -76,10 +88,10 @@ fn the_outage_is_not_a_time_of_the_first_failover() {
         let scenario = format!("end = '6s'\n{deployment}{KILL}");
         let report = |name| lab(&scenario, &format!("t.toml --trials 1 --metric {name}")).out;
         let outage = report("outage");
-        assert!(outage.starts_with("The median outage is "), "{outage}");
+        assert!(outage.starts_with("The outage was "), "{outage}");
         let own = report(metric);
-        assert!(own.starts_with(&format!("The median {label} is ")), "{own}");
-        assert!(report("'phase: votes'").starts_with("The median time in the phase \"votes\" is"));
+        assert!(own.starts_with(&format!("The {label} was ")), "{own}");
+        assert!(report("'phase: votes'").starts_with("The time in the phase \"votes\" was"));
     }
 }
 
@@ -87,19 +99,24 @@ fn the_outage_is_not_a_time_of_the_first_failover() {
 fn a_setting_is_compared_with_its_absence_in_a_sweep_or_in_two_files() {
     let dir = tempfile::tempdir().expect("a folder");
     let run = |words: &str| lab_in(dir.path(), &partition(), words);
-    let sweep = run("t.toml --trials 8 --sweep client.wait=off,1");
-    sweep.has(&["client.wait=1 loses no writes, while client.wait=off loses "]);
+    let sweep = run("t.toml --trials 10 --sweep client.wait=off,1");
+    sweep.has(&[
+        "A trade-off: with client.wait=off, 10 of 10 trials lost up to ",
+        "but with client.wait=1, a client typically could not write for ",
+    ]);
 
     let careful = partition().replace("node = 'n1'", "node = 'n1'\nwait = { replicas = 1 }");
     std::fs::write(dir.path().join("wait.toml"), &careful).expect("a file");
-    let files = run("t.toml wait.toml --trials 8 --out out");
-    let renamed = sweep.out.replace("client.wait=1", "wait").replace("client.wait=off", "t");
+    let files = run("t.toml wait.toml --trials 10 --out out");
+    let renamed =
+        sweep.out.replace("client.wait=1", "wait.toml").replace("client.wait=off", "t.toml");
     assert_eq!(files.out.lines().next(), renamed.lines().next());
     assert_eq!(run("merge out").out, files.out);
 
     std::fs::write(dir.path().join("wait.toml"), careful.replace("rate = 5", "rate = 6"))
         .expect("a file");
-    run("t.toml wait.toml --trials 8 --out out --resume").has(&["`rate = 5` then, `rate = 6` now"]);
+    run("t.toml wait.toml --trials 10 --out out --resume")
+        .has(&["`rate = 5` then, `rate = 6` now"]);
     run("t.toml t.toml").has(&["a scenario is named twice"]);
     run("t.toml --sweep scenario=a,b").has(&["slotscope lab a.toml b.toml"]);
 }
@@ -109,20 +126,19 @@ fn a_difference_is_only_claimed_if_it_is_significant() {
     let scenario = format!("end = '7s'\n{CLUSTER}{KILL}");
     let answer = |words: &str| lab(&scenario, &format!("t.toml -q {words}"));
     answer("--trials 10 --sweep cluster-node-timeout=1500ms,500,1s").has(&[
-        "outage grows with cluster-node-timeout, from ",
-        " at 500 ms to ",
-        " at 1.50 s.",
+        "cluster-node-timeout=500 is best, because with cluster-node-timeout=1500ms, the typical ",
     ]);
-    answer("--trials 8 --sweep cluster-node-timeout=2s,500")
-        .has(&["shorter with cluster-node-timeout=500 (", "than with cluster-node-timeout=2s ("]);
-    answer("--trials 3 --sweep cluster-node-timeout=2s,500").has(&["too few"]);
-    answer("--trials 10 --sweep hz=10,11").has(&["no significant difference"]);
-    answer("--trials 2 --sweep repl-timeout=60,61").has(&["in each case"]);
+    answer("--trials 8 --sweep cluster-node-timeout=2s,500").has(&[
+        "cluster-node-timeout=500 is better, because with cluster-node-timeout=2s, the typical ",
+    ]);
+    answer("--trials 3 --sweep cluster-node-timeout=2s,500")
+        .has(&["500 may be better", "If the difference is real, 20 trials would show it."]);
+    answer("--trials 10 --sweep hz=10,11").has(&["Cannot tell which is better", "would show it"]);
+    answer("--trials 2 --sweep repl-timeout=60,61").has(&["No difference: with either variant"]);
     // Neither variant recovers, so the bounds say nothing about which is better.
-    answer("--trials 8 --set cluster-node-timeout=9s --sweep end=3s,4s")
-        .has(&["No trial recovers before its end"]);
-    answer("--trials 8 --set cluster-node-timeout=9s --sweep end=3s,4s --metric won")
-        .has(&["cannot be ranked"]);
+    let endless = "--trials 8 --set cluster-node-timeout=9s --sweep end=3s,4s";
+    answer(endless).has(&["No difference", "8 of 8 trials did not recover before the end"]);
+    lab(&scenario, &format!("t.toml {endless} --metric won")).has(&["≥2 s", "cannot tell\n"]);
 }
 
 #[test]
@@ -135,8 +151,9 @@ fn each_client_has_its_own_lost_writes_and_longest_gap() {
     assert_eq!(metrics["lost_writes: app-eu"], 0.0);
     let gap = |client: &str| metrics[format!("longest_gap: {client}")].as_f64().expect("a gap");
     assert!(gap("app") > gap("app-eu"), "{metrics}");
-    lab(&scenario, "t.toml --trials 1").has(&["lost writes of app-eu", "longest gap of app "]);
-    lab(&scenario, "t.toml --trials 1 --sweep hz=10,20").has(&["  client  ", "  app-eu  "]);
+    lab(&scenario, "t.toml --trials 1").has(&["\n    app  ", "longest gap of app "]);
+    lab(&scenario, "t.toml --trials 1 --sweep hz=10,20")
+        .has(&["longest gap of app ", "longest gap of app-eu "]);
 
     let csv = lab(&scenario, "t.toml --trials 1 --format csv").out;
     let added = ",won,longest_gap: app,longest_gap: app-eu,lost_writes: app,lost_writes: app-eu,n_outages,outage,";
@@ -148,7 +165,7 @@ fn a_gap_that_never_ends_is_a_lower_bound() {
     // The new master has no replica, so it confirms no WAIT.
     let scenario = format!("end = '9s'\n{CLUSTER}{APP}node = 'n1'\nwait.replicas = 1\n{KILL}");
     lab(&scenario, "t.toml --trials 2 --metric longest_gap")
-        .has(&["The median longest gap is ≥8", "2 trials ended during the longest gap of app"]);
+        .has(&["The longest gap was ≥8", "In 2 of 2 trials, app was stuck"]);
 }
 
 #[test]

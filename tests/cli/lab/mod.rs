@@ -5,6 +5,7 @@
 mod charts;
 mod compare;
 mod folder;
+mod harms;
 mod interrupted;
 mod model;
 mod offered;
@@ -12,7 +13,7 @@ mod outages;
 mod questions;
 mod recovery;
 mod reports;
-mod topics;
+mod review;
 
 use std::path::Path;
 use std::process::{Command, Output};

@@ -62,6 +62,7 @@ fn every_command_has_the_outage_of_run() {
 }
 
 #[test]
+#[ignore = "slow: .ci/run slow"]
 fn lab_confirms_what_budget_recommends() {
     let handover = "[[step]]\nat = '1s'\ndo.command = { node = 'n4', run = 'CLUSTER FAILOVER' }\n";
     let later_kill = "[[step]]\nat = '3s'\ndo.kill = 'n2'\n";
@@ -71,14 +72,18 @@ fn lab_confirms_what_budget_recommends() {
         (format!("{CLUSTER}{APP}{handover}{later_kill}"), "cluster-node-timeout"),
         (format!("{SENTINELS}{patient}{crash}"), "down-after-milliseconds"),
     ] {
-        let trials = "t.toml --trials 2 --seed 7 --threads 1 --format json";
-        let budget = lab(&scenario, &format!("budget {trials} --max-outage 3s {NO_PAUSES}"));
+        let trials = "t.toml --seed 7 --format json";
+        let budget =
+            lab(&scenario, &format!("budget {trials} --trials 2 --max-outage 3s {NO_PAUSES}"));
         let budget = json(&budget.out);
         let timeout = &budget["recommended_ms"];
         assert!(number(timeout) < 3000.0, "{budget}");
         let mut prices = budget["prices"].as_array().expect("rows").iter();
         let promised = prices.find(|row| row["timeout_ms"] == *timeout).expect("it was measured");
-        let report = json(&lab(&scenario, &format!("{trials} --set {key}={timeout}")).out);
+        let count = &promised["trials"];
+        assert!(number(count) >= 368.0, "{promised}");
+        let words = format!("{trials} --trials {count} --set {key}={timeout}");
+        let report = json(&lab(&scenario, &words).out);
         let p99 = &report["summary"]["t"]["outage"]["p99"];
         assert_eq!(*p99, promised["outage_ms"]["p99"]);
         assert!(number(p99) <= 3000.0, "{p99}");
@@ -96,7 +101,7 @@ fn a_second_fault_does_not_restart_the_clock() {
 #[test]
 fn an_outage_without_a_failover_counts() {
     let printed = slotscope("lab back-after-12s.toml --trials 1");
-    assert!(printed.out.starts_with("The median outage is 14."), "{}", printed.out);
+    assert!(printed.out.starts_with("The downtime was 14."), "{}", printed.out);
     slotscope(&format!("lab budget back-after-12s.toml --timeouts 15s --trials 1 {NO_PAUSES}"))
         .has(&["no replica took over with this timeout"]);
 }
@@ -112,7 +117,7 @@ fn an_outage_that_no_failover_could_end_is_named() {
 #[test]
 fn several_outages_have_a_number_and_a_total_but_no_phases() {
     let printed = slotscope("lab successor-dies.toml --trials 1");
-    printed.has(&["The median total downtime is 24.", "\n  outages  ", "\n  total downtime  "]);
+    printed.has(&["The downtime was 24.", "\n    outages  ", "\n    longest outage  "]);
     printed.lacks(&["election delay"]);
 }
 
@@ -133,7 +138,7 @@ fn a_new_master_that_refuses_writes_has_not_recovered() {
         assert!(metrics["won"].is_number(), "{metrics}");
     }
     slotscope("lab refuses.toml --set end=15s --trials 1")
-        .has(&["No trial recovers before its end: the outage lasts at least 12 s."]);
+        .has(&["1 of 1 trial did not recover before the end.", "≥12 s"]);
 }
 
 #[test]
@@ -150,7 +155,7 @@ fn slots_are_served_when_the_new_master_stops_refusing() {
 fn an_outage_that_has_ended_is_exact_although_something_has_not_settled() {
     let printed = slotscope("lab master-and-replica-cut.toml --trials 1 --set end=50s");
     printed.has(&["1 of 1 trial ended with writes served, but ", "Their outage is exact"]);
-    let is_exact = ["6.", "7."].map(|start| format!("The median outage is {start}"));
+    let is_exact = ["6.", "7."].map(|start| format!("The downtime was {start}"));
     assert!(is_exact.iter().any(|start| printed.out.starts_with(start)), "{}", printed.out);
 }
 
@@ -160,19 +165,19 @@ fn no_recovery_is_said_in_words_and_drawn() {
         let dir = tempfile::tempdir().expect("a folder");
         let words = format!("t.toml --trials 1 --sweep replicas-per-master={values} --svg o.svg");
         let printed = lab_in(dir.path(), &format!("{CLUSTER}{KILL}"), &words);
-        let start = "With replicas-per-master=0, no trial recovers. With replicas-per-master=";
-        assert!(printed.out.starts_with(start), "{}", printed.out);
+        printed.has(&[
+            "with replicas-per-master=0, 1 of 1 trial never recovered (against 0 of 1 trial)",
+        ]);
         let chart = texts(&std::fs::read_to_string(dir.path().join("o.svg")).expect("a chart"));
-        assert!(chart.contains("never recovers") && !chart.contains('≥'), "{chart}");
+        assert!(chart.contains("not recovered") && !chart.contains('≥'), "{chart}");
     }
 }
 
 #[test]
 fn the_conclusion_has_two_masters_and_a_stuck_client() {
-    slotscope("lab sentinel-split.toml --trials 1 -q")
-        .has(&["In 1 of 1 trial, two masters accepted writes (at worst for "]);
-    slotscope("lab kill.toml --trials 1 --set client.library=lettuce-7 --set end=25s -q")
-        .has(&["The median outage is 5.", "shop was stuck much longer than the servers"]);
+    slotscope("lab sentinel-split.toml --trials 1 -q").has(&["1 of 1 trial had two masters for "]);
+    slotscope("lab kill.toml --trials 1 --set client.library=lettuce-7 --set end=25s")
+        .has(&["The downtime was 5.", "shop was stuck much longer than the servers"]);
     slotscope("lab kill.toml --trials 1 --set end=15s").lacks(&["stuck", "two masters"]);
 }
 
@@ -191,8 +196,9 @@ fn a_report_with_trials_of_an_earlier_release_has_one_meaning() {
     std::fs::write(path, format!("{older}\n")).expect("a file");
     for words in [&format!("{words} --precision 1%"), "merge out --metric outage"] {
         let printed = lab_in(dir.path(), &scenario, words);
-        printed.has(&["The median length of the first failover is", "1 trial without the outage"]);
-        printed.lacks(&["median outage"]);
+        printed
+            .has(&["The typical length of the first failover was", "1 trial without the outage"]);
+        printed.lacks(&["typical outage", "downtime"]);
     }
 }
 
@@ -233,6 +239,6 @@ fn the_page_says_how_to_repeat_the_experiment() {
 fn budget_prints_one_digit_of_a_rate_from_few_pauses() {
     let words = "budget t.toml --trials 2 --timeouts 500 --pauses '7.7 p50=3s min=3s'";
     let printed = lab(&format!("{CLUSTER}{KILL}"), words);
-    printed.has(&["  20\n"]);
-    printed.lacks(&["23.1"]);
+    // Only its upper bound has all digits.
+    printed.has(&["  20     23.1\n"]);
 }

@@ -19,6 +19,7 @@ fn with_chart(scenario: &str, words: &str) -> (Output, String) {
 }
 
 #[test]
+#[ignore = "slow: .ci/run slow"]
 fn budget_finds_the_longest_round_timeout_within_a_limit() {
     for deployment in [CLUSTER, SENTINELS] {
         let words = format!("budget t.toml --max-outage 2.5s --trials 2 {NO_PAUSES} --format json");
@@ -38,11 +39,17 @@ fn budget_finds_the_longest_round_timeout_within_a_limit() {
 }
 
 #[test]
+#[ignore = "slow: .ci/run slow"]
 fn budget_says_what_a_timeout_costs_and_what_it_assumes() {
     let words = "budget t.toml --max-outage 1.5s --trials 2 --pauses '7 p50=3s'";
     let (printed, chart) = with_chart(CLUSTER, words);
     assert!(printed.out.starts_with("Use cluster-node-timeout "), "{}", printed.text());
-    printed.has(&["within 1.50 s", "in 2 trials", "more than --limit 0.1", "kills the master n1"]);
+    printed.has(&[
+        "within 1.50 s",
+        "in 368 trials",
+        "more than --limit 0.1",
+        "kills the master n1",
+    ]);
     printed.has(&["pauses 7 times a week"]);
     assert!(chart.contains("limit: 1.50 s") && chart.contains("unnecessary"), "{chart}");
 }
@@ -53,9 +60,31 @@ fn budget_fails_if_no_timeout_reaches_the_limit() {
     let printed = lab(CLUSTER, &words);
     assert_eq!(printed.code, Some(1), "{}", printed.text());
     printed.has(&["No timeout that was tried keeps the p99 outage within 300 ms"]);
-    // With the rules of this version, a replica does not wait half a second.
-    let printed = lab(CLUSTER, &format!("{} --version valkey-9.1", words.replace("300ms", "500")));
+}
+
+#[test]
+#[ignore = "slow: .ci/run slow"]
+fn budget_uses_the_rules_of_the_version() {
+    // With these, a replica does not wait half a second.
+    let words = format!("budget t.toml --max-outage 700ms --trials 1 {NO_PAUSES} -q");
+    assert_eq!(lab(CLUSTER, &words).code, Some(1));
+    let printed = lab(CLUSTER, &format!("{words} --version valkey-9.1"));
     assert_eq!(printed.code, Some(0), "{}", printed.text());
+}
+
+#[test]
+fn budget_runs_more_pauses_until_their_upper_bound_decides() {
+    // Of these pauses, 1.5 a week reach half of the longer timeout, and none causes a failover.
+    let words = "budget t.toml --trials 2 --timeouts 100,4s --pauses '1 p50=2s max=2100ms' \
+                 --limit 0.5 --format json";
+    let report = json(&lab(CLUSTER, words).out);
+    let long = &report["prices"][1];
+    assert_eq!(report["recommended_ms"], 4000, "{report}");
+    assert!(long["pauses_run"].as_u64() > Some(2), "{long}");
+    assert!(
+        long["false_failovers_per_week_at_most"].as_f64().is_some_and(|it| it <= 0.5),
+        "{long}"
+    );
 }
 
 #[test]

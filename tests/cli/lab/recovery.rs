@@ -91,16 +91,17 @@ fn check_random_ends(name: &str, scenario: &str, last_step_ms: u64, within_ms: u
     assert!(exact > 0 && bounds > 0, "{name}: {exact} exact, {bounds} bounds\n{}", printed.out);
 
     // In the table, the late end is the last row.
-    let table = lab_in(dir.path(), scenario, "merge out --metric first_failover").out;
-    let table = table.split("\n\n").nth(1).expect("a table");
+    let table = lab_in(dir.path(), scenario, "merge out --metric first_failover -v").out;
+    let (_, table) = table.split_once("(`first_failover`)\n").expect("a table");
+    let table = table.split("\n\n").next().expect("its rows");
     let cells = |row: &'_ str| -> Vec<String> {
         row.split("  ").map(str::trim).filter(|cell| !cell.is_empty()).map(String::from).collect()
     };
-    let rows: Vec<Vec<String>> = table.lines().skip(2).map(cells).collect();
+    let rows: Vec<Vec<String>> = table.lines().skip(1).map(cells).collect();
     let late = rows.last().expect("rows");
     for row in &rows {
         // The median and the maximum.
-        for column in 1..=2 {
+        for column in [2, 5] {
             let is_right = row[column].starts_with(['≥', '-']) || row[column] == late[column];
             assert!(is_right, "{name}, column {column}:\n{table}");
         }
@@ -164,11 +165,11 @@ fn trials_without_an_end_run_until_they_recover() {
     let scenario = slow_failover().replace("masters = 3", "masters = 6");
     let words = "t.toml --trials 4 --sweep cluster-node-timeout=4000,9000";
     let unlimited = lab(&scenario, words);
-    unlimited.lacks(&["recover", "≥"]);
+    unlimited.lacks(&["not recover", "recovered", "≥"]);
     let late = lab(&scenario, &format!("{words} --set end=40s")).out;
     assert_eq!(unlimited.out, late.replace("end=40s, ", "").replace(" --set end=40s", ""));
     let without_end = lab(&format!("end = '11s'\n{scenario}"), &format!("{words} --set end=off"));
-    without_end.lacks(&["recover", "≥"]);
+    without_end.lacks(&["not recover", "recovered", "≥"]);
     lab(&scenario, &format!("{words} --set end=11s"))
         .has(&["4 of 8 trials did not recover before the scenario's `end`", "≥10 s"]);
 }
@@ -208,22 +209,23 @@ fn a_trial_that_cannot_recover_ends_at_the_limit() {
 #[test]
 fn a_dead_replica_is_no_outage() {
     let printed = lab(&format!("{CLUSTER}{APP}{}", KILL.replace("n1", "n4")), "t.toml --trials 2");
-    printed.has(&["No failover happened. No acknowledged write was lost."]);
-    printed.lacks(&["outage", "recover", "≥"]);
+    printed.has(&["No trial had an outage. No acknowledged write was lost."]);
+    printed.lacks(&["failover", "recovered", "≥"]);
 }
 
 #[test]
 fn a_late_reply_on_a_congested_network_is_no_outage() {
     let network = "[network]\nlatency = { p50 = '100ms', p90 = '300ms', max = '400ms' }\n";
     lab(&format!("end = '3s'\n{CLUSTER}{network}"), "t.toml --trials 30 --metric recovered")
-        .has(&["30 of 30 trials"]);
+        .has(&["trials that recovered was 100%"]);
 }
 
 #[test]
 fn a_manual_failover_recovers_at_once() {
     let command = "[[step]]\nat = '1s'\ndo.command = { node = 'n4', run = 'CLUSTER FAILOVER' }\n";
     let scenario = format!("end = '4s'\n{}{command}", CLUSTER.replace("= 1000", "= 3000"));
-    lab(&scenario, "t.toml --trials 20 --metric recovered").has(&["20 of 20 trials"]);
+    lab(&scenario, "t.toml --trials 20 --metric recovered")
+        .has(&["trials that recovered was 100%"]);
 }
 
 #[test]
@@ -296,7 +298,8 @@ fn budget_recommends_no_timeout_whose_runs_stay_down() {
 fn budget_admits_what_it_does_not_know() {
     let words = "budget t.toml --trials 2 --timeouts 1000 --pauses '100 p50=600ms'";
     let printed = lab(&format!("{CLUSTER}{KILL}"), &format!("{words} -v"));
-    printed.has(&[" 0 of 2 pauses", "could be as high as"]);
+    printed.has(&[" 0 of 2 pauses", "the trials cannot show whether 1 s stays"]);
+    let words = "budget t.toml --trials 2 --timeouts 1000 --pauses '1 p50=1ms'";
     // The replica takes over. That this client never finds it does not lengthen the outage.
     let stuck = lab(&format!("{CLUSTER}{APP}library = 'lettuce'\n{KILL}"), words);
     assert_eq!(stuck.code, Some(0), "{}", stuck.text());

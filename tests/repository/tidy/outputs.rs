@@ -295,8 +295,8 @@ fn metrics() -> String {
     let mut text = String::from(
         "\n## Metrics\n\nThe metrics of a trial of `lab`, except for scenarios that repeat a \
          recording. Times are in milliseconds. If the\ndeployment has not recovered, times that \
-         could still change have no value.\n\n`first_failover`, `longest_gap` and `failed` \
-         are only names for `--metric`. JSON and CSV have `slots_served` or `new_master`,\nthe gap \
+         could still change have no value.\n\n`first_failover`, `longest_gap`, `failed`, \
+         `no_recovery` and `data_wiped` are only names for `--metric`. JSON and CSV have `slots_served` or `new_master`,\nthe gap \
          of each client, and `ok` instead. `--metric` also accepts `lost_writes` and \
          `failovers`.\n\n| metric | meaning |\n| --- | --- |\n",
     );

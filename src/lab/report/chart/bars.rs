@@ -122,15 +122,17 @@ impl Bars {
             from += length;
         }
         if let Some((low, high)) = estimate.spread.filter(|(low, high)| low < high) {
-            let cap = (thickness / 4.0).min(11.0);
-            canvas.line(&[(ruler.pixel_of(low), y), (ruler.pixel_of(high), y)], INK, 3);
+            // Along the lower edge, because the label stands at the end of the bar.
+            let edge = y + (thickness / 2.0).max(size * 0.6);
+            let cap = (thickness / 6.0).min(8.0);
+            canvas.line(&[(ruler.pixel_of(low), edge), (ruler.pixel_of(high), edge)], INK, 2);
             for x in [ruler.pixel_of(low), ruler.pixel_of(high)] {
-                canvas.line(&[(x, y - cap), (x, y + cap)], INK, 3);
+                canvas.line(&[(x, edge - cap), (x, edge + cap)], INK, 2);
             }
         }
         let font = Font::new(size, INK).bold();
         let value = estimate.label(self.axis.scale);
-        let x = ruler.pixel_of(estimate.top()) + 16.0;
+        let x = ruler.pixel_of(estimate.value.low()) + 16.0;
         canvas.text(&value, font, (x, y));
         if let Some(warning) = estimate.warning() {
             canvas.text(&warning, Font::new(SMALL, WARNING), (x + font.width(&value) + 16.0, y));

@@ -186,6 +186,11 @@ impl Canvas<'_, '_> {
         expect_drawn(self.0.draw(&Circle::new(pixel(at), radius, colour.filled())));
     }
 
+    /// Draws a dot through which others can be seen.
+    pub fn faint_dot(&self, at: Xy, radius: i32, colour: RGBColor) {
+        expect_drawn(self.0.draw(&Circle::new(pixel(at), radius, colour.mix(0.5).filled())));
+    }
+
     /// Draws the name of each colour in rows from the top of the area, and takes their room from
     /// it. A single colour needs no legend.
     pub fn legend(&self, area: &mut Area, title: &str, names: &[String]) {

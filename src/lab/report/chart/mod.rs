@@ -1,5 +1,5 @@
-//! Charts for slides: 16:9, with the conclusion as their title. Only [`Distributions`] are as tall
-//! as their rows need.
+//! Charts for slides: 16:9, with the conclusion as their title. Only [`Distributions`] and many
+//! [`Strips`] are as tall as their rows need.
 //!
 //! A command describes its data in a [`Chart`] and calls [`Chart::svg`]. Axes, units, colours, the
 //! legend and the marks of trials that did not recover follow from the data.
@@ -11,6 +11,7 @@ mod grid;
 mod heat_map;
 mod histogram;
 mod lines;
+mod strips;
 mod timeline;
 
 use super::Scale;
@@ -25,6 +26,7 @@ pub(crate) use grid::Grid;
 pub(crate) use heat_map::HeatMap;
 pub(crate) use histogram::Histogram;
 pub(crate) use lines::{Guide, Line, Lines, MAX_LINES};
+pub(crate) use strips::{MAX_STRIPS, Strip, StripPanel, Strips};
 pub(crate) use timeline::{Mark, Panel, Timeline};
 
 /// The width of a line of text.
@@ -39,7 +41,7 @@ pub(crate) struct Chart {
     pub title: String,
     /// What was simulated, and how often.
     pub subtitle: String,
-    /// What the marks mean, such as "Dots: median. Band: 5th to 95th percentile."
+    /// What the marks mean, such as "Dots: median. Band: all trials."
     pub caption: String,
     pub plot: Plot,
 }
@@ -47,6 +49,7 @@ pub(crate) struct Chart {
 pub(crate) enum Plot {
     Lines(Lines),
     Bars(Bars),
+    Strips(Strips),
     Histogram(Histogram),
     Grid(Grid),
     Timeline(Timeline),
@@ -77,9 +80,9 @@ impl Estimate {
         Estimate { value, spread: None, not_recovered: 0, never_recovers: false }
     }
 
-    /// Returns the median of a sample, with its 5th and 95th percentile.
+    /// Returns the median of a sample, with its lowest and its highest value.
     pub fn median(sample: &Sample, not_recovered: usize) -> Option<Estimate> {
-        let spread = (sample.quantile(0.05)?.low(), sample.quantile(0.95)?.low());
+        let spread = (sample.quantile(0.0)?.low(), sample.quantile(1.0)?.low());
         Some(Estimate {
             spread: Some(spread),
             not_recovered,
@@ -122,9 +125,7 @@ impl Plot {
             }
             Plot::Bars(plot) => plot.bars.iter_mut().flat_map(|bar| &mut bar.estimate).collect(),
             Plot::Grid(plot) => plot.cells.iter_mut().flatten().collect(),
-            Plot::Histogram(_) | Plot::Timeline(_) | Plot::HeatMap(_) | Plot::Distributions(_) => {
-                Vec::new()
-            }
+            _ => Vec::new(),
         };
         let (endless, others): (Vec<_>, Vec<_>) =
             estimates.into_iter().partition(|estimate| estimate.never_recovers);
@@ -152,6 +153,7 @@ impl Chart {
     fn draw(&self, has_title: bool) -> String {
         let full_height = match &self.plot {
             Plot::Distributions(plot) => TITLE_HEIGHT + plot.height() + CAPTION_HEIGHT,
+            Plot::Strips(plot) => HEIGHT + plot.extra_height(),
             _ => HEIGHT,
         };
         let height = if has_title { full_height } else { full_height - TITLE_HEIGHT };
@@ -162,6 +164,7 @@ impl Chart {
             match &self.plot {
                 Plot::Lines(lines) => lines.draw(canvas, area),
                 Plot::Bars(bars) => bars.draw(canvas, area),
+                Plot::Strips(strips) => strips.draw(canvas, area),
                 Plot::Histogram(histogram) => histogram.draw(canvas, area),
                 Plot::Grid(grid) => grid.draw(canvas, area),
                 Plot::Timeline(timeline) => timeline.draw(canvas, area),
@@ -178,8 +181,10 @@ impl Chart {
     /// Returns where the plot may begin.
     fn draw_title(&self, canvas: &Canvas<'_, '_>) -> f64 {
         let mut font = Font::new(30.0, INK).bold();
-        if wrap(&self.title, font.columns(TEXT_WIDTH)).len() > 2 {
-            font = Font::new(25.0, INK).bold();
+        for (lines, size) in [(2, 25.0), (3, 22.0)] {
+            if wrap(&self.title, font.columns(TEXT_WIDTH)).len() > lines {
+                font = Font::new(size, INK).bold();
+            }
         }
         let mut top = 54.0;
         // Lines of similar length look better than a full one and a single word.

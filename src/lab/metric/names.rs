@@ -1,0 +1,146 @@
+//! The names of metrics on the command line.
+
+use super::definitions::{METRICS, Needs};
+use super::{Metric, Unsettled, phase_keys};
+use crate::base::{Error, error, text, tr};
+use crate::check::invariant::{INVARIANTS, Kind as InvariantKind};
+use crate::check::{self, Cause, Wording};
+use crate::explain::Mechanism;
+use crate::lab::measure::client_groups;
+use crate::params::{did_you_mean, nearest};
+use crate::redis::tools::clients::ClientSpec;
+use crate::scenario::Scenario;
+use crate::service::syncs::SyncCause;
+use crate::trace::phase::Phase;
+
+impl Metric {
+    /// Returns the metric that a name on the command line means.
+    pub(crate) fn from_option(name: &str, has_sentinels: bool) -> Metric {
+        let incidents = Metric::Incidents(name.into());
+        let metric = match name {
+            "downtime" => Metric::Outage,
+            "lost_writes" => Metric::Lost,
+            "failovers" => Metric::Failovers,
+            _ if incidents.allowed_downtime().is_some() => incidents,
+            _ => Metric::parse(name),
+        };
+        match metric.phase() {
+            Some(phase) if phase != Phase::FirstWrite => Metric::of_phase(phase, has_sentinels),
+            _ => metric,
+        }
+    }
+
+    /// Returns the name that people are shown. [`Metric::from_option`] accepts it.
+    pub(crate) fn display_name(&self) -> String {
+        match self.phase() {
+            // With sentinels, two metrics measure the first write.
+            Some(phase) if phase != Phase::FirstWrite => {
+                Metric::Phase(phase.name().en.into()).name()
+            }
+            _ => self.name(),
+        }
+    }
+}
+
+/// Checks that a trial of at least one of the scenarios can have a metric.
+///
+/// # Errors
+/// If none can. The message suggests a name, or lists the valid ones.
+pub(crate) fn check(metric: &Metric, scenarios: &[Scenario]) -> Result<(), Error> {
+    if metric.allowed_downtime().is_some() {
+        return Ok(());
+    }
+    let name = metric.name();
+    if name.trim_end_matches('%').parse::<f64>().is_ok() {
+        return Err(error!(
+            "`{name}` is not an availability target",
+            "`{name}` 不是有效的可用性目标"
+        )
+        .with_help(text!(
+            "write a share below 100%, such as `99.95%`",
+            "请写一个小于 100% 的比例，例如 `99.95%`"
+        )));
+    }
+    let mut known = Vec::new();
+    for scenario in scenarios {
+        let possible = possible_metrics(scenario);
+        if possible.contains(metric.in_first_failover()) {
+            return Ok(());
+        }
+        if known.is_empty() {
+            known = possible;
+        }
+    }
+    Err(unknown_metric_error(metric, known))
+}
+
+/// Returns the error for a metric that is none of the `known` ones.
+pub(crate) fn unknown_metric_error(metric: &Metric, mut known: Vec<Metric>) -> Error {
+    known.retain(|known| !known.is_bound());
+    known.sort_by_key(Metric::position);
+    let names = Vec::from_iter(known.iter().map(Metric::display_name));
+    let name = metric.name();
+    let needs = metric.definition().map(|definition| definition.needs);
+    let meant = Some(metric.display_name()).filter(|meant| names.contains(meant));
+    let meant = meant.as_deref().or_else(|| nearest(&name, names.iter().map(String::as_str)));
+    let help = if needs == Some(Needs::Clients) && !known.contains(&Metric::Lost) {
+        tr!("it needs a [[client]] that writes", "它需要一个会写入的 [[client]]")
+    } else if needs == Some(Needs::Apps) && !known.contains(&Metric::FailedShare) {
+        tr!(
+            "it needs a [[client]] with `kind = \"app\"`",
+            "它需要一个 `kind = \"app\"` 的 [[client]]"
+        )
+    } else if let Some(meant) = meant {
+        did_you_mean(meant)
+    } else {
+        let mut listed: Vec<String> = Vec::new();
+        for (metric, name) in known.iter().zip(&names) {
+            listed.push(format!("`{}`", metric.definition().map_or(&**name, |known| known.name)));
+        }
+        listed.dedup();
+        tr!("the metrics are {}", "可用的指标有 {}", listed.join(&tr!(", ", "、")))
+    };
+    error!("this scenario has no metric `{name}`", "这个场景没有指标 `{name}`").with_help(help)
+}
+
+/// Returns the metrics that a trial of the scenario can have.
+fn possible_metrics(scenario: &Scenario) -> Vec<Metric> {
+    let plan = &scenario.plan;
+    let is_cluster = plan.nodes.iter().any(|node| node.conf.cluster_enabled);
+    let applies = |needs: Needs| match needs {
+        Needs::Nothing => true,
+        Needs::Failovers => is_cluster || plan.has_sentinels(),
+        Needs::Cluster => is_cluster,
+        Needs::Sentinels => plan.has_sentinels(),
+        Needs::Clients => !plan.clients.is_empty(),
+        Needs::Apps => plan.clients.iter().any(|client| matches!(client.spec, ClientSpec::App(_))),
+        Needs::Report => false,
+    };
+    let plain = METRICS.iter().filter(|known| applies(known.needs) && !known.name.contains(' '));
+    let mut metrics = Vec::from_iter(plain.map(|known| (known.new)(String::new())));
+    if applies(Needs::Cluster) {
+        metrics.extend(Mechanism::NAMES.map(|name| Metric::Mechanism(name.into())));
+    }
+    if applies(Needs::Failovers) {
+        metrics.extend(phase_keys().into_iter().map(|key| Metric::Phase(key.into())));
+    }
+    if applies(Needs::Clients) {
+        metrics.extend(Cause::ALL.map(|cause| Metric::LostBy(cause.name().into())));
+    }
+    for &client in client_groups(plan).keys() {
+        for new in [Metric::LostOf, Metric::GapOf, Metric::GapAtLeast, Metric::Stuck] {
+            metrics.push(new(client.into()));
+        }
+    }
+    metrics.extend(SyncCause::ALL.map(Metric::from));
+    metrics.extend(Unsettled::ALL.map(Metric::from));
+    let script = &scenario.script;
+    metrics.extend(script.expectations.iter().map(|it| Metric::Held(it.expect.to_string())));
+    for trigger in plan.scheduled().filter_map(|(.., trigger)| trigger) {
+        metrics.push(Metric::Held(check::describe_triggered_step(&trigger, Wording::Stored)));
+    }
+    let checks = INVARIANTS.iter().filter(|check| check.kind != InvariantKind::Sometimes);
+    metrics.extend(checks.map(|check| Metric::Violated(check.name.into())));
+    metrics.extend(script.breaks.iter().map(|check| Metric::NotViolated(check.name.into())));
+    metrics
+}

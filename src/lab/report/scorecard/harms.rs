@@ -1,0 +1,127 @@
+//! The rows of the scorecard: which metrics are harms, and what each trial has of them.
+
+use std::collections::BTreeSet;
+
+use super::{Amount, Case, Role, Row, SIGNIFICANCE, Side};
+use crate::lab::bounds::Value;
+use crate::lab::measure::Metrics;
+use crate::lab::metric::{self, Metric};
+use crate::lab::report::rows::TrialRow;
+use crate::rerun::HarmKind;
+use crate::service::syncs::NOTABLE_GAP;
+
+/// More clients share one row.
+const MAX_CLIENTS: usize = 6;
+
+/// Returns the metrics that measure harms, the worst first.
+pub(super) fn harms(cases: &[Case<'_>], trials: &[&Metrics]) -> Vec<Metric> {
+    let has_downtime = trials.iter().all(|trial| metric::has_account(trial));
+    let has_writers = trials.iter().any(|trial| Metric::Lost.is_in(trial));
+    let mut metrics = Vec::new();
+    for kind in HarmKind::ALL {
+        metrics.extend(match kind {
+            HarmKind::NoRecovery => vec![Metric::NoRecovery],
+            HarmKind::LostWrites if has_writers => vec![Metric::DataWiped, Metric::Lost],
+            // Without a client, only the second master shows that writes would be lost.
+            HarmKind::LostWrites => vec![Metric::TwoMasters],
+            HarmKind::Downtime if has_downtime => vec![Metric::Downtime],
+            HarmKind::Downtime => vec![Metric::FirstFailover],
+            HarmKind::StuckClient => {
+                [gaps(cases), vec![Metric::FailedShare, Metric::StaleReads]].concat()
+            }
+            HarmKind::OutOfSync => vec![Metric::TimeToSync],
+            // The share of failed requests has this.
+            HarmKind::Slots => Vec::new(),
+        });
+    }
+    metrics
+}
+
+/// Returns the gap of each client, if all variants have the same few clients. Otherwise one that
+/// is stuck everywhere would hide a change in the others.
+fn gaps(cases: &[Case<'_>]) -> Vec<Metric> {
+    let mut clients = BTreeSet::new();
+    for (_, trials) in cases.iter().flat_map(|case| &case.variants) {
+        let gaps = trials.iter().flat_map(|trial| metric::family(&trial.metrics, Metric::GapOf));
+        clients.insert(BTreeSet::from_iter(gaps));
+    }
+    clients.retain(|gaps| !gaps.is_empty());
+    match clients.pop_first() {
+        Some(gaps) if clients.is_empty() && (2..=MAX_CLIENTS).contains(&gaps.len()) => {
+            Vec::from_iter(gaps)
+        }
+        _ => vec![Metric::Gap],
+    }
+}
+
+/// Returns the metrics that are no harms, but that an experiment can be about.
+pub(super) fn figures(trials: &[&Metrics]) -> Vec<Metric> {
+    let has = |metric: Metric| trials.iter().any(|trial| metric.is_positive(trial));
+    let mut metrics = vec![Metric::TwoMasters, Metric::StaleAge, Metric::Failovers];
+    if has(Metric::FullSyncs) {
+        metrics.extend([Metric::FullSyncs, Metric::OutputBuffer]);
+    }
+    // Otherwise these only repeat the downtime.
+    if !has(Metric::Outages) && !has(Metric::Failovers) {
+        metrics.extend([Metric::Lag, Metric::BusBytes]);
+    }
+    metrics
+}
+
+pub(super) fn row(case: &Case<'_>, metric: &Metric, role: Role) -> Row {
+    let mut sides = Vec::new();
+    for (variant, &(point, rows)) in case.variants.iter().enumerate() {
+        let amount = |row: &TrialRow| {
+            let value = if role == Role::Harm { harm(row, metric) } else { row.value(metric) };
+            let never_recovers = metric::never_recovers(&row.metrics);
+            Some(Amount { trial: row.trial, value: value?, never_recovers })
+        };
+        sides.push(Side { variant, point, trials: rows.iter().filter_map(amount).collect() });
+    }
+    Row { metric: metric.clone(), role, fault: case.fault, sides, significance: SIGNIFICANCE }
+}
+
+/// Returns false for a figure that is not zero even if nothing is wrong, unless something is.
+pub(super) fn is_harm_in(case: &Case<'_>, metric: &Metric) -> bool {
+    let mut trials = case.variants.iter().flat_map(|(_, rows)| *rows);
+    match metric {
+        // A client that rarely writes has long gaps.
+        Metric::Gap | Metric::GapOf(_) => trials.any(has_trouble),
+        // Every restart needs a short synchronisation.
+        Metric::TimeToSync => trials.any(|row| {
+            harm(row, metric).is_some_and(|time| time.low() >= NOTABLE_GAP.as_ms() as f64)
+        }),
+        _ => true,
+    }
+}
+
+fn has_trouble(row: &TrialRow) -> bool {
+    let troubles = [Metric::Outages, Metric::Failovers, Metric::FailedShare];
+    troubles.iter().any(|trouble| trouble.is_positive(&row.metrics))
+        || metric::family(&row.metrics, Metric::Stuck).next().is_some()
+        || metric::never_recovers(&row.metrics)
+}
+
+/// Returns the share of the writes that still wait for their reply at the end of a trial.
+fn unanswered_share(metrics: &Metrics) -> f64 {
+    let count = |metric: Metric| metric.get(metrics).unwrap_or(0.0);
+    let ended = [Metric::WritesAcked, Metric::WritesRefused, Metric::WritesUnknown];
+    let sent = count(Metric::WritesSent);
+    (sent - ended.map(count).iter().sum::<f64>()).max(0.0) / sent.max(1.0)
+}
+
+/// Returns the harm that a metric measures in a trial.
+fn harm(row: &TrialRow, metric: &Metric) -> Option<Value> {
+    match (metric, row.value(metric)) {
+        // A partial synchronisation only follows an outage, and takes no time of its own.
+        (Metric::TimeToSync, Some(_)) if !Metric::FullSyncs.is_positive(&row.metrics) => {
+            Some(Value::Exact(0.0))
+        }
+        // Some libraries never give up, so their requests hang and do not fail.
+        (Metric::FailedShare, Some(share)) if has_trouble(row) => {
+            Some(Value::Exact((share.low() + unanswered_share(&row.metrics)).min(1.0)))
+        }
+        (Metric::FirstFailover, None) => Some(Value::Exact(0.0)),
+        (_, value) => value,
+    }
+}

@@ -1,0 +1,297 @@
+//! The scorecard as a table.
+
+use super::{Finding, Role, Row, Side, Strength, Verdict, rank};
+use crate::base::tr;
+use crate::lab::metric::Metric;
+use crate::lab::report::conclusion::Conclusion;
+use crate::lab::report::sheets::{Sheet, usual_phases};
+use crate::lab::report::spark::{Glyphs, spark};
+use crate::lab::report::{Scale, study::Study};
+use crate::lab::{bounds::Value, stats::quantile};
+use crate::report::{Tone, grouped, percent};
+use crate::trace::phase::Phase;
+
+/// The width of the picture of a distribution.
+const SPARK_WIDTH: usize = 16;
+
+/// A line of the table.
+struct Line {
+    cells: Vec<String>,
+    /// Its verdict, or the picture of its distribution.
+    remark: (Tone, String),
+}
+
+/// Returns the scorecard with about `most` lines at most. The rows that the conclusion cites are
+/// always there. A review has a row for each fault, and with `usize::MAX` all of its harms.
+pub(crate) fn sheet(study: &Study<'_>, conclusion: &Conclusion<'_>, most: usize) -> Sheet {
+    let mut labels = vec![String::new()];
+    if study.is_comparison() {
+        labels.push(String::new());
+    }
+    let numbers = vec![tr!("trials", "试验"), tr!("typical", "典型"), tr!("worst", "最差")];
+    let mut sheet = Sheet::new(labels, numbers);
+    let lines = if !study.faults.is_empty() {
+        review_lines(study, conclusion, most == usize::MAX)
+    } else if study.is_comparison() {
+        let (lines, omitted) = comparison_lines(study, conclusion, most);
+        sheet.omitted = omitted;
+        lines
+    } else {
+        single_lines(study, conclusion)
+    };
+    for Line { cells, remark } in lines {
+        sheet.rows.push(cells);
+        sheet.remarks.push(remark);
+    }
+    sheet
+}
+
+/// Says how to read the verdicts, if there are any.
+pub(crate) fn verdict_legend(study: &Study<'_>, sheet: &Sheet) -> Option<String> {
+    if !study.is_comparison() {
+        return None;
+    }
+    let first = study.name_in_sentence(0);
+    let mut legend = tr!("Verdicts compare with {first}.", "结论都是与 {first} 相比。");
+    if let keys @ [_, _, ..] = &study.variant_keys()[..] {
+        let keys = keys.join(" / ");
+        legend = tr!(
+            "Variants: {keys}. Verdicts compare with the first.",
+            "取值：{keys}。结论都是与第一种相比。"
+        );
+    }
+    if sheet.remarks.iter().any(|(tone, _)| *tone == Tone::Warning) {
+        legend = tr!(
+            "{legend} In brackets: the trials that would tell.",
+            "{legend}括号内是得出结论所需的试验次数。"
+        );
+    }
+    let mut sides = study.scorecard.rows.iter().flat_map(|row| &row.sides);
+    if sides.any(|side| (1..side.trials.len()).contains(&side.never_recovered())) {
+        legend = tr!(
+            "{legend} Typical: of the trials that recover.",
+            "{legend}典型值只统计恢复了的试验。"
+        );
+    }
+    if !study.has_metric(&Metric::Lost) && study.asked_metrics.is_empty() {
+        legend = tr!(
+            "{legend} Lost writes and failed requests need a [[client]].",
+            "{legend}要测量丢失的写入和失败的请求，需要添加 [[client]]。"
+        );
+    }
+    Some(legend)
+}
+
+fn verdict_cell(verdict: Verdict) -> (Tone, String) {
+    match verdict {
+        Verdict::Better => (Tone::Good, tr!("better", "更好")),
+        Verdict::Worse => (Tone::Bad, tr!("worse", "更差")),
+        Verdict::Lower => (Tone::Plain, tr!("lower", "更低")),
+        Verdict::Higher => (Tone::Plain, tr!("higher", "更高")),
+        Verdict::Same => (Tone::Dim, tr!("same", "相同")),
+        Verdict::CannotTell(None) => (Tone::Dim, tr!("cannot tell", "无法判断")),
+        Verdict::CannotTell(Some(trials)) => {
+            (Tone::Warning, tr!("cannot tell ({})", "无法判断（{}）", grouped(trials)))
+        }
+    }
+}
+
+/// Names a row.
+pub(crate) fn label(study: &Study<'_>, row: &Row) -> String {
+    match (&row.metric, row.role) {
+        (Metric::NoRecovery, _) => tr!("never recovers", "始终未恢复"),
+        (Metric::DataWiped, _) => tr!("data wiped", "数据被清空"),
+        (Metric::TwoMasters, Role::Harm | Role::Figure) => tr!("two masters", "双主"),
+        (Metric::FailedShare, Role::Harm) => tr!("failed or hung", "失败或挂起"),
+        (Metric::TimeToSync, Role::Harm) => tr!("full resync", "全量同步"),
+        (metric, _) => study.label(metric),
+    }
+}
+
+/// Returns the share of the trials that have a harm, the typical one and the worst.
+fn figures(row: &Row, side: &Side) -> Vec<String> {
+    let harmed = side.harmed();
+    if side.trials.is_empty() {
+        return vec!["-".into(), String::new(), String::new()];
+    }
+    let share = percent(harmed.len() as u64, side.trials.len() as u64);
+    if row.metric.is_flag() || harmed.len() == 0 {
+        return vec![share, String::new(), String::new()];
+    }
+    let scale = row.metric.scale();
+    vec![share, scale.cell(side.typical()), scale.cell(side.worst())]
+}
+
+/// Returns whether a row shows some variants to differ.
+fn is_shown(row: &Row) -> bool {
+    rank(&[row]).is_some_and(|ranking| ranking.lead.strength == Strength::Shown)
+}
+
+/// Returns whether a row belongs in the table.
+fn is_listed(study: &Study<'_>, conclusion: &Conclusion<'_>, row: &Row) -> bool {
+    if row.role == Role::Asked || conclusion.cites(row) {
+        return true;
+    }
+    if !study.asked_metrics.is_empty() {
+        return false;
+    }
+    match (&row.metric, row.role) {
+        (Metric::NoRecovery | Metric::Lost | Metric::Downtime, _) => true,
+        (Metric::FullSyncs, _) if !study.scorecard.rows_of(&Metric::TimeToSync).is_empty() => false,
+        (_, Role::Cost | Role::Figure) if study.is_comparison() => is_shown(row),
+        (Metric::LatencyMedian, _) => !study.has_occurred(&study.downtime),
+        // A single one only retells the scenario.
+        (Metric::Failovers | Metric::FullSyncs, _) => row.sides[0].mean() != 1.0,
+        _ => row.has_occurred(),
+    }
+}
+
+/// Returns a line for each variant, or one for all if their figures are the same.
+fn lines_of(study: &Study<'_>, row: &Row, labels: &[String]) -> Vec<Line> {
+    let all = Vec::from_iter(row.sides.iter().map(|side| figures(row, side)));
+    let verdicts = Vec::from_iter(row.sides.iter().map(|side| row.verdict(side)));
+    let is_same = |verdict: &Option<Verdict>| verdict.is_none_or(|it| it == Verdict::Same);
+    if all.iter().all(|cells| *cells == all[0]) && verdicts.iter().all(is_same) && labels.len() == 1
+    {
+        let cells = [labels, &[tr!("all", "全部")], &all[0]].concat();
+        return vec![Line { cells, remark: verdict_cell(Verdict::Same) }];
+    }
+    let mut lines = Vec::new();
+    for ((side, figures), verdict) in row.sides.iter().zip(all).zip(verdicts) {
+        let label = labels.get(side.variant).cloned().unwrap_or_default();
+        let cells = [vec![label, study.variant_label(side.point)], figures].concat();
+        lines.push(Line { cells, remark: verdict.map(verdict_cell).unwrap_or_default() });
+    }
+    lines
+}
+
+/// Returns the lines that fit, and the number of those that do not.
+fn comparison_lines(
+    study: &Study<'_>,
+    conclusion: &Conclusion<'_>,
+    most: usize,
+) -> (Vec<Line>, usize) {
+    let rows = study.scorecard.rows.iter().filter(|row| is_listed(study, conclusion, row));
+    let blocks = Vec::from_iter(rows.map(|row| (row, lines_of(study, row, &[label(study, row)]))));
+    let is_needed = |row: &Row| row.role == Role::Asked || conclusion.cites(row);
+    let needed = blocks.iter().filter(|(row, _)| is_needed(row)).map(|(_, lines)| lines.len());
+    let mut room = most.saturating_sub(needed.sum());
+    let mut lines = Vec::new();
+    let mut omitted = 0;
+    for (row, mut block) in blocks {
+        if is_needed(row) {
+            omitted += block.len().saturating_sub(most);
+            block.truncate(most);
+        } else if block.len() <= room {
+            room -= block.len();
+        } else {
+            omitted += block.len();
+            continue;
+        }
+        lines.extend(block);
+    }
+    (lines, omitted)
+}
+
+fn review_lines(study: &Study<'_>, conclusion: &Conclusion<'_>, is_whole: bool) -> Vec<Line> {
+    let mut lines = Vec::new();
+    for fault in &study.faults {
+        let mut rows = Vec::from_iter(study.scorecard.rows.iter().filter(|row| {
+            let is_of_fault = row.fault.is_some_and(|it| it.name == fault.name);
+            let is_telling = match row.role {
+                Role::Asked | Role::Harm => row.has_occurred(),
+                Role::Cost => is_shown(row),
+                Role::Figure => false,
+            };
+            is_of_fault && (is_telling || conclusion.cites(row))
+        }));
+        if rows.is_empty() {
+            let no_harm = [tr!("all", "全部"), percent(0, 1), String::new(), String::new()];
+            let cells = [&[fault.text.to_string()], &no_harm[..]].concat();
+            lines.push(Line { cells, remark: verdict_cell(Verdict::Same) });
+            continue;
+        }
+        if !is_whole {
+            rows = telling_rows(&rows, conclusion);
+        }
+        for row in rows {
+            let labels = [fault.text.to_string(), format!("  {}", label(study, row))];
+            lines.extend(lines_of(study, row, &labels));
+        }
+    }
+    lines
+}
+
+/// Returns the worst harm in which the variants differ, or else the worst one that they have. For
+/// each direction, these are added: the worst harm with a verdict, the worst large difference, and
+/// the worst disaster that a few trials of only one side had.
+fn telling_rows<'a>(rows: &[&'a Row], conclusion: &Conclusion<'_>) -> Vec<&'a Row> {
+    let mut chosen = vec![rank(rows).map_or(rows[0], |ranking| ranking.lead.row)];
+    let mut findings = Vec::new();
+    for row in rows {
+        findings.extend(row.measured().filter_map(|side| row.difference(&row.sides[0], side)));
+    }
+    for has_got_worse in [true, false] {
+        let mut alike = findings.clone();
+        alike.retain(|it| (it.low.variant == 0) == has_got_worse);
+        let is_disaster =
+            |it: &&Finding<'_>| it.strength == Strength::Seen && it.is_large() && it.is_sizeable();
+        chosen.extend(alike.iter().find(is_disaster).map(|it| it.row));
+        alike.retain(|it| it.strength >= Strength::Suspected);
+        chosen.extend(alike.iter().find(|it| it.strength == Strength::Shown).map(|it| it.row));
+        chosen.extend(alike.iter().find(|it| it.is_large()).map(|it| it.row));
+    }
+    let is_chosen = |row: &Row| chosen.iter().any(|it| std::ptr::eq(*it, row));
+    let is_listed = |row: &&Row| is_chosen(row) || row.role == Role::Asked || conclusion.cites(row);
+    rows.iter().copied().filter(is_listed).collect()
+}
+
+/// Lists the harms of an experiment without sweeps, with the parts that they consist of.
+fn single_lines(study: &Study<'_>, conclusion: &Conclusion<'_>) -> Vec<Line> {
+    let mut lines = Vec::new();
+    for row in study.scorecard.rows.iter().filter(|row| is_listed(study, conclusion, row)) {
+        let side = &row.sides[0];
+        let cells = [vec![label(study, row)], figures(row, side)].concat();
+        lines.push(Line { cells, remark: (Tone::Plain, picture(row, side)) });
+        if row.role == Role::Harm && row.has_occurred() {
+            for (name, metric) in parts(study, &row.metric) {
+                let sample = study.sample(0, &metric);
+                lines.push(part_line(&name, sample.exact(), metric.scale()));
+            }
+        }
+    }
+    lines
+}
+
+fn picture(row: &Row, side: &Side) -> String {
+    match side.harmed().exact() {
+        values @ [low, .., high] if low < high && !row.metric.is_flag() => {
+            spark(values, *low, *high, SPARK_WIDTH, Glyphs::Unicode)
+        }
+        _ => String::new(),
+    }
+}
+
+/// Returns the name and the metric of each part of a harm.
+fn parts(study: &Study<'_>, harm: &Metric) -> Vec<(String, Metric)> {
+    let mut parts = Vec::new();
+    if *harm == Metric::Lost && study.clients().len() > 1 {
+        parts.extend(study.clients().into_iter().map(|it| (it.clone(), Metric::LostOf(it))));
+        parts.retain(|(_, it)| study.count(0, it) > 0 && study.sample(0, it).is_exact());
+    }
+    if matches!(harm, Metric::Downtime | Metric::FirstFailover) {
+        let name = |phase: Phase| phase.name().to_string();
+        parts.extend(usual_phases(study, 0).into_iter().map(|(phase, it)| (name(phase), it)));
+        if study.trials(0).iter().any(|row| Metric::Outages.get(&row.metrics) > Some(1.0)) {
+            parts.push((tr!("longest outage", "最长的一次"), Metric::Outage));
+            parts.push((study.label(&Metric::Outages), Metric::Outages));
+        }
+    }
+    parts
+}
+
+fn part_line(name: &str, values: &[f64], scale: Scale) -> Line {
+    let [typical, worst] = [0.5, 1.0].map(|q| scale.cell(quantile(values, q).map(Value::Exact)));
+    let cells = vec![format!("  {name}"), String::new(), typical, worst];
+    Line { cells, remark: (Tone::Plain, String::new()) }
+}
