@@ -13,10 +13,12 @@ mkdir -p book/src/images/debates
 lab() {
     name=$1
     shift
-    set -- lab "$name" --trials "$trials" "$@"
+    # A sweep only checks the expectations of a built-in scenario in a copy.
+    "$program" scenarios "$name" >"$work/$name.toml"
+    set -- lab "$name.toml" --trials "$trials" "$@"
     # Exit code 1 means that some trials missed an expectation, which is what is measured here.
-    "$program" "$@" --lang en --out "$work/$name" >/dev/null || [ $? = 1 ]
-    printf '%s\n' '```sh' "slotscope $*" '```' | sed 's/ --sweep/ \\\n    --sweep/g'
+    (cd "$work" && "$program" "$@" --lang en --out "$name" >/dev/null) || [ $? = 1 ]
+    printf '%s\n' '```sh' "slotscope scenarios $name > $name.toml" "slotscope $*" '```' | sed 's/ --sweep/ \\\n    --sweep/g'
 }
 
 # missed A B: prints the share of trials that failed at the point with these values of the two sweeps.
