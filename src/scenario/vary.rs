@@ -8,7 +8,7 @@
 //! n4.
 //!
 //! The value `off` removes a key of the scenario, and gives a directive or a rule the value that
-//! turns it off. The key `fault` replaces the steps with a [standard fault](super::faults).
+//! turns it off. The key `fault` replaces the steps with a standard fault.
 
 use std::{path::Path, str::FromStr};
 
