@@ -145,9 +145,12 @@ class Real:
         self.program = program
         self.master = master
 
-    def with_replica(self, action):
+    def with_replica(self, hard_limit, action):
+        """Both get the limit, because a replica with a second channel buffers up to its own."""
+        self.master.set_buffers(MB, hard_limit)
         with tempfile.TemporaryDirectory() as folder:
             options = ["--replicaof", "127.0.0.1", self.master.port]
+            options += ["--client-output-buffer-limit", "replica", hard_limit, 0, 0]
             self.master.ask("CONFIG", "RESETSTAT")
             with Server(self.program, folder, *options) as replica:
                 result = action(replica)
@@ -183,12 +186,10 @@ class Real:
             replica.process.send_signal(signal.SIGCONT)
             return lag, self.settle() > 1
 
-        self.master.set_buffers(MB, 0)
-        return self.with_replica(action)
+        return self.with_replica(0, action)
 
     def loops(self, hard_limit):
-        self.master.set_buffers(MB, hard_limit)
-        return self.with_replica(lambda _: self.settle() > 1)
+        return self.with_replica(hard_limit, lambda _: self.settle() > 1)
 
 
 class Model:
