@@ -33,6 +33,12 @@ impl Violation {
         }
     }
 
+    /// Returns whether this says that a server has crashed, and not how.
+    #[cfg(feature = "lab")]
+    pub fn is_crash(&self) -> bool {
+        self.kind() == Some(stringify!(crashed))
+    }
+
     /// Says in general what goes wrong, for the title of a bug report.
     pub fn title(&self) -> String {
         match self {

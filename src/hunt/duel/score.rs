@@ -66,7 +66,8 @@ impl Harm {
                 let own = signature(invariant, &violation.stored());
                 let other = signature(other_invariant, &other_violation.stored());
                 // A real program also says how it has crashed, and the model only that it has.
-                own.starts_with(&other) || other.starts_with(&own)
+                let is_any_crash = violation.is_crash() || other_violation.is_crash();
+                own == other || is_any_crash && invariant == other_invariant
             }
             (Harm::Expectation(index), Harm::Expectation(other_index)) => index == other_index,
             (Harm::Cost(cost, excess), Harm::Cost(other_cost, other_excess)) => {
