@@ -71,7 +71,7 @@ pub(crate) fn clues(text: &str) -> Vec<String> {
 fn local_address(text: &str, named: &BTreeSet<Address>) -> Option<String> {
     let is_slot_map = matches!(kind(text), Some(Kind::ClusterSlots | Kind::ClusterShards));
     let host = if is_slot_map {
-        text.split(['"', ' ', '\r', '\n']).find(|word| *word == "127.0.0.1")?
+        text.split(['"', ' ', '\r', '\n']).find(|word| is_loopback(word))?
     } else {
         let is_local = |host: &&str| is_loopback(host) || host.parse::<IpAddr>().is_err();
         named.iter().map(|master| master.host.as_str()).find(is_local)?
