@@ -237,6 +237,9 @@ impl Lower {
             epoch_us: unix.map_or(EPOCH_US, |secs| secs as u64 * 1_000_000),
         };
         plan.host.machine.shortcuts = file.shortcuts.unwrap_or(true);
+        if file.begin_like_real == Some(true) {
+            plan.form_like_real_programs();
+        }
         plan.set_settled(cluster.is_some_and(|c| c.form == Some(schema::Form::Settled)));
         plan.formations = formations.map_or(plan.usual_formations(), |n| n as u64);
         if plan.has_random_pairs() {

@@ -56,7 +56,7 @@ impl World {
         }
         if !self.is_ready() {
             if self.is_forming() {
-                let is_like_real = self.plan.nodes.iter().any(|node| node.conf.forms_like_real);
+                let is_like_real = self.plan.forms_like_real_programs();
                 let period =
                     if self.is_real() || is_like_real { REAL_CHECK_PERIOD } else { CHECK_PERIOD };
                 self.queue.push(self.now + period, Ev::Watch);

@@ -79,11 +79,14 @@ impl Plan {
 
     /// Makes the model notice that it has formed as late as with real programs. Otherwise the steps
     /// would meet the servers' timers in another phase, which changes the odds of races.
-    #[cfg(feature = "lab")]
     pub(crate) fn form_like_real_programs(&mut self) {
         for node in &mut self.nodes {
             Arc::make_mut(&mut node.conf).forms_like_real = true;
         }
+    }
+
+    pub(crate) fn forms_like_real_programs(&self) -> bool {
+        self.nodes.first().is_some_and(|node| node.conf.forms_like_real)
     }
 
     /// Gives a rule this value on all nodes.

@@ -40,6 +40,7 @@ pub fn write(scenario: &Scenario) -> Result<String, String> {
         scenario.plan.epoch_us / 1_000_000,
     );
     put_if(&mut out, !scenario.plan.host.machine.shortcuts, "shortcuts", false);
+    put_if(&mut out, scenario.plan.forms_like_real_programs(), "begin-like-real", true);
     deploy::write(&mut out, &scenario.plan)?;
     if let Some(o) = &scenario.oracle {
         out.push_str("\n[oracle]\n");
