@@ -8,7 +8,9 @@ use super::{HuntArgs, duel};
 use crate::base::{Error, Lang, error, tr};
 use crate::cli::exit::Exit;
 use crate::cli::{Job, output};
-use crate::hunt::duel::{Both, Case, Difference, Duel, Effort, Judge, Referee, Side, Which};
+use crate::hunt::duel::{
+    Both, Case, Difference, Duel, Effort, Judge, Referee, Ruling, Side, Which,
+};
 use crate::hunt::planted::Mistake;
 use crate::params::{did_you_mean, nearest};
 use crate::preload;
@@ -139,8 +141,8 @@ fn verify(
     let mistaken = Side::Mistaken(vec![mistake]);
     let mut sound_model = Judge::new(sound.clone());
     let differs = |judge: &mut Judge, model: &Side, case: &Case| {
-        let found = Lang::En.scope(|| judge.difference(model, case, EFFORT, &|| job.is_stopped()));
-        found.map(|difference| difference.is_some())
+        let found = Lang::En.scope(|| judge.compare(model, case, EFFORT, &|| job.is_stopped()));
+        found.map(|ruling| matches!(ruling, Ruling::Different(_)))
     };
     for case in aimed {
         // Real runs are expensive, and cannot show a mistake that makes no difference in the model.

@@ -13,7 +13,7 @@ use crate::cli::exit::Exit;
 use crate::cli::{Format, Job, output};
 use crate::fidelity::agreement::{Agreement, Judged, Judgement};
 use crate::files::{path_error, replace_file};
-use crate::hunt::duel::{Both, Case, Effort, Judge, Origin, Side};
+use crate::hunt::duel::{Both, Case, Difference, Effort, Judge, Origin, Ruling, Side};
 use crate::hunt::{planted::Mistake, with_data};
 use crate::real_server::Executable;
 use crate::redis::rules::{Version, rule};
@@ -156,22 +156,19 @@ fn compare(
     let is_aimed = subject.name().starts_with(library::AIMED);
     let effort = Effort { seeds: args.trials, simulated: (!is_aimed).then_some(args.simulated) };
     let model = model(args, args.version.unwrap_or(own_version));
-    let found = Lang::En.scope(|| judge.difference(&model, &case, effort, &|| job.is_stopped()));
-    let Some(difference) = found? else {
-        if judge.has_skipped {
+    let found = Lang::En.scope(|| judge.compare(&model, &case, effort, &|| job.is_stopped()));
+    let difference = match found? {
+        Ruling::Same => return Ok(Judgement::Agrees),
+        Ruling::Incomplete => {
             let why = tr!("a run did not reach its end", "有一次运行没能完成");
             return Ok(Judgement::CannotRun(vec![why]));
         }
-        return Ok(Judgement::Agrees);
+        Ruling::Different(difference) => difference,
     };
     if let Some(dir) = &args.out {
-        let seed = difference.evidence[0].shown_by[0];
-        save(
-            &Case::new(Scenario { seed, ..case.scenario }, case.origin),
-            &dir.join(program.to_string()).join("differs"),
-        )?;
+        save(&difference, &model, &dir.join(program.to_string()).join("differs"))?;
     }
-    let names = Both { old: tr!("the program", "真实程序"), new: tr!("the model", "模型") };
+    let names = Both { old: program.title(), new: "Slotscope".into() };
     Ok(Judgement::Differs(judge.describe(&difference, names)))
 }
 
@@ -186,9 +183,12 @@ fn model(args: &VerifyArgs, version: Version) -> Side {
     if mistakes.is_empty() { Side::Model(version) } else { Side::Mistaken(mistakes) }
 }
 
-/// Writes the scenario of a case to a folder, if a file can express it.
-fn save(case: &Case, dir: &Path) -> Result<(), Error> {
-    let Ok(text) = scenario::write(&case.scenario) else { return Ok(()) };
+/// Writes a scenario that shows a difference to a folder, if a file can express it.
+fn save(difference: &Difference, model: &Side, dir: &Path) -> Result<(), Error> {
+    let Difference { case, evidence, .. } = difference;
+    let mut scenario = Scenario { seed: evidence[0].shown_by[0], ..model.apply(&case.scenario)? };
+    Arc::make_mut(&mut scenario.plan).form_like_real_programs();
+    let Ok(text) = scenario::write(&scenario) else { return Ok(()) };
     std::fs::create_dir_all(dir).map_err(|e| path_error(dir, &e))?;
     let path = dir.join(case.origin.to_string().replace('/', "-")).with_extension("toml");
     replace_file(&path, text.as_bytes())

@@ -12,8 +12,14 @@ const MORE_SEEDS: u64 = 9;
 /// The side that is taken to be right. Its runs are kept, and serve for any number of models.
 pub(crate) struct Judge {
     duel: Duel,
-    /// Whether a side has failed to run with a seed of the latest case.
-    pub has_skipped: bool,
+}
+
+/// What the comparison of one case has found.
+pub(crate) enum Ruling {
+    Same,
+    /// A side has failed to run with one of the seeds.
+    Incomplete,
+    Different(Box<Difference>),
 }
 
 /// With how many seeds a comparison begins.
@@ -74,7 +80,7 @@ fn has_suspect(runs: &Both<Vec<RunScore>>, pairs: usize) -> bool {
 
 impl Judge {
     pub fn new(side: Side) -> Judge {
-        Judge { duel: Duel::between(Both { old: side.clone(), new: side }), has_skipped: false }
+        Judge { duel: Duel::between(Both { old: side.clone(), new: side }) }
     }
 
     /// See [`Duel::keep_in`].
@@ -86,24 +92,28 @@ impl Judge {
     ///
     /// # Errors
     /// If the folder cannot be written.
-    pub fn difference(
+    pub fn compare(
         &mut self,
         model: &Side,
         case: &Case,
         effort: Effort,
         is_over: &(dyn Fn() -> bool + Sync),
-    ) -> Result<Option<Difference>, Error> {
+    ) -> Result<Ruling, Error> {
         self.duel.runs.sides.new = model.clone();
         let first_runs = effort
             .simulated
             .map(|simulated| self.first_runs(case, effort.seeds, simulated, is_over));
         let seeds = (0..effort.seeds).map(|i| (case, case.scenario.seed.wrapping_add(i)));
         let referee = UntilDifferent { first_runs, is_over };
-        self.has_skipped = self.duel.compare(&Vec::from_iter(seeds), &referee).skipped > 0;
-        match self.duel.error() {
-            Some(error) => Err(error.clone()),
-            None => Ok(self.duel.differences.pop()),
+        let coverage = self.duel.compare(&Vec::from_iter(seeds), &referee);
+        if let Some(error) = self.duel.error() {
+            return Err(error.clone());
         }
+        Ok(match self.duel.differences.pop() {
+            Some(difference) => Ruling::Different(Box::new(difference)),
+            None if coverage.skipped > 0 => Ruling::Incomplete,
+            None => Ruling::Same,
+        })
     }
 
     /// Runs both sides, and adds runs of the judge for as long as a harm stands out.

@@ -30,7 +30,7 @@ use runs::{Pair, Runs};
 
 pub(crate) use cases::aimed_cases;
 pub(crate) use describe::Description;
-pub(crate) use judge::{Effort, Judge};
+pub(crate) use judge::{Effort, Judge, Ruling};
 pub(crate) use runs::{Case, Origin};
 pub(crate) use score::{Harm, RunScore};
 
