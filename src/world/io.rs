@@ -505,11 +505,18 @@ impl World {
     /// on the reply. Replication stream messages get no reply, so the ACK waits for the next
     /// segment or the delayed-ACK timer. linux: tcp_cleanup_rbuf
     fn estimate_ack_delay(&self, id: ConnId, side: usize, flight: Flight, at: SimTime) -> Dur {
-        match self.net.flight(flight).message {
-            Message::Stream(_) => {
-                at.since(self.net.conn(id).last_arrival[side].min(at)).min(DELAYED_ACK)
-            }
-            _ => Dur::ZERO,
+        if !self.is_stream(id, side, flight) {
+            return Dur::ZERO;
+        }
+        at.since(self.net.conn(id).last_arrival[side].min(at)).min(DELAYED_ACK)
+    }
+
+    /// Returns whether a message is part of a replication stream.
+    fn is_stream(&self, id: ConnId, side: usize, flight: Flight) -> bool {
+        let sender = self.hosts.get(self.net.conn(id).hosts[side]);
+        match sender.and_then(|sender| sender.real.as_ref()) {
+            Some(real) => real.sends_stream_on(id),
+            None => matches!(self.net.flight(flight).message, Message::Stream(_)),
         }
     }
 
@@ -585,9 +592,8 @@ impl World {
         let again = w.resend.and_then(|r| r.first_retransmission_len());
         let mut at = self.now;
         for (i, flight) in w.messages.into_iter().enumerate() {
-            let message = &self.net.flight(flight).message;
-            let bytes = message.wire_len();
-            if again == Some(i) && matches!(message, Message::Stream(_)) {
+            let bytes = self.net.flight(flight).message.wire_len();
+            if again == Some(i) && self.is_stream(id, side, flight) {
                 at += self.net.late_ack_delay(id);
             }
             self.transmit(id, side, flight, bytes, at);

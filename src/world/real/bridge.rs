@@ -43,6 +43,8 @@ struct Link {
     is_full: bool,
     /// The bytes that have reached the process, and that it has not read.
     unread: u64,
+    /// Whether the peer has sent PSYNC.
+    leads_to_replica: bool,
 }
 
 #[derive(Clone, Debug, Default)]
@@ -69,6 +71,11 @@ fn data<W: AsRef<[u8]>>(socket: SocketId, words: &[W]) -> Note {
 /// Simulated clients know no passwords, so they log in as a user that needs none.
 fn log_in(socket: SocketId) -> Note {
     data(socket, &["AUTH", TRUSTED_USER, "-"])
+}
+
+/// The name of a request is its third line, after the number of words and its own length.
+fn is_psync(bytes: &[u8]) -> bool {
+    bytes.starts_with(b"*") && bytes.split(|&byte| byte == b'\n').nth(2) == Some(b"PSYNC\r")
 }
 
 /// Returns whether an input may end the process.
@@ -103,7 +110,15 @@ impl Bridge {
     fn add(&mut self, socket: SocketId, conn: ConnId, client: Option<SimulatedClient>) {
         self.remove(conn);
         self.sockets.insert(conn, socket);
-        self.links.insert(socket, Link { conn, client, most_unread: 0, is_full: false, unread: 0 });
+        let link = Link {
+            conn,
+            client,
+            most_unread: 0,
+            is_full: false,
+            unread: 0,
+            leads_to_replica: false,
+        };
+        self.links.insert(socket, link);
     }
 
     fn remove(&mut self, conn: ConnId) -> Option<SocketId> {
@@ -116,10 +131,17 @@ impl Bridge {
         SOCKET_BUFFERS / self.scale
     }
 
+    fn link(&self, conn: ConnId) -> Option<&Link> {
+        self.links.get(self.sockets.get(&conn)?)
+    }
+
     /// Returns how many bytes of a connection wait inside the process.
     pub fn unread(&self, conn: ConnId) -> u64 {
-        let link = self.sockets.get(&conn).and_then(|socket| self.links.get(socket));
-        link.map_or(0, |link| link.unread)
+        self.link(conn).map_or(0, |link| link.unread)
+    }
+
+    pub fn leads_to_replica(&self, conn: ConnId) -> bool {
+        self.link(conn).is_some_and(|link| link.leads_to_replica)
     }
 
     /// Returns the connections on which the process may have filled the kernel's buffers.
@@ -170,7 +192,10 @@ impl Bridge {
     fn encode(&mut self, conn: ConnId, message: Message) -> Option<Note> {
         let socket = *self.sockets.get(&conn)?;
         match message {
-            Message::Bytes(bytes) => Some(Note::Data { socket, bytes }),
+            Message::Bytes(bytes) => {
+                self.links.get_mut(&socket)?.leads_to_replica |= is_psync(&bytes);
+                Some(Note::Data { socket, bytes })
+            }
             Message::Request(words) => {
                 if let Some(client) = &mut self.links.get_mut(&socket)?.client {
                     client.has_subscribed |=

@@ -139,6 +139,10 @@ impl RealHost {
         self.machine.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
+    pub(super) fn sends_stream_on(&self, conn: ConnId) -> bool {
+        self.process.as_ref().is_some_and(|process| process.bridge.leads_to_replica(conn))
+    }
+
     fn turn(&mut self, notes: &[Note]) -> (Vec<Note>, Option<End>) {
         self.turns += 1;
         let mut shared = self.shared();
