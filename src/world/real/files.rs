@@ -54,7 +54,10 @@ pub(super) fn write_first(
     }
     machine.write_file(arguments(node)[0], conf.as_bytes())?;
     if let Some(file) = &disk.nodes_conf {
-        machine.write_file(NODES_CONF, file.image().text(names).as_bytes())?;
+        let mut image = file.image().into_owned();
+        // Without shard ids, a server would invent them, and save the file for each that it learns.
+        image.tells_shards = node.rules.texts.tells_shards;
+        machine.write_file(NODES_CONF, image.text(names).as_bytes())?;
     }
     if let Some(rdb) = &disk.rdb {
         let file = RdbFile::new((**rdb).clone(), 0, 0);
