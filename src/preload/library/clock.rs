@@ -1,11 +1,11 @@
 //! Clocks and sleeping. Time stands still during a turn.
 //!
-//! The allocator and signal handlers read the clock, so this takes no lock.
+//! The allocator and signal handlers read the clock, so reading takes no lock.
 
 use std::ffi::{c_int, c_long, c_uint, c_void};
 use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
 
-use crate::process::{Wait, unhandled};
+use crate::process::{Wait, lock, unhandled};
 use crate::sys::{fail, write_unless_null};
 use crate::{c, tasks};
 
@@ -30,6 +30,7 @@ pub fn wall() -> u64 {
 
 pub fn sleep_for(microseconds: u64) {
     tasks::wait(Wait::until(now().saturating_add(microseconds)));
+    lock().note_sleep();
 }
 
 /// Returns a duration in µs, or `None` if a field is out of range.

@@ -149,8 +149,14 @@ fn refuse_unknown_events(wanted: u32) {
     }
 }
 
-/// Even a poll without a timeout lets the others run, or a loop of them would never end.
+/// A poll without a timeout takes no time. After a few of them, it lets the others run, or a loop
+/// of such polls would never end.
 fn deadline_after(timeout_ms: c_int) -> u64 {
+    let mut process = lock();
+    if timeout_ms == 0 && process.instant_polls > 0 {
+        process.instant_polls -= 1;
+        return clock::now();
+    }
     u64::try_from(timeout_ms).map_or(NEVER, |ms| clock::now() + (ms * 1000).max(1))
 }
 

@@ -14,6 +14,7 @@ use crate::{c, clock};
 
 /// The standard input leads to the world or, in a child, to the parent.
 pub const WORLD: Fd = 0;
+const INSTANT_POLLS_PER_TURN: u32 = 8;
 
 pub struct Process {
     pub sockets: Sockets,
@@ -37,6 +38,8 @@ pub struct Process {
     pub hurries: bool,
     /// Whether the main thread waits in its event loop, and not in the middle of some work.
     pub is_idle: bool,
+    /// How many more polls without a timeout take no time.
+    pub instant_polls: u32,
 }
 
 static PROCESS: Mutex<Process> = Mutex::new(Process {
@@ -55,6 +58,7 @@ static PROCESS: Mutex<Process> = Mutex::new(Process {
     resolved: None,
     hurries: false,
     is_idle: false,
+    instant_polls: 0,
 });
 
 pub fn lock() -> MutexGuard<'static, Process> {
@@ -140,6 +144,14 @@ pub fn begin_turn() {
 }
 
 impl Process {
+    /// A server that loads slowly can only be asked in the polls between its sleeps, so these have
+    /// to end its turn.
+    pub fn note_sleep(&mut self) {
+        if self.running_thread == tasks::MAIN && self.sockets.has_listener() {
+            self.instant_polls = 0;
+        }
+    }
+
     fn take_in(&mut self, note: Note) {
         self.changes += 1;
         match note {
@@ -151,6 +163,7 @@ impl Process {
             Note::Run { wall_clock, monotonic_clock, sync_time } => {
                 clock::set(wall_clock, monotonic_clock);
                 self.sync_time = sync_time;
+                self.instant_polls = INSTANT_POLLS_PER_TURN;
             }
             Note::Rates(rates) => self.disk.rates = rates,
             Note::DiskSpace { is_full } => self.disk.is_full = is_full,

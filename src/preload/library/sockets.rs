@@ -142,6 +142,10 @@ impl Sockets {
         }
     }
 
+    pub fn has_listener(&self) -> bool {
+        self.by_id.values().any(|socket| socket.state == State::Listening)
+    }
+
     fn listener_on(&self, port: u16) -> Option<SocketId> {
         let mut listeners = self.by_id.values().filter(|socket| socket.state == State::Listening);
         Some(listeners.find(|socket| socket.port == port)?.id)
