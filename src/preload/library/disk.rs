@@ -3,6 +3,7 @@
 //! Servers write and load a dump through the C library's streams, send one from a file with `read`,
 //! and append with `write`. A child that has no file writes its dump to a pipe or a socket.
 
+use std::collections::BTreeMap;
 use std::ffi::{c_int, c_void};
 use std::os::unix::fs::MetadataExt as _;
 use std::sync::OnceLock;
@@ -28,6 +29,8 @@ pub struct Disk {
     unsent: u64,
     /// The bytes of a dump that have not taken their time yet. Nobody sees it before it is synced.
     unsynced: usize,
+    /// The bytes that a child has written to each pipe and socket.
+    streamed: BTreeMap<Fd, usize>,
 }
 
 impl Disk {
@@ -38,6 +41,7 @@ impl Disk {
         done_at: 0,
         unsent: 0,
         unsynced: 0,
+        streamed: BTreeMap::new(),
     };
 
     /// Returns the µs for which a socket is busy with what was last read from a file.
@@ -75,12 +79,17 @@ fn work(bytes: usize, picoseconds_per_byte: u64) {
     }
 }
 
-/// Is called before a write to a pipe or a socket.
-pub fn before_streaming(bytes: usize) {
-    let Disk { rates, is_child, .. } = lock().disk;
-    if is_child {
-        work(bytes, rates.dump.max(rates.send));
-    }
+/// Is called before a write to a pipe or a socket. A child that writes the same dump to several
+/// sockets only makes it once.
+pub fn before_streaming(fd: Fd, bytes: usize) {
+    let mut process = lock();
+    let Disk { rates, is_child: true, ref mut streamed, .. } = process.disk else { return };
+    let made = streamed.values().copied().max().unwrap_or(0);
+    let position = streamed.entry(fd).or_default();
+    *position += bytes;
+    let new_bytes = position.saturating_sub(made);
+    drop(process);
+    work(new_bytes, rates.dump.max(rates.send));
 }
 
 /// Is called before a write to a file. Returns whether there is room for it.
@@ -105,18 +114,24 @@ pub fn after_reading(fd: Fd, bytes: usize) {
     }
 }
 
-/// Waits until a dump is written. Returns the note for a sync that begins then.
-pub fn before_syncing(fd: Fd) -> Option<Note> {
+/// Waits until a dump is written, if there is one. Returns whether there was room for it.
+pub fn finish_dump() -> bool {
     let mut process = lock();
     let bytes = std::mem::take(&mut process.disk.unsynced) as u64;
     let time = bytes.saturating_mul(process.disk.rates.dump) / PICOSECONDS_PER_MICROSECOND;
-    if time > 0 && !process.disk.is_child {
+    if time == 0 {
+        return true;
+    }
+    if !process.disk.is_child {
         process.outbox.push(Note::Saving { time });
     }
     drop(process);
-    if time > 0 {
-        clock::sleep_for(time);
-    }
+    clock::sleep_for(time);
+    !lock().disk.is_full
+}
+
+/// Returns the note for a sync that begins now.
+pub fn note_of_sync(fd: Fd) -> Option<Note> {
     extent(fd).map(|(inode, length)| Note::Synced { inode, length })
 }
 

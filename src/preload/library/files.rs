@@ -64,7 +64,7 @@ pub unsafe extern "C" fn read(fd: Fd, buffer: *mut MaybeUninit<u8>, length: usiz
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn write(fd: Fd, bytes: *const u8, length: usize) -> isize {
     if is_socket(fd) {
-        disk::before_streaming(length);
+        disk::before_streaming(fd, length);
         // SAFETY: the caller lends `length` readable bytes for this call.
         sockets::transmit(fd, unsafe { sys::array(bytes, length) })
     } else if is_pipe(fd) && lock().hurries {
@@ -72,7 +72,7 @@ pub unsafe extern "C" fn write(fd: Fd, bytes: *const u8, length: usize) -> isize
         length as isize
     } else if is_pipe(fd) {
         let length = length.min(c::PIPE_BUF);
-        disk::before_streaming(length);
+        disk::before_streaming(fd, length);
         // SAFETY: the kernel reads no more bytes than the caller provides.
         use_pipe(fd, WRITABLE, || unsafe { kernel!(SYS_write, fd, bytes, length) })
     } else if fd > STANDARD_ERROR && !disk::before_appending(fd) {
@@ -258,11 +258,15 @@ pub unsafe extern "C" fn epoll_wait(
 
 // ---- files --------------------------------------------------------------------------------------
 
-/// Nothing is really synced, but it takes its time. It succeeds for every descriptor.
+/// Nothing is really synced, but it takes its time. It only fails for a dump whose disk has filled
+/// up while it was written.
 #[unsafe(no_mangle)]
 pub extern "C" fn fsync(fd: Fd) -> c_int {
     let path = std::fs::read_link(format!("/proc/self/fd/{fd}")).unwrap_or_default();
-    let synced = disk::before_syncing(fd);
+    if !disk::finish_dump() {
+        return fail(c::ENOSPC);
+    }
+    let synced = disk::note_of_sync(fd);
     let mut process = lock();
     if process.running_thread == tasks::MAIN {
         process.outbox.push(Note::Sync { path: path.into_os_string().into_vec() });
