@@ -677,13 +677,13 @@ impl<'a> Recorder<'a> {
             self.spend(VIEW);
             self.spend(REQUEST);
         }
+        self.w.look_at_real_nodes();
     }
 
     fn wait_stable(&mut self, timeout: f64) -> bool {
         let end = self.now() + timeout;
         while self.now() < end {
             self.poll_all_nodes();
-            self.w.look_at_real_nodes();
             if probe::is_stable(&self.w) {
                 return true;
             }

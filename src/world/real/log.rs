@@ -1,7 +1,7 @@
 //! The log of a real process becomes the events of the trace.
 
 use super::{RealHost, files};
-use crate::base::Id as _;
+use crate::base::{Dur, Id as _, SimTime};
 use crate::real_server::wire::Note;
 use crate::redis::bus::Bus;
 use crate::redis::registry::{NodeName, Registry};
@@ -34,10 +34,32 @@ impl Default for LogReader {
 enum Change {
     #[default]
     Nothing,
+    /// Maybe something, because no fact is known for the line.
+    Unknown,
     /// Something that a cluster node saves in nodes.conf.
     Table,
     /// Something that only the process can tell.
     Anything,
+}
+
+/// Limits the portraits for unknown lines, of which Valkey logs several for each slot of a reshard.
+#[derive(Clone, Debug, Default)]
+pub(super) struct LookBudget {
+    left: u32,
+    until: SimTime,
+}
+
+impl LookBudget {
+    const PER_SECOND: u32 = 20;
+
+    fn take_one(&mut self, now: SimTime) -> bool {
+        if now >= self.until {
+            *self = LookBudget { left: LookBudget::PER_SECOND, until: now + Dur::secs(1) };
+        }
+        let has_one = self.left > 0;
+        self.left = self.left.saturating_sub(1);
+        has_one
+    }
 }
 
 impl Change {
@@ -85,10 +107,8 @@ impl RealHost {
             match read::fact(line.text, &mut node).or_else(|| fact_of_live_process(&line, port)) {
                 // The world sees an exit itself, and the portrait shows a promotion.
                 Some(Fact::Exited { .. } | Fact::Promoted { .. }) => {}
-                // A migration pauses writes, and each version has its own words for that.
-                None if line.is_notice() && line.text.to_lowercase().contains("paus") => {
-                    change = Change::Anything;
-                }
+                // Each version has its own words for a pause, a failed save or the end of a sync.
+                None if line.is_notice() => change = change.max(Change::Unknown),
                 None => {}
                 Some(fact) => {
                     change = change.max(Change::of(&fact, line.level));
@@ -140,7 +160,8 @@ impl World {
         let Some(real) = &mut self.hosts[host].real else { return cause };
         let (mut facts, mut change) = real.new_facts(&mut self.names, port);
         // After a restart, a node of a cluster only becomes a replica in its cron.
-        if facts.contains(&Fact::SyncStarted) && self.server(host).is_some_and(|s| s.is_master()) {
+        let has_no_master = self.server(host).is_some_and(|server| !server.repl.is_replica());
+        if has_no_master && facts.contains(&Fact::SyncStarted) {
             change = Change::Anything;
         }
         self.add_former_owners(host, &mut facts);
@@ -153,7 +174,12 @@ impl World {
             _ => false,
         };
         let has_saved = notes.iter().any(saves_state);
-        let has_changed = change == Change::Anything || change == Change::Table && !has_saved;
+        let has_changed = match change {
+            Change::Nothing => false,
+            Change::Unknown => !has_saved && process.looks.take_one(self.now),
+            Change::Table => !has_saved,
+            Change::Anything => true,
+        };
         // Reading a file is much cheaper than the fork for a portrait.
         let is_in_file = process.conf.cluster_enabled;
         // While the deployment forms, there is much change and nobody who looks.
@@ -168,6 +194,10 @@ impl World {
             add_unlogged(&mut facts, self.repaint(host));
         } else if is_alive && has_saved && is_watched {
             add_unlogged(&mut facts, self.repaint_table(host).unwrap_or_default());
+            // CLUSTER RESET also ends the replication, which is not in the table.
+            if self.server(host).is_some_and(|it| it.is_master() && it.repl.is_replica()) {
+                add_unlogged(&mut facts, self.repaint(host));
+            }
         }
         for fact in facts {
             self.follow_real_data(host, &fact);

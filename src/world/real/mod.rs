@@ -31,7 +31,7 @@ use crate::redis::server::boot::set_defaults;
 use crate::redis::{Databases, Effect, Input, Timer};
 use crate::trace::{ConnId, Fact, FactId, HostId, read};
 use bridge::Bridge;
-use log::LogReader;
+use log::{LogReader, LookBudget};
 use writes::AnswerWatch;
 
 /// The monotonic clock of every process at the start of a run. Programs take 0 for "never".
@@ -68,6 +68,8 @@ struct RealProcess {
     conf: Arc<Config>,
     /// Whether it was last told that its disk is full.
     is_disk_full: bool,
+    /// Whether its latest write to the append-only file has failed.
+    has_failed_to_append: bool,
     /// Whether it has declared data in memory.
     holds_data: bool,
     /// Notes that wait for the next turn.
@@ -78,6 +80,7 @@ struct RealProcess {
     is_portrait_old: bool,
     /// Whether the portrait is known to be wrong.
     needs_portrait: bool,
+    looks: LookBudget,
     /// What it would do with a write, if it is a master and has been asked.
     answer: Option<Answer>,
     /// Whether `answer` may have changed.
@@ -219,11 +222,13 @@ impl World {
             bridge: Bridge::new(spec, scale),
             conf,
             is_disk_full: false,
+            has_failed_to_append: false,
             holds_data: pays && (h.disk.rdb.is_some() || h.disk.aof.is_some()),
             pending,
             clocks: Note::Run { wall_clock: 0, monotonic_clock: 0, sync_time: 0 },
             is_portrait_old: true,
             needs_portrait: true,
+            looks: LookBudget::default(),
             answer: None,
             is_answer_old: true,
             answer_watch: AnswerWatch::default(),
@@ -377,7 +382,8 @@ impl World {
                 Note::Saving { time } => busy = Dur(time),
                 Note::Forked => busy = self.real_fork_time(host),
                 Note::Appending { .. } if self.saved_config(host).appendonly => {
-                    self.schedule_writeback(host)
+                    self.note_appending(host);
+                    self.schedule_writeback(host);
                 }
                 Note::Opened { .. } | Note::Appending { .. } | Note::Synced { .. } => {}
                 note => self.pass_to_network(host, note, cause),

@@ -63,9 +63,21 @@ impl World {
             answer_in(replies.get(1))
         });
         if let Some(process) = self.real_process(host) {
-            process.answer = answer;
+            process.answer = match answer {
+                // The disk of a copy is never full.
+                Some(Answer::Accepts) if process.has_failed_to_append => {
+                    Some(Answer::Refuses(Refusal::DiskError))
+                }
+                answer => answer,
+            };
             process.is_answer_old = false;
         }
+    }
+
+    pub(super) fn note_appending(&mut self, host: HostId) {
+        let Some(process) = self.real_process(host) else { return };
+        process.is_answer_old |= process.has_failed_to_append != process.is_disk_full;
+        process.has_failed_to_append = process.is_disk_full;
     }
 
     /// Returns a key that a master does not redirect. `None` if there is none, or no master.
