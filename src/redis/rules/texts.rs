@@ -24,6 +24,8 @@ texts! {
     // ---- the cluster
     tells_shards: bool = false, { "redis-7.2": true },
         "Whether nodes.conf contains shard ids, and CLUSTER SHARDS groups nodes by them.";
+    saves_table_at_exit: bool = false, { "valkey-8.0": true },
+        "Whether a node always saves nodes.conf when it shuts down.";
     names_shards: bool = false, { "valkey-9.1": true },
         "Whether CLUSTER SHARDS shows the id of each shard.";
     counts_lost_nodes: bool = false, { "valkey-9.0": true },

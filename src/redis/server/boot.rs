@@ -75,6 +75,7 @@ impl Server {
             migration: None,
             migrate_sockets: Sockets::default(),
             shutdown: None,
+            has_sigterm: false,
             stats: Stats::default(),
             keys_loaded: 0,
             keys_expired_on_load: 0,

@@ -69,6 +69,7 @@ impl Server {
 
     fn is_in_the_middle_of_a_job(&self) -> bool {
         self.shutdown.is_some()
+            || self.has_sigterm
             || self.loading
             || self.is_loading_async()
             || self.migration.is_some()

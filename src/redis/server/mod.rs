@@ -106,6 +106,8 @@ pub struct Server {
     pub(crate) random: crate::base::Rng,
     migrate_sockets: Sockets,
     shutdown: Option<Shutdown>,
+    /// redis: redisServer shutdown_asap @7.0.15
+    has_sigterm: bool,
     pub stats: Stats,
     /// The number of keys in the most recently loaded dataset, whether from disk or from the
     /// master.
@@ -352,10 +354,9 @@ impl Server {
                 None => {
                     self.repl.time_out_replica(cx, conn);
                     self.refresh_good_replicas(cx.now.unix());
-                    self.kill_unneeded_child();
                 }
             },
-            Input::Terminate => self.terminate(cx),
+            Input::Terminate => self.receive_sigterm(cx),
         }
     }
 
@@ -452,7 +453,8 @@ impl Server {
         let now = cx.now.ms();
         self.mstime = now;
         self.unixtime = cx.now.unix();
-        if self.loading || self.is_loading_async() {
+        let exits = self.shutdown_cron(cx);
+        if exits || self.loading || self.is_loading_async() {
             return;
         }
         cx.arm(Timer::Cron, Dur::us((1_000_000 / self.conf.hz.clamp(1, 500)).into()));
@@ -472,9 +474,6 @@ impl Server {
     }
 
     fn cron_before_bus(&mut self, cx: &mut Cx<'_>, now: u64) {
-        if self.shutdown.is_some() {
-            self.check_shutdown(cx);
-        }
         self.active_expire_cycle(cx);
         self.persist_cron(cx);
         if self.sessions.paused_until.is_some_and(|until| now >= until) {

@@ -27,8 +27,32 @@ pub(super) struct Shutdown {
 }
 
 impl Server {
-    /// Handles SIGTERM. redis: server.c serverCron @7.0.15
-    pub(super) fn terminate(&mut self, cx: &mut Cx<'_>) {
+    /// Leaves SIGTERM to the next run of the cron, unless the server is loading.
+    ///
+    /// redis: sigShutdownHandler, whileBlockedCron @7.0.15
+    pub(super) fn receive_sigterm(&mut self, cx: &mut Cx<'_>) {
+        if self.persist.loading.is_some() {
+            self.terminate(cx);
+        } else {
+            self.has_sigterm = true;
+        }
+    }
+
+    /// Begins a shutdown, or ends one that has waited. Returns whether the process exits.
+    ///
+    /// redis: server.c serverCron @7.0.15
+    pub(super) fn shutdown_cron(&mut self, cx: &mut Cx<'_>) -> bool {
+        if let Some(Shutdown { deadline_ms, options, .. }) = self.shutdown {
+            if self.are_replicas_in_sync() || cx.now.ms() >= deadline_ms {
+                self.finish_shutdown(cx, options);
+            }
+        } else if self.has_sigterm {
+            self.terminate(cx);
+        }
+        matches!(cx.out.last(), Some(Effect::Exit(_)))
+    }
+
+    fn terminate(&mut self, cx: &mut Cx<'_>) {
         let conf = &self.conf;
         let says = |word: &str| conf.shutdown_on_sigterm.split(' ').any(|said| said == word);
         let save = says("save") || (!conf.save.is_empty() && !says("nosave"));
@@ -42,13 +66,15 @@ impl Server {
     pub fn begin_shutdown(
         &mut self,
         cx: &mut Cx<'_>,
-        options: ShutdownOptions,
+        mut options: ShutdownOptions,
         client: Option<ConnId>,
     ) {
         if let Some(shutdown) = &mut self.shutdown {
             shutdown.waiting.extend(client);
             return;
         }
+        // Data that is half loaded must not replace the dump.
+        options.save &= self.persist.loading.is_none();
         cx.emit(Fact::ShutdownRequested);
         let timeout = u64::from(self.conf.shutdown_timeout) * 1000;
         let waits = timeout > 0 && !options.now && cx.rules.replication.shutdown_waits;
@@ -68,7 +94,8 @@ impl Server {
     ///
     /// redis: abortShutdown @7.0.15
     pub fn abort_shutdown(&mut self, cx: &mut Cx<'_>) -> bool {
-        let Some(shutdown) = self.shutdown.take() else { return false };
+        let had_sigterm = std::mem::take(&mut self.has_sigterm);
+        let Some(shutdown) = self.shutdown.take() else { return had_sigterm };
         for conn in shutdown.waiting {
             cx.send(
                 conn,
@@ -99,13 +126,6 @@ impl Server {
         self.repl.replicas.iter().all(|replica| replica.ack_offset == self.repl.offset)
     }
 
-    pub(super) fn check_shutdown(&mut self, cx: &mut Cx<'_>) {
-        let Some(shutdown) = self.shutdown.clone() else { return };
-        if self.are_replicas_in_sync() || cx.now.ms() >= shutdown.deadline_ms {
-            self.finish_shutdown(cx, shutdown.options);
-        }
-    }
-
     /// redis: finishShutdown @7.0.15
     fn finish_shutdown(&mut self, cx: &mut Cx<'_>, options: ShutdownOptions) {
         let of = self.repl.replicas.len() as u32;
@@ -130,7 +150,9 @@ impl Server {
         if options.failover && cx.rules.replication.hands_over {
             self.appoint_successor(cx);
         }
-        if let Some(bus) = self.bus.as_mut().filter(|bus| !bus.todo.is_empty()) {
+        if let Some(bus) = &mut self.bus
+            && (cx.rules.texts.saves_table_at_exit || !bus.todo.is_empty())
+        {
             bus.save(cx, true);
         }
         self.close_aof(cx);
