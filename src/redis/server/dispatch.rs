@@ -313,18 +313,10 @@ impl Server {
     /// Returns whether the command must be postponed because clients are paused.
     ///
     /// redis: processCommand @7.0.15
-    /// deviates: PUBLISH is delayed by CLIENT PAUSE, but not by a failover or a shutdown.
     fn must_postpone(&self, now_ms: u64, conn: ConnId, flags: CombinedFlags) -> bool {
         let asked = self.sessions.client_pause.until_ms.is_some_and(|until| now_ms < until);
-        let held = if asked {
-            CommandFlags::WRITE | CommandFlags::MAY_REPLICATE
-        } else {
-            CommandFlags::WRITE
-        };
-        // Scripts that may write must wait too, or their writes during a failover would be lost
-        // with the old master.
-        let script = flags.has(CommandFlags::SCRIPT) && flags.has(CommandFlags::MAY_REPLICATE);
-        let waits = (asked && self.sessions.client_pause.all) || flags.has(held) || script;
+        let replicates = flags.has(CommandFlags::WRITE | CommandFlags::MAY_REPLICATE);
+        let waits = replicates || asked && self.sessions.client_pause.all;
         waits && !self.repl.replicas.iter().any(|replica| replica.conn == conn)
     }
 
