@@ -111,6 +111,8 @@ impl Server {
         let time = match job {
             Job::Sockets => cx.dump_time(0, 0, false) + last_chunk_delay(&self.conf, &child),
             Job::Slots => cx.dump_time(0, 0, false),
+            // The child fails at its first write.
+            _ if cx.disk_full => cx.dump_time(0, 0, false),
             _ => cx.dump_time(keys, bytes, true) + key_delay(self.conf.rdb_key_save_delay, keys),
         };
         self.persist.child = Some(child);

@@ -62,13 +62,13 @@ impl Server {
     /// Saves synchronously. Returns false on failure. redis: rdbSave @7.0.15
     pub fn save(&mut self, cx: &mut Cx<'_>) -> bool {
         self.stats.rdb_saves += 1;
-        let (keys, bytes) = self.db.keys_and_bytes();
-        let time = cx.dump_time(keys, bytes, true);
-        cx.block_for(time);
         if cx.disk_full || cx.refused.dump {
             cx.emit(Fact::SaveFailed);
             return false;
         }
+        let (keys, bytes) = self.db.keys_and_bytes();
+        let time = cx.dump_time(keys, bytes, true);
+        cx.block_for(time);
         self.dirty = 0;
         self.last_save = cx.now.unix();
         self.persist.bgsave_ok = true;
