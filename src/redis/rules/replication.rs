@@ -27,6 +27,10 @@ rules! {
         "repl.offset-from-aof",
         "Whether a server that restarts with an append-only file continues its replication offset. After a crash, it estimates the offset from the length of the file. Otherwise it begins at 0.",
         "redis 13773: updateReplOffsetAndResetEndOffset";
+    times_fsync_exactly: bool = false, { "redis-7.4": true, "valkey-8.0": true },
+        "aof.exact-second",
+        "Whether `appendfsync everysec` syncs 1,000 ms after the last time. Otherwise it does so whenever the clock shows another second.",
+        "redis 13041: flushAppendOnlyFile";
     backlog_mib: u32 = 1, { "valkey-8.0": 10 },
         "repl.backlog",
         "Default of `repl-backlog-size`, in MiB.",

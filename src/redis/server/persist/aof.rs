@@ -74,7 +74,7 @@ pub struct Aof {
     dirty: bool,
     /// The file's contents and size at the start of the fsync in progress, if any.
     pub syncing: Option<(StoredData, u64)>,
-    /// Time of the last fsync, in Unix seconds.
+    /// Time of the last fsync, in Unix ms.
     last_fsync: u64,
     postponed_since: Option<u64>,
     pub delayed_fsyncs: u64,
@@ -96,7 +96,7 @@ pub struct Aof {
 
 impl Aof {
     pub fn new(unix: u64) -> Aof {
-        Aof { last_fsync: unix, write_ok: true, rewrite_ok: true, ..Aof::default() }
+        Aof { last_fsync: unix * 1000, write_ok: true, rewrite_ok: true, ..Aof::default() }
     }
 
     /// Enables reporting of the written commands themselves, as [`DiskWrite::AofCommands`].
@@ -275,7 +275,8 @@ impl Server {
     ///
     /// redis: flushAppendOnlyFile @7.0.15
     pub(crate) fn flush_aof(&mut self, cx: &mut Cx<'_>, forced: bool) {
-        let now = cx.now.unix();
+        let is_exact = cx.rules.replication.times_fsync_exactly;
+        let now = if is_exact { cx.now.ms() } else { cx.now.unix() * 1000 };
         let policy = self.conf.appendfsync;
         let child = self.persist.child.is_some();
         let aof = &mut self.persist.aof;
@@ -286,7 +287,7 @@ impl Server {
         if aof.buffered_bytes > 0 {
             if everysec && !forced && aof.syncing.is_some() {
                 let since = *aof.postponed_since.get_or_insert(now);
-                if now.saturating_sub(since) < MAX_POSTPONE_SECS {
+                if now.saturating_sub(since) < MAX_POSTPONE_SECS * 1000 {
                     return;
                 }
                 aof.delayed_fsyncs += 1;
@@ -322,7 +323,7 @@ impl Server {
                     cx.persist(aof.synced_write());
                     cx.out.push(Effect::FsyncNow);
                 }
-                AppendFsync::EverySec if now > aof.last_fsync => {
+                AppendFsync::EverySec if now >= aof.last_fsync + 1000 => {
                     if aof.syncing.is_none() {
                         aof.syncing = Some((aof.written.clone(), aof.bytes));
                         cx.out.push(Effect::Fsync(Timer::FsyncDone));
