@@ -12,14 +12,11 @@ use crate::redis::rules::{EmptyReplica, Refusals, ResetsElection};
 use crate::redis::rules::{election_retry_ms, election_timeout_ms};
 use crate::trace::{CantFailover, EpochCause, Fact, FactId, FailoverKind};
 
-/// Minimum time between two log lines with the same reason.
-///
-/// redis: CLUSTER_CANT_FAILOVER_RELOG_PERIOD @7.0.15
-/// deviates: from Redis 7.2 on, it is 10 s, and in Valkey 8.0 it is 1 s.
-const RELOG_PERIOD_S: u64 = 300;
 /// The reason a failover is stalled is logged only once the master has been FAIL for the node
 /// timeout plus this long.
 const NO_LOG_GRACE_MS: u64 = 5000;
+/// No version logs more often than this that its data is too old.
+const MIN_DATA_AGE_RELOG_S: u64 = 10;
 
 /// The state of this replica's own election. redis: clusterState failover_auth_* @7.0.15
 #[derive(Clone, Debug, Default)]
@@ -257,8 +254,9 @@ impl Bus {
 
     /// redis: clusterLogCantFailover @7.0.15
     fn log_cant_failover(&mut self, cx: &mut Cx<'_>, master: Node, why: CantFailover) {
-        let was_logged_recently =
-            cx.now.unix().saturating_sub(self.election.logged_at_s) < RELOG_PERIOD_S;
+        let silence_s = cx.now.unix().saturating_sub(self.election.logged_at_s);
+        let was_logged_recently = silence_s < cx.rules.texts.repeats_refusal_s
+            || why == CantFailover::DataAge && silence_s < MIN_DATA_AGE_RELOG_S;
         if self.election.cant == Some(why) && was_logged_recently {
             return;
         }

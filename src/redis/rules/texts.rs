@@ -38,6 +38,8 @@ texts! {
         "Whether nodes in CLUSTER SLOTS have a fourth item with networking metadata.";
     tells_old_epoch: bool = false, { "valkey-8.0": true },
         "Whether a candidate logs the epoch of the master that it would replace.";
+    repeats_refusal_s: u64 = 300, { "redis-7.2": 10, "valkey-8.0": 1 },
+        "After how many seconds a replica logs again why it cannot fail over.";
     logs_refusal_at_once: bool = false, { "valkey-8.0": true },
         "Whether a replica logs at once why it cannot fail over, and not only when its master has been FAIL for a while.";
     drops_databases: bool = false, { "redis-7.2": true, "valkey-9.0": false },
