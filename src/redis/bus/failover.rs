@@ -240,7 +240,11 @@ impl Bus {
         self.because = cx.emit(Fact::Promoted { from: self.id(old_master) });
         // The server carries out orders after this call, and must have become a master first.
         self.orders.push(Order::UpdateState);
-        self.save(cx, true);
+        if cx.rules.cluster.defers_saving_victory {
+            self.todo |= Todo::SAVE_CONFIG | Todo::FSYNC_CONFIG;
+        } else {
+            self.save(cx, true);
+        }
         if cx.rules.cluster.defers_victory {
             self.todo |= Todo::BROADCAST;
         } else {

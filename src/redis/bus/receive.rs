@@ -104,7 +104,9 @@ impl Bus {
         // A replica announces the epoch of its master. With `Demotion::Old`, a demoted master still
         // owns its slots, so its row must keep its own epoch.
         let is_from_master = packet.slaveof.is_none();
-        let takes_epoch = is_from_master || cx.rules.cluster.demotion != Demotion::Old;
+        let rules = &cx.rules.cluster;
+        let takes_epoch =
+            is_from_master || rules.heeds_replica_claims && rules.demotion != Demotion::Old;
         if takes_epoch && packet.config_epoch > self.row(sender).config_epoch {
             self.row_mut(sender).config_epoch = packet.config_epoch;
             self.todo |= Todo::SAVE_CONFIG | Todo::FSYNC_CONFIG;
@@ -287,7 +289,7 @@ impl Bus {
         if is_master && (dirty_slots || was_promoted) {
             self.update_slots_with(cx, sender, packet.config_epoch, packet.slots, host.has_keys);
         }
-        if dirty_slots {
+        if dirty_slots && (is_master || rules.heeds_replica_claims) {
             self.correct_outdated_claim(cx, host, sender, packet);
         }
         if rules.sub_replica == SubReplica::Heartbeat {

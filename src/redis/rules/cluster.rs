@@ -268,6 +268,10 @@ rules! {
         "promotion.broadcast-deferred",
         "Whether the winner of an election tells the others only after its next event, which on an idle replica is its next cron run, up to 100 ms later. Seen in Redis 8.6 and 8.8 and in Valkey 9.0 and 9.1.",
         "redis 14504: clusterFailoverReplaceYourMaster, clusterBeforeSleep";
+    defers_saving_victory: bool = false, { "valkey-9.0": true },
+        "promotion.save-deferred",
+        "Whether the winner of an election saves nodes.conf only after its next event. If it dies before that, it starts as a replica again. Seen in Valkey 9.1.",
+        "valkey 1813: clusterFailoverReplaceYourPrimary";
     defers_import: bool = false, { "valkey-9.1": true },
         "setslot.broadcast-deferred",
         "Whether a master that got a slot by SETSLOT NODE, and has waited for its replicas, tells the others only after its next event, up to 100 ms later. Seen in Valkey 9.1.0, but not in 9.0.3.",
@@ -296,6 +300,10 @@ rules! {
         "slot.given-up",
         "Who gets a slot that its owner no longer claims.",
         "redis 12344: isSlotUnclaimed";
+    heeds_replica_claims: bool = true, { "valkey-8.0": false },
+        "replica.claims-heeded",
+        "Whether a node heeds the epoch and the slots that a replica announces for its master: it notes the epoch, and answers outdated slots with an UPDATE.",
+        "valkey 754: clusterProcessPacket";
     lost_keys_replicated: bool = false, { "redis-7.2": true },
         "slot.lost-keys",
         "Whether the keys of a slot that a master lost are also deleted on its replicas. Otherwise they reappear when a replica is promoted.",

@@ -554,6 +554,46 @@ expect.reply = { node = "n2", contains = "cluster_state:ok" }
 }
 
 #[test]
+fn a_winner_that_dies_at_once_remembers_its_victory_only_if_it_has_saved() {
+    let steps = r#"
+[[step]]
+at = "1s"
+do.pause = "n1"
+[[step]]
+after = { what = "promoted", about = "n1", by = "20ms" }
+do.restart = { node = "n4" }
+[[step]]
+at = "30s"
+expect.role = { n4 = "master" }
+"#;
+    let valkey = format!("{CLUSTER}version = \"valkey-9.1\"\n");
+    differs(&valkey, "promotion.save-deferred", ["no", "yes"], steps);
+}
+
+#[test]
+fn the_next_fsync_comes_after_a_whole_second_or_with_the_next_one_on_the_clock() {
+    let steps = r#"
+[[step]]
+at = "2500ms"
+do.command = { node = "n1", run = "SET first 1" }
+[[step]]
+at = "2510ms"
+do.command = { node = "n1", run = "SET second 1" }
+[[step]]
+at = "3490ms"
+do.power-loss = "n1"
+[[step]]
+at = "4s"
+do.start = "n1"
+[[step]]
+at = "5s"
+expect.key = { node = "n1", name = "second", value = "1" }
+"#;
+    let deployment = PAIR.replace("save = \"\"", "appendonly = \"yes\"");
+    differs(&deployment, "aof.exact-second", ["no", "yes"], steps);
+}
+
+#[test]
 fn an_importer_tells_the_others_at_once_or_at_its_next_event() {
     let steps = r#"
 [[step]]
