@@ -183,6 +183,7 @@ impl Server {
     fn execute_order(&mut self, cx: &mut Cx<'_>, order: Order) {
         match order {
             Order::Follow { ip, port } => {
+                self.cancel_export_of_lost_slots(cx);
                 self.set_master(cx, Addr { ip, port });
                 if cx.rules.cluster.unpauses {
                     self.unpause();

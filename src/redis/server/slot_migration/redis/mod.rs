@@ -238,6 +238,15 @@ impl Server {
         self.archive_task(cx, TaskState::Canceled);
     }
 
+    /// Cancels the export of a master that has lost its slots, and is about to follow their new
+    /// owner. Its stream still gets that news, so it needs a full synchronisation afterwards.
+    pub(crate) fn cancel_export_of_lost_slots(&mut self, cx: &mut Cx<'_>) {
+        let Some(task) = &self.slot_migrations.task else { return };
+        if !task.is_import && super::owner_of(self, &task.ranges) != Some(task.dest) {
+            self.cancel_task(cx, "slots configuration updated");
+        }
+    }
+
     fn archive_task(&mut self, cx: &mut Cx<'_>, state: TaskState) {
         let Some(mut task) = self.slot_migrations.task.take() else { return };
         task.state = state;
@@ -353,7 +362,7 @@ impl Server {
     /// Tells the replicas about the task, so that one of them can clean up after a failover.
     fn replicate_task(&mut self, cx: &Cx<'_>) {
         let Some(task) = &self.slot_migrations.task else { return };
-        if !self.is_master() {
+        if self.repl.is_replica() {
             return;
         }
         if !task.is_import && !cx.rules.cluster.tells_exports {
