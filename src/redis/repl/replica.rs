@@ -235,6 +235,14 @@ impl Repl {
         }
     }
 
+    /// Gives up a transfer, and starts over. If a thread was downloading, that is left to the cron.
+    fn fail_transfer(&mut self, cx: &mut Cx<'_>, error: &'static str) {
+        cx.emit(Fact::SyncBroken { error });
+        let is_in_thread =
+            cx.rules.replication.background_download && !self.transfer.is_diskless_load;
+        self.abort_handshake(cx, !is_in_thread);
+    }
+
     /// redis: syncWithMaster, first call @7.0.15
     pub fn on_connected(&mut self, cx: &mut Cx<'_>, conf: &Config) {
         self.transfer_last_io = cx.now.unix();
@@ -272,8 +280,7 @@ impl Repl {
             LinkState::Transfer => {
                 let error =
                     if parsing || !self.transfer.begun { "connection lost" } else { "Success" };
-                cx.emit(Fact::SyncBroken { error });
-                self.abort_handshake(cx, true);
+                self.fail_transfer(cx, error);
             }
             LinkState::ReceivePing
             | LinkState::ReceiveAuth
@@ -371,8 +378,7 @@ impl Repl {
         self.transfer.read += u64::from(part.len);
         let parsed = self.transfer.is_diskless_load;
         if !parsed && cx.disk_full {
-            cx.emit(Fact::SyncBroken { error: "No space left on device" });
-            self.abort_handshake(cx, true);
+            self.fail_transfer(cx, "No space left on device");
             return Apply::Nothing;
         }
         if part.file.is_some()
@@ -406,8 +412,7 @@ impl Repl {
     ///
     /// redis: readSyncBulkPayload, the errors @7.0.15
     pub(crate) fn time_out_parsing(&mut self, cx: &mut Cx<'_>) {
-        cx.emit(Fact::SyncBroken { error: "Connection timed out" });
-        self.abort_handshake(cx, true);
+        self.fail_transfer(cx, "Connection timed out");
     }
 
     /// Disconnects sub-replicas and discards the replication history, because the dataset is about
