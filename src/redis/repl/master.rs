@@ -255,7 +255,7 @@ impl Repl {
             if state == ReplicaState::WaitBgsaveEnd {
                 cx.emit(Fact::SyncChildFailed);
             }
-            cx.close(replica.conn);
+            self.close_replica(cx, replica.conn);
             self.note_replica_gone(cx.now.unix());
         }
     }
@@ -284,14 +284,27 @@ impl Repl {
         let is_done = |replica: &mut ReplicaLink| {
             replica.state == ReplicaState::WaitBgsaveEnd && replica.is_rdb_channel()
         };
-        for replica in self.replicas.extract_if(.., is_done) {
-            cx.close(replica.conn);
+        for channel in Vec::from_iter(self.replicas.extract_if(.., is_done)) {
+            self.close_replica(cx, channel.conn);
+        }
+        // Valkey waits until the replica has loaded the dump.
+        if cx.rules.replication.rdb_channel {
+            self.put_main_channels_online(cx);
         }
         for replica in
             self.replicas.iter_mut().filter(|replica| replica.state == ReplicaState::WaitBgsaveEnd)
         {
             replica.become_awaiting_first_ack(now);
             cx.emit(Fact::ReplicaSynced { addr: replica.name().into() });
+        }
+    }
+
+    fn put_main_channels_online(&mut self, cx: &mut Cx<'_>) {
+        for replica in &mut self.replicas {
+            if replica.state == ReplicaState::SendBulkAndStream {
+                replica.become_streaming(cx.now.unix());
+                cx.emit(Fact::ReplicaSynced { addr: replica.name().into() });
+            }
         }
     }
 
@@ -430,7 +443,7 @@ impl Repl {
         let full = !replica.state.is_online();
         cx.emit(Fact::ReplicaTimedOut { addr: replica.name().into(), full });
         self.remove_replica(cx, conn);
-        cx.close(conn);
+        self.close_replica(cx, conn);
     }
 
     /// Returns how many upcoming runs of [`Repl::master_cron`] will be idle unless data arrives,
@@ -554,7 +567,7 @@ impl Repl {
             let replica = self.replicas.remove(i);
             cx.emit(Fact::ReplicaOverfull { addr: replica.name().into() });
             self.free_replica(cx, &replica);
-            cx.close(conn);
+            self.close_replica(cx, conn);
         }
     }
 
@@ -570,9 +583,15 @@ impl Repl {
 
     /// redis: freeClient @7.0.15
     fn free_replica(&mut self, cx: &mut Cx<'_>, replica: &ReplicaLink) {
+        self.has_lost_reader_of_dump |= replica.state == ReplicaState::WaitBgsaveEnd;
         let kind = if replica.is_rdb_channel() { "(rdbchannel) " } else { "" };
         cx.emit(Fact::ReplicaLost { addr: format!("{kind}{}", replica.name()).into() });
         self.note_replica_gone(cx.now.unix());
+    }
+
+    fn close_replica(&mut self, cx: &mut Cx<'_>, conn: ConnId) {
+        cx.close(conn);
+        self.closed_replicas.push(conn);
     }
 
     fn note_replica_gone(&mut self, now: u64) {
@@ -586,7 +605,7 @@ impl Repl {
     pub(super) fn disconnect_replicas(&mut self, cx: &mut Cx<'_>) {
         for replica in std::mem::take(&mut self.replicas) {
             self.free_replica(cx, &replica);
-            cx.close(replica.conn);
+            self.close_replica(cx, replica.conn);
         }
     }
 

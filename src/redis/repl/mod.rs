@@ -288,6 +288,10 @@ pub struct Repl {
     // ---- state as a master ----
     pub offset: i64,
     pub replicas: Vec<ReplicaLink>,
+    /// The connections to replicas that this turn has closed. The server has to free their clients.
+    pub(crate) closed_replicas: Vec<ConnId>,
+    /// Whether a replica that waited for the running dump has gone in this turn.
+    pub(crate) has_lost_reader_of_dump: bool,
     pub cron_loops: u64,
     pub no_replicas_since: u64,
     pub sync_full: u64,
@@ -371,6 +375,8 @@ impl Repl {
             incoming_history: None,
             transfer: Transfer::default(),
             main_channel: None,
+            closed_replicas: Vec::new(),
+            has_lost_reader_of_dump: false,
             downloaded_snapshot: None,
             buffered_stream: Vec::new(),
             reads_during_sync: false,

@@ -498,7 +498,6 @@ impl Server {
             if self.repl.master_cron(cx, &conf, job, paused) {
                 self.fork_for_replicas(cx);
             }
-            self.kill_unneeded_child();
             self.repl.enforce_output_limits(cx, &conf);
             self.refresh_good_replicas(self.unixtime);
         }
@@ -537,6 +536,17 @@ impl Server {
     pub fn before_sleep(&mut self, cx: &mut Cx<'_>) {
         if !self.is_idle() || self.bus_has_deferred_work() {
             self.end_turn(cx);
+            self.clean_up_after_replicas();
+        }
+    }
+
+    /// redis: freeClient @7.0.15
+    fn clean_up_after_replicas(&mut self) {
+        while let Some(conn) = self.repl.closed_replicas.pop() {
+            self.free_client(conn);
+        }
+        if std::mem::take(&mut self.repl.has_lost_reader_of_dump) {
+            self.kill_unneeded_child();
         }
     }
 
