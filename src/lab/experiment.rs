@@ -11,6 +11,7 @@ use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
+use super::earlier_rules::EARLIER_RULES;
 use super::metric::{self, Metric};
 use super::store;
 use super::{
@@ -386,26 +387,27 @@ impl Experiment {
         }
     }
 
-    /// Gives Valkey the rule that it had in the model of a folder. Returns a note if that changes
+    /// Gives Valkey the rules that it had in the model of a folder. Returns a note if that changes
     /// anything.
     pub(crate) fn adopt_rules_of(&mut self, dir: &Path) -> Option<String> {
-        const LAST_MODEL_WITH_NO_DELAY: u32 = 13;
-        if store::model_of(dir)? > LAST_MODEL_WITH_NO_DELAY {
-            return None;
-        }
-        for point in 0..self.scenarios.len() {
-            // A value that the user has chosen means the same in every model.
-            let is_set = self.grid.settings(point).iter().any(|set| set.key == "link.no-delay");
-            if !is_set {
-                self.has_earlier_rule |=
-                    Arc::make_mut(&mut self.scenarios[point].plan).restore_no_delay();
+        let model = store::model_of(dir)?;
+        let mut restored = BTreeSet::new();
+        for rule in EARLIER_RULES.iter().filter(|rule| model <= rule.model) {
+            for (point, scenario) in self.scenarios.iter_mut().enumerate() {
+                // A value that the user has chosen means the same in every model.
+                let is_set = self.grid.settings(point).iter().any(|set| set.key == rule.key);
+                if !is_set && rule.restore(Arc::make_mut(&mut scenario.plan)) {
+                    restored.insert(format!("--set {}={}", rule.key, rule.value));
+                }
             }
         }
+        self.has_earlier_rule = !restored.is_empty();
+        let options = Vec::from_iter(restored).join(" ");
         self.has_earlier_rule.then(|| {
             tr!(
-                "Valkey had `link.no-delay=yes` when this experiment began, and keeps it. Add that \
-                 with --set to replay one of its trials",
-                "这个实验开始时 Valkey 的规则是 `link.no-delay=yes`，现在沿用。重放它的试验时，请用 --set 加上这条规则"
+                "Valkey keeps the rules that it had when this experiment began. To replay one of \
+                 its trials, add `{options}`",
+                "Valkey 沿用这个实验开始时的规则。重放它的试验时，请加上 `{options}`"
             )
         })
     }

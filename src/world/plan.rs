@@ -113,24 +113,8 @@ impl Plan {
         let is_as_in_15 = model == 15 || is_as_in_14 && !self.has_fault_with_duration();
         // Model 16 corrected only what trials measure: outages, lag and the causes of lost writes.
         let is_as_in_16 = model == 16 || is_as_in_15;
-        model == MODEL || MODEL == 17 && is_as_in_16 && !self.is_corrected_in_model_17()
-    }
-
-    /// Turns `link.no-delay` on in the versions that had it before model 14. Returns whether the
-    /// plan has such a node.
-    #[cfg(feature = "lab")]
-    pub(crate) fn restore_no_delay(&mut self) -> bool {
-        let mut has_changed = false;
-        for NodeSpec { rules, conf, .. } in &mut self.nodes {
-            if conf.cluster_enabled
-                && rules.real.is_none()
-                && rules.version.release().includes(VALKEY_8_1)
-            {
-                Arc::make_mut(rules).cluster.no_delay = true;
-                has_changed = true;
-            }
-        }
-        has_changed
+        let is_as_in_17 = model == 17 || is_as_in_16 && !self.is_corrected_in_model_17();
+        model == MODEL || MODEL == 18 && is_as_in_17 && !self.is_corrected_in_model_18()
     }
 
     /// Returns what `[data]` says, which is the same for all nodes.
