@@ -32,6 +32,21 @@ fn a_master_that_loads_its_file_for_longer_than_the_node_timeout_is_replaced() {
 }
 
 #[test]
+fn a_server_that_is_stopped_while_it_loads_keeps_its_dump() {
+    let story = "\
+        1s n1 SET k v
+        1100ms n1 SAVE
+        2s do.restart = { node = 'n1' }
+        3s do.stop = 'n1'
+        3500ms expect.role = { n1 = 'down' }
+        4s do.start = 'n1'
+        8s n1 EXISTS k => 1";
+    let data = "[data]\nsize = '30mb'\nload-rate = '10mb'\n";
+    let config = "shutdown-on-sigterm = 'save'";
+    holds(&VERSIONS, &scenario(&format!("{data}{SINGLE}"), config, story));
+}
+
+#[test]
 fn a_full_disk_stops_saves_and_downloads_until_there_is_room() {
     let story = "\
         1s do.fill-disk = 'n2'
@@ -43,6 +58,59 @@ fn a_full_disk_stops_saves_and_downloads_until_there_is_room() {
         2s do.free-disk = 'n2'
         4s expect.link = { n2 = 'up' }";
     holds(&VERSIONS, &scenario(PAIR, "", story));
+}
+
+#[test]
+fn a_save_to_a_full_disk_fails_at_once() {
+    let story = "\
+        1s do.fill-disk = 'n1'
+        1s n1 BGSAVE
+        1500ms n1 INFO persistence => rdb_last_bgsave_status:err
+        2s n1 SAVE => ERR";
+    let data = "[data]\nsize = '100mb'\ndump-rate = '10mb'\n";
+    holds(&VERSIONS, &scenario(&format!("{data}{SINGLE}"), "", story));
+}
+
+#[test]
+fn a_replica_is_online_for_its_master_while_it_loads() {
+    let story = "\
+        1s do.restart = { node = 'n2', disk = 'empty' }
+        4s n1 INFO replication => state=online
+        4s n2 PING
+        4500ms expect.reply = { node = 'n2', contains = 'LOADING' }";
+    let data = "[data]\nsize = '100mb'\nload-rate = '10mb'\n";
+    holds(&VERSIONS, &scenario(&format!("{data}{PAIR}"), "", story));
+}
+
+#[test]
+fn a_replica_that_its_master_has_dropped_is_no_longer_a_client() {
+    let story = "\
+        1s do.pause = 'n2'
+        6s n1 CLIENT KILL TYPE normal => 0";
+    holds(&VERSIONS, &scenario(PAIR, "repl-timeout = 2, repl-ping-replica-period = 1", story));
+}
+
+#[test]
+fn a_dump_for_a_replica_ends_with_that_replica_and_one_by_command_goes_on() {
+    let story = "\
+        1s do.restart = { node = 'n2', disk = 'empty' }
+        2s do.kill = 'n2'
+        2400ms n1 INFO persistence => rdb_bgsave_in_progress:0
+        3s n1 BGSAVE
+        6s n1 INFO persistence => rdb_bgsave_in_progress:1";
+    let data = "[data]\nsize = '50mb'\ndump-rate = '10mb'\n";
+    holds(&VERSIONS, &scenario(&format!("{data}{PAIR}"), "", story));
+}
+
+#[test]
+fn a_master_that_waits_to_shut_down_holds_back_the_messages_of_sentinels_and_is_replaced() {
+    let story = "\
+        1s do.pause = 'n3'
+        1100ms n1 SET k v
+        2s do.stop = 'n1'
+        11s expect.failover = { of = 'n1', by = 'n2' }";
+    let deployment = "[sentinel]\ndown-after-milliseconds = 1000\n[replication]\nreplicas = 2\n";
+    holds(&VERSIONS, &scenario(deployment, "", story));
 }
 
 #[test]
@@ -77,6 +145,22 @@ fn the_keys_of_a_master_can_be_read_while_its_child_is_slow() {
 }
 
 #[test]
+fn a_sync_that_ends_with_a_line_of_its_own_version_is_noticed() {
+    let config = "dual-channel-replication-enabled = 'yes', repl-diskless-load = 'swapdb'";
+    let deployment = format!("{PAIR}version = 'valkey-9.1'\n");
+    holds(&["valkey-9.1"], &scenario(&deployment, config, "1s expect.link = { n2 = 'up' }"));
+}
+
+#[test]
+fn a_real_master_whose_append_only_file_is_full_has_an_outage() {
+    let story = "1s do.fill-disk = 'n1'\n1s n1 SET k v\n3s do.free-disk = 'n1'";
+    let folder = Folder::with(&scenario(SINGLE, "appendonly = 'yes'", story));
+    for server in servers() {
+        folder.run("run", &server.path, &[]).has(&["Outage: 2."]);
+    }
+}
+
+#[test]
 fn a_sample_of_scenarios_agrees_and_a_changed_rule_does_not() {
     for server in servers() {
         let verify = |options: &str| {
@@ -85,8 +169,7 @@ fn a_sample_of_scenarios_agrees_and_a_changed_rule_does_not() {
             command.args(["--server", &server.path]).args(options.split(' '));
             output(command.current_dir(folder.path(".")))
         };
-        verify("--only aimed/killed-save-keeps-old-dump --only verify/cluster-shutdown")
-            .has(&["in 2 of 2"]);
+        verify("--only aimed/killed-save-keeps-old-dump --only random/13").has(&["in 2 of 2"]);
         let changed = verify("--only aimed/handover-on-slow-link --set manual.timeout=100");
         assert_eq!(changed.code, Some(3), "{}", changed.text());
     }
