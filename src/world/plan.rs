@@ -5,7 +5,7 @@ use std::sync::{Arc, LazyLock};
 use std::{collections::BTreeSet, net::Ipv4Addr};
 
 use super::net::NetModel;
-use crate::base::release::{REDIS_8_4, VALKEY_8_1};
+use crate::base::release::{REDIS_8_4, VALKEY_8_0, VALKEY_8_1};
 use crate::base::{Address, Dur, Lang, Quantiles};
 use crate::params::{
     Config, DUAL_CHANNEL, Declared, DisklessLoad, FULL_SYNC_BUFFER, HUMAN_NODENAME, MonitorConf,
@@ -120,6 +120,34 @@ impl Plan {
     /// Returns what `[data]` says, which is the same for all nodes.
     pub(crate) fn declared(&self) -> Declared {
         self.nodes.first().map_or(Declared::NOTHING, |node| node.conf.declared)
+    }
+
+    /// Model 18 corrected shutdowns, messages during a pause, saves and transfers that fail, the
+    /// RDB channel, CLIENT KILL, `everysec`, Valkey's bus, and the world of real programs.
+    fn is_corrected_in_model_18(&self) -> bool {
+        const WORDS: [&str; 5] = ["shutdown", "publish", "spublish", "kill", "populate"];
+        let is_corrected_node = |node: &NodeSpec| {
+            node.rules.version.release().includes(VALKEY_8_0)
+                || node.rules.replication.rdb_channel
+                || node.rules.replication.times_fsync_exactly && node.conf.appendonly
+                || node.conf.declared.bytes > 0
+                || node.conf.rdb_key_save_delay != 0
+        };
+        let has_sentinels = self.nodes.iter().any(|node| node.sentinel.is_some());
+        let is_corrected_step = |step: &Step| {
+            let mut words = step.action.request().into_iter().flatten();
+            match step.action {
+                Action::Terminate { .. } | Action::DiskFull { .. } => true,
+                Action::Kill { .. } | Action::Say { .. } => false,
+                _ if has_sentinels => true,
+                _ => words.any(|word| WORDS.iter().any(|known| word.eq_ignore_ascii_case(known))),
+            }
+        };
+        self.real_program().is_some()
+            || self.has_upgrade()
+            || self.has_rolling_restart()
+            || self.nodes.iter().any(is_corrected_node)
+            || self.steps.iter().any(is_corrected_step)
     }
 
     /// Model 17 corrected declared data, long saves and loads, full disks, the second channel of

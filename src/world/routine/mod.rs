@@ -63,6 +63,10 @@ impl Plan {
         self.steps.iter().any(|step| Routine::of(&step.action).is_some())
     }
 
+    pub(super) fn has_rolling_restart(&self) -> bool {
+        self.steps.iter().any(|step| matches!(Routine::of(&step.action), Some(Routine::Rolling(_))))
+    }
+
     /// Returns whether a rolling restart asks its nodes with PING.
     pub(super) fn has_probing_restart(&self) -> bool {
         let mut routines = self.steps.iter().filter_map(|step| Routine::of(&step.action));

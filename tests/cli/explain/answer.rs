@@ -7,7 +7,8 @@ const PLAIN: &str = "[replication]\nreplicas = 1\nconfig = { repl-diskless-sync-
 
 #[test]
 fn names_the_outage_and_its_largest_share() {
-    let args = ["explain", "--set", "cluster-node-timeout=5s", "--version", "valkey-9.1"];
+    // With this seed, the winner tells the other masters too soon for a phase of its own.
+    let args = ["explain", "--set=cluster-node-timeout=5s", "--version=valkey-9.1", "--seed=7"];
     let report = with_cluster(&args, SAVED, &[KILL]);
     assert!(report.out.starts_with("n4 replaced n1. Outage: "), "{}", report.out);
     report.has(&["Detecting the failure took "]);
