@@ -172,6 +172,7 @@ impl World {
     /// then applies the effects.
     ///
     /// redis: aeProcessEvents, aeMain @7.0.15
+    /// deviates: after a slow command, timers run after the last round of reads, not the first.
     pub(super) fn turn(&mut self, host: HostId, first: First) {
         self.take_due_reading();
         if self.hosts[host].real.is_some() {

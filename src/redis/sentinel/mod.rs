@@ -250,6 +250,7 @@ impl Sentinel {
     }
 
     /// Handles SIGTERM and SHUTDOWN. redis: sentinel.c, server.c prepareForShutdown @7.0.15
+    /// deviates: acts on SIGTERM at once, not in the next run of the cron.
     fn shutdown(&mut self, cx: &mut Cx<'_>) {
         cx.emit(Fact::ShutdownRequested);
         cx.emit(Fact::ByeBye);

@@ -334,6 +334,7 @@ impl Server {
     /// Loads the dataset from a full synchronisation once all of it has arrived.
     ///
     /// redis: readSyncBulkPayload @7.0.15
+    /// deviates: does not wait for a slow disk to sync the received file.
     pub(crate) fn load_from_master(&mut self, cx: &mut Cx<'_>, data: Arc<Databases>, parsed: bool) {
         let (_, bytes) = data.keys_and_bytes();
         if parsed {
