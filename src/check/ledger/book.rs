@@ -141,8 +141,10 @@ impl Book {
     /// Settles the remaining writes at the end of the run.
     pub(in crate::check) fn close(&mut self, w: &World) {
         self.watch(w);
-        if !self.has_begun {
-            self.owners.update(w);
+        // A slot may have changed hands in a reshard, and nobody has recorded that yet.
+        let moves = self.owners.update(w);
+        if self.has_begun && !moves.is_empty() {
+            self.apply_moves(w, &moves);
         }
         self.verify(w, Cause::Unexplained);
         self.mark_erased_as_lost(w);

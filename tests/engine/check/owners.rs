@@ -1,6 +1,9 @@
 //! Writes are compared with the master that counts, not with one that has been replaced.
 
+use std::sync::Arc;
+
 use slotscope::check::{Cause, Ledger};
+use slotscope::redis::rules::Version;
 use slotscope::trace::Level;
 
 use super::{all, assert_adds_up, parse};
@@ -78,5 +81,16 @@ fn writes_to_a_healthy_replaced_master_are_dropped_only_when_it_is_demoted() {
     for (end, cause) in [("6s", Cause::Superseded), ("30s", Cause::Resynced)] {
         let writes = ledger(SENTINELS, "kind = \"writer\"\nnode = \"n1\"", end, &steps);
         assert_eq!(writes.lost_by_cause.keys().collect::<Vec<_>>(), [&cause], "{writes:?}");
+    }
+}
+
+#[test]
+#[ignore = "slow: .ci/run slow"]
+fn a_run_that_ends_in_the_middle_of_a_reshard_loses_nothing() {
+    // Valkey needs longer for these slots than the scenario lasts.
+    let mut scenario = slotscope::scenario::load("operations/grow".as_ref()).expect("a scenario");
+    Arc::make_mut(&mut scenario.plan).set_version(Version::VALKEY_91);
+    for seed in 1..=8 {
+        assert_eq!(all(&scenario.run(seed, Level::Headline)).lost, 0, "seed {seed}");
     }
 }
