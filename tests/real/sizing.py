@@ -5,7 +5,7 @@
 
 A master and a replica run on loopback, on the wall clock. The script first measures how fast they
 fork, dump and load, and gives only these rates to the model. It then searches both for the smallest
-buffers, and fails if they differ by more than a quarter. It needs an idle machine for two minutes.
+buffers, and fails if they differ by more than a quarter. It needs an idle machine for five minutes.
 The directives go to both servers and to the model, as in `dual-channel-replication-enabled=yes`.
 """
 
@@ -22,10 +22,11 @@ import time
 from pathlib import Path
 
 MB = 1 << 20
-KEYS = 300_000
+KEYS = 900_000
 VALUE_BYTES = 1000
 THROUGHPUT = 20 * MB
-PAUSE_SECONDS = 5
+# Long enough that what the kernel buffers is a small part of the lag.
+PAUSE_SECONDS = 12
 # Small enough that a paused replica is disconnected before the backlog would run out.
 SMALL_BUFFER = 16 * MB
 TOLERANCE = 0.25
@@ -130,7 +131,7 @@ def measure_rates(program, master, folder):
 
 def smallest(is_enough):
     """Returns the smallest size that is enough, to within 4%."""
-    low, high = 16 * MB, 256 * MB
+    low, high = 40 * MB, 480 * MB
     while high > low * 1.04:
         middle = int((low * high) ** 0.5)
         if is_enough(middle):
@@ -200,7 +201,7 @@ class Model:
 
     def run(self, backlog, hard_limit, step):
         scenario = (
-            'title = "sizing"\nend = "30s"\n[replication.config]\nsave = ""\n'
+            'title = "sizing"\nend = "60s"\n[replication.config]\nsave = ""\n'
             f"repl-diskless-sync-delay = 0\nrepl-backlog-size = {backlog}\n"
             f'client-output-buffer-limit = "replica {hard_limit} 0 0"\n'
             f'{self.data}[network]\npreset = "loopback"\n'
