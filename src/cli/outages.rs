@@ -23,7 +23,11 @@ const MAX_VERBOSE_ROWS: usize = 50;
 /// Adds a row for each of the longest outages and times with two masters.
 pub(super) fn add_table(report: &mut Report, w: &World, summary: &Summary) {
     let mut rows: Vec<(Span, String, String)> = Vec::new();
-    for outage in &summary.account.outages {
+    let most = if report.is_verbose() { MAX_VERBOSE_ROWS } else { MAX_ROWS };
+    let rank = |span: Span| (span.is_over, Reverse(span.length()));
+    let mut outages = Vec::from_iter(&summary.account.outages);
+    outages.sort_by_key(|outage| rank(outage.span));
+    for outage in outages.iter().take(most) {
         rows.push((outage.span, extent(outage), story(w, outage, &summary.failovers)));
     }
     for time in summary.account.splits() {
@@ -31,9 +35,8 @@ pub(super) fn add_table(report: &mut Report, w: &World, summary: &Summary) {
         let text = tr!("two masters: {masters}", "两个主节点：{masters}");
         rows.push((time.span, String::new(), text));
     }
-    let most = if report.is_verbose() { MAX_VERBOSE_ROWS } else { MAX_ROWS };
-    let others = rows.len().saturating_sub(most);
-    rows.sort_by_key(|(span, ..)| (span.is_over, Reverse(span.length())));
+    let others = (outages.len() + summary.account.splits().count()).saturating_sub(most);
+    rows.sort_by_key(|(span, ..)| rank(*span));
     rows.truncate(most);
     rows.sort_by_key(|(span, ..)| span.from);
 

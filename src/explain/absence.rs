@@ -43,7 +43,7 @@ pub fn absences(trace: &Trace, names: &Registry, plan: &Plan, told: &[Failover])
 
 fn is_master(story: TraceStory<'_>, plan: &Plan, host: HostId, at: SimTime) -> bool {
     match plan.nodes.get(host.index()) {
-        Some(node) if node.conf.cluster_enabled => story.masters(at).contains(&host),
+        Some(node) if node.conf.cluster_enabled => story.is_master(host, at),
         Some(node) => node.sentinel.is_none() && node.conf.replicaof.is_none(),
         None => false,
     }

@@ -30,16 +30,20 @@ pub(crate) fn analyse(w: &World) -> Vec<(Failover, Recap)> {
     all
 }
 
-pub(super) fn attempted_failovers(story: TraceStory<'_>) -> Vec<(Failover, Recap)> {
-    let formed = story.trace.time_zero();
+fn attempted_failovers(story: TraceStory<'_>) -> Vec<(Failover, Recap)> {
+    let mut out = finished_failovers(story, SimTime::ZERO);
+    out.extend(unfinished_failovers(story, story.trace.time_zero(), &out));
+    out
+}
+
+/// Returns the failovers of the formed deployment whose promotion is not before `from`.
+pub(super) fn finished_failovers(story: TraceStory<'_>, from: SimTime) -> Vec<(Failover, Recap)> {
+    let since = from.max(story.trace.time_zero());
     let promoted = |(id, e): (FactId, &Event)| match e.fact {
         Fact::Promoted { from } => Some(finished_failover(story, id, e, from)),
         _ => None,
     };
-    let mut out: Vec<_> =
-        story.without_peer_reports().between(formed, story.end()).filter_map(promoted).collect();
-    out.extend(unfinished_failovers(story, formed, &out));
-    out
+    story.without_peer_reports().between(since, story.end()).filter_map(promoted).collect()
 }
 
 /// Returns a failover without a winner for each failed master that no replica tried to replace. A
@@ -80,7 +84,7 @@ fn unattempted_failovers(story: TraceStory<'_>, tried: &[&Failover]) -> Vec<(Fai
     for (victim_node, (at, failed)) in suspects {
         let Some(victim) = story.owner(victim_node) else { continue };
         let is_lost = failed || !running.contains(&victim);
-        if is_lost && !is_tried(victim_node, at) && story.masters(at).contains(&victim) {
+        if is_lost && !is_tried(victim_node, at) && story.is_master(victim, at) {
             out.push(without_winner(story, victim, victim_node, at));
         }
     }
@@ -104,12 +108,14 @@ fn without_winner(
 }
 
 /// Returns the end of the time window for a failover that completed at `done`: just before the next
-/// fault or CLUSTER FAILOVER, or else the end of the run.
-fn end_of_window(story: TraceStory<'_>, done: SimTime) -> SimTime {
-    let next = story
-        .without_peer_reports()
-        .between(done, story.end())
-        .find(|(_, e)| e.at > done && e.fact.is_trouble());
+/// fault, CLUSTER FAILOVER or replacement of the winner, or else the end of the run.
+fn end_of_window(story: TraceStory<'_>, done: SimTime, winner: HostId) -> SimTime {
+    let ends_it = |fact: &Fact| match *fact {
+        Fact::Promoted { from } => story.owner(from) == Some(winner),
+        _ => fact.is_trouble(),
+    };
+    let mut later = story.without_peer_reports().between(done, story.end());
+    let next = later.find(|(_, e)| e.at > done && ends_it(&e.fact));
     next.map_or(story.end(), |(_, e)| SimTime(e.at.0 - 1))
 }
 
@@ -141,7 +147,7 @@ fn finished_failover(
             story.fault_behind_failure(victim, failed.and_then(|id| story.time(id)).unwrap_or(e.at))
         }
     };
-    let to = end_of_window(story, e.at);
+    let to = end_of_window(story, e.at, winner);
     build(
         story,
         FailoverStart { kind, victim, victim_node, injected },
@@ -204,27 +210,28 @@ fn build(
     to: SimTime,
 ) -> (Failover, Recap) {
     let (promoted, winner) = end.unzip();
-    let focus = story.relevant_indexes((start.victim, start.victim_node), winner);
-    let story = story.limited_to(&focus);
     let suspected = |e: &Event| matches!(e.fact, Fact::Pfail { node } if node == start.victim_node);
     let won_at = promoted.and_then(|id| story.time(id));
     let until = won_at.unwrap_or(to);
     // Without a fault, count from the delay that explains the first suspicion, or else from that
     // suspicion.
-    let first_lasting_suspicion = || {
+    let first_lasting_suspicion = |from| {
         let mut since: BTreeMap<HostId, &Event> = BTreeMap::new();
-        for e in story.events(SimTime::ZERO, until).filter(|e| suspected(e)) {
+        for e in story.about(start.victim).events(from, until).filter(|e| suspected(e)) {
             since.insert(e.host, e);
         }
         since.into_values().min_by_key(|e| e.at)
     };
-    let without_fault = || match first_lasting_suspicion() {
+    let as_master = || first_lasting_suspicion(story.became_master(start.victim, until)?);
+    let without_fault = || match as_master().or_else(|| first_lasting_suspicion(SimTime::ZERO)) {
         Some(e) => {
             story.delayed_since(start.victim, e.at, story.node_timeout(e.host)).unwrap_or(e.at)
         }
         None => until,
     };
     let injected_at = start.injected.and_then(|id| story.time(id)).unwrap_or_else(without_fault);
+    let focus = story.relevant_indexes((start.victim, start.victim_node), winner, injected_at, to);
+    let story = story.limited_to(&focus);
     let mut failover = Failover {
         kind: start.kind,
         victim: start.victim,

@@ -150,7 +150,7 @@ pub(super) fn last_stop(w: &World, node: HostId, at: SimTime) -> Blame {
 
 /// Returns the command that has just been given, or the call of redis-cli that is still at work.
 pub(super) fn last_command(w: &World, at: SimTime) -> Blame {
-    let Some(last) = w.journal.during(SimTime::ZERO, at).filter(|it| is_command(it)).last() else {
+    let Some(last) = w.journal.during(SimTime::ZERO, at).rfind(|it| is_command(it)) else {
         return Blame::default();
     };
     let mut later = w.trace.events[w.trace.events.partition_point(|e| e.at < last.from)..].iter();

@@ -86,7 +86,7 @@ pub(super) fn mechanisms(
     let declared = |e: &&Event| matches!(e.fact, Fact::FailQuorum { node, .. } if node == victim);
     let first = story.events(failover.injected_at, to).find(declared).map(|e| e.host);
     if let Some(host) = first
-        && !story.masters(failover.injected_at).contains(&host)
+        && !story.is_master(host, failover.injected_at)
     {
         out.push(Mechanism::FailByReplica { host });
     }

@@ -37,8 +37,10 @@ pub(crate) mod grounds;
 pub(crate) mod losses;
 mod lost;
 mod mechanism;
+mod membership;
 pub(crate) mod obstacle;
 pub(crate) mod outage;
+mod promotions;
 pub(crate) mod recap;
 pub mod sentinel;
 mod steps;
@@ -52,11 +54,9 @@ mod words;
 use std::sync::Arc;
 
 use crate::base::{Dur, SimTime};
-use crate::redis::{registry::Registry, rules::Rules};
+use crate::redis::rules::Rules;
 use crate::trace::{FactId, FailoverKind, HostId, NodeId, Trace};
 use crate::world::plan::Plan;
-use recap::Recap;
-use story::{StoryIndex, TraceStory};
 
 pub use absence::{Absence, absences};
 pub(crate) use anatomy::analyse;
@@ -64,24 +64,11 @@ pub use anatomy::{failovers, unreplaced};
 pub use formation::waits_for;
 pub(crate) use lost::{is_outnumbered, last_owners, lost_master};
 pub use mechanism::Mechanism;
+pub(crate) use promotions::RunningPromotions;
 pub(crate) use story::failed_node;
 pub use story::rules_at;
 pub use votes::{Ballot, Loser, LoserWhy, Refusal};
 pub use words::{why, why_by};
-
-/// Returns the failovers in which a cluster or sentinels promoted a replica.
-pub(crate) fn promotions(trace: &Trace, names: &Registry, plan: &Plan) -> Vec<Recap> {
-    let mut recaps: Vec<Recap> = if plan.has_sentinels() {
-        sentinel::analyse(trace, names, plan).into_iter().map(|(_, recap)| recap).collect()
-    } else {
-        let index = StoryIndex::new(trace, names, plan);
-        let all = anatomy::attempted_failovers(TraceStory::new(trace, names, plan, &index));
-        all.into_iter().map(|(_, recap)| recap).collect()
-    };
-    recaps.retain(|recap| recap.successor.is_some());
-    recaps.sort_by_key(|recap| recap.milestones.promoted);
-    recaps
-}
 
 /// A failover, or a failed attempt.
 #[derive(Clone, Debug)]

@@ -4,9 +4,11 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use super::membership::Membership;
 use crate::base::{Dur, Id, Lang, SimTime, tr};
 use crate::redis::registry::Registry;
 use crate::redis::rules::{Rules, Version};
+use crate::trace::sentinel::Kind;
 use crate::trace::text::headline_in;
 use crate::trace::{Event, Fact, FactId, HostId, Names, NodeId, Trace};
 use crate::world::plan::{Action, Formation, Plan};
@@ -26,8 +28,9 @@ pub(super) struct TraceStory<'a> {
 /// A per-host index of a trace. When hundreds of masters die together, there are thousands of
 /// events about each of them. The index lets a single failover be explained without scanning them
 /// all.
-#[derive(Default)]
+#[derive(Clone, Debug, Default)]
 pub(super) struct StoryIndex {
+    events_read: usize,
     /// For each host, the events in which any node reports something about it.
     about: BTreeMap<HostId, Vec<u32>>,
     /// All events that are not in `about`.
@@ -35,18 +38,16 @@ pub(super) struct StoryIndex {
     /// Replicas that scheduled or started an election, or logged why they could not. Keyed by the
     /// node that they would replace, or by `None` if a command triggered the election.
     candidates: BTreeMap<Option<NodeId>, BTreeSet<HostId>>,
-    /// Changes to the set of processes that run and are not paused.
-    running: Vec<SetChange>,
-    /// Changes to the set of masters with slots.
-    masters: Vec<SetChange>,
-}
-
-/// A host joins or leaves a set.
-#[derive(Clone, Copy, Debug)]
-struct SetChange {
-    at: SimTime,
-    host: HostId,
-    joins: bool,
+    /// For each sentinel, its events and thoughts.
+    of_sentinels: BTreeMap<HostId, Vec<u32>>,
+    /// For each host, when a slow command began, and until when it was busy at that moment.
+    busy: BTreeMap<HostId, BTreeMap<SimTime, SimTime>>,
+    /// The nodes whose process runs and is not paused.
+    running: Membership<HostId>,
+    /// The masters with slots.
+    masters: Membership<HostId>,
+    in_tilt: Membership<HostId>,
+    cuts: Membership<(HostId, HostId)>,
 }
 
 /// Returns the version rules in effect on a host at a given time, taking upgrades into account.
@@ -67,47 +68,62 @@ pub fn rules_at(trace: &Trace, plan: &Plan, host: HostId, at: SimTime) -> Arc<Ru
 impl StoryIndex {
     pub fn new(trace: &Trace, names: &Registry, plan: &Plan) -> StoryIndex {
         let mut index = StoryIndex::default();
-        let mut running = BTreeSet::new();
-        let mut masters = first_masters(plan);
-        for (i, e) in trace.events.iter().enumerate() {
-            match subject(e, names) {
-                Some(host) => index.about.entry(host).or_default().push(i as u32),
-                None => index.other_events.push(i as u32),
-            }
-            let mut change = |host: HostId, owns: bool| {
-                let changed = if owns { masters.insert(host) } else { masters.remove(&host) };
-                if changed {
-                    index.masters.push(SetChange { at: e.at, host, joins: owns });
-                }
-            };
-            match e.fact {
-                Fact::SlotsMoved { to, .. } => {
-                    if let Some(h) = names.owner(to) {
-                        change(h, true);
-                    }
-                }
-                Fact::Promoted { from } => {
-                    change(e.host, true);
-                    if let Some(h) = names.owner(from) {
-                        change(h, false);
-                    }
-                }
-                Fact::Reconfigured { .. } => change(e.host, false),
-                Fact::Started { .. } | Fact::Resumed if running.insert(e.host) => {
-                    index.running.push(SetChange { at: e.at, host: e.host, joins: true });
-                }
-                ref fact if stops_process(fact) && running.remove(&e.host) => {
-                    index.running.push(SetChange { at: e.at, host: e.host, joins: false })
-                }
-                ref fact if is_candidacy(fact) => {
-                    let failed = failed_node(trace, FactId::new(i));
-                    index.candidates.entry(failed).or_default().insert(e.host);
-                }
-                _ => {}
+        index.read(trace, names, plan);
+        index
+    }
+
+    /// Adds the events that are new since the last call.
+    pub fn read(&mut self, trace: &Trace, names: &Registry, plan: &Plan) {
+        if self.events_read == 0 {
+            for master in first_masters(plan) {
+                self.masters.set(master, true, SimTime::ZERO);
             }
         }
-        index.running.retain(|change| change.host.index() < plan.nodes.len());
-        index
+        for (i, e) in trace.events.iter().enumerate().skip(self.events_read) {
+            match subject(e, names) {
+                Some(host) => self.about.entry(host).or_default().push(i as u32),
+                None => self.other_events.push(i as u32),
+            }
+            if matches!(e.fact, Fact::Sentinel(_) | Fact::SentinelThought(_)) {
+                self.of_sentinels.entry(e.host).or_default().push(i as u32);
+            }
+            if is_candidacy(&e.fact) {
+                let failed = failed_node(trace, FactId::new(i));
+                self.candidates.entry(failed).or_default().insert(e.host);
+            }
+            self.follow(e, names, plan);
+        }
+        self.events_read = trace.events.len();
+    }
+
+    /// Records what an event changes about hosts and links.
+    fn follow(&mut self, e: &Event, names: &Registry, plan: &Plan) {
+        let is_node = e.host.index() < plan.nodes.len();
+        match e.fact {
+            Fact::SlotsMoved { to, .. } if let Some(host) = names.owner(to) => {
+                self.masters.set(host, true, e.at);
+            }
+            Fact::Promoted { from } => {
+                self.masters.set(e.host, true, e.at);
+                if let Some(host) = names.owner(from) {
+                    self.masters.set(host, false, e.at);
+                }
+            }
+            Fact::Reconfigured { .. } => self.masters.set(e.host, false, e.at),
+            Fact::Started { .. } | Fact::Resumed if is_node => self.running.set(e.host, true, e.at),
+            ref fact if stops_process(fact) => self.running.set(e.host, false, e.at),
+            Fact::LinkCut { from, to } => self.cuts.set((from, to), true, e.at),
+            Fact::LinkHealed { from, to } => self.cuts.set((from, to), false, e.at),
+            Fact::Sentinel(ref logged) if matches!(logged.event, Kind::Tilt | Kind::TiltOver) => {
+                self.in_tilt.set(e.host, logged.event == Kind::Tilt, e.at);
+            }
+            Fact::Busy { time, .. } => {
+                let ends = self.busy.entry(e.host).or_default();
+                let previous = ends.values().next_back().copied().unwrap_or_default();
+                ends.insert(e.at, previous.max(e.at + time));
+            }
+            _ => {}
+        }
     }
 }
 
@@ -160,22 +176,6 @@ fn first_masters(plan: &Plan) -> BTreeSet<HostId> {
     }
 }
 
-/// Applies all changes up to and including `time` to `set`.
-fn apply_changes(
-    mut set: BTreeSet<HostId>,
-    changes: &[SetChange],
-    time: SimTime,
-) -> BTreeSet<HostId> {
-    for change in changes.iter().take_while(|change| change.at <= time) {
-        if change.joins {
-            set.insert(change.host);
-        } else {
-            set.remove(&change.host);
-        }
-    }
-    set
-}
-
 impl<'a> TraceStory<'a> {
     pub fn new(
         trace: &'a Trace,
@@ -197,15 +197,36 @@ impl<'a> TraceStory<'a> {
         self.limited_to(&self.index.other_events)
     }
 
-    /// Returns the indexes of the events needed to explain one failover.
-    pub fn relevant_indexes(self, victim: (HostId, NodeId), winner: Option<HostId>) -> Vec<u32> {
+    /// Keeps only the events that other nodes record about this one.
+    pub fn about(self, host: HostId) -> TraceStory<'a> {
+        self.limited_to(self.index.about.get(&host).map_or(&[], Vec::as_slice))
+    }
+
+    /// Keeps only the events and thoughts of one sentinel.
+    pub fn of_sentinel(self, host: HostId) -> TraceStory<'a> {
+        self.limited_to(self.index.of_sentinels.get(&host).map_or(&[], Vec::as_slice))
+    }
+
+    pub fn sentinels(self) -> impl Iterator<Item = HostId> {
+        self.index.of_sentinels.keys().copied()
+    }
+
+    /// Returns the indexes of the events needed to explain one failover, within its time.
+    pub fn relevant_indexes(
+        self,
+        victim: (HostId, NodeId),
+        winner: Option<HostId>,
+        from: SimTime,
+        to: SimTime,
+    ) -> Vec<u32> {
         let mut hosts: BTreeSet<HostId> = winner.into_iter().chain([victim.0]).collect();
         for of in [Some(victim.1), None] {
             hosts.extend(self.index.candidates.get(&of).into_iter().flatten());
         }
-        let mut all = self.index.other_events.clone();
-        for some in hosts.iter().filter_map(|h| self.index.about.get(h)) {
-            all.extend(some);
+        let indexes = |story: TraceStory<'a>| story.between(from, to).map(|(id, _)| id.0);
+        let mut all = Vec::from_iter(indexes(self.without_peer_reports()));
+        for host in hosts {
+            all.extend(indexes(self.about(host)));
         }
         all.sort_unstable();
         all
@@ -271,12 +292,28 @@ impl<'a> TraceStory<'a> {
 
     /// Returns the nodes whose process is running and not paused at the given time.
     pub fn running(self, time: SimTime) -> BTreeSet<HostId> {
-        apply_changes(BTreeSet::new(), &self.index.running, time)
+        self.index.running.members(time)
     }
 
     /// Returns the nodes that own slots at the given time, according to the other nodes.
     pub fn masters(self, time: SimTime) -> BTreeSet<HostId> {
-        apply_changes(first_masters(self.plan), &self.index.masters, time)
+        self.index.masters.members(time)
+    }
+
+    pub fn is_master(self, host: HostId, at: SimTime) -> bool {
+        self.index.masters.contains(host, at)
+    }
+
+    /// Returns when a node last became a master with slots.
+    pub fn became_master(self, host: HostId, until: SimTime) -> Option<SimTime> {
+        self.index.masters.joined(host, until)
+    }
+
+    /// Returns the sentinels that are in TILT mode, in the order in which they entered it.
+    pub fn in_tilt(self, at: SimTime) -> Vec<HostId> {
+        let mut sentinels = Vec::from_iter(self.index.in_tilt.members(at));
+        sentinels.sort_by_key(|&sentinel| self.index.in_tilt.joined(sentinel, at));
+        sentinels
     }
 
     /// Returns whether the event stops or freezes the host, or cuts a link to a voter that worked
@@ -299,7 +336,7 @@ impl<'a> TraceStory<'a> {
         }
         let other = if from == host { to } else { from };
         let node = self.plan.nodes.get(other.index());
-        node.is_some_and(|node| node.sentinel.is_some()) || self.masters(at).contains(&other)
+        node.is_some_and(|node| node.sentinel.is_some()) || self.is_master(other, at)
     }
 
     /// Returns the host's most recent fault at or before `until`. If the host was already down or
@@ -313,26 +350,18 @@ impl<'a> TraceStory<'a> {
 
     /// Returns whether a node is dead, paused or busy, or cut off from a voter.
     pub fn is_unreachable(self, host: HostId, at: SimTime) -> bool {
-        let is_busy = |e: &Event| match e.fact {
-            Fact::Busy { time, .. } => e.host == host && e.at + time >= at,
-            _ => false,
-        };
-        !self.running(at).contains(&host)
-            || self.without_peer_reports().events(SimTime::ZERO, at).any(is_busy)
-            || self.cuts(at).into_iter().any(|link| self.leads_to_voter(host, link, at))
+        let slow_command = self.index.busy.get(&host).and_then(|all| all.range(..=at).next_back());
+        let mut nodes = (0..self.plan.nodes.len()).map(HostId::new);
+        !self.index.running.contains(host, at)
+            || slow_command.is_some_and(|(_, &end)| end >= at)
+            || nodes.any(|node| {
+                self.is_cut(host, node, at) && self.leads_to_voter(host, (host, node), at)
+            })
     }
 
-    /// Returns the links that are cut at a moment, each from one host to another.
-    pub fn cuts(self, at: SimTime) -> BTreeSet<(HostId, HostId)> {
-        let mut cuts = BTreeSet::new();
-        for e in self.without_peer_reports().events(SimTime::ZERO, at) {
-            match e.fact {
-                Fact::LinkCut { from, to } => _ = cuts.insert((from, to)),
-                Fact::LinkHealed { from, to } => _ = cuts.remove(&(from, to)),
-                _ => {}
-            }
-        }
-        cuts
+    /// Returns whether the link between two hosts is cut in any direction.
+    pub fn is_cut(self, a: HostId, b: HostId, at: SimTime) -> bool {
+        self.index.cuts.contains((a, b), at) || self.index.cuts.contains((b, a), at)
     }
 
     /// Returns the fault that explains why a node was found to have failed at `at`. `None` if the
@@ -345,9 +374,7 @@ impl<'a> TraceStory<'a> {
 
     /// Returns when the host's process stopped or froze, if it is not running at `at`.
     pub fn down_since(self, host: HostId, at: SimTime) -> Option<SimTime> {
-        let changes = &self.index.running;
-        let last = changes.iter().rfind(|change| change.host == host && change.at <= at)?;
-        (!last.joins).then_some(last.at)
+        self.index.running.left(host, at)
     }
 
     /// Describes the fault or command that began a failover.
@@ -370,7 +397,8 @@ impl<'a> TraceStory<'a> {
         };
         let written =
             self.events(at, at).filter(|e| e.host == server).find_map(|e| slot(e, false))?;
-        let client = self.events(at, at + Dur::secs(1)).find(|e| slot(e, true) == Some(written))?;
+        let mut later = self.without_peer_reports().events(at, at + Dur::secs(1));
+        let client = later.find(|e| slot(e, true) == Some(written))?;
         Some(self.names.host_name(client.host).into())
     }
 

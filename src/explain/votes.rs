@@ -215,9 +215,10 @@ fn lost_ballot(story: TraceStory<'_>, failover: &Failover, host: HostId) -> Opti
 /// Returns the number of votes needed to win an election: a majority of the masters with slots. If
 /// the trace has an earlier FAIL event, reuses its quorum, which is the same majority.
 fn majority(story: TraceStory<'_>, t: SimTime) -> u32 {
-    let fail = story.between(SimTime::ZERO, t).rev().find_map(|(_, e)| match e.fact {
-        Fact::FailQuorum { needed, .. } => Some(needed),
-        _ => None,
-    });
+    let fail =
+        story.without_peer_reports().events(SimTime::ZERO, t).rev().find_map(|e| match e.fact {
+            Fact::FailQuorum { needed, .. } => Some(needed),
+            _ => None,
+        });
     fail.unwrap_or_else(|| rules::majority(story.masters(t).len() as u32))
 }

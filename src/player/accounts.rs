@@ -11,7 +11,7 @@ use super::service_cache::ServiceCache;
 use crate::base::{Dur, Lang, SimTime};
 use crate::check::ledger::WriteSet;
 use crate::check::{Book, Cause, Ledger, ledger};
-use crate::explain::{self, recap::Recap, summary::Lost};
+use crate::explain::{RunningPromotions, recap::Recap, summary::Lost};
 use crate::service::{Account, RunningAccount, Service, Span};
 use crate::trace::{Event, Fact, Level, sentinel::Kind};
 use crate::world::{World, plan::Plan, timeline::Timeline};
@@ -62,7 +62,7 @@ pub struct Accounts {
     pub(super) protection: Protection,
     /// The world around the latest action.
     pub(super) around_action: Snapshots,
-    promotions: Vec<Recap>,
+    promotions: RunningPromotions,
     takeovers: Vec<Takeover>,
     /// The length of the trace when it was last searched for promotions.
     searched_events: usize,
@@ -86,7 +86,7 @@ impl Accounts {
             shown_service: ServiceCache::default(),
             protection: Protection::default(),
             around_action: Snapshots::default(),
-            promotions: Vec::new(),
+            promotions: RunningPromotions::default(),
             takeovers: Vec::new(),
             searched_events: 0,
             last_snapshot: SimTime::ZERO,
@@ -199,7 +199,7 @@ impl Accounts {
         for _ in 0..events {
             if world.next_time().is_none_or(|next| next > to) {
                 world.run_until(to);
-                self.take_snapshot(&world, &book);
+                self.take_snapshot(&world, &mut book);
                 break;
             }
             let before = world.trace.events.len();
@@ -211,7 +211,7 @@ impl Accounts {
             if world.formed_at.is_some() && world.now() >= self.next_snapshot {
                 self.last_snapshot = world.now();
                 self.next_snapshot = world.now() + SNAPSHOT_PERIOD;
-                self.take_snapshot(&world, &book);
+                self.take_snapshot(&world, &mut book);
             }
         }
         self.update_promotions(&world);
@@ -219,7 +219,8 @@ impl Accounts {
         self.counting_run = Some((world, book));
     }
 
-    fn take_snapshot(&mut self, world: &World, book: &Book) {
+    fn take_snapshot(&mut self, world: &World, book: &mut Book) {
+        book.read_histories(world);
         let book = &book.closed_copy(world);
         let counts = ledger(world, book, None);
         if counts.lost != self.snapshots.last().map_or(0, |(_, before)| before.lost) {
@@ -239,7 +240,7 @@ impl Accounts {
     fn update_promotions(&mut self, world: &World) {
         let events = &world.trace.events;
         if events[self.searched_events..].iter().any(is_promotion) {
-            self.promotions = explain::promotions(&world.trace, &world.names, &world.plan);
+            self.promotions.update(&world.trace, &world.names, &world.plan);
         }
         self.searched_events = events.len();
     }
@@ -248,7 +249,7 @@ impl Accounts {
         let (_, account) = self.counted_service.read(world);
         self.outages = account.outages.iter().map(|outage| outage.span).collect();
         self.takeovers.clear();
-        for mut recap in self.promotions.iter().cloned() {
+        for mut recap in self.promotions.all().into_iter().cloned() {
             recap.link_to(world, &account);
             self.takeovers.extend(takeover(recap));
         }

@@ -1,42 +1,45 @@
 //! The failovers that the stage and the chart draw.
 //!
 //! The lanes follow a failover while it is under way. Once a replica has been promoted, its
-//! milestones come from [`explain`], so that every screen and report has the same numbers. The
+//! milestones come from `explain`, so that every screen and report has the same numbers. The
 //! outage that it explains comes from the [`Account`].
 
 use super::panels::Ink;
 use crate::base::{Localized, SimTime, localized};
-use crate::explain;
+use crate::explain::RunningPromotions;
 use crate::service::{Account, Outage, Span};
 use crate::trace::phase::{Milestones, Phase, PhaseTime};
-use crate::trace::{Event, Fact, HostId, Level, Trace, sentinel::Kind};
+use crate::trace::{Event, Fact, HostId, sentinel::Kind};
 use crate::world::probe::lanes::Lanes;
 use crate::world::timeline::Timeline;
 
-/// Each analysis reads the whole record. With more nodes, that would stall the screen.
+/// With more nodes, explaining a mass failure would stall the screen.
 const MAX_NODES: usize = 200;
 
 /// Feeds the new events of a run into its lanes.
-pub(crate) fn update_lanes(lanes: &mut Lanes, timeline: &Timeline) {
+pub(crate) fn update_lanes(
+    lanes: &mut Lanes,
+    promotions: &mut RunningPromotions,
+    timeline: &Timeline,
+) {
     let record = timeline.record();
     let news = record.get(lanes.done()..).unwrap_or_default();
     lanes.read(record, timeline.names());
     if lanes.lanes.len() > MAX_NODES || !news.iter().any(|event| ends_a_phase(lanes, event)) {
         return;
     }
-    let mut trace = Trace::new(Level::Debug);
-    trace.events = record.to_vec();
-    let plan = &timeline.world().plan;
+    promotions.update(timeline.recorded_trace(), timeline.names(), &timeline.world().plan);
     lanes.explained.clear();
-    for mut recap in explain::promotions(&trace, timeline.names(), plan) {
+    for recap in promotions.all() {
         // Only a client's write is drawn as the first write.
+        let mut milestones = recap.milestones;
         if recap.client.is_none() {
-            recap.milestones.writable = None;
+            milestones.writable = None;
         }
-        if let Some(name) = recap.successor
-            && let Some(winner) = timeline.world().host(&name)
+        if let Some(name) = &recap.successor
+            && let Some(winner) = timeline.world().host(name)
         {
-            lanes.explained.push((winner, recap.milestones));
+            lanes.explained.push((winner, milestones));
         }
     }
 }
@@ -123,5 +126,37 @@ pub(crate) fn ink(phase: Phase) -> Ink {
         Phase::ElectionDelay | Phase::Start => Ink::Paused,
         Phase::Votes => Ink::Accent,
         _ => Ink::Good,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::base::Dur;
+    use crate::trace::Level;
+    use crate::world::World;
+
+    const CLUSTER: &str = "[cluster]\nform = 'settled'\nconfig.cluster-node-timeout = 1000";
+    const SENTINELS: &str =
+        "[replication]\nreplicas = 2\n[sentinel]\ndown-after-milliseconds = 1000";
+    const PAUSES: &str =
+        "at = '1s'\ndo.pause = 'any master'\nfor = '4s'\ntimes = 10\nevery = '30s'";
+
+    #[test]
+    fn reading_in_parts_finds_the_same_as_reading_at_once() {
+        for deployment in [CLUSTER, SENTINELS] {
+            let text = format!("title = 't'\n{deployment}\n[[step]]\n{PAUSES}");
+            let plan = crate::scenario::parse("t", &text, "".as_ref()).expect("a scenario").plan;
+            let mut w = World::new(plan, 1, Level::Notice);
+            let mut in_parts = RunningPromotions::default();
+            for _ in 0..300 {
+                w.run_for(Dur::secs(1));
+                in_parts.update(&w.trace, &w.names, &w.plan);
+            }
+            let mut at_once = RunningPromotions::default();
+            at_once.update(&w.trace, &w.names, &w.plan);
+            assert!(at_once.all().len() > w.plan.nodes.len() + 1, "{deployment}");
+            assert_eq!(format!("{:?}", in_parts.all()), format!("{:?}", at_once.all()));
+        }
     }
 }

@@ -143,7 +143,8 @@ impl Account {
     /// Returns the outage that a failover explains: the last one that its old master had caused
     /// from the failover's beginning to its promotion.
     pub fn outage_of(&self, master: HostId, began: SimTime, promoted: SimTime) -> Option<&Outage> {
-        self.outages.iter().rfind(|outage| {
+        let begun = &self.outages[..self.outages.partition_point(|it| it.span.from <= promoted)];
+        begun.iter().rev().take_while(|outage| began < outage.span.to).find(|outage| {
             let mut own = outage.causes.iter().filter(|(cause, _)| cause.master == master);
             own.any(|(_, span)| span.from <= promoted && began < span.to)
         })

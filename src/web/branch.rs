@@ -7,6 +7,7 @@ use serde_json::{Value, json};
 
 use crate::base::{Dur, Error, Lang, SimTime};
 use crate::explain;
+use crate::explain::RunningPromotions;
 use crate::player::adviser::{Consultation, needs_time};
 use crate::player::coach::WatchedRun;
 use crate::player::failovers;
@@ -38,6 +39,7 @@ pub struct Branch {
     /// A second timeline that handles seeks while `ahead` is still simulating.
     seek_timeline: Option<Timeline>,
     lanes: Lanes,
+    promotions: RunningPromotions,
     /// The roles of the nodes when the deployment was formed.
     roles: Vec<Role>,
     accounts: Accounts,
@@ -57,6 +59,7 @@ impl Branch {
             parent: None,
             seek_timeline: None,
             lanes: Lanes::new(&ahead.world().plan),
+            promotions: RunningPromotions::default(),
             roles: Vec::new(),
             accounts: Accounts::new(&ahead),
             ahead,
@@ -144,7 +147,7 @@ impl Branch {
                 self.accounts.go_on(&self.ahead, events);
             }
         }
-        failovers::update_lanes(&mut self.lanes, &self.ahead);
+        failovers::update_lanes(&mut self.lanes, &mut self.promotions, &self.ahead);
         Ok(())
     }
 
@@ -197,7 +200,7 @@ impl Branch {
             near.seek(t + LOOK_AHEAD + LOOK_AHEAD);
         }
         self.seek(t);
-        failovers::update_lanes(&mut self.lanes, &self.ahead);
+        failovers::update_lanes(&mut self.lanes, &mut self.promotions, &self.ahead);
         if self.accounts.clients() > 0 {
             self.count_to(t);
         }
@@ -282,6 +285,7 @@ impl Branch {
 
     fn restart_accounts(&mut self) {
         self.lanes = Lanes::new(&self.ahead.world().plan);
+        self.promotions = RunningPromotions::default();
         self.accounts = Accounts::new(&self.ahead);
         self.begin_lanes();
     }

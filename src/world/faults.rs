@@ -10,7 +10,7 @@ use crate::base::Dur;
 use crate::trace::{FactId, HostId};
 
 /// Identifies a fault that ends by itself.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct FaultId(u32);
 
 /// What a fault affects. The targets of one fault recover in this order.

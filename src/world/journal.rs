@@ -73,6 +73,8 @@ pub(crate) struct Entry {
     /// [`SimTime::MAX`] while it is in force.
     pub until: SimTime,
     id: Option<FaultId>,
+    /// The entries before this one were over at `from`.
+    oldest_in_force: usize,
 }
 
 impl Entry {
@@ -115,8 +117,16 @@ impl Journal {
         self.during(at, at)
     }
 
-    pub fn during(&self, from: SimTime, to: SimTime) -> impl Iterator<Item = &Entry> {
-        self.entries.iter().filter(move |entry| entry.overlaps(from, to))
+    pub fn during(&self, from: SimTime, to: SimTime) -> impl DoubleEndedIterator<Item = &Entry> {
+        let begun = &self.entries[..self.entries.partition_point(|entry| entry.from <= to)];
+        let earlier = &begun[..begun.partition_point(|entry| entry.from < from)];
+        let first = earlier.last().map_or(0, |entry| entry.oldest_in_force);
+        begun[first..].iter().filter(move |entry| entry.overlaps(from, to))
+    }
+
+    fn oldest_in_force(&self, now: SimTime) -> usize {
+        let known = self.entries.last().map_or(0, |entry| entry.oldest_in_force);
+        known + self.entries[known..].iter().take_while(|entry| entry.until <= now).count()
     }
 }
 
@@ -156,6 +166,7 @@ impl World {
             from: self.now,
             until,
             id,
+            oldest_in_force: self.journal.oldest_in_force(self.now),
         });
     }
 
@@ -165,7 +176,10 @@ impl World {
         for number in std::mem::take(&mut self.journal.open) {
             let entry = &self.journal.entries[number];
             let has_ended = ended.is_some() && entry.id == ended;
-            if has_ended || entry.action.node() == node && !self.is_in_force(&entry.action) {
+            // On the network, a fault with a duration outlasts the end of any other.
+            let is_unaffected = ended.is_some() && entry.id.is_some() && node.is_none();
+            let is_concerned = !is_unaffected && entry.action.node() == node;
+            if has_ended || is_concerned && !self.is_in_force(&entry.action) {
                 self.journal.entries[number].until = self.now;
             } else {
                 self.journal.open.push(number);

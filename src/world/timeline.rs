@@ -11,7 +11,7 @@ use super::plan::{Action, Plan};
 use super::{World, weight::Weight};
 use crate::base::{Dur, SimTime};
 use crate::redis::registry::Registry;
-use crate::trace::{Event, Fact, Level};
+use crate::trace::{Event, Fact, Level, Trace};
 
 /// Number of events between two checkpoints. Replaying them takes a few milliseconds.
 const SPACING: u64 = 4_000;
@@ -36,7 +36,7 @@ pub struct Timeline {
     /// The user's actions, in chronological order.
     actions: Vec<(SimTime, Action)>,
     /// Every fact recorded so far, up to the furthest time that this run has reached.
-    record: Vec<Event>,
+    record: Trace,
     /// Indices of the commands in `record`.
     commands: Vec<usize>,
     /// The furthest simulation time that this run has reached.
@@ -159,7 +159,7 @@ impl Timeline {
             now: world,
             actions_done: 0,
             actions: Vec::new(),
-            record: Vec::new(),
+            record: Trace::new(Level::Debug),
             commands: Vec::new(),
             known_to: SimTime::ZERO,
             formed_at: None,
@@ -194,6 +194,10 @@ impl Timeline {
     }
     /// Returns all known facts of this run, including facts after the current time.
     pub fn record(&self) -> &[Event] {
+        &self.record.events
+    }
+    /// Like [`Timeline::record`], as a trace without a digest.
+    pub(crate) fn recorded_trace(&self) -> &Trace {
         &self.record
     }
     /// Returns the furthest simulation time that this run has reached.
@@ -264,8 +268,8 @@ impl Timeline {
             at = SimTime(at.0 + 1);
         }
         self.actions.truncate(self.actions_done);
-        self.record.truncate(self.now.trace.events.len());
-        self.commands.retain(|&i| i < self.record.len());
+        self.record.events.truncate(self.now.trace.events.len());
+        self.commands.retain(|&i| i < self.record.events.len());
         self.checkpoints.retain(|c| c.world.now() <= self.now.now());
         self.formed_at = self.now.formed_at;
         self.known_to = self.now.now();
@@ -342,7 +346,7 @@ impl Timeline {
         // long.
         let mut events = std::mem::take(&mut self.now.trace.events);
         events.truncate(c.facts);
-        events.extend_from_slice(&self.record[events.len()..c.facts]);
+        events.extend_from_slice(&self.record.events[events.len()..c.facts]);
         world.trace.events = events;
         for &i in &c.unanswered {
             if let Fact::Command { reply, .. } = &mut world.trace.events[i].fact {
@@ -408,17 +412,17 @@ impl Timeline {
     /// Adds new facts and late replies to the record.
     fn record_new_facts(&mut self) {
         let facts = &self.now.trace.events;
-        if facts.len() >= self.record.len() {
-            for i in self.unanswered(&self.record) {
-                self.record[i] = facts[i].clone();
+        if facts.len() >= self.record.events.len() {
+            for i in self.unanswered(&self.record.events) {
+                self.record.events[i] = facts[i].clone();
             }
-            let known = self.record.len();
-            let new = &facts[self.record.len()..];
+            let known = self.record.events.len();
+            let new = &facts[self.record.events.len()..];
             let is_command = |(i, e): (usize, &Event)| {
                 matches!(e.fact, Fact::Command { .. }).then_some(known + i)
             };
             self.commands.extend(new.iter().enumerate().filter_map(is_command));
-            self.record.extend_from_slice(new);
+            self.record.events.extend_from_slice(new);
         }
         self.known_to = self.known_to.max(self.now.now());
         self.formed_at = self.formed_at.or(self.now.formed_at);

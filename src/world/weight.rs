@@ -5,6 +5,8 @@ use crate::redis::server::Server;
 
 /// Estimated memory per host, excluding its dataset, in bytes.
 const HOST: u64 = 8 << 10;
+/// Estimated memory for the records of a fault, in bytes.
+const FAULT: u64 = 512;
 /// Estimated overhead per key, in bytes. On top of that, each byte of keys and values in a dump
 /// file counts as `VALUE` bytes.
 const KEY: u64 = 96;
@@ -29,6 +31,8 @@ impl Weight {
         // The digest keeps 16 bytes for every 1,024 events.
         let mut w = Weight { own: world.dispatched() / 64, ..Weight::default() };
         w.own += world.readings.bytes();
+        w.own += size_of_val(&world.stances.changes[..]) as u64;
+        w.own += FAULT * world.journal.entries.len() as u64;
         for host in world.hosts.iter() {
             w.own += HOST;
             match &host.program {

@@ -59,14 +59,14 @@ impl Monitor {
             if let Some(voter) = w.node_id(e.host)
                 && w.is_real()
             {
-                self.votes.insert((voter, epoch), CastVote { to, is_master_down: true });
+                self.votes.insert((epoch, voter), CastVote { to, is_master_down: true });
             }
             return;
         };
         let master = bus.find(to).and_then(|node| bus.row(node).slaveof);
         let is_master_down = master.is_some_and(|master| bus.row(master).is(Flags::FAILING));
         if let Some(before) =
-            self.votes.insert((bus.me().id, epoch), CastVote { to, is_master_down })
+            self.votes.insert((epoch, bus.me().id), CastVote { to, is_master_down })
         {
             let who = w.names.host_name(e.host);
             let a = w.names.nick(before.to);
@@ -155,7 +155,8 @@ impl Monitor {
         let me = bus.me().id;
         let epoch = bus.election.epoch;
         let needed = self.votes_needed(w, e.host, bus);
-        let mine = self.votes.iter().filter(|((_, of), vote)| *of == epoch && vote.to == me);
+        let in_epoch = self.votes.range((epoch, NodeId(0))..=(epoch, NodeId(u32::MAX)));
+        let mine = in_epoch.filter(|(_, vote)| vote.to == me);
         let votes = mine.clone().count() as u32;
         let doubts = mine.filter(|(_, vote)| vote.is_master_down).count();
         let who = w.names.host_name(e.host);

@@ -94,8 +94,8 @@ pub struct Monitor {
     claims: BTreeMap<HostId, Option<(u64, ClaimId)>>,
     /// The slots that each master had when it got its epoch.
     first_slots: BTreeMap<(HostId, u64), ClaimId>,
-    /// The votes cast, keyed by voter and epoch.
-    votes: BTreeMap<(NodeId, u64), CastVote>,
+    /// The votes cast, keyed by epoch and voter.
+    votes: BTreeMap<(u64, NodeId), CastVote>,
     /// The latest currentEpoch of each node.
     epochs: BTreeMap<(HostId, NodeId), u64>,
     /// Whether a restart must keep an epoch that was never saved. Scenarios that list `epoch-grows`

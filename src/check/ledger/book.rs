@@ -7,6 +7,7 @@
 //! acknowledged it.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 
 use super::loss::{Loss, LossCourse, OwnerChange, situation_now};
 use super::owners::{Move, Owners, Process};
@@ -46,7 +47,8 @@ pub struct Book {
     promoted_without_data: Vec<HostId>,
     shards: ShardHistory,
     records: BTreeMap<HostId, WriteRecord>,
-    owner_changes: Vec<OwnerChange>,
+    /// Shared with copies, of which the player makes several for each simulated second.
+    owner_changes: Arc<Vec<OwnerChange>>,
     /// Nodes that have not synchronised with a master since their last restart.
     restarted: BTreeSet<HostId>,
     /// For each write by a client without a [`History`], the number of leading entries in
@@ -97,9 +99,7 @@ impl Book {
         if moved {
             // A node has moved to another address. Process the clients' histories now, because they
             // identify nodes by address, and another node may soon get the old one.
-            for (host, app) in apps(w) {
-                self.records.entry(host).or_default().read_history(w, app);
-            }
+            self.read_histories(w);
         }
         let moves = self.owners.update(w);
         if !self.has_begun {
@@ -123,6 +123,13 @@ impl Book {
             // If two nodes each believe that the other one owns a slot, no node claims it. Then
             // `moves` does not contain the slot, although its keys are gone.
             self.verify(w, Cause::LeftBehind);
+        }
+    }
+
+    /// Catches up on the histories of the clients, so that a copy does not have to.
+    pub(crate) fn read_histories(&mut self, w: &World) {
+        for (host, app) in apps(w) {
+            self.records.entry(host).or_default().read_history(w, app);
         }
     }
 
@@ -185,7 +192,7 @@ impl Book {
             }
             self.records.insert(host, record);
         }
-        self.owner_changes.append(&mut groups);
+        Arc::make_mut(&mut self.owner_changes).append(&mut groups);
         self.note_survivors(w);
         self.promoted.clear();
         self.promoted_without_data.clear();
@@ -205,7 +212,7 @@ impl Book {
         let register = history.register(key);
         let new = change.to.host;
         self.settle(w, record, history, key, change.from, Some(new));
-        record.recover(history, key, version_on(w, new, app, key));
+        record.recover(history, key, || version_on(w, new, app, key));
         record.restore(history, key, |loss| loss.is_still_on(w, new));
         record.keys.entry(key).owner_changes += 1;
         let has = self.last_write_on_owner(w, change.to, app, key);
@@ -383,7 +390,7 @@ impl Book {
                 self.settle(w, &mut record, &app.history, key, owner, importer);
                 match owner.filter(|&process| self.owners.is_running(w, process)) {
                     Some(process) => {
-                        record.recover(&app.history, key, version_on(w, process.host, app, key));
+                        record.recover(&app.history, key, || version_on(w, process.host, app, key));
                         let has = self.last_write_on_owner(w, process, app, key);
                         // An unacknowledged write can arrive after newer, acknowledged ones and
                         // replace them.

@@ -123,9 +123,12 @@ impl Loss {
             self.course,
             LossCourse::Unreplicated { master, .. } | LossCourse::Stray { master, .. } if master == node
         );
+        if !is_own || w.is_cluster() {
+            return false;
+        }
         let since = self.at.min(self.last_ack);
         let mut stances = w.stances.at(node, since).into_iter().chain(w.stances.since(node, since));
-        is_own && !w.is_cluster() && stances.all(|(_, it)| matches!(it.role, Role::Master(_)))
+        stances.all(|(_, it)| matches!(it.role, Role::Master(_)))
     }
 
     /// Corrects the cause if the sentinels have since made the master a replica.

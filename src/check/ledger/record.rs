@@ -1,6 +1,7 @@
 //! The record of one application's writes: which node acknowledged them, and which are lost.
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
 use smallvec::SmallVec;
 
@@ -31,6 +32,9 @@ pub(super) struct KeyLoss {
     era: u32,
 }
 
+/// The writes of a key from which on another node acknowledged them, each with that node.
+type Acknowledgers = SmallVec<[(u32, HostId); 1]>;
+
 /// Bookkeeping for one client's writes.
 #[derive(Clone, Debug, Default)]
 pub(super) struct WriteRecord {
@@ -39,8 +43,8 @@ pub(super) struct WriteRecord {
     pub lost: BTreeMap<u32, Vec<KeyLoss>>,
     pub losses: BTreeMap<Loss, u64>,
     pub unserved: u64,
-    /// For each key, the writes in [`History::changes`] and the nodes that acknowledged them.
-    changes: SparseVec<SmallVec<[(u32, HostId); 1]>>,
+    /// [`History::changes`] by key. Copies of the record share them.
+    changes: Arc<SparseVec<Acknowledgers>>,
     /// Number of entries of [`History::changes`] processed so far.
     changes_read: usize,
     /// When each node last acknowledged a write.
@@ -60,7 +64,7 @@ impl WriteRecord {
         for change in &app.history.changes[self.changes_read..] {
             let addr = app.topology.nodes[usize::from(change.node)];
             let host = w.last_host_at(addr).unwrap_or(HostId(u32::MAX));
-            self.changes.entry(change.key).push((change.version, host));
+            Arc::make_mut(&mut self.changes).entry(change.key).push((change.version, host));
         }
         self.changes_read = app.history.changes.len();
         for (&addr, at) in app.topology.nodes.iter().zip(&app.history.last_acks) {
@@ -74,7 +78,10 @@ impl WriteRecord {
     /// Groups the writes after `from`, up to and including `to`, by the node that acknowledged
     /// them.
     pub fn writes_by_node(&self, key: u32, from: u32, to: u32) -> SmallVec<[AckedWrites; 1]> {
-        let changes = self.changes.get(key).map_or(&[][..], SmallVec::as_slice);
+        let all = self.changes.get(key).map_or(&[][..], SmallVec::as_slice);
+        let begun = &all[..all.partition_point(|&(version, _)| version <= to)];
+        let first = begun.partition_point(|&(version, _)| version <= from).saturating_sub(1);
+        let changes = &begun[first..];
         let mut out = SmallVec::new();
         for (i, &(version, by)) in changes.iter().enumerate() {
             let end = changes.get(i + 1).map_or(u32::MAX, |next| next.0 - 1);
@@ -99,8 +106,7 @@ impl WriteRecord {
         returned: Option<HostId>,
     ) {
         let acked = history.register(key).acked;
-        let all = self.writes_by_node(key, 0, u32::MAX);
-        let by = all.iter().rfind(|writes| writes.from < has).map(|writes| writes.by);
+        let by = self.writes_by_node(key, has.saturating_sub(1), has).pop().map(|last| last.by);
         if returned.is_some() && by == returned {
             // The returning owner has the writes that it accepted itself, but none that others
             // accepted in the meantime.
@@ -156,8 +162,9 @@ impl WriteRecord {
 
     /// Records that the owner of a key has write number `has`. If that write was lost, it is back,
     /// and so are the earlier ones that were lost along with it.
-    pub fn recover(&mut self, history: &History, key: u32, has: u32) {
+    pub fn recover(&mut self, history: &History, key: u32, has: impl FnOnce() -> u32) {
         let Some(list) = self.lost.get_mut(&key) else { return };
+        let has = has();
         let Some(found) = list.iter().find(|loss| loss.from < has && has <= loss.to) else {
             return;
         };
@@ -168,22 +175,22 @@ impl WriteRecord {
         let era = found.era;
         for range in list.iter_mut().filter(|range| range.era == era && range.from < has) {
             let end = range.to.min(has);
-            *self.losses.entry(range.loss).or_default() -=
-                history.acked_between(key, range.from, end);
+            take_back(&mut self.losses, range.loss, history.acked_between(key, range.from, end));
             range.from = end;
         }
         list.retain(|loss| loss.from < loss.to);
-        self.losses.retain(|_, count| *count > 0);
     }
 
     /// Takes back the losses of a key whose writes are on its owner again.
     pub fn restore(&mut self, history: &History, key: u32, is_back: impl Fn(Loss) -> bool) {
         let Some(list) = self.lost.get_mut(&key) else { return };
         for range in list.extract_if(.., |range| is_back(range.loss)) {
-            *self.losses.entry(range.loss).or_default() -=
-                history.acked_between(key, range.from, range.to);
+            take_back(
+                &mut self.losses,
+                range.loss,
+                history.acked_between(key, range.from, range.to),
+            );
         }
-        self.losses.retain(|_, count| *count > 0);
     }
 
     /// Returns the number of acknowledged writes to the key that are not lost.
@@ -191,5 +198,13 @@ impl WriteRecord {
         let losses = self.lost.get(&key).into_iter().flatten();
         let lost = losses.map(|loss| history.acked_between(key, loss.from, loss.to));
         history.acked_between(key, 0, u32::MAX) - lost.sum::<u64>()
+    }
+}
+
+fn take_back(losses: &mut BTreeMap<Loss, u64>, loss: Loss, writes: u64) {
+    let count = losses.entry(loss).or_default();
+    *count -= writes;
+    if *count == 0 {
+        losses.remove(&loss);
     }
 }

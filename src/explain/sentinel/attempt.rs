@@ -26,11 +26,17 @@ pub fn attempts(trace: &Trace, names: &Registry, plan: &Plan) -> Vec<Attempt> {
 /// Like [`attempts`], with a recap of each.
 pub(crate) fn analyse(trace: &Trace, names: &Registry, plan: &Plan) -> Vec<(Attempt, Recap)> {
     let index = StoryIndex::new(trace, names, plan);
-    let story = TraceStory::new(trace, names, plan, &index);
+    attempts_from(TraceStory::new(trace, names, plan, &index), SimTime::ZERO)
+}
+
+pub(in crate::explain) fn attempts_from(
+    story: TraceStory<'_>,
+    from: SimTime,
+) -> Vec<(Attempt, Recap)> {
     let is_try =
         |(_, e): &(FactId, &Event)| sentinel_event(e).is_some_and(|x| x.event == Kind::TryFailover);
     story
-        .between(SimTime::ZERO, story.end())
+        .between(from, story.end())
         .filter(is_try)
         .filter_map(|(id, e)| attempt(story, id, e))
         .collect()
@@ -257,36 +263,37 @@ fn suspicions(
     began: SimTime,
     ended: SimTime,
 ) -> Vec<Suspicion> {
-    let mut seen: BTreeMap<HostId, Suspicion> = BTreeMap::new();
-    let mut silent: BTreeMap<HostId, i64> = BTreeMap::new();
-    for (_, e) in story.between(SimTime::ZERO, ended) {
-        if let Some(SentinelThought::Down { about, for_ms, why: DownWhy::Silent, .. }) = thought(e)
-            && about.kind == Watched::Master
-            && about.at == master
-        {
-            silent.insert(e.host, *for_ms);
+    let is_about_master = |logged: &SentinelEvent| {
+        logged.about_master() && logged.about.as_ref().is_some_and(|about| about.at == master)
+    };
+    let mut out = Vec::new();
+    for by in story.sentinels() {
+        let mut earliest: Option<Suspicion> = None;
+        for e in story.of_sentinel(by).events(SimTime::ZERO, ended).rev() {
+            if let Some(SentinelThought::Down { about, for_ms, why: DownWhy::Silent, .. }) =
+                thought(e)
+                && about.kind == Watched::Master
+                && about.at == master
+                && let Some(suspicion) = earliest.as_mut().filter(|it| it.silent_ms == 0)
+            {
+                suspicion.silent_ms = *for_ms;
+            }
+            let Some(logged) = sentinel_event(e).filter(|it| it.group() == Some(group)) else {
+                continue;
+            };
+            match logged.event {
+                Kind::Sdown if is_about_master(logged) => {
+                    earliest = Some(Suspicion { by, at: e.at, silent_ms: 0 });
+                }
+                Kind::SdownCleared if is_about_master(logged) && e.at < began => break,
+                // When a sentinel switches to another master, its down state for the old one no
+                // longer counts.
+                Kind::Switch if e.at < began => break,
+                _ => {}
+            }
         }
-        let Some(logged) = sentinel_event(e).filter(|logged| logged.group() == Some(group)) else {
-            continue;
-        };
-        let about = logged.about_master() && logged.about.as_ref().is_some_and(|a| a.at == master);
-        match logged.event {
-            Kind::Sdown if about => {
-                let silent_ms = silent.get(&e.host).copied().unwrap_or(0);
-                seen.entry(e.host).or_insert(Suspicion { by: e.host, at: e.at, silent_ms });
-            }
-            Kind::SdownCleared if about && e.at < began => {
-                seen.remove(&e.host);
-            }
-            // When a sentinel switches to another master, its down state for the old one no longer
-            // counts.
-            Kind::Switch if e.at < began => {
-                seen.remove(&e.host);
-            }
-            _ => {}
-        }
+        out.extend(earliest);
     }
-    let mut out = Vec::from_iter(seen.into_values());
     out.sort_by_key(|suspicion| suspicion.at);
     out
 }
@@ -306,10 +313,7 @@ fn drop_earlier_suspicions(
         let running = || story.running(other.at);
         !is_earlier
             || [master, candidate].iter().any(|host| !running().contains(host))
-            || story
-                .cuts(other.at)
-                .iter()
-                .any(|&(a, b)| [a, b].contains(&master) && [a, b].contains(&candidate))
+            || story.is_cut(master, candidate, other.at)
     });
 }
 

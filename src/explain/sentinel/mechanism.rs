@@ -289,15 +289,7 @@ fn describe_missing_majority(cx: &AttemptContext<'_>, votes: &[Vote]) -> Option<
 /// Names the sentinels that were in TILT mode when the attempt began. Returns `None` if there were
 /// none.
 fn describe_tilt(cx: &AttemptContext<'_>) -> Option<String> {
-    let mut tilt: Vec<HostId> = Vec::new();
-    for (_, e) in cx.story.between(SimTime::ZERO, cx.began) {
-        match sentinel_event(e).map(|x| x.event) {
-            Some(Kind::Tilt) if !tilt.contains(&e.host) => tilt.push(e.host),
-            Some(Kind::TiltOver) => tilt.retain(|h| *h != e.host),
-            _ => {}
-        }
-    }
-    let names: Vec<String> = tilt.iter().map(|&h| cx.name(h)).collect();
+    let names = Vec::from_iter(cx.story.in_tilt(cx.began).into_iter().map(|host| cx.name(host)));
     (!names.is_empty()).then(|| {
         tr!(
             "TILT: {} only watched. In TILT a sentinel answers that no master is down, but it \

@@ -1,10 +1,11 @@
 //! Collects the sentinels' votes in a failover attempt.
 
-use super::{Vote, attempt::AttemptContext, attempt::monitors_group};
+use super::Vote;
+use super::attempt::{AttemptContext, epoch_of, monitors_group, sentinel_event};
 use crate::base::{SimTime, tr};
 use crate::explain::story::TraceStory;
 use crate::trace::sentinel::{Detail, Kind, SentinelNote};
-use crate::trace::{Fact, HostId, Names, thought::SentinelThought};
+use crate::trace::{Event, Fact, HostId, Names, thought::SentinelThought};
 
 /// Returns the votes of all sentinels that monitor the group, starting with the candidate.
 pub(super) fn collect_votes(cx: &AttemptContext<'_>) -> Vec<Vote> {
@@ -24,9 +25,13 @@ fn vote_of(cx: &AttemptContext<'_>, of: HostId) -> Vote {
     let AttemptContext { story, group, by, epoch, began, .. } = *cx;
     let to = cx.time_of(Kind::Elected).unwrap_or(cx.ended);
     let mut vote = Vote { of, at: None, granted: false, heard: None, why: String::new() };
-    // Search from the start of the run, because the sentinel may have voted in this epoch before
-    // the attempt began.
-    for (_, e) in story.between(SimTime::ZERO, to) {
+    // The sentinel may have voted in this epoch before the attempt began.
+    let own = story.of_sentinel(of);
+    let begins_earlier_epoch =
+        |e: &&Event| sentinel_event(e).and_then(epoch_of).is_some_and(|its| its < epoch);
+    let earlier = own.events(SimTime::ZERO, began).rfind(begins_earlier_epoch);
+    let from = earlier.map_or(SimTime::ZERO, |e| e.at);
+    for e in own.events(from, began).filter(|e| e.at < began).chain(story.events(began, to)) {
         match &e.fact {
             Fact::Sentinel(event) if e.host == of && event.event == Kind::Vote => {
                 let Detail::Vote { leader, epoch: its_epoch } = &event.detail else { continue };
@@ -106,19 +111,7 @@ fn describe_missing_vote(
     if !story.running(from).contains(&of) {
         return tr!("it is not running", "它没有运行");
     }
-    let mut cut = false;
-    for (_, e) in story.between(SimTime::ZERO, to) {
-        match e.fact {
-            Fact::LinkCut { from: a, to: b } if (a, b) == (by, of) || (a, b) == (of, by) => {
-                cut = true
-            }
-            Fact::LinkHealed { from: a, to: b } if (a, b) == (by, of) || (a, b) == (of, by) => {
-                cut = false
-            }
-            _ => {}
-        }
-    }
-    if cut {
+    if story.is_cut(by, of, to) {
         tr!("the network between the two is cut", "两者之间的网络不通")
     } else {
         tr!("no request reached it in time", "请求没有及时到达")

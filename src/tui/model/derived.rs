@@ -5,6 +5,7 @@ use super::Model;
 use super::packets::Packets;
 use super::time::{JumpTarget, SeekGoal};
 use crate::base::{Dur, Id};
+use crate::explain::RunningPromotions;
 use crate::player::{self, panels::votes::failovers};
 use crate::tui::{layout::areas, panel::Panel};
 use crate::world::probe::lanes::Lanes;
@@ -18,6 +19,7 @@ const MAX_COUNT_LAG: Dur = Dur::ms(200);
 #[derive(Default)]
 pub(super) struct Derived {
     pub(super) packets: Packets,
+    promotions: RunningPromotions,
     /// The number of trace events that `details.failovers` was computed from.
     analysed_events: Option<usize>,
     /// Whether the lanes have been given the nodes' initial roles.
@@ -129,7 +131,11 @@ impl Model {
             self.derived.roles_known = true;
         }
         if self.derived.roles_known {
-            player::failovers::update_lanes(&mut self.lanes, &self.timeline);
+            player::failovers::update_lanes(
+                &mut self.lanes,
+                &mut self.derived.promotions,
+                &self.timeline,
+            );
         }
     }
 

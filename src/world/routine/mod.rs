@@ -127,17 +127,12 @@ pub(crate) struct Progress {
     faults: u32,
     /// When the next fault is due. The first is due at once.
     next_fault: SimTime,
-    endings: Vec<Ending>,
+    endings: Endings,
     roll: Option<Roll>,
 }
 
-/// A fault that ends by itself.
-#[derive(Clone, Debug)]
-struct Ending {
-    due: SimTime,
-    id: FaultId,
-    fault: Action,
-}
+/// The faults that end by themselves, by the time at which they do.
+type Endings = BTreeMap<(SimTime, FaultId), Action>;
 
 impl Progress {
     /// Returns the node at which a rolling restart is, and what it waits for.
@@ -169,7 +164,7 @@ impl World {
             setback: None,
             faults: 0,
             next_fault: SimTime::ZERO,
-            endings: Vec::new(),
+            endings: Endings::new(),
             roll: None,
         });
     }
@@ -196,7 +191,8 @@ impl World {
         };
         self.catch_up_all();
         self.look_at_real_nodes();
-        let mut progress = self.routines.all[number].clone();
+        let endings = std::mem::take(&mut self.routines.all[number].endings);
+        let mut progress = Progress { endings, ..self.routines.all[number].clone() };
         let mut rng = Rng::named(self.seed, &format!("routine {number} fault {}", progress.faults));
         let next = match routine {
             Routine::Fault(schedule) => {
@@ -221,13 +217,12 @@ impl World {
         template: &Action,
         rng: &mut Rng,
     ) -> Option<SimTime> {
-        for ending in std::mem::take(&mut progress.endings) {
-            if ending.due > self.now {
-                progress.endings.push(ending);
-            } else if self.is_still_stopping(&ending.fault) {
-                progress.endings.push(Ending { due: self.now + POLL, ..ending });
-            } else if self.end_fault(ending.id, &ending.fault)
-                && let Some(repair) = ending.fault.undoing()
+        while let Some(due) = progress.endings.first_entry().filter(|it| it.key().0 <= self.now) {
+            let ((_, id), fault) = due.remove_entry();
+            if self.is_still_stopping(&fault) {
+                progress.endings.insert((self.now + POLL, id), fault);
+            } else if self.end_fault(id, &fault)
+                && let Some(repair) = fault.undoing()
             {
                 self.remember(repair);
             }
@@ -242,7 +237,7 @@ impl World {
             }
         }
         let next_fault = (progress.faults < schedule.times).then_some(progress.next_fault);
-        progress.endings.iter().map(|ending| ending.due).chain(next_fault).min()
+        progress.endings.keys().take(1).map(|&(due, _)| due).chain(next_fault).min()
     }
 
     /// Returns whether all that is left of a routine is to wait for paused processes to exit.
@@ -250,11 +245,11 @@ impl World {
         let Some(Routine::Fault(schedule)) = self.plan.routine_at(progress.step) else {
             return false;
         };
-        let is_frozen = |ending: &Ending| {
-            let host = ending.fault.node().and_then(|node| self.running(node));
-            self.is_still_stopping(&ending.fault) && host.is_some_and(|it| self.hosts[it].paused)
+        let is_frozen = |fault: &Action| {
+            let host = fault.node().and_then(|node| self.running(node));
+            self.is_still_stopping(fault) && host.is_some_and(|it| self.hosts[it].paused)
         };
-        progress.faults == schedule.times && progress.endings.iter().all(is_frozen)
+        progress.faults == schedule.times && progress.endings.values().all(is_frozen)
     }
 
     /// Returns whether the fault is a SIGTERM whose process has yet to exit.
@@ -265,7 +260,7 @@ impl World {
         self.faults.is_down_for_a_while(host) && (self.is_shutting_down(host) || self.is_real())
     }
 
-    fn inject(&mut self, faults: Vec<Action>, lasts: Option<Dur>, endings: &mut Vec<Ending>) {
+    fn inject(&mut self, faults: Vec<Action>, lasts: Option<Dur>, endings: &mut Endings) {
         for fault in faults {
             let Some(time) = lasts else {
                 self.operate(fault);
@@ -273,7 +268,7 @@ impl World {
             };
             let id = self.begin_fault(&fault);
             self.remember(fault.clone());
-            endings.push(Ending { due: self.now + time, id, fault });
+            endings.insert((self.now + time, id), fault);
         }
     }
 
