@@ -13,6 +13,7 @@ pub mod dist;
 mod error;
 #[cfg(test)]
 pub(crate) mod fuzz;
+pub(crate) mod halt;
 #[doc(hidden)]
 pub mod hex;
 mod histogram;

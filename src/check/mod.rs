@@ -242,6 +242,12 @@ impl Run {
         self.monitor.onlooker.has_stopped()
     }
 
+    /// Marks the run as one that has not reached its end.
+    #[cfg(all(feature = "lab", feature = "terminal"))]
+    pub(crate) fn stop(&mut self) {
+        self.monitor.onlooker.stop();
+    }
+
     /// Words the verdicts for people from now on, in the current language.
     pub(crate) fn word_for_people(&mut self) {
         self.wording = Wording::People(Lang::current());

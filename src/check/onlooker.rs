@@ -39,6 +39,11 @@ impl Onlooker {
         self.has_stopped |= self.look.as_ref().is_some_and(|look| !look(world));
     }
 
+    #[cfg(all(feature = "lab", feature = "terminal"))]
+    pub(super) fn stop(&mut self) {
+        self.has_stopped = true;
+    }
+
     pub(super) fn has_stopped(&self) -> bool {
         self.has_stopped
     }

@@ -52,6 +52,9 @@ pub(crate) enum RunLength {
     UntilRecovered,
 }
 
+/// The limit on the simulated time of a run.
+pub(crate) const MAX_RUN_DAYS: u64 = 365;
+pub(crate) const MAX_RUN_TIME: Dur = Dur::secs(MAX_RUN_DAYS * 86_400);
 /// The number of failover attempts that fit into the [`time_limit`].
 pub(crate) const ATTEMPTS: u64 = 4;
 /// Time for everything that does not depend on a timeout, such as clients that reconnect.
@@ -85,7 +88,7 @@ pub(crate) fn patience(plan: &Plan) -> Dur {
 }
 
 /// Returns how long a full synchronisation of the declared data takes.
-fn sync_time(plan: &Plan) -> Dur {
+pub(crate) fn sync_time(plan: &Plan) -> Dur {
     let machine = &plan.host.machine;
     let Declared { keys, bytes, dump_rate, load_rate, .. } = plan.declared();
     if bytes == 0 {
@@ -116,12 +119,12 @@ impl Run {
         self.advance(script, end);
         if length == RunLength::UntilRecovered {
             // Each routine has limits of its own.
-            while has_unfinished_routine(&self.world) && !self.is_stopped() {
+            while end < MAX_RUN_TIME && has_unfinished_routine(&self.world) && !self.is_stopped() {
                 end += POLL;
                 self.advance(script, end);
             }
             let last_step = if self.world.routines.all.is_empty() { script.over() } else { end };
-            let limit = last_step + patience;
+            let limit = (last_step + patience).min(MAX_RUN_TIME);
             while end < limit && !self.is_stopped() && !is_at_end(&self.world) {
                 end = (end + POLL).min(limit);
                 self.advance(script, end);

@@ -3,6 +3,7 @@
 use std::fmt::Write;
 
 use super::export::length;
+use crate::base::halt::MAX_DATA_BYTES;
 use crate::check::recovery;
 use crate::fidelity::{recording, wall_clock};
 use crate::files::{size, table};
@@ -29,7 +30,18 @@ fn input_limits() -> Vec<Limit> {
         ("workers of all these clients", grouped(scenario::MAX_WORKERS), REJECTED),
         (
             "data that a scenario writes, estimated from its clients and DEBUG POPULATE",
-            size(scenario::MAX_DATA_BYTES),
+            size(MAX_DATA_BYTES),
+            REJECTED,
+        ),
+        (
+            "data that the simulated masters hold during a run",
+            size(MAX_DATA_BYTES),
+            "the command stops with an error",
+        ),
+        ("a time in a scenario, such as `end`", format!("{} days", scenario::MAX_DAYS), REJECTED),
+        (
+            "run without `end`, with all repeats and the synchronisations that it may wait for",
+            format!("{} days", recovery::MAX_RUN_DAYS),
             REJECTED,
         ),
         ("declared `size` of one server's data", size(scenario::MAX_DECLARED_BYTES), REJECTED),
@@ -135,7 +147,7 @@ fn output_limits() -> Vec<Limit> {
         (
             "wait for recovery in a trial of `lab` without `end`",
             format!(
-                "detection, {} failover attempts and {} s",
+                "detection, {0} failover attempts, {0} full synchronisations of `[data]` and {1} s",
                 recovery::ATTEMPTS,
                 recovery::GRACE.as_ms() / 1000
             ),

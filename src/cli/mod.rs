@@ -15,7 +15,8 @@ use crate::scenario::{Scenario, lesson::Lang, library};
 use crate::trace::MODEL;
 use crate::tui::theme::Palette;
 use exit::Exit;
-use progress::{ExitOnCtrlC, Job, format_progress, progress_bar, stop_on_ctrl_c};
+use interrupt::stop_on_ctrl_c;
+use progress::{Job, format_progress, progress_bar};
 
 #[doc(hidden)]
 pub use deprecated::*;
@@ -30,6 +31,7 @@ pub mod export;
 mod help;
 pub mod hunt;
 pub mod ingest;
+mod interrupt;
 pub mod lab;
 pub mod lessons;
 pub mod limits;
@@ -173,6 +175,10 @@ impl Format {
 
 /// Runs the program with the process's command-line arguments.
 pub fn main() -> ExitCode {
+    interrupt::supervise(run_command)
+}
+
+fn run_command() -> ExitCode {
     #[cfg(unix)]
     if let Some(name) = serve::shim::invoked_as() {
         return serve::shim::run(name);

@@ -8,7 +8,8 @@ use std::time::{Duration, Instant};
 
 use indicatif::{ProgressBar, ProgressStyle};
 
-use super::{exit::Exit, output};
+use super::{output, stop_on_ctrl_c};
+use crate::base::halt::unless_interrupted;
 use crate::base::{Dur, Lang, SimTime, tr};
 use crate::check::recovery::RunLength;
 use crate::check::{Onlooker, Run};
@@ -122,43 +123,6 @@ pub(super) fn format_progress(done: u64, all: u64) -> String {
     tr!("{} of {}", "{}/{}", grouped(done), grouped(all))
 }
 
-/// While this exists, Ctrl-C and SIGTERM end the program at once.
-pub(super) struct ExitOnCtrlC(Arc<AtomicBool>);
-
-impl ExitOnCtrlC {
-    pub fn new() -> ExitOnCtrlC {
-        let is_armed = Arc::new(AtomicBool::new(true));
-        for signal in [signal_hook::consts::SIGINT, signal_hook::consts::SIGTERM] {
-            let _ = signal_hook::flag::register_conditional_shutdown(
-                signal,
-                Exit::Interrupted as i32,
-                is_armed.clone(),
-            );
-        }
-        ExitOnCtrlC(is_armed)
-    }
-}
-
-impl Drop for ExitOnCtrlC {
-    fn drop(&mut self) {
-        self.0.store(false, Ordering::Relaxed);
-    }
-}
-
-/// Returns a flag that Ctrl-C or SIGTERM sets. Once it is set, another Ctrl-C ends the program.
-pub(super) fn stop_on_ctrl_c() -> Arc<AtomicBool> {
-    let stop = Arc::new(AtomicBool::new(false));
-    let _ = signal_hook::flag::register_conditional_shutdown(
-        signal_hook::consts::SIGINT,
-        Exit::Interrupted as i32,
-        stop.clone(),
-    );
-    for signal in [signal_hook::consts::SIGINT, signal_hook::consts::SIGTERM] {
-        let _ = signal_hook::flag::register(signal, stop.clone());
-    }
-    stop
-}
-
 /// Forms the deployment of a scenario. There is no partial result, so Ctrl-C ends the program.
 pub(super) fn form(scenario: &Scenario) -> World {
     let job = Job::for_one_run(Arc::default());
@@ -186,7 +150,10 @@ pub(super) fn run_to_end(
         run.word_for_people();
         lang = Lang::current();
     }
-    lang.scope(|| run.advance_to_end(&scenario.script, length));
+    if lang.scope(|| unless_interrupted(|| run.advance_to_end(&scenario.script, length))).is_none()
+    {
+        run.stop();
+    }
     job.bar.finish_and_clear();
     if !run.is_stopped() {
         return Some(run);

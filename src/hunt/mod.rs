@@ -27,6 +27,7 @@ pub(crate) mod with_data;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::{collections::BTreeSet, sync::Arc};
 
+use crate::base::halt;
 use crate::base::{Dur, Error, SimTime, error};
 use crate::check::invariant::{self, INVARIANTS, InvariantResult};
 use crate::check::{self, CheckedRun, Downtime, Finding, Invariant, Judgement, Outcome};
@@ -343,7 +344,8 @@ pub(crate) fn run_for_search(scenario: &Scenario) -> (CheckedRun, Downtime) {
 
 /// Calls `run`, returning `None` if the simulator panics.
 fn catch_panic<T>(run: impl FnOnce() -> T) -> Option<T> {
-    catch_unwind(AssertUnwindSafe(run)).ok()
+    let result = catch_unwind(AssertUnwindSafe(|| halt::catch(run))).ok()?;
+    Some(result.unwrap_or_else(|halt| halt.raise()))
 }
 
 /// Counts the results by invariant.

@@ -14,6 +14,7 @@ use super::results::{
 };
 use super::store::{self, SearchStore};
 use super::{Hunt, Known, catch_panic, report, run_checked, shrink::keep_repeatable_steps};
+use crate::base::halt::unless_interrupted;
 use crate::base::{Error, Lang, error, text};
 use crate::check::Invariant;
 use crate::lab::parallel::par_map_until;
@@ -214,7 +215,7 @@ impl Search {
             if !goes_on() {
                 return None;
             }
-            let row = self.run_seed(seeds[i]);
+            let row = unless_interrupted(|| self.run_seed(seeds[i]))?;
             let saved = self.store.as_ref().map_or(Ok(()), |store| store.add(&row));
             driver.seed_finished();
             Some(saved.map(|()| row))
@@ -298,7 +299,9 @@ impl Search {
             if self.results.defect(&symptom).is_some_and(|old| handled.contains(&old.name)) {
                 continue;
             }
-            match self.report_symptom(&dir, seed, &symptom, driver, stop)? {
+            let reported =
+                unless_interrupted(|| self.report_symptom(&dir, seed, &symptom, driver, stop));
+            match reported.unwrap_or(Ok(ReportStatus::Stopped))? {
                 ReportStatus::Stopped => {
                     // The next search starts this seed again, and must make the same choices.
                     self.results.defects = before;

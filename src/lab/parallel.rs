@@ -12,6 +12,7 @@ use rayon::iter::{ParallelBridge, ParallelIterator};
 use rayon::{ThreadPool, ThreadPoolBuilder};
 
 use crate::base::Lang;
+use crate::base::halt::unless_interrupted;
 
 /// Rayon's global pool is left to the programs that use this library.
 static POOL: OnceLock<ThreadPool> = OnceLock::new();
@@ -56,14 +57,15 @@ pub(crate) fn try_par_map<T: Send, E: Send>(
     par_map_until(count, f, Result::is_err).into_iter().collect()
 }
 
-/// Maps `0..count` in parallel, starting no new calls once `f` returns `None`. Returns the results
-/// up to the first gap. Later results are dropped, because they would be biased towards calls that
-/// finish quickly.
+/// Maps `0..count` in parallel, starting no new calls once `f` returns `None` or is interrupted.
+/// Returns the results up to the first gap. Later results are dropped, because they would be biased
+/// towards calls that finish quickly.
 pub(crate) fn par_map_while<T: Send>(
     count: usize,
     f: impl Fn(usize) -> Option<T> + Sync,
 ) -> Vec<T> {
-    par_map_until(count, f, Option::is_none).into_iter().map_while(|result| result).collect()
+    let call = |i| unless_interrupted(|| f(i))?;
+    par_map_until(count, call, Option::is_none).into_iter().map_while(|result| result).collect()
 }
 
 /// Maps `0..count` in parallel, starting no new calls after a result that `is_last`. Returns the

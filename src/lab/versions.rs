@@ -13,7 +13,7 @@ use std::sync::Arc;
 use super::bounds::{NOTICEABLE, PairedDifferences, Sample, Value};
 use super::measure::measure;
 use super::metric::{self, Metric};
-use super::{budget::Trials, formed::ClusterCache, parallel::try_par_map};
+use super::{budget::Trials, formed::ClusterCache, parallel::par_map_while};
 use crate::check::recovery::RunLength;
 use crate::redis::rules::{Rule, Rules, Version, all};
 use crate::scenario::Scenario;
@@ -202,9 +202,12 @@ pub(crate) fn figures_of_length(
     let formed = ClusterCache::default();
     let run = |k: usize| {
         let run = run_figures(&formed, &scenario, trials.first_seed.wrapping_add(k as u64), length);
-        tick().then_some(run).ok_or(())
+        tick().then_some(run)
     };
-    let all = try_par_map(trials.count as usize, run).ok()?;
+    let all = par_map_while(trials.count as usize, run);
+    if all.len() < trials.count as usize {
+        return None;
+    }
     let by_seed: BySeed = all.iter().map(|run| run.outage).collect();
     let outages: Sample = by_seed.iter().copied().flatten().collect();
     let by_seed_of = |phase| all.iter().map(|run| run.phases.get(&phase).copied()).collect();

@@ -44,7 +44,7 @@ use crate::world::plan::{ClientPlan, Formation, HostModel, NodeLayout, NodeSpec,
 pub(super) use clients::CLIENT_KINDS;
 pub use clients::{MAX_CLIENTS, MAX_SESSION_BYTES};
 pub(crate) use data::{MAX_DECLARED_BYTES, MAX_DECLARED_WRITE};
-pub(crate) use size::{MAX_DATA_BYTES, MAX_WORKERS};
+pub(crate) use size::MAX_WORKERS;
 
 pub const MAX_NODES: usize = 2000;
 pub const MAX_STEPS: usize = 10_000;
@@ -236,6 +236,13 @@ impl Lower {
             steps: std::mem::take(&mut self.steps),
             epoch_us: unix.map_or(EPOCH_US, |secs| secs as u64 * 1_000_000),
         };
+        if file.end.is_none() {
+            let repeated = file.step.iter().find(|step| step.get_ref().times.is_some());
+            self.check_length(&plan, repeated.or(file.step.first()).map_or(0..0, Spanned::span));
+        }
+        if !self.problems.is_empty() {
+            return None;
+        }
         plan.host.machine.shortcuts = file.shortcuts.unwrap_or(true);
         if file.begin_like_real == Some(true) {
             plan.form_like_real_programs();

@@ -80,9 +80,7 @@ pub use lesson::Lesson;
 pub(crate) use loaded::Loaded;
 #[cfg(all(feature = "lab", feature = "terminal"))]
 pub(crate) use lookalikes::is_verbatim;
-pub(crate) use lower::{
-    EPOCH_US, MAX_DATA_BYTES, MAX_DECLARED_BYTES, MAX_DECLARED_WRITE, MAX_WORKERS,
-};
+pub(crate) use lower::{EPOCH_US, MAX_DECLARED_BYTES, MAX_DECLARED_WRITE, MAX_WORKERS};
 pub use lower::{MAX_CLIENTS, MAX_NODES, MAX_SESSION_BYTES, MAX_STEPS};
 #[doc(hidden)]
 pub use manual::lesson_reference_markdown;
@@ -90,6 +88,7 @@ pub use manual::reference_markdown;
 #[doc(hidden)]
 pub use named::{Named, named};
 pub(crate) use real::Directives;
+pub(crate) use schema::MAX_DAYS;
 #[cfg(feature = "lab")]
 pub(crate) use write::have_same_plan;
 pub use write::{action_text, command_line, write};

@@ -14,6 +14,7 @@ use super::session::{AnyScreen, Session, is_ctrl_c};
 use super::theme::Background;
 use super::{Model, Msg, lesson::LessonPlayer};
 use crate::base::Dur;
+use crate::base::halt;
 use crate::platform::terminal::{has_light_background, read_event, wait_for_hangup};
 
 /// One frame at 60 Hz.
@@ -73,10 +74,10 @@ pub fn show(session: &mut Session) -> io::Result<()> {
         hook(info);
     }));
     execute!(io::stdout(), EnableMouseCapture)?;
-    let result = event_loop(session, &mut terminal, background);
+    let result = halt::catch(|| event_loop(session, &mut terminal, background));
     execute!(io::stdout(), DisableMouseCapture)?;
     ratatui::try_restore()?;
-    result
+    result.unwrap_or_else(|halt| halt.raise())
 }
 
 /// Waits up to `wait` for terminal input. Returns false if interrupted by a signal.

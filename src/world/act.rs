@@ -40,6 +40,7 @@ impl World {
     pub fn act(&mut self, action: &Action) {
         self.catch_up_all();
         self.perform(action);
+        self.check_data();
     }
 
     /// Tells the observers what an action, or the end of a fault, has changed.

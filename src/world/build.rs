@@ -55,6 +55,8 @@ impl World {
             faults: Default::default(),
             journal: Default::default(),
             readings: Default::default(),
+            events_of_retries: 0,
+            events_since_data_check: 0,
             tap: None,
             last_write: None,
             declared: plan.declared(),

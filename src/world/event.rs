@@ -1,7 +1,7 @@
 //! The events of a run, and who handles each.
 
 use super::World;
-use crate::base::SimTime;
+use crate::base::{SimTime, halt};
 use crate::trace::{ConnId, FactId, HostId};
 
 /// An event in the queue.
@@ -42,6 +42,7 @@ pub enum Ev {
 impl World {
     /// Dispatches the next event if it is due by `t`. Sets `self.limit` to `limit` first.
     pub(super) fn dispatch_next(&mut self, t: SimTime, limit: SimTime) -> bool {
+        halt::if_interrupted();
         let Some((at, ev)) = self.queue.pop_until(t) else { return false };
         self.limit = limit;
         debug_assert!(at >= self.now, "time never goes back");
@@ -75,7 +76,18 @@ impl World {
             Ev::Writeback { host, life: _ } => self.writeback(host),
             Ev::Step(i) => self.take_step(i as usize),
         }
+        self.check_data_if_due();
         true
+    }
+
+    fn is_of_retry(&self, ev: Ev) -> bool {
+        let (Ev::Syn { conn, generation }
+        | Ev::SynAck { conn, generation }
+        | Ev::Refused { conn, generation }) = ev
+        else {
+            return false;
+        };
+        self.net.current(conn, generation).is_some_and(|conn| conn.is_retry)
     }
 }
 

@@ -35,6 +35,7 @@
 mod act;
 mod build;
 mod conf_file;
+mod data_limit;
 pub(crate) mod dataset;
 mod deprecated;
 mod event;
@@ -151,6 +152,9 @@ pub struct World {
     faults: faults::Faults,
     pub(crate) journal: journal::Journal,
     readings: readings::Readings,
+    /// These are not in the digest. See `parking`.
+    events_of_retries: u64,
+    events_since_data_check: usize,
     /// `None` unless somebody watches the run.
     tap: Option<probe::tap::Tap>,
     last_write: Option<probe::last_write::LastWrite>,

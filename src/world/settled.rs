@@ -7,7 +7,7 @@
 
 use super::plan::Start;
 use super::{World, host::Program, turn::context};
-use crate::base::{Dur, Id as _, Rng, SimTime, rng::Counter};
+use crate::base::{Dur, Id as _, Rng, SimTime, halt, rng::Counter};
 use crate::redis::bus::{self, Bus, packet::Packet, settled::PongTimes};
 use crate::redis::{Cx, Effect, NodesImage};
 use crate::trace::{ConnId, HostId};
@@ -80,6 +80,8 @@ impl World {
 
     /// Calls `change` with a node's bus. Its effects stay in the outbox.
     fn change_bus(&mut self, id: HostId, change: impl FnOnce(&mut Bus, &mut Cx<'_>, &bus::Host)) {
+        // Joining a large cluster is one event that takes seconds.
+        halt::if_interrupted();
         let host = &mut self.hosts[id];
         if let Some(Program::Server(server)) = &mut host.program {
             server.with_bus(&mut context!(self, id, host), change);

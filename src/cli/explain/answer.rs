@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use crate::base::halt::unless_interrupted;
 use crate::base::{Dur, SimTime, tr};
 use crate::cli::{causes, ending::Ending, outages};
 use crate::explain::blame::just_before;
@@ -220,8 +221,9 @@ fn add_obstacles(report: &mut Report, w: &World, recap: &Recap) {
 
 fn add_obstacles_at(report: &mut Report, w: &World, master: &String, moment: SimTime) {
     let mut earlier = World::new(w.plan.clone(), w.seed, w.trace.level);
-    earlier.run_until_formed();
-    earlier.run_until(moment);
+    if unless_interrupted(|| earlier.run_until(moment)).is_none() {
+        return;
+    }
     let mut lost = Summary::of(&earlier).lost;
     lost.retain(|lost| lost.masters.contains(master));
     let Some(Lost { causes, .. }) = lost.first().filter(|lost| !lost.causes.is_empty()) else {

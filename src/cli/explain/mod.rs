@@ -16,6 +16,7 @@ use std::{process::ExitCode, sync::Arc, sync::atomic::Ordering};
 
 use super::servers::{self, ServerOptions};
 use super::{Format, ending::Ending, finish, output, overrides::Overrides, stop_on_ctrl_c};
+use crate::base::halt::unless_interrupted;
 use crate::base::{Error, Lang, error, text, tr};
 use crate::check::Outcome;
 use crate::cli::destinations::Destinations;
@@ -136,7 +137,8 @@ fn try_run(args: &ExplainArgs) -> Result<ExitCode, Error> {
     else {
         return Ok(Exit::Interrupted.into());
     };
-    let is_stopped = run.is_stopped();
+    let has_ended = !run.is_stopped();
+    let mut is_stopped = !has_ended;
     let outcome = run.finish(&scenario.script);
     let w = &outcome.world;
     if let Some(dir) = &args.log {
@@ -145,22 +147,23 @@ fn try_run(args: &ExplainArgs) -> Result<ExitCode, Error> {
     let ending = Ending::of_run(&outcome);
     let mut reruns = None;
     if args.wants_reruns(w) && !is_stopped {
-        reruns = args.rerun(source, &scenario, &outcome, &ending)?;
-        if reruns.is_none() {
-            return Ok(Exit::Interrupted.into());
-        }
+        reruns = unless_interrupted(|| args.rerun(source, &scenario, &outcome, &ending))
+            .unwrap_or(Ok(None))?;
+        is_stopped = reruns.is_none();
     }
     let reruns = reruns.as_ref();
     let mut rehearsed = None;
     if args.wants_plan(&ending) && !is_stopped {
-        rehearsed = Rehearsed::rehearse(&outcome);
-        if rehearsed.is_none() {
-            return Ok(Exit::Interrupted.into());
-        }
+        rehearsed = unless_interrupted(|| Rehearsed::rehearse(&outcome)).flatten();
+        is_stopped = rehearsed.is_none();
+    }
+    if is_stopped && has_ended {
+        output::warn(tr!("stopped before all reruns were done", "已中止，重跑没有全部完成"));
     }
     let rehearsed = rehearsed.as_ref();
     // The result is printed even if the rehearsal cannot be saved.
-    let saved = args.save.as_deref().map(|path| plan::save(path, &scenario, rehearsed));
+    let save_to = if is_stopped { None } else { args.save.as_deref() };
+    let saved = save_to.map(|path| plan::save(path, &scenario, rehearsed));
     match args.format {
         Format::Text => {
             let mut report = report(args, &scenario, w, &ending, rehearsed, reruns);

@@ -5,6 +5,7 @@ use std::process::ExitCode;
 use std::time::Instant;
 
 use super::{HuntArgs, summary::steps_table};
+use crate::base::halt::unless_interrupted;
 use crate::base::{Error, Lang, error, text, tr};
 use crate::cli::exit::Exit;
 use crate::cli::{Job, format_progress, output};
@@ -43,12 +44,13 @@ pub(super) fn run(
         description: &description,
         lang: Lang::current(),
     };
-    Lang::En.scope(|| {
+    let compare = || {
         duel.run_aimed(&aimed, &referee);
         if duel.ways(Which::New) == 0 || args.seeds.is_some() {
             duel.run_seeds(seeds, &referee);
         }
-    });
+    };
+    Lang::En.scope(|| unless_interrupted(compare));
     referee.job.bar.finish_and_clear();
     if let Some(error) = duel.error() {
         return Err(error.clone());

@@ -13,6 +13,7 @@ use indicatif::ProgressBar;
 
 use super::servers::{ServerOptions, describe_server_as, witnesses};
 use super::{finish, format_progress, output, overrides::Overrides, progress_bar, stop_on_ctrl_c};
+use crate::base::halt::unless_interrupted;
 use crate::base::{Dur, Error, Lang, error, text, tr};
 use crate::check::Invariant;
 use crate::check::invariant::violable;
@@ -409,7 +410,8 @@ fn conclude(
         && args.report.is_none()
     {
         let found = search.scenario_of(seed);
-        let (small, runs) = shrink_with_progress(&found, &broken, stop);
+        let shrunk = unless_interrupted(|| shrink_with_progress(&found, &broken, stop));
+        let (small, runs) = shrunk.unwrap_or_else(|| (found.clone(), 0));
         reduced = Some(Reduced { original: found, reduced_scenario: small, broken, runs });
     }
     // The finding is printed even if it cannot be saved, and saved even if it cannot be printed.

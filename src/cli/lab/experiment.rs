@@ -6,6 +6,7 @@ use std::{process::ExitCode, sync::OnceLock};
 
 use super::LabArgs;
 use super::outputs::{Finished, Outputs, remove_leftovers};
+use crate::base::halt::unless_interrupted;
 use crate::base::{Dur, Error, Lang, error, text, tr};
 use crate::cli::exit::Exit;
 use crate::cli::servers::{ServerOptions, write_logs};
@@ -398,7 +399,9 @@ fn run_trials(
         if todo.is_empty() {
             break;
         }
-        for (point, row, length) in par_filter_map(todo.len(), |i| run(todo[i])) {
+        for (point, row, length) in
+            par_filter_map(todo.len(), |i| unless_interrupted(|| run(todo[i]))?)
+        {
             rows.push(row);
             lengths[point].extend(length);
         }

@@ -6,7 +6,7 @@ use std::hash::{BuildHasher as _, RandomState};
 use std::time::{SystemTime, UNIX_EPOCH};
 use std::{collections::BTreeMap, path::PathBuf, process::ExitCode};
 
-use super::{finish, output, overrides::Overrides, servers::ServerOptions, stop_on_ctrl_c};
+use super::{finish, interrupt::stop_flag, output, overrides::Overrides, servers::ServerOptions};
 use crate::base::release::REDIS_7_0;
 use crate::base::{Error, error, text, tr};
 use crate::platform::{UnixOnly, process};
@@ -156,7 +156,7 @@ fn serve(args: &ServeArgs) -> Result<(), Error> {
         pace: args.speed.pace(),
         control: args.control,
     };
-    let stop = stop_on_ctrl_c();
+    let stop = stop_flag();
     let mut server = Server::try_open(&scenario, source, options)?;
     server.set_speed(args.speed);
     if args.maintenance {
@@ -174,7 +174,7 @@ fn serve_programs(args: &ServeArgs) -> Result<(), Error> {
     }
     let seed = args.seed.unwrap_or_else(|| RandomState::new().hash_one(std::process::id()));
     let options = Options { seed, pace: args.speed.pace(), control: args.control };
-    let stop = stop_on_ctrl_c();
+    let stop = stop_flag();
     let mut server = Server::try_for_programs(&universe()?, args.while_used, options)?;
     server.set_speed(args.speed);
     live::run(server, &stop)

@@ -7,10 +7,11 @@ use std::sync::Arc;
 
 use super::VerifyArgs;
 use super::virtual_time::{check_trials, judge_recording, real_side};
+use crate::base::halt::unless_interrupted;
 use crate::base::{Error, Lang, error, text, tr};
 use crate::cli::destinations::Destinations;
 use crate::cli::exit::Exit;
-use crate::cli::{Format, Job, output};
+use crate::cli::{Format, Job, format_progress, output};
 use crate::fidelity::agreement::{Agreement, Judged, Judgement};
 use crate::files::{path_error, replace_file};
 use crate::hunt::duel::{Both, Case, Difference, Effort, Judge, Origin, Ruling, Side};
@@ -69,13 +70,14 @@ pub(super) fn all(args: &VerifyArgs, programs: &[Arc<Executable>]) -> Result<Exi
     // The table is a page of the book.
     let lang = if args.table.is_some() { Lang::En } else { args.format.lang() };
     let mut agreement = Agreement::new(programs, args.trials, args.simulated);
-    for subject in &subjects {
+    'survey: for subject in &subjects {
         let mut results = Vec::new();
         for (program, judge) in programs.iter().zip(&mut judges) {
-            let judgement = lang.scope(|| compare(args, subject, program, judge, &job))?;
+            let compared =
+                lang.scope(|| unless_interrupted(|| compare(args, subject, program, judge, &job)));
+            let Some(judgement) = compared.transpose()? else { break 'survey };
             if !job.advance(1) {
-                job.bar.finish_and_clear();
-                return Ok(Exit::Interrupted.into());
+                break 'survey;
             }
             // All of them take hours.
             if let Judgement::Differs(harms) = &judgement
@@ -89,12 +91,19 @@ pub(super) fn all(args: &VerifyArgs, programs: &[Arc<Executable>]) -> Result<Exi
         agreement.scenarios.push(Judged { name: subject.name(), results });
     }
     job.bar.finish_and_clear();
+    if job.is_stopped() {
+        let done = format_progress(agreement.scenarios.len() as u64, subjects.len() as u64);
+        output::warn(tr!("stopped after {done} scenarios", "已中止，完成了 {done} 个场景"));
+    }
     if args.format == Format::Json {
         output::json(&agreement)?;
-    } else {
+    } else if !agreement.scenarios.is_empty() {
         let mut report = output::report();
         agreement.describe(&mut report);
         output::show(&report)?;
+    }
+    if job.is_stopped() {
+        return Ok(Exit::Interrupted.into());
     }
     if let Some(path) = &args.table {
         replace_file(path, lang.scope(|| agreement.markdown()).as_bytes())?;

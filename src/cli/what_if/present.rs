@@ -10,7 +10,7 @@ use super::json::version_name;
 use super::{Format, Job, NamedText, WhatIfArgs, output};
 use crate::base::{Error, error, text, tr};
 use crate::cli::exit::Exit;
-use crate::cli::{ExitOnCtrlC, progress_bar};
+use crate::cli::{progress_bar, stop_on_ctrl_c};
 use crate::files::{replace_file, shell_quote};
 use crate::redis_output::paste::{Kind, kind};
 use crate::report::{Report, Tone};
@@ -273,10 +273,10 @@ impl CurrentState {
     }
 }
 
-/// Shows the progress of the rehearsals. Ctrl-C ends the program, because there is nothing to save
+/// Shows the progress of the rehearsals. Ctrl-C ends the command, because there is nothing to save
 /// and a single rehearsal can take seconds.
 fn rehearse(trouble: &mut Trouble, evidence: &Evidence, job: &Job) {
-    let _exit = ExitOnCtrlC::new();
+    stop_on_ctrl_c();
     let bar = progress_bar(0, &tr!("rehearsals", "次演练"));
     let rehearsals = Job { bar, stop: job.stop.clone() };
     trouble.rehearse(evidence, &rehearsals);

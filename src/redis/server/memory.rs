@@ -3,6 +3,7 @@
 use super::Server;
 use super::command::{CommandFlags, Spec};
 use super::dispatch::CombinedFlags;
+use crate::base::halt::{Halt, KEY_BYTES, MAX_DATA_BYTES};
 use crate::params::MaxmemoryPolicy;
 
 pub(crate) const OOM: &str = "OOM command not allowed when used memory > 'maxmemory'.";
@@ -12,6 +13,19 @@ impl Server {
     pub fn used_memory(&self) -> u64 {
         let (_, data) = self.db.keys_and_bytes();
         data + self.backlog_memory()
+    }
+
+    /// Returns what the data counts towards the simulator's own limit.
+    pub(crate) fn stored_bytes(&self) -> u64 {
+        let (keys, bytes) = self.db.stored_keys_and_bytes();
+        bytes.max(keys * KEY_BYTES)
+    }
+
+    /// For commands that can write any amount of data before the world gets to check the limit.
+    pub(crate) fn halt_if_too_large(&self) {
+        if self.stored_bytes() > MAX_DATA_BYTES {
+            Halt::TooMuchData.raise();
+        }
     }
 
     pub(crate) fn backlog_memory(&self) -> u64 {

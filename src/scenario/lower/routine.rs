@@ -1,6 +1,7 @@
 //! Converts the steps that are decided during the run: selectors, `for`, `times` and rolling
 //! restarts.
 
+use std::collections::BTreeSet;
 use std::ops::Range;
 
 use serde_spanned::Spanned;
@@ -221,18 +222,18 @@ impl Lower {
         Some(selector.to_string())
     }
 
+    pub(super) fn count_places(&self, group: Group) -> usize {
+        BTreeSet::from_iter(self.nodes.iter().filter_map(|node| group.name_in(&node.place))).len()
+    }
+
     fn check_supply(&mut self, word: &Spanned<String>, group: Group, wanted: usize) {
         let sentinels = self.nodes.iter().filter(|node| node.sentinel.is_some()).count();
-        let mut places =
-            Vec::from_iter(self.nodes.iter().filter_map(|node| group.name_in(&node.place)));
-        places.sort();
-        places.dedup();
         // Steps can change the roles of servers.
         let most = match group {
             Group::Node => self.nodes.len(),
             Group::Master | Group::Replica => self.nodes.len() - sentinels,
             Group::Sentinel => sentinels,
-            Group::Host | Group::Rack | Group::Zone => places.len(),
+            Group::Host | Group::Rack | Group::Zone => self.count_places(group),
         };
         if most >= wanted || self.may_lack_names {
             return;
@@ -258,9 +259,7 @@ impl Lower {
         let mut last = None;
         for (i, step) in self.steps.iter().enumerate() {
             let length = match Routine::of(&step.action) {
-                Some(Routine::Fault(Schedule { times, every, lasts })) => {
-                    every.0 * u64::from(times - 1) + lasts.unwrap_or_default()
-                }
+                Some(Routine::Fault(schedule)) => schedule.length_with(schedule.every.0),
                 Some(Routine::Rolling(rolling)) => {
                     let nodes = self.steps[i + 1].action.node().unwrap_or_default();
                     rolling.down * nodes.split(SEPARATOR).count() as u64

@@ -1,18 +1,17 @@
 //! Limits on what all clients and steps of a scenario ask for together. Each number has a range of
-//! its own, but their products can still exceed any machine's memory.
+//! its own, but their products can still exceed any machine's memory, or anybody's patience.
 
 use super::{Lower, MAX_CLIENTS, clients::CLIENTS, too_many};
+use crate::base::halt::{KEY_BYTES, MAX_DATA_BYTES};
 use crate::base::{Dur, tr};
+use crate::check::recovery::{ATTEMPTS, MAX_RUN_DAYS, MAX_RUN_TIME, sync_time};
 use crate::files::size;
 use crate::redis::tools::clients::{AppSpec, ClientSpec, workload::Load};
-use crate::world::plan::Action;
+use crate::world::plan::{Action, Plan};
+use crate::world::routine::{Group, Routine, SEPARATOR, Selector};
 
 /// Maximum number of workers of all clients together.
 pub(crate) const MAX_WORKERS: u64 = 1_000_000;
-/// Maximum size in bytes of the data that a scenario writes.
-pub(crate) const MAX_DATA_BYTES: u64 = 4 << 30;
-/// The size of a key without its value, in bytes.
-const KEY_BYTES: u64 = 100;
 
 impl Lower {
     /// Checks the totals of a run that lasts until `end`. Errors point at `place`.
@@ -26,8 +25,11 @@ impl Lower {
             }
             bytes += keys_written(app, end) * (KEY_BYTES + u64::from(app.value_size));
         }
-        for step in &self.steps {
-            bytes = bytes.saturating_add(populated_bytes(&step.action).unwrap_or(0));
+        for (i, step) in self.steps.iter().enumerate() {
+            if let Some(on_one_node) = populated_bytes(&step.action) {
+                bytes =
+                    bytes.saturating_add(on_one_node.saturating_mul(self.nodes_reached(i) as u64));
+            }
         }
         if self.clients.len() > MAX_CLIENTS && self.problems.is_empty() {
             self.report(place.clone(), too_many(CLIENTS, MAX_CLIENTS), "");
@@ -56,6 +58,79 @@ impl Lower {
             self.report(place, message, help);
         }
     }
+
+    /// Returns how many different nodes a step can reach with all its repeats.
+    fn nodes_reached(&self, step: usize) -> usize {
+        let routine = step.checked_sub(1).and_then(|i| Routine::of(&self.steps[i].action));
+        let Some(Routine::Fault(schedule)) = routine else { return 1 };
+        let mut reached = 0;
+        for word in self.steps[step].action.node().unwrap_or_default().split(SEPARATOR) {
+            let (at_once, among) = Selector::parse(word).map_or((1, 1), |it| self.choice_of(&it));
+            reached += among.min(at_once.saturating_mul(schedule.times as usize));
+        }
+        reached
+    }
+
+    /// Returns how many servers a selector chooses at the start of a run, and among how many.
+    fn choice_of(&self, selector: &Selector) -> (usize, usize) {
+        let servers = self.nodes.iter().filter(|node| node.sentinel.is_none()).count();
+        let masters = self.layout.iter().filter(|node| node.master.is_none()).count().max(1);
+        let replicas = servers.saturating_sub(masters);
+        let in_shard = replicas.div_ceil(masters);
+        let size_of = |group| match group {
+            Group::Master => masters,
+            Group::Replica => replicas,
+            _ => servers,
+        };
+        match *selector {
+            Selector::MasterOf(_) => (1, 1),
+            Selector::ReplicaOf(_) => (1, in_shard),
+            Selector::ReplicasOf(_) => (in_shard, in_shard),
+            Selector::All(group) => (size_of(group), size_of(group)),
+            Selector::Any(count, group) if group.is_place() => {
+                (count.saturating_mul(servers.div_ceil(self.count_places(group).max(1))), servers)
+            }
+            Selector::Any(count, group) => (count, size_of(group)),
+        }
+    }
+
+    /// Checks how long a run without an `end` can take. Errors point at `place`.
+    pub(super) fn check_length(&mut self, plan: &Plan, place: std::ops::Range<usize>) {
+        let steps = latest_end_of_steps(plan);
+        let help = if steps > MAX_RUN_TIME {
+            tr!("lower `times`, `every` or the pauses", "请调低 `times`、`every` 或间隔时间")
+        } else if sync_time(plan).0 > (MAX_RUN_TIME - steps).0 / ATTEMPTS {
+            tr!(
+                "it waits for up to {ATTEMPTS} full synchronisations. Raise the rates in [data], \
+                 or set `end`",
+                "运行最多要等待 {ATTEMPTS} 次全量同步。请调高 [data] 中的速率，或设置 `end`"
+            )
+        } else {
+            return;
+        };
+        let message = tr!(
+            "the run could last more than {MAX_RUN_DAYS} simulated days",
+            "这次运行的模拟时间可能超过 {MAX_RUN_DAYS} 天"
+        );
+        self.report(place, message, help);
+    }
+}
+
+/// Returns when the steps are over if each interval is as long as it can be.
+fn latest_end_of_steps(plan: &Plan) -> Dur {
+    let mut last = Dur::ZERO;
+    for (i, step) in plan.steps.iter().enumerate() {
+        let length = match plan.routine_at(i) {
+            Some(Routine::Fault(schedule)) => schedule.length_with(schedule.every.1),
+            Some(Routine::Rolling(rolling)) => {
+                let nodes = step.action.node().unwrap_or_default().split(SEPARATOR).count();
+                (rolling.down + rolling.pause) * nodes as u64
+            }
+            None => Dur::ZERO,
+        };
+        last = last.max(step.at + length);
+    }
+    last
 }
 
 /// Estimates how many different keys a client writes. The speed of workers is not known in advance,

@@ -17,7 +17,8 @@ pub type Named<T> = Vec<(Spanned<String>, Spanned<T>)>;
 pub struct Time(pub Dur);
 
 /// Maximum duration in a scenario.
-const MAX_DURATION: Dur = Dur::secs(31 * 86_400);
+pub(crate) const MAX_DAYS: u64 = 31;
+const MAX_DURATION: Dur = Dur::secs(MAX_DAYS * 86_400);
 
 /// The least and the greatest of some durations.
 #[derive(Clone, Copy)]
@@ -113,8 +114,8 @@ impl FromValue for Time {
 fn duration(text: &str) -> Result<Dur, Error> {
     match Dur::parse(text)? {
         found if found > MAX_DURATION => Err(error!(
-            "`{text}` is too long: the maximum is 31 days",
-            "`{text}` 太长，最长为 31 天"
+            "`{text}` is too long: the maximum is {MAX_DAYS} days",
+            "`{text}` 太长，最长为 {MAX_DAYS} 天"
         )),
         found => Ok(found),
     }

@@ -39,6 +39,13 @@ pub(crate) struct Schedule {
     pub lasts: Option<Dur>,
 }
 
+impl Schedule {
+    /// Returns the time from the first fault to the end of the last, if they are this far apart.
+    pub fn length_with(self, interval: Dur) -> Dur {
+        interval * u64::from(self.times - 1) + self.lasts.unwrap_or_default()
+    }
+}
+
 impl Routine {
     pub fn to_action(self) -> Action {
         let json = serde_json::to_string(&self).expect("a routine has only numbers");

@@ -7,6 +7,7 @@ mod errors;
 mod files;
 mod ignored;
 mod inputs;
+mod interrupted;
 mod pipes;
 mod reports;
 mod stdout;

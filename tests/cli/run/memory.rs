@@ -4,9 +4,12 @@ use crate::support::memory::{self, Measured};
 use crate::support::program::program;
 
 fn run(part: &str) -> Measured {
+    run_file(&format!("title = 't'\nend = '1s'\n[cluster]\nform = 'nodes.conf'\n{part}"))
+}
+
+fn run_file(text: &str) -> Measured {
     let dir = tempfile::tempdir().expect("a folder");
     let file = dir.path().join("large.toml");
-    let text = format!("title = 't'\nend = '1s'\n[cluster]\nform = 'nodes.conf'\n{part}");
     std::fs::write(&file, text).expect("a file");
     memory::run(program(["run"]).arg(&file))
 }
@@ -36,5 +39,50 @@ fn totals_beyond_the_limits_are_rejected() {
     ] {
         let rejected = run(&part);
         assert!(rejected.code == Some(2) && rejected.text.contains(reason), "{}", rejected.text);
+    }
+}
+
+#[test]
+fn the_estimate_of_data_counts_roles_and_repeats() {
+    // Each node would get 1.5 GB. DEBUG is not enabled, so an accepted scenario writes nothing.
+    for (node, times, is_too_much) in [
+        ("all masters", 1, true),
+        ("any 3 nodes", 1, true),
+        ("any master", 3, true),
+        ("any master", 2, false),
+        ("n1", 30, false),
+    ] {
+        let command = format!("{{ node = '{node}', run = 'DEBUG POPULATE 1500 k 1000000' }}");
+        let step = format!("at = '0s'\ndo.command = {command}\ntimes = {times}\nevery = '10ms'");
+        let result = run(&format!("config.enable-debug-command = 'no'\n[[step]]\n{step}"));
+        assert_eq!(result.text.contains("more than 4 GiB"), is_too_much, "{step}: {}", result.text);
+    }
+}
+
+#[test]
+fn a_run_that_could_last_for_years_is_rejected() {
+    let kill = "[[step]]\nat = '1s'\ndo.kill = 'n2'\nfor = '1s'";
+    for rest in [
+        format!("{kill}\ntimes = 10000\nevery = '31d'"),
+        format!("{kill}\ntimes = 100\nevery = '2s..31d'"),
+        format!("[data]\nsize = '1000gb'\nload-rate = '100kb'\n{kill}"),
+    ] {
+        let result = run_file(&format!("title = 't'\n[replication]\n{rest}"));
+        assert!(result.text.contains("more than 365"), "{rest}: {}", result.text);
+        assert_eq!(result.code, Some(2));
+    }
+}
+
+#[test]
+#[ignore = "slow: .ci/run slow"]
+fn a_run_stops_once_it_has_too_much_data() {
+    let script = "EVAL \"for i = 1, 100 do redis.call('setrange', i, 200000000, 'x') end\" 0";
+    for rest in [
+        "[[client]]\nkind = 'app'\nworkers = 10\nkeys = 20000\nvalue-size = 1000000".into(),
+        format!("[[step]]\nat = '1s'\ndo.command = {{ node = 'n1', run = {script:?} }}"),
+    ] {
+        let result = run_file(&format!("title = 't'\n[replication]\nreplicas = 0\n{rest}"));
+        assert!(result.text.contains("the run was stopped"), "{rest}: {}", result.text);
+        assert_eq!(result.code, Some(2));
     }
 }

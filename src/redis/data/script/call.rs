@@ -93,6 +93,7 @@ impl RunCtx<'_, '_> {
             return Err(why);
         }
         let reply = self.server.call(self.cx, self.caller, spec, &words);
+        self.server.halt_if_too_large();
         Ok(reply.unwrap_or(resp::Value::Nil))
     }
 
