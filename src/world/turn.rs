@@ -184,6 +184,8 @@ impl World {
         let h = &mut self.hosts[host];
         let Some(program) = &mut h.program else { return };
         debug_assert!(self.outbox.is_empty());
+        // No prediction outlasts an input.
+        h.cron.idle_runs = 0;
         if h.waits_for.take().is_some() {
             // The turn is resuming after a blocking call, so restore the effects that were deferred
             // during the call.
