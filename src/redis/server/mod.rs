@@ -592,14 +592,20 @@ impl Server {
             self.flush_aof(cx, false);
         }
         self.repl.open_window(cx, &self.conf);
+        if !self.repl.replicas.is_empty() {
+            self.write_to_replicas(cx);
+        }
+        if self.slot_migrations.in_progress {
+            self.flush_slot_migrations(cx);
+        }
+    }
+
+    fn write_to_replicas(&mut self, cx: &mut Cx<'_>) {
         self.repl.flush(|replica, missed| cx.send(replica, missed));
         let replicas = self.repl.replicas.len();
         self.repl.enforce_output_limits(cx, &self.conf);
         if self.repl.replicas.len() < replicas {
             self.refresh_good_replicas(cx.now.unix());
-        }
-        if self.slot_migrations.in_progress {
-            self.flush_slot_migrations(cx);
         }
     }
 

@@ -240,6 +240,12 @@ impl World {
         if matches!(latest.role, Role::Replica { .. }) && is_cluster_replica(h) {
             return;
         }
+        self.update_stance(host);
+    }
+
+    fn update_stance(&mut self, host: HostId) {
+        let latest = &self.stances.latest[host.index()];
+        let h = &self.hosts[host];
         let is_long_busy = h.busy_until >= self.now + MIN_OUTAGE;
         let busy_until = if is_long_busy { h.busy_until } else { latest.busy_until };
         let work = match latest.role {
@@ -310,8 +316,13 @@ impl World {
     }
 
     fn role_of_sentinel(&self, sentinel: &Sentinel) -> Role {
-        let addresses = sentinel.group_order.iter().map(|&group| sentinel.current_address(group));
-        Role::Sentinel { masters: addresses.filter_map(|at| self.host_at(at)).collect() }
+        let mut masters = SmallVec::new();
+        for &group in &sentinel.group_order {
+            if let Some(master) = self.host_at(sentinel.current_address(group)) {
+                masters.push(master);
+            }
+        }
+        Role::Sentinel { masters }
     }
 
     fn answer_of(&self, host: &Host, server: &Server) -> Answer {

@@ -4,6 +4,8 @@
 //! Items are ordered by their `place`, which is either a sort key chosen by the caller or a fixed
 //! hash of the key. The order is therefore the same in every run.
 
+use std::cmp::Ordering;
+
 use triomphe::Arc;
 
 use crate::base::Bytes;
@@ -36,7 +38,15 @@ struct Item<T> {
 
 /// Binary-searches a leaf. Returns `Ok` with the key's index, or `Err` with the insertion point.
 fn search<T>(leaf: &[Item<T>], place: u64, key: &[u8]) -> Result<usize, usize> {
-    leaf.binary_search_by(|item| item.sort_key.cmp(&place).then_with(|| (*item.key).cmp(key)))
+    let mut index = leaf.partition_point(|item| item.sort_key < place);
+    while let Some(item) = leaf.get(index).filter(|item| item.sort_key == place) {
+        match (*item.key).cmp(key) {
+            Ordering::Less => index += 1,
+            Ordering::Equal => return Ok(index),
+            Ordering::Greater => break,
+        }
+    }
+    Err(index)
 }
 
 /// Returns which child of a branch at `depth` contains `place`.
