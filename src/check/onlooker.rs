@@ -16,6 +16,8 @@ type Look = dyn Fn(&World) -> bool + Send + Sync + RefUnwindSafe;
 pub(crate) struct Onlooker {
     look: Option<Arc<Look>>,
     events: u32,
+    /// [`World::dispatched`] at the last look. It lacks crons, and includes parked links.
+    dispatched: u64,
     has_stopped: bool,
 }
 
@@ -25,16 +27,18 @@ impl Onlooker {
         Onlooker { look: Some(Arc::new(look)), ..Onlooker::default() }
     }
 
-    /// Stops the run before it has dispatched more than this many events.
+    /// Stops the run when it has dispatched about this many events.
     pub fn with_limit(events: u64) -> Onlooker {
         Onlooker::new(move |world| world.dispatched() + u64::from(EVENTS_PER_LOOK) <= events)
     }
 
     pub(super) fn count_event(&mut self, world: &World) {
         self.events += 1;
-        if self.events < EVENTS_PER_LOOK {
+        let dispatched = world.dispatched().saturating_sub(self.dispatched);
+        if self.events < EVENTS_PER_LOOK && dispatched < u64::from(EVENTS_PER_LOOK) {
             return;
         }
+        self.dispatched = world.dispatched();
         self.events = 0;
         self.has_stopped |= self.look.as_ref().is_some_and(|look| !look(world));
     }

@@ -38,3 +38,14 @@ impl EarlierRule {
         has_changed
     }
 }
+
+/// Gives a cluster the digests that it had in this model. Returns whether they are different now.
+pub(super) fn restore_digests(plan: &mut Plan, model: u32) -> bool {
+    let is_concerned = model <= 18 && plan.nodes.iter().any(|node| node.conf.cluster_enabled);
+    if is_concerned {
+        for node in &mut plan.nodes {
+            Arc::make_mut(&mut node.conf).digests_retries = true;
+        }
+    }
+    is_concerned
+}

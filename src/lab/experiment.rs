@@ -11,7 +11,7 @@ use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
-use super::earlier_rules::EARLIER_RULES;
+use super::earlier_rules::{EARLIER_RULES, restore_digests};
 use super::metric::{self, Metric};
 use super::store;
 use super::{
@@ -387,8 +387,8 @@ impl Experiment {
         }
     }
 
-    /// Gives Valkey the rules that it had in the model of a folder. Returns a note if that changes
-    /// anything.
+    /// Goes back to the rules and digests of the model of a folder. Returns a note if that changes
+    /// a rule.
     pub(crate) fn adopt_rules_of(&mut self, dir: &Path) -> Option<String> {
         let model = store::model_of(dir)?;
         let mut restored = BTreeSet::new();
@@ -402,8 +402,11 @@ impl Experiment {
             }
         }
         self.has_earlier_rule = !restored.is_empty();
+        for scenario in &mut self.scenarios {
+            self.has_earlier_rule |= restore_digests(Arc::make_mut(&mut scenario.plan), model);
+        }
         let options = Vec::from_iter(restored).join(" ");
-        self.has_earlier_rule.then(|| {
+        (!options.is_empty()).then(|| {
             tr!(
                 "Valkey keeps the rules that it had when this experiment began. To replay one of \
                  its trials, add `{options}`",

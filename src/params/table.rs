@@ -174,6 +174,8 @@ macro_rules! directives {
             pub(crate) starts_settled: bool,
             /// Whether its deployment is checked for having formed as rarely as real ones.
             pub(crate) forms_like_real: bool,
+            /// Whether its retries of refused links are part of the digest, as up to model 18.
+            pub(crate) digests_retries: bool,
             /// Whether the rest of the run ignores the node until a step starts it.
             pub(crate) is_late: bool,
             pub(crate) written: super::written::Written,
@@ -192,6 +194,7 @@ macro_rules! directives {
                     declared: super::Declared::NOTHING,
                     starts_settled: false,
                     forms_like_real: false,
+                    digests_retries: false,
                     is_late: false,
                     written: Default::default(),
                 }

@@ -1,6 +1,8 @@
 //! The context of a program: what it may know of its host, and how it records events and requests
 //! effects.
 
+use std::collections::BTreeMap;
+
 use super::{Addr, DiskWrite, Effect, Message, NodesFile, Refused, Timer};
 use super::{machine::Machine, registry::Registry, rules::Rules};
 use crate::base::{Address, Dur, NodeTime, Quantiles, Release, Rng, SimTime};
@@ -74,9 +76,15 @@ pub struct ConnIds {
     /// Released ids. The most recently released one is reused first.
     pub free: Vec<ConnId>,
     pub next: u32,
+    /// The ids of refused links, which a host gets back when it connects with the same tag.
+    pub(crate) kept: BTreeMap<(HostId, u32), ConnId>,
 }
 
 impl ConnIds {
+    pub(crate) fn take_for(&mut self, host: HostId, tag: u32) -> ConnId {
+        self.kept.remove(&(host, tag)).unwrap_or_else(|| self.take())
+    }
+
     pub fn take(&mut self) -> ConnId {
         self.free.pop().unwrap_or_else(|| {
             self.next += 1;
@@ -162,7 +170,7 @@ impl Cx<'_> {
     }
 
     pub fn connect(&mut self, addr: Addr, tag: u32) -> ConnId {
-        let conn = self.conns.take();
+        let conn = self.conns.take_for(self.host, tag);
         self.out.push(Effect::Connect(conn, addr, tag));
         conn
     }

@@ -47,7 +47,7 @@ impl Rig {
             nodes_conf: None,
             trace: Trace::new(Level::Debug),
             reported: 0,
-            conns: ConnIds { free: Vec::new(), next: 1 },
+            conns: ConnIds { next: 1, ..ConnIds::default() },
             rules: Rules::default(),
             machine: Machine::default(),
             rewrite: Quantiles::default(),

@@ -53,6 +53,7 @@ impl World {
 
     /// Applies an action without regard to other faults.
     pub(super) fn apply(&mut self, action: &Action) {
+        self.unpark_all_links();
         let world = HostId(u32::MAX);
         match action {
             Action::Kill { node } => {

@@ -101,6 +101,8 @@ impl World {
             cron: Default::default(),
             timers: Vec::new(),
             skips_idle_runs: self.plan.host.machine.shortcuts,
+            keeps_refused_links: false,
+            parked: Default::default(),
             last_poll: SimTime::ZERO,
             boots: 0,
             pid: 0,

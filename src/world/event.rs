@@ -48,7 +48,9 @@ impl World {
         debug_assert!(at >= self.now, "time never goes back");
         self.now = at;
         self.ticking = if let Ev::Cron { host, .. } = ev { host } else { HostId(u32::MAX) };
-        if let Some(what) = digest_of(ev) {
+        if let Some(what) = digest_of(ev)
+            && !self.is_of_retry(ev)
+        {
             self.trace.digest.event(self.now.0, what);
         }
         match ev {

@@ -114,6 +114,7 @@ impl World {
 
     /// Starts `node` on `host` with the given pid. The host must not have a running process.
     pub fn join(&mut self, host: HostId, node: NodeSpec, pid: u32) {
+        self.unpark_all_links();
         let h = &mut self.hosts[host];
         debug_assert!(matches!(h.power, Power::Off | Power::Stopped), "the host is free");
         if h.name != node.name {

@@ -191,6 +191,7 @@ impl World {
     /// Ends a fault, and leaves all others in force. Returns whether a node, link or disk has
     /// recovered, if only in part.
     pub(super) fn end_fault(&mut self, id: FaultId, action: &Action) -> bool {
+        self.unpark_all_links();
         let mut targets = Vec::new();
         for (target, list) in &mut self.faults.lists {
             if list.iter().any(|fault| fault.id == Some(id)) {

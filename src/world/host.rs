@@ -3,6 +3,7 @@
 use std::{net::Ipv4Addr, sync::Arc};
 
 use super::inbox::Inbox;
+use super::parking::ParkedLinks;
 use super::plan::{ClockSpec, HostModel, Place};
 use super::real::RealHost;
 use crate::base::{Address, Dur, NodeTime, Rng, SimTime};
@@ -241,6 +242,9 @@ pub struct Host {
     pub boots: u32,
     /// Whether cron runs that have nothing to do are counted instead of run.
     pub(super) skips_idle_runs: bool,
+    /// Whether its bus links keep their ids when they are refused, and so can be parked.
+    pub(super) keeps_refused_links: bool,
+    pub(super) parked: ParkedLinks,
     pub rng: Rng,
     pub pid: u32,
     /// Incremented when the process starts or ends. Events that were scheduled with an older value

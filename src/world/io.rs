@@ -2,7 +2,8 @@
 
 use super::host::{Power, Program};
 use super::inbox::unread_bytes;
-use super::net::{Attempt, CLIENT, ConnState, DELAYED_ACK, Flight, SERVER, Waiting};
+use super::net::{Attempt, CLIENT, ConnState, DELAYED_ACK, Flight, SERVER, SYN_BYTES, Waiting};
+use super::parking::EVENTS_PER_RETRY;
 use super::resend::{Resend, gives_up, next_syn};
 use super::{Ev, World};
 use crate::base::{Address, Dur, Id as _, SimTime};
@@ -22,7 +23,11 @@ impl World {
             // already done the lookup.
             self.stall(host, time);
         }
-        if self.begin_attempt(host, id, addr, tag, at) {
+        let is_node = self.begin_attempt(host, id, addr, tag, at);
+        if self.net.conn(id).is_retry {
+            self.events_of_retries += EVENTS_PER_RETRY;
+        }
+        if is_node {
             self.send_syn(id, at);
         } else if addr.ip.host_name().is_some()
             || self.hosts.iter().any(|h| h.address() == addr.ip && h.power != Power::Off)
@@ -30,7 +35,7 @@ impl World {
             // The name does not resolve, or the machine is running but none of its nodes uses this
             // port.
             let generation = self.net.conn(id).generation;
-            let rtt = self.net.latency(id, CLIENT, 60, at);
+            let rtt = self.net.latency(id, CLIENT, SYN_BYTES, at);
             self.queue.push(at + rtt, Ev::Refused { conn: id, generation });
         }
         // Otherwise no machine has this address, and the SYN is never answered.
@@ -45,16 +50,34 @@ impl World {
         tag: u32,
         at: SimTime,
     ) -> bool {
-        // The process may be down, but its machine is still at that address.
-        let found = self.listeners.get(&addr).or_else(|| self.machines.get(&addr)).copied();
+        let found = self.owner_of_address(addr);
         let (server, bus) = found.unwrap_or((host, false));
-        let zones_differ = self.hosts[host].place.zone != self.hosts[server].place.zone;
+        let zones_differ = self.zones_differ(host, server);
         let real = matches!(self.hosts[host].program, Some(Program::Outside(_)));
         self.net.open(id, Attempt { client: host, server, bus, zones_differ, real, tag, at });
         if self.hosts[host].real.is_none() && self.hosts[host].rules.cluster.no_delay {
             self.net.conn_mut(id).set_no_delay(host);
         }
         found.is_some()
+    }
+
+    /// Returns the node at an address, and whether that is its bus port.
+    pub(super) fn owner_of_address(&self, addr: Addr) -> Option<(HostId, bool)> {
+        // The process may be down, but its machine is still at that address.
+        self.listeners.get(&addr).or_else(|| self.machines.get(&addr)).copied()
+    }
+
+    pub(super) fn zones_differ(&self, a: HostId, b: HostId) -> bool {
+        self.hosts[a].place.zone != self.hosts[b].place.zone
+    }
+
+    /// Queues the arrival of a SYN, or of its refusal.
+    fn queue_for_attempt(&mut self, at: SimTime, id: ConnId, ev: Ev) {
+        if self.net.conn(id).is_retry {
+            self.queue.push_retry(at, id, ev);
+        } else {
+            self.queue.push(at, ev);
+        }
     }
 
     fn send_syn(&mut self, id: ConnId, at: SimTime) {
@@ -68,8 +91,8 @@ impl World {
                 .push(next_syn(at, tries), Ev::Retry { conn: id, generation, side: CLIENT as u8 });
             return;
         }
-        let d = self.net.latency(id, CLIENT, 60, at);
-        self.queue.push(at + d, Ev::Syn { conn: id, generation });
+        let d = self.net.latency(id, CLIENT, SYN_BYTES, at);
+        self.queue_for_attempt(at + d, id, Ev::Syn { conn: id, generation });
     }
 
     pub(super) fn syn(&mut self, id: ConnId, generation: u16) {
@@ -77,7 +100,7 @@ impl World {
         let [from, to] = c.hosts;
         let bus = c.is_bus();
         let tries = c.syn_tries();
-        let back = self.net.latency(id, SERVER, 60, self.now);
+        let back = self.net.latency(id, SERVER, SYN_BYTES, self.now);
         if self.net.is_cut(to, from) {
             // The SYN-ACK is lost, so the client sends its SYN again.
             let at = next_syn(self.now, tries);
@@ -85,7 +108,7 @@ impl World {
             return;
         }
         if !self.is_listening(to) || !self.accepts_connections(to, from) {
-            self.queue.push(self.now + back, Ev::Refused { conn: id, generation });
+            self.queue_for_attempt(self.now + back, id, Ev::Refused { conn: id, generation });
             return;
         }
         self.net.conn_mut(id).set_open(SERVER, true);
@@ -152,9 +175,15 @@ impl World {
         let host = c.hosts[CLIENT];
         let tag = c.tags[CLIENT];
         let is_awaited = c.open(CLIENT);
-        self.release_connection(id);
+        let kept = self.keep_for_retry(id);
+        if kept.is_none() {
+            self.release_connection(id);
+        }
         if is_awaited {
             self.input(host, Input::ConnectFailed { conn: id, tag, error }, FactId::NONE);
+        }
+        if let Some(node) = kept {
+            self.try_to_park(id, node);
         }
     }
 

@@ -9,7 +9,7 @@
 //! commands). `build`, `formation` and `settled` lead up to time zero, and `probe` answers
 //! questions about the state of a world. `routine` has the steps that are decided during the run,
 //! `faults` the rules for faults that overlap, `journal` their record, `readings` the figures over
-//! time, and `real` the hosts that run real servers.
+//! time, `parking` a shortcut for dead nodes, and `real` the hosts that run real servers.
 //!
 //! ```
 //! use slotscope::base::Dur;
@@ -49,6 +49,7 @@ mod inbox;
 mod io;
 pub(crate) mod journal;
 pub mod net;
+mod parking;
 pub mod plan;
 
 #[doc(hidden)]
@@ -185,9 +186,10 @@ impl World {
         t.0 as i64 - self.formed_at.unwrap_or_default().0 as i64
     }
 
-    /// Returns the number of events dispatched so far, excluding [`Ev::Cron`].
+    /// Returns the number of events dispatched so far, excluding [`Ev::Cron`]. The two events of a
+    /// retry after a refusal count when it begins, even if a shortcut skips them.
     pub fn dispatched(&self) -> u64 {
-        self.trace.digest.events()
+        self.trace.digest.events() + self.events_of_retries
     }
 
     pub fn next_time(&self) -> Option<SimTime> {
@@ -239,6 +241,7 @@ impl World {
     /// salt always gives the same run.
     pub fn branch(&mut self, salt: u64) {
         self.catch_up_all();
+        self.unpark_all_links();
         self.seed = crate::base::rng::mix(self.seed ^ crate::base::rng::mix(salt));
         self.key = self.seed;
         self.net.branch(salt);

@@ -11,7 +11,7 @@ mod model;
 
 use std::collections::BTreeMap;
 
-use self::conn::{LOCAL_ACK, UNUSED};
+use self::conn::{LOCAL_ACK, UNUSED, time_on_wire};
 use super::resend::Resend;
 use crate::base::rng::{Counter, mix};
 use crate::base::{Dur, SimTime};
@@ -33,6 +33,8 @@ const RTO: Dur = Dur::ms(204);
 /// processor idles, the longer it takes to wake up. Measured PING round trips with Redis 7.0.15: 14
 /// us back to back, 58 us every 1 ms, 75 us every 10 ms, 140 us every 100 ms.
 const WAKE: [(Dur, u64); 3] = [(Dur::us(200), 10), (Dur::ms(2), 40), (Dur::ms(20), 55)];
+
+pub(super) const SYN_BYTES: u32 = 60;
 
 /// Indexes of the two ends of a connection.
 pub const CLIENT: usize = 0;
@@ -143,19 +145,19 @@ impl Network {
 
     /// Starts a connection attempt using `id`, which must be free.
     pub fn open(&mut self, id: ConnId, attempt: Attempt) {
-        let Attempt { client, server, bus, zones_differ, real, tag, at } = attempt;
+        let Attempt { client, server, bus, zones_differ, real, tag, .. } = attempt;
         let index = id.0 as usize;
         // Ids are handed out in order.
         if index == self.conns.len() {
             self.conns.push(UNUSED);
             self.hosts.push(UNUSED.hosts);
         }
-        let name = u64::from(self.number_of(client)) << 32 | u64::from(self.number_of(server));
         self.hosts[index] = [client, server];
         self.conns[index] = Conn {
             hosts: [client, server],
             tags: [tag, 0],
-            rng: Counter::named(self.key, u64::from(bus), name, at.0),
+            rng: self.random_stream_of(attempt),
+            is_retry: self.conns[index].is_retry,
             generation: self.conns[index].generation,
             state: ConnState::Connecting,
             is_bus: bus,
@@ -164,6 +166,21 @@ impl Network {
             is_open: [true, false],
             ..UNUSED
         };
+    }
+
+    fn random_stream_of(&self, attempt: Attempt) -> Counter {
+        let Attempt { client, server, bus, at, .. } = attempt;
+        let name = u64::from(self.number_of(client)) << 32 | u64::from(self.number_of(server));
+        Counter::named(self.key, u64::from(bus), name, at.0)
+    }
+
+    /// Returns when the client of an attempt would learn that it is refused.
+    pub(super) fn time_of_refusal(&self, attempt: Attempt) -> SimTime {
+        let Attempt { client, server, zones_differ, at, .. } = attempt;
+        let mut rng = self.random_stream_of(attempt);
+        let there = self.delay((client, server), zones_differ, Dur::MAX, rng.u64());
+        let back = self.delay((server, client), zones_differ, Dur::MAX, rng.u64());
+        at + there + back + time_on_wire(SYN_BYTES, self.model.bandwidth) * 2
     }
 
     /// Completes an attempt at once, and leaves the connection as a PING of `bytes` bytes and its
@@ -224,7 +241,17 @@ impl Network {
         c.is_open = [false; 2];
         c.is_stuck = [false; 2];
         c.wire_busy = [SimTime::ZERO; 2];
+        c.is_retry = false;
         c.generation = c.generation.wrapping_add(1);
+    }
+
+    /// Ends a refused attempt. It has no events left, so the next one can have its generation.
+    pub(super) fn keep_for_retry(&mut self, id: ConnId) {
+        let generation = self.conn(id).generation;
+        self.free(id);
+        let c = self.conn_mut(id);
+        c.generation = generation;
+        c.is_retry = true;
     }
 
     // ---- messages -------------------------------------------------------------------------------
@@ -329,15 +356,22 @@ impl Network {
     /// Like [`Network::latency`], for a reader that has been idle for `idle`.
     fn latency_to(&mut self, id: ConnId, side: usize, bytes: u32, idle: Dur, at: SimTime) -> Dur {
         let c = &mut self.conns[id.0 as usize];
-        let model = &self.model;
+        let link = (c.hosts[side], c.hosts[1 - side]);
         if c.is_real() {
-            return REAL_WAY
-                + self.slow.get(&(c.hosts[side], c.hosts[1 - side])).copied().unwrap_or_default();
+            return REAL_WAY + self.slow.get(&link).copied().unwrap_or_default();
         }
-        let q = if c.crosses_zones { &model.latency_zones } else { &model.latency };
+        let crosses_zones = c.crosses_zones;
+        let draw = c.rng.u64();
+        let sending = c.transmission_time(side, bytes, self.model.bandwidth, at);
+        sending + self.delay(link, crosses_zones, idle, draw)
+    }
+
+    /// Returns the part of a latency that does not depend on the length of the data.
+    fn delay(&self, link: (HostId, HostId), crosses_zones: bool, idle: Dur, draw: u64) -> Dur {
+        let model = &self.model;
+        let q = if crosses_zones { &model.latency_zones } else { &model.latency };
         // The upper half of the random number determines the latency, and the lower half determines
         // whether the packet is lost.
-        let draw = c.rng.u64();
         let mut d = q.at((draw >> 32) as u32);
         if model.wakes {
             let percent = WAKE.iter().find(|(slept, _)| idle <= *slept).map_or(100, |w| w.1);
@@ -348,11 +382,8 @@ impl Network {
         {
             d += RTO;
         }
-        if model.bandwidth > 0 {
-            d += c.transmission_time(side, bytes, model.bandwidth, at);
-        }
         if !self.slow.is_empty() {
-            d += self.slow.get(&(c.hosts[side], c.hosts[1 - side])).copied().unwrap_or_default();
+            d += self.slow.get(&link).copied().unwrap_or_default();
         }
         d
     }

@@ -114,7 +114,9 @@ impl Plan {
         // Model 16 corrected only what trials measure: outages, lag and the causes of lost writes.
         let is_as_in_16 = model == 16 || is_as_in_15;
         let is_as_in_17 = model == 17 || is_as_in_16 && !self.is_corrected_in_model_17();
-        model == MODEL || MODEL == 18 && is_as_in_17 && !self.is_corrected_in_model_18()
+        let is_as_in_18 = model == 18 || is_as_in_17 && !self.is_corrected_in_model_18();
+        // Model 19 changed digests and the ids of connections, but no rule and no random number.
+        model == MODEL || MODEL == 19 && is_as_in_18
     }
 
     /// Returns what `[data]` says, which is the same for all nodes.

@@ -3,7 +3,7 @@
 use super::host::{Power, Program};
 use super::{Ev, World, turn::context};
 use crate::base::{Dur, Id, SimTime};
-use crate::redis::{Addr, Disk, DiskWrite, Input, NodesFile, sentinel::Sentinel, server::Server};
+use crate::redis::{Disk, DiskWrite, Input, NodesFile, sentinel::Sentinel, server::Server};
 use crate::trace::{Fact, FactId, HostId};
 
 const DIRTY_EXPIRES: Dur = Dur::secs(30);
@@ -24,6 +24,7 @@ impl World {
 
     /// Launches the host's process with the given pid.
     pub(super) fn launch(&mut self, host: HostId, pid: u32, cause: FactId) {
+        self.unpark_all_links();
         let h = &mut self.hosts[host];
         h.power = Power::Starting;
         h.boots += 1;
@@ -75,6 +76,8 @@ impl World {
                     sentinel.access = access;
                     h.program = Some(Program::Sentinel(Box::new(sentinel)));
                 } else {
+                    let retries_every_cron = !h.rules.cluster.reconnect_limited;
+                    h.keeps_refused_links = retries_every_cron && !spec.conf.digests_retries;
                     let mut server = Server::boot(&mut cx, conf, &disk, h.pid);
                     server.sessions.access = access;
                     if self.copies.is_some() {
@@ -92,10 +95,11 @@ impl World {
     }
 
     pub(super) fn listen(&mut self, host: HostId) {
+        self.unpark_all_links();
         let spec = &self.plan.nodes[host.index()];
         self.listeners.insert(spec.addr(), (host, false));
         if spec.sentinel.is_none() && self.saved_config(host).cluster_enabled {
-            self.listeners.insert(Addr { ip: spec.address(), port: spec.cport() }, (host, true));
+            self.listeners.insert(self.bus_address(host), (host, true));
         }
     }
 
@@ -131,6 +135,7 @@ impl World {
     }
 
     fn forget_process(&mut self, host: HostId, fact: FactId, power: Power) {
+        self.release_kept_links(host);
         self.stop_real(host);
         self.faults.note_exit(host);
         let h = &mut self.hosts[host];

@@ -1,7 +1,8 @@
 //! The event queue.
 //!
 //! Events are popped in time order. At equal times, cron ticks come first, ordered by host,
-//! followed by the other events in the order they were pushed.
+//! then the retries of refused links by connection, and then the other events in the order they
+//! were pushed.
 
 use std::cmp::Ordering;
 
@@ -9,10 +10,11 @@ use dary_heap::QuaternaryHeap;
 
 use super::Ev;
 use crate::base::SimTime;
-use crate::trace::HostId;
+use crate::trace::{ConnId, HostId};
 
 /// Cron ticks have ranks below this number. All other events have higher ranks.
 const AFTER_TICKS: u64 = 1 << 32;
+const AFTER_RETRIES: u64 = 2 << 32;
 
 #[derive(Clone, Copy, Debug)]
 struct Item {
@@ -57,13 +59,18 @@ pub struct Queue {
 impl Queue {
     pub fn push(&mut self, at: SimTime, ev: Ev) {
         self.pushed += 1;
-        self.heap.push(Item { at, rank: AFTER_TICKS + self.pushed, ev });
+        self.heap.push(Item { at, rank: AFTER_RETRIES + self.pushed, ev });
     }
 
     /// Schedules a cron tick for the host. Simultaneous ticks are ordered by host id, so the order
     /// does not depend on how often a cron timer was re-armed.
     pub fn push_tick(&mut self, at: SimTime, host: HostId, ev: Ev) {
         self.heap.push(Item { at, rank: host.0.into(), ev });
+    }
+
+    /// Schedules an event of a retry. Its place does not depend on when it is pushed.
+    pub(super) fn push_retry(&mut self, at: SimTime, conn: ConnId, ev: Ev) {
+        self.heap.push(Item { at, rank: AFTER_TICKS + u64::from(conn.0), ev });
     }
 
     /// Returns the time of the next event.
@@ -142,7 +149,7 @@ mod tests {
             if rng.below(100) < grow || model.is_empty() {
                 let ahead = rng.u64() >> (63 - rng.below(48));
                 let at = now + if rng.below(20) == 0 { 0 } else { ahead };
-                let mut order = AFTER_TICKS + u64::from(pushed);
+                let mut order = AFTER_RETRIES + u64::from(pushed);
                 if rng.below(4) == 0 {
                     let host = u32::MAX - pushed;
                     order = u64::from(host);

@@ -33,9 +33,12 @@ impl World {
         gates.push((timer, conns));
     }
 
-    /// Catches up on the host's idle cron runs that are due. Must be called before anything else
+    /// Catches up on the host's idle cron runs and refusals. Must be called before anything else
     /// reads or changes the host's state.
     pub(super) fn catch_up(&mut self, host: HostId) {
+        if self.hosts[host].parked.are_connecting() {
+            self.catch_up_on_refusals(host);
+        }
         let h = &mut self.hosts[host];
         // When several hosts' crons are due at the same time, they run in host order.
         let is_due =
@@ -53,6 +56,7 @@ impl World {
 
     /// Makes every cron run a separate event, even if it has nothing to do.
     pub(super) fn stop_skipping_crons(&mut self) {
+        self.unpark_all_links();
         for host in self.hosts.ids() {
             self.catch_up(host);
             self.hosts[host].skips_idle_runs = false;

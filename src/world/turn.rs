@@ -56,6 +56,7 @@ impl World {
     /// Stalls the process for `time`, for example because another process has the CPU. Input is
     /// queued in the meantime.
     pub fn stall(&mut self, host: HostId, time: Dur) {
+        self.unpark_links_of(host);
         let until = self.now + time;
         let h = &mut self.hosts[host];
         if h.power == Power::Up && until > h.busy_until {
@@ -236,6 +237,8 @@ impl World {
         }
         h.last_poll = now;
         if let Some(conn) = program.blocked_on() {
+            self.unpark_links_of(host);
+            let h = &mut self.hosts[host];
             h.waits_for = Some(conn);
             h.held.extend(self.outbox.extract_if(.., |effect| !belongs_to_call(effect, conn)));
         }
@@ -248,6 +251,9 @@ impl World {
         let cron = &self.hosts[host].cron;
         if cron.event_at > cron.wakes_at {
             self.schedule_cron(host);
+        }
+        if self.hosts[host].parked.are_connecting() {
+            self.unpark_unless_idle(host);
         }
         self.note_stance(host);
     }
@@ -262,6 +268,9 @@ impl World {
         } else {
             (Vec::new(), self.now)
         };
+        if !self.hosts[host].parked.is_empty() {
+            self.follow_parked_links(host, Some(end));
+        }
         let mut rounds = rounds.into_iter();
         let mut leave = rounds.next().unwrap_or(end);
         let mut exit = None;

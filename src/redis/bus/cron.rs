@@ -28,6 +28,7 @@ impl Bus {
         }
 
         self.check_send_buffers(cx);
+        self.retry_parked_links(cx);
         let mut attempts_left = self.connection_attempts();
         for node in self.nodes.unlinked() {
             self.handle_reconnect(cx, host, node, &mut attempts_left);
@@ -141,7 +142,7 @@ impl Bus {
             let node = self.nodes.random(|| self.rng_ping.u32());
             let summary = self.nodes.summary(node);
             let Heartbeat { ping_sent, pong_received } = self.nodes.heartbeat(node);
-            if !summary.has_link || ping_sent.is_some() {
+            if !self.nodes.has_link(node) || ping_sent.is_some() {
                 continue;
             }
             if summary.is(Flags::MYSELF | Flags::HANDSHAKE) {
@@ -190,7 +191,7 @@ impl Bus {
         let is_silent = ping_sent.is_none() && now.since(pong_received) > self.node_timeout() / 2;
         // During a manual failover, the master keeps telling the replica its offset.
         let is_taking_over = self.manual.replica == Some(node) && self.me().is_master();
-        self.row(node).link.is_some() && (is_silent || is_taking_over)
+        self.nodes.has_link(node) && (is_silent || is_taking_over)
     }
 
     /// Returns when a node will be marked PFAIL if it stays silent. `None` if it has no unanswered

@@ -149,8 +149,9 @@ impl Bus {
     }
 
     fn is_worth_mentioning(&self, node: Node) -> bool {
-        let node = self.nodes.summary(node);
-        !node.is(Flags::HANDSHAKE | Flags::NOADDR) && (node.has_link || node.has_slots)
+        let summary = self.nodes.summary(node);
+        !summary.is(Flags::HANDSHAKE | Flags::NOADDR)
+            && (self.nodes.has_link(node) || summary.has_slots)
     }
 
     /// Adds the PFAIL nodes, but no more than the last run of the cron has counted.

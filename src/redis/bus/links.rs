@@ -146,7 +146,7 @@ impl Bus {
     ///
     /// redis: freeClusterLink @7.0.15
     pub fn free_link(&mut self, cx: &mut Cx<'_>, node: Node) {
-        if let Some(link) = self.row(node).link {
+        if let Some(link) = self.link_to(cx, node) {
             cx.close(link);
             self.clear_link(node);
         }
@@ -214,7 +214,7 @@ impl Bus {
 
     /// Sends a packet on the outbound link to the node. Without a link, the packet is lost.
     pub(super) fn send(&mut self, cx: &mut Cx<'_>, node: Node, packet: Box<Packet>) {
-        if let Some(link) = self.row(node).link {
+        if let Some(link) = self.link_to(cx, node) {
             self.send_on(cx, link, Some(node), packet);
         }
     }

@@ -47,6 +47,7 @@ pub mod nodes_conf;
 pub(crate) mod open_slots;
 pub mod owners;
 pub mod packet;
+pub(crate) mod parking;
 mod ping;
 mod rank;
 pub mod receive;
@@ -152,6 +153,7 @@ pub struct Bus {
     gossip_percent: usize,
 
     pub nodes: NodeTable,
+    pub(crate) parking: parking::Parking,
     /// Nodes removed by CLUSTER FORGET, each with the time in ms at which its ban expires.
     pub blacklist: Vec<(NodeId, u64)>,
     /// The number of times a replica has been attached to a master.
@@ -237,6 +239,7 @@ impl Bus {
             last_vote_epoch: 0,
             election: Election::new(),
             manual: ManualFailover::default(),
+            parking: Default::default(),
             iteration: 0,
             stats_pfail_nodes: 0,
             sent: Traffic::default(),

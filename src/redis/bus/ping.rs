@@ -17,7 +17,7 @@ pub(super) enum Receivers {
 impl Bus {
     /// Sends a heartbeat on the outbound link to the node, if there is one.
     pub(super) fn send_ping(&mut self, cx: &mut Cx<'_>, host: &Host, node: Node, kind: Kind) {
-        if let Some(link) = self.row(node).link {
+        if let Some(link) = self.link_to(cx, node) {
             self.send_ping_on(cx, host, link, Some(node), kind);
         }
     }

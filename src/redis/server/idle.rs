@@ -30,9 +30,7 @@ pub struct IdleRuns {
 
 impl Server {
     pub fn idle_runs(&mut self, rules: &Rules) -> IdleRuns {
-        let duty = self.duty.unwrap_or_else(|| self.next_duty(rules));
-        self.duty = Some(duty);
-        let Duty::At { run, mut ms } = duty else { return IdleRuns::default() };
+        let Duty::At { run, mut ms } = self.known_duty(rules) else { return IdleRuns::default() };
         let mut count = run.saturating_sub(self.cron_loops);
         if let Some(bus) = &mut self.bus {
             count = count.min(bus.runs_before_random_ping());
@@ -45,6 +43,19 @@ impl Server {
             ms = ms.min(bus_ms);
         }
         IdleRuns { count: count as u32, until: NodeTime(ms.saturating_mul(1000)) }
+    }
+
+    /// Returns whether the end of a turn would change nothing, at any time before the next cron.
+    pub(crate) fn has_nothing_to_do(&mut self, rules: &Rules) -> bool {
+        matches!(self.known_duty(rules), Duty::At { .. })
+            && !self.bus_has_deferred_work()
+            && !self.has_pause()
+    }
+
+    fn known_duty(&mut self, rules: &Rules) -> Duty {
+        let duty = self.duty.unwrap_or_else(|| self.next_duty(rules));
+        self.duty = Some(duty);
+        duty
     }
 
     /// Each task tells when it is next due, in ms: `u64::MAX` if only after new input, and 0 if in

@@ -109,6 +109,8 @@ pub struct Conn {
     pub(super) is_stuck: [bool; 2],
     /// Whether messages are waiting to be sent or retransmitted.
     pub(super) has_waiting: [bool; 2],
+    /// Whether an earlier attempt with this id was refused.
+    pub(in crate::world) is_retry: bool,
     pub(super) syn_tries: u8,
     /// How many more segments the server's kernel acknowledges at once.
     pub(super) quick_acks: u8,
@@ -135,6 +137,7 @@ pub(super) const UNUSED: Conn = Conn {
     is_open: [false; 2],
     is_stuck: [false; 2],
     has_waiting: [false; 2],
+    is_retry: false,
     syn_tries: 0,
     quick_acks: 0,
     is_interactive: false,
@@ -237,7 +240,7 @@ impl Conn {
         bandwidth: u64,
         at: SimTime,
     ) -> Dur {
-        let on_wire = Dur(u64::from(bytes) * 1_000_000 / bandwidth);
+        let on_wire = time_on_wire(bytes, bandwidth);
         let busy = &mut self.wire_busy[side];
         if on_wire == Dur::ZERO && *busy <= at {
             return Dur::ZERO;
@@ -254,4 +257,8 @@ impl Conn {
             self.is_interactive = false;
         }
     }
+}
+
+pub(super) fn time_on_wire(bytes: u32, bandwidth: u64) -> Dur {
+    Dur((u64::from(bytes) * 1_000_000).checked_div(bandwidth).unwrap_or(0))
 }

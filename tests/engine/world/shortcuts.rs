@@ -42,6 +42,8 @@ impl Pair {
 
     fn agrees(&self) -> bool {
         self.fast.trace.digest == self.plain.trace.digest
+            && self.fast.dispatched() == self.plain.dispatched()
+            && self.fast.net.bus_messages == self.plain.net.bus_messages
     }
 
     /// Runs on until the digests differ, and describes the first event that does.
@@ -111,7 +113,9 @@ fn assert_same_with_random_faults(version: Version, seeds: std::ops::Range<u64>)
 
 #[test]
 fn shortcuts_do_not_change_a_failover() {
-    for name in ["chapter-cluster", "chapter-sentinel", "replica-migration"] {
+    for name in
+        ["chapter-cluster", "chapter-sentinel", "replica-migration", "aimed/one-vote-is-too-few"]
+    {
         assert_same_run(&built_in(name), None);
     }
 }
@@ -122,6 +126,60 @@ fn shortcuts_do_not_change_a_settled_cluster() {
     for version in [Version::REDIS_70, Version::VALKEY_91] {
         assert_same_run(&super::settled::parse(cluster), Some(version));
     }
+}
+
+/// Three nodes are dead. A refusal takes so long that most steps and packets meet an attempt that
+/// is under way.
+fn with_dead_nodes(action: &str) -> Scenario {
+    super::settled::parse(&format!(
+        "masters = 4\nform = 'settled'\nconfig.cluster-node-timeout = 3000\n\
+         [network]\nloss = '1%'\n\
+         [[step]]\nat = '0s'\ndo.slow = {{ from = 'n1..n4', to = 'n5..n8', extra = '30ms' }}\n\
+         [[step]]\nat = '1s'\ndo.kill = ['n1', 'n6', 'n7']\n\
+         [[step]]\nat = '2s'\ntimes = 12\nevery = '500ms..2s'\n{action}"
+    ))
+}
+
+#[test]
+fn parked_links_change_nothing_whatever_disturbs_them() {
+    for action in [
+        "do.kill = 'any node'\nfor = '450ms'",
+        "do.pause = 'any node'\nfor = '50ms'",
+        "do.clock-jump = { node = 'n2', by = '-20s' }",
+        "do.cut.from = 'any node'\nfor = '300ms'",
+        "do.command = { node = 'any node', run = 'PUBLISH news hello' }",
+        "do.command = { node = 'any node', run = 'CLUSTER FORGET {n6.id}' }",
+    ] {
+        for (seed, version) in sweep::every(25, (0..50).zip(Version::ALL.into_iter().cycle())) {
+            assert_same_run(&Scenario { seed, ..with_dead_nodes(action) }, Some(version));
+        }
+    }
+}
+
+#[test]
+fn a_meet_tells_only_of_the_links_that_its_cron_has_opened() {
+    // A lost SYN keeps a link connecting until the next cron, which sends MEET on it.
+    let cluster = "form = 'settled'\nconfig.cluster-node-timeout = 2000\n[network]\nloss = '10%'\n\
+                   [[step]]\nat = '1s'\ndo.kill = ['n2', 'n4', 'n5']";
+    for seed in 1..=3 {
+        assert_same_run(
+            &Scenario { seed, ..super::settled::parse(cluster) },
+            Some(Version::VALKEY_81),
+        );
+    }
+}
+
+#[test]
+fn parked_links_have_no_events() {
+    let cluster = "masters = 12\nform = 'settled'\n[[step]]\nat = '1s'\ndo.kill = 'n1..n8'";
+    let mut w = World::new(super::settled::parse(cluster).plan, 1, Level::Headline);
+    w.run_until_formed();
+    let end = w.now() + Dur::secs(60);
+    let mut steps = 0;
+    while w.step_until(end) {
+        steps += 1;
+    }
+    assert!(steps * 4 < w.dispatched(), "{steps} steps for {} events", w.dispatched());
 }
 
 #[test]

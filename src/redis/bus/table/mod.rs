@@ -7,6 +7,7 @@
 
 mod caches;
 mod dict;
+mod parked;
 mod reports;
 mod saved;
 mod set;
@@ -21,6 +22,7 @@ use crate::redis::registry::{EndpointId, NodeName};
 use crate::trace::NodeId;
 use caches::Caches;
 use dict::Dict;
+use parked::ParkedNodes;
 use reports::Reports;
 pub use saved::SavedTable;
 use saved::Saver;
@@ -44,6 +46,7 @@ pub struct NodeTable {
     caches: Caches,
     silence: Silence,
     saver: Saver,
+    pub(super) parked: ParkedNodes,
 }
 
 /// All that gossip needs of a node. In a large cluster gossip spends its time waiting for memory,
@@ -62,7 +65,8 @@ pub struct Summary {
     pub flags: Flags,
     pub slaveof: Option<Node>,
     pub has_slots: bool,
-    pub has_link: bool,
+    /// Without parked links: see [`NodeTable::has_link`].
+    has_link: bool,
     pub has_inbound: bool,
 }
 
@@ -128,6 +132,7 @@ impl NodeTable {
             caches: Caches::default(),
             silence: Silence::default(),
             saver: Saver::default(),
+            parked: ParkedNodes::default(),
         }
     }
 
@@ -301,7 +306,7 @@ impl NodeTable {
     }
 
     /// Returns nodes in table order, among them all whose unanswered ping or else last PONG is from
-    /// before `time_ms`.
+    /// before `time_ms`, unless they are parked and known to be failing.
     pub fn silent_since(&mut self, time_ms: u64) -> Vec<Node> {
         let others = self.outlines.iter().enumerate().skip(1);
         let others = others.filter(|(_, outline)| outline.summary.id.is_some());
@@ -313,6 +318,7 @@ impl NodeTable {
             self.check_caches();
             return self.order().to_vec();
         }
+        silent.retain(|&node| !self.is_given_up(node));
         self.dict.sort(&mut silent);
         silent
     }
@@ -323,12 +329,14 @@ impl NodeTable {
         self.silence.earliest()
     }
 
-    /// Returns nodes in table order, among them all that are in a handshake or lack a link.
+    /// Returns nodes in table order, among them all that are in a handshake or lack a link
+    /// that is not parked.
     pub fn unlinked(&self) -> Vec<Node> {
         if !self.shortcuts {
             return self.order().to_vec();
         }
         let mut nodes = self.caches.unlinked.to_vec();
+        nodes.retain(|&node| !self.parked.all.contains(node));
         self.dict.sort(&mut nodes);
         nodes
     }

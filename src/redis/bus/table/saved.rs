@@ -109,7 +109,7 @@ impl NodeTable {
             hostname: row.rare().hostname.clone(),
             flags: row.flags,
             slaveof: row.slaveof,
-            connected: row.link.is_some() || row.is(Flags::MYSELF),
+            connected: self.has_link(node) || row.is(Flags::MYSELF),
             slots: row.slots,
             shard: row.shard,
             config_epoch: row.config_epoch,
@@ -129,6 +129,11 @@ impl NodeTable {
     /// if nobody holds the previous snapshot any more.
     pub fn snapshot(&mut self, rest: NodesImage) -> Arc<SavedTable> {
         let mut saver = std::mem::take(&mut self.saver);
+        // A parked link comes and goes without notice.
+        for node in self.parked.connecting.to_vec() {
+            saver.row_changed(node);
+            self.saver.row_changed(node);
+        }
         let table = Arc::make_mut(&mut saver.latest);
         // New rows count as changed, and come in ascending order.
         for node in saver.changed_rows.to_vec() {
@@ -149,7 +154,7 @@ impl NodeTable {
         let saver = &self.saver;
         assert!(saver.has_order_changed || saver.latest.order == self.order(), "the saved order");
         for &node in self.order() {
-            if !saver.changed_rows.contains(node) {
+            if !saver.changed_rows.contains(node) && !self.parked.connecting.contains(node) {
                 assert_eq!(*saver.latest.row(node), self.saved_row(node), "the saved row");
             }
         }

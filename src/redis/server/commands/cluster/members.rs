@@ -115,7 +115,7 @@ pub fn failover(s: &mut Server, cx: &mut Cx<'_>, _: Caller, args: &Command) -> R
         let Some(master) = bus.me().slaveof else {
             return refuse("I'm a replica but my master is unknown to me");
         };
-        let unreachable = bus.row(master).failed() || bus.row(master).link.is_none();
+        let unreachable = bus.row(master).failed() || !bus.nodes.has_link(master);
         if how == FailoverOption::Plain && unreachable {
             return refuse("Master is down or failed, please use CLUSTER FAILOVER FORCE");
         }

@@ -305,6 +305,7 @@ pub fn shards(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, _: &Command) -> R
 /// deviates: send buffers are shown as empty, and an inbound link appears with its first packet.
 pub fn links(s: &mut Server, cx: &mut Cx<'_>, _: Caller, _: &Command) -> Reply {
     on_bus(s, cx, |bus, cx, _| {
+        bus.reveal_links(cx);
         let mut out = Vec::new();
         for row in bus.in_order() {
             let mut link = |direction, created: Option<Mstime>, readable: bool| {
