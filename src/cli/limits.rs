@@ -34,7 +34,7 @@ fn input_limits() -> Vec<Limit> {
             REJECTED,
         ),
         (
-            "data that the simulated masters hold during a run",
+            "data that the simulated masters hold during a run, without the copies on replicas",
             size(MAX_DATA_BYTES),
             "the command stops with an error",
         ),

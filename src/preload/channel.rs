@@ -5,20 +5,24 @@ use std::io::{self, Read};
 use std::os::unix::net::UnixStream;
 use std::time::Duration;
 
+use crate::base::halt;
+
 /// A process that needs more time than this for one turn counts as stuck in a loop.
 pub(super) const MAX_TURN: Duration = Duration::from_secs(10);
-const CHECK_PERIOD: Duration = Duration::from_secs(1);
+const CHECK_PERIOD: Duration = Duration::from_millis(200);
 
 #[derive(Debug)]
 pub(super) struct Channel {
     pub stream: UnixStream,
     pid: u32,
+    /// Stays set after a halt, so that the rest of that turn is never taken for another answer.
+    is_overdue: bool,
 }
 
 impl Channel {
     pub fn new(stream: UnixStream, pid: u32) -> io::Result<Channel> {
         stream.set_read_timeout(Some(CHECK_PERIOD))?;
-        Ok(Channel { stream, pid })
+        Ok(Channel { stream, pid, is_overdue: false })
     }
 
     /// Returns how long the process and its children have waited for a processor.
@@ -43,9 +47,17 @@ impl Read for Channel {
         let mut used = Duration::ZERO;
         let mut starved_before = None;
         loop {
+            if self.is_overdue {
+                halt::if_interrupted();
+            }
             match self.stream.read(buffer) {
-                Err(e) if e.kind() == io::ErrorKind::WouldBlock && used < MAX_TURN => {}
-                result => return result,
+                Err(e) if e.kind() == io::ErrorKind::WouldBlock && used < MAX_TURN => {
+                    self.is_overdue = true
+                }
+                result => {
+                    self.is_overdue = false;
+                    return result;
+                }
             }
             let starved = self.time_starved();
             let lost = starved.saturating_sub(starved_before.unwrap_or(starved));

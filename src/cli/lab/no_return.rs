@@ -5,6 +5,7 @@ use std::{path::PathBuf, process::ExitCode};
 use serde::Serialize;
 
 use super::write_chart;
+use crate::base::halt::unless_interrupted;
 use crate::base::{Dur, Error, Lang, tr};
 use crate::check::Violation;
 use crate::cli::destinations::Destinations;
@@ -110,7 +111,8 @@ fn try_run(args: &NoReturnArgs) -> Result<ExitCode, Error> {
     };
     let planned = u64::from(args.points) * u64::from(args.branches);
     let job = Job::new(planned, &tr!("branches", "个分支"));
-    let examined = examine_runs_of_length(&question, length, &|n| job.advance(n));
+    let examine = || examine_runs_of_length(&question, length, &|n| job.advance(n));
+    let examined = unless_interrupted(examine).unwrap_or(Ok(None));
     let done = format_progress(job.bar.position().min(planned), planned);
     job.bar.finish_and_clear();
     let Some(Examined { answer, unfinished, violation }) = examined? else {

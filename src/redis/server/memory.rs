@@ -3,7 +3,7 @@
 use super::Server;
 use super::command::{CommandFlags, Spec};
 use super::dispatch::CombinedFlags;
-use crate::base::halt::{Halt, KEY_BYTES, MAX_DATA_BYTES};
+use crate::base::halt::{self, Halt, KEY_BYTES, MAX_DATA_BYTES};
 use crate::params::MaxmemoryPolicy;
 
 pub(crate) const OOM: &str = "OOM command not allowed when used memory > 'maxmemory'.";
@@ -21,8 +21,9 @@ impl Server {
         bytes.max(keys * KEY_BYTES)
     }
 
-    /// For commands that can write any amount of data before the world gets to check the limit.
-    pub(crate) fn halt_if_too_large(&self) {
+    /// For commands that can write any amount of data, for a long time, within one event.
+    pub(crate) fn halt_if_needed(&self) {
+        halt::if_interrupted();
         if self.stored_bytes() > MAX_DATA_BYTES {
             Halt::TooMuchData.raise();
         }

@@ -93,7 +93,7 @@ impl RunCtx<'_, '_> {
             return Err(why);
         }
         let reply = self.server.call(self.cx, self.caller, spec, &words);
-        self.server.halt_if_too_large();
+        self.server.halt_if_needed();
         Ok(reply.unwrap_or(resp::Value::Nil))
     }
 

@@ -156,7 +156,7 @@ fn populate(
             }
             server.db.set(key.as_bytes(), Object::String(Bytes::from(value)));
             server.signal_modified_key(key.as_bytes());
-            server.halt_if_too_large();
+            server.halt_if_needed();
         }
     }
     Ok(())
