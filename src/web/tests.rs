@@ -134,6 +134,8 @@ fn repeats_a_changed_run_from_its_actions() {
     let again = ask(&mut other, json!({"do": "line", "t": t, "line": action[1]}));
     assert_eq!(again["info"]["actions"][0], action);
     finish(&mut other);
+    // A challenge counts once it has been seen.
+    see(&mut other, 60_000_000);
     let view = json!({"do": "see", "t": 9_000_000, "as": 2});
     assert_eq!(ask(&mut other, view.clone()), ask(&mut session, view));
     assert_eq!(ask(&mut other, json!({"do": "chart"})), chart);

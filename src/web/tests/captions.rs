@@ -115,13 +115,23 @@ impl Truth {
         let w = &self.world;
         let subject_of = |predicate: &str| {
             let (before, _) = sentence.split_once(predicate)?;
-            w.host(before.rsplit(' ').next()?)
+            let (context, subject) = before.rsplit_once(' ').unwrap_or(("", before));
+            // What sentinels would have to agree on is no claim.
+            if context.ends_with("must agree that") { None } else { w.host(subject) }
         };
-        let first = sentence.split(' ').next().and_then(|name| w.host(name));
+        let first_of = |text: &str| w.host(text.split(' ').next()?);
+        let suspect = sentence.split_once(" suspects ").and_then(|(_, rest)| first_of(rest));
+        let judged = suspect.or(first_of(sentence));
         let has_verdict = |words: &[&str], verdict: Opinion| {
             let is_claimed = words.iter().any(|word| sentence.contains(word));
-            !is_claimed || first.and_then(|node| self.verdict_on(node)).is_none_or(|v| v == verdict)
+            !is_claimed
+                || judged.and_then(|node| self.verdict_on(node)).is_none_or(|v| v == verdict)
         };
+        // A frozen node cannot be asked, so this reads the table of the one that is named.
+        let own_suspicion = subject_of(" suspects ").and_then(|node| {
+            let bus = w.bus(node)?;
+            Some(bus.row(bus.find(w.node_id(suspect?)?)?).timed_out())
+        });
         let is_master = |node| w.server(node).is_some_and(|server| server.is_master());
         subject_of(" is down").is_none_or(|node| !w.hosts[node].is_up())
             && subject_of(" is frozen").is_none_or(|node| w.hosts[node].paused)
@@ -131,7 +141,8 @@ impl Truth {
             && subject_of(" asks the other sentinels").is_none_or(|node| self.asks_for_votes(node))
             && subject_of(" leads the failover").is_none_or(|node| self.leads(node))
             && has_verdict(&["nobody suspects it yet"], Opinion::Fine)
-            && has_verdict(&["(PFAIL)", "(SDOWN)"], Opinion::Suspected)
+            && own_suspicion
+                .unwrap_or_else(|| has_verdict(&["(PFAIL)", "(SDOWN)"], Opinion::Suspected))
             && has_verdict(&["(FAIL)", "(ODOWN)"], Opinion::Failed)
     }
 
