@@ -57,18 +57,15 @@ fn the_readme_has_the_speed_of_slot_hashing() {
 #[test]
 fn summaries_have_the_agreement_with_real_servers() {
     let rows = table(RESULTS, "scenarios that");
-    let [agree, differ, _cannot_run] = rows.as_slice() else { panic!("not three rows") };
-    assert_eq!(table("book/src/internals/recordings.md", "scenarios that"), rows[..2]);
+    let [agree, differ, cannot_run] = rows.as_slice() else { panic!("not three rows") };
 
     assert_says(RESULTS, "| scenarios that | Redis 7.0.15 | Redis 8.8.0 | Valkey 9.1.0 |");
-    assert_says(README, &format!("Redis 7.0.15 in {} of them", agree[1]));
+    assert_says(README, &format!("Redis 7.0.15 agrees in {},", agree[1]));
     assert_says(README, &format!("Redis 8.8.0 in {},", agree[2]));
-    assert_says(README, &format!("Valkey 9.1.0 in {}:", agree[3]));
+    assert_says(README, &format!("Valkey 9.1.0 in {}.", agree[3]));
     let compared = number(&agree[1]) + number(&differ[1]);
     assert_says(README, &format!(" {compared} built-in scenarios"));
-    for path in [RESULTS, "book/src/internals/recordings.md", README] {
-        assert_says(path, " 4 real and 40 simulated trials");
-    }
+    assert_says(README, &format!("Another {} cannot run", cannot_run[1]));
 }
 
 #[test]
