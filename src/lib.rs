@@ -138,6 +138,7 @@
 //! | L5 | `ingest` | the failovers in the logs of a real deployment |
 //! | L5 | `what_if` | what is wrong with a real deployment, and which failures it survives |
 //! | L5 | `import` | scenarios from compose files, and from the replies of servers |
+//! | L5 | `servers` | real servers on loopback: their ports, files and processes |
 //! | L5 | `fidelity` | comparison with recordings and with real servers |
 //! | L5 | `preload` | real servers as processes under a preloaded library |
 //! | L5 | `keys` | lists of real keys, and how they spread over slots and masters |
@@ -235,6 +236,9 @@ pub mod scenario;
 #[doc(hidden)]
 #[allow(clippy::disallowed_types, clippy::disallowed_methods)] // sockets and the wall clock
 pub mod serve;
+#[cfg(feature = "lab")]
+#[allow(clippy::disallowed_types)] // floats: nothing here flows back into a run
+mod servers;
 #[cfg(feature = "engine")]
 #[deny(clippy::disallowed_types, clippy::disallowed_methods)]
 mod service;

@@ -5,13 +5,14 @@ use std::fmt::Write;
 use super::export::length;
 use crate::base::halt::MAX_DATA_BYTES;
 use crate::check::recovery;
-use crate::fidelity::{recording, wall_clock};
+use crate::fidelity::recording;
 use crate::files::{size, table};
 use crate::import::compose;
 use crate::keys::{groups::MAX_GROUP_BYTES, read::MAX_KEY_BYTES};
 use crate::lab::experiment;
 use crate::report::grouped;
 use crate::resp::RequestLimits;
+use crate::servers::loopback;
 use crate::tui::{cast, html};
 use crate::world::timeline;
 use crate::{ingest, what_if, what_if::trouble};
@@ -153,7 +154,7 @@ fn output_limits() -> Vec<Limit> {
             ),
             "the trial [counts as not recovered](../lab.md#trials-that-do-not-recover)",
         ),
-        ("processes of `verify`", grouped(wall_clock::loopback::MAX_PROCESSES), REJECTED),
+        ("processes of `verify`", grouped(loopback::MAX_PROCESSES), REJECTED),
     ]
 }
 

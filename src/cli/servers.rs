@@ -4,11 +4,11 @@ use std::path::{Path, PathBuf};
 use std::{fs, sync::Arc};
 
 use crate::base::{Error, error, text, tr};
-use crate::fidelity::wall_clock::{folder::Witnesses, servers::Program};
 use crate::files::{path_error, replace_file, shell_quote};
 use crate::preload;
 use crate::real_server::Executable;
 use crate::scenario::{Directives, Scenario};
+use crate::servers::{defect_folder::Witnesses, processes::Program};
 use crate::world::World;
 
 #[derive(clap::Args, Clone, Debug, Default)]

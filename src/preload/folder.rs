@@ -6,7 +6,7 @@ use std::process::{Child, Command, Stdio};
 use std::sync::{Arc, Mutex, PoisonError, Weak};
 
 use crate::base::Error;
-use crate::fidelity::wall_clock::scratch::Scratch;
+use crate::servers::scratch::Scratch;
 
 const SHELL: &str = "/bin/sh";
 /// Waits for the end of its input, which comes however this process ends.

@@ -18,9 +18,9 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use crate::base::{Error, error, text};
-use crate::fidelity::wall_clock::servers::Program;
 use crate::files::path_error;
 use crate::real_server::Executable;
+use crate::servers::processes::Program;
 
 /// The number of bytes of its SHA-256 that name a program.
 const HASH_BYTES: usize = 4;

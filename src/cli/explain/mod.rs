@@ -25,13 +25,13 @@ use crate::cli::progress::{Threads, run_to_end};
 use crate::explain::outage::story;
 use crate::explain::recap::Recap;
 use crate::explain::summary::{Summary, abbreviated_names};
-use crate::fidelity::wall_clock::folder;
 use crate::hindsight::{self, Original};
 use crate::hunt::{self, report::ClientImpact};
 use crate::redis::bus::node::ME;
 use crate::report::{Column, Report, Table, Tone};
 use crate::rerun::readiness::Victim;
 use crate::scenario::{Directives, Loaded, Scenario, Source};
+use crate::servers::defect_folder;
 use crate::trace::Level;
 use crate::world::{World, plan::Plan};
 use plan::Rehearsed;
@@ -122,7 +122,7 @@ fn try_run(args: &ExplainArgs) -> Result<ExitCode, Error> {
     Destinations::default()
         .file("--save", args.save.as_deref())
         .folder_with("--log", args.log.as_deref(), log_names)
-        .folder_with("--report", args.report.as_deref(), folder::FILES)
+        .folder_with("--report", args.report.as_deref(), defect_folder::FILES)
         .check()?;
     if args.save.is_some() || args.report.is_some() {
         // Both contain the scenario, and a file cannot express every one.
@@ -374,7 +374,7 @@ fn write_bug_report(
         )));
     }
     let stop = stop_on_ctrl_c();
-    Lang::En.scope(|| folder::write(dir, scenario, &broken, &witnesses, &stop))?;
+    Lang::En.scope(|| defect_folder::write(dir, scenario, &broken, &witnesses, &stop))?;
     let mut report = output::report();
     report.answer(Tone::Plain, tr!("Wrote {}.", "已写入 {}。", dir.join("report.md").display()));
     output::show(&report)?;

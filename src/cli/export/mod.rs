@@ -9,13 +9,13 @@ use clap::{ArgGroup, Args};
 
 use super::{finish, output, overrides::Overrides};
 use crate::base::{Error, error, text, tr};
-use crate::fidelity::wall_clock::files::{SCRIPT, are_secret, homes, script, starts_once};
-use crate::fidelity::wall_clock::loopback::{left_out, own_ports, placed};
-use crate::fidelity::wall_clock::servers::write_home;
 use crate::files::{path_error, replace_file, shell_quote};
 use crate::platform::files::set_mode;
 use crate::report::{Report, Tone, counted, grouped};
 use crate::scenario::{self, Directives, Loaded, Scenario, Source, lesson::Lang};
+use crate::servers::files::{SCRIPT, are_secret, homes, script, starts_once};
+use crate::servers::loopback::{left_out, own_ports, placed};
+use crate::servers::processes::write_home;
 use crate::tui::html;
 use crate::web::{Session, page};
 

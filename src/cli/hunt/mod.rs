@@ -19,7 +19,6 @@ use crate::check::Invariant;
 use crate::check::invariant::violable;
 use crate::cli::destinations::Destinations;
 use crate::cli::exit::Exit;
-use crate::fidelity::wall_clock::folder::{self, Witnesses};
 use crate::files::{load_text, lookalike, replace_file};
 use crate::hunt::search::{Driver, Search, SearchOptions, prepare_for_saving};
 use crate::hunt::shrink::shrink;
@@ -32,6 +31,7 @@ use crate::lab::parallel::set_threads;
 use crate::redis::rules::Version;
 use crate::report::{counted, grouped};
 use crate::scenario::{self, Loaded, Scenario};
+use crate::servers::defect_folder::{self, Witnesses};
 use crate::trace::Level;
 use crate::world::World;
 use summary::{Reduced, SearchSummary};
@@ -471,7 +471,7 @@ impl Driver for Terminal<'_> {
         scenario: &Scenario,
         broken: &[&'static Invariant],
     ) -> Result<Written, Error> {
-        folder::write(dir, scenario, broken, &self.witnesses, self.stop)
+        defect_folder::write(dir, scenario, broken, &self.witnesses, self.stop)
     }
 }
 

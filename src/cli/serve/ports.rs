@@ -9,9 +9,9 @@ use toml::{Table, Value};
 
 use crate::base::{Error, error, text, tr};
 use crate::cli::output;
-use crate::fidelity::wall_clock::servers::Ports;
 use crate::platform::check_address;
 use crate::scenario::{self, Loaded, Source};
+use crate::servers::processes::Ports;
 use crate::world::plan::NodeSpec;
 
 /// Returns the first of `count` consecutive ports that are free on 127.0.0.1 and on all `ips`.

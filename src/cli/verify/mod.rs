@@ -11,7 +11,7 @@ use crate::cli::destinations::Destinations;
 use crate::cli::exit::Exit;
 use crate::fidelity::compare::{Options, compare};
 use crate::fidelity::report::text;
-use crate::fidelity::wall_clock::{Subject, servers::Ports, servers::Program, trial};
+use crate::fidelity::wall_clock::{Subject, trial};
 use crate::lab::experiment::{FORMAT, Identity, Shard, samples};
 use crate::lab::store::restore_built_in_scenarios;
 use crate::lab::{
@@ -19,6 +19,7 @@ use crate::lab::{
 };
 use crate::redis::rules::Version;
 use crate::scenario::{self, Directives, Loaded, Scenario, Source, vary::Setting};
+use crate::servers::processes::{Ports, Program};
 
 pub(super) mod recording;
 mod survey;

@@ -1,23 +1,13 @@
 //! Runs a scenario on real servers on loopback, for comparison with the simulator.
 //!
-//! [`loopback`] moves a deployment to 127.0.0.1, [`files`] writes its configuration files,
-//! [`servers`] starts and stops the processes, and [`trial`] runs the scenario on real servers and
-//! in the simulator. [`measure`](mod@measure) extracts the metrics of both runs from their logs,
-//! using [`crate::ingest`]. `proxy` slows and cuts links, and `writer` sends writes to
-//! the real servers. `folder` writes a bug report folder, and `script` generates its shell script.
-//! `scratch` provides temporary folders, and cleans up after runs that were killed.
-//! Start with [`Subject`], then [`trial`].
+//! [`trial`] runs a [`Subject`] on real servers and in the simulator, and `writer` sends writes to
+//! the real servers. [`measure`](mod@measure) extracts the metrics of both runs from their logs.
 
-pub mod files;
-pub(crate) mod folder;
-pub mod loopback;
 pub mod measure;
-mod proxy;
-pub(crate) mod scratch;
-mod script;
-pub mod servers;
 pub mod trial;
 mod writer;
+
+pub use crate::servers::{files, loopback, processes as servers};
 
 use std::path::{Path, PathBuf};
 

@@ -7,11 +7,11 @@ use std::net::{SocketAddr, TcpStream};
 use std::sync::atomic::AtomicBool;
 use std::time::{Duration, Instant};
 
-use super::servers::sleep_until;
 use crate::base::Dur;
 use crate::lab::measure::Metrics;
 use crate::redis::tools::clients::ClientSpec;
 use crate::resp::{ReplyReader, Value, encode_command};
+use crate::servers::processes::sleep_until;
 use crate::world::plan::Plan;
 
 /// A [`ClientSpec::Writer`].

@@ -4,7 +4,7 @@
 use std::sync::{Arc, atomic::AtomicBool};
 use std::{fs, path::Path};
 
-use super::{script, servers::Program};
+use super::{processes::Program, script};
 use crate::base::Error;
 use crate::check::Invariant;
 use crate::files::{path_error, printable, replace_file};

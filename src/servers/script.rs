@@ -9,8 +9,8 @@ use std::time::{Duration, Instant};
 use std::{fs::File, path::Path};
 
 use super::loopback::{is_talk, placed};
+use super::processes::{Ports, sleep_until};
 use super::scratch::Scratch;
-use super::servers::{Ports, sleep_until};
 use crate::base::{Dur, Error};
 use crate::check::{Expect, Invariant, Outcome, Role, ledger, role_of};
 use crate::files::{printable, replace_without_sync, shell_quote};

@@ -41,7 +41,7 @@ pub fn placed(plan: &Plan, ports: &[u16]) -> Plan {
 }
 
 /// Like [`placed`], but keeps the clients that write to one node.
-pub(super) fn placed_with_writers(plan: &Plan, ports: &[u16]) -> Plan {
+pub(crate) fn placed_with_writers(plan: &Plan, ports: &[u16]) -> Plan {
     let new = |&port: &u16| Addr { ip: Address::LOCALHOST, port };
     let moves: Vec<(Addr, Addr)> =
         plan.nodes.iter().map(NodeSpec::addr).zip(ports.iter().map(new)).collect();

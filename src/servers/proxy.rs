@@ -18,7 +18,7 @@ use crate::world::plan::{Action, Plan};
 
 /// Maximum number of nodes. Each connection between two of them needs two threads and two file
 /// descriptors.
-pub(super) const MAX_NODES: usize = 15;
+pub(crate) const MAX_NODES: usize = 15;
 /// How often to check whether a cut link has been healed.
 const POLL: Duration = Duration::from_millis(5);
 
@@ -36,13 +36,13 @@ struct ProxyState {
 struct Network(Arc<Mutex<ProxyState>>);
 
 #[derive(Default)]
-pub(super) struct Proxy {
+pub(crate) struct Proxy {
     network: Network,
     listeners: Vec<(SocketAddr, JoinHandle<()>)>,
 }
 
 /// Returns whether the plan needs a proxy, that is, whether any step cuts or slows a link.
-pub(super) fn is_needed(plan: &Plan) -> bool {
+pub(crate) fn is_needed(plan: &Plan) -> bool {
     plan.steps.iter().any(|step| matches!(step.action, Action::Cut { .. } | Action::Slow { .. }))
 }
 
@@ -54,7 +54,7 @@ fn own_ip(i: usize) -> Ipv4Addr {
 impl Proxy {
     /// Starts a proxy in front of all nodes, and edits the configuration files in `homes` so that
     /// each node binds to its own loopback address.
-    pub(super) fn start(plan: &Plan, homes: &mut [Home]) -> Result<Proxy, Error> {
+    pub(crate) fn start(plan: &Plan, homes: &mut [Home]) -> Result<Proxy, Error> {
         let mut proxy = Proxy::default();
         let names: BTreeMap<IpAddr, String> = plan
             .nodes
@@ -92,7 +92,7 @@ impl Proxy {
     }
 
     /// Returns an address through which the client with this name reaches node `i`.
-    pub(super) fn for_client(
+    pub(crate) fn for_client(
         &mut self,
         name: &str,
         plan: &Plan,
@@ -129,7 +129,7 @@ impl Proxy {
     }
 
     /// Applies an action that cuts, heals or slows down links. Ignores all others.
-    pub(super) fn apply(&self, action: &Action) {
+    pub(crate) fn apply(&self, action: &Action) {
         let links = |from: &[String], to: &[String], both: bool| {
             let mut links: BTreeSet<Link> = BTreeSet::new();
             for a in from {
