@@ -7,6 +7,7 @@ pub mod program;
 pub mod settled;
 #[path = "../../src/base/sweep.rs"]
 pub mod sweep;
+pub mod transcript;
 
 use std::io::Write as _;
 use std::sync::Arc;

@@ -7,6 +7,9 @@ use std::path::{Path, PathBuf};
 
 use crate::support::memory::{self, Measured};
 use crate::support::program::program;
+use crate::support::transcript::transcripts;
+
+transcripts![too_long];
 
 /// Writes a scenario in which a master is killed while a client sends 500 writes a second.
 fn scenario(dir: &Path, end: &str) -> PathBuf {
@@ -47,28 +50,4 @@ fn exports_use_no_more_memory_for_more_writes() {
     ]);
     assert!(output.code == Some(0) && output.text.starts_with("Wrote "), "{}", output.text);
     assert!(output.peak < MOST, "{} MiB", output.peak >> 20);
-}
-
-#[test]
-fn rejects_runs_that_are_too_long_before_they_start() {
-    let dir = tempfile::tempdir().expect("a folder");
-    let out = dir.path().join("out");
-    for (end, says) in [("200h", "the limit is 7 days"), ("60h", "the limit is 100,000,000")] {
-        let file = scenario(dir.path(), end);
-        for words in [
-            [
-                "export".as_ref(),
-                file.as_path(),
-                "--html".as_ref(),
-                &out,
-                "--seed".as_ref(),
-                "2".as_ref(),
-            ],
-            ["shot".as_ref(), &file, "--svg".as_ref(), &out, "--at".as_ref(), end.as_ref()],
-        ] {
-            let output = slotscope(&words);
-            assert!(output.code == Some(2) && output.text.contains(says), "{end}: {}", output.text);
-        }
-    }
-    assert!(!out.exists());
 }

@@ -4,7 +4,7 @@ use std::path::Path;
 
 use clap::error::ErrorKind;
 
-use super::page::{Block, Page};
+use crate::support::transcript::page::{Block, Page, calls};
 
 /// Languages whose lines are not shell commands, whatever their first word.
 const LANGUAGES: [&str; 9] = ["go", "html", "java", "js", "json", "python", "rust", "toml", "yaml"];
@@ -78,18 +78,6 @@ pub fn invalid_commands(page: &Page) -> Vec<(usize, String)> {
         }
     }
     mistakes
-}
-
-/// Returns the words of each call of a program in a shell command.
-pub fn calls(command: &str, program: &str) -> Vec<Vec<String>> {
-    let words = shlex::split(&command.replace("\\\n", " ")).unwrap_or_default();
-    let is_operator = |word: &String| {
-        ["|", "||", "&", "&&", ";", "do"].contains(&word.as_str())
-            || word.starts_with(['<', '>'])
-            || word.starts_with("2>")
-    };
-    let parts = words.split(is_operator).filter(|part| part.first().is_some_and(|w| w == program));
-    parts.map(<[String]>::to_vec).collect()
 }
 
 fn check_arguments(program: &mut clap::Command, words: &[String]) -> Result<(), String> {

@@ -24,7 +24,8 @@ pub struct Block {
     pub language: String,
     pub text: String,
     pub file: Option<String>,
-    pub exit: i32,
+    /// The exit code of the last command.
+    pub exit: Option<i32>,
     pub needs: Vec<String>,
     pub commands: Vec<Command>,
 }
@@ -34,6 +35,7 @@ pub struct Command {
     pub text: String,
     /// Only `console` blocks quote output.
     pub quote: Option<Quote>,
+    pub exit: i32,
 }
 
 pub struct Quote {
@@ -101,7 +103,7 @@ impl Block {
             Some(("file", name)) => self.file = Some(name.to_string()),
             Some(("needs", needs)) => self.needs.extend(needs.split(", ").map(String::from)),
             Some(("exit", code)) => match code.parse() {
-                Ok(code) => self.exit = code,
+                Ok(code) => self.exit = Some(code),
                 Err(_) => return false,
             },
             _ => return false,
@@ -131,7 +133,10 @@ fn commands(block: &Block) -> Vec<Command> {
     while let Some((line, first)) = lines.next() {
         let start = if is_console { first.strip_prefix("$ ") } else { Some(first) };
         let Some(start) = start else {
-            if let Some(quote) = commands.last_mut().and_then(|last| last.quote.as_mut()) {
+            let Some(last) = commands.last_mut() else { continue };
+            if let Some(code) = exit_code(first) {
+                last.exit = code;
+            } else if let Some(quote) = &mut last.quote {
                 quote.text += &format!("{first}\n");
                 quote.lines.end = line + 1;
             }
@@ -148,9 +153,17 @@ fn commands(block: &Block) -> Vec<Command> {
             end += 1;
         }
         let quote = is_console.then(|| Quote { lines: end..end, text: String::new() });
-        commands.push(Command { line, text, quote });
+        commands.push(Command { line, text, quote, exit: 0 });
+    }
+    if let (Some(last), Some(code)) = (commands.last_mut(), block.exit) {
+        last.exit = code;
     }
     commands
+}
+
+/// Reads a line such as `[exit 2]`, which follows the output of a command that fails.
+fn exit_code(line: &str) -> Option<i32> {
+    line.strip_prefix("[exit ")?.strip_suffix(']')?.parse().ok()
 }
 
 /// Whether bash would run this text without waiting for another line.
@@ -162,3 +175,16 @@ fn is_complete(text: &str) -> bool {
     // An open here-document only causes a warning.
     parsed.status.success() && parsed.stderr.is_empty()
 }
+
+/// Returns the words of each call of a program in a shell command.
+pub fn calls(command: &str, program: &str) -> Vec<Vec<String>> {
+    let words = shlex::split(&command.replace("\\\n", " ")).unwrap_or_default();
+    let is_operator = |word: &String| {
+        ["|", "||", "&", "&&", ";", "do"].contains(&word.as_str())
+            || word.starts_with(['<', '>'])
+            || word.starts_with("2>")
+    };
+    let parts = words.split(is_operator).filter(|part| part.first().is_some_and(|w| w == program));
+    parts.map(<[String]>::to_vec).collect()
+}
+

@@ -9,9 +9,8 @@ use std::sync::{Mutex, PoisonError};
 
 use tempfile::TempDir;
 
-use super::page::{Block, Command, Page};
+use super::page::{Block, Command, Page, calls};
 use super::root;
-use super::rules::calls;
 
 /// What is on the PATH beside the program.
 const SHELL_TOOLS: &str = "awk basename bash cat chmod cmp column cp cut diff dirname du env find \
@@ -101,6 +100,7 @@ impl Session {
         bash.args([TIME_LIMIT, "bash"]).arg(self.path("script"));
         bash.current_dir(self.path("work")).stdin(Stdio::null()).env_clear();
         bash.envs([("COLUMNS", "80"), ("LC_ALL", "C.UTF-8"), ("TERM", "xterm-256color")]);
+        bash.env("FIXTURES", root().join("tests/fixtures"));
         for (name, path) in [
             ("HOME", "home"),
             ("PATH", "bin"),
