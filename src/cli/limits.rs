@@ -163,7 +163,7 @@ pub fn reference_markdown() -> String {
     let mut out = String::from(
         "# Limits\n\nInput beyond these limits is rejected immediately, with an error that says \
          where and what is allowed. Below the\nlimits, time and memory grow linearly with the input, \
-         but gossip grows faster than the number of simulated nodes: see\n\
+         except with many nodes, or with thousands of faults at once: see\n\
          [performance](../internals/performance.md#input-size). Missing features are listed \
          under\n[What is not simulated](../not-simulated.md).\n",
     );
