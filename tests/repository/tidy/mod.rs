@@ -14,7 +14,6 @@ mod outputs;
 mod pages;
 mod shape;
 mod source;
-mod style;
 mod translations;
 
 use std::fs;
