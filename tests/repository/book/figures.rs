@@ -41,6 +41,17 @@ fn the_readme_has_the_number_of_lessons_and_the_version_of_rust() {
 }
 
 #[test]
+fn packages_and_the_page_on_upgrading_have_the_number_of_this_release() {
+    let release = env!("CARGO_PKG_VERSION");
+    let newest = &table("book/src/reference/upgrading.md", "release")[0];
+    assert_eq!(newest[..2], [release, &slotscope::trace::MODEL.to_string()]);
+
+    assert_says("package.json", &format!(r#""version": "{release}""#));
+    assert_says("src/packages/node/package.json", &format!(r#""version": "{release}""#));
+    assert_says("src/packages/python/pyproject.toml", &format!(r#"version = "{release}""#));
+}
+
+#[test]
 fn the_readme_has_the_speed_of_slot_hashing() {
     // The last column has the mixed keys.
     let time = |row: &[String]| number(&row[row.len() - 1]);
