@@ -26,12 +26,24 @@ const REPEATS: usize = 3;
 /// `explain failover` may cost as much as this many trials of it.
 const TRIALS: &str = "150";
 
-/// Returns a scenario in which just over half of the masters die.
+/// Returns a scenario in which just over half of the masters die. Each node has its own machine,
+/// because `what-if` withholds plans that could overwrite a neighbour's dump.
 fn lost_majority(masters: usize) -> String {
     let mut text = format!(
-        "title = \"A lost majority\"\nend = \"60s\"\n\
-         [cluster]\nmasters = {masters}\nreplicas-per-master = 1\nform = \"settled\"\n\
-         [[client]]\nkind = \"app\"\nrate = 200\n"
+        r#"
+        title = "A lost majority"
+        end = "60s"
+
+        [cluster]
+        masters = {masters}
+        replicas-per-master = 1
+        ips = "fd00::N"
+        form = "settled"
+
+        [[client]]
+        kind = "app"
+        rate = 200
+        "#
     );
     for master in 1..=masters / 2 + 1 {
         text += &format!("[[step]]\nat = \"10s\"\ndo.kill = \"n{master}\"\n");
@@ -46,7 +58,7 @@ fn transcript(text: &str, nodes: usize) -> String {
     let mut transcript = String::new();
     for node in 0..nodes {
         let host = world.host(&format!("n{}", node + 1)).expect("a node");
-        let address = format!("127.0.0.1:{}", 7000 + node);
+        let address = scenario.plan.nodes[node].addr();
         for question in [&["cluster", "nodes"][..], &["info"]] {
             transcript += &format!("{address}> {}\n", question.join(" "));
             let Some(reply) = world.ask(host, question) else {
@@ -91,7 +103,7 @@ fn row(nodes: usize, has_plans: bool) {
         return;
     }
     let run = seconds(&["run"], &scenario, "cannot write");
-    let what_if = seconds(&["what-if"], &replies, "In rehearsal");
+    let what_if = seconds(&["what-if", "-v"], &replies, "In rehearsal");
     let explain = seconds(&["explain", "--budget=0"], &scenario, "In rehearsal");
     println!("{nodes:>6} {run:>9.3} {what_if:>9.3} {explain:>9.3}");
 }
