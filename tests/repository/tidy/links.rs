@@ -1,4 +1,4 @@
-//! Links between pages, and the book's table of contents.
+//! Links between pages, and the book's redirects and table of contents.
 
 use std::fs;
 
@@ -47,22 +47,25 @@ fn anchors(markdown: &str) -> Vec<String> {
     anchors
 }
 
+/// Whether a link on the page at `path` leads to a file, and to a heading if it names one.
+fn is_valid_link(path: &str, link: &str) -> bool {
+    let page = root().join(path);
+    let (file, anchor) = link.split_once('#').unwrap_or((link, ""));
+    let target = if file.is_empty() { page } else { page.with_file_name(file) };
+    let names_heading = !anchor.is_empty() && target.extension().is_some_and(|e| e == "md");
+    if !names_heading {
+        return target.exists();
+    }
+    let text = fs::read_to_string(target).unwrap_or_default();
+    anchors(&text).iter().any(|other| other == anchor)
+}
+
 #[test]
 fn links_between_pages_are_valid() {
     let mut mistakes = Vec::new();
     for path in book_pages() {
-        let page = root().join(&path);
         for link in links(&read(&path)) {
-            let (file, anchor) = link.split_once('#').unwrap_or((&link, ""));
-            let target = if file.is_empty() { page.clone() } else { page.with_file_name(file) };
-            let names_heading = !anchor.is_empty() && target.extension().is_some_and(|e| e == "md");
-            let is_valid = if names_heading {
-                let text = fs::read_to_string(target).unwrap_or_default();
-                anchors(&text).iter().any(|other| other == anchor)
-            } else {
-                target.exists()
-            };
-            if !is_valid {
+            if !is_valid_link(&path, &link) {
                 mistakes.push(format!("{path}: {link}"));
             }
         }
@@ -73,6 +76,24 @@ fn links_between_pages_are_valid() {
         ["b.md#c", "d.svg"]
     );
     assert_eq!(anchors("Text\n## A master's `[[step]]`"), ["a-masters-step"]);
+}
+
+#[test]
+fn redirects_lead_to_a_page_and_hide_none() {
+    let config: toml::Table = read("book/book.toml").parse().expect("TOML");
+    let redirects = config["output"]["html"]["redirect"].as_table().expect("a table");
+    let mut mistakes = Vec::new();
+    for (from, to) in redirects {
+        let from = from.trim_start_matches('/').replace(".html", ".md");
+        let to = to.as_str().expect("an address").replace(".html", ".md");
+        if is_valid_link(SUMMARY, &from) {
+            mistakes.push(format!("{from} exists, and its redirect hides it"));
+        }
+        if !is_valid_link(&format!("book/src/{from}"), &to) {
+            mistakes.push(format!("{from} leads to {to}, which does not exist"));
+        }
+    }
+    no_mistakes("Wrong redirects in book/book.toml:", &mistakes);
 }
 
 #[test]
