@@ -31,7 +31,7 @@ fn verdict(w: &World, progress: &Progress) -> Option<Verdict> {
                 "它在 {node} 处等满 `patience` 后放弃了：{why}"
             )
         }
-        _ if !matches!(w.plan.routine_at(progress.step)?, Routine::Rolling(_)) => return None,
+        _ if !matches!(progress.routine, Routine::Rolling(_)) => return None,
         (None, Some((node, holdup))) => {
             let why = describe(w, node, holdup);
             let node = w.names.host_name(node);

@@ -12,7 +12,8 @@ use crate::base::Dur;
 use crate::check::happening::{Pattern, happening};
 use crate::scenario::Scenario;
 use crate::trace::{Event, HostId, Level};
-use crate::world::plan::{Action, Step};
+use crate::world::plan::Action;
+use crate::world::steps::{DraftStep, StepKind, encode};
 use crate::world::{World, trigger::Trigger};
 
 /// The events whose propagation order is varied.
@@ -116,22 +117,17 @@ impl Announcement {
     /// Returns a scenario in which the first node in `order` learns of the event immediately, and
     /// the others follow one at a time.
     fn scenario_for_order(&self, scenario: &Scenario, order: Vec<String>) -> Scenario {
-        let after = |by| Trigger { event: self.event.clone(), by }.to_action();
+        let after = |by| StepKind::Trigger(Trigger { event: self.event.clone(), by });
         let mut hold = vec![after(Dur::ZERO)];
         let mut release = Vec::new();
         for rank in 1..order.len() {
             // Skip the predecessor, and also later listeners, whose own iterations add longer
             // delays to these links.
-            let others = scenario
-                .plan
-                .nodes
-                .iter()
-                .map(|n| n.name.clone())
-                .filter(|n| !order[rank - 1..].contains(n));
-            let slow = |extra| Action::Slow {
-                from: vec![order[rank].clone()],
-                to: others.clone().collect(),
-                extra,
+            let mut others = Vec::from_iter(scenario.plan.nodes.iter().map(|n| n.name.clone()));
+            others.retain(|name| !order[rank - 1..].contains(name));
+            let slow = |extra| {
+                let from = vec![order[rank].clone()];
+                StepKind::Action(Action::Slow { from, to: others.clone(), extra })
             };
             let turn = Dur(self.gap.0 * rank as u64);
             hold.push(slow(turn));
@@ -139,7 +135,8 @@ impl Announcement {
         }
         let mut scenario = scenario.clone();
         let steps = &mut Arc::make_mut(&mut scenario.plan).steps;
-        steps.extend(hold.into_iter().chain(release).map(|action| Step { at: self.from, action }));
+        let added = hold.into_iter().chain(release).map(|kind| DraftStep { at: self.from, kind });
+        steps.extend(encode(added));
         steps.sort_by_key(|step| step.at);
         scenario
     }

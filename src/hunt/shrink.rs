@@ -412,11 +412,11 @@ fn rename_in_action(a: Action, to: &dyn Fn(&str) -> Option<String>) -> Option<Ac
         let all: Vec<String> = names.iter().filter_map(|n| to(n)).collect();
         (names.is_empty() || !all.is_empty()).then_some(all)
     };
-    if let Some(mut trigger) = Trigger::of(&a) {
+    if let Some(mut trigger) = Trigger::decode(&a) {
         for name in [&mut trigger.event.on, &mut trigger.event.about].into_iter().flatten() {
             *name = to(name)?;
         }
-        return Some(trigger.to_action());
+        return Some(trigger.encode());
     }
     Some(match a {
         Action::Kill { node } => Action::Kill { node: to(&node)? },

@@ -183,7 +183,7 @@ impl FaultGenerator<'_> {
         let Some(replica) = failing.get(1) else { return };
         let taken = happening("move-taken").expect("a known event");
         let event = Pattern::new(taken, Some(shards[to][0].clone()), None);
-        let after_handover = |by| Trigger { event: event.clone(), by }.to_action();
+        let after_handover = |by| Trigger { event: event.clone(), by }.encode();
         let (target, others) = self.split_off(shards[to][0].clone());
         let slow = |extra| Action::Slow { from: target.clone(), to: others.clone(), extra };
         let delay = self.timeouts(1, 3);

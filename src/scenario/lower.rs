@@ -39,7 +39,9 @@ use crate::check::invariant::{INVARIANTS, Invariant, Kind};
 use crate::check::{Expectation, Script};
 use crate::params::{Unmodelled, nearest, unknown};
 use crate::redis::rules::Rules;
-use crate::world::plan::{ClientPlan, Formation, HostModel, NodeLayout, NodeSpec, Plan, Step};
+use crate::world::plan::{ClientPlan, Formation, HostModel, NodeLayout, NodeSpec, Plan};
+use crate::world::routine::Extreme;
+use crate::world::steps::{DraftStep, encode};
 
 pub(super) use clients::CLIENT_KINDS;
 pub use clients::{MAX_CLIENTS, MAX_SESSION_BYTES};
@@ -136,7 +138,7 @@ struct Lower {
     is_standalone: bool,
     /// The rules of the deployment's version.
     rules: Arc<Rules>,
-    steps: Vec<Step>,
+    steps: Vec<DraftStep>,
     expectations: Vec<Expectation>,
     questions: Vec<Question>,
     /// The plan's user-visible strings, as (English, Chinese) pairs.
@@ -200,9 +202,9 @@ impl Lower {
         self.has_invalid_hosts = !self.problems.is_empty();
         for slow in &file.network.slow {
             let slow = self.slow(slow.get_ref(), slow.span());
-            self.steps.extend(slow.map(|action| Step { at: Dur::ZERO, action }));
+            self.steps.extend(slow.map(|action| DraftStep::plain(Dur::ZERO, action)));
         }
-        let initial = self.steps.clone();
+        let initial = encode(self.steps.clone());
         self.steps(&file.step, file.lesson.is_some());
         let lesson = file.lesson.as_ref().and_then(|l| self.lesson(l, initial));
         let title = self.title(file, lesson.as_ref());
@@ -233,7 +235,7 @@ impl Lower {
             formations: 0,
             network,
             host: HostModel { machine, ..HostModel::default() },
-            steps: std::mem::take(&mut self.steps),
+            steps: encode(self.steps.clone()),
             epoch_us: unix.map_or(EPOCH_US, |secs| secs as u64 * 1_000_000),
         };
         if file.end.is_none() {
@@ -299,7 +301,8 @@ impl Lower {
     }
 
     fn end(&mut self, file: &schema::File) -> Dur {
-        let last = self.earliest_end_of_steps().max(self.expectations.iter().map(|e| e.at).max());
+        let last = self.end_of_steps(Extreme::Shortest);
+        let last = last.max(self.expectations.iter().map(|e| e.at).max());
         let last = last.max(self.questions.iter().map(|q| q.at).max());
         let Some(end) = &file.end else {
             return last.map_or(DEFAULT_LENGTH, |last| last + DEFAULT_TAIL);

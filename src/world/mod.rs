@@ -63,6 +63,7 @@ pub(crate) mod real;
 mod resend;
 pub(crate) mod routine;
 mod settled;
+pub(crate) mod steps;
 pub mod timeline;
 mod timers;
 pub(crate) mod trigger;

@@ -1,23 +1,19 @@
 //! The input to a simulation: deployment, network, clients and steps. Scenario files are compiled
 //! into a plan.
 
+mod models;
+
 use std::sync::{Arc, LazyLock};
 use std::{collections::BTreeSet, net::Ipv4Addr};
 
 use super::net::NetModel;
-use crate::base::release::{REDIS_8_4, VALKEY_8_0, VALKEY_8_1};
 use crate::base::{Address, Dur, Lang, Quantiles};
-use crate::params::{
-    Config, DUAL_CHANNEL, Declared, DisklessLoad, FULL_SYNC_BUFFER, HUMAN_NODENAME, MonitorConf,
-    SentinelConf,
-};
+use crate::params::{Config, Declared, MonitorConf, SentinelConf};
 use crate::real_server::Executable;
-use crate::redis::repl::SOCKET_BUFFERS;
 use crate::redis::rules::{Rules, Version};
 use crate::redis::server::command;
-use crate::redis::tools::clients::{ClientSpec, Discovery, ReadFrom};
-use crate::redis::{Addr, ClusterShape as _, Disk, access::Access, machine::Machine};
-use crate::trace::MODEL;
+use crate::redis::tools::clients::{ClientSpec, Discovery};
+use crate::redis::{Addr, Disk, access::Access, machine::Machine};
 
 #[doc(hidden)]
 pub use crate::world::deprecated::plan::*;
@@ -101,178 +97,9 @@ impl Plan {
         Ok(())
     }
 
-    /// Returns whether an earlier version of the model gave the same runs for this plan.
-    pub(crate) fn runs_as_in_model(&self, model: u32) -> bool {
-        // Model 9 approximated gossip from 200 nodes on.
-        let is_as_in_10 = model == 10 || model == 9 && self.nodes.len() < 200;
-        let is_as_in_11 = model == 11 || is_as_in_10 && !self.is_corrected_in_model_11();
-        let is_as_in_12 = model == 12 || is_as_in_11 && !self.is_corrected_in_model_12();
-        let is_as_in_13 = model == 13 || is_as_in_12 && !self.is_corrected_in_model_13();
-        let is_as_in_14 = model == 14 || is_as_in_13 && !self.is_corrected_in_model_14();
-        // Model 15 corrected faults that overlap one with a duration.
-        let is_as_in_15 = model == 15 || is_as_in_14 && !self.has_fault_with_duration();
-        // Model 16 corrected only what trials measure: outages, lag and the causes of lost writes.
-        let is_as_in_16 = model == 16 || is_as_in_15;
-        let is_as_in_17 = model == 17 || is_as_in_16 && !self.is_corrected_in_model_17();
-        let is_as_in_18 = model == 18 || is_as_in_17 && !self.is_corrected_in_model_18();
-        // Model 19 changed digests and the ids of connections, but no rule and no random number.
-        model == MODEL || MODEL == 19 && is_as_in_18
-    }
-
     /// Returns what `[data]` says, which is the same for all nodes.
     pub(crate) fn declared(&self) -> Declared {
         self.nodes.first().map_or(Declared::NOTHING, |node| node.conf.declared)
-    }
-
-    /// Model 18 corrected shutdowns, messages during a pause, saves and transfers that fail, the
-    /// RDB channel, CLIENT KILL, `everysec`, Valkey's bus, and the world of real programs.
-    fn is_corrected_in_model_18(&self) -> bool {
-        const WORDS: [&str; 5] = ["shutdown", "publish", "spublish", "kill", "populate"];
-        let is_corrected_node = |node: &NodeSpec| {
-            node.rules.version.release().includes(VALKEY_8_0)
-                || node.rules.replication.rdb_channel
-                || node.rules.replication.times_fsync_exactly && node.conf.appendonly
-                || node.conf.declared.bytes > 0
-                || node.conf.rdb_key_save_delay != 0
-        };
-        let has_sentinels = self.nodes.iter().any(|node| node.sentinel.is_some());
-        let is_corrected_step = |step: &Step| {
-            let mut words = step.action.request().into_iter().flatten();
-            match step.action {
-                Action::Terminate { .. } | Action::DiskFull { .. } => true,
-                Action::Kill { .. } | Action::Say { .. } => false,
-                _ if has_sentinels => true,
-                _ => words.any(|word| WORDS.iter().any(|known| word.eq_ignore_ascii_case(known))),
-            }
-        };
-        self.real_program().is_some()
-            || self.has_upgrade()
-            || self.has_rolling_restart()
-            || self.nodes.iter().any(is_corrected_node)
-            || self.steps.iter().any(is_corrected_step)
-    }
-
-    /// Model 17 corrected declared data, long saves and loads, full disks, the second channel of
-    /// replication, scripts, probes of rolling restarts, the start of Valkey 9.1, a sentinel's last
-    /// commands before a switch, messages in append-only files, and client libraries under
-    /// sentinels or with a timeout.
-    fn is_corrected_in_model_17(&self) -> bool {
-        const WORDS: [&str; 6] =
-            ["populate", "eval", "function", "publish", DUAL_CHANNEL, FULL_SYNC_BUFFER];
-        let has_setting = |conf: &Config| {
-            conf.key_load_delay != 0
-                || conf.rdb_key_save_delay != 0
-                || conf.is_given(DUAL_CHANNEL)
-                || conf.is_given(FULL_SYNC_BUFFER)
-        };
-        let is_corrected_step = |step: &Step| {
-            let mut words = step.action.request().into_iter().flatten();
-            matches!(step.action, Action::DiskFull { .. })
-                || words.any(|word| WORDS.iter().any(|known| word.eq_ignore_ascii_case(known)))
-        };
-        let calibrates =
-            self.has_upgrade() || self.nodes.iter().any(|node| node.rules.texts.calibrates_clock);
-        let starts_node =
-            |step: &Step| matches!(step.action, Action::Start { .. } | Action::Restart { .. });
-        let has_sentinels = self.nodes.iter().any(|node| node.sentinel.is_some());
-        let silences_node = |step: &Step| {
-            use Action::{Busy, Crash, Cut, Pause, Slow};
-            matches!(
-                step.action,
-                Busy { .. } | Crash { .. } | Cut { .. } | Pause { .. } | Slow { .. }
-            )
-        };
-        let is_corrected_client = |client: &ClientPlan| match &client.spec {
-            ClientSpec::App(app) => {
-                app.throughput.is_some()
-                    || has_sentinels && app.rules.sentinel.is_some()
-                    || app.rules.timeout_closes_shared && app.rules.timeout.is_some()
-            }
-            _ => false,
-        };
-        self.declared().bytes > 0
-            || self.nodes.iter().any(|node| has_setting(&node.conf))
-            || self.steps.iter().any(is_corrected_step)
-            || self.has_probing_restart()
-            || has_sentinels && self.steps.iter().any(silences_node)
-            || has_sentinels && self.nodes.iter().any(|node| node.conf.appendonly)
-            || calibrates && (self.has_routines() || self.steps.iter().any(starts_node))
-            || self.clients.iter().any(is_corrected_client)
-    }
-
-    /// Model 14 corrected the bus of Valkey from 8.1 on, the count of good replicas after one of
-    /// them is lost, the timeout of FAILOVER, and the cron of an idle server after a long load.
-    fn is_corrected_in_model_14(&self) -> bool {
-        let has_valkey_bus = |node: &NodeSpec| {
-            let version = node.rules.version.release();
-            node.conf.cluster_enabled && (version.includes(VALKEY_8_1) || self.has_upgrade())
-        };
-        let is_corrected_command = |step: &Step| {
-            let mut words = step.action.request().into_iter().flatten();
-            words.any(|word| {
-                let word = word.to_ascii_lowercase();
-                ["timeout", "coordinated", "populate"].contains(&&*word) || word.starts_with("min-")
-            })
-        };
-        let has_setting =
-            |conf: &Config| conf.min_replicas_to_write > 0 || conf.key_load_delay != 0;
-        self.nodes.iter().any(|node| has_valkey_bus(node) || has_setting(&node.conf))
-            || self.declared().bytes > 0
-            || self.steps.iter().any(is_corrected_command)
-    }
-
-    /// Model 13 corrected replicas that fall behind by more than a socket holds, the moment at
-    /// which an output buffer is full, and long dumps and loads.
-    fn is_corrected_in_model_13(&self) -> bool {
-        let usual = Config::default().client_output_buffer_limit.replica;
-        let has_limit = |node: &NodeSpec| node.conf.client_output_buffer_limit.replica != usual;
-        let is_populated = |step: &Step| {
-            let mut words = step.action.request().into_iter().flatten();
-            words.any(|word| word.eq_ignore_ascii_case("POPULATE"))
-        };
-        let patience = self.nodes.iter().map(|node| node.conf.repl_timeout).max().unwrap_or(0);
-        let mut bytes_per_second = 0u64;
-        for client in &self.clients {
-            let rate = client.spec.most_bytes_per_second();
-            bytes_per_second = bytes_per_second.saturating_add(rate);
-        }
-        self.nodes.iter().any(has_limit)
-            || self.steps.iter().any(is_populated)
-            || bytes_per_second.saturating_mul(patience.into()) >= SOCKET_BUFFERS
-    }
-
-    /// Model 12 corrected applications that read from replicas outside a cluster.
-    fn is_corrected_in_model_12(&self) -> bool {
-        let reads_from_replicas = |client: &ClientPlan| match &client.spec {
-            ClientSpec::App(app) => app.reads > 0 && app.read_from == ReadFrom::Replica,
-            _ => false,
-        };
-        self.clients.iter().any(reads_from_replicas) && self.discovery() != Discovery::Cluster
-    }
-
-    /// Model 11 corrected Valkey, Redis from 8.4 on, pauses of replicas, stalled transfers, expired
-    /// keys in dumps, go-redis 9.22 and a few directives.
-    fn is_corrected_in_model_11(&self) -> bool {
-        const WORDS: &str = "CLIENT CONFIG DEBUG FLUSHALL EVAL RESTORE EX PX EXAT PXAT SETEX PSETEX \
-                             EXPIRE PEXPIRE EXPIREAT PEXPIREAT";
-        let has_node = self.nodes.iter().any(|NodeSpec { rules, conf, .. }| {
-            rules.version.release().valkey
-                || rules.version.release().includes(REDIS_8_4)
-                || rules.cluster.broadcasts_epoch
-                || rules.replication.rdb_channel && conf.min_replicas_to_write > 0
-                || conf.rdb_key_save_delay != 0
-                || !rules.cluster.unpauses
-                || conf.repl_diskless_load != DisklessLoad::Disabled
-                || conf.cluster_link_sendbuf_limit > 0
-                || !conf.replica_read_only
-                || conf.value(HUMAN_NODENAME).is_some_and(|name| !name.is_empty())
-        });
-        let has_command = self.steps.iter().any(|step| {
-            let Action::Command { words, .. } = &step.action else { return false };
-            words.iter().any(|word| WORDS.split(' ').any(|known| word.eq_ignore_ascii_case(known)))
-        });
-        let redials = |client: &ClientPlan| matches!(&client.spec, ClientSpec::App(app) if app.rules.dials.0 > 1);
-        has_node || has_command || self.clients.iter().any(redials)
     }
 
     /// Creates a plan with a loopback network, no clients and no steps.

@@ -1,42 +1,18 @@
 //! Steps that wait for an event.
 
-use super::plan::{Action, NodeSpec, Plan, Step};
-use super::{Ev, World, routine::Routine};
+use super::plan::{Action, NodeSpec, Step};
+use super::steps::ScheduledStep;
+use super::{Ev, World};
 use crate::base::{Dur, SimTime};
 use crate::trace::happening::{About, Pattern, happening};
 use crate::trace::{Event, FactId, HostId};
 
 /// The event that a step waits for. Events before the step's scheduled time do not count.
-///
-/// Other programs construct and match on [`Plan`], [`Step`] and [`Action`], so adding a field or
-/// variant would break them. A trigger is therefore encoded as a separate step: a command with an
-/// empty node name. It applies to the following steps with the same time, up to the next trigger.
-/// Use [`Plan::scheduled`] to decode such steps.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Trigger {
     pub event: Pattern,
     /// Delay between the event and the action.
     pub by: Dur,
-}
-
-impl Trigger {
-    pub(crate) fn to_action(&self) -> Action {
-        let [on, about] =
-            [&self.event.on, &self.event.about].map(|name| name.clone().unwrap_or_default());
-        let words = vec![self.event.name().into(), on, about, self.by.0.to_string()];
-        Action::Command { node: String::new(), words }
-    }
-
-    /// The inverse of [`Trigger::to_action`]. Returns `None` for all other actions.
-    pub(crate) fn of(action: &Action) -> Option<Trigger> {
-        let Action::Command { node, words } = action else { return None };
-        let ("", [what, on, about, by]) = (node.as_str(), words.as_slice()) else { return None };
-        let [on, about] = [on, about].map(|name| (!name.is_empty()).then(|| name.clone()));
-        Some(Trigger {
-            event: Pattern::new(happening(what)?, on, about),
-            by: Dur(by.parse().ok()?),
-        })
-    }
 }
 
 /// The runtime state of a step that has a trigger.
@@ -47,33 +23,6 @@ pub(crate) struct Waiting {
     pub trigger: Trigger,
     /// When the action is due. `None` until the trigger event has happened.
     pub due: Option<SimTime>,
-}
-
-impl Plan {
-    /// Returns each step with its index and trigger, skipping the pseudo-steps that only encode a
-    /// trigger or a routine.
-    pub(crate) fn scheduled(&self) -> impl Iterator<Item = (usize, &Step, Option<Trigger>)> {
-        let mut last: Option<(Dur, Trigger)> = None;
-        self.steps.iter().enumerate().filter_map(move |(i, step)| {
-            if let Some(trigger) = Trigger::of(&step.action) {
-                last = Some((step.at, trigger));
-                return None;
-            }
-            if Routine::of(&step.action).is_some() {
-                return None;
-            }
-            Some((i, step, last.as_ref().filter(|(at, _)| *at == step.at).map(|(_, t)| t.clone())))
-        })
-    }
-
-    /// Inserts a step that has no trigger, keeping the steps sorted by time. Returns its index.
-    pub(super) fn insert_step(&mut self, at: Dur, action: Action) -> usize {
-        let first = self.steps.partition_point(|s| s.at < at);
-        let end = self.steps.partition_point(|s| s.at <= at);
-        let i = (first..end).find(|&i| Trigger::of(&self.steps[i].action).is_some()).unwrap_or(end);
-        self.steps.insert(i, Step { at, action });
-        i
-    }
 }
 
 impl Pattern {
@@ -104,13 +53,13 @@ impl World {
     /// Schedules the plan's steps. Called once the deployment has formed.
     pub(super) fn schedule_steps(&mut self) {
         let plan = self.plan.clone();
-        for (i, step, trigger) in plan.scheduled() {
-            if plan.routine_at(i).is_some() {
-                self.prepare_routine(i);
+        for ScheduledStep { index, step, trigger, routine } in plan.decoded_steps() {
+            if let Some(routine) = routine {
+                self.prepare_routine(index, routine);
             }
             match trigger {
-                None => self.queue.push(self.now + step.at, Ev::Step(i as u32)),
-                Some(trigger) => self.waiting.push(Waiting { step: i, trigger, due: None }),
+                None => self.queue.push(self.now + step.at, Ev::Step(index as u32)),
+                Some(trigger) => self.waiting.push(Waiting { step: index, trigger, due: None }),
             }
         }
         self.names.reports_events = !self.waiting.is_empty();
@@ -119,11 +68,9 @@ impl World {
     /// Returns the steps with their actual times in this run, omitting those whose trigger has not
     /// fired. In place of a routine, there are the actions that it has come to so far.
     pub(crate) fn step_times(&self) -> impl Iterator<Item = (SimTime, &Step)> {
-        let is_plain = |step: usize| self.plan.routine_at(step).is_none();
-        let timed =
-            self.plan.scheduled().filter(move |(i, _, trigger)| trigger.is_none() && is_plain(*i));
-        let timed = timed.map(|(_, step, _)| step).chain(&self.routines.performed);
-        let triggered = self.waiting.iter().filter(move |w| is_plain(w.step));
+        let plain = self.plan.decoded_steps().filter(ScheduledStep::is_plain);
+        let timed = plain.map(|scheduled| scheduled.step).chain(&self.routines.performed);
+        let triggered = self.waiting.iter().filter(|w| self.routines.number_of(w.step).is_none());
         timed
             .map(|step| (self.formed_at.unwrap_or_default() + step.at, step))
             .chain(triggered.filter_map(|w| Some((w.due?, &self.plan.steps[w.step]))))
@@ -146,7 +93,7 @@ impl World {
             self.waiting[k].due = Some(due);
             match action {
                 Action::Cut { .. } | Action::Heal { .. } | Action::Slow { .. }
-                    if due == self.now && plan.routine_at(step).is_none() =>
+                    if due == self.now && self.routines.number_of(step).is_none() =>
                 {
                     self.on_behalf_of_step(step, |w| w.perform(action));
                 }

@@ -3,14 +3,15 @@
 use super::Lower;
 use crate::params::{ignored_in_command, without_effect};
 use crate::redis::tools::clients::{ClientSpec, session::ClientAction};
+use crate::world::steps::DraftStep;
 
 impl Lower {
     /// Adds notes about the ignored directives of `config` tables, steps and recorded sessions.
     /// Configuration files get their notes when they are read.
     pub(super) fn note_ignored(&mut self) {
         let mut places = vec![("config", std::mem::take(&mut self.ignored))];
-        for step in &self.steps {
-            places.extend(step.action.request().and_then(ignored_in_command));
+        for action in self.steps.iter().filter_map(DraftStep::action) {
+            places.extend(action.request().and_then(ignored_in_command));
         }
         for client in &self.clients {
             let ClientSpec::Outside(session) = &client.spec else { continue };

@@ -14,6 +14,7 @@ use super::Lower;
 use crate::base::{Dur, localized, tr};
 use crate::check::{Expectation, Pattern, expect::WriteCount};
 use crate::world::plan::{Action, Step};
+use crate::world::steps::{DraftStep, encode};
 
 impl Lower {
     /// Converts a lesson, and adds its explanations to the run as steps. `initial` contains the
@@ -88,10 +89,11 @@ impl Lower {
             }
             // Among the steps of one moment, the texts come first and keep their order.
             let first = self.steps.partition_point(|s| s.at < at);
-            let is_text = |s: &&Step| s.at == at && matches!(s.action, Action::Say { .. });
+            let is_text =
+                |s: &&DraftStep| s.at == at && matches!(s.action(), Some(Action::Say { .. }));
             let place = first + self.steps[first..].iter().take_while(is_text).count();
             let action = Action::Say { text: self.with_translation(&text) };
-            self.steps.insert(place, Step { at, action });
+            self.steps.insert(place, DraftStep::plain(at, action));
             let shown = self.shown(say.get_ref());
             let mut pointers = self.pointers(&say.get_ref().points);
             if pointers.is_empty() {
@@ -284,7 +286,7 @@ impl Lower {
         let expectations = std::mem::take(&mut self.expectations);
         convert(self);
         (
-            std::mem::replace(&mut self.steps, steps),
+            encode(std::mem::replace(&mut self.steps, steps)),
             std::mem::replace(&mut self.expectations, expectations),
         )
     }

@@ -11,12 +11,17 @@ use super::{Lower, MAX_STEPS, span};
 use crate::base::{Dur, tr};
 use crate::world::plan::{Action, NodeSpec};
 use crate::world::routine::{
-    Group, ReadinessProbe, Rolling, Routine, SEPARATOR, Schedule, Selector,
+    Extreme, Group, ReadinessProbe, Rolling, Routine, SEPARATOR, Schedule, Selector,
 };
+use crate::world::steps::StepKind;
 
 impl Lower {
     /// Converts the `do` of a step, with the keys that belong to it.
-    pub(super) fn actions_of_step(&mut self, table: &schema::Step, is_lesson: bool) -> Vec<Action> {
+    pub(super) fn actions_of_step(
+        &mut self,
+        table: &schema::Step,
+        is_lesson: bool,
+    ) -> Vec<StepKind> {
         let keys = [
             ("for", span(&table.r#for)),
             ("times", span(&table.times)),
@@ -29,17 +34,24 @@ impl Lower {
             }
             return Vec::new();
         };
+        let mut actions = Vec::new();
+        let mut routine = None;
         self.takes_selectors = !is_lesson;
-        let mut actions = self.action(action.get_ref(), action.span()).unwrap_or_default();
+        match action.get_ref() {
+            Do::RollingRestart(options) if !is_lesson => {
+                routine = self.rolling_restart(options, action.span());
+            }
+            other => actions = self.action(other, action.span()).unwrap_or_default(),
+        }
         self.takes_selectors = false;
         let is_rolling = matches!(action.get_ref(), Do::RollingRestart(_));
         match timing {
             Some((key, place)) if is_rolling => self.report_conflict(place, key, "rolling-restart"),
             Some((key, place)) if is_lesson => self.report_conflict(place, key, "[lesson]"),
             _ if is_rolling || timing.is_none() && !actions.iter().any(has_selector) => {}
-            _ => actions = self.fault(table, &actions, action.span()).unwrap_or_default(),
+            _ => return Vec::from_iter(self.fault(table, &actions, action.span())),
         }
-        actions
+        actions.into_iter().map(StepKind::Action).chain(routine).collect()
     }
 
     /// Turns the same action on several nodes into a routine and its template.
@@ -48,7 +60,7 @@ impl Lower {
         table: &schema::Step,
         actions: &[Action],
         place: Range<usize>,
-    ) -> Option<Vec<Action>> {
+    ) -> Option<StepKind> {
         let nodes = Vec::from_iter(actions.iter().filter_map(Action::node));
         let template = actions.first()?.at_node(nodes.join(SEPARATOR));
         let is_repair =
@@ -89,7 +101,7 @@ impl Lower {
         let lasts = table.r#for.as_ref().map(|lasts| lasts.get_ref().0);
         let schedule = Schedule { times: times as u32, every, lasts };
         self.check_repetitions(times as usize * nodes.len().max(1), place);
-        Some(vec![Routine::Fault(schedule).to_action(), template])
+        Some(StepKind::Routine { routine: Routine::Fault(schedule), template })
     }
 
     fn check_repetitions(&mut self, more: usize, place: Range<usize>) {
@@ -104,15 +116,11 @@ impl Lower {
         }
     }
 
-    pub(super) fn rolling_restart(
+    fn rolling_restart(
         &mut self,
         table: &schema::RollingRestart,
         place: Range<usize>,
-    ) -> Option<Vec<Action>> {
-        if !self.takes_selectors {
-            let message = tr!("a lesson cannot have a rolling restart", "课程中不能使用滚动重启");
-            return self.reject(place, message, "");
-        }
+    ) -> Option<StepKind> {
         let mut nodes = Vec::new();
         match &table.nodes {
             Some(words) => {
@@ -151,7 +159,7 @@ impl Lower {
             Some(version) => Action::Upgrade { node, version: self.version(version)?, wipe },
             None => Action::Restart { node, wipe },
         };
-        Some(vec![Routine::Rolling(rolling).to_action(), template])
+        Some(StepKind::Routine { routine: Routine::Rolling(rolling), template })
     }
 
     fn check_rolling(&mut self, rolling: Rolling, place: Range<usize>) {
@@ -254,17 +262,13 @@ impl Lower {
         self.report(word.span(), message, help);
     }
 
-    /// Returns a time before which the steps cannot be over.
-    pub(super) fn earliest_end_of_steps(&self) -> Option<Dur> {
+    /// Returns when the steps are over if each routine has this length. `None` without steps.
+    pub(super) fn end_of_steps(&self, extreme: Extreme) -> Option<Dur> {
         let mut last = None;
-        for (i, step) in self.steps.iter().enumerate() {
-            let length = match Routine::of(&step.action) {
-                Some(Routine::Fault(schedule)) => schedule.length_with(schedule.every.0),
-                Some(Routine::Rolling(rolling)) => {
-                    let nodes = self.steps[i + 1].action.node().unwrap_or_default();
-                    rolling.down * nodes.split(SEPARATOR).count() as u64
-                }
-                None => Dur::ZERO,
+        for step in &self.steps {
+            let length = match &step.kind {
+                StepKind::Routine { routine, template } => routine.length(template, extreme),
+                StepKind::Action(_) | StepKind::Trigger(_) => Dur::ZERO,
             };
             last = last.max(Some(step.at + length));
         }

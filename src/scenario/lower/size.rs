@@ -8,7 +8,8 @@ use crate::check::recovery::{ATTEMPTS, MAX_RUN_DAYS, MAX_RUN_TIME, sync_time};
 use crate::files::size;
 use crate::redis::tools::clients::{AppSpec, ClientSpec, workload::Load};
 use crate::world::plan::{Action, Plan};
-use crate::world::routine::{Group, Routine, SEPARATOR, Selector};
+use crate::world::routine::{Extreme, Group, Routine, SEPARATOR, Selector};
+use crate::world::steps::StepKind;
 
 /// Maximum number of workers of all clients together.
 pub(crate) const MAX_WORKERS: u64 = 1_000_000;
@@ -25,10 +26,10 @@ impl Lower {
             }
             bytes += keys_written(app, end) * (KEY_BYTES + u64::from(app.value_size));
         }
-        for (i, step) in self.steps.iter().enumerate() {
-            if let Some(on_one_node) = populated_bytes(&step.action) {
-                bytes =
-                    bytes.saturating_add(on_one_node.saturating_mul(self.nodes_reached(i) as u64));
+        for step in &self.steps {
+            if let Some(on_one_node) = step.action().and_then(populated_bytes) {
+                let nodes = self.nodes_reached(&step.kind) as u64;
+                bytes = bytes.saturating_add(on_one_node.saturating_mul(nodes));
             }
         }
         if self.clients.len() > MAX_CLIENTS && self.problems.is_empty() {
@@ -60,11 +61,12 @@ impl Lower {
     }
 
     /// Returns how many different nodes a step can reach with all its repeats.
-    fn nodes_reached(&self, step: usize) -> usize {
-        let routine = step.checked_sub(1).and_then(|i| Routine::of(&self.steps[i].action));
-        let Some(Routine::Fault(schedule)) = routine else { return 1 };
+    fn nodes_reached(&self, step: &StepKind) -> usize {
+        let StepKind::Routine { routine: Routine::Fault(schedule), template } = step else {
+            return 1;
+        };
         let mut reached = 0;
-        for word in self.steps[step].action.node().unwrap_or_default().split(SEPARATOR) {
+        for word in template.node().unwrap_or_default().split(SEPARATOR) {
             let (at_once, among) = Selector::parse(word).map_or((1, 1), |it| self.choice_of(&it));
             reached += among.min(at_once.saturating_mul(schedule.times as usize));
         }
@@ -96,7 +98,7 @@ impl Lower {
 
     /// Checks how long a run without an `end` can take. Errors point at `place`.
     pub(super) fn check_length(&mut self, plan: &Plan, place: std::ops::Range<usize>) {
-        let steps = latest_end_of_steps(plan);
+        let steps = self.end_of_steps(Extreme::Longest).unwrap_or_default();
         let help = if steps > MAX_RUN_TIME {
             tr!("lower `times`, `every` or the pauses", "请调低 `times`、`every` 或间隔时间")
         } else if sync_time(plan).0 > (MAX_RUN_TIME - steps).0 / ATTEMPTS {
@@ -114,23 +116,6 @@ impl Lower {
         );
         self.report(place, message, help);
     }
-}
-
-/// Returns when the steps are over if each interval is as long as it can be.
-fn latest_end_of_steps(plan: &Plan) -> Dur {
-    let mut last = Dur::ZERO;
-    for (i, step) in plan.steps.iter().enumerate() {
-        let length = match plan.routine_at(i) {
-            Some(Routine::Fault(schedule)) => schedule.length_with(schedule.every.1),
-            Some(Routine::Rolling(rolling)) => {
-                let nodes = step.action.node().unwrap_or_default().split(SEPARATOR).count();
-                (rolling.down + rolling.pause) * nodes as u64
-            }
-            None => Dur::ZERO,
-        };
-        last = last.max(step.at + length);
-    }
-    last
 }
 
 /// Estimates how many different keys a client writes. The speed of workers is not known in advance,

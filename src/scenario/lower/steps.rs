@@ -13,7 +13,8 @@ use crate::params::choices;
 use crate::redis::server::command;
 use crate::redis::tools::cli::{ATOMIC, CommandLine, has_subcommand};
 use crate::resp::split_args;
-use crate::world::plan::{Action, Step};
+use crate::world::plan::Action;
+use crate::world::steps::{DraftStep, StepKind};
 use crate::world::{DUMP, NODES_CONF, files::AOF_DIR, trigger::Trigger};
 
 impl Lower {
@@ -49,10 +50,10 @@ impl Lower {
             let first = self.steps.len();
             self.step(table, step.span(), time, &line_ends, is_lesson);
             if let Some(trigger) = self.trigger(table, is_lesson) {
-                let action = trigger.to_action();
+                let kind = StepKind::Trigger(trigger.clone());
                 let this = Some((time, trigger));
                 if latest != this {
-                    waiting.push(Step { at: time, action });
+                    waiting.push(DraftStep { at: time, kind });
                 }
                 waiting.extend(self.steps.drain(first..));
                 latest = this;
@@ -145,10 +146,10 @@ impl Lower {
         }
         if let Some(text) = &table.say {
             let text = self.translatable(text, "say");
-            self.steps.push(Step { at, action: Action::Say { text } });
+            self.steps.push(DraftStep::plain(at, Action::Say { text }));
         }
         let actions = self.actions_of_step(table, is_lesson);
-        self.steps.extend(actions.into_iter().map(|action| Step { at, action }));
+        self.steps.extend(actions.into_iter().map(|kind| DraftStep { at, kind }));
         if let Some(e) = &table.expect {
             let line = line_ends.partition_point(|&end| end < e.span().start) as u32 + 1;
             self.expect(e.get_ref(), e.span(), at, line);
@@ -223,7 +224,12 @@ impl Lower {
                 };
                 nodes.into_iter().map(action).collect()
             }
-            Do::RollingRestart(table) => self.rolling_restart(table, place)?,
+            // Outside lessons, `actions_of_step` makes it a routine.
+            Do::RollingRestart(_) => {
+                let message =
+                    tr!("a lesson cannot have a rolling restart", "课程中不能使用滚动重启");
+                return self.reject(place, message, "");
+            }
             Do::SlowDisk(slow) => {
                 let node = self.require(&slow.node, place.clone(), NODE_EXAMPLE)?;
                 let extra = self.require(&slow.extra, place, "extra = \"3s\"")?;

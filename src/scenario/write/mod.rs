@@ -98,9 +98,7 @@ fn first_difference(a: &Scenario, b: &Scenario) -> Option<String> {
     let differing = nodes.iter().zip(&other.nodes).find_map(|(x, y)| first_node_difference(x, y));
     let shown = |x: &dyn std::fmt::Debug| format!("{x:?}");
     let steps = |p: &Plan| {
-        p.scheduled()
-            .map(|(i, step, trigger)| shown(&(step, trigger, p.routine_at(i))))
-            .collect::<Vec<_>>()
+        p.decoded_steps().map(|it| shown(&(it.step, it.trigger, it.routine))).collect::<Vec<_>>()
     };
     let parts = [
         ("the number of nodes", nodes.len() == other.nodes.len()),

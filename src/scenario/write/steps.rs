@@ -7,6 +7,7 @@ use crate::check::expect::{REFUSALS, ReplyWanted, SlotsWanted};
 use crate::check::{Count, Expect, Pattern, Role};
 use crate::world::plan::{Action, Plan};
 use crate::world::routine::{ReadinessProbe, Rolling, Routine, SEPARATOR, Schedule};
+use crate::world::steps::ScheduledStep;
 use crate::world::trigger::Trigger;
 
 pub(super) fn write(out: &mut String, scenario: &Scenario) -> Result<(), Error> {
@@ -15,22 +16,24 @@ pub(super) fn write(out: &mut String, scenario: &Scenario) -> Result<(), Error> 
     times.extend(scenario.questions.iter().map(|q| q.at));
     times.sort();
     times.dedup();
-    let mut steps: Vec<_> = scenario.plan.scheduled().collect();
-    steps.sort_by_key(|(_, step, _)| step.at);
+    let mut steps: Vec<_> = scenario.plan.decoded_steps().collect();
+    steps.sort_by_key(|it| it.step.at);
     let mut steps = steps.into_iter().peekable();
     for at in times {
         let begin = |out: &mut String| *out += &format!("\n[[step]]\nat = {}\n", time(at));
         // Set if the last table holds only a caption so far, and contains that table's trigger. An
         // action with the same trigger can then share the table.
         let mut caption = None;
-        while let Some((index, step, trigger)) = steps.next_if(|(_, step, _)| step.at == at) {
+        while let Some(ScheduledStep { step, trigger, routine, .. }) =
+            steps.next_if(|it| it.step.at == at)
+        {
             let is_caption = matches!(step.action, Action::Say { .. });
             if caption.take().is_none_or(|open| is_caption || open != trigger) {
                 begin(out);
                 put_some(out, "after", trigger.as_ref().map(after));
             }
             let plan = &scenario.plan;
-            match plan.routine_at(index) {
+            match routine {
                 Some(Routine::Rolling(rolling)) => rolling_restart(out, rolling, &step.action),
                 Some(Routine::Fault(schedule)) => fault(out, plan, schedule, &step.action),
                 None if is_caption => *out += &format!("{}\n", action_text(plan, &step.action)),
@@ -96,7 +99,7 @@ fn nodes(node: &str) -> String {
 
 /// Formats an action in scenario syntax, such as `kill = "n1"`.
 pub fn action_text(plan: &Plan, action: &Action) -> String {
-    match Trigger::of(action) {
+    match Trigger::decode(action) {
         Some(trigger) => format!("after = {}", after(&trigger)),
         None => format!("{} = {}", action_key(action), action_value(plan, action)),
     }

@@ -1,8 +1,7 @@
 //! Steps that are decided while the run goes on: faults by role or at random, repeated faults, and
 //! rolling restarts. Each is resolved to plain actions, as an operator would type them.
 //!
-//! A plan cannot have new kinds of steps, so a routine takes two: a command without a node holds
-//! the [`Routine`], and the next step is its template, an action whose nodes are [`Selector`]s.
+//! A [`Routine`] comes with a template: an action whose nodes may be [`Selector`]s.
 
 mod roll;
 mod selector;
@@ -12,7 +11,7 @@ use std::collections::BTreeMap;
 use serde::{Deserialize, Serialize};
 
 use super::faults::FaultId;
-use super::plan::{Action, Plan, Step};
+use super::plan::{Action, Step};
 use super::{Ev, World};
 use crate::base::{Dur, Rng, SimTime};
 use crate::trace::HostId;
@@ -20,7 +19,6 @@ use roll::Roll;
 pub(crate) use roll::{Holdup, ReadinessProbe, Rolling};
 pub(crate) use selector::{Group, SEPARATOR, Selector};
 
-const MARKER: &str = "routine";
 /// How often a routine looks at the deployment while it waits.
 const POLL: Dur = Dur::ms(250);
 
@@ -39,52 +37,27 @@ pub(crate) struct Schedule {
     pub lasts: Option<Dur>,
 }
 
-impl Schedule {
-    /// Returns the time from the first fault to the end of the last, if they are this far apart.
-    pub fn length_with(self, interval: Dur) -> Dur {
-        interval * u64::from(self.times - 1) + self.lasts.unwrap_or_default()
-    }
+/// Which limit of a routine's length is meant.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Extreme {
+    Shortest,
+    Longest,
 }
 
 impl Routine {
-    pub fn to_action(self) -> Action {
-        let json = serde_json::to_string(&self).expect("a routine has only numbers");
-        Action::Command { node: String::new(), words: vec![MARKER.into(), json] }
-    }
-
-    /// The inverse of [`Routine::to_action`]. Returns `None` for all other actions.
-    pub fn of(action: &Action) -> Option<Routine> {
-        let Action::Command { node, words } = action else { return None };
-        let ("", [marker, json]) = (node.as_str(), words.as_slice()) else { return None };
-        if marker == MARKER { serde_json::from_str(json).ok() } else { None }
-    }
-}
-
-impl Plan {
-    /// Returns the routine of which a step is the template.
-    pub(crate) fn routine_at(&self, step: usize) -> Option<Routine> {
-        Routine::of(&self.steps[step.checked_sub(1)?].action)
-    }
-
-    pub(crate) fn has_routines(&self) -> bool {
-        self.steps.iter().any(|step| Routine::of(&step.action).is_some())
-    }
-
-    pub(super) fn has_rolling_restart(&self) -> bool {
-        self.steps.iter().any(|step| matches!(Routine::of(&step.action), Some(Routine::Rolling(_))))
-    }
-
-    /// Returns whether a rolling restart asks its nodes with PING.
-    pub(super) fn has_probing_restart(&self) -> bool {
-        let mut routines = self.steps.iter().filter_map(|step| Routine::of(&step.action));
-        routines
-            .any(|it| matches!(it, Routine::Rolling(roll) if roll.probe != ReadinessProbe::InSync))
-    }
-
-    /// Returns whether a step has a `for`, or is a rolling restart.
-    pub(super) fn has_fault_with_duration(&self) -> bool {
-        let mut routines = self.steps.iter().filter_map(|step| Routine::of(&step.action));
-        routines.any(|routine| !matches!(routine, Routine::Fault(Schedule { lasts: None, .. })))
+    /// Returns how long the routine takes, not counting its waits for the deployment.
+    pub fn length(self, template: &Action, extreme: Extreme) -> Dur {
+        let is_longest = extreme == Extreme::Longest;
+        match self {
+            Routine::Fault(Schedule { times, every: (least, most), lasts }) => {
+                let interval = if is_longest { most } else { least };
+                interval * u64::from(times - 1) + lasts.unwrap_or_default()
+            }
+            Routine::Rolling(Rolling { down, pause, .. }) => {
+                let per_node = if is_longest { down + pause } else { down };
+                per_node * template.node().unwrap_or_default().split(SEPARATOR).count() as u64
+            }
+        }
     }
 }
 
@@ -128,8 +101,9 @@ pub(crate) enum Setback {
 pub(crate) struct Progress {
     /// The index of the template in the plan.
     pub step: usize,
+    pub routine: Routine,
     pub is_over: bool,
-    /// The first one.
+    /// The first setback, and its time.
     pub setback: Option<(SimTime, Setback)>,
     faults: u32,
     /// When the next fault is due. The first is due at once.
@@ -150,6 +124,7 @@ impl Progress {
 
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Routines {
+    /// In the order of their steps.
     pub all: Vec<Progress>,
     pub choices: Vec<Choice>,
     /// The actions that the routines have come to so far.
@@ -159,14 +134,22 @@ pub(crate) struct Routines {
     are_cancelled: bool,
 }
 
+impl Routines {
+    /// Returns the index in `all` of the routine whose template is this step of the plan.
+    pub(super) fn number_of(&self, step: usize) -> Option<usize> {
+        self.all.binary_search_by_key(&step, |progress| progress.step).ok()
+    }
+}
+
 impl World {
-    pub(super) fn prepare_routine(&mut self, step: usize) {
+    pub(super) fn prepare_routine(&mut self, step: usize, routine: Routine) {
         if self.routines.all.is_empty() {
             let slot_of = |host| Some((host, self.first_slot_of_shard(host)?));
             self.routines.first_slots = self.node_hosts().filter_map(slot_of).collect();
         }
         self.routines.all.push(Progress {
             step,
+            routine,
             is_over: false,
             setback: None,
             faults: 0,
@@ -192,8 +175,7 @@ impl World {
     fn go_on_with_step(&mut self, step: usize) {
         let plan = self.plan.clone();
         let action = &plan.steps[step].action;
-        let number = self.routines.all.iter().position(|progress| progress.step == step);
-        let (Some(routine), Some(number)) = (plan.routine_at(step), number) else {
+        let Some(number) = self.routines.number_of(step) else {
             return self.act(action);
         };
         self.catch_up_all();
@@ -201,7 +183,7 @@ impl World {
         let endings = std::mem::take(&mut self.routines.all[number].endings);
         let mut progress = Progress { endings, ..self.routines.all[number].clone() };
         let mut rng = Rng::named(self.seed, &format!("routine {number} fault {}", progress.faults));
-        let next = match routine {
+        let next = match progress.routine {
             Routine::Fault(schedule) => {
                 self.go_on_with_faults(&mut progress, schedule, action, &mut rng)
             }
@@ -249,7 +231,7 @@ impl World {
 
     /// Returns whether all that is left of a routine is to wait for paused processes to exit.
     pub(crate) fn awaits_frozen_process(&self, progress: &Progress) -> bool {
-        let Some(Routine::Fault(schedule)) = self.plan.routine_at(progress.step) else {
+        let Routine::Fault(schedule) = progress.routine else {
             return false;
         };
         let is_frozen = |fault: &Action| {
