@@ -20,7 +20,7 @@ mod spelling;
 
 use super::library::Library;
 use super::{no_mistakes, page};
-use crate::repository::released::lists::{breaks, missing};
+use crate::repository::released::lists::{breaks, missing, released_names};
 use crate::repository::released::{versions, versions_with};
 use auto_traits::ANSWERS;
 use listing::Listing;
@@ -33,11 +33,17 @@ fn programs_for_earlier_releases_still_compile() {
     macros::expand_types(&mut library);
     let now = Listing::new(&library);
     let mut mistakes = Vec::new();
+    // Each list has only what its release added.
+    let mut unreleased = now.lines.clone();
     for version in versions() {
         let withdrawn = std::fs::read_to_string(version.join("withdrawn.txt")).unwrap_or_default();
         let withdrawn: Vec<&str> = withdrawn.lines().collect();
         let is_there = |line: &str| now.has(line) != withdrawn.contains(&line);
-        mistakes.extend(missing(&version.join("public-api.txt"), &now.lines, is_there));
+        let list = version.join("public-api.txt");
+        mistakes.extend(missing(&list, &unreleased, is_there));
+        for item in released_names(&list) {
+            unreleased.remove(&item);
+        }
     }
 
     let shapes = Shapes::new(&now);
