@@ -1,5 +1,5 @@
-//! The fidelity ledger: a page of the book that lists which functions of Redis the code follows,
-//! and where it differs. It is generated from doc comments.
+//! The fidelity ledger: a page of the book that lists where the code differs from the functions of
+//! Redis that it follows. It is generated from doc comments.
 //!
 //! A doc comment names its source as `redis: cluster.c clusterGetSlaveRank @7.0.15`, and
 //! differences as `deviates: ...` up to the end of the paragraph. The file name can be omitted if
@@ -12,6 +12,21 @@ use std::sync::LazyLock;
 
 use super::source::{Item, items};
 use super::{files_ending, no_mistakes, page, read};
+
+const INTRODUCTION: &str = "\
+<!-- Generated from the doc comments in src/ by tests/repository/tidy/ledger.rs. Do not edit. -->
+# Fidelity ledger
+
+Where the simulator is known to differ from the source of Redis 7.0.15. This page is generated from
+doc comments, which name the source of a function (`redis: cluster.c clusterGetSlaveRank @7.0.15`)
+and how it differs (`deviates: ...`). A test checks every name against the source of Redis.
+Functions of later versions are marked with the version.
+
+## Differences
+
+| Slotscope | Redis 7.0.15 | difference |
+| --- | --- | --- |
+";
 
 const VERSION: &str = "@7.0.15";
 /// Later versions that can be named: server, version, title.
@@ -63,15 +78,6 @@ impl Names {
     }
 }
 
-/// One `redis:` remark.
-#[derive(Debug, Clone, PartialEq, Eq)]
-struct Source {
-    /// As shown in the book: `cluster.c clusterGetSlaveRank`.
-    text: String,
-    /// The names of Redis functions in it.
-    names: Vec<String>,
-}
-
 /// Whether a word looks like an identifier, and so must exist in Redis.
 fn is_code(word: &str) -> bool {
     let hump =
@@ -79,11 +85,11 @@ fn is_code(word: &str) -> bool {
     word.contains('_') || hump || word.contains('*')
 }
 
-/// Parses the text between `redis:` and the version.
-fn source(text: &str, names: &Names) -> Result<Source, String> {
+/// Checks the text between `redis:` and the version. Returns it with the names of its files.
+fn source(text: &str, names: &Names) -> Result<String, String> {
     let mut named_file: Option<&str> = None;
     let mut printed_file = String::new();
-    let mut found = Vec::new();
+    let mut has_function = false;
     let mut out = Vec::new();
     for raw in text.split_whitespace() {
         let word = raw.trim_matches([',', ';', '(', ')', '`', '+', '.', ':']);
@@ -114,18 +120,18 @@ fn source(text: &str, names: &Names) -> Result<Source, String> {
             }
             _ => {}
         }
-        found.push(word.to_string());
+        has_function = true;
     }
-    if found.is_empty() {
+    if !has_function {
         return Err(format!("`{text}` names no function of {}", names.title));
     }
-    Ok(Source { text: out.join(" "), names: found })
+    Ok(out.join(" "))
 }
 
 /// The remarks on one item.
 struct Entry {
     item: Item,
-    sources: Vec<Source>,
+    sources: Vec<String>,
     deviations: Vec<String>,
 }
 
@@ -144,9 +150,7 @@ fn entry(item: Item, names: &Names, mistakes: &mut Vec<String>) -> Option<Entry>
                 .filter_map(|part| part.split_once(&format!(" @{version}")));
             for (words, _) in parts.filter(|(words, _)| !words.contains('@')) {
                 match source(words, names) {
-                    Ok(found) => {
-                        sources.push(Source { text: format!("{} ({title})", found.text), ..found })
-                    }
+                    Ok(found) => sources.push(format!("{found} ({title})")),
                     Err(e) => mistakes.push(format!("{at}: {e}")),
                 }
             }
@@ -185,39 +189,6 @@ fn stray_deviations(file: &str, text: &str) -> Vec<String> {
     lines.map(|(i, _)| format!("{file}:{}: `deviates:` must be in a doc comment", i + 1)).collect()
 }
 
-struct Test {
-    item: Item,
-    words: BTreeSet<String>,
-}
-
-impl Test {
-    fn new(item: Item) -> Test {
-        let words = item
-            .text
-            .split(|c: char| !c.is_alphanumeric() && c != '_')
-            .map(str::to_string)
-            .collect();
-        Test { item, words }
-    }
-}
-
-/// Returns the tests that mention a function of the entry, or call the item from the same file.
-fn tests_of<'a>(entry: &Entry, tests: &'a [Test]) -> Vec<&'a Item> {
-    let calls = format!("{}(", entry.item.name);
-    let named = |test: &Test| {
-        entry
-            .sources
-            .iter()
-            .flat_map(|s| s.names.iter().map(|name| name.split('*').next().unwrap_or(name)))
-            // lstrlib.c defines a function `match`.
-            .any(|name| name != "match" && test.words.contains(name))
-    };
-    let called = |test: &Item| {
-        test.file == entry.item.file && !entry.item.name.is_empty() && test.text.contains(&calls)
-    };
-    tests.iter().filter(|test| named(test) || called(&test.item)).map(|test| &test.item).collect()
-}
-
 /// Returns a path as shown in the book: `redis/bus/failover.rs`.
 fn short(file: &str) -> &str {
     file.trim_start_matches("src/")
@@ -231,83 +202,30 @@ fn cell(text: &str) -> String {
     text.replace('|', "\\|")
 }
 
-fn ledger(entries: &[Entry], tests: &[Test]) -> String {
-    let deviating = entries.iter().filter(|e| !e.deviations.is_empty()).count();
-    let mut out = format!(
-        "<!-- Generated from the doc comments in src/ by tests/repository/tidy/ledger.rs. Do not edit. \
-         -->\n# Fidelity ledger\n\nThe functions of Redis 7.0.15 that the simulator follows, and \
-         the known differences. This page is generated from\ndoc comments, which name the source \
-         of a function (`redis: cluster.c clusterGetSlaveRank @7.0.15`) and how it\ndiffers \
-         (`deviates: ...`). A test checks every name against the source of Redis. Functions of \
-         later versions are\nmarked with the version.\n\n{} mechanisms, {deviating} of them with \
-         known differences.\n\n## Differences\n\n| Slotscope | Redis 7.0.15 | difference |\n| --- \
-         | --- | --- |\n",
-        entries.len()
-    );
-    for entry in entries.iter().filter(|e| !e.deviations.is_empty()) {
-        let text = entry.deviations.join(" ");
+fn ledger(entries: &[Entry]) -> String {
+    let mut page = INTRODUCTION.to_string();
+    for entry in entries.iter().filter(|entry| !entry.deviations.is_empty()) {
+        let difference = cell(&entry.deviations.join(" "));
         let place = format!("`{}` {}", short(&entry.item.file), item_label(&entry.item));
-        out.push_str(&format!("| {place} | {} | {} |\n", sources(entry), cell(&text)));
+        page += &format!("| {place} | {} | {difference} |\n", cell(&entry.sources.join("; ")));
     }
-    out.push_str(
-        "\n## Every mechanism\n\nThe last column lists tests that mention the function of Redis \
-         or call ours from the same file. Whole runs are\ntested as well: every scenario, \
-         comparisons with recordings of real clusters, and commands sent to real and\nsimulated \
-         servers.\n",
-    );
-    let mut file = "";
-    for entry in entries {
-        if entry.item.file != file {
-            file = &entry.item.file;
-            out.push_str(&format!(
-                "\n### {}\n\n| Slotscope | Redis 7.0.15 | tests |\n| --- | --- | --- |\n",
-                short(file)
-            ));
-        }
-        let tests: BTreeSet<String> =
-            tests_of(entry, tests).iter().map(|t| words(&t.name)).collect();
-        let tests: Vec<String> = tests.into_iter().collect();
-        out.push_str(&format!(
-            "| {} | {} | {} |\n",
-            item_label(&entry.item),
-            sources(entry),
-            tests.join("; ")
-        ));
-    }
-    out
-}
-
-/// Returns a test name as a sentence.
-fn words(name: &str) -> String {
-    name.replace('_', " ")
-}
-
-fn sources(entry: &Entry) -> String {
-    let all: Vec<String> = entry.sources.iter().map(|s| cell(&s.text)).collect();
-    all.join("; ")
+    page
 }
 
 #[test]
 fn the_fidelity_ledger_is_up_to_date() {
     let names = Names::read();
     let mut entries = Vec::new();
-    let mut tests = Vec::new();
     let mut mistakes = Vec::new();
-    for file in files_ending("src", ".rs").into_iter().chain(files_ending("tests", ".rs")) {
+    for file in files_ending("src", ".rs") {
         let text = read(&file);
         mistakes.extend(stray_deviations(&file, &text));
-        let (of_tests, others): (Vec<Item>, Vec<Item>) =
-            items(&file, &text).into_iter().partition(|item| item.is_test);
-        if !file.starts_with("tests/repository/tidy/") {
-            tests.extend(of_tests.into_iter().map(Test::new));
-        }
-        if file.starts_with("src/") {
-            entries
-                .extend(others.into_iter().filter_map(|item| entry(item, &names, &mut mistakes)));
+        for item in items(&file, &text).into_iter().filter(|item| !item.is_test) {
+            entries.extend(entry(item, &names, &mut mistakes));
         }
     }
     no_mistakes("Wrong remarks about functions of Redis:", &mistakes);
-    page("book/src/internals/fidelity.md", &ledger(&entries, &tests));
+    page("book/src/internals/fidelity.md", &ledger(&entries));
 }
 
 #[test]
@@ -315,14 +233,17 @@ fn checks_names_of_redis_functions() {
     let names = Names::read();
     let read = |text: &str| source(text, &names);
     let ok = |text: &str| read(text).expect("a known name");
-    assert_eq!(ok("cluster.c clusterGetSlaveRank").text, "cluster.c clusterGetSlaveRank");
+    assert_eq!(ok("cluster.c clusterGetSlaveRank"), "cluster.c clusterGetSlaveRank");
     assert_eq!(
-        ok("clusterGetSlaveRank, clusterCron").text,
+        ok("clusterGetSlaveRank, clusterCron"),
         "cluster.c clusterGetSlaveRank, clusterCron"
     );
-    assert_eq!(ok("the AUTH_ACK branch of clusterProcessPacket").names, ["clusterProcessPacket"]);
-    assert_eq!(ok("CLUSTER_TODO_*").text, "cluster.h CLUSTER_TODO_*");
-    assert_eq!(ok("server.c main").names, ["main"]);
+    assert_eq!(
+        ok("the AUTH_ACK branch of clusterProcessPacket"),
+        "the AUTH_ACK branch of cluster.c clusterProcessPacket"
+    );
+    assert_eq!(ok("CLUSTER_TODO_*"), "cluster.h CLUSTER_TODO_*");
+    assert_eq!(ok("server.c main"), "server.c main");
     assert_eq!(
         read("clusterGetSlaveRang").unwrap_err(),
         "Redis 7.0.15 has no `clusterGetSlaveRang`"
@@ -346,12 +267,5 @@ fn finds_remarks_in_doc_comments() {
     assert_eq!(entries.len(), 1);
     assert_eq!(entries[0].deviations, ["less of it."]);
     assert_eq!(mistakes.len(), 2, "{mistakes:?}");
-    let tests =
-        items("src/x.rs", "#[test]\nfn a_b() { f(); }\n#[test]\nfn c() { /* clusterCrone */ }");
-    let tests: Vec<Test> = tests.into_iter().filter(|i| i.is_test).map(Test::new).collect();
-    assert_eq!(
-        tests_of(&entries[0], &tests).iter().map(|t| words(&t.name)).collect::<Vec<_>>(),
-        ["a b"]
-    );
     assert_eq!(stray_deviations("x", "fn f() {\n    // deviates: x\n}").len(), 1);
 }

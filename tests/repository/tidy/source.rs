@@ -9,13 +9,9 @@ pub struct Item {
     pub file: String,
     /// The path within the file: `Bus::handle_cron`, `Fact::Pfail`. Empty for the file itself.
     pub path: String,
-    /// The last segment of the path.
-    pub name: String,
     /// The doc comment, with its line breaks.
     pub doc: String,
     pub line: usize,
-    /// The source of the item, including its doc comment.
-    pub text: String,
     /// Whether it is marked `#[test]`.
     pub is_test: bool,
 }
@@ -24,15 +20,12 @@ pub struct Item {
 pub fn items(file: &str, text: &str) -> Vec<Item> {
     let code =
         syn::parse_file(text).unwrap_or_else(|e| panic!("{file}:{}: {e}", e.span().start().line));
-    let mut walk =
-        Walk { file, lines: text.lines().collect(), path: Vec::new(), found: Vec::new() };
+    let mut walk = Walk { file, path: Vec::new(), found: Vec::new() };
     walk.found.push(Item {
         file: file.to_string(),
         path: String::new(),
-        name: String::new(),
         doc: doc(&code.attrs),
         line: 1,
-        text: String::new(),
         is_test: false,
     });
     walk.visit_file(&code);
@@ -56,23 +49,18 @@ pub fn doc(attributes: &[syn::Attribute]) -> String {
 
 struct Walk<'a> {
     file: &'a str,
-    lines: Vec<&'a str>,
     path: Vec<String>,
     found: Vec<Item>,
 }
 
 impl Walk<'_> {
     fn add(&mut self, name: &str, attributes: &[syn::Attribute], span: proc_macro2::Span) {
-        let first = span.start().line;
-        let last = span.end().line;
         let path: Vec<&str> = self.path.iter().map(String::as_str).chain([name]).collect();
         self.found.push(Item {
             file: self.file.to_string(),
             path: path.join("::"),
-            name: name.to_string(),
             doc: doc(attributes),
-            line: first,
-            text: self.lines[first - 1..last].join("\n"),
+            line: span.start().line,
             is_test: attributes.iter().any(|a| a.path().is_ident("test")),
         });
     }
@@ -163,5 +151,5 @@ fn finds_items_with_docs_and_lines() {
             ("tests::t", "", 12)
         ]
     );
-    assert!(found.last().is_some_and(|i| i.is_test && i.text.contains("a();")));
+    assert!(found.last().is_some_and(|i| i.is_test));
 }
