@@ -53,16 +53,23 @@ fn packages_and_the_page_on_upgrading_have_the_number_of_this_release() {
 
 #[test]
 fn the_readme_has_the_speed_of_slot_hashing() {
-    // The last column has the mixed keys.
-    let time = |row: &[String]| number(&row[row.len() - 1]);
+    const TAGGED: usize = 6;
+    const MIXED: usize = 7;
     let rows = table("book/src/slots.md", "function");
-    let [single, batch, others @ ..] = rows.as_slice() else { panic!("too few rows") };
-    assert_eq!([&single[0], &batch[0]], ["`key_slot`", "`key_slots`"]);
-    assert_says(README, &format!("in {:.1} ns, or {:.1} ns in a batch", time(single), time(batch)));
-
-    let fastest = others.iter().min_by(|a, b| time(a).total_cmp(&time(b))).expect("other crates");
+    let [ours, _in_a_batch, others @ ..] = rows.as_slice() else { panic!("too few rows") };
+    assert_eq!(ours[0], "`key_slot`");
+    let fastest = others.iter().min_by(|a, b| number(&a[MIXED]).total_cmp(&number(&b[MIXED])));
+    let fastest = fastest.expect("other crates");
     let (name, _version) = fastest[0].split_once(' ').expect("a crate and its version");
-    assert_says(README, &format!("{name}, takes {:.1} ns", time(fastest)));
+    let speedup = |keys: usize| number(&fastest[keys]) / number(&ours[keys]);
+
+    assert_says(
+        README,
+        &format!("twice as fast as the fastest other crate, {name}, on mixed keys"),
+    );
+    assert!((1.8..2.2).contains(&speedup(MIXED)));
+    assert_says(README, "as fast on short keys with a `{tag}`");
+    assert!((0.9..1.1).contains(&speedup(TAGGED)));
 }
 
 #[test]
