@@ -137,3 +137,19 @@ fn only_one_package_has_a_program() {
     });
     assert_eq!(Vec::from_iter(packages.iter().map(|package| &package["name"])), ["slotscope"]);
 }
+
+#[test]
+fn every_transcript_is_declared_as_a_test() {
+    let mut unused = files_ending("tests", ".md");
+    unused.retain(|path| !path.starts_with("tests/fixtures/") && !path.ends_with("README.md"));
+    for path in files_ending("tests", ".rs") {
+        let (folder, _) = path.rsplit_once('/').expect("a file in a folder");
+        for declaration in read(&path).split("\ntranscripts![").skip(1) {
+            let (names, _) = declaration.split_once("];").expect("the end of the list");
+            for name in names.split([',', ' ', '\n']) {
+                unused.retain(|transcript| *transcript != format!("{folder}/{name}.md"));
+            }
+        }
+    }
+    no_mistakes("Add these to `transcripts![]` in a file beside them:", &unused);
+}
