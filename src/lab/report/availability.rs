@@ -21,34 +21,52 @@ pub(super) fn is_asked(study: &Study<'_>) -> bool {
     study.asked_metrics.iter().take(2).any(|metric| metric.allowed_downtime().is_some())
 }
 
-/// Returns the sentence about an availability. `row` has the downtime. `None` for other metrics.
-pub(super) fn sentence(study: &Study<'_>, metric: &Metric, row: &Row) -> Option<String> {
-    let Metric::Incidents(target) = metric else { return None };
-    let allowed = metric.allowed_downtime()?;
-    let fits = |side: &&Side| incidents(side, allowed).unwrap_or(-1.0);
-    let worst = row.measured().min_by(|a, b| fits(a).total_cmp(&fits(b)))?;
-    let best = row.measured().max_by(|a, b| fits(a).total_cmp(&fits(b)))?;
-    let promise = promise(target, worst, allowed);
-    if !study.is_comparison() {
-        if !incidents(worst, allowed).is_some_and(f64::is_finite) {
-            return Some(tr!("{promise}.", "{promise}。"));
-        }
-        let all = Scale::Time.exact(allowed);
-        let each = Scale::Time.exact(worst.mean());
-        return Some(tr!(
-            "{promise}: {all} without writes, at a mean of {each} each.",
-            "{promise}：共可中断 {all}，平均每次 {each}。"
-        ));
+/// The variants of which the fewest and the most incidents fit into an availability.
+pub(super) struct IncidentAllowance<'a> {
+    /// The downtime.
+    pub row: &'a Row,
+    target: &'a str,
+    /// The downtime that the target allows in a month, in ms.
+    allowed: f64,
+    worst: &'a Side,
+    best: &'a Side,
+}
+
+impl<'a> IncidentAllowance<'a> {
+    /// Returns `None` if the metric is not an availability, or the row has no trials.
+    pub fn of(metric: &'a Metric, row: &'a Row) -> Option<Self> {
+        let Metric::Incidents(target) = metric else { return None };
+        let allowed = metric.allowed_downtime()?;
+        let fits = |side: &&Side| incidents(side, allowed).unwrap_or(f64::NEG_INFINITY);
+        let worst = row.measured().min_by(|a, b| fits(a).total_cmp(&fits(b)))?;
+        let best = row.measured().max_by(|a, b| fits(a).total_cmp(&fits(b)))?;
+        Some(IncidentAllowance { row, target, allowed, worst, best })
     }
-    let first = capitalised(&situation(row, &study.name_in_sentence(worst.point)));
-    let name = study.name_in_sentence(best.point);
-    Some(match incidents(best, allowed).map(count) {
-        Some(most) if best.variant != worst.variant => tr!(
-            "{first}, {promise}; with {name}, it allows {most}.",
-            "{first}，{promise}；使用 {name} 时容许 {most} 次。"
-        ),
-        _ => tr!("{first}, {promise}.", "{first}，{promise}。"),
-    })
+
+    pub fn sentence(&self, study: &Study<'_>) -> String {
+        let IncidentAllowance { row, target, allowed, worst, best } = *self;
+        let promise = promise(target, worst, allowed);
+        if !study.is_comparison() {
+            if !incidents(worst, allowed).is_some_and(f64::is_finite) {
+                return tr!("{promise}.", "{promise}。");
+            }
+            let all = Scale::Time.exact(allowed);
+            let each = Scale::Time.exact(worst.mean());
+            return tr!(
+                "{promise}: {all} without writes, at a mean of {each} each.",
+                "{promise}：共可中断 {all}，平均每次 {each}。"
+            );
+        }
+        let first = capitalised(&situation(row, &study.name_in_sentence(worst.point)));
+        let name = study.name_in_sentence(best.point);
+        match incidents(best, allowed).map(count) {
+            Some(most) if best.variant != worst.variant => tr!(
+                "{first}, {promise}; with {name}, it allows {most}.",
+                "{first}，{promise}；使用 {name} 时容许 {most} 次。"
+            ),
+            _ => tr!("{first}, {promise}.", "{first}，{promise}。"),
+        }
+    }
 }
 
 fn promise(target: &str, side: &Side, allowed: f64) -> String {
@@ -90,6 +108,9 @@ fn count(incidents: f64) -> String {
 /// Lists the incidents that each variant of a comparison allows, for each availability that was
 /// asked for.
 pub(super) fn sheets(study: &Study<'_>) -> Vec<Sheet> {
+    if !study.is_comparison() {
+        return Vec::new();
+    }
     let mut sheets = Vec::new();
     for metric in &study.asked_metrics {
         let Some(allowed) = metric.allowed_downtime() else { continue };
@@ -101,9 +122,7 @@ pub(super) fn sheets(study: &Study<'_>) -> Vec<Sheet> {
             let cells = vec![Scale::Time.cell(side.sample().mean()), fits];
             sheet.rows.push([study.values_at(side.point), cells].concat());
         }
-        if study.is_comparison() {
-            sheets.push(sheet);
-        }
+        sheets.push(sheet);
     }
     sheets
 }

@@ -1,10 +1,11 @@
 //! The chart that shows every trial of the rows that a sentence cites, as a dot.
 
-use super::chart::{Chart, Plot, Strip, StripPanel, Strips};
-use super::conclusion::{Exhibit, Sentence};
+use super::chart::{Chart, Plot, Strip, StripNote, StripPanel, Strips};
+use super::conclusion::Sentence;
 use super::format::capitalised;
 use super::phrases::Measure;
 use super::scorecard::{Amount, Finding, Row, Side, Strength};
+use super::takeaway::Exhibit;
 use super::{Scale, plots, study::Study};
 use crate::base::tr;
 use crate::lab::bounds::{Sample, Value};
@@ -94,51 +95,63 @@ fn is_worse(finding: &Finding<'_>, variant: usize) -> bool {
 }
 
 /// Labels the trials that have lost all data, because their number of writes does not show that.
-fn wiped_note(wiped: &Side, lost: &Side) -> Option<(f64, String)> {
+fn wiped_note(wiped: &Side, lost: &Side) -> Option<StripNote> {
     let pairs = wiped.trials.iter().zip(&lost.trials);
     let losses =
         Sample::from_iter(pairs.filter(|(it, _)| it.value.low() > 0.0).map(|(_, it)| it.value));
     let some = grouped(losses.len());
     let all = grouped(lost.trials.len());
     let text = tr!("{some} of {all}: all data", "{some} / {all}：全部数据");
-    Some((losses.quantile(0.5)?.low(), text))
+    Some(StripNote { value: losses.quantile(0.5)?.low(), text })
 }
 
 /// Returns the labels of a strip, beginning with the figure that the sentence has.
-fn notes(row: &Row, side: &Side, measure: Measure) -> Vec<(f64, String)> {
+fn notes(row: &Row, side: &Side, measure: Measure) -> Vec<StripNote> {
     let scale = row.metric.scale();
-    let drawn = Vec::from_iter(side.trials.iter().filter(|amount| !is_endless(row, amount)));
-    let from = |least: f64| -> Sample {
-        drawn.iter().map(|it| it.value).filter(|it| it.low() > 0.0 && it.low() >= least).collect()
-    };
-    let all = grouped(side.trials.len());
-    let mut notes = Vec::new();
-    if let Measure::ShareFrom(level) = measure
-        && let Some(least) = from(level).quantile(0.0)
-    {
-        let some = grouped(from(level).len());
-        let least_text = scale.exact(least.low());
-        let text =
-            tr!("{some} of {all}: {least_text} or more", "{some} / {all}：至少 {least_text}");
-        notes.push((least.low(), text));
+    let mut drawn = side.trials.clone();
+    drawn.retain(|amount| !is_endless(row, amount));
+    if drawn.is_empty() {
+        return Vec::new();
     }
-    let harmed = from(0.0);
+    let positive = drawn.iter().map(|amount| amount.value).filter(|value| value.low() > 0.0);
+    let harmed = Sample::from_iter(positive.clone());
     let (Some(typical), Some(worst)) = (harmed.quantile(0.5), harmed.quantile(1.0)) else {
-        let none = (!drawn.is_empty()).then(|| (0.0, tr!("none", "无")));
-        return Vec::from_iter(none);
+        return vec![StripNote { value: 0.0, text: tr!("none", "无") }];
     };
-    let value = scale.value(typical);
-    if measure == Measure::Mean && drawn.len() == side.trials.len() {
-        notes.push((side.mean(), tr!("mean {}", "平均 {}", scale.cell(side.sample().mean()))));
+    let mut notes = Vec::new();
+    if let Measure::ShareFrom(level) = measure {
+        let reaching = positive.filter(|value| value.low() >= level).collect();
+        notes.extend(level_note(&reaching, side, scale));
+    } else if measure == Measure::Mean && drawn.len() == side.trials.len() {
+        let text = tr!("mean {}", "平均 {}", scale.cell(side.sample().mean()));
+        notes.push(StripNote { value: side.mean(), text });
     }
-    let some = grouped(harmed.len());
-    notes.push(if harmed.len() == side.trials.len() {
-        (typical.low(), tr!("typical {value}", "典型 {value}"))
-    } else if harmed.len() == 1 {
-        (typical.low(), tr!("1 of {all}: {value}", "1 / {all}：{value}"))
-    } else {
-        (typical.low(), tr!("{some} of {all}: typical {value}", "{some} / {all}：典型 {value}"))
-    });
-    notes.push((worst.low(), tr!("worst {}", "最差 {}", scale.value(worst))));
+    notes.push(typical_note(typical, harmed.len(), side, scale));
+    let text = tr!("worst {}", "最差 {}", scale.value(worst));
+    notes.push(StripNote { value: worst.low(), text });
     notes
+}
+
+/// Labels the lowest of the trials that reach a level, if any does.
+fn level_note(reaching: &Sample, side: &Side, scale: Scale) -> Option<StripNote> {
+    let value = reaching.quantile(0.0)?.low();
+    let some = grouped(reaching.len());
+    let all = grouped(side.trials.len());
+    let least = scale.exact(value);
+    let text = tr!("{some} of {all}: {least} or more", "{some} / {all}：至少 {least}");
+    Some(StripNote { value, text })
+}
+
+fn typical_note(typical: Value, harmed: usize, side: &Side, scale: Scale) -> StripNote {
+    let value = scale.value(typical);
+    let some = grouped(harmed);
+    let all = grouped(side.trials.len());
+    let text = if harmed == side.trials.len() {
+        tr!("typical {value}", "典型 {value}")
+    } else if harmed == 1 {
+        tr!("1 of {all}: {value}", "1 / {all}：{value}")
+    } else {
+        tr!("{some} of {all}: typical {value}", "{some} / {all}：典型 {value}")
+    };
+    StripNote { value: typical.low(), text }
 }

@@ -7,7 +7,7 @@ use super::conclusion::{Conclusion, about};
 use super::experiment::Results;
 use super::sheets::{self, Sheet};
 use super::study::Study;
-use super::terminal::{VARIANTS, all_metrics_heading, worst_trial};
+use super::terminal::{ReplayHint, VARIANTS, all_metrics_heading, worst_trial};
 use super::verdict::{self, Failures};
 use super::{availability, format::capitalised, plots, scorecard};
 use crate::base::{Lang, tr};
@@ -31,49 +31,49 @@ pub fn page(results: &Results<'_>, asked: &[String], _: Bootstrap) -> String {
 pub(crate) fn render(study: &Study<'_>) -> String {
     let conclusion = Conclusion::of(study);
     let mut page = HtmlReport::default();
-    page.element("h1", "", &conclusion.first().text);
+    page.element("h1", &conclusion.first().text);
     for sentence in &conclusion.sentences[1..] {
-        page.element("p", "second", &sentence.text);
+        page.paragraph("second", &sentence.text);
     }
-    page.element("p", "aside", &study.subject());
-    let scorecard = scorecard::sheet(study, &conclusion, SCORECARD_LINES);
+    page.paragraph("aside", &study.subject());
+    let scorecard = scorecard::sheet(study, &conclusion, Some(SCORECARD_LINES));
     page.sheet(&scorecard);
     if let Some(legend) = scorecard::verdict_legend(study, &scorecard) {
-        page.element("p", "aside", &legend);
+        page.paragraph("aside", &legend);
     }
     let failures = Failures::of(study);
     if let Some(failures) = &failures {
-        page.element("p", "failed", &failures.summary);
+        page.paragraph("failed", &failures.summary);
     }
     let idle_sweeps = verdict::sweeps_without_effect(study);
     for warning in verdict::warnings(study).iter().chain(&study.notes).chain(&idle_sweeps) {
-        page.element("p", "warning", warning);
+        page.paragraph("warning", warning);
     }
     page.figure(&plots::main_chart(study, conclusion.first()), "conclusion");
     for sheet in availability::sheets(study) {
         page.sheet(&sheet);
     }
     if let Some(remark) = verdict::client_remark(study) {
-        page.element("p", "aside", &remark);
+        page.paragraph("aside", &remark);
     }
-    if let Some((intro, command)) = worst_trial(study, &conclusion) {
-        page.element("p", "", &intro);
-        page.element("pre", "", &command);
+    if let Some(ReplayHint { intro, command }) = worst_trial(study, &conclusion) {
+        page.element("p", &intro);
+        page.preformatted(&command);
     }
     if let Some(failures) = &failures {
-        page.element("h2", "", &tr!("Why trials failed", "未通过的原因"));
+        page.element("h2", &tr!("Why trials failed", "未通过的原因"));
         page.sheet(&failures.sheet(tr!("reason", "原因"), usize::MAX));
     }
     let heading = tr!("Requests over time", "请求随时间的变化");
     if !plots::is_about_requests(&study.asked_metrics)
         && let Some(chart) = plots::requests(study, heading.clone())
     {
-        page.element("h2", "", &heading);
+        page.element("h2", &heading);
         page.figure(&chart, "requests");
     }
-    let whole = scorecard::sheet(study, &conclusion, usize::MAX);
+    let whole = scorecard::sheet(study, &conclusion, None);
     if whole.rows.len() > scorecard.rows.len() {
-        page.element("h2", "", &tr!("The whole scorecard", "完整的记分卡"));
+        page.element("h2", &tr!("The whole scorecard", "完整的记分卡"));
         page.sheet(&whole);
     }
     sections(&mut page, study, &conclusion);
@@ -84,33 +84,34 @@ pub(crate) fn render(study: &Study<'_>) -> String {
          <style>\n{STYLE}</style></head>\n<body>\n{}</body></html>\n",
         Lang::current().name(),
         escape(&study.subject()),
-        page.0
+        page.body
     )
 }
 
 /// Adds a section for each metric that matters.
 fn sections(page: &mut HtmlReport, study: &Study<'_>, conclusion: &Conclusion<'_>) {
     for metric in &sheets::detailed_metrics(study) {
-        page.element("h2", "", &capitalised(&study.label(metric)));
-        page.element("p", "aside", &metric.meaning());
+        page.element("h2", &capitalised(&study.label(metric)));
+        page.paragraph("aside", &metric.meaning());
         let rows = study.scorecard.rows_of(metric);
         let is_drawn = conclusion.first().exhibits.iter().any(|it| it.row.metric == *metric);
         if !is_drawn && !rows.is_empty() {
             let sentence = about(study, &rows);
-            page.element("p", "", &sentence.text);
+            page.element("p", &sentence.text);
             page.figure(&plots::chart(study, &sentence), &metric.name());
         }
         page.sheet(&sheets::details(study, metric));
         page.sheet(&sheets::differences(study, metric));
         if *metric == study.downtime {
-            let cumulative = study.is_comparison().then(|| plots::cumulative(study, metric));
-            for (chart, name) in
-                [(plots::phases(study), "phases"), (cumulative.flatten(), "distribution")]
+            if let Some(chart) = plots::phases(study) {
+                page.element("h3", &chart.title);
+                page.figure(&chart, "phases");
+            }
+            if study.is_comparison()
+                && let Some(chart) = plots::cumulative(study, metric)
             {
-                if let Some(chart) = chart {
-                    page.element("h3", "", &chart.title);
-                    page.figure(&chart, name);
-                }
+                page.element("h3", &chart.title);
+                page.figure(&chart, "distribution");
             }
         }
     }
@@ -118,10 +119,10 @@ fn sections(page: &mut HtmlReport, study: &Study<'_>, conclusion: &Conclusion<'_
 
 fn appendix(page: &mut HtmlReport, study: &Study<'_>) {
     if study.is_comparison() {
-        page.element("h2", "", &all_metrics_heading());
+        page.element("h2", &all_metrics_heading());
         page.sheet(&sheets::typical_values(study, VARIANTS));
     } else {
-        page.element("h2", "", &tr!("Metrics", "各项指标"));
+        page.element("h2", &tr!("Metrics", "各项指标"));
         let (flags, numbers): (Vec<_>, Vec<_>) =
             study.metrics().into_iter().partition(Metric::is_flag);
         let mut sheet = sheets::metrics(study, &numbers);
@@ -133,43 +134,45 @@ fn appendix(page: &mut HtmlReport, study: &Study<'_>) {
     }
     for index in 0..study.results.grid.scenario_count() {
         let source = study.provenance.source(index);
-        page.element("h2", "", &tr!("Scenario {}", "场景 {}", source.shown));
-        page.element("pre", "", &source.text);
+        page.element("h2", &tr!("Scenario {}", "场景 {}", source.shown));
+        page.preformatted(&source.text);
     }
-    page.element("h2", "", &tr!("Repeat the experiment", "重做实验"));
-    page.element("pre", "", &study.lab_command());
+    page.element("h2", &tr!("Repeat the experiment", "重做实验"));
+    page.preformatted(&study.lab_command());
     if let Some(model) = study.provenance.model {
-        page.element("p", "", &tr!("Version of the model: {model}", "模型的版本：{model}"));
+        page.element("p", &tr!("Version of the model: {model}", "模型的版本：{model}"));
     }
     let seed = study.results.grid.identity.first_seed;
     let footer = tr!(
         "Simulated by Slotscope, from seed {seed} on.",
         "由 Slotscope 模拟，种子从 {seed} 开始。"
     );
-    page.element("p", "aside", &footer);
+    page.paragraph("aside", &footer);
 }
 
 #[derive(Default)]
-struct HtmlReport(String);
+struct HtmlReport {
+    body: String,
+}
 
 impl HtmlReport {
-    /// Adds an element with text. Words in backticks become code.
-    fn element(&mut self, tag: &str, class: &str, text: &str) {
-        let mut html = escape(text);
-        if tag != "pre" && html.matches('`').count().is_multiple_of(2) {
-            while html.contains('`') {
-                html = html.replacen('`', "<code>", 1).replacen('`', "</code>", 1);
-            }
-        }
-        let class = if class.is_empty() { String::new() } else { format!(" class=\"{class}\"") };
-        let _ = writeln!(self.0, "<{tag}{class}>{html}</{tag}>");
+    fn element(&mut self, tag: &str, text: &str) {
+        let _ = writeln!(self.body, "<{tag}>{}</{tag}>", markup(text));
+    }
+
+    fn paragraph(&mut self, class: &str, text: &str) {
+        let _ = writeln!(self.body, "<p class=\"{class}\">{}</p>", markup(text));
+    }
+
+    fn preformatted(&mut self, text: &str) {
+        let _ = writeln!(self.body, "<pre>{}</pre>", escape(text));
     }
 
     /// Adds a chart, and a link that saves it with its title.
     fn figure(&mut self, chart: &Chart, name: &str) {
         let name = name.replace(|c: char| !c.is_alphanumeric(), "-");
         let _ = writeln!(
-            self.0,
+            self.body,
             "<figure>{}<figcaption><a download=\"{name}.svg\" href=\"{}\">{}</a>\
              </figcaption></figure>",
             chart.svg_without_title().trim(),
@@ -182,10 +185,10 @@ impl HtmlReport {
         if sheet.rows.is_empty() {
             return;
         }
-        self.0 += "<div class=\"wide\"><table>\n";
+        self.body += "<div class=\"wide\"><table>\n";
         if sheet.titles.iter().any(|title| !title.is_empty()) {
             self.cells("th", &sheet.titles, sheet.labels);
-            self.0 += "</tr>\n";
+            self.body += "</tr>\n";
         }
         for (index, row) in sheet.rows.iter().enumerate() {
             self.cells("td", row, sheet.labels);
@@ -195,19 +198,19 @@ impl HtmlReport {
                     Tone::Bad => "label bad",
                     _ => "label aside",
                 };
-                let _ = write!(self.0, "<td class=\"{class}\">{}</td>", escape(text));
+                let _ = write!(self.body, "<td class=\"{class}\">{}</td>", escape(text));
             }
-            self.0 += "</tr>\n";
+            self.body += "</tr>\n";
         }
-        self.0 += "</table></div>\n";
+        self.body += "</table></div>\n";
     }
 
     /// Begins a row of a table.
     fn cells(&mut self, tag: &str, cells: &[String], labels: usize) {
-        self.0 += "<tr>";
+        self.body += "<tr>";
         for (i, cell) in cells.iter().enumerate() {
             let class = if i < labels { " class=\"label\"" } else { "" };
-            let _ = write!(self.0, "<{tag}{class}>{}</{tag}>", escape(cell));
+            let _ = write!(self.body, "<{tag}{class}>{}</{tag}>", escape(cell));
         }
     }
 }
@@ -222,6 +225,17 @@ fn data_url(svg: &str) -> String {
         }
     }
     url
+}
+
+/// Escapes a text, and turns words in backticks into code.
+fn markup(text: &str) -> String {
+    let mut html = escape(text);
+    if html.matches('`').count().is_multiple_of(2) {
+        while html.contains('`') {
+            html = html.replacen('`', "<code>", 1).replacen('`', "</code>", 1);
+        }
+    }
+    html
 }
 
 fn escape(text: &str) -> String {

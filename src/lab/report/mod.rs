@@ -1,14 +1,15 @@
 //! Reports of an experiment as text, HTML, JSON and CSV. All numbers come from
 //! [`stats`](super::stats).
 //!
-//! For people, `study` names the variants and metrics, and `scorecard` judges them. `conclusion`
-//! puts that into words, and `sheets` and `plots` into the tables and charts that `terminal` and
-//! `html` put together.
+//! For people, `study` names the variants and metrics, and `scorecard` judges them. `takeaway`
+//! chooses what to say, and `conclusion` puts that into words. `sheets` and `plots` make the tables
+//! and charts that `terminal` and `html` put together.
 
 mod availability;
 pub(crate) mod chart;
 #[doc(hidden)]
 pub mod charts;
+mod commands;
 pub(crate) mod conclusion;
 pub(crate) mod course;
 mod dots;
@@ -17,6 +18,7 @@ mod format;
 #[doc(hidden)]
 pub mod html;
 pub(crate) mod json;
+mod numeric;
 pub(crate) mod odds;
 mod phrases;
 pub(crate) mod plots;
@@ -26,6 +28,7 @@ mod sheets;
 #[doc(hidden)]
 pub mod spark;
 pub(crate) mod study;
+mod takeaway;
 pub(crate) mod terminal;
 pub(crate) mod verdict;
 

@@ -61,23 +61,35 @@ pub(super) fn situation(row: &Row, variant: &str) -> String {
     }
 }
 
-/// Says what happened on the high side of a finding, and what on the low side instead. With
-/// `names_low`, the low side is named too.
-pub(super) fn contrast(study: &Study<'_>, finding: &Finding<'_>, names_low: bool) -> String {
+/// Whether a clause names the variant that it compares with.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum LowSide {
+    Named,
+    Implied,
+}
+
+impl LowSide {
+    pub fn named_if(is_ambiguous: bool) -> LowSide {
+        if is_ambiguous { LowSide::Named } else { LowSide::Implied }
+    }
+}
+
+/// Says what happened on the high side of a finding, and what on the low side instead.
+pub(super) fn contrast(study: &Study<'_>, finding: &Finding<'_>, low_side: LowSide) -> String {
     let situation = situation(finding.row, &study.name_in_sentence(finding.high.point));
-    tr!("{situation}, {}", "{situation}，{}", figures(study, finding, names_low))
+    tr!("{situation}, {}", "{situation}，{}", figures(study, finding, low_side))
 }
 
 /// Like [`contrast`], directly after a clause about the same two sides.
 pub(super) fn further_contrast(study: &Study<'_>, finding: &Finding<'_>) -> String {
-    let figures = figures(study, finding, false);
+    let figures = figures(study, finding, LowSide::Implied);
     match finding.row.fault {
         Some(fault) => tr!("when {}, {figures}", "{}时，{figures}", fault.text),
         None => figures,
     }
 }
 
-fn figures(study: &Study<'_>, finding: &Finding<'_>, names_low: bool) -> String {
+fn figures(study: &Study<'_>, finding: &Finding<'_>, low_side: LowSide) -> String {
     let Finding { row, high, low, .. } = *finding;
     let measure = Measure::of(finding);
     let other = match (measure, measure.count(row, low)) {
@@ -97,7 +109,7 @@ fn figures(study: &Study<'_>, finding: &Finding<'_>, names_low: bool) -> String 
         }
     };
     let statement = statement(study, row, high, measure);
-    if !names_low {
+    if low_side == LowSide::Implied {
         return tr!("{statement} (against {other})", "{statement}（另一方为 {other}）");
     }
     let name = study.name_in_sentence(low.point);

@@ -4,20 +4,20 @@ use std::collections::BTreeMap;
 
 use super::chart::{Axis, Bar, Bars, Chart, Estimate, Grid, Histogram, Line, Lines};
 use super::chart::{MAX_BARS, MAX_LINES, MAX_STRIPS, Plot};
-use super::conclusion::{Conclusion, Exhibit, Sentence};
+use super::conclusion::{Conclusion, Sentence};
 use super::format::capitalised;
+use super::numeric::NumericSweep;
 use super::phrases::Measure;
 use super::scorecard::{self, Role, Row, Side, Strength};
 use super::sheets::usual_phases;
-use super::study::{Numeric, Study};
+use super::study::Study;
+use super::takeaway::Exhibit;
 use super::{Scale, availability, course, dots};
 use crate::base::tr;
 use crate::lab::binomial::share_interval;
-use crate::lab::bounds::Value;
+use crate::lab::bounds::{Sample, Value};
 use crate::lab::metric::{EndDependence, Metric};
 
-/// Values of a numeric sweep that are closer than this share of its range are shown as bars.
-const CLOSEST: f64 = 0.05;
 /// A heat map with more rows or columns has no room for its numbers.
 const MAX_CELLS: usize = 20;
 /// The number of steps to which a cumulative distribution is reduced.
@@ -78,7 +78,8 @@ pub(super) fn chart(study: &Study<'_>, sentence: &Sentence<'_>) -> Chart {
     };
     let has_values = |exhibit: &Exhibit<'_>| !dots::drawn_row(study, exhibit.row).metric.is_flag();
     if row.sides.len() <= MAX_STRIPS && sentence.exhibits.iter().all(has_values) {
-        let is_trend = study.keys().len() == 1 && study.numeric(0).is_some_and(|it| is_spread(&it));
+        let is_trend =
+            study.keys().len() == 1 && NumericSweep::of(study, 0).is_some_and(|it| it.is_spread());
         if !study.is_comparison() {
             let row = dots::drawn_row(study, row);
             let axis = axis(study, row);
@@ -96,10 +97,11 @@ pub(super) fn chart(study: &Study<'_>, sentence: &Sentence<'_>) -> Chart {
 }
 
 pub(super) fn axis(study: &Study<'_>, row: &Row) -> Axis {
-    let mut title = capitalised(&scorecard::label(study, row));
-    if row.metric == Metric::FailedShare && row.role == Role::Harm {
-        title = tr!("Requests that failed or hung", "失败或挂起的请求");
-    }
+    let title = if row.metric == Metric::FailedShare && row.role == Role::Harm {
+        tr!("Requests that failed or hung", "失败或挂起的请求")
+    } else {
+        capitalised(&scorecard::label(study, row))
+    };
     Axis { title, scale: row.metric.scale() }
 }
 
@@ -177,10 +179,6 @@ impl Series {
         series
     }
 
-    fn axis(&self) -> Axis {
-        Axis { title: self.axis.title.clone(), scale: self.axis.scale }
-    }
-
     fn at(&self, point: usize) -> Option<Estimate> {
         self.estimates.get(&point).copied()
     }
@@ -229,15 +227,20 @@ pub(super) fn with_titles(study: &Study<'_>, series: &Series, title: String, plo
 struct SweepLayout {
     sweep: usize,
     legend_title: String,
-    /// The name of each colour, with an estimate for each value of the sweep.
-    colours: Vec<(String, Vec<Option<Estimate>>)>,
+    colours: Vec<ColourGroup>,
+}
+
+struct ColourGroup {
+    name: String,
+    /// One for each value of the sweep.
+    estimates: Vec<Option<Estimate>>,
 }
 
 fn comparison(study: &Study<'_>, series: &Series) -> Plot {
     let layout = match study.keys().len() {
         1 => {
             let estimates = (0..study.results.grid.points.len()).map(|it| series.at(it)).collect();
-            let colours = vec![(String::new(), estimates)];
+            let colours = vec![ColourGroup { name: String::new(), estimates }];
             SweepLayout { sweep: 0, legend_title: String::new(), colours }
         }
         2 if study.faults.is_empty() => by_other_sweep(study, series),
@@ -245,7 +248,8 @@ fn comparison(study: &Study<'_>, series: &Series) -> Plot {
     };
     let colours = layout.colours.len();
     let count = colours * study.values(layout.sweep).len();
-    let numeric = study.numeric(layout.sweep).filter(|sweep| is_spread(sweep) || count > MAX_BARS);
+    let numeric =
+        NumericSweep::of(study, layout.sweep).filter(|sweep| sweep.is_spread() || count > MAX_BARS);
     match numeric {
         Some(numeric) if colours <= MAX_LINES => lines(series, layout, numeric),
         _ if colours > 1 && colours <= MAX_LINES && count <= MAX_BARS => {
@@ -255,32 +259,26 @@ fn comparison(study: &Study<'_>, series: &Series) -> Plot {
     }
 }
 
-fn is_spread(sweep: &Numeric) -> bool {
-    let gaps = || sweep.values.windows(2).map(|pair| pair[1].1 - pair[0].1);
-    gaps().fold(f64::INFINITY, f64::min) >= CLOSEST * gaps().sum::<f64>()
-}
-
 fn by_other_sweep(study: &Study<'_>, series: &Series) -> SweepLayout {
-    let rank = |sweep: usize| (study.numeric(sweep).is_some(), study.values(sweep).len());
-    let sweep = usize::from(rank(1) > rank(0));
-    let other = 1 - sweep;
-    let mut colours: Vec<_> =
-        study.values(other).into_iter().map(|name| (name, Vec::new())).collect();
+    let rank = |sweep: usize| (NumericSweep::of(study, sweep).is_some(), study.values(sweep).len());
+    let (sweep, other) = if rank(1) > rank(0) { (1, 0) } else { (0, 1) };
+    let names = study.values(other).into_iter();
+    let mut colours = Vec::from_iter(names.map(|name| ColourGroup { name, estimates: Vec::new() }));
     for (index, point) in study.results.grid.points.iter().enumerate() {
-        colours[point.at[other]].1.push(series.at(index));
+        colours[point.at[other]].estimates.push(series.at(index));
     }
     SweepLayout { sweep, legend_title: study.keys().swap_remove(other), colours }
 }
 
-fn lines(series: &Series, layout: SweepLayout, numeric: Numeric) -> Plot {
-    let line = |(name, estimates): (String, Vec<Option<Estimate>>)| {
-        let points = numeric.values.iter().filter_map(|&(index, x)| Some((x, estimates[index]?)));
+fn lines(series: &Series, layout: SweepLayout, numeric: NumericSweep) -> Plot {
+    let line = |ColourGroup { name, estimates }| {
+        let points = numeric.values.iter().filter_map(|it| Some((it.number, estimates[it.index]?)));
         Line { name, points: points.collect() }
     };
     Plot::Lines(Lines {
         lines: layout.colours.into_iter().map(line).collect(),
-        x: Axis { title: numeric.title, scale: numeric.scale },
-        y: series.axis(),
+        x: numeric.axis,
+        y: series.axis.clone(),
         legend_title: layout.legend_title,
         guides: Vec::new(),
     })
@@ -289,15 +287,15 @@ fn lines(series: &Series, layout: SweepLayout, numeric: Numeric) -> Plot {
 fn grouped_bars(study: &Study<'_>, series: &Series, layout: SweepLayout) -> Plot {
     let mut bars = Vec::new();
     for (index, label) in study.values(layout.sweep).into_iter().enumerate() {
-        for (colour, (_, estimates)) in layout.colours.iter().enumerate() {
+        for (colour, ColourGroup { estimates, .. }) in layout.colours.iter().enumerate() {
             bars.push(Bar { series: colour, ..Bar::new(label.clone(), estimates[index]) });
         }
     }
     Plot::Bars(Bars {
-        axis: series.axis(),
+        axis: series.axis.clone(),
         labels_title: study.keys().swap_remove(layout.sweep),
         legend_title: layout.legend_title,
-        legend: layout.colours.into_iter().map(|(name, _)| name).collect(),
+        legend: layout.colours.into_iter().map(|colour| colour.name).collect(),
         bars,
     })
 }
@@ -306,7 +304,7 @@ fn grouped_bars(study: &Study<'_>, series: &Series, layout: SweepLayout) -> Plot
 pub(super) fn bars(study: &Study<'_>, series: &Series) -> Plot {
     let bar = |(&point, &estimate)| Bar::new(study.values_label(point), Some(estimate));
     Plot::Bars(Bars {
-        axis: series.axis(),
+        axis: series.axis.clone(),
         labels_title: study.keys().join(" / "),
         legend_title: String::new(),
         legend: Vec::new(),
@@ -385,17 +383,7 @@ pub(super) fn phases(study: &Study<'_>) -> Option<Chart> {
 pub(super) fn cumulative(study: &Study<'_>, metric: &Metric) -> Option<Chart> {
     let mut lines = Vec::new();
     for point in study.points() {
-        let sample = study.sample(point, metric);
-        let values = sample.exact();
-        let mut points = Vec::new();
-        let mut count = 0;
-        for step in values.chunks(values.len().div_ceil(STEPS).max(1)) {
-            let x = step[step.len() - 1];
-            let share =
-                |count: usize| Estimate::of(Value::Exact(count as f64 / sample.len() as f64));
-            points.extend([(x, share(count)), (x, share(count + step.len()))]);
-            count += step.len();
-        }
+        let points = cumulative_steps(&study.sample(point, metric));
         if !points.is_empty() {
             lines.push(Line { name: study.values_label(point), points });
         }
@@ -421,4 +409,18 @@ pub(super) fn cumulative(study: &Study<'_>, metric: &Metric) -> Option<Chart> {
         );
     }
     Some(Chart { title, subtitle: study.subject(), caption, plot })
+}
+
+/// Returns the corners of a sample's cumulative distribution.
+fn cumulative_steps(sample: &Sample) -> Vec<(f64, Estimate)> {
+    let values = sample.exact();
+    let mut points = Vec::new();
+    let mut count = 0;
+    for step in values.chunks(values.len().div_ceil(STEPS).max(1)) {
+        let x = step[step.len() - 1];
+        let share = |count: usize| Estimate::of(Value::Exact(count as f64 / sample.len() as f64));
+        points.extend([(x, share(count)), (x, share(count + step.len()))]);
+        count += step.len();
+    }
+    points
 }

@@ -83,16 +83,16 @@ pub type SummaryTable = BTreeMap<String, BTreeMap<String, Summary>>;
 
 /// Summarises every metric of every variant.
 pub fn summarise(samples: &Samples, bootstrap: Bootstrap) -> SummaryTable {
-    let summary = |variant: &str, trials: usize, (metric, values): (&String, &Vec<f64>)| {
-        let s = Summary::of(&format!("{variant} {metric}"), values, trials, bootstrap)?;
-        Some((metric.clone(), s))
-    };
-    let of_variant = |(name, v): (&String, &VariantSamples)| {
-        let metrics: Vec<(&String, &Vec<f64>)> = v.metrics.iter().collect();
-        let summaries = par_filter_map(metrics.len(), |i| summary(name, v.trials, metrics[i]));
-        (name.clone(), summaries.into_iter().collect())
-    };
-    samples.variants.iter().map(of_variant).collect()
+    let mut table = SummaryTable::new();
+    for (variant, VariantSamples { trials, metrics }) in &samples.variants {
+        let metrics = Vec::from_iter(metrics);
+        let summaries = par_filter_map(metrics.len(), |i| {
+            let (metric, values) = metrics[i];
+            Some((metric.clone(), Summary::of(metric, values, *trials, bootstrap)?))
+        });
+        table.insert(variant.clone(), summaries.into_iter().collect());
+    }
+    table
 }
 
 /// Writes `{"trials": [...], "summary": {...}}`, one trial per line. A trial is a [`TrialRow`], or
@@ -231,8 +231,6 @@ pub(crate) fn describe_summary(report: &mut Report, samples: &Samples, table: &S
         }
     }
 }
-
-// ---- helpers ----
 
 /// Quotes a CSV field if necessary. Text that a spreadsheet would evaluate as a formula is prefixed
 /// with an apostrophe.

@@ -61,22 +61,13 @@ impl Sheet {
     }
 }
 
-fn median_title() -> String {
-    tr!("median", "中位数")
-}
-
-fn max_title() -> String {
-    tr!("max", "最大")
-}
-
 fn interval_title() -> String {
     tr!("95% interval", "95% 区间")
 }
 
-fn quantiles(sample: &Sample, scale: Scale, shares: &[f64]) -> Vec<String> {
+fn quantile_cell(sample: &Sample, scale: Scale, q: f64) -> String {
     let is_known = !sample.is_blank() || scale != Scale::Time;
-    let at = |q: f64| if is_known { sample.supported_quantile(q) } else { None };
-    shares.iter().map(|&q| scale.cell(at(q))).collect()
+    scale.cell(if is_known { sample.supported_quantile(q) } else { None })
 }
 
 /// Writes the interval of the median of `count` values: `8.30..8.52 s`. An end that depends on
@@ -125,10 +116,9 @@ fn name_or_label(study: &Study<'_>, metric: &Metric) -> String {
 
 /// Returns an empty table for rows of [`all_statistics`].
 pub(super) fn statistics_sheet(labels: Vec<String>) -> Sheet {
-    Sheet::new(
-        labels,
-        vec!["n".into(), median_title(), interval_title(), "p90".into(), max_title()],
-    )
+    let median = tr!("median", "中位数");
+    let max = tr!("max", "最大");
+    Sheet::new(labels, vec!["n".into(), median, interval_title(), "p90".into(), max])
 }
 
 pub(super) fn all_statistics(
@@ -136,13 +126,13 @@ pub(super) fn all_statistics(
     summary: Option<&Summary>,
     scale: Scale,
 ) -> Vec<String> {
-    let mut cells = quantiles(sample, scale, &[0.5, 0.9, 1.0]);
-    cells.insert(
-        1,
-        summary.map_or("-".into(), |s| interval(s.median_interval, sample.len(), scale)),
-    );
-    cells.insert(0, grouped(sample.exact().len()));
-    cells
+    vec![
+        grouped(sample.exact().len()),
+        quantile_cell(sample, scale, 0.5),
+        summary.map_or("-".into(), |it| interval(it.median_interval, sample.len(), scale)),
+        quantile_cell(sample, scale, 0.9),
+        quantile_cell(sample, scale, 1.0),
+    ]
 }
 
 fn statistics_at(study: &Study<'_>, point: usize, metric: &Metric) -> Vec<String> {
@@ -178,10 +168,11 @@ fn share(study: &Study<'_>, point: usize, flag: &Metric) -> String {
 /// Lists all statistics of one metric in each variant.
 pub(super) fn details(study: &Study<'_>, metric: &Metric) -> Sheet {
     let is_flag = metric.is_flag();
-    let mut sheet = statistics_sheet(study.keys());
-    if is_flag {
-        sheet = Sheet::new(study.keys(), vec![String::new()]);
-    }
+    let mut sheet = if is_flag {
+        Sheet::new(study.keys(), vec![String::new()])
+    } else {
+        statistics_sheet(study.keys())
+    };
     for point in study.points() {
         let cells = if is_flag {
             vec![share(study, point, metric)]

@@ -5,14 +5,13 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::course::Course;
 use super::experiment::Results;
+use super::format::cut;
 use super::rows::TrialRow;
 use super::scorecard::{Case, Scorecard};
-use super::{Scale, format::cut};
 use crate::base::{Lang, tr};
 use crate::check::recovery::RunLength;
-use crate::files::shell_quote;
 use crate::lab::bounds::{PairedDifferences, Sample, Value};
-use crate::lab::experiment::{SCENARIO, SERVER, VERSION_OPTION, load, run_length};
+use crate::lab::experiment::{Grid, SCENARIO, load, run_length};
 use crate::lab::metric::{EndDependence, Metric};
 use crate::lab::provenance::Provenance;
 use crate::report::{counted, wrap::width};
@@ -42,21 +41,18 @@ pub(crate) struct Study<'a> {
     pub courses: Vec<Vec<Course>>,
     /// The trials of each point of the grid.
     trials: Vec<&'a [TrialRow]>,
+    texts: ScenarioTexts,
+}
+
+/// The texts of the scenarios in the current language.
+struct ScenarioTexts {
     title: String,
     /// The display text of each expectation, by its stored text.
     expectations: BTreeMap<String, String>,
 }
 
-impl<'a> Study<'a> {
-    pub fn new(results: &'a Results<'a>, provenance: &'a Provenance, asked: &[Metric]) -> Self {
-        let grid = results.grid;
-        let numbers = grid.numbers();
-        let mut trials: Vec<&[TrialRow]> = vec![&[]; grid.points.len()];
-        for rows in results.rows.chunk_by(|a, b| a.variant == b.variant) {
-            if let Some(&point) = numbers.get(rows[0].variant.as_str()) {
-                trials[point] = rows;
-            }
-        }
+impl ScenarioTexts {
+    fn load(grid: &Grid, provenance: &Provenance) -> ScenarioTexts {
         let mut title = grid.identity.title.clone();
         let mut expectations = BTreeMap::new();
         for index in 0..grid.scenario_count() {
@@ -73,7 +69,14 @@ impl<'a> Study<'a> {
                 expectations.insert(expect.to_string(), expect.text(Lang::current()));
             }
         }
-        let notes = results.notes.clone();
+        ScenarioTexts { title, expectations }
+    }
+}
+
+impl<'a> Study<'a> {
+    pub fn new(results: &'a Results<'a>, provenance: &'a Provenance, asked: &[Metric]) -> Self {
+        let grid = results.grid;
+        let trials = trials_by_point(results);
         let mut asked_metrics = asked.to_vec();
         let mut downtime = Metric::Downtime;
         if !results.has_account() {
@@ -96,12 +99,11 @@ impl<'a> Study<'a> {
             downtime,
             faults,
             scorecard,
-            notes,
+            notes: results.notes.clone(),
             caveat: None,
             courses: Vec::new(),
             trials,
-            title,
-            expectations,
+            texts: ScenarioTexts::load(grid, provenance),
         }
     }
 
@@ -216,20 +218,25 @@ impl<'a> Study<'a> {
 
     /// Returns false for the verdict on a step, which trials store like an expectation.
     pub(super) fn has_expectation(&self, stored: &str) -> bool {
-        self.expectations.contains_key(stored)
+        self.texts.expectations.contains_key(stored)
     }
 
     pub(super) fn expectation(&self, stored: &str) -> String {
-        self.expectations.get(stored).cloned().unwrap_or_else(|| tr!("{stored}", "`{stored}`"))
+        self.texts
+            .expectations
+            .get(stored)
+            .cloned()
+            .unwrap_or_else(|| tr!("{stored}", "`{stored}`"))
     }
 
     /// Says what was simulated, and how often.
     pub(super) fn subject(&self) -> String {
         let grid = self.results.grid;
-        let mut title = self.title.clone();
-        if grid.scenario_count() > 1 {
-            title = counted(grid.scenario_count(), "scenario", "个场景");
-        }
+        let mut title = if grid.scenario_count() > 1 {
+            counted(grid.scenario_count(), "scenario", "个场景")
+        } else {
+            self.texts.title.clone()
+        };
         let faults = self.faults.iter().filter(|fault| fault.name != NO_FAULT).count();
         if faults > 0 {
             let faults = counted(faults, "standard fault", "种标准故障");
@@ -333,70 +340,23 @@ impl<'a> Study<'a> {
     pub(super) fn courses_with_failures(&self) -> Option<Vec<(String, &[Course])>> {
         let is_whole = !self.courses.iter().any(Vec::is_empty);
         let has_failures = self.courses.iter().flatten().any(Course::has_failures);
-        let named = self
-            .courses
-            .iter()
-            .enumerate()
-            .map(|(point, all)| (self.name_in_sentence(point), &all[..]));
-        (is_whole && has_failures).then(|| named.collect())
+        if !is_whole || !has_failures {
+            return None;
+        }
+        let points = self.courses.iter().enumerate();
+        Some(points.map(|(point, all)| (self.name_in_sentence(point), &all[..])).collect())
     }
+}
 
-    /// Returns the command that repeats the experiment.
-    pub(super) fn lab_command(&self) -> String {
-        let grid = self.results.grid;
-        let identity = &grid.identity;
-        let mut command = "slotscope lab".to_string();
-        for index in 0..grid.scenario_count() {
-            command += &format!(" {}", shell_quote(&self.provenance.source(index).shown));
-        }
-        command += &format!(" --trials {} --seed {}", identity.trials, identity.first_seed);
-        for setting in identity.settings.iter().filter_map(|setting| setting.parse().ok()) {
-            command += &self.option(&setting);
-        }
-        for sweep in identity.sweeps.iter().filter(|sweep| sweep.key != SCENARIO) {
-            if sweep.key == SERVER {
-                command.extend(sweep.settings().iter().map(|server| self.option(server)));
-            } else {
-                let values = sweep.values.join(",");
-                command +=
-                    &format!(" --sweep {}={}", shell_quote(&sweep.key), shell_quote(&values));
-            }
-        }
-        if let Some((metric, share)) = &identity.precision {
-            if Metric::parse(metric) != Metric::Outage {
-                command += &format!(" --metric {}", shell_quote(metric));
-            }
-            command += &format!(" --precision {}", shell_quote(share));
-        }
-        command
-    }
-
-    /// Returns the command that shows a trial: in the player, unless it ran on real servers.
-    pub(super) fn replay_command(&self, point: usize, seed: u64) -> String {
-        let grid = self.results.grid;
-        let file = self.provenance.source(grid.scenario_of(point)).shown;
-        let verb = if self.provenance.programs.is_empty() { "play" } else { "run" };
-        let mut command = format!("slotscope {verb} {} --seed {seed}", shell_quote(&file));
-        for setting in grid.settings(point) {
-            command += &self.option(&setting);
-        }
-        command
-    }
-
-    /// Returns the options that apply a setting, with a space before each.
-    fn option(&self, Setting { key, value }: &Setting) -> String {
-        if key == SERVER {
-            let paths = self.provenance.programs.get(value).into_iter().flatten();
-            return paths.map(|path| format!(" --server {}", shell_quote(path))).collect();
-        }
-        // Quoting the whole setting would put quotes around every `=`.
-        let value = shell_quote(value);
-        if key == VERSION_OPTION {
-            format!(" {key} {value}")
-        } else {
-            format!(" --set {}={value}", shell_quote(key))
+fn trials_by_point<'a>(results: &'a Results<'_>) -> Vec<&'a [TrialRow]> {
+    let numbers = results.grid.numbers();
+    let mut trials: Vec<&[TrialRow]> = vec![&[]; results.grid.points.len()];
+    for rows in results.rows.chunk_by(|a, b| a.variant == b.variant) {
+        if let Some(&point) = numbers.get(rows[0].variant.as_str()) {
+            trials[point] = rows;
         }
     }
+    trials
 }
 
 /// Returns the differences between the trials of two points that have the same seed.
@@ -414,35 +374,4 @@ pub(super) fn paired(
         }
     }
     differences
-}
-
-/// A sweep whose values are all numbers of one kind.
-pub(super) struct Numeric {
-    pub title: String,
-    pub scale: Scale,
-    /// The index of each value in the sweep and its number, in ascending order.
-    pub values: Vec<(usize, f64)>,
-}
-
-impl Study<'_> {
-    /// Returns a sweep as numbers, if it has at least three.
-    pub(super) fn numeric(&self, sweep: usize) -> Option<Numeric> {
-        let sweep = &self.results.grid.identity.sweeps[sweep];
-        let settings = sweep.settings();
-        let all = |number: &dyn Fn(&Setting) -> Option<f64>| -> Option<Vec<f64>> {
-            settings.iter().map(|s| number(s).filter(|x| x.is_finite() && *x >= 0.0)).collect()
-        };
-        let key = sweep.key.clone();
-        let (title, scale, numbers) =
-            if let Some(ms) = all(&|s| Some(s.duration()?.0 as f64 / 1000.0)) {
-                (key, Scale::Time, ms)
-            } else if let Some(percent) = all(&|s| s.value.strip_suffix('%')?.parse().ok()) {
-                (format!("{key} (%)"), Scale::Number, percent)
-            } else {
-                (key, Scale::Number, all(&|s| s.value.parse().ok())?)
-            };
-        let mut values: Vec<(usize, f64)> = numbers.into_iter().enumerate().collect();
-        values.sort_by(|a, b| a.1.total_cmp(&b.1));
-        (values.len() > 2 && sweep.key != SCENARIO).then_some(Numeric { title, scale, values })
-    }
 }

@@ -1,10 +1,11 @@
 //! The report of an experiment on a terminal.
 
-use super::conclusion::{Conclusion, Exhibit};
+use super::conclusion::Conclusion;
 use super::plots::is_about_requests;
 use super::scorecard::{self, Amount, Role, Row, Side, Strength};
 use super::sheets::{self, Sheet};
 use super::study::Study;
+use super::takeaway::Exhibit;
 use super::verdict::{self, Failures, trials};
 use super::{availability, course, format::capitalised};
 use crate::base::tr;
@@ -34,16 +35,7 @@ pub(crate) fn describe(report: &mut Report, study: &Study<'_>) {
     report.blank();
 
     let is_verbose = report.is_verbose();
-    let most = |limit: usize| if is_verbose { usize::MAX } else { limit };
-    let scorecard = scorecard::sheet(study, &conclusion, most(ROWS));
-    report.table(scorecard.table());
-    if scorecard.omitted > 0 {
-        let lines = counted(scorecard.omitted, "more line", "行");
-        report.item(tr!("and {lines} (-v)", "还有 {lines}（-v）"));
-    }
-    if let Some(legend) = scorecard::verdict_legend(study, &scorecard) {
-        report.aside(legend);
-    }
+    add_scorecard(report, study, &conclusion);
     for sheet in availability::sheets(study) {
         report.blank();
         table(report, &sheet);
@@ -59,15 +51,31 @@ pub(crate) fn describe(report: &mut Report, study: &Study<'_>) {
     if let Some(failures) = &failures {
         report.blank();
         let title = tr!("reason for exit code 1", "退出码为 1 的原因");
-        table(report, &failures.sheet(title, most(REASONS)));
+        let most = if is_verbose { usize::MAX } else { REASONS };
+        table(report, &failures.sheet(title, most));
     }
-    if is_verbose {
-        details(report, study);
+    if is_verbose && study.is_comparison() {
+        comparison_details(report, study);
+    } else if is_verbose {
+        single_details(report, study);
     }
     report.blank();
-    if let Some((intro, command)) = worst_trial(study, &conclusion) {
+    if let Some(ReplayHint { intro, command }) = worst_trial(study, &conclusion) {
         report.text(intro);
         report.command(command);
+    }
+}
+
+fn add_scorecard(report: &mut Report, study: &Study<'_>, conclusion: &Conclusion<'_>) {
+    let most = if report.is_verbose() { None } else { Some(ROWS) };
+    let scorecard = scorecard::sheet(study, conclusion, most);
+    report.table(scorecard.table());
+    if scorecard.omitted > 0 {
+        let lines = counted(scorecard.omitted, "more line", "行");
+        report.item(tr!("and {lines} (-v)", "还有 {lines}（-v）"));
+    }
+    if let Some(legend) = scorecard::verdict_legend(study, &scorecard) {
+        report.aside(legend);
     }
 }
 
@@ -126,38 +134,34 @@ fn repeated_elections(study: &Study<'_>) -> Option<String> {
     (repeated > 0).then(|| tr!("{trials} needed a second election.", "有 {trials}需要重新选举。"))
 }
 
-fn details(report: &mut Report, study: &Study<'_>) {
-    if !study.is_comparison() {
-        let all = if study.asked_metrics.is_empty() {
-            study.metrics()
-        } else {
-            sheets::detailed_metrics(study)
-        };
-        let of_kind = |kinds: &[EndDependence]| -> Vec<Metric> {
-            all.iter().filter(|metric| kinds.contains(&metric.dependence())).cloned().collect()
-        };
-        let mut tables = vec![
-            (
-                tr!("Times and counts", "时间和次数"),
-                sheets::metrics(study, &of_kind(&[EndDependence::Time, EndDependence::Count])),
-            ),
-            (
-                tr!("Totals, which depend on the length of the run", "总量（取决于运行时长）"),
-                sheets::metrics(study, &of_kind(&[EndDependence::Total])),
-            ),
-        ];
-        if study.asked_metrics.is_empty() {
-            tables.push((
-                tr!("Trials", "试验"),
-                sheets::flags(study, &of_kind(&[EndDependence::Flag])),
-            ));
-        }
-        for (heading, sheet) in tables.into_iter().filter(|(_, sheet)| !sheet.rows.is_empty()) {
-            report.heading(heading);
-            report.table(sheet.table());
-        }
-        return;
+/// Lists the metrics of an experiment without sweeps.
+fn single_details(report: &mut Report, study: &Study<'_>) {
+    let all = if study.asked_metrics.is_empty() {
+        study.metrics()
+    } else {
+        sheets::detailed_metrics(study)
+    };
+    let of_kind = |kinds: &[EndDependence]| -> Vec<Metric> {
+        all.iter().filter(|metric| kinds.contains(&metric.dependence())).cloned().collect()
+    };
+    let results = sheets::metrics(study, &of_kind(&[EndDependence::Time, EndDependence::Count]));
+    section(report, tr!("Times and counts", "时间和次数"), &results);
+    let heading = tr!("Totals, which depend on the length of the run", "总量（取决于运行时长）");
+    section(report, heading, &sheets::metrics(study, &of_kind(&[EndDependence::Total])));
+    if study.asked_metrics.is_empty() {
+        let flags = sheets::flags(study, &of_kind(&[EndDependence::Flag]));
+        section(report, tr!("Trials", "试验"), &flags);
     }
+}
+
+fn section(report: &mut Report, heading: String, sheet: &Sheet) {
+    if !sheet.rows.is_empty() {
+        report.heading(heading);
+        report.table(sheet.table());
+    }
+}
+
+fn comparison_details(report: &mut Report, study: &Study<'_>) {
     for metric in sheets::detailed_metrics(study) {
         let label = capitalised(&study.label(&metric));
         report.heading(tr!("{label} (`{}`)", "{label}（`{}`）", metric.display_name()));
@@ -175,11 +179,13 @@ pub(super) fn all_metrics_heading() -> String {
     tr!("Metrics (medians, unless stated)", "各项指标（未注明的是中位数）")
 }
 
-/// Returns the command that replays the worst trial, after the words that introduce it.
-pub(super) fn worst_trial(
-    study: &Study<'_>,
-    conclusion: &Conclusion<'_>,
-) -> Option<(String, String)> {
+/// The command that replays a trial, and the words that introduce it.
+pub(super) struct ReplayHint {
+    pub intro: String,
+    pub command: String,
+}
+
+pub(super) fn worst_trial(study: &Study<'_>, conclusion: &Conclusion<'_>) -> Option<ReplayHint> {
     let differs =
         |it: &&Exhibit<'_>| it.finding.is_some_and(|it| it.strength >= Strength::Suspected);
     let cited = conclusion.first().exhibits.iter().filter(differs).map(|exhibit| exhibit.row);
@@ -188,13 +194,13 @@ pub(super) fn worst_trial(
         if let Some((side, amount)) = highest(row) {
             let seed = study.results.grid.identity.first_seed.wrapping_add(amount.trial);
             let intro = tr!("Replay the worst trial:", "回放最差的一次试验：");
-            return Some((intro, study.replay_command(side.point, seed)));
+            return Some(ReplayHint { intro, command: study.replay_command(side.point, seed) });
         }
     }
     for point in study.checked_points() {
         if let Some(row) = study.trials(point).iter().find(|row| !row.ok) {
             let intro = tr!("Replay the first trial that failed:", "回放第一次未通过的试验：");
-            return Some((intro, study.replay_command(point, row.seed)));
+            return Some(ReplayHint { intro, command: study.replay_command(point, row.seed) });
         }
     }
     None

@@ -3,9 +3,10 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use super::phrases::{LowSide, contrast};
 use super::rows::TrialRow;
 use super::sheets::Sheet;
-use super::{Scale, phrases::contrast, scorecard::Strength, study::Study};
+use super::{Scale, scorecard::Strength, study::Study};
 use crate::base::{listed, tr};
 use crate::check::recovery::RunLength;
 use crate::lab::bounds::Value;
@@ -122,14 +123,14 @@ fn is_without_effect(study: &Study<'_>, sweep: usize) -> bool {
 
 /// Says why `--fail-if-worse` fails, if it does.
 pub(crate) fn worse_variant(study: &Study<'_>) -> Option<String> {
-    let contrast = contrast(study, &study.scorecard.first_worse(Strength::Shown)?, true);
+    let contrast = contrast(study, &study.scorecard.first_worse(Strength::Shown)?, LowSide::Named);
     Some(tr!("--fail-if-worse fails: {contrast}", "--fail-if-worse 未通过：{contrast}"))
 }
 
 /// Says that `--fail-if-worse` may only pass for lack of trials, if so.
 pub(crate) fn suspected_variant(study: &Study<'_>) -> Option<String> {
     let finding = study.scorecard.first_worse(Strength::Suspected)?;
-    let contrast = contrast(study, &finding, true);
+    let contrast = contrast(study, &finding, LowSide::Named);
     let needed = trials(finding.trials_to_tell());
     Some(tr!(
         "--fail-if-worse passes, but {contrast}. {needed} would tell whether that is chance",
@@ -169,22 +170,33 @@ fn waiting_clients(study: &Study<'_>) -> Option<String> {
     ))
 }
 
-/// Names the client that was stuck for the longest time, in any variant.
-fn stuck_client(study: &Study<'_>) -> Option<String> {
-    let mut worst: Option<(usize, String, Value)> = None;
+/// The longest gap of a client, among the trials of a point in which it was stuck.
+struct StuckGap {
+    point: usize,
+    client: String,
+    longest: Value,
+}
+
+fn longest_stuck_gap(study: &Study<'_>) -> Option<StuckGap> {
+    let mut worst: Option<StuckGap> = None;
     for client in study.clients() {
         let stuck = Metric::Stuck(client.clone());
         let gap = Metric::GapOf(client.clone());
         for point in study.points() {
             let rows = study.trials(point).iter().filter(|row| stuck.is_positive(&row.metrics));
             if let Some(longest) = rows.filter_map(|row| row.value(&gap)).reduce(Value::max)
-                && worst.as_ref().is_none_or(|(.., most)| longest.low() > most.low())
+                && worst.as_ref().is_none_or(|worst| longest.low() > worst.longest.low())
             {
-                worst = Some((point, client.clone(), longest));
+                worst = Some(StuckGap { point, client: client.clone(), longest });
             }
         }
     }
-    let (point, client, longest) = worst?;
+    worst
+}
+
+/// Names the client that was stuck for the longest time, in any variant.
+fn stuck_client(study: &Study<'_>) -> Option<String> {
+    let StuckGap { point, client, longest } = longest_stuck_gap(study)?;
     let some = grouped(study.count(point, &Metric::Stuck(client.clone())));
     let mut all = trials(study.trials(point).len());
     if study.is_comparison() {
@@ -218,61 +230,42 @@ struct ReasonSummary {
 impl Failures {
     /// Returns `None` if all trials passed.
     pub fn of(study: &Study<'_>) -> Option<Failures> {
-        let mut by_reason: BTreeMap<FailureReason, Vec<(usize, &TrialRow)>> = BTreeMap::new();
+        let mut by_reason: BTreeMap<FailureReason, ReasonSummary> = BTreeMap::new();
         let mut failed = 0;
         for point in study.checked_points() {
             for row in study.trials(point).iter().filter(|row| !row.ok) {
                 failed += 1;
                 for reason in reasons(row) {
-                    by_reason.entry(reason).or_default().push((point, row));
+                    let summary =
+                        by_reason.entry(reason).or_insert_with_key(|reason| ReasonSummary {
+                            text: reason.text(study),
+                            count: 0,
+                            seed: row.seed,
+                            values: study.values_at(point),
+                        });
+                    summary.count += 1;
                 }
             }
         }
         if failed == 0 {
             return None;
         }
-        let failed = grouped(failed);
-        let all = trials(study.results.rows.len());
-        let is_expectation = |reason: &FailureReason| match reason {
-            FailureReason::Missed(text) => study.has_expectation(text),
-            _ => false,
-        };
-        let summary = if by_reason.keys().all(is_expectation) {
-            tr!(
-                "FAILED: {failed} of {all} missed an expectation.",
-                "未通过：{all}中有 {failed} 次未满足预期。"
-            )
-        } else if by_reason.keys().all(|reason| matches!(reason, FailureReason::Violated(_))) {
-            tr!(
-                "FAILED: {failed} of {all} violated an invariant.",
-                "未通过：{all}中有 {failed} 次违反了不变量。"
-            )
-        } else {
-            tr!(
-                "FAILED: {failed} of {all} did not pass.",
-                "未通过：{all}中有 {failed} 次不符合要求。"
-            )
-        };
-        let mut by_reason: Vec<_> = by_reason.into_iter().collect();
-        by_reason.sort_by_key(|(_, rows)| std::cmp::Reverse(rows.len()));
-        let cause = |(reason, rows): &(FailureReason, Vec<(usize, &TrialRow)>)| {
-            let (point, first) = rows[0];
-            let values = study.values_at(point);
-            ReasonSummary { text: reason.text(study), count: rows.len(), seed: first.seed, values }
-        };
+        let (kinds, mut reasons): (Vec<_>, Vec<_>) = by_reason.into_iter().unzip();
+        reasons.sort_by_key(|reason| std::cmp::Reverse(reason.count));
         Some(Failures {
-            summary,
-            reasons: by_reason.iter().map(cause).collect(),
+            summary: failure_summary(study, failed, &kinds),
+            reasons,
             keys: study.keys(),
         })
     }
 
     /// Lists at most this many reasons under a title.
     pub(super) fn sheet(&self, title: String, most: usize) -> Sheet {
-        let mut first = tr!("first seed", "首个种子");
-        if !self.keys.is_empty() {
-            first = tr!("first case", "首例");
-        }
+        let first = if self.keys.is_empty() {
+            tr!("first seed", "首个种子")
+        } else {
+            tr!("first case", "首例")
+        };
         let mut sheet = Sheet::new(vec![title], vec![tr!("trials", "次数"), first]);
         for cause in self.reasons.iter().take(most) {
             let mut case = cause.seed.to_string();
@@ -296,6 +289,28 @@ impl Failures {
         let mut lines: Vec<String> = self.reasons.iter().take(most).map(line).collect();
         lines.extend(omitted_note(self.reasons.len().saturating_sub(most)));
         lines
+    }
+}
+
+fn failure_summary(study: &Study<'_>, failed: usize, reasons: &[FailureReason]) -> String {
+    let failed = grouped(failed);
+    let all = trials(study.results.rows.len());
+    let is_expectation = |reason: &FailureReason| match reason {
+        FailureReason::Missed(text) => study.has_expectation(text),
+        _ => false,
+    };
+    if reasons.iter().all(is_expectation) {
+        tr!(
+            "FAILED: {failed} of {all} missed an expectation.",
+            "未通过：{all}中有 {failed} 次未满足预期。"
+        )
+    } else if reasons.iter().all(|reason| matches!(reason, FailureReason::Violated(_))) {
+        tr!(
+            "FAILED: {failed} of {all} violated an invariant.",
+            "未通过：{all}中有 {failed} 次违反了不变量。"
+        )
+    } else {
+        tr!("FAILED: {failed} of {all} did not pass.", "未通过：{all}中有 {failed} 次不符合要求。")
     }
 }
 

@@ -15,6 +15,8 @@ use crate::report::wrap::width;
 pub(super) const WIDTH: f64 = 1280.0;
 pub(super) const HEIGHT: f64 = 720.0;
 pub(super) const MARGIN: f64 = 56.0;
+/// The room that a horizontal axis needs below the plot.
+pub(super) const X_AXIS_HEIGHT: f64 = 80.0;
 /// Font sizes, in pixels.
 pub(super) const TEXT: f64 = 21.0;
 pub(super) const SMALL: f64 = 17.0;
@@ -252,9 +254,6 @@ impl Canvas<'_, '_> {
         self.text(&ruler.title, Font::new(TEXT, INK).centred(), (middle, y + 58.0));
     }
 }
-
-/// The room that a horizontal axis needs below the plot.
-pub(super) const X_AXIS_HEIGHT: f64 = 80.0;
 
 fn pixel((x, y): Xy) -> (i32, i32) {
     (x.round() as i32, y.round() as i32)

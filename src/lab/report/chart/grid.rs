@@ -49,10 +49,8 @@ impl Grid {
             let y = area.top + height * (i / self.columns.len()) as f64;
             let value = cell.map(|cell| cell.value);
             let share = value.map_or(0.0, |value| value.low() / high.max(f64::MIN_POSITIVE));
-            let shade = |light: f64, dark: f64| (light + (dark - light) * share) as u8;
-            let fill = RGBColor(shade(240.0, 0.0), shade(246.0, 74.0), shade(251.0, 130.0));
             let right = x + width - 3.0;
-            canvas.rectangle((x, y), (right, y + height - 3.0), fill.to_rgba());
+            canvas.rectangle((x, y), (right, y + height - 3.0), shade(share).to_rgba());
             if cell.is_some_and(Estimate::is_open) {
                 let corner = [(right - size, y), (right, y), (right, y + size)];
                 canvas.polygon(&corner, WARNING.to_rgba());
@@ -64,4 +62,10 @@ impl Grid {
             canvas.text(&text, ink, (x + width / 2.0, y + height / 2.0));
         }
     }
+}
+
+/// Returns the colour of a share, from pale blue for 0 to dark blue for 1.
+fn shade(share: f64) -> RGBColor {
+    let mix = |light: f64, dark: f64| (light + (dark - light) * share) as u8;
+    RGBColor(mix(240.0, 0.0), mix(246.0, 74.0), mix(251.0, 130.0))
 }

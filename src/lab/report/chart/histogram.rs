@@ -38,12 +38,7 @@ impl Histogram {
 
         if open > 0 {
             area.right -= OPEN_ROOM;
-            let x = area.right + OPEN_ROOM / 2.0;
-            let top = y.pixel_of(open as f64).min(area.bottom - 3.0);
-            canvas.rectangle((x - 30.0, top), (x + 30.0, area.bottom), WARNING.to_rgba());
-            let font = Font::new(TEXT, WARNING).centred();
-            canvas.text(&grouped(open), font.bold(), (x, top - 18.0));
-            canvas.text(&tr!("not recovered", "未恢复"), font, (x, area.bottom + 25.0));
+            draw_not_recovered(canvas, area, &y, open);
         }
         if values.is_empty() {
             return;
@@ -62,17 +57,20 @@ impl Histogram {
         let mut ticks = x.ticks(10);
         ticks.retain(|tick| !self.is_whole() || tick.fract() == 0.0);
         canvas.x_axis(area, &x, &ticks);
-        if let Some(Value::Exact(median)) = self.sample.quantile(0.5) {
-            let at = x.pixel_of(median);
-            canvas.line(&[(at, area.top - 6.0), (at, area.bottom)], INK, 2);
-            let value = self.axis.scale.exact(median);
-            let label = tr!("median {value}", "中位数 {value}");
-            let font = Font::new(TEXT, INK).bold();
-            if at + font.width(&label) < area.right {
-                canvas.text(&label, font, (at + 12.0, area.top + 6.0));
-            } else {
-                canvas.text(&label, font.right(), (at - 12.0, area.top + 6.0));
-            }
+        self.draw_median(canvas, area, &x);
+    }
+
+    fn draw_median(&self, canvas: &Canvas<'_, '_>, area: Area, x: &Ruler) {
+        let Some(Value::Exact(median)) = self.sample.quantile(0.5) else { return };
+        let at = x.pixel_of(median);
+        canvas.line(&[(at, area.top - 6.0), (at, area.bottom)], INK, 2);
+        let value = self.axis.scale.exact(median);
+        let label = tr!("median {value}", "中位数 {value}");
+        let font = Font::new(TEXT, INK).bold();
+        if at + font.width(&label) < area.right {
+            canvas.text(&label, font, (at + 12.0, area.top + 6.0));
+        } else {
+            canvas.text(&label, font.right(), (at - 12.0, area.top + 6.0));
         }
     }
 
@@ -97,4 +95,14 @@ impl Histogram {
         }
         Bins { low: start, width, count: (((high - start) / width) as usize + 2).max(6) }
     }
+}
+
+/// Draws the bar of the `open` trials, to the right of the area.
+fn draw_not_recovered(canvas: &Canvas<'_, '_>, area: Area, y: &Ruler, open: usize) {
+    let x = area.right + OPEN_ROOM / 2.0;
+    let top = y.pixel_of(open as f64).min(area.bottom - 3.0);
+    canvas.rectangle((x - 30.0, top), (x + 30.0, area.bottom), WARNING.to_rgba());
+    let font = Font::new(TEXT, WARNING).centred();
+    canvas.text(&grouped(open), font.bold(), (x, top - 18.0));
+    canvas.text(&tr!("not recovered", "未恢复"), font, (x, area.bottom + 25.0));
 }

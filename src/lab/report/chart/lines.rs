@@ -42,9 +42,7 @@ impl Lines {
         self.points().any(|(_, estimate)| estimate.is_open())
     }
 
-    pub(super) fn draw(&self, canvas: &Canvas<'_, '_>, mut area: Area) {
-        let names: Vec<String> = self.lines.iter().map(|line| line.name.clone()).collect();
-        canvas.legend(&mut area, &self.legend_title, &names);
+    fn y_limit(&self) -> f64 {
         let mut high = self.points().map(|(_, estimate)| estimate.top()).fold(0.0, f64::max);
         for guide in &self.guides {
             if let Guide::Horizontal(y, _) = guide {
@@ -53,7 +51,13 @@ impl Lines {
         }
         // Leave room for the labels above the highest point.
         let headroom = if self.has_open_points() { 1.3 } else { 1.1 };
-        let y = canvas.y_axis(&mut area, &self.y, high * headroom);
+        high * headroom
+    }
+
+    pub(super) fn draw(&self, canvas: &Canvas<'_, '_>, mut area: Area) {
+        let names: Vec<String> = self.lines.iter().map(|line| line.name.clone()).collect();
+        canvas.legend(&mut area, &self.legend_title, &names);
+        let y = canvas.y_axis(&mut area, &self.y, self.y_limit());
 
         let mut xs: Vec<f64> = self.points().map(|(x, _)| *x).collect();
         xs.sort_by(f64::total_cmp);
@@ -77,21 +81,24 @@ impl Lines {
             && is_sparse
         {
             for (at, estimate) in &line.points {
-                let (left, top) = place(*at, estimate.value.low());
-                let value = estimate.label(self.y.scale);
-                let size = if room > 100.0 { TEXT } else { SMALL };
-                canvas.text(&value, Font::new(size, INK).bold().centred(), (left, top - 30.0));
-                let font = Font::new(SMALL, WARNING).centred();
-                let warning =
-                    wrap(&estimate.warning().unwrap_or_default(), font.columns(room - 8.0));
-                for (i, line) in warning.iter().rev().enumerate() {
-                    canvas.text(line, font, (left, top - 55.0 - 20.0 * i as f64));
-                }
+                self.draw_label(canvas, *estimate, place(*at, estimate.value.low()), room);
             }
         } else if let Some((at, estimate)) = self.points().find(|(_, point)| point.never_recovers) {
             let (left, top) = place(*at, estimate.value.low());
             let font = Font::new(TEXT, INK).bold().centred();
             canvas.text(&estimate.label(self.y.scale), font, (left, top - 30.0));
+        }
+    }
+
+    /// Writes the value of a point above it. `room` is the distance between the closest points.
+    fn draw_label(&self, canvas: &Canvas<'_, '_>, estimate: Estimate, (left, top): Xy, room: f64) {
+        let value = estimate.label(self.y.scale);
+        let size = if room > 100.0 { TEXT } else { SMALL };
+        canvas.text(&value, Font::new(size, INK).bold().centred(), (left, top - 30.0));
+        let font = Font::new(SMALL, WARNING).centred();
+        let warning = wrap(&estimate.warning().unwrap_or_default(), font.columns(room - 8.0));
+        for (i, line) in warning.iter().rev().enumerate() {
+            canvas.text(line, font, (left, top - 55.0 - 20.0 * i as f64));
         }
     }
 

@@ -26,7 +26,7 @@ pub(crate) use grid::Grid;
 pub(crate) use heat_map::HeatMap;
 pub(crate) use histogram::Histogram;
 pub(crate) use lines::{Guide, Line, Lines, MAX_LINES};
-pub(crate) use strips::{MAX_STRIPS, Strip, StripPanel, Strips};
+pub(crate) use strips::{MAX_STRIPS, Strip, StripNote, StripPanel, Strips};
 pub(crate) use timeline::{Mark, Panel, Timeline};
 
 /// The width of a line of text.
@@ -58,6 +58,7 @@ pub(crate) enum Plot {
 }
 
 /// A numeric axis. It includes zero, and the unit of its scale is added to its title.
+#[derive(Clone)]
 pub(crate) struct Axis {
     pub title: String,
     pub scale: Scale,

@@ -21,7 +21,8 @@ const ENDLESS_ROOM: f64 = 190.0;
 /// The room between two panels.
 const GAP: f64 = 64.0;
 /// The part of an axis that follows its highest value.
-const CALM: f64 = 0.1;
+const HEADROOM: f64 = 0.1;
+const GOLDEN: f64 = 0.618_033_988_749_895;
 
 pub(crate) struct Strips {
     /// The name of the parameter whose values label the strips.
@@ -45,9 +46,15 @@ pub(crate) struct Strip {
     pub values: Vec<f64>,
     /// The number of trials that have no place on the axis, because they never recovered.
     pub endless: usize,
-    /// Texts and the values at which they stand. One is left out if an earlier one is in its way.
-    pub notes: Vec<(f64, String)>,
+    /// A note is left out if an earlier one is in its way.
+    pub notes: Vec<StripNote>,
     pub is_worse: bool,
+}
+
+/// A label at a value of the axis.
+pub(crate) struct StripNote {
+    pub value: f64,
+    pub text: String,
 }
 
 /// The place of a strip, in pixels.
@@ -109,7 +116,7 @@ impl StripPanel {
             canvas.text(&tr!("not recovered", "未恢复"), font, (endless_x, area.bottom + 25.0));
             area.right -= ENDLESS_ROOM;
         }
-        let high = self.highest * (1.0 + CALM);
+        let high = self.highest * (1.0 + HEADROOM);
         let ruler = Ruler::new(&self.axis, (0.0, high), (area.left, area.right));
         let mut ticks = ruler.ticks(((area.right - area.left) / 90.0).max(2.0) as usize);
         if self.is_of_counts() {
@@ -145,9 +152,13 @@ impl Strip {
             let colour = if value > 0.0 { self.colour() } else { SOFT };
             canvas.faint_dot((ruler.pixel_of(value), y), 7, colour);
         }
+        self.draw_notes(canvas, area, ruler, lane);
+    }
+
+    fn draw_notes(&self, canvas: &Canvas<'_, '_>, area: Area, ruler: &Ruler, lane: Lane) {
         let top = lane.y - lane.scatter - 10.0;
         let mut taken: Vec<(f64, f64)> = Vec::new();
-        for (value, text) in &self.notes {
+        for StripNote { value, text } in &self.notes {
             let font = Font::new(lane.text_size, INK);
             let font = if taken.is_empty() { font.bold() } else { font };
             let x = ruler.pixel_of(*value);
@@ -179,8 +190,6 @@ impl Strip {
         canvas.text(&tr!("{some} of {all}", "{some} / {all}"), font, (x, y));
     }
 }
-
-const GOLDEN: f64 = 0.618_033_988_749_895;
 
 /// Spreads dots evenly from -1 to 1, beginning at 0. `step` must be irrational.
 fn offset(index: usize, step: f64) -> f64 {

@@ -1,9 +1,11 @@
 //! Figures over the time of a run, in panels that share their horizontal axis.
 
+use std::ops::Range;
+
 use plotters::style::{Color as _, RGBColor};
 
-use super::canvas::{Area, Canvas, Font, Ruler, SMALL, X_AXIS_HEIGHT, Xy, colour, fit};
-use super::{Axis, Line, Scale};
+use super::canvas::{Area, Canvas, Font, Ruler, SMALL, TEXT, X_AXIS_HEIGHT, Xy, colour, fit};
+use super::{Axis, Estimate, Line, Scale};
 use crate::base::tr;
 use crate::lab::report::charts::{GRID, INK, SOFT};
 
@@ -58,7 +60,7 @@ impl Timeline {
 }
 
 impl Panel {
-    fn points(&self) -> impl Iterator<Item = &(f64, super::Estimate)> {
+    fn points(&self) -> impl Iterator<Item = &(f64, Estimate)> {
         self.lines.iter().flat_map(|line| &line.points)
     }
 
@@ -68,9 +70,9 @@ impl Panel {
         let y = Ruler::new(
             &self.axis,
             (0.0, high * 1.05),
-            (area.bottom, labels_top + ROW * f64::from(rows)),
+            (area.bottom, labels_top + ROW * rows as f64),
         );
-        canvas.text(&y.title, Font::new(super::TEXT, INK), (area.left, area.top + 8.0));
+        canvas.text(&y.title, Font::new(TEXT, INK), (area.left, area.top + 8.0));
         for tick in y.ticks(if rows > 1 { 7 } else { 4 }) {
             let at = y.pixel_of(tick);
             canvas.line(&[(area.left + NUMBERS, at), (area.right, at)], GRID, 1);
@@ -85,25 +87,23 @@ impl Panel {
     }
 
     /// Faults get their labels first. A label for which no row has room is left out.
-    fn draw_marks(&self, canvas: &Canvas<'_, '_>, area: Area, x: &Ruler, rows: u32) {
+    fn draw_marks(&self, canvas: &Canvas<'_, '_>, area: Area, x: &Ruler, rows: usize) {
         let mut marks =
             Vec::from_iter(self.marks.iter().filter(|mark| x.pixel_of(mark.at) < area.right));
         marks.sort_by_key(|mark| !mark.is_fault);
-        let mut taken: Vec<(u32, f64, f64)> = Vec::new();
+        let mut taken: Vec<Vec<Range<f64>>> = vec![Vec::new(); rows];
         for mark in marks {
             let font = Font::new(SMALL, if mark.is_fault { INK } else { SOFT });
             let from = x.pixel_of(mark.at);
             let label = fit(&mark.label, font, (area.right - from).min(300.0));
             let to = from + font.width(&label) + 12.0;
-            let is_free = |row: &u32| {
-                !taken.iter().any(|&(used, left, right)| used == *row && left < to && from < right)
-            };
-            let row = (0..rows).find(is_free);
-            let top = area.top + ROW * f64::from(row.unwrap_or(rows));
+            let overlaps = |other: &Range<f64>| other.start < to && from < other.end;
+            let row = taken.iter().position(|labels| !labels.iter().any(overlaps));
+            let top = area.top + ROW * row.unwrap_or(rows) as f64;
             canvas.line(&[(from, top - 9.0), (from, area.bottom)], SOFT, 1);
             if let Some(row) = row {
                 canvas.text(&label, font, (from + 5.0, top));
-                taken.push((row, from, to));
+                taken[row].push(from..to);
             }
         }
     }

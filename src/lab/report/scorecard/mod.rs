@@ -45,16 +45,9 @@ impl Scorecard {
         let mut known = BTreeSet::new();
         let costs = [Metric::ReshardTime, Metric::LatencyMedian].map(|metric| (metric, Role::Cost));
         for (metric, role) in asked.chain(harms).chain(costs).chain(figures) {
-            if !known.insert(metric.clone()) {
-                continue;
+            if known.insert(metric.clone()) {
+                rows.extend(rows_by_fault(cases, &metric, role));
             }
-            let cases = cases.iter().filter(|case| role != Role::Harm || is_harm_in(case, &metric));
-            let mut of_metric = Vec::from_iter(cases.map(|case| row(case, &metric, role)));
-            let is_fixed = role == Role::Asked || matches!(metric, Metric::Downtime);
-            of_metric.retain(|row| is_fixed || row.measured().next().is_some());
-            of_metric.retain(|row| role != Role::Figure || row.has_occurred());
-            of_metric.sort_by(|a, b| spread(b).total_cmp(&spread(a)));
-            rows.extend(of_metric);
         }
         share_significance(&mut rows);
         Scorecard { rows }
@@ -62,6 +55,11 @@ impl Scorecard {
 
     pub fn with_role(&self, role: Role) -> Vec<&Row> {
         self.rows.iter().filter(|row| row.role == role).collect()
+    }
+
+    /// Returns the harms that some trial has.
+    pub fn harms(&self) -> Vec<&Row> {
+        self.rows.iter().filter(|row| row.role == Role::Harm && row.has_occurred()).collect()
     }
 
     /// Returns the harms and costs that some trial has.
@@ -83,6 +81,20 @@ impl Scorecard {
             rows.flat_map(|row| row.measured().flat_map(|it| row.difference(&row.sides[0], it)));
         all.find(|finding| finding.low.variant == 0 && finding.strength == strength)
     }
+}
+
+/// Returns the rows that a metric deserves, the one in which the variants differ most first.
+fn rows_by_fault(cases: &[Case<'_>], metric: &Metric, role: Role) -> Vec<Row> {
+    let cases = cases.iter().filter(|case| role != Role::Harm || is_harm_in(case, metric));
+    let mut rows = Vec::from_iter(cases.map(|case| row(case, metric, role)));
+    if role != Role::Asked && *metric != Metric::Downtime {
+        rows.retain(|row| row.measured().next().is_some());
+    }
+    if role == Role::Figure {
+        rows.retain(Row::has_occurred);
+    }
+    rows.sort_by(|a, b| spread(b).total_cmp(&spread(a)));
+    rows
 }
 
 /// Divides the chance of a false verdict among the rows and their pairs of variants, as Bonferroni

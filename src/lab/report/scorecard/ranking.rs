@@ -172,17 +172,19 @@ fn rank_by<'a>(
     let sides = &reasons.first()?.row.sides;
     best.sort_by(|&a, &b| sides[a].mean().total_cmp(&sides[b].mean()));
     let winner = *best.first()?;
-    let against_best = |reason: &Finding<'a>| {
-        let Finding { row, high, .. } = *reason;
-        let own = row.difference(&row.sides[winner], high);
-        let holds = |it: &Finding<'_>| {
-            it.high.variant == high.variant && it.strength >= Strength::Suspected
-        };
-        own.filter(holds).unwrap_or(*reason)
-    };
-    let lead = against_best(reasons.first()?);
-    let decider = reasons.iter().rfind(|it| it.row.metric != lead.row.metric).map(against_best);
+    let lead = against_winner(reasons.first()?, winner);
+    let last = reasons.iter().rfind(|it| it.row.metric != lead.row.metric);
+    let decider = last.map(|reason| against_winner(reason, winner));
     Some(Ranking { best, lead, decider, is_shown })
+}
+
+/// Makes the winner the low side of a finding, if the difference also holds against it.
+fn against_winner<'a>(finding: &Finding<'a>, winner: usize) -> Finding<'a> {
+    let Finding { row, high, .. } = *finding;
+    match row.difference(&row.sides[winner], high) {
+        Some(own) if own.high.variant == high.variant && own.strength >= Strength::Suspected => own,
+        _ => *finding,
+    }
 }
 
 /// Compares each of these variants with the one whose mean is the lowest.

@@ -364,6 +364,11 @@ impl PairCounts {
 }
 
 impl Finding<'_> {
+    /// Returns whether the row has other variants besides these two.
+    pub fn has_many_sides(&self) -> bool {
+        self.row.measured().count() > 2
+    }
+
     /// Returns whether the harm is at least twice as large on the high side.
     pub fn is_large(&self) -> bool {
         self.level.is_some() || self.high.mean() >= JUMP * self.low.mean()

@@ -22,8 +22,8 @@ struct Line {
 }
 
 /// Returns the scorecard with about `most` lines at most. The rows that the conclusion cites are
-/// always there. A review has a row for each fault, and with `usize::MAX` all of its harms.
-pub(crate) fn sheet(study: &Study<'_>, conclusion: &Conclusion<'_>, most: usize) -> Sheet {
+/// always there. A review has a row for each fault, and without a limit all of its harms.
+pub(crate) fn sheet(study: &Study<'_>, conclusion: &Conclusion<'_>, most: Option<usize>) -> Sheet {
     let mut labels = vec![String::new()];
     if study.is_comparison() {
         labels.push(String::new());
@@ -31,9 +31,9 @@ pub(crate) fn sheet(study: &Study<'_>, conclusion: &Conclusion<'_>, most: usize)
     let numbers = vec![tr!("trials", "试验"), tr!("typical", "典型"), tr!("worst", "最差")];
     let mut sheet = Sheet::new(labels, numbers);
     let lines = if !study.faults.is_empty() {
-        review_lines(study, conclusion, most == usize::MAX)
+        review_lines(study, conclusion, most.is_none())
     } else if study.is_comparison() {
-        let (lines, omitted) = comparison_lines(study, conclusion, most);
+        let (lines, omitted) = comparison_lines(study, conclusion, most.unwrap_or(usize::MAX));
         sheet.omitted = omitted;
         lines
     } else {
@@ -51,15 +51,17 @@ pub(crate) fn verdict_legend(study: &Study<'_>, sheet: &Sheet) -> Option<String>
     if !study.is_comparison() {
         return None;
     }
-    let first = study.name_in_sentence(0);
-    let mut legend = tr!("Verdicts compare with {first}.", "结论都是与 {first} 相比。");
-    if let keys @ [_, _, ..] = &study.variant_keys()[..] {
+    let keys = study.variant_keys();
+    let mut legend = if keys.len() > 1 {
         let keys = keys.join(" / ");
-        legend = tr!(
+        tr!(
             "Variants: {keys}. Verdicts compare with the first.",
             "取值：{keys}。结论都是与第一种相比。"
-        );
-    }
+        )
+    } else {
+        let first = study.name_in_sentence(0);
+        tr!("Verdicts compare with {first}.", "结论都是与 {first} 相比。")
+    };
     if sheet.remarks.iter().any(|(tone, _)| *tone == Tone::Warning) {
         legend = tr!(
             "{legend} In brackets: the trials that would tell.",
@@ -231,9 +233,9 @@ fn telling_rows<'a>(rows: &[&'a Row], conclusion: &Conclusion<'_>) -> Vec<&'a Ro
     for row in rows {
         findings.extend(row.measured().filter_map(|side| row.difference(&row.sides[0], side)));
     }
-    for has_got_worse in [true, false] {
-        let mut alike = findings.clone();
-        alike.retain(|it| (it.low.variant == 0) == has_got_worse);
+    let (worse, better): (Vec<_>, Vec<_>) =
+        findings.into_iter().partition(|it| it.low.variant == 0);
+    for mut alike in [worse, better] {
         let is_disaster =
             |it: &&Finding<'_>| it.strength == Strength::Seen && it.is_large() && it.is_sizeable();
         chosen.extend(alike.iter().find(is_disaster).map(|it| it.row));
