@@ -5,28 +5,30 @@
 //! with one line per trial, appended as soon as the trial finishes. Only one process at a time may
 //! write to it. A line truncated by a crash or a full disk is discarded.
 
+mod merging;
+mod older;
+
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use super::experiment::{Experiment, FORMAT, Identity, Shard, Sweep};
-use super::journal::{Journal, JournalLines};
+use super::experiment::{Experiment, Identity, Shard, Sweep};
+use super::journal::Journal;
 use super::metric::Metric;
-use super::provenance::{
-    Differences, MODEL, Provenance, read_saved, refuse_if_different, use_a_new_folder,
-};
-use super::remaining::Progress;
+use super::provenance::{Differences, Provenance, refuse_if_different};
 use super::report::{pretty, rows::TrialRow};
 use crate::base::{Error, Lang, error, listed, text, tr};
 use crate::files;
 use crate::files::path_error;
 use crate::scenario::{Source, library};
+pub(crate) use merging::try_merge_with_notes;
+pub use merging::{Merged, merge, merge_with_notes};
+use older::OlderFolder;
 
 pub use super::remaining::missing;
 #[doc(hidden)]
 pub use crate::lab::deprecated::store::*;
 
 const PROVENANCE: &str = "experiment.json";
-const FIRST_MODEL_WITH_WHOLE_LAG: u32 = 16;
 
 /// An append-only store of finished trials, backed by a folder.
 #[derive(Debug)]
@@ -48,6 +50,14 @@ pub struct Opened {
     pub mixed: Option<String>,
     /// The same warning for stored reports, which do not depend on the language.
     pub(crate) mixed_in_english: Option<String>,
+}
+
+impl Opened {
+    fn warn_of_mixture(&mut self, note: impl Fn() -> String) {
+        self.mixed = Some(note());
+        self.mixed_in_english = Some(Lang::En.scope(&note));
+        self.notes.push(note());
+    }
 }
 
 /// Returns the version of the model that has simulated the trials of a folder.
@@ -114,7 +124,7 @@ impl Store {
     ) -> Result<Opened, Error> {
         fs::create_dir_all(dir).map_err(|e| path_error(dir, &e))?;
         // If two processes race here, both read back whichever provenance was saved first.
-        files::create_if_absent(&dir.join(PROVENANCE), text(provenance)?.as_bytes())?;
+        files::create_if_absent(&dir.join(PROVENANCE), to_json(provenance)?.as_bytes())?;
         let saved = Provenance::read(&dir.join(PROVENANCE))?;
         let differ = saved.differences(provenance, Differences::then_and_now());
         refuse_if_different(dir, &tr!("experiment", "实验"), &differ)?;
@@ -129,9 +139,9 @@ impl Store {
                 )));
         }
         let (rows, damaged) = lines.parse("trial")?;
-        // If a simulated trial was saved twice, both results must be equal. Trials on real servers
-        // are not reproducible.
-        let rows = deduplicate(rows, provenance.model.is_some())?;
+        let duplicates =
+            if provenance.model.is_some() { Duplicates::MustAgree } else { Duplicates::MayDiffer };
+        let rows = deduplicate(rows, duplicates)?;
         let store = Store { journal };
         Ok(Opened {
             store,
@@ -172,66 +182,12 @@ impl Store {
         let was_mixed = saved.as_ref().is_some_and(|saved| saved.mixed);
         let older =
             saved.and_then(|saved| saved.model).filter(|model| Some(*model) < provenance.model);
-        let accepted = Provenance { model: older.or(provenance.model), ..provenance.clone() };
+        let accepted = Provenance { model: older.or(provenance.model), ..provenance };
         let mut opened = Store::try_open_with(dir, &accepted, shard, resume)?;
         if was_mixed {
-            opened.mixed = Some(mixed_note(dir));
-            opened.mixed_in_english = Some(Lang::En.scope(|| mixed_note(dir)));
-            opened.notes.push(mixed_note(dir));
-            return Ok(opened);
-        }
-        if is_complete && older.is_none() {
-            return Ok(opened);
-        }
-        let rows = &opened.rows;
-        let ends: Vec<&TrialRow> = match &rows[..] {
-            [first, .., last] => vec![first, last],
-            few => few.iter().collect(),
-        };
-        let changed: Vec<&TrialRow> =
-            ends.iter().copied().filter(|r| !experiment.reproduces(r)).collect();
-        if is_complete && !changed.is_empty() {
-            let message = text!(
-                "{} was simulated by an older version. Run again, {} gave a different result",
-                "{} 由旧版本模拟。重新运行后，{}得到了不同的结果",
-                dir.display(),
-                trial_names(&changed)
-            );
-            let new_folder = use_a_new_folder();
-            let dir = dir.to_string_lossy();
-            let dir = files::shell_quote(&dir);
-            let help = text!(
-                "{new_folder}. To report the finished trials: `slotscope lab merge {dir}`",
-                "{new_folder}。查看已完成试验的报告：`slotscope lab merge {dir}`"
-            );
-            return Err(Error::new(message).with_help(help));
-        }
-        // If the folder contains other shards, keep the old provenance, because their trials were
-        // not checked.
-        if changed.is_empty() && !experiment.has_earlier_rule && trial_files(dir)?.len() == 1 {
-            files::update_state(&dir.join(PROVENANCE), text(&provenance)?.as_bytes())?;
-        }
-        // The results are mixed if only the first or only the last trial changed, or if new trials
-        // will be added to the old ones.
-        let is_mixed =
-            changed.len() < ends.len() || Progress::of(&experiment.grid, rows, shard).is_some();
-        if rows.is_empty() {
-            return Ok(opened);
-        }
-        let note = || older_folder_note(dir, is_complete, &changed, is_mixed);
-        if is_mixed && !changed.is_empty() {
-            mark_as_mixed(dir)?;
-            opened.mixed = Some(note());
-            opened.mixed_in_english = Some(Lang::En.scope(note));
-        }
-        opened.notes.push(note());
-        let has_lag = rows.iter().any(|row| Metric::Lag.is_in(&row.metrics));
-        if has_lag && older.is_some_and(|model| model < FIRST_MODEL_WITH_WHOLE_LAG) {
-            opened.notes.push(tr!(
-                "Its trials measured no lag while a replica needed a full synchronisation, so \
-                 `lag` and `bytes_lag` may be too low in them.",
-                "其中的试验没有计入全量同步期间的复制延迟，所以 `lag` 和 `bytes_lag` 可能偏低。"
-            ));
+            opened.warn_of_mixture(|| mixed_note(dir));
+        } else if !is_complete || older.is_some() {
+            OlderFolder { dir, is_complete, model: older }.adopt(&mut opened, experiment, shard)?;
         }
         Ok(opened)
     }
@@ -247,106 +203,6 @@ impl Store {
     pub(crate) fn try_add(&self, row: &TrialRow) -> Result<(), Error> {
         self.journal.append(row)
     }
-}
-
-/// Merges the shards of an experiment from several folders.
-///
-/// # Errors
-/// If a folder can't be read, if the folders belong to different experiments, or if two of them
-/// have different results for a trial.
-pub fn merge(dirs: &[PathBuf]) -> Result<(Identity, Vec<TrialRow>), String> {
-    let merged = try_merge_with_notes(dirs)?;
-    Ok((merged.identity, merged.rows))
-}
-
-/// The results of an experiment, merged from several folders.
-#[derive(Debug)]
-#[non_exhaustive]
-pub struct Merged {
-    pub identity: Identity,
-    /// The finished trials.
-    pub rows: Vec<TrialRow>,
-    /// Warnings about the folders.
-    pub notes: Vec<String>,
-    pub(crate) provenance: Provenance,
-    /// Whether the experiment was run in several shards.
-    pub(crate) is_sharded: bool,
-    /// A folder that mixes two experiments, if there is one.
-    pub(crate) mixed_dir: Option<PathBuf>,
-}
-
-/// Like [`merge`], but also returns warnings.
-///
-/// # Errors
-/// Same as [`merge`].
-pub fn merge_with_notes(dirs: &[PathBuf]) -> Result<Merged, String> {
-    Ok(try_merge_with_notes(dirs)?)
-}
-
-pub(crate) fn try_merge_with_notes(dirs: &[PathBuf]) -> Result<Merged, Error> {
-    let mut rows = Vec::new();
-    let mut notes = Vec::new();
-    let mut older = 0;
-    let mut mixed_dir = None;
-    let mut is_sharded = false;
-    let mut provenances: Vec<(&PathBuf, Provenance)> = Vec::new();
-    for dir in dirs {
-        let provenance = Provenance::read(&dir.join(PROVENANCE))?;
-        for (other, found) in &provenances {
-            let here = tr!("in {}", "目录 {} 中", dir.display());
-            let there = tr!("in {}", "目录 {} 中", other.display());
-            let differ = provenance.differences(found, Differences::new(&here, &there));
-            if !differ.is_empty() {
-                let message = text!("these are different experiments", "这些目录属于不同的实验");
-                let help = text!("report on each of them separately", "请分别为它们生成报告");
-                return Err(Error::new(format!("{message}\n{}", differ.join("\n"))).with_help(help));
-            }
-        }
-        // Compare later folders with the first one and, if its provenance is incomplete, also with
-        // the first complete one.
-        let has_complete = provenances.iter().any(|(_, other)| other.is_complete());
-        if provenances.is_empty() || provenance.is_complete() && !has_complete {
-            provenances.push((dir, provenance.clone()));
-        }
-        if provenance.mixed {
-            notes.push(mixed_note(dir));
-            mixed_dir = Some(dir.clone());
-        }
-        older += usize::from(!provenance.is_complete());
-        for path in trial_files(dir)? {
-            let (more, damaged) = JournalLines::read(&path)?.parse::<TrialRow>("trial")?;
-            is_sharded |= !path.ends_with(trial_file(Shard::WHOLE));
-            rows.extend(more);
-            notes.extend(damaged);
-        }
-    }
-    if older > 0 {
-        notes.push(tr!(
-            "{older} of {} folders: written by an older version, which did not save the \
-             configuration files. They were not compared.",
-            "{} 个目录中有 {older} 个由旧版本写入，其中没有保存配置文件，所以未作比较。",
-            dirs.len()
-        ));
-    }
-    let Some((_, provenance)) = provenances.into_iter().next() else {
-        return Err(error!("no folder to merge", "没有要合并的目录"));
-    };
-    if provenance.model.is_some_and(|model| model != MODEL) {
-        notes.push(tr!(
-            "the trials ran on another version of the model, so a replay may differ",
-            "这些试验使用的是另一个版本的模型，重放的结果可能不同"
-        ));
-    }
-    let mut rows = deduplicate(rows, true)?;
-    rows.sort_by(|a, b| (&a.variant, a.trial).cmp(&(&b.variant, b.trial)));
-    Ok(Merged {
-        identity: provenance.identity.clone(),
-        rows,
-        notes,
-        provenance,
-        is_sharded,
-        mixed_dir,
-    })
 }
 
 /// Returns the metric that a folder's `--precision` refers to, if earlier releases stored the
@@ -366,63 +222,15 @@ pub(crate) fn mixed_note(dir: &Path) -> String {
     )
 }
 
-// ---- helpers ----
-
-/// Records that a folder mixes two experiments. The file keeps its format.
-fn mark_as_mixed(dir: &Path) -> Result<(), Error> {
-    let path = dir.join(PROVENANCE);
-    let mut saved: Provenance = read_saved(&path, FORMAT)?;
-    saved.mixed = true;
-    files::update_state(&path, text(&saved)?.as_bytes())
-}
-
-fn trial_names(rows: &[&TrialRow]) -> String {
-    let name = |row: &&TrialRow| {
+fn trial_names(rows: &[TrialRow]) -> String {
+    let name = |row: &TrialRow| {
         let TrialRow { trial, variant, .. } = row;
         tr!("trial {trial} of `{variant}`", "`{variant}` 的第 {trial} 次试验")
     };
     listed(&rows.iter().map(name).collect::<Vec<_>>())
 }
 
-/// Says that an older version wrote a folder, and which of its trials have `changed` since.
-fn older_folder_note(
-    dir: &Path,
-    is_complete: bool,
-    changed: &[&TrialRow],
-    is_mixed: bool,
-) -> String {
-    let dir = dir.display();
-    let origin = if is_complete {
-        tr!("{dir} was written by an older version.", "{dir} 由旧版本写入。")
-    } else {
-        tr!(
-            "{dir} was written by an older version, which did not save the configuration files.",
-            "{dir} 由旧版本写入，其中没有保存配置文件。"
-        )
-    };
-    let trials = trial_names(changed);
-    let result = if changed.is_empty() {
-        tr!(
-            "The first and last trial gave the same results again. The others were not checked.",
-            "重新运行第一次和最后一次试验，结果不变。其余试验没有核对。"
-        )
-    } else if is_mixed {
-        tr!(
-            "Run again, {trials} gave a different result, so the folder now mixes two experiments. \
-             Use a new folder for --out.",
-            "重新运行后，{trials}得到了不同的结果，所以目录中现在混有两个实验。请给 --out \
-             换一个新目录。"
-        )
-    } else {
-        tr!(
-            "Run again, {trials} gave a different result. Use a new folder for --out.",
-            "重新运行后，{trials}得到了不同的结果。请给 --out 换一个新目录。"
-        )
-    };
-    tr!("{origin} {result}", "{origin}{result}")
-}
-
-fn text(provenance: &Provenance) -> Result<String, Error> {
+fn to_json(provenance: &Provenance) -> Result<String, Error> {
     pretty(provenance).map_err(|e| Error::new(e.to_string()))
 }
 
@@ -444,21 +252,32 @@ fn trial_files(dir: &Path) -> Result<Vec<PathBuf>, Error> {
     Ok(files)
 }
 
+/// What is expected of a trial that was saved twice.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Duplicates {
+    MustAgree,
+    /// Trials on real servers are not reproducible.
+    MayDiffer,
+}
+
 /// Removes duplicate trials, which occur if two processes wrote to the same folder.
-fn deduplicate(rows: Vec<TrialRow>, must_agree: bool) -> Result<Vec<TrialRow>, Error> {
+fn deduplicate(rows: Vec<TrialRow>, duplicates: Duplicates) -> Result<Vec<TrialRow>, Error> {
     let trial = |i: usize| (&rows[i].variant, rows[i].trial);
     let mut order: Vec<usize> = (0..rows.len()).collect();
     order.sort_by_key(|&i| trial(i));
     let mut again = vec![false; rows.len()];
-    for pair in order.windows(2).filter(|pair| trial(pair[0]) == trial(pair[1])) {
-        if must_agree && !rows[pair[0]].agrees_with(&rows[pair[1]]) {
-            let trial = trial_names(&[&rows[pair[0]]]);
+    for (&earlier, &later) in order.iter().zip(order.iter().skip(1)) {
+        if trial(earlier) != trial(later) {
+            continue;
+        }
+        if duplicates == Duplicates::MustAgree && !rows[earlier].agrees_with(&rows[later]) {
+            let trial = trial_names(std::slice::from_ref(&rows[earlier]));
             return Err(error!(
                 "{trial} exists twice with different results",
                 "{trial}有两份不同的结果"
             ));
         }
-        again[pair[1]] = true;
+        again[later] = true;
     }
     Ok(rows.into_iter().zip(again).filter(|(_, again)| !again).map(|(row, _)| row).collect())
 }
@@ -468,10 +287,16 @@ mod tests {
     use std::{fs::File, io::Write};
 
     use super::*;
+    use crate::lab::experiment::FORMAT;
 
     fn experiment(trials: u64) -> Experiment {
-        let text =
-            "title = \"idle\"\nend = \"1s\"\n[cluster]\nmasters = 3\nreplicas-per-master = 0\n";
+        let text = r#"
+            title = "idle"
+            end = "1s"
+            [cluster]
+            masters = 3
+            replicas-per-master = 0
+        "#;
         let identity = Identity {
             format: FORMAT,
             scenario: "idle".into(),
@@ -546,7 +371,7 @@ mod tests {
         assert!(notes[0].contains("gave the same results again"), "{notes:?}");
         assert_eq!((saved(), rows), (current, vec![row]));
 
-        fs::write(dir.path().join(PROVENANCE), text(&older).unwrap()).unwrap();
+        fs::write(dir.path().join(PROVENANCE), to_json(&older).unwrap()).unwrap();
         let file = dir.path().join("trials-0-of-1.jsonl");
         let rows = fs::read_to_string(&file).unwrap();
         fs::write(&file, rows.replacen("\"seed\":1", "\"seed\":2", 1)).unwrap();

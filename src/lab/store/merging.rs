@@ -1,0 +1,119 @@
+//! Merges the shards of an experiment.
+
+use std::path::{Path, PathBuf};
+
+use super::{Duplicates, PROVENANCE, deduplicate, mixed_note, trial_file, trial_files};
+use crate::base::{Error, error, text, tr};
+use crate::lab::experiment::{Identity, Shard};
+use crate::lab::journal::JournalLines;
+use crate::lab::provenance::{Differences, MODEL, Provenance};
+use crate::lab::report::rows::TrialRow;
+
+/// Merges the shards of an experiment from several folders.
+///
+/// # Errors
+/// If a folder can't be read, if the folders belong to different experiments, or if two of them
+/// have different results for a trial.
+pub fn merge(dirs: &[PathBuf]) -> Result<(Identity, Vec<TrialRow>), String> {
+    let merged = try_merge_with_notes(dirs)?;
+    Ok((merged.identity, merged.rows))
+}
+
+/// The results of an experiment, merged from several folders.
+#[derive(Debug)]
+#[non_exhaustive]
+pub struct Merged {
+    pub identity: Identity,
+    /// The finished trials.
+    pub rows: Vec<TrialRow>,
+    /// Warnings about the folders.
+    pub notes: Vec<String>,
+    pub(crate) provenance: Provenance,
+    /// Whether the experiment was run in several shards.
+    pub(crate) is_sharded: bool,
+    /// A folder that mixes two experiments, if there is one.
+    pub(crate) mixed_dir: Option<PathBuf>,
+}
+
+/// Like [`merge`], but also returns warnings.
+///
+/// # Errors
+/// Same as [`merge`].
+pub fn merge_with_notes(dirs: &[PathBuf]) -> Result<Merged, String> {
+    Ok(try_merge_with_notes(dirs)?)
+}
+
+pub(crate) fn try_merge_with_notes(dirs: &[PathBuf]) -> Result<Merged, Error> {
+    let mut rows = Vec::new();
+    let mut notes = Vec::new();
+    let mut older = 0;
+    let mut mixed_dir = None;
+    let mut is_sharded = false;
+    let mut provenances: Vec<(&Path, Provenance)> = Vec::new();
+    for dir in dirs {
+        let provenance = Provenance::read(&dir.join(PROVENANCE))?;
+        require_same_experiment(dir, &provenance, &provenances)?;
+        // Compare later folders with the first one and, if its provenance is incomplete, also with
+        // the first complete one.
+        let has_complete = provenances.iter().any(|(_, other)| other.is_complete());
+        if provenances.is_empty() || provenance.is_complete() && !has_complete {
+            provenances.push((dir, provenance.clone()));
+        }
+        if provenance.mixed {
+            notes.push(mixed_note(dir));
+            mixed_dir = Some(dir.clone());
+        }
+        older += usize::from(!provenance.is_complete());
+        for path in trial_files(dir)? {
+            let (more, damaged) = JournalLines::read(&path)?.parse::<TrialRow>("trial")?;
+            is_sharded |= !path.ends_with(trial_file(Shard::WHOLE));
+            rows.extend(more);
+            notes.extend(damaged);
+        }
+    }
+    if older > 0 {
+        notes.push(tr!(
+            "{older} of {} folders: written by an older version, which did not save the \
+             configuration files. They were not compared.",
+            "{} 个目录中有 {older} 个由旧版本写入，其中没有保存配置文件，所以未作比较。",
+            dirs.len()
+        ));
+    }
+    let Some((_, provenance)) = provenances.into_iter().next() else {
+        return Err(error!("no folder to merge", "没有要合并的目录"));
+    };
+    if provenance.model.is_some_and(|model| model != MODEL) {
+        notes.push(tr!(
+            "the trials ran on another version of the model, so a replay may differ",
+            "这些试验使用的是另一个版本的模型，重放的结果可能不同"
+        ));
+    }
+    let mut rows = deduplicate(rows, Duplicates::MustAgree)?;
+    rows.sort_by(|a, b| (&a.variant, a.trial).cmp(&(&b.variant, b.trial)));
+    Ok(Merged {
+        identity: provenance.identity.clone(),
+        rows,
+        notes,
+        provenance,
+        is_sharded,
+        mixed_dir,
+    })
+}
+
+fn require_same_experiment(
+    dir: &Path,
+    provenance: &Provenance,
+    others: &[(&Path, Provenance)],
+) -> Result<(), Error> {
+    for (other, found) in others {
+        let here = tr!("in {}", "目录 {} 中", dir.display());
+        let there = tr!("in {}", "目录 {} 中", other.display());
+        let differ = provenance.differences(found, Differences::new(&here, &there));
+        if !differ.is_empty() {
+            let message = text!("these are different experiments", "这些目录属于不同的实验");
+            let help = text!("report on each of them separately", "请分别为它们生成报告");
+            return Err(Error::new(format!("{message}\n{}", differ.join("\n"))).with_help(help));
+        }
+    }
+    Ok(())
+}
