@@ -83,9 +83,19 @@ mod tests {
 
     #[test]
     fn trials_are_the_same_as_single_runs() {
-        let text = "title = \"t\"\nend = \"3s\"\n[cluster]\nmasters = 3\nreplicas-per-master = \
-                    1\nform = \"nodes.conf\"\nformations = 2\nconfig = { cluster-node-timeout = \
-                    500 }\n[[step]]\nat = \"1s\"\ndo.kill = \"n1\"\n";
+        let text = r#"
+            title = "t"
+            end = "3s"
+            [cluster]
+            masters = 3
+            replicas-per-master = 1
+            form = "nodes.conf"
+            formations = 2
+            config = { cluster-node-timeout = 500 }
+            [[step]]
+            at = "1s"
+            do.kill = "n1"
+        "#;
         let s = crate::scenario::parse("t", text, "".as_ref()).expect("a scenario");
         assert!(crate::scenario::write(&s).expect("can be written").contains("\nformations = 2\n"));
         let formed = ClusterCache::default();

@@ -16,7 +16,6 @@ const LOCK_TIMEOUT: Duration = Duration::from_secs(1);
 /// A lock on a results file. To release it, drop this value and close that file.
 #[derive(Debug)]
 pub(super) struct Lock {
-    /// The `.pid` file.
     pid_file: PathBuf,
     _locked: File,
 }
@@ -27,14 +26,14 @@ impl Lock {
     /// # Errors
     /// If another process holds the lock. The message identifies that process.
     pub fn acquire(file: &File, path: &Path) -> Result<Lock, Error> {
-        let note = path.with_extension("pid");
+        let pid_file = path.with_extension("pid");
         let locked = writers_lock(file, path).map_err(|e| path_error(path, &e))?;
         if !lock_within(&locked, LOCK_TIMEOUT) {
-            return Err(locked_message(path, &note));
+            return Err(locked_message(path, &pid_file));
         }
         // Ignore errors, since the only consequence is a less helpful message in other processes.
-        let _ = fs::write(&note, format!("{} {}", std::process::id(), host_name()));
-        Ok(Lock { pid_file: note, _locked: locked })
+        let _ = fs::write(&pid_file, format!("{} {}", std::process::id(), host_name()));
+        Ok(Lock { pid_file, _locked: locked })
     }
 }
 
@@ -44,10 +43,10 @@ impl Drop for Lock {
     }
 }
 
-fn locked_message(path: &Path, note: &Path) -> Error {
-    let noted = fs::read_to_string(note).unwrap_or_default();
+fn locked_message(path: &Path, pid_file: &Path) -> Error {
+    let owner = fs::read_to_string(pid_file).unwrap_or_default();
     let path = path.display();
-    match noted.split_once(' ') {
+    match owner.split_once(' ') {
         Some((pid, at)) if at == host_name() => {
             error!("{path}: process {pid} is writing it", "{path}：进程 {pid} 正在写这个文件")
         }

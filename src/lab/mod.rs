@@ -58,6 +58,7 @@ pub mod provenance;
 pub mod remaining;
 pub mod report;
 pub mod samples;
+mod shard;
 pub mod stats;
 pub(crate) mod steps;
 #[doc(hidden)]

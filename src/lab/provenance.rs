@@ -266,8 +266,6 @@ pub(crate) fn settings_of(files: &[Named]) -> Files {
     files.iter().map(|f| (f.name.clone(), lines(&f.text))).collect()
 }
 
-// ---- helpers ----
-
 /// Returns the settings of a configuration file, one per line.
 fn lines(text: &str) -> Vec<String> {
     // In this order, a valid file causes no search for the directive that was meant.
@@ -332,28 +330,30 @@ fn describe_line_differences(
     if x == y {
         return None;
     }
-    let only = |x: &[String], y: &[String]| {
-        let other: BTreeSet<&str> = y.iter().map(|line| line.trim()).collect();
-        let is_mine = |line: &&str| !other.contains(line);
-        let mine: Vec<&str> = x.iter().map(|line| line.trim()).filter(is_mine).collect();
-        let rest = mine.len().saturating_sub(3);
-        let mut shown: Vec<String> =
-            mine.iter().take(3).map(|line| format!("`{}`", truncate_line(line))).collect();
-        if rest > 0 {
-            shown.push(tr!("{rest} more", "另外 {rest} 行"));
-        }
-        shown.join(", ")
-    };
-    let mine = only(x, y);
-    let others = only(y, x);
-    Some(match (mine.as_str(), others.as_str()) {
-        ("", "") => {
+    Some(match (lines_missing_from(x, y), lines_missing_from(y, x)) {
+        (None, None) => {
             tr!("{what}: the same lines in a different order", "{what}：各行相同，但顺序不同")
         }
-        (mine, "") => tr!("{what}: {mine} only {here}", "{what}：只有{here}才有 {mine}"),
-        ("", others) => tr!("{what}: {others} only {there}", "{what}：只有{there}才有 {others}"),
-        (mine, others) => describe_both(what, (mine, here), (others, there)),
+        (Some(mine), None) => tr!("{what}: {mine} only {here}", "{what}：只有{here}才有 {mine}"),
+        (None, Some(others)) => {
+            tr!("{what}: {others} only {there}", "{what}：只有{there}才有 {others}")
+        }
+        (Some(mine), Some(others)) => describe_both(what, (mine, here), (others, there)),
     })
+}
+
+/// Lists the first of the `lines` that `other` lacks, if there are any.
+fn lines_missing_from(lines: &[String], other: &[String]) -> Option<String> {
+    const MAX_SHOWN: usize = 3;
+    let other: BTreeSet<&str> = other.iter().map(|line| line.trim()).collect();
+    let mut missing = lines.iter().map(|line| line.trim()).filter(|line| !other.contains(line));
+    let first = missing.by_ref().take(MAX_SHOWN);
+    let mut shown = Vec::from_iter(first.map(|line| format!("`{}`", truncate_line(line))));
+    let rest = missing.count();
+    if rest > 0 {
+        shown.push(tr!("{rest} more", "另外 {rest} 行"));
+    }
+    if shown.is_empty() { None } else { Some(shown.join(", ")) }
 }
 
 fn truncate_line(line: &str) -> String {

@@ -46,11 +46,12 @@ impl<'a> Remaining<'a> {
     /// # Errors
     /// If the experiment's precision is invalid.
     pub fn new(grid: &'a Grid, shard: Shard) -> Result<Remaining<'a>, String> {
-        let precision = grid.identity.precision.as_ref();
-        let precision =
-            precision.map(|(metric, text)| Ok::<_, String>((metric.as_str(), share(text)?)));
+        let precision = match &grid.identity.precision {
+            Some((metric, text)) => Some((metric.as_str(), share(text)?)),
+            None => None,
+        };
         let checks = vec![Some(FIRST_CHECK.min(grid.identity.trials)); grid.points.len()];
-        Ok(Remaining { grid, shard, precision: precision.transpose()?, checks })
+        Ok(Remaining { grid, shard, precision, checks })
     }
 
     /// Returns the next trials to run, given all finished ones. Empty if the experiment is
@@ -58,15 +59,15 @@ impl<'a> Remaining<'a> {
     pub fn next(&mut self, rows: &[TrialRow]) -> Vec<(usize, u64)> {
         let mut todo = missing(self.grid, rows, self.shard);
         let Some((metric, share)) = self.precision else { return todo };
-        let mut first = vec![u64::MAX; self.checks.len()];
-        for &(point, i) in &todo {
-            first[point] = first[point].min(i);
+        let mut first_missing = vec![None; self.checks.len()];
+        for &(point, trial) in &todo {
+            first_missing[point].get_or_insert(trial);
         }
         let most = self.grid.identity.trials;
         let values = self.values(rows, metric);
         for (point, values) in values.iter().enumerate() {
             while let Some(check) = self.checks[point]
-                && first[point] >= check
+                && first_missing[point].is_none_or(|trial| trial >= check)
             {
                 let seen: Sample =
                     values.iter().filter(|(i, _)| *i < check).map(|(_, x)| *x).collect();

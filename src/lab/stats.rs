@@ -347,8 +347,6 @@ impl Summary {
     }
 }
 
-// ---- helpers ----
-
 /// Largest product of the two sample sizes for which `p` is computed exactly. 2,000 by 2,000 takes
 /// tens of milliseconds.
 const EXACT_CELLS: usize = 4_000_000;
@@ -496,11 +494,13 @@ impl Draws {
     fn low(self, zeros: usize) -> Draws {
         Draws { count: zeros, bits_left: self.bits_left - 1, ..self }
     }
+
     /// Returns the draws whose next bit is 1, given that `zeros` draws have a 0.
     fn high(self, zeros: usize) -> Draws {
         let bits_left = self.bits_left - 1;
         Draws { count: self.count - zeros, fraction: self.fraction | 1 << bits_left, bits_left }
     }
+
     /// Returns the half that contains the draw with this rank, and the rank within that half.
     fn half_with(self, rank: usize, zeros: usize) -> (Draws, usize) {
         if rank < zeros { (self.low(zeros), rank) } else { (self.high(zeros), rank - zeros) }

@@ -62,15 +62,18 @@ impl Figures {
     pub(crate) fn outages(&self) -> Sample {
         self.by_seed.iter().copied().flatten().collect()
     }
+
     /// Returns whether all runs were still down at the time limit.
     pub(crate) fn never_recovers(&self) -> bool {
         self.length == RunLength::UntilRecovered && self.outage.is_empty()
     }
+
     /// Returns the quantile `q` of the outage in ms. `None` if runs that did not recover could
     /// change it.
     pub fn outage_at(&self, q: f64) -> Option<f64> {
         self.outages().quantile(q)?.exact()
     }
+
     /// Returns how much longer the outage is than in `other`, in ms, as the median difference
     /// between runs with the same seed. Returns `None` if runs that did not recover could change
     /// it, or unless at least three quarters of the pairs agree on the sign.
@@ -80,15 +83,18 @@ impl Figures {
         let agree = pairs.exact().into_iter().filter(|d| d * median > 0.0).count();
         (agree * 4 >= pairs.len() * 3).then_some(median)
     }
+
     /// Returns how much longer the median outage is than in `other`, in ms, if that is significant.
     /// `tests` is the number of such comparisons that are made.
     pub(crate) fn change_since(&self, other: &Figures, tests: usize) -> Option<f64> {
         significant_change(&self.by_seed, &other.by_seed, tests)
     }
+
     /// Returns the smallest change of the outage that is worth an explanation, in ms.
     pub(crate) fn min_noticeable_change(&self) -> f64 {
         self.outage_at(0.5).unwrap_or_default() * NOTICEABLE
     }
+
     /// Returns the phases whose median is significantly and noticeably different from `other`, with
     /// the change in ms, in the order of a failover.
     pub(crate) fn changed_phases(&self, other: &Figures) -> Vec<(Phase, f64)> {
@@ -103,6 +109,7 @@ impl Figures {
         }
         changed
     }
+
     /// Returns the mean number of lost writes per run. `None` without clients, or if a run did not
     /// recover.
     pub fn mean_lost(&self) -> Option<f64> {

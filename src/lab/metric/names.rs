@@ -93,14 +93,19 @@ pub(crate) fn unknown_metric_error(metric: &Metric, mut known: Vec<Metric>) -> E
     } else if let Some(meant) = meant {
         did_you_mean(meant)
     } else {
-        let mut listed: Vec<String> = Vec::new();
-        for (metric, name) in known.iter().zip(&names) {
-            listed.push(format!("`{}`", metric.definition().map_or(&**name, |known| known.name)));
-        }
-        listed.dedup();
-        tr!("the metrics are {}", "可用的指标有 {}", listed.join(&tr!(", ", "、")))
+        tr!("the metrics are {}", "可用的指标有 {}", family_names(&known).join(&tr!(", ", "、")))
     };
     error!("this scenario has no metric `{name}`", "这个场景没有指标 `{name}`").with_help(help)
+}
+
+/// Quotes the names of sorted metrics. Those with a placeholder are named once, by their pattern.
+fn family_names(metrics: &[Metric]) -> Vec<String> {
+    let mut names = Vec::from_iter(metrics.iter().map(|metric| match metric.definition() {
+        Some(definition) => format!("`{}`", definition.name),
+        None => format!("`{}`", metric.display_name()),
+    }));
+    names.dedup();
+    names
 }
 
 /// Returns the metrics that a trial of the scenario can have.
