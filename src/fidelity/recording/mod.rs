@@ -9,21 +9,22 @@
 //! Unknown fields are ignored, so recordings of newer recorders can be read. Trials with an `error`
 //! field were not finished. They are counted, but not used.
 
-use std::io::Read as _;
-use std::{
-    cell::Cell,
-    collections::{BTreeMap, BTreeSet},
-    fmt,
-    path::Path,
-};
+mod error;
+mod parse;
 
-use serde::de::{self, Deserialize, Deserializer, IgnoredAny, MapAccess, Visitor};
+use std::collections::{BTreeMap, BTreeSet};
+use std::io::Read as _;
+use std::path::Path;
+
 use serde_json::value::RawValue;
 
 use super::compare::PARAMETER_METRICS;
-use crate::base::{Error, Localized, localized, tr};
+use crate::files::open_input;
 use crate::lab::{samples::Samples, stats};
 use crate::redis::release::Release;
+pub use error::RecordingError;
+use error::Unusable;
+use parse::{list_or_null, whole};
 
 /// Maximum size of a recording.
 pub const MAX_BYTES: u64 = 256 * 1024 * 1024;
@@ -125,19 +126,6 @@ pub struct Trial {
     pub loop_lag_ms: Option<f64>,
 }
 
-/// Why a file can't be used as a recording.
-#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-pub struct RecordingError {
-    pub file: String,
-    /// Line and byte column, both starting at 1.
-    pub at: Option<(usize, usize)>,
-    pub what: String,
-    /// How to fix the error.
-    pub help: String,
-    /// The text around the error.
-    pub near: Option<String>,
-}
-
 impl Recording {
     /// Reads a recording from a file.
     ///
@@ -146,23 +134,7 @@ impl Recording {
     /// finished trials.
     pub fn read(path: &Path) -> Result<Recording, RecordingError> {
         let file = path.display().to_string();
-        let unreadable = |e: std::io::Error| {
-            RecordingError::wrong_path(&file, tr!("cannot be read: {e}", "无法读取：{e}"))
-        };
-        let found = crate::files::open_input(path).map_err(unreadable)?;
-        let meta = found.metadata().map_err(unreadable)?;
-        if meta.is_dir() {
-            return Err(RecordingError::wrong_path(&file, tr!("is a directory", "这是目录")));
-        }
-        if meta.len() > MAX_BYTES {
-            return Err(RecordingError::too_big(&file, &format!("{} MiB", meta.len() >> 20)));
-        }
-        let mut bytes = Vec::new();
-        found.take(MAX_BYTES + 1).read_to_end(&mut bytes).map_err(unreadable)?;
-        if bytes.len() as u64 > MAX_BYTES {
-            let size = tr!("endless or growing", "没有尽头或仍在增长");
-            return Err(RecordingError::too_big(&file, &size));
-        }
+        let bytes = read_bytes(path).map_err(|problem| problem.in_file(&file))?;
         Recording::from_bytes(&file, &bytes)
     }
 
@@ -171,18 +143,8 @@ impl Recording {
     /// # Errors
     /// Same as [`Recording::read`].
     pub fn from_bytes(file: &str, bytes: &[u8]) -> Result<Recording, RecordingError> {
-        let text = std::str::from_utf8(bytes).map_err(|e| {
-            let what = tr!(
-                "is not text: byte {} is not UTF-8",
-                "不是文本：第 {} 字节不是 UTF-8",
-                e.valid_up_to()
-            );
-            RecordingError::new(
-                file,
-                what,
-                &tr!("a recording is JSON in UTF-8", "录制文件是 UTF-8 编码的 JSON"),
-            )
-        })?;
+        let text = std::str::from_utf8(bytes)
+            .map_err(|e| Unusable::NotText { offset: e.valid_up_to() }.in_file(file))?;
         Recording::from_text(file, text.strip_prefix('\u{feff}').unwrap_or(text))
     }
 
@@ -191,63 +153,7 @@ impl Recording {
     /// # Errors
     /// Same as [`Recording::read`].
     pub fn from_text(file: &str, text: &str) -> Result<Recording, RecordingError> {
-        let json = |e: serde_json::Error| RecordingError::json(file, text, &e);
-        let not_one = |what: &str| RecordingError::new(file, what.to_owned(), &outline());
-        if text.trim().is_empty() {
-            return Err(not_one(&tr!("is empty", "文件是空的")));
-        }
-        if text.trim_start().starts_with('[') {
-            return Err(not_one(&tr!("is a list, not a recording", "这是列表，不是录制文件")));
-        }
-        let probe: Probe = serde_json::from_str(text).map_err(json)?;
-        if probe.trials.is_none() {
-            return Err(not_one(&tr!(
-                "is JSON, but not a recording: it has no `trials`",
-                "这是 JSON，但不是录制文件：缺少 `trials`"
-            )));
-        }
-        let (shape, head, params, outcomes) = if probe.header.is_some() {
-            let doc: Document<ANY> = serde_json::from_str(text).map_err(json)?;
-            (Shape::Sentinel, doc.header.unwrap_or_default(), None, doc.trials.0)
-        } else if probe.scenario.is_some() {
-            let doc: Document<NUMBERS> = serde_json::from_str(text).map_err(json)?;
-            let head =
-                Header { scenario: doc.scenario, redis: doc.redis_version, server: doc.server };
-            (Shape::Cluster, head, doc.parameters, doc.trials.0)
-        } else {
-            return Err(not_one(&tr!(
-                "is JSON, but not a recording: it has neither `scenario` nor `header`",
-                "这是 JSON，但不是录制文件：既没有 `scenario` 也没有 `header`"
-            )));
-        };
-        let TrialOutcomes { finished: trials, failed } = outcomes;
-        if trials.is_empty() {
-            let what = match failed.first() {
-                None => tr!("has no trials", "没有任何试验"),
-                Some(why) => {
-                    let total = failed.len();
-                    tr!(
-                        "has no finished trial; all {total} failed, the first one with: {why}",
-                        "没有完成的试验；{total} 次全部失败，第一次的原因是：{why}"
-                    )
-                }
-            };
-            let help = &tr!(
-                "a comparison needs at least one trial with metrics",
-                "比较至少需要一次带有指标的试验"
-            );
-            return Err(RecordingError::new(file, what, help));
-        }
-        let redis_version = head.redis.unwrap_or_default().trim_start_matches("v=").to_owned();
-        Ok(Recording {
-            scenario: head.scenario.unwrap_or_default(),
-            release: Release::of(head.server.as_deref(), &redis_version),
-            redis_version,
-            shape,
-            params: params.unwrap_or_default(),
-            trials,
-            failed,
-        })
+        parse::recording(file, text)
     }
 
     /// Returns the metrics of all trials.
@@ -309,336 +215,21 @@ impl Recording {
     }
 }
 
-impl fmt::Display for RecordingError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{}; {}{}", self.problem(), self.help, self.surroundings())
+fn read_bytes(path: &Path) -> Result<Vec<u8>, Unusable> {
+    let file = open_input(path).map_err(Unusable::Unreadable)?;
+    let meta = file.metadata().map_err(Unusable::Unreadable)?;
+    if meta.is_dir() {
+        return Err(Unusable::Directory);
     }
-}
-
-// ---- helpers ----
-
-fn outline() -> String {
-    tr!(
-        "a recording is an object with `scenario`, `parameters` and `trials` (cluster) or `header` \
-         and `trials` (sentinel)",
-        "录制文件是一个对象，包含 `scenario`、`parameters` 和 `trials`（集群），或者 `header` 和 \
-         `trials`（哨兵）"
-    )
-}
-
-impl RecordingError {
-    /// Returns the error in the form that the program prints.
-    pub(crate) fn message(&self) -> Error {
-        Error::new(self.problem() + &self.surroundings()).with_help(self.help.as_str())
+    if meta.len() > MAX_BYTES {
+        return Err(Unusable::TooBig { bytes: meta.len() });
     }
-
-    fn problem(&self) -> String {
-        match self.at {
-            Some((line, column)) => format!("{}:{line}:{column}: {}", self.file, self.what),
-            None => format!("{}: {}", self.file, self.what),
-        }
+    let mut bytes = Vec::new();
+    file.take(MAX_BYTES + 1).read_to_end(&mut bytes).map_err(Unusable::Unreadable)?;
+    if bytes.len() as u64 > MAX_BYTES {
+        return Err(Unusable::Endless);
     }
-
-    fn surroundings(&self) -> String {
-        let Some(near) = &self.near else { return String::new() };
-        tr!(" (near `{near}`)", "（在 `{near}` 附近）")
-    }
-
-    fn new(file: &str, what: String, help: &str) -> RecordingError {
-        RecordingError { file: file.to_owned(), at: None, what, help: help.to_owned(), near: None }
-    }
-
-    fn wrong_path(file: &str, what: String) -> RecordingError {
-        let help = tr!("expected the path of a recording", "应当是录制文件的路径");
-        RecordingError::new(file, what, &help)
-    }
-
-    fn too_big(file: &str, size: &str) -> RecordingError {
-        let limit = MAX_BYTES >> 20;
-        let what = tr!("is too big for a recording ({size})", "太大，不像是录制文件（{size}）");
-        RecordingError::new(file, what, &tr!("the limit is {limit} MiB", "上限为 {limit} MiB"))
-    }
-
-    fn json(file: &str, text: &str, e: &serde_json::Error) -> RecordingError {
-        let line = e.line();
-        let column = e.column();
-        let message = e.to_string();
-        let message = message.rsplit_once(" at line ").map_or(message.as_str(), |(m, _)| m);
-        let place = text.lines().nth(line.saturating_sub(1)).unwrap_or_default();
-        // The column points to the last byte that serde_json read.
-        let before = place.get(..column.saturating_sub(1)).unwrap_or(place);
-        let rest = place.get(before.len()..).unwrap_or_default();
-        let help = if let Some(help) = REJECTION_HELP.take() {
-            help.to_string()
-        } else if ["NaN", "Infinity", "-Infinity"].iter().any(|w| {
-            let back = before.len().saturating_sub(w.len());
-            place.get(back..).unwrap_or_default().contains(w)
-        }) {
-            tr!(
-                "JSON has no NaN or Infinity; use null for metrics that did not happen",
-                "JSON 没有 NaN 和 Infinity；没有发生的指标请写 null"
-            )
-        } else if e.is_data() {
-            tr!("a recording has a different type there", "录制文件在这里应当是另一种类型")
-        } else if e.is_eof() {
-            tr!(
-                "the file is incomplete; was it still being written?",
-                "文件不完整；是不是还没有写完？"
-            )
-        } else {
-            tr!("from here on, it isn't valid JSON", "从这里开始不是有效的 JSON")
-        };
-        let tail = before.chars().skip(before.chars().count().saturating_sub(36));
-        let near: String = tail.chain(rest.chars().take(24)).filter(|c| !c.is_control()).collect();
-        RecordingError {
-            file: file.to_owned(),
-            at: Some((line, column)),
-            what: escape(&message.replace("expected f64", "expected a number")),
-            help,
-            near: (!near.is_empty()).then_some(near),
-        }
-    }
-}
-
-thread_local! {
-    /// The help for the error that [`reject`] has just made, until [`RecordingError::json`] takes
-    /// it. An error of serde_json gains a line and a column, but has room for only one sentence.
-    static REJECTION_HELP: Cell<Option<Localized>> = const { Cell::new(None) };
-}
-
-/// Makes an error that ends the parsing of a recording.
-fn reject<E: de::Error>(problem: &str, help: Localized) -> E {
-    REJECTION_HELP.set(Some(help));
-    E::custom(problem)
-}
-
-/// Makes text from a file safe to print, and truncates it to 200 characters.
-fn escape(text: &str) -> String {
-    let shown: String = text.chars().filter(|c| !c.is_control()).take(200).collect();
-    if text.chars().count() > 200 { shown + "…" } else { shown }
-}
-
-/// Probes which top-level fields a file has, to detect its format.
-#[derive(serde::Deserialize)]
-struct Probe {
-    header: Option<IgnoredAny>,
-    scenario: Option<IgnoredAny>,
-    trials: Option<IgnoredAny>,
-}
-
-/// Values of the const parameter `STRICT`. With `NUMBERS`, metrics must be numbers or null. With
-/// `ANY`, all JSON types are allowed.
-const NUMBERS: bool = true;
-const ANY: bool = false;
-
-#[derive(serde::Deserialize)]
-struct Document<const STRICT: bool> {
-    header: Option<Header>,
-    scenario: Option<String>,
-    redis_version: Option<String>,
-    server: Option<String>,
-    parameters: Option<Params>,
-    trials: Items<STRICT>,
-}
-
-#[derive(Default, serde::Deserialize)]
-struct Header {
-    scenario: Option<String>,
-    redis: Option<String>,
-    server: Option<String>,
-}
-
-/// Reads a non-negative integer or null. Accepts `200.0` as 200.
-fn whole<'de, D: Deserializer<'de>>(d: D) -> Result<Option<u64>, D::Error> {
-    struct Number;
-    impl Visitor<'_> for Number {
-        type Value = Option<u64>;
-        fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-            f.write_str("a non-negative integer or null")
-        }
-        fn visit_u64<E>(self, v: u64) -> Result<Option<u64>, E> {
-            Ok(Some(v))
-        }
-        fn visit_f64<E: de::Error>(self, v: f64) -> Result<Option<u64>, E> {
-            let is_whole = (0.0..9e15).contains(&v) && v.fract() == 0.0;
-            is_whole
-                .then_some(Some(v as u64))
-                .ok_or(E::invalid_value(de::Unexpected::Float(v), &self))
-        }
-        fn visit_unit<E>(self) -> Result<Option<u64>, E> {
-            Ok(None)
-        }
-    }
-    d.deserialize_any(Number)
-}
-
-/// Deserialises a list, treating null as an empty list.
-fn list_or_null<'de, D: Deserializer<'de>>(d: D) -> Result<Vec<String>, D::Error> {
-    Ok(Option::deserialize(d)?.unwrap_or_default())
-}
-
-#[derive(serde::Deserialize)]
-struct RawTrial<const STRICT: bool> {
-    #[serde(default, deserialize_with = "whole")]
-    trial: Option<u64>,
-    variant: Option<String>,
-    victim: Option<Box<RawValue>>,
-    topology: Option<Box<RawValue>>,
-    #[serde(default, deserialize_with = "whole")]
-    nodes: Option<u64>,
-    metrics: Option<Metrics<STRICT>>,
-    detail: Option<Box<RawValue>>,
-    params: Option<Box<RawValue>>,
-    marks_ms: Option<Box<RawValue>>,
-    events: Option<Box<RawValue>>,
-    loop_lag_ms: Option<f64>,
-    /// Samples taken at regular intervals. Each row starts with its timestamp.
-    rows: Option<Box<RawValue>>,
-    error: Option<Box<RawValue>>,
-}
-
-/// Returns the difference between the longest and the median interval between samples.
-fn sampling_delay(rows: &RawValue) -> Option<f64> {
-    let rows: Vec<Vec<Option<f64>>> = serde_json::from_str(rows.get()).ok()?;
-    let times: Vec<f64> = rows.iter().filter_map(|row| *row.first()?).collect();
-    let gaps = stats::sorted(&times.windows(2).map(|t| t[1] - t[0]).collect::<Vec<_>>());
-    Some(stats::quantile(&gaps, 1.0)? - stats::quantile(&gaps, 0.5)?)
-}
-
-#[derive(Default)]
-struct TrialOutcomes {
-    finished: Vec<Trial>,
-    /// The recorder's error for each trial that it could not finish.
-    failed: Vec<String>,
-}
-
-/// The list of trials in a file.
-struct Items<const STRICT: bool>(TrialOutcomes);
-
-impl<'de, const STRICT: bool> Deserialize<'de> for Items<STRICT> {
-    fn deserialize<D: Deserializer<'de>>(d: D) -> Result<Self, D::Error> {
-        struct List<const STRICT: bool>;
-        impl<'de, const STRICT: bool> Visitor<'de> for List<STRICT> {
-            type Value = Items<STRICT>;
-            fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-                f.write_str("a list of trials")
-            }
-            fn visit_seq<A: de::SeqAccess<'de>>(
-                self,
-                mut seq: A,
-            ) -> Result<Items<STRICT>, A::Error> {
-                let mut outcomes = TrialOutcomes::default();
-                while let Some(raw) = seq.next_element::<RawTrial<STRICT>>()? {
-                    let index = outcomes.finished.len() + outcomes.failed.len();
-                    match &raw.error {
-                        Some(why) => outcomes.failed.push(escape(&plain_text(why))),
-                        None => outcomes.finished.push(raw.into_trial(index)?),
-                    }
-                }
-                Ok(Items(outcomes))
-            }
-        }
-        d.deserialize_seq(List::<STRICT>)
-    }
-}
-
-impl<const STRICT: bool> RawTrial<STRICT> {
-    fn into_trial<E: de::Error>(self, index: usize) -> Result<Trial, E> {
-        let Some(metrics) = self.metrics else {
-            let problem = tr!(
-                "trial {index} has neither `metrics` nor `error`",
-                "第 {index} 次试验既没有 `metrics` 也没有 `error`"
-            );
-            let help = localized(
-                "a trial is an object with `variant` and `metrics`",
-                "每次试验是一个包含 `variant` 和 `metrics` 的对象",
-            );
-            return Err(reject(&problem, help));
-        };
-        Ok(Trial {
-            number: self.trial,
-            variant: self.variant.unwrap_or_else(|| "default".to_owned()),
-            victim: self.victim.as_deref().map(plain_text),
-            topology: self
-                .topology
-                .and_then(|t| serde_json::from_str(t.get()).ok())
-                .unwrap_or_default(),
-            nodes: self.nodes,
-            metrics: metrics.numbers,
-            other: metrics.other,
-            detail: self.detail,
-            params: self.params,
-            marks: self.marks_ms,
-            events: self.events,
-            loop_lag_ms: self.loop_lag_ms.or_else(|| sampling_delay(self.rows.as_deref()?)),
-        })
-    }
-}
-
-/// Returns the contents of a JSON string, or the raw JSON text of any other value.
-fn plain_text(value: &RawValue) -> String {
-    serde_json::from_str(value.get()).unwrap_or_else(|_| value.get().into())
-}
-
-struct Metrics<const STRICT: bool> {
-    numbers: BTreeMap<String, Option<f64>>,
-    other: BTreeMap<String, Box<RawValue>>,
-}
-
-impl<'de, const STRICT: bool> Deserialize<'de> for Metrics<STRICT> {
-    fn deserialize<D: Deserializer<'de>>(d: D) -> Result<Self, D::Error> {
-        struct Map<const STRICT: bool>;
-        impl<'de, const STRICT: bool> Visitor<'de> for Map<STRICT> {
-            type Value = Metrics<STRICT>;
-            fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-                f.write_str("an object of metrics: name to number or null")
-            }
-            fn visit_map<A: MapAccess<'de>>(self, mut map: A) -> Result<Self::Value, A::Error> {
-                let mut all = Metrics { numbers: BTreeMap::new(), other: BTreeMap::new() };
-                while let Some(name) = map.next_key::<String>()? {
-                    let value: Box<RawValue> = map.next_value()?;
-                    let number = match value.get().bytes().next() {
-                        Some(b'-' | b'0'..=b'9') => {
-                            let number = value.get().parse().ok().filter(|n: &f64| n.is_finite());
-                            Some(number.ok_or_else(|| {
-                                wrong_metric(&name, localized("out of range", "超出范围"), &value)
-                            })?)
-                        }
-                        Some(b'n') => None,
-                        first if STRICT => return Err(wrong_metric(&name, kind(first), &value)),
-                        _ => {
-                            all.other.insert(name, value);
-                            continue;
-                        }
-                    };
-                    all.numbers.insert(name, number);
-                }
-                Ok(all)
-            }
-        }
-        d.deserialize_map(Map::<STRICT>)
-    }
-}
-
-fn wrong_metric<E: de::Error>(name: &str, what: Localized, value: &RawValue) -> E {
-    let shown: String = value.get().chars().take(40).collect();
-    let name = escape(name);
-    let problem = tr!("metric `{name}` is {what}: {shown}", "指标 `{name}` {what}：{shown}");
-    let help = localized(
-        "a metric is a number, or null if it did not happen",
-        "指标应当是数字，没有发生时为 null",
-    );
-    reject(&problem, help)
-}
-
-fn kind(first: Option<u8>) -> Localized {
-    match first {
-        Some(b'"') => localized("a string", "是字符串"),
-        Some(b'{') => localized("an object", "是对象"),
-        Some(b'[') => localized("a list", "是列表"),
-        Some(b't' | b'f') => localized("true or false", "是布尔值"),
-        _ => localized("not a number", "不是数字"),
-    }
+    Ok(bytes)
 }
 
 #[cfg(test)]
