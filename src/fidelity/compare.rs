@@ -251,15 +251,15 @@ pub(crate) fn compare_recording_except(
     options: Options,
     mut except: Exceptions,
 ) -> Comparison {
-    let p = &recording.params;
+    let params = &recording.params;
     let name = file.rsplit(['/', '\\']).next().unwrap_or(file);
     let source = Source {
         file: name.to_owned(),
         scenario: recording.scenario.clone(),
         redis_version: recording.redis_version.clone(),
-        node_timeout: p.node_timeout,
-        masters: p.masters,
-        replicas: p.replicas,
+        node_timeout: params.node_timeout,
+        masters: params.masters,
+        replicas: params.replicas,
         failed_trials: recording.failed.len(),
         loop_lag_ms: recording.loop_lag_ms(),
     };
@@ -286,14 +286,18 @@ pub(super) fn compare_except(
     let mut never = Vec::new();
     let mut trials = BTreeMap::new();
     for variant in variants {
-        let s = simulated.variants.get(variant).unwrap_or(&nothing);
-        let r = recorded.variants.get(variant).unwrap_or(&nothing);
-        trials.insert(variant.clone(), Trials { simulated: s.trials, recorded: r.trials });
-        let metrics: BTreeSet<&String> = s.metrics.keys().chain(r.metrics.keys()).collect();
+        let simulated = simulated.variants.get(variant).unwrap_or(&nothing);
+        let recorded = recorded.variants.get(variant).unwrap_or(&nothing);
+        trials.insert(
+            variant.clone(),
+            Trials { simulated: simulated.trials, recorded: recorded.trials },
+        );
+        let metrics: BTreeSet<&String> =
+            simulated.metrics.keys().chain(recorded.metrics.keys()).collect();
         for metric in metrics {
             let reason = skip.get(&(variant.clone(), metric.clone())).map(String::as_str);
-            let pair = Pair { variant, metric, simulated: s, recorded: r, reason };
-            if pair.values(s).is_empty() && pair.values(r).is_empty() {
+            let pair = Pair { variant, metric, simulated, recorded, reason };
+            if pair.values(simulated).is_empty() && pair.values(recorded).is_empty() {
                 never.push(format!("{variant} {metric}"));
             } else {
                 pairs.push(pair);
@@ -318,8 +322,6 @@ pub(super) fn compare_except(
     let tests = rows.iter().filter(|r| r.p.is_some()).count();
     Comparison { source: None, options, passes, tests, trials, rows, never }
 }
-
-// ---- helpers ----
 
 /// The simulated and the recorded values of one metric of one variant.
 struct Pair<'a> {
@@ -384,19 +386,23 @@ impl Pair<'_> {
         let simulated = self.values(self.simulated);
         let recorded = self.values(self.recorded);
         let mut row = self.row(Kind::Value, Verdict::Agrees);
-        (row.ks_distance, row.p) =
-            stats::ks_two_sample(simulated, recorded).map(|ks| (ks.distance, ks.p)).unzip();
-        row.median_difference = row
-            .simulated
-            .median
-            .zip(row.recorded.median)
-            .map(|(simulated, recorded)| simulated - recorded);
+        if let Some(ks) = stats::ks_two_sample(simulated, recorded) {
+            row.ks_distance = Some(ks.distance);
+            row.p = Some(ks.p);
+        }
+        if let (Some(simulated), Some(recorded)) = (row.simulated.median, row.recorded.median) {
+            row.median_difference = Some(simulated - recorded);
+        }
         let stream = format!("{} {}", self.variant, self.metric);
-        let b = options.bootstrap;
-        row.interval = b.median_difference(&stream, simulated, recorded, options.level);
+        let bootstrap = options.bootstrap;
+        row.interval = bootstrap.median_difference(&stream, simulated, recorded, options.level);
         if simulated.len().min(recorded.len()) < FEW {
-            row.pooled_band =
-                b.pooled_band(&format!("{stream} pooled"), simulated, recorded, options.level);
+            row.pooled_band = bootstrap.pooled_band(
+                &format!("{stream} pooled"),
+                simulated,
+                recorded,
+                options.level,
+            );
         }
         let whole = |v: &[f64]| v.iter().all(|x| x.fract() == 0.0);
         if row.unit == Unit::Ms && recorded.len() >= FEW && whole(recorded) && !whole(simulated) {
@@ -443,63 +449,87 @@ fn set_verdicts(rows: &mut [Row], options: &Options) {
     }
     for row in rows {
         let Some(p) = row.p_holm else { continue };
-        let mut why = Vec::new();
+        let mut reasons = Vec::new();
         if p < options.alpha {
-            why.push(match row.kind {
-                Kind::Share if row.simulated.share() < row.recorded.share() => {
-                    tr!("happens too rarely", "发生得太少")
-                }
-                Kind::Share => tr!("happens too often", "发生得太多"),
-                _ => tr!("the distributions differ", "分布不同"),
-            });
+            reasons.push(describe_failed_test(row));
         }
-        if row.kind == Kind::Value {
-            why.extend(medians_apart(row, options));
+        if let Some(gap) = median_gap(row, options) {
+            let is_excused = gap.is_within_pooled_band && options.few;
+            if !is_excused {
+                reasons.push(gap.describe());
+            }
+            if gap.is_within_pooled_band {
+                row.notes.push(pooled_band_note(row, options));
+            }
         }
-        if !why.is_empty() {
+        if !reasons.is_empty() {
             row.verdict = Verdict::Differs;
-            why.append(&mut row.notes);
-            row.notes = why;
+            row.notes.splice(..0, reasons);
         }
     }
 }
 
-/// Returns a message if the medians are too far apart, violating condition 2 of the rule in the
-/// module documentation.
-fn medians_apart(row: &mut Row, options: &Options) -> Option<String> {
+/// A difference between the medians that violates condition 2 of the rule.
+struct MedianGap {
+    difference: f64,
+    recorded: f64,
+    is_within_pooled_band: bool,
+}
+
+fn median_gap(row: &Row, options: &Options) -> Option<MedianGap> {
     let difference = row.median_difference?;
     let recorded = row.recorded.median?;
     // Allow for rounding error, since recorded values have one decimal place and are not exact in
     // binary.
     let slack = 1e-9 * recorded.abs().max(1.0);
-    let share = difference.abs() / recorded.abs();
     if difference.abs() <= options.relative * recorded.abs() + slack
         || (row.unit == Unit::Ms && difference.abs() <= options.absolute_ms + slack)
         || row.interval.is_some_and(|i| i.low <= slack && i.high >= -slack)
     {
         return None;
     }
-    let few = row.simulated.n.min(row.recorded.n);
-    if row.pooled_band.is_some_and(|b| b.low - slack <= difference && difference <= b.high + slack)
-    {
-        if options.few {
-            row.notes.push(tr!(
-                "passes by the pooled band, since it has only {few} values",
-                "只有 {few} 个值，按合并区间判为通过"
-            ));
-            return None;
+    let is_within_pooled_band = row
+        .pooled_band
+        .is_some_and(|band| band.low - slack <= difference && difference <= band.high + slack);
+    Some(MedianGap { difference, recorded, is_within_pooled_band })
+}
+
+impl MedianGap {
+    fn describe(&self) -> String {
+        let side =
+            if self.difference > 0.0 { tr!("above", "高于") } else { tr!("below", "低于") };
+        let share = self.difference.abs() / self.recorded.abs();
+        if share.is_finite() {
+            tr!("median {:.0}% {side}", "中位数偏差 {:.0}%，{side}真实值", (share * 100.0).max(1.0))
+        } else {
+            tr!("median {side}", "中位数{side}真实值")
         }
-        row.notes.push(tr!(
+    }
+}
+
+fn describe_failed_test(row: &Row) -> String {
+    match row.kind {
+        Kind::Share if row.simulated.share() < row.recorded.share() => {
+            tr!("happens too rarely", "发生得太少")
+        }
+        Kind::Share => tr!("happens too often", "发生得太多"),
+        _ => tr!("the distributions differ", "分布不同"),
+    }
+}
+
+fn pooled_band_note(row: &Row, options: &Options) -> String {
+    let few = row.simulated.n.min(row.recorded.n);
+    if options.few {
+        tr!(
+            "passes by the pooled band, since it has only {few} values",
+            "只有 {few} 个值，按合并区间判为通过"
+        )
+    } else {
+        tr!(
             "within the pooled band, so with only {few} values this can be chance",
             "在合并区间之内；只有 {few} 个值，差异可能出于偶然"
-        ));
+        )
     }
-    let side = if difference > 0.0 { tr!("above", "高于") } else { tr!("below", "低于") };
-    Some(if share.is_finite() {
-        tr!("median {:.0}% {side}", "中位数偏差 {:.0}%，{side}真实值", (share * 100.0).max(1.0))
-    } else {
-        tr!("median {side}", "中位数{side}真实值")
-    })
 }
 
 #[cfg(test)]

@@ -2,6 +2,7 @@
 
 use crate::base::{Localized, listed, localized, tr};
 use crate::fidelity::compare::{Comparison, Kind, Options, Row, Side, Source, Verdict};
+use crate::lab::metric::Metric;
 use crate::lab::report::{Scale, spark::Glyphs};
 use crate::lab::samples::Unit;
 use crate::report::{self, Cell, Column, Detail, Report, Screen, Table, Tone, counted, percent};
@@ -83,7 +84,7 @@ pub(crate) fn describe_side(
 /// Says in one phrase how a metric differs.
 pub(crate) fn difference(row: &Row) -> String {
     // The name of an expectation may quote a reply of several lines.
-    let name = crate::lab::metric::Metric::parse(&row.metric).label();
+    let name = Metric::parse(&row.metric).label();
     let name = Vec::from_iter(name.lines()).join(" ");
     let simulated = median_or_share(row, &row.simulated);
     let real = median_or_share(row, &row.recorded);
@@ -104,8 +105,8 @@ fn trials_text(simulated: usize, real: usize) -> String {
 }
 
 fn headline(row: &Row) -> Option<Localized> {
-    let found = HEADLINES.iter().find(|(metric, _)| *metric == row.metric)?;
-    (row.kind == Kind::Value).then_some(found.1)
+    let (_, name) = HEADLINES.iter().find(|(metric, _)| *metric == row.metric)?;
+    (row.kind == Kind::Value).then_some(*name)
 }
 
 /// Lists the metrics that differ or, if all agree, the most telling ones.

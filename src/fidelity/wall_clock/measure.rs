@@ -23,6 +23,7 @@ use crate::explain;
 use crate::ingest::{Blow, Fault, Ingested, Known, Log, ingest};
 use crate::ingest::{sentinel::measured, sentinel_metrics::Marks};
 use crate::lab::measure::{Metrics, moments};
+use crate::lab::metric::Metric;
 use crate::trace::Fact;
 use crate::world::plan::{Action, Plan};
 
@@ -61,15 +62,13 @@ fn of_cluster(plan: &Plan, logs: &[Log], actions: &[TimedAction]) -> Result<Metr
     let node_timeout = plan.nodes.first().map_or(15_000, |n| n.conf.cluster_node_timeout);
     let mut known = Known { node_timeout, masters: masters(plan, logs), ..Known::default() };
     for timed in actions {
-        let mut hit = |node: &String, blow| {
-            known.faults.push(Fault { node: node.clone(), clock: timed.clock, blow })
+        let (node, blow) = match &timed.action {
+            Action::Kill { node } | Action::Restart { node, .. } => (node, Blow::Killed),
+            Action::Pause { node } => (node, Blow::Paused),
+            Action::Resume { node } => (node, Blow::Resumed),
+            _ => continue,
         };
-        match &timed.action {
-            Action::Kill { node } | Action::Restart { node, .. } => hit(node, Blow::Killed),
-            Action::Pause { node } => hit(node, Blow::Paused),
-            Action::Resume { node } => hit(node, Blow::Resumed),
-            _ => {}
-        }
+        known.faults.push(Fault { node: node.clone(), clock: timed.clock, blow });
     }
     let all = ingest(logs, &known).map_err(|wrong| wrong.join("; "))?;
     let failovers = explain::failovers(&all.trace, &all.names, &all.plan);
@@ -78,10 +77,15 @@ fn of_cluster(plan: &Plan, logs: &[Log], actions: &[TimedAction]) -> Result<Metr
         moments(&mut metrics, f, i);
     }
     // Logs don't show when other nodes learn of the new owner of slots.
-    metrics.retain(|name, _| !name.ends_with("views_converged") && !name.starts_with("phase: "));
+    metrics.retain(|name, _| {
+        !matches!(
+            Metric::parse(name).in_first_failover(),
+            Metric::ViewsConverged | Metric::Phase(_)
+        )
+    });
     let won = failovers.iter().filter(|f| f.winner.is_some()).count();
-    metrics.insert("n_failovers".into(), Some(won as f64));
-    metrics.insert("n_elections_without_winner".into(), Some((failovers.len() - won) as f64));
+    metrics.insert(Metric::Failovers.name(), Some(won as f64));
+    metrics.insert(Metric::FailedFailovers.name(), Some((failovers.len() - won) as f64));
     if let Some((node, clock)) = first_return(actions) {
         add_return_metrics(&mut metrics, &all, node, clock);
     }
@@ -92,17 +96,22 @@ fn of_cluster(plan: &Plan, logs: &[Log], actions: &[TimedAction]) -> Result<Metr
 /// `PRIMARY`). This is needed because Redis doesn't log which master a CLUSTER FAILOVER FORCE
 /// replaced.
 fn masters(plan: &Plan, logs: &[Log]) -> Vec<(String, String)> {
-    let of = |log: &Log| {
-        let said = log.text.lines().find_map(|line| {
-            let (_, at) = line
-                .split_once(" Connecting to MASTER ")
-                .or(line.split_once(" Connecting to PRIMARY "))?;
-            at.rsplit_once(':')?.1.trim().parse::<u16>().ok()
-        });
-        let master = plan.nodes.iter().find(|n| Some(n.conf.port) == said)?;
-        Some((log.name.clone(), master.name.clone()))
-    };
-    logs.iter().filter_map(of).collect()
+    let mut masters = Vec::new();
+    for log in logs {
+        if let Some(port) = log.text.lines().find_map(master_port)
+            && let Some(master) = plan.nodes.iter().find(|node| node.conf.port == port)
+        {
+            masters.push((log.name.clone(), master.name.clone()));
+        }
+    }
+    masters
+}
+
+fn master_port(line: &str) -> Option<u16> {
+    let (_, address) =
+        line.split_once(" Connecting to MASTER ").or(line.split_once(" Connecting to PRIMARY "))?;
+    let (_, port) = address.rsplit_once(':')?;
+    port.trim().parse().ok()
 }
 
 /// Returns the first node that was restarted or resumed, and the time of that action in µs.

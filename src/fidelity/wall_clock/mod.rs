@@ -4,6 +4,7 @@
 //! the real servers. [`measure`](mod@measure) extracts the metrics of both runs from their logs.
 
 pub mod measure;
+mod stability;
 pub mod trial;
 mod writer;
 
@@ -11,8 +12,7 @@ pub use crate::servers::{files, loopback, processes as servers};
 
 use std::path::{Path, PathBuf};
 
-use crate::base::Dur;
-use crate::base::tr;
+use crate::base::{Dur, tr};
 use crate::redis::rules::Version;
 use crate::scenario::Scenario;
 use crate::world::plan::Plan;

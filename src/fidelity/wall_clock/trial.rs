@@ -8,14 +8,12 @@ use std::time::{Duration, Instant};
 
 use super::Subject;
 use super::measure::{TimedAction, measure};
+use super::stability::is_stable;
 use super::writer::{count_lost, writers};
-use crate::base::{Dur, Rng};
-use crate::base::{Error, error, tr};
+use crate::base::{Dur, Error, Rng, error, tr};
 use crate::ingest::Log;
 use crate::lab::report::rows::TrialRow;
 use crate::platform::process::Signal;
-use crate::redis_output::{NodeFlags, parse_cluster_info, parse_info, parse_nodes};
-use crate::resp::Value;
 use crate::servers::files::{create_words, homes};
 use crate::servers::loopback::{is_talk, placed_with_writers};
 use crate::servers::processes::{Ports, Servers, clock, sleep_until};
@@ -24,6 +22,8 @@ use crate::trace::{HostId, Level, log::Logger};
 use crate::world::World;
 use crate::world::plan::{Action, Formation, Plan, Start};
 
+/// The variant name shared by all of these trials.
+const VARIANT: &str = "trials";
 /// Timeout for forming the deployment.
 const FORMATION_TIMEOUT: Duration = Duration::from_secs(90);
 /// How often to check whether the deployment has formed.
@@ -47,35 +47,20 @@ pub fn simulated(subject: &Subject, number: u64, seed: u64) -> Result<TrialRow, 
     let formed = w.now();
     // On real servers, the time of a command is recorded when it is sent. A simulated command is
     // executed when it arrives, so subtract the latency.
-    let mut way = |action: &Action| match action {
+    let mut latency = |action: &Action| match action {
         Action::Command { .. } => subject.plan.network.latency.draw(&mut rng).0,
         _ => 0,
     };
     let steps = subject.plan.steps.iter().filter(|step| !is_talk(&step.action));
     let mut actions: Vec<TimedAction> = steps
         .map(|step| TimedAction {
-            clock: epoch + (formed + step.at).0 - way(&step.action),
+            clock: epoch + (formed + step.at).0 - latency(&step.action),
             action: step.action.clone(),
         })
         .collect();
-    actions.sort_by_key(|d| d.clock);
+    actions.sort_by_key(|action| action.clock);
     w.run_for(subject.end);
-    let mut logger = Logger::default();
-    let mut texts: BTreeMap<HostId, String> = BTreeMap::new();
-    let mut lines = Vec::new();
-    for i in 0..w.trace.events.len() {
-        logger.lines(&w.trace.events, i, &w.names, &mut lines);
-        let text = texts.entry(w.trace.events[i].host).or_default();
-        for l in lines.drain(..) {
-            *text += &format!("{l}\n");
-        }
-    }
-    let logs: Vec<Log> = w
-        .node_hosts()
-        .filter_map(|h| Some(Log { name: w.hosts[h].name.clone(), text: texts.remove(&h)? }))
-        .filter(|log| !log.text.is_empty())
-        .collect();
-    let mut metrics = measure(&subject.plan, &logs, &actions)?;
+    let mut metrics = measure(&subject.plan, &simulated_logs(&w), &actions)?;
     let digest = w.trace.digest.to_string();
     let clients =
         writers(&subject.plan).into_iter().filter_map(|writer| w.client(w.host(writer.name)?));
@@ -86,8 +71,22 @@ pub fn simulated(subject: &Subject, number: u64, seed: u64) -> Result<TrialRow, 
     Ok(TrialRow { trial: number, seed, variant: VARIANT.into(), ok: true, digest, metrics })
 }
 
-/// The variant name shared by all of these trials.
-const VARIANT: &str = "trials";
+fn simulated_logs(w: &World) -> Vec<Log> {
+    let mut logger = Logger::default();
+    let mut texts: BTreeMap<HostId, String> = BTreeMap::new();
+    let mut lines = Vec::new();
+    for i in 0..w.trace.events.len() {
+        logger.lines(&w.trace.events, i, &w.names, &mut lines);
+        let text = texts.entry(w.trace.events[i].host).or_default();
+        for line in lines.drain(..) {
+            *text += &format!("{line}\n");
+        }
+    }
+    w.node_hosts()
+        .filter_map(|h| Some(Log { name: w.hosts[h].name.clone(), text: texts.remove(&h)? }))
+        .filter(|log| !log.text.is_empty())
+        .collect()
+}
 
 /// Runs a trial on real servers.
 ///
@@ -154,7 +153,9 @@ impl RealTrial<'_> {
             self.servers.redis_cli(&words, self.stop)?;
         }
         let deadline = Instant::now() + FORMATION_TIMEOUT;
-        while self.plan.formation != Formation::None && !self.is_stable(&nodes) {
+        while self.plan.formation != Formation::None
+            && !is_stable(&mut self.servers, self.plan, &nodes)
+        {
             if Instant::now() > deadline {
                 return Err(error!(
                     "the deployment is not formed after {} s",
@@ -167,126 +168,6 @@ impl RealTrial<'_> {
         Ok(())
     }
 
-    /// Returns whether all nodes agree, no node is suspected, and every replica is in sync. The
-    /// real-server equivalent of `probe::is_stable`.
-    fn is_stable(&mut self, nodes: &[usize]) -> bool {
-        let mut views: Vec<Vec<SeenNode>> = Vec::new();
-        let mut groups: Vec<Vec<SeenMaster>> = Vec::new();
-        for &i in nodes {
-            let n = &self.plan.nodes[i];
-            if n.sentinel.is_some() {
-                match self.group(i) {
-                    Some(g) => groups.push(g),
-                    None => return false,
-                }
-                continue;
-            }
-            if !self.is_in_sync(i) {
-                return false;
-            }
-            if n.conf.cluster_enabled {
-                match self.view(i, nodes.len()) {
-                    Some(v) => views.push(v),
-                    None => return false,
-                }
-            }
-        }
-        let replicas =
-            nodes.iter().filter(|&&i| self.plan.nodes[i].conf.replicaof.is_some()).count();
-        let watchers = |name: &str| {
-            groups.iter().filter(|group| group.iter().any(|master| master.name == name)).count()
-        };
-        let knows_all = |group: &Vec<SeenMaster>| {
-            group.iter().all(|master| {
-                master.other_sentinels + 1 == watchers(&master.name)
-                    && (group.len() > 1 || master.replicas == replicas)
-            })
-        };
-        views.windows(2).all(|pair| pair[0] == pair[1]) && groups.iter().all(knows_all)
-    }
-
-    fn text(&mut self, i: usize, words: &[&str]) -> Option<Vec<u8>> {
-        match self.servers.ask(i, words).ok()? {
-            Value::Bulk(text) | Value::Verbatim { text, .. } => Some(text),
-            _ => None,
-        }
-    }
-
-    fn is_in_sync(&mut self, i: usize) -> bool {
-        let Some(text) = self.text(i, &["INFO", "replication"]) else { return false };
-        let Ok(info) = parse_info(&text) else { return false };
-        let get = |name: &str| info.iter().find_map(|section| section.get(name));
-        get("role") == Some("master") || get("master_link_status") == Some("up")
-    }
-
-    /// Returns a cluster node's view of all nodes, sorted. `None` if it sees a problem.
-    fn view(&mut self, i: usize, count: usize) -> Option<Vec<SeenNode>> {
-        let info = parse_cluster_info(self.text(i, &["CLUSTER", "INFO"])?).ok()?;
-        if !info.state_ok {
-            return None;
-        }
-        let nodes = parse_nodes(self.text(i, &["CLUSTER", "NODES"])?).ok()?.nodes;
-        let bad = [NodeFlags::PFAIL, NodeFlags::FAIL, NodeFlags::HANDSHAKE, NodeFlags::NOADDR];
-        let well =
-            |n: &crate::redis_output::NodeLine| !bad.iter().any(|&b| n.flags.has(b)) && n.connected;
-        if nodes.len() != count || !nodes.iter().all(well) {
-            return None;
-        }
-        let mut view = Vec::new();
-        for node in nodes {
-            let master = node.master.map(|id| id.to_string());
-            view.push(SeenNode { id: node.name.to_string(), slots: node.slots, master });
-        }
-        view.sort();
-        Some(view)
-    }
-
-    /// Returns the masters that a sentinel monitors, or `None` if any instance is down or has not
-    /// yet replied to INFO.
-    fn group(&mut self, i: usize) -> Option<Vec<SeenMaster>> {
-        let rows = self.table(i, &["SENTINEL", "MASTERS"])?;
-        let mut group = Vec::new();
-        for master in &rows {
-            let name = master.get("name")?.clone();
-            let replicas = self.table(i, &["SENTINEL", "REPLICAS", &name])?;
-            let others = self.table(i, &["SENTINEL", "SENTINELS", &name])?;
-            let up = |row: &Record| {
-                let flags = row.get("flags").map_or("", String::as_str);
-                !flags.split(',').any(|f| matches!(f, "s_down" | "o_down" | "disconnected"))
-            };
-            // `info-refresh` is the age of the last reply to INFO. Before the first reply, Sentinel
-            // reports a huge number.
-            let asked = |row: &Record| {
-                let age: u64 =
-                    row.get("info-refresh").and_then(|t| t.parse().ok()).unwrap_or(u64::MAX);
-                age < 86_400_000
-            };
-            if !rows.iter().chain(&replicas).all(|r| up(r) && asked(r)) || !others.iter().all(up) {
-                return None;
-            }
-            group.push(SeenMaster {
-                name,
-                replicas: replicas.len(),
-                other_sentinels: others.len(),
-            });
-        }
-        Some(group)
-    }
-
-    /// Sends a command whose reply is a list of maps.
-    fn table(&mut self, i: usize, words: &[&str]) -> Option<Vec<Record>> {
-        let Value::Array(rows) = self.servers.ask(i, words).ok()? else { return None };
-        let text = |v: &Value| match v {
-            Value::Bulk(bytes) => Some(String::from_utf8_lossy(bytes).into_owned()),
-            _ => None,
-        };
-        let row = |v: Value| {
-            let Value::Array(words) = v else { return None };
-            words.chunks_exact(2).map(|pair| Some((text(&pair[0])?, text(&pair[1])?))).collect()
-        };
-        rows.into_iter().map(row).collect()
-    }
-
     /// Executes the steps while the scenario's writers run. Returns the acknowledged writes of each
     /// writer.
     fn run_steps_with_writers(&mut self, end: Dur) -> Result<Vec<Vec<usize>>, Error> {
@@ -294,13 +175,12 @@ impl RealTrial<'_> {
         let done = &AtomicBool::new(false);
         let mut routes = Vec::new();
         for writer in writers(plan) {
-            let n = &plan.nodes[writer.node];
-            let proxied =
-                self.proxy.as_mut().map(|proxy| proxy.for_client(writer.name, plan, writer.node));
-            routes.push((
-                writer,
-                proxied.transpose()?.unwrap_or(SocketAddr::from((n.ip, n.conf.port))),
-            ));
+            let node = &plan.nodes[writer.node];
+            let address = match &mut self.proxy {
+                Some(proxy) => proxy.for_client(writer.name, plan, writer.node)?,
+                None => SocketAddr::from((node.ip, node.conf.port)),
+            };
+            routes.push((writer, address));
         }
         std::thread::scope(|scope| {
             let running: Vec<_> =
@@ -384,20 +264,3 @@ impl RealTrial<'_> {
         Ok(out)
     }
 }
-
-/// A node as another node sees it.
-#[derive(PartialEq, Eq, PartialOrd, Ord)]
-struct SeenNode {
-    id: String,
-    slots: Vec<(u16, u16)>,
-    master: Option<String>,
-}
-
-/// A master as a sentinel sees it.
-struct SeenMaster {
-    name: String,
-    replicas: usize,
-    other_sentinels: usize,
-}
-
-type Record = BTreeMap<String, String>;

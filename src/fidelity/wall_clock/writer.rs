@@ -2,7 +2,7 @@
 //! simulated runs.
 
 use std::collections::BTreeSet;
-use std::io::{ErrorKind, Read, Write};
+use std::io::{self, ErrorKind, Read, Write};
 use std::net::{SocketAddr, TcpStream};
 use std::sync::atomic::AtomicBool;
 use std::time::{Duration, Instant};
@@ -43,14 +43,15 @@ impl RealWriter<'_> {
         while sleep_until(due(next), done).is_ok() {
             let mut oldest = next;
             let mut replies = ReplyReader::default();
-            let mut conn = TcpStream::connect(to).ok();
-            conn.take_if(|c| c.set_nodelay(true).and(c.set_nonblocking(true)).is_err());
+            let Ok(mut conn) = connect(to) else {
+                next += 1;
+                continue;
+            };
             loop {
                 let mut request = Vec::new();
                 let mut bytes = Vec::new();
                 encode_command(&["SADD", self.key, &next.to_string()], &mut request);
                 next += 1;
-                let Some(conn) = conn.as_mut() else { break };
                 let goes_on =
                     conn.write_all(&request).is_ok() && sleep_until(due(next), done).is_ok();
                 let is_open =
@@ -71,6 +72,13 @@ impl RealWriter<'_> {
     }
 }
 
+fn connect(to: SocketAddr) -> io::Result<TcpStream> {
+    let stream = TcpStream::connect(to)?;
+    stream.set_nodelay(true)?;
+    stream.set_nonblocking(true)?;
+    Ok(stream)
+}
+
 /// Adds the `n_lost_writes` metric: the number of acknowledged writes that cannot be read back from
 /// any node. The metric is unset if no node serves a writer's key. `acked` holds the sequence
 /// numbers of each writer's acknowledged writes, and `ask` sends a command to the node with the
@@ -84,14 +92,19 @@ pub(super) fn count_lost(
     let lost = writers(plan).into_iter().zip(acked).map(|(writer, acked)| {
         let replies: Vec<Value> =
             (0..plan.nodes.len()).filter_map(|i| ask(i, &["SMEMBERS", writer.key])).collect();
-        let sets: Vec<&[Value]> = replies.iter().filter_map(Value::as_array).collect();
-        let kept: BTreeSet<&[u8]> =
-            sets.iter().copied().flatten().filter_map(Value::as_bytes).collect();
-        (!sets.is_empty()).then(|| {
-            acked.iter().filter(|n| !kept.contains(n.to_string().as_bytes())).count() as f64
-        })
+        count_missing(acked, &replies)
     });
     if !acked.is_empty() {
         metrics.insert("n_lost_writes".into(), lost.sum());
     }
+}
+
+/// Returns the number of writes that no reply to SMEMBERS has. `None` if no reply is a set.
+fn count_missing(acked: &[usize], replies: &[Value]) -> Option<f64> {
+    let sets: Vec<&[Value]> = replies.iter().filter_map(Value::as_array).collect();
+    if sets.is_empty() {
+        return None;
+    }
+    let kept: BTreeSet<&[u8]> = sets.into_iter().flatten().filter_map(Value::as_bytes).collect();
+    Some(acked.iter().filter(|number| !kept.contains(number.to_string().as_bytes())).count() as f64)
 }
