@@ -75,8 +75,10 @@ pub(crate) fn write(
 /// write counts and the first trial's output.
 fn evidence(outputs: &[String]) -> String {
     let Some(first) = outputs.first() else { return " showed the defect.".into() };
-    let lost =
-        outputs.iter().filter_map(|text| text.split_once(script::LOST_LABEL)?.1.split(' ').next());
+    let lost = outputs.iter().filter_map(|text| {
+        let (_, rest) = text.split_once(script::LOST_LABEL)?;
+        rest.split(' ').next()
+    });
     let lost = match lost.collect::<Vec<_>>() {
         counts if counts.iter().all(|&count| count == "0") => String::new(),
         counts => format!(" Acknowledged writes lost in each: {}.", counts.join(", ")),

@@ -69,12 +69,31 @@ pub fn create_words(plan: &Plan) -> Option<Vec<String>> {
 /// Returns a POSIX shell script that starts and stops the servers. It only stops Redis processes
 /// whose pid files are in the nodes' folders.
 pub fn script(title: &str, plan: &Plan) -> String {
-    let row = |n: &NodeSpec| format!("{}:{}:{}", n.name, n.conf.port, conf_name(n));
-    let rows = |by_itself: bool| {
-        let of = plan.nodes.iter().filter(|n| n.start.is_by_itself() == by_itself);
-        of.map(row).collect::<Vec<_>>().join(" ")
+    let (at_once, later): (Vec<_>, Vec<_>) =
+        plan.nodes.iter().partition(|node| node.start.is_by_itself());
+    let server = if plan.nodes.iter().any(|n| n.rules.version.release().valkey) {
+        "$(command -v valkey-server > /dev/null && echo valkey || echo redis)"
+    } else {
+        "redis"
     };
-    let create = if let Some(words) = create_words(plan) {
+    let title: String = title.chars().filter(|c| !c.is_control()).collect();
+    SHELL
+        .replace("@TITLE@", &title)
+        .replace("@NODES@", &node_list(&at_once))
+        .replace("@LATER@", &node_list(&later))
+        .replace("@SERVER@", server)
+        .replace("@CREATE@", &create_command(plan))
+        .replace("@PASSWORDS@", &passwords(plan))
+}
+
+fn node_list(nodes: &[&NodeSpec]) -> String {
+    let entries =
+        nodes.iter().map(|node| format!("{}:{}:{}", node.name, node.conf.port, conf_name(node)));
+    Vec::from_iter(entries).join(" ")
+}
+
+fn create_command(plan: &Plan) -> String {
+    if let Some(words) = create_words(plan) {
         let first = plan.nodes.iter().find(|n| n.start.is_by_itself());
         format!("    cli {} {}", first.map_or("", |n| n.name.as_str()), words.join(" "))
     } else {
@@ -86,20 +105,7 @@ pub fn script(title: &str, plan: &Plan) -> String {
             _ => "the master is in the configuration files",
         };
         format!("    echo 'nothing to do, since {reason}'")
-    };
-    let server = if plan.nodes.iter().any(|n| n.rules.version.release().valkey) {
-        "$(command -v valkey-server > /dev/null && echo valkey || echo redis)"
-    } else {
-        "redis"
-    };
-    let title: String = title.chars().filter(|c| !c.is_control()).collect();
-    let text = SHELL
-        .replace("@TITLE@", &title)
-        .replace("@NODES@", &rows(true))
-        .replace("@LATER@", &rows(false));
-    text.replace("@SERVER@", server)
-        .replace("@CREATE@", &create)
-        .replace("@PASSWORDS@", &passwords(plan))
+    }
 }
 
 /// Returns shell code that sets redis-cli's password for each node that has one.
@@ -114,15 +120,15 @@ fn passwords(plan: &Plan) -> String {
 
 /// Returns whether the configuration files of these nodes contain a password.
 pub fn are_secret(plan: &Plan) -> bool {
-    let has_one = |n: &NodeSpec| {
-        let watches = |s: &SentinelConf| {
-            s.sentinel_pass.is_some() || s.masters.iter().any(|m| m.auth_pass.is_some())
-        };
-        !n.conf.requirepass.is_empty()
-            || !n.conf.masterauth.is_empty()
-            || n.sentinel.as_deref().is_some_and(watches)
-    };
-    plan.nodes.iter().any(has_one)
+    plan.nodes.iter().any(|NodeSpec { conf, sentinel, .. }| {
+        !conf.requirepass.is_empty()
+            || !conf.masterauth.is_empty()
+            || sentinel.as_deref().is_some_and(has_password)
+    })
+}
+
+fn has_password(conf: &SentinelConf) -> bool {
+    conf.sentinel_pass.is_some() || conf.masters.iter().any(|master| master.auth_pass.is_some())
 }
 
 /// Returns the sentinels that cannot be restarted. When Redis rewrites sentinel.conf, it doesn't
@@ -130,12 +136,12 @@ pub fn are_secret(plan: &Plan) -> bool {
 ///
 /// redis: rewriteConfigSentinelOption @7.0.15
 pub fn starts_once(plan: &Plan) -> Vec<&str> {
-    let is_split = |pass: &String| pass.contains([' ', '\t', '"', '\'']);
-    let of = |n: &&NodeSpec| {
+    let needs_quotes = |pass: &String| pass.contains([' ', '\t', '"', '\'']);
+    let is_affected = |n: &&NodeSpec| {
         let masters = n.sentinel.iter().flat_map(|s| &s.masters);
-        masters.filter_map(|m| m.auth_pass.as_ref()).any(is_split)
+        masters.filter_map(|m| m.auth_pass.as_ref()).any(needs_quotes)
     };
-    plan.nodes.iter().filter(of).map(|n| n.name.as_str()).collect()
+    plan.nodes.iter().filter(is_affected).map(|n| n.name.as_str()).collect()
 }
 
 const SHELL: &str = r#"#!/bin/sh

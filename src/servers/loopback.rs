@@ -1,10 +1,9 @@
 //! Remaps a deployment's addresses to 127.0.0.1.
 
-use std::{net::Ipv4Addr, sync::Arc};
+use std::{net::Ipv4Addr, ops::RangeInclusive, sync::Arc};
 
 use super::proxy;
-use crate::base::Dur;
-use crate::base::{Address, tr};
+use crate::base::{Address, Dur, tr};
 use crate::params::{Config, ReplicaOf, SentinelConf};
 use crate::redis::{Addr, tools::clients::ClientSpec};
 use crate::scenario::step_text;
@@ -13,6 +12,8 @@ use crate::world::plan::{Action, ClockSpec, NodeSpec, Plan};
 
 /// Maximum number of nodes. Each is a process on this machine.
 pub const MAX_PROCESSES: usize = 60;
+/// The unprivileged ports that leave room for a bus port.
+const USABLE_PORTS: RangeInclusive<u16> = 1024..=55_535;
 
 /// Returns the nodes' own ports if they are all different, at least 1024, and leave room for the
 /// bus ports. Otherwise, returns consecutive ports.
@@ -21,16 +22,11 @@ pub fn own_ports(plan: &Plan) -> Vec<u16> {
     let mut sorted = own.clone();
     sorted.sort();
     sorted.dedup();
-    let fit = |p: &u16| (1024..=55_535).contains(p);
-    if sorted.len() == own.len() && own.iter().all(fit) {
+    if sorted.len() == own.len() && own.iter().all(|port| USABLE_PORTS.contains(port)) {
         return own;
     }
-    let first = own
-        .first()
-        .copied()
-        .filter(fit)
-        .filter(|&p| usize::from(p) + own.len() <= 55_535)
-        .unwrap_or(7000);
+    let has_room = usize::from(own[0]) + own.len() <= usize::from(*USABLE_PORTS.end());
+    let first = if USABLE_PORTS.contains(&own[0]) && has_room { own[0] } else { 7000 };
     (first..).take(own.len()).collect()
 }
 
@@ -73,9 +69,9 @@ pub(crate) fn placed_with_writers(plan: &Plan, ports: &[u16]) -> Plan {
 
 /// Lists everything in a plan that doesn't work with real processes on loopback.
 pub fn obstacles(plan: &Plan) -> Vec<String> {
-    let mut wrong = Vec::new();
+    let mut obstacles = Vec::new();
     if plan.nodes.len() > MAX_PROCESSES {
-        wrong.push(tr!(
+        obstacles.push(tr!(
             "the scenario has {} nodes, but at most {MAX_PROCESSES} processes can be run",
             "场景有 {} 个节点，但最多只能运行 {MAX_PROCESSES} 个进程",
             plan.nodes.len()
@@ -84,63 +80,79 @@ pub fn obstacles(plan: &Plan) -> Vec<String> {
     if proxy::is_needed(plan) && plan.nodes.len() > proxy::MAX_NODES {
         let nodes = plan.nodes.len();
         let most = proxy::MAX_NODES;
-        wrong.push(tr!(
+        obstacles.push(tr!(
             "the scenario has {nodes} nodes, but slow and cut links work with at most {most}",
             "场景有 {nodes} 个节点，但链路延迟和中断最多只支持 {most} 个"
         ));
     }
-    for n in &plan.nodes {
-        if n.clock != ClockSpec::default() {
-            wrong.push(tr!("{} has a wrong clock", "{} 的时钟不准", n.name));
-        }
-        let d = &n.disk;
-        if d.rdb.is_some() || d.aof.is_some() || d.conf.is_some() || d.sentinel_conf.is_some() {
-            wrong.push(tr!("{} starts with data on its disk", "{} 启动时磁盘上已有数据", n.name));
-        }
-        let announced = n.conf.changed();
-        for (name, _) in announced.iter().filter(|(name, _)| name.contains("announce-")) {
-            wrong.push(tr!(
-                "{} sets {name}, but on loopback, every address is 127.0.0.1",
-                "{} 设置了 {name}，但在回环接口上所有地址都是 127.0.0.1",
-                n.name
-            ));
-        }
-    }
+    obstacles.extend(plan.nodes.iter().flat_map(node_obstacles));
     if plan.has_routines() || plan.declared().bytes > 0 {
-        wrong.push(tr!(
+        obstacles.push(tr!(
             "roles, `for`, `times`, rolling restarts and declared data need the simulated clock",
             "角色、`for`、`times`、滚动重启和声明的数据都需要模拟的时钟"
         ));
     }
     for (_, step, trigger) in plan.scheduled() {
-        let can = match step.action {
-            Action::Kill { .. }
-            | Action::Start { .. }
-            | Action::Restart { .. }
-            | Action::Terminate { .. }
-            | Action::Pause { .. }
-            | Action::Resume { .. }
-            | Action::Cut { .. }
-            | Action::Heal { .. }
-            | Action::Slow { .. }
-            | Action::Command { .. }
-            | Action::Say { .. } => true,
-            // Only the addresses of `--cluster` are changed to those of the real processes.
-            Action::RedisCli { ref words, ref answers } => {
-                answers.is_empty() && crate::redis::tools::cli::has_subcommand(words)
-            }
-            _ => false,
-        };
-        if !can || trigger.is_some() {
+        if !is_possible(&step.action) || trigger.is_some() {
             let action = step_text(plan, &step.action, trigger.as_ref());
-            wrong.push(tr!(
+            obstacles.push(tr!(
                 "at {}: `{action}` cannot be done to processes on loopback",
                 "{} 时：无法对回环接口上的进程执行 `{action}`",
                 step.at
             ));
         }
     }
-    wrong
+    obstacles
+}
+
+fn node_obstacles(node: &NodeSpec) -> Vec<String> {
+    let mut obstacles = Vec::new();
+    if node.clock != ClockSpec::default() {
+        obstacles.push(tr!("{} has a wrong clock", "{} 的时钟不准", node.name));
+    }
+    let disk = &node.disk;
+    if disk.rdb.is_some()
+        || disk.aof.is_some()
+        || disk.conf.is_some()
+        || disk.sentinel_conf.is_some()
+    {
+        obstacles.push(tr!(
+            "{} starts with data on its disk",
+            "{} 启动时磁盘上已有数据",
+            node.name
+        ));
+    }
+    let announced = node.conf.changed();
+    for (name, _) in announced.iter().filter(|(name, _)| name.contains("announce-")) {
+        obstacles.push(tr!(
+            "{} sets {name}, but on loopback, every address is 127.0.0.1",
+            "{} 设置了 {name}，但在回环接口上所有地址都是 127.0.0.1",
+            node.name
+        ));
+    }
+    obstacles
+}
+
+/// Returns whether signals, the proxy or redis-cli can perform an action.
+fn is_possible(action: &Action) -> bool {
+    match action {
+        Action::Kill { .. }
+        | Action::Start { .. }
+        | Action::Restart { .. }
+        | Action::Terminate { .. }
+        | Action::Pause { .. }
+        | Action::Resume { .. }
+        | Action::Cut { .. }
+        | Action::Heal { .. }
+        | Action::Slow { .. }
+        | Action::Command { .. }
+        | Action::Say { .. } => true,
+        // Only the addresses of `--cluster` are changed to those of the real processes.
+        Action::RedisCli { words, answers } => {
+            answers.is_empty() && crate::redis::tools::cli::has_subcommand(words)
+        }
+        _ => false,
+    }
 }
 
 /// Lists the parts of a plan that are left out in both the real and the simulated runs.
@@ -163,8 +175,6 @@ pub fn left_out(plan: &Plan) -> Vec<String> {
 pub fn is_talk(action: &Action) -> bool {
     matches!(action, Action::Say { .. })
 }
-
-// ---- helpers ----
 
 fn new_address(host: &str, port: u16, moves: &[(Addr, Addr)]) -> Option<Addr> {
     let ip = Address::parse_ip(host)?;
@@ -227,15 +237,25 @@ mod tests {
         (*s.plan).clone()
     }
 
-    const SENTINELS: &str = "title = \"t\"\n[replication]\nreplicas = 1\nbase-port = 6379\nips = \
-                             \"10.0.0.N\"\n[sentinel]\nsentinels = 3\nips = \"10.0.1.N\"\n";
+    const SENTINELS: &str = r#"
+        title = "t"
+        [replication]
+        replicas = 1
+        base-port = 6379
+        ips = "10.0.0.N"
+        [sentinel]
+        sentinels = 3
+        ips = "10.0.1.N"
+    "#;
 
     #[test]
     fn addresses_follow_their_nodes() {
-        let text = format!(
-            "{SENTINELS}[[step]]\nat = \"1s\"\ndo.command = {{ node = \"n2\", run = \"REPLICAOF \
-             10.0.0.1 6379\" }}\n"
-        );
+        let step = r#"
+            [[step]]
+            at = "1s"
+            do.command = { node = "n2", run = "REPLICAOF 10.0.0.1 6379" }
+        "#;
+        let text = format!("{SENTINELS}{step}");
         let plan = plan(&text);
         let ports = own_ports(&plan);
         assert_eq!(ports, [6379, 6380, 6381, 6382, 6383]);
@@ -252,7 +272,12 @@ mod tests {
 
     #[test]
     fn errors_show_the_time_of_a_step() {
-        let text = format!("{SENTINELS}[[step]]\nat = \"3s\"\ndo.power-loss = \"n1\"\n");
+        let step = r#"
+            [[step]]
+            at = "3s"
+            do.power-loss = "n1"
+        "#;
+        let text = format!("{SENTINELS}{step}");
         let wrong = obstacles(&plan(&text));
         assert_eq!(wrong, ["at 3s: `power-loss = \"n1\"` cannot be done to processes on loopback"]);
     }

@@ -66,14 +66,14 @@ impl Program {
                 "{shown}: {e}；应当是 redis-server 或 valkey-server 的路径"
             )
         })?;
-        let said = String::from_utf8_lossy(&out.stdout);
-        let release = Release::of_server(&said).ok_or_else(|| {
-            let said = [&out.stdout[..], &out.stderr].concat();
-            let said = String::from_utf8_lossy(&said);
+        let output = String::from_utf8_lossy(&out.stdout);
+        let release = Release::of_server(&output).ok_or_else(|| {
+            let output = [&out.stdout[..], &out.stderr].concat();
+            let output = String::from_utf8_lossy(&output);
             tr!(
                 "{shown} is not a redis-server or valkey-server; `--version` prints `{}`",
                 "{shown} 不是 redis-server 或 valkey-server；`--version` 的输出是 `{}`",
-                said.trim().lines().next().unwrap_or_default()
+                output.trim().lines().next().unwrap_or_default()
             )
         })?;
         let version = release.version().ok_or_else(|| {
@@ -175,9 +175,9 @@ impl Ports {
         let (first, last) = ALLOWED_PORTS.get().cloned().unwrap_or(12_000..=21_999).into_inner();
         // Offset the search by the pid, so that concurrent processes rarely pick the same ports.
         let begin = first + (std::process::id() % 500 * 16 % u32::from(last - first + 1)) as u16;
-        let mut given = RESERVED_PORTS.lock().unwrap_or_else(std::sync::PoisonError::into_inner);
+        let mut reserved = RESERVED_PORTS.lock().unwrap_or_else(std::sync::PoisonError::into_inner);
         let taken = |p: u16| TcpListener::bind((Ipv4Addr::LOCALHOST, p)).is_err();
-        let free = |port: &u16| !given.contains(port) && !taken(*port) && !taken(*port + 10_000);
+        let free = |port: &u16| !reserved.contains(port) && !taken(*port) && !taken(*port + 10_000);
         let found: Vec<u16> = (begin..=last).chain(first..begin).filter(free).take(count).collect();
         if found.len() < count {
             return Err(tr!(
@@ -185,15 +185,15 @@ impl Ports {
                 "{first} 到 {last} 之间找不到 {count} 个空闲端口"
             ));
         }
-        given.extend(&found);
+        reserved.extend(&found);
         Ok(Ports(found))
     }
 }
 
 impl Drop for Ports {
     fn drop(&mut self) {
-        let mut given = RESERVED_PORTS.lock().unwrap_or_else(std::sync::PoisonError::into_inner);
-        given.retain(|p| !self.0.contains(p));
+        let mut reserved = RESERVED_PORTS.lock().unwrap_or_else(std::sync::PoisonError::into_inner);
+        reserved.retain(|p| !self.0.contains(p));
     }
 }
 
@@ -237,12 +237,6 @@ fn tied_path(program: &Path) -> Command {
 struct ChildProcess(Child);
 
 impl ChildProcess {
-    fn end(&mut self) {
-        // Ignore errors, since the process may have exited already.
-        let _ = self.0.kill();
-        let _ = self.0.wait();
-    }
-
     fn signal(&self, signal: Signal) -> std::io::Result<()> {
         // The pid can't have been reused, because the process has not been reaped.
         process::signal(self.0.id(), signal)
@@ -251,7 +245,9 @@ impl ChildProcess {
 
 impl Drop for ChildProcess {
     fn drop(&mut self) {
-        self.end();
+        // Ignore errors, since the process may have exited already.
+        let _ = self.0.kill();
+        let _ = self.0.wait();
     }
 }
 
@@ -295,8 +291,8 @@ impl Servers {
             let name = n.name.clone();
             let port = n.conf.port;
             let file = files::conf_name(n);
-            let conf =
-                home.files.iter().find(|f| f.0 == file).map_or(String::new(), |f| f.1.clone());
+            let conf = home.files.iter().find(|(name, _)| *name == file);
+            let conf = conf.map(|(_, text)| text.clone()).unwrap_or_default();
             nodes.push(RealNode { name, port, file, conf, home: path, conn: None, process: None });
         }
         Ok(Servers { nodes, dir, program: "redis-server".into() })
@@ -308,22 +304,16 @@ impl Servers {
     /// If the process can't be started.
     pub fn start(&mut self, i: usize, wipe: bool) -> Result<(), String> {
         let node = &mut self.nodes[i];
-        if node.process.as_mut().is_some_and(|p| matches!(p.0.try_wait(), Ok(None))) {
+        if node.is_running() {
             return Ok(());
         }
         node.conn = None;
         node.process = None;
         if wipe {
-            for left in ["nodes.conf", "dump.rdb", "appendonlydir"] {
-                let path = node.home.join(left);
-                let _ = fs::remove_file(&path);
-                let _ = fs::remove_dir_all(&path);
-            }
-            let path = node.home.join(node.file);
-            fs::write(&path, &node.conf).map_err(|e| path_error(&path, &e))?;
+            node.wipe()?;
         }
-        let said = File::options().create(true).append(true).open(node.home.join("said.txt"));
-        let said = said.map_err(|e| format!("{}: {e}", node.home.display()))?;
+        let output = File::options().create(true).append(true).open(node.home.join("said.txt"));
+        let output = output.map_err(|e| format!("{}: {e}", node.home.display()))?;
         let mut command = tied_path(&self.program);
         command.arg(node.file).current_dir(&node.home).env("TZ", "UTC");
         if node.file == "sentinel.conf" {
@@ -332,8 +322,8 @@ impl Servers {
         // Give the server its own process group, so that Ctrl-C doesn't reach it. We stop it
         // ourselves.
         process::use_new_group(&mut command);
-        let err = said.try_clone().map_err(|e| e.to_string())?;
-        command.stdin(Stdio::null()).stdout(said).stderr(err);
+        let err = output.try_clone().map_err(|e| e.to_string())?;
+        command.stdin(Stdio::null()).stdout(output).stderr(err);
         let child = command.spawn().map_err(|e| path_error(&self.program, &e))?;
         self.dir.record(&child);
         node.process = Some(ChildProcess(child));
@@ -349,9 +339,7 @@ impl Servers {
         for &i in nodes {
             while !self.ask(i, &["PING"]).is_ok_and(|v| !v.is_error()) {
                 let node = &mut self.nodes[i];
-                let ended =
-                    node.process.as_mut().is_none_or(|p| !matches!(p.0.try_wait(), Ok(None)));
-                if ended || Instant::now() > deadline {
+                if !node.is_running() || Instant::now() > deadline {
                     return Err(tr!(
                         "{} does not reply: {}",
                         "{} 没有响应：{}",
@@ -422,22 +410,23 @@ impl Servers {
     /// If it fails or takes too long, or if `stop` is set.
     pub fn redis_cli(&self, words: &[String], stop: &AtomicBool) -> Result<(), String> {
         let path = self.dir.path().join("redis-cli.txt");
-        let said = File::create(&path).map_err(|e| path_error(&path, &e))?;
-        let err = said.try_clone().map_err(|e| e.to_string())?;
+        let output = File::create(&path).map_err(|e| path_error(&path, &e))?;
+        let err = output.try_clone().map_err(|e| e.to_string())?;
         let mut command = tied("redis-cli");
         process::use_new_group(&mut command);
-        command.args(words).stdin(Stdio::null()).stdout(said).stderr(err);
+        command.args(words).stdin(Stdio::null()).stdout(output).stderr(err);
         let mut cli = ChildProcess(command.spawn().map_err(|e| format!("redis-cli: {e}"))?);
         self.dir.record(&cli.0);
         let deadline = Instant::now() + PROCESS_TIMEOUT;
         loop {
             if let Some(status) = cli.0.try_wait().map_err(|e| e.to_string())? {
-                let said = || fs::read_to_string(&path).unwrap_or_default();
-                return if status.success() {
-                    Ok(())
-                } else {
-                    Err(format!("redis-cli: {}", said()))
-                };
+                if status.success() {
+                    return Ok(());
+                }
+                return Err(format!(
+                    "redis-cli: {}",
+                    fs::read_to_string(&path).unwrap_or_default()
+                ));
             }
             if Instant::now() > deadline {
                 return Err(tr!(
@@ -475,6 +464,24 @@ impl Servers {
 }
 
 impl RealNode {
+    fn is_running(&mut self) -> bool {
+        self.process
+            .as_mut()
+            .is_some_and(|ChildProcess(child)| matches!(child.try_wait(), Ok(None)))
+    }
+
+    /// Deletes the data, and restores the initial configuration.
+    fn wipe(&self) -> Result<(), String> {
+        for name in ["nodes.conf", "dump.rdb", "appendonlydir"] {
+            let path = self.home.join(name);
+            let _ = fs::remove_file(&path);
+            let _ = fs::remove_dir_all(&path);
+        }
+        let path = self.home.join(self.file);
+        fs::write(&path, &self.conf).map_err(|e| path_error(&path, &e))?;
+        Ok(())
+    }
+
     /// Returns the last lines of the node's output and log, for error messages.
     fn last_output(&self) -> String {
         let read = |file: &str| fs::read_to_string(self.home.join(file)).unwrap_or_default();

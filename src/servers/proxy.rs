@@ -22,8 +22,34 @@ pub(crate) const MAX_NODES: usize = 15;
 /// How often to check whether a cut link has been healed.
 const POLL: Duration = Duration::from_millis(5);
 
-/// A directed link, as (sender name, receiver name).
-type Link = (String, String);
+/// One direction of a connection, by the names of its ends.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
+struct Link {
+    from: String,
+    to: String,
+}
+
+impl Link {
+    fn new(from: &str, to: &str) -> Link {
+        Link { from: from.into(), to: to.into() }
+    }
+}
+
+fn one_way(from: &[String], to: &[String]) -> BTreeSet<Link> {
+    let all = from.iter().flat_map(|from| to.iter().map(move |to| Link::new(from, to)));
+    all.filter(|link| link.from != link.to).collect()
+}
+
+fn both_ways(from: &[String], to: &[String]) -> BTreeSet<Link> {
+    &one_way(from, to) | &one_way(to, from)
+}
+
+/// What has been read from a connection, and waits to be forwarded.
+struct HeldMessage {
+    due: Instant,
+    /// `None` for the end of the connection.
+    bytes: Option<Vec<u8>>,
+}
 
 #[derive(Default)]
 struct ProxyState {
@@ -60,11 +86,11 @@ impl Proxy {
             .nodes
             .iter()
             .enumerate()
-            .map(|(i, n)| (own_ip(i).into(), n.name.clone()))
+            .map(|(i, node)| (own_ip(i).into(), node.name.clone()))
             .collect();
-        for (i, (n, home)) in plan.nodes.iter().zip(homes).enumerate() {
+        for (i, (node, home)) in plan.nodes.iter().zip(homes).enumerate() {
             let ip = own_ip(i);
-            let conf = &mut home.files[0].1;
+            let (_, conf) = &mut home.files[0];
             TcpListener::bind((ip, 0)).map_err(|e| {
                 error!(
                     "slow and cut links need the loopback address {ip}, as on Linux: {e}",
@@ -75,16 +101,16 @@ impl Proxy {
                 "bind {ip}\ncluster-announce-ip 127.0.0.1\nreplica-announce-ip 127.0.0.1\n"
             );
             // Redis 6.2 connects from its first `bind` address.
-            if n.rules.version.release().number[0] >= 7 {
+            if node.rules.version.release().number[0] >= 7 {
                 *conf += &format!("bind-source-addr {ip}\n");
             }
-            if n.sentinel.is_some() {
+            if node.sentinel.is_some() {
                 *conf += "sentinel announce-ip 127.0.0.1\n";
             }
-            for port in [n.conf.port, n.cport()] {
+            for port in [node.conf.port, node.cport()] {
                 let names = names.clone();
-                let to = n.name.clone();
-                let link = move |peer| (names.get(&peer).cloned().unwrap_or_default(), to.clone());
+                let to = node.name.clone();
+                let link = move |peer| Link::new(names.get(&peer).map_or("", String::as_str), &to);
                 proxy.listen(port, (ip, port).into(), link)?;
             }
         }
@@ -98,7 +124,7 @@ impl Proxy {
         plan: &Plan,
         i: usize,
     ) -> Result<SocketAddr, Error> {
-        let link = (name.to_string(), plan.nodes[i].name.clone());
+        let link = Link::new(name, &plan.nodes[i].name);
         self.listen(0, (own_ip(i), plan.nodes[i].conf.port).into(), move |_| link.clone())
     }
 
@@ -130,26 +156,15 @@ impl Proxy {
 
     /// Applies an action that cuts, heals or slows down links. Ignores all others.
     pub(crate) fn apply(&self, action: &Action) {
-        let links = |from: &[String], to: &[String], both: bool| {
-            let mut links: BTreeSet<Link> = BTreeSet::new();
-            for a in from {
-                for b in to.iter().filter(|b| *b != a) {
-                    links.insert((a.clone(), b.clone()));
-                    if both {
-                        links.insert((b.clone(), a.clone()));
-                    }
-                }
-            }
-            links
-        };
         let mut state = self.network.state();
         match action {
-            Action::Cut { from, to, both } => state.cut.extend(links(from, to, *both)),
+            Action::Cut { from, to, both: true } => state.cut.extend(both_ways(from, to)),
+            Action::Cut { from, to, both: false } => state.cut.extend(one_way(from, to)),
             Action::Heal { from, to } if from.is_empty() && to.is_empty() => state.cut.clear(),
-            Action::Heal { from, to } => state.cut = &state.cut - &links(from, to, true),
+            Action::Heal { from, to } => state.cut = &state.cut - &both_ways(from, to),
             Action::Slow { from, to, extra } => {
                 let extra = Duration::from_micros(extra.0);
-                state.slow.extend(links(from, to, true).into_iter().map(|link| (link, extra)));
+                state.slow.extend(both_ways(from, to).into_iter().map(|link| (link, extra)));
             }
             _ => {}
         }
@@ -185,7 +200,7 @@ impl Network {
     /// Connects a client to the server at `to`, and relays traffic in both directions until either
     /// side closes.
     fn connect(&self, client: &TcpStream, to: SocketAddr, link: &Link) {
-        let back = (link.1.clone(), link.0.clone());
+        let back = Link::new(&link.to, &link.from);
         // The TCP handshake needs a round trip.
         while self.is_cut(link) || self.is_cut(&back) {
             sleep(POLL);
@@ -201,31 +216,30 @@ impl Network {
     /// Forwards messages in order, holding each one until its delay has elapsed and the link is up.
     fn forward(&self, mut from: &TcpStream, mut to: &TcpStream, link: &Link) {
         let _ = to.set_nodelay(true);
-        // An empty message marks the end of the connection.
-        let mut held: VecDeque<(Instant, Vec<u8>)> = VecDeque::new();
-        let mut bytes = vec![0; 65_536];
+        let mut held: VecDeque<HeldMessage> = VecDeque::new();
+        let mut buffer = vec![0; 65_536];
         loop {
-            let wait = held.front().map(|(due, _)| due.saturating_duration_since(Instant::now()));
+            let wait = held.front().map(|next| next.due.saturating_duration_since(Instant::now()));
             if wait == Some(Duration::ZERO) && !self.is_cut(link) {
-                match held.pop_front() {
-                    Some((_, message)) if !message.is_empty() && to.write_all(&message).is_ok() => {
-                        continue;
-                    }
-                    _ => break,
+                let Some(bytes) = held.pop_front().and_then(|next| next.bytes) else { break };
+                if to.write_all(&bytes).is_err() {
+                    break;
                 }
+                continue;
             }
             let wait = wait.map(|wait| if wait.is_zero() { POLL } else { wait });
-            if held.back().is_some_and(|(_, message)| message.is_empty()) {
+            if held.back().is_some_and(|last| last.bytes.is_none()) {
                 sleep(wait.unwrap_or(POLL));
                 continue;
             }
-            match from.set_read_timeout(wait).and_then(|()| from.read(&mut bytes)) {
-                Err(e) if matches!(e.kind(), ErrorKind::WouldBlock | ErrorKind::Interrupted) => {}
-                read => held.push_back((
-                    Instant::now() + self.delay(link),
-                    bytes[..read.unwrap_or(0)].to_vec(),
-                )),
-            }
+            let bytes = match from.set_read_timeout(wait).and_then(|()| from.read(&mut buffer)) {
+                Err(e) if matches!(e.kind(), ErrorKind::WouldBlock | ErrorKind::Interrupted) => {
+                    continue;
+                }
+                Ok(0) | Err(_) => None,
+                Ok(count) => Some(buffer[..count].to_vec()),
+            };
+            held.push_back(HeldMessage { due: Instant::now() + self.delay(link), bytes });
         }
         let _ = to.shutdown(Shutdown::Both);
     }
@@ -240,8 +254,8 @@ mod tests {
     fn holds_messages_back_in_one_direction_and_keeps_their_order() {
         let listener = TcpListener::bind("127.0.0.1:0").expect("a port");
         let mut proxy = Proxy::default();
-        let at = proxy
-            .listen(0, listener.local_addr().expect("an address"), |_| ("a".into(), "b".into()));
+        let at =
+            proxy.listen(0, listener.local_addr().expect("an address"), |_| Link::new("a", "b"));
         let mut a = TcpStream::connect(at.expect("a port")).expect("a connection");
         let mut b = listener.accept().expect("a connection").0;
         let from = || vec!["a".to_string()];
