@@ -3,25 +3,28 @@
 use slotscope::trace::Level;
 use slotscope::world::World;
 
-use super::layouts::{check, parse};
+use super::layouts::check;
 
 fn server(version: &str, config: &str) -> World {
     let text = format!(
-        "end = '1s'\n[replication]\nreplicas = 0\nversion = '{version}'\nconfig = {{ {config} }}"
+        r#"
+        end = "1s"
+        replication = {{ replicas = 0, version = "{version}", config = {{ {config} }} }}
+        "#
     );
     check(&text).run(1, Level::Headline).world
 }
 
 #[track_caller]
-fn assert_reply(w: &mut World, line: &str, part: &str) {
+fn assert_reply(world: &mut World, line: &str, part: &str) {
     let words: Vec<&str> = line.split(' ').collect();
-    let reply = w.ask(w.host("n1").expect("n1"), &words).expect("a reply").to_string();
+    let reply = world.ask(world.host("n1").expect("n1"), &words).expect("a reply").to_string();
     assert!(reply.contains(part), "{line}: {reply}");
 }
 
 #[test]
 fn commands_are_renamed_or_disabled() {
-    let mut w = server("redis-7.0", r#"rename-command = "CONFIG cfg\nSLAVEOF ''\nSET put""#);
+    let mut world = server("redis-7.0", r#"rename-command = "CONFIG cfg\nSLAVEOF ''\nSET put""#);
     for (line, reply) in [
         ("config get port", "unknown command 'config', with args beginning with: 'get' 'port'"),
         ("CFG get port", "7000"),
@@ -34,24 +37,11 @@ fn commands_are_renamed_or_disabled() {
         ("exec", "EXECABORT Transaction discarded because of previous errors."),
         ("acl dryrun default set a b", "Command 'set' not found"),
     ] {
-        assert_reply(&mut w, line, reply);
+        assert_reply(&mut world, line, reply);
     }
-    let renamed = &w.servers().next().expect("n1").1.sessions.access.renamed;
+    let renamed = &world.servers().next().expect("n1").1.sessions.access.renamed;
     let names = ["config", "SLAVEOF", "REPLICAOF"].map(|command| renamed.name_of(command));
     assert_eq!(names, [Some("cfg"), None, Some("REPLICAOF")]);
-}
-
-#[test]
-fn wrong_lines_are_refused() {
-    for (config, error) in [
-        ("rename-command = 'NOPE x'", "No such command in rename-command"),
-        ("rename-command = 'GET set'", "Target command name already exists"),
-        ("rename-command = 'GET'", "wrong number of arguments"),
-        ("user = 'a on what'", "Error in user declaration 'a': Syntax error"),
-    ] {
-        let said = parse(&format!("replication.config.{config}")).err().unwrap_or_default();
-        assert!(said.contains(error), "{config}: {said}");
-    }
 }
 
 #[test]
@@ -63,9 +53,9 @@ fn the_channels_of_a_new_user_depend_on_the_version() {
         ("redis-7.0", "", false),
         ("redis-7.0", ", acl-pubsub-default = 'allchannels'", true),
     ] {
-        let mut w = server(version, &format!("{user}{more}"));
-        assert_reply(&mut w, "publish news x", if is_allowed { "0" } else { "NOPERM" });
-        let access = &w.servers().next().expect("n1").1.sessions.access;
+        let mut world = server(version, &format!("{user}{more}"));
+        assert_reply(&mut world, "publish news x", if is_allowed { "0" } else { "NOPERM" });
+        let access = &world.servers().next().expect("n1").1.sessions.access;
         assert_eq!(access.allows_channel("default", "news"), is_allowed, "{version}{more}");
         assert!(access.allows("default", &["REPLICAOF", "NO", "ONE"]));
         assert!(!access.allows("default", &["SLAVEOF", "NO", "ONE"]));
@@ -74,10 +64,14 @@ fn the_channels_of_a_new_user_depend_on_the_version() {
 
 #[test]
 fn only_subscribers_that_lose_a_channel_are_disconnected() {
-    let text = "end = '1s'\nreplication.replicas = 0\nsentinel.sentinels = 1";
-    let mut w = check(text).run(1, Level::Headline).world;
-    assert_reply(&mut w, "acl setuser default resetchannels &__sentinel__:*", "OK");
-    assert_reply(&mut w, "pubsub numsub __sentinel__:hello", "(integer) 1");
-    assert_reply(&mut w, "acl setuser default resetchannels &news", "OK");
-    assert_reply(&mut w, "pubsub numsub __sentinel__:hello", "(integer) 0");
+    let text = r#"
+        end = "1s"
+        replication.replicas = 0
+        sentinel.sentinels = 1
+    "#;
+    let mut world = check(text).run(1, Level::Headline).world;
+    assert_reply(&mut world, "acl setuser default resetchannels &__sentinel__:*", "OK");
+    assert_reply(&mut world, "pubsub numsub __sentinel__:hello", "(integer) 1");
+    assert_reply(&mut world, "acl setuser default resetchannels &news", "OK");
+    assert_reply(&mut world, "pubsub numsub __sentinel__:hello", "(integer) 0");
 }

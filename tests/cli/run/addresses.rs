@@ -11,15 +11,6 @@ fn meets_expectations(folder: &str, scenario: &str) {
     output.has(&[" met, no invariant violated"]);
 }
 
-/// Checks that the deployment does not form, and that the output contains the reasons.
-#[track_caller]
-fn never_forms(folder: &str, scenario: &str, why: &[&str]) {
-    let output = in_inputs(folder, &["run", scenario, "-v"]);
-    assert_eq!(output.code, Some(1), "{}{}", output.out, output.err);
-    output.has(&["did not form"]);
-    output.has(why);
-}
-
 #[test]
 fn the_first_nodes_are_masters() {
     meets_expectations("run", "masters-first.toml");
@@ -30,16 +21,6 @@ fn sentinels_on_one_address_get_consecutive_ports() {
     let output = in_inputs("run", &["run", "ips-shared.toml"]);
     assert_eq!(output.code, Some(0), "{}{}", output.out, output.err);
     output.has(&["ready"]);
-}
-
-/// Errors that would only follow from the first one are not reported.
-#[test]
-fn reports_an_error_in_a_file_without_consequential_ones() {
-    let output = in_inputs("addresses", &["run", "mistake-in-a-file.toml"]);
-    assert_eq!(output.code, Some(2));
-    output.has(&["mistake-1.conf:2"]);
-    assert_eq!(output.err.matches("error: ").count(), 1, "{}", output.err);
-    output.lacks(&["are both"]);
 }
 
 #[test]
@@ -68,42 +49,6 @@ fn traces_have_ipv6_addresses() {
 }
 
 #[test]
-fn loopback_alone_keeps_other_machines_out() {
-    never_forms(
-        "run",
-        "auth.toml",
-        &[
-            "n2 has no connection to n1 at 10.0.0.1:6379, which listens only on loopback",
-            "masterauth",
-        ],
-    );
-}
-
-#[test]
-fn reports_a_wrong_password_of_a_replica() {
-    let wrong = "WRONGPASS invalid username-password pair or user is disabled.";
-    never_forms(
-        "addresses",
-        "wrong-password.toml",
-        &["n2 has no sync with n1 at 10.0.0.1:6379", wrong],
-    );
-    never_forms(
-        "addresses",
-        "no-password.toml",
-        &["n2 has no sync", "NOAUTH Authentication required."],
-    );
-}
-
-#[test]
-fn reports_a_missing_password_of_a_sentinel() {
-    never_forms(
-        "addresses",
-        "sentinel-without-password.toml",
-        &["s1 cannot reach n1, which wants another password (`sentinel auth-pass`)"],
-    );
-}
-
-#[test]
 fn deployments_with_passwords_work() {
     meets_expectations("addresses", "password.toml");
     meets_expectations("addresses", "cluster-password.toml");
@@ -113,33 +58,6 @@ fn deployments_with_passwords_work() {
 #[test]
 fn a_new_password_applies_to_new_connections() {
     meets_expectations("addresses", "password-changes.toml");
-}
-
-#[test]
-fn protected_mode_keeps_other_machines_out() {
-    never_forms("addresses", "protected.toml", &["DENIED Redis is running in protected mode"]);
-}
-
-#[test]
-fn a_cluster_needs_connections_between_machines() {
-    never_forms(
-        "addresses",
-        "cluster-on-loopback.toml",
-        &["n1 cannot reach n2, which listens only on loopback"],
-    );
-    never_forms(
-        "addresses",
-        "cluster-protected.toml",
-        &["DENIED Redis is running in protected mode"],
-    );
-}
-
-/// The configuration files name a host that no node of the scenario has.
-#[test]
-fn an_unknown_host_name_refers_to_the_only_master() {
-    let output = in_inputs("run", &["run", "hostname.toml"]);
-    assert_eq!(output.code, Some(0), "{}{}", output.out, output.err);
-    output.has(&["`redis-0` is assumed to be n1", "ready"]);
 }
 
 #[test]

@@ -8,10 +8,20 @@ use tempfile::TempDir;
 use crate::support::program::{interrupt, program};
 
 /// The steps begin after a few events, and the end takes minutes.
-const ENDLESS: &str = "title = 't'\nend = '20h'\n\
-    [replication]\nreplicas = 40\nform = 'none'\n\
-    [[client]]\nkind = 'writer'\nnode = 'n1'\nrate = 100\n\
-    [[step]]\nat = '20h'\nexpect.role = { n1 = 'replica' }";
+const ENDLESS: &str = r#"
+title = "t"
+end = "20h"
+[replication]
+replicas = 40
+form = "none"
+[[client]]
+kind = "writer"
+node = "n1"
+rate = 100
+[[step]]
+at = "20h"
+expect.role = { n1 = "replica" }
+"#;
 
 fn start(dir: &TempDir, scenario: &str, words: &[&str]) -> Child {
     let file = dir.path().join("long.toml");
@@ -44,7 +54,13 @@ fn ctrl_c_ends_a_run_with_what_it_has() {
 #[ignore = "slow: .ci/run slow"]
 fn a_slow_formation_names_the_settled_start() {
     let dir = TempDir::new().expect("a folder");
-    let scenario = "title = 't'\nend = '1s'\n[cluster]\nmasters = 250\nform = 'nodes.conf'";
+    let scenario = r#"
+        title = "t"
+        end = "1s"
+        [cluster]
+        masters = 250
+        form = "nodes.conf"
+    "#;
     let mut child = start(&dir, scenario, &["run"]);
     let mut lines = BufReader::new(child.stderr.take().expect("a pipe")).lines();
     let note = lines.next().expect("a note").expect("UTF-8");

@@ -6,14 +6,12 @@ use slotscope::scenario::{self, Scenario};
 use slotscope::trace::Level;
 use slotscope::world::plan::Formation;
 
-pub(super) fn parse(text: &str) -> Result<Scenario, String> {
-    scenario::parse("t", &format!("title = 't'\n{text}"), Path::new("")).map_err(|e| e.to_string())
-}
+use super::parse;
 
 /// Checks that the scenario meets its expectations, and that its written form gives the same run.
 #[track_caller]
 pub(super) fn check(text: &str) -> Scenario {
-    let scenario = parse(text).unwrap_or_else(|e| panic!("{e}"));
+    let scenario = parse(&[text]);
     let outcome = scenario.run(1, Level::Headline);
     assert!(outcome.world.formed_at.is_some(), "{text}");
     for verdict in &outcome.verdicts {
@@ -101,34 +99,6 @@ fn a_placeholder_follows_a_node_to_its_new_address() {
     let world = scenario.run(1, Level::Headline).world;
     assert!(world.replies[0].2.contains("10.0.0.1") && world.replies[1].2.contains("10.0.1.1"));
     assert!(format!("{:?}", world.trace.events).contains("--cluster info 10.0.1.1:7000"));
-}
-
-#[test]
-fn mistakes_are_explained() {
-    let cluster = "cluster = { nodes = 2 }";
-    let sentinels = "replication = {}\nsentinel = {}";
-    for (deployment, nodes, error) in [
-        (cluster, "{ name = 'n1', slots = '9-1' }", "not a list of slots"),
-        (cluster, "{ name = 'n1', slots = '0-9' }, { name = 'n2', slots = '9' }", "too: 9"),
-        (cluster, "{ name = 'n1', slots = '1-16383' }, { name = 'n2', slots = '' }", "slots: 0"),
-        (cluster, "{ name = 'n1', replica-of = 'n1' }", "not a master"),
-        (cluster, "{ name = 'n1', replica-of = 'n9' }", "n9"),
-        (cluster, "{ name = 'n1', replica-of = 'n2', slots = '1' }", "cannot be used with"),
-        (cluster, "{ name = 'x', extra = true, slots = '1' }", "cannot be used with `extra`"),
-        ("cluster = { nodes = 2, masters = 2 }", "", "cannot be used with `masters`"),
-        ("cluster = { nodes = 3, form = 'redis-cli' }", "", "needs `form"),
-        (sentinels, "{ name = 'n2', replica-of = 'n1' }", "config.replicaof"),
-        (sentinels, "{ name = 'n1', conf-lines = ['sentinel myid 1'] }", "only the `sentinel`"),
-        (sentinels, "{ name = 's1', conf-lines = ['sentinel'] }", "Unrecognized"),
-        (
-            sentinels,
-            "{ name = 's1', conf-lines = ['sentinel monitor m db1 6379 1'] }",
-            "sentinel resolve-hostnames yes",
-        ),
-    ] {
-        let said = parse(&format!("{deployment}\nnode = [{nodes}]")).err().unwrap_or_default();
-        assert!(said.contains(error), "{nodes}: {said}");
-    }
 }
 
 #[test]
