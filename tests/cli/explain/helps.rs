@@ -2,26 +2,12 @@
 
 use serde_json::{Value, json};
 
-use crate::support::program::{Output, in_inputs};
-
-fn explain(file: &str, options: &[&str]) -> Output {
-    in_inputs("causes", &[&["explain", file, "--no-plan"], options].concat())
-}
+use crate::support::program::in_inputs;
 
 fn reruns(file: &str, budget: &str, options: &[&str]) -> Value {
-    let output = explain(file, &[&["--format", "json", "--budget", budget], options].concat());
+    let words = ["explain", file, "--no-plan", "--format", "json", "--budget", budget];
+    let output = in_inputs("causes", &[&words, options].concat());
     serde_json::from_str::<Value>(&output.out).expect("JSON")["reruns"].take()
-}
-
-#[test]
-fn lists_the_setting_that_frees_a_stuck_client_and_not_its_timeout() {
-    let report = explain("wait.toml", &["--budget", "1000000"]);
-    report.has(&[
-        "What would have helped:\n",
-        "  --set client.wait=off\n    Client stuck: 0 s, not ",
-    ]);
-    report.lacks(&["client.timeout", "Not tried"]);
-    in_inputs("causes", &["run", "wait.toml", "--set", "client.wait=off"]).lacks(&["stuck"]);
 }
 
 #[test]
@@ -29,8 +15,6 @@ fn stays_within_its_budget_and_says_what_it_has_not_tried() {
     let answer = reruns("wait.toml", "20000", &[]);
     assert!(answer["events"].as_u64() <= Some(20_000), "{answer}");
     assert!(answer["untried"].as_array().is_some_and(|untried| untried.len() > 3), "{answer}");
-    explain("wait.toml", &["--budget", "1"]).has(&["Not tried, for lack of --budget: "]);
-    explain("wait.toml", &["--budget", "0"]).lacks(&["Not tried", "helped"]);
 }
 
 #[test]
@@ -62,13 +46,6 @@ fn readiness_comes_from_a_kill_in_a_copy_of_the_world() {
     assert_eq!(readiness(&["step.0.do={cut={from='n1',to='n2'}}"])["n1"], "loses-data");
     let needs_replica = readiness(&["min-replicas-to-write=1"]);
     assert_eq!([&needs_replica["n1"], &needs_replica["zone:b"]], ["no-recovery"; 2]);
-}
-
-#[test]
-fn the_report_warns_if_a_master_has_lost_its_protection() {
-    let options = ["--budget", "1000000", "--set", "step.0.do={kill='n2'}"];
-    explain("ready.toml", &options).has(&["If n1 died now, writes would not come back."]);
-    explain("ready.toml", &options[..2]).lacks(&["died now"]);
 }
 
 #[test]

@@ -9,6 +9,7 @@ use std::path::Path;
 use slotscope::explain::{failovers, unreplaced};
 use slotscope::scenario::{self, Scenario};
 use slotscope::trace::Level;
+use slotscope::world::World;
 
 /// Number of seeds to try.
 const SEEDS: u64 = 1500;
@@ -16,8 +17,8 @@ const SEEDS: u64 = 1500;
 /// Whether the run meets its expectations and `explain` names the mechanisms.
 fn shows(scenario: &Scenario, seed: u64, mechanisms: &[&str]) -> bool {
     let outcome = scenario.run(seed, Level::Headline);
-    let w = &outcome.world;
-    let named: Vec<&str> = failovers(&w.trace, &w.names, &w.plan)
+    let world = &outcome.world;
+    let named: Vec<&str> = failovers(&world.trace, &world.names, &world.plan)
         .iter()
         .flat_map(|f| f.mechanisms.iter().map(|m| m.name()))
         .collect();
@@ -108,25 +109,31 @@ fn fix_loses_keys_where_a_new_epoch_is_broadcast() {
     assert!(shows(&kept, kept.seed, &[]));
 }
 
+fn world_of(name: &str) -> World {
+    let scenario = scenario::load(Path::new(name)).unwrap_or_else(|e| panic!("{e}"));
+    scenario.run(scenario.seed, Level::Headline).world
+}
+
 #[test]
 fn reports_masters_that_were_not_replaced() {
-    for (file, victim, loser) in [
-        ("incidents/one-shard-down", "n3", None),
-        ("cluster/stale-replica", "n1", Some("n4 did not win: its data is too old")),
-    ] {
-        let path = Path::new(env!("CARGO_MANIFEST_DIR")).join(format!("scenarios/{file}.toml"));
-        let scenario = scenario::load(&path).unwrap_or_else(|e| panic!("{e}"));
-        let w = scenario.run(scenario.seed, Level::Headline).world;
-        let tried = failovers(&w.trace, &w.names, &w.plan);
-        let mut all = unreplaced(&w.trace, &w.names, &w.plan, &tried);
-        // A replica that refuses to stand for election counts as an attempt.
-        assert_eq!(tried.len(), usize::from(loser.is_some()), "{file}");
-        all.extend(tried);
-        let [lost] = &all[..] else { panic!("{file}: {} masters", all.len()) };
-        assert_eq!(lost.winner, None);
-        assert_eq!(w.names.host_name(lost.victim), victim);
-        let why = lost.losers.first().map(|l| l.text(&w.names));
-        assert_eq!(why.is_some(), loser.is_some(), "{why:?}");
-        assert!(why.unwrap_or_default().starts_with(loser.unwrap_or_default()));
-    }
+    let shard_down = world_of("incidents/one-shard-down");
+    let World { trace, names, plan, .. } = &shard_down;
+    assert!(failovers(trace, names, plan).is_empty());
+    let [lost] = &unreplaced(trace, names, plan, &[])[..] else { panic!("not one master") };
+    assert_eq!(names.host_name(lost.victim), "n3");
+    assert_eq!(lost.winner, None);
+    assert!(lost.losers.is_empty());
+}
+
+#[test]
+fn a_replica_that_refuses_to_stand_for_election_counts_as_an_attempt() {
+    let stale_replica = world_of("cluster/stale-replica");
+    let World { trace, names, plan, .. } = &stale_replica;
+    let attempts = failovers(trace, names, plan);
+    assert!(unreplaced(trace, names, plan, &attempts).is_empty());
+    let [attempt] = &attempts[..] else { panic!("{} attempts", attempts.len()) };
+    assert_eq!(names.host_name(attempt.victim), "n1");
+    assert_eq!(attempt.winner, None);
+    let reason = attempt.losers[0].text(names);
+    assert!(reason.starts_with("n4 did not win: its data is too old"), "{reason}");
 }

@@ -207,8 +207,17 @@ impl Claim {
 }
 
 fn sentinel_case(steps: &[(u64, &str)]) -> Case {
-    let deployment = "title = \"t\"\n[replication]\nreplicas = 1\nconfig.repl-diskless-sync-delay = 0\n\
-                      [sentinel]\ndown-after-milliseconds = 1000\n[[client]]\nkind = \"app\"\nrate = 5\n";
+    let deployment = r#"
+        title = "t"
+        [replication]
+        replicas = 1
+        config.repl-diskless-sync-delay = 0
+        [sentinel]
+        down-after-milliseconds = 1000
+        [[client]]
+        kind = "app"
+        rate = 5
+    "#;
     let steps = steps.iter().map(|&(at_ms, keys)| Step { at_ms, keys: keys.into() }).collect();
     Case { deployment: deployment.into(), steps }
 }
@@ -216,8 +225,8 @@ fn sentinel_case(steps: &[(u64, &str)]) -> Case {
 #[test]
 fn the_judge_rejects_a_fault_that_came_after_the_loss() {
     let case = sentinel_case(&[
-        (1000, "do.command = { node = \"s1\", run = \"SENTINEL FAILOVER mymaster\" }"),
-        (20_000, "do.kill = \"n1\""),
+        (1000, "do.command = { node = 's1', run = 'SENTINEL FAILOVER mymaster' }"),
+        (20_000, "do.kill = 'n1'"),
     ]);
     let claim = claims(&run(&case, 1, &[])).remove(0);
     assert!(matches!(claim.harm, Harm::Loss { .. }) && claim.blamed == [1000], "{claim:?}");
@@ -227,7 +236,7 @@ fn the_judge_rejects_a_fault_that_came_after_the_loss() {
 
 #[test]
 fn the_judge_wants_both_of_two_faults_that_each_suffice() {
-    let case = sentinel_case(&[(1000, "do.kill = \"n1\""), (1001, "do.pause = \"n1\"")]);
+    let case = sentinel_case(&[(1000, "do.kill = 'n1'"), (1001, "do.pause = 'n1'")]);
     let claim = claims(&run(&case, 1, &[])).remove(0);
     assert_eq!(claim.blamed, [1000, 1001]);
     assert_eq!(Claim { blamed: vec![1000], ..claim }.judge(&case), Ruling::NotTheCause);

@@ -20,7 +20,7 @@ impl Case {
     pub fn text(&self) -> String {
         let mut text = self.deployment.clone();
         for Step { at_ms, keys } in &self.steps {
-            text += &format!("[[step]]\nat = \"{at_ms}ms\"\n{keys}\n");
+            text += &format!("[[step]]\nat = '{at_ms}ms'\n{keys}\n");
         }
         text
     }
@@ -31,29 +31,43 @@ impl Case {
         let replicas = dice.pick(&[1, 1, 2]);
         let timeout = dice.pick(&[1500, 2000, 3000]);
         let config = dice.pick(&[
-            "save = \"\"",
+            "save = ''",
             "repl-diskless-sync-delay = 0",
-            "appendonly = \"yes\"",
-            "appendonly = \"yes\", appendfsync = \"always\"",
+            "appendonly = 'yes'",
+            "appendonly = 'yes', appendfsync = 'always'",
             "min-replicas-to-write = 1, min-replicas-max-lag = 3",
         ]);
-        let mut deployment = format!("title = \"Case {number}\"\n");
-        deployment += dice.pick(&["end = \"40s\"\n", "end = \"40s\"\n", ""]);
-        deployment += &if is_cluster {
+        let end = dice.pick(&["end = '40s'", "end = '40s'", ""]);
+        let data = dice.pick(&["", "", "", "data.size = '2gb'"]);
+        let library = dice.pick(&["plain", "plain", "jedis", "go-redis", "lettuce-7", "ioredis"]);
+        let servers = if is_cluster {
             format!(
-                "[cluster]\nform = \"settled\"\nreplicas-per-master = {replicas}\n\
-                 config = {{ cluster-node-timeout = {timeout}, {config} }}\n"
+                "[cluster]
+                form = 'settled'
+                replicas-per-master = {replicas}
+                config = {{ cluster-node-timeout = {timeout}, {config} }}"
             )
         } else {
             format!(
-                "[replication]\nreplicas = {replicas}\nconfig = {{ {config} }}\n\
-                 [sentinel]\ndown-after-milliseconds = {timeout}\nfailover-timeout = 15000\n"
+                "[replication]
+                replicas = {replicas}
+                config = {{ {config} }}
+                [sentinel]
+                down-after-milliseconds = {timeout}
+                failover-timeout = 15000"
             )
         };
-        deployment += dice.pick(&["", "", "", "[data]\nsize = \"2gb\"\n"]);
-        let library = dice.pick(&["plain", "plain", "jedis", "go-redis", "lettuce-7", "ioredis"]);
-        deployment += &format!(
-            "[[client]]\nkind = \"app\"\nname = \"web\"\nrate = 30\nlibrary = \"{library}\"\n"
+        let deployment = format!(
+            "title = 'Case {number}'
+            {end}
+            {data}
+            {servers}
+            [[client]]
+            kind = 'app'
+            name = 'web'
+            rate = 30
+            library = '{library}'
+            "
         );
         let mut steps = Vec::new();
         let mut at_ms = 1000;
@@ -76,26 +90,26 @@ impl Dice {
         let (replica, other) = if is_cluster { ("n4", "n2") } else { ("n2", "s1") };
         let node = self.pick(&["n1", "n1", "n1", replica, other]);
         let server = self.pick(&["n1", "n1", replica]);
-        let lasts = self.pick(&["", "\nfor = \"1s\"", "\nfor = \"5s\"", "\nfor = \"12s\""]);
+        let lasts = self.pick(&["", "\nfor = '1s'", "\nfor = '5s'", "\nfor = '12s'"]);
         let handover = if is_cluster {
             let mode = self.pick(&["", " FORCE", " TAKEOVER"]);
-            format!("do.command = {{ node = \"n4\", run = \"CLUSTER FAILOVER{mode}\" }}")
+            format!("do.command = {{ node = 'n4', run = 'CLUSTER FAILOVER{mode}' }}")
         } else {
-            "do.command = { node = \"s2\", run = \"SENTINEL FAILOVER mymaster\" }".into()
+            "do.command = { node = 's2', run = 'SENTINEL FAILOVER mymaster' }".into()
         };
         let disk = self.pick(&["keep", "empty"]);
         let faults = [
-            format!("do.kill = \"{node}\"{lasts}"),
-            format!("do.crash = \"{node}\"{lasts}"),
-            format!("do.stop = \"{node}\"{lasts}"),
-            format!("do.pause = \"{node}\"{lasts}"),
-            format!("do.restart = {{ node = \"{server}\", disk = \"{disk}\" }}"),
-            format!("do.cut.from = \"{node}\"{lasts}"),
-            format!("do.cut.from = [\"{node}\", \"web\"]{lasts}"),
-            format!("do.cut = {{ from = \"n1\", to = \"{replica}\" }}{lasts}"),
-            format!("do.slow = {{ from = \"{node}\", extra = \"2s\" }}{lasts}"),
-            format!("do.busy = {{ node = \"{server}\", time = \"6s\" }}"),
-            format!("do.fill-disk = \"{server}\"{lasts}"),
+            format!("do.kill = '{node}'{lasts}"),
+            format!("do.crash = '{node}'{lasts}"),
+            format!("do.stop = '{node}'{lasts}"),
+            format!("do.pause = '{node}'{lasts}"),
+            format!("do.restart = {{ node = '{server}', disk = '{disk}' }}"),
+            format!("do.cut.from = '{node}'{lasts}"),
+            format!("do.cut.from = ['{node}', 'web']{lasts}"),
+            format!("do.cut = {{ from = 'n1', to = '{replica}' }}{lasts}"),
+            format!("do.slow = {{ from = '{node}', extra = '2s' }}{lasts}"),
+            format!("do.busy = {{ node = '{server}', time = '6s' }}"),
+            format!("do.fill-disk = '{server}'{lasts}"),
             handover,
         ];
         faults[self.0.below64(faults.len() as u64) as usize].clone()
