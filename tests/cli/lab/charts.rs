@@ -1,8 +1,6 @@
 //! The chart of `--svg`, and the web page.
 
-use super::compare::partition;
-use super::recovery::{CLUSTER, KILL, lab_in};
-use super::unwrapped;
+use super::{CLUSTER, KILL, Lab, PARTITION, unwrapped};
 
 /// Returns the texts of a chart as one line.
 pub(super) fn texts(svg: &str) -> String {
@@ -11,7 +9,7 @@ pub(super) fn texts(svg: &str) -> String {
 
 #[test]
 fn every_shape_of_experiment_has_a_labelled_chart_of_its_conclusion() {
-    let scenario = format!("end = '4s'\n{CLUSTER}{KILL}");
+    let lab = Lab::new(&["end = '4s'", CLUSTER, KILL]);
     let timeouts = "--sweep cluster-node-timeout=500,700,4s";
     for (options, labels) in [
         ("", &["Downtime (seconds)", "Trials", "median "][..]),
@@ -22,10 +20,9 @@ fn every_shape_of_experiment_has_a_labelled_chart_of_its_conclusion() {
         (&format!("{timeouts} --sweep hz=5,6,7,8,9"), &["Never recovers", "95% conf"]),
         ("--sweep version=redis-7.0,valkey-9.1 --metric failed", &["95% confidence", "Failed"]),
     ] {
-        let dir = tempfile::tempdir().expect("a folder");
         let words = format!("t.toml --trials 2 -q --svg chart.svg {options}");
-        let printed = lab_in(dir.path(), &scenario, &words);
-        let svg = std::fs::read_to_string(dir.path().join("chart.svg")).expect("a chart");
+        let printed = lab.run(&words);
+        let svg = lab.read("chart.svg");
         assert!(svg.starts_with("<svg width=\"1280\" height=\"720\"") && !svg.contains("NaN"));
         let texts = texts(&svg);
         let sentence = printed.out.split(['\n', '.']).next().expect("an answer");
@@ -38,14 +35,13 @@ fn every_shape_of_experiment_has_a_labelled_chart_of_its_conclusion() {
 
 #[test]
 fn the_page_opens_with_the_scorecard_and_its_chart_and_keeps_text_as_text() {
-    let dir = tempfile::tempdir().expect("a folder");
-    let scenario = partition().replace("title = 't'", "title = '<script>&'");
+    let lab = Lab::new(&[PARTITION]);
+    lab.write("t.toml", &format!("title = '<script>&'{PARTITION}"));
     let words = "t.toml --trials 10 --sweep client.wait=off,1 --out out --html en.html";
-    lab_in(dir.path(), &scenario, words);
-    lab_in(dir.path(), &scenario, "merge out --lang zh --html zh.html --svg zh.svg");
-    let read = |name: &str| std::fs::read_to_string(dir.path().join(name)).expect(name);
+    lab.run(words);
+    lab.run("merge out --lang zh --html zh.html --svg zh.svg");
 
-    let page = read("en.html");
+    let page = lab.read("en.html");
     let (_, body) = page.split_once("<body>\n").expect("a body");
     let (opening, rest) = body.split_once("<figure>").expect("a chart");
     assert!(opening.starts_with("<h1>A trade-off: with client.wait=off, 10 of 10"), "{opening}");
@@ -54,9 +50,11 @@ fn the_page_opens_with_the_scorecard_and_its_chart_and_keeps_text_as_text() {
     assert!(chart.contains("Lost writes") && chart.contains("Longest gap (seconds)"));
     assert!(chart.contains("<a download="));
     assert!(page.contains("<h2>Downtime</h2>") && !page.contains("pfail_first"));
-    assert!(read("zh.html").contains("<h2>不可用总时长</h2>"));
-    assert!(texts(&read("zh.svg")).contains("丢失的写入数"));
+    assert!(lab.read("zh.html").contains("<h2>不可用总时长</h2>"));
+    assert!(texts(&lab.read("zh.svg")).contains("丢失的写入数"));
     for name in ["en.html", "zh.html", "zh.svg"] {
-        assert!(!read(name).contains("<script") && read(name).contains("&lt;script&gt;&amp;"));
+        assert!(
+            !lab.read(name).contains("<script") && lab.read(name).contains("&lt;script&gt;&amp;")
+        );
     }
 }

@@ -10,6 +10,7 @@ use std::time::Duration;
 use rustix::process::{Pid, Signal, kill_process};
 use slotscope::base::rng::mix;
 
+use super::{Lab, QUICK};
 use crate::support::broken::setting;
 use crate::support::program::PROGRAM;
 use crate::support::sweep;
@@ -26,7 +27,7 @@ enum Interruption {
 
 /// An experiment that is interrupted until it is complete.
 struct Run {
-    file: String,
+    file: PathBuf,
     out: PathBuf,
     /// The rows after the last interruption.
     kept: Vec<String>,
@@ -41,7 +42,8 @@ impl Run {
     fn start(&self, blocks: &str) -> Child {
         let limited = "trap '' XFSZ; ulimit -f \"$0\"; exec \"$@\"";
         Command::new("sh")
-            .args(["-c", limited, blocks, PROGRAM, "lab", &self.file])
+            .args(["-c", limited, blocks, PROGRAM, "lab"])
+            .arg(&self.file)
             .args(["--trials", TRIALS, "--threads", "2", "--resume", "--out"])
             .arg(&self.out)
             .stdout(Stdio::null())
@@ -92,12 +94,9 @@ fn reports(out: &Path) -> Vec<Option<Vec<u8>>> {
 #[test]
 fn interrupted_runs_keep_each_finished_trial_once() {
     let rounds = setting("SLOTSCOPE_KILLS").unwrap_or(sweep::choose(3, 16));
-    let dir = tempfile::tempdir().expect("a folder");
-    let new = |name: String| Run {
-        file: super::scenario(dir.path()),
-        out: dir.path().join(name),
-        kept: Vec::new(),
-    };
+    let lab = Lab::new(&[QUICK]);
+    let new =
+        |name: String| Run { file: lab.path("t.toml"), out: lab.path(&name), kept: Vec::new() };
     let whole = new("whole".into());
     assert!(whole.start("unlimited").wait().is_ok_and(|s| s.success()));
     let expected = reports(&whole.out);

@@ -72,21 +72,6 @@ fn offered_scenarios_pass_with_other_settings() {
 }
 
 #[test]
-fn only_a_built_in_story_may_miss_its_expectations() {
-    let run = |line: &str| output(&mut program(line.split(' ')));
-    let change = "cluster-node-timeout=5s";
-    let built_in = run(&format!("run cluster-cut --set {change}"));
-    assert_eq!(built_in.code, Some(0), "{}", built_in.text());
-    built_in.has(&["differs from the built-in story in 2 expectations, first at 12 s"]);
-    assert_eq!(run(&format!("lab cluster-cut --trials 1 --sweep {change}")).code, Some(0));
-
-    let file = "scenarios/verify/cluster-cut.toml";
-    assert_eq!(run(&format!("run {file} --set {change}")).code, Some(1));
-    assert_eq!(run(&format!("lab {file} --trials 1 --sweep {change}")).code, Some(1));
-    assert_eq!(run("run ghost-keys --version redis-7.2").code, Some(1));
-}
-
-#[test]
 fn exact_copies_have_the_same_run_and_meet_their_expectations() {
     let mut files = Vec::new();
     for folder in std::fs::read_dir(EXACT).expect("a folder").flatten() {

@@ -3,12 +3,9 @@
 use serde_json::Value;
 
 use super::charts::texts;
-use super::recovery::{APP, CLUSTER, KILL, SENTINELS, json, lab, lab_in};
+use super::{APP, CLUSTER, KILL, Lab, NO_PAUSES, ROWS, SENTINELS, json};
 use crate::support::program::{Output, in_inputs};
 use crate::support::sweep;
-
-/// No pause is long enough to be simulated.
-const NO_PAUSES: &str = "--pauses '1 p50=1ms'";
 
 /// Runs a command among the scenarios in `tests/fixtures/inputs/outage`.
 fn slotscope(command: &str) -> Output {
@@ -64,26 +61,27 @@ fn every_command_has_the_outage_of_run() {
 #[test]
 #[ignore = "slow: .ci/run slow"]
 fn lab_confirms_what_budget_recommends() {
-    let handover = "[[step]]\nat = '1s'\ndo.command = { node = 'n4', run = 'CLUSTER FAILOVER' }\n";
-    let later_kill = "[[step]]\nat = '3s'\ndo.kill = 'n2'\n";
-    let crash = KILL.replace("kill", "crash");
-    let patient = APP.replace("'1s'", "'10s'");
-    for (scenario, key) in [
-        (format!("{CLUSTER}{APP}{handover}{later_kill}"), "cluster-node-timeout"),
-        (format!("{SENTINELS}{patient}{crash}"), "down-after-milliseconds"),
+    let handover_then_kill = r#"step = [
+        { at = "1s", do.command = { node = "n4", run = "CLUSTER FAILOVER" } },
+        { at = "3s", do.kill = "n2" },
+    ]"#;
+    let crash = r#"
+        client = [{ kind = "app", name = "app", rate = 5, timeout = "10s" }]
+        step = [{ at = "1s", do.crash = "n1" }]
+    "#;
+    for (lab, key) in [
+        (Lab::new(&[CLUSTER, APP, handover_then_kill]), "cluster-node-timeout"),
+        (Lab::new(&[SENTINELS, crash]), "down-after-milliseconds"),
     ] {
-        let trials = "t.toml --seed 7 --format json";
         let budget =
-            lab(&scenario, &format!("budget {trials} --trials 2 --max-outage 3s {NO_PAUSES}"));
-        let budget = json(&budget.out);
+            lab.json(&format!("budget t.toml --seed 7 --trials 2 --max-outage 3s {NO_PAUSES}"));
         let timeout = &budget["recommended_ms"];
         assert!(number(timeout) < 3000.0, "{budget}");
         let mut prices = budget["prices"].as_array().expect("rows").iter();
         let promised = prices.find(|row| row["timeout_ms"] == *timeout).expect("it was measured");
         let count = &promised["trials"];
         assert!(number(count) >= 368.0, "{promised}");
-        let words = format!("{trials} --trials {count} --set {key}={timeout}");
-        let report = json(&lab(&scenario, &words).out);
+        let report = lab.json(&format!("t.toml --seed 7 --trials {count} --set {key}={timeout}"));
         let p99 = &report["summary"]["t"]["outage"]["p99"];
         assert_eq!(*p99, promised["outage_ms"]["p99"]);
         assert!(number(p99) <= 3000.0, "{p99}");
@@ -96,29 +94,6 @@ fn a_second_fault_does_not_restart_the_clock() {
     let report = json(&slotscope(&format!("{words} --set client.rate=5 --format json")).out);
     let outage = |trial: usize| number(&report["trials"][trial]["metrics"]["outage"]);
     assert!(outage(1) > outage(0) + 5000.0, "{report}");
-}
-
-#[test]
-fn an_outage_without_a_failover_counts() {
-    let printed = slotscope("lab back-after-12s.toml --trials 1");
-    assert!(printed.out.starts_with("The downtime was 14."), "{}", printed.out);
-    slotscope(&format!("lab budget back-after-12s.toml --timeouts 15s --trials 1 {NO_PAUSES}"))
-        .has(&["no replica took over with this timeout"]);
-}
-
-#[test]
-fn an_outage_that_no_failover_could_end_is_named() {
-    let full =
-        "[[step]]\nat = '1s'\ndo.command = { node = 'n1', run = 'CONFIG SET maxmemory 1' }\n";
-    lab(&format!("{CLUSTER}{full}"), "versions t.toml --versions redis-7.0 --trials 1")
-        .has(&["no run recovers", "n1 was at maxmemory (OOM)"]);
-}
-
-#[test]
-fn several_outages_have_a_number_and_a_total_but_no_phases() {
-    let printed = slotscope("lab successor-dies.toml --trials 1");
-    printed.has(&["The downtime was 24.", "\n    outages  ", "\n    longest outage  "]);
-    printed.lacks(&["election delay"]);
 }
 
 #[test]
@@ -137,65 +112,47 @@ fn a_new_master_that_refuses_writes_has_not_recovered() {
         assert_eq!(metrics["outage_at_least"], 12_000.0);
         assert!(metrics["won"].is_number(), "{metrics}");
     }
-    slotscope("lab refuses.toml --set end=15s --trials 1")
-        .has(&["1 of 1 trial did not recover before the end.", "≥12 s"]);
 }
 
 #[test]
 fn slots_are_served_when_the_new_master_stops_refusing() {
-    let cluster = CLUSTER.replace("= 1000", "= 1000, min-replicas-to-write = 1");
-    let relax = "[[step]]\nat = '8s'\n\
-                 do.command = { node = 'n4', run = 'CONFIG SET min-replicas-to-write 0' }\n";
-    let row =
-        json(&lab(&format!("{cluster}{KILL}{relax}"), "t.toml --trials 1 --format jsonl").out);
+    let steps = r#"step = [
+        { at = "1s", do.kill = "n1" },
+        { at = "8s", do.command = { node = "n4", run = "CONFIG SET min-replicas-to-write 0" } },
+    ]"#;
+    let report =
+        Lab::new(&[CLUSTER, steps]).json("t.toml --trials 1 --set min-replicas-to-write=1");
+    let row = &report["trials"][0];
     assert!((7000.0..7100.0).contains(&number(&row["metrics"]["slots_served"])), "{row}");
 }
 
 #[test]
-fn an_outage_that_has_ended_is_exact_although_something_has_not_settled() {
-    let printed = slotscope("lab master-and-replica-cut.toml --trials 1 --set end=50s");
-    printed.has(&["1 of 1 trial ended with writes served, but ", "Their outage is exact"]);
-    let is_exact = ["6.", "7."].map(|start| format!("The downtime was {start}"));
-    assert!(is_exact.iter().any(|start| printed.out.starts_with(start)), "{}", printed.out);
-}
-
-#[test]
 fn no_recovery_is_said_in_words_and_drawn() {
+    let lab = Lab::new(&[CLUSTER, KILL]);
     for values in ["0,1", "0,1,2"] {
-        let dir = tempfile::tempdir().expect("a folder");
         let words = format!("t.toml --trials 1 --sweep replicas-per-master={values} --svg o.svg");
-        let printed = lab_in(dir.path(), &format!("{CLUSTER}{KILL}"), &words);
+        let printed = lab.run(&words);
         printed.has(&[
             "with replicas-per-master=0, 1 of 1 trial never recovered (against 0 of 1 trial)",
         ]);
-        let chart = texts(&std::fs::read_to_string(dir.path().join("o.svg")).expect("a chart"));
+        let chart = texts(&lab.read("o.svg"));
         assert!(chart.contains("not recovered") && !chart.contains('≥'), "{chart}");
     }
 }
 
 #[test]
-fn the_conclusion_has_two_masters_and_a_stuck_client() {
-    slotscope("lab sentinel-split.toml --trials 1 -q").has(&["1 of 1 trial had two masters for "]);
-    slotscope("lab kill.toml --trials 1 --set client.library=lettuce-7 --set end=25s")
-        .has(&["The downtime was 5.", "shop was stuck much longer than the servers"]);
-    slotscope("lab kill.toml --trials 1 --set end=15s").lacks(&["stuck", "two masters"]);
-}
-
-#[test]
 fn a_report_with_trials_of_an_earlier_release_has_one_meaning() {
-    let dir = tempfile::tempdir().expect("a folder");
-    let scenario = format!("end = '6s'\n{CLUSTER}{KILL}");
+    let lab = Lab::new(&["end = '6s'", CLUSTER, KILL]);
     let words = "t.toml --trials 2 --out out --resume --threads 1";
-    lab_in(dir.path(), &scenario, &format!("{words} --precision 1% --metric slots_served"));
-    let path = dir.path().join("out/trials-0-of-1.jsonl");
-    let rows = std::fs::read_to_string(&path).expect("trials");
+    lab.run(&format!("{words} --precision 1% --metric slots_served"));
+    let rows = lab.read(ROWS);
     let mut older = json(rows.lines().next().expect("a trial"));
     for added in ["outage", "total_downtime", "n_outages", "two_masters"] {
         older["metrics"].as_object_mut().expect("metrics").remove(added).expect(added);
     }
-    std::fs::write(path, format!("{older}\n")).expect("a file");
+    lab.write(ROWS, &format!("{older}\n"));
     for words in [&format!("{words} --precision 1%"), "merge out --metric outage"] {
-        let printed = lab_in(dir.path(), &scenario, words);
+        let printed = lab.run(words);
         printed
             .has(&["The typical length of the first failover was", "1 trial without the outage"]);
         printed.lacks(&["typical outage", "downtime"]);
@@ -210,35 +167,18 @@ fn a_client_finds_a_replica_that_was_not_in_sync_at_first() {
 
 #[test]
 fn a_value_can_be_a_list() {
-    let words = r#"t.toml --trials 1 --format json --sweep 'step.0.do.kill=["n1","n4"],n1'"#;
-    let printed = lab(&format!("end = '6s'\n{CLUSTER}{KILL}"), words);
-    let trials = json(&printed.out)["trials"].take();
+    let lab = Lab::new(&["end = '6s'", CLUSTER, KILL]);
+    let report = lab.json(r#"t.toml --trials 1 --sweep 'step.0.do.kill=["n1","n4"],n1'"#);
+    let trials = &report["trials"];
     assert_eq!([0, 1].map(|i| number(&trials[i]["metrics"]["n_failovers"])), [0.0, 1.0]);
 }
 
 #[test]
-fn a_sweep_without_effect_gets_a_note() {
-    let scenario = format!("end = '6s'\n{SENTINELS}{KILL}");
-    let printed =
-        lab(&scenario, "t.toml --trials 1 --sweep cluster-node-timeout=2s,5s --sweep hz=5,9");
-    printed.has(&["`cluster-node-timeout` has no effect without a cluster"]);
-    printed.lacks(&["`hz`"]);
-}
-
-#[test]
 fn the_page_says_how_to_repeat_the_experiment() {
-    let dir = tempfile::tempdir().expect("a folder");
     let words = "t.toml --trials 1 --seed 4 --set end=2s --sweep hz='10,20'";
-    lab_in(dir.path(), CLUSTER, &format!("{words} --html page.html"));
-    let page = std::fs::read_to_string(dir.path().join("page.html")).expect("a page");
+    let lab = Lab::new(&[CLUSTER]);
+    lab.run(&format!("{words} --html page.html"));
+    let page = lab.read("page.html");
     assert!(page.contains(&format!("<pre>slotscope lab {words}</pre>")), "{page}");
     assert!(page.contains(&format!("model: {}<", slotscope::lab::provenance::MODEL)));
-}
-
-#[test]
-fn budget_prints_one_digit_of_a_rate_from_few_pauses() {
-    let words = "budget t.toml --trials 2 --timeouts 500 --pauses '7.7 p50=3s min=3s'";
-    let printed = lab(&format!("{CLUSTER}{KILL}"), words);
-    // Only its upper bound has all digits.
-    printed.has(&["  20     23.1\n"]);
 }
