@@ -2,7 +2,7 @@
 
 #![allow(clippy::disallowed_types, clippy::disallowed_methods)] // real servers run on real time
 
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::process::Command;
 
 use slotscope::fidelity::wall_clock::servers::{self, Ports};
@@ -29,9 +29,8 @@ struct Deployment {
 
 impl Deployment {
     /// Exports a scenario. In the texts, PASSWORD is replaced by the password and PORT by the first
-    /// of `count` ports. `watcher` is the sentinel.conf of three sentinels, which use the last
-    /// three ports.
-    fn export(scenario: &str, watcher: &str, count: u16) -> (Deployment, String) {
+    /// of `count` ports. Three sentinels get `sentinel_conf` and the last three ports.
+    fn export(scenario: &str, sentinel_conf: &str, count: u16) -> (Deployment, String) {
         let (port, ports) = free_port_range(usize::from(count));
         let dir = tempfile::tempdir().expect("a folder");
         let file = dir.path().join("scenario.toml");
@@ -39,18 +38,14 @@ impl Deployment {
             .replace("PASSWORD", &format!("'''{PASSWORD}'''"))
             .replace("PORT", &port.to_string());
         std::fs::write(&file, text).expect("written");
-        for k in 1..=3 {
-            let text = format!("port {}\n{watcher}", port + count - 4 + k)
+        for sentinel in 1..=3 {
+            let text = format!("port {}\n{sentinel_conf}", port + count - 4 + sentinel)
                 .replace("PORT", &port.to_string());
             let text = text.replace("PASSWORD", &quote(PASSWORD.as_bytes()));
-            std::fs::write(dir.path().join(format!("s{k}.conf")), text).expect("written");
+            std::fs::write(dir.path().join(format!("s{sentinel}.conf")), text).expect("written");
         }
-        let output = output(&mut program([
-            Path::new("export"),
-            &file,
-            Path::new("--deploy"),
-            &dir.path().join("d"),
-        ]));
+        let output =
+            output(program(["export"]).arg(file).arg("--deploy").arg(dir.path().join("d")));
         assert_eq!(output.code, Some(0), "{}", output.err);
         (Deployment { dir, _ports: ports }, output.out)
     }
@@ -72,7 +67,7 @@ impl Deployment {
     }
 
     /// Returns a node's reply, asked with or without the password.
-    fn ask(&self, node: &str, knows: bool, words: &[&str]) -> String {
+    fn ask(&self, node: &str, with_password: bool, words: &[&str]) -> String {
         let conf = ["redis.conf", "sentinel.conf"]
             .iter()
             .find_map(|f| std::fs::read_to_string(self.home().join(node).join(f)).ok());
@@ -80,7 +75,7 @@ impl Deployment {
         let port = conf.lines().find_map(|l| l.strip_prefix("port ")).expect("a port");
         let mut cli = Command::new("redis-cli");
         cli.args(["-h", "127.0.0.1", "-p", port]).args(words).env_remove("REDISCLI_AUTH");
-        if knows {
+        if with_password {
             cli.env("REDISCLI_AUTH", PASSWORD);
         }
         String::from_utf8_lossy(&cli.output().expect("redis-cli runs").stdout).into_owned()
@@ -112,41 +107,28 @@ fn starts_and_forms_a_cluster_with_a_password() {
         skip(&why);
         return;
     }
-    let (d, _) = Deployment::export(
-        "title = \"t\"\n[cluster]\nmasters = 3\nreplicas-per-master = 1\nbase-port = PORT\nconfig \
-         = { requirepass = PASSWORD, masterauth = PASSWORD, save = \"\" }\n",
-        "",
-        6,
+    let scenario = r#"
+        title = "Cluster"
+        cluster.base-port = PORT
+        cluster.config = { requirepass = PASSWORD, masterauth = PASSWORD, save = "" }
+    "#;
+    let (deployment, _) = Deployment::export(scenario, "", 6);
+    deployment.script(&["start"]);
+    assert!(
+        deployment.ask("n1", false, &["PING"]).starts_with("NOAUTH"),
+        "a password is asked for"
     );
-    d.script(&["start"]);
-    assert!(d.ask("n1", false, &["PING"]).starts_with("NOAUTH"), "a password is asked for");
-    assert!(d.script(&["create"]).contains("All 16384 slots covered"));
-    d.wait_for("n4", &["INFO", "replication"], "master_link_status:up");
-    d.wait_for("n1", &["CLUSTER", "INFO"], "cluster_state:ok");
-    let status = d.script(&["status"]);
+    assert!(deployment.script(&["create"]).contains("All 16384 slots covered"));
+    deployment.wait_for("n4", &["INFO", "replication"], "master_link_status:up");
+    deployment.wait_for("n1", &["CLUSTER", "INFO"], "cluster_state:ok");
+    let status = deployment.script(&["status"]);
     assert_eq!(
         (status.matches("master").count(), status.matches("slave").count()),
         (3, 3),
         "{status}"
     );
-    d.script(&["stop"]);
-    assert_eq!(d.ask("n1", true, &["PING"]), "");
-}
-
-#[test]
-fn writes_only_directives_that_the_version_supports() {
-    for (version, knows) in [("valkey-9.0", true), ("redis-7.0", false)] {
-        let text = format!(
-            "title = \"t\"\n[cluster]\nversion = \"{version}\"\nbase-port = PORT\nconfig = {{ \
-             cluster-databases = 4 }}\n"
-        );
-        let (d, _) = Deployment::export(&text, "", 6);
-        let conf =
-            std::fs::read_to_string(d.home().join("n1/redis.conf")).expect("a configuration");
-        assert_eq!(conf.contains("\ncluster-databases 4\n"), knows, "{version}: {conf}");
-        let script = std::fs::read_to_string(d.home().join("deploy.sh")).expect("a script");
-        assert_eq!(script.contains("valkey-server"), knows, "{version}");
-    }
+    deployment.script(&["stop"]);
+    assert_eq!(deployment.ask("n1", true, &["PING"]), "");
 }
 
 #[test]
@@ -155,18 +137,26 @@ fn sentinels_with_a_password_monitor_their_master() {
         skip(&why);
         return;
     }
-    let (d, printed) = Deployment::export(
-        "title = \"t\"\n[replication]\nreplicas = 1\nbase-port = PORT\nconfig = { requirepass = \
-         PASSWORD, masterauth = PASSWORD, save = \"\" }\n[sentinel]\nconf-files = [\"s1.conf\", \
-         \"s2.conf\", \"s3.conf\"]\n",
-        "requirepass PASSWORD\nsentinel monitor m 127.0.0.1 PORT 2\nsentinel auth-pass m \
-         PASSWORD\n",
-        5,
-    );
+    let scenario = r#"
+        title = "Sentinel"
+        replication.replicas = 1
+        replication.base-port = PORT
+        replication.config = { requirepass = PASSWORD, masterauth = PASSWORD, save = "" }
+        sentinel.conf-files = ["s1.conf", "s2.conf", "s3.conf"]
+    "#;
+    let sentinel_conf = "
+        requirepass PASSWORD
+        sentinel monitor m 127.0.0.1 PORT 2
+        sentinel auth-pass m PASSWORD
+    ";
+    let (deployment, printed) = Deployment::export(scenario, sentinel_conf, 5);
     assert!(printed.contains("s1 starts only once"), "Redis loses the quotes: {printed}");
-    d.script(&["start"]);
-    assert!(d.ask("s1", false, &["PING"]).starts_with("NOAUTH"), "a password is asked for");
-    d.wait_for("n2", &["INFO", "replication"], "master_link_status:up");
-    d.wait_for("s1", &["INFO", "sentinel"], "status=ok,address=127.0.0.1");
-    d.wait_for("s1", &["INFO", "sentinel"], "slaves=1,sentinels=3");
+    deployment.script(&["start"]);
+    assert!(
+        deployment.ask("s1", false, &["PING"]).starts_with("NOAUTH"),
+        "a password is asked for"
+    );
+    deployment.wait_for("n2", &["INFO", "replication"], "master_link_status:up");
+    deployment.wait_for("s1", &["INFO", "sentinel"], "status=ok,address=127.0.0.1");
+    deployment.wait_for("s1", &["INFO", "sentinel"], "slaves=1,sentinels=3");
 }

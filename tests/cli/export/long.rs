@@ -1,53 +1,30 @@
-//! Exports of long runs: memory does not grow with the number of writes, and runs beyond the limits
-//! are rejected immediately.
+//! The memory of an export does not grow with the number of writes.
 
 #![allow(clippy::disallowed_types, clippy::disallowed_methods)] // processes run on real time
 
-use std::path::{Path, PathBuf};
-
-use crate::support::memory::{self, Measured};
+use crate::support::memory;
 use crate::support::program::program;
-use crate::support::transcript::transcripts;
 
-transcripts![too_long];
-
-/// Writes a scenario in which a master is killed while a client sends 500 writes a second.
-fn scenario(dir: &Path, end: &str) -> PathBuf {
-    let path = dir.join("long.toml");
-    let text = format!(
-        "title = \"long\"\nend = \"{end}\"\n[cluster]\nmasters = 3\nreplicas-per-master = \
-         1\nconfig = {{ cluster-node-timeout = 2000 }}\nform = \"nodes.conf\"\n[[client]]\nkind = \
-         \"app\"\nrate = 500\n[[step]]\nat = \"5s\"\ndo.kill = \"n1\"\n"
-    );
-    std::fs::write(&path, text).expect("written");
-    path
-}
-
-fn slotscope(words: &[&Path]) -> Measured {
-    memory::run(&mut program(words))
-}
+const SCENARIO: &str = r#"
+title = "A failover with 500 writes a second"
+end = "80s"
+cluster = { form = "nodes.conf", config.cluster-node-timeout = 2000 }
+client = [{ kind = "app", rate = 500 }]
+step = [{ at = "5s", do.kill = "n1" }]
+"#;
+const MEMORY_LIMIT: u64 = 160 << 20;
 
 #[test]
 #[ignore = "slow: .ci/run slow"]
 fn exports_use_no_more_memory_for_more_writes() {
-    const MOST: u64 = 160 << 20;
     let dir = tempfile::tempdir().expect("a folder");
-    let file = scenario(dir.path(), "80s");
-    let page = dir.path().join("page.html");
-    let picture = dir.path().join("picture.svg");
-    let output = slotscope(&["export".as_ref(), &file, "--html".as_ref(), &page]);
-    assert_eq!(output.code, Some(0), "{}", output.text);
-    assert!(output.peak < MOST, "{} MiB", output.peak >> 20);
-    let size = std::fs::metadata(&page).expect("a page").len();
+    std::fs::write(dir.path().join("long.toml"), SCENARIO).expect("written");
+    for line in ["export long.toml --html page.html", "shot long.toml --at 80s --svg picture.svg"] {
+        let run = memory::run(program(line.split(' ')).current_dir(&dir));
+        assert_eq!(run.code, Some(0), "{}", run.text);
+        assert!(run.text.contains("Wrote "), "{}", run.text);
+        assert!(run.peak < MEMORY_LIMIT, "{line}: {} MiB", run.peak >> 20);
+    }
+    let size = std::fs::metadata(dir.path().join("page.html")).expect("a page").len();
     assert!(size < 4_000_000, "the run is compressed: {size} bytes");
-    let output = slotscope(&[
-        "shot".as_ref(),
-        &file,
-        "--at".as_ref(),
-        "80s".as_ref(),
-        "--svg".as_ref(),
-        &picture,
-    ]);
-    assert!(output.code == Some(0) && output.text.starts_with("Wrote "), "{}", output.text);
-    assert!(output.peak < MOST, "{} MiB", output.peak >> 20);
 }

@@ -4,23 +4,17 @@ mod deploy;
 mod long;
 
 use crate::support::program::{output, program};
+use crate::support::transcript::transcripts;
+
+transcripts![pictures, too_long, versions,];
 
 #[test]
 #[ignore = "slow: .ci/run slow"]
 fn web_sites_and_pages_need_the_engine_to_run() {
     let dir = tempfile::tempdir().expect("a folder");
     let site = dir.path().join("site");
-    let page = dir.path().join("page.html");
-    let exported = |option: &str, to: &std::path::Path| {
-        output(&mut program([
-            "export".as_ref(),
-            "sandbox".as_ref(),
-            option.as_ref(),
-            to.as_os_str(),
-        ]))
-    };
-    let page = exported("--html", &page);
-    let whole = exported("--site", &site);
+    let page = output(program(["export", "sandbox", "--html", "page.html"]).current_dir(&dir));
+    let whole = output(program(["export", "sandbox", "--site"]).arg(&site));
     assert_eq!(page.code, Some(0), "{}", page.err);
     page.has(&["page.html (", " kB). It replays the run offline."]);
     if site.join("engine.js").exists() {
@@ -60,19 +54,4 @@ fn unpacked(base64: &str) -> serde_json::Value {
     }
     let json = miniz_oxide::inflate::decompress_to_vec_zlib(&bytes).expect("compressed data");
     serde_json::from_slice(&json).expect("JSON")
-}
-
-#[test]
-fn a_picture_on_standard_output_is_not_followed_by_a_report() {
-    let picture = output(&mut program(["export", "sandbox", "--svg", "-"])).out;
-    assert!(picture.trim_end().ends_with("</svg>"), "{picture}");
-}
-
-#[test]
-fn a_bad_console_line_is_refused_after_a_good_one() {
-    let args = ["export", "sandbox", "--svg", "-", "--do", "kill n1", "--do"];
-    let refused = output(program(args).arg("kill n99"));
-    assert_ne!(refused.code, Some(0));
-    refused.has(&["--do `kill n99`"]);
-    assert_eq!(output(program(args).arg("kill n2")).code, Some(0));
 }
