@@ -29,15 +29,6 @@ impl Workdir {
         Workdir(dir)
     }
 
-    /// Returns a working directory whose folder `out` was saved in format 1.
-    fn format1(name: &str) -> Workdir {
-        let dir = Workdir::new();
-        fs::create_dir(dir.path("out")).expect("a folder");
-        let fixture = format!("{FIXTURES}/format1-{name}.json");
-        fs::copy(fixture, dir.path("out/search.json")).expect("copied");
-        dir
-    }
-
     pub fn path(&self, name: &str) -> PathBuf {
         self.0.path().join(name)
     }
@@ -121,37 +112,6 @@ fn stop(child: Child, signal: Signal) -> Output {
 }
 
 #[test]
-fn every_option_that_changes_the_results_is_compared() {
-    let dir = Workdir::new();
-    let same = format!("{PAIR} --seeds 6..7 --known known.txt");
-    let first = dir.hunt(&same);
-    first.has(&["2 seeds run: no new violation was found", "1 seed with a known violation"]);
-    fs::write(dir.path("other.txt"), "epoch-grows: n1 went from 2 to 1").expect("written");
-    for (words, difference) in [
-        (
-            format!("{PAIR} --seeds 6..7"),
-            "--known: `one-win-per-epoch: n# won with the votes of epoch # a second time` only then",
-        ),
-        (same.replace("known.txt", "other.txt"), "then, `epoch-grows: n# went from # to` now"),
-        (same.replace("6..7", "5..7"), "the first seed: 6 then, 5 now"),
-        (same.replace("force,restart", "kill"), "--faults: force restart then, kill now"),
-        (format!("{same} --check epoch-grows"), "--check: none then, epoch-grows now"),
-        (format!("{same} --version redis-7.2"), "redis-7.2"),
-        (format!("{same} --orders"), "--orders: off then, on now"),
-    ] {
-        dir.assert_refused(&words, &["out belongs to another search\n", difference]);
-    }
-
-    // None of this changes the results.
-    dir.edit("known.txt", "epoch 3", "epoch 9");
-    dir.edit("pair.toml", "[cluster]", "# A comment.\n\n[cluster]");
-    assert_eq!(dir.hunt(&format!("{same} --threads 1 --for 1h")).text(), first.text());
-
-    dir.edit("pair.toml", "masters = 1", "masters = 3");
-    dir.assert_refused(&same, &["the scenario: `masters = 1` then, `masters = 3` now"]);
-}
-
-#[test]
 fn the_servers_that_verify_reports_are_compared() {
     if let Some(why) = slotscope::fidelity::wall_clock::servers::missing() {
         crate::support::skip(&why);
@@ -163,27 +123,6 @@ fn the_servers_that_verify_reports_are_compared() {
     dir.assert_refused(
         &format!("{words} --verify redis-server"),
         &["--verify: none then, redis-server"],
-    );
-}
-
-#[test]
-fn the_files_of_the_scenario_are_compared() {
-    let dir = Workdir::new();
-    let conf = |port: u16| {
-        format!("port {port}\ncluster-enabled yes\nrequirepass hunter2\ninclude common.conf\n")
-    };
-    fs::write(dir.path("a.conf"), conf(7000)).expect("written");
-    fs::write(dir.path("common.conf"), "cluster-node-timeout 1000\n").expect("written");
-    let scenario = "title = \"t\"\n[cluster]\nmasters = 1\nreplicas-per-master = 0\n\
-                    form = \"nodes.conf\"\nconf-files = [\"a.conf\"]\n";
-    fs::write(dir.path("own.toml"), scenario).expect("written");
-    let words = "own.toml --faults pause --seeds 1..1";
-    dir.hunt(words).has(&["1 seed run:"]);
-    assert!(dir.files().values().all(|text| !text.contains("hunter2")));
-    dir.edit("common.conf", "1000", "2000");
-    dir.assert_refused(
-        words,
-        &["a.conf: `cluster-node-timeout 1000` then, `cluster-node-timeout 2000`"],
     );
 }
 
@@ -245,22 +184,6 @@ fn a_finding_is_mentioned_even_if_its_report_was_interrupted() {
 }
 
 #[test]
-fn the_heading_names_the_seeds_in_the_table() {
-    let dir = Workdir::new();
-    let search = |more: &str| dir.hunt(&format!("{PAIR} {more}"));
-    search("--seeds 0..5 --for 1us").has(&[
-        "no seeds)",
-        "nothing was checked",
-        "after 0 of 6 seeds",
-    ]);
-    search("--seeds 0..0").has(&["seed 0)", "1 seed run:"]);
-    let all = search("--seeds 0..5");
-    all.has(&["seeds 0 to 5)", "6 seeds run:"]);
-    assert_eq!(search("--seeds 0..1").text(), all.text());
-    search("--seeds 0..9 --for 1us").has(&["seeds 0 to 5)", "after 6 of 10 seeds"]);
-}
-
-#[test]
 fn an_extended_search_equals_one_that_ran_at_once() {
     let extended = Workdir::new();
     let whole = Workdir::new();
@@ -280,23 +203,6 @@ fn a_folder_does_not_depend_on_the_language() {
     mixed.hunt(&words("7..7 --lang zh")).has(&["不变量"]);
     assert_eq!(mixed.hunt(&words("7..8")).text(), english.hunt(&words("7..8")).text());
     assert_eq!(mixed.files(), english.files());
-}
-
-#[test]
-fn the_journal_is_used_only_for_its_own_search_and_only_once() {
-    let dir = Workdir::new();
-    let words = |seeds: &str| format!("{PAIR} --seeds {seeds}");
-    let row = |seed: u64| format!("{{\"seed\":{seed},\"orders\":0,\"outcome\":\"panicked\"}}\n");
-    assert_eq!(dir.hunt(&words("1..2")).code, Some(0));
-    // Seed 2 is already counted, seed 4 finished before seed 3, and seed 5 was cut off.
-    let journal = [&row(2), &row(4), "damaged\n", &row(4), &row(5)[..12]].concat();
-    fs::write(dir.path("out/seeds.jsonl"), journal).expect("written");
-    let resumed = dir.hunt(&words("1..5"));
-    resumed.has(&["4 seeds run:", "panicked: 4\n", "skipped 1 damaged line:"]);
-
-    fs::write(dir.path("out/seeds.jsonl"), row(1)).expect("written");
-    fs::remove_file(dir.path("out/search.json")).expect("removed");
-    dir.hunt(&words("1..2")).has(&["2 seeds run:"]);
 }
 
 #[test]
@@ -339,43 +245,6 @@ fn the_largest_seeds_are_searched_or_rejected() {
     }
 }
 
-/// The fixtures are from model 9, whose runs of small deployments are those of today.
-#[test]
-fn a_folder_in_format_1_is_continued() {
-    let old = Workdir::format1("with-known");
-    let words = format!("{PAIR} --seeds 3..12 --known known.txt");
-    let opened = old.hunt(&format!("{words} --for 1us"));
-    opened.has(&["seeds 3 to 10)", "older version, which did not save --known"]);
-    let new = Workdir::new();
-    assert_eq!(old.hunt(&words).text(), new.hunt(&words).text());
-    old.assert_refused(&format!("{PAIR} --seeds 3..12"), &["a second time` only then"]);
-
-    let with_report = Workdir::format1("with-report").hunt(&format!("{PAIR} --seeds 1..21"));
-    with_report.has(&["21 seeds run:", "out/one-win-per-epoch-7/report.md"]);
-    let with_orders = Workdir::format1("with-orders").hunt("failover.toml --orders --seeds 1..3");
-    with_orders.has(&["3 seeds run:", "at least 2 orders"]);
-}
-
-#[test]
-fn a_folder_in_format_1_is_compared() {
-    let words = format!("{PAIR} --seeds 1..21");
-    Workdir::format1("with-known").assert_refused(&words, &["--known: given then, none now"]);
-    Workdir::format1("with-orders")
-        .assert_refused("failover.toml", &["--orders: on then, off now"]);
-    let dir = Workdir::format1("with-report");
-    dir.assert_refused(&format!("{words} --known known.txt"), &["a second time` only now"]);
-    dir.assert_refused(
-        &format!("{words} --check epoch-grows"),
-        &["--check: none then, epoch-grows now"],
-    );
-    dir.assert_refused(&words.replace("1..", "2.."), &["the first seed: 1 then, 2 now"]);
-    dir.assert_refused("pair.toml --faults kill", &["--faults: force restart then, kill now"]);
-    dir.edit("pair.toml", "masters = 1", "masters = 3");
-    dir.assert_refused(&words, &["the scenario: `masters = 1`"]);
-    dir.edit("out/search.json", "model 9", "model 8");
-    dir.assert_refused(&words, &["the version of the model: 8 then"]);
-}
-
 #[test]
 #[ignore = "slow: .ci/run slow"]
 fn a_deleted_report_is_not_presented_as_written() {
@@ -396,14 +265,4 @@ fn a_search_of_sentinels_from_before_their_writer_continues_without_it() {
     let words = "--faults pause --check no-crashes --seeds";
     assert_eq!(dir.hunt(&format!("earlier.toml {words} 1..1")).code, Some(0));
     dir.hunt(&format!("hunt/sentinel {words} 1..2")).has(&["not violated in 2 seeds"]);
-}
-
-#[test]
-fn a_search_continues_if_only_the_expectations_have_changed() {
-    let dir = Workdir::new();
-    let words = "--faults pause --check no-crashes --seeds";
-    let earlier = include_str!("../../fixtures/exact/cluster/two-replicas.toml");
-    fs::write(dir.path("earlier.toml"), earlier).expect("written");
-    assert_eq!(dir.hunt(&format!("earlier.toml {words} 1..1")).code, Some(0));
-    dir.hunt(&format!("two-replicas {words} 1..2")).has(&["not violated in 2 seeds"]);
 }

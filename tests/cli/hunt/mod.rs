@@ -9,6 +9,7 @@ mod lost_time;
 
 use std::ops::RangeInclusive;
 use std::path::{Path, PathBuf};
+use std::process::Stdio;
 use std::sync::Arc;
 
 use slotscope::base::Dur;
@@ -18,8 +19,22 @@ use slotscope::scenario::{self, Scenario};
 use slotscope::trace::{Fact, Level};
 use slotscope::world::plan::{Action, Step};
 
-use crate::support::program::{output, program, slotscope};
+use crate::support::program::{interrupt, output, program, slotscope};
 use crate::support::sweep;
+use crate::support::transcript::transcripts;
+
+transcripts![
+    continued,
+    format_1,
+    options,
+    other_search,
+    #[ignore = "slow: .ci/run slow"]
+    findings,
+    #[ignore = "slow: .ci/run slow"]
+    known,
+    #[ignore = "slow: .ci/run slow"]
+    versions,
+];
 
 fn root() -> &'static Path {
     Path::new(env!("CARGO_MANIFEST_DIR"))
@@ -34,7 +49,7 @@ fn files() -> Vec<PathBuf> {
     for folder in std::fs::read_dir(root().join("scenarios")).expect("scenarios") {
         let folder = folder.expect("an entry").path();
         let files = std::fs::read_dir(&folder).into_iter().flatten().flatten().map(|e| e.path());
-        found.extend(files.filter(|f| f.extension().is_some_and(|e| e == "toml")));
+        found.extend(files.filter(|file| file.extension().is_some_and(|e| e == "toml")));
     }
     found.sort();
     assert!(found.len() > 60, "{}", found.len());
@@ -45,18 +60,20 @@ fn files() -> Vec<PathBuf> {
 fn written_scenarios_give_the_same_run() {
     for file in sweep::every(8, files()) {
         let name = file.display().to_string();
-        let s = load(&file);
-        let text = scenario::write(&s).unwrap_or_else(|e| panic!("{name}: {e}"));
-        let again = scenario::parse(&s.name, &text, Path::new(""))
+        let scenario = load(&file);
+        let text = scenario::write(&scenario).unwrap_or_else(|e| panic!("{name}: {e}"));
+        let again = scenario::parse(&scenario.name, &text, Path::new(""))
             .unwrap_or_else(|e| panic!("{name}: {e}"));
         assert_eq!(scenario::write(&again).as_ref(), Ok(&text), "{name}: written twice");
         // The same plan and seed give the same run. A plan may differ in where sentinels keep their
         // files, which is not written.
-        let [before, after] = [&s, &again].map(|s| format!("{:?}", s.plan));
+        let [before, after] = [&scenario, &again].map(|scenario| format!("{:?}", scenario.plan));
         if before != after {
-            assert!(s.plan.has_sentinels(), "{name}: another plan:\n{text}");
-            let digest = |s: &Scenario| s.run(s.seed, Level::Headline).world.trace.digest;
-            assert_eq!(digest(&s), digest(&again), "{name}: another run:\n{text}");
+            assert!(scenario.plan.has_sentinels(), "{name}: another plan:\n{text}");
+            let digest = |scenario: &Scenario| {
+                scenario.run(scenario.seed, Level::Headline).world.trace.digest
+            };
+            assert_eq!(digest(&scenario), digest(&again), "{name}: another run:\n{text}");
         }
     }
 }
@@ -116,8 +133,12 @@ const SMALL: usize = 5;
 /// Whether the run meets its expectations and breaks the checks.
 fn shows(scenario: &Scenario, checks: &[&str]) -> bool {
     let outcome = hunt::run(scenario);
-    let broken =
-        |name: &&str| outcome.findings.iter().any(|f| f.is_broken() && f.invariant.name == *name);
+    let broken = |name: &&str| {
+        outcome
+            .findings
+            .iter()
+            .any(|finding| finding.is_broken() && finding.invariant.name == *name)
+    };
     outcome.ok() && checks.iter().all(broken)
 }
 
@@ -165,17 +186,23 @@ fn an_order_of_messages_shows_a_defect_of_a_plain_failover() {
     let dir = tempfile::tempdir().expect("a folder");
     let [file, saved] =
         ["failover.toml", "saved.toml"].map(|name| dir.path().join(name).display().to_string());
-    let text = "title = \"t\"\n[cluster]\nmasters = 1\nreplicas-per-master = 2\nform = \
-                \"nodes.conf\"\nversion = \"redis-8.0\"\nconfig = { cluster-node-timeout = 2000, \
-                repl-diskless-sync-delay = 0 }\n[[step]]\nat = \"1s\"\ndo.command = { node = \
-                \"n2\", run = \"CLUSTER FAILOVER\" }\n";
+    let text = r#"
+        title = "t"
+        [cluster]
+        masters = 1
+        replicas-per-master = 2
+        form = "nodes.conf"
+        version = "redis-8.0"
+        config = { cluster-node-timeout = 2000, repl-diskless-sync-delay = 0 }
+        [[step]]
+        at = "1s"
+        do.command = { node = "n2", run = "CLUSTER FAILOVER" }
+    "#;
     std::fs::write(&file, text).expect("written");
     assert!(hunt::run(&load(Path::new(&file))).ok());
     let (code, text) = slotscope(["hunt", &file, "--orders", "--save", &saved]);
     assert!(code == Some(3) && text.contains("the event `promoted on n2`"), "{text}");
     assert!(shows(&load(Path::new(&saved)), &["replicas-follow-owner"]), "{text}");
-    let (code, text) = slotscope(["hunt", "scenarios/hunt/sentinel.toml", "--orders"]);
-    assert!(code == Some(2) && text.contains("not a cluster"), "{text}");
 }
 
 #[test]
@@ -183,8 +210,9 @@ fn a_cluster_recovers_from_forgetting_and_from_an_upgrade() {
     let base = load(&root().join("scenarios/hunt/cluster.toml"));
     let run = |fault: &str| {
         let outcome = hunt::run(&Hunt::new(&base, &[fault.into()]).expect("a hunt").scenario(1));
-        let judged =
-            |f: &Finding| f.invariant.name == "coverage-returns" && f.held == Judgement::Yes;
+        let judged = |finding: &Finding| {
+            finding.invariant.name == "coverage-returns" && finding.held == Judgement::Yes
+        };
         assert!(
             outcome.ok() && outcome.findings.iter().any(judged),
             "{fault}: {:?}",
@@ -192,15 +220,21 @@ fn a_cluster_recovers_from_forgetting_and_from_an_upgrade() {
         );
         outcome.world
     };
-    let w = run("forget");
-    assert!(w.trace.events.iter().any(|e| matches!(e.fact, Fact::NodeForgotten { .. })));
+    let world = run("forget");
+    assert!(world.trace.events.iter().any(|e| matches!(e.fact, Fact::NodeForgotten { .. })));
     assert!(
-        w.node_hosts().all(|h| w.bus(h).is_some_and(|bus| bus.nodes.len() == w.plan.nodes.len()))
+        world.node_hosts().all(|host| world
+            .bus(host)
+            .is_some_and(|bus| bus.nodes.len() == world.plan.nodes.len()))
     );
-    let w = run("upgrade");
-    assert!(w.plan.nodes.iter().all(|n| n.rules.version.name().starts_with("redis-6.2")));
-    assert!(w.node_hosts().all(|h| w.hosts[h].rules.version == base.plan.nodes[0].rules.version));
-    assert!(w.trace.events.iter().any(|e| matches!(e.fact, Fact::Promoted { .. })));
+    let world = run("upgrade");
+    assert!(world.plan.nodes.iter().all(|node| node.rules.version.name().starts_with("redis-6.2")));
+    assert!(
+        world
+            .node_hosts()
+            .all(|host| world.hosts[host].rules.version == base.plan.nodes[0].rules.version)
+    );
+    assert!(world.trace.events.iter().any(|e| matches!(e.fact, Fact::Promoted { .. })));
 }
 
 #[test]
@@ -209,7 +243,7 @@ fn a_lost_name_stops_resolving_where_sentinels_use_names() {
     let names = ["lost-name".to_string()];
     assert!(Hunt::new(&base, &names).is_err());
     let sentinels =
-        Arc::make_mut(&mut base.plan).nodes.iter_mut().filter_map(|n| n.sentinel.as_mut());
+        Arc::make_mut(&mut base.plan).nodes.iter_mut().filter_map(|node| node.sentinel.as_mut());
     for conf in sentinels {
         Arc::make_mut(conf).resolve_hostnames = true;
     }
@@ -217,64 +251,6 @@ fn a_lost_name_stops_resolving_where_sentinels_use_names() {
     assert!(
         plan.network.lost_names.is_some() && matches!(plan.steps[0].action, Action::Kill { .. })
     );
-}
-
-#[test]
-#[ignore = "slow: .ci/run slow"]
-fn known_violations_are_only_counted() {
-    let dir = tempfile::tempdir().expect("a folder");
-    let file = dir.path().join("known.txt");
-    let known = file.display().to_string();
-    let words = [
-        "hunt",
-        "scenarios/hunt/cluster.toml",
-        "--seeds",
-        "18..19",
-        "--faults",
-        "force",
-        "--known",
-        &known,
-    ];
-    // The description is about another node and epoch.
-    std::fs::write(
-        &file,
-        "# reported\none-win-per-epoch: n4 won with the votes of epoch 9 a second time\n",
-    )
-    .expect("written");
-    let (code, text) = slotscope(words);
-    assert!(code == Some(0) && text.contains("1 seed with a known violation"), "{text}");
-    std::fs::write(&file, "one-win-per-epoch: n4 and n6 both won epoch 7\n").expect("written");
-    assert_eq!(slotscope(words).0, Some(3), "another violation of the same check is new");
-    std::fs::write(&file, "one-win: n4\n").expect("written");
-    let (code, text) = slotscope(words);
-    assert!(code == Some(2) && text.contains("no invariant `one-win`"), "{text}");
-}
-
-#[test]
-#[ignore = "slow: .ci/run slow"]
-fn lists_only_violations_and_says_which_are_expected() {
-    let words = ["hunt", "hunt/cluster", "--seeds", "1..1", "--faults", "move-slot"];
-    let found = output(&mut program(words));
-    assert!(found.out.starts_with("1 seed run: 3 invariants were violated."), "{}", found.text());
-    found.has(&["Seed 1 violates newer-claim", "send `CLUSTER SETSLOT ", "--save found.toml"]);
-    found.lacks(&["expect", "epoch-grows"]);
-
-    let known = ["hunt", "ghost-keys", "--seeds", "1..1", "--faults", "bump-epoch", "-v"];
-    let found = output(&mut program(known));
-    found.has(&["already expects violations of no-ghost-keys", "epoch-grows"]);
-    // The line that it offers for --known silences this violation.
-    let line = found.out.lines().find(|line| line.contains("`no-ghost-keys: ")).expect("a line");
-    let dir = tempfile::tempdir().expect("a folder");
-    let file = dir.path().join("known.txt");
-    std::fs::write(&file, line).expect("written");
-    output(program(known).arg("--known").arg(&file)).has(&["no new violation"]);
-    // A narrow screen does not wrap it, and a copy that something else has wrapped works too.
-    output(program(known).env("COLUMNS", "40")).has(&[line]);
-    let wrapped = line.replace(" keys ", " keys\n    ");
-    assert_ne!(wrapped, line);
-    std::fs::write(&file, format!("# CR line ends\n{wrapped}\n").replace('\n', "\r"))
-        .expect("written");
-    output(program(known).arg("--known").arg(&file)).has(&["no new violation"]);
 }
 
 #[test]
@@ -302,32 +278,25 @@ fn a_known_violation_hides_no_other_and_each_of_those_has_a_report() {
 }
 
 #[test]
-fn a_command_in_a_message_is_never_wrapped() {
-    for columns in ["40", "50"] {
-        output(program(["hunt"]).env("COLUMNS", columns)).has(&["`slotscope hunt hunt/cluster`"]);
-    }
-}
-
-#[test]
 fn shrinking_removes_steps_without_effect() {
-    let mut s = load(&root().join("scenarios/regressions/old-votes.toml"));
-    let small = s.plan.steps.len();
-    let nodes: Vec<String> = s.plan.nodes.iter().map(|n| n.name.clone()).collect();
-    let plan = Arc::make_mut(&mut s.plan);
+    let mut scenario = load(&root().join("scenarios/regressions/old-votes.toml"));
+    let small = scenario.plan.steps.len();
+    let nodes: Vec<String> = scenario.plan.nodes.iter().map(|node| node.name.clone()).collect();
+    let plan = Arc::make_mut(&mut scenario.plan);
     // Adds commands without effect.
-    let first = plan.steps.first().map_or(Dur::ZERO, |s| s.at);
+    let first = plan.steps.first().map_or(Dur::ZERO, |step| step.at);
     for (i, node) in nodes.iter().enumerate() {
         let words = vec!["PING".to_string(), i.to_string()];
         plan.steps.push(Step { at: first, action: Action::Command { node: node.clone(), words } });
     }
-    plan.steps.sort_by_key(|s| s.at);
+    plan.steps.sort_by_key(|step| step.at);
     let target = hunt::wanted("one-win-per-epoch").expect("a check");
-    let (best, runs) = shrink(&s, &[target], &|_, _| true);
+    let (best, runs) = shrink(&scenario, &[target], &|_, _| true);
     assert!(best.plan.steps.len() <= small && runs > 0, "{} steps", best.plan.steps.len());
     assert!(hunt::run(&best).ok());
     // If it is stopped, it returns the best scenario so far.
-    let (same, runs) = shrink(&s, &[target], &|_, _| false);
-    assert!(runs == 1 && same.plan.steps.len() == s.plan.steps.len());
+    let (same, runs) = shrink(&scenario, &[target], &|_, _| false);
+    assert!(runs == 1 && same.plan.steps.len() == scenario.plan.steps.len());
 }
 
 #[test]
@@ -341,51 +310,23 @@ fn a_seed_always_draws_the_same_faults() {
     for seed in 1..=50 {
         scenario::write(&all.scenario(seed)).unwrap_or_else(|e| panic!("seed {seed}: {e}"));
     }
-    for (name, reason) in [("kil", "did you mean `kill`?"), ("restart-empty", "does not suit")] {
-        let e = Hunt::new(&base, &[name.to_string()]).expect_err("no hunt");
-        assert!(e.contains(reason), "{e}");
-    }
-}
-
-#[test]
-fn lists_checks_and_rejects_wrong_arguments() {
-    let (code, text) = slotscope(["hunt", "--checks"]);
-    assert!(
-        code == Some(0) && text.contains("one-win-per-epoch") && text.contains("move-slot"),
-        "{text}"
-    );
-    let file = "scenarios/hunt/cluster.toml";
-    let hunted = |threads| slotscope(["hunt", file, "--seeds", "1..4", "--threads", threads]);
-    assert_eq!(hunted("1"), hunted("2"));
-    for (words, reason) in [
-        (&["hunt", file, "--check", "one-win"][..], "one-win"),
-        (&["hunt", file, "--seeds", "9..1"][..], "larger"),
-        (&["hunt", file, "--faults", "flood"][..], "flood"),
-        (&["hunt", file, "--save", "nowhere/x.toml"][..], "nowhere"),
-        (&["hunt"][..], "`slotscope hunt hunt/cluster`"),
-    ] {
-        let (code, text) = slotscope(words);
-        assert!(code == Some(2) && text.contains(reason), "{words:?}: {text}");
-    }
 }
 
 #[test]
 #[ignore = "slow: .ci/run slow"]
 fn an_interrupted_search_says_how_far_it_got() {
-    use crate::support::program::interrupt;
-    use std::process::Stdio;
-    let three =
+    let lesson =
         concat!(env!("CARGO_MANIFEST_DIR"), "/scenarios/lessons/18-automatic-failover.toml");
     for (args, says) in [
         (
-            &["hunt", three, "--seeds", "1..1000000", "--check", "one-vote-per-epoch"][..],
+            &["hunt", lesson, "--seeds", "1..1000000", "--check", "one-vote-per-epoch"][..],
             " of 1,000,000 seeds",
         ),
         (
-            &["no-return", three, "n_failovers > 0", "--futures", "100000"][..],
+            &["no-return", lesson, "n_failovers > 0", "--futures", "100000"][..],
             " of 3,100,000 branches",
         ),
-        (&["budget", three, "--trials", "1000000"][..], " of 6,000,000 trials"),
+        (&["budget", lesson, "--trials", "1000000"][..], " of 6,000,000 trials"),
     ] {
         let mut child =
             program(args).stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().expect("it starts");
