@@ -107,9 +107,11 @@ impl Clock {
     pub fn new(pace: Pace, now: SimTime) -> Clock {
         Clock { pace, real: Instant::now(), simulated: now }
     }
+
     pub fn pace(&self) -> Pace {
         self.pace
     }
+
     /// Restarts the clock at `now`, at a new pace if one is given.
     pub fn restart(&mut self, pace: Option<Pace>, now: SimTime) {
         *self = Clock::new(pace.unwrap_or(self.pace), now);

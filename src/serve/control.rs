@@ -9,18 +9,23 @@ use crate::base::{Dur, Error, Id as _, Lang, SimTime};
 use crate::player::checks;
 use crate::report::{Column, Report, Screen, Table};
 use crate::resp::{Protocol, Value, quote_if_odd};
-use crate::scenario::real;
+use crate::scenario::{Directives, real};
 use crate::slot::key_slot;
-use crate::trace::HostId;
+use crate::trace::{Event, HostId, text::headline};
 use crate::tui::console::{self, Request, VERBS};
 use crate::tui::text::parse_time;
-use crate::world::{World, plan::Action, probe::view::Process};
+use crate::world::plan::{Action, NodeSpec};
+use crate::world::{World, probe::view::Process};
 
 /// How long a control command waits for a node to start or to reply, in simulated time.
 const MAX_WAIT: Dur = Dur::secs(1);
 
 /// How long `wait-for-failover` waits by default, in simulated time.
 const FAILOVER_TIMEOUT: Dur = Dur::secs(600);
+
+const IS_A_PROCESS: &str = "this node is a process. A master that restarts before it has been \
+    replaced is still the master, and its replicas copy what it loaded. To go ahead, start \
+    redis-server again";
 
 /// A command that replies when simulated time has advanced.
 #[derive(Clone, Copy, Debug)]
@@ -98,8 +103,8 @@ impl Server {
         node: Option<usize>,
         words: &[Vec<u8>],
     ) -> Option<Value> {
-        let own = node.is_some() || words[0].eq_ignore_ascii_case(b"slotscope");
-        let words = &words[usize::from(own)..];
+        let has_prefix = node.is_some() || words[0].eq_ignore_ascii_case(b"slotscope");
+        let words = &words[usize::from(has_prefix)..];
         let lines: Vec<String> =
             words.iter().map(|w| String::from_utf8_lossy(w).into_owned()).collect();
         let Some(verb) = lines.first().map(|w| w.to_lowercase()) else { return Some(self.help()) };
@@ -121,12 +126,9 @@ impl Server {
             ("join", _) if node.is_none() => self.join(connection, rest),
             ("terminate", []) if self.terminate(connection) => return None,
             ("help", _) => Ok(self.help()),
-            ("nodes", []) => Ok(Value::Array(
-                self.node_rows()
-                    .iter()
-                    .map(|row| Value::bulks(row.each_ref().map(String::as_str)))
-                    .collect(),
-            )),
+            ("nodes", []) => {
+                Ok(Value::Array(self.node_rows().into_iter().map(Value::bulks).collect()))
+            }
             ("nodes", [form]) if form.eq_ignore_ascii_case("table") => Ok(self.node_table()),
             ("digest", []) => Ok(text(&self.world.trace.digest.to_string())),
             ("time", []) => Ok(text(&format_seconds(self.world.now().since(self.formed_at)))),
@@ -159,32 +161,22 @@ impl Server {
             ("save", _) if self.programs.is_some() => {
                 Err("sessions of simulated programs cannot be saved".into())
             }
-            ("save", [file]) => {
-                let end = self.world.now().since(self.formed_at);
-                self.record
-                    .save(
-                        &self.source,
-                        crate::scenario::Directives::of(&self.world.plan),
-                        self.seed,
-                        end,
-                        Path::new(file),
-                    )
-                    .map(|()| Value::ok())
+            ("save", [file]) => self.save_session(Path::new(file)),
+            ("start" | "start-empty" | "restart", _) if self.programs.is_some() => {
+                Err(IS_A_PROCESS.into())
             }
             _ => match SERVE_COMMANDS.iter().find(|own| own.name == verb) {
                 Some(own) => Err(Error::new(format!("usage: {verb} {}", own.arguments))),
-                None if self.programs.is_some()
-                    && ["start", "start-empty", "restart"].contains(&verb.as_str()) =>
-                {
-                    Err("this node is a process. A master that restarts before it has been \
-                         replaced is still the master, and its replicas copy what it loaded. To \
-                         go ahead, start redis-server again"
-                        .into())
-                }
                 None => self.run_console_line(node, words, &verb),
             },
         };
         Some(done.unwrap_or_else(|wrong| Value::error(format!("ERR {wrong}"))))
+    }
+
+    fn save_session(&self, file: &Path) -> Result<Value, Error> {
+        let end = self.world.now().since(self.formed_at);
+        self.record.save(&self.source, Directives::of(&self.world.plan), self.seed, end, file)?;
+        Ok(Value::ok())
     }
 
     fn master_of(&self, key: &[u8]) -> Result<Value, Error> {
@@ -226,7 +218,7 @@ impl Server {
             _ => return Value::error("NOPROTO unsupported protocol version"),
         };
         if let Some(connection) = self.connections.get_mut(&connection) {
-            connection.set_protocol(protocol);
+            connection.conversation.protocol = protocol;
         }
         let version = Value::Int(if protocol == Protocol::Resp3 { 3 } else { 2 });
         Value::fields([("server", text("slotscope")), ("proto", version)])
@@ -365,8 +357,8 @@ impl Server {
         self.world.replies.clear();
         self.world.add_step(at, action);
         self.world.run_until(at);
-        // The action may have opened or closed ports, so force a listener update.
-        self.events_at_listener_update = 0;
+        // The action may have opened or closed ports.
+        self.invalidate_listeners();
         self.update_listeners();
     }
 
@@ -423,7 +415,7 @@ impl Server {
 
     /// Returns the name, address, role and state of each node.
     fn node_rows(&self) -> Vec<[String; 4]> {
-        let one = |(i, node): (usize, &crate::world::plan::NodeSpec)| {
+        let row = |(i, node): (usize, &NodeSpec)| {
             let host = HostId::new(i);
             let role = match (self.world.server(host), self.world.sentinel(host)) {
                 (Some(server), _) if server.repl.is_replica() => "replica",
@@ -435,19 +427,16 @@ impl Server {
                 .map(String::from)
         };
         let nodes = self.world.plan.nodes.iter().enumerate();
-        nodes.filter(|(_, node)| !node.name.is_empty()).map(one).collect()
+        nodes.filter(|(_, node)| !node.name.is_empty()).map(row).collect()
     }
 
     fn last_events(&self, count: usize) -> Value {
         let all = &self.world.trace.events;
         let last = &all[all.len().saturating_sub(count)..];
-        let line = |event: &crate::trace::Event| {
+        let line = |event: &Event| {
             let at = format_seconds(event.at.since(self.formed_at));
             let host = self.world.names.host_name(event.host);
-            text(&format!(
-                "{at} {host} {}",
-                crate::trace::text::headline(&event.fact, &self.world.names)
-            ))
+            text(&format!("{at} {host} {}", headline(&event.fact, &self.world.names)))
         };
         Value::Array(last.iter().map(line).collect())
     }

@@ -87,6 +87,7 @@ impl NodeFolder {
     fn path_of(&self, name: &str) -> PathBuf {
         Path::new(&self.conf.dir).join(name)
     }
+
     fn aof_folder(&self) -> PathBuf {
         self.path_of(&self.conf.appenddirname)
     }

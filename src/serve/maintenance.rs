@@ -4,12 +4,12 @@
 
 use std::collections::BTreeMap;
 
-use super::{Server, connection::Connection, text};
+use super::{Server, text};
 use crate::base::{Dur, Error, Id as _, SimTime};
-use crate::resp::Value;
+use crate::resp::{Protocol, Value};
 use crate::slot::SlotSet;
 use crate::trace::{Fact, HostId};
-use crate::world::World;
+use crate::world::{World, plan::NodeSpec};
 
 /// State for sending maintenance notifications to clients.
 #[derive(Debug, Default)]
@@ -31,6 +31,26 @@ struct NodeState {
     migrating: SlotSet,
 }
 
+/// What a client has chosen with CLIENT MAINT_NOTIFICATIONS.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Notifications {
+    /// The deployment does not have the command.
+    Unavailable,
+    Off,
+    On,
+    /// On, but MOVING must not name the new endpoint.
+    WithoutEndpoint,
+}
+
+/// A field of a message, as `push` takes it.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum PushField {
+    Seconds,
+    Node,
+    Slots,
+    Shards,
+}
+
 /// The list of shards in a message, unless `push` is given one.
 const DEFAULT_SHARDS: &str = r#"["1"]"#;
 
@@ -47,18 +67,16 @@ impl Server {
         connection: u32,
         words: &[String],
     ) -> Result<Value, Error> {
-        let on = match words {
-            [on, ..] if on.eq_ignore_ascii_case("on") => true,
-            [off] if off.eq_ignore_ascii_case("off") => false,
-            _ => return Err("syntax error".into()),
-        };
-        let endpoint = match &words[1..] {
-            [] => "",
-            [option, kind] if option.eq_ignore_ascii_case("moving-endpoint-type") => kind,
+        let words: Vec<String> = words.iter().map(|word| word.to_ascii_lowercase()).collect();
+        let words: Vec<&str> = words.iter().map(String::as_str).collect();
+        let notifications = match words[..] {
+            ["off"] => Notifications::Off,
+            ["on", "moving-endpoint-type", "none"] => Notifications::WithoutEndpoint,
+            ["on"] | ["on", "moving-endpoint-type", _] => Notifications::On,
             _ => return Err("syntax error".into()),
         };
         if let Some(connection) = self.connections.get_mut(&connection) {
-            connection.moving_endpoint = on.then(|| endpoint.to_lowercase());
+            connection.notifications = notifications;
         }
         Ok(Value::ok())
     }
@@ -72,38 +90,10 @@ impl Server {
         fields: &[String],
     ) -> Result<Value, Error> {
         let nodes = &self.world.plan.nodes;
-        let find = |word: &str| nodes.iter().position(|node| node.is_called_by(word));
-        let to = find(node).ok_or_else(|| format!("there is no node `{node}`"))?;
+        let to = nodes.iter().position(|spec| spec.is_called_by(node));
+        let to = to.ok_or_else(|| format!("there is no node `{node}`"))?;
         let name = name.to_uppercase();
-        let wanted = match name.as_str() {
-            "MOVING" => "SECONDS NODE",
-            "MIGRATING" | "FAILING_OVER" => "SECONDS [SHARDS]",
-            "MIGRATED" | "FAILED_OVER" => "[SHARDS]",
-            "SMIGRATING" => "SLOTS",
-            "SMIGRATED" => "FROM TO SLOTS",
-            _ => return Err(Error::new(format!("unknown message `{name}`"))),
-        };
-        let field_count = wanted.split_whitespace().count();
-        let mut fields = fields.to_vec();
-        if wanted.ends_with("[SHARDS]") && fields.len() + 1 == field_count {
-            fields.push(DEFAULT_SHARDS.into());
-        }
-        let mut values = Vec::new();
-        for (kind, word) in wanted.split_whitespace().zip(&fields) {
-            values.push(match kind {
-                "SECONDS" => Value::Int(
-                    word.parse().map_err(|_| format!("`{word}` is not a number of seconds"))?,
-                ),
-                "SLOTS" | "[SHARDS]" => text(word),
-                _ => text(&find(word).map_or(word.clone(), |node| nodes[node].addr().to_string())),
-            });
-        }
-        if fields.len() != field_count {
-            return Err(Error::new(format!("usage: push NODE {name} {wanted}")));
-        }
-        if name == "SMIGRATED" {
-            values = vec![Value::Array(vec![Value::Array(values)])];
-        }
+        let values = parse_fields(&name, fields, nodes)?;
         if self.maintenance.is_none() {
             return Err("no client can ask for such messages: start `slotscope serve` with \
                         --maintenance"
@@ -125,17 +115,30 @@ impl Server {
             _ => None,
         };
         let message = [vec![text(name), Value::Int(maintenance.sequence)], fields].concat();
-        let is_told =
-            |c: &Connection| c.node.is_some() && node.is_none_or(|node| c.node == Some(node));
-        let mut told = 0;
-        for (&number, connection) in self.connections.iter_mut().filter(|(_, c)| is_told(c)) {
-            if connection.notify(&message) {
-                connection.closes_at = closes_at.or(connection.closes_at);
-                self.pending.insert(number);
-                told += 1;
-            }
+        let mut without_endpoint = message.clone();
+        if name == "MOVING"
+            && let Some(endpoint) = without_endpoint.last_mut()
+        {
+            *endpoint = Value::Nil;
         }
-        told
+        let mut recipients = 0;
+        for (&number, connection) in &mut self.connections {
+            let is_addressed =
+                connection.node.is_some() && (node.is_none() || connection.node == node);
+            if !is_addressed || connection.conversation.protocol != Protocol::Resp3 {
+                continue;
+            }
+            let message = match connection.notifications {
+                Notifications::Unavailable | Notifications::Off => continue,
+                Notifications::On => &message,
+                Notifications::WithoutEndpoint => &without_endpoint,
+            };
+            connection.send(&Value::Push(message.clone()));
+            connection.closes_at = closes_at.or(connection.closes_at);
+            self.pending.insert(number);
+            recipients += 1;
+        }
+        recipients
     }
 
     /// Sends the messages that changes in the cluster call for, and closes the connections whose
@@ -180,6 +183,41 @@ impl Server {
             }
         }
     }
+}
+
+/// Converts the arguments of `push` to the fields of the message `name`.
+fn parse_fields(name: &str, words: &[String], nodes: &[NodeSpec]) -> Result<Vec<Value>, Error> {
+    use PushField::{Node, Seconds, Shards, Slots};
+    let (usage, fields): (&str, &[PushField]) = match name {
+        "MOVING" => ("SECONDS NODE", &[Seconds, Node]),
+        "MIGRATING" | "FAILING_OVER" => ("SECONDS [SHARDS]", &[Seconds, Shards]),
+        "MIGRATED" | "FAILED_OVER" => ("[SHARDS]", &[Shards]),
+        "SMIGRATING" => ("SLOTS", &[Slots]),
+        "SMIGRATED" => ("FROM TO SLOTS", &[Node, Node, Slots]),
+        _ => return Err(Error::new(format!("unknown message `{name}`"))),
+    };
+    let mut values = Vec::new();
+    for (field, word) in fields.iter().zip(words) {
+        values.push(match field {
+            Seconds => Value::Int(
+                word.parse().map_err(|_| format!("`{word}` is not a number of seconds"))?,
+            ),
+            Node => match nodes.iter().find(|node| node.is_called_by(word)) {
+                Some(node) => text(&node.addr().to_string()),
+                None => text(word),
+            },
+            Slots | Shards => text(word),
+        });
+    }
+    match fields.get(words.len()..) {
+        Some([]) => {}
+        Some([Shards]) => values.push(text(DEFAULT_SHARDS)),
+        _ => return Err(Error::new(format!("usage: push NODE {name} {usage}"))),
+    }
+    if name == "SMIGRATED" {
+        values = vec![Value::Array(vec![Value::Array(values)])];
+    }
+    Ok(values)
 }
 
 fn is_moving_slots(world: &World, node: usize) -> bool {

@@ -9,10 +9,12 @@
 //! `universe` lets these processes find the deployment, and `disk` maps their folders to simulated
 //! disks.
 
+mod addresses;
 mod client;
 mod clock;
 mod connection;
 mod control;
+mod conversation;
 mod deprecated;
 mod disk;
 mod failover;
@@ -21,51 +23,46 @@ mod maintenance;
 mod notes;
 mod outage;
 mod output;
+mod pacing;
 pub mod programs;
 mod record;
 pub mod universe;
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::net::{Ipv4Addr, SocketAddr};
+use std::net::Ipv4Addr;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 use std::{io, sync::Arc};
 
 use mio::{Events, Interest, Poll, Token};
 
+use self::addresses::{check_addresses, open_listeners};
 pub(crate) use self::clock::Speed;
 use self::connection::{Connection, Deferred, READ_SIZE};
 use self::listener::{Listener, Reachability};
-use self::maintenance::Maintenance;
-use self::outage::{OutageSkipper, futile_waits};
+use self::maintenance::{Maintenance, Notifications};
+use self::notes::overflow_note;
+use self::outage::OutageSkipper;
 pub(crate) use self::output::MAX_UNSENT;
-use self::output::Overflow;
 use self::record::{OUTSIDE, Record};
 pub use self::{client::send_command, clock::Pace, record::MAX_RECORD};
 use self::{clock::Clock, control::PendingStep, programs::Programs};
-use crate::base::{Dur, Error, Id as _, Lang, SimTime, error, text, tr};
-use crate::files::size;
+use crate::base::{Dur, Error, Id as _, Lang, SimTime, error, text};
 use crate::params::{Config, OutputLimit};
 use crate::redis::tools::clients::session::{ClientAction, Received};
 use crate::redis::{access::NOAUTH, server::command, tools::clients::ClientSpec};
 use crate::resp::Value;
 use crate::scenario::{Scenario, Source};
 use crate::trace::{HostId, Level};
-use crate::world::plan::{ClientPlan, NodeSpec, Place, Plan};
+use crate::world::plan::{ClientPlan, Place, Plan};
 use crate::world::{World, host::Power, probe::view::Process};
 #[doc(hidden)]
 pub use deprecated::*;
 
 /// How far simulated time may run ahead of real time, so that replies are not held up by the clock.
 const MAX_LEAD: Dur = Dur::ms(1);
-/// Maximum real time spent simulating between socket polls.
-const SLICE: Duration = Duration::from_millis(5);
-/// Minimum poll timeout when no client is waiting for a reply.
-const IDLE: Duration = Duration::from_millis(20);
 /// How often to check for signals and stopped processes.
 const CHECK_INTERVAL: Duration = Duration::from_millis(50);
-/// Simulated time only skips ahead once all clients have been silent for this long.
-const QUIET: Duration = Duration::from_millis(2);
 /// No script runs `kill` in less time.
 const MIN_SIGNAL: Duration = Duration::from_micros(500);
 /// Maximum number of open connections. Any beyond this are closed immediately.
@@ -121,7 +118,7 @@ pub struct Server {
     former_replicas: Vec<HostId>,
     /// Time of the last input.
     last_input_at: Instant,
-    /// Length of the trace when the listeners were last updated. Reset it to 0 to force an update.
+    /// Length of the trace when the listeners were last updated.
     events_at_listener_update: usize,
     record: Record,
     source: Source,
@@ -175,25 +172,7 @@ impl Server {
         }
         let poll =
             Poll::new().map_err(|e| error!("cannot poll sockets: {e}", "无法轮询套接字：{e}"))?;
-        let mut listeners = Vec::new();
-        for (i, node) in world.plan.nodes.iter().enumerate() {
-            let at = socket_address(node)?;
-            if node.name.is_empty() {
-                listeners.push(Listener::closed(at, Token(i)));
-                continue;
-            }
-            let listener = Listener::open(at, Token(i), poll.registry())
-                .map_err(|e| bind_error(&node.name, at, &e))?;
-            listeners.push(listener);
-        }
-        let at = SocketAddr::new(Ipv4Addr::LOCALHOST.into(), options.control);
-        let control = Listener::open(at, Token(listeners.len()), poll.registry());
-        listeners.push(control.map_err(|e| {
-            Error::new(bind_error(&tr!("the control port", "控制端口"), at, &e)).with_help(text!(
-                "choose another one with --control PORT",
-                "用 --control PORT 换一个端口"
-            ))
-        })?);
+        let listeners = open_listeners(&world.plan, options.control, poll.registry())?;
         let now = world.now();
         Ok(Server {
             formed_at: world.formed_at.unwrap_or_default(),
@@ -229,13 +208,16 @@ impl Server {
     pub fn plan(&self) -> &Plan {
         &self.world.plan
     }
+
     pub(crate) fn world(&self) -> &World {
         &self.world
     }
+
     /// Returns whether the nodes are programs that join and leave.
     pub(crate) fn has_programs(&self) -> bool {
         self.programs.is_some()
     }
+
     pub fn control(&self) -> u16 {
         self.listeners.last().map_or(0, |listener| listener.address().port())
     }
@@ -289,7 +271,9 @@ impl Server {
             };
             let number = number as u32;
             if let Some(connection) = self.connections.get_mut(&number) {
-                connection.is_readable |= event.is_readable();
+                if event.is_readable() {
+                    connection.mark_readable();
+                }
                 self.pending.insert(number);
                 ready.push(number);
             }
@@ -308,59 +292,6 @@ impl Server {
         Ok(())
     }
 
-    /// Returns how long to wait for the sockets.
-    fn poll_timeout(&mut self) -> Duration {
-        if !self.pending.is_empty() || !self.steps.is_empty() || !self.inputs.is_empty() {
-            return Duration::ZERO;
-        }
-        if self.leap_target().is_some() {
-            return QUIET.saturating_sub(self.last_input_at.elapsed());
-        }
-        let next = self
-            .world
-            .next_time()
-            .and_then(|next| self.clock.real_time_until(next))
-            .unwrap_or(CHECK_INTERVAL);
-        if self.waiting.is_empty() {
-            next.clamp(IDLE, CHECK_INTERVAL)
-        } else {
-            next.min(CHECK_INTERVAL)
-        }
-    }
-
-    /// Returns how far the clock may leap once the clients are quiet. It does not leap while a
-    /// client is above its soft limit, because that client needs real time to read its replies.
-    fn leap_target(&mut self) -> Option<SimTime> {
-        let is_behind = |number| self.connections[number].output.is_above_soft_limit();
-        if self.waiting.is_empty() || self.backlogged.iter().any(is_behind) {
-            return None;
-        }
-        if self.clock.pace() == Pace::Leap {
-            return Some(SimTime::MAX);
-        }
-        // Skipped time would end the timeout of a request such as BLPOP early.
-        match self.requests_at_healthy_nodes() {
-            0 => self.outage_skipper.as_mut()?.end_of_outage(&self.world),
-            count if self.outage_skipper.is_some() && count == futile_waits(&self.world) => {
-                Some(SimTime::MAX)
-            }
-            _ => None,
-        }
-    }
-
-    /// Counts the clients that wait for the reply of a node that works.
-    fn requests_at_healthy_nodes(&self) -> usize {
-        let mut count = 0;
-        for connection in self.waiting.iter().filter_map(|number| self.connections.get(number)) {
-            let Some(host) = connection.node.map(HostId::new) else { continue };
-            let is_running = matches!(self.world.process(host), Process::Up | Process::Busy);
-            if connection.has_unanswered() && is_running && !self.is_cut_off(host) {
-                count += 1;
-            }
-        }
-        count
-    }
-
     /// Returns whether the network separates a node from the real clients.
     fn is_cut_off(&self, host: HostId) -> bool {
         self.world.net.is_cut(self.outside, host) || self.world.net.is_cut(host, self.outside)
@@ -371,6 +302,11 @@ impl Server {
     fn accept(&mut self, listener: usize) {
         let is_control_port = listener + 1 >= self.listeners.len();
         let node = if is_control_port { None } else { Some(listener) };
+        let notifications = if self.maintenance.is_some() {
+            Notifications::Off
+        } else {
+            Notifications::Unavailable
+        };
         while let Some(mut stream) = self.listeners[listener].accept() {
             let number = self.next_connection;
             let token = Token(self.listeners.len() + number as usize);
@@ -382,7 +318,7 @@ impl Server {
             }
             self.next_connection += 1;
             let is_ipv6 = stream.peer_addr().is_ok_and(|peer| peer.is_ipv6());
-            let connection = Connection::new(stream, node, self.maintenance.is_some());
+            let connection = Connection::new(stream, node, notifications);
             self.connections.insert(number, connection);
             self.pending.insert(number);
             if let Some(node) = node {
@@ -516,37 +452,6 @@ impl Server {
         }
     }
 
-    // ---- time -----------------------------------------------------------------------------------
-
-    /// Runs the simulation until it catches up with the clock or reaches the target time of a
-    /// `step` command.
-    fn advance(&mut self) {
-        let begin = Instant::now();
-        let wanted = self.steps.iter().map(|step| step.until).min();
-        let is_quiet = self.pending.is_empty() && self.last_input_at.elapsed() >= QUIET;
-        let leap_target = if wanted.is_none() && is_quiet { self.leap_target() } else { None };
-        let leaps = leap_target.is_some();
-        let due = match wanted.or(leap_target) {
-            Some(until) => until,
-            None => self.clock.target_time(self.world.now()),
-        };
-        while let Some(next) = self.world.next_time().filter(|&next| next <= due) {
-            let until = due.min(next + Dur::ms(1));
-            let has_output = leaps && self.world.run_until_output(self.outside, 1, until);
-            if has_output || begin.elapsed() > SLICE {
-                break;
-            }
-            self.world.run_until(until);
-        }
-        if due != SimTime::MAX && self.world.next_time().is_none_or(|next| next > due) {
-            self.world.run_until(due);
-        }
-        if leaps || wanted.is_some() {
-            self.clock.restart(None, self.world.now());
-        }
-        self.end_steps();
-    }
-
     // ---- output ---------------------------------------------------------------------------------
 
     /// Queues replies from the simulation, and runs deferred control commands once all earlier
@@ -587,7 +492,7 @@ impl Server {
             } else {
                 self.backlogged.insert(number);
             }
-            if connection.is_waiting() {
+            if connection.conversation.is_waiting() {
                 self.waiting.insert(number);
             } else {
                 self.waiting.remove(&number);
@@ -604,38 +509,20 @@ impl Server {
         let node = connection.node;
         let limits = node.map(|node| conf_of(&self.world, node).client_output_buffer_limit);
         let (class, limit) = match limits {
-            Some(limits) if connection.is_subscriber() => ("pubsub", limits.pubsub),
+            Some(limits) if connection.conversation.is_subscriber() => ("pubsub", limits.pubsub),
             Some(limits) => ("normal", limits.normal),
             None => ("normal", OutputLimit { hard_bytes: 0, soft_bytes: 0, soft_seconds: 0 }),
         };
         let now = self.world.now().0 / 1_000_000;
         let Some(overflow) = connection.output.overflow(limit, now) else { return };
         self.disconnect(number);
-        self.note(node, || {
-            let reached = match overflow {
-                Overflow::Hard => tr!(
-                    "the hard client-output-buffer-limit for {class}",
-                    "client-output-buffer-limit 对 {class} 的硬限制"
-                ),
-                Overflow::Soft => tr!(
-                    "the soft client-output-buffer-limit for {class}",
-                    "client-output-buffer-limit 对 {class} 的软限制"
-                ),
-                Overflow::Simulator => {
-                    tr!("the simulator's limit of {}", "{} 的模拟器上限", size(MAX_UNSENT))
-                }
-            };
-            Some(tr!(
-                "closed a connection whose unread replies reached {reached}",
-                "已关闭一个连接：它未读取的回复达到了 {reached}"
-            ))
-        });
+        self.note(node, || Some(overflow_note(overflow, class)));
     }
 
     /// Runs a deferred control command once all earlier requests have been answered.
     fn run_deferred(&mut self, number: u32) {
         let Some(connection) = self.connections.get_mut(&number) else { return };
-        if connection.has_unanswered() {
+        if connection.conversation.has_unanswered() {
             return;
         }
         let node = connection.node;
@@ -671,11 +558,16 @@ impl Server {
         let conf = server.map_or(&self.world.plan.nodes[node].conf, |server| &server.conf);
         let client = server.zip(conn).and_then(|(server, conn)| server.client(conn));
         let has_authenticated = if self.world.is_real() {
-            self.connections.get(&connection).is_some_and(|c| c.has_authenticated)
+            self.connections.get(&connection).is_some_and(|c| c.conversation.has_authenticated)
         } else {
             client.is_some_and(|client| client.authenticated)
         };
         conf.requirepass.is_empty() || has_authenticated
+    }
+
+    /// Makes the next update of the listeners take place even without new events.
+    fn invalidate_listeners(&mut self) {
+        self.events_at_listener_update = 0;
     }
 
     /// Opens or closes node ports to reflect nodes that have started, stopped or been cut off from
@@ -698,7 +590,7 @@ impl Server {
             };
             if self.listeners[i].set_reachability(state, self.poll.registry()).is_err() {
                 // The port is in use by another program. Retry in the next round.
-                self.events_at_listener_update = 0;
+                self.invalidate_listeners();
             }
         }
     }
@@ -727,87 +619,6 @@ fn with_outside(mut plan: Plan) -> Plan {
     let name = std::iter::once(OUTSIDE.to_string()).chain(names).find(is_free).unwrap_or_default();
     plan.clients.push(ClientPlan { name, ip, place: Place::default(), spec });
     plan
-}
-
-/// Rejects directives for kinds of listener that are not simulated, such as TLS. Only a node with a
-/// process of its own can have a Unix socket.
-fn check_sockets(conf: &Config, has_process: bool) -> Result<(), Error> {
-    for (name, without, what) in [
-        ("tls-port", "0", "TLS"),
-        ("tls-cluster", "no", "TLS"),
-        ("tls-replication", "no", "TLS"),
-        ("unixsocket", "", "Unix sockets"),
-    ] {
-        let is_supported = has_process && name == "unixsocket";
-        if !is_supported && conf.value(name).is_some_and(|value| value != without) {
-            return Err(error!(
-                "{name}: the simulator does not support {what}",
-                "{name}：模拟器不支持 {what}"
-            ));
-        }
-    }
-    if conf.port == 0 && conf.value("unixsocket").is_some_and(|path| !path.is_empty()) {
-        return Err(error!(
-            "unixsocket: the simulator needs a TCP port beside the socket: set `port`",
-            "unixsocket：模拟器还需要一个 TCP 端口：请设置 `port`"
-        ));
-    }
-    Ok(())
-}
-
-/// Rejects nodes that cannot listen as configured, or that other machines could reach without a
-/// password.
-fn check_addresses(plan: &Plan) -> Result<(), Error> {
-    for node in &plan.nodes {
-        check_sockets(&node.conf, false).map_err(|error| error.at(&node.name))?;
-        let ip = socket_address(node)?.ip();
-        // A real server can write files, and has a user without a password.
-        if !ip.is_loopback() && plan.real_program().is_some() {
-            return Err(error!(
-                "{} would be reachable at {ip}, but real servers are only served on loopback: \
-                 leave out its address",
-                "{} 将能通过 {ip} 访问，但真实服务器只在回环地址上提供服务：请去掉它的地址",
-                node.name
-            ));
-        }
-        if !ip.is_loopback() && node.conf.requirepass.is_empty() {
-            return Err(error!(
-                "{} would be reachable at {} without a password: set one (config = {{ requirepass \
-                 = \"...\" }}), or leave out its address",
-                "{} 没有密码，却能通过 {} 访问：\
-                 请设置密码（config = {{ requirepass = \"...\" }}），\
-         或去掉它的地址",
-                node.name,
-                ip
-            ));
-        }
-    }
-    Ok(())
-}
-
-/// Returns the real address at which clients reach the node.
-fn socket_address(node: &NodeSpec) -> Result<SocketAddr, Error> {
-    match node.address().ip() {
-        Some(ip) => Ok(SocketAddr::new(ip, node.conf.port)),
-        None => Err(error!(
-            "{} has a host name instead of an IP address: set one with `ips`",
-            "{} 用的是主机名而不是 IP 地址：请用 `ips` 设置地址", node.name
-        )),
-    }
-}
-
-fn bind_error(who: &str, at: SocketAddr, why: &io::Error) -> String {
-    let why = match why.kind() {
-        io::ErrorKind::AddrInUse => tr!("another program uses this port", "端口已被其他程序占用"),
-        io::ErrorKind::AddrNotAvailable => {
-            tr!("this machine does not have the address", "本机没有这个地址")
-        }
-        io::ErrorKind::PermissionDenied => {
-            tr!("ports below 1024 need root", "1024 以下的端口需要 root 权限")
-        }
-        _ => why.to_string(),
-    };
-    tr!("{who} cannot listen on {at}: {why}", "{who} 无法监听 {at}：{why}")
 }
 
 fn count_command(names: &mut BTreeMap<String, u64>, name: &[u8]) {

@@ -2,6 +2,9 @@
 //! they are in Redis.
 
 use super::Server;
+use super::output::{MAX_UNSENT, Overflow};
+use crate::base::tr;
+use crate::files::size;
 use crate::params::{ignored_in_command, without_effect};
 
 impl Server {
@@ -35,4 +38,25 @@ impl Server {
             });
         }
     }
+}
+
+/// Says why the connection of a client of this class was closed.
+pub(super) fn overflow_note(overflow: Overflow, class: &str) -> String {
+    let reached = match overflow {
+        Overflow::Hard => tr!(
+            "the hard client-output-buffer-limit for {class}",
+            "client-output-buffer-limit 对 {class} 的硬限制"
+        ),
+        Overflow::Soft => tr!(
+            "the soft client-output-buffer-limit for {class}",
+            "client-output-buffer-limit 对 {class} 的软限制"
+        ),
+        Overflow::Simulator => {
+            tr!("the simulator's limit of {}", "{} 的模拟器上限", size(MAX_UNSENT))
+        }
+    };
+    tr!(
+        "closed a connection whose unread replies reached {reached}",
+        "已关闭一个连接：它未读取的回复达到了 {reached}"
+    )
 }

@@ -46,8 +46,7 @@ impl OutageSkipper {
         let service = self.watch.look(world, now);
         match self.forecast {
             Some(Forecast::Awaits(mut wait)) => {
-                let progress = wait.look(world, &self.candidates);
-                self.forecast = match progress {
+                self.forecast = match wait.look(world, &self.candidates) {
                     // No failover follows if the master has come back.
                     FailoverProgress::Waiting if service.is_up() && !wait.has_new_master() => None,
                     FailoverProgress::Waiting => Some(Forecast::Awaits(wait)),
@@ -74,6 +73,12 @@ impl OutageSkipper {
         if failed.is_empty() {
             return None;
         }
+        self.make_forecast(world, &failed)
+    }
+
+    /// Forecasts the outage of the `failed` masters, and returns how far time may skip.
+    fn make_forecast(&mut self, world: &World, failed: &[HostId]) -> Option<SimTime> {
+        let now = world.now();
         if world.is_real() {
             if !failed.iter().any(|&master| failover::can_replace(world, master)) {
                 return None;
@@ -83,7 +88,7 @@ impl OutageSkipper {
             self.candidates = failover::replicas(world);
             return Some(now + LOOK_INTERVAL);
         }
-        let end = forecast_end(world, &failed);
+        let end = forecast_end(world, failed);
         self.forecast = Some(match end {
             Some(end) => Forecast::EndsAt(end),
             None => Forecast::Lasts { next_forecast_at: now + FORECAST_INTERVAL },

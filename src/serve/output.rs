@@ -36,6 +36,7 @@ impl ReplyBuffer {
     pub fn is_empty(&self) -> bool {
         self.unsent == 0
     }
+
     pub fn is_above_soft_limit(&self) -> bool {
         self.soft_since.is_some()
     }

@@ -14,8 +14,9 @@ use std::{fs, net::Ipv4Addr, sync::Arc};
 
 use mio::Token;
 
+use super::addresses::check_program_sockets;
 use super::universe::{Address, Claim};
-use super::{CHECK_INTERVAL, Options, Server, check_sockets, disk::NodeFolder, listener::Listener};
+use super::{CHECK_INTERVAL, Options, Server, disk::NodeFolder, listener::Listener};
 use crate::base::{Error, Id as _, Quantiles};
 use crate::params::{ConfFile, Config, Setting, parse_conf, parse_sentinel_conf};
 use crate::platform::process::is_stopped;
@@ -68,8 +69,8 @@ struct JoinRequest<'a> {
     pid: u32,
     folder: &'a str,
     is_sentinel: bool,
-    /// Path to the configuration file. Empty if there is none.
-    file: &'a str,
+    /// Path to the configuration file.
+    file: Option<&'a str>,
     text: &'a str,
     version: Version,
 }
@@ -80,16 +81,12 @@ impl Server {
     ///
     /// # Errors
     /// Same as [`Server::open`]. Also fails if another deployment is using the folder.
-    pub fn for_programs(
-        dir: &std::path::Path,
-        while_used: bool,
-        options: Options,
-    ) -> Result<Server, String> {
+    pub fn for_programs(dir: &Path, while_used: bool, options: Options) -> Result<Server, String> {
         Ok(Self::try_for_programs(dir, while_used, options)?)
     }
 
     pub(crate) fn try_for_programs(
-        dir: &std::path::Path,
+        dir: &Path,
         while_used: bool,
         options: Options,
     ) -> Result<Server, Error> {
@@ -143,6 +140,7 @@ impl Server {
             {
                 let pid = pid.parse().map_err(|_| format!("`{pid}` is not a process id"))?;
                 let version = Version::read(version)?;
+                let file = if file.is_empty() { None } else { Some(file.as_str()) };
                 JoinRequest { pid, folder, is_sentinel: kind == "sentinel", file, text, version }
             }
             _ => return Err("only programs of `slotscope serve --install-shims` can join".into()),
@@ -168,7 +166,7 @@ impl Server {
         // set it.
         self.world.names.set_release(host, request.pid, request.version.release());
         self.world.join(host, node, request.pid);
-        self.events_at_listener_update = 0;
+        self.invalidate_listeners();
         if let Some(programs) = &mut self.programs {
             let notes = BTreeSet::new();
             let program =
@@ -180,14 +178,14 @@ impl Server {
 
     /// Creates the node from its configuration and the files in its folder.
     fn create_node(&mut self, request: &JoinRequest<'_>) -> Result<(NodeSpec, NodeFolder), Error> {
-        let name = if request.file.is_empty() { "the command line" } else { request.file };
+        let name = request.file.unwrap_or("the command line");
         let read = read_conf(request.is_sentinel, name, request.text)?;
         let mut conf = read.config;
         conf.dir = request.folder.into();
         let ip = loopback_address(&conf);
         let letter = if request.is_sentinel { 's' } else { 'n' };
         let conf = Arc::new(conf);
-        let file = Some(PathBuf::from(request.file)).filter(|file| !file.as_os_str().is_empty());
+        let file = request.file.map(PathBuf::from);
         let mut access = Access::of(&read.settings).map_err(|(_, why)| why)?;
         // Real clients know the passwords of all users, so the lines apply as they are.
         access.users = read_users(&conf, &read.settings, request.version)?;
@@ -342,7 +340,7 @@ impl Programs {
     }
 
     fn write_logs(&mut self, server: &mut Server) {
-        let mut told = Vec::new();
+        let mut messages = Vec::new();
         let events = &server.world.trace.events;
         for i in self.events_logged..events.len() {
             let mut lines = Vec::new();
@@ -355,17 +353,17 @@ impl Programs {
             };
             let least = program.folder.conf.loglevel;
             let shown = lines.iter().filter(|line| least as u8 <= line.level as u8);
-            told.extend(shown.map(|line| (connection, Value::bulk(line.to_string()))));
+            messages.extend(shown.map(|line| (connection, Value::bulk(line.to_string()))));
             let end = match fact {
                 Fact::Exited { code } => i64::from(*code),
                 Fact::Killed | Fact::Crashed => KILLED,
                 _ => continue,
             };
-            told.push((connection, Value::Int(end)));
+            messages.push((connection, Value::Int(end)));
             self.running.remove(&connection);
         }
         self.events_logged = events.len();
-        for (connection, value) in told {
+        for (connection, value) in messages {
             server.send_to_program(connection, &value);
         }
     }
@@ -392,7 +390,7 @@ pub fn read_conf(sentinel: bool, name: &str, text: &str) -> Result<ConfFile, Str
         let read = if sentinel { parse_sentinel_conf(name, text) } else { parse_conf(name, text) };
         read.map_err(|errors| errors.iter().map(|e| e.to_string()).collect::<Vec<_>>().join("\n"))
     })?;
-    check_sockets(&read.config, true)?;
+    check_program_sockets(&read.config)?;
     Ok(read)
 }
 

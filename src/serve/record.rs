@@ -139,8 +139,15 @@ mod tests {
     use crate::world::World;
     use crate::world::plan::{Plan, Step};
 
-    const TEXT: &str = "title = \"t\"\nend = \"1s\"\n[cluster]\nmasters = 3\nform = \
-                        \"nodes.conf\"\nconfig = { cluster-node-timeout = 1000 }\n";
+    const TEXT: &str = r#"
+        title = "t"
+        end = "1s"
+
+        [cluster]
+        masters = 3
+        form = "nodes.conf"
+        config = { cluster-node-timeout = 1000 }
+    "#;
 
     #[test]
     fn replaying_a_session_gives_the_same_run() {
