@@ -36,27 +36,13 @@ pub(super) fn draw(m: &Model, actor: &Actor, canvas: &mut StageCanvas<'_>, area:
         line(m, actor, canvas, area);
         return;
     }
-    let ink = if actor.lit { Ink::Voice } else { actor.ink };
-    let [top_left, top_right, bottom_left, bottom_right, across, down] =
-        if actor.lit { LIT } else { PLAIN };
+    border(actor, canvas, area);
     let right = area.right() - 1;
     let bottom = area.bottom() - 1;
-    for (y, left_corner, right_corner) in
-        [(area.y, top_left, top_right), (bottom, bottom_left, bottom_right)]
-    {
-        canvas.repeat(area.x, y, across, area.width, ink);
-        canvas.sign(area.x, y, left_corner, ink);
-        canvas.sign(right, y, right_corner, ink);
-    }
-    for y in area.y + 1..bottom {
-        canvas.sign(area.x, y, down, ink);
-        canvas.sign(right, y, down, ink);
-    }
 
     // The bottom border holds a line if there is no other room for it.
-    let needed = if actor.sign == '◇' { 2 } else { 1 };
     let inside = area.height - 2;
-    let rows = if inside < needed { inside + 1 } else { inside };
+    let rows = if inside < essential_lines(actor) { inside + 1 } else { inside };
     let room = area.width - 3;
     for (y, (text, ink)) in (area.y + 1..=area.y + rows).zip(lines(actor, room)) {
         let end = canvas.text(area.x + 1, y, &format!(" {text}"), ink);
@@ -77,18 +63,47 @@ pub(super) fn draw(m: &Model, actor: &Actor, canvas: &mut StageCanvas<'_>, area:
     title_area.width -= mark(actor, canvas, title_area);
     title(m, actor, canvas, title_area);
     if is_selected(m, actor) && rows == inside && !m.prompt_has_focus() {
-        let is_down = m.shot.nodes[m.node].process.is_down();
-        let key = if is_down {
-            localized(" K start ", " K 启动 ")
-        } else {
-            localized(" K kill ", " K 杀死 ")
-        };
-        let key = m.say(key);
+        let key = kill_key(m);
         let x = right.saturating_sub(columns(key) + 1).max(area.x + 1);
         if x >= taken {
             canvas.text(x, bottom, key, Ink::Accent);
         }
     }
+}
+
+/// Returns the number of lines that must be shown. A sentinel has two.
+pub(super) fn essential_lines(actor: &Actor) -> u16 {
+    if actor.sign == '◇' { 2 } else { 1 }
+}
+
+fn border(actor: &Actor, canvas: &mut StageCanvas<'_>, area: Rect) {
+    let ink = if actor.lit { Ink::Voice } else { actor.ink };
+    let [top_left, top_right, bottom_left, bottom_right, across, down] =
+        if actor.lit { LIT } else { PLAIN };
+    let right = area.right() - 1;
+    let bottom = area.bottom() - 1;
+    for (y, left_corner, right_corner) in
+        [(area.y, top_left, top_right), (bottom, bottom_left, bottom_right)]
+    {
+        canvas.repeat(area.x, y, across, area.width, ink);
+        canvas.sign(area.x, y, left_corner, ink);
+        canvas.sign(right, y, right_corner, ink);
+    }
+    for y in area.y + 1..bottom {
+        canvas.sign(area.x, y, down, ink);
+        canvas.sign(right, y, down, ink);
+    }
+}
+
+/// Says what K does to the selected node.
+fn kill_key(m: &Model) -> &'static str {
+    let is_down = m.shot.nodes[m.node].process.is_down();
+    let key = if is_down {
+        localized(" K start ", " K 启动 ")
+    } else {
+        localized(" K kill ", " K 杀死 ")
+    };
+    m.say(key)
 }
 
 /// Writes the mark at the right of a row, and returns its columns. The name stays, and so do the
@@ -141,7 +156,8 @@ fn title(m: &Model, actor: &Actor, canvas: &mut StageCanvas<'_>, area: Rect) {
     let last_resort = if actor.sign == '✗' { role } else { place };
     let all = vec![role, (&actor.zone, Ink::Faint), address];
     let choices = [all, vec![role, place], vec![last_resort], Vec::new()];
-    let wide = |parts: &[(&String, Ink)]| parts.iter().map(|part| columns(part.0) + 1).sum::<u16>();
+    let wide =
+        |parts: &[(&String, Ink)]| parts.iter().map(|(text, _)| columns(text) + 1).sum::<u16>();
     let parts = choices.into_iter().find(|parts| wide(parts) <= room).unwrap_or_default();
     for (text, ink) in parts.into_iter().filter(|(text, _)| !text.is_empty()) {
         x = canvas.text(x, area.y, &format!(" {text}"), ink);

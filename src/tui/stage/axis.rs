@@ -196,9 +196,15 @@ pub(super) fn draw(
             canvas.mark_margin(area, row);
         }
     }
+    draw_strips(&scale, rows, canvas, Rect { y: y + 1, ..area });
+}
+
+/// Draws the writes of all clients or, if there are too few rows, of those with losses.
+fn draw_strips(scale: &AxisScale<'_>, rows: AxisRows, canvas: &mut StageCanvas<'_>, area: Rect) {
+    let axis = scale.axis;
     let has_all = usize::from(rows.strips) == strips(axis).len();
     let shown = strips(axis).iter().filter(|strip| has_all || has_losses(strip));
-    for (y, strip) in (y + 1..).zip(shown) {
+    for (y, strip) in (area.y..).zip(shown) {
         canvas.text(
             area.x,
             y,

@@ -160,6 +160,17 @@ impl Cast {
         if let Some(wall) = &stage.wall {
             board.build_wall(wall::cells(wall, self));
         }
+        for index in self.routing_order(stage) {
+            let arrow = &stage.arrows[index];
+            if let Some((from, to)) = self.area_of(arrow.from).zip(self.area_of(arrow.to)) {
+                board.route(&stage.arrows, index, from, to);
+            }
+        }
+        board
+    }
+
+    /// Returns the indices of the arrows that need a way, in the order in which they get one.
+    fn routing_order(&self, stage: &StageFrame) -> Vec<usize> {
         let mut order: Vec<usize> = (0..stage.arrows.len()).collect();
         order.retain(|&index| !mesh::is_straight(&stage.arrows[index], stage, self));
         // A command or a redirection needs the lane below the clients.
@@ -177,13 +188,7 @@ impl Cast {
             ArrowKind::Traffic => 1,
             ArrowKind::Cut | ArrowKind::Message => 2,
         });
-        for index in order {
-            let arrow = &stage.arrows[index];
-            if let Some((from, to)) = self.area_of(arrow.from).zip(self.area_of(arrow.to)) {
-                board.route(&stage.arrows, index, from, to);
-            }
-        }
-        board
+        order
     }
 
     pub fn draw(&self, m: &Model, stage: &StageFrame, canvas: &mut StageCanvas<'_>) {
@@ -262,28 +267,10 @@ fn place_shard(nodes: &[Actor], cell: Rect, size: RowHeights) -> Option<Vec<Host
 fn place_clients(stage: &StageFrame, heads: &[HostArea], row: Rect) -> Vec<HostArea> {
     // A single node has room for a client on either side.
     let spots = cells(row, if heads.len() < 2 { 3 } else { heads.len() });
-    let mut guests: Vec<Vec<&Actor>> = vec![Vec::new(); spots.len()];
-    let homes = stage.clients.iter().map(|client| (home_column(stage, heads, client), client));
-    let mut homes: Vec<(Option<usize>, &Actor)> = homes.collect();
-    homes.sort_by_key(|(home, client)| (!client.lit, home.is_none()));
-    // The order of the first few must not depend on what the lesson points at.
-    homes.truncate(spots.len().max(4).min(usize::from(row.width / COMFORTABLE_BOX)));
-    homes.sort_by_key(|(home, client)| (home.is_none(), client.host));
-    for (home, client) in homes {
-        let home = if heads.len() < 2 { None } else { home }.unwrap_or(spots.len() / 2);
-        let cost = |spot: usize| {
-            let head = heads.get(if heads.len() < 2 { 0 } else { spot });
-            let is_astray =
-                head.is_some_and(|head| stage.side_of(head.host) != stage.side_of(client.host));
-            (is_astray, guests[spot].len(), spot.abs_diff(home), spot < home)
-        };
-        if let Some(spot) = (0..spots.len()).min_by_key(|&spot| cost(spot)) {
-            guests[spot].push(client);
-        }
-    }
+    let groups = group_clients(stage, heads, spots.len(), row.width);
     let mut places = Vec::new();
-    for (spot, guests) in spots.into_iter().zip(guests) {
-        for (client, cell) in guests.iter().zip(cells(spot, guests.len())) {
+    for (spot, clients) in spots.into_iter().zip(groups) {
+        for (client, cell) in clients.iter().zip(cells(spot, clients.len())) {
             // A client with nothing to say needs no box.
             let height = if client.lines.is_empty() { 1 } else { cell.height };
             let cell = Rect { y: cell.y + (cell.height - height) / 2, height, ..cell };
@@ -294,6 +281,35 @@ fn place_clients(stage: &StageFrame, heads: &[HostArea], row: Rect) -> Vec<HostA
         }
     }
     places
+}
+
+/// Distributes the clients that fit into `width` columns over a number of spots.
+fn group_clients<'a>(
+    stage: &'a StageFrame,
+    heads: &[HostArea],
+    spots: usize,
+    width: u16,
+) -> Vec<Vec<&'a Actor>> {
+    let mut groups: Vec<Vec<&Actor>> = vec![Vec::new(); spots];
+    let homes = stage.clients.iter().map(|client| (home_column(stage, heads, client), client));
+    let mut homes: Vec<(Option<usize>, &Actor)> = homes.collect();
+    homes.sort_by_key(|(home, client)| (!client.lit, home.is_none()));
+    // The order of the first few must not depend on what the lesson points at.
+    homes.truncate(spots.max(4).min(usize::from(width / COMFORTABLE_BOX)));
+    homes.sort_by_key(|(home, client)| (home.is_none(), client.host));
+    for (home, client) in homes {
+        let home = if heads.len() < 2 { None } else { home }.unwrap_or(spots / 2);
+        let cost = |spot: usize| {
+            let head = heads.get(if heads.len() < 2 { 0 } else { spot });
+            let is_astray =
+                head.is_some_and(|head| stage.side_of(head.host) != stage.side_of(client.host));
+            (is_astray, groups[spot].len(), spot.abs_diff(home), spot < home)
+        };
+        if let Some(spot) = (0..spots).min_by_key(|&spot| cost(spot)) {
+            groups[spot].push(client);
+        }
+    }
+    groups
 }
 
 /// Returns the index of the head above the only shard that a client writes to.

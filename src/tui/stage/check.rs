@@ -1,8 +1,8 @@
 //! Checks a rendered screen against what a lesson points at.
 
-use ratatui::buffer::Buffer;
+use ratatui::{buffer::Buffer, layout::Rect};
 
-use super::{layout::StageLayout, mesh};
+use super::{actor::essential_lines, layout::StageLayout, mesh};
 use crate::player::stage::{
     Actor, Cue, FigureRow, FigureShape, PhaseSpan, Phrase, SlotMap, Span, StageFrame,
 };
@@ -107,7 +107,7 @@ fn lit_parts(
 fn has_actor(actor: &Actor, layout: &StageLayout, screen: &Buffer) -> bool {
     let Some(area) = layout.cast.area_of(actor.host) else { return false };
     let text = ScreenText::within(screen, area);
-    let needed = if actor.sign == '◇' { 2 } else { 1 };
+    let needed = usize::from(essential_lines(actor));
     text.has(&actor.name) && actor.lines.iter().take(needed).all(|line| text.has_phrase(line))
 }
 
@@ -120,12 +120,11 @@ fn without_blanks(text: &str) -> String {
 
 impl ScreenText {
     fn of(screen: &Buffer, from: u16, to: u16) -> ScreenText {
-        let rows =
-            ratatui::layout::Rect { y: from, height: to.saturating_sub(from), ..screen.area };
+        let rows = Rect { y: from, height: to.saturating_sub(from), ..screen.area };
         ScreenText::within(screen, rows)
     }
 
-    fn within(screen: &Buffer, area: ratatui::layout::Rect) -> ScreenText {
+    fn within(screen: &Buffer, area: Rect) -> ScreenText {
         let mut text = String::new();
         let mut covered = 0;
         for at in area.intersection(screen.area).positions() {

@@ -31,8 +31,6 @@ pub(super) fn lines<'a>(
     is_airy: bool,
 ) -> Vec<MarkedLine> {
     let figures: Vec<&Figure> = figures.collect();
-    // Figures of one row, such as two meters, are aligned with each other.
-    let is_aligned = |figure: &Figure| matches!(&figure.rows[..], [row] if !matches!(row.gauge, Some(Gauge::Timers(_))));
     let groups = figures.chunk_by(|a, b| is_aligned(a) && is_aligned(b));
     let mut lines = Vec::new();
     for group in groups {
@@ -56,6 +54,12 @@ pub(super) fn lines<'a>(
         }
     }
     lines
+}
+
+/// Figures of one row, such as two meters, are aligned with each other.
+fn is_aligned(figure: &Figure) -> bool {
+    let [row] = &figure.rows[..] else { return false };
+    !matches!(row.gauge, Some(Gauge::Timers(_)))
 }
 
 /// Gives each row a column, with a wall between them.

@@ -14,6 +14,12 @@ pub(super) struct Extent<'a> {
     pub last: u16,
 }
 
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum LabelForm {
+    WithDuration,
+    NameOnly,
+}
+
 #[derive(Clone, Copy)]
 pub(super) struct Spot {
     /// The columns of the label, with its corner and the blanks around it.
@@ -23,10 +29,14 @@ pub(super) struct Spot {
     height: u16,
     /// The column of the line to the phase, which is the first or the last one of the label.
     leader: Option<u16>,
-    has_duration: bool,
+    form: LabelForm,
 }
 
 impl Spot {
+    fn is_short(self) -> bool {
+        self.form == LabelForm::NameOnly
+    }
+
     fn covers(self, x: u16) -> bool {
         (self.x..self.x + self.width).contains(&x)
     }
@@ -43,15 +53,18 @@ impl Spot {
 }
 
 impl Extent<'_> {
-    fn text(self, has_duration: bool) -> String {
+    fn text(self, form: LabelForm) -> String {
         let PhaseSpan { name, took, .. } = self.phase;
-        if has_duration { format!("{name} {took}") } else { name.clone() }
+        match form {
+            LabelForm::WithDuration => format!("{name} {took}"),
+            LabelForm::NameOnly => name.clone(),
+        }
     }
 
-    fn inside(self, has_duration: bool) -> Option<Spot> {
-        let width = columns(&self.text(has_duration)) + 2;
+    fn inside(self, form: LabelForm) -> Option<Spot> {
+        let width = columns(&self.text(form)) + 2;
         let spare = (self.last - self.first).checked_sub(width + 1)?;
-        Some(Spot { x: self.first + 1 + spare / 2, width, height: 0, leader: None, has_duration })
+        Some(Spot { x: self.first + 1 + spare / 2, width, height: 0, leader: None, form })
     }
 
     /// Returns the spots for the label, the best first.
@@ -60,17 +73,16 @@ impl Extent<'_> {
         let leftmost = middle.min(self.first + 1);
         let rightmost = middle.max(self.last.saturating_sub(1));
         let mut spots = Vec::new();
-        for has_duration in [true, false] {
-            let text = columns(&self.text(has_duration));
-            spots.extend(self.inside(has_duration));
+        for form in [LabelForm::WithDuration, LabelForm::NameOnly] {
+            let text = columns(&self.text(form));
+            spots.extend(self.inside(form));
             if is_last {
                 let x = self.last + 1;
-                spots.push(Spot { x, width: text + 1, height: 0, leader: None, has_duration });
+                spots.push(Spot { x, width: text + 1, height: 0, leader: None, form });
             }
             let width = text + 3;
             for height in 1..=rows {
-                let flag =
-                    |x, leader| Spot { x, width, height, leader: Some(leader), has_duration };
+                let flag = |x, leader| Spot { x, width, height, leader: Some(leader), form };
                 spots.extend([middle, rightmost].map(|leader| flag(leader, leader)));
                 for leader in [middle, leftmost] {
                     spots.extend((leader + 1).checked_sub(width).map(|x| flag(x, leader)));
@@ -78,7 +90,7 @@ impl Extent<'_> {
             }
         }
         spots.retain(|spot| spot.x >= area.x && spot.x + spot.width <= area.right());
-        spots.retain(|spot| spot.has_duration || !self.phase.lit);
+        spots.retain(|spot| !spot.is_short() || !self.phase.lit);
         spots
     }
 }
@@ -102,7 +114,7 @@ pub(super) fn arrange(
 fn choose(choices: &[Vec<Spot>], most_short: usize, chosen: &mut Vec<Spot>) -> bool {
     let Some(spots) = choices.get(chosen.len()) else { return true };
     for &spot in spots {
-        let Some(left) = most_short.checked_sub(usize::from(!spot.has_duration)) else { break };
+        let Some(left) = most_short.checked_sub(usize::from(spot.is_short())) else { break };
         if chosen.iter().any(|other| other.collides(spot)) {
             continue;
         }
@@ -112,7 +124,7 @@ fn choose(choices: &[Vec<Spot>], most_short: usize, chosen: &mut Vec<Spot>) -> b
         }
         chosen.pop();
         // A spot inside its phase is in nobody's way, so no other can do better.
-        if spot.height == 0 && spot.has_duration {
+        if spot.height == 0 && !spot.is_short() {
             break;
         }
     }
@@ -139,7 +151,7 @@ pub(super) fn draw_all(
 /// Names the phases that are long enough to hold their name.
 pub(super) fn draw_inside(extents: &[Extent<'_>], canvas: &mut StageCanvas<'_>, y: u16) {
     for extent in extents.iter().filter(|extent| !extent.phase.name.is_empty()) {
-        if let Some(spot) = extent.inside(false) {
+        if let Some(spot) = extent.inside(LabelForm::NameOnly) {
             draw(*extent, spot, canvas, y);
         }
     }
@@ -157,16 +169,17 @@ fn draw(extent: Extent<'_>, spot: Spot, canvas: &mut StageCanvas<'_>, lane_y: u1
         }
         x += u16::from(leader == spot.x);
     }
-    canvas.label(x, y, &extent.text(spot.has_duration), ink, lit);
+    canvas.label(x, y, &extent.text(spot.form), ink, lit);
 }
 
 /// Lists phases that are too close together for a line to each.
 fn draw_list(extents: &[Extent<'_>], canvas: &mut StageCanvas<'_>, row: Rect) {
-    let mut texts = Vec::from_iter(extents.iter().map(|extent| extent.text(true)));
+    let mut texts =
+        Vec::from_iter(extents.iter().map(|extent| extent.text(LabelForm::WithDuration)));
     let total = |texts: &[String]| texts.iter().map(|text| columns(text) + 2).sum::<u16>();
     for (index, extent) in extents.iter().enumerate().rev() {
         if total(&texts) > row.width && !extent.phase.lit {
-            texts[index] = extent.text(false);
+            texts[index] = extent.text(LabelForm::NameOnly);
         }
     }
     let mut x = extents[0].first.min(row.right().saturating_sub(total(&texts))).max(row.x);

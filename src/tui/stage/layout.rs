@@ -51,49 +51,28 @@ impl StageLayout {
         let footer = area.bottom().saturating_sub(frame::footer_rows(m));
         let for_timeline = axis::AxisRows::least(&stage.timeline).total();
         let shared = footer.saturating_sub(top + for_timeline + 2 * air);
-        let for_reply =
-            if stage.transcript.last().is_some_and(|e| e.is_fresh) { REPLY_ROWS } else { 0 };
+        let for_reply = if has_fresh_reply(stage) { REPLY_ROWS } else { 0 };
         let for_guide = shared.saturating_sub(MIN_CAST_ROWS + for_reply);
         let guide_lines = frame::guide_lines(m, scene, width, for_guide);
         let guide_rows = frame::guide_rows(m, &guide_lines, for_guide);
         let bottom = footer.saturating_sub(guide_rows);
         let spare = shared.saturating_sub(guide_rows);
 
-        let is_console = is_console(m);
         let is_tight = area.height < AIRY_NOTES_HEIGHT;
-        let lit_figures = figure::lines(stage.figures.iter().filter(|f| f.lit), width, !is_tight);
-        let lit_reply = transcript::min_rows(&stage.transcript, width, is_tight);
-        let gap = usize::from(!is_tight && !lit_figures.is_empty() && lit_reply > 0);
-        let mut needed = (lit_figures.len() + gap + lit_reply) as u16;
-        let usual_spare = (spare + for_timeline).saturating_sub(USUAL_TIMELINE_ROWS);
-        let reserved = USUAL_TIMELINE_ROWS + (usual_spare / 3).min(MAX_RESERVED_ROWS);
-        let reserved = if stage.timeline.is_hidden { reserved / 2 } else { reserved };
-        let for_labels = axis::AxisRows::for_more_labels(&stage.timeline, width);
-        let mut wanted = (needed + for_labels).max(reserved.saturating_sub(for_timeline));
-
-        if is_console && stage.transcript.last().is_some_and(|exchange| exchange.is_fresh) {
-            // The hosts give way to a reply that then fits. Otherwise they keep a few rows.
-            let reply = transcript::latest_rows(&stage.transcript, width, is_tight) as u16;
-            let may_cover = reply <= spare && !stage.actors().any(|actor| actor.lit);
-            let most = if may_cover { spare } else { spare.saturating_sub(MIN_CAST_ROWS) };
-            needed = needed.max((lit_figures.len() as u16 + reply).min(most));
-            wanted = wanted.max(needed);
-        }
-        let room = Rect { y: top, height: spare.saturating_sub(needed), ..page };
-        let cast = Cast::place(m, stage, room, spare.saturating_sub(wanted));
+        let note_rows = NoteRows::of(stage, width, is_tight);
+        let cast = place_cast(m, stage, Rect { y: top, height: spare, ..page }, &note_rows);
 
         let timeline_top = cast.area.bottom() + if cast.area.height > 0 { air } else { 0 };
-        let for_notes = lit_figures.len() + gap + transcript_rows(m, stage, width, is_tight);
+        let for_notes = note_rows.above_lit_reply() + transcript_rows(m, stage, width, is_tight);
         let height = bottom.saturating_sub(timeline_top + air + for_notes as u16);
         let timeline_rows =
             axis::AxisRows::within(&stage.timeline, width, height, meter_rows(stage));
         let timeline = Rect { y: timeline_top, height: timeline_rows.total(), ..page };
         let notes_top = timeline.bottom() + air;
         let notes = Rect { y: notes_top, height: bottom.saturating_sub(notes_top), ..page };
-        let latest = transcript::latest_rows(&stage.transcript, width, is_tight);
-        let above = lit_figures.len() + usize::from(!is_tight && !lit_figures.is_empty());
+        let for_latest = note_rows.lit_figures + note_rows.gap + note_rows.latest_reply;
         StageLayout {
-            overflow: ((above + latest) as u16).saturating_sub(notes.height),
+            overflow: (for_latest as u16).saturating_sub(notes.height),
             header: Rect { height: 1, ..page },
             maps,
             cast,
@@ -105,6 +84,63 @@ impl StageLayout {
             guide_lines,
         }
     }
+}
+
+/// The rows that the most important notes need.
+struct NoteRows {
+    lit_figures: usize,
+    /// The empty row between those figures and a reply, if there is one.
+    gap: usize,
+    lit_reply: usize,
+    latest_reply: usize,
+}
+
+impl NoteRows {
+    fn of(stage: &StageFrame, width: u16, is_tight: bool) -> NoteRows {
+        let lit = stage.figures.iter().filter(|figure| figure.lit);
+        let lit_figures = figure::lines(lit, width, !is_tight).len();
+        NoteRows {
+            lit_figures,
+            gap: usize::from(!is_tight && lit_figures > 0),
+            lit_reply: transcript::min_rows(&stage.transcript, width, is_tight),
+            latest_reply: transcript::latest_rows(&stage.transcript, width, is_tight),
+        }
+    }
+
+    fn above_lit_reply(&self) -> usize {
+        self.lit_figures + if self.lit_reply > 0 { self.gap } else { 0 }
+    }
+}
+
+/// Places the hosts at the top of `shared`, and leaves rows below them for the notes.
+fn place_cast(m: &Model, stage: &StageFrame, shared: Rect, notes: &NoteRows) -> Cast {
+    let spare = shared.height;
+    let mut needed = (notes.above_lit_reply() + notes.lit_reply) as u16;
+    let for_labels = axis::AxisRows::for_more_labels(&stage.timeline, shared.width);
+    let mut wanted = (needed + for_labels).max(reserved_rows(stage, spare));
+    if is_console(m) && has_fresh_reply(stage) {
+        // The hosts give way to a reply that then fits. Otherwise they keep a few rows.
+        let reply = notes.latest_reply as u16;
+        let may_cover = reply <= spare && !stage.actors().any(|actor| actor.lit);
+        let most = if may_cover { spare } else { spare.saturating_sub(MIN_CAST_ROWS) };
+        needed = needed.max((notes.lit_figures as u16 + reply).min(most));
+        wanted = wanted.max(needed);
+    }
+    let room = Rect { height: spare.saturating_sub(needed), ..shared };
+    Cast::place(m, stage, room, spare.saturating_sub(wanted))
+}
+
+/// Returns how many of the `spare` rows the hosts leave free even if nothing needs them yet.
+fn reserved_rows(stage: &StageFrame, spare: u16) -> u16 {
+    let for_timeline = axis::AxisRows::least(&stage.timeline).total();
+    let usual_spare = (spare + for_timeline).saturating_sub(USUAL_TIMELINE_ROWS);
+    let reserved = USUAL_TIMELINE_ROWS + (usual_spare / 3).min(MAX_RESERVED_ROWS);
+    let reserved = if stage.timeline.is_hidden { reserved / 2 } else { reserved };
+    reserved.saturating_sub(for_timeline)
+}
+
+fn has_fresh_reply(stage: &StageFrame) -> bool {
+    stage.transcript.last().is_some_and(|exchange| exchange.is_fresh)
 }
 
 /// Whether the user is typing commands, so that their replies matter most.
@@ -122,8 +158,7 @@ fn meter_rows(stage: &StageFrame) -> u16 {
 /// Returns the rows that the transcript gets before anything that nothing points at.
 fn transcript_rows(m: &Model, stage: &StageFrame, width: u16, is_tight: bool) -> usize {
     let latest = transcript::latest_rows(&stage.transcript, width, is_tight);
-    let is_fresh = stage.transcript.last().is_some_and(|exchange| exchange.is_fresh);
-    let ordinary = if is_fresh { latest.min(LATEST_COMMAND_ROWS) } else { 0 };
+    let ordinary = if has_fresh_reply(stage) { latest.min(LATEST_COMMAND_ROWS) } else { 0 };
     let wanted = if is_console(m) { latest } else { ordinary };
     wanted.max(transcript::min_rows(&stage.transcript, width, is_tight))
 }

@@ -26,11 +26,17 @@ const ROWS_FOR_LINES: u16 = 2;
 const ROWS_FOR_MESH: u16 = 3;
 const ROWS_FOR_MESH_AND_LABELS: u16 = 6;
 
+#[derive(Clone, Copy)]
+struct Dot {
+    x: i32,
+    y: i32,
+}
+
 /// The way from one box to another, in dots.
 #[derive(Clone, Copy)]
 struct Wire {
-    from: (i32, i32),
-    to: (i32, i32),
+    from: Dot,
+    to: Dot,
     /// How far the middle of a wire within a row hangs down. Negative if it arches upwards.
     sag: i32,
 }
@@ -57,16 +63,29 @@ impl Wire {
     }
 
     /// Returns the dot after `step` of `steps` equal steps.
-    fn dot(self, step: i32, steps: i32) -> (i32, i32) {
+    fn dot(self, step: i32, steps: i32) -> Dot {
         let along = |from: i32, to: i32| (from * (steps - step) + to * step + steps / 2) / steps;
         let sag = 4 * self.sag * step * (steps - step) / (steps * steps);
-        (along(self.from.0, self.to.0), along(self.from.1, self.to.1) + sag)
+        Dot { x: along(self.from.x, self.to.x), y: along(self.from.y, self.to.y) + sag }
     }
 
-    fn dots(self, spacing: i32) -> impl Iterator<Item = (i32, i32)> {
-        let length = (self.to.0 - self.from.0).abs().max((self.to.1 - self.from.1).abs());
+    fn dots(self, spacing: i32) -> impl Iterator<Item = Dot> {
+        let length = (self.to.x - self.from.x).abs().max((self.to.y - self.from.y).abs());
         let steps = (length / spacing).max(1);
         (0..=steps).map(move |step| self.dot(step, steps))
+    }
+
+    /// Adds a tip to a label that points along the wire.
+    fn with_direction(self, label: &str) -> String {
+        let across = self.to.x - self.from.x;
+        let down = self.to.y - self.from.y;
+        if across.abs() > down.abs() {
+            if across < 0 { format!("◂{label}") } else { format!("{label}▸") }
+        } else if down < 0 {
+            format!("{label}▴")
+        } else {
+            format!("{label}▾")
+        }
     }
 
     fn cell(self, way: u32) -> Position {
@@ -75,25 +94,25 @@ impl Wire {
 }
 
 /// Returns the dot below or above a box at which its wire to a partner ends.
-fn end(host: Rect, partner: Rect, is_below: bool) -> (i32, i32) {
+fn end(host: Rect, partner: Rect, is_below: bool) -> Dot {
     let middle = |area: Rect| i32::from(area.x + area.width / 2) * DOT_COLUMNS;
     let reach = i32::from(host.width) * DOT_COLUMNS / 3;
     let x = middle(host) + ((middle(partner) - middle(host)) / 8).clamp(-reach, reach);
     let below = i32::from(host.bottom()) * DOT_ROWS;
     let above = i32::from(host.y) * DOT_ROWS - 1;
-    (x, if is_below { below } else { above })
+    Dot { x, y: if is_below { below } else { above } }
 }
 
-fn cell_of((x, y): (i32, i32)) -> Position {
+fn cell_of(Dot { x, y }: Dot) -> Position {
     Position { x: (x / DOT_COLUMNS) as u16, y: (y / DOT_ROWS) as u16 }
 }
 
 /// Returns the Braille pattern of each free cell that has some of the dots.
-fn patterns(dots: impl Iterator<Item = (i32, i32)>, board: &Board) -> Vec<(Position, char)> {
+fn patterns(dots: impl Iterator<Item = Dot>, board: &Board) -> Vec<(Position, char)> {
     let mut bits: BTreeMap<Position, u8> = BTreeMap::new();
-    for (x, y) in dots.filter(|dot| board.is_free(cell_of(*dot))) {
-        let bit = DOT_BITS[(x % DOT_COLUMNS) as usize][(y % DOT_ROWS) as usize];
-        *bits.entry(cell_of((x, y))).or_default() |= bit;
+    for dot in dots.filter(|dot| board.is_free(cell_of(*dot))) {
+        let bit = DOT_BITS[(dot.x % DOT_COLUMNS) as usize][(dot.y % DOT_ROWS) as usize];
+        *bits.entry(cell_of(dot)).or_default() |= bit;
     }
     let pattern = |bits: u8| char::from_u32(EMPTY_PATTERN + u32::from(bits)).unwrap_or(' ');
     bits.into_iter().map(|(at, bits)| (at, pattern(bits))).collect()
@@ -179,16 +198,7 @@ fn place_packets<'s>(stage: &'s StageFrame, cast: &Cast, board: &Board) -> Vec<P
         };
         let mut texts = vec![String::from(if packet.is_lost { "×" } else { "•" })];
         if packet.is_watched && is_quiet && !packet.is_lost {
-            let label = &packet.label;
-            let across = wire.to.0 - wire.from.0;
-            let down = wire.to.1 - wire.from.1;
-            let text = match (across.abs() > down.abs(), across < 0, down < 0) {
-                (true, true, _) => format!("◂{label}"),
-                (true, false, _) => format!("{label}▸"),
-                (false, _, true) => format!("{label}▴"),
-                (false, _, false) => format!("{label}▾"),
-            };
-            texts.insert(0, text);
+            texts.insert(0, wire.with_direction(&packet.label));
         }
         let at = wire.cell(packet.way);
         let place = |text: String| {
@@ -238,7 +248,7 @@ pub(super) fn draw_arrows(
     }
     for (arrow, wire) in wires.iter().filter(|(arrow, _)| !arrow.broken) {
         let end = wire.cell(FULL_LENGTH);
-        canvas.sign(end.x, end.y, if wire.to.1 < wire.from.1 { '▲' } else { '▼' }, ink(arrow));
+        canvas.sign(end.x, end.y, if wire.to.y < wire.from.y { '▲' } else { '▼' }, ink(arrow));
         taken.push(Rect::new(end.x, end.y, 1, 1));
     }
     for (arrow, wire) in wires.iter().rev() {

@@ -96,6 +96,50 @@ struct Port {
     cost: u32,
 }
 
+/// A cell, and the direction in which a way enters it. The order of the fields breaks ties.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+struct Waypoint {
+    y: u16,
+    x: u16,
+    heading: Heading,
+}
+
+impl Waypoint {
+    fn new(Position { x, y }: Position, heading: Heading) -> Waypoint {
+        Waypoint { y, x, heading }
+    }
+
+    fn at(self) -> Position {
+        Position { x: self.x, y: self.y }
+    }
+}
+
+/// A way that the search may continue.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+struct PartialWay {
+    /// A lower bound on the cost of the whole way.
+    estimate: u32,
+    cost: u32,
+    last: Waypoint,
+    before: Option<Waypoint>,
+}
+
+/// What the search knows about a waypoint.
+#[derive(Clone, Copy)]
+struct Visit {
+    cheapest: u32,
+    is_settled: bool,
+    before: Option<Waypoint>,
+}
+
+/// The end of a way that reaches its target.
+#[derive(Clone, Copy)]
+struct WayEnd {
+    cost: u32,
+    last: Waypoint,
+    head: Heading,
+}
+
 /// Returns a lower bound on the cost of a way to a box. It keeps the search near the straight line.
 fn least_cost(from: Position, to: Rect) -> u32 {
     let across = to.x.saturating_sub(from.x + 1) + from.x.saturating_sub(to.right());
@@ -239,75 +283,97 @@ impl Board {
     /// Finds a way for the arrow at `index`, if there is one.
     pub fn route(&mut self, arrows: &[Arrow], index: usize, from: Rect, to: Rect) {
         let arrow = &arrows[index];
-        let goals = self.ports(arrows, arrow, to, from);
-        let span = from.union(to);
-        let rows = span.y.saturating_sub(MAX_DETOUR)..span.bottom() + MAX_DETOUR;
-        let state = |at: Position, heading: Heading| self.index(at) * 4 + heading as usize;
-        let mut came_from: Vec<Option<Option<(Position, Heading)>>> =
-            vec![None; self.cells.len() * 4];
-        let mut cheapest = vec![u32::MAX; came_from.len()];
-        let mut open = BinaryHeap::new();
-        for Port { at, away: heading, cost } in self.ports(arrows, arrow, from, to) {
-            let cost = cost + self.cost(arrows, arrow, at, heading);
-            open.push(Reverse((cost + least_cost(at, to), cost, (at.y, at.x), heading, None)));
-        }
-        let mut best: Option<(u32, Position, Heading, Heading)> = None;
-        while let Some(Reverse((estimate, cost, (y, x), heading, before))) = open.pop() {
-            let at = Position { x, y };
-            if best.is_some_and(|(least, ..)| least <= estimate) {
-                break;
-            }
-            if came_from[state(at, heading)].is_some() {
-                continue;
-            }
-            let before = before.map(|((y, x), heading)| (Position { x, y }, heading));
-            came_from[state(at, heading)] = Some(before);
-            let is_beside_target = estimate == cost;
-            let near = if is_beside_target { &goals[..] } else { &[] };
-            for goal in near.iter().filter(|goal| goal.at == at) {
-                let head = goal.away.opposite();
-                let total = cost + goal.cost + turn_cost(heading, head);
-                if best.is_none_or(|(least, ..)| total < least) {
-                    best = Some((total, at, heading, head));
-                }
-            }
-            for next in Heading::ALL.into_iter().filter(|next| *next != heading.opposite()) {
-                let Some(ahead) = self.step(at, next).filter(|ahead| rows.contains(&ahead.y))
-                else {
-                    continue;
-                };
-                if self.cell(ahead).is_box || came_from[state(ahead, next)].is_some() {
-                    continue;
-                }
-                let cost = cost + turn_cost(heading, next) + self.cost(arrows, arrow, ahead, next);
-                if cost > cheapest[state(ahead, next)] {
-                    continue;
-                }
-                cheapest[state(ahead, next)] = cost;
-                let estimate = cost + least_cost(ahead, to);
-                let before = Some(((y, x), heading));
-                open.push(Reverse((estimate, cost, (ahead.y, ahead.x), next, before)));
-            }
-        }
-        let Some((_, at, heading, head)) = best else { return };
-        let earlier =
-            |&(at, heading): &(Position, Heading)| came_from[state(at, heading)].flatten();
-        let steps: Vec<(Position, Heading)> =
-            std::iter::successors(Some((at, heading)), earlier).collect();
+        let Some((steps, head)) = self.cheapest_way(arrows, arrow, from, to) else { return };
         // A broken arrow ends at the wall.
-        let wall = steps.iter().rposition(|(at, _)| arrow.broken && self.is_wall(*at));
+        let wall = steps.iter().rposition(|step| arrow.broken && self.is_wall(step.at()));
         self.add_route(index, &steps[wall.unwrap_or(0)..], head);
     }
 
-    /// Records a way. `steps` lead from its end back to its beginning.
-    fn add_route(&mut self, arrow: usize, steps: &[(Position, Heading)], head: Heading) {
-        self.cell_mut(steps[0].0).has_head = true;
-        let mut leaving = head;
-        for &(at, entering) in steps {
-            self.cell_mut(at).arrows.push((arrow, leaving.bit() | entering.opposite().bit()));
-            leaving = entering;
+    /// Searches with A*. Returns the way from its end backwards, and the direction of its head.
+    fn cheapest_way(
+        &self,
+        arrows: &[Arrow],
+        arrow: &Arrow,
+        from: Rect,
+        to: Rect,
+    ) -> Option<(Vec<Waypoint>, Heading)> {
+        let goals = self.ports(arrows, arrow, to, from);
+        let span = from.union(to);
+        let rows = span.y.saturating_sub(MAX_DETOUR)..span.bottom() + MAX_DETOUR;
+        let index =
+            |point: Waypoint| self.index(point.at()) * Heading::ALL.len() + point.heading as usize;
+        let unvisited = Visit { cheapest: u32::MAX, is_settled: false, before: None };
+        let mut visits = vec![unvisited; self.cells.len() * Heading::ALL.len()];
+        let mut open = BinaryHeap::new();
+        for Port { at, away, cost } in self.ports(arrows, arrow, from, to) {
+            let cost = cost + self.cost(arrows, arrow, at, away);
+            let estimate = cost + least_cost(at, to);
+            let last = Waypoint::new(at, away);
+            open.push(Reverse(PartialWay { estimate, cost, last, before: None }));
         }
-        let cells = steps.iter().rev().map(|(at, _)| *at).collect();
+        let mut best: Option<WayEnd> = None;
+        while let Some(Reverse(PartialWay { estimate, cost, last, before })) = open.pop()
+            && best.is_none_or(|best| estimate < best.cost)
+        {
+            let visit = &mut visits[index(last)];
+            if visit.is_settled {
+                continue;
+            }
+            visit.is_settled = true;
+            visit.before = before;
+            let is_beside_target = estimate == cost;
+            let near = if is_beside_target { &goals[..] } else { &[] };
+            for goal in near.iter().filter(|goal| goal.at == last.at()) {
+                let head = goal.away.opposite();
+                let cost = cost + goal.cost + turn_cost(last.heading, head);
+                if best.is_none_or(|best| cost < best.cost) {
+                    best = Some(WayEnd { cost, last, head });
+                }
+            }
+            for next in self.next_points(last).filter(|next| rows.contains(&next.y)) {
+                let visit = &mut visits[index(next)];
+                if visit.is_settled {
+                    continue;
+                }
+                let cost = cost
+                    + turn_cost(last.heading, next.heading)
+                    + self.cost(arrows, arrow, next.at(), next.heading);
+                if cost <= visit.cheapest {
+                    visit.cheapest = cost;
+                    let estimate = cost + least_cost(next.at(), to);
+                    open.push(Reverse(PartialWay {
+                        estimate,
+                        cost,
+                        last: next,
+                        before: Some(last),
+                    }));
+                }
+            }
+        }
+        let WayEnd { last, head, .. } = best?;
+        let steps = std::iter::successors(Some(last), |&point| visits[index(point)].before);
+        Some((steps.collect(), head))
+    }
+
+    /// Returns where a way can go without turning back or entering a box.
+    fn next_points(&self, from: Waypoint) -> impl Iterator<Item = Waypoint> {
+        Heading::ALL
+            .into_iter()
+            .filter(move |&heading| heading != from.heading.opposite())
+            .filter_map(move |heading| Some(Waypoint::new(self.step(from.at(), heading)?, heading)))
+            .filter(|next| !self.cell(next.at()).is_box)
+    }
+
+    /// Records a way. `steps` lead from its end back to its beginning.
+    fn add_route(&mut self, arrow: usize, steps: &[Waypoint], head: Heading) {
+        self.cell_mut(steps[0].at()).has_head = true;
+        let mut leaving = head;
+        for step in steps {
+            let arms = leaving.bit() | step.heading.opposite().bit();
+            self.cell_mut(step.at()).arrows.push((arrow, arms));
+            leaving = step.heading;
+        }
+        let cells = steps.iter().rev().map(|step| step.at()).collect();
         self.routes.push(Route { arrow, cells, head });
     }
 
@@ -332,6 +398,15 @@ impl Board {
                 canvas.sign(end.x, end.y, head, ink(arrow));
             }
         }
+        self.draw_labels(arrows, &ways, canvas)
+    }
+
+    fn draw_labels(
+        &self,
+        arrows: &[Arrow],
+        ways: &[&Route],
+        canvas: &mut StageCanvas<'_>,
+    ) -> Vec<Rect> {
         let mut labels: Vec<(Rect, &Route)> = Vec::new();
         for way in ways.iter().rev() {
             let arrow = &arrows[way.arrow];
@@ -391,23 +466,27 @@ impl Board {
             starts.sort_by_key(|x| x.abs_diff((left + last) / 2));
             places.extend(starts.into_iter().map(|x| Rect::new(x, straight[0].y, width, 1)));
         }
-        let on_the_way = places.len();
         for at in way.cells.iter().rev() {
-            places.push(Rect::new(at.x + 1, at.y, width, 1));
-            places.push(Rect::new(at.x.saturating_sub(width), at.y, width, 1));
+            for x in [at.x + 1, at.x.saturating_sub(width)] {
+                let beside = Rect::new(x, at.y, width, 1);
+                if beside.positions().all(|at| self.is_free(at)) {
+                    places.push(beside);
+                }
+            }
         }
-        let is_clear = move |(index, area): &(usize, Rect)| {
-            let is_usable = |at: Position| {
-                let cell = self.cell(at);
-                let is_free = *index < on_the_way || cell.arrows.is_empty();
-                let is_end = self.routes.iter().any(|other| {
-                    let is_over_it = arrows[other.arrow].kind >= arrows[way.arrow].kind;
-                    is_over_it && [other.cells.first(), other.cells.last()].contains(&Some(&at))
-                });
-                is_free && !cell.is_box && !cell.is_wall && !is_end
-            };
-            self.area.intersection(*area) == *area && area.positions().all(is_usable)
-        };
-        places.into_iter().enumerate().filter(is_clear).map(|(_, area)| area)
+        let kind = arrows[way.arrow].kind;
+        places
+            .into_iter()
+            .filter(move |area| area.positions().all(|at| self.may_cover(arrows, kind, at)))
+    }
+
+    /// Whether the label of an arrow of this kind may cover a cell.
+    fn may_cover(&self, arrows: &[Arrow], kind: ArrowKind, at: Position) -> bool {
+        let ends_here =
+            |way: &Route| way.cells.first() == Some(&at) || way.cells.last() == Some(&at);
+        self.area.contains(at)
+            && !self.cell(at).is_box
+            && !self.is_wall(at)
+            && !self.routes.iter().any(|way| arrows[way.arrow].kind >= kind && ends_here(way))
     }
 }

@@ -10,7 +10,8 @@ use crate::tui::{model::Model, theme::Ink};
 /// The columns between two cells: one for a wall, and one on each side of it.
 const GUTTER: u16 = 3;
 /// The columns of the labels of the rows, in a narrow and in a wide table.
-const LABEL_WIDTHS: [u16; 2] = [14, 24];
+const NARROW_LABELS: u16 = 14;
+const WIDE_LABELS: u16 = 24;
 const WIDE_TABLE_WIDTH: u16 = 100;
 /// Further clients in a column are left out.
 const MAX_CLIENT_ROWS: usize = 2;
@@ -49,7 +50,7 @@ impl TableLayout {
         let mut table = stage.table(most_rows, Some(m.eyes().unwrap_or(m.node)), m.lang);
         table.rows.truncate(most_rows);
         let area = Rect { height: first_row - room.y + table.rows.len() as u16, ..room };
-        let labels = LABEL_WIDTHS[usize::from(room.width >= WIDE_TABLE_WIDTH)];
+        let labels = if room.width >= WIDE_TABLE_WIDTH { WIDE_LABELS } else { NARROW_LABELS };
         let stride = (room.width + GUTTER - labels) / table.columns.len().max(1) as u16;
         let cell = |index: u16| Rect {
             x: room.x + labels + index * stride,
