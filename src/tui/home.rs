@@ -20,8 +20,6 @@ pub(crate) struct Offers {
     all: Vec<Offer>,
     /// Whether the learner has started any lesson.
     pub has_begun: bool,
-    /// Lesson counts, as (finished, total).
-    pub finished: (usize, usize),
     /// The catalog indices of the sandboxes, each with the word that opens it at the prompt.
     sandboxes: Vec<(&'static str, usize)>,
 }
@@ -32,7 +30,6 @@ impl Offers {
         for (entry, lesson) in entries.iter().enumerate().filter(|(_, e)| e.number.is_some()) {
             all.push(Offer { entry, lesson: lesson.clone() });
         }
-        let finished = all.iter().filter(|offer| !offer.lesson.is_unfinished()).count();
         let mut sandboxes = Vec::new();
         for kind in ["cluster", "sentinel"] {
             let name = format!("{kind}/sandbox");
@@ -40,11 +37,16 @@ impl Offers {
         }
         Offers {
             sandboxes,
-            finished: (finished, all.len()),
             next: all.iter().find(|offer| offer.lesson.is_unfinished()).cloned(),
             all,
             has_begun: entries.iter().any(|e| e.mark.is_some()),
         }
+    }
+
+    /// Returns the finished lessons and their total, such as `3/23`, once one is finished.
+    pub fn progress(&self) -> Option<String> {
+        let finished = self.all.iter().filter(|offer| !offer.lesson.is_unfinished()).count();
+        (finished > 0).then(|| format!("{finished}/{}", self.all.len()))
     }
 }
 

@@ -132,6 +132,7 @@ impl Group {
             Group::Program => localized("Program", "程序"),
         }
     }
+
     /// Returns whether the group's keys are view-only, changing neither the current time nor the
     /// run.
     pub fn looks(self) -> bool {
@@ -152,6 +153,7 @@ impl Key {
             code => Key(code, held),
         }
     }
+
     /// Returns the key's display name.
     pub fn name(&self, lang: Lang) -> String {
         match self.0 {
@@ -422,10 +424,12 @@ impl Binding {
         let is_sideways = |key: &Key| matches!(direction(*key), Some((_, 0)));
         self.keys.iter().copied().find(|key| !is_sideways(key)).unwrap_or(self.keys[0])
     }
+
     /// Returns the names of the keys, such as `+ or =` or `1-9`.
     pub fn keys_text(&self) -> String {
         self.keys_in(Lang::En)
     }
+
     /// Like [`Binding::keys_text`], but in the given language.
     pub fn keys_in(&self, lang: Lang) -> String {
         match self.keys {

@@ -13,7 +13,7 @@ pub const SMALLEST: (u16, u16) = (60, 18);
 /// lanes and a few events.
 pub const LEAST_ROWS: u16 = 12;
 
-/// A column of the node table.
+/// A column of the node table, in the order of the screen.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Column {
     Name,
@@ -47,6 +47,7 @@ impl Column {
             Column::Flags => localized("flags", "标志"),
         }
     }
+
     pub fn is_number(self) -> bool {
         matches!(self, Column::Slots | Column::Epoch | Column::Pong | Column::Offset | Column::Lag)
     }
@@ -90,6 +91,7 @@ impl Areas {
     pub fn panel(&self) -> Rect {
         self.panel_rows.map_or(self.log_rows, |(_, inside)| inside)
     }
+
     /// Returns whether screen position `at` is inside the event list.
     pub fn is_log(&self, m: &Model, at: Position) -> bool {
         (m.panel == Panel::Events || self.panel_rows.is_some()) && self.log_rows.contains(at)
@@ -101,11 +103,80 @@ const SIDE_BY_SIDE_WIDTH: u16 = 140;
 /// Below this screen height, opening any panel other than the event list hides the slots, nodes and
 /// chart.
 const FULL_LAYOUT_HEIGHT: u16 = 34;
+/// The header, the title of the event list and the footer.
+const FIXED_ROWS: u16 = 3;
+/// Maximum number of rows for nodes that the observer knows, but the plan does not have.
+const MAX_STRANGERS: usize = 4;
 
 /// Splits rows of the screen into a part for the event list and one for a panel.
 fn side_by_side(area: Rect) -> (Rect, Rect) {
     let events = area.width * 45 / 100;
     (Rect { width: events, ..area }, Rect { x: events + 1, width: area.width - events - 1, ..area })
+}
+
+/// The rows of the parts whose height varies. The event list gets all that are left.
+#[derive(Default)]
+struct PartHeights {
+    voice: u16,
+    slots_title: u16,
+    slots: u16,
+    nodes_title: u16,
+    table_head: u16,
+    nodes: u16,
+    phases: u16,
+    inspector: u16,
+}
+
+impl PartHeights {
+    fn of(m: &Model, Rect { width, height, .. }: Rect) -> PartHeights {
+        let (_, min_height) = SMALLEST;
+        let is_low = height < min_height;
+        let is_panel_alone =
+            m.expanded || (m.panel != Panel::Events && height < FULL_LAYOUT_HEIGHT);
+        let voice = match m.narration() {
+            None => 0,
+            Some(_) if is_panel_alone && height < FULL_LAYOUT_HEIGHT => 1,
+            Some(text) => voice_height(text, width),
+        };
+        let inspector = match height {
+            _ if is_low => 0,
+            22.. if !is_panel_alone || m.panel == Panel::Events => 2,
+            _ => 1,
+        };
+        let mut rows = PartHeights { voice, inspector, ..PartHeights::default() };
+        if is_panel_alone {
+            return rows;
+        }
+        rows.nodes_title = 1;
+        rows.table_head = 1;
+        if !is_low && !m.shot.slots.is_empty() {
+            rows.slots_title = 1;
+            rows.slots = match height {
+                0..30 => 2,
+                30..50 => 4,
+                _ => 6,
+            };
+        }
+        let max_phases = match height {
+            _ if is_low => 0,
+            0..30 => 1,
+            _ => 3,
+        };
+        rows.phases = (m.lanes.shown_failovers().count() as u16).min(max_phases);
+
+        // The nodes leave a third of the room to the event list.
+        let room = height.saturating_sub(rows.total());
+        let events = if is_low { 1 } else { (room / 3).max(3) };
+        let strangers = m.shot.nodes.len().saturating_sub(m.nodes()).min(MAX_STRANGERS);
+        rows.nodes = ((m.nodes() + strangers) as u16).min(room.saturating_sub(events).max(1));
+        rows
+    }
+
+    /// Returns the rows of everything but the event list.
+    fn total(&self) -> u16 {
+        let table = self.nodes_title + self.table_head + self.nodes + self.phases;
+        FIXED_ROWS + self.voice + self.slots_title + self.slots + table + self.inspector
+    }
 }
 
 /// Returns the layout of the details: the slots, the nodes, the chart and a panel.
@@ -119,53 +190,18 @@ pub fn areas(m: &Model) -> Areas {
         y += rows;
         area
     };
-    let alone = m.expanded || (m.panel != Panel::Events && height < FULL_LAYOUT_HEIGHT);
-    let voice_rows = m
-        .narration()
-        .map_or(0, |t| voice_height(t, width))
-        .min(if alone && height < FULL_LAYOUT_HEIGHT { 1 } else { 3 });
-    let low = height < SMALLEST.1;
-    let cluster = !m.shot.slots.is_empty() && !low;
-    let slot_rows = match height {
-        _ if alone || !cluster => 0,
-        0..30 => 2,
-        30..50 => 4,
-        _ => 6,
-    };
-    let phase_rows = match height {
-        _ if low => 0,
-        0..30 => 1,
-        _ => 3,
-    };
-    let phase_rows = (m.lanes.shown_failovers().count() as u16).min(phase_rows);
-    let inspector_rows = match height {
-        _ if low => 0,
-        22.. if !alone || m.panel == Panel::Events => 2,
-        _ => 1,
-    };
-    let strangers = m.shot.nodes.len().saturating_sub(m.nodes()).min(4);
-    let wanted = (m.nodes() + strangers) as u16;
-    let upper = if alone { 0 } else { u16::from(cluster) + slot_rows + 2 + phase_rows };
-    let fixed = 1 + voice_rows + upper + 1 + inspector_rows + 1;
-    let room = height.saturating_sub(fixed);
-    // Reserve a third of the space for the event list, and at least three rows (one on a very short
-    // screen). The list also gets any rows that the nodes don't need.
-    let events = if low { 1 } else { (room / 3).max(3) };
-    let node_count = if alone { 0 } else { wanted.min(room.saturating_sub(events).max(1)) };
-    let log_count = room.saturating_sub(node_count);
-    let one = u16::from(!alone);
-
+    let heights = PartHeights::of(m, screen);
     let header = take(1);
-    let voice = take(voice_rows);
-    let slots_title = take(u16::from(cluster && !alone));
-    let slots = take(slot_rows);
-    let nodes_title = take(one);
-    let head = take(one);
-    let rows = take(node_count);
-    let phases = take(if alone { 0 } else { phase_rows });
+    let voice = take(heights.voice);
+    let slots_title = take(heights.slots_title);
+    let slots = take(heights.slots);
+    let nodes_title = take(heights.nodes_title);
+    let head = take(heights.table_head);
+    let rows = take(heights.nodes);
+    let phases = take(heights.phases);
     let log_title = take(1);
-    let log_rows = take(log_count);
-    let inspector = take(inspector_rows);
+    let log_rows = take(height.saturating_sub(heights.total()));
+    let inspector = take(heights.inspector);
     let footer = take(1);
 
     let columns = columns(m, width);
@@ -176,7 +212,7 @@ pub fn areas(m: &Model) -> Areas {
         width: width.saturating_sub(table + 1),
         height: head.height + rows.height,
     };
-    let shown = usize::from(node_count);
+    let shown = usize::from(heights.nodes);
     let first_node =
         (m.node + 1).saturating_sub(shown).min(m.shot.nodes.len().saturating_sub(shown));
     let (log_title, log_rows, panel_rows) =
@@ -269,34 +305,31 @@ fn voice_height(text: &str, width: u16) -> u16 {
 fn columns(m: &Model, width: u16) -> Vec<(Column, u16)> {
     let names = (0..m.nodes()).map(|i| m.node_name(i).len()).max().unwrap_or(4).clamp(4, 12) as u16;
     let truth = m.observer == Observer::Truth;
-    let all = [
+    let by_priority = [
         (Column::Name, names + 1),
         (Column::Role, (names + 2).max(8)),
         (Column::Says, 10),
         (Column::Slots, 5),
-        (Column::Epoch, 5),
         if truth { (Column::Held, 8) } else { (Column::Pong, 8) },
+        (Column::Epoch, 5),
         (Column::Link, 4),
         (Column::Offset, 8),
         (Column::Lag, 5),
         (Column::Flags, 18),
     ];
-    // Columns are prioritised from left to right, except that the epoch ranks below the column
-    // after it.
-    let mut wanted = all;
-    wanted.swap(4, 5);
     // Leave more than half of the width to the chart, except on narrow screens.
     let mut room = (width * 47 / 100).max(34);
     let mut chosen = Vec::new();
-    for (column, w) in wanted {
+    for (column, width) in by_priority {
         if !m.is_cluster() && matches!(column, Column::Slots | Column::Epoch | Column::Pong) {
             continue;
         }
-        if w >= room {
+        if width >= room {
             break;
         }
-        room -= w + 1;
-        chosen.push(column);
+        room -= width + 1;
+        chosen.push((column, width));
     }
-    all.into_iter().filter(|(column, _)| chosen.contains(column)).collect()
+    chosen.sort_by_key(|&(column, _)| column as u8);
+    chosen
 }

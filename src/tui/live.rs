@@ -104,24 +104,31 @@ impl Screen for Live {
         }
         update(&mut self.shown, msg);
     }
+
     fn view(&self, frame: &mut Frame<'_>) {
         view(&self.shown, frame);
     }
+
     fn is_moving(&self) -> bool {
         !self.has_ended
     }
+
     fn is_working(&self) -> bool {
         self.shown.is_working() || self.fetched.is_some()
     }
+
     fn has_quit(&self) -> bool {
         self.shown.quit
     }
+
     fn player(&mut self) -> Option<&mut Model> {
         Some(&mut self.shown)
     }
+
     fn theme(&self) -> Theme {
         self.shown.theme
     }
+
     fn lang(&self) -> Lang {
         self.shown.lang
     }

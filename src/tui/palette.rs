@@ -36,13 +36,19 @@ pub(super) struct PaletteItem {
 }
 
 impl PaletteItem {
-    fn new(key: &str, name: &str, what: &str, also: &str, does: PaletteCommand) -> PaletteItem {
+    fn new(
+        key: &str,
+        name: &str,
+        what: &str,
+        keywords: &str,
+        command: PaletteCommand,
+    ) -> PaletteItem {
         PaletteItem {
             key: key.into(),
             name: name.into(),
             description: what.into(),
-            keywords: also.into(),
-            command: does,
+            keywords: keywords.into(),
+            command,
         }
     }
 }
@@ -60,6 +66,8 @@ pub(super) struct CommandPalette {
     /// The selected item, as an index into `found`.
     pub chosen: usize,
     items: Vec<PaletteItem>,
+    /// The number of items without the one that runs the query as a console line.
+    fixed_items: usize,
     /// Matching items, best first.
     pub found: Vec<usize>,
     /// Whether a console is available to run the query as a command.
@@ -108,6 +116,7 @@ impl CommandPalette {
         CommandPalette {
             query: String::new(),
             chosen: 0,
+            fixed_items: items.len(),
             items,
             found,
             has_console: player.is_some(),
@@ -119,20 +128,19 @@ impl CommandPalette {
     pub fn shown(&self) -> impl Iterator<Item = &PaletteItem> {
         self.found.iter().map(|&i| &self.items[i])
     }
-    pub fn of(&self) -> usize {
+
+    pub fn item_count(&self) -> usize {
         self.items.len()
     }
 
     fn search(&mut self) {
         self.chosen = 0;
-        // Remove the item that would run the previous query as a console line.
-        self.items.retain(
-            |item| !matches!(&item.command, PaletteCommand::Type(line) if !line.ends_with(' ')),
-        );
+        self.items.truncate(self.fixed_items);
         let mut found = Vec::new();
         for (i, item) in self.items.iter().enumerate() {
             let by_name = rank(&self.query, &item.name, &item.description);
-            let by_keyword = rank(&self.query, &item.keywords, &item.key).map(|rank| rank + 4);
+            let by_keyword =
+                rank(&self.query, &item.keywords, &item.key).map(|rank| rank + KEYWORD_PENALTY);
             if let Some(best) = by_name.into_iter().chain(by_keyword).min() {
                 found.push((best, i));
             }
@@ -141,11 +149,7 @@ impl CommandPalette {
         // The console may understand the query even if no item matches.
         let query = self.query.trim();
         if self.has_console && !query.is_empty() {
-            // Redis commands are upper case or have a node prefix such as `n3> `.
-            let first = query.split(' ').next().unwrap_or(query);
-            let command = query.contains('>')
-                || (first.len() > 1 && first.bytes().all(|b| b.is_ascii_uppercase()));
-            let place = if command { 0 } else { self.found.len() };
+            let place = if is_redis_command(query) { 0 } else { self.found.len() };
             self.found.insert(place, self.items.len());
             let what = localized("run this in the console", "在控制台输入这一行").get(self.lang);
             self.items.push(PaletteItem::new(
@@ -189,6 +193,12 @@ impl CommandPalette {
     }
 }
 
+/// Redis commands are upper case or have a node prefix such as `n3> `.
+fn is_redis_command(query: &str) -> bool {
+    let first = query.split(' ').next().unwrap_or(query);
+    query.contains('>') || (first.len() > 1 && first.bytes().all(|byte| byte.is_ascii_uppercase()))
+}
+
 /// Adds the keyboard commands that apply to this run, and the panels.
 fn add_keys(m: &Model, lang: Lang, items: &mut Vec<PaletteItem>) {
     // List the most useful keys first.
@@ -208,13 +218,13 @@ fn add_keys(m: &Model, lang: Lang, items: &mut Vec<PaletteItem>) {
         let key = binding.universal_key();
         let name = binding.help.get(lang);
         let what = binding.group.title().get(lang);
-        let also =
+        let keywords =
             format!("{} {}", binding.help.en, binding.footer.map_or("", |(_, name)| name.en));
         items.push(PaletteItem::new(
             &key.name(lang),
             name,
             what,
-            &also,
+            &keywords,
             PaletteCommand::Press(key),
         ));
     }
@@ -275,6 +285,10 @@ fn add_verbs(lang: Lang, items: &mut Vec<PaletteItem>) {
 
 /// The rank at which fuzzy (subsequence) matches start. Lower ranks are better.
 const FUZZY_RANK: usize = 40;
+// Added to the rank of a match, depending on where it is.
+const MID_WORD_PENALTY: usize = 4;
+const KEYWORD_PENALTY: usize = 4;
+const DESCRIPTION_PENALTY: usize = 6;
 
 /// Sorts (rank, index) pairs and returns the indices. Drops fuzzy matches if there is a substring
 /// match.
@@ -293,18 +307,28 @@ pub(super) fn best_first(mut found: Vec<(usize, usize)>) -> Vec<usize> {
 pub(super) fn rank(query: &str, name: &str, what: &str) -> Option<usize> {
     let name = name.to_lowercase();
     let what = what.to_lowercase();
-    let one = |word: &str| {
-        let inside = |text: &str| {
-            let at = text.find(word)?;
-            let begins = text[..at].chars().next_back().is_none_or(|c| !c.is_alphanumeric());
-            let ends = text[at + word.len()..].chars().next().is_none_or(|c| !c.is_alphanumeric());
-            Some(usize::from(at > 0) + if begins { 0 } else { 4 } + usize::from(!ends))
+    let mut total = 0;
+    for word in query.to_lowercase().split_whitespace() {
+        total += if let Some(rank) = substring_rank(word, &name) {
+            rank
+        } else if let Some(rank) = substring_rank(word, &what) {
+            rank + DESCRIPTION_PENALTY
+        } else {
+            FUZZY_RANK + fuzzy_distance(word, &name)?
         };
-        inside(&name)
-            .or_else(|| Some(6 + inside(&what)?))
-            .or_else(|| Some(FUZZY_RANK + fuzzy_distance(word, &name)?))
-    };
-    query.to_lowercase().split_whitespace().map(one).sum()
+    }
+    Some(total)
+}
+
+/// Ranks the first occurrence of `word`. A whole word at the start of the text is best.
+fn substring_rank(word: &str, text: &str) -> Option<usize> {
+    let (before, after) = text.split_once(word)?;
+    let penalty = if before.ends_with(char::is_alphanumeric) { MID_WORD_PENALTY } else { 0 };
+    Some(
+        penalty
+            + usize::from(!before.is_empty())
+            + usize::from(after.starts_with(char::is_alphanumeric)),
+    )
 }
 
 /// Matches `word` as a subsequence of `text`, starting at a word boundary. Returns the number of
@@ -314,10 +338,8 @@ fn fuzzy_distance(word: &str, text: &str) -> Option<usize> {
         return None;
     }
     let first = word.chars().next()?;
-    let starts = text.char_indices().filter(|(at, c)| {
-        *c == first
-            && text[..*at].chars().next_back().is_none_or(|before| !before.is_alphanumeric())
-    });
+    let starts =
+        text.match_indices(first).filter(|&(at, _)| !text[..at].ends_with(char::is_alphanumeric));
     let skipped = |from: usize| {
         let mut rest = text[from..].chars();
         word.chars().map(|c| rest.position(|t| t == c)).sum::<Option<usize>>()

@@ -1,11 +1,12 @@
 //! The list of lessons and scenarios. Lessons come first, by section. Everything else is grouped by
 //! folder.
 
-use ratatui::Frame;
+use std::collections::BTreeSet;
+
 use ratatui::crossterm::event::{
     Event, KeyCode, KeyEvent, KeyEventKind, KeyModifiers, MouseButton, MouseEvent, MouseEventKind,
 };
-use std::collections::BTreeSet;
+use ratatui::{Frame, layout::Size};
 
 use super::palette::{best_first, rank};
 use super::session::{Screen, ScreenRequest};
@@ -108,7 +109,7 @@ pub struct List {
     /// The lesson number typed so far.
     digits: u32,
     pub(super) shows_help: bool,
-    size: (u16, u16),
+    size: Size,
     request: Option<ScreenRequest>,
     quit: bool,
 }
@@ -128,7 +129,7 @@ impl List {
             query: None,
             digits: 0,
             shows_help: false,
-            size: super::layout::SMALLEST,
+            size: super::layout::SMALLEST.into(),
             request: None,
             quit: false,
         };
@@ -173,42 +174,57 @@ impl List {
     }
 
     fn update_rows(&mut self) {
-        self.rows.clear();
-        if let Some(query) = &self.query {
-            let all = self.entries.iter().enumerate();
-            let found = all.filter_map(|(i, e)| Some((rank(query, &e.search_text(), "")?, i)));
-            self.rows.extend(best_first(found.collect()).into_iter().map(ListRow::Entry));
-        } else {
-            let mut seen = BTreeSet::new();
-            let folders =
-                self.entries.iter().map(Entry::folder).filter(|folder| seen.insert(*folder));
-            let open = self.open_folder.map(|first| self.entries[first].folder());
-            let folders = folders.filter(|&folder| is_listed(folder) || open == Some(folder));
-            for (n, folder) in folders.enumerate() {
-                let all =
-                    || (0..self.entries.len()).filter(|&i| self.entries[i].folder() == folder);
-                let first = all().next().unwrap_or(0);
-                self.rows.push(if n == 0 { ListRow::Head(first) } else { ListRow::Folder(first) });
-                if n == 0 || self.open_folder == Some(first) {
-                    for i in all() {
-                        let number = self.entries[i].number_in_course();
-                        self.rows
-                            .extend(number.filter(|n| begins_section(*n)).map(ListRow::Section));
-                        self.rows.push(ListRow::Entry(i));
-                    }
-                }
+        self.rows = match &self.query {
+            Some(query) => self.matching_rows(query),
+            None => self.folder_rows(),
+        };
+        self.move_selection(0);
+    }
+
+    fn matching_rows(&self, query: &str) -> Vec<ListRow> {
+        let all = self.entries.iter().enumerate();
+        let found = all.filter_map(|(i, entry)| Some((rank(query, &entry.search_text(), "")?, i)));
+        best_first(found.collect()).into_iter().map(ListRow::Entry).collect()
+    }
+
+    fn folder_rows(&self) -> Vec<ListRow> {
+        let open = self.open_folder.map(|first| self.entries[first].folder());
+        let mut seen = BTreeSet::new();
+        let mut rows = Vec::new();
+        for (first, folder) in self.entries.iter().map(Entry::folder).enumerate() {
+            let is_shown = is_listed(folder) || open == Some(folder);
+            if !is_shown || !seen.insert(folder) {
+                continue;
+            }
+            let is_top = rows.is_empty();
+            rows.push(if is_top { ListRow::Head(first) } else { ListRow::Folder(first) });
+            if is_top || self.is_unfolded(first) {
+                self.push_entries(folder, &mut rows);
             }
         }
-        self.move_selection(0);
+        rows
+    }
+
+    fn push_entries(&self, folder: &str, rows: &mut Vec<ListRow>) {
+        for (i, entry) in self.entries.iter().enumerate().filter(|(_, it)| it.folder() == folder) {
+            if let Some(number) = entry.number_in_course()
+                && begins_section(number)
+            {
+                rows.push(ListRow::Section(number));
+            }
+            rows.push(ListRow::Entry(i));
+        }
     }
 
     /// Returns the number of entries in the folder whose first entry is `first`.
     pub(super) fn folder_size(&self, first: usize) -> usize {
         self.entries.iter().filter(|e| e.folder() == self.entries[first].folder()).count()
     }
+
     pub(super) fn is_unfolded(&self, first: usize) -> bool {
         self.open_folder == Some(first)
     }
+
     /// Returns the selected entry.
     pub(super) fn entry(&self) -> Option<&Entry> {
         match self.rows.get(self.chosen)? {
@@ -223,15 +239,16 @@ impl List {
         let same = |e: &&Entry| e.name.rsplit('/').next() == Some(file);
         if self.entries.iter().filter(same).count() > 1 { &entry.name } else { file }
     }
+
     /// Returns the width of the screen in columns.
     pub(super) fn width(&self) -> u16 {
-        self.size.0
+        self.size.width
     }
 
     /// Returns the number of rows for the description below the list.
     pub(super) fn about_rows(&self, height: u16) -> u16 {
         match height {
-            _ if self.banner.is_some() || self.size.0 >= drawn::WIDE => 1,
+            _ if self.banner.is_some() || self.size.width >= drawn::WIDE => 1,
             0..8 => 0,
             8..20 => 1,
             _ => 3,
@@ -288,33 +305,11 @@ impl List {
 
     fn handle_key(&mut self, key: KeyEvent) {
         let typed = std::mem::take(&mut self.digits);
-        let control = key.modifiers.contains(KeyModifiers::CONTROL);
         if std::mem::take(&mut self.shows_help) {
             return;
         }
-        if let Some(query) = &mut self.query {
-            match key.code {
-                KeyCode::Esc => {
-                    let chosen = self.rows.get(self.chosen).copied();
-                    self.query = None;
-                    match chosen {
-                        Some(ListRow::Entry(i)) => self.choose(i),
-                        _ => self.update_rows(),
-                    }
-                    return;
-                }
-                KeyCode::Backspace => {
-                    query.pop();
-                }
-                KeyCode::Char('u') if control => query.clear(),
-                KeyCode::Char(c) if !control && query.len() < 80 => query.push(c),
-                _ => {
-                    self.navigate(key.code);
-                    return;
-                }
-            }
-            self.chosen = 0;
-            self.update_rows();
+        if self.query.is_some() {
+            self.search_key(key);
             return;
         }
         match key.code {
@@ -334,6 +329,33 @@ impl List {
             KeyCode::Char('j') => self.move_selection(1),
             code => self.navigate(code),
         }
+    }
+
+    fn search_key(&mut self, key: KeyEvent) {
+        let Some(query) = &mut self.query else { return };
+        let control = key.modifiers.contains(KeyModifiers::CONTROL);
+        match key.code {
+            KeyCode::Esc => {
+                let chosen = self.rows.get(self.chosen).copied();
+                self.query = None;
+                match chosen {
+                    Some(ListRow::Entry(i)) => self.choose(i),
+                    _ => self.update_rows(),
+                }
+                return;
+            }
+            KeyCode::Backspace => {
+                query.pop();
+            }
+            KeyCode::Char('u') if control => query.clear(),
+            KeyCode::Char(c) if !control && query.len() < 80 => query.push(c),
+            _ => {
+                self.navigate(key.code);
+                return;
+            }
+        }
+        self.chosen = 0;
+        self.update_rows();
     }
 
     fn navigate(&mut self, code: KeyCode) {
@@ -362,7 +384,7 @@ impl List {
             MouseEventKind::ScrollUp => self.move_selection(-1),
             MouseEventKind::ScrollDown => self.move_selection(1),
             MouseEventKind::Down(MouseButton::Left) => {
-                let height = self.size.1;
+                let height = self.size.height;
                 let Some(row) = usize::from(mouse.row).checked_sub(2) else { return };
                 let i = self.first_visible(height) + row;
                 if row < self.visible_rows(height)
@@ -384,31 +406,39 @@ impl Screen for List {
         match msg {
             Msg::Term(Event::Key(key)) if key.kind != KeyEventKind::Release => self.handle_key(key),
             Msg::Term(Event::Mouse(mouse)) => self.handle_mouse(mouse),
-            Msg::Term(Event::Resize(w, h)) => self.size = (w, h),
+            Msg::Term(Event::Resize(width, height)) => self.size = Size { width, height },
             _ => {}
         }
     }
+
     fn view(&self, frame: &mut Frame<'_>) {
         drawn::draw(self, frame);
     }
+
     fn is_moving(&self) -> bool {
         false
     }
+
     fn is_working(&self) -> bool {
         false
     }
+
     fn has_quit(&self) -> bool {
         self.quit
     }
+
     fn player(&mut self) -> Option<&mut Model> {
         None
     }
+
     fn theme(&self) -> Theme {
         self.theme
     }
+
     fn lang(&self) -> Lang {
         self.lang
     }
+
     fn take_request(&mut self) -> Option<ScreenRequest> {
         self.request.take()
     }

@@ -13,7 +13,7 @@ use ratatui::crossterm::event::{
 };
 
 use super::home::{Home, Offers};
-use super::keys::{self, Action};
+use super::keys::{self, Action, Key};
 use super::model::{Model, Msg, update};
 use super::palette::{CommandPalette, KeyResult, PaletteCommand};
 use super::picker::{Entry, List};
@@ -76,6 +76,7 @@ impl AnyScreen {
             AnyScreen::Live(s) => &**s,
         }
     }
+
     fn screen_mut(&mut self) -> &mut dyn Screen {
         match self {
             AnyScreen::Home(s) => &mut s.model,
@@ -91,27 +92,35 @@ impl Screen for Model {
     fn update(&mut self, msg: Msg) {
         update(self, msg);
     }
+
     fn view(&self, frame: &mut Frame<'_>) {
         view(self, frame);
     }
+
     fn is_moving(&self) -> bool {
         self.playing
     }
+
     fn is_working(&self) -> bool {
         Model::is_working(self)
     }
+
     fn has_quit(&self) -> bool {
         self.quit
     }
+
     fn player(&mut self) -> Option<&mut Model> {
         Some(self)
     }
+
     fn theme(&self) -> Theme {
         self.theme
     }
+
     fn lang(&self) -> Lang {
         self.lang
     }
+
     fn take_request(&mut self) -> Option<ScreenRequest> {
         self.navigation.request.take()
     }
@@ -131,6 +140,7 @@ impl Catalog for () {
     fn entries(&self) -> Vec<Entry> {
         Vec::new()
     }
+
     fn open(&self, _: usize) -> Option<AnyScreen> {
         None
     }
@@ -166,9 +176,11 @@ impl Session {
     pub fn has_quit(&self) -> bool {
         self.quit
     }
+
     pub fn is_moving(&self) -> bool {
         self.top().is_moving()
     }
+
     pub fn is_working(&self) -> bool {
         self.top().is_working()
     }
@@ -176,6 +188,7 @@ impl Session {
     fn top(&self) -> &dyn Screen {
         self.screens.last().expect("never empty").screen()
     }
+
     fn top_mut(&mut self) -> &mut dyn Screen {
         self.screens.last_mut().expect("never empty").screen_mut()
     }
@@ -368,8 +381,8 @@ impl Session {
     fn run_command(&mut self, command: PaletteCommand) {
         let top = self.top_mut();
         match command {
-            PaletteCommand::Press(key) => {
-                let key = KeyEvent::new(key.0, key.1);
+            PaletteCommand::Press(Key(code, modifiers)) => {
+                let key = KeyEvent::new(code, modifiers);
                 match top.player().filter(|m| m.prompt_has_focus()) {
                     Some(m) => {
                         m.handle_shortcut(key);

@@ -10,6 +10,7 @@ use ratatui::style::{Color, Style};
 use ratatui::text::{Line, Span};
 
 use super::words::{Localized, localized};
+pub use crate::player::panels::Ink;
 
 /// The terminal's colour depth.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -78,8 +79,6 @@ impl Palette {
         Palette::ALL.into_iter().find(|p| p.name() == name)
     }
 }
-
-pub use crate::player::panels::Ink;
 
 /// Returns the ink for whole sentences. The narrator's colour is kept for what it points at.
 pub(super) fn prose(ink: Ink) -> Ink {

@@ -14,14 +14,8 @@ use crate::tui::model::{Msg, Overlay, update};
 
 impl LessonPlayer {
     pub(super) fn handle_key(&mut self, key: KeyEvent) {
-        let is_ctrl = key.modifiers.contains(KeyModifiers::CONTROL);
-        if is_ctrl && key.code == KeyCode::Char('r') && self.path.stop() == Stop::Exercise {
-            self.press(LessonInput::Exercise);
-            return;
-        }
-        let offers_core = self.card.buttons.iter().any(|button| button.input == LessonInput::Core);
-        if is_ctrl && key.code == KeyCode::Char('n') && offers_core {
-            self.press(LessonInput::Core);
+        if let Some(input) = self.control_input(key) {
+            self.press(input);
             return;
         }
         if key.code == KeyCode::Enter
@@ -57,6 +51,24 @@ impl LessonPlayer {
             }
             return;
         }
+        self.handle_shortcut(key);
+    }
+
+    /// Returns the input for a key that works even while the console is open.
+    fn control_input(&self, key: KeyEvent) -> Option<LessonInput> {
+        if !key.modifiers.contains(KeyModifiers::CONTROL) {
+            return None;
+        }
+        let offers_core = self.card.buttons.iter().any(|button| button.input == LessonInput::Core);
+        match key.code {
+            KeyCode::Char('r') if self.path.stop() == Stop::Exercise => Some(LessonInput::Exercise),
+            KeyCode::Char('n') if offers_core => Some(LessonInput::Core),
+            _ => None,
+        }
+    }
+
+    fn handle_shortcut(&mut self, key: KeyEvent) {
+        let is_ctrl = key.modifiers.contains(KeyModifiers::CONTROL);
         let is_checked = self.path.stop() == Stop::Exercise && !self.card.has_console;
         let is_unsolved = is_checked && !self.path.clock().is_playing() && !self.path.has_passed();
         let has_field = self
@@ -114,7 +126,7 @@ impl LessonPlayer {
         if self.locked_for > Dur::ZERO {
             return;
         }
-        if usize::from(self.scroll) + 1 < self.layout.pages.len() {
+        if self.has_next_page() {
             self.scroll += 1;
         } else {
             self.press(LessonInput::Enter);
@@ -188,7 +200,8 @@ impl LessonPlayer {
     }
 
     pub(super) fn handle_mouse(&mut self, mouse: MouseEvent) {
-        let top = self.size.1.saturating_sub(self.layout.height);
+        let (_, rows) = self.size;
+        let top = rows.saturating_sub(self.layout.height);
         let is_click = mouse.kind == MouseEventKind::Down(MouseButton::Left);
         let Some(row) = mouse.row.checked_sub(top) else {
             if !self.is_view_only() && !self.card.cue.is_blind {

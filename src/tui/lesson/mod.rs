@@ -4,6 +4,7 @@
 //! clock. `input` decides whether a key is meant for the path or for the model, `panel` lays out
 //! the card, and `walk` plays a whole lesson to check its screens.
 
+mod hints;
 mod input;
 mod panel;
 pub mod progress;
@@ -157,7 +158,7 @@ impl LessonPlayer {
         let (staging, source) = recover::staging(scenario, None);
         let mut player = LessonPlayer::start(scenario, staging, source, seed, lang, theme)?;
         player.of = of;
-        player.update(Msg::Term(TermEvent::Resize(size.0, size.1)));
+        player.update(Msg::resize(size));
         Some(player)
     }
 
@@ -242,8 +243,9 @@ impl LessonPlayer {
 
     /// Draws the whole screen.
     pub fn draw(&self, frame: &mut Frame<'_>) {
-        if self.size.0 < SMALLEST.0 || self.size.1 < SMALLEST.1 {
-            let (columns, rows) = SMALLEST;
+        let (width, height) = self.size;
+        let (columns, rows) = SMALLEST;
+        if width < columns || height < rows {
             let needs = tr!(
                 self.lang,
                 "Lessons need {columns} x {rows}. Please enlarge it.",
@@ -293,6 +295,10 @@ impl LessonPlayer {
     /// Returns whether keys have to wait, because what they do depends on the model's time.
     fn must_wait(&self) -> bool {
         self.card.has_console && self.model.is_waiting() && !self.model.playing
+    }
+
+    fn has_next_page(&self) -> bool {
+        usize::from(self.scroll) + 1 < self.layout.pages.len()
     }
 
     fn attempt(&self) -> ExerciseAttempt<'_> {
@@ -454,7 +460,7 @@ impl LessonPlayer {
         self.layout = CardLayout::of(self);
         self.model.only_looked_at = self.is_view_only();
         self.model.reserved = (0, self.layout.height);
-        update(&mut self.model, Msg::Term(TermEvent::Resize(self.size.0, self.size.1)));
+        update(&mut self.model, Msg::resize(self.size));
     }
 
     /// Returns whether the console may be opened. A question or a verdict cannot be tampered with.
@@ -483,28 +489,36 @@ impl Screen for LessonPlayer {
     fn update(&mut self, msg: Msg) {
         LessonPlayer::update(self, msg);
     }
+
     fn view(&self, frame: &mut Frame<'_>) {
         self.draw(frame);
     }
+
     fn is_moving(&self) -> bool {
         self.model.playing || self.locked_for > Dur::ZERO
     }
+
     fn is_working(&self) -> bool {
         self.model.is_working() || self.path.has_dial_work()
     }
+
     fn has_quit(&self) -> bool {
         LessonPlayer::has_quit(self)
     }
+
     fn player(&mut self) -> Option<&mut Model> {
         let is_open = !self.is_view_only() && !self.card.cue.is_blind;
         is_open.then_some(&mut self.model)
     }
+
     fn theme(&self) -> Theme {
         self.model.theme
     }
+
     fn lang(&self) -> Lang {
         self.lang
     }
+
     fn take_request(&mut self) -> Option<ScreenRequest> {
         self.model.navigation.request.take()
     }

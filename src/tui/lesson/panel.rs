@@ -4,10 +4,11 @@ use ratatui::Frame;
 use ratatui::layout::Rect;
 use ratatui::text::Line;
 
+use super::hints::{KeyHint, key_hints};
 use super::wrap::{fold, width, wrap};
 use super::{LessonPlayer, Stage};
-use crate::base::{Localized, localized};
-use crate::player::path::{CardBlock, CardChoice, LessonInput, Stop, TextPiece};
+use crate::player::path::{CardBlock, CardChoice, Stop, TextPiece};
+use crate::player::stage::Span;
 use crate::tui::layout::LEAST_ROWS;
 use crate::tui::theme::{Ink, prose};
 use crate::tui::view::clear;
@@ -22,14 +23,22 @@ const TEXT_ROWS: usize = 5;
 const SPACIOUS_HEIGHT: u16 = 30;
 /// Longer lines are hard to read.
 const MAX_LINE_WIDTH: usize = 110;
-/// The columns that a key takes in addition to its name and its label.
-const KEY_SPACING: usize = 4;
 
 #[derive(Clone, Default)]
 pub(super) struct CardRow {
-    spans: Vec<(String, Ink)>,
+    spans: Vec<Span>,
     /// The position of the choice that the row belongs to.
     choice: Option<usize>,
+}
+
+impl CardRow {
+    fn new(spans: Vec<Span>) -> CardRow {
+        CardRow { spans, choice: None }
+    }
+
+    fn width(&self) -> usize {
+        self.spans.iter().map(|span| width(&span.text)).sum()
+    }
 }
 
 #[derive(Default)]
@@ -114,57 +123,55 @@ fn paginate(blocks: Vec<Vec<CardRow>>, has_gaps: bool, most: usize) -> Vec<Vec<C
 }
 
 fn rows(block: &CardBlock, room: usize) -> Vec<CardRow> {
-    let row = |spans| CardRow { spans, choice: None };
     match block {
-        CardBlock::Text { pieces, ink } => paragraph(("", *ink), pieces, prose(*ink), room),
-        CardBlock::Aside { pieces } => paragraph(("", Ink::Faint), pieces, Ink::Faint, room),
-        CardBlock::Verdict { ok: true, pieces } => {
-            paragraph(("✓ ", Ink::Good), pieces, Ink::Good, room)
+        CardBlock::Text { pieces, ink } => {
+            paragraph(Span::new("", *ink), pieces, prose(*ink), room)
         }
-        CardBlock::Verdict { ok: false, pieces } => {
-            paragraph(("✗ ", Ink::Bad), pieces, Ink::Bad, room)
+        CardBlock::Aside { pieces } => {
+            paragraph(Span::new("", Ink::Faint), pieces, Ink::Faint, room)
+        }
+        CardBlock::Verdict { ok, pieces } => {
+            let (sign, ink) = if *ok { ("✓ ", Ink::Good) } else { ("✗ ", Ink::Bad) };
+            paragraph(Span::new(sign, ink), pieces, ink, room)
         }
         CardBlock::Code { lines } => {
-            let mut all = Vec::new();
-            for line in lines {
-                let margin =
-                    if line.ink == Ink::Text { ("│ ", Ink::Faint) } else { ("▶ ", line.ink) };
-                for part in fold(&line.text, room - 2) {
-                    all.push(row(vec![(margin.0.into(), margin.1), (part, line.ink)]));
-                }
-            }
-            all
+            lines.iter().flat_map(|line| code_rows(&line.text, line.ink, room)).collect()
         }
         CardBlock::Choices { choices, highlighted } => {
             let all = choices.iter().enumerate();
             all.flat_map(|(i, choice)| choice_rows(choice, i, i == *highlighted, room)).collect()
         }
-        CardBlock::Field { text, after, .. } => vec![row(vec![
-            ("> ".into(), Ink::Accent),
-            (format!("{text}▏ "), Ink::Strong),
-            (after.clone(), Ink::Faint),
+        CardBlock::Field { text, after, .. } => vec![CardRow::new(vec![
+            Span::new("> ", Ink::Accent),
+            Span::new(format!("{text}▏ "), Ink::Strong),
+            Span::new(after, Ink::Faint),
         ])],
-        CardBlock::Dial { label, values, chosen } => {
-            let mut spans = vec![(format!("{label} "), Ink::Strong)];
-            for (i, value) in values.iter().enumerate() {
-                spans.push((if i == 0 { " " } else { " ─ " }.into(), Ink::Faint));
-                let (sign, ink) =
-                    if i == *chosen { ('●', Ink::Accent) } else { ('○', Ink::Text) };
-                spans.push((format!("{sign} {value}"), ink));
-            }
-            let mut all = vec![CardRow::default()];
-            for span in spans {
-                let last = all.len() - 1;
-                if all[last].spans.iter().chain([&span]).map(|s| width(&s.0)).sum::<usize>() > room
-                {
-                    all.push(row(vec![span]));
-                } else {
-                    all[last].spans.push(span);
-                }
-            }
-            all
+        CardBlock::Dial { label, values, chosen } => dial_rows(label, values, *chosen, room),
+    }
+}
+
+fn code_rows(line: &str, ink: Ink, room: usize) -> Vec<CardRow> {
+    let margin =
+        if ink == Ink::Text { Span::new("│ ", Ink::Faint) } else { Span::new("▶ ", ink) };
+    let parts = fold(line, room - 2).into_iter();
+    parts.map(|part| CardRow::new(vec![margin.clone(), Span::new(part, ink)])).collect()
+}
+
+fn dial_rows(label: &str, values: &[String], chosen: usize, room: usize) -> Vec<CardRow> {
+    let mut spans = vec![Span::new(format!("{label} "), Ink::Strong)];
+    for (i, value) in values.iter().enumerate() {
+        spans.push(Span::new(if i == 0 { " " } else { " ─ " }, Ink::Faint));
+        let (sign, ink) = if i == chosen { ('●', Ink::Accent) } else { ('○', Ink::Text) };
+        spans.push(Span::new(format!("{sign} {value}"), ink));
+    }
+    let mut rows = vec![CardRow::default()];
+    for span in spans {
+        match rows.last_mut() {
+            Some(row) if row.width() + width(&span.text) <= room => row.spans.push(span),
+            _ => rows.push(CardRow::new(vec![span])),
         }
     }
+    rows
 }
 
 fn choice_rows(
@@ -183,9 +190,12 @@ fn choice_rows(
     let mut rows = match &choice.pieces[..] {
         [TextPiece { text, is_code: true }] => {
             let lines = text.lines().flat_map(|line| fold(line, room - width(&label)));
-            hanging_indent((&label, label_ink), lines.map(|line| vec![(line, ink)]))
+            hanging_indent(
+                Span::new(&label, label_ink),
+                lines.map(|line| vec![Span::new(line, ink)]),
+            )
         }
-        pieces => paragraph((&label, label_ink), pieces, ink, room),
+        pieces => paragraph(Span::new(&label, label_ink), pieces, ink, room),
     };
     for row in &mut rows {
         row.choice = Some(position);
@@ -194,7 +204,7 @@ fn choice_rows(
 }
 
 /// Wraps a paragraph after a label, and highlights its code.
-fn paragraph(label: (&str, Ink), pieces: &[TextPiece], ink: Ink, room: usize) -> Vec<CardRow> {
+fn paragraph(label: Span, pieces: &[TextPiece], ink: Ink, room: usize) -> Vec<CardRow> {
     let text: String = pieces.iter().map(|piece| piece.text.as_str()).collect();
     let code = if ink == Ink::Faint { ink } else { Ink::Accent };
     // Wrapping changes only the blanks, so the other characters keep their order.
@@ -202,13 +212,13 @@ fn paragraph(label: (&str, Ink), pieces: &[TextPiece], ink: Ink, room: usize) ->
         let visible = piece.text.chars().filter(|c| !c.is_whitespace());
         visible.map(move |_| if piece.is_code { code } else { ink })
     });
-    let lines = wrap(&text, room - width(label.0)).into_iter().map(|line| {
-        let mut spans: Vec<(String, Ink)> = Vec::new();
+    let lines = wrap(&text, room - width(&label.text)).into_iter().map(|line| {
+        let mut spans: Vec<Span> = Vec::new();
         for c in line.chars() {
             let own = if c.is_whitespace() { None } else { inks.next() };
             match spans.last_mut() {
-                Some((text, last)) if own.is_none_or(|own| own == *last) => text.push(c),
-                _ => spans.push((c.into(), own.unwrap_or(ink))),
+                Some(last) if own.is_none_or(|own| own == last.ink) => last.text.push(c),
+                _ => spans.push(Span::new(c, own.unwrap_or(ink))),
             }
         }
         spans
@@ -217,79 +227,15 @@ fn paragraph(label: (&str, Ink), pieces: &[TextPiece], ink: Ink, room: usize) ->
 }
 
 /// Puts a label before the first line, and indents the others by its width.
-fn hanging_indent(
-    label: (&str, Ink),
-    lines: impl Iterator<Item = Vec<(String, Ink)>>,
-) -> Vec<CardRow> {
+fn hanging_indent(label: Span, lines: impl Iterator<Item = Vec<Span>>) -> Vec<CardRow> {
     let mut rows = Vec::new();
     for mut spans in lines {
-        let start = if rows.is_empty() { label.0.into() } else { " ".repeat(width(label.0)) };
-        spans.insert(0, (start, label.1));
-        rows.push(CardRow { spans, choice: None });
+        let start =
+            if rows.is_empty() { label.text.clone() } else { " ".repeat(width(&label.text)) };
+        spans.insert(0, Span::new(start, label.ink));
+        rows.push(CardRow::new(spans));
     }
     rows
-}
-
-/// Returns the keys that matter now, each with what it does. Enter is always the first.
-fn keys(player: &LessonPlayer) -> Vec<(&'static str, String)> {
-    let say = |text: Localized| text.get(player.lang).to_string();
-    let card = &player.card;
-    let mut keys = Vec::new();
-    for button in &card.buttons {
-        let key = match button.input {
-            LessonInput::Back => "←",
-            LessonInput::Exercise => "ctrl-r",
-            LessonInput::Core => "ctrl-n",
-            LessonInput::Save => "ctrl-s",
-            _ => "enter",
-        };
-        keys.push((key, button.label.clone()));
-    }
-    if usize::from(player.scroll) + 1 < player.layout.pages.len() {
-        keys[0].1 = say(localized("more", "下一页"));
-    }
-    if let Some(line) = player.typed_line() {
-        if !line.trim().is_empty() {
-            keys = vec![("enter", say(localized("send", "发送")))];
-        }
-        keys.retain(|(key, _)| *key != "←");
-        keys.push(("tab", say(localized("complete", "补全"))));
-        keys.push(("esc", say(localized("more keys", "其他按键"))));
-        return keys;
-    }
-    for block in &card.blocks {
-        match block {
-            CardBlock::Choices { .. } => keys.insert(1, ("↑ ↓", say(localized("choose", "选择")))),
-            CardBlock::Dial { .. } => keys[1] = ("← →", say(localized("turn", "调节"))),
-            CardBlock::Field { is_number: false, .. } => {
-                keys.retain(|(key, _)| *key != "←");
-                keys.push(("ctrl-u", say(localized("clear the key", "清空"))));
-                return keys;
-            }
-            _ => {}
-        }
-    }
-    if card.has_console {
-        keys.insert(1, (":", say(localized("type a command", "输入命令"))));
-    }
-    if matches!(player.current_stage(), Stage::Watch | Stage::Known(_)) {
-        keys.push((":", say(localized("command", "命令"))));
-    }
-    if player.model.playing {
-        keys.insert(1, ("space", say(localized("pause", "暂停"))));
-    } else if card.has_console || player.path.clock().is_playing() {
-        keys.insert(1, ("space", say(localized("play", "播放"))));
-    }
-    if !card.cue.is_blind {
-        keys.push(("tab", say(localized("details", "详情"))));
-    }
-    keys.push(("?", say(localized("help", "帮助"))));
-    keys.push(("q", say(localized("leave", "离开"))));
-    let wide = |(key, what): &(&str, String)| width(key) + width(what) + KEY_SPACING;
-    while keys.iter().map(wide).sum::<usize>() > usize::from(player.size.0) && keys.len() > 2 {
-        keys.remove(keys.len() - 2);
-    }
-    keys
 }
 
 pub(super) fn draw(player: &LessonPlayer, frame: &mut Frame<'_>) {
@@ -300,27 +246,32 @@ pub(super) fn draw(player: &LessonPlayer, frame: &mut Frame<'_>) {
         return;
     }
     clear(frame, area);
-    let mut put = |x: u16, y: u16, spans: &[(String, Ink)]| {
-        let spans = spans.iter().map(|(text, ink)| player.model.theme.span(text.clone(), *ink));
+    let mut put = |x: u16, y: u16, spans: &[Span]| {
+        let spans = spans.iter().map(|span| player.model.theme.span(span.text.clone(), span.ink));
         frame.buffer_mut().set_line(x, y, &spans.collect::<Line<'_>>(), area.width - x);
     };
 
     let card = &player.card;
     let heading =
         if card.heading.is_empty() { String::new() } else { format!(" {} ", card.heading) };
-    let progress = format!(" {}/{} ─", card.progress.0, card.progress.1);
+    let (stop, stops) = card.progress;
+    let progress = format!(" {stop}/{stops} ─");
     let rest = usize::from(area.width).saturating_sub(1 + width(&heading) + width(&progress));
     let rule = "─".repeat(rest) + &progress;
-    put(0, area.y, &[("─".into(), Ink::Faint), (heading, Ink::Accent), (rule, Ink::Faint)]);
+    put(
+        0,
+        area.y,
+        &[Span::new("─", Ink::Faint), Span::new(heading, Ink::Accent), Span::new(rule, Ink::Faint)],
+    );
 
     for (y, row) in (area.y + 1..area.bottom() - 1).zip(player.layout.page(player.scroll)) {
         put(1, y, &row.spans);
     }
 
     let mut spans = Vec::new();
-    for (key, what) in keys(player) {
-        spans.push((key.to_string(), Ink::Accent));
-        spans.push((format!(" {what}   "), Ink::Text));
+    for KeyHint { key, label } in key_hints(player) {
+        spans.push(Span::new(key, Ink::Accent));
+        spans.push(Span::new(format!(" {label}   "), Ink::Text));
     }
     put(1, area.bottom() - 1, &spans);
 }

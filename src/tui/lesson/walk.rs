@@ -6,8 +6,7 @@ use ratatui::{Frame, Terminal, backend::TestBackend};
 
 use super::wrap::width;
 use super::{LessonPlayer, Stage};
-use crate::base::tr;
-use crate::base::{Dur, Lang};
+use crate::base::{Dur, Lang, tr};
 use crate::player::path::{CardBlock, LessonInput, Stop, solution_lines};
 use crate::scenario::Loaded;
 use crate::scenario::lesson::goal::all_met;
@@ -60,7 +59,9 @@ impl Tour<'_> {
         let mut walker = Walker { tour: self, session: self.session(), walk };
         walker.walk_main_path();
         walker.session = self.session();
-        walker.walk_side_paths();
+        walker.turn_dial();
+        walker.try_wrong_fixes();
+        walker.make_mistakes();
         walker.walk.shots.extend(self.key_moment());
         walker.walk
     }
@@ -82,7 +83,7 @@ impl Tour<'_> {
             player.keeper = None;
         }
         let mut session = Session::new(screen, Box::new(self.library()));
-        session.update(Msg::Term(Event::Resize(self.sizes[0].0, self.sizes[0].1)));
+        session.update(Msg::resize(self.sizes[0]));
         session
     }
 
@@ -115,7 +116,7 @@ impl Tour<'_> {
         let mut buffer = Buffer::default();
         for (lang, size) in self.views() {
             model.lang = lang;
-            update(model, Msg::Term(Event::Resize(size.0, size.1)));
+            update(model, Msg::resize(size));
             settle(model);
             buffer = render(size, |frame| view(model, frame));
             flaws.extend(missing(model, &buffer).map(|flaw| with_location(&flaw, lang, size)));
@@ -137,8 +138,8 @@ fn with_location(flaw: &str, lang: Lang, (w, h): (u16, u16)) -> String {
     format!("{w}x{h} {}: {flaw}", lang.name())
 }
 
-fn render(size: (u16, u16), draw: impl FnOnce(&mut Frame<'_>)) -> Buffer {
-    let mut terminal = Terminal::new(TestBackend::new(size.0, size.1)).expect("no terminal needed");
+fn render((columns, rows): (u16, u16), draw: impl FnOnce(&mut Frame<'_>)) -> Buffer {
+    let mut terminal = Terminal::new(TestBackend::new(columns, rows)).expect("no terminal needed");
     terminal.draw(draw).expect("no terminal needed");
     terminal.backend().buffer().clone()
 }
@@ -252,17 +253,20 @@ impl Walker<'_> {
         player.follow_clock();
     }
 
-    fn walk_side_paths(&mut self) {
-        let staging = self.player().path.staging().clone();
-        let scenario = &self.tour.loaded.scenario;
-        if let Some(dial) = &staging.dial {
+    fn turn_dial(&mut self) {
+        if let Some(dial) = self.player().path.staging().dial.clone() {
             self.skip_to(Stop::Dial);
             for notch in (0..dial.notches.len()).filter(|notch| *notch != dial.start) {
                 self.choose(LessonInput::Turn(notch));
                 self.check_screen(&tr!(", value {}", "，第 {} 个值", notch + 1));
             }
         }
-        for (i, bug) in staging.bugs.iter().enumerate() {
+    }
+
+    fn try_wrong_fixes(&mut self) {
+        let bugs = self.player().path.staging().bugs.clone();
+        let scenario = &self.tour.loaded.scenario;
+        for (i, bug) in bugs.iter().enumerate() {
             self.skip_to(Stop::Bug(i));
             self.choose(LessonInput::Enter);
             for (position, version) in bug.order(scenario.seed).into_iter().enumerate() {
@@ -279,6 +283,9 @@ impl Walker<'_> {
                 }
             }
         }
+    }
+
+    fn make_mistakes(&mut self) {
         let mistakes = self.player().path.assignment().task.mistakes.clone();
         for (i, mistake) in mistakes.iter().enumerate() {
             let what = tr!("mistake {}", "第 {} 种错误做法", i + 1);
@@ -302,12 +309,12 @@ impl Walker<'_> {
     fn check_screen(&mut self, detail: &str) {
         let mut flaws = Vec::new();
         let mut buffer = Buffer::default();
-        for (lang, (w, h)) in self.tour.views() {
+        for (lang, size) in self.tour.views() {
             self.player().lang = lang;
             self.player().model.lang = lang;
-            self.session.update(Msg::Term(Event::Resize(w, h)));
+            self.session.update(Msg::resize(size));
             self.settle();
-            buffer = render((w, h), |frame| self.session.draw(frame));
+            buffer = render(size, |frame| self.session.draw(frame));
             let player = self.player();
             let mut found: Vec<String> = missing(&player.model, &buffer).collect();
             if player.layout.pages.len() > 1 && player.current_stage() != Stage::Summary {
@@ -316,25 +323,28 @@ impl Walker<'_> {
             if player.layout.has_folded_code {
                 found.push(tr!("a line of the script is too long", "脚本中有一行太长"));
             }
-            flaws.extend(found.iter().map(|flaw| with_location(flaw, lang, (w, h))));
+            flaws.extend(found.iter().map(|flaw| with_location(flaw, lang, size)));
         }
-        let player = self.player();
-        let name = match player.path.stop() {
-            Stop::Goal => tr!("the goal", "目标"),
-            Stop::Say(i) => {
-                tr!("text {} at {}", "第 {} 段文字，{}", i + 1, player.lesson.says[i].at.rounded())
-            }
-            Stop::Ask(i) => tr!("question {}", "问题 {}", i + 1),
-            Stop::Answer(i) => tr!("answer {}", "答案 {}", i + 1),
-            Stop::Keys => tr!("the keys", "按键"),
-            Stop::Dial => tr!("the dial", "旋钮"),
-            Stop::Bug(i) => tr!("bug {}", "缺陷 {}", i + 1),
-            Stop::Exercise => tr!("the exercise", "练习"),
-            Stop::Report => tr!("the result", "成绩"),
-            Stop::Summary => tr!("the summary", "小结"),
-            Stop::Notes => tr!("the notes", "附注"),
-            Stop::Commands => tr!("the commands", "命令"),
-        };
+        let name = stop_name(self.player());
         self.walk.shots.push(Screenshot { name: name + detail, buffer, flaws });
+    }
+}
+
+fn stop_name(player: &LessonPlayer) -> String {
+    match player.path.stop() {
+        Stop::Goal => tr!("the goal", "目标"),
+        Stop::Say(i) => {
+            tr!("text {} at {}", "第 {} 段文字，{}", i + 1, player.lesson.says[i].at.rounded())
+        }
+        Stop::Ask(i) => tr!("question {}", "问题 {}", i + 1),
+        Stop::Answer(i) => tr!("answer {}", "答案 {}", i + 1),
+        Stop::Keys => tr!("the keys", "按键"),
+        Stop::Dial => tr!("the dial", "旋钮"),
+        Stop::Bug(i) => tr!("bug {}", "缺陷 {}", i + 1),
+        Stop::Exercise => tr!("the exercise", "练习"),
+        Stop::Report => tr!("the result", "成绩"),
+        Stop::Summary => tr!("the summary", "小结"),
+        Stop::Notes => tr!("the notes", "附注"),
+        Stop::Commands => tr!("the commands", "命令"),
     }
 }

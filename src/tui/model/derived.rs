@@ -59,11 +59,11 @@ impl Model {
             return false;
         }
         let behind = self.compared().is_some_and(|t| t.now() != self.now());
-        let looks = self.panel == Panel::Packets && !self.has_packets();
+        let lacks_packets = self.panel == Panel::Packets && !self.has_packets();
         let is_counting = self.branch_to_count().is_some();
         let has_reruns = self.is_rehearsing() || self.coach.is_working();
         let lacks_caption = self.wants_snapshot() || self.wants_protection();
-        behind || looks || is_counting || lacks_caption || has_reruns
+        behind || lacks_packets || is_counting || lacks_caption || has_reruns
     }
 
     fn wants_snapshot(&self) -> bool {
@@ -124,8 +124,9 @@ impl Model {
             && self.now() >= formed
         {
             if self.derived.formed_roles.is_empty() {
-                let w = self.timeline.world();
-                self.derived.formed_roles = w.node_hosts().map(|h| w.view_role(h)).collect();
+                let world = self.timeline.world();
+                self.derived.formed_roles =
+                    world.node_hosts().map(|h| world.view_role(h)).collect();
             }
             self.lanes.begin(&self.timeline, formed, &self.derived.formed_roles);
             self.derived.roles_known = true;
@@ -178,27 +179,28 @@ impl Model {
             return;
         }
         let areas = areas(self);
-        let w = self.timeline.world();
+        let world = self.timeline.world();
         let cells =
             usize::from(areas.slots.width.saturating_sub(2)) * usize::from(areas.slots.height);
         self.keys_by_cell =
-            if cells > 0 { w.keys_by_part(&self.shot.slots, cells) } else { Vec::new() };
+            if cells > 0 { world.keys_by_part(&self.shot.slots, cells) } else { Vec::new() };
         match self.panel {
-            Panel::Topology => self.details.links = w.link_views(),
+            Panel::Topology => self.details.links = world.link_views(),
             Panel::Beliefs => {
-                self.details.beliefs = w.beliefs();
+                self.details.beliefs = world.beliefs();
                 let rows = usize::from(areas.panel().height);
                 let runs = self.shot.slots.iter().take(rows);
-                self.details.owners = runs.map(|r| (r.first, w.slot_beliefs(r.first))).collect();
+                self.details.owners =
+                    runs.map(|r| (r.first, world.slot_beliefs(r.first))).collect();
             }
             Panel::Slot => {
-                self.details.slot = w.slot_beliefs(self.slot);
+                self.details.slot = world.slot_beliefs(self.slot);
                 let holder =
                     self.details.slot.iter().max_by_key(|b| (b.keys, b.owner == Some(b.believer)));
-                let keys = holder.map(|b| w.keys_of_slot(b.believer, self.slot, 24));
+                let keys = holder.map(|b| world.keys_of_slot(b.believer, self.slot, 24));
                 self.details.slot_keys = keys.unwrap_or_default();
             }
-            Panel::Sentinels => self.details.sentinels = w.sentinel_views(),
+            Panel::Sentinels => self.details.sentinels = world.sentinel_views(),
             Panel::Packets => {
                 self.details.flights = self.packets_around(usize::from(areas.panel().height))
             }
@@ -209,7 +211,7 @@ impl Model {
                     self.derived.analysed_events = Some(known);
                 }
             }
-            panel => self.details.load(panel, w, self.node, self.lang),
+            panel => self.details.load(panel, world, self.node, self.lang),
         }
     }
 }

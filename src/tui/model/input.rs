@@ -1,21 +1,21 @@
-//! Handles keyboard and mouse input.
+//! Handles keyboard input.
 
-use ratatui::crossterm::event::{
-    KeyCode, KeyEvent, KeyModifiers, MouseButton, MouseEvent, MouseEventKind,
-};
-use ratatui::layout::Position;
+use ratatui::crossterm::event::{KeyCode, KeyEvent, KeyModifiers};
 
 use super::packets::Untraced;
-use super::time::JumpTarget;
+use super::time::{JumpTarget, Towards};
 use super::{Ask, Model, Overlay, REAL_TIME, SPEEDS};
-use crate::base::{Dur, Error};
+use crate::base::Error;
 use crate::player::adviser::Consultation;
 use crate::trace::Level;
 use crate::tui::keys::{self, Action};
-use crate::tui::layout::{Areas, areas};
+use crate::tui::layout::areas;
 use crate::tui::view::{glossary_height, help_height};
 use crate::tui::words::{Localized, localized};
 use crate::tui::{console, panel::Panel, session::ScreenRequest, stage};
+
+const MAX_ANSWER_BYTES: usize = 120;
+const MAX_COMMAND_BYTES: usize = 500;
 
 const ONLY_IN_CLUSTER: Localized =
     localized("That key only works in a Redis Cluster.", "这个按键只能用于 Redis Cluster。");
@@ -104,7 +104,7 @@ impl Model {
             KeyCode::Backspace => {
                 line.pop();
             }
-            KeyCode::Char(c) if line.len() < 120 => line.push(c),
+            KeyCode::Char(c) if line.len() < MAX_ANSWER_BYTES => line.push(c),
             _ => {}
         }
         self.overlay = Overlay::Asking(ask, line);
@@ -159,7 +159,8 @@ impl Model {
             }
             KeyCode::Char('u') if key.modifiers.contains(KeyModifiers::CONTROL) => line.clear(),
             KeyCode::Char(c)
-                if line.len() < 500 && !key.modifiers.contains(KeyModifiers::CONTROL) =>
+                if line.len() < MAX_COMMAND_BYTES
+                    && !key.modifiers.contains(KeyModifiers::CONTROL) =>
             {
                 line.push(c);
             }
@@ -187,7 +188,7 @@ impl Model {
         match action {
             Action::Quit => self.quit = true,
             Action::Help => {
-                self.overlay = if is_help(&overlay) { Overlay::None } else { Overlay::Help(0) }
+                self.overlay = if overlay.is_help() { Overlay::None } else { Overlay::Help(0) }
             }
             Action::Why => {
                 self.overlay = if overlay == Overlay::Why { Overlay::None } else { Overlay::Why }
@@ -196,7 +197,7 @@ impl Model {
                 self.focus_shortcuts()
             }
             Action::Back => self.back(overlay),
-            _ if is_help(&overlay) => self.scroll_help(overlay, action),
+            _ if overlay.is_help() => self.scroll_help(overlay, action),
             _ => {
                 // Keep the list of causes open while the user steps through the events.
                 if overlay == Overlay::Why {
@@ -236,27 +237,26 @@ impl Model {
         if self.shows_stage()
             && let Some((dx, dy)) = keys::direction(keys::Key::of(key))
         {
-            let mut next = stage::neighbour(self, (dx as i32, dy as i32));
-            // At the prompt ↑ recalls a command, so ← and → also lead to the other rows.
-            if next.is_none() && dx != 0 && self.prompt_has_focus() {
-                next = stage::neighbour(self, (0, dx as i32));
-            }
-            if let Some(host) = next {
-                self.select_on_stage(host);
-            }
+            self.move_on_stage(dx as i32, dy as i32);
             return;
         }
         if matches!(action, Action::NextPacket | Action::PrevPacket)
             && self.shows_stage()
             && self.timeline.world().plan.has_sentinels()
         {
-            self.pick_neighbouring_packet(action == Action::NextPacket);
+            let towards =
+                if action == Action::NextPacket { Towards::Next } else { Towards::Previous };
+            self.pick_neighbouring_packet(towards);
             return;
         }
         if action.needs_cluster() && !self.is_cluster() {
             self.notify(ONLY_IN_CLUSTER);
             return;
         }
+        self.run_action(action, key);
+    }
+
+    fn run_action(&mut self, action: Action, key: KeyEvent) {
         match action {
             Action::PlayPause if self.playing => self.playing = false,
             Action::PlayPause => self.play(),
@@ -276,14 +276,14 @@ impl Model {
             Action::PrevDisagreement => self.jump_to_previous(JumpTarget::Disagreement),
             Action::NextLoss => self.jump_to_next(JumpTarget::Loss),
             Action::PrevLoss => self.jump_to_previous(JumpTarget::Loss),
-            Action::NextPacket => self.jump_to_untraced(Untraced::Packet, true),
-            Action::PrevPacket => self.jump_to_untraced(Untraced::Packet, false),
-            Action::NextCron => self.jump_to_untraced(Untraced::Cron, true),
-            Action::PrevCron => self.jump_to_untraced(Untraced::Cron, false),
+            Action::NextPacket => self.jump_to_untraced(Untraced::Packet, Towards::Next),
+            Action::PrevPacket => self.jump_to_untraced(Untraced::Packet, Towards::Previous),
+            Action::NextCron => self.jump_to_untraced(Untraced::Cron, Towards::Next),
+            Action::PrevCron => self.jump_to_untraced(Untraced::Cron, Towards::Previous),
             Action::Believed => self.jump_to_opinion_change(),
             Action::Bookmark => self.toggle_bookmark(),
-            Action::NextBookmark => self.go_to_bookmark(true),
-            Action::PrevBookmark => self.go_to_bookmark(false),
+            Action::NextBookmark => self.go_to_bookmark(Towards::Next),
+            Action::PrevBookmark => self.go_to_bookmark(Towards::Previous),
             Action::GoTo => self.open_prompt(Ask::GoTo, String::new()),
             Action::Home => self.seek(self.timeline.formed_at().unwrap_or_default()),
             Action::End => self.seek(self.end()),
@@ -301,14 +301,7 @@ impl Model {
             Action::ObserveTruth => self.look_through(None),
             Action::NodeUp => self.select(self.node.saturating_sub(1)),
             Action::NodeDown => self.select(self.node + 1),
-            Action::NodeByNumber => {
-                let number = key.code.as_char().and_then(|c| c.to_digit(10));
-                if let Some(i) = number.map(|n| n.saturating_sub(1) as usize)
-                    && i < self.nodes()
-                {
-                    if self.shows_stage() { self.select_on_stage(i) } else { self.select(i) }
-                }
-            }
+            Action::NodeByNumber => self.select_by_number(key),
             Action::Slot => self.open_prompt(Ask::Slot, String::new()),
             Action::NextPanel => self.step_panel(1),
             Action::PrevPanel => self.step_panel(-1),
@@ -316,19 +309,8 @@ impl Model {
             Action::ZoomPanel => self.expanded = !self.expanded,
             Action::LogUp => self.scroll_page(-1),
             Action::LogDown => self.scroll_page(1),
-            Action::LogLevel => {
-                self.filter.level = match self.filter.level {
-                    Level::Headline => Level::Notice,
-                    Level::Notice => Level::Debug,
-                    _ => Level::Headline,
-                };
-                self.rebuild_list();
-            }
-            Action::LogNode => {
-                self.filter.node =
-                    if self.filter.node == Some(self.node) { None } else { Some(self.node) };
-                self.rebuild_list();
-            }
+            Action::LogLevel => self.cycle_level(),
+            Action::LogNode => self.toggle_node_filter(),
             Action::Search => self.open_prompt(Ask::Search, self.filter.search.clone()),
             Action::KillOrStart => self.kill_or_start(),
             Action::PauseOrResume => self.pause_or_resume(),
@@ -351,11 +333,7 @@ impl Model {
             | Action::LessonUp
             | Action::LessonDown => {}
             Action::LessonWords => self.overlay = Overlay::Glossary(0),
-            Action::Picture if self.shows_stage() => {
-                self.show_stage(false);
-                // In the details, only the console shows advice.
-                self.show_panel(if self.has_advice() { Panel::Console } else { Panel::Events });
-            }
+            Action::Picture if self.shows_stage() => self.show_details(),
             Action::Picture => self.show_stage(true),
             Action::Lessons => self.navigation.request = Some(ScreenRequest::List),
             Action::Proceed => {
@@ -367,6 +345,40 @@ impl Model {
             }
             Action::Everything | Action::Help | Action::Why | Action::Back | Action::Quit => {}
         }
+    }
+
+    fn move_on_stage(&mut self, dx: i32, dy: i32) {
+        let mut next = stage::neighbour(self, (dx, dy));
+        // At the prompt ↑ recalls a command, so ← and → also lead to the other rows.
+        if next.is_none() && dx != 0 && self.prompt_has_focus() {
+            next = stage::neighbour(self, (0, dx));
+        }
+        if let Some(host) = next {
+            self.select_on_stage(host);
+        }
+    }
+
+    fn select_by_number(&mut self, key: KeyEvent) {
+        let number = key.code.as_char().and_then(|c| c.to_digit(10));
+        if let Some(i) = number.map(|n| n.saturating_sub(1) as usize)
+            && i < self.nodes()
+        {
+            if self.shows_stage() { self.select_on_stage(i) } else { self.select(i) }
+        }
+    }
+
+    fn cycle_level(&mut self) {
+        self.filter.level = match self.filter.level {
+            Level::Headline => Level::Notice,
+            Level::Notice => Level::Debug,
+            _ => Level::Headline,
+        };
+        self.rebuild_list();
+    }
+
+    fn toggle_node_filter(&mut self) {
+        self.filter.node = if self.filter.node == Some(self.node) { None } else { Some(self.node) };
+        self.rebuild_list();
     }
 
     fn open_prompt(&mut self, ask: Ask, line: String) {
@@ -436,102 +448,15 @@ impl Model {
         self.scroll_panel(by * (i64::from(areas.panel().height.max(2)) - 1));
     }
 
-    fn scroll_panel(&mut self, by: i64) {
+    pub(super) fn scroll_panel(&mut self, by: i64) {
         self.scroll = (i64::from(self.scroll) + by).clamp(0, 10_000) as u16;
     }
 
-    fn move_cursor(&mut self, by: i64) {
+    pub(super) fn move_cursor(&mut self, by: i64) {
         if self.listed.is_empty() {
             return;
         }
         let at = (self.current_row() as i64 + by).clamp(0, self.listed.len() as i64 - 1);
         self.go_to_event(self.listed[at as usize]);
     }
-
-    // ---- mouse ----------------------------------------------------------------------------------
-
-    pub(super) fn handle_mouse(&mut self, mouse: MouseEvent) {
-        let areas = areas(self);
-        let at = Position { x: mouse.column, y: mouse.row };
-        self.derived.invalidate();
-        match mouse.kind {
-            MouseEventKind::Down(MouseButton::Left) => self.click(&areas, at),
-            _ if self.shows_stage() => {}
-            MouseEventKind::Drag(MouseButton::Left) if areas.chart.contains(at) => {
-                self.scrub(&areas, at)
-            }
-            MouseEventKind::ScrollUp if areas.chart.contains(at) => self.window.zoom_in(),
-            MouseEventKind::ScrollDown if areas.chart.contains(at) => self.window.zoom_out(),
-            MouseEventKind::ScrollUp if areas.is_log(self, at) => self.move_cursor(-1),
-            MouseEventKind::ScrollDown if areas.is_log(self, at) => self.move_cursor(1),
-            MouseEventKind::ScrollUp if areas.panel().contains(at) => self.scroll_panel(-2),
-            MouseEventKind::ScrollDown if areas.panel().contains(at) => self.scroll_panel(2),
-            _ => {}
-        }
-    }
-
-    fn click(&mut self, areas: &Areas, at: Position) {
-        if self.coach.has_menu() {
-            self.coach.close_menu();
-            return;
-        }
-        if is_help(&self.overlay)
-            || matches!(self.overlay, Overlay::Panels | Overlay::Acts | Overlay::Steps)
-        {
-            self.overlay = Overlay::None;
-            return;
-        }
-        if self.shows_stage() {
-            let host = stage::host_at(self, at);
-            if !self.pick_packet_at(at)
-                && let Some(host) = host
-            {
-                self.select_on_stage(host);
-            }
-            return;
-        }
-        if let Some(panel) = areas.tabs.iter().find(|(_, r)| r.contains(at)).map(|(p, _)| *p) {
-            self.show_panel(panel);
-            return;
-        }
-        if areas.slots.contains(at) {
-            self.click_slot(areas, at);
-            return;
-        }
-        if areas.node_rows.contains(at) || (areas.chart.contains(at) && at.y >= areas.node_rows.y) {
-            let i = areas.first_node + usize::from(at.y - areas.node_rows.y);
-            if i < self.nodes() && at.y < areas.node_rows.bottom() {
-                self.select(i);
-            }
-        }
-        if areas.chart.contains(at) {
-            self.scrub(areas, at);
-        }
-        if areas.is_log(self, at) {
-            let row = areas.first_event + usize::from(at.y - areas.log_rows.y);
-            if let Some(&i) = self.listed.get(row) {
-                self.go_to_event(i);
-            }
-        }
-    }
-
-    fn click_slot(&mut self, areas: &Areas, at: Position) {
-        let width = u32::from(areas.slots.width.saturating_sub(2));
-        let x = u32::from(at.x.saturating_sub(areas.slots.x + 1)).min(width.saturating_sub(1));
-        let cell = u32::from(at.y - areas.slots.y) * width + x;
-        let cells = (width * u32::from(areas.slots.height)).max(1);
-        self.slot = (cell * u32::from(crate::slot::SLOTS) / cells) as u16;
-        self.show_panel(Panel::Slot);
-    }
-
-    fn scrub(&mut self, areas: &Areas, at: Position) {
-        let (from, to) = self.window();
-        let x = u64::from(at.x - areas.chart.x);
-        let t = from + Dur(to.since(from).0 * x / u64::from(areas.chart.width.max(1)));
-        self.seek(t);
-    }
-}
-
-fn is_help(overlay: &Overlay) -> bool {
-    matches!(overlay, Overlay::Help(_) | Overlay::Glossary(_))
 }

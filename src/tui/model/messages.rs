@@ -19,6 +19,12 @@ pub enum Msg {
     Line(String),
 }
 
+impl Msg {
+    pub(in crate::tui) fn resize((columns, rows): (u16, u16)) -> Msg {
+        Msg::Term(TermEvent::Resize(columns, rows))
+    }
+}
+
 /// Updates the model in response to a message.
 pub fn update(m: &mut Model, msg: Msg) {
     match msg {

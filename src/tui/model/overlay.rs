@@ -51,6 +51,10 @@ impl Overlay {
         !matches!(self, Overlay::None | Overlay::Why)
     }
 
+    pub(super) fn is_help(&self) -> bool {
+        matches!(self, Overlay::Help(_) | Overlay::Glossary(_))
+    }
+
     /// Returns whether letters are text or choices of a menu here.
     pub(super) fn takes_letters(&self) -> bool {
         matches!(self, Overlay::Asking(..) | Overlay::Panels | Overlay::Acts)

@@ -1,6 +1,6 @@
 //! Finds bus packets and serverCron calls, which are not in the trace.
 
-use super::Model;
+use super::{Model, time::Towards};
 use crate::base::{Dur, Id, SimTime, text, tr};
 use crate::player::{stage::PacketChoice, text::about};
 use crate::world::probe::messages::{Flight, Search, flights, ticks};
@@ -91,6 +91,13 @@ fn interval(nodes: u64) -> Dur {
     Dur((60_000_000 / (nodes * nodes / 10 + 2 * nodes).max(1)).clamp(20_000, 2_000_000))
 }
 
+fn nearest<T>(sorted: &[T], towards: Towards) -> Option<&T> {
+    match towards {
+        Towards::Next => sorted.first(),
+        Towards::Previous => sorted.last(),
+    }
+}
+
 fn choice_of(flight: &Flight) -> Option<PacketChoice> {
     Some(PacketChoice { from: flight.from.index(), to: flight.to?.index(), sent: flight.read?.0 })
 }
@@ -104,42 +111,19 @@ pub(super) enum Untraced {
 
 impl Model {
     /// Jumps to the next or previous packet read or serverCron call.
-    pub(super) fn jump_to_untraced(&mut self, what: Untraced, forward: bool) {
+    pub(super) fn jump_to_untraced(&mut self, what: Untraced, towards: Towards) {
         let now = self.now();
         for reach in [SHORT_SEARCH, LONG_SEARCH] {
             let back = SimTime(now.0.saturating_sub(reach.0));
-            let (from, to) =
-                if forward { (now, now + reach) } else { (back, SimTime(now.0.saturating_sub(1))) };
-            let found = match what {
-                Untraced::Packet => {
-                    let mut all: Vec<Flight> = flights(&self.timeline, from, to);
-                    all.retain(|flight| flight.read.is_some_and(|t| t > from && t <= to));
-                    all.sort_by_key(|flight| flight.read);
-                    let flight = if forward { all.first() } else { all.last() };
-                    self.pick_packet(flight.and_then(choice_of));
-                    flight
-                        .map(|flight| (flight.read.unwrap_or_default(), self.flight_words(flight)))
-                }
-                Untraced::Cron => {
-                    let all = ticks(&self.timeline, from, to);
-                    let tick = if forward { all.first() } else { all.last() };
-                    tick.map(|tick| {
-                        let node = self.host_name(tick.host);
-                        let note =
-                            tr!(self.lang, "{node} runs its serverCron", "{node} 执行 serverCron");
-                        (tick.at, note)
-                    })
-                }
+            let (from, to) = match towards {
+                Towards::Next => (now, now + reach),
+                Towards::Previous => (back, SimTime(now.0.saturating_sub(1))),
             };
-            if let Some((t, words)) = found {
-                self.seek(t);
-                // The stage shows the packet itself.
-                if what == Untraced::Cron
-                    || !self.shows_stage()
-                    || !self.timeline.world().is_tapped()
-                {
-                    self.note = Some(words);
-                }
+            let is_found = match what {
+                Untraced::Packet => self.jump_to_packet(from, to, towards),
+                Untraced::Cron => self.jump_to_cron(from, to, towards),
+            };
+            if is_found {
                 return;
             }
         }
@@ -153,6 +137,32 @@ impl Model {
                 "{seconds} s 之内没有 serverCron。"
             ),
         });
+    }
+
+    /// Jumps to the nearest packet that is read in a time range. Returns whether there is one.
+    fn jump_to_packet(&mut self, from: SimTime, to: SimTime, towards: Towards) -> bool {
+        let mut all = flights(&self.timeline, from, to);
+        all.retain(|flight| flight.read.is_some_and(|at| at > from && at <= to));
+        all.sort_by_key(|flight| flight.read);
+        let flight = nearest(&all, towards);
+        self.pick_packet(flight.and_then(choice_of));
+        let Some(flight) = flight else { return false };
+        self.seek(flight.read.unwrap_or_default());
+        // The stage shows the packet itself.
+        if !self.shows_stage() || !self.timeline.world().is_tapped() {
+            self.note = Some(self.flight_words(flight));
+        }
+        true
+    }
+
+    /// Jumps to the nearest serverCron call in a time range. Returns whether there is one.
+    fn jump_to_cron(&mut self, from: SimTime, to: SimTime, towards: Towards) -> bool {
+        let all = ticks(&self.timeline, from, to);
+        let Some(tick) = nearest(&all, towards) else { return false };
+        self.seek(tick.at);
+        let node = self.host_name(tick.host);
+        self.note = Some(tr!(self.lang, "{node} runs its serverCron", "{node} 执行 serverCron"));
+        true
     }
 
     /// Returns a one-line description of a packet.

@@ -2,7 +2,7 @@
 
 use ratatui::layout::Position;
 
-use super::{Model, REAL_TIME, is_landmark};
+use super::{Model, REAL_TIME, is_landmark, time::Towards};
 use crate::base::{Dur, Id, SimTime};
 use crate::player::path;
 use crate::player::speed::Speed;
@@ -69,6 +69,12 @@ impl Model {
         }
     }
 
+    pub(super) fn show_details(&mut self) {
+        self.show_stage(false);
+        // In the details, only the console shows advice.
+        self.show_panel(if self.has_advice() { Panel::Console } else { Panel::Events });
+    }
+
     /// Returns the node or the client whose beliefs the stage shows.
     pub(crate) fn eyes(&self) -> Option<usize> {
         match self.observer {
@@ -104,10 +110,10 @@ impl Model {
     }
 
     /// Pauses and opens the next or the previous one of the packets on the stage.
-    pub(super) fn pick_neighbouring_packet(&mut self, is_forward: bool) {
+    pub(super) fn pick_neighbouring_packet(&mut self, towards: Towards) {
         self.playing = false;
         let mut packets = self.stage(&self.scene()).packets;
-        if !is_forward {
+        if towards == Towards::Previous {
             packets.reverse();
         }
         let open = self.picture.as_ref().and_then(|picture| picture.packet);
@@ -150,6 +156,14 @@ impl Model {
         if self.is_still && self.playing {
             stage.hold_still();
         }
+        if self.panel == Panel::Console {
+            stage.transcript.extend(self.printed_exchange());
+        }
+        stage
+    }
+
+    /// Returns the latest of the console's own commands, while its output is current.
+    fn printed_exchange(&self) -> Option<ShownExchange> {
         let last_action = self.timeline.actions().last().map(|(at, _)| *at);
         // The clock runs on below a prompt, and the output stays until the next command.
         let moment = match self.printed.last() {
@@ -158,17 +172,10 @@ impl Model {
         };
         let printed =
             self.printed.iter().filter(|(at, _)| *at == moment && Some(*at) >= last_action);
-        let line = |(_, text): &(SimTime, String)| ReplyLine {
-            text: text.clone(),
-            ink: Ink::Text,
-            lit: false,
-        };
-        let mut reply: Vec<ReplyLine> = printed.map(line).collect();
-        if self.panel == Panel::Console && !reply.is_empty() {
-            let command = reply.remove(0).text;
-            stage.transcript.push(ShownExchange { command, reply, is_fresh: true, lit: false });
-        }
-        stage
+        let mut lines = printed.map(|(_, text)| text.clone());
+        let command = lines.next()?;
+        let reply = lines.map(|text| ReplyLine { text, ink: Ink::Text, lit: false }).collect();
+        Some(ShownExchange { command, reply, is_fresh: true, lit: false })
     }
 
     /// Returns the name of the lesson about what has just happened.

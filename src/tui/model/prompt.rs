@@ -189,8 +189,8 @@ impl Model {
     fn submit_line(&mut self, line: &str) {
         self.note = None;
         self.overlay = Overlay::None;
-        if let Some(key) = self.shortcut_for(line) {
-            self.handle_shortcut(KeyEvent::new(key.0, key.1));
+        if let Some(Key(code, modifiers)) = self.shortcut_for(line) {
+            self.handle_shortcut(KeyEvent::new(code, modifiers));
             return;
         }
         if let Some(entry) = self.sandbox_named(line) {

@@ -55,8 +55,15 @@ impl Model {
 
     /// Returns the area of the screen without the reserved columns and rows.
     pub fn area(&self) -> Rect {
-        let (w, h) = self.size;
-        Rect::new(0, 0, w.saturating_sub(self.reserved.0), h.saturating_sub(self.reserved.1))
+        let (width, height) = self.size;
+        let (right, below) = self.reserved;
+        Rect::new(0, 0, width.saturating_sub(right), height.saturating_sub(below))
+    }
+
+    /// Returns whether rows are reserved for a lesson's card, which has its own row of keys.
+    pub(crate) fn has_card_below(&self) -> bool {
+        let (_, rows) = self.reserved;
+        rows > 0
     }
 
     pub fn speed_text(&self) -> String {

@@ -2,14 +2,14 @@
 //! given kind.
 
 use super::{Model, narration::MIN_READING_TIME};
-use crate::base::{Bilingual, Dur, Error, Id, SimTime, text};
+use crate::base::{Dur, Error, Id, SimTime, text};
 use crate::player::landmarks::{is_election, is_failure, is_landmark};
 use crate::player::stage::{look_ahead, rewind_to_vote};
 use crate::player::text::parse_time;
-use crate::trace::{Event, Fact, FactId, HostId};
+use crate::trace::{FactId, HostId};
 use crate::tui::console;
 use crate::tui::words::{Localized, localized};
-use crate::world::probe::view::{Observer, Opinion, Process};
+use crate::world::probe::view::Process;
 use crate::world::{World, plan::Action};
 
 /// How far ahead to search for the next event, in simulated time.
@@ -36,12 +36,10 @@ pub(super) enum SeekGoal {
     },
 }
 
-/// A moment at which a node changed its opinion of another.
-struct OpinionChange {
-    at: SimTime,
-    opinion: Opinion,
-    /// The index in the trace.
-    event: usize,
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Towards {
+    Next,
+    Previous,
 }
 
 /// Kinds of events to jump to.
@@ -181,38 +179,44 @@ impl Model {
             SeekGoal::Nothing => return,
             SeekGoal::Formed => self.form(events),
             SeekGoal::At(t) if self.playback.awaited.is_some() => self.run_until_reply(t, events),
-            SeekGoal::At(t) => {
-                let before = self.now();
-                if self.timeline.seek_at_most(t, events) {
-                    self.playback.goal = SeekGoal::Nothing;
-                }
-                let is_automatic = self.playing && self.automatic_speed().is_some();
-                if is_automatic && !self.cue.is_blind && rewind_to_vote(&mut self.timeline, before)
-                {
-                    self.playback.goal = SeekGoal::Nothing;
-                }
-                if self.playback.goal == SeekGoal::Nothing && self.has_stage() {
-                    look_ahead(&mut self.timeline);
-                    self.pause_at_end();
-                }
-            }
+            SeekGoal::At(t) => self.run_towards(t, events),
             SeekGoal::Find { what: JumpTarget::Loss, .. }
                 if !self.accounts.are_ready(&self.timeline) =>
             {
                 self.accounts.go_on(&self.timeline, events);
-                self.search_record(JumpTarget::Loss, 0, false);
+                self.search_losses();
             }
             SeekGoal::Find { what, from, until, .. } => {
                 // Search in small steps, so that the simulation doesn't run far past the event.
                 let step = (self.timeline.known_to() + Dur::secs(1)).min(until);
                 let arrived = self.timeline.seek_at_most(step, events) && step == until;
                 self.read_trace();
-                self.search_record(what, from, arrived);
+                let is_found = self.search_record(what, from);
+                let is_complete =
+                    what != JumpTarget::Loss || self.accounts.are_ready(&self.timeline);
+                if !is_found && arrived && is_complete {
+                    self.give_up_search(what);
+                }
             }
         }
         self.derived.invalidate();
         if self.timeline.record().len() > known || !self.derived.knows_roles() {
             self.read_trace();
+        }
+    }
+
+    fn run_towards(&mut self, t: SimTime, events: u64) {
+        let before = self.now();
+        if self.timeline.seek_at_most(t, events) {
+            self.playback.goal = SeekGoal::Nothing;
+        }
+        let is_automatic = self.playing && self.automatic_speed().is_some();
+        if is_automatic && !self.cue.is_blind && rewind_to_vote(&mut self.timeline, before) {
+            self.playback.goal = SeekGoal::Nothing;
+        }
+        if self.playback.goal == SeekGoal::Nothing && self.has_stage() {
+            look_ahead(&mut self.timeline);
+            self.pause_at_end();
         }
     }
 
@@ -295,36 +299,38 @@ impl Model {
             return;
         }
         let plays = std::mem::take(&mut self.playing);
-        self.search_record(what, from, false);
+        self.search_record(what, from);
         if self.playback.goal == SeekGoal::Nothing {
             let from = self.record().len().max(from);
             self.playback.goal = SeekGoal::Find { what, from, after: self.now(), until, plays };
         }
     }
 
-    /// Jumps to the next event of kind `what` among those already simulated. If there is none and
-    /// `not_found` is set, ends the search.
-    fn search_record(&mut self, what: JumpTarget, from: usize, not_found: bool) {
+    /// Jumps to the next event of kind `what` among those already simulated. Returns whether there
+    /// is one.
+    fn search_record(&mut self, what: JumpTarget, from: usize) -> bool {
         if what == JumpTarget::Loss {
-            let ready = self.accounts.are_ready(&self.timeline);
-            let after = match self.playback.goal {
-                SeekGoal::Find { after, .. } => after,
-                _ => self.now(),
-            };
-            if let Some(t) = self.accounts.next_loss(after) {
-                self.seek(t);
-            } else if not_found && ready {
-                self.give_up_search(what);
-            }
-            return;
+            return self.search_losses();
         }
         if let Some(i) = (from..self.record().len()).find(|&i| self.is_kind(i, what)) {
             self.go_to_event(i);
-        } else if not_found {
-            self.give_up_search(what);
-        } else if let SeekGoal::Find { from: place, .. } = &mut self.playback.goal {
+            return true;
+        }
+        if let SeekGoal::Find { from: place, .. } = &mut self.playback.goal {
             *place = self.timeline.record().len().max(from);
         }
+        false
+    }
+
+    /// Jumps to the next lost write among those already counted. Returns whether there is one.
+    fn search_losses(&mut self) -> bool {
+        let after = match self.playback.goal {
+            SeekGoal::Find { after, .. } => after,
+            _ => self.now(),
+        };
+        let Some(at) = self.accounts.next_loss(after) else { return false };
+        self.seek(at);
+        true
     }
 
     /// Ends an unsuccessful search, returns to where it started, and notifies the user.
@@ -352,17 +358,18 @@ impl Model {
             }
             return;
         }
-        let before = self
-            .events
-            .cursor
-            .unwrap_or_else(|| self.record().partition_point(|e| e.at < self.now()));
-        match (0..before).rev().find(|&i| self.is_kind(i, what)) {
+        match (0..self.earlier_events()).rev().find(|&i| self.is_kind(i, what)) {
             Some(i) => self.go_to_event(i),
             None => self.notify(text!("There is no earlier {}.", "之前没有{}。", what.name())),
         }
     }
 
-    // ---- bookmarks and node opinions ------------------------------------------------------------
+    /// Returns the number of events before the selected one, or else before the current time.
+    pub(super) fn earlier_events(&self) -> usize {
+        self.events
+            .cursor
+            .unwrap_or_else(|| self.record().partition_point(|event| event.at < self.now()))
+    }
 
     pub(super) fn toggle_bookmark(&mut self) {
         let now = self.now();
@@ -381,123 +388,18 @@ impl Model {
         }
     }
 
-    pub(super) fn go_to_bookmark(&mut self, forward: bool) {
+    pub(super) fn go_to_bookmark(&mut self, towards: Towards) {
         let now = self.now();
         let mut all = self.bookmarks.iter();
         let none =
             localized("There is no bookmark. Press b to set one.", "那边没有书签。按 b 设一个。");
-        let nearest = if forward { all.find(|t| **t > now) } else { all.rfind(|t| **t < now) };
+        let nearest = match towards {
+            Towards::Next => all.find(|at| **at > now),
+            Towards::Previous => all.rfind(|at| **at < now),
+        };
         match nearest {
             Some(&t) => self.seek(t),
             None => self.notify(none),
-        }
-    }
-
-    /// Returns the changes of `believer`'s opinion of `about` so far. It begins as
-    /// [`Opinion::Fine`].
-    fn opinion_changes(&self, believer: usize, about: usize) -> Vec<OpinionChange> {
-        let mut changes = Vec::new();
-        let names = &self.timeline.world().names;
-        for (index, event) in self.past().iter().enumerate() {
-            if event.host.index() == believer
-                && let Some((node, opinion)) = changed_opinion(event)
-                && names.owner(node) == Some(HostId::new(about))
-            {
-                changes.push(OpinionChange { at: event.at, opinion, event: index });
-            }
-        }
-        changes
-    }
-
-    /// Jumps to the last time that `believer` held `opinion` of `about` or, if `opinion` is `None`,
-    /// the last time it changed its opinion of `about`.
-    pub(super) fn jump_to_opinion(
-        &mut self,
-        believer: usize,
-        about: usize,
-        opinion: Option<Opinion>,
-    ) {
-        let changes = self.opinion_changes(believer, about);
-        let who = self.node_name(believer).to_string();
-        let whom = self.node_name(about).to_string();
-        let note = match opinion {
-            Some(wanted) => self.go_to_end_of_opinion(&changes, wanted, &who, &whom),
-            None => match changes.iter().rfind(|change| change.at < self.now()) {
-                Some(change) => {
-                    self.go_to_event(change.event);
-                    let opinion = change.opinion.word();
-                    text!(
-                        "From here on, {who} sees {whom} as {opinion}.",
-                        "从这里起 {who} 认为 {whom} 是 {opinion}。"
-                    )
-                }
-                None => text!(
-                    "{who} has never changed its opinion of {whom}.",
-                    "{who} 对 {whom} 的判断从未改变。"
-                ),
-            },
-        };
-        self.notify(note);
-    }
-
-    /// Seeks to the last moment at which opinion `wanted` was held, unless it still is or never
-    /// was. Returns a note for the user.
-    fn go_to_end_of_opinion(
-        &mut self,
-        changes: &[OpinionChange],
-        wanted: Opinion,
-        who: &str,
-        whom: &str,
-    ) -> Bilingual {
-        let opinion = wanted.word();
-        let next_change = match changes.iter().rposition(|change| change.opinion == wanted) {
-            Some(i) => changes.get(i + 1),
-            None if wanted == Opinion::Fine => changes.first(),
-            None => {
-                return text!(
-                    "{who} has never seen {whom} as {opinion} so far.",
-                    "到目前为止 {who} 从未认为 {whom} 是 {opinion}。"
-                );
-            }
-        };
-        let Some(change) = next_change else {
-            return text!(
-                "{who} sees {whom} as {opinion} right now.",
-                "{who} 现在就认为 {whom} 是 {opinion}。"
-            );
-        };
-        self.seek(SimTime(change.at.0.saturating_sub(1)));
-        text!(
-            "The last moment when {who} saw {whom} as {opinion}.",
-            "{who} 认为 {whom} 是 {opinion} 的最后一刻。"
-        )
-    }
-
-    /// Jumps to the last time the observing node changed its opinion of the selected node. With
-    /// [`Observer::Truth`], a change by any node counts.
-    pub(super) fn jump_to_opinion_change(&mut self) {
-        if let Observer::Node(host) = self.observer {
-            self.jump_to_opinion(host.index(), self.node, None);
-            return;
-        }
-        let names = &self.timeline.world().names;
-        let about = Some(HostId::new(self.node));
-        let before = self
-            .events
-            .cursor
-            .unwrap_or_else(|| self.record().partition_point(|event| event.at < self.now()));
-        let is = |event: &Event| {
-            changed_opinion(event).is_some_and(|(node, _)| names.owner(node) == about)
-        };
-        match (0..before).rev().find(|&i| is(&self.record()[i])) {
-            Some(i) => self.go_to_event(i),
-            None => {
-                let whom = self.node_name(self.node).to_string();
-                self.notify(text!(
-                    "No node changed its opinion of {whom} before this moment.",
-                    "在这之前没有节点改变过对 {whom} 的判断。"
-                ));
-            }
         }
     }
 
@@ -509,17 +411,5 @@ impl Model {
         let zero = self.timeline.formed_at().unwrap_or_default();
         self.seek(SimTime(zero.0.saturating_add_signed(us)));
         Ok(())
-    }
-}
-
-/// If the event changes its host's opinion of a node, returns that node and the new opinion.
-fn changed_opinion(event: &Event) -> Option<(crate::trace::NodeId, Opinion)> {
-    match event.fact {
-        Fact::Pfail { node } => Some((node, Opinion::Suspected)),
-        Fact::FailQuorum { node, .. } | Fact::FailMessage { node, .. } => {
-            Some((node, Opinion::Failed))
-        }
-        Fact::PfailCleared { node } | Fact::FailCleared { node, .. } => Some((node, Opinion::Fine)),
-        _ => None,
     }
 }

@@ -36,6 +36,7 @@ impl Model {
             _ => name,
         }
     }
+
     /// Describes an event in the user's language.
     pub fn words(&self, event: &Event) -> String {
         let words = self.words_of(&self.timeline, event);
@@ -44,6 +45,7 @@ impl Model {
             _ => words,
         }
     }
+
     /// Describes an event from the given branch.
     pub fn words_of(&self, branch: &Timeline, event: &Event) -> String {
         match &event.fact {
@@ -51,10 +53,12 @@ impl Model {
             _ => text::describe(branch, event, self.lang),
         }
     }
+
     /// Translates text from the scenario.
     pub(super) fn translated<'a>(&'a self, text: &'a str) -> &'a str {
         self.timeline.world().plan.text_in(text, self.lang)
     }
+
     /// Adds a caveat to scenario text if the user changed the run before `at`, because the text
     /// describes the original run.
     pub fn marked(&self, at: SimTime, written: String) -> String {

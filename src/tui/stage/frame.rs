@@ -2,13 +2,14 @@
 
 use ratatui::layout::Rect;
 
+use super::invitation::invitations;
 use super::{StageCanvas, columns};
 use crate::base::{Lang, localized, tr};
 use crate::player::stage::{Guide, Scene, Situation, Span, StageFrame, format_clock};
 use crate::tui::lesson::wrap::wrap;
 use crate::tui::model::{Model, Overlay};
-use crate::tui::{theme::Ink, theme::prose, view::advice, view::note_lines, view::shorten};
-use crate::world::probe::view::Role;
+use crate::tui::theme::{Ink, prose};
+use crate::tui::view::{advice, footer::note_lines, shorten};
 
 /// The rows of the guide. Lessons have their own texts instead.
 const GUIDE_ROWS: u16 = 3;
@@ -25,8 +26,7 @@ pub(super) fn guide_lines(m: &Model, scene: &Scene<'_>, width: u16, most: u16) -
         let lines = wrap(&sentence.text.replace('`', ""), width).into_iter();
         Vec::from_iter(lines.map(|line| Span::new(line, sentence.ink)))
     };
-    let (mut facts, mut hints) = sentences(m, scene);
-    add_review(m, scene, &mut facts, &mut hints);
+    let Sentences { facts, hints } = with_review(m, scene, sentences(m, scene));
     let mut lines = advice::lines(m, width, usize::from(most).max(rows));
     let mut caption = Vec::from_iter(facts.iter().cloned().flat_map(wrapped));
     if caption.len() > rows + 1 {
@@ -68,7 +68,7 @@ fn text_width(width: u16) -> usize {
 /// Returns the rows for the prompt and the note, or for the keys. A lesson shows the keys itself.
 pub(super) fn footer_rows(m: &Model) -> u16 {
     let is_asking = matches!(m.overlay, Overlay::Asking(..)) || m.prompt_line().is_some();
-    let for_keys = u16::from(m.reserved.1 == 0);
+    let for_keys = u16::from(!m.has_card_below());
     for_keys.max(u16::from(is_asking) + note_lines(m).len() as u16)
 }
 
@@ -120,10 +120,16 @@ pub(super) fn guide(lines: &[Span], canvas: &mut StageCanvas<'_>, area: Rect) {
     }
 }
 
-/// Returns the sentences that have to be shown, and those that are shown if there is room.
-fn sentences(m: &Model, scene: &Scene<'_>) -> (Vec<Span>, Vec<Span>) {
+#[derive(Default)]
+struct Sentences {
+    facts: Vec<Span>,
+    /// Shown only if there is room.
+    hints: Vec<Span>,
+}
+
+fn sentences(m: &Model, scene: &Scene<'_>) -> Sentences {
     if m.has_advice() {
-        return (Vec::new(), Vec::new());
+        return Sentences::default();
     }
     let Guide { facts, hint, is_introduction } = scene.guide(m.narration(), m.eyes());
     if m.eyes().is_some() {
@@ -131,29 +137,31 @@ fn sentences(m: &Model, scene: &Scene<'_>) -> (Vec<Span>, Vec<Span>) {
             "Select another node or a client, or press Esc for the truth.",
             "可以换一个节点或客户端，按 Esc 回到实际情况。",
         );
-        return (facts, vec![Span::new(m.say(keys), Ink::Voice)]);
+        return Sentences { facts, hints: vec![Span::new(m.say(keys), Ink::Voice)] };
     }
     if m.narration().is_some() {
-        return (facts, Vec::new());
+        return Sentences { facts, hints: Vec::new() };
     }
     if scene.situation == Situation::Healthy && !m.is_sandbox() {
         // Only a sandbox introduces itself.
-        return (if is_introduction { Vec::new() } else { facts }, Vec::new());
+        let facts = if is_introduction { Vec::new() } else { facts };
+        return Sentences { facts, hints: Vec::new() };
     }
-    let invitations = invitation(m, scene).into_iter().chain(offer(m, scene));
-    let hints = hint.into_iter().chain(invitations.map(|text| Span::new(text, Ink::Voice)));
-    (facts, hints.collect())
+    let mut hints = Vec::from_iter(hint);
+    hints.extend(invitations(m, scene).map(|it| Span::new(it.text(m.lang), Ink::Voice)));
+    Sentences { facts, hints }
 }
 
 /// Says what a replay has changed or, once the user's own damage is over, offers a review.
-fn add_review(m: &Model, scene: &Scene<'_>, facts: &mut Vec<Span>, hints: &mut Vec<Span>) {
+fn with_review(m: &Model, scene: &Scene<'_>, sentences: Sentences) -> Sentences {
+    let Sentences { mut facts, mut hints } = sentences;
     if let Some(caption) = m.coach.replay_caption(m.lang) {
         facts.insert(0, caption);
         let keys = localized(
             "Press Esc to go back to your own run, or Ctrl-R for the other changes.",
             "按 Esc 回到你自己的运行，按 Ctrl-R 看其他改动。",
         );
-        *hints = Vec::from_iter(m.esc_ends_replay().then(|| Span::new(m.say(keys), Ink::Voice)));
+        hints = Vec::from_iter(m.esc_ends_replay().then(|| Span::new(m.say(keys), Ink::Voice)));
     } else if m.coach.offers_review() && scene.situation.is_calm() && !m.has_advice() {
         let offer = localized(
             "Press Ctrl-R to see what would have helped.",
@@ -161,89 +169,5 @@ fn add_review(m: &Model, scene: &Scene<'_>, facts: &mut Vec<Span>, hints: &mut V
         );
         hints.push(Span::new(m.say(offer), Ink::Voice));
     }
-}
-
-fn invitation(m: &Model, scene: &Scene<'_>) -> Option<String> {
-    if m.prompt_has_focus() {
-        return invitation_to_type(m, scene);
-    }
-    let text = match scene.situation {
-        _ if scene.is_stuck() => localized(
-            "Press H to rehearse remedies, and see what to do.",
-            "按 H 演练各种办法，看看该怎么做。",
-        ),
-        _ if scene.lesson().is_some() => return None,
-        Situation::Healthy | Situation::Restored | Situation::Damaged => {
-            localized("Press K to kill a master.", "按 K 杀死一个主节点。")
-        }
-        situation if situation.is_calm() => localized(
-            "Now select a master with the arrow keys, and press K.",
-            "再用方向键选一个主节点，按 K。",
-        ),
-        _ => return None,
-    };
-    Some(m.say(text).into())
-}
-
-fn invitation_to_type(m: &Model, scene: &Scene<'_>) -> Option<String> {
-    if scene.is_stuck() {
-        return Some(tr!(
-            m.lang,
-            "Type “advise” to rehearse remedies, and see what to do.",
-            "输入“advise”演练各种办法，看看该怎么做。"
-        ));
-    }
-    if scene.lesson().is_some() || !scene.situation.is_calm() {
-        return None;
-    }
-    let is_master = |node: &usize| {
-        let node = &m.shot.nodes[*node];
-        node.role == Role::Master && !node.process.is_down() && (node.slots > 0 || !m.is_cluster())
-    };
-    let master = m.node_name([m.node].into_iter().chain(0..m.nodes()).find(is_master)?);
-    let is_untouched = m.timeline().actions().is_empty();
-    Some(if is_untouched && m.is_cluster() && m.sandbox_named("sentinel").is_some() {
-        tr!(
-            m.lang,
-            "Type “kill {master}” to kill a master, or “sentinel” to try Sentinel instead.",
-            "输入“kill {master}”杀死一个主节点，或输入“sentinel”试试哨兵。"
-        )
-    } else {
-        tr!(m.lang, "Type “kill {master}” to kill a master.", "输入“kill {master}”杀死一个主节点。")
-    })
-}
-
-/// Returns a sentence suggesting the lesson that Enter opens. Returns `None` if there is no such
-/// lesson, or while the cluster is forming or has a failure that needs the user's attention.
-fn offer(m: &Model, scene: &Scene<'_>) -> Option<String> {
-    let offer = m.offer()?;
-    let number = offer.lesson.number.unwrap_or(0);
-    let title = offer.lesson.title.get(m.lang);
-    if scene.lesson().is_some() && m.prompt_has_focus() {
-        Some(tr!(
-            m.lang,
-            "Press Enter to see why in lesson {number}, or type “lessons” for all of them.",
-            "按 Enter 到第 {number} 课看看为什么，或输入“lessons”查看全部课程。"
-        ))
-    } else if scene.lesson().is_some() {
-        Some(tr!(
-            m.lang,
-            "Press Enter to see why in lesson {number}, or l to begin with lesson 1.",
-            "按 Enter 到第 {number} 课看看为什么，或者按 l 从第 1 课学起。"
-        ))
-    } else if !scene.situation.is_calm() {
-        None
-    } else if m.navigation.offers.has_begun {
-        Some(tr!(
-            m.lang,
-            "Or press Enter for lesson {number}, “{title}”.",
-            "或者按 Enter 继续学习第 {number} 课《{title}》。"
-        ))
-    } else {
-        Some(tr!(
-            m.lang,
-            "Or press Enter to start lesson {number}, “{title}”.",
-            "或者按 Enter 从头学起，第 {number} 课《{title}》。"
-        ))
-    }
+    Sentences { facts, hints }
 }

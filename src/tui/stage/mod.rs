@@ -10,6 +10,7 @@ mod cast;
 mod check;
 mod figure;
 mod frame;
+mod invitation;
 mod labels;
 mod layout;
 mod map;

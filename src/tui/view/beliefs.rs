@@ -1,6 +1,7 @@
 //! Draws a matrix of how each node sees the others, and which node it believes owns each slot.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::ops::Range;
 
 use ratatui::text::{Line, Span};
 use ratatui::{Frame, layout::Rect, style::Modifier};
@@ -14,75 +15,104 @@ use crate::tui::{model::Model, theme::Ink};
 use crate::world::probe::beliefs::{Belief, SlotBelief};
 use crate::world::probe::view::{Observer, Opinion, Role};
 
-pub fn draw(m: &Model, frame: &mut Frame<'_>, area: Rect) {
-    let count = m.nodes();
-    let name = (0..count).map(|i| m.node_name(i).len()).max().unwrap_or(2).clamp(2, 8) as u16;
-    // Choose the widest cells that fit: 9 columns for words, 4 for a symbol with a number, 2 or 1
-    // for a symbol.
-    let room = area.width.saturating_sub(name + 14) / count.max(1) as u16;
-    let cell = match room {
-        9.. => 9,
-        4..9 => 4,
-        2..4 => 2,
-        _ => 1,
-    };
-    let columns = usize::from(area.width.saturating_sub(name + 14) / cell).min(count);
-    let first_column = (m.node + 1).saturating_sub(columns).min(count - columns);
-    // Narrow columns show only the last digit of a name, so add a ruler above them that marks the
-    // tens.
-    let ruled = cell == 1;
-    let top = if ruled { 3 } else { 2 };
-    let key = wrap(&legend(m, cell), usize::from(area.width).saturating_sub(2));
-    let rows =
-        usize::from(area.height.saturating_sub(top)).saturating_sub(key.len()).clamp(1, count);
-    let first_row = (m.node + 1).saturating_sub(rows).min(count - rows);
-    let theme = m.theme;
+// The widths of a cell that holds words, a symbol with a number, or a symbol.
+const WORD_CELL: u16 = 9;
+const NUMBER_CELL: u16 = 4;
+const SYMBOL_CELL: u16 = 2;
+const NARROW_CELL: u16 = 1;
+/// The columns for a row's state and epoch.
+const STATE_WIDTH: u16 = 14;
+/// A disagreement about more nodes only counts them.
+const MAX_NAMED: usize = 4;
 
-    let differ: Vec<usize> = (0..count).filter(|&i| differ_about(m, i)).collect();
-    let title = localized(" How each row's node sees the others  ", " 每行是一个节点的视图  ");
-    let (verdict, ink) = verdict(m, &differ);
-    put_line(frame, area, 0, vec![theme.span(m.say(title), Ink::Accent), theme.span(verdict, ink)]);
+/// The columns of the matrix.
+struct MatrixColumns {
+    name_width: u16,
+    cell_width: u16,
+    nodes: Range<usize>,
+}
 
-    if ruled {
-        let names = (first_column..first_column + columns).map(|i| m.node_name(i));
-        let line = " ".repeat(usize::from(name) + 2) + &ruler(names);
-        put_line(frame, area, 1, theme.line(line, Ink::Faint));
+impl MatrixColumns {
+    /// Chooses the widest cells that fit.
+    fn new(m: &Model, width: u16) -> MatrixColumns {
+        let longest_name = (0..m.nodes()).map(|i| m.node_name(i).len()).max().unwrap_or(0);
+        let name_width = longest_name.clamp(2, 8) as u16;
+        let room = width.saturating_sub(name_width + STATE_WIDTH);
+        let cell_width = match room / m.nodes().max(1) as u16 {
+            WORD_CELL.. => WORD_CELL,
+            NUMBER_CELL.. => NUMBER_CELL,
+            SYMBOL_CELL.. => SYMBOL_CELL,
+            _ => NARROW_CELL,
+        };
+        let nodes = visible_nodes(m, usize::from(room / cell_width).min(m.nodes()));
+        MatrixColumns { name_width, cell_width, nodes }
     }
-    let mut heads = vec![Span::raw(" ".repeat(usize::from(name) + 2))];
-    for i in first_column..first_column + columns {
-        let mut style = theme.style(if differ.contains(&i) { Ink::Warn } else { Ink::Text });
-        if i == m.node {
-            style = style.add_modifier(Modifier::UNDERLINED | Modifier::BOLD);
+
+    fn headings(&self, m: &Model, disputed: &[usize]) -> Vec<Line<'static>> {
+        let margin = " ".repeat(usize::from(self.name_width) + 2);
+        let mut lines = Vec::new();
+        // Narrow columns show only the last digit of a name, so a ruler marks the tens.
+        if self.cell_width == NARROW_CELL {
+            let names = self.nodes.clone().map(|node| m.node_name(node));
+            lines.push(m.theme.line(margin.clone() + &ruler(names), Ink::Faint));
         }
-        heads.push(Span::styled(fit(m.node_name(i), cell), style));
+        let mut spans = vec![Span::raw(margin)];
+        for node in self.nodes.clone() {
+            let mut style =
+                m.theme.style(if disputed.contains(&node) { Ink::Warn } else { Ink::Text });
+            if node == m.node {
+                style = style.add_modifier(Modifier::UNDERLINED | Modifier::BOLD);
+            }
+            spans.push(Span::styled(fit(m.node_name(node), self.cell_width), style));
+        }
+        spans.push(m.theme.span(m.say(localized("  state epoch", "  状态  纪元")), Ink::Faint));
+        lines.push(Line::from(spans));
+        lines
     }
-    heads.push(theme.span(m.say(localized("  state epoch", "  状态  纪元")), Ink::Faint));
-    put_line(frame, area, top - 1, Line::from(heads));
-    for (row, i) in (first_row..first_row + rows).enumerate() {
+
+    fn row(&self, m: &Model, believer: usize) -> Line<'static> {
+        let theme = m.theme;
+        let beliefs = &m.details.beliefs;
+        let is_observer = m.observer == Observer::Node(HostId::new(believer));
+        let name = fit(m.node_name(believer), self.name_width + 1);
         let mut spans = vec![
-            theme.span(if i == m.node { "▌" } else { " " }, Ink::Accent),
-            theme.span(
-                fit(m.node_name(i), name + 1),
-                if m.observer == Observer::Node(HostId::new(i)) { Ink::Accent } else { Ink::Text },
-            ),
+            theme.span(if believer == m.node { "▌" } else { " " }, Ink::Accent),
+            theme.span(name, if is_observer { Ink::Accent } else { Ink::Text }),
         ];
-        let runs = m.details.beliefs.rows.get(i).is_some_and(Option::is_some);
-        for j in first_column..first_column + columns {
-            let (text, ink) = content(m.details.beliefs.get(i, j), runs, cell);
-            spans.push(theme.span(fit(&text, cell), ink));
+        let runs = beliefs.rows.get(believer).is_some_and(Option::is_some);
+        for node in self.nodes.clone() {
+            let (text, ink) = content(beliefs.get(believer, node), runs, self.cell_width);
+            spans.push(theme.span(fit(&text, self.cell_width), ink));
         }
-        if let Some(me) = m.details.beliefs.get(i, i) {
-            let ok = is_ok(m, i) == Some(true);
-            let (word, ink) = if ok { ("ok   ", Ink::Good) } else { ("fail ", Ink::Bad) };
-            spans.push(theme.span(format!("  {word}"), ink));
-            spans.push(theme.span(format!(" {}", me.epoch), Ink::Text));
+        if let Some(own) = beliefs.get(believer, believer) {
+            spans.push(match is_ok(m, believer) {
+                Some(true) => theme.span("  ok   ", Ink::Good),
+                _ => theme.span("  fail ", Ink::Bad),
+            });
+            spans.push(theme.span(format!(" {}", own.epoch), Ink::Text));
         }
-        put_line(frame, area, row as u16 + top, Line::from(spans));
+        Line::from(spans)
     }
-    let mut used = rows as u16 + top;
-    for line in key {
-        put_line(frame, area, used, theme.line(format!(" {line}"), Ink::Faint));
-        used += 1;
+}
+
+/// Returns `count` consecutive nodes that include the selected one.
+fn visible_nodes(m: &Model, count: usize) -> Range<usize> {
+    let first = (m.node + 1).saturating_sub(count).min(m.nodes() - count);
+    first..first + count
+}
+
+pub fn draw(m: &Model, frame: &mut Frame<'_>, area: Rect) {
+    let columns = MatrixColumns::new(m, area.width);
+    let disputed: Vec<usize> = (0..m.nodes()).filter(|&node| differ_about(m, node)).collect();
+    let mut lines = vec![title(m, &disputed)];
+    lines.extend(columns.headings(m, &disputed));
+    let legend = wrap(&legend(m, columns.cell_width), usize::from(area.width).saturating_sub(2));
+    let room = usize::from(area.height).saturating_sub(lines.len() + legend.len());
+    lines.extend(visible_nodes(m, room.clamp(1, m.nodes())).map(|node| columns.row(m, node)));
+    lines.extend(legend.iter().map(|line| m.theme.line(format!(" {line}"), Ink::Faint)));
+    let used = lines.len() as u16;
+    for (row, line) in (0..).zip(lines) {
+        put_line(frame, area, row, line);
     }
     if used + 2 <= area.height {
         let below = Rect { y: area.y + used, height: area.height - used, ..area };
@@ -108,27 +138,53 @@ fn differ_about(m: &Model, node: usize) -> bool {
     epochs.len() > 1 || beliefs.differ_about(node)
 }
 
-/// Says whether the nodes agree. `differ` lists the nodes that they disagree about.
-fn verdict(m: &Model, differ: &[usize]) -> (String, Ink) {
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Consensus {
+    OwnersDiffer,
+    NotMet,
+    OpinionsDiffer,
+    StatesDiffer,
+    Agreed,
+}
+
+/// `disputed` lists the nodes that the others disagree about.
+fn consensus(m: &Model, disputed: &[usize]) -> Consensus {
     let knows_others = |row: &Vec<Option<Belief>>| row.iter().flatten().count() > 1;
     let have_met = m.details.beliefs.rows.iter().flatten().any(knows_others);
     let states: BTreeSet<bool> = (0..m.nodes()).filter_map(|node| is_ok(m, node)).collect();
-    let names: Vec<&str> = differ.iter().map(|&node| m.node_name(node)).collect();
-    let text = if m.details.owners.iter().any(|(_, all)| !have_same_owner(all)) {
-        m.say(localized("they disagree about the owners of slots", "槽映射表不一致")).into()
+    if m.details.owners.iter().any(|(_, all)| !have_same_owner(all)) {
+        Consensus::OwnersDiffer
     } else if !have_met {
-        String::new()
-    } else if differ.len() > 4 {
-        tr!(m.lang, "they disagree about {} nodes", "对 {} 个节点的判断不一致", differ.len())
-    } else if !differ.is_empty() {
-        tr!(m.lang, "they disagree about {}", "对 {} 的判断不一致", names.join(", "))
+        Consensus::NotMet
+    } else if !disputed.is_empty() {
+        Consensus::OpinionsDiffer
     } else if states.len() > 1 {
-        m.say(localized("they report different states", "报告的状态不一致")).into()
+        Consensus::StatesDiffer
     } else {
-        let same = localized("all running nodes agree", "运行中的节点视图一致");
-        return (m.say(same).into(), Ink::Good);
+        Consensus::Agreed
+    }
+}
+
+fn title(m: &Model, disputed: &[usize]) -> Line<'static> {
+    let consensus = consensus(m, disputed);
+    let names: Vec<&str> = disputed.iter().map(|&node| m.node_name(node)).collect();
+    let verdict = match consensus {
+        Consensus::OwnersDiffer => {
+            tr!(m.lang, "they disagree about the owners of slots", "槽映射表不一致")
+        }
+        Consensus::NotMet => String::new(),
+        Consensus::OpinionsDiffer if names.len() > MAX_NAMED => {
+            tr!(m.lang, "they disagree about {} nodes", "对 {} 个节点的判断不一致", names.len())
+        }
+        Consensus::OpinionsDiffer => {
+            tr!(m.lang, "they disagree about {}", "对 {} 的判断不一致", names.join(", "))
+        }
+        Consensus::StatesDiffer => tr!(m.lang, "they report different states", "报告的状态不一致"),
+        Consensus::Agreed => tr!(m.lang, "all running nodes agree", "运行中的节点视图一致"),
     };
-    (text, Ink::Warn)
+    let ink = if consensus == Consensus::Agreed { Ink::Good } else { Ink::Warn };
+    let title = localized(" How each row's node sees the others  ", " 每行是一个节点的视图  ");
+    Line::from(vec![m.theme.span(m.say(title), Ink::Accent), m.theme.span(verdict, ink)])
 }
 
 /// Explains the symbols of cells that are this wide.
@@ -136,11 +192,11 @@ fn legend(m: &Model, cell: u16) -> String {
     const ALWAYS: Localized =
         localized("◉ itself   - unknown   ~ handshake", "◉ 自己   - 不认识   ~ 握手中");
     let signs = match cell {
-        9.. => localized(
+        WORD_CELL => localized(
             "M2 master with epoch 2   r replica   FAIL 1 with 1 failure report",
             "M2 纪元为 2 的主节点   r 从节点   FAIL 1 带 1 份故障报告",
         ),
-        4.. => localized(
+        NUMBER_CELL => localized(
             "M2 master with epoch 2   r replica   ? PFAIL   F1 FAIL with 1 report",
             "M2 纪元为 2 的主节点   r 从节点   ? PFAIL   F1 FAIL，带 1 份故障报告",
         ),
@@ -175,7 +231,7 @@ fn fit(text: &str, cell: u16) -> String {
 
 fn content(belief: Option<Belief>, runs: bool, cell: u16) -> (String, Ink) {
     if !runs {
-        return (if cell > 2 { "·".into() } else { " ".into() }, Ink::Faint);
+        return (if cell > SYMBOL_CELL { "·".into() } else { " ".into() }, Ink::Faint);
     }
     let Some(belief) = belief else { return ("-".into(), Ink::Faint) };
     if belief.is_self {
@@ -190,16 +246,16 @@ fn content(belief: Option<Belief>, runs: bool, cell: u16) -> (String, Ink) {
         Role::Sentinel | Role::Unknown => "-".into(),
     };
     match (belief.opinion, cell) {
-        (Opinion::Failed, 9..) => (number("FAIL "), Ink::Bad),
-        (Opinion::Failed, 4..) => (number("F"), Ink::Bad),
+        (Opinion::Failed, WORD_CELL) => (number("FAIL "), Ink::Bad),
+        (Opinion::Failed, NUMBER_CELL) => (number("F"), Ink::Bad),
         (Opinion::Failed, _) => ("█".into(), Ink::Bad),
-        (Opinion::Suspected, 9..) => (number("PFAIL "), Ink::Warn),
-        (Opinion::Suspected, 4..) => (number("?"), Ink::Warn),
+        (Opinion::Suspected, WORD_CELL) => (number("PFAIL "), Ink::Warn),
+        (Opinion::Suspected, NUMBER_CELL) => (number("?"), Ink::Warn),
         (Opinion::Suspected, _) => ("?".into(), Ink::Warn),
         (Opinion::Stranger, _) => ("~".into(), Ink::Paused),
         (Opinion::Unknown, _) => ("-".into(), Ink::Faint),
-        (Opinion::Fine, 9..) => (format!("ok {role}"), Ink::Good),
-        (Opinion::Fine, 4..) => (role, Ink::Good),
+        (Opinion::Fine, WORD_CELL) => (format!("ok {role}"), Ink::Good),
+        (Opinion::Fine, NUMBER_CELL) => (role, Ink::Good),
         (Opinion::Fine, _) => ("·".into(), Ink::Good),
     }
 }

@@ -5,6 +5,7 @@ use ratatui::{Frame, layout::Rect};
 
 use super::{events, health_ink, padded, put, put_line, shorten};
 use crate::base::tr;
+use crate::check::Ledger;
 use crate::player::{accounts::Takeover, text::length_text};
 use crate::trace::Event;
 use crate::tui::lesson::wrap::{width, wrap};
@@ -22,25 +23,54 @@ const ONLY_ONE: Localized = localized(
      打开控制台。然后这个面板会把新的分支和原来的运行并排比较。",
 );
 
-struct NumericColumn {
+/// A column of the totals that counts writes.
+struct WriteColumn {
     heading: Localized,
+    count: fn(&Ledger) -> u64,
+    /// The ink of a count above zero.
+    ink: Ink,
     width: usize,
     /// A narrower panel leaves the column out.
     min_panel_width: u16,
 }
 
-const COLUMNS: [NumericColumn; 5] = [
-    NumericColumn { heading: localized("outage", "中断"), width: 12, min_panel_width: 0 },
-    NumericColumn { heading: localized("lost", "丢失"), width: 7, min_panel_width: 0 },
-    NumericColumn { heading: localized("refused", "被拒绝"), width: 8, min_panel_width: 0 },
-    NumericColumn { heading: localized("unknown", "未知"), width: 8, min_panel_width: 76 },
-    NumericColumn {
-        heading: localized("unavailable", "不可用"), width: 9, min_panel_width: 100
+const WRITE_COLUMNS: &[WriteColumn] = &[
+    WriteColumn {
+        heading: localized("lost", "丢失"),
+        count: |writes| writes.lost,
+        ink: Ink::Bad,
+        width: 7,
+        min_panel_width: 0,
+    },
+    WriteColumn {
+        heading: localized("refused", "被拒绝"),
+        count: |writes| writes.refused,
+        ink: Ink::Warn,
+        width: 8,
+        min_panel_width: 0,
+    },
+    WriteColumn {
+        heading: localized("unknown", "未知"),
+        count: |writes| writes.unknown,
+        ink: Ink::Warn,
+        width: 8,
+        min_panel_width: 76,
+    },
+    WriteColumn {
+        heading: localized("unavailable", "不可用"),
+        count: |writes| writes.unserved,
+        ink: Ink::Warn,
+        width: 9,
+        min_panel_width: 100,
     },
 ];
+const OUTAGE_WIDTH: usize = 12;
+/// The names leave this width for one failover in the last column.
+const FAILOVER_WIDTH: usize = 24;
 const MAX_NAME: usize = 30;
-// Markers for the first difference and for events common to both branches.
+// Markers for the first difference, for later ones, and for events common to both branches.
 const FIRST: char = '◆';
+const DIFFERENT: char = '▸';
 const SAME: char = ' ';
 /// Number of header lines above the events.
 const HEADER_ROWS: u16 = 4;
@@ -64,6 +94,29 @@ pub fn draw(m: &Model, frame: &mut Frame<'_>, area: Rect) {
 /// the number of rows.
 fn totals_table(m: &Model, frame: &mut Frame<'_>, area: Rect) -> u16 {
     let theme = m.theme;
+    let shown = shown_branches(m, area);
+    let has_writes = m.accounts.clients() > 0;
+    let mut columns = Vec::from_iter(WRITE_COLUMNS);
+    columns.retain(|column| has_writes && column.min_panel_width <= area.width);
+    let numbers = OUTAGE_WIDTH + columns.iter().map(|column| column.width).sum::<usize>();
+    let room = usize::from(area.width).saturating_sub(numbers + FAILOVER_WIDTH).clamp(12, MAX_NAME);
+    let names = shown.iter().map(|&i| width(m.future_name(i))).max().unwrap_or(0).clamp(8, room);
+    put(frame, area, 0, &headings(m, names, &columns), theme.style(Ink::Faint));
+    for (row, &branch) in (1..).zip(&shown) {
+        let (mark, ink) = if branch == m.future { ('▸', Ink::Accent) } else { (' ', Ink::Text) };
+        let name = padded(&shorten(m.future_name(branch), names), names);
+        let mut spans = vec![theme.span(format!(" {mark} {name}"), ink)];
+        spans.extend(number_cells(m, branch, &columns));
+        let used: usize = spans.iter().map(Span::width).sum();
+        let (text, ink) = failovers(m, branch);
+        let text = shorten(&text, usize::from(area.width).saturating_sub(used + 4));
+        spans.push(theme.span(format!("   {text}"), ink));
+        put_line(frame, area, row, spans);
+    }
+    (shown.len() as u16 + 1).min(area.height)
+}
+
+fn shown_branches(m: &Model, area: Rect) -> Vec<usize> {
     // The original run, the current branch and the compared one are always shown.
     let room = usize::from(area.height / 2).max(4) - 1;
     let mut shown: Vec<usize> = (0..m.futures.len()).collect();
@@ -71,58 +124,55 @@ fn totals_table(m: &Model, frame: &mut Frame<'_>, area: Rect) -> u16 {
         let gone = shown.iter().position(|&i| i != 0 && i != m.future && Some(i) != m.other);
         shown.remove(gone.unwrap_or(0));
     }
-    // All columns but the outage count writes.
-    let known = if m.accounts.clients() > 0 { &COLUMNS[..] } else { &COLUMNS[..1] };
-    let columns = || known.iter().filter(|c| c.min_panel_width <= area.width);
-    // Limit the width of names, to leave space for one failover in the last column.
-    let numbers: usize = columns().map(|c| c.width).sum();
-    let room = usize::from(area.width).saturating_sub(numbers + 24).clamp(12, MAX_NAME);
-    let names = shown.iter().map(|&i| width(m.future_name(i))).max().unwrap_or(0).clamp(8, room);
-    let mut head = format!("   {}", padded(m.say(localized("branch", "分支")), names));
-    for column in columns() {
-        let heading = m.say(column.heading);
-        head.push_str(&" ".repeat(column.width.saturating_sub(width(heading))));
-        head.push_str(heading);
+    shown
+}
+
+fn headings(m: &Model, name_width: usize, columns: &[&WriteColumn]) -> String {
+    let mut line = format!("   {}", padded(m.say(localized("branch", "分支")), name_width));
+    line += &right_aligned(m.say(localized("outage", "中断")), OUTAGE_WIDTH);
+    for column in columns {
+        line += &right_aligned(m.say(column.heading), column.width);
     }
-    // Automatic failover needs a cluster or sentinels.
-    let plan = &m.timeline().world().plan;
-    let elects = plan.has_sentinels() || m.is_cluster();
-    if elects {
-        head.push_str(&format!("   {}", m.say(localized("failovers", "接管"))));
+    if can_fail_over(m) {
+        line += &format!("   {}", m.say(localized("failovers", "接管")));
     }
-    put(frame, area, 0, &head, theme.style(Ink::Faint));
-    for (row, &i) in shown.iter().enumerate() {
-        let totals = m.totals(i);
-        let (mark, ink) = if i == m.future { ('▸', Ink::Accent) } else { (' ', Ink::Text) };
-        let name = padded(&shorten(m.future_name(i), names), names);
-        let mut spans = vec![theme.span(format!(" {mark} {name}"), ink)];
-        let counts = totals.writes.map(|w| [w.lost, w.refused, w.unknown, w.unserved]);
-        for (column, NumericColumn { width: wide, .. }) in columns().enumerate() {
-            let (text, ink) = match (column.checked_sub(1), counts) {
-                (None, _) => outage(m, i),
-                (_, None) => ("…".to_string(), Ink::Faint),
-                (Some(_), Some(counts)) if counts[column - 1] == 0 => ("0".into(), Ink::Text),
-                (Some(0), Some(counts)) => (counts[0].to_string(), Ink::Bad),
-                (Some(i), Some(counts)) => (counts[i].to_string(), Ink::Warn),
-            };
-            let padding = " ".repeat(wide.saturating_sub(width(&text)));
-            spans.push(theme.span(padding + &text, ink));
-        }
-        let describe =
-            |o: &Takeover| format!("{} → {} {}", o.from, o.by, seconds(m.relative(o.at), 1));
-        let took: Vec<String> = totals.takeovers.iter().map(describe).collect();
-        let (took, ink) = match (took.is_empty(), totals.is_counted) {
-            _ if !elects => (String::new(), Ink::Text),
-            (true, true) => (m.say(NOBODY).to_string(), Ink::Faint),
-            (true, false) => (m.say(localized("counting…", "正在统计…")).to_string(), Ink::Faint),
-            _ => (took.join(", "), Ink::Good),
+    line
+}
+
+fn number_cells(m: &Model, branch: usize, columns: &[&WriteColumn]) -> Vec<Span<'static>> {
+    let (text, ink) = outage(m, branch);
+    let mut cells = vec![m.theme.span(right_aligned(&text, OUTAGE_WIDTH), ink)];
+    let writes = m.totals(branch).writes;
+    for column in columns {
+        let (text, ink) = match writes.map(column.count) {
+            None => ("…".into(), Ink::Faint),
+            Some(0) => ("0".into(), Ink::Text),
+            Some(count) => (count.to_string(), column.ink),
         };
-        let used: usize = spans.iter().map(Span::width).sum();
-        let took = shorten(&took, usize::from(area.width).saturating_sub(used + 4));
-        spans.push(theme.span(format!("   {took}"), ink));
-        put_line(frame, area, row as u16 + 1, Line::from(spans));
+        cells.push(m.theme.span(right_aligned(&text, column.width), ink));
     }
-    (shown.len() as u16 + 1).min(area.height)
+    cells
+}
+
+fn right_aligned(text: &str, columns: usize) -> String {
+    " ".repeat(columns.saturating_sub(width(text))) + text
+}
+
+fn can_fail_over(m: &Model) -> bool {
+    m.timeline().world().plan.has_sentinels() || m.is_cluster()
+}
+
+fn failovers(m: &Model, branch: usize) -> (String, Ink) {
+    let totals = m.totals(branch);
+    let describe = |Takeover { from, by, at, .. }: &Takeover| {
+        format!("{from} → {by} {}", seconds(m.relative(*at), 1))
+    };
+    match totals.takeovers {
+        _ if !can_fail_over(m) => (String::new(), Ink::Text),
+        [] if totals.is_counted => (m.say(NOBODY).into(), Ink::Faint),
+        [] => (tr!(m.lang, "counting…", "正在统计…"), Ink::Faint),
+        all => (Vec::from_iter(all.iter().map(describe)).join(", "), Ink::Good),
+    }
 }
 
 /// Formats the longest outage of a branch, with an ellipsis while the branch has an outage.
@@ -144,59 +194,49 @@ fn side_by_side(m: &Model, frame: &mut Frame<'_>, area: Rect, other: &Timeline) 
     let right = Rect { x: area.x + half + 1, width: area.width - half - 1, ..area };
     let there = other.world().view(m.observer);
     let theirs = m.other.unwrap_or_default();
-    summary(m, frame, left, [theirs, m.future], other, &there);
-    summary(m, frame, right, [m.future, theirs], m.timeline(), &m.shot);
-    for y in area.y..area.bottom() {
-        let rule = Rect {
-            x: area.x + half,
-            y,
-            width: 1,
-            height: u16::from(y != area.y + HEADER_ROWS - 1),
-        };
-        put(frame, rule, 0, "│", theme.style(Ink::Faint));
+    summary(m, frame, left, theirs, m.future, other, &there);
+    summary(m, frame, right, m.future, theirs, m.timeline(), &m.shot);
+    let rule = Rect { x: area.x + half, width: 1, ..area };
+    for row in (0..area.height).filter(|&row| row != HEADER_ROWS - 1) {
+        put(frame, rule, row, "│", theme.style(Ink::Faint));
     }
     let their_events = other.record();
     let our_events = m.record();
     let rows = merged(their_events, our_events, |e| m.has_listed_level(e));
-    let first = rows.iter().position(|r| !matches!(r, Row::Both(..)));
-    let at = |r: &Row| match *r {
-        Row::Both(i, _) | Row::Left(i) => their_events[i].at,
-        Row::Right(j) => our_events[j].at,
-    };
+    let first = rows.iter().position(|row| !matches!(row, Row::Both(..)));
     let shown = usize::from(area.height.saturating_sub(HEADER_ROWS));
-    let now = rows.partition_point(|r| at(r) <= m.now());
+    let now = rows.partition_point(|row| match *row {
+        Row::Both(i, _) | Row::Left(i) => their_events[i].at <= m.now(),
+        Row::Right(j) => our_events[j].at <= m.now(),
+    });
     let begin = now.saturating_sub(shown * 2 / 3).min(rows.len().saturating_sub(shown));
-    for (row, (i, r)) in rows.iter().enumerate().skip(begin).take(shown).enumerate() {
-        let y = row as u16 + HEADER_ROWS;
-        let here = Some(i) == first;
-        let (their_event, our_event) = match *r {
-            Row::Both(i, j) => (Some(&their_events[i]), Some(&our_events[j])),
-            Row::Left(i) => (Some(&their_events[i]), None),
-            Row::Right(j) => (None, Some(&our_events[j])),
+    for (y, index) in (HEADER_ROWS..area.height).zip(begin..rows.len()) {
+        let difference = if Some(index) == first { FIRST } else { DIFFERENT };
+        let (their_event, our_event, mark) = match rows[index] {
+            Row::Both(i, j) => (Some(&their_events[i]), Some(&our_events[j]), SAME),
+            Row::Left(i) => (Some(&their_events[i]), None, difference),
+            Row::Right(j) => (None, Some(&our_events[j]), difference),
         };
-        let usual = if matches!(r, Row::Both(..)) { SAME } else { '▸' };
-        let mark = if here { FIRST } else { usual };
         put_line(frame, left, y, event(m, their_event, other, mark, left.width));
         put_line(frame, right, y, event(m, our_event, m.timeline(), mark, right.width));
     }
     let line = match first.map(|i| rows[i]) {
-        Some(r) => {
-            let (e, future) = match r {
-                Row::Both(i, _) | Row::Left(i) => (&their_events[i], other),
-                Row::Right(j) => (&our_events[j], m.timeline()),
-            };
-            let host = future.names().host_name(e.host);
-            let time = seconds(m.relative(e.at), 6);
-            let what = m.words_of(future, e);
-            tr!(
-                m.lang,
-                " ◆ first difference at {time} s: {host} {what}",
-                " ◆ 从 {time} s 开始不同：{host} {what}"
-            )
-        }
+        Some(Row::Both(i, _) | Row::Left(i)) => first_difference(m, other, &their_events[i]),
+        Some(Row::Right(j)) => first_difference(m, m.timeline(), &our_events[j]),
         None => m.say(localized(" no difference so far", " 到目前为止没有区别")).into(),
     };
     put(frame, area, HEADER_ROWS - 1, &line, theme.style(Ink::Accent));
+}
+
+fn first_difference(m: &Model, branch: &Timeline, event: &Event) -> String {
+    let host = branch.names().host_name(event.host);
+    let time = seconds(m.relative(event.at), 6);
+    let what = m.words_of(branch, event);
+    tr!(
+        m.lang,
+        " ◆ first difference at {time} s: {host} {what}",
+        " ◆ 从 {time} s 开始不同：{host} {what}"
+    )
 }
 
 /// Draws a three-line summary of a branch: its name and health, its nodes, and the actions that the
@@ -205,11 +245,11 @@ fn summary(
     m: &Model,
     frame: &mut Frame<'_>,
     area: Rect,
-    ids: [usize; 2],
+    future: usize,
+    other: usize,
     timeline: &Timeline,
     view: &ClusterView,
 ) {
-    let [future, other] = ids;
     let theme = m.theme;
     let name = m.future_name(future);
     let (ink, dot) = health_ink(view.health.level);
@@ -254,7 +294,7 @@ fn summary(
     put(frame, area, 2, &format!(" {}", shorten(&done, room)), theme.style(ink));
 }
 
-/// Returns one side of a row. `e` is `None` if only the other branch has the event.
+/// Returns one side of a row. `event` is `None` if only the other branch has the event.
 fn event(
     m: &Model,
     event: Option<&Event>,

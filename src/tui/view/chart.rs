@@ -1,6 +1,8 @@
 //! Draws the chart: time axis, a lane for each node with its marks, the playhead, and the phases of
 //! failovers.
 
+use std::ops::Range;
+
 use ratatui::style::{Modifier, Style};
 use ratatui::{Frame, layout::Rect, text::Span};
 
@@ -31,10 +33,12 @@ impl ChartScale {
         let span = self.to.since(self.from).0.max(1);
         Some(((t.since(self.from).0 * u64::from(self.width) / span) as u16).min(self.width - 1))
     }
+
     /// Returns the column for time `t`, clamped to the chart's edges.
     fn clamped(&self, t: SimTime) -> u16 {
         self.column(t.clamp(self.from, self.to)).unwrap_or(0)
     }
+
     fn start(&self, column: u16) -> SimTime {
         let span = self.to.since(self.from).0;
         self.from + Dur((span * u64::from(column)).div_ceil(u64::from(self.width.max(1))))
@@ -156,11 +160,11 @@ fn lane(m: &Model, frame: &mut Frame<'_>, chart: Rect, row: u16, node: usize, sc
         let (glyph, style) = lane_style(m, node, state);
         draw(x, glyph, style, start);
     }
-    let mut marks: Vec<_> =
-        lane.marks.iter().filter_map(|k| Some((mark(k.kind), scale.column(k.at)?, k.at))).collect();
-    marks.sort_by_key(|(sign, ..)| sign.rank);
-    for (MarkSign { glyph, ink, .. }, x, at) in marks {
-        draw(x, glyph, m.theme.style(ink).add_modifier(Modifier::BOLD), at);
+    let mut marks = Vec::from_iter(lane.marks.iter().filter(|it| scale.column(it.at).is_some()));
+    marks.sort_by_key(|it| mark(it.kind).rank);
+    for it in marks {
+        let MarkSign { glyph, ink, .. } = mark(it.kind);
+        draw(scale.clamped(it.at), glyph, m.theme.style(ink).add_modifier(Modifier::BOLD), it.at);
     }
 }
 
@@ -278,34 +282,34 @@ fn bars(
             continue;
         }
         let style = m.theme.style(failovers::ink(phase));
-        let x0 = scale.clamped(from);
-        let x1 = scale.clamped(to);
-        let width = usize::from(x1 - x0);
+        let left = scale.clamped(from);
+        let right = scale.clamped(to);
+        let width = usize::from(right - left);
         let label =
             format!("{} {}", m.say(failovers::label(phase, by_sentinels)), about(to.since(from)));
-        let w = Span::raw(label.as_str()).width() + 2;
-        let inner = if w < width {
-            let pad = (width - 1 - w) / 2;
-            format!("{} {label} {}", "╌".repeat(pad), "╌".repeat(width - 1 - w - pad))
+        let label_width = Span::raw(label.as_str()).width() + 2;
+        let inner = if label_width < width {
+            let pad = (width - 1 - label_width) / 2;
+            format!("{} {label} {}", "╌".repeat(pad), "╌".repeat(width - 1 - label_width - pad))
         } else {
             beside.push((label, style));
             "╌".repeat(width.saturating_sub(1))
         };
         put(
             frame,
-            Rect { x: area.x + x0, width: area.width - x0, ..area },
+            Rect { x: area.x + left, width: area.width - left, ..area },
             0,
             &format!("┣{inner}"),
             style,
         );
     }
-    let Some((first, last)) = phases.first().zip(phases.last()) else { return };
+    let (Some(first), Some(last)) = (phases.first(), phases.last()) else { return };
     if failover.won.is_some()
         && let Some(x) = scale.column(last.to)
     {
         put(frame, Rect { x: area.x + x, width: 1, ..area }, 0, "┫", m.theme.style(Ink::Good));
     }
-    outside_labels(frame, area, beside, (scale.clamped(first.from), scale.clamped(last.to)));
+    outside_labels(frame, area, beside, scale.clamped(first.from)..scale.clamped(last.to));
 }
 
 /// Draws labels next to a bar that is too short to hold them: on the right, unless they only fit on
@@ -314,15 +318,15 @@ fn outside_labels(
     frame: &mut Frame<'_>,
     area: Rect,
     labels: Vec<(String, Style)>,
-    bar: (u16, u16),
+    bar: Range<u16>,
 ) {
     let needed: u16 = labels.iter().map(|(l, _)| Span::raw(l.as_str()).width() as u16 + 2).sum();
-    let right = area.width.saturating_sub(bar.1 + 1);
-    let only_fits_left = right < needed && bar.0 >= needed;
-    let mut x = if only_fits_left { bar.0 - needed } else { bar.1 + 2 };
+    let right = area.width.saturating_sub(bar.end + 1);
+    let only_fits_left = right < needed && bar.start >= needed;
+    let mut x = if only_fits_left { bar.start - needed } else { bar.end + 2 };
     for (label, style) in labels {
-        let w = Span::raw(label.as_str()).width() as u16 + 2;
-        if x + w > area.width + 2 {
+        let label_width = Span::raw(label.as_str()).width() as u16 + 2;
+        if x + label_width > area.width + 2 {
             break;
         }
         put(
@@ -332,6 +336,6 @@ fn outside_labels(
             &label,
             style,
         );
-        x += w;
+        x += label_width;
     }
 }

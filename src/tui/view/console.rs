@@ -52,47 +52,57 @@ pub fn overflow(output: &[String], area: Rect) -> u16 {
 
 pub fn draw(m: &Model, frame: &mut Frame<'_>, area: Rect) {
     let theme = m.theme;
-    let mut lines: Vec<Line<'_>> = Vec::new();
-    for (at, mine, text) in m.transcript() {
-        let (mut head, ink) = if mine {
-            (format!(" {:>11} ", seconds(m.relative(at), 6)), Ink::Accent)
-        } else {
-            (" ".repeat(TIME_WIDTH), Ink::Text)
-        };
-        for part in fold(&text, usize::from(area.width).saturating_sub(TIME_WIDTH)) {
-            let spans = vec![theme.span(head, Ink::Faint), theme.span(part, ink)];
-            lines.push(Line::from(spans));
-            head = " ".repeat(TIME_WIDTH);
-        }
-    }
+    let mut lines = transcript(m, area);
     let room = usize::from(area.width).saturating_sub(2);
     for line in advice::lines(m, room, usize::from(area.height)) {
         lines.push(theme.line(format!(" {}", line.text), line.ink));
     }
     if lines.is_empty() {
-        let about = wrap(m.say(ABOUT), room).into_iter().map(|l| format!(" {l}"));
-        let examples = examples(m);
-        let width = examples.iter().map(|(form, _)| form.len()).max().unwrap_or(0);
-        let form =
-            |(form, what): &(String, Localized)| format!("   {form:<width$}  {}", m.say(*what));
-        let forms = examples.iter().flat_map(|each| fold(&form(each), room));
-        let all = about.chain([String::new()]).chain(forms);
-        lines.extend(all.map(|text| theme.line(text, Ink::Text)));
+        lines.extend(introduction(m, room).into_iter().map(|text| theme.line(text, Ink::Text)));
     }
-    let mut rest = completions(m, area.width);
+    let mut hint = completions(m, area.width);
     // The hint replaces the last row, so that the first one stays in place.
     let mut scroll = usize::from(m.scroll);
-    if rest.is_none() && scroll > 0 && lines.len() > usize::from(area.height) {
-        rest = Some(theme.line(format!("{:TIME_WIDTH$}{}", "", m.say(MORE)), Ink::Faint));
+    if hint.is_none() && scroll > 0 && lines.len() > usize::from(area.height) {
+        hint = Some(theme.line(format!("{:TIME_WIDTH$}{}", "", m.say(MORE)), Ink::Faint));
         scroll += 1;
     }
-    let rows = usize::from(area.height).saturating_sub(usize::from(rest.is_some()));
+    let rows = usize::from(area.height).saturating_sub(usize::from(hint.is_some()));
     let most = lines.len().saturating_sub(rows);
     let skip = most.saturating_sub(scroll);
     frame.render_widget(Text::from_iter(lines.into_iter().skip(skip).take(rows)), area);
-    if let Some(line) = rest {
+    if let Some(line) = hint {
         put_line(frame, area, area.height - 1, line);
     }
+}
+
+fn transcript(m: &Model, area: Rect) -> Vec<Line<'static>> {
+    let mut lines = Vec::new();
+    for (at, is_typed, text) in m.transcript() {
+        let (mut head, ink) = if is_typed {
+            (format!(" {:>11} ", seconds(m.relative(at), 6)), Ink::Accent)
+        } else {
+            (" ".repeat(TIME_WIDTH), Ink::Text)
+        };
+        for part in fold(&text, usize::from(area.width).saturating_sub(TIME_WIDTH)) {
+            let spans = vec![m.theme.span(head, Ink::Faint), m.theme.span(part, ink)];
+            lines.push(Line::from(spans));
+            head = " ".repeat(TIME_WIDTH);
+        }
+    }
+    lines
+}
+
+/// Returns the text of an empty console.
+fn introduction(m: &Model, room: usize) -> Vec<String> {
+    let mut lines = Vec::from_iter(wrap(m.say(ABOUT), room).iter().map(|line| format!(" {line}")));
+    lines.push(String::new());
+    let examples = examples(m);
+    let width = examples.iter().map(|(form, _)| form.len()).max().unwrap_or(0);
+    for (form, what) in examples {
+        lines.extend(fold(&format!("   {form:<width$}  {}", m.say(what)), room));
+    }
+    lines
 }
 
 /// Returns a line listing the possible completions of the current input.

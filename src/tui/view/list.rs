@@ -31,30 +31,7 @@ const KEYS: [(&str, Localized); 9] = [
 pub fn draw(list: &List, frame: &mut Frame<'_>) {
     let theme = list.theme;
     let all = frame.area();
-    let head = match (&list.query, &list.banner) {
-        (Some(query), _) => {
-            let found = tr!(list.lang, "  {} found", "  找到 {} 个", list.rows.len());
-            vec![
-                theme.span(localized("search: ", "搜索：").get(list.lang), Ink::Accent),
-                theme.span(format!("{query}▏"), Ink::Strong),
-                theme.span(found, Ink::Faint),
-            ]
-        }
-        (None, Some(banner)) => vec![theme.span(banner.clone(), Ink::Text)],
-        (None, None) => {
-            let lessons = || list.entries.iter().filter(|entry| entry.number.is_some());
-            let done = lessons().filter(|entry| !entry.is_unfinished()).count();
-            vec![theme.span(banner(done, lessons().count(), list.lang), Ink::Text)]
-        }
-    };
-    put(frame, all, 0, " Slotscope ", theme.style(Ink::Accent));
-    put_line(
-        frame,
-        Rect { x: all.x + 11, width: all.width.saturating_sub(11), ..all },
-        0,
-        Line::from(head),
-    );
-
+    header(list, frame, all);
     let beside = all.width >= WIDE && list.banner.is_none();
     let left = if beside { all.width * 3 / 5 } else { all.width };
     let room = list.visible_rows(all.height);
@@ -71,18 +48,9 @@ pub fn draw(list: &List, frame: &mut Frame<'_>) {
     if let Some(entry) = list.entry() {
         if beside {
             let area = Rect { x: all.x + left + 2, width: all.width - left - 4, ..rows };
-            about(list, entry, frame, area);
+            about_beside(list, entry, frame, area);
         } else if list.banner.is_none() {
-            let rows = list.about_rows(all.height);
-            let room = usize::from(all.width).saturating_sub(4);
-            let text = wrap(entry.about.get(list.lang), room);
-            let last = usize::from(rows).saturating_sub(1);
-            for (row, line) in text.iter().take(usize::from(rows)).enumerate() {
-                // Truncating is fine here, because the lesson itself shows the full text.
-                let more = if row == last && text.len() > last + 1 { " …" } else { "" };
-                let line = format!("   {}{more}", shorten(line, room - more.len().min(2)));
-                put(frame, all, all.height - 1 - rows + row as u16, &line, theme.style(Ink::Faint));
-            }
+            about_below(list, entry, frame, all);
         }
     }
     if list.rows.is_empty() {
@@ -100,6 +68,35 @@ pub fn draw(list: &List, frame: &mut Frame<'_>) {
         help(list, frame);
     }
     sanitize(frame.buffer_mut());
+}
+
+fn header(list: &List, frame: &mut Frame<'_>, all: Rect) {
+    let theme = list.theme;
+    let head = match (&list.query, &list.banner) {
+        (Some(query), _) => {
+            let found = tr!(list.lang, "  {} found", "  找到 {} 个", list.rows.len());
+            vec![
+                theme.span(localized("search: ", "搜索：").get(list.lang), Ink::Accent),
+                theme.span(format!("{query}▏"), Ink::Strong),
+                theme.span(found, Ink::Faint),
+            ]
+        }
+        (None, Some(banner)) => vec![theme.span(banner.clone(), Ink::Text)],
+        (None, None) => {
+            let lessons = || list.entries.iter().filter(|entry| entry.number.is_some());
+            let done = lessons().filter(|entry| !entry.is_unfinished()).count();
+            vec![theme.span(banner(done, lessons().count(), list.lang), Ink::Text)]
+        }
+    };
+    let name = " Slotscope ";
+    put(frame, all, 0, name, theme.style(Ink::Accent));
+    let used = name.len() as u16;
+    put_line(
+        frame,
+        Rect { x: all.x + used, width: all.width.saturating_sub(used), ..all },
+        0,
+        head,
+    );
 }
 
 fn spans(list: &List, row: ListRow, chosen: bool, room: usize) -> Vec<Span<'static>> {
@@ -133,40 +130,58 @@ fn spans(list: &List, row: ListRow, chosen: bool, room: usize) -> Vec<Span<'stat
             ]
         }
         ListRow::Entry(i) => {
-            let entry = &list.entries[i];
-            let (mark, ink_of_mark, score) = match entry.mark {
-                Some(m) if m.passed => ("✓", Ink::Good, format!("{}/{}", m.right, m.questions)),
-                Some(m) => ("…", Ink::Warn, format!("{}/{}", m.right, m.questions)),
-                None => (" ", Ink::Text, String::new()),
-            };
-            // Lessons are labelled with their number, and scenarios with the name used on the
-            // command line.
-            let is_core = entry.number_in_course().is_some_and(course::is_core);
-            let star = if is_core { CORE_SIGN } else { ' ' };
-            let (number, last) = match entry.number {
-                Some(n) => (format!(" {n:>2} {star} "), score),
-                // There is no space for the name, but the description beside the list shows it.
-                None if room < usize::from(list.width()) => ("   ".into(), String::new()),
-                None => ("   ".into(), list.short_name(entry).to_string()),
-            };
-            let used = 4 + width(&number);
-            let title =
-                shorten(entry.title.get(list.lang), room.saturating_sub(used + width(&last) + 3));
-            let pad = room.saturating_sub(used + width(&title) + width(&last) + 1);
-            vec![
-                sign,
-                theme.span(mark, ink_of_mark),
-                theme.span(number, Ink::Accent),
-                theme.span(title, ink),
-                Span::raw(" ".repeat(pad)),
-                theme.span(last, Ink::Faint),
-            ]
+            let mut spans = vec![sign];
+            spans.extend(entry_spans(list, &list.entries[i], ink, room));
+            spans
         }
     }
 }
 
+fn entry_spans(list: &List, entry: &Entry, ink: Ink, room: usize) -> Vec<Span<'static>> {
+    let theme = list.theme;
+    let (mark, ink_of_mark, score) = match entry.mark {
+        Some(m) if m.passed => ("✓", Ink::Good, format!("{}/{}", m.right, m.questions)),
+        Some(m) => ("…", Ink::Warn, format!("{}/{}", m.right, m.questions)),
+        None => (" ", Ink::Text, String::new()),
+    };
+    // Lessons are labelled with their number, and scenarios with the name used on the
+    // command line.
+    let is_core = entry.number_in_course().is_some_and(course::is_core);
+    let star = if is_core { CORE_SIGN } else { ' ' };
+    let (number, last) = match entry.number {
+        Some(n) => (format!(" {n:>2} {star} "), score),
+        // There is no space for the name, but the description beside the list shows it.
+        None if room < usize::from(list.width()) => ("   ".into(), String::new()),
+        None => ("   ".into(), list.short_name(entry).to_string()),
+    };
+    let used = 4 + width(&number);
+    let title = shorten(entry.title.get(list.lang), room.saturating_sub(used + width(&last) + 3));
+    let pad = room.saturating_sub(used + width(&title) + width(&last) + 1);
+    vec![
+        theme.span(mark, ink_of_mark),
+        theme.span(number, Ink::Accent),
+        theme.span(title, ink),
+        Span::raw(" ".repeat(pad)),
+        theme.span(last, Ink::Faint),
+    ]
+}
+
+/// Draws the beginning of an entry's description above the footer.
+fn about_below(list: &List, entry: &Entry, frame: &mut Frame<'_>, all: Rect) {
+    let rows = list.about_rows(all.height);
+    let room = usize::from(all.width).saturating_sub(4);
+    let text = wrap(entry.about.get(list.lang), room);
+    let last = usize::from(rows).saturating_sub(1);
+    for (row, line) in text.iter().take(usize::from(rows)).enumerate() {
+        // Truncating is fine here, because the lesson itself shows the full text.
+        let more = if row == last && text.len() > last + 1 { " …" } else { "" };
+        let line = format!("   {}{more}", shorten(line, room - more.len().min(2)));
+        put(frame, all, all.height - 1 - rows + row as u16, &line, list.theme.style(Ink::Faint));
+    }
+}
+
 /// Draws the description of the selected entry, with the command that opens it from the shell.
-fn about(list: &List, entry: &Entry, frame: &mut Frame<'_>, area: Rect) {
+fn about_beside(list: &List, entry: &Entry, frame: &mut Frame<'_>, area: Rect) {
     let room = usize::from(area.width);
     let call = entry.number.map_or(list.short_name(entry).to_string(), |n| n.to_string());
     let mut lines: Vec<(String, Ink)> = Vec::new();

@@ -3,11 +3,12 @@
 use ratatui::text::{Line, Span, Text};
 use ratatui::{Frame, layout::Rect};
 
-use super::{FooterKey, bar, fitting_keys, popup, put_line, shorten, wrap_any};
+use super::footer::{FooterKey, fitting_keys};
+use super::{bar, popup, put_line, shorten};
 use crate::base::localized;
 use crate::player::coach::Menu;
 use crate::report::wrap::padded;
-use crate::tui::{model::Model, theme::Ink};
+use crate::tui::{lesson::wrap::wrap, model::Model, theme::Ink};
 
 const WIDTH: u16 = 72;
 /// The details have at least this many rows, so that the popup keeps its size from row to row.
@@ -38,7 +39,7 @@ pub(super) fn draw(m: &Model, frame: &mut Frame<'_>, all: Rect, menu: &Menu) {
 }
 
 fn paragraph(m: &Model, text: &str, ink: Ink, room: usize) -> Vec<Line<'static>> {
-    let lines = wrap_any(&text.replace('`', ""), room).into_iter().filter(|line| !line.is_empty());
+    let lines = wrap(&text.replace('`', ""), room).into_iter().filter(|line| !line.is_empty());
     lines.map(|line| m.theme.line(format!(" {line}"), ink)).collect()
 }
 
@@ -52,7 +53,7 @@ fn rows(m: &Model, menu: &Menu, room: usize) -> Vec<Line<'static>> {
         let tick = if row.is_ticked { '✓' } else { ' ' };
         let text = shorten(&format!("{tick} {} {}", index + 1, row.text), room);
         lines.push(Line::from(vec![Span::raw(" "), Span::styled(padded(&text, room), style)]));
-        for text in wrap_any(&row.summary, room - 4).iter().filter(|text| !text.is_empty()) {
+        for text in wrap(&row.summary, room - 4).iter().filter(|text| !text.is_empty()) {
             lines.push(m.theme.line(format!("     {text}"), Ink::Text));
         }
     }
@@ -71,16 +72,11 @@ fn details(m: &Model, menu: &Menu, room: usize) -> Vec<Line<'static>> {
 }
 
 fn keys(m: &Model, menu: &Menu) -> Vec<FooterKey> {
-    let key = |key: &str, name: &str| FooterKey {
-        key: key.into(),
-        name: name.into(),
-        is_essential: false,
-    };
     let mut keys = Vec::new();
-    keys.extend(menu.pick.iter().map(|pick| key("enter", &pick.label.to_lowercase())));
+    keys.extend(menu.pick.iter().map(|pick| FooterKey::new("enter", &pick.label.to_lowercase())));
     if menu.rows.len() > 1 {
-        keys.push(key("↑↓", m.say(localized("select", "选择"))));
+        keys.push(FooterKey::new("↑↓", m.say(localized("select", "选择"))));
     }
-    keys.push(key("esc", m.say(localized("close", "关闭"))));
+    keys.push(FooterKey::new("esc", m.say(localized("close", "关闭"))));
     keys
 }

@@ -45,7 +45,7 @@ pub fn draw(palette: &CommandPalette, theme: Theme, frame: &mut Frame<'_>) {
         put_line(frame, Rect { y: inside.y + 1, ..inside }, row as u16, line);
     }
     let found = palette.found.len();
-    let all = palette.of();
+    let all = palette.item_count();
     let count = tr!(palette.lang, "   {found} of {all}", "   {all} 项中的 {found} 项");
     let foot = Line::from(vec![
         theme.span(" enter", Ink::Accent),

@@ -3,7 +3,8 @@
 use ratatui::text::{Line, Span};
 use ratatui::{Frame, layout::Rect};
 
-use super::{FooterKey, fitting_keys, put_line, review_key, shorten, width};
+use super::footer::{FooterKey, fitting_keys, review_key};
+use super::{put_line, shorten, width};
 use crate::base::tr;
 use crate::tui::words::{self, Localized, localized};
 use crate::tui::{console, model::Model, theme::Ink};
@@ -48,11 +49,7 @@ fn keys(m: &Model) -> Vec<FooterKey> {
         // The menu lists its own keys.
         return Vec::new();
     }
-    let key = |key: &str, name: Localized| FooterKey {
-        key: key.into(),
-        name: m.say(name).into(),
-        is_essential: false,
-    };
+    let key = |key: &str, name: Localized| FooterKey::new(key, m.say(name));
     let escape = if m.esc_ends_replay() {
         localized("your run", "返回")
     } else if m.esc_leaves_prompt() {
@@ -64,19 +61,17 @@ fn keys(m: &Model) -> Vec<FooterKey> {
     let others = [
         key(m.say(words::SPACE), play),
         key("tab", localized("details", "详情")),
-        FooterKey { is_essential: true, ..key("esc", escape) },
+        key("esc", escape).essential(),
         key("←→", localized("select", "选择")),
-        FooterKey { is_essential: true, ..key("?", localized("help", "帮助")) },
-        FooterKey { is_essential: true, ..key("^C", localized("quit", "退出")) },
+        key("?", localized("help", "帮助")).essential(),
+        key("^C", localized("quit", "退出")).essential(),
     ];
     review_key(m).into_iter().chain(progress(m)).chain(others).collect()
 }
 
 /// Returns the word that lists the lessons, with the number of those that are passed.
 fn progress(m: &Model) -> Option<FooterKey> {
-    let (finished, all) = m.navigation.offers.finished;
-    let name = format!("{finished}/{all}");
-    (finished > 0).then(|| FooterKey { key: "lessons".into(), name, is_essential: false })
+    Some(FooterKey::new("lessons", &m.navigation.offers.progress()?))
 }
 
 /// Says what Enter would do with a line that represents a shortcut, or how the line may go on.

@@ -4,7 +4,7 @@ use ratatui::text::Line;
 use ratatui::{Frame, layout::Rect};
 
 use super::{bar, lines, padded};
-use crate::base::tr;
+use crate::base::{Id, tr};
 use crate::tui::words::{self, Localized, localized};
 use crate::tui::{model::Model, text::about, theme::Ink};
 use crate::world::probe::sentinels::{GroupView, SentinelView};
@@ -30,7 +30,7 @@ pub fn draw(m: &Model, frame: &mut Frame<'_>, area: Rect) {
 
 fn sentinel_box(m: &Model, sentinel: &SentinelView, width: u16) -> Vec<Line<'static>> {
     let theme = m.theme;
-    let selected = sentinel.host.0 as usize == m.node;
+    let selected = sentinel.host.index() == m.node;
     let ink = match sentinel.process {
         Process::Up => Ink::Good,
         Process::Paused => Ink::Paused,
@@ -44,7 +44,11 @@ fn sentinel_box(m: &Model, sentinel: &SentinelView, width: u16) -> Vec<Line<'sta
         theme.span(if sentinel.tilt { "  TILT" } else { "" }, Ink::Bad),
     ])];
     for group in &sentinel.groups {
-        push_group(m, &sentinel.name, group, width, &mut out);
+        push_master(m, group, &mut out);
+        push_votes(m, &sentinel.name, group, &mut out);
+        push_timers(m, group, width, &mut out);
+        push_replicas(m, group, &mut out);
+        push_peers(m, group, &mut out);
     }
     out
 }
@@ -64,8 +68,7 @@ fn failover_state(name: &'static str) -> Localized {
     localized(name, zh)
 }
 
-/// Appends lines describing a master and its replicas, as seen by the sentinel `me`.
-fn push_group(m: &Model, me: &String, group: &GroupView, width: u16, out: &mut Vec<Line<'static>>) {
+fn push_master(m: &Model, group: &GroupView, out: &mut Vec<Line<'static>>) {
     let theme = m.theme;
     let (down, ink) = match (group.master.o_down, group.master.s_down) {
         (true, _) => ("ODOWN", Ink::Bad),
@@ -94,12 +97,19 @@ fn push_group(m: &Model, me: &String, group: &GroupView, width: u16, out: &mut V
         theme.span(format!("{}{promoted}", m.say(failover_state(group.state))), state_ink),
         theme.span(epoch, Ink::Faint),
     ]));
-    let others = group
-        .sentinels
-        .iter()
-        .filter_map(|sentinel| Some((&sentinel.name, sentinel.voted_for.as_ref()?)));
-    let votes = group.leader.iter().map(|mine| (me, mine)).chain(others);
-    let votes: Vec<String> = votes.map(|(by, whom)| format!("{by} → {whom}")).collect();
+}
+
+fn push_votes(m: &Model, own_name: &str, group: &GroupView, out: &mut Vec<Line<'static>>) {
+    let theme = m.theme;
+    let mut votes = Vec::new();
+    if let Some(leader) = &group.leader {
+        votes.push(format!("{own_name} → {leader}"));
+    }
+    for peer in &group.sentinels {
+        if let Some(leader) = &peer.voted_for {
+            votes.push(format!("{} → {leader}", peer.name));
+        }
+    }
     if !votes.is_empty() {
         out.push(Line::from(vec![
             theme.span(m.say(localized("  votes ", "  投票 ")), Ink::Faint),
@@ -107,6 +117,10 @@ fn push_group(m: &Model, me: &String, group: &GroupView, width: u16, out: &mut V
             theme.span(format!("  {} {}", m.say(words::EPOCH), group.leader_epoch), Ink::Faint),
         ]));
     }
+}
+
+fn push_timers(m: &Model, group: &GroupView, width: u16, out: &mut Vec<Line<'static>>) {
+    let theme = m.theme;
     for wait in &group.waits {
         let cells = width.saturating_sub(40).clamp(6, 24);
         let ink = if wait.passed >= wait.whole { Ink::Bad } else { Ink::Node(0) };
@@ -121,6 +135,10 @@ fn push_group(m: &Model, me: &String, group: &GroupView, width: u16, out: &mut V
         spans.push(theme.span(part, Ink::Text));
         out.push(Line::from(spans));
     }
+}
+
+fn push_replicas(m: &Model, group: &GroupView, out: &mut Vec<Line<'static>>) {
+    let theme = m.theme;
     for replica in &group.replicas {
         let (word, ink) = if replica.s_down { ("SDOWN", Ink::Warn) } else { ("ok", Ink::Good) };
         let link =
@@ -138,6 +156,10 @@ fn push_group(m: &Model, me: &String, group: &GroupView, width: u16, out: &mut V
             theme.span(details, Ink::Faint),
         ]));
     }
+}
+
+fn push_peers(m: &Model, group: &GroupView, out: &mut Vec<Line<'static>>) {
+    let theme = m.theme;
     for sentinel in group.sentinels.iter().filter(|sentinel| sentinel.s_down || sentinel.agrees) {
         let name = &sentinel.name;
         let report = if sentinel.s_down {

@@ -8,6 +8,7 @@ use crate::base::{Id, tr};
 use crate::slot::SLOTS;
 use crate::tui::words::{self, localized};
 use crate::tui::{model::Model, theme::Ink};
+use crate::world::probe::beliefs::SlotBelief;
 
 pub fn draw(m: &Model, frame: &mut Frame<'_>, area: Rect) {
     let theme = m.theme;
@@ -28,38 +29,7 @@ pub fn draw(m: &Model, frame: &mut Frame<'_>, area: Rect) {
         "它认为由谁负责、配置纪元、键的数量、迁移",
     );
     out.push(head(m, m.say(localized("node", "节点")), m.say(columns)));
-    let first = m.details.slot.first().and_then(|belief| belief.owner);
-    for belief in &m.details.slot {
-        let who = m.host_name(belief.believer);
-        let owner = belief.owner.map_or(m.say(words::NOBODY), |h| m.host_name(h));
-        let ink = match belief.owner {
-            Some(h) if belief.owner == first => Ink::Node(h.index()),
-            _ => Ink::Warn,
-        };
-        let mut spans = vec![
-            theme.span(format!("   {who:<9}"), Ink::Text),
-            theme.span(padded(owner, 9), ink),
-            theme.span(format!("{} {:<4}", m.say(words::EPOCH), belief.epoch), Ink::Faint),
-            theme.span(tr!(m.lang, "{:>5} keys", "{:>5} 个键", belief.keys), Ink::Text),
-        ];
-        if let Some(host) = belief.migrating_to {
-            let target = m.host_name(host);
-            spans.push(
-                theme
-                    .span(tr!(m.lang, "  migrating to {target}", "  正在迁往 {target}"), Ink::Warn),
-            );
-        }
-        if let Some(host) = belief.importing_from {
-            let source = m.host_name(host);
-            spans.push(
-                theme.span(
-                    tr!(m.lang, "  importing from {source}", "  正从 {source} 导入"),
-                    Ink::Warn,
-                ),
-            );
-        }
-        out.push(Line::from(spans));
-    }
+    out.extend(m.details.slot.iter().map(|belief| belief_line(m, belief)));
     if !m.details.slot_keys.is_empty() {
         out.push(head(m, m.say(localized("keys", "键")), ""));
         let width = usize::from(area.width).saturating_sub(4);
@@ -68,6 +38,32 @@ pub fn draw(m: &Model, frame: &mut Frame<'_>, area: Rect) {
         }
     }
     lines(m, frame, area, out);
+}
+
+fn belief_line(m: &Model, belief: &SlotBelief) -> Line<'static> {
+    let theme = m.theme;
+    let first = m.details.slot.first().and_then(|belief| belief.owner);
+    let who = m.host_name(belief.believer);
+    let owner = belief.owner.map_or(m.say(words::NOBODY), |h| m.host_name(h));
+    let ink = match belief.owner {
+        Some(h) if belief.owner == first => Ink::Node(h.index()),
+        _ => Ink::Warn,
+    };
+    let mut spans = vec![
+        theme.span(format!("   {who:<9}"), Ink::Text),
+        theme.span(padded(owner, 9), ink),
+        theme.span(format!("{} {:<4}", m.say(words::EPOCH), belief.epoch), Ink::Faint),
+        theme.span(tr!(m.lang, "{:>5} keys", "{:>5} 个键", belief.keys), Ink::Text),
+    ];
+    if let Some(host) = belief.migrating_to {
+        let text = tr!(m.lang, "  migrating to {}", "  正在迁往 {}", m.host_name(host));
+        spans.push(theme.span(text, Ink::Warn));
+    }
+    if let Some(host) = belief.importing_from {
+        let text = tr!(m.lang, "  importing from {}", "  正从 {} 导入", m.host_name(host));
+        spans.push(theme.span(text, Ink::Warn));
+    }
+    Line::from(spans)
 }
 
 /// Returns a line with one cell for each slot around the selected one.
