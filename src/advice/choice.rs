@@ -22,16 +22,16 @@ const IDLE: usize = 0;
 /// Returns what to do in a deployment that is in one of these cases. They must have the same nodes.
 /// `None` if the work was cancelled.
 pub(crate) fn advise(cases: &[Case], workers: &dyn Workers) -> Option<Advice> {
-    let mut trials = Contest::new(cases, workers)?;
-    trials.add_remedies(&[Intent::Wait, Intent::Restore, Intent::Replace], workers)?;
+    let mut contest = Contest::new(cases, workers)?;
+    contest.add_remedies(&[Intent::Wait, Intent::Restore, Intent::Replace], workers).ok()?;
     let mut has_fallbacks = false;
     loop {
-        let (advice, mut printed) = trials.advice();
+        let (advice, mut printed) = contest.advice();
         if !has_fallbacks
             && matches!(advice.answer, Recommendation::Plan(_))
-            && trials.needs_fallback(printed[0])
+            && contest.needs_fallback(printed[0])
         {
-            trials.add_remedies(&[Intent::Fallback], workers)?;
+            contest.add_remedies(&[Intent::Fallback], workers).ok()?;
             has_fallbacks = true;
             continue;
         }
@@ -39,13 +39,15 @@ pub(crate) fn advise(cases: &[Case], workers: &dyn Workers) -> Option<Advice> {
         printed.push(IDLE);
         printed.sort_unstable();
         printed.dedup();
-        printed.retain(|&remedy| !trials.candidates[remedy].is_confirmed);
+        printed.retain(|&remedy| !contest.candidates[remedy].is_confirmed);
         if printed.is_empty() {
             return Some(advice);
         }
-        trials.confirm(&printed, workers)?;
+        contest.confirm(&printed, workers).ok()?;
     }
 }
+
+struct Cancelled;
 
 struct CandidateRemedy {
     intent: Intent,
@@ -77,11 +79,11 @@ impl<'a> Contest<'a> {
     }
 
     /// Collects the remedies with these intents from all cases, and rehearses each in every case.
-    fn add_remedies(&mut self, intents: &[Intent], workers: &dyn Workers) -> Option<()> {
+    fn add_remedies(&mut self, intents: &[Intent], workers: &dyn Workers) -> Result<(), Cancelled> {
         let cases = self.cases;
         let mut attempts = Vec::new();
-        for &approach in approaches(&cases.first()?.world) {
-            let (intent, _) = approach;
+        for &approach in approaches(&cases.first().ok_or(Cancelled)?.world) {
+            let intent = approach.intent;
             for (case, idle) in cases.iter().zip(&self.candidates[IDLE].outcomes) {
                 let is_futile = intent == Intent::Wait && !idle.standing.is_writable();
                 if intents.contains(&intent) && !is_futile {
@@ -89,16 +91,16 @@ impl<'a> Contest<'a> {
                 }
             }
         }
-        let proposed = map_with(workers, &attempts, |&(approach, case)| propose(case, approach))?;
+        let proposed = map_with(workers, &attempts, |&(approach, case)| propose(case, approach))
+            .ok_or(Cancelled)?;
         let first = self.candidates.len();
-        for (((intent, _), _), remedies) in attempts.into_iter().zip(proposed) {
+        for ((approach, _), remedies) in attempts.into_iter().zip(proposed) {
             for remedy in remedies {
                 if self.candidates.iter().all(|known| known.remedy != remedy) {
-                    let outcomes = Vec::new();
                     self.candidates.push(CandidateRemedy {
-                        intent,
+                        intent: approach.intent,
                         remedy,
-                        outcomes,
+                        outcomes: Vec::new(),
                         is_confirmed: false,
                     });
                 }
@@ -109,15 +111,16 @@ impl<'a> Contest<'a> {
             jobs.extend(cases.iter().map(|case| (remedy, case)));
         }
         let outcomes =
-            map_with(workers, &jobs, |&(i, case)| rehearse(case, &self.candidates[i].remedy, 0))?;
+            map_with(workers, &jobs, |&(i, case)| rehearse(case, &self.candidates[i].remedy, 0))
+                .ok_or(Cancelled)?;
         for ((remedy, _), outcome) in jobs.into_iter().zip(outcomes) {
             self.candidates[remedy].outcomes.push(outcome);
         }
-        Some(())
+        Ok(())
     }
 
     /// Rehearses these remedies with the other seeds.
-    fn confirm(&mut self, remedies: &[usize], workers: &dyn Workers) -> Option<()> {
+    fn confirm(&mut self, remedies: &[usize], workers: &dyn Workers) -> Result<(), Cancelled> {
         let seeds = if self.cases[0].world.plan.nodes.len() < MANY_NODES { SEEDS } else { 2 };
         let mut jobs = Vec::new();
         for &remedy in remedies {
@@ -127,12 +130,13 @@ impl<'a> Contest<'a> {
         }
         let outcomes = map_with(workers, &jobs, |&(remedy, case, seed)| {
             rehearse(&self.cases[case], &self.candidates[remedy].remedy, seed)
-        })?;
+        })
+        .ok_or(Cancelled)?;
         for ((remedy, case, _), outcome) in jobs.into_iter().zip(outcomes) {
             self.candidates[remedy].outcomes[case].merge(&outcome);
             self.candidates[remedy].is_confirmed = true;
         }
-        Some(())
+        Ok(())
     }
 
     /// Returns the advice according to the outcomes so far, and the remedies that it recommends.
@@ -407,16 +411,35 @@ fn obvious_steps(
     steps.chunk_by(is_alike).next().unwrap_or_default().to_vec()
 }
 
-/// Orders outcomes, the best first.
-fn rank(outcome: &RehearsalOutcome) -> impl Ord + use<> {
-    let keys = |is_grave: bool| -> u64 {
-        let discards = outcome.discards.values().filter(|discard| discard.is_serious == is_grave);
-        discards.map(|discard| discard.keys).sum()
-    };
-    let works = outcome.is_finished && outcome.standing.is_writable();
-    let harm = (outcome.lost, keys(true));
-    let rest = (Reverse(outcome.standing), outcome.problems.len());
-    let waits = outcome.writable_after.map(|time| time.0 / SIGNIFICANT_DELAY.0);
-    let repair_waits = outcome.healthy_after.map(|time| time.0 / SIGNIFICANT_DELAY.0);
-    (!works, !outcome.is_finished, harm, rest, keys(false), outcome.resets, waits, repair_waits)
+/// Orders outcomes, the best first. Earlier fields weigh more.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+struct Rank {
+    fails: bool,
+    is_unfinished: bool,
+    lost_writes: Option<u64>,
+    keys_in_serious_discards: u64,
+    standing: Reverse<Standing>,
+    problems: usize,
+    keys_in_other_discards: u64,
+    resets: usize,
+    /// In multiples of [`SIGNIFICANT_DELAY`], like `healthy_after`.
+    writable_after: Option<u64>,
+    healthy_after: Option<u64>,
+}
+
+fn rank(outcome: &RehearsalOutcome) -> Rank {
+    let discards = || outcome.discards.values();
+    let roughly = |time: Dur| time.0 / SIGNIFICANT_DELAY.0;
+    Rank {
+        fails: !outcome.is_finished || !outcome.standing.is_writable(),
+        is_unfinished: !outcome.is_finished,
+        lost_writes: outcome.lost,
+        keys_in_serious_discards: discards().filter(|it| it.is_serious).map(|it| it.keys).sum(),
+        standing: Reverse(outcome.standing),
+        problems: outcome.problems.len(),
+        keys_in_other_discards: discards().filter(|it| !it.is_serious).map(|it| it.keys).sum(),
+        resets: outcome.resets,
+        writable_after: outcome.writable_after.map(roughly),
+        healthy_after: outcome.healthy_after.map(roughly),
+    }
 }

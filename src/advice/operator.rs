@@ -5,6 +5,7 @@ use super::rehearsal::{Rehearsal, reaction_time, recovery_limit};
 use super::remedy::{Condition, Remedy, RemedyStep, StepArgument, is_cut, password};
 use super::{Case, cluster, replication};
 use crate::base::Dur;
+use crate::redis::server::dispatch::NOREPLICAS;
 use crate::trace::HostId;
 use crate::world::World;
 
@@ -24,8 +25,15 @@ pub(super) enum Intent {
     Fallback,
 }
 
-/// A way to go about a repair. It returns `None` if it does not apply, or gets stuck.
-pub(super) type Approach = (Intent, fn(&mut Operator<'_>) -> Option<()>);
+/// An approach does not apply, or has got stuck.
+pub(super) struct DeadEnd;
+
+/// A way to go about a repair.
+#[derive(Clone, Copy)]
+pub(super) struct Approach {
+    pub intent: Intent,
+    pub run: fn(&mut Operator<'_>) -> Result<(), DeadEnd>,
+}
 
 /// Returns the approaches for a world, the mildest first.
 pub(super) fn approaches(w: &World) -> &'static [Approach] {
@@ -33,11 +41,11 @@ pub(super) fn approaches(w: &World) -> &'static [Approach] {
 }
 
 /// Returns the remedies to which an approach leads in a case.
-pub(super) fn propose(case: &Case, (_, approach): Approach) -> Vec<Remedy> {
+pub(super) fn propose(case: &Case, approach: Approach) -> Vec<Remedy> {
     let rehearsal = Rehearsal::new(case, 0);
     let mut operator =
         Operator { case, rehearsal, steps: Vec::new(), steps_with_pauses: Vec::new() };
-    if approach(&mut operator).is_none() {
+    if (approach.run)(&mut operator).is_err() {
         return Vec::new();
     }
     let mut remedies =
@@ -64,11 +72,17 @@ impl Operator<'_> {
         self.case.diagnose(self.world())
     }
 
-    /// Returns `None` if the step gets an error, or is a wait that does not end.
-    pub fn take_step(&mut self, step: RemedyStep) -> Option<()> {
+    /// Fails if the step gets an error, or is a wait that does not end.
+    pub fn take_step(&mut self, step: RemedyStep) -> Result<(), DeadEnd> {
         let is_over = self.rehearsal.take_step(&step);
         self.record(step);
-        is_over.then_some(())
+        if is_over { Ok(()) } else { Err(DeadEnd) }
+    }
+
+    /// Takes a step, and goes on even if it fails. The rehearsals of the remedy will show that.
+    pub fn act(&mut self, step: RemedyStep) {
+        self.rehearsal.take_step(&step);
+        self.record(step);
     }
 
     pub fn is_in_a_run(&self) -> bool {
@@ -91,6 +105,11 @@ impl Operator<'_> {
         masters
     }
 
+    /// Returns the nodes on one side of a partition. The largest side has the number 0.
+    pub fn side(&self, number: usize) -> Result<Vec<HostId>, DeadEnd> {
+        partitions(self.world(), &self.diagnosis().members).into_iter().nth(number).ok_or(DeadEnd)
+    }
+
     /// Returns the steps so far.
     pub fn steps(&self) -> &[RemedyStep] {
         &self.steps
@@ -107,51 +126,51 @@ impl Operator<'_> {
         name: &'static str,
         arguments: impl Into<Vec<StepArgument>>,
     ) {
-        self.take_step(RemedyStep::Command { node, name, arguments: arguments.into() });
+        self.act(RemedyStep::Command { node, name, arguments: arguments.into() });
     }
 
     /// Waits for as long as the deployment may need.
-    pub fn wait(&mut self, condition: Condition) -> Option<()> {
+    pub fn wait(&mut self, condition: Condition) -> Result<(), DeadEnd> {
         self.wait_within(condition, recovery_limit(self.world()))
     }
 
     /// Waits for the direct effect of a command.
-    pub fn wait_briefly(&mut self, condition: Condition) -> Option<()> {
+    pub fn wait_briefly(&mut self, condition: Condition) -> Result<(), DeadEnd> {
         self.wait_within(condition, reaction_time(self.world()))
     }
 
-    fn wait_within(&mut self, condition: Condition, limit: Dur) -> Option<()> {
+    fn wait_within(&mut self, condition: Condition, limit: Dur) -> Result<(), DeadEnd> {
         if matches!(condition, Condition::Knows { .. })
             && self.steps.contains(&RemedyStep::Wait(condition.clone()))
         {
-            return Some(());
+            return Ok(());
         }
         let is_over = self.rehearsal.wait(&condition, limit);
         self.record(RemedyStep::Wait(condition));
-        is_over.then_some(())
+        if is_over { Ok(()) } else { Err(DeadEnd) }
     }
 
     /// Lets the deployment come to rest, and calls `mend` for what is still wrong, until it is
     /// healthy, or `mend` takes no step or gets stuck.
-    pub fn fix_remaining(&mut self, mend: fn(&mut Operator<'_>) -> Option<()>) {
+    pub fn fix_remaining(&mut self, mend: fn(&mut Operator<'_>) -> Result<(), DeadEnd>) {
         for _ in 0..ROUNDS {
             let calm = reaction_time(self.world());
             if self.rehearsal.settle(calm) {
                 break;
             }
-            let brisk = self.steps.len();
-            let patient = self.steps_with_pauses.len();
+            let steps_before = self.steps.len();
+            let with_pauses_before = self.steps_with_pauses.len();
             self.steps_with_pauses.push(RemedyStep::Sleep(calm));
-            if mend(self).is_none() || self.steps.len() == brisk {
-                self.steps.truncate(brisk);
-                self.steps_with_pauses.truncate(patient);
+            if mend(self).is_err() || self.steps.len() == steps_before {
+                self.steps.truncate(steps_before);
+                self.steps_with_pauses.truncate(with_pauses_before);
                 break;
             }
         }
     }
 
     /// Starts or resumes the nodes that need it, and waits for them.
-    pub fn bring_back(&mut self, nodes: &[HostId]) -> Option<()> {
+    pub fn bring_back(&mut self, nodes: &[HostId]) -> Result<(), DeadEnd> {
         let mut absent = nodes.to_vec();
         absent.retain(|&node| !self.world().hosts[node].is_active());
         for &node in &absent {
@@ -166,12 +185,12 @@ impl Operator<'_> {
             } else {
                 RemedyStep::StartConnected(node)
             };
-            self.take_step(step);
+            self.act(step);
         }
         for node in absent {
             self.wait(Condition::Replies(node))?;
         }
-        Some(())
+        Ok(())
     }
 
     /// Returns whether a node may be frozen, and has nothing that is still needed. If it woke up,
@@ -195,10 +214,19 @@ impl Operator<'_> {
     }
 
     /// Repairs the network, disks and memory, and resumes frozen nodes. Starts nothing.
-    pub fn repair_running_nodes(&mut self) -> Option<()> {
+    pub fn repair_running_nodes(&mut self) -> Result<(), DeadEnd> {
         let diagnosis = self.diagnosis();
+        self.free_disks_and_memory(&diagnosis);
+        self.repair_network()?;
+        // A replica that woke up before its master could replace it.
+        let mut frozen = diagnosis.nodes(ProblemKind::Frozen);
+        frozen.sort_by_key(|&node| self.world().server(node).is_none_or(|s| !s.is_master()));
+        self.bring_back(&frozen)
+    }
+
+    fn free_disks_and_memory(&mut self, diagnosis: &Diagnosis) {
         for node in diagnosis.nodes(ProblemKind::DiskFull) {
-            self.take_step(RemedyStep::FreeDisk(node));
+            self.act(RemedyStep::FreeDisk(node));
             // After a failed dump, a server rejects writes until it has written one.
             if self.world().server(node).is_some_and(|server| !server.persist.bgsave_ok) {
                 self.command(node, "BGSAVE", []);
@@ -206,24 +234,24 @@ impl Operator<'_> {
         }
         let full = self.world().servers().filter(|(_, server)| server.exceeds_maxmemory());
         for node in Vec::from_iter(full.map(|(node, _)| node)) {
-            self.take_step(RemedyStep::FreeMemory(node));
+            self.act(RemedyStep::FreeMemory(node));
         }
+    }
+
+    fn repair_network(&mut self) -> Result<(), DeadEnd> {
         let mut isolated = self.case.silent.clone();
         isolated.retain(|&node| self.world().hosts[node].is_active() && is_cut(self.world(), node));
         for &node in &isolated {
-            self.take_step(self.recovery_step(node));
+            self.act(self.recovery_step(node));
         }
         let cut_off = self.diagnosis().nodes(ProblemKind::CutOff);
         if !cut_off.is_empty() {
-            self.take_step(RemedyStep::RepairNetwork(cut_off));
+            self.act(RemedyStep::RepairNetwork(cut_off));
         }
         for node in isolated {
             self.wait(Condition::Replies(node))?;
         }
-        // A replica that woke up before its master could replace it.
-        let mut frozen = diagnosis.nodes(ProblemKind::Frozen);
-        frozen.sort_by_key(|&node| self.world().server(node).is_none_or(|s| !s.is_master()));
-        self.bring_back(&frozen)
+        Ok(())
     }
 
     /// Gives a replica the password of its master, unless it has it.
@@ -242,7 +270,7 @@ impl Operator<'_> {
 
     /// Lets the masters that lack replicas accept writes without them.
     pub fn disable_min_replicas(&mut self) {
-        let refusing = ProblemKind::Refusing(crate::redis::server::dispatch::NOREPLICAS);
+        let refusing = ProblemKind::Refusing(NOREPLICAS);
         for master in self.diagnosis().nodes(refusing) {
             self.command(master, "CONFIG SET min-replicas-to-write", [StepArgument::of(0)]);
         }
@@ -250,7 +278,7 @@ impl Operator<'_> {
 }
 
 /// Returns the groups of running nodes that reach each other, the largest first.
-pub(super) fn partitions(w: &World, nodes: &[HostId]) -> Vec<Vec<HostId>> {
+fn partitions(w: &World, nodes: &[HostId]) -> Vec<Vec<HostId>> {
     let mut sides: Vec<Vec<HostId>> = Vec::new();
     for &node in nodes.iter().filter(|&&node| w.hosts[node].is_active()) {
         let reaches = |side: &&mut Vec<HostId>| side.iter().all(|&n| !w.is_cut_between(n, node));

@@ -6,7 +6,7 @@ use super::checks::{knows, replica_counts, stale_ids, unfinished_slots};
 use super::{has_slots, master_of, node_with_id, views};
 use crate::advice::SMALLEST_CLUSTER;
 use crate::advice::diagnosis::{Diagnosis, ProblemKind};
-use crate::advice::operator::Operator;
+use crate::advice::operator::{DeadEnd, Operator};
 use crate::advice::remedy::{Condition, RemedyStep, StepArgument};
 use crate::base::Dur;
 use crate::redis::bus::Bus;
@@ -17,9 +17,22 @@ use crate::world::World;
 
 /// Up to this number, slots are listed one by one, which all versions understand.
 const FEW_SLOTS: u16 = 8;
-const DELETE: [&str; 2] = ["CLUSTER DELSLOTS", "CLUSTER DELSLOTSRANGE"];
+/// Bans expire in whole seconds, and each node's at a slightly different time.
+const BAN_MARGIN: Dur = Dur::secs(2);
 
-pub(super) fn mend(operator: &mut Operator<'_>) -> Option<()> {
+/// The two forms of a command that changes slots.
+#[derive(Clone, Copy)]
+struct SlotCommand {
+    one_by_one: &'static str,
+    by_range: &'static str,
+}
+
+const ADD: SlotCommand =
+    SlotCommand { one_by_one: "CLUSTER ADDSLOTS", by_range: "CLUSTER ADDSLOTSRANGE" };
+const DELETE: SlotCommand =
+    SlotCommand { one_by_one: "CLUSTER DELSLOTS", by_range: "CLUSTER DELSLOTSRANGE" };
+
+pub(super) fn mend(operator: &mut Operator<'_>) -> Result<(), DeadEnd> {
     let diagnosis = operator.diagnosis();
     let members = &diagnosis.members;
     let w = operator.world();
@@ -39,9 +52,9 @@ pub(super) fn mend(operator: &mut Operator<'_>) -> Option<()> {
     close_slots(operator, &diagnosis)
 }
 
-fn create_cluster(operator: &mut Operator<'_>, nodes: &[HostId]) -> Option<()> {
+fn create_cluster(operator: &mut Operator<'_>, nodes: &[HostId]) -> Result<(), DeadEnd> {
     if nodes.len() < SMALLEST_CLUSTER {
-        return Some(());
+        return Ok(());
     }
     let replicas = usize::from(nodes.len() >= 2 * SMALLEST_CLUSTER);
     let mut arguments: Vec<StepArgument> =
@@ -68,19 +81,16 @@ fn drop_stale_claims(operator: &mut Operator<'_>, members: &[HostId]) {
     }
 }
 
-/// Bans expire in whole seconds, and each node's at a slightly different time.
-const BAN_MARGIN: Dur = Dur::secs(2);
-
 /// Makes all nodes know each other. One node meets the others, and gossip does the rest.
-fn meet_all(operator: &mut Operator<'_>, members: &[HostId]) -> Option<()> {
+fn meet_all(operator: &mut Operator<'_>, members: &[HostId]) -> Result<(), DeadEnd> {
     let w = operator.world();
-    let Introductions { meetings, longest_ban_ms } = introductions(w, members)?;
+    let Introductions { meetings, longest_ban_ms } = introductions(w, members).ok_or(DeadEnd)?;
     let orphans = replicas_without_their_master(w, members);
     let mut strangers = meetings.clone();
     strangers.retain(|&(node, other)| !Condition::Knows { node, other }.holds_in(w));
     if longest_ban_ms > 0 {
         let ban = Dur::secs(longest_ban_ms.div_ceil(1000));
-        operator.take_step(RemedyStep::Sleep(ban + BAN_MARGIN));
+        operator.act(RemedyStep::Sleep(ban + BAN_MARGIN));
     }
     for &(node, other) in &meetings {
         operator.command(node, "CLUSTER MEET", meet_arguments(operator.world(), other));
@@ -92,7 +102,7 @@ fn meet_all(operator: &mut Operator<'_>, members: &[HostId]) -> Option<()> {
         operator.wait(Condition::Finds { node: replica, other: master })?;
         operator.command(replica, "CLUSTER REPLICATE", [StepArgument::Id(master)]);
     }
-    Some(())
+    Ok(())
 }
 
 /// The introductions needed for all nodes to know each other.
@@ -182,7 +192,7 @@ fn assign_slots(operator: &mut Operator<'_>, members: &[HostId]) {
         let is_contested = views(w, members).any(|(_, bus)| !with_owner(bus, &slots).is_empty());
         let taken = w.bus(master).map(|bus| with_owner(bus, &slots)).unwrap_or_default();
         change_slots(operator, master, &taken, DELETE);
-        change_slots(operator, master, &slots, ["CLUSTER ADDSLOTS", "CLUSTER ADDSLOTSRANGE"]);
+        change_slots(operator, master, &slots, ADD);
         if is_contested {
             doubted.insert(master);
         }
@@ -232,7 +242,7 @@ fn change_slots(
     operator: &mut Operator<'_>,
     node: HostId,
     slots: &SlotSet,
-    [one_by_one, by_range]: [&'static str; 2],
+    SlotCommand { one_by_one, by_range }: SlotCommand,
 ) {
     let has_ranges = operator.world().hosts[node].rules.version >= Version::REDIS_70;
     if slots.len() > FEW_SLOTS && has_ranges {
@@ -245,7 +255,7 @@ fn change_slots(
 }
 
 /// Points each replica that is out of sync, and each idle master, to a master with slots.
-fn attach_replicas(operator: &mut Operator<'_>, diagnosis: &Diagnosis) -> Option<()> {
+fn attach_replicas(operator: &mut Operator<'_>, diagnosis: &Diagnosis) -> Result<(), DeadEnd> {
     let mut nodes =
         [diagnosis.nodes(ProblemKind::OutOfSync), diagnosis.nodes(ProblemKind::Idle)].concat();
     nodes.retain(|&node| !has_slots(operator.world(), node));
@@ -256,8 +266,11 @@ fn attach_replicas(operator: &mut Operator<'_>, diagnosis: &Diagnosis) -> Option
             counts.iter().min_by_key(|(_, count)| **count).map(|(master, _)| *master);
         let own = master_of(w, node);
         let above = own.and_then(|master| master_of(w, master));
-        let master =
-            [own, above, fewest_replicas].into_iter().flatten().find(|&m| has_slots(w, m))?;
+        let master = [own, above, fewest_replicas]
+            .into_iter()
+            .flatten()
+            .find(|&m| has_slots(w, m))
+            .ok_or(DeadEnd)?;
         let is_master_with_keys =
             w.server(node).is_some_and(|server| server.is_master() && server.db.has_keys());
         if is_master_with_keys {
@@ -270,7 +283,7 @@ fn attach_replicas(operator: &mut Operator<'_>, diagnosis: &Diagnosis) -> Option
         operator.command(node, "CLUSTER REPLICATE", [StepArgument::Id(master)]);
         operator.wait(Condition::InSync(node))?;
     }
-    Some(())
+    Ok(())
 }
 
 fn forget_stale_ids(operator: &mut Operator<'_>, members: &[HostId]) {
@@ -289,7 +302,7 @@ fn forget_stale_ids(operator: &mut Operator<'_>, members: &[HostId]) {
 }
 
 /// Ends all migrations.
-fn close_slots(operator: &mut Operator<'_>, diagnosis: &Diagnosis) -> Option<()> {
+fn close_slots(operator: &mut Operator<'_>, diagnosis: &Diagnosis) -> Result<(), DeadEnd> {
     let members = &diagnosis.members;
     let mut open = BTreeSet::new();
     for (node, _) in views(operator.world(), members) {
@@ -312,15 +325,19 @@ fn close_slots(operator: &mut Operator<'_>, diagnosis: &Diagnosis) -> Option<()>
             );
         }
     }
-    Some(())
+    Ok(())
 }
 
 /// Moves a slot to the master that has some of its keys, or may get some at any moment. Closing
-/// the slot in any other way would strand these keys. Returns `None` if two masters have some.
-fn finish_migration(operator: &mut Operator<'_>, members: &[HostId], slot: u16) -> Option<()> {
+/// the slot in any other way would strand these keys. Fails if two masters have some.
+fn finish_migration(
+    operator: &mut Operator<'_>,
+    members: &[HostId],
+    slot: u16,
+) -> Result<(), DeadEnd> {
     let w = operator.world();
     let owns = |node: &HostId| w.claimed(*node).is_some_and(|slots| slots.contains(slot));
-    let source = members.iter().copied().find(owns)?;
+    let source = members.iter().copied().find(owns).ok_or(DeadEnd)?;
     let mut holders = Vec::new();
     let mut importer = None;
     for (node, bus) in views(w, members) {
@@ -339,8 +356,8 @@ fn finish_migration(operator: &mut Operator<'_>, members: &[HostId], slot: u16) 
     let target = match (&holders[..], importer.or(successor).filter(|&node| node != source)) {
         (&[holder], _) => holder,
         ([], Some(importer)) => importer,
-        ([], None) => return Some(()),
-        _ => return None,
+        ([], None) => return Ok(()),
+        _ => return Err(DeadEnd),
     };
     let set = |state: &str, node: HostId| {
         [StepArgument::of(slot), StepArgument::of(state), StepArgument::Id(node)]

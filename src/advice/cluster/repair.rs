@@ -4,7 +4,7 @@ use super::checks::saved_masters;
 use super::mend::mend;
 use super::{has_slots, master_of, views};
 use crate::advice::diagnosis::ProblemKind;
-use crate::advice::operator::{Approach, Intent, Operator, partitions};
+use crate::advice::operator::{Approach, DeadEnd, Intent, Operator};
 use crate::advice::remedy::Condition;
 use crate::explain::copies::{cluster_holders, has_all_of};
 use crate::explain::last_owners;
@@ -15,13 +15,16 @@ const FORCE: &str = "CLUSTER FAILOVER FORCE";
 const TAKEOVER: &str = "CLUSTER FAILOVER TAKEOVER";
 
 pub(in crate::advice) const APPROACHES: &[Approach] = &[
-    (Intent::Wait, wait_for_failovers),
-    (Intent::Restore, restore_the_masters),
-    (Intent::Replace, |operator| replace_stopped_masters(operator, FORCE)),
-    (Intent::Replace, |operator| replace_stopped_masters(operator, TAKEOVER)),
-    (Intent::Replace, replace_masters_that_lack_data),
-    (Intent::Fallback, |operator| serve_on_one_side(operator, 0)),
-    (Intent::Fallback, |operator| serve_on_one_side(operator, 1)),
+    Approach { intent: Intent::Wait, run: wait_for_failovers },
+    Approach { intent: Intent::Restore, run: restore_the_masters },
+    Approach { intent: Intent::Replace, run: |operator| replace_stopped_masters(operator, FORCE) },
+    Approach {
+        intent: Intent::Replace,
+        run: |operator| replace_stopped_masters(operator, TAKEOVER),
+    },
+    Approach { intent: Intent::Replace, run: replace_masters_that_lack_data },
+    Approach { intent: Intent::Fallback, run: |operator| serve_on_one_side(operator, 0) },
+    Approach { intent: Intent::Fallback, run: |operator| serve_on_one_side(operator, 1) },
 ];
 
 struct TroubledShard {
@@ -32,7 +35,8 @@ struct TroubledShard {
 
 impl TroubledShard {
     fn all(w: &World) -> Vec<TroubledShard> {
-        last_owners(w).0.into_iter().map(|(master, id)| TroubledShard { master, id }).collect()
+        let (owners, _) = last_owners(w);
+        owners.into_iter().map(|(master, id)| TroubledShard { master, id }).collect()
     }
 
     /// Returns whether the master has stopped, or has come back as another node.
@@ -55,7 +59,7 @@ impl TroubledShard {
     }
 }
 
-fn wait_for_failovers(operator: &mut Operator<'_>) -> Option<()> {
+fn wait_for_failovers(operator: &mut Operator<'_>) -> Result<(), DeadEnd> {
     let w = operator.world();
     let lost = operator.diagnosis().nodes(ProblemKind::LostMaster);
     let mut shards = TroubledShard::all(w);
@@ -65,7 +69,7 @@ fn wait_for_failovers(operator: &mut Operator<'_>) -> Option<()> {
         nodes.retain(|&node| Condition::IsReplica(node).holds_in(w));
     }
     if heirs.is_empty() || heirs.iter().any(Vec::is_empty) {
-        return None;
+        return Err(DeadEnd);
     }
     for nodes in heirs {
         operator.wait(Condition::IsMaster(nodes))?;
@@ -74,33 +78,36 @@ fn wait_for_failovers(operator: &mut Operator<'_>) -> Option<()> {
 }
 
 /// A master that has come back as another node cannot be restored, if a replica can replace it.
-fn restore_the_masters(operator: &mut Operator<'_>) -> Option<()> {
+fn restore_the_masters(operator: &mut Operator<'_>) -> Result<(), DeadEnd> {
     let w = operator.world();
     let is_emptied = |shard: &TroubledShard| w.hosts[shard.master].is_up() && shard.is_gone(w);
     if TroubledShard::all(w)
         .iter()
         .any(|shard| is_emptied(shard) && !shard.candidates(w).is_empty())
     {
-        return None;
+        return Err(DeadEnd);
     }
     restore(operator)
 }
 
 /// Brings everything back as it is, the masters first.
-fn restore(operator: &mut Operator<'_>) -> Option<()> {
+fn restore(operator: &mut Operator<'_>) -> Result<(), DeadEnd> {
     operator.repair_running_nodes()?;
     let diagnosis = operator.diagnosis();
     operator.bring_back(&diagnosis.nodes(ProblemKind::LostMaster))?;
     operator.bring_back(&saved_masters(operator.world(), &diagnosis.members))?;
     operator.bring_back(&diagnosis.members)?;
     operator.fix_remaining(mend);
-    Some(())
+    Ok(())
 }
 
-fn replace_stopped_masters(operator: &mut Operator<'_>, command: &'static str) -> Option<()> {
+fn replace_stopped_masters(
+    operator: &mut Operator<'_>,
+    command: &'static str,
+) -> Result<(), DeadEnd> {
     start_replicas_if_all_are_down(operator)?;
     if !TroubledShard::all(operator.world()).iter().any(|shard| shard.is_gone(operator.world())) {
-        return None;
+        return Err(DeadEnd);
     }
     operator.repair_running_nodes()?;
     let w = operator.world();
@@ -111,7 +118,7 @@ fn replace_stopped_masters(operator: &mut Operator<'_>, command: &'static str) -
 }
 
 /// Replaces only the masters that would make a replica lose data, before they can reach it.
-fn replace_masters_that_lack_data(operator: &mut Operator<'_>) -> Option<()> {
+fn replace_masters_that_lack_data(operator: &mut Operator<'_>) -> Result<(), DeadEnd> {
     start_replicas_if_all_are_down(operator)?;
     let w = operator.world();
     let mut heirs = Vec::new();
@@ -130,13 +137,14 @@ fn replace_masters_that_lack_data(operator: &mut Operator<'_>) -> Option<()> {
 }
 
 /// Gives every shard a master among the nodes that reach each other.
-fn serve_on_one_side(operator: &mut Operator<'_>, number: usize) -> Option<()> {
+fn serve_on_one_side(operator: &mut Operator<'_>, number: usize) -> Result<(), DeadEnd> {
     let w = operator.world();
-    let side = partitions(w, &operator.diagnosis().members).into_iter().nth(number)?;
+    let side = operator.side(number)?;
     let mut heirs = Vec::new();
     for shard in TroubledShard::all(w) {
         if shard.is_gone(w) || !side.contains(&shard.master) {
-            heirs.push(shard.candidates(w).into_iter().find(|heir| side.contains(heir))?);
+            let heir = shard.candidates(w).into_iter().find(|heir| side.contains(heir));
+            heirs.push(heir.ok_or(DeadEnd)?);
         }
     }
     if !heirs.is_empty() {
@@ -144,25 +152,29 @@ fn serve_on_one_side(operator: &mut Operator<'_>, number: usize) -> Option<()> {
         operator.wait_briefly(Condition::ClusterOk(heirs[0]))?;
     }
     operator.disable_min_replicas();
-    Some(())
+    Ok(())
 }
 
 /// Only running nodes know who owns the slots, and replicas cannot harm anybody's data.
-fn start_replicas_if_all_are_down(operator: &mut Operator<'_>) -> Option<()> {
+fn start_replicas_if_all_are_down(operator: &mut Operator<'_>) -> Result<(), DeadEnd> {
     let w = operator.world();
     let mut replicas = operator.diagnosis().members;
     if views(w, &replicas).next().is_some() {
-        return Some(());
+        return Ok(());
     }
     let masters = saved_masters(w, &replicas);
     replicas.retain(|node| !masters.contains(node));
     operator.bring_back(&replicas)
 }
 
-/// Returns `None` if there is nobody to promote.
-fn promote(operator: &mut Operator<'_>, heirs: &[HostId], command: &'static str) -> Option<()> {
+/// Fails if there is nobody to promote.
+fn promote(
+    operator: &mut Operator<'_>,
+    heirs: &[HostId],
+    command: &'static str,
+) -> Result<(), DeadEnd> {
     if heirs.is_empty() {
-        return None;
+        return Err(DeadEnd);
     }
     // A node that comes back may be a former master, which first has to learn that it was replaced.
     let mut unconfirmed = heirs.to_vec();
@@ -181,30 +193,30 @@ fn promote(operator: &mut Operator<'_>, heirs: &[HostId], command: &'static str)
         operator.command(heir, command, []);
         operator.wait_briefly(Condition::IsMaster(vec![heir]))?;
     }
-    Some(())
+    Ok(())
 }
 
 /// TAKEOVER keeps a replica's epoch if that is the highest one, and a replica that has restarted
 /// has the epoch of its master. The master could then win its slots back, and overwrite the data.
 /// An election begins a new epoch even if nobody votes.
-fn begin_new_epochs(operator: &mut Operator<'_>, heirs: &[HostId]) -> Option<()> {
+fn begin_new_epochs(operator: &mut Operator<'_>, heirs: &[HostId]) -> Result<(), DeadEnd> {
     for &heir in heirs {
         if operator.may_lack_epoch(heir) {
             operator.command(heir, FORCE, []);
             operator.wait_briefly(Condition::HasNewEpoch(heir))?;
         }
     }
-    Some(())
+    Ok(())
 }
 
 /// Masters deny their votes until they have learned that a node is a replica.
-fn wait_for_the_voters(operator: &mut Operator<'_>, replica: HostId) -> Option<()> {
+fn wait_for_the_voters(operator: &mut Operator<'_>, replica: HostId) -> Result<(), DeadEnd> {
     let w = operator.world();
-    let master = master_of(w, replica)?;
+    let master = master_of(w, replica).ok_or(DeadEnd)?;
     let mut voters = operator.diagnosis().members;
     voters.retain(|&node| w.hosts[node].is_active() && has_slots(w, node));
     for node in voters {
         operator.wait_briefly(Condition::KnowsReplica { node, master, replica })?;
     }
-    Some(())
+    Ok(())
 }

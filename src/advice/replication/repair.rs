@@ -6,7 +6,7 @@
 use super::checks::{Permission, SENTINEL_PERMISSIONS, denies, is_in_sync};
 use super::set::{ReplicationSet, active_nodes, master_of};
 use crate::advice::diagnosis::Standing;
-use crate::advice::operator::{Approach, Intent, Operator, partitions};
+use crate::advice::operator::{Approach, DeadEnd, Intent, Operator};
 use crate::advice::remedy::{Condition, RemedyStep, StepArgument, password};
 use crate::explain::copies::{has_all_of, replication_holders};
 use crate::redis::users::DEFAULT;
@@ -14,14 +14,14 @@ use crate::trace::HostId;
 use crate::world::World;
 
 pub(in crate::advice) const APPROACHES: &[Approach] = &[
-    (Intent::Wait, wait_for_failovers),
-    (Intent::Restore, restore_the_masters),
-    (Intent::Replace, fail_over_and_restore),
-    (Intent::Replace, |operator| promote_by_hand(operator, best_candidate)),
-    (Intent::Replace, |operator| promote_by_hand(operator, second_master)),
-    (Intent::Fallback, fail_over_without_repairs),
-    (Intent::Fallback, |operator| serve_on_one_side(operator, 0)),
-    (Intent::Fallback, |operator| serve_on_one_side(operator, 1)),
+    Approach { intent: Intent::Wait, run: wait_for_failovers },
+    Approach { intent: Intent::Restore, run: restore_the_masters },
+    Approach { intent: Intent::Replace, run: fail_over_and_restore },
+    Approach { intent: Intent::Replace, run: |operator| promote_by_hand(operator, best_candidate) },
+    Approach { intent: Intent::Replace, run: |operator| promote_by_hand(operator, second_master) },
+    Approach { intent: Intent::Fallback, run: fail_over_without_repairs },
+    Approach { intent: Intent::Fallback, run: |operator| serve_on_one_side(operator, 0) },
+    Approach { intent: Intent::Fallback, run: |operator| serve_on_one_side(operator, 1) },
 ];
 
 /// Returns the replication sets whose master is lost, or has become a replica.
@@ -32,16 +32,16 @@ fn sets_without_master(operator: &Operator<'_>) -> Vec<ReplicationSet> {
     sets
 }
 
-fn wait_for_failovers(operator: &mut Operator<'_>) -> Option<()> {
+fn wait_for_failovers(operator: &mut Operator<'_>) -> Result<(), DeadEnd> {
     let sets = sets_without_master(operator);
     if sets.is_empty() {
-        return None;
+        return Err(DeadEnd);
     }
     for set in sets {
-        set.monitoring_sentinels(operator.world()).next()?;
+        let is_watched = set.monitoring_sentinels(operator.world()).next().is_some();
         let heirs = set.replicas(operator.world());
-        if heirs.is_empty() {
-            return None;
+        if !is_watched || heirs.is_empty() {
+            return Err(DeadEnd);
         }
         operator.wait(Condition::IsMaster(heirs))?;
         wait_for_the_switch(operator, &set)?;
@@ -50,9 +50,9 @@ fn wait_for_failovers(operator: &mut Operator<'_>) -> Option<()> {
 }
 
 /// Until the sentinels name the new master, they would send clients to the old one if it came back.
-fn wait_for_the_switch(operator: &mut Operator<'_>, set: &ReplicationSet) -> Option<()> {
+fn wait_for_the_switch(operator: &mut Operator<'_>, set: &ReplicationSet) -> Result<(), DeadEnd> {
     let w = operator.world();
-    let master = set.masters(w).next()?;
+    let master = set.masters(w).next().ok_or(DeadEnd)?;
     let watchers = set.monitoring_sentinels(w).map(|(sentinel, ..)| sentinel);
     for sentinel in Vec::from_iter(watchers.filter(|&sentinel| !w.is_cut_between(sentinel, master)))
     {
@@ -62,19 +62,19 @@ fn wait_for_the_switch(operator: &mut Operator<'_>, set: &ReplicationSet) -> Opt
             master: None,
         })?;
     }
-    Some(())
+    Ok(())
 }
 
 /// Which of two masters wins depends on epochs, and only a run shows all of those.
-fn restore_the_masters(operator: &mut Operator<'_>) -> Option<()> {
+fn restore_the_masters(operator: &mut Operator<'_>) -> Result<(), DeadEnd> {
     if operator.diagnosis().standing() == Standing::Split && !operator.is_in_a_run() {
-        return None;
+        return Err(DeadEnd);
     }
     restore(operator)
 }
 
 /// Brings everything back as it is, the masters first.
-fn restore(operator: &mut Operator<'_>) -> Option<()> {
+fn restore(operator: &mut Operator<'_>) -> Result<(), DeadEnd> {
     operator.repair_running_nodes()?;
     let is_promoted = |step: &RemedyStep| {
         matches!(step, RemedyStep::Wait(Condition::IsMaster(_)) | RemedyStep::Retry(..))
@@ -96,51 +96,52 @@ fn restore(operator: &mut Operator<'_>) -> Option<()> {
         operator.wait(Condition::IsReplica(master))?;
     }
     operator.fix_remaining(mend);
-    Some(())
+    Ok(())
 }
 
-fn fail_over_and_restore(operator: &mut Operator<'_>) -> Option<()> {
+fn fail_over_and_restore(operator: &mut Operator<'_>) -> Result<(), DeadEnd> {
     request_failovers(operator)?;
     restore(operator)
 }
 
-fn fail_over_without_repairs(operator: &mut Operator<'_>) -> Option<()> {
+fn fail_over_without_repairs(operator: &mut Operator<'_>) -> Result<(), DeadEnd> {
     request_failovers(operator)?;
     operator.disable_min_replicas();
-    Some(())
+    Ok(())
 }
 
-fn request_failovers(operator: &mut Operator<'_>) -> Option<()> {
+fn request_failovers(operator: &mut Operator<'_>) -> Result<(), DeadEnd> {
     let sets = sets_without_master(operator);
     if sets.is_empty() {
-        return None;
+        return Err(DeadEnd);
     }
     for set in sets {
         authorize_sentinels(operator, &set);
         let w = operator.world();
         let heirs = set.replicas(w);
         if heirs.is_empty() {
-            return None;
+            return Err(DeadEnd);
         }
         let reached = |sentinel: HostId| {
             heirs.iter().filter(|&&heir| !w.is_cut_between(sentinel, heir)).count()
         };
         let watchers = set.monitoring_sentinels(w).map(|(sentinel, ..)| sentinel);
-        let sentinel = watchers.min_by_key(|&sentinel| std::cmp::Reverse(reached(sentinel)))?;
+        let sentinel =
+            watchers.min_by_key(|&sentinel| std::cmp::Reverse(reached(sentinel))).ok_or(DeadEnd)?;
         // A sentinel refuses while its last INFO from the replicas is more than 5 s old.
         let arguments = vec![StepArgument::of(&set.group)];
         let command = RemedyStep::Command { node: sentinel, name: "SENTINEL FAILOVER", arguments };
         operator.take_step(RemedyStep::Retry(Box::new(command), heirs))?;
         wait_for_the_switch(operator, &set)?;
     }
-    Some(())
+    Ok(())
 }
 
 /// Makes the server that `choose` returns the master of each set that has no sentinels.
 fn promote_by_hand(
     operator: &mut Operator<'_>,
     choose: fn(&World, &ReplicationSet, &[HostId]) -> Option<HostId>,
-) -> Option<()> {
+) -> Result<(), DeadEnd> {
     let mut promoted = Vec::new();
     for set in ReplicationSet::all(operator.world()) {
         let w = operator.world();
@@ -155,7 +156,7 @@ fn promote_by_hand(
         promoted.push((set, heir));
     }
     if promoted.is_empty() {
-        return None;
+        return Err(DeadEnd);
     }
     operator.repair_running_nodes()?;
     for (set, heir) in promoted {
@@ -167,28 +168,27 @@ fn promote_by_hand(
 }
 
 /// Gives every replication set a master among the nodes that reach each other.
-fn serve_on_one_side(operator: &mut Operator<'_>, number: usize) -> Option<()> {
-    let side =
-        partitions(operator.world(), &operator.diagnosis().members).into_iter().nth(number)?;
+fn serve_on_one_side(operator: &mut Operator<'_>, number: usize) -> Result<(), DeadEnd> {
+    let side = operator.side(number)?;
     for set in sets_without_master(operator) {
         if !set.sentinels.is_empty() {
-            return None;
+            return Err(DeadEnd);
         }
         let mut servers = set.servers.clone();
         servers.retain(|server| side.contains(server));
-        let heir = best_candidate(operator.world(), &set, &servers)?;
+        let heir = best_candidate(operator.world(), &set, &servers).ok_or(DeadEnd)?;
         make_master(operator, heir)?;
         repoint(operator, &servers, heir);
     }
     operator.disable_min_replicas();
-    Some(())
+    Ok(())
 }
 
 /// Mends what is still wrong when all nodes run.
-fn mend(operator: &mut Operator<'_>) -> Option<()> {
+fn mend(operator: &mut Operator<'_>) -> Result<(), DeadEnd> {
     // No step may name a master that the sentinels were free to choose.
     if operator.steps().iter().any(|step| !step.open_choice().is_empty()) {
-        return Some(());
+        return Ok(());
     }
     for set in ReplicationSet::all(operator.world()) {
         let w = operator.world();
@@ -197,7 +197,8 @@ fn mend(operator: &mut Operator<'_>) -> Option<()> {
         let master = if masters.contains(&head) {
             head
         } else {
-            best_candidate(w, &set, if masters.is_empty() { &set.servers } else { &masters })?
+            let candidates = if masters.is_empty() { &set.servers } else { &masters };
+            best_candidate(w, &set, candidates).ok_or(DeadEnd)?
         };
         if master != head && !set.sentinels.is_empty() {
             continue;
@@ -210,7 +211,7 @@ fn mend(operator: &mut Operator<'_>) -> Option<()> {
         }
         repoint(operator, &servers, master);
     }
-    Some(())
+    Ok(())
 }
 
 /// Returns whether a replica gets its data from this master, directly or through others.
@@ -283,9 +284,9 @@ fn login(operator: &Operator<'_>, server: HostId) -> Vec<StepArgument> {
 }
 
 /// Makes a server a master, unless it is one.
-fn make_master(operator: &mut Operator<'_>, server: HostId) -> Option<()> {
+fn make_master(operator: &mut Operator<'_>, server: HostId) -> Result<(), DeadEnd> {
     if master_of(operator.world(), server).is_none() {
-        return Some(());
+        return Ok(());
     }
     operator.command(server, "REPLICAOF NO ONE", []);
     operator.command(server, "CONFIG REWRITE", []);
@@ -296,9 +297,8 @@ fn make_master(operator: &mut Operator<'_>, server: HostId) -> Option<()> {
 fn repoint(operator: &mut Operator<'_>, servers: &[HostId], master: HostId) {
     let w = operator.world();
     let follows = |server| master_of(w, server).and_then(|at| w.host_at(at)) == Some(master);
-    for server in Vec::from_iter(
-        active_nodes(w, servers).filter(|&server| server != master && !follows(server)),
-    ) {
+    let strays = active_nodes(w, servers).filter(|&server| server != master && !follows(server));
+    for server in Vec::from_iter(strays) {
         operator.share_password(server, master);
         operator.command(
             server,
