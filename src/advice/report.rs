@@ -231,6 +231,17 @@ impl RepairPlan {
         clauses.join(&tr!(", then ", "，然后"))
     }
 
+    /// Returns the worst problem that is left, unless it waits for a repair that the plan omits.
+    fn remaining_problem(&self) -> Option<&Problem> {
+        let has_failed_repair = self.outcome.standing != Standing::Healthy
+            && self.remedy.steps.iter().any(RemedyStep::is_repair);
+        let needs_repair = self.outcome.problems.iter().any(|problem| problem.kind.needs_repair());
+        if needs_repair && !has_failed_repair {
+            return None;
+        }
+        root_causes(&self.outcome.problems).first().copied()
+    }
+
     /// Says what the rehearsals have shown: the time to recover, and the cost.
     pub fn effect(&self, directory: &Directory) -> String {
         // No reply shows the settings and the files with which a silent server would come back.
@@ -239,13 +250,9 @@ impl RepairPlan {
         };
         let shows_health = !directory.entries.iter().any(is_silent);
         let mut sentences = vec![describe_recovery(&self.outcome, shows_health)];
-        let has_failed_repair = self.outcome.standing != Standing::Healthy
-            && self.remedy.steps.iter().any(RemedyStep::is_repair);
-        let needs_repair = self.outcome.problems.iter().any(|problem| problem.kind.needs_repair());
-        if has_failed_repair || !needs_repair {
-            let left = root_causes(&self.outcome.problems).first().map(|p| p.describe(directory));
-            sentences
-                .extend(left.map(|left| space_latin_words(&tr!("Still, {left}.", "但{left}。"))));
+        if let Some(problem) = self.remaining_problem() {
+            let left = problem.describe(directory);
+            sentences.push(space_latin_words(&tr!("Still, {left}.", "但{left}。")));
         }
         sentences.extend(describe_cost(&self.outcome, directory));
         let abandoned = self.abandoned(directory);
@@ -307,10 +314,9 @@ fn whole_seconds(time: Dur) -> String {
     format!("{} s", time.as_ms().div_ceil(1000).max(1))
 }
 
-fn describe_cost(outcome: &RehearsalOutcome, directory: &Directory) -> Vec<String> {
+fn describe_loss(outcome: &RehearsalOutcome, directory: &Directory) -> Option<String> {
     let losers: Vec<HostId> = outcome.discards.keys().copied().collect();
     let names = directory.names(&losers);
-    let mut sentences = Vec::new();
     let no_loss = if outcome.still_lost > 0 {
         tr!("No further write is lost", "不会再丢失写入")
     } else if !outcome.demoted.is_empty() {
@@ -320,22 +326,26 @@ fn describe_cost(outcome: &RehearsalOutcome, directory: &Directory) -> Vec<Strin
     } else {
         tr!("No write is lost", "不丢失写入")
     };
-    match outcome.lost {
-        Some(0) if losers.is_empty() => sentences.push(tr!("{no_loss}.", "{no_loss}。")),
-        Some(0) => sentences.push(tr!(
+    Some(match outcome.lost {
+        Some(0) if losers.is_empty() => tr!("{no_loss}.", "{no_loss}。"),
+        Some(0) => tr!(
             "{no_loss}, but old data that only {names} had is discarded.",
             "{no_loss}，但只有 {names} 才有的旧数据会被丢弃。"
-        )),
+        ),
         Some(lost) => {
             let writes = counted(lost, "acknowledged write", "次已确认的写入");
-            sentences.push(tr!("It loses up to {writes}.", "最多丢失 {writes}。"));
+            tr!("It loses up to {writes}.", "最多丢失 {writes}。")
         }
-        None if !losers.is_empty() => sentences.push(tr!(
+        None if losers.is_empty() => return None,
+        None => tr!(
             "The deployment gives up any writes that are only on {names}.",
             "只存在于 {names} 上的写入会被放弃。"
-        )),
-        None => {}
-    }
+        ),
+    })
+}
+
+fn describe_cost(outcome: &RehearsalOutcome, directory: &Directory) -> Vec<String> {
+    let mut sentences = Vec::from_iter(describe_loss(outcome, directory));
     if !outcome.demoted.is_empty() {
         let names = directory.names(&Vec::from_iter(outcome.demoted.clone()));
         sentences.push(tr!(
@@ -358,28 +368,25 @@ impl HarmfulRemedy {
         matches!(self.steps.first(), Some(RemedyStep::Start(_)))
     }
 
+    fn describe_harm(&self, directory: &Directory) -> String {
+        if let Some(lost) = self.lost {
+            let writes = counted(lost, "write", "次写入");
+            return tr!("that loses {writes}", "那样会丢失 {writes}");
+        }
+        let victims = directory.names(&self.victims);
+        let holdings = self.victims.iter().map(|&v| directory.entry(v).holding.as_ref());
+        match holdings.filter_map(|holding| holding?.keys).reduce(u64::saturating_add) {
+            Some(keys) => {
+                let keys = counted(keys, "key", "个键");
+                tr!("that destroys up to {keys} on {victims}", "那样会毁掉 {victims} 上多达 {keys}")
+            }
+            None => tr!("that destroys data on {victims}", "那样会毁掉 {victims} 上的数据"),
+        }
+    }
+
     pub fn text(&self, directory: &Directory) -> Option<String> {
         let step = clauses::clause(&self.steps, directory)?;
-        let harm = match self.lost {
-            Some(lost) => {
-                let writes = counted(lost, "write", "次写入");
-                tr!("that loses {writes}", "那样会丢失 {writes}")
-            }
-            None => {
-                let victims = directory.names(&self.victims);
-                let holdings = self.victims.iter().map(|&v| directory.entry(v).holding.as_ref());
-                match holdings.filter_map(|holding| holding?.keys).reduce(u64::saturating_add) {
-                    Some(keys) => {
-                        let keys = counted(keys, "key", "个键");
-                        tr!(
-                            "that destroys up to {keys} on {victims}",
-                            "那样会毁掉 {victims} 上多达 {keys}"
-                        )
-                    }
-                    None => tr!("that destroys data on {victims}", "那样会毁掉 {victims} 上的数据"),
-                }
-            }
-        };
+        let harm = self.describe_harm(directory);
         let supposition = &self.supposition;
         let reason = if supposition.is_empty() {
             sentence(&harm)

@@ -149,8 +149,6 @@ fn check_views(w: &World, diagnosis: &mut Diagnosis) {
     let members = diagnosis.members.clone();
     let mut strangers = Vec::new();
     let mut outdated = Vec::new();
-    let mut open = SlotSet::default();
-    let mut migrating = BTreeSet::new();
     for (node, bus) in views(w, &members) {
         for (other, own) in views(w, &members).filter(|(other, _)| *other != node) {
             if !knows(w, bus, other) {
@@ -159,10 +157,6 @@ fn check_views(w: &World, diagnosis: &mut Diagnosis) {
                 outdated.push(node);
             }
         }
-        for slot in unfinished_slots(w, node, &diagnosis.scope.slots_in_doubt) {
-            open.insert(slot);
-            migrating.insert(node);
-        }
     }
     // A node that knows nobody is the stranger, not everybody else.
     let loners: Vec<HostId> =
@@ -170,11 +164,23 @@ fn check_views(w: &World, diagnosis: &mut Diagnosis) {
     let has_loners = !strangers.is_empty() && !loners.is_empty();
     diagnosis.add(ProblemKind::Strangers, if has_loners { loners } else { strangers });
     diagnosis.add(ProblemKind::Outdated, outdated);
+    check_open_slots(w, diagnosis);
+    let ghosts = views(w, &members).flat_map(|(_, bus)| stale_ids(w, bus));
+    diagnosis.add(ProblemKind::Ghosts, ghosts.filter_map(|id| w.names.owner(id)));
+}
+
+fn check_open_slots(w: &World, diagnosis: &mut Diagnosis) {
+    let mut open = SlotSet::default();
+    let mut migrating = BTreeSet::new();
+    for (node, _) in views(w, &diagnosis.members) {
+        for slot in unfinished_slots(w, node, &diagnosis.scope.slots_in_doubt) {
+            open.insert(slot);
+            migrating.insert(node);
+        }
+    }
     if !open.is_empty() {
         diagnosis.add_slots(ProblemKind::OpenSlots, migrating, open);
     }
-    let ghosts = views(w, &members).flat_map(|(_, bus)| stale_ids(w, bus));
-    diagnosis.add(ProblemKind::Ghosts, ghosts.filter_map(|id| w.names.owner(id)));
 }
 
 /// Returns the open slots of a node, and those of `doubtful` in which it has another master's keys.

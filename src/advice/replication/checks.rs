@@ -7,10 +7,11 @@ use crate::advice::diagnosis::{
     Diagnosis, ProblemCheck, ProblemKind, check_machines, has_run, is_responsive,
 };
 use crate::advice::remedy::password;
+use crate::redis::Addr;
 use crate::redis::access::NOAUTH;
 use crate::redis::repl::LinkState;
 use crate::redis::sentinel::Sentinel;
-use crate::redis::sentinel::state::{GroupId, InstanceFlags};
+use crate::redis::sentinel::state::{Group, InstanceFlags};
 use crate::redis::users::DEFAULT;
 use crate::trace::HostId;
 use crate::world::World;
@@ -64,42 +65,54 @@ fn check_service(w: &World, diagnosis: &mut Diagnosis) {
     }
 }
 
+/// The nodes that have each kind of problem.
+#[derive(Default)]
+struct Findings(BTreeMap<ProblemKind, Vec<HostId>>);
+
+impl Findings {
+    fn add(&mut self, kind: ProblemKind, node: HostId) {
+        self.0.entry(kind).or_default().push(node);
+    }
+}
+
 fn check_links(w: &World, diagnosis: &mut Diagnosis) {
-    let mut found: BTreeMap<ProblemKind, Vec<HostId>> = BTreeMap::new();
+    let mut found = Findings::default();
     for set in ReplicationSet::all(w) {
         let head = set.expected_master(w);
-        let mut add = |kind: ProblemKind, node: HostId| found.entry(kind).or_default().push(node);
         for master in set.masters(w).filter(|&master| master != head) {
             if !diagnosis.service.writers.contains(&master) && !set.group.is_empty() {
-                add(ProblemKind::Stray, master);
+                found.add(ProblemKind::Stray, master);
             }
         }
-        for replica in set.replicas(w) {
-            if !is_in_sync(w, replica, set.servers.len()) {
-                add(ProblemKind::OutOfSync, replica);
-            }
-            if let Some(moved) = master_of(w, replica).and_then(|at| moved_from(w, at)) {
-                add(ProblemKind::Moved, moved);
-            }
-        }
+        check_replicas(w, &set, &mut found);
         for host in active_nodes(w, &set.sentinels) {
             if let Some(sentinel) = w.sentinel(host)
                 && let Some(group) = sentinel.group(&set.group)
             {
-                for (kind, node) in sentinel_problems(w, &set, host, sentinel, group) {
-                    add(kind, node);
-                }
+                let group = &sentinel.groups[group];
+                SentinelView { w, set: &set, head, host, sentinel, group }.check(&mut found);
             } else {
-                add(ProblemKind::Outdated, host);
+                found.add(ProblemKind::Outdated, host);
             }
         }
     }
-    for (kind, nodes) in found {
+    for (kind, nodes) in found.0 {
         diagnosis.add(kind, nodes);
     }
 }
 
-fn moved_from(w: &World, at: crate::redis::Addr) -> Option<HostId> {
+fn check_replicas(w: &World, set: &ReplicationSet, found: &mut Findings) {
+    for replica in set.replicas(w) {
+        if !is_in_sync(w, replica, set.servers.len()) {
+            found.add(ProblemKind::OutOfSync, replica);
+        }
+        if let Some(moved) = master_of(w, replica).and_then(|at| moved_from(w, at)) {
+            found.add(ProblemKind::Moved, moved);
+        }
+    }
+}
+
+fn moved_from(w: &World, at: Addr) -> Option<HostId> {
     if w.host_at(at).is_some() { None } else { w.last_host_at(at) }
 }
 
@@ -117,51 +130,68 @@ pub(super) fn is_in_sync(w: &World, replica: HostId, hops: usize) -> bool {
     false
 }
 
-/// Returns what is wrong with one sentinel's view, and the node that each problem is about.
-fn sentinel_problems(
-    w: &World,
-    set: &ReplicationSet,
+/// What one sentinel knows of a replication set.
+struct SentinelView<'a> {
+    w: &'a World,
+    set: &'a ReplicationSet,
+    /// The server that ought to be the master.
+    head: HostId,
     host: HostId,
-    sentinel: &Sentinel,
-    id: GroupId,
-) -> Vec<(ProblemKind, HostId)> {
-    let group = &sentinel.groups[id];
-    let head = set.expected_master(w);
-    let mut troubles = Vec::new();
-    if sentinel.is_in_tilt() {
-        troubles.push((ProblemKind::Tilt, host));
+    sentinel: &'a Sentinel,
+    group: &'a Group,
+}
+
+impl SentinelView<'_> {
+    fn check(&self, found: &mut Findings) {
+        let Self { w, set, .. } = *self;
+        if self.sentinel.is_in_tilt() {
+            found.add(ProblemKind::Tilt, self.host);
+        }
+        if self.names_wrong_master() {
+            found.add(ProblemKind::Outdated, self.host);
+        }
+        for node in active_nodes(w, &set.servers).chain(active_nodes(w, &set.sentinels)) {
+            self.check_link_to(node, found);
+            self.check_permissions_on(node, found);
+        }
     }
-    let names_replica = master_of(w, head).is_some() && set.masters(w).next().is_some();
-    if w.host_at(sentinel.master(id).addr) != Some(head) || names_replica {
-        troubles.push((ProblemKind::Outdated, host));
+
+    fn names_wrong_master(&self) -> bool {
+        let Self { w, set, head, sentinel, group, .. } = *self;
+        let names_replica = master_of(w, head).is_some() && set.masters(w).next().is_some();
+        w.host_at(sentinel.instances[group.master].addr) != Some(head) || names_replica
     }
-    let known = || [&group.master].into_iter().chain(&group.replicas).chain(&group.sentinels);
-    for node in active_nodes(w, &set.servers).chain(active_nodes(w, &set.sentinels)) {
-        let address = |instance: &&_| sentinel.instances[**instance].addr;
-        let instance = known().find(|instance| w.host_at(address(instance)) == Some(node));
-        let is_connected = instance.is_some_and(|&instance| {
-            !sentinel.instances[instance].has_any(InstanceFlags::S_DOWN)
-                && !sentinel.link(instance).disconnected
+
+    fn check_link_to(&self, node: HostId, found: &mut Findings) {
+        let Self { w, set, head, host, sentinel, group } = *self;
+        let ids = [&group.master].into_iter().chain(&group.replicas).chain(&group.sentinels);
+        let mut listed = ids.map(|&id| (id, sentinel.instances[id].addr));
+        let known = listed.clone().find(|&(_, at)| w.host_at(at) == Some(node));
+        let is_connected = known.is_some_and(|(id, _)| {
+            !sentinel.instances[id].has_any(InstanceFlags::S_DOWN)
+                && !sentinel.link(id).disconnected
         });
         // Sentinels only find the replicas that follow the master directly.
         let is_chained = master_of(w, node).is_some_and(|at| node_at(w, at) != Some(head));
-        if instance.is_none() && known().any(|old| moved_from(w, address(&old)) == Some(node)) {
-            troubles.push((ProblemKind::Moved, node));
+        if known.is_none() && listed.any(|(_, at)| moved_from(w, at) == Some(node)) {
+            found.add(ProblemKind::Moved, node);
         } else if !is_connected && node != host && !is_chained {
-            troubles.push((ProblemKind::Unwatched(ping_error(w, set, host, node)), node));
+            found.add(ProblemKind::Unwatched(ping_error(w, set, host, node)), node);
         }
+    }
+
+    fn check_permissions_on(&self, node: HostId, found: &mut Findings) {
         for Permission { name, example, .. } in SENTINEL_PERMISSIONS {
-            if denies(w, node, group.auth_user.as_deref(), example) {
-                troubles.push((ProblemKind::Denying(name), node));
+            if denies(self.w, node, self.group.auth_user.as_deref(), example) {
+                found.add(ProblemKind::Denying(name), node);
             }
         }
         for command in ["CONFIG", "SLAVEOF"] {
-            if is_renamed(w, node, command, &group.renamed) {
-                troubles.push((ProblemKind::Denying(command), node));
+            if is_renamed(self.w, node, command, &self.group.renamed) {
+                found.add(ProblemKind::Denying(command), node);
             }
         }
     }
-    troubles
 }
 
 /// Returns the error with which a process answers the PING of a sentinel.

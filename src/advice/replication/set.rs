@@ -19,6 +19,13 @@ pub(super) struct ReplicationSet {
     pub sentinels: Vec<HostId>,
 }
 
+/// The sentinels that monitor one name, and the masters that they have known by it.
+#[derive(Default)]
+struct MonitoredGroup {
+    masters: BTreeSet<HostId>,
+    sentinels: BTreeSet<HostId>,
+}
+
 impl ReplicationSet {
     pub fn all(w: &World) -> Vec<ReplicationSet> {
         let is_sentinel = |node: &HostId| w.plan.nodes[node.index()].sentinel.is_some();
@@ -28,24 +35,17 @@ impl ReplicationSet {
         for &server in &servers {
             links.push(upstreams(w, server).chain([server]).collect());
         }
-        let mut groups: BTreeMap<String, (BTreeSet<HostId>, BTreeSet<HostId>)> = BTreeMap::new();
-        for &sentinel in &sentinels {
-            for (group, master) in monitored(w, sentinel) {
-                let (masters, watchers) = groups.entry(group).or_default();
-                masters.extend(node_at(w, master));
-                watchers.insert(sentinel);
-            }
-        }
-        links.extend(groups.values().map(|(masters, _)| masters.clone()));
+        let groups = monitored_groups(w, &sentinels);
+        links.extend(groups.values().map(|group| group.masters.clone()));
         let mut sets = Vec::new();
         for mut members in merge_overlapping(links) {
             members.retain(|member| servers.contains(member));
-            let group = groups.iter().find(|(_, (masters, _))| !masters.is_disjoint(&members));
-            sets.push(ReplicationSet {
-                group: group.map(|(name, _)| name.clone()).unwrap_or_default(),
-                sentinels: group.iter().flat_map(|(_, (_, all))| all.iter().copied()).collect(),
-                servers: Vec::from_iter(members),
-            });
+            let monitored = groups.iter().find(|(_, group)| !group.masters.is_disjoint(&members));
+            let (group, sentinels) = match monitored {
+                Some((name, group)) => (name.clone(), group.sentinels.iter().copied().collect()),
+                None => (String::new(), Vec::new()),
+            };
+            sets.push(ReplicationSet { servers: Vec::from_iter(members), group, sentinels });
         }
         sets.retain(|set| !set.servers.is_empty());
         sets.sort_by_key(|set| set.servers[0]);
@@ -81,16 +81,17 @@ impl ReplicationSet {
             .max_by_key(|(_, sentinel, group)| sentinel.groups[*group].config_epoch);
         let named =
             newest.and_then(|(_, sentinel, group)| node_at(w, sentinel.current_address(group)));
-        let followed = || {
-            let weight = |&server: &HostId| {
-                let is_master = upstream(w, server).is_none();
-                let followers =
-                    self.servers.iter().filter(|&&other| upstream(w, other) == Some(server));
-                (is_master, w.hosts[server].is_active(), followers.count())
-            };
-            self.servers.iter().copied().rev().max_by_key(weight)
+        named.or_else(|| self.most_followed(w)).unwrap_or(self.servers[0])
+    }
+
+    fn most_followed(&self, w: &World) -> Option<HostId> {
+        let weight = |&server: &HostId| {
+            let is_master = upstream(w, server).is_none();
+            let followers =
+                self.servers.iter().filter(|&&other| upstream(w, other) == Some(server));
+            (is_master, w.hosts[server].is_active(), followers.count())
         };
-        named.or_else(followed).unwrap_or(self.servers[0])
+        self.servers.iter().copied().rev().max_by_key(weight)
     }
 
     /// Returns the settings with which a running sentinel monitors the master.
@@ -132,6 +133,18 @@ fn upstreams(w: &World, server: HostId) -> impl Iterator<Item = HostId> {
     let first = configured_master(&w.plan.nodes[server.index()].conf);
     let all = [master_of(w, server), configured_master(w.saved_config(server)), first];
     all.into_iter().flatten().filter_map(|at| node_at(w, at))
+}
+
+fn monitored_groups(w: &World, sentinels: &[HostId]) -> BTreeMap<String, MonitoredGroup> {
+    let mut groups: BTreeMap<String, MonitoredGroup> = BTreeMap::new();
+    for &sentinel in sentinels {
+        for (name, master) in monitored(w, sentinel) {
+            let group = groups.entry(name).or_default();
+            group.masters.extend(node_at(w, master));
+            group.sentinels.insert(sentinel);
+        }
+    }
+    groups
 }
 
 /// Returns the names and addresses of the masters that a sentinel monitors, or did so at first.
