@@ -14,9 +14,30 @@ use super::{shards::Shards, survey::MANY_VOTES};
 #[derive(Clone, Debug)]
 pub struct Extract {
     pub layout: Layout,
-    /// For each set of failing nodes, its index in the list passed to [`extracts`], and the indices
-    /// of its nodes in `layout`.
-    pub losses: Vec<(usize, BTreeSet<usize>)>,
+    pub losses: Vec<ExtractedLoss>,
+}
+
+#[derive(Clone, Debug)]
+pub struct ExtractedLoss {
+    /// The position of the loss in the list passed to [`extracts`].
+    pub position: usize,
+    /// The failing nodes, as members of [`Extract::layout`].
+    pub nodes: BTreeSet<usize>,
+}
+
+/// A loss in the full cluster.
+struct Loss<'a> {
+    position: usize,
+    nodes: &'a BTreeSet<usize>,
+    /// The lost masters that own slots.
+    masters: Vec<usize>,
+}
+
+/// Losses that share an extract.
+struct Batch<'a> {
+    losses: Vec<Loss<'a>>,
+    /// The replicas of all lost masters.
+    replicas: BTreeSet<usize>,
 }
 
 /// Minimum number of masters in an extract, unless the cluster has fewer. Additional masters do not
@@ -30,65 +51,59 @@ const MASTERS_PER_REPLICA: usize = 4;
 /// Returns reduced clusters for simulating the given node failures. Failures that affect the fewest
 /// replicas come first.
 pub fn extracts(layout: &Layout, shards: &Shards, losses: &[BTreeSet<usize>]) -> Vec<Extract> {
-    let candidates = |lost: &BTreeSet<usize>| -> BTreeSet<usize> {
-        let masters = lost.iter().filter(|&&m| shards.is_voter(m));
-        masters.flat_map(|&m| shards.replicas(m)).copied().collect()
-    };
-    let mut by_size: Vec<(usize, BTreeSet<usize>)> =
-        losses.iter().map(candidates).enumerate().collect();
-    by_size.sort_by_key(|(_, candidates)| candidates.len());
-    let mut groups: Vec<(Vec<usize>, BTreeSet<usize>)> = Vec::new();
-    for (k, candidates) in by_size {
-        match groups.last_mut() {
-            Some((group, all))
-                if all.union(&candidates).count()
-                    <= MIN_MASTERS.min(shards.voter_count() as usize) / MASTERS_PER_REPLICA =>
-            {
-                group.push(k);
-                all.extend(candidates);
-            }
-            _ => groups.push((vec![k], candidates)),
+    let mut singles = Vec::new();
+    for (position, nodes) in losses.iter().enumerate() {
+        let masters = Vec::from_iter(nodes.iter().copied().filter(|&node| shards.is_voter(node)));
+        let replicas = masters.iter().flat_map(|&node| shards.replicas(node)).copied().collect();
+        singles.push(Batch { losses: vec![Loss { position, nodes, masters }], replicas });
+    }
+    singles.sort_by_key(|single| single.replicas.len());
+
+    let max_replicas = MIN_MASTERS.min(shards.voter_count() as usize) / MASTERS_PER_REPLICA;
+    let mut batches: Vec<Batch<'_>> = Vec::new();
+    for single in singles {
+        if let Some(batch) = batches.last_mut()
+            && batch.replicas.union(&single.replicas).count() <= max_replicas
+        {
+            batch.losses.extend(single.losses);
+            batch.replicas.extend(single.replicas);
+        } else {
+            batches.push(single);
         }
     }
-    let of = |(group, candidates): (Vec<usize>, BTreeSet<usize>)| {
-        extract(layout, shards, losses, group, &candidates)
-    };
-    groups.into_iter().map(of).collect()
+    batches.iter().map(|batch| extract(layout, shards, batch)).collect()
 }
 
-fn extract(
-    layout: &Layout,
-    shards: &Shards,
-    losses: &[BTreeSet<usize>],
-    group: Vec<usize>,
-    candidates: &BTreeSet<usize>,
-) -> Extract {
-    let masters = |k: &usize| losses[*k].iter().copied().filter(|&m| shards.is_voter(m));
-    let lost_masters: BTreeSet<usize> = group.iter().flat_map(masters).collect();
-    let worst = group.iter().map(|k| masters(k).count()).max().unwrap_or(0);
+fn extract(layout: &Layout, shards: &Shards, batch: &Batch<'_>) -> Extract {
+    let lost_masters: BTreeSet<usize> =
+        batch.losses.iter().flat_map(|loss| &loss.masters).copied().collect();
+    let worst = batch.losses.iter().map(|loss| loss.masters.len()).max().unwrap_or(0);
     // Keep enough spare votes, and one master that never fails.
     let enough = MIN_MASTERS.max(2 * (worst + MANY_VOTES as usize + 1)).max(lost_masters.len() + 1);
-    let mut others: Vec<usize> = shards.voters().filter(|m| !lost_masters.contains(m)).collect();
-    let left = others.split_off(others.len().min(enough - lost_masters.len()));
-    let kept: BTreeSet<usize> = lost_masters
-        .into_iter()
-        .chain(others.iter().copied())
-        .chain(candidates.iter().copied())
-        .collect();
-    let kept: Vec<usize> = kept.into_iter().collect();
-    let place = |k: &usize| kept.binary_search(k).ok();
+    let others = Vec::from_iter(shards.voters().filter(|master| !lost_masters.contains(master)));
+    let (bystanders, omitted) = others.split_at(others.len().min(enough - lost_masters.len()));
+
+    let mut kept = lost_masters;
+    kept.extend(bystanders);
+    kept.extend(&batch.replicas);
+    let kept = Vec::from_iter(kept);
+    let renumbered = |node: &usize| kept.binary_search(node).ok();
+
     let mut members = Vec::new();
-    for &k in &kept {
-        let mut member = layout.members[k].clone();
-        member.master = member.master.as_ref().and_then(place);
+    for &node in &kept {
+        let mut member = layout.members[node].clone();
+        member.master = member.master.as_ref().and_then(renumbered);
         // One master takes over the slots of those that are left out.
-        if others.first() == Some(&k) {
-            member.slots.extend(left.iter().flat_map(|&l| layout.members[l].slots.iter().copied()));
+        if bystanders.first() == Some(&node) {
+            member.slots.extend(omitted.iter().flat_map(|&master| &layout.members[master].slots));
         }
         members.push(member);
     }
-    let losses =
-        group.into_iter().map(|k| (k, losses[k].iter().filter_map(place).collect())).collect();
+    let mut losses = Vec::new();
+    for loss in &batch.losses {
+        let nodes = loss.nodes.iter().filter_map(renumbered).collect();
+        losses.push(ExtractedLoss { position: loss.position, nodes });
+    }
     Extract { layout: Layout { members, notes: Vec::new(), version: layout.version }, losses }
 }
 
@@ -115,7 +130,7 @@ mod tests {
                 (masters, masters + lost.len())
             );
             let whole = judge(&l, &lost);
-            let part = judge(&part.layout, &part.losses[0].1);
+            let part = judge(&part.layout, &part.losses[0].nodes);
             assert_eq!((whole.class, whole.slots), (part.class, part.slots));
         }
     }
@@ -130,12 +145,12 @@ mod tests {
             let losses: Vec<BTreeSet<usize>> = all.filter(|lost| judge(&l, lost).class != Class::Survivable).collect();
             let mut seen = Vec::new();
             for part in extracts(&l, &shards, &losses) {
-                for (k, lost) in &part.losses {
-                    let whole = judge(&l, &losses[*k]);
-                    let part = judge(&part.layout, lost);
+                for loss in &part.losses {
+                    let whole = judge(&l, &losses[loss.position]);
+                    let part = judge(&part.layout, &loss.nodes);
                     prop_assert_eq!((whole.class, whole.votes, whole.needed), (part.class, part.votes, part.needed));
                     prop_assert_eq!((whole.slots, whole.stranded), (part.slots, part.stranded));
-                    seen.push(*k);
+                    seen.push(loss.position);
                 }
             }
             seen.sort_unstable();

@@ -53,22 +53,22 @@ pub struct LossSummary {
 impl Shards {
     pub fn of(layout: &Layout) -> Shards {
         let mut by_name: Vec<usize> = (0..layout.members.len()).collect();
-        by_name.sort_by_key(|&k| &layout.members[k].id);
-        let node = |(k, m): (usize, &super::Member)| ShardMember {
+        by_name.sort_by_key(|&node| &layout.members[node].id);
+        let member = |(node, m): (usize, &super::Member)| ShardMember {
             master: m.master,
             slots: m.owned(),
-            original_owner: k,
+            original_owner: node,
             is_promotable: !m.no_failover && !m.failing,
             rank: 0,
         };
-        let mut nodes: Vec<ShardMember> = layout.members.iter().enumerate().map(node).collect();
-        for (rank, &k) in by_name.iter().enumerate() {
-            nodes[k].rank = rank;
+        let mut nodes: Vec<ShardMember> = layout.members.iter().enumerate().map(member).collect();
+        for (rank, &node) in by_name.iter().enumerate() {
+            nodes[node].rank = rank;
         }
         let mut replicas = vec![Vec::new(); nodes.len()];
-        for (k, n) in nodes.iter().enumerate() {
-            if let Some(m) = n.master {
-                replicas[m].push(k);
+        for (node, member) in nodes.iter().enumerate() {
+            if let Some(master) = member.master {
+                replicas[master].push(node);
             }
         }
         let mut shards = Shards { nodes, replicas, voters: 0, without_replica: 0 };
@@ -95,30 +95,38 @@ impl Shards {
     pub fn len(&self) -> usize {
         self.nodes.len()
     }
-    pub fn master(&self, k: usize) -> Option<usize> {
-        self.nodes[k].master
+
+    pub fn master(&self, node: usize) -> Option<usize> {
+        self.nodes[node].master
     }
-    pub fn slots(&self, k: usize) -> u32 {
-        self.nodes[k].slots
+
+    pub fn slots(&self, node: usize) -> u32 {
+        self.nodes[node].slots
     }
+
     pub fn replicas(&self, master: usize) -> &[usize] {
         &self.replicas[master]
     }
+
     /// Returns the masters with slots, which are the voters.
     pub fn voters(&self) -> impl Iterator<Item = usize> + '_ {
-        (0..self.nodes.len()).filter(|&k| self.is_voter(k))
+        (0..self.nodes.len()).filter(|&node| self.is_voter(node))
     }
-    pub fn is_voter(&self, k: usize) -> bool {
-        self.nodes[k].master.is_none() && self.nodes[k].slots > 0
+
+    pub fn is_voter(&self, node: usize) -> bool {
+        self.nodes[node].master.is_none() && self.nodes[node].slots > 0
     }
+
     /// Returns the number of voters.
     pub fn voter_count(&self) -> u32 {
         self.voters
     }
+
     /// Returns the number of votes needed to win an election.
     pub fn votes_needed(&self) -> u32 {
         majority(self.voters)
     }
+
     /// Returns the master's first surviving replica that is eligible for promotion, if any.
     pub fn promotable_replica(&self, master: usize, gone: impl Fn(usize) -> bool) -> Option<usize> {
         self.replicas[master].iter().copied().find(|&r| !gone(r) && self.nodes[r].is_promotable)
@@ -128,12 +136,12 @@ impl Shards {
     ///
     /// redis: cluster.c clusterUpdateState, clusterHandleSlaveFailover @7.0.15
     pub fn summarise_loss(&self, lost: &BTreeSet<usize>) -> LossSummary {
-        let gone = |k: usize| lost.contains(&k);
+        let gone = |node: usize| lost.contains(&node);
         let mut masters = 0;
         let mut slots = 0;
         let mut orphaned = 0;
         let mut orphans = 0;
-        for &m in lost.iter().filter(|&&k| self.is_voter(k)) {
+        for &m in lost.iter().filter(|&&node| self.is_voter(node)) {
             masters += 1;
             slots += self.slots(m);
             if self.promotable_replica(m, gone).is_none() {
@@ -163,8 +171,9 @@ impl Shards {
     /// Returns the number of masters left without a replica once these nodes are lost and the
     /// failovers have completed.
     fn without_replica_after(&self, lost: &BTreeSet<usize>) -> u32 {
-        let mut touched: Vec<usize> = lost.iter().map(|&k| self.master(k).unwrap_or(k)).collect();
-        touched.extend(lost.iter().copied().filter(|&k| self.master(k).is_some()));
+        let mut touched: Vec<usize> =
+            lost.iter().map(|&node| self.master(node).unwrap_or(node)).collect();
+        touched.extend(lost.iter().copied().filter(|&node| self.master(node).is_some()));
         touched.sort();
         touched.dedup();
         touched.retain(|&m| self.is_voter(m));
@@ -181,39 +190,41 @@ impl Shards {
     ///
     /// redis: cluster.c clusterFailoverReplaceYourMaster, clusterHandleSlaveMigration @7.0.15
     pub fn recovered(&self, lost: &BTreeSet<usize>) -> Shards {
-        let gone = |k: usize| lost.contains(&k);
+        let gone = |node: usize| lost.contains(&node);
         let mut after = self.clone();
         for &m in lost.iter().filter(|&&m| self.is_voter(m)) {
             if let Some(heir) = self.promotable_replica(m, gone) {
                 after.promote(heir);
             }
         }
-        let alive =
-            |after: &Shards, m: usize| after.replicas[m].iter().filter(|&&r| !gone(r)).count();
-        for m in after.voters().filter(|&m| !gone(m)).collect::<Vec<_>>() {
-            // Replica migration: an orphaned master takes a replica from the master with the most
-            // healthy replicas, provided that the donor has at least two.
-            if after.replicas[m].is_empty() || alive(&after, m) > 0 {
-                continue;
-            }
-            let richest = after.voters().filter(|&k| !gone(k)).max_by_key(|&k| alive(&after, k));
-            if let Some(rich) = richest.filter(|&k| alive(&after, k) >= 2) {
-                let spare = after.replicas[rich].iter().copied().filter(|&r| !gone(r));
-                let mover = spare.min_by_key(|&r| after.nodes[r].rank);
-                if let Some(r) = mover {
-                    after.set_master(r, Some(m));
-                }
+        for master in after.voters().filter(|&master| !gone(master)).collect::<Vec<_>>() {
+            let replicas = after.replicas(master);
+            let is_orphaned = !replicas.is_empty() && replicas.iter().all(|&replica| gone(replica));
+            if is_orphaned && let Some(spare) = after.spare_replica(lost) {
+                after.set_master(spare, Some(master));
             }
         }
         after.recount();
         after
     }
 
+    /// Returns the replica that migrates next. It leaves the master with the most surviving
+    /// replicas, provided that this master has at least two.
+    fn spare_replica(&self, lost: &BTreeSet<usize>) -> Option<usize> {
+        let survives = |node: &usize| !lost.contains(node);
+        let survivors = |master: usize| self.replicas[master].iter().copied().filter(survives);
+        let donor = self.voters().filter(survives).max_by_key(|&node| survivors(node).count())?;
+        if survivors(donor).count() < 2 {
+            return None;
+        }
+        survivors(donor).min_by_key(|&replica| self.nodes[replica].rank)
+    }
+
     /// Swaps the roles of a replica and its master.
     pub fn promote(&mut self, replica: usize) {
         let Some(master) = self.nodes[replica].master else { return };
-        for k in std::mem::take(&mut self.replicas[master]).into_iter().chain([master]) {
-            self.set_master(k, (k != replica).then_some(replica));
+        for node in std::mem::take(&mut self.replicas[master]).into_iter().chain([master]) {
+            self.set_master(node, (node != replica).then_some(replica));
         }
         let old = self.nodes[master];
         let new = self.nodes[replica];
@@ -223,9 +234,11 @@ impl Shards {
         self.nodes[master].original_owner = new.original_owner;
     }
 
-    /// Returns whether node `k` is a master with neither slots nor replicas.
-    pub fn is_idle(&self, k: usize) -> bool {
-        self.nodes[k].master.is_none() && self.nodes[k].slots == 0 && self.replicas[k].is_empty()
+    /// Returns whether `node` is a master with neither slots nor replicas.
+    pub fn is_idle(&self, node: usize) -> bool {
+        self.nodes[node].master.is_none()
+            && self.nodes[node].slots == 0
+            && self.replicas[node].is_empty()
     }
 
     /// Makes `node` a replica of `master`, or a master without slots if `master` is `None`.
@@ -280,11 +293,11 @@ pub(super) mod tests {
         prop::collection::vec(shard, 1..7).prop_map(|shards| {
             let mut members = Vec::new();
             let mut add = |host: usize, master, slots, no_failover| {
-                let k = members.len();
+                let node = members.len();
                 members.push(Member {
                     // Scramble the ids so that they do not sort in node order.
-                    id: format!("{:040x}", k * 7 % 31),
-                    addr: format!("10.0.0.{}:7000", k + 1),
+                    id: format!("{:040x}", node * 7 % 31),
+                    addr: format!("10.0.0.{}:7000", node + 1),
                     master,
                     slots,
                     no_failover,
@@ -296,7 +309,7 @@ pub(super) mod tests {
                     hostname: String::new(),
                     tls: false,
                 });
-                k
+                node
             };
             let owners = shards.iter().skip(1).filter(|(.., owns)| *owns).count() + 1;
             let mut cuts = (0..=owners)
@@ -321,7 +334,7 @@ pub(super) mod tests {
     fn plainly(layout: &Layout, lost: &BTreeSet<usize>) -> LossSummary {
         let voters: Vec<usize> = layout.voters().collect();
         let needed = majority(voters.len());
-        let gone = |k: &usize| lost.contains(k);
+        let gone = |node: &usize| lost.contains(node);
         let left = |m: usize| layout.replicas(m).filter(|r| !gone(r)).count();
         let masters: Vec<usize> = voters.iter().copied().filter(gone).collect();
         let votes = voters.len() - masters.len();
@@ -347,7 +360,7 @@ pub(super) mod tests {
 
         #[test]
         fn a_loss_is_counted_from_its_own_shards(l in layouts(), lost in prop::collection::btree_set(0..28usize, 0..6)) {
-            let lost: BTreeSet<usize> = lost.into_iter().filter(|&k| k < l.members.len()).collect();
+            let lost: BTreeSet<usize> = lost.into_iter().filter(|&node| node < l.members.len()).collect();
             let shards = Shards::of(&l);
             prop_assert_eq!(shards.summarise_loss(&lost), plainly(&l, &lost));
             // The results also agree after replicas have replaced the lost masters.

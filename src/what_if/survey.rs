@@ -25,9 +25,22 @@ pub struct Case {
     /// For a pair of units, the effect of losing them one at a time, with time to recover in
     /// between, in whichever order is worse.
     pub staggered: Option<Class>,
+    units: LostUnits,
+    /// The position of its [`LossGroup`], if it needs a simulation.
+    group: Option<u32>,
+}
+
+/// Positions in [`Survey::units`].
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+struct LostUnits {
     first: u32,
     second: Option<u32>,
-    group: Option<u32>,
+}
+
+impl LostUnits {
+    fn single(first: u32) -> LostUnits {
+        LostUnits { first, second: None }
+    }
 }
 
 /// A class of equivalent losses (see the module documentation). Only its first member is simulated.
@@ -41,10 +54,11 @@ struct LossGroup {
 impl Case {
     /// Returns the index of the first lost unit in [`Survey::units`].
     pub fn first(&self) -> usize {
-        self.first as usize
+        self.units.first as usize
     }
+
     pub fn second(&self) -> Option<usize> {
-        self.second.map(|b| b as usize)
+        self.units.second.map(|b| b as usize)
     }
 }
 
@@ -72,7 +86,7 @@ pub struct Survey<'a> {
     unplaced: BTreeSet<usize>,
     groups: Vec<LossGroup>,
     /// Why cases are fatal that the layout would survive, by their units.
-    objections: BTreeMap<(u32, Option<u32>), Objection>,
+    objections: BTreeMap<LostUnits, Objection>,
     /// Number of unit pairs left unchecked because the job was cancelled.
     untried: u64,
 }
@@ -81,9 +95,15 @@ pub struct Survey<'a> {
 /// eight million pairs, which take more than a gigabyte of memory.
 pub const MOST_NODES: usize = 4_000;
 
-/// The properties that determine how the cluster handles a failure: each lost master's number of
-/// surviving replicas, and the number of spare votes, capped at [`MANY_VOTES`].
-type EquivalenceKey = (Vec<usize>, u32);
+/// The properties that determine how the cluster handles a failure.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+struct EquivalenceKey {
+    /// The number of surviving replicas of each lost master, in ascending order.
+    replicas_left: Vec<usize>,
+    /// At most [`MANY_VOTES`].
+    spare_votes: u32,
+}
+
 /// Cap on the number of spare votes (surviving votes beyond a majority). Any more make no
 /// difference to the outcome.
 pub(super) const MANY_VOTES: u32 = 3;
@@ -110,7 +130,7 @@ impl<'a> Survey<'a> {
             untried: 0,
         };
         let lost_now = (0..survey.units.len() as u32).filter(|&a| !survey.is_gone(a as usize));
-        survey.singles = lost_now.map(|a| survey.judge_case(a, None, None)).collect();
+        survey.singles = lost_now.map(|a| survey.judge_case(LostUnits::single(a), None)).collect();
         // A small cluster is surveyed in milliseconds, so don't check for cancellation.
         let goes_on = || layout.members.len() <= SMALL || observer.goes_on();
         let with_doubles = with_doubles && layout.members.len() <= MOST_NODES;
@@ -134,9 +154,9 @@ impl<'a> Survey<'a> {
         of_kind.into_values().map(|n| n * (n - 1) / 2).sum()
     }
 
-    fn judge_case(&self, first: u32, second: Option<u32>, staggered: Option<Class>) -> Case {
-        let summary = self.shards.summarise_loss(&self.down_nodes(first, second));
-        Case { summary, staggered, first, second, group: None }
+    fn judge_case(&self, units: LostUnits, staggered: Option<Class>) -> Case {
+        let summary = self.shards.summarise_loss(&self.down_nodes(units));
+        Case { summary, staggered, units, group: None }
     }
 
     /// Returns whether all nodes of a unit are already down.
@@ -145,8 +165,8 @@ impl<'a> Survey<'a> {
     }
 
     /// Returns the nodes of these units, and the nodes that were already down.
-    fn down_nodes(&self, first: u32, second: Option<u32>) -> BTreeSet<usize> {
-        let units = [Some(first), second].into_iter().flatten();
+    fn down_nodes(&self, units: LostUnits) -> BTreeSet<usize> {
+        let units = [Some(units.first), units.second].into_iter().flatten();
         units
             .flat_map(|u| &self.units[u as usize].nodes)
             .chain(&self.already_down)
@@ -162,7 +182,7 @@ impl<'a> Survey<'a> {
             if !goes_on() {
                 return None;
             }
-            let end = Aftermath::new(&self.shards, self.down_nodes(a as u32, None));
+            let end = Aftermath::new(&self.shards, self.down_nodes(LostUnits::single(a as u32)));
             let mut classes = Vec::with_capacity(units.len());
             for (b, unit) in units.iter().enumerate() {
                 let is_pair = !gone[a] && !gone[b] && are_two(&units[a], unit, &self.unplaced);
@@ -175,7 +195,8 @@ impl<'a> Survey<'a> {
         }
         let pair = |a: usize, b: usize| {
             let staggered = in_turn[a][b]?.max(in_turn[b][a]?);
-            Some(self.judge_case(a as u32, Some(b as u32), Some(staggered)))
+            let lost = LostUnits { first: a as u32, second: Some(b as u32) };
+            Some(self.judge_case(lost, Some(staggered)))
         };
         let cases = par_filter_map(units.len(), |a| {
             goes_on().then(|| (a + 1..units.len()).filter_map(|b| pair(a, b)).collect::<Vec<_>>())
@@ -196,13 +217,13 @@ impl<'a> Survey<'a> {
             if case.summary.class != Class::Degraded {
                 continue;
             }
-            let lost = self.down_nodes(case.first, case.second);
-            let like = equivalence_key(&self.shards, &lost);
-            let kind = *known.entry(like).or_insert_with(|| {
+            let lost = self.down_nodes(case.units);
+            let key = equivalence_key(&self.shards, &lost);
+            let group = *known.entry(key).or_insert_with(|| {
                 self.groups.push(LossGroup { lost, outages: Outages::default() });
                 self.groups.len() as u32 - 1
             });
-            case.group = Some(kind);
+            case.group = Some(group);
         }
         doubles.truncate(usize::saturating_sub(sorted, singles.len()));
         self.singles = singles;
@@ -217,23 +238,22 @@ impl<'a> Survey<'a> {
         let mut objections = BTreeMap::new();
         for cases in [&self.singles, &self.doubles] {
             let survived = cases.iter().filter(|case| case.summary.class != Class::Fatal);
-            let lost = |case: &Case| self.down_nodes(case.first, case.second);
+            let lost = |case: &Case| self.down_nodes(case.units);
             examiner.try_losses(survived.clone().map(lost), workers);
             for case in survived {
                 let objection = examiner.objection(&lost(case));
-                objections.extend(objection.map(|it| ((case.first, case.second), it)));
+                objections.extend(objection.map(|it| (case.units, it)));
             }
         }
         for case in self.singles.iter_mut().chain(&mut self.doubles) {
-            if objections.contains_key(&(case.first, case.second)) {
+            if objections.contains_key(&case.units) {
                 case.summary.class = Class::Fatal;
                 case.summary.stranded = case.summary.slots;
                 case.group = None;
             }
-            let is_fatal_alone = |unit: u32| objections.contains_key(&(unit, None));
-            if case
-                .second
-                .is_some_and(|second| is_fatal_alone(case.first) || is_fatal_alone(second))
+            let is_fatal_alone = |unit: u32| objections.contains_key(&LostUnits::single(unit));
+            if let LostUnits { first, second: Some(second) } = case.units
+                && (is_fatal_alone(first) || is_fatal_alone(second))
             {
                 case.staggered = Some(Class::Fatal);
             }
@@ -243,7 +263,7 @@ impl<'a> Survey<'a> {
 
     /// Returns why a case is fatal, if the layout would survive it.
     pub(crate) fn objection(&self, case: &Case) -> Option<&Objection> {
-        self.objections.get(&(case.first, case.second))
+        self.objections.get(&case.units)
     }
 
     /// Returns the number of simulations that [`Survey::simulate`] will run.
@@ -264,10 +284,10 @@ impl<'a> Survey<'a> {
     ) -> Result<(), Error> {
         observer.expects(self.simulations(trials));
         let losses: Vec<BTreeSet<usize>> =
-            self.groups.iter().map(|kind| kind.lost.clone()).collect();
+            self.groups.iter().map(|group| group.lost.clone()).collect();
         let known = outages(self.layout, &self.shards, &losses, timeout_ms, trials, observer)?;
-        for (kind, outages) in self.groups.iter_mut().zip(known) {
-            kind.outages = outages;
+        for (group, outages) in self.groups.iter_mut().zip(known) {
+            group.outages = outages;
         }
         Ok(())
     }
@@ -312,7 +332,8 @@ impl<'a> Survey<'a> {
             let lost = with_dead(now.get(&(unit.kind, unit.name.as_str())).unwrap_or(&unit));
             if shards.summarise_loss(&lost).class != Class::Fatal {
                 fixed += 1;
-                kinds.entry(equivalence_key(&shards, &lost)).or_insert((0, lost)).0 += 1;
+                let (count, _) = kinds.entry(equivalence_key(&shards, &lost)).or_insert((0, lost));
+                *count += 1;
             }
         }
         let (members, losses): (Vec<usize>, Vec<BTreeSet<usize>>) = kinds.into_values().unzip();
@@ -340,8 +361,7 @@ impl<'a> Survey<'a> {
 
     /// Returns the effect of this case on the cluster, with the reason.
     pub fn verdict(&self, case: &Case) -> Verdict {
-        let mut result =
-            verdict(self.layout, &self.shards, &self.down_nodes(case.first, case.second));
+        let mut result = verdict(self.layout, &self.shards, &self.down_nodes(case.units));
         result.staggered = case.staggered;
         if let Some(objection) = self.objection(case) {
             result.class = case.summary.class;
@@ -358,7 +378,7 @@ impl<'a> Survey<'a> {
         if let Some(objection) = self.objection(case) {
             return ClassReason::same(objection.describe());
         }
-        reason(self.layout, &self.shards, &self.down_nodes(case.first, case.second))
+        reason(self.layout, &self.shards, &self.down_nodes(case.units))
     }
 
     /// If this case is fatal, returns its nodes that are only assumed to run on the failed hosts.
@@ -419,7 +439,8 @@ fn equivalence_key(shards: &Shards, lost: &BTreeSet<usize>) -> EquivalenceKey {
         lost.iter().copied().filter(|&k| shards.is_voter(k)).map(left).collect();
     replicas_left.sort();
     let summary = shards.summarise_loss(lost);
-    (replicas_left, summary.votes.saturating_sub(summary.needed).min(MANY_VOTES))
+    let spare_votes = summary.votes.saturating_sub(summary.needed).min(MANY_VOTES);
+    EquivalenceKey { replicas_left, spare_votes }
 }
 
 #[cfg(test)]
@@ -432,7 +453,7 @@ mod tests {
     use super::super::extract::extracts;
     use super::super::layout::tests::ring;
     use super::super::shards::tests::layouts;
-    use super::super::trial::Base;
+    use super::super::trial::{Base, ReplicaMigration};
     use super::*;
 
     /// An observer that stops the job after a given number of simulations.
@@ -504,17 +525,19 @@ mod tests {
             s.simulate(1000, 1, &Counter(AtomicU64::new(0), u64::MAX)).unwrap();
             // Disable replica migration, because the survey's rules ignore it.
             let formed = |l: &Layout| {
-                Base::new_cancellable(l, 1000, seed, false, &|| true).unwrap().unwrap()
+                Base::new_cancellable(l, 1000, seed, ReplicaMigration::Off, &|| true)
+                    .unwrap()
+                    .unwrap()
             };
             let whole = formed(&l);
             let losses: Vec<BTreeSet<usize>> =
-                s.singles.iter().map(|c| s.down_nodes(c.first, c.second)).collect();
+                s.singles.iter().map(|c| s.down_nodes(c.units)).collect();
             for part in extracts(&l, &s.shards, &losses) {
                 let base = formed(&part.layout);
-                for (k, lost) in &part.losses {
-                    let c = &s.singles[*k];
+                for loss in &part.losses {
+                    let c = &s.singles[loss.position];
                     let survives = c.summary.class != Class::Fatal;
-                    let ends = [whole.outage(&losses[*k]), base.outage(lost)];
+                    let ends = [whole.outage(&losses[loss.position]), base.outage(&loss.nodes)];
                     assert_eq!(
                         ends.map(|ms| ms.is_some()),
                         [survives; 2],

@@ -4,11 +4,11 @@ use std::sync::atomic::{AtomicUsize, Ordering::Relaxed};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::{collections::BTreeSet, net::Ipv4Addr};
 
+use super::extract::{Extract, extracts};
 use super::outages::{Downtime, Outages};
-use super::{extract::extracts, layout::Layout, shards::Shards, survey::Observer};
+use super::{layout::Layout, shards::Shards, survey::Observer};
 use crate::base::{Dur, Error, SimTime, error};
 use crate::lab::parallel::{par_map, try_par_map};
-
 use crate::params::Config;
 use crate::redis::rules::Rules;
 use crate::service::{Account, Service};
@@ -22,6 +22,12 @@ use crate::world::{FORMATION_LIMIT, World, net::NetModel};
 pub struct Base {
     world: World,
     timeout: Dur,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum ReplicaMigration {
+    On,
+    Off,
 }
 
 /// Number of events to simulate between checks for cancellation.
@@ -66,16 +72,17 @@ impl Base {
     /// # Errors
     /// Fails if the cluster does not form, which should not happen with a valid layout.
     pub fn new(layout: &Layout, node_timeout_ms: u64, seed: u64) -> Result<Base, String> {
-        let base = Base::new_cancellable(layout, node_timeout_ms, seed, true, &|| true)?;
+        let base =
+            Base::new_cancellable(layout, node_timeout_ms, seed, ReplicaMigration::On, &|| true)?;
         Ok(base.expect("nothing cancels it"))
     }
 
-    /// Like [`Base::new`], but stops if `wanted` returns false. `moves` enables replica migration.
+    /// Like [`Base::new`], but stops if `wanted` returns false.
     pub(super) fn new_cancellable(
         layout: &Layout,
         node_timeout_ms: u64,
         seed: u64,
-        moves: bool,
+        migration: ReplicaMigration,
         wanted: &dyn Fn() -> bool,
     ) -> Result<Option<Base>, Error> {
         if !wanted() {
@@ -83,7 +90,8 @@ impl Base {
         }
         let mut plan = plan(layout, node_timeout_ms);
         for node in &mut plan.nodes {
-            Arc::make_mut(&mut node.conf).cluster_allow_replica_migration &= moves;
+            Arc::make_mut(&mut node.conf).cluster_allow_replica_migration &=
+                migration == ReplicaMigration::On;
         }
         let mut world = World::new(Arc::new(plan), seed, Level::Headline);
         while world.formed_at.is_none() {
@@ -171,48 +179,77 @@ pub(super) fn outages(
     trials: u64,
     observer: &impl Observer,
 ) -> Result<Vec<Outages>, Error> {
-    let known: Mutex<Vec<Vec<Downtime>>> = Mutex::new(vec![Vec::new(); losses.len()]);
-    let wanted = || observer.goes_on();
-    let lose = |base: Base, k: usize, lost: &BTreeSet<usize>| {
-        if let Some(outage) = base.simulate_loss(lost, &wanted) {
-            known.lock().unwrap_or_else(PoisonError::into_inner)[k].push(outage);
-            observer.one_more();
+    let downtimes = Mutex::new(vec![Vec::new(); losses.len()]);
+    let job = Trials { node_timeout_ms, count: trials, observer, downtimes };
+    if layout.members.len() > SMALL {
+        for extract in extracts(layout, shards, losses) {
+            job.run_on_extract(&extract)?;
         }
-    };
-    if layout.members.len() <= SMALL {
-        let trials = if losses.is_empty() { 0 } else { trials };
-        try_par_map(trials as usize, |i| -> Result<(), Error> {
-            let base = Base::new_cancellable(layout, node_timeout_ms, i as u64 + 1, true, &wanted)?;
-            let Some(base) = base else { return Ok(()) };
-            for (k, lost) in losses.iter().enumerate() {
-                lose(base.clone(), k, lost);
+    } else if !losses.is_empty() {
+        job.run_in_full(layout, losses)?;
+    }
+    let downtimes = job.downtimes.into_inner().unwrap_or_else(PoisonError::into_inner);
+    Ok(downtimes.iter().map(|trials| Outages::of(trials)).collect())
+}
+
+struct Trials<'a> {
+    node_timeout_ms: u64,
+    /// The number of trials for each loss.
+    count: u64,
+    observer: &'a dyn Observer,
+    /// The results so far, by the position of their loss.
+    downtimes: Mutex<Vec<Vec<Downtime>>>,
+}
+
+impl Trials<'_> {
+    fn run_in_full(&self, layout: &Layout, losses: &[BTreeSet<usize>]) -> Result<(), Error> {
+        try_par_map(self.count as usize, |trial| -> Result<(), Error> {
+            if let Some(base) = self.form(layout, trial as u64 + 1, ReplicaMigration::On)? {
+                for (position, lost) in losses.iter().enumerate() {
+                    self.simulate(base.clone(), position, lost);
+                }
             }
             Ok(())
         })?;
-    } else {
-        for part in extracts(layout, shards, losses).iter().filter(|part| !part.losses.is_empty()) {
-            for first in (0..trials).step_by(TRIALS_PER_CLUSTER as usize) {
-                let seed = first / TRIALS_PER_CLUSTER + 1;
-                let base =
-                    Base::new_cancellable(&part.layout, node_timeout_ms, seed, false, &wanted)?;
-                let Some(base) = base else { break };
-                let futures = 0..(trials - first).min(TRIALS_PER_CLUSTER);
-                let all: Vec<_> =
-                    futures.flat_map(|i| part.losses.iter().map(move |l| (i, l))).collect();
-                let at_once =
-                    (MAX_NODE_PAIRS / part.layout.members.len().pow(2)).clamp(1, all.len());
-                // Each job simulates one loss at a time, which limits the memory in use.
-                let next = AtomicUsize::new(0);
-                par_map(at_once, |_| {
-                    while let Some(&(i, (k, lost))) = all.get(next.fetch_add(1, Relaxed)) {
-                        lose(base.branch(i), *k, lost);
-                    }
-                });
+        Ok(())
+    }
+
+    fn run_on_extract(&self, Extract { layout, losses }: &Extract) -> Result<(), Error> {
+        for first in (0..self.count).step_by(TRIALS_PER_CLUSTER as usize) {
+            let seed = first / TRIALS_PER_CLUSTER + 1;
+            let Some(base) = self.form(layout, seed, ReplicaMigration::Off)? else { break };
+            let mut jobs = Vec::new();
+            for branch in 0..(self.count - first).min(TRIALS_PER_CLUSTER) {
+                jobs.extend(losses.iter().map(|loss| (branch, loss)));
             }
+            // Each worker simulates one loss at a time, which limits the memory in use.
+            let workers = (MAX_NODE_PAIRS / layout.members.len().pow(2)).clamp(1, jobs.len());
+            let next = AtomicUsize::new(0);
+            par_map(workers, |_| {
+                while let Some(&(branch, loss)) = jobs.get(next.fetch_add(1, Relaxed)) {
+                    self.simulate(base.branch(branch), loss.position, &loss.nodes);
+                }
+            });
+        }
+        Ok(())
+    }
+
+    fn form(
+        &self,
+        layout: &Layout,
+        seed: u64,
+        migration: ReplicaMigration,
+    ) -> Result<Option<Base>, Error> {
+        let wanted = || self.observer.goes_on();
+        Base::new_cancellable(layout, self.node_timeout_ms, seed, migration, &wanted)
+    }
+
+    fn simulate(&self, base: Base, position: usize, lost: &BTreeSet<usize>) {
+        if let Some(downtime) = base.simulate_loss(lost, &|| self.observer.goes_on()) {
+            self.downtimes.lock().unwrap_or_else(PoisonError::into_inner)[position].push(downtime);
+            self.observer.one_more();
         }
     }
-    let known = known.into_inner().unwrap_or_else(PoisonError::into_inner);
-    Ok(known.iter().map(|trials| Outages::of(trials)).collect())
 }
 
 #[cfg(test)]
