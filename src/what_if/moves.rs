@@ -98,12 +98,37 @@ fn drop_unnecessary(start: &Exposure, mut moves: Vec<Move>) -> Vec<Move> {
     moves
 }
 
-/// The cost to minimise. The search ends when the first component reaches 0.
-pub(super) type SearchCost = (usize, u64);
+/// The cost to minimise. The search ends when no loss is fatal.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) struct SearchCost {
+    /// The number of nodes, hosts, racks and zones whose loss is fatal.
+    pub fatal: usize,
+    /// The number of slots that would stay without a master, summed over these losses.
+    pub stranded: u64,
+}
+
 /// A callback that receives a set of moves and the resulting cost, and returns whether to continue.
 pub(super) type CandidateVisitor<'a, M> = &'a mut dyn FnMut(&[M], SearchCost) -> bool;
+
 /// The reduction in each component of [`SearchCost`].
-type CostReduction = (i64, i64);
+#[derive(Clone, Copy, Default, PartialEq, PartialOrd)]
+struct Gain {
+    fatal: i64,
+    stranded: i64,
+}
+
+impl Gain {
+    fn between(before: SearchCost, after: SearchCost) -> Gain {
+        Gain {
+            fatal: before.fatal as i64 - after.fatal as i64,
+            stranded: before.stranded as i64 - after.stranded as i64,
+        }
+    }
+
+    fn times(self, factor: usize) -> Gain {
+        Gain { fatal: self.fatal * factor as i64, stranded: self.stranded * factor as i64 }
+    }
+}
 
 /// A problem that [`greedy`] can solve: a state with a cost, and moves that may reduce it.
 pub(super) trait SearchProblem {
@@ -114,31 +139,28 @@ pub(super) trait SearchProblem {
 }
 
 /// Repeatedly applies the candidate with the largest cost reduction per move, taking the first in a
-/// tie. Stops when the first cost component is 0, no candidate reduces the cost, at least `most`
+/// tie. Stops when no loss is fatal any more, no candidate reduces the cost, at least `most`
 /// moves have been applied, or `wanted` returns false. Returns the applied moves.
 pub(super) fn greedy<P: SearchProblem>(
-    puzzle: &mut P,
+    problem: &mut P,
     most: usize,
     wanted: &dyn Fn() -> bool,
 ) -> Vec<P::Move> {
     let mut done = Vec::new();
     while done.len() < most && wanted() {
-        let now = puzzle.cost();
-        if now.0 == 0 {
+        let now = problem.cost();
+        if now.fatal == 0 {
             break;
         }
-        let mut best: Option<(CostReduction, Vec<P::Move>)> = None;
-        puzzle.candidates(&mut |moves, new_cost| {
-            let reduction = (now.0 as i64 - new_cost.0 as i64, now.1 as i64 - new_cost.1 as i64);
-            let n = moves.len() as i64;
-            // Compare the reductions per command: `reduction / n > b / m` is the same as
-            // `reduction * m > b * n`.
-            let better = best.as_ref().is_none_or(|(b, with)| {
-                let m = with.len() as i64;
-                (reduction.0 * m, reduction.1 * m) > (b.0 * n, b.1 * n)
+        let mut best: Option<(Gain, Vec<P::Move>)> = None;
+        problem.candidates(&mut |moves, new_cost| {
+            let gain = Gain::between(now, new_cost);
+            // Cross-multiplying compares the gains per move without a division.
+            let is_best = best.as_ref().is_none_or(|(best_gain, best_moves)| {
+                gain.times(best_moves.len()) > best_gain.times(moves.len())
             });
-            if reduction > (0, 0) && better {
-                best = Some((reduction, moves.to_vec()));
+            if gain > Gain::default() && is_best {
+                best = Some((gain, moves.to_vec()));
             }
             wanted()
         });
@@ -147,7 +169,7 @@ pub(super) fn greedy<P: SearchProblem>(
             break;
         }
         for m in &moves {
-            puzzle.apply(m);
+            problem.apply(m);
         }
         done.extend(moves);
     }
@@ -193,7 +215,7 @@ impl Exposure {
         let units = vec![UnitCounts::default(); units.len()];
         let mut exposure = Exposure { shards, units_of_node, down, units, fatal: 0, stranded: 0 };
         for m in exposure.shards.voters().collect::<Vec<_>>() {
-            exposure.count_master(m, true);
+            exposure.add_master(m);
         }
         exposure
     }
@@ -208,12 +230,19 @@ impl Exposure {
         (counts.masters > 0 && (no_majority || counts.orphans > 0)).then_some(slots as u64)
     }
 
+    fn add_master(&mut self, master: usize) {
+        self.count_master(master, 1);
+    }
+
+    fn remove_master(&mut self, master: usize) {
+        self.count_master(master, -1);
+    }
+
     /// Adds a master to the counts of all units that contain it, or removes it from them.
-    fn count_master(&mut self, master: usize, is_added: bool) {
+    fn count_master(&mut self, master: usize, sign: i64) {
         if !self.shards.is_voter(master) {
             return;
         }
-        let sign = if is_added { 1 } else { -1 };
         let slots = i64::from(self.shards.slots(master));
         for i in 0..self.units_of_node[master].len() {
             let unit = self.units_of_node[master][i];
@@ -252,9 +281,9 @@ impl Exposure {
         let master = self.shards.master(change.node);
         match (change.deed, master) {
             (Deed::Failover, Some(master)) => {
-                self.count_master(master, false);
+                self.remove_master(master);
                 self.shards.promote(change.node);
-                self.count_master(change.node, true);
+                self.add_master(change.node);
                 Some(UndoMove::Failover(master))
             }
             (Deed::Failover, None) => None,
@@ -269,17 +298,17 @@ impl Exposure {
     fn set_master(&mut self, node: usize, to: Option<usize>) {
         let both = [self.shards.master(node), to];
         for &m in both.iter().flatten() {
-            self.count_master(m, false);
+            self.remove_master(m);
         }
         self.shards.set_master(node, to);
         for &m in both.iter().flatten() {
-            self.count_master(m, true);
+            self.add_master(m);
         }
     }
 
     /// Returns the cost that the deployment would have after these moves. Undoes them before
     /// returning.
-    fn cost_after(&mut self, moves: &[Move]) -> (usize, u64) {
+    fn cost_after(&mut self, moves: &[Move]) -> SearchCost {
         let undo: SmallVec<[Option<UndoMove>; 2]> =
             moves.iter().map(|m| self.apply_undoably(m)).collect();
         let cost = self.cost();
@@ -318,10 +347,8 @@ enum UndoMove {
 impl SearchProblem for Exposure {
     type Move = Move;
 
-    /// Returns the number of nodes, hosts, racks and zones whose loss is fatal, and the number of
-    /// slots that would stay without a master, summed over these losses.
-    fn cost(&self) -> (usize, u64) {
-        (self.fatal, self.stranded)
+    fn cost(&self) -> SearchCost {
+        SearchCost { fatal: self.fatal, stranded: self.stranded }
     }
 
     /// Tries single commands first, then replica swaps in which one of the two replicas shares a
@@ -390,18 +417,19 @@ mod tests {
     use crate::base::fuzz;
 
     fn fatal(layout: &Layout) -> usize {
-        cost(layout).0
+        cost(layout).fatal
     }
 
     /// Recomputes `Exposure::cost` from scratch, by evaluating the failure of every node, host,
     /// rack and zone.
-    fn cost(layout: &Layout) -> (usize, u64) {
+    fn cost(layout: &Layout) -> SearchCost {
         let fatal = layout
             .units()
             .into_iter()
             .map(|u| judge(layout, &u.nodes))
             .filter(|v| v.class == Class::Fatal);
-        fatal.fold((0, 0), |(n, slots), v| (n + 1, slots + u64::from(v.stranded)))
+        let stranded = Vec::from_iter(fatal.map(|verdict| u64::from(verdict.stranded)));
+        SearchCost { fatal: stranded.len(), stranded: stranded.iter().sum() }
     }
 
     proptest! {
@@ -413,7 +441,7 @@ mod tests {
             let mut wrong = None;
             for _ in 0..3 {
                 prop_assert_eq!(exposure.cost(), cost(&l));
-                let mut best: Option<((usize, u64), Vec<Move>)> = None;
+                let mut best: Option<(SearchCost, Vec<Move>)> = None;
                 exposure.candidates(&mut |moves, then| {
                     let mut next = l.clone();
                     for m in moves {

@@ -8,7 +8,7 @@
 
 use std::collections::BTreeSet;
 
-use super::moves::{CandidateVisitor, SearchProblem, greedy};
+use super::moves::{CandidateVisitor, SearchCost, SearchProblem, greedy};
 use super::procedure::sentinel::procedure;
 use super::sentinels::{ASKED, Part, Process, Watch};
 use super::{Class, layout::Place};
@@ -79,11 +79,12 @@ impl SearchProblem for Watch {
 
     /// Counts the processes, hosts, racks and zones whose loss is fatal. Includes the state after a
     /// failover to each replica, so that the advice still holds after the first failover.
-    fn cost(&self) -> (usize, u64) {
+    fn cost(&self) -> SearchCost {
         // An ongoing outage is worse than any hypothetical one.
         let down = self.judge(&self.down()).class == Class::Fatal;
         let now = if down { self.units().len() } else { 0 };
-        (now + fatal_count(self) + after_failovers(self).iter().map(fatal_count).sum::<usize>(), 0)
+        let later: usize = after_failovers(self).iter().map(fatal_count).sum();
+        SearchCost { fatal: now + fatal_count(self) + later, stranded: 0 }
     }
 
     fn candidates(&mut self, each: CandidateVisitor<'_, Change>) {
@@ -93,6 +94,7 @@ impl SearchProblem for Watch {
             }
         }
     }
+
     fn apply(&mut self, change: &Change) {
         Change::apply(change, self);
     }
@@ -118,67 +120,72 @@ pub(crate) fn after_failovers(watch: &Watch) -> Vec<Watch> {
 /// Returns all single changes, easiest first. If none of them is sufficient, also returns pairs of
 /// changes.
 fn candidates(watch: &Watch) -> Vec<Vec<Change>> {
+    let singles = single_changes(watch);
+    let mut all = Vec::from_iter(singles.iter().map(|change| vec![change.clone()]));
+    if all.iter().all(|changes| with_changes(watch, changes).cost().fatal > 0) {
+        all.extend(pairs(watch, singles));
+    }
+    all
+}
+
+fn single_changes(watch: &Watch) -> Vec<Change> {
     let places = destinations(watch);
     let up = |part| {
         (0..watch.processes.len())
             .filter(move |&i| watch.processes[i].part == part && !watch.processes[i].down)
     };
-    let mut out: Vec<Vec<Change>> = Vec::new();
+    let mut out = Vec::new();
     if watch.processes.iter().any(|process| process.greets) {
-        out.push(vec![Change::Admit]);
+        out.push(Change::Admit);
     }
     if watch.processes.iter().any(Process::is_dead_sentinel) {
-        out.push(vec![Change::Forget]);
+        out.push(Change::Forget);
     }
     for (i, process) in watch.processes.iter().enumerate() {
         if process.part != Part::Sentinel && process.down {
-            out.push(vec![Change::Start(i)]);
+            out.push(Change::Start(i));
         }
     }
     let majority =
         watch.processes.iter().filter(|process| process.part == Part::Sentinel).count() / 2 + 1;
     if watch.quorum > majority {
-        out.push(vec![Change::Quorum(majority)]);
+        out.push(Change::Quorum(majority));
     }
-    out.extend(
-        up(Part::Replica)
-            .filter(|&i| watch.processes[i].priority == 0)
-            .map(|i| vec![Change::Allow(i)]),
-    );
+    out.extend(up(Part::Replica).filter(|&i| watch.processes[i].priority == 0).map(Change::Allow));
     let heirs = up(Part::Replica).filter(|&i| watch.is_promotable(i));
-    out.extend(heirs.map(|i| vec![Change::Failover(i)]));
+    out.extend(heirs.map(Change::Failover));
     for part in [Part::Sentinel, Part::Replica] {
         for i in up(part).filter(|&i| watch.processes[i].maybe.is_empty()) {
             let elsewhere = places.iter().filter(|at| at.host != watch.processes[i].host);
-            out.extend(elsewhere.map(|at| vec![Change::Go(i, at.clone())]));
+            out.extend(elsewhere.map(|at| Change::Go(i, at.clone())));
         }
     }
     for part in [Part::Sentinel, Part::Replica] {
-        out.extend(places.iter().map(|at| vec![Change::Add(part, at.clone())]));
-    }
-    if out.iter().any(|changes| with_changes(watch, changes).cost().0 == 0) {
-        return out;
-    }
-    let alone: Vec<Change> =
-        out.iter().flatten().filter(|c| **c != Change::Forget).cloned().collect();
-    // Move a replica and make it the master.
-    out.extend(alone.iter().filter_map(|c| match c {
-        Change::Go(i, _)
-            if watch.processes[*i].part == Part::Replica && watch.processes[*i].priority > 0 =>
-        {
-            Some(vec![c.clone(), Change::Failover(*i)])
-        }
-        _ => None,
-    }));
-    for (i, a) in alone.iter().enumerate() {
-        out.extend(
-            alone[i + 1..]
-                .iter()
-                .filter(|b| !a.affects_same_process(b))
-                .map(|b| vec![a.clone(), b.clone()]),
-        );
+        out.extend(places.iter().map(|at| Change::Add(part, at.clone())));
     }
     out
+}
+
+fn pairs(watch: &Watch, mut singles: Vec<Change>) -> Vec<Vec<Change>> {
+    singles.retain(|change| *change != Change::Forget);
+    let mut pairs = Vec::new();
+    // Move a replica and make it the master.
+    for change in &singles {
+        if let Change::Go(moved, _) = *change
+            && watch.processes[moved].part == Part::Replica
+            && watch.processes[moved].priority > 0
+        {
+            pairs.push(vec![change.clone(), Change::Failover(moved)]);
+        }
+    }
+    for (i, first) in singles.iter().enumerate() {
+        for second in &singles[i + 1..] {
+            if !first.affects_same_process(second) {
+                pairs.push(vec![first.clone(), second.clone()]);
+            }
+        }
+    }
+    pairs
 }
 
 /// Returns the places to which a process can move, or where a new one can start.
@@ -325,7 +332,7 @@ mod tests {
     #[test]
     fn leaves_a_good_distribution() {
         let w = placed(SPREAD);
-        assert_eq!((w.cost().0, repair(&w, 5).0), (0, vec![]));
+        assert_eq!((w.cost().fatal, repair(&w, 5).0), (0, vec![]));
     }
 
     #[test]
@@ -333,7 +340,7 @@ mod tests {
         // 10.0.0.1 runs the master and two sentinels, including the one that was queried.
         let w = placed(&SPREAD.replace("asked c", "asked a"));
         let (changes, after) = repair(&w, 5);
-        assert!(w.cost().0 > 0 && after.cost().0 == 0, "{changes:?}");
+        assert!(w.cost().fatal > 0 && after.cost().fatal == 0, "{changes:?}");
         // A failover alone would only fix the problem until the next failover.
         let c = Place { host: "c".into(), ..Place::default() };
         assert_eq!(changes, [Change::Go(3, c)]);
@@ -348,7 +355,7 @@ mod tests {
     fn adds_a_host_if_there_is_only_one() {
         let w = placed("10.0.0.1 a\n10.0.0.2 a\n10.0.0.3 a\nasked a\n");
         let (changes, after) = repair(&w, 6);
-        assert_eq!(after.cost().0, 0, "{changes:?}");
+        assert_eq!(after.cost().fatal, 0, "{changes:?}");
         let told = commands(&w, &changes).join("\n");
         assert!(
             told.contains("# Start new sentinel 1 on ") && told.contains("on another host"),
