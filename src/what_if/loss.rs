@@ -169,6 +169,10 @@ pub(crate) struct ClassReason {
 }
 
 impl ClassReason {
+    pub(super) fn specific(specific: String) -> ClassReason {
+        ClassReason { general: String::new(), specific }
+    }
+
     pub fn same(text: String) -> ClassReason {
         ClassReason { general: text.clone(), specific: text }
     }
@@ -180,6 +184,14 @@ enum OrphanCause {
     /// `cluster-replica-no-failover`.
     Forbidden,
     AllCopiesFail,
+}
+
+/// What a loss does to the cluster.
+enum Effect {
+    NoMasterLost,
+    Failovers,
+    NoMajority,
+    Orphans(Orphans),
 }
 
 /// The failed masters that no replica can replace.
@@ -207,109 +219,120 @@ fn orphans(layout: &Layout, shards: &Shards, lost: &BTreeSet<usize>) -> Option<O
     Some(Orphans { first, cause, others: orphaned.count() })
 }
 
+fn effect(
+    layout: &Layout,
+    shards: &Shards,
+    lost: &BTreeSet<usize>,
+    summary: &LossSummary,
+) -> Effect {
+    match summary.class {
+        Class::Survivable => Effect::NoMasterLost,
+        Class::Degraded => Effect::Failovers,
+        Class::Fatal if summary.votes < summary.needed => Effect::NoMajority,
+        Class::Fatal => Effect::Orphans(
+            orphans(layout, shards, lost).expect("with enough votes, only orphans are fatal"),
+        ),
+    }
+}
+
 /// Explains in the reader's language what happens to the cluster when these nodes fail.
 pub(super) fn reason(layout: &Layout, shards: &Shards, lost: &BTreeSet<usize>) -> ClassReason {
-    let LossSummary { class, masters, slots, stranded, votes, needed, bare } =
-        shards.summarise_loss(lost);
-    let specific = |specific| ClassReason { specific, ..ClassReason::default() };
+    let summary = shards.summarise_loss(lost);
+    let LossSummary { masters, slots, stranded, votes, needed, bare, .. } = summary;
     let all = shards.voter_count();
-    match class {
-        Class::Survivable if bare == 0 => {
-            return specific(tr!("every master keeps a replica", "每个主节点都仍有从节点"));
+    match effect(layout, shards, lost, &summary) {
+        Effect::NoMasterLost if bare == 0 => {
+            ClassReason::specific(tr!("every master keeps a replica", "每个主节点都仍有从节点"))
         }
-        Class::Survivable => {
+        Effect::NoMasterLost => {
             let bare = counted(bare, "master", "个主节点");
-            return specific(tr!("leaves {bare} without a replica", "{bare}没有从节点"));
+            ClassReason::specific(tr!("leaves {bare} without a replica", "{bare}没有从节点"))
         }
-        Class::Degraded => {
-            return specific(tr!(
-                "{} for {}; {votes} masters can vote, {needed} needed",
-                "{}，涉及 {}；{votes} 个主节点能投票，需要 {needed} 票",
-                counted(masters, "failover", "次故障转移"),
-                counted(slots, "slot", "个槽")
-            ));
-        }
-        Class::Fatal if votes < needed => {
-            return ClassReason::same(tr!(
-                "no majority: leaves {votes} of {}, and an election needs {needed}",
-                "达不到多数：{}只剩 {votes} 个，而选举需要 {needed} 票",
-                counted(all, "master", "个主节点")
-            ));
-        }
-        Class::Fatal => {}
+        Effect::Failovers => ClassReason::specific(tr!(
+            "{} for {}; {votes} masters can vote, {needed} needed",
+            "{}，涉及 {}；{votes} 个主节点能投票，需要 {needed} 票",
+            counted(masters, "failover", "次故障转移"),
+            counted(slots, "slot", "个槽")
+        )),
+        Effect::NoMajority => ClassReason::same(tr!(
+            "no majority: leaves {votes} of {}, and an election needs {needed}",
+            "达不到多数：{}只剩 {votes} 个，而选举需要 {needed} 票",
+            counted(all, "master", "个主节点")
+        )),
+        Effect::Orphans(orphans) => orphans.reason(layout, stranded),
     }
-    let Some(Orphans { first, cause, others }) = orphans(layout, shards, lost) else {
-        return ClassReason::default();
-    };
-    let name = &layout.members[first].addr;
-    let mut reason = match cause {
-        OrphanCause::NoReplica => ClassReason {
-            general: tr!("a master fails that has no replica", "故障的主节点没有从节点"),
-            specific: tr!("{name} has no replica", "{name} 没有从节点"),
-        },
-        OrphanCause::Forbidden => ClassReason {
-            general: tr!(
-                "cluster-replica-no-failover forbids the failover",
-                "cluster-replica-no-failover 禁止了故障转移"
-            ),
-            specific: tr!(
-                "cluster-replica-no-failover forbids replacing {name}",
-                "cluster-replica-no-failover 禁止从节点接替 {name}"
-            ),
-        },
-        OrphanCause::AllCopiesFail => ClassReason {
-            general: tr!("a master and all of its replicas are down", "某个分片的主从节点全部故障"),
-            specific: tr!("{name} and all of its replicas are down", "{name} 和它的从节点全部故障"),
-        },
-    };
-    reason.specific += &match others {
-        0 => tr!(" ({})", "（{}）", counted(stranded, "slot", "个槽")),
-        _ => {
-            let shards = others + 1;
-            let slots = grouped(stranded);
-            tr!(" ({slots} slots in {shards} shards)", "（共 {shards} 个分片、{slots} 个槽）")
-        }
-    };
-    reason
 }
 
 /// Returns [`Verdict::why`], which programs read in JSON.
 fn why(layout: &Layout, shards: &Shards, lost: &BTreeSet<usize>, summary: &LossSummary) -> String {
-    let LossSummary { masters, votes, needed, .. } = *summary;
-    match (summary.class, summary.bare) {
-        (Class::Survivable, 0) => return "every master lives and has a replica".into(),
-        (Class::Survivable, n) => return format!("no master is lost; {n} without a replica"),
-        (Class::Degraded, _) => {
+    let LossSummary { masters, votes, needed, bare, .. } = *summary;
+    match effect(layout, shards, lost, summary) {
+        Effect::NoMasterLost if bare == 0 => "every master lives and has a replica".into(),
+        Effect::NoMasterLost => format!("no master is lost; {bare} without a replica"),
+        Effect::Failovers => {
             let plural = if masters == 1 { "failover" } else { "failovers" };
-            return format!("{masters} {plural}, {votes} votes for {needed} needed");
+            format!("{masters} {plural}, {votes} votes for {needed} needed")
         }
-        (Class::Fatal, _) if votes < needed => {
+        Effect::NoMajority => {
             let all = shards.voter_count();
-            return format!(
-                "no majority: {votes} of {all} masters left, an election needs {needed} votes"
-            );
+            format!("no majority: {votes} of {all} masters left, an election needs {needed} votes")
         }
-        (Class::Fatal, _) => {}
+        Effect::Orphans(orphans) => orphans.why(layout, shards),
     }
-    let Some(Orphans { first, cause, others }) = orphans(layout, shards, lost) else {
-        return String::new();
-    };
-    let name = |k: usize| layout.members[k].addr.as_str();
-    let master = name(first);
-    let names = shards.replicas(first).iter().map(|&r| name(r)).collect::<Vec<_>>().join(", ");
-    let why = match cause {
-        OrphanCause::NoReplica => format!("no replica: {master} has none"),
-        OrphanCause::Forbidden => {
-            format!("no replica may take over for {master}: cluster-replica-no-failover")
+}
+
+impl Orphans {
+    fn reason(self, layout: &Layout, stranded: u32) -> ClassReason {
+        let name = &layout.members[self.first].addr;
+        let extent = match self.others + 1 {
+            1 => tr!(" ({})", "（{}）", counted(stranded, "slot", "个槽")),
+            shards => {
+                let slots = grouped(stranded);
+                tr!(" ({slots} slots in {shards} shards)", "（共 {shards} 个分片、{slots} 个槽）")
+            }
+        };
+        let (general, specific) = match self.cause {
+            OrphanCause::NoReplica => (
+                tr!("a master fails that has no replica", "故障的主节点没有从节点"),
+                tr!("{name} has no replica", "{name} 没有从节点"),
+            ),
+            OrphanCause::Forbidden => (
+                tr!(
+                    "cluster-replica-no-failover forbids the failover",
+                    "cluster-replica-no-failover 禁止了故障转移"
+                ),
+                tr!(
+                    "cluster-replica-no-failover forbids replacing {name}",
+                    "cluster-replica-no-failover 禁止从节点接替 {name}"
+                ),
+            ),
+            OrphanCause::AllCopiesFail => (
+                tr!("a master and all of its replicas are down", "某个分片的主从节点全部故障"),
+                tr!("{name} and all of its replicas are down", "{name} 和它的从节点全部故障"),
+            ),
+        };
+        ClassReason { general, specific: specific + &extent }
+    }
+
+    fn why(self, layout: &Layout, shards: &Shards) -> String {
+        let Orphans { first, cause, others } = self;
+        let name = |k: usize| layout.members[k].addr.as_str();
+        let master = name(first);
+        let names = shards.replicas(first).iter().map(|&r| name(r)).collect::<Vec<_>>().join(", ");
+        let why = match cause {
+            OrphanCause::NoReplica => format!("no replica: {master} has none"),
+            OrphanCause::Forbidden => {
+                format!("no replica may take over for {master}: cluster-replica-no-failover")
+            }
+            OrphanCause::AllCopiesFail => {
+                format!("master and every replica lost: {master} and {names}")
+            }
+        };
+        match others {
+            0 => why,
+            1 => format!("{why}, and 1 more shard"),
+            more => format!("{why}, and {more} more shards"),
         }
-        OrphanCause::AllCopiesFail => {
-            format!("master and every replica lost: {master} and {names}")
-        }
-    };
-    match others {
-        0 => why,
-        1 => format!("{why}, and 1 more shard"),
-        more => format!("{why}, and {more} more shards"),
     }
 }
 

@@ -96,6 +96,53 @@ struct Survivors {
     is_master_lost: bool,
 }
 
+/// What a failure does to a deployment.
+#[derive(Clone, Copy)]
+enum Effect {
+    Harmless,
+    /// The master lives, but could not be replaced.
+    TooFewSentinels,
+    /// The master lives, but clients cannot find it.
+    NoSentinel,
+    Failover,
+    NoQuorum,
+    NoMajority,
+    NoCandidate,
+}
+
+impl Survivors {
+    fn effect(&self, quorum: usize) -> Effect {
+        if !self.is_master_lost {
+            return match self.votes {
+                0 => Effect::NoSentinel,
+                votes if votes < self.needed => Effect::TooFewSentinels,
+                _ => Effect::Harmless,
+            };
+        }
+        if self.votes < quorum {
+            Effect::NoQuorum
+        } else if self.votes < self.needed {
+            Effect::NoMajority
+        } else if self.promotable == 0 {
+            Effect::NoCandidate
+        } else {
+            Effect::Failover
+        }
+    }
+}
+
+impl Effect {
+    fn class(self) -> Class {
+        match self {
+            Effect::Harmless | Effect::TooFewSentinels => Class::Survivable,
+            Effect::Failover => Class::Degraded,
+            Effect::NoSentinel | Effect::NoQuorum | Effect::NoMajority | Effect::NoCandidate => {
+                Class::Fatal
+            }
+        }
+    }
+}
+
 /// Returns whether the text looks like output from a SENTINEL command, or like a sentinel's INFO or
 /// configuration file.
 pub fn is_sentinel(text: &str) -> bool {
@@ -232,42 +279,31 @@ impl Watch {
     /// redis: sentinel.c sentinelCheckObjectivelyDown, sentinelGetLeader,
     /// sentinelSelectSlave @7.0.15
     pub fn judge(&self, lost: &BTreeSet<usize>) -> Judged {
-        let Survivors { all, votes, needed, promotable, is_master_lost: master } =
-            self.survivors(lost);
-        let authorised = votes >= needed && votes >= self.quorum;
-        let class = if !master && votes > 0 {
-            Class::Survivable
-        } else if authorised && promotable > 0 {
-            Class::Degraded
-        } else {
-            Class::Fatal
-        };
-        let why = match (master, authorised) {
-            (false, true) => format!("the master lives; {votes} sentinels, {promotable} replicas"),
-            (false, false) if votes == 0 => "no sentinel is left to name the master".to_string(),
-            (false, false) => {
-                format!(
-                    "the master lives, but {votes} of {all} sentinels cannot elect a leader \
-                     ({needed})"
-                )
+        let survivors = self.survivors(lost);
+        let Survivors { all, votes, needed, promotable, .. } = survivors;
+        let effect = survivors.effect(self.quorum);
+        let why = match effect {
+            Effect::Harmless => {
+                format!("the master lives; {votes} sentinels, {promotable} replicas")
             }
-            (true, _) if votes < self.quorum => {
-                format!(
-                    "not objectively down: {votes} sentinels left, the quorum is {}",
-                    self.quorum
-                )
-            }
-            (true, false) => {
-                format!(
-                    "no leader: {votes} of {all} sentinels left, an election needs {needed} votes"
-                )
-            }
-            (true, true) if promotable == 0 => "no replica may be promoted".to_string(),
-            (true, true) => {
+            Effect::TooFewSentinels => format!(
+                "the master lives, but {votes} of {all} sentinels cannot elect a leader \
+                 ({needed})"
+            ),
+            Effect::NoSentinel => "no sentinel is left to name the master".to_string(),
+            Effect::Failover => {
                 format!("a failover: {votes} votes for {needed} needed, {promotable} replicas")
             }
+            Effect::NoQuorum => format!(
+                "not objectively down: {votes} sentinels left, the quorum is {}",
+                self.quorum
+            ),
+            Effect::NoMajority => format!(
+                "no leader: {votes} of {all} sentinels left, an election needs {needed} votes"
+            ),
+            Effect::NoCandidate => "no replica may be promoted".to_string(),
         };
-        Judged { class, why, master }
+        Judged { class: effect.class(), why, master: survivors.is_master_lost }
     }
 
     fn survivors(&self, lost: &BTreeSet<usize>) -> Survivors {
@@ -286,38 +322,36 @@ impl Watch {
 
     /// Explains in the reader's language what happens when these processes fail.
     pub(crate) fn reason(&self, lost: &BTreeSet<usize>) -> ClassReason {
-        let Survivors { all, votes, needed, promotable, is_master_lost: master } =
-            self.survivors(lost);
+        let survivors = self.survivors(lost);
+        let Survivors { all, votes, needed, promotable, .. } = survivors;
         let sentinels = counted(all, "sentinel", "个哨兵");
         let quorum = self.quorum;
-        let general = if master && votes < quorum {
-            tr!(
+        match survivors.effect(quorum) {
+            Effect::NoQuorum => ClassReason::same(tr!(
                 "no quorum: leaves {votes} of {sentinels}, and the quorum is {quorum}",
                 "达不到 quorum：{sentinels}只剩 {votes} 个，而 quorum 是 {quorum}"
-            )
-        } else if master && votes < needed {
-            tr!(
+            )),
+            Effect::NoMajority => ClassReason::same(tr!(
                 "no majority: leaves {votes} of {sentinels}, and an election needs {needed}",
                 "达不到多数：{sentinels}只剩 {votes} 个，而选举需要 {needed} 票"
-            )
-        } else if master && promotable == 0 {
-            tr!("no replica can be promoted", "没有可以提升的从节点")
-        } else if votes == 0 {
-            tr!(
+            )),
+            Effect::NoCandidate => {
+                ClassReason::same(tr!("no replica can be promoted", "没有可以提升的从节点"))
+            }
+            Effect::NoSentinel => ClassReason::same(tr!(
                 "no sentinel is left, so clients that connect cannot find the master",
                 "没有哨兵可用，新建连接的客户端找不到主节点"
-            )
-        } else if votes < needed {
-            tr!("but too few sentinels are left for a failover", "但剩下的哨兵不足以完成故障转移")
-        } else {
-            let specific = tr!(
+            )),
+            Effect::TooFewSentinels => ClassReason::same(tr!(
+                "but too few sentinels are left for a failover",
+                "但剩下的哨兵不足以完成故障转移"
+            )),
+            Effect::Harmless | Effect::Failover => ClassReason::specific(tr!(
                 "leaves {votes} of {sentinels}, and {} to promote",
                 "{sentinels}还剩 {votes} 个，有 {}可以提升",
                 counted(promotable, "replica", "个从节点")
-            );
-            return ClassReason { specific, ..ClassReason::default() };
-        };
-        ClassReason::same(general)
+            )),
+        }
     }
 
     /// Simulates the loss of these processes. Returns the outage in ms, which ends when a sentinel
@@ -349,7 +383,8 @@ impl Watch {
         let master =
             self.processes.iter().position(|process| process.part == Part::Master).unwrap_or(0);
         let rules = Arc::new(Rules::of(self.version));
-        let node = |(i, process): (usize, &Process)| {
+        let mut nodes = Vec::new();
+        for (i, process) in self.processes.iter().enumerate() {
             let mut conf = Config::default();
             conf.save.clear();
             conf.port = if process.part == Part::Sentinel { 26_379 } else { 6379 };
@@ -374,9 +409,8 @@ impl Watch {
                     ..SentinelConf::default()
                 }));
             }
-            spec
-        };
-        let nodes = self.processes.iter().enumerate().map(node).collect();
+            nodes.push(spec);
+        }
         Plan {
             formation: Formation::Sentinel,
             network: NetModel::LAN,
