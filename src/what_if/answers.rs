@@ -109,53 +109,63 @@ fn numbered_records(witness: &Witness) -> Vec<NumberedRecord> {
     witness.record_lines.iter().copied().zip(witness.records.iter().cloned()).collect()
 }
 
-/// Builds the deployment from the records of one sentinel, without that sentinel itself.
-fn watch(file: &str, records: &[NumberedRecord]) -> Result<Watch, Vec<Error>> {
-    let mut errors = Vec::new();
-    let masters: Vec<&NumberedRecord> =
-        records.iter().filter(|(_, record)| part(record) == Some(Part::Master)).collect();
-    let Some((at, master)) = masters.first() else {
-        let unknown = records.iter().find(|(_, record)| part(record).is_none());
-        return Err(vec![match unknown {
+/// Returns the only record of a master, if the sentinel has had time to find the other processes.
+fn master_record<'a>(
+    file: &str,
+    records: &'a [NumberedRecord],
+) -> Result<&'a NumberedRecord, Error> {
+    let mut masters = records.iter().filter(|(_, record)| part(record) == Some(Part::Master));
+    let Some(found @ (line, master)) = masters.next() else {
+        return Err(match records.iter().find(|(_, record)| part(record).is_none()) {
             Some((line, record)) => unknown_role_error(file, *line, record),
             None => missing_replies_error(file, ""),
-        }]);
+        });
     };
-    if let Some((line, second)) = masters.get(1) {
-        let a = get(master, "name");
-        let b = get(second, "name");
-        let master = format!("sentinel master {a}");
-        let replicas = format!("sentinel replicas {a}");
-        let sentinels = format!("sentinel sentinels {a}");
-        return Err(vec![
-            error!(
-                "a second master, {b}: give the replies for one at a time: `{master}`, \
-             `{replicas}` and `{sentinels}`",
-                "出现了第二个主节点 {b}。一次只能分析一个，请提供 `{master}`、\
-             `{replicas}` 和 `{sentinels}` 的回复"
-            )
-            .at(format!("{file}:{line}")),
-        ]);
+    if let Some((line, second)) = masters.next() {
+        return Err(second_master_error(master, second).at(format!("{file}:{line}")));
     }
-    // After a restart or SENTINEL RESET, a sentinel's lists stay empty until it rediscovers the
-    // replicas and other sentinels.
+    if has_just_begun(master) {
+        let master = format!("{}:{}", get(master, "ip"), get(master, "port"));
+        let error = error!(
+            "the sentinel that was asked has only begun to watch {master}, as after \
+             a start or SENTINEL RESET. It does not know all replicas and sentinels yet. Ask it \
+             again in {} s",
+            "被询问的哨兵刚开始监控 {master}（例如刚启动，或刚执行过 \
+             SENTINEL RESET），还没有发现全部从节点和哨兵。请 {} 秒后再问一次",
+            MAX_HELLO_AGE_MS / 1000
+        );
+        return Err(error.at(format!("{file}:{line}")));
+    }
+    Ok(found)
+}
+
+fn second_master_error(first: &Fields, second: &Fields) -> Error {
+    let first = get(first, "name");
+    let second = get(second, "name");
+    let master = format!("sentinel master {first}");
+    let replicas = format!("sentinel replicas {first}");
+    let sentinels = format!("sentinel sentinels {first}");
+    error!(
+        "a second master, {second}: give the replies for one at a time: `{master}`, \
+         `{replicas}` and `{sentinels}`",
+        "出现了第二个主节点 {second}。一次只能分析一个，请提供 `{master}`、\
+         `{replicas}` 和 `{sentinels}` 的回复"
+    )
+}
+
+/// After a restart or SENTINEL RESET, a sentinel's lists stay empty until it rediscovers the
+/// replicas and other sentinels.
+fn has_just_begun(master: &Fields) -> bool {
     let is_young = get(master, "role-reported-time").parse().map(|ms: i64| ms < MAX_HELLO_AGE_MS);
     let knows_nobody =
         ["num-slaves", "num-other-sentinels"].iter().all(|key| get(master, key) == "0");
-    if is_unconnected(master) && is_young != Ok(false) || knows_nobody && is_young == Ok(true) {
-        let master = format!("{}:{}", get(master, "ip"), get(master, "port"));
-        return Err(vec![
-            error!(
-                "the sentinel that was asked has only begun to watch {master}, as after \
-             a start or SENTINEL RESET. It does not know all replicas and sentinels yet. Ask it \
-             again in {} s",
-                "被询问的哨兵刚开始监控 {master}（例如刚启动，或刚执行过 \
-             SENTINEL RESET），还没有发现全部从节点和哨兵。请 {} 秒后再问一次",
-                MAX_HELLO_AGE_MS / 1000
-            )
-            .at(format!("{file}:{at}")),
-        ]);
-    }
+    is_unconnected(master) && is_young != Ok(false) || knows_nobody && is_young == Ok(true)
+}
+
+/// Builds the deployment from the records of one sentinel, without that sentinel itself.
+fn watch(file: &str, records: &[NumberedRecord]) -> Result<Watch, Vec<Error>> {
+    let (at, master) = master_record(file, records).map_err(|error| vec![error])?;
+    let mut errors = Vec::new();
     let mut number = |key: &str| {
         get(master, key).parse::<i64>().unwrap_or_else(|_| {
             errors.push(
@@ -180,6 +190,32 @@ fn watch(file: &str, records: &[NumberedRecord]) -> Result<Watch, Vec<Error>> {
         version: Version::default(),
     };
     let others = number("num-other-sentinels").max(0) as usize;
+    errors.extend(add_processes(&mut watch, file, records, master));
+    if !errors.is_empty() {
+        return Err(errors);
+    }
+    let replicas = get(master, "num-slaves").parse().unwrap_or(0);
+    check_counts(&watch, others, replicas).map_err(|error| vec![error.at(file)])?;
+    if get(master, "ip").parse::<std::net::IpAddr>().is_err() {
+        watch.notes.push(tr!(
+            "{} is a name. If it no longer resolves when its machine is gone, as with Kubernetes \
+             pods, there may be no failover. The simulated outages assume that it does",
+            "{} 是主机名。如果机器消失后它就无法解析（Kubernetes 的 pod 就是这样），\
+             故障转移可能不会发生。模拟时假定它仍能解析",
+            get(master, "ip")
+        ));
+    }
+    Ok(watch)
+}
+
+/// Adds a process for each valid record, and returns the mistakes in the others.
+fn add_processes(
+    watch: &mut Watch,
+    file: &str,
+    records: &[NumberedRecord],
+    master: &Fields,
+) -> Vec<Error> {
+    let mut errors = Vec::new();
     let mut seen: BTreeMap<String, usize> = BTreeMap::new();
     for (line, record) in records {
         let Some(part) = part(record) else {
@@ -209,38 +245,26 @@ fn watch(file: &str, records: &[NumberedRecord]) -> Result<Watch, Vec<Error>> {
             watch.add_process(part, addr, record, master);
         }
     }
-    let replicas = get(master, "num-slaves").parse().unwrap_or(0);
+    errors
+}
+
+/// Compares the listed processes with the numbers that the sentinel has counted.
+fn check_counts(watch: &Watch, sentinels: usize, replicas: usize) -> Result<(), Error> {
+    let listed = |part| watch.processes.iter().filter(|process| process.part == part).count();
+    let (known, here, what, command) = if listed(Part::Sentinel) != sentinels {
+        (sentinels, listed(Part::Sentinel), text!("other sentinels", "其他哨兵"), "sentinels")
+    } else if listed(Part::Replica) < replicas {
+        (replicas, listed(Part::Replica), text!("replicas", "从节点"), "replicas")
+    } else {
+        return Ok(());
+    };
     let name = &watch.name;
-    for (known, part, what, command) in [
-        (others, Part::Sentinel, text!("other sentinels", "其他哨兵"), "sentinels"),
-        (replicas, Part::Replica, text!("replicas", "从节点"), "replicas"),
-    ] {
-        let here = watch.processes.iter().filter(|process| process.part == part).count();
-        if errors.is_empty() && (here < known || here != known && part == Part::Sentinel) {
-            errors.push(
-                error!(
-                    "the number of {what} of {name} is {known}, but the text has {here}: add \
-                 the reply to `sentinel {command} {name}`",
-                    "{name} 的{what}有 {known} 个，文本中却有 {here} 个：请附上 \
-                 `sentinel {command} {name}` 的回复"
-                )
-                .at(file),
-            );
-        }
-    }
-    if !errors.is_empty() {
-        return Err(errors);
-    }
-    if get(master, "ip").parse::<std::net::IpAddr>().is_err() {
-        watch.notes.push(tr!(
-            "{} is a name. If it no longer resolves when its machine is gone, as with Kubernetes \
-             pods, there may be no failover. The simulated outages assume that it does",
-            "{} 是主机名。如果机器消失后它就无法解析（Kubernetes 的 pod 就是这样），\
-             故障转移可能不会发生。模拟时假定它仍能解析",
-            get(master, "ip")
-        ));
-    }
-    Ok(watch)
+    Err(error!(
+        "the number of {what} of {name} is {known}, but the text has {here}: add \
+         the reply to `sentinel {command} {name}`",
+        "{name} 的{what}有 {known} 个，文本中却有 {here} 个：请附上 \
+         `sentinel {command} {name}` 的回复"
+    ))
 }
 
 fn get<'a>(record: &'a Fields, key: &str) -> &'a str {

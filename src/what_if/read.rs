@@ -1,6 +1,7 @@
 //! Converts parsed nodes to a layout, with errors for impossible data and notes about unusual data.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::mem::replace;
 
 use super::layout::{Layout, Member};
 use super::places::is_loopback;
@@ -36,9 +37,9 @@ pub(super) fn read(file: &str, text: &NodesText) -> Result<Layout, Vec<Error>> {
     };
     let (nodes, left): (Vec<&NodeLine>, Vec<&NodeLine>) = all.iter().partition(belongs);
     notes.extend(left.iter().map(|node| leftover_note(node)));
-    let errors = mistakes(file, &nodes);
+    let errors = mistakes(&nodes);
     if !errors.is_empty() {
-        return Err(errors);
+        return Err(errors.into_iter().map(|error| error.at(file)).collect());
     }
     let index: BTreeMap<NodeName, usize> =
         nodes.iter().enumerate().map(|(k, node)| (node.name, k)).collect();
@@ -52,7 +53,7 @@ pub(super) fn read(file: &str, text: &NodesText) -> Result<Layout, Vec<Error>> {
         .map(|(_, m)| m.host.clone());
     match asked.filter(|host| !is_loopback(host)) {
         Some(host) => notes.extend(place_loopback_nodes(&mut members, &host)),
-        None => place_those_that_were_asked(&mut members),
+        None => guess_hosts_of_loopback_nodes(&mut members),
     }
     notes.extend(new_cluster_note(&members));
     Ok(Layout { members, notes, version: Version::default() })
@@ -90,20 +91,22 @@ fn leftover_note(node: &NodeLine) -> String {
 
 /// Returns a node's address, falling back to a prefix of its id.
 fn address(node: &NodeLine) -> String {
+    let (port, _) = node.client_port();
     if has_no_address(node) {
         let id = &node.name.as_str()[..8];
         let was = if node.ip.is_empty() {
             tr!("no address", "无地址")
         } else {
-            tr!("was {}:{}", "原为 {}:{}", node.ip, node.client_port().0)
+            tr!("was {}:{port}", "原为 {}:{port}", node.ip)
         };
         return format!("{id}... ({was})");
     }
-    format!("{}:{}", if node.ip.is_empty() { DEFAULT_IP } else { &node.ip }, node.client_port().0)
+    format!("{}:{port}", if node.ip.is_empty() { DEFAULT_IP } else { &node.ip })
 }
 
 fn member(node: &NodeLine, master: Option<usize>) -> Member {
     let addr = address(node);
+    let (_, tls) = node.client_port();
     Member {
         id: node.name.to_string(),
         master,
@@ -117,84 +120,83 @@ fn member(node: &NodeLine, master: Option<usize>) -> Member {
         },
         addr,
         hostname: node.hostname.clone(),
-        tls: node.client_port().1,
+        tls,
         ..Member::default()
     }
 }
 
 /// Returns an error for each inconsistency that no real cluster could have.
-fn mistakes(file: &str, nodes: &[&NodeLine]) -> Vec<Error> {
-    let mut errors = Vec::new();
-    let mut index: BTreeMap<NodeName, usize> = BTreeMap::new();
-    let mut addrs: BTreeMap<String, NodeName> = BTreeMap::new();
-    for (i, node) in nodes.iter().enumerate() {
-        if let Some(first) = index.insert(node.name, i) {
-            let name = node.name;
-            let first = first + 1;
-            let second = i + 1;
-            errors.push(
-                error!(
-                    "node {name} is there twice, as node {first} and {second}",
-                    "节点 {name} 出现了两次，分别是第 {first} 个和第 {second} 个"
-                )
-                .at(file),
-            );
-        } else if let Some(other) = addrs.insert(address(node), node.name) {
-            errors.push(
-                error!(
-                    "{} is the address of {other} and of {}",
-                    "{} 同时是 {other} 和 {} 的地址",
-                    address(node),
-                    node.name
-                )
-                .at(file),
-            );
-        }
-    }
+fn mistakes(nodes: &[&NodeLine]) -> Vec<Error> {
     if nodes.is_empty() {
-        errors.push(
-            error!(
-                "no node; expected the output of CLUSTER NODES, or a nodes.conf",
-                "没有节点；这里应是 CLUSTER NODES 的输出或 nodes.conf"
-            )
-            .at(file),
-        );
+        return vec![error!(
+            "no node; expected the output of CLUSTER NODES, or a nodes.conf",
+            "没有节点；这里应是 CLUSTER NODES 的输出或 nodes.conf"
+        )];
     }
-    let mut owner: Vec<Option<usize>> = vec![None; SLOTS.into()];
-    for (i, node) in nodes.iter().enumerate() {
-        let mut slots = node.slots.iter().flat_map(|&(a, b)| a..=b);
-        if let Some(slot) = slots.find(|&s| owner[usize::from(s)].replace(i).is_some()) {
-            errors.push(
-                error!(
-                    "slot {slot} has two owners, one is {}",
-                    "槽 {slot} 属于两个节点，其中一个是 {}", node.name
-                )
-                .at(file),
-            );
+    let mut errors = duplicates(nodes);
+    let mut is_owned = vec![false; SLOTS.into()];
+    for node in nodes {
+        let mut slots = node.slots.iter().flat_map(|&(first, last)| first..=last);
+        if let Some(slot) = slots.find(|&slot| replace(&mut is_owned[usize::from(slot)], true)) {
+            errors.push(error!(
+                "slot {slot} has two owners, one is {}",
+                "槽 {slot} 属于两个节点，其中一个是 {}", node.name
+            ));
         }
     }
-    let bare = owner.iter().filter(|o| o.is_none()).count();
     // Don't report unowned slots if there are other errors, which may be what caused them.
-    if errors.is_empty() && bare > 0 {
-        let first = owner.iter().position(Option::is_none).unwrap_or(0);
-        errors.push(match bare {
-            1 => error!("slot {first} has no owner", "槽 {first} 不属于任何节点").at(file),
-            _ => error!(
-                "{} slots have no owner, starting with slot {first}",
-                "有 {} 个槽不属于任何节点，第一个是槽 {first}",
-                grouped(bare)
-            )
-            .at(file),
-        });
+    if errors.is_empty() {
+        errors.extend(unowned_slots(&is_owned));
     }
-    for node in nodes {
-        if node.flags.has(NodeFlags::SLAVE) && node.master.is_none_or(|m| !index.contains_key(&m)) {
-            let error = error!(
+    errors.extend(unknown_masters(nodes));
+    errors
+}
+
+fn duplicates(nodes: &[&NodeLine]) -> Vec<Error> {
+    let mut errors = Vec::new();
+    let mut numbers: BTreeMap<NodeName, usize> = BTreeMap::new();
+    let mut addrs: BTreeMap<String, NodeName> = BTreeMap::new();
+    for (number, node) in (1..).zip(nodes) {
+        let name = node.name;
+        if let Some(first) = numbers.insert(name, number) {
+            errors.push(error!(
+                "node {name} is there twice, as node {first} and {number}",
+                "节点 {name} 出现了两次，分别是第 {first} 个和第 {number} 个"
+            ));
+        } else if let Some(other) = addrs.insert(address(node), name) {
+            errors.push(error!(
+                "{} is the address of {other} and of {}",
+                "{} 同时是 {other} 和 {} 的地址",
+                address(node),
+                node.name
+            ));
+        }
+    }
+    errors
+}
+
+fn unowned_slots(is_owned: &[bool]) -> Option<Error> {
+    let first = is_owned.iter().position(|&owned| !owned)?;
+    Some(match is_owned.iter().filter(|&&owned| !owned).count() {
+        1 => error!("slot {first} has no owner", "槽 {first} 不属于任何节点"),
+        count => error!(
+            "{} slots have no owner, starting with slot {first}",
+            "有 {} 个槽不属于任何节点，第一个是槽 {first}",
+            grouped(count)
+        ),
+    })
+}
+
+fn unknown_masters(nodes: &[&NodeLine]) -> Vec<Error> {
+    let listed = BTreeSet::from_iter(nodes.iter().map(|node| node.name));
+    let mut errors = Vec::new();
+    for node in nodes.iter().filter(|node| node.flags.has(NodeFlags::SLAVE)) {
+        if node.master.is_none_or(|master| !listed.contains(&master)) {
+            errors.push(error!(
                 "{} is a replica of a node that is not in the text",
                 "{} 是从节点，但它的主节点不在文本中",
                 address(node)
-            );
-            errors.push(error.at(file));
+            ));
         }
     }
     errors
@@ -258,7 +260,7 @@ fn place_loopback_nodes(members: &mut [Member], asked: &str) -> Option<String> {
 
 /// Records the candidate hosts for nodes with a loopback address: any host on which their ports are
 /// free. If no host qualifies, the nodes are assumed to have a host of their own.
-fn place_those_that_were_asked(members: &mut [Member]) {
+fn guess_hosts_of_loopback_nodes(members: &mut [Member]) {
     let addrs = members.iter().map(|m| m.addr.rsplit_once(':').unwrap_or((&m.addr, "")));
     let (here, others): (Vec<_>, Vec<_>) = addrs.partition(|(ip, _)| is_loopback(ip));
     let mut is_taken: BTreeMap<&str, bool> = BTreeMap::new();

@@ -166,17 +166,7 @@ fn at_end(
     let address = question.address.clone().map(|(host, port)| Address { host, port });
     let asked = witnesses.iter().find(|witness| address.is_some() && witness.address == address);
     let Some((line, text)) = last_line(&last.output) else {
-        let is_silent = asked.is_some_and(|witness| witness.silence == Some(Silence::TimedOut));
-        let previous = earlier.last()?;
-        let is_follow_up = previous.question.address == question.address;
-        if is_follow_up && last_line(&previous.output).is_none() {
-            return None;
-        }
-        let is_open = open_line == Some(last.line) && !question.command.is_empty();
-        if is_open || is_follow_up && is_silent || is_short_list(last, asked) {
-            return Some(Gap::PartialReply(last.line));
-        }
-        return is_silent.then_some(Gap::Unanswered(last.line));
+        return without_reply(last, earlier.last()?, asked, open_line);
     };
     if lacks_its_end(last) || is_short_list(last, asked) {
         return Some(Gap::PartialReply(line));
@@ -184,6 +174,26 @@ fn at_end(
     let has_fields = question.starts_with("config get") || question.starts_with("info");
     let is_open = open_line == Some(line) && !text.ends_with('"');
     (has_fields && is_open).then_some(Gap::OpenEnd(line))
+}
+
+/// Checks a text that ends with a question.
+fn without_reply(
+    last: &Exchange<'_>,
+    previous: &Exchange<'_>,
+    asked: Option<&Witness>,
+    open_line: Option<usize>,
+) -> Option<Gap> {
+    let question = &last.question;
+    let is_silent = asked.is_some_and(|witness| witness.silence == Some(Silence::TimedOut));
+    let is_follow_up = previous.question.address == question.address;
+    if is_follow_up && last_line(&previous.output).is_none() {
+        return None;
+    }
+    let is_open = open_line == Some(last.line) && !question.command.is_empty();
+    if is_open || is_follow_up && is_silent || is_short_list(last, asked) {
+        return Some(Gap::PartialReply(last.line));
+    }
+    is_silent.then_some(Gap::Unanswered(last.line))
 }
 
 /// Returns the last line that is not blank.

@@ -78,32 +78,34 @@ impl Evidence {
         (!names.is_empty()).then(|| names.join(", "))
     }
 
+    fn unmonitored_error(&self, name: &str) -> Error {
+        let mut error = error!(
+            "no sentinel that has replied monitors the master",
+            "有回复的哨兵都没有监控这个主节点"
+        )
+        .at(name);
+        if let Some(masters) = self.running_masters() {
+            error = error.within(|what| {
+                text!(
+                    "{what}. Running as a master: {masters}",
+                    "{what}。以主节点身份运行的有：{masters}"
+                )
+            });
+        }
+        error.with_help(text!(
+            "check its name with SENTINEL MASTERS, and ask the other sentinels. If none knows \
+             it, run SENTINEL MONITOR on each",
+            "请用 SENTINEL MASTERS 核对名称，并询问其他哨兵。如果都不认识它，请在每个哨兵上执行 \
+             SENTINEL MONITOR"
+        ))
+    }
+
     /// Returns an error about the first silence or complaint in the file `name`, which may explain
     /// why a reply is missing.
     pub fn first_trouble(&self, name: &str) -> Option<Error> {
         let has_records = self.witnesses.iter().any(|witness| !witness.records.is_empty());
         if !has_records && self.witnesses.iter().any(Witness::lacks_the_master) {
-            let error = error!(
-                "no sentinel that has replied monitors the master",
-                "有回复的哨兵都没有监控这个主节点"
-            )
-            .at(name);
-            let help = text!(
-                "check its name with SENTINEL MASTERS, and ask the other sentinels. If none knows \
-                 it, run SENTINEL MONITOR on each",
-                "请用 SENTINEL MASTERS 核对名称，并询问其他哨兵。如果都不认识它，请在每个哨兵上执行 \
-                 SENTINEL MONITOR"
-            );
-            let error = match self.running_masters() {
-                Some(masters) => error.within(|what| {
-                    text!(
-                        "{what}. Running as a master: {masters}",
-                        "{what}。以主节点身份运行的有：{masters}"
-                    )
-                }),
-                None => error,
-            };
-            return Some(error.with_help(help));
+            return Some(self.unmonitored_error(name));
         }
         for witness in &self.witnesses {
             if let Some(silence) = &witness.silence {

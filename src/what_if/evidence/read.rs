@@ -74,27 +74,8 @@ fn read<'a>(name: &'a str, text: &'a str) -> Result<Reading<'a>, Vec<Error>> {
     for exchange in &exchanges {
         reader.exchange(exchange)?;
     }
-    let ReplyCollector {
-        merger,
-        mut views,
-        mut complaints,
-        mut unused,
-        broken_table,
-        cut_tables,
-        table_gap,
-        ..
-    } = reader;
-    if let Some(errors) = broken_table {
-        return Err(errors);
-    }
-    let mut witnesses = merger.finish(&mut complaints);
-    if table_gap.is_none() {
-        // A whole table has followed, so those that are cut off would only contradict it.
-        for witness in &mut witnesses {
-            witness.table.take_if(|table| cut_tables.contains(table));
-        }
-        views.all.retain(|view| !cut_tables.contains(&view.table));
-    }
+    let witnesses = reader.take_witnesses()?;
+    let ReplyCollector { views, mut complaints, mut unused, table_gap, .. } = reader;
     let gap = table_gap.or_else(|| gap::in_replies(&witnesses, &exchanges, open_line));
     let has_reply = witnesses.iter().any(Witness::has_replied);
     if witnesses.is_empty() || !has_reply && !unused.is_empty() && exchanges.len() == 1 {
@@ -206,6 +187,22 @@ impl ReplyCollector<'_> {
         Ok(())
     }
 
+    /// Ends the reading. Fails if the last table of nodes has mistakes.
+    fn take_witnesses(&mut self) -> Result<Vec<Witness>, Vec<Error>> {
+        if let Some(errors) = self.broken_table.take() {
+            return Err(errors);
+        }
+        let mut witnesses = std::mem::take(&mut self.merger).finish(&mut self.complaints);
+        if self.table_gap.is_none() {
+            // A whole table has followed, so those that are cut off would only contradict it.
+            for witness in &mut witnesses {
+                witness.table.take_if(|table| self.cut_tables.contains(table));
+            }
+            self.views.all.retain(|view| !self.cut_tables.contains(&view.table));
+        }
+        Ok(witnesses)
+    }
+
     /// Records and removes the lines that report trouble. Returns whether there were any.
     fn take_trouble(
         &mut self,
@@ -288,12 +285,12 @@ impl ReplyCollector<'_> {
         self.unused.append(&mut self.views.left_out);
         self.views.invalid += usize::from(self.broken_table.is_some());
         self.broken_table = outcome.err();
-        let last = last_line(lines).unwrap_or_default();
+        let last @ (last_number, _) = last_line(lines).unwrap_or_default();
         if let Some(errors) = &mut self.broken_table
-            && self.open_line == Some(last.0)
+            && self.open_line == Some(last_number)
             && Views::default().add(self.name, &lines[..lines.len() - 1]).is_ok()
         {
-            errors.push(Gap::OpenEnd(last.0).error(self.name));
+            errors.push(Gap::OpenEnd(last_number).error(self.name));
         }
         let added = &self.views.all[known..];
         for view in added {
@@ -318,13 +315,13 @@ impl ReplyCollector<'_> {
     fn records(&mut self, source: &ReplySource, records: Vec<NumberedRecord>) {
         let mut source = source.clone();
         let mut own: Vec<NumberedRecord> = Vec::new();
-        for record in records {
-            let is_same = |(_, other): &NumberedRecord| other.get("name") == record.1.get("name");
-            if record.1.contains_key("quorum") && own.iter().any(is_same) {
+        for (line, record) in records {
+            let is_same = |(_, other): &NumberedRecord| other.get("name") == record.get("name");
+            if record.contains_key("quorum") && own.iter().any(is_same) {
                 self.merger.add_records(&source, std::mem::take(&mut own));
                 source = ReplySource::default();
             }
-            own.push(record);
+            own.push((line, record));
         }
         self.merger.add_records(&source, own);
     }

@@ -13,7 +13,6 @@ use crate::base::{Bilingual, Error, text};
 use crate::files::lookalike::plain;
 use crate::redis_output::paste::{Kind, join_lines, kind};
 use crate::resp::split_words;
-use std::collections::BTreeMap;
 
 /// The line number on which a process's record starts, and its fields keyed by name.
 pub(crate) type NumberedRecord = (usize, Fields);
@@ -79,9 +78,11 @@ pub(super) fn settings(lines: &[(usize, &str)]) -> Result<Fields, RecordError> {
     // The empty line for the last value may be missing.
     let lines = [lines, &[(0, "")]].concat();
     // No name of a setting has a space.
-    let is_spaced = lines[0].1.trim().contains(' ');
-    let mut found = parse(&lines, Records(vec![NumberedRecord::default()]), is_spaced)?;
-    Ok(found.swap_remove(0).1)
+    let (_, first) = lines[0];
+    let is_spaced = first.trim().contains(' ');
+    let parser = RecordParser { records: vec![NumberedRecord::default()], is_spaced };
+    let (_, fields) = parse(&lines, parser)?.swap_remove(0);
+    Ok(fields)
 }
 
 /// Returns the strings and numbers in a reply, without its structure.
@@ -95,31 +96,28 @@ pub(super) fn words(lines: &[(usize, &str)]) -> Vec<String> {
 /// # Errors
 /// Returns the first error, with its line number.
 pub(super) fn records(lines: &[(usize, &str)]) -> Result<Vec<NumberedRecord>, RecordError> {
-    parse(lines, Records(Vec::new()), false)
+    parse(lines, RecordParser::default())
 }
 
-/// `is_spaced` says that lines are known to have the form `key value`, in which case a key on its
-/// own has an empty value.
 fn parse(
     lines: &[(usize, &str)],
-    mut found: Records,
-    mut is_spaced: bool,
+    mut parser: RecordParser,
 ) -> Result<Vec<NumberedRecord>, RecordError> {
     let text = join_lines(lines);
     if text.trim_start().starts_with(['[', '{']) {
-        found.json(&text, lines)?;
-        return Ok(found.0);
+        parser.json(&text, lines)?;
+        return Ok(parser.records);
     }
     let mut open: Option<OpenKey> = None;
     for &(number, line) in lines {
-        for token in tokenize(line, open.is_none(), &mut is_spaced) {
+        for token in tokenize(line, open.is_none(), &mut parser.is_spaced) {
             match (token, open.take()) {
                 (CliToken::EmptyLine, None) => {}
                 (CliToken::EmptyLine, Some(key)) if key.shown => open = Some(key),
                 (CliToken::EmptyLine, Some(OpenKey { at, key, .. })) => {
-                    found.field(at, key, String::new())?
+                    parser.field(at, key, String::new())?
                 }
-                (CliToken::Field(key, value), None) => found.field(number, key, value)?,
+                (CliToken::Field(key, value), None) => parser.field(number, key, value)?,
                 // The number of a record may stand on a line of its own.
                 (CliToken::Word { text, .. }, None) if text.is_empty() => {}
                 (CliToken::Word { text, shown }, None) => {
@@ -130,11 +128,11 @@ fn parse(
                 (CliToken::Word { text, shown }, Some(OpenKey { at, key, .. }))
                     if key == "runid" && text == "flags" =>
                 {
-                    found.field(at, key, String::new())?;
+                    parser.field(at, key, String::new())?;
                     open = Some(OpenKey { at: number, key: text, shown });
                 }
                 (CliToken::Word { text, .. }, Some(OpenKey { at, key, .. })) => {
-                    found.field(at, key, text)?
+                    parser.field(at, key, text)?
                 }
                 (CliToken::Field(..), Some(OpenKey { at, key, .. })) => {
                     return Err(RecordError::cut_off(at, &key));
@@ -145,12 +143,12 @@ fn parse(
     match open {
         // At the end of the text, the empty line after `runid` may be missing.
         Some(OpenKey { at, key, shown: false }) if key == "runid" => {
-            found.field(at, key, String::new())?
+            parser.field(at, key, String::new())?
         }
         Some(OpenKey { at, key, .. }) => return Err(RecordError::cut_off(at, &key)),
         None => {}
     }
-    Ok(found.0)
+    Ok(parser.records)
 }
 
 /// Parses the keys and values in a line. `at_key` is true if a key comes next. Sets `is_spaced` if
@@ -208,17 +206,23 @@ fn unquoted(word: &str) -> String {
     }
 }
 
-struct Records(Vec<NumberedRecord>);
+#[derive(Default)]
+struct RecordParser {
+    records: Vec<NumberedRecord>,
+    /// Whether lines are known to have the form `key value`, in which case a key on its own has an
+    /// empty value.
+    is_spaced: bool,
+}
 
-impl Records {
+impl RecordParser {
     fn field(&mut self, line: usize, key: String, value: String) -> Result<(), RecordError> {
         // Quotes and escapes hide lookalikes, and the spaces that they became, from `clean`.
         let key = plain(&key).trim().to_string();
         let value = plain(&value).trim().to_string();
         if key == FIRST {
-            self.0.push((line, BTreeMap::new()));
+            self.records.push((line, Fields::new()));
         }
-        let Some((_, record)) = self.0.last_mut() else {
+        let Some((_, record)) = self.records.last_mut() else {
             let problem = text!(
                 "`{key}` begins no record: expected what redis-cli prints for SENTINEL \
                  MASTERS, REPLICAS and SENTINELS",
@@ -237,7 +241,7 @@ impl Records {
 
     /// Parses the output of `redis-cli --json`.
     fn json(&mut self, text: &str, lines: &[(usize, &str)]) -> Result<(), RecordError> {
-        let number = |index: usize| lines.get(index).map_or(0, |line| line.0);
+        let number = |index: usize| lines.get(index).map_or(0, |&(number, _)| number);
         let mut values = serde_json::Deserializer::from_str(text).into_iter::<serde_json::Value>();
         loop {
             let from = text.len() - text[values.byte_offset()..].trim_start().len();

@@ -90,61 +90,23 @@ pub(crate) fn collect(
             .with_help(script_hint(&format!("rediss://{address}"))));
     }
     let logins = Logins::from_environment(targets.iter().find_map(|target| target.user.clone()))?;
-    let addresses = BTreeSet::from_iter(targets.iter().map(|target| &target.address));
-    let mut addresses = Vec::from_iter(addresses);
-    addresses.sort_by_key(|&address| targets.iter().position(|t| t.address == *address));
-    let probe = |address: &&Address| Visit::of(address, &logins.of(None), &[vec!["info"]]);
-    let probes = in_parallel(&addresses, probe);
-    let Some(leader) = probes.iter().find(|probe| probe.is_sentinel() || probe.is_cluster_node())
-    else {
-        for probe in &probes {
-            probe.require_reply()?;
-        }
-        let address = &probes[0].address;
-        return Err(error!(
-            "{address} is neither a cluster node nor a sentinel",
-            "{address} 既不是集群节点，也不是哨兵"
-        )
-        .with_help(text!(
-            "if sentinels monitor it, add the address of one of them, usually with port 26379",
-            "如果有哨兵监控它，请再加上其中一个哨兵的地址，端口通常是 26379"
-        )));
-    };
+    let probes = probe(targets, &logins);
+    let leader = first_node_or_sentinel(&probes)?;
     let address = &leader.address.clone();
-    let name;
-    let asked = if leader.is_sentinel() {
+    let name = if leader.is_sentinel() {
         // A sentinel that monitors nothing is part of the trouble, if another one does.
         let mut sentinels = probes.iter().filter(|probe| probe.is_sentinel());
         let watcher = sentinels.find(|probe| probe.witness.fields.contains_key("master0"));
         let watcher = watcher.unwrap_or(leader);
-        name = group_name(&watcher.address, &watcher.witness.fields, group)?;
-        Asked::Sentinel(&name)
+        Some(group_name(&watcher.address, &watcher.witness.fields, group)?)
     } else {
-        Asked::ClusterNode
+        None
     };
+    let asked = name.as_deref().map_or(Asked::ClusterNode, Asked::Sentinel);
     if asked == Asked::ClusterNode && group.is_some() {
         warn(error!("--master has no effect on a cluster", "--master 对集群不起作用"));
     }
-    let (replying, silent): (Vec<Visit>, Vec<Visit>) =
-        probes.into_iter().partition(|probe| probe.witness.has_replied());
-    let leads = replying.into_iter().map(|probe| {
-        let is_server = asked != Asked::ClusterNode && !probe.is_sentinel();
-        Lead {
-            address: probe.address,
-            id: None,
-            asked: if is_server { Asked::Server } else { asked },
-        }
-    });
-    let given = ask_all(&Vec::from_iter(leads), &logins);
-    if let [only] = &given[..] {
-        only.require_reply()?;
-    }
-    let mut replies = ask_named_processes(given, asked, &logins, warn);
-    for probe in silent {
-        if replies.iter().all(|reply| reply.address != probe.address) {
-            replies.push(probe);
-        }
-    }
+    let mut replies = ask_deployment(probes, asked, &logins, warn)?;
     if asked == Asked::ClusterNode {
         count_keys(&mut replies, &logins);
     }
@@ -161,6 +123,62 @@ pub(crate) fn collect(
     let user = logins.server.as_ref().and_then(|login| login.user.as_ref());
     let call = user.map(|user| format!("$ redis-cli --user {}\n", shell_quote(user)));
     Ok(call.into_iter().chain(replies.into_iter().map(|reply| reply.transcript)).collect())
+}
+
+/// Asks each distinct target for INFO, to learn what kind of process it is.
+fn probe(targets: &[LiveTarget], logins: &Logins) -> Vec<Visit> {
+    let mut seen = BTreeSet::new();
+    let mut addresses = Vec::from_iter(targets.iter().map(|target| &target.address));
+    addresses.retain(|&address| seen.insert(address));
+    in_parallel(&addresses, |address| Visit::of(address, &logins.of(None), &[vec!["info"]]))
+}
+
+fn first_node_or_sentinel(probes: &[Visit]) -> Result<&Visit, Error> {
+    if let Some(found) = probes.iter().find(|it| it.is_sentinel() || it.is_cluster_node()) {
+        return Ok(found);
+    }
+    for probe in probes {
+        probe.require_reply()?;
+    }
+    let address = &probes[0].address;
+    Err(error!(
+        "{address} is neither a cluster node nor a sentinel",
+        "{address} 既不是集群节点，也不是哨兵"
+    )
+    .with_help(text!(
+        "if sentinels monitor it, add the address of one of them, usually with port 26379",
+        "如果有哨兵监控它，请再加上其中一个哨兵的地址，端口通常是 26379"
+    )))
+}
+
+/// Puts all questions to the probed processes that reply, and to all that they name.
+fn ask_deployment(
+    probes: Vec<Visit>,
+    asked: Asked<'_>,
+    logins: &Logins,
+    warn: &dyn Fn(Error),
+) -> Result<Vec<Visit>, Error> {
+    let (replying, silent): (Vec<Visit>, Vec<Visit>) =
+        probes.into_iter().partition(|probe| probe.witness.has_replied());
+    let leads = replying.into_iter().map(|probe| {
+        let is_server = asked != Asked::ClusterNode && !probe.is_sentinel();
+        Lead {
+            address: probe.address,
+            id: None,
+            asked: if is_server { Asked::Server } else { asked },
+        }
+    });
+    let given = ask_all(&Vec::from_iter(leads), logins);
+    if let [only] = &given[..] {
+        only.require_reply()?;
+    }
+    let mut replies = ask_named_processes(given, asked, logins, warn);
+    for probe in silent {
+        if replies.iter().all(|reply| reply.address != probe.address) {
+            replies.push(probe);
+        }
+    }
+    Ok(replies)
 }
 
 /// Asks the nodes that have keys how many they have in the slots that may be on the wrong node.
