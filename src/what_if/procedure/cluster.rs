@@ -9,6 +9,7 @@ use super::super::survey::Observer;
 use super::super::trial::{self, SMALL};
 use super::order::{extract, ordered, orphans, running_replicas};
 use super::{Procedure, RehearsedProcedure, add_data, entry, is_remote, new_entry};
+use crate::advice::copies::CopySource;
 use crate::advice::directory::Contact;
 use crate::advice::remedy::{Condition, RemedyStep, StepArgument};
 use crate::base::{Dur, Id as _, tr};
@@ -54,15 +55,15 @@ pub(crate) fn rehearse(
     layout: &Layout,
     tasks: &[ClusterChange],
     node_timeout_ms: u64,
-    watch: &impl Observer,
+    observer: &impl Observer,
 ) -> Option<RehearsedProcedure> {
     let tasks = ordered(layout, tasks);
     let whole = write(layout, &tasks, node_timeout_ms);
     if layout.members.len() <= SMALL || tasks.contains(&ClusterChange::Rebalance) {
-        return whole.rehearse(watch);
+        return whole.rehearse(observer);
     }
     let (part, first) = extract(layout, &tasks);
-    let (time, scenario) = write(&part, &first, node_timeout_ms).simulate(watch)?;
+    let (time, scenario) = write(&part, &first, node_timeout_ms).simulate(observer)?;
     let summary = tr!(
         "An extract of {} nodes with a few keys was used to rehearse {} of the {} changes. That \
          took {} and lost no key.",
@@ -102,15 +103,21 @@ fn write(layout: &Layout, tasks: &[ClusterChange], node_timeout_ms: u64) -> Proc
 /// Returns a procedure without steps, for the cluster and the nodes that will join it.
 fn empty_procedure(layout: &Layout, tasks: &[ClusterChange], node_timeout_ms: u64) -> Procedure {
     let has_remote = layout.members.iter().any(|m| is_remote(&m.addr));
-    let known = |m: &Member| Contact {
-        id: Some(m.id.clone()),
-        is_tls: m.tls,
-        machine: m.maybe.is_empty().then(|| m.host.clone()),
-        ..entry(&m.addr, has_remote)
-    };
-    let mut entries: Vec<Contact> = layout.members.iter().map(known).collect();
-    for (k, (entry, member)) in entries.iter_mut().zip(&layout.members).enumerate() {
-        add_data(entry, member.master.unwrap_or(k), member.master.is_none(), !member.failing);
+    let mut entries = Vec::new();
+    for (node, member) in layout.members.iter().enumerate() {
+        let mut contact = Contact {
+            id: Some(member.id.clone()),
+            is_tls: member.tls,
+            machine: member.maybe.is_empty().then(|| member.host.clone()),
+            ..entry(&member.addr, has_remote)
+        };
+        let source = match member.master {
+            _ if member.failing => CopySource::Files,
+            Some(_) => CopySource::Master,
+            None => CopySource::Memory,
+        };
+        add_data(&mut contact, member.master.unwrap_or(node), source);
+        entries.push(contact);
     }
     let old = entries.len();
     let is_tls = layout.members.iter().any(|m| m.tls);

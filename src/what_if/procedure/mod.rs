@@ -33,6 +33,7 @@ use crate::what_if::trouble::history::scenario;
 use crate::world::World;
 use crate::world::plan::{self, Action, Plan};
 
+const CAPTION: Localized = localized("The script starts here.", "脚本从这里开始。");
 const KEYS_PER_MASTER: usize = 4;
 /// Enough names of keys to find some for a master with a single slot.
 const KEY_NAMES: usize = 200_000;
@@ -235,8 +236,8 @@ impl Procedure {
 
     /// Returns `None` if a wait does not end, a key is lost, the result is not the intended one,
     /// or the work is cancelled.
-    pub fn rehearse(&self, watch: &impl Observer) -> Option<RehearsedProcedure> {
-        let (time, scenario) = self.simulate(watch)?;
+    pub fn rehearse(&self, observer: &impl Observer) -> Option<RehearsedProcedure> {
+        let (time, scenario) = self.simulate(observer)?;
         let summary = tr!(
             "In a rehearsal with a few keys, the script took {} and lost none.",
             "在只有少量键的演练中，脚本用时 {}，没有丢失任何键。",
@@ -257,16 +258,8 @@ impl Procedure {
         }
     }
 
-    /// Takes the steps in a simulation. Returns their time, and the run as a scenario.
-    fn simulate(&self, watch: &impl Observer) -> Option<(Dur, Scenario)> {
-        let mut plan = self.plan.clone();
-        let mut world = World::new(Arc::new(plan.clone()), 1, Level::Headline);
-        if !watch.goes_on() || !world.run_until_formed() {
-            return None;
-        }
-        let formed = world.formed_at?;
-        let keys = some_keys(&world);
-        let mut rehearsal = Rehearsal::new(&Case::of_world(world), 0);
+    /// Writes the keys, and brings the deployment into the real state.
+    fn run_prologue(&self, rehearsal: &mut Rehearsal, keys: &BTreeMap<String, HostId>) {
         let write = |(key, &master): (&String, &HostId)| {
             let words = vec!["SET".into(), key.clone(), "1".into()];
             (Action::Command { node: self.name(master), words }, Dur::ms(1))
@@ -279,9 +272,22 @@ impl Procedure {
             rehearsal.actions.push((rehearsal.branch.world.now(), action));
             rehearsal.run_for(time);
         }
+    }
+
+    /// Takes the steps in a simulation. Returns their time, and the run as a scenario.
+    fn simulate(&self, observer: &impl Observer) -> Option<(Dur, Scenario)> {
+        let mut plan = self.plan.clone();
+        let mut world = World::new(Arc::new(plan.clone()), 1, Level::Headline);
+        if !observer.goes_on() || !world.run_until_formed() {
+            return None;
+        }
+        let formed = world.formed_at?;
+        let keys = some_keys(&world);
+        let mut rehearsal = Rehearsal::new(&Case::of_world(world), 0);
+        self.run_prologue(&mut rehearsal, &keys);
         let began = rehearsal.branch.world.now();
         for step in &self.steps {
-            if !watch.goes_on() || !take(&mut rehearsal, step) {
+            if !observer.goes_on() || !take(&mut rehearsal, step) {
                 return None;
             }
         }
@@ -298,8 +304,6 @@ impl Procedure {
         Some((time, scenario(plan, end)))
     }
 }
-
-const CAPTION: Localized = localized("The script starts here.", "脚本从这里开始。");
 
 fn translations_of(text: Localized) -> [String; 2] {
     Lang::ALL.map(|lang| text.get(lang).to_string())
@@ -358,14 +362,13 @@ fn entry(address: &str, has_remote: bool) -> Contact {
 
 /// Tells the script what to copy of an existing server, and how to check its role. `shard` is its
 /// master, or the server itself.
-fn add_data(entry: &mut Contact, shard: usize, is_master: bool, is_well: bool) {
-    let (source, lines): (CopySource, &[&str]) = match (is_well, is_master) {
-        (true, true) => (CopySource::Memory, &["role:master"]),
-        (true, false) => (CopySource::Master, &["role:slave", "master_link_status:up"]),
-        (false, _) => (CopySource::Files, &[]),
+fn add_data(entry: &mut Contact, shard: usize, source: CopySource) {
+    let lines = match source {
+        CopySource::Memory => vec!["role:master".into()],
+        CopySource::Master => vec!["role:slave".into(), "master_link_status:up".into()],
+        CopySource::Files => Vec::new(),
     };
-    if is_well {
-        let lines = lines.iter().map(|line| line.to_string()).collect();
+    if !lines.is_empty() {
         entry.signs.push(StateSign::Reply { question: "info replication".into(), lines });
     }
     entry.holding = Some(Holding {

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use super::super::rearrange::{Change, FIRST_PRIORITY, USUAL_PRIORITY};
 use super::super::sentinels::{ASKED, Part, Process, Watch};
 use super::{IntendedSentinel, Procedure, add_data, entry, is_remote, new_entry};
+use crate::advice::copies::CopySource;
 use crate::advice::directory::Contact;
 use crate::advice::remedy::{Condition, RemedyStep, StepArgument};
 use crate::base::{Dur, Id as _, tr};
@@ -64,8 +65,8 @@ fn empty_procedure(all: &Watch, asked: Option<&Address>) -> Procedure {
     let has_remote = all.processes.iter().any(|p| is_remote(&p.addr));
     let mut plan = all.plan();
     let mut entries = Vec::new();
-    for (i, (p, node)) in all.processes.iter().zip(&mut plan.nodes).enumerate() {
-        let is_sentinel = p.part == Part::Sentinel;
+    for (i, (process, node)) in all.processes.iter().zip(&mut plan.nodes).enumerate() {
+        let is_sentinel = process.part == Part::Sentinel;
         let is_peer = |other: &&Process| (other.part == Part::Sentinel) == is_sentinel;
         let peers = || all.processes[..=i].iter().filter(is_peer);
         node.name = format!("{}{}", if is_sentinel { 's' } else { 'n' }, peers().count());
@@ -73,31 +74,49 @@ fn empty_procedure(all: &Watch, asked: Option<&Address>) -> Procedure {
         node.start = Start::Random(Dur::secs(1));
         if is_sentinel {
             Arc::make_mut(&mut node.conf).save = Config::default().save;
+        } else if is_newcomer(process) {
+            node.start = Start::Never;
+            Arc::make_mut(&mut node.conf).replicaof = None;
         }
-        let number = peers().filter(|peer| peer.addr.is_empty()).count();
-        entries.push(match (p.addr.as_str(), asked) {
-            ("", _) if is_sentinel => {
-                new_entry(&tr!("new sentinel {number}", "新哨兵 {number}"), &p.host)
-            }
-            ("", _) => {
-                node.start = Start::Never;
-                Arc::make_mut(&mut node.conf).replicaof = None;
-                new_entry(&tr!("new server {number}", "新节点 {number}"), &p.host)
-            }
-            (ASKED, Some(address)) => entry(&address.to_string(), has_remote),
-            (ASKED, None) => Contact {
-                name: tr!("the sentinel that was asked", "被询问的哨兵"),
-                ..Contact::default()
-            },
-            (address, _) => entry(address, has_remote),
-        });
-        entries[i].is_sentinel = is_sentinel;
-        entries[i].machine = p.maybe.is_empty().then(|| p.host.clone());
-        if !is_sentinel && !p.addr.is_empty() {
-            add_data(&mut entries[i], 0, p.part == Part::Master, !p.down && !p.stale);
-        }
+        let mut contact = if is_newcomer(process) {
+            let number = peers().filter(|peer| is_newcomer(peer)).count();
+            let name = if is_sentinel {
+                tr!("new sentinel {number}", "新哨兵 {number}")
+            } else {
+                tr!("new server {number}", "新节点 {number}")
+            };
+            new_entry(&name, &process.host)
+        } else {
+            existing_entry(process, asked, has_remote)
+        };
+        contact.is_sentinel = is_sentinel;
+        contact.machine = process.maybe.is_empty().then(|| process.host.clone());
+        entries.push(contact);
     }
     Procedure::new(plan, entries)
+}
+
+fn is_newcomer(process: &Process) -> bool {
+    process.addr.is_empty()
+}
+
+fn existing_entry(process: &Process, asked: Option<&Address>, has_remote: bool) -> Contact {
+    let mut contact = match (process.addr.as_str(), asked) {
+        (ASKED, Some(address)) => entry(&address.to_string(), has_remote),
+        (ASKED, None) => Contact {
+            name: tr!("the sentinel that was asked", "被询问的哨兵"),
+            ..Contact::default()
+        },
+        (address, _) => entry(address, has_remote),
+    };
+    let source = match process.part {
+        Part::Sentinel => return contact,
+        _ if process.down || process.stale => CopySource::Files,
+        Part::Master => CopySource::Memory,
+        Part::Replica => CopySource::Master,
+    };
+    add_data(&mut contact, 0, source);
+    contact
 }
 
 /// Writes the prologue. A scenario starts with all of its sentinels, so the future ones leave.
@@ -241,32 +260,41 @@ impl SentinelStepWriter {
     /// Starts a process, and waits until it can do the work of the one that it relieves.
     fn launch(&mut self, i: usize, relieved: Option<HostId>) {
         let node = self.nodes[i];
+        let Process { part, priority, .. } = self.watch.processes[i];
+        self.procedure.start(node);
+        if part == Part::Sentinel {
+            self.set_up_sentinel(node, relieved);
+        } else {
+            self.set_up_replica(node, priority);
+        }
+    }
+
+    fn set_up_sentinel(&mut self, node: HostId, relieved: Option<HostId>) {
         let master = self.master();
         let group = StepArgument::of(self.group());
         let mut sentinels = self.running(Part::Sentinel);
-        self.procedure.start(node);
-        if self.watch.processes[i].part == Part::Sentinel {
-            let quorum = StepArgument::of(self.watch.quorum);
-            let words =
-                [group.clone(), StepArgument::Host(master), StepArgument::Port(master), quorum];
-            self.procedure.command(node, "SENTINEL MONITOR", words);
-            let settings = [
-                group,
-                StepArgument::of("down-after-milliseconds"),
-                StepArgument::of(self.watch.down_after_ms.max(1)),
-                StepArgument::of("failover-timeout"),
-                StepArgument::of(self.watch.failover_timeout_ms.max(1)),
-                StepArgument::of("auth-pass"),
-                StepArgument::Password(master),
-            ];
-            self.procedure.command(node, "SENTINEL SET", settings);
-            sentinels.extend(relieved);
-            self.wait_for_sentinels(&sentinels);
-            self.wait_for_replicas(node);
-            return;
-        }
-        if self.watch.processes[i].priority != USUAL_PRIORITY {
-            self.set_priority(node, self.watch.processes[i].priority);
+        let quorum = StepArgument::of(self.watch.quorum);
+        let words = [group.clone(), StepArgument::Host(master), StepArgument::Port(master), quorum];
+        self.procedure.command(node, "SENTINEL MONITOR", words);
+        let settings = [
+            group,
+            StepArgument::of("down-after-milliseconds"),
+            StepArgument::of(self.watch.down_after_ms.max(1)),
+            StepArgument::of("failover-timeout"),
+            StepArgument::of(self.watch.failover_timeout_ms.max(1)),
+            StepArgument::of("auth-pass"),
+            StepArgument::Password(master),
+        ];
+        self.procedure.command(node, "SENTINEL SET", settings);
+        sentinels.extend(relieved);
+        self.wait_for_sentinels(&sentinels);
+        self.wait_for_replicas(node);
+    }
+
+    fn set_up_replica(&mut self, node: HostId, priority: u32) {
+        let master = self.master();
+        if priority != USUAL_PRIORITY {
+            self.set_priority(node, priority);
         }
         self.procedure.command(
             node,
@@ -275,7 +303,7 @@ impl SentinelStepWriter {
         );
         self.procedure.command(node, "CONFIG REWRITE", []);
         self.procedure.wait(Condition::InSync(node));
-        for sentinel in sentinels {
+        for sentinel in self.running(Part::Sentinel) {
             self.procedure.wait(Condition::Lists { sentinel, group: self.group(), replica: node });
         }
     }
