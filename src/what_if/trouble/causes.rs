@@ -15,7 +15,7 @@ use crate::report::counted;
 /// Returns what keeps masters from serving, and the step at which the first failover is stuck.
 pub(super) fn of_masters(picture: &Picture) -> (Vec<String>, Option<Gate>) {
     let mut lost: BTreeMap<Predicament, Vec<usize>> = BTreeMap::new();
-    for master in picture.indices_where(|node| node.tag.is_some() && !node.is_running()) {
+    for master in picture.indices_where(PicturedNode::is_lost_master) {
         let node = &picture.nodes[master];
         let predicament = Predicament {
             presence: node.presence,
@@ -36,7 +36,7 @@ pub(super) fn of_masters(picture: &Picture) -> (Vec<String>, Option<Gate>) {
             None => loss,
         });
     }
-    causes.extend(symptoms(picture, |node| node.tag.is_some()));
+    causes.extend(symptoms(picture, PicturedNode::heads_shard));
     (causes, gate)
 }
 
@@ -61,8 +61,8 @@ impl Stage {
     /// Returns `None` if the replies show no flag or no time.
     pub fn of(picture: &Picture, master: usize) -> Option<Stage> {
         let node = &picture.nodes[master];
-        node.flag.and(node.silent_for)?;
-        Some(match (node.is_marked_down, picture.ask_again.is_some()) {
+        node.hearsay.flag.and(node.hearsay.silent_for)?;
+        Some(match (node.hearsay.is_marked_down, picture.ask_again.is_some()) {
             (false, true) => Stage::JustSuspected,
             // Nobody reaches a master that does not reply to the operator either.
             (false, false) if node.was_asked => return None,
@@ -122,10 +122,10 @@ fn describe_loss(picture: &Picture, presence: Presence, masters: &[usize]) -> St
     } else {
         tr!("the master{s} {names}", "主节点 {names}")
     };
-    let time = nodes.clone().map(|node| node.silent_for).min().flatten().map(roughly);
+    let time = nodes.clone().map(|node| node.hearsay.silent_for).min().flatten().map(roughly);
     let has = if masters.len() == 1 { "has" } else { "have" };
     let witnesses = picture.names(&picture.indices_where(|node| node.is_witness));
-    let is_hearsay = nodes.clone().any(|node| !node.was_asked && !node.is_marked_down);
+    let is_hearsay = nodes.clone().any(|node| !node.was_asked && !node.hearsay.is_marked_down);
     match (presence, time) {
         (Presence::Stopped, _) => tr!("{subject} {is} down", "{subject} 没有运行"),
         (Presence::Frozen, _) => tr!("{subject} {is} frozen", "{subject} 卡住了"),
@@ -145,8 +145,7 @@ fn describe_loss(picture: &Picture, presence: Presence, masters: &[usize]) -> St
 pub(super) enum TakeoverBlocker {
     NoReplica,
     ReplicasDown,
-    /// The numbers of masters or sentinels: running, all, and needed.
-    NoMajority(usize, usize, usize),
+    NoMajority(Voters),
     Declining,
     TooOld,
     ConfigMissing,
@@ -157,9 +156,9 @@ impl TakeoverBlocker {
     pub fn of(picture: &Picture, master: usize) -> TakeoverBlocker {
         let replicas = Vec::from_iter(heirs(picture, master).iter().map(|&r| &picture.nodes[r]));
         let running = Vec::from_iter(replicas.iter().filter(|replica| replica.is_running()));
-        let is_cluster = picture.group.is_none();
+        let is_cluster = picture.is_cluster();
         let is_too_old =
-            |node: &PicturedNode| node.is_too_old || is_cluster && node.has_restarted();
+            |node: &PicturedNode| node.faults.is_too_old || is_cluster && node.has_restarted();
         if picture.is_cut_short {
             TakeoverBlocker::Unknown
         } else if replicas.is_empty() {
@@ -194,8 +193,7 @@ impl TakeoverBlocker {
             replicas.retain(|&replica| picture.nodes[replica].is_running());
         }
         let names = picture.names(&replicas);
-        let is_cluster = picture.group.is_none();
-        let is_hearsay = picture.nodes.iter().any(|node| !node.is_running() && !node.was_asked);
+        let is_cluster = picture.is_cluster();
         let (has, its, does) =
             if replicas.len() == 1 { ("has", "its", "does") } else { ("have", "their", "do") };
         Some(match self {
@@ -204,39 +202,7 @@ impl TakeoverBlocker {
                 "{names}, which could take over, {does} not reply",
                 "本可接替的 {names} 也没有回复"
             ),
-            TakeoverBlocker::NoMajority(0, 1, _) if is_cluster => tr!(
-                "no other master has slots, so nobody can vote",
-                "其他主节点都没有槽，所以没有节点能投票"
-            ),
-            TakeoverBlocker::NoMajority(running, all, needed) if is_hearsay && needed <= all => {
-                let voters = if is_cluster {
-                    tr!("masters", "主节点")
-                } else {
-                    tr!("sentinels", "哨兵")
-                };
-                let are = if running == 1 { "is" } else { "are" };
-                tr!(
-                    "a failover needs {needed} of the {all} {voters}, but {running} {are} known to \
-                     run",
-                    "故障转移需要 {all} 个{voters}中的 {needed} 个同意，而确定在运行的有 {running} 个"
-                )
-            }
-            TakeoverBlocker::NoMajority(0, all, needed) if is_cluster => tr!(
-                "a failover needs {needed} of the {all} masters, but none can vote",
-                "故障转移需要 {all} 个主节点中的 {needed} 个投票，现在一个也不能投票"
-            ),
-            TakeoverBlocker::NoMajority(running, all, needed) if is_cluster => tr!(
-                "a failover needs {needed} of the {all} masters, but only {running} can vote",
-                "故障转移需要 {all} 个主节点中的 {needed} 个投票，现在只有 {running} 个能投票"
-            ),
-            TakeoverBlocker::NoMajority(running, all, needed) if needed > all => tr!(
-                "a failover needs {needed} sentinels that know each other, but there is only {running}",
-                "故障转移需要 {needed} 个互相认识的哨兵，现在只有 {running} 个"
-            ),
-            TakeoverBlocker::NoMajority(running, all, needed) => tr!(
-                "a failover needs {needed} of the {all} sentinels, but only {running} can vote",
-                "故障转移需要 {all} 个哨兵中的 {needed} 个同意，现在只有 {running} 个能投票"
-            ),
+            TakeoverBlocker::NoMajority(voters) => voters.describe(picture),
             TakeoverBlocker::Declining if is_cluster => tr!(
                 "{names} {has} `cluster-replica-no-failover yes`",
                 "{names} 设置了 `cluster-replica-no-failover yes`"
@@ -254,6 +220,57 @@ impl TakeoverBlocker {
             ),
             TakeoverBlocker::Unknown => return None,
         })
+    }
+}
+
+/// The numbers of masters or sentinels that have a vote.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) struct Voters {
+    running: usize,
+    all: usize,
+    needed: usize,
+}
+
+impl Voters {
+    fn describe(self, picture: &Picture) -> String {
+        let Voters { running, all, needed } = self;
+        let is_cluster = picture.is_cluster();
+        let is_hearsay = picture.nodes.iter().any(|node| !node.is_running() && !node.was_asked);
+        match running {
+            0 if is_cluster && all == 1 => tr!(
+                "no other master has slots, so nobody can vote",
+                "其他主节点都没有槽，所以没有节点能投票"
+            ),
+            _ if is_hearsay && needed <= all => {
+                let voters = if is_cluster {
+                    tr!("masters", "主节点")
+                } else {
+                    tr!("sentinels", "哨兵")
+                };
+                let are = if running == 1 { "is" } else { "are" };
+                tr!(
+                    "a failover needs {needed} of the {all} {voters}, but {running} {are} known to \
+                     run",
+                    "故障转移需要 {all} 个{voters}中的 {needed} 个同意，而确定在运行的有 {running} 个"
+                )
+            }
+            0 if is_cluster => tr!(
+                "a failover needs {needed} of the {all} masters, but none can vote",
+                "故障转移需要 {all} 个主节点中的 {needed} 个投票，现在一个也不能投票"
+            ),
+            _ if is_cluster => tr!(
+                "a failover needs {needed} of the {all} masters, but only {running} can vote",
+                "故障转移需要 {all} 个主节点中的 {needed} 个投票，现在只有 {running} 个能投票"
+            ),
+            _ if needed > all => tr!(
+                "a failover needs {needed} sentinels that know each other, but there is only {running}",
+                "故障转移需要 {needed} 个互相认识的哨兵，现在只有 {running} 个"
+            ),
+            _ => tr!(
+                "a failover needs {needed} of the {all} sentinels, but only {running} can vote",
+                "故障转移需要 {all} 个哨兵中的 {needed} 个同意，现在只有 {running} 个能投票"
+            ),
+        }
     }
 }
 
@@ -278,16 +295,16 @@ pub(super) fn lacks_config(node: &PicturedNode) -> bool {
 fn lack_of_voters(picture: &Picture) -> Option<TakeoverBlocker> {
     let is_voter = |node: &&PicturedNode| match picture.group {
         Some(_) => node.is_sentinel(),
-        None => node.tag.is_some(),
+        None => node.heads_shard(),
     };
     let voters = Vec::from_iter(picture.nodes.iter().filter(is_voter));
-    let running = voters.iter().filter(|node| node.is_running() && !node.is_emptied).count();
+    let running = voters.iter().filter(|node| node.is_running() && !node.faults.is_emptied).count();
     let quorums = voters.iter().filter_map(|node| node.spec.sentinel.as_ref()?.masters.first());
     let quorum = quorums.map(|monitor| monitor.quorum as usize).min().unwrap_or(0);
     let all = picture.acquainted.unwrap_or(voters.len());
     let needed = quorum.max(majority(all));
     let running = running.min(all);
-    (running < needed).then_some(TakeoverBlocker::NoMajority(running, all, needed))
+    (running < needed).then_some(TakeoverBlocker::NoMajority(Voters { running, all, needed }))
 }
 
 /// Quotes the errors with which processes have refused to answer.
@@ -365,9 +382,9 @@ pub(super) fn evictions(picture: &Picture) -> Vec<String> {
 
 pub(super) fn stray_keys(picture: &Picture) -> Vec<String> {
     let mut texts = Vec::new();
-    for master in picture.indices_where(|node| node.stray_keys > 0) {
+    for master in picture.indices_where(|node| node.faults.stray_keys > 0) {
         let name = picture.names(&[master]);
-        let keys = counted(picture.nodes[master].stray_keys, "key", "个键");
+        let keys = counted(picture.nodes[master].faults.stray_keys, "key", "个键");
         texts.push(tr!(
             "{name} has {keys} that clients cannot read, in slots that it does not serve, unless \
              keys were deleted while they were counted",

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use std::net::IpAddr;
 
 use super::meanings::meaning;
-use super::sentinel::{has_flag, number, shows_life};
+use super::sentinel::record::{has_flag, number, shows_life};
 use super::symptom::Symptom;
 use super::table::roughly;
 use super::way_out::cure_of_symptom;
@@ -101,6 +101,16 @@ fn joined(fact: &str, look: &str) -> String {
     tr!("{} {look}", "{}{look}", sentence(fact))
 }
 
+/// The worst that a reply to CLUSTER INFO shows.
+enum ClusterTrouble {
+    Alone,
+    NoMessages,
+    FailedSlots(i64),
+    SuspectedSlots(i64),
+    UnownedSlots(i64),
+    Down,
+}
+
 /// The replies of one process to INFO and CLUSTER INFO.
 struct Info<'a> {
     name: &'a str,
@@ -132,39 +142,62 @@ impl Info<'_> {
         Some(joined(&fact, &cure_of_symptom(symptom).unwrap_or_default()))
     }
 
-    fn cluster_state(&self) -> Option<String> {
-        let name = self.name;
-        let slots = |count: i64| counted(count.unsigned_abs(), "slot", "个槽");
+    fn cluster_trouble(&self) -> Option<ClusterTrouble> {
         let failed = self.number("cluster_slots_fail").unwrap_or(0);
         let suspected = self.number("cluster_slots_pfail").unwrap_or(0);
         // The reply may have lost its first lines.
         let served = self.number("cluster_slots_ok");
         let sum = served.map(|served| served.saturating_add(failed).saturating_add(suspected));
         let assigned = self.number("cluster_slots_assigned").or(sum)?;
-        let fact = if assigned == 0 && self.is("cluster_known_nodes", "1") {
-            return Some(sentence(&tr!(
-                "{name} knows no other node and has no slots. It has never joined a cluster, or it \
-                 has lost its nodes.conf",
-                "{name} 不认识其他节点，也没有槽。它要么从未加入集群，要么丢失了 nodes.conf"
-            )));
+        Some(if assigned == 0 && self.is("cluster_known_nodes", "1") {
+            ClusterTrouble::Alone
         } else if self.is("cluster_stats_messages_received", "0") && suspected > 0 {
-            tr!(
+            ClusterTrouble::NoMessages
+        } else if failed > 0 {
+            ClusterTrouble::FailedSlots(failed)
+        } else if suspected > 0 {
+            ClusterTrouble::SuspectedSlots(suspected)
+        } else if assigned < i64::from(SLOTS) {
+            ClusterTrouble::UnownedSlots(i64::from(SLOTS).saturating_sub(assigned))
+        } else if self.is("cluster_state", "fail") {
+            ClusterTrouble::Down
+        } else {
+            return None;
+        })
+    }
+
+    fn cluster_state(&self) -> Option<String> {
+        let name = self.name;
+        let slots = |count: i64| counted(count.unsigned_abs(), "slot", "个槽");
+        let fact = match self.cluster_trouble()? {
+            ClusterTrouble::Alone => {
+                return Some(sentence(&tr!(
+                    "{name} knows no other node and has no slots. It has never joined a \
+                     cluster, or it has lost its nodes.conf",
+                    "{name} 不认识其他节点，也没有槽。它要么从未加入集群，要么丢失了 nodes.conf"
+                )));
+            }
+            ClusterTrouble::NoMessages => tr!(
                 "{name} has heard from no other node since it started. Their addresses have \
                  changed, or the bus port is blocked",
                 "{name} 启动以来没有收到任何其他节点的消息。要么它们的地址变了，要么总线端口不通"
-            )
-        } else if failed > 0 {
-            tr!("the masters of {} are marked as failed", "{}的主节点被标记为故障", slots(failed))
-        } else if suspected > 0 {
-            let slots = slots(suspected);
-            tr!("{name} cannot reach the masters of {slots}", "{name} 连不上 {slots}的主节点")
-        } else if assigned < i64::from(SLOTS) {
-            let slots = slots(i64::from(SLOTS).saturating_sub(assigned));
-            tr!("{name} knows no owner for {slots}", "{name} 不知道 {slots}归谁所有")
-        } else if self.is("cluster_state", "fail") {
-            tr!("{name} considers the cluster down", "{name} 认为集群已下线")
-        } else {
-            return None;
+            ),
+            ClusterTrouble::FailedSlots(failed) => tr!(
+                "the masters of {} are marked as failed",
+                "{}的主节点被标记为故障",
+                slots(failed)
+            ),
+            ClusterTrouble::SuspectedSlots(count) => {
+                let slots = slots(count);
+                tr!("{name} cannot reach the masters of {slots}", "{name} 连不上 {slots}的主节点")
+            }
+            ClusterTrouble::UnownedSlots(count) => {
+                let slots = slots(count);
+                tr!("{name} knows no owner for {slots}", "{name} 不知道 {slots}归谁所有")
+            }
+            ClusterTrouble::Down => {
+                tr!("{name} considers the cluster down", "{name} 认为集群已下线")
+            }
         };
         Some(joined(&fact, &tr!("CLUSTER NODES shows the details.", "详情请看 CLUSTER NODES。")))
     }

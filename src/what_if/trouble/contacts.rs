@@ -42,7 +42,7 @@ impl Picture {
             shard: HostId::new(shard),
             source,
             is_troubled: self.is_troubled(shard),
-            is_contested: node.is_contested,
+            is_contested: node.faults.is_contested,
             keys: node.keys(),
             bytes: node.number("used_memory").and_then(|bytes| bytes.try_into().ok()),
             is_unlinked: node.is_link_down(),

@@ -18,13 +18,13 @@ impl Picture {
         }
         if !had.is_running() {
             // A replica has only what its master sent, unless the master has restarted since.
-            let Some(unheard) = had.unheard else { return false };
+            let Some(unheard) = had.hearsay.unheard else { return false };
             let is_same_process = if has.is_running() {
                 has.seconds("uptime_in_seconds") > Some(unheard + SLACK)
             } else {
-                has.unheard.is_some_and(|silence| unheard <= silence + SLACK)
+                has.hearsay.unheard.is_some_and(|silence| unheard <= silence + SLACK)
             };
-            return had.was_following && had.master == Some(holder) && is_same_process;
+            return had.hearsay.was_following && had.master == Some(holder) && is_same_process;
         }
         if !has.is_running() {
             // A replica that has had no link to its master may have the writes of an earlier one.
@@ -58,14 +58,14 @@ impl Picture {
     /// Returns whether a running server had lost the master of its shard before that went silent.
     fn is_stale(&self, server: usize) -> bool {
         let node = &self.nodes[server];
-        let silence = node.master.and_then(|master| self.nodes[master].unheard);
+        let silence = node.master.and_then(|master| self.nodes[master].hearsay.unheard);
         if node.is_master() {
             // An earlier master that has started since then has only its old files.
             let times = node.seconds("uptime_in_seconds").zip(silence);
             return times.is_some_and(|(uptime, silence)| uptime <= silence + SLACK);
         }
         let is_earlier = |(apart, silence): (Dur, Dur)| apart > silence + SLACK;
-        node.is_too_old
+        node.faults.is_too_old
             || node.has_restarted()
             || node.is_link_down() && node.time_apart().zip(silence).is_some_and(is_earlier)
     }
@@ -93,7 +93,9 @@ impl Picture {
         if rivals.is_empty() {
             let mut silent = self.replicas(master);
             silent.retain(|&replica| !self.nodes[replica].is_running());
-            rivals.extend(silent.into_iter().min_by_key(|&replica| self.nodes[replica].unheard));
+            rivals.extend(
+                silent.into_iter().min_by_key(|&replica| self.nodes[replica].hearsay.unheard),
+            );
         }
         [vec![master], rivals].concat()
     }
@@ -108,7 +110,8 @@ impl Picture {
     /// Describes the choice between the datasets of running servers.
     pub fn conflict_in_memory(&self) -> Option<String> {
         let mut shards = self.contested_shards().filter(|(m, _)| self.nodes[*m].is_running());
-        let names = self.names(&shards.next()?.1);
+        let (_, rivals) = shards.next()?;
+        let names = self.names(&rivals);
         let others = match shards.count() {
             0 => String::new(),
             more => {

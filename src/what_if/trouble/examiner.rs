@@ -64,9 +64,14 @@ struct Process {
     likeness: usize,
 }
 
-/// Losses of one kind have the same effect. For each shard concerned, this has the likeness of each
-/// process, and whether it is lost.
-type LossKind = Vec<Vec<(usize, bool)>>;
+/// Losses of one kind have the same effect. This has the members of each shard concerned.
+type LossKind = Vec<Vec<MemberKind>>;
+
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+struct MemberKind {
+    likeness: usize,
+    is_lost: bool,
+}
 
 impl Examiner {
     /// `rebuilds` says whether the replies are enough to rebuild the deployment.
@@ -198,7 +203,10 @@ impl Examiner {
             let mut members = Vec::new();
             for (index, process) in self.processes.iter().enumerate() {
                 if process.shard == shard {
-                    members.push((process.likeness, lost.contains(&index)));
+                    members.push(MemberKind {
+                        likeness: process.likeness,
+                        is_lost: lost.contains(&index),
+                    });
                 }
             }
             members.sort_unstable();
@@ -212,12 +220,12 @@ impl Examiner {
 /// Returns the first running server with the role and the settings of this one. `None` if the
 /// process is no such server, or if it may differ in its links, its table or its open slots.
 fn first_twin(picture: &Picture, w: &World, process: usize) -> Option<usize> {
-    if !picture.preparations.is_empty() || !picture.last_actions.is_empty() {
+    if !picture.replay.preparations.is_empty() || !picture.replay.last_actions.is_empty() {
         return None;
     }
     let traits = |node: usize| {
         let server = w.server(HostId::new(node))?;
-        let owns_slots = picture.nodes[node].tag.is_some();
+        let owns_slots = picture.nodes[node].heads_shard();
         (!picture.is_cut(node)).then_some((owns_slots, server.repl.state, &server.conf))
     };
     let own = traits(process)?;

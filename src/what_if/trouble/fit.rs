@@ -67,6 +67,11 @@ const HARMLESS_FIELDS: [&str; 13] = [
 /// The flags of a sentinel's record that come and go during such attempts.
 const PASSING_FLAGS: [&str; 3] = ["failover_in_progress", "master_down", "force_failover"];
 
+/// The topic that says that a process replies, or that another one lists it.
+const LISTED: &str = "";
+/// The topic that says what a write would get.
+const WRITES: &str = "SET";
+
 const MAX_BUSY_TIME: Dur = Dur::ms(500);
 
 pub(super) struct ReplyDifference {
@@ -206,11 +211,6 @@ fn followed(fields: &Fields) -> Option<Address> {
     Address::parse(&format!("{}:{}", fields.get("master_host")?, fields.get("master_port")?))
 }
 
-/// The topic that says that a process replies, or that another one lists it.
-const LISTED: &str = "";
-/// The topic that says what a write would get.
-const WRITES: &str = "SET";
-
 /// Returns what a process says, without what is harmless.
 fn statements(
     picture: &Picture,
@@ -263,7 +263,7 @@ fn own_fields(
     let mut kept = fields.clone();
     kept.retain(|name, value| !is_harmless(name, value) && name != HELLO && name != "dir");
     kept.retain(|name, _| !OWN_SETTINGS.iter().any(|start| name.starts_with(start)));
-    if node.is_too_old {
+    if node.faults.is_too_old {
         // The simulated replica is set not to take over, which spares simulating its age.
         kept.retain(|name, _| !name.ends_with("no-failover") && name != "slave_priority");
     }
@@ -304,7 +304,7 @@ fn line_fields(
         return fields;
     }
     let flags = line.flags.to_string();
-    let flags = if node.is_too_old { flags.replace(",nofailover", "") } else { flags };
+    let flags = if node.faults.is_too_old { flags.replace(",nofailover", "") } else { flags };
     fields.push(("flags".into(), flags));
     let master = line.master.and_then(|id| names.ids.get(id.as_str()));
     fields.push(("master".into(), master.map_or("-".into(), |m| picture.names(&[m.node]))));

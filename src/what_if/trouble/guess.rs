@@ -43,7 +43,7 @@ impl Guess {
         }
         let mut guesses = Vec::new();
         for fate in fates {
-            let stopped = picture.indices_where(|node| node.tag.is_some() && fate.stops(node));
+            let stopped = picture.indices_where(|node| node.heads_shard() && fate.stops(node));
             for guess in Guess::choices(picture, fate) {
                 // An operator who chooses a master's files has looked at them.
                 let has_looked = guess.chosen.iter().any(|node| stopped.contains(node));
@@ -87,7 +87,7 @@ impl Guess {
 
     /// Says what is assumed about the nodes whose fate matters.
     pub fn supposition(&self, picture: &Picture) -> String {
-        let lost = picture.indices_where(|node| node.tag.is_some() && !node.is_running());
+        let lost = picture.indices_where(PicturedNode::is_lost_master);
         match self.fate {
             _ if !self.has_files && lost.len() == 1 => {
                 tr!("its files are out of date", "它的文件不是最新的")
@@ -111,7 +111,7 @@ impl Guess {
     }
 
     fn fate_clause(&self, picture: &Picture) -> Option<String> {
-        let unsure = picture.indices_where(|node| node.tag.is_some() && node.presence.is_unsure());
+        let unsure = picture.indices_where(|node| node.heads_shard() && node.presence.is_unsure());
         let names = picture.names(&unsure);
         Some(match (self.fate, unsure.len()) {
             (_, 0) => return None,

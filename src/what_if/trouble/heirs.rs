@@ -33,13 +33,19 @@ struct Heir {
     node: usize,
     flaw: Option<Flaw>,
     /// The lowest is promoted, and chance decides between equals. `None` if it never is.
-    rank: Option<(u32, bool)>,
+    rank: Option<Rank>,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+struct Rank {
+    priority: u32,
+    lacks_data: bool,
 }
 
 impl Succession {
     pub fn all(picture: &Picture) -> Vec<Succession> {
         let mut all = Vec::new();
-        for master in picture.indices_where(|node| node.tag.is_some() && node.is_running()) {
+        for master in picture.indices_where(|node| node.heads_shard() && node.is_running()) {
             let replicas = picture.replicas(master);
             let heirs = Vec::from_iter(replicas.into_iter().map(|node| Heir::of(picture, node)));
             if heirs.iter().any(|heir| heir.flaw.is_some()) {
@@ -73,7 +79,8 @@ impl Heir {
             _ => false,
         };
         let lacks_data = matches!(flaw, Some(Flaw::NeverSynced | Flaw::OutOfSync));
-        let rank = (!is_passed_over).then_some((node.spec.conf.replica_priority, lacks_data));
+        let priority = node.spec.conf.replica_priority;
+        let rank = (!is_passed_over).then_some(Rank { priority, lacks_data });
         Heir { node: replica, flaw, rank }
     }
 }
@@ -99,7 +106,7 @@ impl Flaw {
             Flaw::Declining
         } else if picture.is_chained(replica) {
             Flaw::Chained
-        } else if node.is_rejecting {
+        } else if node.faults.is_rejecting {
             Flaw::Rejecting
         } else if node.has_restarted() {
             Flaw::NeverSynced

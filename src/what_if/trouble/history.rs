@@ -22,6 +22,8 @@ use crate::world::plan::{Action, Formation, Plan, Step};
 use crate::world::{DUMP, World};
 
 const SEED: u64 = 1;
+/// The network of the nodes that have come back at another address.
+const NEW_NETWORK: u8 = 9;
 /// Enough time for a write to be replicated, and for a replica to reconnect.
 const MOMENT: Dur = Dur::ms(1500);
 /// Enough time for a process to start, or for a command to take effect.
@@ -91,7 +93,7 @@ impl<'a> HealthyDeployment<'a> {
             slots_in_doubt: picture.slots_in_doubt.clone(),
             silent: hosts(&picture.indices_where(|node| node.presence.is_unsure())),
             masters: hosts(
-                &picture.indices_where(|node| node.presence.is_unsure() && node.tag.is_some()),
+                &picture.indices_where(|node| node.presence.is_unsure() && node.heads_shard()),
             ),
             dispensable: hosts(&picture.indices_where(|node| node.is_dispensable)),
             may_lack_epoch: hosts(&picture.indices_where(|node| !node.knows_higher_epoch())),
@@ -130,7 +132,7 @@ fn unchecked(picture: &Picture, guess: &Guess) -> BTreeMap<HostId, Vec<HostId>> 
             holders.retain(|&other| {
                 let holder = &picture.nodes[other];
                 // The files of a stopped server may be empty.
-                let is_safe = !holder.is_contested && !guess.fate.stops(holder);
+                let is_safe = !holder.faults.is_contested && !guess.fate.stops(holder);
                 other == node || is_safe && picture.has_all_writes_of(other, node)
             });
             if picture.nodes[node].keys() != Some(0) {
@@ -153,7 +155,7 @@ impl HistoryWriter<'_> {
         let picture = self.picture;
         let mut masters = picture.masters();
         masters.retain(|&master| picture.is_troubled(master));
-        for replica in picture.indices_where(|node| node.is_too_old) {
+        for replica in picture.indices_where(|node| node.faults.is_too_old) {
             self.command(
                 replica,
                 match picture.group {
@@ -166,7 +168,7 @@ impl HistoryWriter<'_> {
         if picture.formation == Formation::Replicas {
             self.wait(LONG_SILENCE);
         }
-        for (action, time) in &picture.preparations {
+        for (action, time) in &picture.replay.preparations {
             self.act(action.clone());
             self.wait(*time);
         }
@@ -180,12 +182,12 @@ impl HistoryWriter<'_> {
         }
         self.inject_faults();
         self.wait(INSTANT);
-        for action in &picture.consequences {
+        for action in &picture.replay.consequences {
             self.act(action.clone());
         }
-        self.wait(picture.age);
+        self.wait(picture.replay.age);
         self.write_behind_the_cut(&masters);
-        for action in &picture.last_actions {
+        for action in &picture.replay.last_actions {
             self.act(action.clone());
         }
         for node in picture.indices_where(PicturedNode::is_running) {
@@ -269,9 +271,9 @@ impl HistoryWriter<'_> {
     /// Carries out the faults. A master can only have been marked as down while enough others ran.
     fn inject_faults(&mut self) {
         let picture = self.picture;
-        let is_unmarked = |node: &PicturedNode| node.tag.is_some() && !node.is_marked_down;
+        let is_unmarked = |node: &PicturedNode| node.heads_shard() && !node.hearsay.is_marked_down;
         let mut later = picture.indices_where(|node| !node.is_running() && is_unmarked(node));
-        if !picture.nodes.iter().any(|node| node.tag.is_some() && node.is_marked_down) {
+        if !picture.nodes.iter().any(|node| node.heads_shard() && node.hearsay.is_marked_down) {
             later.clear();
         }
         let mut first = picture.indices_where(|node| !node.is_running());
@@ -285,7 +287,7 @@ impl HistoryWriter<'_> {
             self.reproduce_symptoms(node);
         }
         if !later.is_empty() {
-            self.wait(picture.age);
+            self.wait(picture.replay.age);
             self.take_away(&later);
         }
     }
@@ -312,7 +314,7 @@ impl HistoryWriter<'_> {
                     } else {
                         Action::Crash { node }
                     });
-                    if !self.guess.has_files && self.node(i).tag.is_some() {
+                    if !self.guess.has_files && self.node(i).heads_shard() {
                         self.remove_data(i);
                     }
                 }
@@ -330,12 +332,12 @@ impl HistoryWriter<'_> {
         let name = picture.name(i);
         let is_orphan = node.master.is_some_and(|master| !picture.nodes[master].is_running());
         let has_data = |replica: usize| picture.nodes[replica].keys() > Some(0);
-        if node.is_emptied && picture.replicas(i).into_iter().any(has_data) {
-            self.act(Action::Move { node: name, ip: ip(9, i), wipe: true });
-        } else if node.is_emptied {
+        if node.faults.is_emptied && picture.replicas(i).into_iter().any(has_data) {
+            self.act(Action::Move { node: name, ip: ip(NEW_NETWORK, i), wipe: true });
+        } else if node.faults.is_emptied {
             self.act(Action::Restart { node: name, wipe: true });
-        } else if node.has_moved {
-            self.act(Action::Move { node: name, ip: ip(9, i), wipe: false });
+        } else if node.faults.has_moved {
+            self.act(Action::Move { node: name, ip: ip(NEW_NETWORK, i), wipe: false });
         } else if is_orphan && node.keys() == Some(0) && node.has_restarted() {
             self.act(Action::Kill { node: name.clone() });
             self.remove_data(i);
@@ -343,7 +345,7 @@ impl HistoryWriter<'_> {
         } else if is_orphan && node.has_restarted() {
             self.command(i, "SAVE");
             self.act(Action::Restart { node: name, wipe: false });
-        } else if node.is_locked_out {
+        } else if node.faults.is_locked_out {
             self.command(i, "CONFIG SET masterauth wrong");
             self.command(i, "CLIENT KILL TYPE master");
         } else if node.field("aof_last_write_status") == Some("err") {
@@ -355,7 +357,7 @@ impl HistoryWriter<'_> {
             self.command(i, "BGSAVE");
         }
         if let Some(group) = &picture.group
-            && node.is_rejecting
+            && node.faults.is_rejecting
         {
             if node.is_sentinel() {
                 self.command(i, &format!("SENTINEL SET {group} auth-pass wrong"));

@@ -47,7 +47,7 @@ impl KnownTrouble {
             match Symptom::of(&picture.nodes[server].fields) {
                 Some(Symptom::Paused) => all.push(KnownTrouble::Pause(server)),
                 Some(Symptom::PendingFailover) => all.push(KnownTrouble::PendingFailover(server)),
-                _ if picture.nodes[server].may_be_paused => {
+                _ if picture.nodes[server].faults.may_be_paused => {
                     all.push(KnownTrouble::PresumedPause(server));
                 }
                 _ => {}
@@ -155,7 +155,7 @@ impl KnownTrouble {
                 "不要用 CLUSTER MEET 把它们连起来：两边都持有的槽，有一边的键会丢失。\
                  只有没有槽的空节点才能安全加入。"
             ),
-            KnownTrouble::Loop(_) if picture.group.is_none() => tr!(
+            KnownTrouble::Loop(_) if picture.is_cluster() => tr!(
                 "CLUSTER REPLICATE gives each of them a real master, whose data replaces theirs.",
                 "用 CLUSTER REPLICATE 为它们各自指定真正的主节点，它们的数据会被主节点的取代。"
             ),
@@ -197,8 +197,7 @@ impl KnownTrouble {
                 name(replica)
             ),
             KnownTrouble::Chain { replica, .. } => {
-                let command =
-                    if picture.group.is_some() { "REPLICAOF" } else { "CLUSTER REPLICATE" };
+                let command = if picture.is_cluster() { "CLUSTER REPLICATE" } else { "REPLICAOF" };
                 tr!(
                     "If {} should be able to take over, point it to a running master with {command}.",
                     "如果希望 {} 能够接替，请用 {command} 让它直接复制运行中的主节点。",

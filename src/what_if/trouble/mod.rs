@@ -26,6 +26,7 @@ mod meanings;
 mod node;
 mod picture;
 mod question;
+mod remarks;
 mod report;
 mod sentinel;
 mod symptom;
@@ -137,8 +138,7 @@ impl Present {
             facts.insert(0, gap.describe());
         }
         let errors = causes::errors(&picture);
-        let lacks_config =
-            picture.group.is_some() && picture.nodes.iter().any(causes::lacks_config);
+        let lacks_config = !picture.is_cluster() && picture.nodes.iter().any(causes::lacks_config);
         let has_errors = lacks_config || !errors.is_empty();
         facts.extend(errors);
         if lacks_config {
@@ -158,7 +158,7 @@ impl Present {
             facts.extend(picture.conflict_in_memory());
             details = picture.conflicts_with_files();
         }
-        facts.extend(causes::symptoms(&picture, |node| node.tag.is_none()));
+        facts.extend(causes::symptoms(&picture, |node| !node.heads_shard()));
         details.extend(picture.absences());
         facts.extend(details.clone());
         facts.extend(causes::evictions(&picture));
@@ -214,13 +214,16 @@ impl Trouble {
     /// Rebuilds the deployment, and rehearses the remedies if the result fits the evidence.
     /// Returns `None` if the work was cancelled.
     pub fn rehearse(&mut self, evidence: &Evidence, workers: &dyn Workers) -> Option<()> {
-        if !matches!(self.outlook, Outlook::Pending) {
-            return Some(());
+        if matches!(self.outlook, Outlook::Pending) {
+            self.outlook = self.find_outlook(evidence, workers)?;
         }
+        Some(())
+    }
+
+    fn find_outlook(&self, evidence: &Evidence, workers: &dyn Workers) -> Option<Outlook> {
         let picture = &self.picture;
         let Some(healthy) = HealthyDeployment::new(picture) else {
-            self.outlook = Outlook::Blocked(ForecastObstacle::Differences(Vec::new()));
-            return Some(());
+            return Some(Outlook::Blocked(ForecastObstacle::Differences(Vec::new())));
         };
         let attempts = map_with(workers, &Guess::all(picture), |guess| {
             let world = healthy.reconstruct(guess);
@@ -231,9 +234,9 @@ impl Trouble {
             attempts.into_iter().partition(|(_, differences)| differences.is_empty());
         if fitting.is_empty() {
             let closest = misfits.into_iter().map(|(_, found)| found).min_by_key(Vec::len);
-            self.outlook =
-                Outlook::Blocked(ForecastObstacle::Differences(closest.unwrap_or_default()));
-            return Some(());
+            return Some(Outlook::Blocked(ForecastObstacle::Differences(
+                closest.unwrap_or_default(),
+            )));
         }
         let worlds = Vec::from_iter(fitting.into_iter().map(|(world, _)| world));
         let cases = Vec::from_iter(worlds.iter().map(|world| world.case.clone()));
@@ -241,8 +244,7 @@ impl Trouble {
         let mut directory = picture.directory(recovery_limit(&cases[0].world));
         evidence.add_surroundings(&mut directory, picture.group.as_deref());
         advice.withhold_hazards(&directory);
-        self.outlook = Outlook::Rehearsed(Box::new(RehearsedAdvice { worlds, directory, advice }));
-        Some(())
+        Some(Outlook::Rehearsed(Box::new(RehearsedAdvice { worlds, directory, advice })))
     }
 
     fn rehearsed(&self) -> Option<&RehearsedAdvice> {
@@ -344,7 +346,7 @@ fn picture(evidence: &Evidence, assumed: &Assumptions) -> Option<Picture> {
         picture.wait_for(LONG_SILENCE);
     }
     if picture.facts.is_empty() && picture.nodes.iter().all(PicturedNode::is_running) {
-        picture.age = Dur::ZERO;
+        picture.replay.age = Dur::ZERO;
     }
     Some(picture)
 }

@@ -39,6 +39,23 @@ pub(super) struct PicturedNode {
     pub claims: SlotSet,
     /// For a sentinel that has replied, the master that it names.
     pub named_master: Option<Address>,
+    /// Whether it is only presumed to be a sentinel.
+    pub may_be_server: bool,
+    /// The node that it followed when all was well.
+    pub master: Option<usize>,
+    /// For a master, a hash tag of keys that it serves.
+    pub tag: Option<String>,
+    /// What INFO has shown, or what a sentinel knows of it.
+    pub fields: Fields,
+    /// Whether it may be frozen, and will only copy the data of a running master when it is back.
+    pub is_dispensable: bool,
+    pub hearsay: Hearsay,
+    pub faults: Faults,
+}
+
+/// What the other processes say about a process.
+#[derive(Clone, Default)]
+pub(super) struct Hearsay {
     /// For how long no other process has heard from it, if it is silent and that is known.
     pub unheard: Option<Dur>,
     /// Whether the others last saw it follow [`PicturedNode::master`].
@@ -55,26 +72,21 @@ pub(super) struct PicturedNode {
     pub is_unlisted: bool,
     /// For a replica in a cluster, the node that the tables name as its master.
     pub listed_master: Option<usize>,
+}
+
+/// What is wrong with a process, apart from its [`Presence`].
+#[derive(Clone, Default)]
+pub(super) struct Faults {
     /// Whether it shows the signs of CLIENT PAUSE, but its version does not report a pause.
     pub may_be_paused: bool,
     /// Whether it is a node of a cluster that certainly replies CLUSTERDOWN.
     pub sees_cluster_down: bool,
-    /// Whether it is only presumed to be a sentinel.
-    pub may_be_server: bool,
     /// The open slots whose new keys it sends to a node that does not take them.
     pub dead_ends: SlotSet,
     /// Whether it is a replica whose data is too old for an automatic failover.
     pub is_too_old: bool,
     /// Whether it is a replica that its master probably turns away for a wrong password.
     pub is_locked_out: bool,
-    /// The node that it followed when all was well.
-    pub master: Option<usize>,
-    /// For a master, a hash tag of keys that it serves.
-    pub tag: Option<String>,
-    /// What INFO has shown, or what a sentinel knows of it.
-    pub fields: Fields,
-    /// Whether it may be frozen, and will only copy the data of a running master when it is back.
-    pub is_dispensable: bool,
     /// Whether it came back without its files.
     pub is_emptied: bool,
     /// Whether the others know it by an old address.
@@ -155,30 +167,13 @@ impl PicturedNode {
             refusals: BTreeMap::new(),
             claims: SlotSet::default(),
             named_master: None,
-            unheard: None,
-            was_following: false,
-            is_marked_down: false,
-            flag: None,
-            silent_for: None,
-            is_connected: false,
-            is_unlisted: false,
-            listed_master: None,
-            may_be_paused: false,
-            sees_cluster_down: false,
             may_be_server: false,
-            dead_ends: SlotSet::default(),
-            is_too_old: false,
-            is_locked_out: false,
             master: None,
             tag: None,
             fields: Fields::new(),
             is_dispensable: false,
-            is_emptied: false,
-            has_moved: false,
-            is_rejecting: false,
-            is_contested: false,
-            stray_keys: 0,
-            lacks_the_master: false,
+            hearsay: Hearsay::default(),
+            faults: Faults::default(),
         }
     }
 
@@ -187,9 +182,9 @@ impl PicturedNode {
         self.presence = Presence::of(witness).unwrap_or(self.presence);
         let has_view = witness.table.is_some() && !witness.is_check || !witness.records.is_empty();
         let has_info = witness.fields.contains_key("role") && witness.fields.contains_key("db0");
-        self.lacks_the_master = witness.lacks_the_master();
+        self.faults.lacks_the_master = witness.lacks_the_master();
         self.was_asked = witness.silence.is_some()
-            || self.lacks_the_master
+            || self.faults.lacks_the_master
             || !witness.records.is_empty()
             || has_info && (has_view || !self.spec.conf.cluster_enabled);
         if let Some(Silence::Error(error)) = &witness.silence {
@@ -213,16 +208,25 @@ impl PicturedNode {
     /// Returns whether only its replicas show that it has existed.
     pub fn is_forgotten(&self) -> bool {
         let has_id = self.entry.id.is_some() || self.entry.former_id.is_some();
-        self.entry.address.is_none() && !has_id && self.tag.is_some()
+        self.entry.address.is_none() && !has_id && self.heads_shard()
     }
 
     /// Returns whether only a failed connection shows that it belongs to a cluster.
     pub fn has_unknown_role(&self) -> bool {
-        self.is_unlisted && self.entry.address.is_some() && !self.is_running()
+        self.hearsay.is_unlisted && self.entry.address.is_some() && !self.is_running()
     }
 
     pub fn is_running(&self) -> bool {
         self.presence == Presence::Running
+    }
+
+    /// Returns whether it served keys as a master when all was well.
+    pub fn heads_shard(&self) -> bool {
+        self.tag.is_some()
+    }
+
+    pub fn is_lost_master(&self) -> bool {
+        self.heads_shard() && !self.is_running()
     }
 
     pub fn is_sentinel(&self) -> bool {

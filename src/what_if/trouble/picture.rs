@@ -39,14 +39,7 @@ pub(super) struct Picture {
     pub is_coverage_unknown: bool,
     /// Pairs of running nodes, the first of which cannot reach the second.
     pub cuts: BTreeSet<(usize, usize)>,
-    /// For how long the trouble has to be simulated.
-    pub age: Dur,
-    /// Actions before the faults, each with the time that it needs.
-    pub preparations: Vec<(Action, Dur)>,
-    /// Actions right after the faults.
-    pub consequences: Vec<Action>,
-    /// Actions shortly before the evidence is taken.
-    pub last_actions: Vec<Action>,
+    pub replay: Replay,
     /// The time after which to ask again, if the deployment is still reacting.
     pub ask_again: Option<Dur>,
     /// Whether the text may lack nodes that matter, so that no plan can be based on it.
@@ -69,6 +62,30 @@ pub(super) struct Picture {
     pub citation: Option<(usize, String)>,
 }
 
+/// What a simulation has to do, besides the faults, to reach the real state.
+#[derive(Default)]
+pub(super) struct Replay {
+    /// For how long the trouble has to be simulated.
+    pub age: Dur,
+    /// Actions before the faults, each with the time that it needs.
+    pub preparations: Vec<(Action, Dur)>,
+    /// Actions right after the faults.
+    pub consequences: Vec<Action>,
+    /// Actions shortly before the evidence is taken.
+    pub last_actions: Vec<Action>,
+}
+
+/// Why a replica is not connected to its running master.
+enum BrokenLink {
+    FullSync,
+    /// It has only been down for this time, and may come back by itself.
+    Recent(Dur),
+    Cut,
+    Lasting {
+        is_locked_out: bool,
+    },
+}
+
 impl Picture {
     pub fn new(nodes: Vec<PicturedNode>, formation: Formation) -> Picture {
         let mut picture = Picture {
@@ -81,10 +98,7 @@ impl Picture {
             is_divided: false,
             is_coverage_unknown: false,
             cuts: BTreeSet::new(),
-            age: Dur::ZERO,
-            preparations: Vec::new(),
-            consequences: Vec::new(),
-            last_actions: Vec::new(),
+            replay: Replay::default(),
             ask_again: None,
             is_cut_short: false,
             slots_in_doubt: SlotSet::default(),
@@ -117,12 +131,16 @@ impl Picture {
         }
     }
 
+    pub fn is_cluster(&self) -> bool {
+        self.group.is_none()
+    }
+
     pub fn indices_where(&self, test: impl Fn(&PicturedNode) -> bool) -> Vec<usize> {
         (0..self.nodes.len()).filter(|&i| test(&self.nodes[i])).collect()
     }
 
     pub fn masters(&self) -> Vec<usize> {
-        self.indices_where(|node| node.tag.is_some())
+        self.indices_where(PicturedNode::heads_shard)
     }
 
     pub fn replicas(&self, master: usize) -> Vec<usize> {
@@ -131,7 +149,7 @@ impl Picture {
 
     pub fn slots_of_silent_masters(&self) -> SlotSet {
         let mut slots = SlotSet::default();
-        for node in self.nodes.iter().filter(|node| node.tag.is_some() && !node.is_running()) {
+        for node in self.nodes.iter().filter(|node| node.is_lost_master()) {
             slots.insert_all(&node.claims);
         }
         slots
@@ -145,14 +163,14 @@ impl Picture {
     /// Returns the running masters under sentinels, if there are several.
     pub fn rivals(&self) -> Vec<usize> {
         let masters = self.indices_where(|node| node.is_running() && node.is_master());
-        if self.group.is_some() && masters.len() > 1 { masters } else { Vec::new() }
+        if !self.is_cluster() && masters.len() > 1 { masters } else { Vec::new() }
     }
 
     /// Returns whether some sentinel sends its clients to a server that runs as a replica.
     pub fn has_misled_clients(&self) -> bool {
         let is_false =
             |node: &PicturedNode| !node.claims.is_empty() && node.field("role") == Some("slave");
-        self.group.is_some() && self.nodes.iter().any(|node| node.is_running() && is_false(node))
+        !self.is_cluster() && self.nodes.iter().any(|node| node.is_running() && is_false(node))
     }
 
     /// Returns the node that a replica names as its master.
@@ -168,7 +186,7 @@ impl Picture {
         if !node.is_running() || node.is_master() {
             return None;
         }
-        node.listed_master.or_else(|| self.followed(replica))
+        node.hearsay.listed_master.or_else(|| self.followed(replica))
     }
 
     /// Returns whether a replica replicates another running replica.
@@ -188,14 +206,15 @@ impl Picture {
         let Some(((program, own), (other, newest))) = node.release().zip(newest) else {
             return false;
         };
-        let is_unexplained = node.is_link_down() && node.has_lost_touch() && !node.is_locked_out;
+        let is_unexplained =
+            node.is_link_down() && node.has_lost_touch() && !node.faults.is_locked_out;
         is_unexplained && (program != other || own < newest)
     }
 
     /// Returns whether the only node of a cluster that was asked reaches none of several others.
     pub fn is_witness_alone(&self) -> bool {
         let witnesses = self.indices_where(|node| node.is_witness);
-        self.group.is_none()
+        self.is_cluster()
             && witnesses.len() == 1
             && self.indices_where(PicturedNode::is_running) == witnesses
             && self.indices_where(|node| node.presence.is_unsure()).len() > 1
@@ -206,15 +225,15 @@ impl Picture {
         let is_troubled = |member: usize| {
             let node = &self.nodes[member];
             !node.is_running()
-                || node.is_emptied
-                || node.has_moved
-                || node.is_contested
-                || node.stray_keys > 0
+                || node.faults.is_emptied
+                || node.faults.has_moved
+                || node.faults.is_contested
+                || node.faults.stray_keys > 0
                 || node.is_link_down()
                 || node.has_disk_error()
                 || self.is_cut(member)
         };
-        self.group.is_some() || self.shard(master).into_iter().any(is_troubled)
+        !self.is_cluster() || self.shard(master).into_iter().any(is_troubled)
     }
 
     pub fn is_cut(&self, node: usize) -> bool {
@@ -234,7 +253,12 @@ impl Picture {
     pub fn prepare(&mut self, node: usize, line: &str) {
         // Valkey waits for its replicas before it changes a slot.
         let time = if line.contains("SETSLOT") { Dur::ms(100) } else { Dur::ZERO };
-        self.preparations.push((self.command(node, line), time));
+        self.replay.preparations.push((self.command(node, line), time));
+    }
+
+    /// Sends a command to a node shortly before the evidence is taken.
+    pub fn send_last(&mut self, node: usize, line: &str) {
+        self.replay.last_actions.push(self.command(node, line));
     }
 
     /// Returns whether every known process has been asked everything.
@@ -276,7 +300,7 @@ impl Picture {
         let mut facts = Vec::new();
         let mut add = |presences: &[Presence], text: fn(&str) -> String| {
             let nodes = self.indices_where(|node| {
-                let is_listed = node.entry.address.is_some() && node.tag.is_none();
+                let is_listed = node.entry.address.is_some() && !node.heads_shard();
                 is_listed && presences.contains(&node.presence)
             });
             if !nodes.is_empty() {
@@ -327,6 +351,35 @@ impl Picture {
         }
     }
 
+    /// Returns `None` if the link works, or if the state of the master explains why it does not.
+    fn broken_link(&self, replica: usize, master: usize) -> Option<BrokenLink> {
+        let node = &self.nodes[replica];
+        let head = &self.nodes[master];
+        let is_down = node.is_link_down() || node.has_lost_touch();
+        let is_explained = !head.is_running()
+            || head.error.is_some()
+            || head.is_loading()
+            || head.field("role") == Some("slave") && !self.is_in_sync(master)
+            || head.faults.has_moved
+            || head.faults.is_emptied;
+        if !is_down || is_explained {
+            return None;
+        }
+        Some(if node.is_syncing() {
+            BrokenLink::FullSync
+        } else if let Some(time) = node.time_apart()
+            && !node.has_lost_touch()
+        {
+            BrokenLink::Recent(time)
+        } else if self.is_cut(replica) || self.is_cut(master) {
+            BrokenLink::Cut
+        } else {
+            let errors = ["errorstat_WRONGPASS", "errorstat_NOAUTH"];
+            let is_locked_out = errors.iter().any(|name| head.field(name).is_some());
+            BrokenLink::Lasting { is_locked_out }
+        })
+    }
+
     /// Describes the replicas that are not connected to their master, although it runs.
     fn add_broken_replication(&mut self) {
         let mut syncing = Vec::new();
@@ -336,32 +389,23 @@ impl Picture {
                 continue;
             };
             self.correct_sync(replica, master);
-            let node = &self.nodes[replica];
-            let head = &self.nodes[master];
-            let is_down = node.is_link_down() || node.has_lost_touch();
-            let is_explained = !head.is_running()
-                || head.error.is_some()
-                || head.is_loading()
-                || head.field("role") == Some("slave") && !self.is_in_sync(master)
-                || head.has_moved
-                || head.is_emptied;
-            if !is_down || is_explained {
-                continue;
-            }
-            if node.is_syncing() {
-                syncing.push(replica);
-                self.wait_for(LONG_SILENCE);
-            } else if node.time_apart().is_some() && !node.has_lost_touch() {
-                let time = node.time_apart().unwrap_or_default();
-                apart.push(replica);
-                self.wait_for(LONG_SILENCE + Dur::secs(1) - time);
-            } else if self.is_cut(replica) || self.is_cut(master) {
-                self.cuts.insert((replica, master));
-            } else {
-                let errors = ["errorstat_WRONGPASS", "errorstat_NOAUTH"];
-                let has_errors = errors.iter().any(|name| self.nodes[master].field(name).is_some());
-                self.nodes[replica].is_locked_out = has_errors;
-                apart.push(replica);
+            match self.broken_link(replica, master) {
+                None => {}
+                Some(BrokenLink::FullSync) => {
+                    syncing.push(replica);
+                    self.wait_for(LONG_SILENCE);
+                }
+                Some(BrokenLink::Recent(time)) => {
+                    apart.push(replica);
+                    self.wait_for(LONG_SILENCE + Dur::secs(1) - time);
+                }
+                Some(BrokenLink::Cut) => {
+                    self.cuts.insert((replica, master));
+                }
+                Some(BrokenLink::Lasting { is_locked_out }) => {
+                    apart.push(replica);
+                    self.nodes[replica].faults.is_locked_out = is_locked_out;
+                }
             }
         }
         if !syncing.is_empty() {
@@ -373,7 +417,7 @@ impl Picture {
             return;
         }
         let names = self.names(&apart);
-        self.facts.push(if apart.iter().any(|&replica| self.nodes[replica].is_locked_out) {
+        self.facts.push(if apart.iter().any(|&replica| self.nodes[replica].faults.is_locked_out) {
             tr!(
                 "replication is down on {names}, and the master has refused logins, so `masterauth` \
                  is probably wrong. The replica's log has the reason",

@@ -90,7 +90,7 @@ fn address(node: &PicturedNode) -> Option<String> {
 fn url(picture: &Picture) -> String {
     let mut nodes: Vec<&PicturedNode> =
         picture.nodes.iter().filter(|node| node.is_running()).collect();
-    nodes.retain(|node| node.is_sentinel() == picture.group.is_some());
+    nodes.retain(|node| node.is_sentinel() != picture.is_cluster());
     nodes.sort_by_key(|node| !node.is_witness);
     let address = nodes.into_iter().find_map(address);
     let user = picture.user.as_ref().map(|user| format!("{}@", shell_quote(user)));

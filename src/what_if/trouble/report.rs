@@ -8,17 +8,15 @@ use super::fit::ReplyDifference;
 use super::node::PicturedNode;
 use super::picture::hosts;
 use super::{
-    FollowUp, ForecastObstacle, MAX_REBUILT, Outlook, RehearsedAdvice, Trouble, causes, table,
+    FollowUp, ForecastObstacle, MAX_REBUILT, Outlook, RehearsedAdvice, Trouble, remarks, table,
     warnings, way_out,
 };
+use crate::advice::Recommendation;
 use crate::advice::clauses::sentence;
 use crate::advice::diagnosis::Standing;
 use crate::advice::json::{AdviceJson, CitationJson};
-use crate::advice::remedy::{RemedyStep, StepArgument};
 use crate::advice::script::commands;
-use crate::advice::{Recommendation, RepairPlan};
-use crate::base::{Dur, Id as _, tr};
-use crate::files::shell_quote;
+use crate::base::{Dur, tr};
 use crate::report::{Report, Tone};
 
 /// The number of further facts that a report lists without `-v`.
@@ -60,13 +58,12 @@ enum Promise {
 impl Trouble {
     /// Returns whether clients may be unable to write, so that further failures hardly matter.
     pub fn is_urgent(&self) -> bool {
-        let is_lost = |node: &PicturedNode| node.tag.is_some() && !node.is_running();
         self.verdict.standing().is_some_and(|standing| !standing.is_writable())
             || self.has_errors
             || self.picture.is_divided
-            || self.picture.masters().iter().any(|&m| self.picture.nodes[m].may_be_paused)
+            || self.picture.masters().iter().any(|&m| self.picture.nodes[m].faults.may_be_paused)
             || self.picture.has_misled_clients()
-            || self.picture.nodes.iter().any(is_lost)
+            || self.picture.nodes.iter().any(PicturedNode::is_lost_master)
             || !self.picture.signs_of_others.is_empty()
     }
 
@@ -97,7 +94,8 @@ impl Trouble {
 
     /// The deployment may overwrite a second master before there is a plan, or without one.
     fn add_rescue(&self, report: &mut Report) {
-        let contested = self.picture.indices_where(|node| node.is_contested && node.is_running());
+        let contested =
+            self.picture.indices_where(|node| node.faults.is_contested && node.is_running());
         if contested.is_empty() {
             return;
         }
@@ -286,7 +284,7 @@ impl Trouble {
         }
         advice.add_plans(report, directory);
         self.add_cures(report);
-        report.notes(&self.remarks(advice.plans()));
+        report.notes(&remarks::all(&self.picture, advice.plans()));
         report.blank();
         if let Some(cost) = advice.cost_of_copies(directory) {
             let cache = tr!(
@@ -297,111 +295,13 @@ impl Trouble {
         }
     }
 
-    /// Returns what the plans leave to the operator.
-    fn remarks(&self, plans: &[RepairPlan]) -> Vec<String> {
-        let picture = &self.picture;
-        let steps = Vec::from_iter(plans.iter().flat_map(|plan| &plan.remedy.steps));
-        let mut remarks = Vec::new();
-        let passes_login = |step: &&RemedyStep| match step {
-            RemedyStep::Command { arguments, .. } => {
-                arguments.iter().any(|word| matches!(word, StepArgument::User(_)))
-            }
-            _ => false,
-        };
-        if steps.iter().any(passes_login) {
-            remarks.push(tr!(
-                "where a process needs a login, the plan gives it yours",
-                "需要登录信息的进程，方案会把你的登录信息交给它"
-            ));
-        }
-        if steps.iter().any(|step| matches!(step, RemedyStep::MoveKeys { .. })) {
-            remarks.push(tr!(
-                "if both ends of a migration have a key, the plan keeps the source's value",
-                "如果迁移的两端有同一个键，方案保留源节点的值"
-            ));
-        }
-        let mut targets = Vec::new();
-        for step in &steps {
-            if let RemedyStep::MoveKeys { to, .. } = step {
-                targets.push(to.index());
-            }
-        }
-        targets.retain(|&target| picture.nodes[target].evicts_when_full());
-        targets.dedup();
-        if !targets.is_empty() {
-            let names = picture.names(&targets);
-            remarks.push(tr!(
-                "if the moved keys do not fit into the maxmemory of {names}, it evicts any of its \
-                 keys. Raise the limit first",
-                "如果迁入的键超出 {names} 的 maxmemory，它的任何键都可能被淘汰。请先调高上限"
-            ));
-        }
-        let promotes = steps.iter().any(|step| step.is_promotion());
-        let full = picture.indices_where(|node| node.share_to_evict().is_some());
-        if promotes && !full.is_empty() {
-            let names = picture.names(&full);
-            remarks.push(tr!(
-                "as a master, {names} would evict keys to get below maxmemory",
-                "{names} 成为主节点后会淘汰一些键，直到低于 maxmemory"
-            ));
-        }
-        let releases = BTreeSet::from_iter(picture.nodes.iter().filter_map(PicturedNode::release));
-        if promotes && releases.len() > 1 {
-            remarks.push(tr!(
-                "the servers have different versions, and an older one may fail to sync from a newer",
-                "各服务器的版本不同，旧版本可能无法从新版本同步"
-            ));
-        }
-        if picture.may_hide_migration && promotes {
-            remarks.push(tr!(
-                "if a slot was being migrated between the silent masters, the keys that had moved \
-                 will be unreachable. Asking the deployment directly rules that out",
-                "如果没有回复的主节点之间正在迁移槽，已迁走的键将无法访问。直接询问部署可以排除这种情况"
-            ));
-        }
-        let declining = picture.indices_where(|node| node.is_running() && causes::declines(node));
-        if !declining.is_empty() && !steps.is_empty() {
-            let names = picture.names(&declining);
-            remarks.push(tr!(
-                "after the plan, {names} will still be set not to take over",
-                "方案执行后，{names} 仍然设置为不参与接替"
-            ));
-        }
-        if let [plan] = plans {
-            remarks.extend(self.how_to_forget(&optional_starts(plan)));
-        }
-        remarks
-    }
-
-    fn how_to_forget(&self, processes: &[usize]) -> Option<String> {
-        let names = self.picture.names(processes);
-        let forget = match &self.picture.group {
-            _ if processes.is_empty() => return None,
-            Some(group) => tr!(
-                "run `SENTINEL RESET {}` on one sentinel after the other, 30 s apart",
-                "每隔 30 秒在一个哨兵上执行 `SENTINEL RESET {}`",
-                shell_quote(group)
-            ),
-            None => tr!(
-                "run CLUSTER FORGET with each id on all other nodes",
-                "在其他所有节点上对每个 ID 执行 CLUSTER FORGET"
-            ),
-        };
-        Some(tr!(
-            "if {names} will never return, stop the script before that step. Once clients can \
-             write, {forget}",
-            "如果 {names} 不会再回来，就在那一步之前停止脚本。等客户端可以写入之后，{forget}"
-        ))
-    }
-
     /// Returns how much of a rehearsal must also hold in the real deployment.
     fn promise(&self) -> Promise {
         let picture = &self.picture;
-        let is_untidy = !picture.cuts.is_empty() || !picture.last_actions.is_empty();
-        let is_unseen_owner = |node: &PicturedNode| node.tag.is_some() && !node.is_running();
+        let is_untidy = !picture.cuts.is_empty() || !picture.replay.last_actions.is_empty();
         if is_untidy || self.rehearsed().is_none() {
             Promise::Nothing
-        } else if picture.group.is_none() && picture.nodes.iter().any(is_unseen_owner) {
+        } else if picture.is_cluster() && picture.nodes.iter().any(PicturedNode::is_lost_master) {
             Promise::WritesIfSlotsAreKept
         } else if !picture.nodes.iter().all(PicturedNode::is_running) {
             Promise::Writes
@@ -412,7 +312,7 @@ impl Trouble {
 
     /// Returns the addresses of the nodes that do not run, or may not.
     pub fn failing(&self) -> Vec<&str> {
-        let failing = self.picture.nodes.iter().filter(|node| !PicturedNode::is_running(node));
+        let failing = self.picture.nodes.iter().filter(|node| !node.is_running());
         failing.map(|node| node.entry.name.as_str()).collect()
     }
 
@@ -470,22 +370,6 @@ impl RehearsedAdvice {
             }
         }
     }
-}
-
-/// Returns the processes that a plan starts at its end, and that do not become masters.
-fn optional_starts(plan: &RepairPlan) -> Vec<usize> {
-    let mut processes = Vec::new();
-    for step in plan.remedy.steps.iter().rev().filter(|step| !step.is_wait()) {
-        match step {
-            RemedyStep::StartConnected(node) | RemedyStep::BringBack(node)
-                if !plan.outcome.restarted.contains(node) =>
-            {
-                processes.insert(0, node.index());
-            }
-            _ => break,
-        }
-    }
-    processes
 }
 
 fn copy_first() -> String {

@@ -41,10 +41,11 @@ pub(super) fn rows(picture: &Picture) -> Vec<ProcessRow> {
         let node = &picture.nodes[i];
         let trouble = trouble(node);
         let has_data = node.is_running() && !node.is_sentinel();
+        let upstream = picture.upstream(i).or(node.hearsay.listed_master);
         rows.push(ProcessRow {
             name: node.entry.name.clone(),
             role: role(picture, node),
-            upstream: picture.upstream(i).or(node.listed_master).map(|up| picture.names(&[up])),
+            upstream: upstream.map(|master| picture.names(&[master])),
             seen: if node.was_asked { None } else { hearsay(picture, node) },
             is_well: trouble.is_none(),
             matters: node.is_sentinel()
@@ -115,8 +116,8 @@ fn only_shown<T>(all: [T; 6], is_shown: [bool; 6]) -> impl Iterator<Item = T> {
 fn role(picture: &Picture, node: &PicturedNode) -> String {
     let is_replica = match node.field("role") {
         Some(role) => role != "master",
-        None if picture.group.is_some() => node.master.is_some(),
-        None => node.claims.is_empty() && node.was_following,
+        None if !picture.is_cluster() => node.master.is_some(),
+        None => node.claims.is_empty() && node.hearsay.was_following,
     };
     if node.is_sentinel() {
         tr!("sentinel", "哨兵")
@@ -124,7 +125,7 @@ fn role(picture: &Picture, node: &PicturedNode) -> String {
         tr!("unknown", "未知")
     } else if is_replica {
         tr!("replica", "从节点")
-    } else if node.claims.is_empty() && picture.group.is_none() && !node.is_forgotten() {
+    } else if node.claims.is_empty() && picture.is_cluster() && !node.is_forgotten() {
         tr!("no slots", "没有槽")
     } else {
         tr!("master", "主节点")
@@ -141,11 +142,11 @@ fn trouble(node: &PicturedNode) -> Option<String> {
         Presence::Running => match (&node.error, Symptom::of(&node.fields)) {
             (Some(error), _) => error.split(' ').next().unwrap_or_default().into(),
             (_, Some(symptom)) => symptom.code().map_or(tr!("paused", "已暂停"), String::from),
-            _ if node.is_emptied => tr!("new id", "新 ID"),
+            _ if node.faults.is_emptied => tr!("new id", "新 ID"),
             _ if node.field("cluster_state") == Some("fail") && !node.claims.is_empty() => {
                 "CLUSTERDOWN".into()
             }
-            _ if node.may_be_paused => tr!("paused?", "疑似暂停"),
+            _ if node.faults.may_be_paused => tr!("paused?", "疑似暂停"),
             _ => return None,
         },
     })
@@ -156,13 +157,15 @@ fn hearsay(picture: &Picture, node: &PicturedNode) -> Option<String> {
     if node.is_running() {
         return match trouble(node) {
             None if node.is_witness => Some(tr!("replied", "已回复")),
-            None if node.flag.is_some() && picture.group.is_some() => node.flag.map(String::from),
-            None if node.is_connected => Some(tr!("connected", "已连接")),
+            None if node.hearsay.flag.is_some() && !picture.is_cluster() => {
+                node.hearsay.flag.map(String::from)
+            }
+            None if node.hearsay.is_connected => Some(tr!("connected", "已连接")),
             _ => None,
         };
     }
-    let flag = node.flag?;
-    Some(match node.silent_for {
+    let flag = node.hearsay.flag?;
+    Some(match node.hearsay.silent_for {
         Some(time) => tr!("{flag}, silent for {}", "{flag}，已有 {} 没有回复", roughly(time)),
         None => flag.into(),
     })

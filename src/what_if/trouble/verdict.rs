@@ -31,7 +31,7 @@ impl WriteVerdict {
             match accepts_writes(node) {
                 Some(true) => {
                     has_two_masters |= node.claims.without(&accepted) != node.claims;
-                    accepted.insert_all(&node.claims.without(&node.dead_ends));
+                    accepted.insert_all(&node.claims.without(&node.faults.dead_ends));
                 }
                 Some(false) => {}
                 None => unknown.insert_all(&node.claims),
@@ -101,15 +101,15 @@ fn accepts_writes(node: &PicturedNode) -> Option<bool> {
     if let Some(error) = &node.error {
         return GENERAL_ERRORS.iter().any(|start| error.starts_with(start)).then_some(false);
     }
-    let refuses = node.is_emptied
-        || node.sees_cluster_down
+    let refuses = node.faults.is_emptied
+        || node.faults.sees_cluster_down
         || node.field("role") == Some("slave")
         || Symptom::of(&node.fields).is_some();
     match node.presence {
         Presence::Stopped | Presence::Frozen | Presence::Gone => Some(false),
-        Presence::Unreachable | Presence::Silent => node.is_marked_down.then_some(false),
+        Presence::Unreachable | Presence::Silent => node.hearsay.is_marked_down.then_some(false),
         Presence::Running if refuses => Some(false),
-        Presence::Running if node.may_be_paused || node.lacks_hostname() => None,
+        Presence::Running if node.faults.may_be_paused || node.lacks_hostname() => None,
         Presence::Running => (node.was_asked && !node.has_disk_error()).then_some(true),
     }
 }

@@ -25,7 +25,7 @@ pub(super) fn all(picture: &Picture) -> Vec<String> {
 fn wiping_start(picture: &Picture) -> Option<String> {
     let mut masters = Vec::new();
     let mut victims = Vec::new();
-    for master in picture.indices_where(|node| node.tag.is_some() && !node.is_running()) {
+    for master in picture.indices_where(|node| node.is_lost_master()) {
         let mut replicas = picture.replicas(master);
         replicas.retain(|&replica| picture.nodes[replica].is_running());
         let is_replaced = replicas.iter().any(|&r| !picture.nodes[r].claims.is_empty());
@@ -62,7 +62,7 @@ fn wiping_start(picture: &Picture) -> Option<String> {
 
 /// Sentinels choose by priority before they look at the data.
 fn wiping_failover(picture: &Picture, master: usize) -> Option<String> {
-    if picture.group.is_none() || picture.nodes[master].is_running() {
+    if picture.is_cluster() || picture.nodes[master].is_running() {
         return None;
     }
     let mut heirs = picture.replicas(master);

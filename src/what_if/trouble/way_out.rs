@@ -71,7 +71,7 @@ pub(super) fn cure_of_symptom(symptom: Symptom) -> Option<String> {
 }
 
 fn cure_of_lost_master(picture: &Picture, master: usize) -> Option<String> {
-    let is_cluster = picture.group.is_none();
+    let is_cluster = picture.is_cluster();
     let stage = Stage::of(picture, master);
     let blocker = TakeoverBlocker::of(picture, master);
     let has_voters = !matches!(blocker, TakeoverBlocker::NoMajority(..));

@@ -1,7 +1,7 @@
 //! Finds the keys that are on another node than the owner of their slot.
 
 use super::roster::ClusterRoster;
-use super::shards::{ShardLayout, slots_of};
+use super::shards::{Hoarder, ShardLayout, slots_of};
 use crate::base::tr;
 use crate::redis_output::{OpenSlot, subfields};
 use crate::report::counted;
@@ -52,12 +52,12 @@ fn add_dead_ends(picture: &mut Picture, roster: &ClusterRoster<'_>) {
                 None => picture.nodes[target].is_running(),
             };
             if !takes_keys && picture.nodes[source].claims.contains(slot) {
-                picture.nodes[source].dead_ends.insert(slot);
+                picture.nodes[source].faults.dead_ends.insert(slot);
             }
         }
     }
     picture.add_fact(
-        |node| !node.dead_ends.is_empty(),
+        |node| !node.faults.dead_ends.is_empty(),
         |names| {
             tr!(
                 "new keys of an open slot on {names} are sent to a node that does not take them",
@@ -95,12 +95,12 @@ fn add_strays(picture: &mut Picture) {
 fn add_hidden_keys(picture: &mut Picture, shards: &ShardLayout) {
     let has_unowned = shards.claimed.len() < SLOTS;
     let is_explained = has_unowned && shards.hoarders.len() == 1;
-    for &(node, count) in shards.hoarders.values() {
+    for &Hoarder { node, keys: count } in shards.hoarders.values() {
         let name = picture.names(&[node]);
         let keys = counted(count, "key", "个键");
         if !has_unowned && picture.nodes[node].is_master() {
             // All slots have owners, so no plan depends on these keys. They are only copied.
-            picture.nodes[node].stray_keys = count;
+            picture.nodes[node].faults.stray_keys = count;
             continue;
         }
         picture.facts.push(tr!(
@@ -119,6 +119,6 @@ pub(super) fn unaccounted(witness: &Witness, served: &SlotSet) -> Option<u64> {
     if served.is_empty() || !served.iter().all(is_counted) {
         return None;
     }
-    let total = subfields(fields.get("db0")?).first()?.1.parse::<u64>().ok()?;
-    Some(total.saturating_sub(counted_keys(fields)))
+    let &(_, total) = subfields(fields.get("db0")?).first()?;
+    Some(total.parse::<u64>().ok()?.saturating_sub(counted_keys(fields)))
 }

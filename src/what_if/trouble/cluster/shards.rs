@@ -44,8 +44,14 @@ pub(super) struct ShardLayout {
     pub disputed: SlotSet,
     /// Whether a range of slots that a whole master may have had is not in any table.
     pub has_gap: bool,
-    /// By master, a node of its shard with keys that no slot accounts for, and their number.
-    pub hoarders: BTreeMap<usize, (usize, u64)>,
+    /// By master, a node of its shard with keys that no slot accounts for.
+    pub hoarders: BTreeMap<usize, Hoarder>,
+}
+
+#[derive(Clone, Copy)]
+pub(super) struct Hoarder {
+    pub node: usize,
+    pub keys: u64,
 }
 
 pub(in crate::what_if::trouble) fn slots_of(line: &NodeLine) -> SlotSet {
@@ -166,7 +172,7 @@ impl ShardLayout {
             let served = &self.layout[master].slots;
             let count = member.witnesses.iter().find_map(|witness| unaccounted(witness, served));
             if let Some(count) = count.filter(|&count| count > 0) {
-                self.hoarders.insert(master, (i, count));
+                self.hoarders.insert(master, Hoarder { node: i, keys: count });
             }
         }
     }
@@ -177,10 +183,16 @@ impl ShardLayout {
         if free.is_empty() || self.claimed.is_empty() {
             return;
         }
-        // A master that has replied without claiming a slot has given it up.
-        let mut masters = Vec::from_iter(0..self.layout.len());
-        masters.retain(|&i| self.layout[i].master.is_none());
-        masters.sort_by_key(|&i| roster.own_line(i).is_none());
+        self.assign_by_keys(roster, &mut free);
+        if let Some(&master) = self.hoarders.keys().next() {
+            self.layout[master].slots.insert_all(&free);
+            return;
+        }
+        self.assign_by_old_tables(roster, &mut free);
+        self.spread(roster, &free);
+    }
+
+    fn assign_by_keys(&mut self, roster: &ClusterRoster<'_>, free: &mut SlotSet) {
         for i in 0..self.layout.len() {
             let has_keys = |slot: &u16| {
                 let counts = roster.members[i].witnesses.iter();
@@ -191,10 +203,13 @@ impl ShardLayout {
             self.layout[master].slots.insert_all(&held);
             free.remove_all(&held);
         }
-        if let Some(&master) = self.hoarders.keys().next() {
-            self.layout[master].slots.insert_all(&free);
-            return;
-        }
+    }
+
+    fn assign_by_old_tables(&mut self, roster: &ClusterRoster<'_>, free: &mut SlotSet) {
+        // A master that has replied without claiming a slot has given it up.
+        let mut masters = Vec::from_iter(0..self.layout.len());
+        masters.retain(|&i| self.layout[i].master.is_none());
+        masters.sort_by_key(|&i| roster.own_line(i).is_none());
         for i in masters {
             for (_, line) in roster.lines(i) {
                 let believed = slots_of(line);
@@ -202,6 +217,10 @@ impl ShardLayout {
                 free.remove_all(&believed);
             }
         }
+    }
+
+    /// Divides the slots among the unlisted masters, or else gives each to its neighbour's owner.
+    fn spread(&mut self, roster: &ClusterRoster<'_>, free: &SlotSet) {
         let unlisted: Vec<usize> =
             (0..self.layout.len()).filter(|&i| roster.members[i].id.is_none()).collect();
         self.has_gap =

@@ -1,6 +1,7 @@
 //! Finds the commands that make the tables of a healthy cluster differ as the real ones do.
 
 use std::collections::BTreeSet;
+use std::ops::RangeInclusive;
 
 use super::roster::{ClusterRoster, TableView};
 use super::shards::{ShardLayout, slots_of, tag_of};
@@ -18,7 +19,7 @@ const TAKEOVER: &str = "CLUSTER FAILOVER TAKEOVER";
 
 pub(super) fn add(picture: &mut Picture, roster: &ClusterRoster<'_>, shards: &ShardLayout) {
     for &usurper in &shards.usurpers {
-        picture.consequences.push(picture.command(usurper, TAKEOVER));
+        picture.replay.consequences.push(picture.command(usurper, TAKEOVER));
         let new = picture.names(&[usurper]);
         let old = picture.names(picture.nodes[usurper].master.as_slice());
         picture.facts.push(tr!(
@@ -29,18 +30,19 @@ pub(super) fn add(picture: &mut Picture, roster: &ClusterRoster<'_>, shards: &Sh
     add_slot_views(picture, roster, shards);
     add_keys(picture, shards);
     let sources = replaced_sources(picture, roster);
-    for &(old, new) in &sources {
-        picture.preparations.push((picture.command(old, TAKEOVER), Dur::secs(3)));
-        picture.consequences.push(picture.command(new, TAKEOVER));
+    for &Replacement { old, new } in &sources {
+        picture.replay.preparations.push((picture.command(old, TAKEOVER), Dur::secs(3)));
+        picture.replay.consequences.push(picture.command(new, TAKEOVER));
     }
     add_open_slots(picture, roster, shards, &sources);
     add_strangers(picture, roster);
     add_unknown_masters(picture, roster);
-    let is_idle = |i: &usize| {
-        let node = &picture.nodes[*i];
-        node.is_witness && node.tag.is_none() && node.master.is_none()
-    };
-    let idle: Vec<usize> = (0..picture.nodes.len()).filter(is_idle).collect();
+    add_idle_masters(picture);
+}
+
+fn add_idle_masters(picture: &mut Picture) {
+    let idle = picture
+        .indices_where(|node| node.is_witness && !node.heads_shard() && node.master.is_none());
     let is_bare: Vec<bool> =
         picture.masters().iter().map(|&m| picture.replicas(m).is_empty()).collect();
     if is_bare.contains(&true) && is_bare.contains(&false) {
@@ -98,50 +100,57 @@ fn add_slot_views(picture: &mut Picture, roster: &ClusterRoster<'_>, shards: &Sh
     let beliefs =
         Vec::from_iter(roster.views.iter().map(|view| TableDeviations::of(view, roster, shards)));
     let views = views_by_node(roster);
-    let mut outdated = Vec::new();
+    let mut has_disagreement = false;
     // An owner has to give a slot up before the others, or they learn of it again.
-    let mut nodes = picture.indices_where(|node| node.is_running() && !node.is_emptied);
-    nodes.sort_by_key(|&node| picture.nodes[node].tag.is_none());
+    let mut nodes = picture.indices_where(|node| node.is_running() && !node.faults.is_emptied);
+    nodes.sort_by_key(|&node| !picture.nodes[node].heads_shard());
     for node in nodes {
         let Some(Some(beliefs)) = beliefs.get(views[node]) else { continue };
         let mut unowned = beliefs.unowned.clone();
         for &(i, ref wrong) in &beliefs.wrong {
-            let is_master = picture.nodes[node].master.is_none() && picture.nodes[i].tag.is_some();
+            let is_master = picture.nodes[node].master.is_none() && picture.nodes[i].heads_shard();
             if is_master && usize::from(wrong.len()) <= MAX_SLOTS {
                 for slot in wrong.iter() {
                     let line = format!("CLUSTER SETSLOT {slot} NODE {{{}.id}}", picture.name(i));
-                    picture.last_actions.push(picture.command(node, &line));
-                    outdated.push(node);
+                    picture.send_last(node, &line);
+                    has_disagreement = true;
                 }
-            } else if picture.nodes[node].tag.is_some() {
+            } else if picture.nodes[node].heads_shard() {
                 // No command can assign these slots, but the node's own can at least be given up.
                 unowned.insert_all(&wrong.without(&wrong.without(&shards.layout[node].slots)));
             }
         }
         for range in unowned.ranges() {
-            let line = match range.len() {
-                ..=MAX_SLOTS => {
-                    let slots: Vec<String> = range.map(|slot| slot.to_string()).collect();
-                    format!("CLUSTER DELSLOTS {}", slots.join(" "))
-                }
-                _ => format!("CLUSTER DELSLOTSRANGE {} {}", range.start(), range.end()),
-            };
-            picture.last_actions.push(picture.command(node, &line));
+            picture.send_last(node, &delete_command(range));
         }
     }
     let free = SlotSet::from_range(0..=SLOTS - 1).without(&shards.claimed);
-    if free.is_empty() && !outdated.is_empty() {
+    if !free.is_empty() {
+        picture.facts.push(describe_unowned(picture, roster, free));
+    } else if has_disagreement {
         picture.facts.push(tr!(
             "the nodes disagree about the owners of slots",
             "各节点对槽的归属看法不一致"
         ));
     }
-    // redis-cli lists only the nodes that it reaches.
-    let is_unsure = !free.is_empty() && roster.views.iter().all(|view| view.is_check);
-    add_problem(picture, ProblemKind::Unassigned, &[], free);
-    if is_unsure && let Some(fact) = picture.facts.last_mut() {
-        *fact = tr!("{fact} among the listed nodes", "在列出的节点中，{fact}");
+}
+
+fn delete_command(range: RangeInclusive<u16>) -> String {
+    if range.len() > MAX_SLOTS {
+        return format!("CLUSTER DELSLOTSRANGE {} {}", range.start(), range.end());
     }
+    let slots: Vec<String> = range.map(|slot| slot.to_string()).collect();
+    format!("CLUSTER DELSLOTS {}", slots.join(" "))
+}
+
+fn describe_unowned(picture: &Picture, roster: &ClusterRoster<'_>, slots: SlotSet) -> String {
+    let problem = Problem { kind: ProblemKind::Unassigned, nodes: Vec::new(), slots };
+    let fact = problem.describe(&picture.directory(Dur::ZERO));
+    // redis-cli lists only the nodes that it reaches.
+    if roster.views.iter().all(|view| view.is_check) {
+        return tr!("{fact} among the listed nodes", "在列出的节点中，{fact}");
+    }
+    fact
 }
 
 /// Returns the commands with which a master gets a key of a slot that `owner` has.
@@ -177,16 +186,23 @@ fn add_keys(picture: &mut Picture, shards: &ShardLayout) {
     }
 }
 
+/// A former master, and its successor.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+struct Replacement {
+    old: usize,
+    new: usize,
+}
+
 /// Returns the former masters that an importing node still takes for the owner of a slot, each with
 /// its successor. A node ignores what others say about a slot that it imports.
-fn replaced_sources(picture: &Picture, roster: &ClusterRoster<'_>) -> BTreeSet<(usize, usize)> {
+fn replaced_sources(picture: &Picture, roster: &ClusterRoster<'_>) -> BTreeSet<Replacement> {
     let mut sources = BTreeSet::new();
     for table in roster.views.iter().map(|view| view.table) {
         for open in table.myself().iter().flat_map(|line| &line.open) {
             let OpenSlot::Importing(slot, _) = *open else { continue };
             let owner = table.nodes.iter().find(|line| slots_of(line).contains(slot));
             let Some(old) = owner.and_then(|line| roster.find(line.name)) else { continue };
-            sources.extend(picture.nodes[old].master.map(|new| (old, new)));
+            sources.extend(picture.nodes[old].master.map(|new| Replacement { old, new }));
         }
     }
     sources
@@ -197,9 +213,10 @@ fn add_open_slots(
     picture: &mut Picture,
     roster: &ClusterRoster<'_>,
     shards: &ShardLayout,
-    sources: &BTreeSet<(usize, usize)>,
+    sources: &BTreeSet<Replacement>,
 ) {
-    let leader = |master: usize| sources.iter().find(|s| s.1 == master).map_or(master, |s| s.0);
+    let leader =
+        |master: usize| sources.iter().find(|it| it.new == master).map_or(master, |it| it.old);
     let mut nodes = Vec::new();
     let mut slots = SlotSet::default();
     for node in 0..picture.nodes.len() {
@@ -249,29 +266,42 @@ fn add_unknown_masters(picture: &mut Picture, roster: &ClusterRoster<'_>) {
     }
 }
 
-/// Resets a node so that it keeps its keys and claims. `None` if its epoch is too low to matter.
-fn reset_with_claims(picture: &mut Picture, roster: &ClusterRoster<'_>, node: usize) -> Option<()> {
+/// The slots that a reset node still claims.
+struct StaleClaims {
+    slots: SlotSet,
+    /// The slot of the keys in the files of the simulated node.
+    loaded: u16,
+}
+
+/// Returns `None` if the node claims nothing, or if its epoch is too low to matter.
+fn stale_claims(picture: &Picture, roster: &ClusterRoster<'_>, node: usize) -> Option<StaleClaims> {
     let master = picture.nodes[node].master?;
     let line = roster.own_line(node)?;
     if line.slots.is_empty() || line.epoch < roster.best_line(master)?.epoch {
         return None;
     }
     let loaded = key_slot(picture.nodes[master].tag.as_ref()?.as_bytes());
+    Some(StaleClaims { slots: slots_of(line), loaded })
+}
+
+/// Resets a node. If it has stale claims, it keeps them, and its keys.
+fn reset(picture: &mut Picture, roster: &ClusterRoster<'_>, node: usize) {
+    let Some(StaleClaims { slots, loaded }) = stale_claims(picture, roster, node) else {
+        picture.send_last(node, "CLUSTER RESET");
+        return;
+    };
     // A reset leaves the files, and a node claims the slots of the keys that it loads.
-    picture.consequences.push(picture.command(node, "CLUSTER RESET"));
-    picture.consequences.push(Action::Restart { node: picture.name(node), wipe: false });
-    picture.age = picture.age.max(Dur::secs(1));
-    let slots: Vec<String> = slots_of(line).iter().map(|slot| slot.to_string()).collect();
-    picture.last_actions.push(picture.command(node, &format!("CLUSTER DELSLOTS {loaded}")));
-    picture
-        .last_actions
-        .push(picture.command(node, &format!("CLUSTER ADDSLOTS {}", slots.join(" "))));
-    Some(())
+    picture.replay.consequences.push(picture.command(node, "CLUSTER RESET"));
+    picture.replay.consequences.push(Action::Restart { node: picture.name(node), wipe: false });
+    picture.replay.age = picture.replay.age.max(Dur::secs(1));
+    let slots: Vec<String> = slots.iter().map(|slot| slot.to_string()).collect();
+    picture.send_last(node, &format!("CLUSTER DELSLOTS {loaded}"));
+    picture.send_last(node, &format!("CLUSTER ADDSLOTS {}", slots.join(" ")));
 }
 
 fn add_strangers(picture: &mut Picture, roster: &ClusterRoster<'_>) {
     let mut strangers = BTreeSet::new();
-    let running = picture.indices_where(|node| node.is_running() && !node.is_emptied);
+    let running = picture.indices_where(|node| node.is_running() && !node.faults.is_emptied);
     let views = views_by_node(roster);
     let lacks = |node: usize, other: usize| {
         let member = &roster.members[other];
@@ -281,12 +311,10 @@ fn add_strangers(picture: &mut Picture, roster: &ClusterRoster<'_>) {
     };
     for &node in &running {
         let unknown = Vec::from_iter((0..picture.nodes.len()).filter(|&other| lacks(node, other)));
-        let is_idle = picture.nodes[node].tag.is_none() && picture.nodes[node].master.is_none();
+        let is_idle = !picture.nodes[node].heads_shard() && picture.nodes[node].master.is_none();
         let has_stale_claims = picture.nodes[node].master.is_some() && roster.is_loner(node);
         if is_idle && unknown.len() > 1 || has_stale_claims {
-            if reset_with_claims(picture, roster, node).is_none() {
-                picture.last_actions.push(picture.command(node, "CLUSTER RESET"));
-            }
+            reset(picture, roster, node);
             strangers.insert(node);
             continue;
         }
@@ -298,7 +326,7 @@ fn add_strangers(picture: &mut Picture, roster: &ClusterRoster<'_>) {
             };
             if !(spreads && running.iter().any(is_known)) {
                 let line = format!("CLUSTER FORGET {{{}.id}}", picture.name(other));
-                picture.last_actions.push(picture.command(node, &line));
+                picture.send_last(node, &line);
             }
             if roster.members[other].id.is_some() {
                 strangers.insert(other);

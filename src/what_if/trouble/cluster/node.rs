@@ -1,0 +1,160 @@
+//! Reads the picture of each node of a cluster, from its own replies and the tables of the others.
+
+use super::roster::{ClusterRoster, TableView};
+use super::shards::{ShardLayout, slots_of};
+use super::{FULL_COVERAGE, is_flagged, lacks_coverage};
+use crate::base::{Dur, tr};
+use crate::redis_output::{NodeFlags, NodeLine};
+use crate::what_if::evidence::{Address, Evidence};
+use crate::what_if::trouble::Assumptions;
+use crate::what_if::trouble::node::{Hearsay, PicturedNode, Presence};
+
+pub(super) fn all(
+    roster: &ClusterRoster<'_>,
+    shards: &ShardLayout,
+    evidence: &Evidence,
+    assumed: &Assumptions,
+) -> Vec<PicturedNode> {
+    let mut nodes = Vec::new();
+    for i in 0..roster.members.len() {
+        let mut node = node(i, roster, evidence, assumed);
+        node.master = shards.layout[i].master.map(|master| master as usize);
+        node.tag = shards.tag(i);
+        node.faults.is_contested = shards.losers.contains(&i);
+        nodes.push(node);
+    }
+    for i in 0..nodes.len() {
+        let replica =
+            nodes.iter().find(|node| node.master == Some(i)).map(|n| n.entry.name.clone());
+        if let Some(replica) = replica
+            && nodes[i].entry.name.is_empty()
+        {
+            nodes[i].entry.name = tr!("the master of {replica}", "{replica} 的主节点");
+            nodes[i].presence = Presence::Stopped;
+        }
+    }
+    nodes
+}
+
+fn node(
+    i: usize,
+    roster: &ClusterRoster<'_>,
+    evidence: &Evidence,
+    assumed: &Assumptions,
+) -> PicturedNode {
+    let member = &roster.members[i];
+    let mut node = PicturedNode::new(i, member.address.as_ref(), assumed.version);
+    node.conf().cluster_enabled = true;
+    node.conf().cluster_node_timeout = assumed.node_timeout_ms;
+    let id = member.id.map(|id| evidence.shown_id(id));
+    if member.address.is_none() {
+        node.entry.name = id.iter().flat_map(|id| id.chars().take(8)).collect();
+    }
+    if member.is_leftover {
+        node.presence = Presence::Gone;
+        node.entry.former_id = id;
+        return node;
+    }
+    let lines = || roster.lines(i);
+    if !lines().any(|(view, line)| view.gets_replies_from(line)) {
+        node.presence = Presence::Silent;
+    }
+    for witness in &member.witnesses {
+        // A node that has moved is silent at its old address.
+        if witness.has_replied() || node.replies.is_none() {
+            node.apply_replies(witness, evidence);
+        }
+    }
+    node.claims = roster.best_line(i).map(slots_of).unwrap_or_default();
+    node.hearsay = hearsay(roster, i);
+    node.faults.sees_cluster_down = match node.field("cluster_state") {
+        Some(state) => state != "ok",
+        None => roster.views.iter().any(|view| view.owner == Some(i) && is_down(view, &node)),
+    };
+    node.faults.is_emptied = member.is_replaced && member.new_id.is_some();
+    if member.is_replaced && !node.was_asked && lines().any(|(_, l)| l.flags.has(NodeFlags::NOADDR))
+    {
+        // Some node answers at its address, or the flag would not be set.
+        node.faults.is_emptied = true;
+        node.presence = Presence::Running;
+    }
+    node.is_dispensable =
+        matches!(node.presence, Presence::Frozen | Presence::Silent) && is_failed_spare(roster, i);
+    node.entry.is_tls = lines().any(|(_, line)| line.client_port().1);
+    if node.faults.is_emptied {
+        node.entry.former_id = id;
+        node.entry.id = member.new_id.map(|id| evidence.shown_id(id));
+    } else {
+        node.entry.id = id;
+    }
+    node.faults.has_moved = has_moved(roster, i);
+    node
+}
+
+fn hearsay(roster: &ClusterRoster<'_>, member: usize) -> Hearsay {
+    let lines = || roster.lines(member);
+    let master = roster.best_line(member).and_then(|line| line.master);
+    let mut hearsay = Hearsay {
+        is_unlisted: lines().next().is_none(),
+        was_following: master.is_some(),
+        listed_master: master.and_then(|id| roster.find(id)),
+        unheard: lines().filter_map(|(view, line)| view.time_since_pong(line)).min(),
+        ..Hearsay::default()
+    };
+    for (view, line) in lines() {
+        if view.gets_replies_from(line) {
+            hearsay.is_connected |= view.has_links;
+            continue;
+        }
+        if line.flags.has(NodeFlags::FAIL) {
+            hearsay.is_marked_down = true;
+            hearsay.flag = Some("fail");
+        } else if line.flags.has(NodeFlags::PFAIL) {
+            hearsay.flag.get_or_insert("fail?");
+        }
+        let silence = view.silence(line);
+        // A table only shows the present time while some node still replies.
+        let mut others = view.table.nodes.iter().filter(|it| !it.flags.has(NodeFlags::MYSELF));
+        let is_timed = others.any(|other| view.gets_replies_from(other));
+        if view.has_links && is_timed && silence >= Dur::secs(1) {
+            hearsay.silent_for =
+                Some(hearsay.silent_for.map_or(silence, |known| known.min(silence)));
+        }
+    }
+    hearsay
+}
+
+/// Returns whether the majority has marked a member as failed, and does not need its data.
+fn is_failed_spare(roster: &ClusterRoster<'_>, member: usize) -> bool {
+    let lines = || roster.lines(member).filter(|(view, _)| view.sees_majority());
+    lines().all(|(view, line)| is_spare(view, line))
+        && lines().any(|(_, line)| line.flags.has(NodeFlags::FAIL))
+}
+
+/// Returns whether a line shows a replica of a working master, or a master without slots.
+fn is_spare(view: &TableView<'_>, line: &NodeLine) -> bool {
+    match line.master {
+        Some(master) => {
+            view.line(Some(master)).is_some_and(|master| view.gets_replies_from(master))
+        }
+        None => line.slots.is_empty(),
+    }
+}
+
+fn has_moved(roster: &ClusterRoster<'_>, member: usize) -> bool {
+    let address = &roster.members[member].address;
+    roster.own_line(member).is_some()
+        && roster.lines(member).any(|(view, line)| {
+            let is_doubted = line.flags.has(NodeFlags::MYSELF) || !view.gets_replies_from(line);
+            is_doubted && Address::of_node(line).is_some_and(|at| Some(at) != *address)
+        })
+}
+
+/// Returns whether a node with this table certainly replies CLUSTERDOWN.
+fn is_down(view: &TableView<'_>, node: &PicturedNode) -> bool {
+    let needs_all = node.field(FULL_COVERAGE) == Some("yes");
+    let masters = view.table.nodes.iter().filter(|line| !line.slots.is_empty());
+    let lacks_majority =
+        2 * masters.clone().filter(|line| is_flagged(line)).count() >= masters.count();
+    needs_all && lacks_coverage(view) || !view.is_check && lacks_majority
+}

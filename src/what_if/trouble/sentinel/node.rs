@@ -1,0 +1,135 @@
+//! Reads the picture of one server or sentinel, from its own replies and the sentinels' records.
+
+use std::sync::Arc;
+
+use super::record::{
+    address, gets_replies, has_flag, info_in, is_rejected, is_too_old, number, shows_life, time,
+};
+use super::roster::{MASTER, SentinelReplies, SentinelRoster};
+use super::{MAX_SETTING, PASSWORD};
+use crate::base::{Dur, tr};
+use crate::params::{Config, MonitorConf, ReplicaOf, SENTINEL_PORT, SentinelConf};
+use crate::slot::{SLOTS, SlotSet};
+use crate::what_if::evidence::{Address, Fields, Witness};
+use crate::what_if::trouble::Assumptions;
+use crate::what_if::trouble::node::{PORT, PicturedNode, Presence, ip};
+
+pub(super) fn node(i: usize, roster: &SentinelRoster<'_>, assumed: &Assumptions) -> PicturedNode {
+    let mut node = PicturedNode::new(i, roster.addresses[i].as_ref(), assumed.version);
+    let records = || roster.records(i).map(|(_, record)| record);
+    if records().next().is_some() && !records().any(shows_life) {
+        node.presence = Presence::Silent;
+    }
+    let newest =
+        records().filter(|record| gets_replies(record)).min_by_key(|r| number(r, "info-refresh"));
+    node.fields = newest.map(info_in).unwrap_or_default();
+    node.hearsay.is_connected = records().any(gets_replies);
+    let is_set = |flag: &&str| records().any(|record| has_flag(record, flag));
+    node.hearsay.flag = ["o_down", "s_down"].into_iter().find(is_set);
+    let silence = records().map(|record| time(record, "last-ok-ping-reply")).min();
+    node.hearsay.silent_for = silence.filter(|&silence| silence >= Dur::secs(1));
+    let own = roster.owners.iter().position(|&owner| owner == i).map(|view| &roster.views[view]);
+    for witness in &roster.evidence.witnesses {
+        let is_there = witness.address.is_some() && witness.address == roster.addresses[i];
+        if is_there || own.is_some_and(|view| std::ptr::eq(view.witness, witness)) {
+            node.apply_replies(witness, roster.evidence);
+        }
+    }
+    if i >= roster.servers {
+        make_sentinel(&mut node, i - roster.servers, own.unwrap_or(&roster.views[0]).master);
+        node.named_master = own.and_then(|view| Address::of_record(view.master));
+        node.faults.is_rejecting = own.is_some_and(SentinelReplies::is_rejected_by_all);
+        node.may_be_server = own.is_none() && records().next().is_none();
+    } else {
+        add_role(&mut node, i, roster);
+        add_faults(&mut node, i, roster);
+        configure_server(&mut node, i, roster);
+    }
+    node
+}
+
+fn add_role(node: &mut PicturedNode, i: usize, roster: &SentinelRoster<'_>) {
+    let records = || roster.records(i).map(|(_, record)| record);
+    if node.is_running() && node.field("role").is_none() && records().next().is_none() {
+        // It is only known because a master lists it, or because a replica follows it.
+        let mut listed = roster.evidence.witnesses.iter().flat_map(Witness::connected_replicas);
+        let is_listed = listed.any(|at| Some(at) == roster.addresses[i]);
+        node.fields.insert("role".into(), if is_listed { "slave" } else { "master" }.into());
+    }
+    let is_named =
+        |view: &SentinelReplies<'_>| Address::of_record(view.master) == roster.addresses[i];
+    if roster.views.iter().any(is_named) {
+        node.claims = SlotSet::from_range(0..=SLOTS - 1);
+    }
+    node.hearsay.is_marked_down = records().any(|record| has_flag(record, "o_down"));
+    node.hearsay.unheard = records().map(|record| time(record, "last-ping-reply")).min();
+    node.hearsay.was_following = records().any(|record| {
+        address(record, "master-host", "master-port")
+            .is_some_and(|at| Some(at) == roster.addresses[MASTER])
+    });
+    node.master = (i != MASTER).then_some(MASTER);
+    node.tag = (i == MASTER).then(|| "key".into());
+}
+
+fn add_faults(node: &mut PicturedNode, i: usize, roster: &SentinelRoster<'_>) {
+    let records = || roster.records(i).map(|(_, record)| record);
+    // A paused server blocks each sentinel at its next hello message, and with it its PINGs.
+    let waits = |record: &Fields| !gets_replies(record) && !has_flag(record, "disconnected");
+    node.faults.may_be_paused = node.field("paused_actions").is_none()
+        && node.number("blocked_clients") > Some(0)
+        && records().next().is_some()
+        && records().all(waits);
+    let is_in_trouble = node.has_disk_error() || node.error.is_some();
+    let is_explained =
+        is_in_trouble || roster.views.iter().all(SentinelReplies::is_rejected_by_all);
+    node.faults.is_rejecting =
+        records().next().is_some() && records().all(is_rejected) && !is_explained;
+    node.faults.is_too_old = i != MASTER
+        && node.is_running()
+        && roster.views.iter().any(|view| finds_too_old(view, roster.addresses[i].as_ref()));
+}
+
+/// Returns whether a sentinel would not promote the replica at an address, because of its age.
+fn finds_too_old(view: &SentinelReplies<'_>, replica: Option<&Address>) -> bool {
+    let mut records = view.witness.records.iter();
+    let record = records.find(|record| Address::of_record(record).as_ref() == replica);
+    record.is_some_and(|record| is_too_old(record, view.master))
+}
+
+fn configure_server(node: &mut PicturedNode, i: usize, roster: &SentinelRoster<'_>) {
+    let listed = roster.records(i).find_map(|(_, record)| number(record, "slave-priority"));
+    let priority = node.number("slave_priority").or(listed);
+    let is_announced = node.field("replica_announced") != Some("0");
+    let conf = node.conf();
+    conf.replica_announced = is_announced;
+    conf.requirepass = PASSWORD.into();
+    conf.masterauth = PASSWORD.into();
+    conf.replica_priority =
+        priority.and_then(|p| p.try_into().ok()).unwrap_or(conf.replica_priority);
+    conf.replicaof =
+        (i != MASTER).then(|| ReplicaOf { host: ip(0, MASTER).to_string(), port: PORT });
+}
+
+fn make_sentinel(node: &mut PicturedNode, position: usize, master: &Fields) {
+    let name = master.get("name").cloned().unwrap_or_default();
+    let quorum = number(master, "quorum").unwrap_or(1).max(1);
+    let mut monitor = MonitorConf::new(name, ip(0, MASTER).to_string(), PORT, quorum);
+    for (field, setting) in [
+        ("down-after-milliseconds", &mut monitor.down_after_ms),
+        ("failover-timeout", &mut monitor.failover_timeout_ms),
+        ("parallel-syncs", &mut monitor.parallel_syncs),
+    ] {
+        *setting = number(master, field).unwrap_or(*setting).clamp(1, MAX_SETTING);
+    }
+    monitor.auth_pass = Some(PASSWORD.into());
+    let mut conf = Config::default();
+    conf.port = SENTINEL_PORT;
+    node.spec.conf = Arc::new(conf);
+    node.spec.name = format!("s{}", position + 1);
+    node.spec.ip = ip(1, position);
+    node.spec.sentinel =
+        Some(Arc::new(SentinelConf { masters: vec![monitor], ..Default::default() }));
+    if node.entry.address.is_none() {
+        node.entry.name = tr!("the sentinel that was asked", "被询问的哨兵");
+    }
+}
