@@ -1,18 +1,19 @@
 //! Builds a world from its plan.
 
-use std::{collections::BTreeMap, sync::Arc};
+use std::{collections::BTreeMap, net::Ipv4Addr, sync::Arc};
 
 use super::formation::CHECK_PERIOD;
 use super::host::{Clock, Host, Power, Program};
+use super::layout::{even_layout, write_nodes_conf};
 use super::plan::{self, Formation, Plan, Start};
-use super::{Addresses, Ev, World, net::Network, probe, queue::Queue};
+use super::{Addresses, Ev, NO_HOST, NodePort, World, net::Network, queue::Queue};
 use crate::base::{Dur, IdVec, Rng, SimTime};
 use crate::redis::tools::cli::Admin;
 use crate::redis::tools::clients::{
     Client, ClientSpec, sentinel::SentinelClient, session::Outside,
 };
-use crate::redis::{Addr, ConnIds, Disk, NodesFile, registry::Registry};
-use crate::trace::{FactId, HostId, Level, Trace};
+use crate::redis::{Addr, ConnIds, NodesFile, registry::Registry};
+use crate::trace::{HostId, Level, Trace};
 
 impl World {
     pub fn new(plan: Arc<Plan>, seed: u64, level: Level) -> World {
@@ -26,7 +27,7 @@ impl World {
             net: Network::new(plan.network.clone(), Rng::named(key, "links").u64()),
             now: SimTime::ZERO,
             limit: SimTime::ZERO,
-            ticking: HostId(u32::MAX),
+            ticking: NO_HOST,
             queue: Queue::default(),
             listeners: Addresses::default(),
             machines: Arc::new(planned_addresses(&plan)),
@@ -37,14 +38,11 @@ impl World {
             formed_at: None,
             waiting: Vec::new(),
             admin: None,
-            operator_conns: BTreeMap::new(),
-            asked: Vec::new(),
             outbox: Vec::new(),
-
             write: 0,
             conns: ConnIds::default(),
             replies: Vec::new(),
-            replied_to: Vec::new(),
+            operator: Default::default(),
             files: BTreeMap::new(),
             copies: None,
             boot_model: plan.host.boot,
@@ -65,51 +63,22 @@ impl World {
         w.names.lost_lookup = w.plan.network.lost_names;
         w.add_nodes();
         w.add_clients();
-        let first = if w.plan.formation == Formation::None { Dur::ZERO } else { CHECK_PERIOD };
-        let first =
-            if w.table_to_join.is_some() { w.joining_time() } else { SimTime::ZERO + first };
-        w.queue.push(first, Ev::Watch);
+        let first_check = if w.table_to_join.is_some() {
+            w.joining_time()
+        } else if w.plan.formation == Formation::None {
+            SimTime::ZERO
+        } else {
+            SimTime::ZERO + CHECK_PERIOD
+        };
+        w.queue.push(first_check, Ev::Watch);
         w
     }
 
-    fn add_host(&mut self, name: &str, ip: std::net::Ipv4Addr, spec: plan::ClockSpec) -> HostId {
+    fn add_host(&mut self, name: &str, ip: Ipv4Addr, spec: plan::ClockSpec) -> HostId {
         let id = self.names.add_host(name, ip.into());
         let rng = Rng::named(self.key, &format!("{name} host"));
-        let made = self.hosts.push(Host {
-            name: name.to_string(),
-            ip,
-            place: plan::Place::default(),
-            power: Power::Stopped,
-            program: None,
-            real: None,
-            disk: Disk::default(),
-            disk_full: false,
-            refused: Default::default(),
-            slow_disk: Dur::ZERO,
-            exiting: None,
-            writeback_due: false,
-            unfinished_dump: None,
-            gates: Vec::new(),
-            clock: Clock::new(self.plan.epoch_us, spec),
-            rules: Arc::default(),
-            paused: false,
-            timers_first: false,
-            busy_until: SimTime::ZERO,
-            inbox: Default::default(),
-            waits_for: None,
-            held: Vec::new(),
-            cron: Default::default(),
-            timers: Vec::new(),
-            skips_idle_runs: self.plan.host.machine.shortcuts,
-            keeps_refused_links: false,
-            parked: Default::default(),
-            last_poll: SimTime::ZERO,
-            boots: 0,
-            pid: 0,
-            life: 0,
-            rng,
-            fault: FactId::NONE,
-        });
+        let clock = Clock::new(self.plan.epoch_us, spec);
+        let made = self.hosts.push(Host::new(name, ip, clock, rng, &self.plan.host));
         debug_assert_eq!(id, made);
         self.net.bus_bytes.push(0);
         self.net.bus_messages.push(0);
@@ -140,9 +109,9 @@ impl World {
         match &plan.formation {
             Formation::NodesConf { masters } => {
                 let n = plan.nodes.iter().filter(|n| n.start.is_by_itself()).count() as u32;
-                probe::write_nodes_conf(self, &probe::even_layout(*masters, n));
+                write_nodes_conf(self, &even_layout(*masters, n));
             }
-            Formation::Seats(layout) => probe::write_nodes_conf(self, layout),
+            Formation::Seats(layout) => write_nodes_conf(self, layout),
             _ => {}
         }
         if plan.starts_settled() {
@@ -167,7 +136,7 @@ impl World {
             self.hosts[id].place = c.place.clone();
         }
         if let Formation::RedisCli { replicas } = plan.formation {
-            let ip = plan.nodes.first().map_or(std::net::Ipv4Addr::LOCALHOST, |n| n.ip);
+            let ip = plan.nodes.first().map_or(Ipv4Addr::LOCALHOST, |n| n.ip);
             let forming = plan.nodes.iter().filter(|n| n.start.is_by_itself());
             let nodes = forming.map(plan::NodeSpec::addr).collect();
             let admin = Admin::create(nodes, replicas).with_password(plan.password());
@@ -177,7 +146,7 @@ impl World {
     }
 
     /// Adds a client to the running world and starts it immediately.
-    pub fn add_client(&mut self, name: &str, ip: std::net::Ipv4Addr, program: Program) -> HostId {
+    pub fn add_client(&mut self, name: &str, ip: Ipv4Addr, program: Program) -> HostId {
         let id = self.add_host(name, ip, plan::ClockSpec::default());
         let host = &mut self.hosts[id];
         host.program = Some(program);
@@ -192,14 +161,14 @@ pub(super) fn planned_addresses(plan: &Plan) -> Addresses {
     let mut addresses = Addresses::default();
     for (index, node) in plan.nodes.iter().enumerate() {
         let address = node.addr();
-        addresses.entry(address).or_insert((HostId(index as u32), false));
+        addresses.entry(address).or_insert(NodePort::client(HostId(index as u32)));
     }
     // On the same machine, one node's bus port can clash with another's client port. The client
     // port takes precedence.
     for (index, node) in plan.nodes.iter().enumerate() {
         if node.conf.cluster_enabled && node.sentinel.is_none() {
             let address = Addr { ip: node.address(), port: node.cport() };
-            addresses.entry(address).or_insert((HostId(index as u32), true));
+            addresses.entry(address).or_insert(NodePort::bus(HostId(index as u32)));
         }
     }
     addresses
@@ -226,8 +195,8 @@ mod tests {
             vec![node(20000, true), node(30000, true), node(21000, false)],
         ));
         let at = |port| all.get(&Addr { ip: Address::LOCALHOST, port }).copied();
-        assert_eq!(at(30000), Some((HostId(1), false)));
-        assert_eq!(at(40000), Some((HostId(1), true)));
+        assert_eq!(at(30000), Some(NodePort::client(HostId(1))));
+        assert_eq!(at(40000), Some(NodePort::bus(HostId(1))));
         assert_eq!(at(31000), None, "only cluster nodes have a bus port");
     }
 }

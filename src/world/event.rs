@@ -1,6 +1,6 @@
 //! The events of a run, and who handles each.
 
-use super::World;
+use super::{NO_HOST, World};
 use crate::base::{SimTime, halt};
 use crate::trace::{ConnId, FactId, HostId};
 
@@ -47,7 +47,7 @@ impl World {
         self.limit = limit;
         debug_assert!(at >= self.now, "time never goes back");
         self.now = at;
-        self.ticking = if let Ev::Cron { host, .. } = ev { host } else { HostId(u32::MAX) };
+        self.ticking = if let Ev::Cron { host, .. } = ev { host } else { NO_HOST };
         if let Some(what) = digest_of(ev)
             && !self.is_of_retry(ev)
         {

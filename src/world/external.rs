@@ -8,8 +8,7 @@ use super::{World, build::planned_addresses, plan::NodeSpec};
 use crate::base::{Dur, Id, Rng, SimTime};
 use crate::redis::tools::clients::session::{ClientAction, Outside, Received};
 use crate::redis::{DiskWrite, Timer};
-use crate::resp::Value;
-use crate::trace::{Fact, FactId, HostId};
+use crate::trace::{FactId, HostId};
 
 impl World {
     /// Finds the earliest future time at or after `from` at which no event is due. Runs the
@@ -64,29 +63,6 @@ impl World {
         self.outside(host).map(Outside::take_received).unwrap_or_default()
     }
 
-    /// Returns the event of the first operator command that the host received, starting at event
-    /// number `from`.
-    pub(crate) fn first_command(&self, host: HostId, from: usize) -> Option<FactId> {
-        let mut events = self.trace.events[from..].iter();
-        let found =
-            events.position(|e| e.host == host && matches!(e.fact, Fact::Command { .. }))?;
-        Some(FactId((from + found) as u32))
-    }
-
-    /// Returns whether the node may still reply to an operator command.
-    pub(crate) fn awaits_reply(&self, command: FactId) -> bool {
-        self.asked.iter().any(|asked| asked.fact == command)
-    }
-
-    /// Returns the reply to an operator command, if it is among [`World::replies`].
-    pub(crate) fn reply_to(&self, command: FactId) -> Option<Value> {
-        let event = self.trace.get(command)?;
-        let Fact::Command { reply, .. } = &event.fact else { return None };
-        let mut replies = self.replies.iter();
-        let found = replies.find(|(_, host, text, _)| *host == event.host && **text == **reply);
-        found.map(|(.., value)| value.clone())
-    }
-
     /// Starts collecting disk writes for [`World::take_disk_writes`].
     pub fn collect_disk_writes(&mut self) {
         self.copies = Some(Vec::new());
@@ -97,7 +73,7 @@ impl World {
         self.copies.as_mut().map(std::mem::take).unwrap_or_default()
     }
 
-    pub(super) fn copy(&mut self, host: HostId, write: &DiskWrite) {
+    pub(super) fn collect_disk_write(&mut self, host: HostId, write: &DiskWrite) {
         let Some(copies) = &mut self.copies else { return };
         let mut write = match write {
             // `AofCommands` already contains the data.

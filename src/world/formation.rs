@@ -2,11 +2,11 @@
 
 use super::host::Program;
 use super::plan::Formation;
-use super::{Ev, World, probe};
+use super::{Ev, NO_HOST, World, probe};
 use crate::base::{Dur, Rng, SimTime};
 use crate::redis::server::TAKE_BALLAST;
 use crate::redis::{Input, Timer};
-use crate::trace::{Fact, FactId, HostId};
+use crate::trace::{Fact, FactId};
 
 /// How often to check whether the deployment is formed.
 pub(super) const CHECK_PERIOD: Dur = Dur::ms(10);
@@ -146,7 +146,7 @@ impl World {
     fn begin_plan(&mut self) {
         self.formed_at = Some(self.now);
         let fact = if self.plan.formation == Formation::None { Fact::Begun } else { Fact::Formed };
-        self.emit(HostId(u32::MAX), FactId::NONE, fact);
+        self.emit(NO_HOST, FactId::NONE, fact);
         self.hand_out_ballast();
         self.note_first_stances();
         self.start_readings();

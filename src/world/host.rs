@@ -1,81 +1,23 @@
 //! One host: a process with its program, timers, clock, disk and pending input.
 
+mod clock;
+mod program;
+
 use std::{net::Ipv4Addr, sync::Arc};
 
 use super::inbox::Inbox;
 use super::parking::ParkedLinks;
-use super::plan::{ClockSpec, HostModel, Place};
+use super::plan::{HostModel, Place};
 use super::real::RealHost;
-use crate::base::{Address, Dur, NodeTime, Rng, SimTime};
-use crate::redis::tools::clients::{
-    Client, sentinel::SentinelClient, session::Outside, setter::Setter,
-};
+use crate::base::{Address, Dur, Rng, SimTime};
 use crate::redis::{
-    Cx, Disk, Effect, Input, Rdb, Refused, Timer, machine::Machine, rules::Rules,
-    sentinel::Sentinel, server::IdleRuns, server::Server, tools::cli::Admin,
+    Disk, Effect, Rdb, Refused, Timer, rules::Rules, sentinel::Sentinel, server::IdleRuns,
+    server::Server, tools::clients::Client,
 };
 use crate::trace::{ConnId, FactId};
 
-/// The program that a host runs.
-#[derive(Clone, Debug)]
-pub enum Program {
-    Server(Box<Server>),
-    Client(Box<Client>),
-    Admin(Box<Admin>),
-    Sentinel(Box<Sentinel>),
-    SentinelClient(Box<SentinelClient>),
-    /// A client that keeps writing during a recorded reshard.
-    Setter(Box<Setter>),
-    /// Real programs that are connected to the simulation.
-    Outside(Box<Outside>),
-}
-
-impl Program {
-    /// Passes an input to the program.
-    pub(super) fn handle(&mut self, cx: &mut Cx<'_>, input: Input) {
-        match self {
-            Program::Server(server) => server.handle(cx, input),
-            Program::Client(client) => client.handle(cx, input),
-            Program::Admin(admin) => admin.handle(cx, input),
-            Program::Sentinel(sentinel) => sentinel.handle(cx, input),
-            Program::SentinelClient(client) => client.handle(cx, input),
-            Program::Setter(setter) => setter.handle(cx, input),
-            Program::Outside(outside) => outside.handle(cx, input),
-        }
-    }
-    /// Returns the CPU time in ns that a server needs for an input, or 0 for other programs. The
-    /// caller ignores it unless several inputs are waiting.
-    pub(super) fn cpu_time_of(&self, machine: &Machine, input: &Input) -> u64 {
-        match self {
-            Program::Server(server) => server.input_cpu_ns(machine, input),
-            _ => 0,
-        }
-    }
-    pub(super) fn branch(&mut self, salt: u64) {
-        match self {
-            Program::Server(server) => server.branch(salt),
-            Program::Client(client) => client.branch(salt),
-            Program::Sentinel(sentinel) => sentinel.branch(salt),
-            Program::Setter(setter) => setter.branch(salt),
-            // These programs use no random numbers, or create a new generator whenever they need
-            // one.
-            Program::Admin(_) | Program::SentinelClient(_) | Program::Outside(_) => {}
-        }
-    }
-    pub(super) fn before_sleep(&mut self, cx: &mut Cx<'_>) {
-        if let Program::Server(server) = self {
-            server.before_sleep(cx);
-        }
-    }
-    /// Returns the connection that the process is blocked on, if any. All other input waits until
-    /// the blocking call returns.
-    pub(super) fn blocked_on(&self) -> Option<ConnId> {
-        match self {
-            Program::Server(server) => server.blocked_on(),
-            _ => None,
-        }
-    }
-}
+pub use self::clock::Clock;
+pub use self::program::Program;
 
 /// The state of a machine and its process.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -106,6 +48,7 @@ impl TimerSlot {
         self.generation += 1;
         self.generation
     }
+
     /// Cancels the timer. Its event stays in the queue but will be ignored.
     pub fn disarm(&mut self) {
         self.armed = false;
@@ -153,14 +96,17 @@ impl CronTimer {
         self.runs += 1;
         end
     }
+
     /// Returns the time at which the timer fires if the process last polled at `last_poll`. Poll
     /// timeouts are whole milliseconds.
     pub fn due(&self, last_poll: SimTime) -> SimTime {
         self.fires(last_poll, self.at.since(last_poll))
     }
+
     fn fires(&self, last_poll: SimTime, timeout: Dur) -> SimTime {
         SimTime(last_poll.0 + timeout.ceil_ms().0 + self.wake.0)
     }
+
     /// Invalidates the timer's events that are already in the queue. Returns the generation for the
     /// next event.
     pub fn renew(&mut self) -> u32 {
@@ -169,103 +115,111 @@ impl CronTimer {
     }
 }
 
-/// A host's wall clock, which may be offset and may drift.
-#[derive(Clone, Copy, Debug)]
-pub struct Clock {
-    base: SimTime,
-    base_clock: u64,
-    drift_ppm: i32,
-}
-
-impl Clock {
-    pub fn new(epoch_us: u64, spec: ClockSpec) -> Clock {
-        Clock {
-            base: SimTime::ZERO,
-            base_clock: epoch_us.saturating_add_signed(spec.offset_us),
-            drift_ppm: spec.drift_ppm,
-        }
-    }
-    /// Returns a lower bound on the simulation time at which this clock reaches `t`.
-    pub(super) fn earliest_time_at(&self, t: NodeTime) -> SimTime {
-        let left = t.0.saturating_sub(self.base_clock);
-        let drift = if self.drift_ppm > 0 {
-            (left / 1_000_000 + 1).saturating_mul(self.drift_ppm as u64)
-        } else {
-            0
-        };
-        SimTime(self.base.0.saturating_add(left.saturating_sub(drift)))
-    }
-    pub fn read(&self, now: SimTime) -> NodeTime {
-        let passed = now.since(self.base).0;
-        if self.drift_ppm == 0 {
-            return NodeTime(self.base_clock + passed);
-        }
-        let drift = i128::from(passed) * i128::from(self.drift_ppm) / 1_000_000;
-        NodeTime((self.base_clock + passed).saturating_add_signed(drift as i64))
-    }
-    pub fn jump(&mut self, now: SimTime, by_us: i64) {
-        self.base_clock = self.read(now).0.saturating_add_signed(by_us);
-        self.base = now;
-    }
-}
-
-/// One host.
+/// A machine, and the process that it runs.
 #[derive(Clone, Debug)]
 pub struct Host {
+    // The machine, which outlives its processes.
+    pub name: String,
+    pub ip: Ipv4Addr,
+    pub place: Place,
     pub power: Power,
-    pub paused: bool,
-    /// Whether the process runs its timers before reading input when it resumes.
-    pub timers_first: bool,
+    pub clock: Clock,
+    pub rng: Rng,
+    pub boots: u32,
+
+    // Its disk.
+    pub disk: Disk,
     pub disk_full: bool,
+    /// Extra latency added to each fsync.
+    pub slow_disk: Dur,
     pub refused: Refused,
     /// Whether an [`Ev::Writeback`](super::Ev) is in the queue.
     pub writeback_due: bool,
-    pub busy_until: SimTime,
     /// When a blocking save replaces the dump, and the dump that stays if the process ends before.
     pub(super) unfinished_dump: Option<(SimTime, Option<Arc<Rdb>>)>,
-    /// When the process last entered `epoll_wait`.
-    pub last_poll: SimTime,
-    pub cron: CronTimer,
-    pub timers: Vec<TimerSlot>,
+
+    // The process.
     pub program: Option<Program>,
     /// Set if the host runs a real server. `program` is then only its portrait.
     pub(super) real: Option<Box<RealHost>>,
-    pub clock: Clock,
     /// The version-specific rules that the program follows.
     pub rules: Arc<Rules>,
+    pub pid: u32,
+    /// Incremented when the process starts or ends. Events that were scheduled with an older value
+    /// are ignored.
+    pub life: u32,
+    pub paused: bool,
+    /// The trace event that stopped, paused or delayed the process.
+    pub fault: FactId,
+    /// The exit code, if the process is going to exit once its current work is done.
+    pub exiting: Option<i32>,
+
+    // Its event loop.
+    /// Inputs that arrived while the process could not read.
+    pub inbox: Inbox,
+    pub busy_until: SimTime,
+    /// When the process last entered `epoll_wait`.
+    pub last_poll: SimTime,
     /// The connection that the process is blocked on, if any. All other input waits until the
     /// blocking call returns.
     pub waits_for: Option<ConnId>,
-    /// Inputs that arrived while the process could not read.
-    pub inbox: Inbox,
-    pub ip: Ipv4Addr,
-    pub boots: u32,
+    /// Effects of the current turn that are deferred until its blocking call returns.
+    pub held: Vec<Effect>,
+    pub cron: CronTimer,
+    pub timers: Vec<TimerSlot>,
+    /// Timers that cannot fire until all data queued on the listed connections has been sent.
+    pub gates: Vec<(Timer, Vec<ConnId>)>,
+    /// Whether the process runs its timers before reading input when it resumes.
+    pub timers_first: bool,
+
+    // Shortcuts.
     /// Whether cron runs that have nothing to do are counted instead of run.
     pub(super) skips_idle_runs: bool,
     /// Whether its bus links keep their ids when they are refused, and so can be parked.
     pub(super) keeps_refused_links: bool,
     pub(super) parked: ParkedLinks,
-    pub rng: Rng,
-    pub pid: u32,
-    /// Incremented when the process starts or ends. Events that were scheduled with an older value
-    /// are ignored.
-    pub life: u32,
-    /// The trace event that stopped, paused or delayed the process.
-    pub fault: FactId,
-    /// Timers that cannot fire until all data queued on the listed connections has been sent.
-    pub gates: Vec<(Timer, Vec<ConnId>)>,
-    /// Effects of the current turn that are deferred until its blocking call returns.
-    pub held: Vec<Effect>,
-    pub name: String,
-    pub place: Place,
-    pub disk: Disk,
-    /// Extra latency added to each fsync.
-    pub slow_disk: Dur,
-    /// The exit code, if the process is going to exit once its current work is done.
-    pub exiting: Option<i32>,
 }
 
 impl Host {
+    /// Creates a machine with an empty disk and no process.
+    pub(super) fn new(name: &str, ip: Ipv4Addr, clock: Clock, rng: Rng, model: &HostModel) -> Host {
+        Host {
+            name: name.to_string(),
+            ip,
+            place: Place::default(),
+            power: Power::Stopped,
+            clock,
+            rng,
+            boots: 0,
+            disk: Disk::default(),
+            disk_full: false,
+            slow_disk: Dur::ZERO,
+            refused: Default::default(),
+            writeback_due: false,
+            unfinished_dump: None,
+            program: None,
+            real: None,
+            rules: Arc::default(),
+            pid: 0,
+            life: 0,
+            paused: false,
+            fault: FactId::NONE,
+            exiting: None,
+            inbox: Default::default(),
+            busy_until: SimTime::ZERO,
+            last_poll: SimTime::ZERO,
+            waits_for: None,
+            held: Vec::new(),
+            cron: Default::default(),
+            timers: Vec::new(),
+            gates: Vec::new(),
+            timers_first: false,
+            skips_idle_runs: model.machine.shortcuts,
+            keeps_refused_links: false,
+            parked: Default::default(),
+        }
+    }
+
     pub(crate) fn address(&self) -> Address {
         self.ip.into()
     }
@@ -276,35 +230,42 @@ impl Host {
             _ => None,
         }
     }
+
     pub fn sentinel(&self) -> Option<&Sentinel> {
         match &self.program {
             Some(Program::Sentinel(sentinel)) => Some(sentinel),
             _ => None,
         }
     }
+
     pub fn client(&self) -> Option<&Client> {
         match &self.program {
             Some(Program::Client(client)) => Some(client),
             _ => None,
         }
     }
+
     /// Returns whether the process can read input now.
     pub fn is_reading(&self, now: SimTime) -> bool {
         self.is_running(now) && self.waits_for.is_none()
     }
+
     /// Returns whether the process is up, not paused and not busy. It may be in a blocking call.
     pub fn is_running(&self, now: SimTime) -> bool {
         self.power == Power::Up && !self.paused && self.busy_until <= now
     }
+
     /// Returns whether input on this connection is read immediately.
     pub fn reads_at_once(&self, conn: Option<ConnId>, now: SimTime) -> bool {
         let awaited = self.waits_for.is_some() && conn == self.waits_for;
         self.is_running(now) && (awaited || (self.waits_for.is_none() && self.inbox.is_empty()))
     }
+
     /// Returns whether the process is up and not paused. It may be busy.
     pub(crate) fn is_active(&self) -> bool {
         self.is_up() && !self.paused
     }
+
     /// Returns whether the process is up. It may be paused.
     pub fn is_up(&self) -> bool {
         self.power == Power::Up

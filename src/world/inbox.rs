@@ -58,36 +58,57 @@ pub(super) fn unread_bytes(inbox: &Inbox, id: ConnId) -> u64 {
     bytes
 }
 
+/// When an input is read. The fields are in the order of their significance.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+struct ReadOrder {
+    /// The iteration of the event loop.
+    round: u32,
+    /// Whether the connection was accepted in the first round.
+    is_new: bool,
+    /// The index in the inbox of the socket's first input.
+    arrival: usize,
+}
+
 /// A readable socket.
 #[derive(Clone, Copy)]
 struct Socket {
-    /// Sort key within a round, as (whether the connection was accepted in the first round, index
-    /// of its first input).
-    place: (bool, usize),
-    /// The event loop iteration in which the socket was last read.
-    round: u32,
+    last_read: ReadOrder,
     /// Total bytes sent by the client. `taken` is the combined capacity of all reads so far.
     sent: u32,
     taken: u32,
 }
 
 impl Socket {
-    /// Adds a request of `bytes` bytes. Returns the iteration of the event loop that reads its last
-    /// byte.
-    fn read(&mut self, bytes: u32, first_read: u32) -> u32 {
+    fn new(first_read: ReadOrder) -> Socket {
+        Socket { last_read: first_read, sent: 0, taken: 0 }
+    }
+
+    /// Adds an input, and returns when its last byte is read.
+    fn add(&mut self, input: &Input, first_capacity: u32) -> ReadOrder {
+        match input {
+            Input::Message { message: message @ Message::Request(_), .. } => {
+                self.add_request(message.wire_len(), first_capacity);
+            }
+            // If data arrived before the close, the EOF is only seen by a separate read.
+            Input::Closed { .. } if self.sent > 0 => self.last_read.round += 1,
+            _ => {}
+        }
+        self.last_read
+    }
+
+    fn add_request(&mut self, bytes: u32, first_capacity: u32) {
         let start = self.sent;
         self.sent = self.sent.saturating_add(bytes);
         if self.taken == 0 {
-            self.taken = first_read;
+            self.taken = first_capacity;
         }
         while self.taken < self.sent {
             let kept = self.taken.saturating_sub(start);
             // If the buffer has no room for another 16 KiB, it grows to twice the required size.
             let room = if kept + FIRST_READ <= BUFFER { BUFFER } else { 2 * (kept + FIRST_READ) };
             self.taken = self.taken.saturating_add(room - kept);
-            self.round += 1;
+            self.last_read.round += 1;
         }
-        self.round
     }
 }
 
@@ -110,6 +131,7 @@ impl Rounds {
         self.work_ns += ns;
         Dur(self.work_ns / 1000 - before)
     }
+
     /// Marks one input as read. If that completes a round and another round follows, returns the
     /// completed round's CPU time.
     pub fn finish_input(&mut self) -> Option<Dur> {
@@ -121,6 +143,7 @@ impl Rounds {
         self.left.pop();
         Some(self.take_work())
     }
+
     /// Returns the CPU time of the current round so far, and resets it.
     pub fn take_work(&mut self) -> Dur {
         Dur(std::mem::take(&mut self.work_ns) / 1000)
@@ -141,50 +164,33 @@ pub fn sort_by_read(inbox: &mut Inbox, reuses_buffer: bool) -> Rounds {
         return Rounds::default();
     }
     let mut sockets: BTreeMap<ConnId, Socket> = BTreeMap::new();
-    // The index of the first new connection on the client port, and of the first one on the bus
-    // port.
-    let mut listening = [None; 2];
+    let first_capacity = if reuses_buffer { BUFFER } else { FIRST_READ };
+    // All new connections on a port are accepted together with the first one.
+    let mut first_client = None;
+    let mut first_bus_link = None;
     let mut order = Vec::with_capacity(inbox.len());
-    for (i, entry) in inbox.drain(..).enumerate() {
-        let fresh =
-            |new: bool| Socket { place: (new, i), round: u32::from(new), sent: 0, taken: 0 };
-        let key = match &entry.0 {
-            Input::Accepted { conn, bus, .. } => {
-                sockets.insert(*conn, fresh(true));
-                (0, (false, *listening[usize::from(*bus)].get_or_insert(i)))
-            }
-            input => match conn_of(input) {
-                None => (0, (false, i)),
-                Some(conn) => {
-                    let s = sockets.entry(conn).or_insert(fresh(false));
-                    match input {
-                        Input::Message { message: message @ Message::Request(_), .. } => {
-                            s.read(
-                                message.wire_len(),
-                                if reuses_buffer { BUFFER } else { FIRST_READ },
-                            );
-                        }
-                        // If data arrived before the close, the EOF is only seen by a separate
-                        // read.
-                        Input::Closed { .. } if s.sent > 0 => s.round += 1,
-                        _ => {}
-                    }
-                    (s.round, s.place)
-                }
-            },
+    for (arrival, (input, cause)) in inbox.drain(..).enumerate() {
+        let at_once = ReadOrder { round: 0, is_new: false, arrival };
+        let key = if let Input::Accepted { conn, bus, .. } = input {
+            sockets.insert(conn, Socket::new(ReadOrder { round: 1, is_new: true, arrival }));
+            let first = if bus { &mut first_bus_link } else { &mut first_client };
+            *first.get_or_insert(at_once)
+        } else if let Some(conn) = conn_of(&input) {
+            sockets.entry(conn).or_insert(Socket::new(at_once)).add(&input, first_capacity)
+        } else {
+            at_once
         };
-        order.push((key, entry));
+        order.push((key, (input, cause)));
     }
     order.sort_by_key(|(key, _)| *key);
-    let mut left: Vec<usize> = order.chunk_by(|a, b| a.0.0 == b.0.0).map(<[_]>::len).collect();
-    left.reverse();
+    let rounds = order.chunk_by(|(a, _), (b, _)| a.round == b.round);
+    let left = rounds.rev().map(<[_]>::len).collect();
     inbox.extend(order.into_iter().map(|(_, entry)| entry));
     Rounds { left, work_ns: 0 }
 }
 
 #[cfg(test)]
 mod tests {
-
     use super::*;
     use crate::redis::Addr;
     use crate::redis::request::request;
@@ -193,13 +199,16 @@ mod tests {
         let message = Message::Request(request(&["SET", &n.to_string(), &"x".repeat(bytes)]));
         (Input::Message { conn: ConnId(conn), tag: 0, message }, FactId::NONE)
     }
+
     fn closed(conn: u32) -> (Input, FactId) {
         (Input::Closed { conn: ConnId(conn), tag: 0 }, FactId::NONE)
     }
+
     fn accepted(conn: u32) -> (Input, FactId) {
         let peer = Addr { ip: crate::base::Address::LOCALHOST, port: 1 };
         (Input::Accepted { conn: ConnId(conn), bus: true, peer, trusted: false }, FactId::NONE)
     }
+
     fn order(list: Vec<(Input, FactId)>) -> Vec<String> {
         let mut inbox: Inbox = list.into();
         sort_by_read(&mut inbox, false);

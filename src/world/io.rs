@@ -5,11 +5,17 @@ use super::inbox::unread_bytes;
 use super::net::{Attempt, CLIENT, ConnState, DELAYED_ACK, Flight, SERVER, SYN_BYTES, Waiting};
 use super::parking::EVENTS_PER_RETRY;
 use super::resend::{Resend, gives_up, next_syn};
-use super::{Ev, World};
+use super::{Ev, NO_HOST, NodePort, World};
 use crate::base::{Address, Dur, Id as _, SimTime};
 use crate::redis::repl::SOCKET_BUFFERS;
-use crate::redis::{Addr, Input, Message, access::is_loopback_only, pubsub::message_reply};
+use crate::redis::{Addr, Input, Message, access::is_loopback_only};
 use crate::trace::{ConnId, FactId, HostId};
+
+/// The length of a FIN or an RST.
+const FIN_BYTES: u32 = 60;
+/// The range of ports from which clients connect.
+pub(super) const FIRST_SOURCE_PORT: u16 = 40_000;
+const SOURCE_PORTS: u32 = 20_000;
 
 impl World {
     // ---- opening --------------------------------------------------------------------------------
@@ -51,7 +57,7 @@ impl World {
         at: SimTime,
     ) -> bool {
         let found = self.owner_of_address(addr);
-        let (server, bus) = found.unwrap_or((host, false));
+        let NodePort { host: server, is_bus: bus } = found.unwrap_or(NodePort::client(host));
         let zones_differ = self.zones_differ(host, server);
         let real = matches!(self.hosts[host].program, Some(Program::Outside(_)));
         self.net.open(id, Attempt { client: host, server, bus, zones_differ, real, tag, at });
@@ -61,8 +67,7 @@ impl World {
         found.is_some()
     }
 
-    /// Returns the node at an address, and whether that is its bus port.
-    pub(super) fn owner_of_address(&self, addr: Addr) -> Option<(HostId, bool)> {
+    pub(super) fn owner_of_address(&self, addr: Addr) -> Option<NodePort> {
         // The process may be down, but its machine is still at that address.
         self.listeners.get(&addr).or_else(|| self.machines.get(&addr)).copied()
     }
@@ -85,8 +90,7 @@ impl World {
         let [from, to] = c.hosts;
         let generation = c.generation;
         let tries = c.syn_tries();
-        let off = self.hosts[to].power == Power::Off;
-        if off || self.net.is_cut(from, to) {
+        if self.is_unreachable(from, to) {
             self.queue
                 .push(next_syn(at, tries), Ev::Retry { conn: id, generation, side: CLIENT as u8 });
             return;
@@ -113,20 +117,24 @@ impl World {
         }
         self.net.conn_mut(id).set_open(SERVER, true);
         self.queue.push(self.now + back, Ev::SynAck { conn: id, generation });
-        let source = match &self.hosts[from].program {
-            Some(Program::Outside(outside)) => outside.source_of(self.net.conn(id).tags[CLIENT]),
-            _ => {
-                self.hosts[from].server().and_then(|s| Address::parse_ip(&s.conf.bind_source_addr))
-            }
-        };
-        let ip = source.unwrap_or(self.hosts[from].address());
-        let peer = Addr { ip, port: 40000 + (id.0 % 20000) as u16 };
+        let port = FIRST_SOURCE_PORT + (id.0 % SOURCE_PORTS) as u16;
+        let peer = Addr { ip: self.source_address(from, id), port };
         // Simulated clients are trusted. Servers, sentinels and real programs have to authenticate.
-        let stranger = |p: &Program| {
-            matches!(p, Program::Server(_) | Program::Sentinel(_) | Program::Outside(_))
-        };
-        let trusted = !self.hosts[from].program.as_ref().is_some_and(stranger);
+        let trusted = !matches!(
+            self.hosts[from].program,
+            Some(Program::Server(_) | Program::Sentinel(_) | Program::Outside(_))
+        );
         self.input(to, Input::Accepted { conn: id, bus, peer, trusted }, FactId::NONE);
+    }
+
+    /// Returns the address from which a client's connection comes.
+    fn source_address(&self, client: HostId, id: ConnId) -> Address {
+        let chosen = match &self.hosts[client].program {
+            Some(Program::Outside(outside)) => outside.source_of(self.net.conn(id).tags[CLIENT]),
+            Some(Program::Server(server)) => Address::parse_ip(&server.conf.bind_source_addr),
+            _ => None,
+        };
+        chosen.unwrap_or(self.hosts[client].address())
     }
 
     /// A real process may need several turns before it listens.
@@ -211,7 +219,7 @@ impl World {
         if !c.open(side) {
             return;
         }
-        if c.hosts[1 - side] == HostId(u32::MAX) {
+        if c.hosts[1 - side] == NO_HOST {
             self.tell_operator(host, id, message, cause);
             return;
         }
@@ -265,26 +273,6 @@ impl World {
         }
     }
 
-    pub(super) fn tell_operator(
-        &mut self,
-        host: HostId,
-        id: ConnId,
-        message: Message,
-        cause: FactId,
-    ) {
-        let (value, asked) = match message {
-            // Replies on a connection arrive in the same order as the commands.
-            Message::Reply(value) => (value, self.asked.iter().position(|asked| asked.conn == id)),
-            Message::Published(words) => (message_reply(&words), None),
-            _ => return,
-        };
-        let command = match asked {
-            Some(i) => self.asked.remove(i).fact,
-            None => self.root_command(cause),
-        };
-        self.operator_reply(host, command, value);
-    }
-
     /// Queues a message that cannot be sent yet, because the connection is cut or not open, earlier
     /// messages are queued, or Nagle's algorithm is waiting for an ACK. If the same write has
     /// already sent a segment, appends the message to that segment instead.
@@ -311,16 +299,6 @@ impl World {
         }
     }
 
-    /// Returns the latest operator command in a chain of causes, or [`FactId::NONE`].
-    fn root_command(&self, cause: FactId) -> FactId {
-        use crate::trace::Fact;
-        self.trace
-            .chain(cause)
-            .into_iter()
-            .find(|&f| matches!(self.trace.get(f).map(|e| &e.fact), Some(Fact::Command { .. })))
-            .unwrap_or(FactId::NONE)
-    }
-
     /// Puts a message of `bytes` bytes on the wire.
     fn transmit(&mut self, id: ConnId, side: usize, flight: Flight, bytes: u32, at: SimTime) {
         let c = self.net.conn(id);
@@ -328,8 +306,7 @@ impl World {
         let to = c.hosts[1 - side];
         let generation = c.generation;
         let bus = c.is_bus();
-        let off = self.hosts.get(to).is_some_and(|h| h.power == Power::Off);
-        if off || self.net.is_cut(from, to) || c.stuck(side) {
+        if self.is_unreachable(from, to) || c.stuck(side) {
             self.note_on_wire(id, side, flight, at, None);
             self.queue_lost(id, side, Some(flight), at);
             return;
@@ -416,7 +393,7 @@ impl World {
         let to = c.hosts[1 - side];
         let tag = c.tags[1 - side];
         let open = c.open(1 - side);
-        if self.net.is_cut(from, to) || self.hosts[to].power == Power::Off {
+        if self.is_unreachable(from, to) {
             // The message is lost, and the sender's kernel retransmits it.
             self.queue_lost(id, side, Some(flight), self.now);
             return;
@@ -470,18 +447,18 @@ impl World {
         let from = c.hosts[side];
         let to = c.hosts[1 - side];
         let generation = c.generation;
-        if to == HostId(u32::MAX) || from == HostId(u32::MAX) {
+        if to == NO_HOST || from == NO_HOST {
             self.release_connection(id);
             return;
         }
-        if self.net.is_cut(from, to) || self.hosts[to].power == Power::Off {
+        if self.is_unreachable(from, to) {
             self.queue_lost(id, side, None, at);
             if let Some(w) = self.net.find_waiting(id, side) {
                 w.fin = true;
             }
             return;
         }
-        let d = self.net.latency(id, side, 60, at);
+        let d = self.net.latency(id, side, FIN_BYTES, at);
         let arrival = (at + d).max(self.net.conn(id).last_arrival[side]);
         self.queue.push(arrival, Ev::Fin { conn: id, generation, side: side as u8 });
     }
@@ -505,6 +482,11 @@ impl World {
     }
 
     // ---- cut links ------------------------------------------------------------------------------
+
+    /// Returns whether packets are lost, because the link is cut or the receiver has no power.
+    fn is_unreachable(&self, from: HostId, to: HostId) -> bool {
+        self.net.is_cut(from, to) || self.hosts.get(to).is_some_and(|h| h.power == Power::Off)
+    }
 
     /// Queues a lost message for retransmission. A machine without power retransmits nothing.
     fn queue_lost(&mut self, id: ConnId, side: usize, flight: Option<Flight>, at: SimTime) {
@@ -557,8 +539,7 @@ impl World {
         let to = c.hosts[1 - side];
         let generation = c.generation;
         let nagle = c.has_nagle(side);
-        let through =
-            !self.net.is_cut(from, to) && self.hosts.get(to).is_none_or(|h| h.power != Power::Off);
+        let through = !self.is_unreachable(from, to);
         let w = self.net.waiting_mut(id, side);
         w.messages.push(flight);
         let Some(resend) = w.resend.as_mut().filter(|r| r.can_send() && !nagle) else { return };
@@ -588,7 +569,7 @@ impl World {
             }
             return;
         }
-        let cut = self.net.is_cut(from, to) || self.hosts[to].power == Power::Off;
+        let cut = self.is_unreachable(from, to);
         let Some(resend) = self.net.find_waiting(id, side).and_then(|w| w.resend.as_mut()) else {
             return;
         };
@@ -614,7 +595,7 @@ impl World {
             for flight in w.messages {
                 drop(self.net.take_message(flight));
             }
-            let d = self.net.latency(id, 1 - side, 60, self.now);
+            let d = self.net.latency(id, 1 - side, FIN_BYTES, self.now);
             self.queue.push(self.now + d, Ev::Fin { conn: id, generation, side: (1 - side) as u8 });
             return;
         }
@@ -634,6 +615,11 @@ impl World {
 }
 
 fn refers_to(input: &Input, id: ConnId) -> bool {
-    matches!(input, Input::Message { conn, .. } | Input::Closed { conn, .. } | Input::Accepted { conn, .. }
-        | Input::Connected { conn, .. } if *conn == id)
+    match input {
+        Input::Message { conn, .. }
+        | Input::Closed { conn, .. }
+        | Input::Accepted { conn, .. }
+        | Input::Connected { conn, .. } => *conn == id,
+        _ => false,
+    }
 }

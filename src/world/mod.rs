@@ -5,8 +5,8 @@
 //! data, so a clone is a checkpoint. [`World::act`] applies faults and operators' commands.
 //!
 //! Start with `event`. Then read `turn` (one turn of an event loop), `timers`, `io` and `net`
-//! (TCP), `process` (starting and killing processes, disks) and `act` (faults and operators'
-//! commands). `build`, `formation` and `settled` lead up to time zero, and `probe` answers
+//! (TCP), `process` (starting and killing processes, disks), `act` (faults) and `operator`
+//! (commands). `build`, `formation` and `settled` lead up to time zero, and `probe` answers
 //! questions about the state of a world. `routine` has the steps that are decided during the run,
 //! `faults` the rules for faults that overlap, `journal` their record, `readings` the figures over
 //! time, `parking` a shortcut for dead nodes, and `real` the hosts that run real servers.
@@ -48,16 +48,16 @@ pub mod host;
 mod inbox;
 mod io;
 pub(crate) mod journal;
+mod layout;
 pub mod net;
+mod operator;
 mod parking;
 pub mod plan;
-
 #[doc(hidden)]
 pub mod probe;
 mod process;
 #[doc(hidden)]
 pub mod queue;
-
 pub(crate) mod readings;
 pub(crate) mod real;
 mod resend;
@@ -73,9 +73,9 @@ mod weight;
 
 use std::{collections::BTreeMap, sync::Arc};
 
-use crate::base::{Dur, IdVec, Quantiles, SimTime};
+use crate::base::{Dur, IdVec, Quantiles, SimTime, rng::mix};
 use crate::redis::{Addr, ConnIds, DiskWrite, Effect, File, NodesImage, registry::Registry};
-use crate::trace::{ConnId, Event, Fact, FactId, HostId, Level, Trace};
+use crate::trace::{Event, Fact, FactId, HostId, Level, Trace};
 #[doc(hidden)]
 pub use deprecated::packed;
 pub use event::Ev;
@@ -85,10 +85,29 @@ use net::Network;
 use plan::Plan;
 use queue::Queue;
 
-/// The host at each address, and whether the address is its cluster bus port. Every
-/// node tries to reconnect to each stopped node ten times a second, so lookups must be fast. The
-/// order of the map is never used.
-type Addresses = rustc_hash::FxHashMap<Addr, (HostId, bool)>;
+/// Stands in for a host where there is none, such as for the operator or for a network fault.
+pub(crate) const NO_HOST: HostId = HostId(u32::MAX);
+
+/// The client port or the cluster bus port of a node.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+struct NodePort {
+    host: HostId,
+    is_bus: bool,
+}
+
+impl NodePort {
+    fn client(host: HostId) -> NodePort {
+        NodePort { host, is_bus: false }
+    }
+
+    fn bus(host: HostId) -> NodePort {
+        NodePort { host, is_bus: true }
+    }
+}
+
+/// Every node tries to reconnect to each stopped node ten times a second, so lookups must be fast.
+/// The order of the map is never used.
+type Addresses = rustc_hash::FxHashMap<Addr, NodePort>;
 
 /// The complete state of a simulated deployment at one point in its run.
 #[derive(Clone, Debug)]
@@ -106,7 +125,7 @@ pub struct World {
     /// Exclusive upper bound on how far [`Ev::Cron`] may fast-forward the clock when nothing else
     /// is due.
     limit: SimTime,
-    /// The host whose cron event is being handled, or `u32::MAX` during other events.
+    /// The host whose cron event is being handled, or [`NO_HOST`] during other events.
     ticking: HostId,
     queue: Queue,
     /// The addresses on which a process is listening.
@@ -126,19 +145,18 @@ pub struct World {
     /// When the deployment was formed. The plan's step times are relative to this.
     pub formed_at: Option<SimTime>,
     pub(crate) waiting: Vec<trigger::Waiting>,
+    /// The redis-cli that creates the cluster.
     admin: Option<HostId>,
-    operator_conns: BTreeMap<HostId, ConnId>,
-    asked: Vec<UnansweredCommand>,
+    /// The effects of the current turn.
     outbox: Vec<Effect>,
     /// Sequence number of the current write. On an outgoing bus link, all messages of a write share
     /// a TCP segment.
     write: u32,
     /// Allocates ids for new connections.
     conns: ConnIds,
+    operator: operator::OperatorState,
     /// Replies to operator commands, as (time, node, reply text, reply value).
     pub replies: Vec<(SimTime, HostId, String, crate::resp::Value)>,
-    /// The command that each of `replies` answers.
-    replied_to: Vec<FactId>,
     /// The operator's files, keyed by path.
     pub files: BTreeMap<String, File>,
     /// Disk writes that [`World::take_disk_writes`] has not returned yet. `None` if disk writes are
@@ -167,14 +185,6 @@ pub struct World {
 /// File names on a node's disk.
 pub const DUMP: &str = "dump.rdb";
 pub const NODES_CONF: &str = "nodes.conf";
-
-/// An operator's command that still awaits its reply.
-#[derive(Clone, Copy, Debug)]
-struct UnansweredCommand {
-    node: HostId,
-    conn: ConnId,
-    fact: FactId,
-}
 
 impl World {
     pub fn now(&self) -> SimTime {
@@ -243,7 +253,7 @@ impl World {
     pub fn branch(&mut self, salt: u64) {
         self.catch_up_all();
         self.unpark_all_links();
-        self.seed = crate::base::rng::mix(self.seed ^ crate::base::rng::mix(salt));
+        self.seed = mix(self.seed ^ mix(salt));
         self.key = self.seed;
         self.net.branch(salt);
         for host in self.hosts.iter_mut() {

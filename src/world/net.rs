@@ -12,7 +12,7 @@ mod model;
 use std::collections::BTreeMap;
 
 use self::conn::{LOCAL_ACK, UNUSED, time_on_wire};
-use super::resend::Resend;
+use super::{NO_HOST, resend::Resend};
 use crate::base::rng::{Counter, mix};
 use crate::base::{Dur, SimTime};
 use crate::redis::Message;
@@ -136,7 +136,7 @@ impl Network {
         let late = &self.late_hosts;
         if late.contains(&host.0) {
             FIRST_LATE_NUMBER + host.0 - late.start
-        } else if host.0 >= late.end && host.0 != u32::MAX {
+        } else if host.0 >= late.end && host != NO_HOST {
             host.0 - (late.end - late.start)
         } else {
             host.0
@@ -219,6 +219,7 @@ impl Network {
     pub fn conn(&self, id: ConnId) -> &Conn {
         &self.conns[id.0 as usize]
     }
+
     pub fn conn_mut(&mut self, id: ConnId) -> &mut Conn {
         &mut self.conns[id.0 as usize]
     }
@@ -296,6 +297,7 @@ impl Network {
         self.conn_mut(id).has_waiting[side] = true;
         self.waiting.entry((id, side)).or_default()
     }
+
     /// Returns `side`'s queue of unsent messages, if there is one.
     pub fn find_waiting(&mut self, id: ConnId, side: usize) -> Option<&mut Waiting> {
         if !self.conn(id).waiting(side) {
@@ -303,11 +305,13 @@ impl Network {
         }
         self.waiting.get_mut(&(id, side))
     }
+
     /// Returns the length of `side`'s unsent messages.
     pub(super) fn waiting_bytes(&self, id: ConnId, side: usize) -> u64 {
         let flights = self.waiting.get(&(id, side)).into_iter().flat_map(|w| &w.messages);
         flights.map(|&flight| u64::from(self.flight(flight).message.wire_len())).sum()
     }
+
     pub fn take_waiting(&mut self, id: ConnId, side: usize) -> Option<Waiting> {
         if !self.conn(id).waiting(side) {
             return None;
@@ -374,7 +378,8 @@ impl Network {
         // whether the packet is lost.
         let mut d = q.at((draw >> 32) as u32);
         if model.wakes {
-            let percent = WAKE.iter().find(|(slept, _)| idle <= *slept).map_or(100, |w| w.1);
+            let percent =
+                WAKE.iter().find(|(slept, _)| idle <= *slept).map_or(100, |&(_, percent)| percent);
             d = Dur(d.0 * percent / 100);
         }
         if model.loss_ppm > 0
@@ -531,6 +536,7 @@ mod tests {
         fn new() -> Link {
             Link::over(NetModel::LOOPBACK)
         }
+
         fn over(model: NetModel) -> Link {
             let mut net = Network::new(model, 1);
             let client = HostId(0);
@@ -542,9 +548,11 @@ mod tests {
             );
             Link { net, now: SimTime(1_000_000), held: 0 }
         }
+
         fn is_held(&self) -> bool {
             self.net.conn(ConnId(0)).nagle_holds_back(CLIENT, self.now)
         }
+
         /// Sends a packet from the client end, unless Nagle's algorithm holds it back.
         fn send(&mut self, bytes: u32) {
             self.held += bytes;
@@ -552,6 +560,7 @@ mod tests {
                 self.flush();
             }
         }
+
         fn flush(&mut self) {
             let bytes = std::mem::take(&mut self.held);
             let id = ConnId(0);
@@ -560,9 +569,11 @@ mod tests {
             self.net.note_received(id, CLIENT, now);
             self.net.note_read(id, HostId(1), now);
         }
+
         fn reply(&mut self) {
             self.net.conn_mut(ConnId(0)).note_piggybacked_ack(self.now, self.now);
         }
+
         /// Advances the clock. Data that was held back is sent as soon as the data before it is
         /// acknowledged.
         fn pass(&mut self, d: Dur) {

@@ -1,6 +1,7 @@
 //! The input to a simulation: deployment, network, clients and steps. Scenario files are compiled
 //! into a plan.
 
+mod action;
 mod models;
 
 use std::sync::{Arc, LazyLock};
@@ -11,10 +12,10 @@ use crate::base::{Address, Dur, Lang, Quantiles};
 use crate::params::{Config, Declared, MonitorConf, SentinelConf};
 use crate::real_server::Executable;
 use crate::redis::rules::{Rules, Version};
-use crate::redis::server::command;
 use crate::redis::tools::clients::{ClientSpec, Discovery};
 use crate::redis::{Addr, Disk, access::Access, machine::Machine};
 
+pub use self::action::Action;
 #[doc(hidden)]
 pub use crate::world::deprecated::plan::*;
 
@@ -117,6 +118,7 @@ impl Plan {
             epoch_us: 1_800_000_000_000_000,
         }
     }
+
     /// Translates one of the plan's strings, falling back to the original if there is no
     /// translation.
     pub fn text_in<'a>(&'a self, text: &'a str, lang: Lang) -> &'a str {
@@ -126,17 +128,20 @@ impl Plan {
             Lang::Zh => translation().map_or(text, |[_, zh]| zh),
         }
     }
+
     /// Returns the password that clients and operators use: the first `requirepass`.
     pub fn password(&self) -> Option<String> {
-        let all = self.nodes.iter().map(|n| &n.conf.requirepass);
-        all.into_iter().find(|password| !password.is_empty()).cloned()
+        let mut all = self.nodes.iter().map(|n| &n.conf.requirepass);
+        all.find(|password| !password.is_empty()).cloned()
     }
+
     /// Switches all nodes to `version`, keeping any individually overridden rules.
     pub fn set_version(&mut self, version: Version) {
         for node in self.nodes.iter_mut() {
             node.rules = Arc::new(node.rules.in_version(version));
         }
     }
+
     /// Copies the rules of the first node in `of` to all nodes in this plan.
     pub fn take_rules(&mut self, of: &Plan) {
         if let Some(first) = of.nodes.first() {
@@ -145,6 +150,7 @@ impl Plan {
             }
         }
     }
+
     /// Returns whether the run may depend on how `redis-cli` randomly assigns replicas to masters.
     /// That is the case only if nodes share an IP address and the steps affect both masters and
     /// replicas, but not all nodes.
@@ -176,17 +182,21 @@ impl Plan {
             && disturbs(rest)
             && named.len() < self.nodes.len()
     }
+
     /// Returns the real program that the nodes start with. `None` if they run the model.
     pub(crate) fn real_program(&self) -> Option<&Executable> {
         self.nodes.first()?.rules.real.as_deref()
     }
+
     pub(crate) fn has_upgrade(&self) -> bool {
         self.steps.iter().any(|step| matches!(step.action, Action::Upgrade { .. }))
     }
+
     /// Returns the nodes that clients are configured with: all but the late ones, which come last.
     pub(crate) fn known_nodes(&self) -> impl Iterator<Item = &NodeSpec> {
         self.nodes.iter().filter(|node| !node.conf.is_late)
     }
+
     pub fn has_sentinels(&self) -> bool {
         self.nodes.iter().any(|n| n.sentinel.is_some())
     }
@@ -279,17 +289,21 @@ impl NodeSpec {
             rules: RULES.clone(),
         }
     }
+
     pub(crate) fn address(&self) -> Address {
         self.ip.into()
     }
+
     pub fn addr(&self) -> Addr {
         Addr { ip: self.address(), port: self.conf.port }
     }
+
     /// Returns whether the node listens at this address, which may be a host name.
     pub(crate) fn listens_at(&self, Addr { ip, port }: Addr) -> bool {
         self.conf.port == port
             && (self.address() == ip || ip.host_name().is_some_and(|name| self.is_called(name)))
     }
+
     /// Returns the host names of the node's machine, including the announced ones.
     pub fn aliases(&self) -> impl Iterator<Item = &str> {
         let announced = [&self.conf.cluster_announce_hostname, &self.conf.replica_announce_ip];
@@ -298,14 +312,17 @@ impl NodeSpec {
             .filter(|name| !name.is_empty() && Address::parse_ip(name).is_none());
         announced.chain(&self.place.host).chain(&self.names).map(String::as_str)
     }
+
     /// Returns whether the node or its machine has this name.
     pub fn is_called(&self, name: &str) -> bool {
         self.name == name || self.aliases().any(|own| own.eq_ignore_ascii_case(name))
     }
+
     /// Returns whether the word is the node's name or port.
     pub fn is_called_by(&self, word: &str) -> bool {
         self.name == word || word.parse() == Ok(self.conf.port)
     }
+
     pub fn cport(&self) -> u16 {
         if self.conf.cluster_port != 0 {
             self.conf.cluster_port
@@ -434,132 +451,3 @@ pub struct Step {
     pub action: Action,
 }
 
-/// A fault or an operator's command.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Action {
-    /// Kills the process with SIGKILL.
-    Kill { node: String },
-    /// Starts the process if it is down. `wipe` empties the disk first.
-    Start { node: String, wipe: bool },
-    /// Sends SIGTERM.
-    Terminate { node: String },
-    /// Cuts power to the machine. The node stays down until it is started again.
-    Crash { node: String },
-    /// Sends SIGSTOP.
-    Pause { node: String },
-    /// Sends SIGCONT.
-    Resume { node: String },
-    /// Drops all packets from the first group to the second, or in both directions.
-    Cut { from: Vec<String>, to: Vec<String>, both: bool },
-    /// Restores connectivity between the groups, or between all hosts if both groups are empty.
-    Heal { from: Vec<String>, to: Vec<String> },
-    /// Adds latency between the groups, in both directions. Zero restores the normal latency.
-    Slow { from: Vec<String>, to: Vec<String>, extra: Dur },
-    /// Makes the node's wall clock jump by `by_us` microseconds.
-    ClockJump { node: String, by_us: i64 },
-    /// Sends a command to a node from its own machine. The word `{n3.id}` is replaced with n3's
-    /// current cluster id. An empty `node` encodes a scenario's `after` trigger, which makes the
-    /// following steps with the same time wait for an event.
-    Command { node: String, words: Vec<String> },
-    /// Runs `redis-cli` with these arguments. `{n3.id}` is replaced with n3's current cluster id.
-    /// `answers` holds the lines fed to its standard input.
-    RedisCli { words: Vec<String>, answers: Vec<String> },
-    /// Blocks the node's event loop, as a slow command would.
-    Busy { node: String, time: Dur },
-    /// Fills the disk or, if `full` is false, frees up space.
-    DiskFull { node: String, full: bool },
-    /// Adds `extra` to the duration of each fsync.
-    SlowDisk { node: String, extra: Dur },
-    /// Makes the node reply to a command with an error. `None` restores the normal replies.
-    Error { node: String, command: String, error: Option<String> },
-    /// Copies a file. `n1:dump.rdb` and `n1:nodes.conf` refer to a node's files; any other path
-    /// refers to an operator's file. `{n3.id}` in a path is replaced with n3's current cluster id.
-    /// An empty `to` removes the file instead.
-    Copy { from: String, to: String },
-    /// Kills the process and starts it again immediately.
-    Restart { node: String, wipe: bool },
-    /// Kills the process and restarts it on a machine with a different address. The node keeps its
-    /// host names and disk.
-    Move { node: String, ip: Ipv4Addr, wipe: bool },
-    /// Kills the process and restarts it with a different server version.
-    Upgrade { node: String, version: Version, wipe: bool },
-    /// Adds a narration caption to the trace.
-    Say { text: String },
-}
-
-/// Borrows the node of an action, mutably if the action is.
-macro_rules! node_of {
-    ($action:expr) => {
-        match $action {
-            Action::Kill { node }
-            | Action::Start { node, .. }
-            | Action::Terminate { node }
-            | Action::Crash { node }
-            | Action::Pause { node }
-            | Action::Resume { node }
-            | Action::ClockJump { node, .. }
-            | Action::Command { node, .. }
-            | Action::Busy { node, .. }
-            | Action::DiskFull { node, .. }
-            | Action::SlowDisk { node, .. }
-            | Action::Error { node, .. }
-            | Action::Restart { node, .. }
-            | Action::Move { node, .. }
-            | Action::Upgrade { node, .. } => Some(node),
-            Action::Cut { .. }
-            | Action::Heal { .. }
-            | Action::Slow { .. }
-            | Action::RedisCli { .. }
-            | Action::Copy { .. }
-            | Action::Say { .. } => None,
-        }
-    };
-}
-
-impl Action {
-    /// Returns the action that removes a file. See [`Action::Copy`] for its name.
-    pub(crate) fn remove_file(name: String) -> Action {
-        Action::Copy { from: name, to: String::new() }
-    }
-
-    /// Returns the name of the node, if the action is about a single one.
-    pub(crate) fn node(&self) -> Option<&str> {
-        node_of!(self).map(String::as_str)
-    }
-
-    /// Returns whether the action starts a node with an empty disk.
-    pub(crate) fn wipes_disk(&self) -> bool {
-        matches!(
-            self,
-            Action::Start { wipe: true, .. }
-                | Action::Restart { wipe: true, .. }
-                | Action::Move { wipe: true, .. }
-                | Action::Upgrade { wipe: true, .. }
-        )
-    }
-
-    /// Returns the same action for another node.
-    pub(crate) fn at_node(&self, name: String) -> Action {
-        let mut action = self.clone();
-        if let Some(node) = node_of!(&mut action) {
-            *node = name;
-        }
-        action
-    }
-
-    /// Returns the Redis command that the action sends, directly or through redis-cli.
-    pub(crate) fn request(&self) -> Option<&[String]> {
-        match self {
-            Action::Command { words, .. } => Some(words),
-            Action::RedisCli { words, .. } => {
-                // Options and addresses come first, and none of them is the name of a command.
-                let is_command = |word: &String| {
-                    command::lookup(word.as_bytes()).is_some()
-                        || word.eq_ignore_ascii_case("sentinel")
-                };
-                words.iter().position(is_command).map(|first| &words[first..])
-            }
-            _ => None,
-        }
-    }
-}

@@ -1,7 +1,7 @@
 //! Starts and terminates processes, and simulates their disks.
 
 use super::host::{Power, Program};
-use super::{Ev, World, turn::context};
+use super::{Ev, NodePort, World, turn::context};
 use crate::base::{Dur, Id, SimTime};
 use crate::redis::{Disk, DiskWrite, Input, NodesFile, sentinel::Sentinel, server::Server};
 use crate::trace::{Fact, FactId, HostId};
@@ -97,9 +97,9 @@ impl World {
     pub(super) fn listen(&mut self, host: HostId) {
         self.unpark_all_links();
         let spec = &self.plan.nodes[host.index()];
-        self.listeners.insert(spec.addr(), (host, false));
+        self.listeners.insert(spec.addr(), NodePort::client(host));
         if spec.sentinel.is_none() && self.saved_config(host).cluster_enabled {
-            self.listeners.insert(self.bus_address(host), (host, true));
+            self.listeners.insert(self.bus_address(host), NodePort::bus(host));
         }
     }
 
@@ -163,14 +163,13 @@ impl World {
             timer.disarm();
         }
         self.names.set_unresolvable(host, true);
-        self.operator_conns.remove(&host);
-        self.asked.retain(|asked| asked.node != host);
-        self.listeners.retain(|_, &mut (at, _)| at != host);
+        self.operator.forget_node(host);
+        self.listeners.retain(|_, port| port.host != host);
         self.note_stance(host);
     }
 
     pub(super) fn persist(&mut self, host: HostId, write: DiskWrite) {
-        self.copy(host, &write);
+        self.collect_disk_write(host, &write);
         let disk = &mut self.hosts[host].disk;
         match write {
             DiskWrite::NodesConf { .. } | DiskWrite::AofCommands(_) => {}

@@ -37,16 +37,19 @@ impl Ord for Item {
         other.key().cmp(&self.key())
     }
 }
+
 impl PartialOrd for Item {
     fn partial_cmp(&self, other: &Item) -> Option<Ordering> {
         Some(self.cmp(other))
     }
 }
+
 impl PartialEq for Item {
     fn eq(&self, other: &Item) -> bool {
         self.key() == other.key()
     }
 }
+
 impl Eq for Item {}
 
 #[derive(Clone, Debug, Default)]

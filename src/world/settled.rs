@@ -6,7 +6,7 @@
 //! their pings are spread.
 
 use super::plan::Start;
-use super::{World, host::Program, turn::context};
+use super::{NodePort, World, host::Program, turn::context};
 use crate::base::{Dur, Id as _, Rng, SimTime, halt, rng::Counter};
 use crate::redis::bus::{self, Bus, packet::Packet, settled::PongTimes};
 use crate::redis::{Cx, Effect, NodesImage};
@@ -97,7 +97,7 @@ impl World {
                 self.outbox.push(effect);
                 continue;
             };
-            if let Some(&(to, true)) = self.listeners.get(&addr)
+            if let Some(&NodePort { host: to, is_bus: true }) = self.listeners.get(&addr)
                 && self.accepts_connections(to, from)
             {
                 self.begin_attempt(from, conn, addr, tag, self.now);

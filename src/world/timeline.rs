@@ -16,7 +16,7 @@ use crate::trace::{Event, Fact, Level, Trace};
 /// Number of events between two checkpoints. Replaying them takes a few milliseconds.
 const SPACING: u64 = 4_000;
 /// Number of recent commands that are checked for late replies.
-const OPEN: usize = 64;
+const RECENT_COMMANDS: usize = 64;
 /// Approximate memory limit for checkpoints, in bytes.
 const BUDGET: u64 = 192 << 20;
 /// Debug-level facts are no longer recorded once the trace reaches this length, which takes an hour
@@ -44,7 +44,7 @@ pub struct Timeline {
     formed_at: Option<SimTime>,
     /// Number of facts after which debug facts are no longer recorded: [`MAX_DEBUG_FACTS`], except
     /// in tests.
-    most: usize,
+    max_debug_facts: usize,
 }
 
 /// A copy of the world that replays part of the run, to show details that were not recorded.
@@ -163,7 +163,7 @@ impl Timeline {
             commands: Vec::new(),
             known_to: SimTime::ZERO,
             formed_at: None,
-            most: MAX_DEBUG_FACTS,
+            max_debug_facts: MAX_DEBUG_FACTS,
         };
         t.checkpoint();
         t
@@ -183,27 +183,34 @@ impl Timeline {
     pub fn world(&self) -> &World {
         &self.now
     }
+
     pub fn now(&self) -> SimTime {
         self.now.now()
     }
+
     pub fn checkpoints(&self) -> usize {
         self.checkpoints.len()
     }
+
     pub fn actions(&self) -> &[(SimTime, Action)] {
         &self.actions
     }
+
     /// Returns all known facts of this run, including facts after the current time.
     pub fn record(&self) -> &[Event] {
         &self.record.events
     }
+
     /// Like [`Timeline::record`], as a trace without a digest.
     pub(crate) fn recorded_trace(&self) -> &Trace {
         &self.record
     }
+
     /// Returns the furthest simulation time that this run has reached.
     pub fn known_to(&self) -> SimTime {
         self.known_to
     }
+
     /// Returns the time at which the deployment was formed, if the run has got that far.
     pub fn formed_at(&self) -> Option<SimTime> {
         self.formed_at
@@ -241,11 +248,11 @@ impl Timeline {
         }
     }
 
-    /// Dispatches an event, and stops recording debug events once the trace has `most` entries.
+    /// Dispatches an event, and stops recording debug events once the trace is too long.
     /// Checking this on every step ensures that all replays record the same events.
     fn step(&mut self) {
         self.now.step();
-        if self.now.trace.events.len() >= self.most {
+        if self.now.trace.events.len() >= self.max_debug_facts {
             self.now.trace.level = self.now.trace.level.min(Level::Notice);
         }
     }
@@ -388,17 +395,16 @@ impl Timeline {
 
     /// Returns the memory usage of all checkpoints, in bytes.
     fn checkpoint_bytes(&self) -> u64 {
-        let first =
-            self.checkpoints.first().map_or(0, |c| c.weight.bytes_added_to(Weight::default()));
-        first
-            + self
-                .checkpoints
-                .windows(2)
-                .map(|pair| pair[1].weight.bytes_added_to(pair[0].weight))
-                .sum::<u64>()
+        let mut bytes = 0;
+        let mut before = Weight::default();
+        for checkpoint in &self.checkpoints {
+            bytes += checkpoint.weight.bytes_added_to(before);
+            before = checkpoint.weight;
+        }
+        bytes
     }
 
-    /// Returns the indices in `facts` of unanswered commands. Only the latest `OPEN` commands are
+    /// Returns the indices in `facts` of unanswered commands. Only the latest commands are
     /// checked, because a dead node never replies.
     fn unanswered(&self, facts: &[Event]) -> Vec<usize> {
         let open = |i: &usize| match &facts[*i].fact {
@@ -406,7 +412,7 @@ impl Timeline {
             _ => false,
         };
         let made = &self.commands[..self.commands.partition_point(|&i| i < facts.len())];
-        made.iter().rev().take(OPEN).copied().filter(open).collect()
+        made.iter().rev().take(RECENT_COMMANDS).copied().filter(open).collect()
     }
 
     /// Adds new facts and late replies to the record.
@@ -417,12 +423,9 @@ impl Timeline {
                 self.record.events[i] = facts[i].clone();
             }
             let known = self.record.events.len();
-            let new = &facts[self.record.events.len()..];
-            let is_command = |(i, e): (usize, &Event)| {
-                matches!(e.fact, Fact::Command { .. }).then_some(known + i)
-            };
-            self.commands.extend(new.iter().enumerate().filter_map(is_command));
-            self.record.events.extend_from_slice(new);
+            let is_command = |&i: &usize| matches!(facts[i].fact, Fact::Command { .. });
+            self.commands.extend((known..facts.len()).filter(is_command));
+            self.record.events.extend_from_slice(&facts[known..]);
         }
         self.known_to = self.known_to.max(self.now.now());
         self.formed_at = self.formed_at.or(self.now.formed_at);
@@ -571,7 +574,7 @@ mod tests {
     fn a_long_record_drops_debug_facts_consistently() {
         const MOST: usize = 60;
         let mut t = Timeline::with_checkpoint_interval(plan(), 1, Level::Debug, 97);
-        t.most = MOST;
+        t.max_debug_facts = MOST;
         assert!(t.run_until_formed());
         let early = after(&t, Dur::ms(100));
         let late = after(&t, Dur::secs(8));

@@ -134,7 +134,8 @@ impl World {
     fn is_held_back(&mut self, host: HostId, timer: Timer) -> bool {
         let gates = &self.hosts[host].gates;
         let Some(i) = gates.iter().position(|(t, _)| *t == timer) else { return false };
-        if gates[i].1.iter().any(|&conn| self.unsent_bytes(host, conn) > 0) {
+        let (_, conns) = &gates[i];
+        if conns.iter().any(|&conn| self.unsent_bytes(host, conn) > 0) {
             return true;
         }
         self.hosts[host].gates.swap_remove(i);

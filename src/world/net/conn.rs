@@ -147,51 +147,65 @@ impl Conn {
     pub fn state(&self) -> ConnState {
         self.state
     }
+
     pub fn establish(&mut self) {
         self.state = ConnState::Established;
     }
+
     pub fn is_bus(&self) -> bool {
         self.is_bus
     }
+
     pub fn is_real(&self) -> bool {
         self.is_real
     }
+
     /// Returns whether `side` still has its end of the connection open.
     pub fn open(&self, side: usize) -> bool {
         self.is_open[side]
     }
+
     pub fn set_open(&mut self, side: usize, open: bool) {
         self.is_open[side] = open;
     }
+
     pub fn stuck(&self, side: usize) -> bool {
         self.is_stuck[side]
     }
+
     pub fn set_stuck(&mut self, side: usize, stuck: bool) {
         self.is_stuck[side] = stuck;
     }
+
     pub fn waiting(&self, side: usize) -> bool {
         self.has_waiting[side]
     }
+
     /// Number of SYNs retransmitted so far.
     pub fn syn_tries(&self) -> u8 {
         self.syn_tries
     }
+
     pub fn try_syn_again(&mut self) -> u8 {
         self.syn_tries += 1;
         self.syn_tries
     }
+
     pub fn side_of(&self, host: HostId) -> usize {
         usize::from(self.hosts[CLIENT] != host)
     }
+
     /// Returns whether Nagle's algorithm applies to `side`, which is true only for the client end
     /// of a bus link.
     pub fn has_nagle(&self, side: usize) -> bool {
         side == CLIENT && self.is_bus() && !self.has_no_delay
     }
+
     /// Turns off Nagle's algorithm for the end that a host has.
     pub(crate) fn set_no_delay(&mut self, host: HostId) {
         self.has_no_delay |= self.hosts[CLIENT] == host;
     }
+
     /// Returns whether `side` can send now: the connection is established, and neither earlier
     /// messages nor Nagle's algorithm hold data back.
     pub fn can_send(&self, side: usize, now: SimTime) -> bool {
@@ -199,15 +213,18 @@ impl Conn {
             self.is_stuck[side] || self.has_waiting[side] || self.nagle_holds_back(side, now);
         self.state == ConnState::Established && !is_blocked
     }
+
     /// Returns whether Nagle's algorithm would currently hold back a small segment from `side`.
     pub fn nagle_holds_back(&self, side: usize, now: SimTime) -> bool {
         self.has_nagle(side) && self.acks.acked_at > now
     }
+
     /// Returns the time at which all the client end's data will have been acknowledged, or `MAX` if
     /// that is not known yet.
     pub fn acked_at(&self) -> SimTime {
         self.acks.acked_at
     }
+
     /// Records that `side` has sent `bytes` bytes, which arrive at `arrival`.
     pub fn note_sent(&mut self, side: usize, bytes: u32, write: u32, arrival: SimTime) {
         self.last_arrival[side] = arrival;
@@ -218,6 +235,7 @@ impl Conn {
             self.write = write;
         }
     }
+
     /// Records that the server end sent data, which arrives at `arrival` and piggybacks an ACK for
     /// the client's data. linux: tcp_event_data_sent
     pub(super) fn note_piggybacked_ack(&mut self, now: SimTime, arrival: SimTime) {
@@ -231,6 +249,7 @@ impl Conn {
             self.quick_acks = self.quick_acks.saturating_sub(1);
         }
     }
+
     /// Returns the time needed to transmit `bytes` bytes, including the time spent queued behind
     /// earlier data.
     pub(super) fn transmission_time(
@@ -248,6 +267,7 @@ impl Conn {
         *busy = (*busy).max(at) + on_wire;
         busy.since(at)
     }
+
     /// Ends interactive mode if the delayed-ACK timer has fired.
     /// linux: tcp_delack_timer_handler
     pub(super) fn see_delayed_ack(&mut self, now: SimTime) {

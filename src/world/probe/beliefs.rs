@@ -48,6 +48,7 @@ impl Beliefs {
     pub fn get(&self, believer: usize, about: usize) -> Option<Belief> {
         *self.rows.get(believer)?.as_ref()?.get(about)?
     }
+
     /// Returns whether running nodes disagree about the failure state, role or master of the node
     /// at index `about`.
     pub fn differ_about(&self, about: usize) -> bool {

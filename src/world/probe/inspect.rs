@@ -7,7 +7,8 @@ use crate::base::{Dur, Id, Lang, Localized, localized, tr};
 use crate::redis::bus::{Bus, packet::Kind};
 use crate::redis::{repl::LinkState, server::Server};
 use crate::trace::{HostId, text::cannot_said};
-use crate::world::{World, net::ConnState};
+use crate::world::World;
+use crate::world::net::{CLIENT, ConnState, SERVER};
 
 /// A name-value line. Headings have an empty value.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -47,17 +48,21 @@ impl Entries {
     fn heading(&mut self, name: Localized) {
         self.add(name, "");
     }
+
     fn add(&mut self, name: Localized, value: impl Display) {
         self.all.push(entry(name.get(self.lang), value));
     }
+
     /// Adds a field under its Redis name, which is not translated.
     fn field(&mut self, name: &str, value: impl Display) {
         self.all.push(entry(name, value));
     }
+
     /// Adds an entry that is marked with a health level.
     fn add_with_level(&mut self, level: HealthLevel, name: &str, value: impl Display) {
         self.all.push(Entry { level: Some(level), ..entry(name, value) });
     }
+
     fn warn(&mut self, name: Localized, value: impl Display) {
         self.add_with_level(HealthLevel::Degraded, name.get(self.lang), value);
     }
@@ -92,7 +97,8 @@ impl World {
             let b = x.max(y);
             let view = out[a.index() * count + b.index()]
                 .get_or_insert_with(|| self.link_without_connections(a, b));
-            let up = conn.state() == ConnState::Established && conn.open(0) && conn.open(1);
+            let up =
+                conn.state() == ConnState::Established && conn.open(CLIENT) && conn.open(SERVER);
             view.bus += u8::from(conn.is_bus() && up);
             for (side, &from) in conn.hosts.iter().enumerate() {
                 let moving = conn.last_arrival[side] > self.now() || conn.waiting(side);

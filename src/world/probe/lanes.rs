@@ -2,16 +2,21 @@
 //!
 //! It is built from recorded facts only, incrementally as the run continues.
 
+mod read;
+
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::view::{Process, Role};
 use crate::base::{Id, SimTime};
 use crate::redis::{Addr, registry::Registry};
 use crate::trace::phase::{Milestones, Phase};
-use crate::trace::sentinel::{Detail, Kind, Place, SentinelEvent, SentinelNote, Watched};
-use crate::trace::{Event, Fact, FactId, HostId, NodeId};
+use crate::trace::{Event, FactId, HostId};
 use crate::world::plan::{NodeSpec, Plan};
 use crate::world::timeline::Timeline;
+
+/// The values in [`Lane::opinions`].
+const PFAIL: Option<bool> = Some(false);
+const FAIL: Option<bool> = Some(true);
 
 /// A node's state during one interval of the run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -115,6 +120,7 @@ impl FailoverPhases {
         let times = [self.fault, self.suspected, self.failed, self.election, self.won, self.spread];
         times.into_iter().flatten().next().zip(times.into_iter().flatten().next_back())
     }
+
     fn is_over(&self) -> bool {
         self.won.is_some()
     }
@@ -227,8 +233,8 @@ impl Lanes {
                 role: self.at(node, at).role,
                 state_ok: true,
                 syncing: false,
-                suspected_by: u16::from(looks && opinion == Some(false)),
-                failed_by: u16::from(looks && opinion == Some(true)),
+                suspected_by: u16::from(looks && opinion == PFAIL),
+                failed_by: u16::from(looks && opinion == FAIL),
             };
             if out.last().is_none_or(|(_, last)| *last != state) {
                 out.push((at, state));
@@ -277,364 +283,5 @@ impl Lanes {
         } else if state != last {
             lane.states.insert(later, (at, state));
         }
-    }
-
-    fn add_mark(&mut self, host: HostId, at: SimTime, kind: MarkKind, fact: FactId) {
-        if let Some(lane) = self.lanes.get_mut(host.index()) {
-            lane.marks.push(Mark { at, kind, fact });
-        }
-    }
-
-    fn set_opinion(&mut self, about: HostId, holder: HostId, at: SimTime, opinion: Option<bool>) {
-        if let Some(lane) = self.lanes.get_mut(about.index()) {
-            lane.opinions.push((at, holder, opinion));
-        }
-        match opinion {
-            Some(failed) => self.opinions.insert((about, holder), failed),
-            None => self.opinions.remove(&(about, holder)),
-        };
-        self.recount_opinions(about, at);
-    }
-
-    /// Records that `holder` no longer suspects `about`.
-    fn clear_opinion(&mut self, about: HostId, holder: HostId, at: SimTime) {
-        self.set_opinion(about, holder, at, None);
-        if !self.opinions.keys().any(|(a, _)| *a == about) {
-            // Nobody suspects the node any more. If no node considered it FAIL, this was a false
-            // alarm.
-            self.failovers.retain(|f| f.victim != about || f.is_over() || f.failed.is_some());
-        }
-    }
-
-    fn recount_opinions(&mut self, about: HostId, at: SimTime) {
-        let runs = |h: HostId| h.index() < self.lanes.len() && self.current_state(h).process.runs();
-        let held = self.opinions.range((about, HostId(0))..=(about, HostId(u32::MAX)));
-        let count = |fail: bool| {
-            held.clone().filter(|((_, by), f)| **f == fail && runs(*by)).count() as u16
-        };
-        let suspected_by = count(false);
-        let failed_by = count(true);
-        self.update_state(about, at, |state| {
-            state.suspected_by = suspected_by;
-            state.failed_by = failed_by;
-        });
-    }
-
-    fn current_state(&self, host: HostId) -> LaneState {
-        self.lanes[host.index()].states.last().expect("a lane has a first state").1
-    }
-
-    fn set_process(&mut self, host: HostId, at: SimTime, process: Process) {
-        self.update_state(host, at, |state| state.process = process);
-        // A node's opinions only count while it is running.
-        let about: Vec<HostId> = self
-            .opinions
-            .keys()
-            .filter(|(_, holder)| *holder == host)
-            .map(|(about, _)| *about)
-            .collect();
-        for a in about {
-            self.recount_opinions(a, at);
-        }
-    }
-
-    fn record_down(&mut self, host: HostId, at: SimTime, fact: FactId, process: Process) {
-        self.set_process(host, at, process);
-        self.faults.insert(host, at);
-        self.add_mark(host, at, MarkKind::Down, fact);
-    }
-
-    fn read_fact(&mut self, id: FactId, e: &Event, names: &Registry) {
-        let host = e.host;
-        let at = e.at;
-        let who = |node: NodeId| names.owner(node).unwrap_or(HostId(u32::MAX));
-        match &e.fact {
-            Fact::Killed | Fact::Exited { .. } => self.record_down(host, at, id, Process::Stopped),
-            Fact::Crashed => self.record_down(host, at, id, Process::Off),
-            Fact::Started { .. } => {
-                // Redis saves nodes.conf when it marks a node as FAIL, but not when it marks a node
-                // as PFAIL. So normally, only FAIL survives a restart.
-                self.opinions.retain(|(_, holder), failed| *holder != host || *failed);
-                self.set_process(host, at, Process::Starting);
-                self.update_state(host, at, |state| {
-                    state.state_ok = false;
-                    state.syncing = false;
-                });
-                self.add_mark(host, at, MarkKind::Started, id);
-            }
-            Fact::Ready { .. } | Fact::SentinelNote(SentinelNote::Running { .. }) => {
-                self.set_process(host, at, Process::Up);
-                if self.lacks_cluster_state.get(host.index()).copied().unwrap_or(false) {
-                    // A node without cluster mode has no cluster state, so it counts as ok.
-                    self.update_state(host, at, |state| state.state_ok = true);
-                }
-            }
-            Fact::Sentinel(event) => self.read_sentinel_event(host, at, id, event),
-            Fact::Paused => {
-                self.set_process(host, at, Process::Paused);
-                self.faults.insert(host, at);
-                self.add_mark(host, at, MarkKind::Paused, id);
-            }
-            Fact::Resumed => {
-                self.set_process(host, at, Process::Up);
-                self.faults.remove(&host);
-                self.add_mark(host, at, MarkKind::Resumed, id);
-            }
-            Fact::LinkCut { from, to } if from.index().max(to.index()) < self.lanes.len() => {
-                self.cuts.insert((*from, *to), at);
-            }
-            Fact::LinkHealed { from, to } => {
-                self.cuts.remove(&(*from, *to));
-            }
-            Fact::Busy { time, .. } => {
-                self.update_state(host, at, |state| state.process = Process::Busy);
-                self.update_state(host, at + *time, |state| state.process = Process::Up);
-                self.faults.insert(host, at);
-            }
-            Fact::Command { .. } => self.add_mark(host, at, MarkKind::Command, id),
-            Fact::StateChanged { ok } => {
-                self.update_state(host, at, |state| state.state_ok = *ok);
-                if *ok {
-                    self.extend_spread(at);
-                }
-            }
-            Fact::Pfail { node } => {
-                self.set_opinion(who(*node), host, at, Some(false));
-                if self.is_master(who(*node)) {
-                    self.open_failover(who(*node), Lanes::last_fault).suspected.get_or_insert(at);
-                }
-            }
-            Fact::PfailCleared { node } | Fact::FailCleared { node, .. } => {
-                self.clear_opinion(who(*node), host, at)
-            }
-            Fact::FailQuorum { node, .. } | Fact::FailMessage { node, .. } => {
-                self.set_opinion(who(*node), host, at, Some(true));
-                if self.is_master(who(*node)) {
-                    self.open_failover(who(*node), Lanes::last_fault).failed.get_or_insert(at);
-                }
-            }
-            Fact::ElectionStarted { .. } => {
-                self.elections.insert(host, at);
-                self.add_mark(host, at, MarkKind::ElectionStarted, id);
-            }
-            Fact::TakingOver => {
-                self.elections.insert(host, at);
-            }
-            Fact::VoteGranted { .. } => self.add_mark(host, at, MarkKind::Voted, id),
-            Fact::ElectionWon { .. } => self.add_mark(host, at, MarkKind::Won, id),
-            Fact::Promoted { from } => {
-                self.update_state(host, at, |state| state.role = Role::Master);
-                if who(*from) == host {
-                    return;
-                }
-                let election = self.elections.get(&host).copied();
-                let failover = self.open_failover(who(*from), |_, _| None);
-                failover.winner = Some(host);
-                failover.election = election;
-                failover.won = Some(at);
-                self.faults.remove(&who(*from));
-            }
-            Fact::FullResync { .. } => self.update_state(host, at, |state| state.syncing = true),
-            Fact::SyncDone
-            | Fact::MasterLinkLost
-            | Fact::SyncTimedOut { .. }
-            | Fact::SyncBroken { .. } => {
-                self.update_state(host, at, |state| state.syncing = false);
-            }
-            Fact::MasterModeEnabled { .. } => {
-                self.update_state(host, at, |state| state.role = Role::Master)
-            }
-            Fact::Reconfigured { .. }
-            | Fact::MigratingTo { .. }
-            | Fact::ReplicaofEnabled { .. } => {
-                if self.lanes.get(host.index()).is_some()
-                    && self.current_state(host).role == Role::Master
-                {
-                    self.add_mark(host, at, MarkKind::Demoted, id);
-                }
-                self.update_state(host, at, |state| state.role = Role::Replica);
-            }
-            Fact::SlotsMoved { to, from, .. } => {
-                let to = who(*to);
-                let from = who(*from);
-                let nodes = self.lanes.len();
-                let moved = |failover: &&mut FailoverPhases| {
-                    failover.victim == from
-                        && failover.winner == Some(to)
-                        && host != from
-                        && host.index() < nodes
-                };
-                if let Some(failover) = self.failovers.iter_mut().rev().find(moved) {
-                    failover.spread = Some(at);
-                }
-            }
-            _ => {}
-        }
-    }
-
-    /// Returns when the node last stopped responding, or when its messages stopped reaching most
-    /// other nodes, whichever is later.
-    fn last_fault(&self, host: HostId) -> Option<SimTime> {
-        let links = || self.cuts.range((host, HostId(0))..=(host, HostId(u32::MAX)));
-        let is_cut_off = links().count() * 2 > self.lanes.len() - 1;
-        let cut = if is_cut_off { links().map(|(_, at)| *at).max() } else { None };
-        self.faults.get(&host).copied().max(cut)
-    }
-
-    /// Returns whether the node is a master that has not been replaced.
-    fn is_master(&self, host: HostId) -> bool {
-        host.index() < self.lanes.len()
-            && self.current_state(host).role == Role::Master
-            && !self.is_replaced(host)
-    }
-
-    /// Returns whether another node has replaced this one, in which case a late failure report does
-    /// not start a new failover.
-    fn is_replaced(&self, host: HostId) -> bool {
-        let last = self.failovers.iter().rfind(|f| f.victim == host || f.winner == Some(host));
-        last.is_some_and(|f| f.victim == host && f.is_over())
-    }
-
-    fn host_at(&self, place: Place) -> Option<HostId> {
-        let addr = Addr::from(place);
-        self.addresses.iter().position(|a| *a == addr).map(HostId::new)
-    }
-
-    /// Processes a sentinel event, treating S_DOWN as PFAIL and O_DOWN as FAIL.
-    fn read_sentinel_event(&mut self, host: HostId, at: SimTime, id: FactId, e: &SentinelEvent) {
-        let about =
-            e.about.as_ref().and_then(|s| Some((self.host_at(s.at)?, s.kind == Watched::Master)));
-        match (e.event, about) {
-            (Kind::Sdown, Some((about, master))) => {
-                self.set_opinion(about, host, at, Some(false));
-                if master && !self.is_replaced(about) {
-                    self.open_failover(about, Lanes::last_fault).suspected.get_or_insert(at);
-                }
-            }
-            (Kind::Odown, Some((about, _))) => {
-                self.set_opinion(about, host, at, Some(true));
-                if !self.is_replaced(about) {
-                    self.open_failover(about, |_, _| None).failed.get_or_insert(at);
-                }
-            }
-            (Kind::OdownCleared, Some((about, _))) => {
-                self.set_opinion(about, host, at, Some(false))
-            }
-            (Kind::SdownCleared, Some((about, _))) => self.clear_opinion(about, host, at),
-            (Kind::TryFailover, Some((about, _))) => {
-                self.add_mark(host, at, MarkKind::ElectionStarted, id);
-                if !self.is_replaced(about) {
-                    self.open_failover(about, |_, _| None).election = Some(at);
-                }
-            }
-            (Kind::Vote, _) => self.add_mark(host, at, MarkKind::Voted, id),
-            (Kind::Elected, _) => self.add_mark(host, at, MarkKind::Won, id),
-            (Kind::Promoted, Some((winner, _))) => {
-                let master = e.about.as_ref().and_then(|s| self.host_at(s.master));
-                if let Some(victim) = master {
-                    let failover = self.open_failover(victim, |_, _| None);
-                    failover.winner = Some(winner);
-                    failover.won = Some(at);
-                    self.faults.remove(&victim);
-                }
-                self.add_mark(winner, at, MarkKind::Won, id);
-                self.update_state(winner, at, |s| s.role = Role::Master);
-            }
-            (Kind::Switch, _) => {
-                if let Detail::Switch { from, to } = e.detail {
-                    let from = self.host_at(from);
-                    let to = self.host_at(to);
-                    let mine = |failover: &&mut FailoverPhases| {
-                        Some(failover.victim) == from && failover.winner == to
-                    };
-                    if let Some(failover) = self.failovers.iter_mut().rev().find(mine) {
-                        failover.spread = Some(at);
-                    }
-                }
-            }
-            _ => {}
-        }
-    }
-
-    /// Adds the fact to `disagreements` if it makes the nodes' views diverge.
-    fn note_disagreement(&mut self, id: FactId, fact: &Fact, names: &Registry) {
-        let begins = match fact {
-            Fact::Sentinel(e) if e.event == Kind::Sdown => {
-                // Sentinels detect failures independently, so the first one to do so disagrees with
-                // the rest.
-                let about = e.about.as_ref().and_then(|s| self.host_at(s.at));
-                about.is_some_and(|h| self.current_state(h).suspected_by == 1)
-            }
-            Fact::Pfail { node }
-            | Fact::PfailCleared { node }
-            | Fact::FailCleared { node, .. }
-            | Fact::FailQuorum { node, .. }
-            | Fact::FailMessage { node, .. } => {
-                let Some(about) = names.owner(*node).filter(|h| h.index() < self.lanes.len())
-                else {
-                    return;
-                };
-                let state = self.current_state(about);
-                let others = self.running().filter(|&h| h != about).count();
-                let suspected = usize::from(state.suspected_by);
-                let failed = usize::from(state.failed_by);
-                let differ = [suspected, failed, others.saturating_sub(suspected + failed)];
-                if differ.iter().filter(|n| **n > 0).count() > 1 {
-                    self.disputed.insert(about)
-                } else {
-                    self.disputed.remove(&about);
-                    false
-                }
-            }
-            Fact::StateChanged { .. } => {
-                let reports =
-                    |ok: bool| self.running().any(|h| self.current_state(h).state_ok == ok);
-                let differ = reports(true) && reports(false);
-                let differed = self.states_differ;
-                self.states_differ = differ;
-                differ && !differed
-            }
-            // At this moment, only the promoted node knows about its promotion.
-            Fact::Promoted { .. } => true,
-            _ => false,
-        };
-        if begins {
-            self.disagreements.push(id);
-        }
-    }
-
-    fn running(&self) -> impl Iterator<Item = HostId> + '_ {
-        (0..self.lanes.len())
-            .map(HostId::new)
-            .filter(|&h| self.current_state(h).process == Process::Up)
-    }
-
-    /// Called when a node's cluster state returns to ok at `at`. If all running nodes now report
-    /// ok, extends recent failovers to that time.
-    fn extend_spread(&mut self, at: SimTime) {
-        let all = (0..self.lanes.len())
-            .map(|i| self.current_state(HostId::new(i)))
-            .all(|state| state.state_ok || !state.process.runs());
-        for failover in self.failovers.iter_mut().rev() {
-            if failover.won.is_some_and(|won| at.since(won) < crate::base::Dur::secs(2)) && all {
-                failover.spread = Some(at);
-            }
-        }
-    }
-
-    /// Returns the unfinished failover of `victim`, or adds a new one. `fault` determines when the
-    /// victim failed.
-    fn open_failover(
-        &mut self,
-        victim: HostId,
-        fault: impl FnOnce(&Lanes, HostId) -> Option<SimTime>,
-    ) -> &mut FailoverPhases {
-        let open = self.failovers.iter().rposition(|f| f.victim == victim && !f.is_over());
-        let i = open.unwrap_or_else(|| {
-            let fault = fault(self, victim);
-            self.failovers.push(FailoverPhases { victim, fault, ..FailoverPhases::default() });
-            self.failovers.len() - 1
-        });
-        &mut self.failovers[i]
     }
 }

@@ -22,21 +22,17 @@ pub(crate) mod tap;
 pub mod view;
 pub mod waits;
 
-use std::sync::Arc;
-
+pub use super::layout::{even_layout, write_nodes_conf};
 #[doc(hidden)]
 pub use crate::world::deprecated::probe::*;
 
-use super::plan::{Formation, NodeLayout};
+use super::plan::Formation;
 use super::{World, host::Program};
-use crate::base::{Id, Rng};
+use crate::base::Id;
+use crate::redis::bus::Bus;
 use crate::redis::bus::node::{Flags, Row};
-use crate::redis::bus::{Bus, nodes_conf::NodeLine};
-use crate::redis::registry::{Endpoint, NodeName};
 use crate::redis::tools::clients::{Client, sentinel::SentinelClient};
-use crate::redis::{
-    NodesFile, NodesImage, repl::LinkState, sentinel::Sentinel, server::Server, tools::cli::Admin,
-};
+use crate::redis::{repl::LinkState, sentinel::Sentinel, server::Server, tools::cli::Admin};
 use crate::slot::SlotSet;
 use crate::trace::{HostId, NodeId};
 
@@ -48,20 +44,25 @@ impl World {
             .filter(|(_, h)| h.is_up())
             .filter_map(|(id, h)| Some((id, h.server()?)))
     }
+
     pub fn server(&self, host: HostId) -> Option<&Server> {
         self.hosts.get(host).filter(|host| host.is_up())?.server()
     }
+
     pub fn sentinel(&self, host: HostId) -> Option<&Sentinel> {
         self.hosts.get(host).filter(|host| host.is_up())?.sentinel()
     }
+
     pub fn bus(&self, host: HostId) -> Option<&Bus> {
         self.server(host)?.bus.as_ref()
     }
+
     /// Returns the slots that a running master claims.
     pub fn claimed(&self, host: HostId) -> Option<&SlotSet> {
         let me = self.bus(host)?.me();
         me.is_master().then(|| &**self.names.slots(me.slots))
     }
+
     /// Returns the cluster node id of a host. If the node is down, returns the id in its
     /// nodes.conf.
     pub fn node_id(&self, host: HostId) -> Option<NodeId> {
@@ -70,6 +71,7 @@ impl World {
         }
         self.hosts.get(host)?.disk.nodes_conf.as_ref()?.myself().map(|me| me.id)
     }
+
     /// Returns the plan node that currently has this id. After a reset, other nodes may still know
     /// a node by its old id.
     fn node_with_id(&self, id: NodeId) -> Option<HostId> {
@@ -81,6 +83,7 @@ impl World {
     pub fn client(&self, host: HostId) -> Option<&Client> {
         self.hosts.get(host)?.client()
     }
+
     /// Returns the redis-cli that runs or ran on this host.
     pub(crate) fn tool(&self, host: HostId) -> Option<&Admin> {
         match &self.hosts.get(host)?.program {
@@ -88,6 +91,7 @@ impl World {
             _ => None,
         }
     }
+
     /// Returns the redis-cli invocations, in the order they were started.
     pub fn tools(&self) -> impl Iterator<Item = &Admin> {
         self.hosts.iter().filter_map(|h| match &h.program {
@@ -95,16 +99,19 @@ impl World {
             _ => None,
         })
     }
+
     pub fn sentinel_client(&self, host: HostId) -> Option<&SentinelClient> {
         match &self.hosts.get(host)?.program {
             Some(Program::SentinelClient(c)) => Some(c),
             _ => None,
         }
     }
+
     /// Returns the plan's nodes, excluding clients and tools.
     pub fn node_hosts(&self) -> impl Iterator<Item = HostId> + use<> {
         (0..self.plan.nodes.len()).map(HostId::new)
     }
+
     /// Returns the servers that have to be ready before the deployment counts as formed.
     pub(super) fn forming_servers(&self) -> impl Iterator<Item = HostId> {
         self.node_hosts().filter(|&h| !self.is_sentinel(h) && self.takes_part(h))
@@ -158,54 +165,4 @@ fn is_settled(server: &Server, count: usize, first: Option<&Bus>) -> bool {
         && bus.nodes.len() == count
         && (bus.me().is_master() || server.repl.is_replica())
         && bus.in_order().all(is_fine)
-}
-
-/// Lays out `n` nodes: the first `masters` split the slots as redis-cli would, and the rest are
-/// assigned round-robin as replicas.
-pub fn even_layout(masters: u32, n: u32) -> Vec<NodeLayout> {
-    let masters = masters.clamp(1, n.max(1));
-    let node_layout = |i: u32| match i.checked_sub(masters) {
-        None => {
-            let (first, last) = crate::redis::tools::cli::master_range(i, masters);
-            NodeLayout { slots: SlotSet::from_range(first..=last), master: None }
-        }
-        Some(k) => NodeLayout { slots: SlotSet::default(), master: Some(k % masters) },
-    };
-    (0..n).map(node_layout).collect()
-}
-
-/// Writes a formed cluster's nodes.conf to the disk of each node that starts automatically. Config
-/// epochs begin at 1.
-pub fn write_nodes_conf(w: &mut World, layout: &[NodeLayout]) {
-    let plan = w.plan.clone();
-    let hosts: Vec<HostId> =
-        w.node_hosts().filter(|h| plan.nodes[h.index()].start.is_by_itself()).collect();
-    let mut nodes = Vec::new();
-    for (node_layout, &host) in layout.iter().zip(&hosts) {
-        let node = &plan.nodes[host.index()];
-        let id = w
-            .names
-            .node(NodeName::random(&mut Rng::named(w.key, &format!("{} node id", node.name))));
-        w.names.set_owner(id, host);
-        let endpoint =
-            Endpoint { ip: Some(node.address()), port: node.conf.port, cport: node.cport() };
-        nodes.push(NodeLine {
-            id,
-            endpoint: w.names.endpoint(endpoint),
-            flags: if node_layout.master.is_none() { Flags::MASTER } else { Flags::SLAVE },
-            config_epoch: u64::from(node_layout.master.unwrap_or(nodes.len() as u32) + 1),
-            connected: true,
-            slots: w.names.claim(&node_layout.slots),
-
-            ..NodeLine::default()
-        });
-    }
-    for i in 0..nodes.len() {
-        nodes[i].master = layout[i].master.map(|master| nodes[master as usize].id);
-    }
-    let image =
-        Arc::new(NodesImage { current_epoch: nodes.len() as u64, nodes, ..NodesImage::default() });
-    for (i, &host) in hosts.iter().enumerate().take(layout.len()) {
-        w.hosts[host].disk.nodes_conf = Some(NodesFile::Shared(image.clone(), i));
-    }
 }

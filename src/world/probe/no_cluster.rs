@@ -18,7 +18,7 @@ impl World {
 
     /// Returns the node in the plan that has this address.
     pub fn host_at(&self, addr: Addr) -> Option<HostId> {
-        let known = self.machines.get(&addr).and_then(|&(host, is_bus)| (!is_bus).then_some(host));
+        let known = self.machines.get(&addr).filter(|port| !port.is_bus).map(|port| port.host);
         known.or_else(|| self.plan.nodes.iter().position(|n| n.listens_at(addr)).map(HostId::new))
     }
 
@@ -51,14 +51,7 @@ impl World {
                 for h in self.node_hosts() {
                     self.fill_true_state(h, &mut nodes[h.index()]);
                 }
-                for (_, s) in self.sentinels() {
-                    for instance in instances(s).map(|i| &s.instances[i]) {
-                        let Some(at) = self.host_at(instance.addr) else { continue };
-                        let node = &mut nodes[at.index()];
-                        node.doubts += u32::from(opinion(instance) != Opinion::Fine);
-                        node.opinion = node.opinion.max(opinion(instance));
-                    }
-                }
+                self.fill_doubts(&mut nodes);
                 fill_lags(&mut nodes);
             }
             Observer::Node(me) => {
@@ -105,6 +98,18 @@ impl World {
         if server.repl.is_replica() {
             node.link = Some(server.repl.state == LinkState::Connected);
             node.master = server.repl.masterhost.map(|a| self.name_of(a));
+        }
+    }
+
+    /// Adds the opinions of all running sentinels to `nodes`.
+    fn fill_doubts(&self, nodes: &mut [NodeView]) {
+        for (_, sentinel) in self.sentinels() {
+            for instance in instances(sentinel).map(|i| &sentinel.instances[i]) {
+                let Some(at) = self.host_at(instance.addr) else { continue };
+                let node = &mut nodes[at.index()];
+                node.doubts += u32::from(opinion(instance) != Opinion::Fine);
+                node.opinion = node.opinion.max(opinion(instance));
+            }
         }
     }
 
@@ -167,33 +172,32 @@ impl World {
             Observer::Node(_) => n.opinion == Opinion::Fine,
         };
         let masters = nodes.iter().filter(|n| n.role == Role::Master).filter(is_up).count();
-        let (mut level, issue) = match masters {
-            _ if !runs => (
-                Unhealthy,
-                Some(tr!(lang, "it is not running and cannot be asked", "它没有运行，无法询问")),
-            ),
-            0 => (Unhealthy, Some(tr!(lang, "no master is available", "没有可用的主节点"))),
-            1 => (Healthy, None),
-            _ => {
-                (Degraded, Some(tr!(lang, "{masters} nodes are masters", "有 {masters} 个主节点")))
-            }
+        let is_doubted = |n: &&NodeView| matches!(n.opinion, Opinion::Suspected | Opinion::Failed);
+        let down = nodes.iter().filter(is_doubted).count();
+        let level = if !runs || masters == 0 {
+            Unhealthy
+        } else if masters > 1 || down > 0 {
+            Degraded
+        } else {
+            Healthy
         };
-        let mut issues = Vec::from_iter(issue);
-        let down = nodes
-            .iter()
-            .filter(|n| matches!(n.opinion, Opinion::Suspected | Opinion::Failed))
-            .count();
-        if down > 0 {
-            level = level.max(Degraded);
-            let text = match down {
-                1 => tr!(lang, "a sentinel sees 1 node as down", "有哨兵认为 1 个节点已下线"),
-                _ => tr!(
-                    lang,
-                    "a sentinel sees {down} nodes as down",
-                    "有哨兵认为 {down} 个节点已下线"
-                ),
-            };
-            issues.push(text);
+
+        let mut issues = Vec::new();
+        if !runs {
+            issues.push(tr!(lang, "it is not running and cannot be asked", "它没有运行，无法询问"));
+        } else if masters == 0 {
+            issues.push(tr!(lang, "no master is available", "没有可用的主节点"));
+        } else if masters > 1 {
+            issues.push(tr!(lang, "{masters} nodes are masters", "有 {masters} 个主节点"));
+        }
+        if down == 1 {
+            issues.push(tr!(lang, "a sentinel sees 1 node as down", "有哨兵认为 1 个节点已下线"));
+        } else if down > 1 {
+            issues.push(tr!(
+                lang,
+                "a sentinel sees {down} nodes as down",
+                "有哨兵认为 {down} 个节点已下线"
+            ));
         }
         let epoch = self.sentinels().map(|(_, s)| s.current_epoch).max().unwrap_or(0);
         Health::without_slots(level, epoch, issues)

@@ -80,27 +80,27 @@ impl World {
 
     /// Returns a view of every sentinel in the plan. Sentinels that are down have no groups.
     pub fn sentinel_views(&self) -> Vec<SentinelView> {
-        let hosts = self.node_hosts().filter(|h| self.plan.nodes[h.0 as usize].sentinel.is_some());
-        let view = |host: HostId| {
-            let sentinel = self.sentinel(host);
-            let now = self.hosts[host].clock.read(self.now()).ms() as i64;
-            let groups = |sentinel: &Sentinel| {
-                sentinel
-                    .group_order
-                    .iter()
-                    .map(|&g| self.group_view(sentinel, &sentinel.groups[g], now))
-                    .collect()
-            };
-            SentinelView {
-                host,
-                name: self.hosts[host].name.clone(),
-                process: self.process(host),
-                current_epoch: sentinel.map_or(0, |sentinel| sentinel.current_epoch),
-                tilt: sentinel.is_some_and(|sentinel| sentinel.is_in_tilt()),
-                groups: sentinel.map_or(Vec::new(), groups),
+        let hosts = self.node_hosts().filter(|&host| self.is_sentinel(host));
+        hosts.map(|host| self.sentinel_view(host)).collect()
+    }
+
+    fn sentinel_view(&self, host: HostId) -> SentinelView {
+        let sentinel = self.sentinel(host);
+        let now = self.hosts[host].clock.read(self.now()).ms() as i64;
+        let mut groups = Vec::new();
+        if let Some(sentinel) = sentinel {
+            for &group in &sentinel.group_order {
+                groups.push(self.group_view(sentinel, &sentinel.groups[group], now));
             }
-        };
-        hosts.map(view).collect()
+        }
+        SentinelView {
+            host,
+            name: self.hosts[host].name.clone(),
+            process: self.process(host),
+            current_epoch: sentinel.map_or(0, |sentinel| sentinel.current_epoch),
+            tilt: sentinel.is_some_and(|sentinel| sentinel.is_in_tilt()),
+            groups,
+        }
     }
 
     /// Returns the name of the sentinel with this run id, falling back to the first eight
@@ -129,7 +129,6 @@ impl World {
     }
 
     fn group_view(&self, sentinel: &Sentinel, group: &Group, now: i64) -> GroupView {
-        let me = &sentinel.instances[group.master];
         let all = |ids: &[InstanceId]| -> Vec<WatchedView> {
             ids.iter().map(|&i| self.instance_view(sentinel, i, now)).collect()
         };
@@ -137,32 +136,7 @@ impl World {
         let replicas = all(&group.replicas);
         let sentinels = all(&group.sentinels);
         let agreeing = usize::from(master.s_down) + sentinels.iter().filter(|p| p.agrees).count();
-        let wait = |name, since: i64, whole: i64| Wait {
-            name,
-            passed: Dur::ms(now.saturating_sub(since).clamp(0, whole.max(0)) as u64),
-            whole: Dur::ms(whole.max(0) as u64),
-        };
-        let mut waits = Vec::new();
-        if !master.s_down {
-            waits.push(wait("down-after", now - master.silent.as_ms() as i64, me.down_after));
-        }
-        if group.state == FailoverState::WaitStart {
-            let timeout = sentinel.periods.election_timeout.min(group.failover_timeout);
-            waits.push(wait("election", group.failover_start.unwrap_or(0), timeout));
-        } else if group.state != FailoverState::None {
-            waits.push(wait(
-                "failover-timeout",
-                group.state_changed_at.unwrap_or(0),
-                group.failover_timeout,
-            ));
-        } else if let Some(start) = group.failover_start
-            && now < start + 2 * group.failover_timeout
-        {
-            waits.push(wait("no new try", start, 2 * group.failover_timeout));
-        }
-        if let Some(start) = sentinel.tilt_start {
-            waits.push(wait("tilt", start, sentinel.periods.tilt));
-        }
+        let waits = running_timeouts(sentinel, group, &master, now);
         GroupView {
             name: group.name.to_string(),
             quorum: group.quorum,
@@ -180,4 +154,40 @@ impl World {
             waits,
         }
     }
+}
+
+fn running_timeouts(
+    sentinel: &Sentinel,
+    group: &Group,
+    master: &WatchedView,
+    now: i64,
+) -> Vec<Wait> {
+    let wait = |name, since: i64, whole: i64| Wait {
+        name,
+        passed: Dur::ms(now.saturating_sub(since).clamp(0, whole.max(0)) as u64),
+        whole: Dur::ms(whole.max(0) as u64),
+    };
+    let mut waits = Vec::new();
+    if !master.s_down {
+        let down_after = sentinel.instances[group.master].down_after;
+        waits.push(wait("down-after", now - master.silent.as_ms() as i64, down_after));
+    }
+    if group.state == FailoverState::WaitStart {
+        let timeout = sentinel.periods.election_timeout.min(group.failover_timeout);
+        waits.push(wait("election", group.failover_start.unwrap_or(0), timeout));
+    } else if group.state != FailoverState::None {
+        waits.push(wait(
+            "failover-timeout",
+            group.state_changed_at.unwrap_or(0),
+            group.failover_timeout,
+        ));
+    } else if let Some(start) = group.failover_start
+        && now < start + 2 * group.failover_timeout
+    {
+        waits.push(wait("no new try", start, 2 * group.failover_timeout));
+    }
+    if let Some(start) = sentinel.tilt_start {
+        waits.push(wait("tilt", start, sentinel.periods.tilt));
+    }
+    waits
 }

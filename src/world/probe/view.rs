@@ -49,11 +49,13 @@ impl Process {
             Process::Off => localized("off", "断电"),
         }
     }
+
     /// Returns whether the process has finished starting and is still alive. It may be busy or
     /// paused.
     pub fn runs(self) -> bool {
         matches!(self, Process::Up | Process::Busy | Process::Paused)
     }
+
     /// Returns whether the process is stopped or its machine is off.
     pub fn is_down(self) -> bool {
         matches!(self, Process::Stopped | Process::Off)
@@ -386,19 +388,7 @@ impl World {
     fn true_view(&self, lang: Lang) -> ClusterView {
         let mut nodes: Vec<NodeView> = self.node_hosts().map(|h| self.true_node(h)).collect();
         fill_lags(&mut nodes);
-        let mut slots: Vec<SlotRun> = Vec::new();
-        for (run, owner) in self.true_owners() {
-            let owner = owner.map(|h| h.index()).filter(|&i| i < nodes.len());
-            let state = match owner.map(|i| nodes[i].process) {
-                None => SlotState::Unassigned,
-                Some(Process::Up) => SlotState::Served,
-                Some(_) => SlotState::Failed,
-            };
-            match slots.last_mut() {
-                Some(before) if before.owner == owner => before.last = run.end - 1,
-                _ => slots.push(SlotRun { first: run.start, last: run.end - 1, owner, state }),
-            }
-        }
+        let slots = self.true_slots(&nodes);
         let mut up = 0;
         let mut failing = 0;
         let mut epoch = 0;
@@ -429,6 +419,23 @@ impl World {
             slots,
             health,
         }
+    }
+
+    fn true_slots(&self, nodes: &[NodeView]) -> Vec<SlotRun> {
+        let mut slots: Vec<SlotRun> = Vec::new();
+        for (run, owner) in self.true_owners() {
+            let owner = owner.map(|h| h.index()).filter(|&i| i < nodes.len());
+            let state = match owner.map(|i| nodes[i].process) {
+                None => SlotState::Unassigned,
+                Some(Process::Up) => SlotState::Served,
+                Some(_) => SlotState::Failed,
+            };
+            match slots.last_mut() {
+                Some(before) if before.owner == owner => before.last = run.end - 1,
+                _ => slots.push(SlotRun { first: run.start, last: run.end - 1, owner, state }),
+            }
+        }
+        slots
     }
 
     fn true_node(&self, host: HostId) -> NodeView {

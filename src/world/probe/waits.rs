@@ -1,6 +1,7 @@
 //! The time remaining until a node or sentinel suspects a silent peer.
 
-use super::view::Opinion;
+use super::no_cluster;
+use super::view::{self, Opinion};
 use crate::base::{Dur, Id};
 use crate::redis::sentinel::state::InstanceFlags;
 use crate::trace::HostId;
@@ -33,7 +34,7 @@ impl World {
         let now = self.hosts.get(by)?.clock.read(self.now()).ms();
         if let Some(sentinel) = self.sentinel(by) {
             let is_peer = |id: &_| self.last_host_at(sentinel.instances[*id].addr) == Some(of);
-            let id = super::no_cluster::instances(sentinel).find(is_peer)?;
+            let id = no_cluster::instances(sentinel).find(is_peer)?;
             let instance = &sentinel.instances[id];
             let unanswered = sentinel.silent_for(id, now as _);
             let length = |ms: i64| Dur::ms(ms.max(0) as u64);
@@ -41,7 +42,7 @@ impl World {
                 passed: length(now as i64 - sentinel.link(id).last_valid_reply),
                 unanswered: length(unanswered),
                 left: length(instance.down_after - unanswered),
-                opinion: super::no_cluster::opinion(instance),
+                opinion: no_cluster::opinion(instance),
             });
         }
         let bus = self.bus(by)?;
@@ -57,47 +58,46 @@ impl World {
             passed: Dur::ms(now.saturating_sub(row.data_received.unwrap_or(row.created).ms())),
             unanswered: Dur::ms(timeout.saturating_sub(left)),
             left: Dur::ms(left),
-            opinion: super::view::opinion(row),
+            opinion: view::opinion(row),
         })
     }
 
     /// Returns every pair of nodes in which one is waiting for the other's reply but does not
     /// suspect it yet.
     pub fn waits(&self) -> Vec<Wait> {
-        let mut out = Vec::new();
+        let mut waits = Vec::new();
         for by in self.node_hosts() {
-            let now = self.hosts[by].clock.read(self.now()).ms();
-            if let Some(bus) = self.bus(by) {
-                let waits = bus.nodes.order().iter().filter_map(|&r| {
-                    let of = self
-                        .names
-                        .owner(bus.row(r).id)
-                        .filter(|h| h.index() < self.plan.nodes.len())?;
-                    Some(Wait {
-                        by,
-                        of,
-                        left: Dur::ms((bus.pfail_time(r)?.ms() + 1).saturating_sub(now)),
-                    })
-                });
-                out.extend(waits);
-            }
-            if let Some(sentinel) = self.sentinel(by) {
-                for id in super::no_cluster::instances(sentinel) {
-                    let instance = &sentinel.instances[id];
-                    let silent = sentinel.silent_for(id, now as _);
-                    if silent > 0
-                        && !instance.has_any(InstanceFlags::S_DOWN)
-                        && let Some(of) = self.host_at(instance.addr)
-                    {
-                        out.push(Wait {
-                            by,
-                            of,
-                            left: Dur::ms((instance.down_after - silent).max(0) as u64),
-                        });
-                    }
-                }
+            let now_ms = self.hosts[by].clock.read(self.now()).ms();
+            self.add_waits_of_bus(by, now_ms, &mut waits);
+            self.add_waits_of_sentinel(by, now_ms, &mut waits);
+        }
+        waits
+    }
+
+    fn add_waits_of_bus(&self, by: HostId, now_ms: u64, waits: &mut Vec<Wait>) {
+        let Some(bus) = self.bus(by) else { return };
+        for &node in bus.nodes.order() {
+            if let Some(of) = self.names.owner(bus.row(node).id)
+                && of.index() < self.plan.nodes.len()
+                && let Some(due) = bus.pfail_time(node)
+            {
+                waits.push(Wait { by, of, left: Dur::ms((due.ms() + 1).saturating_sub(now_ms)) });
             }
         }
-        out
+    }
+
+    fn add_waits_of_sentinel(&self, by: HostId, now_ms: u64, waits: &mut Vec<Wait>) {
+        let Some(sentinel) = self.sentinel(by) else { return };
+        for id in no_cluster::instances(sentinel) {
+            let instance = &sentinel.instances[id];
+            let silent = sentinel.silent_for(id, now_ms as i64);
+            if silent > 0
+                && !instance.has_any(InstanceFlags::S_DOWN)
+                && let Some(of) = self.host_at(instance.addr)
+            {
+                let left = Dur::ms((instance.down_after - silent).max(0) as u64);
+                waits.push(Wait { by, of, left });
+            }
+        }
     }
 }

@@ -29,6 +29,64 @@ impl Default for LogReader {
     }
 }
 
+impl LogReader {
+    /// Keeps track of the node's failover, and adds to a fact what its log line leaves out.
+    fn follow(&mut self, fact: &mut Fact, quorum: u32) {
+        match fact {
+            Fact::FailQuorum { reports, needed, .. } => {
+                *reports = quorum;
+                *needed = quorum;
+            }
+            Fact::ManualAccepted { forced } => {
+                self.kind = if *forced { FailoverKind::Forced } else { FailoverKind::Manual };
+            }
+            Fact::ManualTimedOut | Fact::Reconfigured { .. } | Fact::Ready { .. } => {
+                self.kind = FailoverKind::Automatic;
+            }
+            Fact::ElectionStarted { epoch, .. } => self.election_epoch = *epoch,
+            Fact::ElectionWon { kind } => {
+                *kind = std::mem::replace(&mut self.kind, FailoverKind::Automatic);
+            }
+            Fact::Sentinel(event) => {
+                if let Detail::Epoch(epoch) = event.detail {
+                    self.election_epoch = epoch;
+                }
+            }
+            _ => {}
+        }
+    }
+
+    fn is_failover_step(&self, fact: &Fact, my_master: Option<NodeId>) -> bool {
+        match fact {
+            Fact::FailQuorum { node, .. } | Fact::FailMessage { node, .. } => {
+                Some(*node) == my_master && self.kind == FailoverKind::Automatic
+            }
+            Fact::ManualAccepted { .. } | Fact::TakingOver | Fact::Sentinel(_) => true,
+            _ => continues_failover(fact),
+        }
+    }
+}
+
+fn continues_failover(fact: &Fact) -> bool {
+    matches!(
+        fact,
+        Fact::ManualReady
+            | Fact::ElectionScheduled { .. }
+            | Fact::ElectionStarted { .. }
+            | Fact::ElectionWon { .. }
+            | Fact::Promoted { .. }
+    )
+}
+
+/// Returns whether a fact is caused by the last step of a failover, rather than by its `input`.
+fn follows_last_step(fact: &Fact, input: FactId) -> bool {
+    match fact {
+        Fact::CantFailover { .. } | Fact::RankUpdated { .. } => true,
+        Fact::Sentinel(_) => !input.is_some(),
+        _ => continues_failover(fact),
+    }
+}
+
 /// How much of a process's state comes with a line of its log, the least first.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 enum Change {
@@ -40,26 +98,6 @@ enum Change {
     Table,
     /// Something that only the process can tell.
     Anything,
-}
-
-/// Limits the portraits for unknown lines, of which Valkey logs several for each slot of a reshard.
-#[derive(Clone, Debug, Default)]
-pub(super) struct LookBudget {
-    left: u32,
-    until: SimTime,
-}
-
-impl LookBudget {
-    const PER_SECOND: u32 = 20;
-
-    fn take_one(&mut self, now: SimTime) -> bool {
-        if now >= self.until {
-            *self = LookBudget { left: LookBudget::PER_SECOND, until: now + Dur::secs(1) };
-        }
-        let has_one = self.left > 0;
-        self.left = self.left.saturating_sub(1);
-        has_one
-    }
 }
 
 impl Change {
@@ -91,6 +129,26 @@ impl Change {
             _ if level == LogLevel::Debug => Change::Nothing,
             _ => Change::Anything,
         }
+    }
+}
+
+/// Limits the portraits for unknown lines, of which Valkey logs several for each slot of a reshard.
+#[derive(Clone, Debug, Default)]
+pub(super) struct LookBudget {
+    left: u32,
+    until: SimTime,
+}
+
+impl LookBudget {
+    const PER_SECOND: u32 = 20;
+
+    fn take_one(&mut self, now: SimTime) -> bool {
+        if now >= self.until {
+            *self = LookBudget { left: LookBudget::PER_SECOND, until: now + Dur::secs(1) };
+        }
+        let has_one = self.left > 0;
+        self.left = self.left.saturating_sub(1);
+        has_one
     }
 }
 
@@ -169,11 +227,7 @@ impl World {
         else {
             return cause;
         };
-        let saves_state = |note: &Note| match note {
-            Note::Opened { path } | Note::Sync { path } => files::is_configuration(path),
-            _ => false,
-        };
-        let has_saved = notes.iter().any(saves_state);
+        let has_saved = notes.iter().any(saves_configuration);
         let has_changed = match change {
             Change::Nothing => false,
             Change::Unknown => !has_saved && process.looks.take_one(self.now),
@@ -237,46 +291,11 @@ impl World {
             if let Fact::Pfail { node } = fact { fault_of(node) } else { FactId::NONE };
         let Some(real) = &mut self.hosts[host].real else { return cause };
         let log = &mut real.log;
-        // Whether the fact follows from the last step of a failover, and whether it is such a step.
-        let (follows, leads) = match &mut fact {
-            Fact::FailQuorum { node, reports, needed } => {
-                *reports = quorum;
-                *needed = quorum;
-                (false, Some(*node) == my_master && log.kind == FailoverKind::Automatic)
-            }
-            Fact::FailMessage { node, .. } => {
-                (false, Some(*node) == my_master && log.kind == FailoverKind::Automatic)
-            }
-            Fact::ManualAccepted { forced } => {
-                log.kind = if *forced { FailoverKind::Forced } else { FailoverKind::Manual };
-                (false, true)
-            }
-            Fact::ManualTimedOut | Fact::Reconfigured { .. } | Fact::Ready { .. } => {
-                log.kind = FailoverKind::Automatic;
-                (false, false)
-            }
-            Fact::ElectionStarted { epoch, .. } => {
-                log.election_epoch = *epoch;
-                (true, true)
-            }
-            Fact::ElectionWon { kind } => {
-                *kind = std::mem::replace(&mut log.kind, FailoverKind::Automatic);
-                (true, true)
-            }
-            Fact::TakingOver => (false, true),
-            Fact::ElectionScheduled { .. } | Fact::ManualReady | Fact::Promoted { .. } => {
-                (true, true)
-            }
-            Fact::CantFailover { .. } | Fact::RankUpdated { .. } => (true, false),
-            Fact::Sentinel(event) => {
-                if let Detail::Epoch(epoch) = event.detail {
-                    log.election_epoch = epoch;
-                }
-                (!cause.is_some(), true)
-            }
-            _ => (false, false),
-        };
-        let cause = if follows { log.last_step.or(cause) } else { suspects_fault.or(cause) };
+        log.follow(&mut fact, quorum);
+        let is_step = log.is_failover_step(&fact, my_master);
+        let own_cause =
+            if follows_last_step(&fact, cause) { log.last_step } else { suspects_fault };
+        let cause = own_cause.or(cause);
         let election_epoch = log.election_epoch;
         if let Some(Program::Server(server)) = &mut self.hosts[host].program
             && let Some(bus) = &mut server.bus
@@ -292,11 +311,15 @@ impl World {
             sentinel.note_real_event(event, election_epoch);
         }
         let id = self.emit(host, cause, fact);
-        if leads && let Some(real) = &mut self.hosts[host].real {
+        if is_step && let Some(real) = &mut self.hosts[host].real {
             real.log.last_step = id;
         }
         id
     }
+}
+
+fn saves_configuration(note: &Note) -> bool {
+    matches!(note, Note::Opened { path } | Note::Sync { path } if files::is_configuration(path))
 }
 
 /// Adds the facts that only a portrait shows. They come before the changes of state that they

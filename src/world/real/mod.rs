@@ -12,6 +12,7 @@ mod bridge;
 mod files;
 mod log;
 mod miniature;
+mod mishap;
 mod portrait;
 mod writes;
 
@@ -21,27 +22,21 @@ use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 use super::probe::stances::Answer;
 use super::turn::{First, context, note_read, still_open};
 use super::{World, host::Program};
-use crate::base::Error;
-use crate::base::{Dur, Id as _, NodeTime, Rng, SimTime};
-use crate::files::printable;
+use crate::base::{Dur, Error, Id as _, NodeTime, Rng, SimTime};
 use crate::params::Config;
 use crate::real_server::wire::{NEVER, Note};
 use crate::real_server::{End, Machine};
 use crate::redis::server::boot::set_defaults;
 use crate::redis::{Databases, Effect, Input, Timer};
-use crate::trace::{ConnId, Fact, FactId, HostId, read};
+use crate::trace::{ConnId, Fact, FactId, HostId};
 use bridge::Bridge;
 use log::{LogReader, LookBudget};
+pub(crate) use mishap::{Mishap, MishapKind};
 use writes::AnswerWatch;
 
 /// The monotonic clock of every process at the start of a run. Programs take 0 for "never".
 const UPTIME: Dur = Dur::secs(1000);
 const NEVER_SUSPECTS: NodeTime = NodeTime(u64::MAX);
-/// The number of log lines that a [`Mishap`] quotes.
-const LAST_LINES: usize = 4;
-/// The exit code that SENTINEL SIMULATE-FAILURE asks for.
-const SIMULATED_FAILURE: i32 = 99;
-
 /// The real part of a host.
 #[derive(Clone, Debug)]
 pub(crate) struct RealHost {
@@ -98,45 +93,6 @@ struct RealProcess {
     earlier_data: Arc<Databases>,
 }
 
-/// Something that has ended a real process against the plan.
-#[derive(Clone, Debug)]
-pub(crate) struct Mishap {
-    pub host: HostId,
-    pub at: SimTime,
-    pub kind: MishapKind,
-    /// The messages of its log that say most about it.
-    pub log: Vec<String>,
-}
-
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) enum MishapKind {
-    /// The system refused to start it, for this reason.
-    NotStarted(Error),
-    RejectedConfiguration,
-    Exited {
-        code: i32,
-    },
-    Crashed {
-        signal: i32,
-    },
-    Spinning {
-        seconds: u64,
-    },
-    /// It made this call, which would have left the simulation.
-    Unhandled(String),
-}
-
-impl Mishap {
-    /// Says how the process has ended, with the end of its log.
-    pub(crate) fn quote(&self, w: &World) -> String {
-        let mut text = self.describe(w);
-        for line in &self.log {
-            text += &format!("\n  | {}", printable(line));
-        }
-        text
-    }
-}
-
 impl RealHost {
     fn shared(&self) -> MutexGuard<'_, SharedMachine> {
         self.machine.lock().unwrap_or_else(PoisonError::into_inner)
@@ -159,11 +115,6 @@ impl World {
     /// Returns whether the nodes run real programs. Such a world cannot be branched or rewound.
     pub(crate) fn is_real(&self) -> bool {
         self.plan.real_program().is_some()
-    }
-
-    /// Quotes the first real process that has ended against the plan.
-    pub(crate) fn first_mishap(&self) -> Option<String> {
-        Some(self.mishaps.first()?.quote(self))
     }
 
     /// Returns all that a real node has logged.
@@ -192,7 +143,7 @@ impl World {
         let spec = &plan.nodes[host.index()];
         let mut conf = Arc::new(self.saved_config(host).clone());
         let scale = miniature::stream_scale(&plan);
-        let pays = self.formed_at.is_some() && self.declared.bytes > 0;
+        let has_declared_data = self.formed_at.is_some() && self.declared.bytes > 0;
         let h = &mut self.hosts[host];
         set_defaults(&mut conf, h.rules.version.release(), &h.rules.replication);
         let Some(program) = &h.rules.real else { unreachable!("only real nodes get here") };
@@ -217,13 +168,13 @@ impl World {
         let seed = Rng::named(self.key, &format!("{} boot {} entropy", h.name, h.boots)).u64();
         let start = Note::Start { pid: h.pid.into(), seed, address: bridge::to_wire(spec.addr()) };
         let mut pending = vec![start];
-        pending.extend(pays.then(|| Note::Rates(miniature::rates(&plan))));
+        pending.extend(has_declared_data.then(|| Note::Rates(miniature::rates(&plan))));
         real.process = Some(RealProcess {
             bridge: Bridge::new(spec, scale),
             conf,
             is_disk_full: false,
             has_failed_to_append: false,
-            holds_data: pays && (h.disk.rdb.is_some() || h.disk.aof.is_some()),
+            holds_data: has_declared_data && (h.disk.rdb.is_some() || h.disk.aof.is_some()),
             pending,
             clocks: Note::Run { wall_clock: 0, monotonic_clock: 0, sync_time: 0 },
             is_portrait_old: true,
@@ -479,48 +430,5 @@ impl World {
             process.pending.push(Note::Resolved { ip: ip.into() });
         }
         self.names.failed_lookup_time(&name).unwrap_or_default()
-    }
-
-    fn end_real(&mut self, host: HostId, end: End) {
-        const SIGKILL: i32 = 9;
-        // Shells report death by a signal as 128 plus its number.
-        let code = match end {
-            End::Exited(code) => code,
-            End::Signalled(signal) => {
-                self.record_mishap(host, MishapKind::Crashed { signal });
-                128 + signal
-            }
-            End::Spinning(seconds) => {
-                self.record_mishap(host, MishapKind::Spinning { seconds });
-                128 + SIGKILL
-            }
-        };
-        if code == 1 && self.last_lines(host).iter().any(|line| line.contains("FATAL CONFIG")) {
-            self.record_mishap(host, MishapKind::RejectedConfiguration);
-        }
-        let is_recorded = self.mishaps.last().is_some_and(|m| m.host == host && m.at == self.now);
-        if !is_recorded && code != 0 && code != SIMULATED_FAILURE {
-            self.record_mishap(host, MishapKind::Exited { code });
-        }
-        self.outbox.push(Effect::Exit(code));
-    }
-
-    fn record_mishap(&mut self, host: HostId, kind: MishapKind) {
-        let log = self.last_lines(host);
-        self.mishaps.push(Mishap { host, at: self.now, kind, log });
-    }
-
-    /// Returns the beginning of the latest report of a crash, or else the end of the log.
-    fn last_lines(&self, host: HostId) -> Vec<String> {
-        let log = self.real_log(host).unwrap_or_default();
-        let log = String::from_utf8_lossy(&log);
-        let message = |text| match read::line(text) {
-            Some(line) => line.is_notice().then_some(line.text),
-            None => Some(text),
-        };
-        let lines = Vec::from_iter(log.lines().filter_map(message).filter(|line| !line.is_empty()));
-        let report = lines.iter().rposition(|line| line.contains("BUG REPORT START"));
-        let first = report.map_or(lines.len().saturating_sub(LAST_LINES), |start| start + 1);
-        lines[first..].iter().take(LAST_LINES).map(|line| line.to_string()).collect()
     }
 }

@@ -23,12 +23,18 @@ use crate::trace::{Fact, FactId, HostId, Level, NodeId, Trace};
 use crate::world::{NODES_CONF, World, host::Program, turn::context};
 
 impl RealHost {
-    /// Returns a copy's replies. There are none while the process is in a call that blocks, unless
-    /// the copy `hurries`.
-    pub(super) fn ask(&self, commands: &[&[&str]], hurries: bool) -> Vec<Value> {
+    /// Returns a copy's replies. There are none while the process is in a call that blocks.
+    pub(super) fn ask(&self, commands: &[&[&str]]) -> Vec<Value> {
+        self.ask_after(vec![Note::OnCopy], commands)
+    }
+
+    /// Like [`RealHost::ask`], but the copy does not wait for a call that blocks.
+    fn ask_in_a_hurry(&self, commands: &[&[&str]]) -> Vec<Value> {
+        self.ask_after(vec![Note::OnCopy, Note::Hurry], commands)
+    }
+
+    fn ask_after(&self, mut notes: Vec<Note>, commands: &[&[&str]]) -> Vec<Value> {
         let Some(process) = &self.process else { return Vec::new() };
-        let mut notes = vec![Note::OnCopy];
-        notes.extend(hurries.then_some(Note::Hurry));
         notes.extend(process.bridge.questions(commands));
         notes.push(process.clocks.clone());
         bridge::answers(&self.shared().machine.turn(&notes).0)
@@ -46,9 +52,9 @@ impl RealHost {
     fn dump(&self, process: &RealProcess) -> Option<Arc<Databases>> {
         let file = format!("{}/{}", COPY_FOLDER.to_string_lossy(), process.conf.dbfilename);
         self.shared().machine.remove_file(&file);
-        if self.ask(&[&["SAVE"]], true).first().is_some_and(Value::is_error) {
+        if self.ask_in_a_hurry(&[&["SAVE"]]).first().is_some_and(Value::is_error) {
             // SAVE is refused while a child is saving.
-            self.ask(&[&["SHUTDOWN", "SAVE", "NOW", "FORCE"]], true);
+            self.ask_in_a_hurry(&[&["SHUTDOWN", "SAVE", "NOW", "FORCE"]]);
         }
         let bytes = self.shared().machine.read_file(&file)?;
         Some(as_declared(RdbFile::read_any_version(&bytes).ok()?.rdb.data, process.conf.declared))
@@ -61,7 +67,7 @@ impl RealHost {
             &["CLUSTER", "NODES"],
             &["CLUSTER", "INFO"],
         ];
-        let answers = self.ask(&questions, false);
+        let answers = self.ask(&questions);
         let [replication, persistence, nodes, state] = answers.as_slice() else { return None };
         let sections = [parse_info(replication.as_bytes()?), parse_info(persistence.as_bytes()?)];
         let fields = sections.into_iter().flatten().flatten().flat_map(|section| section.fields);
@@ -226,7 +232,7 @@ impl World {
                 questions.push(vec!["SENTINEL", topic, &master.name]);
             }
         }
-        let answers = real.ask(&Vec::from_iter(questions.iter().map(Vec::as_slice)), false);
+        let answers = real.ask(&Vec::from_iter(questions.iter().map(Vec::as_slice)));
         let (info, groups) = answers.split_first()?;
         h.disk.sentinel_conf = Some(file.clone());
         let pid = h.pid;

@@ -59,7 +59,7 @@ impl World {
         let Some(real) = &self.hosts[host].real else { return };
         // A server makes all its checks before it queues a command, and then writes to no file.
         let answer = self.key_of_master(host).map(|key| {
-            let replies = real.ask(&[&["MULTI"], &["SET", &key, ""]], false);
+            let replies = real.ask(&[&["MULTI"], &["SET", &key, ""]]);
             answer_in(replies.get(1))
         });
         if let Some(process) = self.real_process(host) {

@@ -17,6 +17,7 @@ use crate::base::{Dur, Rng, SimTime};
 use crate::trace::HostId;
 use roll::Roll;
 pub(crate) use roll::{Holdup, ReadinessProbe, Rolling};
+use selector::Members;
 pub(crate) use selector::{Group, SEPARATOR, Selector};
 
 /// How often a routine looks at the deployment while it waits.
@@ -58,24 +59,6 @@ impl Routine {
                 per_node * template.node().unwrap_or_default().split(SEPARATOR).count() as u64
             }
         }
-    }
-}
-
-impl Action {
-    /// Returns the action by which reports show the end of this fault, if it can end.
-    pub(crate) fn undoing(&self) -> Option<Action> {
-        Some(match self.clone() {
-            Action::Kill { node } | Action::Terminate { node } | Action::Crash { node } => {
-                Action::Start { node, wipe: false }
-            }
-            Action::Pause { node } => Action::Resume { node },
-            Action::Cut { from, to, .. } => Action::Heal { from, to },
-            Action::Slow { from, to, .. } => Action::Slow { from, to, extra: Dur::ZERO },
-            Action::DiskFull { node, full: true } => Action::DiskFull { node, full: false },
-            Action::SlowDisk { node, .. } => Action::SlowDisk { node, extra: Dur::ZERO },
-            Action::Error { node, command, .. } => Action::Error { node, command, error: None },
-            _ => return None,
-        })
     }
 }
 
@@ -276,8 +259,8 @@ impl World {
     fn resolve(&mut self, template: &Action, rng: &mut Rng) -> Result<Vec<Action>, Setback> {
         let mut action = template.clone();
         if let Action::Cut { from, to, .. } | Action::Slow { from, to, .. } = &mut action {
-            let near = self.choose(from, &[], true, rng)?;
-            let mut far = self.choose(to, &near, true, rng)?;
+            let near = self.choose(from, &[], Members::NodesAndClients, rng)?;
+            let mut far = self.choose(to, &near, Members::NodesAndClients, rng)?;
             if to.is_empty() {
                 far = self.planned_hosts().filter(|host| !near.contains(host)).collect();
             }
@@ -286,7 +269,8 @@ impl World {
             return Ok(vec![action]);
         }
         let Some(words) = template.node() else { return Ok(vec![action]) };
-        let hosts = self.choose(&Vec::from_iter(words.split(SEPARATOR)), &[], false, rng)?;
+        let hosts =
+            self.choose(&Vec::from_iter(words.split(SEPARATOR)), &[], Members::Nodes, rng)?;
         Ok(self.names_of(&hosts).into_iter().map(|name| template.at_node(name)).collect())
     }
 

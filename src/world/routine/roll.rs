@@ -5,7 +5,7 @@ use std::net::Ipv4Addr;
 
 use serde::{Deserialize, Serialize};
 
-use super::{POLL, Progress, SEPARATOR, Setback};
+use super::{Members, POLL, Progress, SEPARATOR, Setback};
 use crate::base::{Dur, Id as _, Rng, SimTime};
 use crate::trace::{HostId, NodeId};
 use crate::world::faults::FaultId;
@@ -190,7 +190,7 @@ impl World {
     fn begin_roll(&mut self, template: &Action, rng: &mut Rng) -> Result<Roll, Setback> {
         let mut nodes = Vec::new();
         for word in template.node().unwrap_or_default().split(SEPARATOR) {
-            let more = self.choose(&[word], &nodes, false, rng)?;
+            let more = self.choose(&[word], &nodes, Members::Nodes, rng)?;
             nodes.extend(more);
         }
         Ok(Roll {

@@ -35,6 +35,13 @@ pub(crate) enum Group {
     Zone,
 }
 
+/// Which hosts of a machine, rack or zone are meant.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Members {
+    Nodes,
+    NodesAndClients,
+}
+
 impl Group {
     const WORDS: [(Group, &str); 7] = [
         (Group::Node, "node"),
@@ -104,17 +111,17 @@ impl fmt::Display for Selector {
 
 impl World {
     /// Returns the hosts that names and selectors stand for now. No selector chooses a host twice,
-    /// or one that is `taken`. Places include their clients if `with_clients` is set.
+    /// or one that is `taken`.
     pub(super) fn choose(
         &mut self,
         words: &[impl AsRef<str>],
         taken: &[HostId],
-        with_clients: bool,
+        members: Members,
         rng: &mut Rng,
     ) -> Result<Vec<HostId>, Setback> {
         let mut chosen = Vec::from_iter(words.iter().filter_map(|word| self.host(word.as_ref())));
         for selector in words.iter().filter_map(|word| Selector::parse(word.as_ref())) {
-            let mut options = self.options(&selector, with_clients);
+            let mut options = self.options(&selector, members);
             options.retain(|hosts| hosts.iter().any(|h| !chosen.contains(h) && !taken.contains(h)));
             let wanted = match selector {
                 Selector::Any(count, _) => count,
@@ -137,7 +144,7 @@ impl World {
 
     /// Returns what a selector can choose from: running nodes, or the hosts of each place that has
     /// one.
-    fn options(&self, selector: &Selector, with_clients: bool) -> Vec<Vec<HostId>> {
+    fn options(&self, selector: &Selector, members: Members) -> Vec<Vec<HostId>> {
         let master_of = |name: &str| self.master_of_shard(self.host(name)?);
         let mut nodes = Vec::from_iter(self.node_hosts().filter(|&host| self.hosts[host].is_up()));
         match selector {
@@ -146,7 +153,7 @@ impl World {
                 nodes = master_of(name).map_or(Vec::new(), |master| self.followers(master));
             }
             Selector::All(group) | Selector::Any(_, group) if group.is_place() => {
-                return self.places(*group, with_clients);
+                return self.places(*group, members);
             }
             Selector::All(group) | Selector::Any(_, group) => {
                 nodes.retain(|&node| self.has_role(node, *group));
@@ -167,10 +174,12 @@ impl World {
         }
     }
 
-    fn places(&self, group: Group, with_clients: bool) -> Vec<Vec<HostId>> {
+    fn places(&self, group: Group, members: Members) -> Vec<Vec<HostId>> {
         let is_node = |host: &HostId| host.index() < self.plan.nodes.len();
         let mut places: BTreeMap<&String, Vec<HostId>> = BTreeMap::new();
-        for host in self.planned_hosts().filter(|host| with_clients || is_node(host)) {
+        for host in
+            self.planned_hosts().filter(|host| members == Members::NodesAndClients || is_node(host))
+        {
             if let Some(name) = group.name_in(&self.hosts[host].place) {
                 places.entry(name).or_default().push(host);
             }
