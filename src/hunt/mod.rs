@@ -6,10 +6,13 @@
 //! [`crate::check::invariant`] lists the invariants. `search` runs many seeds, `results` adds them
 //! up, and `store` keeps them in a folder. `upstream` knows the defects that have been reported.
 //! `duel` compares two versions or programs, and `planted` has the mistakes that measure it.
-//! `report`, `replay` and `timeline` write bug reports. Read first: [`Hunt`], then
-//! [`swarm::FAULTS`].
+//! `defect` and `replay` examine a finding, and `report` and `timeline` write its bug report. Read
+//! first: [`Hunt`], then [`swarm::FAULTS`].
 
+mod defect;
 pub(crate) mod duel;
+mod generator;
+mod known;
 mod orders;
 pub(crate) mod planted;
 pub(crate) mod replay;
@@ -25,16 +28,18 @@ pub(crate) mod upstream;
 pub(crate) mod with_data;
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
-use std::{collections::BTreeSet, sync::Arc};
+use std::sync::Arc;
 
 use crate::base::halt;
-use crate::base::{Dur, Error, SimTime, error};
+use crate::base::{Dur, Error, error};
 use crate::check::invariant::{self, INVARIANTS, InvariantResult};
 use crate::check::{self, CheckedRun, Downtime, Finding, Invariant, Judgement, Outcome};
 use crate::scenario::Scenario;
 use crate::trace::Level;
 use crate::world::World;
 
+pub(crate) use known::Known;
+use known::{earliest, signature, signatures};
 use results::Damage;
 use swarm::Fault;
 
@@ -222,111 +227,6 @@ impl Hunt {
     }
 }
 
-/// Violations that the user already knows about. Two violations match if their descriptions differ
-/// only in numbers, such as those in node names.
-#[derive(Clone, Debug, Default)]
-pub(crate) struct Known(BTreeSet<String>);
-
-impl Known {
-    /// Parses lines such as `one-win-per-epoch: n4 and n6 both won epoch 7`. Ignores blank lines
-    /// and `#` comments. An entry in backticks may be wrapped over several lines.
-    ///
-    /// # Errors
-    /// If a line does not begin with the name of a check.
-    pub(crate) fn parse(text: &str) -> Result<Known, Error> {
-        let mut entries: Vec<String> = Vec::new();
-        for line in text.split(['\n', '\r']).map(str::trim) {
-            if line.is_empty() || line.starts_with('#') {
-                continue;
-            }
-            if let Some(entry) = entries.last_mut()
-                && has_open_backtick(entry)
-                && Known::parse_entry(line).is_err()
-            {
-                entry.push(' ');
-                entry.push_str(line);
-            } else {
-                entries.push(line.into());
-            }
-        }
-        entries.iter().map(|entry| Known::parse_entry(entry)).collect::<Result<_, _>>().map(Known)
-    }
-
-    /// Returns the signature of an entry.
-    fn parse_entry(line: &str) -> Result<String, Error> {
-        let (check, seen) = line.trim_matches('`').split_once(':').ok_or_else(|| {
-            error!("no colon after the invariant in `{line}`", "`{line}` 中不变量的后面没有冒号")
-        })?;
-        let mut seen = seen.trim().to_string();
-        // The description itself may end with a word in backticks.
-        if seen.matches('`').count() % 2 == 1 {
-            seen.push('`');
-        }
-        Ok(signature(invariant::violable(check.trim())?.name, &seen))
-    }
-
-    /// Returns whether the finding is a known violation.
-    fn has(&self, finding: &Finding) -> bool {
-        signatures(std::slice::from_ref(finding), &[]).iter().any(|s| self.0.contains(s))
-    }
-
-    /// Returns the invariants to report a run for: all `targets`, or without targets the one with
-    /// the earliest new violation. Returns none unless one of them is violated in a new way.
-    fn reportable(
-        &self,
-        verdict: &Verdict,
-        targets: &[&'static Invariant],
-    ) -> Vec<&'static Invariant> {
-        let mut new = verdict.findings.iter().filter(|f| f.is_broken() && !self.has(f));
-        if targets.is_empty() {
-            return Vec::from_iter(earliest(new).map(|finding| finding.invariant));
-        }
-        let is_target = |f: &Finding| targets.iter().any(|target| target.name == f.invariant.name);
-        if breaks_all(&verdict.findings, targets) && new.any(is_target) {
-            targets.to_vec()
-        } else {
-            Vec::new()
-        }
-    }
-
-    /// Returns whether a run is what a search for `targets` looks for.
-    fn is_hit(&self, verdict: &Verdict, targets: &[&'static Invariant]) -> bool {
-        !self.reportable(verdict, targets).is_empty()
-    }
-}
-
-/// Returns the violation that came first. Of those at the end of a run, it is the first one listed.
-fn earliest<'a>(findings: impl Iterator<Item = &'a Finding>) -> Option<&'a Finding> {
-    findings.filter(|finding| finding.is_broken()).min_by_key(|finding| match finding.held {
-        Judgement::No { at, .. } => at,
-        _ => SimTime::MAX,
-    })
-}
-
-fn has_open_backtick(entry: &str) -> bool {
-    entry.starts_with('`') && (!entry.ends_with('`') || entry.matches('`').count() % 2 == 1)
-}
-
-/// Returns the signatures of the violations of the invariants in `among`, or of all invariants if
-/// it is empty.
-fn signatures(findings: &[Finding], among: &[&'static Invariant]) -> Vec<String> {
-    let is_meant = |i: &Invariant| among.is_empty() || among.iter().any(|a| a.name == i.name);
-    let broken = findings.iter().filter(|f| f.is_broken() && is_meant(f.invariant));
-    let signature = |f: &Finding| match &f.held {
-        Judgement::No { seen, .. } => Some(signature(f.invariant.name, seen)),
-        _ => None,
-    };
-    broken.filter_map(signature).collect()
-}
-
-/// Returns a violation's description with the digits stripped, so that similar violations compare
-/// equal.
-fn signature(check: &str, seen: &str) -> String {
-    let seen: Vec<&str> =
-        seen.split(|c: char| c.is_ascii_digit()).filter(|part| !part.is_empty()).collect();
-    format!("{check}: {}", seen.join("#"))
-}
-
 /// Runs a scenario with the seed that it specifies.
 pub fn run(scenario: &Scenario) -> Outcome {
     scenario.run(scenario.seed, Level::Headline)
@@ -350,31 +250,26 @@ fn catch_panic<T>(run: impl FnOnce() -> T) -> Option<T> {
 
 /// Counts the results by invariant.
 pub fn tally(verdicts: &[Verdict]) -> Vec<Tally> {
-    let count = |i: &'static Invariant| {
-        let mut t = Tally { invariant: i.name, kind: i.kind, judged: 0, hits: 0, first: None };
-        for v in verdicts {
-            let Some(finding) = v.findings.iter().find(|f| f.invariant.name == i.name) else {
-                continue;
-            };
-            let hit = match (&finding.held, i.kind) {
-                (Judgement::Unjudged(_), _) => continue,
-                (Judgement::Yes, invariant::Kind::Sometimes) => Some(String::new()),
-                (
-                    Judgement::No { seen, .. },
-                    invariant::Kind::Always | invariant::Kind::Eventually,
-                ) => Some(seen.clone()),
-                _ => None,
-            };
-            t.judged += 1;
-            let Some(seen) = hit else { continue };
-            t.hits += 1;
-            if t.first.as_ref().is_none_or(|(seed, _)| v.seed < *seed) {
-                t.first = Some((v.seed, seen));
-            }
+    INVARIANTS.iter().map(|invariant| tally_of(invariant, verdicts)).collect()
+}
+
+fn tally_of(&Invariant { name, kind, .. }: &Invariant, verdicts: &[Verdict]) -> Tally {
+    let mut tally = Tally { invariant: name, kind, judged: 0, hits: 0, first: None };
+    let is_rare_event = kind == invariant::Kind::Sometimes;
+    for Verdict { seed, findings } in verdicts {
+        let Some(finding) = findings.iter().find(|f| f.invariant.name == name) else { continue };
+        tally.judged += u64::from(!matches!(finding.held, Judgement::Unjudged(_)));
+        let seen = match &finding.held {
+            Judgement::Yes if is_rare_event => String::new(),
+            Judgement::No { seen, .. } if !is_rare_event => seen.clone(),
+            _ => continue,
+        };
+        tally.hits += 1;
+        if tally.first.as_ref().is_none_or(|(first, _)| seed < first) {
+            tally.first = Some((*seed, seen));
         }
-        t
-    };
-    INVARIANTS.iter().map(count).collect()
+    }
+    tally
 }
 
 /// Returns the smallest seed that violates all invariants in `wanted`. If `wanted` is empty,

@@ -6,15 +6,15 @@
 //! but can still learn of it second-hand. The steps that slow the links are triggered by the event,
 //! so they stay aligned with it when other steps or the seed change.
 
-use std::sync::Arc;
+use std::{ops::Range, sync::Arc};
 
-use crate::base::Dur;
+use crate::base::{Dur, SimTime};
 use crate::check::happening::{Pattern, happening};
 use crate::scenario::Scenario;
-use crate::trace::{Event, HostId, Level};
+use crate::trace::{Event, Level};
 use crate::world::plan::Action;
 use crate::world::steps::{DraftStep, StepKind, encode};
-use crate::world::{World, trigger::Trigger};
+use crate::world::{NO_HOST, World, trigger::Trigger};
 
 /// The events whose propagation order is varied.
 const EVENTS: [&str; 3] = ["promoted", "move-taken", "epoch-taken"];
@@ -51,7 +51,7 @@ fn announcements(scenario: &Scenario, finished: &World) -> Vec<Announcement> {
     let mut last = None;
     // Replay the run to find each node's role at the time of each event.
     let mut w = World::new(scenario.plan.clone(), scenario.seed, Level::Headline);
-    for e in events.iter().filter(|e| e.at >= formed && e.host != HostId(u32::MAX)) {
+    for e in events.iter().filter(|e| e.at >= formed && e.host != NO_HOST) {
         let node = finished.names.host_name(e.host);
         let mut kinds = EVENTS
             .into_iter()
@@ -62,42 +62,44 @@ fn announcements(scenario: &Scenario, finished: &World) -> Vec<Announcement> {
             continue;
         }
         w.run_until(e.at);
-        let at = e.at.since(formed);
-        let before = events
-            .iter()
-            .rfind(|old| (formed..e.at).contains(&old.at) && event.matches(finished, old));
-        let steps = scenario.plan.steps.iter().map(|step| step.at).filter(|step| *step <= at);
-        let from = steps
-            .chain(before.map(|old| Dur(old.at.since(formed).0 + 1)))
-            .max()
-            .unwrap_or_default();
         let Some(bus) = w.bus(e.host) else { continue };
         let gap = Dur::ms(bus.conf.cluster_node_timeout / 10);
         let listeners = listeners(&w, e, &event);
         if listeners.len() > 1 {
+            let from = start_of_wait(scenario, finished, &event, formed..e.at);
             all.push(Announcement { event, from, listeners, gap });
         }
     }
     all
 }
 
+/// Returns the time of the last step in a period that begins at time zero or, if that is later, the
+/// moment after its last matching event.
+fn start_of_wait(
+    scenario: &Scenario,
+    finished: &World,
+    event: &Pattern,
+    period: Range<SimTime>,
+) -> Dur {
+    let mut events = finished.trace.events.iter();
+    let previous = events.rfind(|e| period.contains(&e.at) && event.matches(finished, e));
+    let after_previous = previous.map(|e| e.at.since(period.start) + Dur::us(1));
+    let steps = scenario.plan.steps.iter().map(|step| step.at);
+    let last_step = steps.filter(|&at| at <= period.end.since(period.start)).max();
+    last_step.max(after_previous).unwrap_or_default()
+}
+
 /// Returns the running nodes most affected by an event: first those in the shards involved, then
 /// other masters, then other replicas.
 fn listeners(w: &World, e: &Event, event: &Pattern) -> Vec<String> {
     let involved = [Some(e.host), event.subject(w, e).flatten()];
-    let others = w.node_hosts().filter(|&host| host != e.host && w.hosts[host].is_active());
-    let rank = |host| {
-        let bus = w.bus(host)?;
+    let mut others = Vec::from_iter(w.node_hosts().filter_map(|host| Some((host, w.bus(host)?))));
+    others.retain(|&(host, _)| host != e.host && w.hosts[host].is_active());
+    others.sort_by_key(|(_, bus)| {
         let master = w.names.owner(bus.row(bus.my_master_or_me()).id);
-        Some((!involved.contains(&master), !bus.me().may_vote(), host))
-    };
-    let mut ranked: Vec<(bool, bool, HostId)> = others.filter_map(rank).collect();
-    ranked.sort_unstable();
-    ranked
-        .into_iter()
-        .take(MAX_LISTENERS)
-        .map(|(.., host)| w.names.host_name(host).into())
-        .collect()
+        (!involved.contains(&master), !bus.me().may_vote())
+    });
+    others.iter().take(MAX_LISTENERS).map(|&(host, _)| w.names.host_name(host).into()).collect()
 }
 
 /// Returns the permutation of `items` with the zero-based index `number`, in lexicographic order of
@@ -148,13 +150,22 @@ mod tests {
 
     use super::*;
     use crate::hunt::run;
-    use crate::trace::Fact;
+    use crate::trace::{Fact, HostId};
 
     #[test]
     fn the_nodes_hear_of_a_promotion_in_every_order() {
-        let text = "title = \"t\"\nend = \"5s\"\n[cluster]\nform = \"nodes.conf\"\nmasters = \
-                    3\nreplicas-per-master = 1\nconfig = { cluster-node-timeout = 1000 \
-                    }\n[[step]]\nat = \"1s\"\ndo.kill = [\"n1\", \"n6\"]\n";
+        let text = r#"
+            title = "t"
+            end = "5s"
+            [cluster]
+            form = "nodes.conf"
+            masters = 3
+            replicas-per-master = 1
+            config = { cluster-node-timeout = 1000 }
+            [[step]]
+            at = "1s"
+            do.kill = ["n1", "n6"]
+        "#;
         let s = crate::scenario::parse("t", text, Path::new("")).unwrap_or_else(|e| panic!("{e}"));
         let heard = |s: Scenario| -> Vec<HostId> {
             let events = run(&s).world.trace.events;

@@ -3,7 +3,7 @@
 
 use std::sync::Arc;
 
-use super::report::Defect;
+use super::defect::Defect;
 use super::run;
 use crate::base::Error;
 use crate::lab::parallel::par_filter_map;
@@ -15,12 +15,36 @@ const ROUND: u64 = 10;
 /// No further round begins once the defect has shown, or after this many seeds.
 const MAX_SEEDS: u64 = 40;
 
-pub(crate) struct RealReplay {
-    pub program: Arc<Executable>,
-    pub tried: u64,
-    pub shown: usize,
-    /// The scenario on the program with a seed that shows the defect, or why there is none.
-    pub example: Result<Scenario, Option<Error>>,
+pub(super) struct RealReplay {
+    program: Arc<Executable>,
+    result: ReplayResult,
+}
+
+enum ReplayResult {
+    /// `example` is the scenario on the program, with one of the seeds that show the defect.
+    Confirmed {
+        example: Box<Scenario>,
+        shown: usize,
+        tried: u64,
+    },
+    NotConfirmed,
+    NotTried(Error),
+}
+
+fn try_seeds(defect: &Defect, real: Scenario) -> ReplayResult {
+    for first in (0..MAX_SEEDS).step_by(ROUND as usize) {
+        let shown = par_filter_map(ROUND as usize, |i| {
+            let seed = real.seed.wrapping_add(first + i as u64);
+            let outcome = run(&Scenario { seed, ..real.clone() });
+            defect.lost_writes_in(&outcome).map(|_| (seed, outcome.ok()))
+        });
+        let best = shown.iter().find(|(_, meets_expectations)| *meets_expectations);
+        if let Some(&(seed, _)) = best.or(shown.first()) {
+            let example = Box::new(Scenario { seed, ..real });
+            return ReplayResult::Confirmed { example, shown: shown.len(), tried: first + ROUND };
+        }
+    }
+    ReplayResult::NotConfirmed
 }
 
 impl RealReplay {
@@ -29,42 +53,37 @@ impl RealReplay {
         scenario: &Scenario,
         program: &Arc<Executable>,
     ) -> RealReplay {
-        let mut replay =
-            RealReplay { program: program.clone(), tried: 0, shown: 0, example: Err(None) };
         let mut real = scenario.clone();
-        if let Err(why) = real.install(program) {
-            return RealReplay { example: Err(Some(why)), ..replay };
+        let result = match real.install(program) {
+            Ok(()) => try_seeds(defect, real),
+            Err(why) => ReplayResult::NotTried(why),
+        };
+        RealReplay { program: program.clone(), result }
+    }
+
+    pub(super) fn example(&self) -> Option<&Scenario> {
+        match &self.result {
+            ReplayResult::Confirmed { example, .. } => Some(example),
+            ReplayResult::NotConfirmed | ReplayResult::NotTried(_) => None,
         }
-        while replay.shown == 0 && replay.tried < MAX_SEEDS {
-            let shown = par_filter_map(ROUND as usize, |i| {
-                let seed = scenario.seed.wrapping_add(replay.tried + i as u64);
-                let outcome = run(&Scenario { seed, ..real.clone() });
-                defect.lost_writes_in(&outcome).map(|_| (!outcome.ok(), i, seed))
-            });
-            replay.tried += ROUND;
-            replay.shown = shown.len();
-            // If possible, one that also meets the scenario's expectations.
-            if let Some((.., seed)) = shown.into_iter().min() {
-                replay.example = Ok(Scenario { seed, ..real.clone() });
-            }
-        }
-        replay
     }
 
     /// Says what came of it, with the command that repeats it.
     pub(super) fn markdown(&self) -> String {
-        let RealReplay { program, tried, shown, .. } = self;
+        let RealReplay { program, result } = self;
         let title = program.title();
-        match &self.example {
-            Ok(example) => format!(
+        match result {
+            ReplayResult::Confirmed { example, shown, tried } => format!(
                 "**Confirmed on {title}**, unmodified and in virtual time: {shown} of {tried} seeds \
                  show it. This command repeats it every time, and keeps the servers' logs:\n\n    \
                  slotscope run scenario.toml --server {}-server --seed {} --log logs\n",
                 program.release.server(),
                 example.seed
             ),
-            Err(None) => format!("**Not confirmed on {title}:** none of {tried} seeds shows it.\n"),
-            Err(Some(why)) => {
+            ReplayResult::NotConfirmed => {
+                format!("**Not confirmed on {title}:** none of {MAX_SEEDS} seeds shows it.\n")
+            }
+            ReplayResult::NotTried(why) => {
                 format!("**Not tried on {title}:** {}.\n", why.statement())
             }
         }

@@ -2,235 +2,29 @@
 //! versions, the rule that causes it, and a timeline of server log lines.
 
 use std::fmt::Write as _;
-use std::{collections::BTreeSet, ops::Range, path::Path, sync::Arc};
+use std::{path::Path, sync::Arc};
 
-use super::{catch_panic, replay::RealReplay, run, run_checked, signatures, timeline::timeline};
+use super::defect::{Defect, FRESH_HITS, Frequency, Reproduction, RuleSearch, same_rules};
+use super::{replay::RealReplay, run, run_checked, timeline::timeline};
 use crate::base::{Dur, Lang};
-use crate::check::{
-    CheckedRun, Expect, Invariant, InvariantResult, Outcome, Role, Violation, ledger,
-    ledger::longest_gaps, role_of,
-};
+use crate::check::{CheckedRun, Invariant, InvariantResult, Role, Violation, ledger, role_of};
 use crate::files::{self, printable};
-use crate::lab::parallel::{par_filter_map, par_map};
 use crate::lab::steps::step_in_words;
 use crate::real_server::Executable;
-use crate::redis::rules::{Rule, Rules, Version, all};
+use crate::redis::rules::Version;
 use crate::scenario::Scenario;
 use crate::trace::Level;
 use crate::world::World;
 use crate::world::plan::{Action, Plan};
 use crate::world::trigger::Trigger;
 
-/// The largest number of runs per version.
-pub(crate) const RUNS: u64 = 20;
-/// The number of runs that are enough for a version if they all show the defect, or none does
-/// although nearly all do in the scenario's own version.
-const FIRST_RUNS: u64 = 4;
-/// Minimum number of runs that must reproduce a defect before the report looks for its cause.
-const MIN_HITS: usize = 3;
-/// Number of runs with fresh seeds that must reproduce a defect before a rule counts as its cause.
-/// A rule that only halves the frequency passes this test less than once in 400 times.
-const FRESH_HITS: usize = 15;
-/// Maximum number of fresh seeds to try.
-const MAX_FRESH_SEEDS: u64 = 400;
+pub(crate) use super::defect::{ClientImpact, RUNS, make_reproducible};
 
 /// Removes the temporary files that a killed process left in the folder of a report.
 pub(crate) fn remove_leftovers(folder: &Path) {
     for name in ["scenario.toml", "reproduce.sh", "report.md"] {
         files::remove_leftovers(&folder.join(name));
     }
-}
-
-/// The impact of a run on its clients.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(crate) struct ClientImpact {
-    /// Number of acknowledged writes that were lost.
-    pub lost: u64,
-    /// Longest period during which a shard accepted no writes.
-    pub gap: Dur,
-}
-
-impl ClientImpact {
-    pub(crate) fn of(outcome: &Outcome) -> ClientImpact {
-        let gap = longest_gaps(&outcome.world).filter_map(|(_, gap)| gap).max().unwrap_or_default();
-        ClientImpact { lost: ledger(&outcome.world, &outcome.book, None).lost, gap }
-    }
-
-    /// Returns the minimum cost at which another run counts as reproducing the defect. If the
-    /// scenario has expectations about writes, the cost is part of the defect, and the minimum is
-    /// half the cost of the scenario's own run. Otherwise, it is zero.
-    pub(crate) fn minimum(scenario: &Scenario, outcome: &Outcome) -> ClientImpact {
-        if !scenario.script.expectations.iter().any(|e| matches!(e.expect, Expect::Writes(_))) {
-            return ClientImpact::default();
-        }
-        let ClientImpact { lost, gap } = ClientImpact::of(outcome);
-        ClientImpact { lost: lost.div_ceil(2), gap: Dur(gap.0 / 2) }
-    }
-}
-
-/// A small scenario that reproduces a defect.
-pub(super) struct Defect<'a> {
-    scenario: &'a Scenario,
-    invariants: &'a [&'static Invariant],
-    violations: Vec<String>,
-    min_cost: ClientImpact,
-}
-
-impl<'a> Defect<'a> {
-    fn new(
-        scenario: &'a Scenario,
-        invariants: &'a [&'static Invariant],
-        outcome: &Outcome,
-    ) -> Defect<'a> {
-        let violations = signatures(&outcome.findings, invariants);
-        Defect {
-            scenario,
-            invariants,
-            violations,
-            min_cost: ClientImpact::minimum(scenario, outcome),
-        }
-    }
-
-    /// Runs the scenario with a different seed and modified rules. Returns the number of lost
-    /// writes, or `None` if the defect does not occur.
-    fn lost_writes(&self, seed: u64, change: &dyn Fn(&mut Rules)) -> Option<u64> {
-        let mut scenario = self.scenario.clone();
-        scenario.seed = seed;
-        let plan = Arc::make_mut(&mut scenario.plan);
-        for n in &mut plan.nodes {
-            change(Arc::make_mut(&mut n.rules));
-        }
-        self.lost_writes_in(&catch_panic(|| run(&scenario))?)
-    }
-
-    /// Returns the number of lost writes, if a run shows the defect.
-    pub(super) fn lost_writes_in(&self, outcome: &Outcome) -> Option<u64> {
-        if signatures(&outcome.findings, self.invariants) != self.violations {
-            return None;
-        }
-        let cost = ClientImpact::of(outcome);
-        (cost.lost >= self.min_cost.lost && cost.gap >= self.min_cost.gap).then_some(cost.lost)
-    }
-
-    /// Runs the scenario with these distances from its seed. Returns the seeds that reproduce the
-    /// defect, each with its number of lost writes.
-    fn reproducing_seeds(
-        &self,
-        runs: Range<u64>,
-        change: &(dyn Fn(&mut Rules) + Sync),
-    ) -> Vec<(u64, u64)> {
-        par_filter_map(runs.clone().count(), |i| {
-            let seed = self.scenario.seed.wrapping_add(runs.start + i as u64);
-            Some((seed, self.lost_writes(seed, change)?))
-        })
-    }
-
-    /// Returns the seeds after the first `runs` that are needed to reproduce the defect
-    /// [`FRESH_HITS`] times, or `None` if it is too rare for that.
-    fn fresh_seeds(&self, runs: u64) -> Option<Vec<u64>> {
-        let mut seeds = Vec::new();
-        let mut hits = 0;
-        for start in (0..MAX_FRESH_SEEDS).step_by(RUNS as usize) {
-            let seed = |i: usize| self.scenario.seed.wrapping_add(runs + start + i as u64);
-            let shown = par_map(RUNS as usize, |i| self.lost_writes(seed(i), &|_| ()).is_some());
-            for (i, is_shown) in shown.into_iter().enumerate() {
-                seeds.push(seed(i));
-                hits += usize::from(is_shown);
-                if hits == FRESH_HITS {
-                    return Some(seeds);
-                }
-            }
-        }
-        None
-    }
-
-    /// Returns how often another version shows the defect. `usual` is that of the scenario's own.
-    fn frequency_in(&self, version: Version, usual: Frequency) -> Frequency {
-        let in_version = |rules: &mut Rules| *rules = rules.in_version(version);
-        let first_runs = FIRST_RUNS.min(usual.runs);
-        let shown = self.reproducing_seeds(0..first_runs, &in_version).len() as u64;
-        if shown == first_runs || shown == 0 && usual.is_nearly_always() {
-            return Frequency { shown, runs: first_runs };
-        }
-        let later = self.reproducing_seeds(first_runs..usual.runs, &in_version).len() as u64;
-        Frequency { shown: shown + later, runs: usual.runs }
-    }
-
-    /// Returns the values of rules that only versions without the defect have.
-    fn possible_changes(&self, table: &[(Version, Frequency)]) -> Vec<Change> {
-        let Some(node) = self.scenario.plan.nodes.first() else { return Vec::new() };
-        let table = Vec::from_iter(table.iter().map(|&(v, seen)| (Rules::of(v), seen.shown > 0)));
-        let mut changes = Vec::new();
-        for rule in all() {
-            let mut values = BTreeSet::from_iter(table.iter().map(|(rules, _)| rules.value(rule)));
-            values.remove(&node.rules.value(rule));
-            let is_overridden = node.rules.overrides().iter().any(|(key, _)| *key == rule.key);
-            for (rules, _) in table.iter().filter(|(_, has_defect)| *has_defect && !is_overridden) {
-                values.remove(&rules.value(rule));
-            }
-            changes.extend(values.into_iter().map(|value| (rule, value)));
-        }
-        changes
-    }
-
-    /// Returns the changes with which none of these seeds reproduces the defect.
-    fn preventing_changes(&self, changes: &[Change], seeds: &[u64]) -> Vec<Change> {
-        par_filter_map(changes.len(), |i| {
-            let (rule, value) = &changes[i];
-            let set = |rules: &mut Rules| {
-                rules.set(rule.key, value).unwrap_or_else(|e| unreachable!("{e}"))
-            };
-            let prevents = seeds.iter().all(|&seed| self.lost_writes(seed, &set).is_none());
-            prevents.then(|| changes[i].clone())
-        })
-    }
-
-    /// Finds out which of the `changes` prevent the defect. `shown` lists those of the first `runs`
-    /// seeds that reproduce it. A change that merely shifts the timing can make the defect vanish
-    /// from these few seeds by chance, so it must also prevent the defect with fresh seeds.
-    fn cause(&self, changes: &[Change], shown: &[u64], runs: u64) -> RuleSearch {
-        if shown.len() < MIN_HITS {
-            return RuleSearch::TooRare;
-        }
-        let suspects = self.preventing_changes(changes, shown);
-        if suspects.is_empty() {
-            return RuleSearch::NoRule;
-        }
-        let Some(fresh) = self.fresh_seeds(runs) else { return RuleSearch::TooRare };
-        let changes = self.preventing_changes(&suspects, &fresh);
-        if changes.is_empty() {
-            return RuleSearch::NoRule;
-        }
-        RuleSearch::Rules { changes, fresh_seeds: fresh.len() }
-    }
-}
-
-/// In how many runs a defect shows.
-#[derive(Clone, Copy)]
-struct Frequency {
-    shown: u64,
-    runs: u64,
-}
-
-impl Frequency {
-    fn is_nearly_always(self) -> bool {
-        5 * self.shown >= 4 * self.runs
-    }
-}
-
-/// A rule and another value for it.
-type Change = (&'static Rule, String);
-
-/// The result of looking for the rules behind a defect.
-enum RuleSearch {
-    /// Too few runs reproduce the defect to tell a cause from chance.
-    TooRare,
-    NoRule,
-    /// Each of these changes prevents the defect, also with this number of fresh seeds.
-    Rules {
-        changes: Vec<Change>,
-        fresh_seeds: usize,
-    },
 }
 
 impl RuleSearch {
@@ -242,6 +36,9 @@ impl RuleSearch {
                         rule behind it."
                     .into();
             }
+            RuleSearch::NotInModel => {
+                return "The model does not show this defect, so it cannot name a rule.".into();
+            }
             RuleSearch::NoRule => {
                 return "No single rule of another version prevents the defect.".into();
             }
@@ -252,9 +49,9 @@ impl RuleSearch {
             "With {fresh_seeds} fresh seeds, this scenario shows the defect {FRESH_HITS} times, \
              and never after one of these changes:\n"
         );
-        for group in changes.chunk_by(|(a, _), (b, _)| a.key == b.key) {
-            let rule = group[0].0;
-            let values: Vec<&str> = group.iter().map(|(_, value)| value.as_str()).collect();
+        for group in changes.chunk_by(|a, b| a.rule.key == b.rule.key) {
+            let rule = group[0].rule;
+            let values: Vec<&str> = group.iter().map(|change| change.value.as_str()).collect();
             let _ = write!(
                 out,
                 "\n- `{}` from `{}`, as in {}, to `{}`. {} Source: {}.",
@@ -268,52 +65,6 @@ impl RuleSearch {
         }
         out
     }
-}
-
-/// Widens the gaps between steps if that makes more seeds reproduce the defect, so that real
-/// servers are more likely to reproduce it too. The returned scenario uses the seed that loses the
-/// most writes.
-pub(crate) fn make_reproducible(
-    original: &Scenario,
-    invariants: &[&'static Invariant],
-    runs: u64,
-) -> Scenario {
-    // It would take minutes, and a seed repeats a real run anyway.
-    if original.plan.real_program().is_some() {
-        return original.clone();
-    }
-    let outcome = run(original);
-    let seeds = |scenario: &Scenario, runs: Range<u64>| {
-        Defect::new(scenario, invariants, &outcome).reproducing_seeds(runs, &|_| ())
-    };
-    let first_runs = FIRST_RUNS.min(runs);
-    let mut best = original.clone();
-    let mut shown = seeds(original, 0..runs);
-    for k in 0..original.plan.steps.len() {
-        for pause in [500, 2000].map(Dur::ms) {
-            if (Frequency { shown: shown.len() as u64, runs }).is_nearly_always() {
-                break;
-            }
-            let mut slower = best.clone();
-            for step in &mut Arc::make_mut(&mut slower.plan).steps[k..] {
-                step.at += pause;
-            }
-            slower.script.end += pause;
-            let mut now = seeds(&slower, 0..first_runs);
-            // Most pauses do not help, and their first runs say so.
-            if now.len() as u64 * runs <= shown.len() as u64 * first_runs {
-                continue;
-            }
-            now.extend(seeds(&slower, first_runs..runs));
-            if now.len() > shown.len() {
-                best = slower;
-                shown = now;
-            }
-        }
-    }
-    let worst = shown.into_iter().rev().max_by_key(|&(_, lost)| lost);
-    best.seed = worst.map_or(original.seed, |(seed, _)| seed);
-    best
 }
 
 /// A bug report in Markdown.
@@ -335,47 +86,47 @@ pub(crate) fn markdown(
     let scenario = &found.on_the_model();
     let defect = Defect::new(scenario, invariants, &run(found));
     let replays = Vec::from_iter(programs.iter().map(|p| RealReplay::of(&defect, scenario, p)));
-    let real = replays.iter().find_map(|replay| replay.example.as_ref().ok());
+    let real = replays.iter().find_map(RealReplay::example);
     let example = real.unwrap_or(found);
-    let own = scenario.plan.nodes.first().map_or_else(Version::default, |n| n.rules.version);
-    let usual = defect.reproducing_seeds(0..runs, &|_| ());
+    let usual = defect.reproducing_seeds(0..runs, &same_rules);
     let summary = summary(&defect, example, &replays, &usual, runs);
-    let mut out = String::new();
-    let mut line = |text: String| out += &format!("{text}\n");
-
-    line("\n## Versions\n\n| version | simulated runs with the defect |\n| --- | --- |".into());
-    let mut versions = Version::ALL.to_vec();
-    if !versions.contains(&own) {
-        versions.push(own);
-    }
-    let in_own = Frequency { shown: usual.len() as u64, runs };
-    let mut table = Vec::new();
-    for version in versions {
-        let seen = if version == own { in_own } else { defect.frequency_in(version, in_own) };
-        line(format!("| {version} | {} of {} |", seen.shown, seen.runs));
-        table.push((version, seen));
-    }
-
-    line("\n## Cause\n".into());
-    let shown: Vec<u64> = usual.iter().map(|&(seed, _)| seed).collect();
-    if shown.is_empty() && real.is_some() {
-        line("The model does not show this defect, so it cannot name a rule.".into());
+    let frequencies = defect.frequencies(Frequency { shown: usual.len() as u64, runs });
+    let shown = Vec::from_iter(usual.iter().map(|run| run.seed));
+    let cause = if shown.is_empty() && real.is_some() {
+        RuleSearch::NotInModel
     } else {
-        line(defect.cause(&defect.possible_changes(&table), &shown, runs).markdown(scenario));
+        defect.cause(&defect.possible_changes(&frequencies), &shown, runs)
+    };
+    let details = format!(
+        "\n## Versions\n\n{}\n## Cause\n\n{}\n\n## Timeline\n\n{}\n\n{}\n\n{}\n",
+        version_table(&frequencies),
+        cause.markdown(scenario),
+        node_table(scenario),
+        timeline_legend(&example.plan),
+        timeline(example).trim_end()
+    );
+    BugReport { summary, details, is_confirmed: real.is_some() }
+}
+
+fn version_table(frequencies: &[(Version, Frequency)]) -> String {
+    let mut out = String::from("| version | simulated runs with the defect |\n| --- | --- |\n");
+    for (version, Frequency { shown, runs }) in frequencies {
+        let _ = writeln!(out, "| {version} | {shown} of {runs} |");
     }
-    line(format!("\n## Timeline\n\n{}\n", node_table(scenario)));
-    let ids = if scenario.plan.nodes.iter().any(|n| n.conf.cluster_enabled) {
+    out
+}
+
+fn timeline_legend(plan: &Plan) -> String {
+    let ids = if plan.nodes.iter().any(|n| n.conf.cluster_enabled) {
         " `<n1>` is the id of n1."
     } else {
         ""
     };
-    let logs = match example.plan.real_program() {
+    let logs = match plan.real_program() {
         Some(program) => format!("the lines that {} has logged", program.title()),
         None => "the lines of their simulated logs".into(),
     };
-    line(format!("Seconds, nodes, and {logs}. `==>` marks steps and violations.{ids}"));
-    line(format!("\n{}", timeline(example).trim_end()));
-    BugReport { summary, details: out, is_confirmed: real.is_some() }
+    format!("Seconds, nodes, and {logs}. `==>` marks steps and violations.{ids}")
 }
 
 /// Returns how a run violates these invariants.
@@ -393,7 +144,7 @@ fn summary(
     defect: &Defect,
     example: &Scenario,
     replays: &[RealReplay],
-    shown: &[(u64, u64)],
+    shown: &[Reproduction],
     runs: u64,
 ) -> String {
     let Defect { scenario, invariants, .. } = defect;
@@ -432,6 +183,12 @@ fn summary(
             gap.rounded()
         )
     };
+    out + &evidence(replays, shown, runs)
+}
+
+/// Says how often real programs and the model show the defect.
+fn evidence(replays: &[RealReplay], shown: &[Reproduction], runs: u64) -> String {
+    let mut out = String::new();
     for replay in replays {
         let _ = writeln!(out, "{}", replay.markdown());
     }
@@ -440,7 +197,7 @@ fn summary(
                 model. `--verify PATH` repeats it on a real program.\n\n";
     }
     let _ = write!(out, "In the model, {} of {runs} seeds show it", shown.len());
-    match shown.iter().map(|&(_, lost)| lost).max().unwrap_or(0) {
+    match shown.iter().map(|run| run.lost_writes).max().unwrap_or(0) {
         0 => out + ".\n",
         most => format!("{out}, and the worst one loses {most} of its writes.\n"),
     }
@@ -539,7 +296,8 @@ pub(crate) fn escape_markdown(text: &str) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::hunt::wanted;
+    use crate::hunt::{defect::RuleChange, wanted};
+    use crate::redis::rules::{Rules, all};
     use crate::scenario::load;
 
     #[test]
@@ -566,19 +324,20 @@ mod tests {
         let s = load("scenarios/regressions/replaced-master-returns.toml".as_ref())
             .expect("a scenario");
         let mut defect = Defect::new(&s, &s.script.breaks, &run(&s));
-        let lost = defect.lost_writes(s.seed, &|_| ()).expect("the defect");
+        let lost = defect.lost_writes(s.seed, &same_rules).expect("the defect");
         assert!(lost > 1 && defect.min_cost.lost == lost.div_ceil(2));
         defect.min_cost.lost = lost + 1;
-        assert_eq!(defect.lost_writes(s.seed, &|_| ()), None);
+        assert_eq!(defect.lost_writes(s.seed, &same_rules), None);
     }
 
     /// Returns the seeds among the first `runs` that reproduce the defect.
     fn shown(defect: &Defect, runs: u64) -> Vec<u64> {
-        defect.reproducing_seeds(0..runs, &|_| ()).into_iter().map(|(seed, _)| seed).collect()
+        defect.reproducing_seeds(0..runs, &same_rules).into_iter().map(|run| run.seed).collect()
     }
 
-    fn change(key: &str, value: &str) -> [Change; 1] {
-        [(all().find(|rule| rule.key == key).expect("a rule"), value.into())]
+    fn change(key: &str, value: &str) -> [RuleChange; 1] {
+        let rule = all().find(|rule| rule.key == key).expect("a rule");
+        [RuleChange { rule, value: value.into() }]
     }
 
     #[test]
@@ -621,7 +380,7 @@ mod tests {
         let defect = Defect::new(&s, &invariants, &run(&s));
         let without =
             |rules: &mut Rules| rules.set("election.none-for-best", "no").expect("a rule");
-        assert!(defect.lost_writes(s.seed, &|_| ()).is_some_and(|lost| lost > 0));
+        assert!(defect.lost_writes(s.seed, &same_rules).is_some_and(|lost| lost > 0));
         assert_eq!(defect.lost_writes(s.seed, &without), None);
         assert_eq!(
             format_sources("valkey 1018, 2226, redis 14504 (8.6): setSlot, update"),

@@ -206,6 +206,17 @@ pub(crate) struct Way {
     pub damage: Damage,
 }
 
+impl Way {
+    fn signature(&self, invariant: &str) -> String {
+        let (_, violation) = &self.first;
+        signature(invariant, &violation.stored())
+    }
+
+    fn is_better_example_than(&self, other: &Way) -> bool {
+        (self.is_stray, self.cause.is_some()) < (other.is_stray, other.cause.is_some())
+    }
+}
+
 /// A way of violating an invariant that does not follow from another.
 #[derive(Clone, Debug)]
 pub(crate) struct RootCause {
@@ -229,17 +240,16 @@ impl SavedTally {
     }
 
     /// Adds a way that has a single seed.
-    fn add_hit(&mut self, hit: Way) {
+    fn add_hit(&mut self, invariant: &str, hit: Way) {
         self.ways = self.all_ways();
         self.hits += 1;
         self.first.get_or_insert_with(|| hit.first.clone());
-        let key = signature("", &hit.first.1.stored());
-        let is_same = |way: &&mut Way| signature("", &way.first.1.stored()) == key;
+        let key = hit.signature(invariant);
+        let is_same = |way: &&mut Way| way.signature(invariant) == key;
         let Some(way) = self.ways.iter_mut().find(is_same) else { return self.ways.push(hit) };
         let seeds = way.seeds + 1;
         let damage = way.damage.max(hit.damage);
-        let is_first_as_cause = way.cause.is_some() && hit.cause.is_none();
-        if way.is_stray && !hit.is_stray || way.is_stray == hit.is_stray && is_first_as_cause {
+        if hit.is_better_example_than(way) {
             *way = hit;
         }
         way.seeds = seeds;
@@ -282,13 +292,14 @@ impl SearchResults {
             let count = self.counts.entry(invariant.clone()).or_default();
             count.judged += 1;
             if let Some(violation) = hit {
-                count.add_hit(Way {
+                let way = Way {
                     seeds: 1,
                     first: (seed, violation.clone()),
                     is_stray: checked.is_stray,
                     cause: checked.cause_of(invariant, violation),
                     damage: checked.damage,
-                });
+                };
+                count.add_hit(invariant, way);
             }
         }
     }
@@ -301,7 +312,7 @@ impl SearchResults {
 
     /// Returns the recorded defect whose report shows this way of violating an invariant.
     pub(crate) fn defect_of_way(&self, invariant: &str, way: &Way) -> Option<&ReportedDefect> {
-        let violation = signature(invariant, &way.first.1.stored());
+        let violation = way.signature(invariant);
         self.defects.iter().find(|defect| defect.shows(&violation, way.is_stray))
     }
 
@@ -326,10 +337,9 @@ impl SearchResults {
     /// Returns each way in which an invariant was violated.
     pub(crate) fn violations(&self) -> Vec<(&'static str, Way)> {
         let mut all = Vec::new();
-        for tally in tally(&[]).into_iter().filter(|tally| tally.kind != Kind::Sometimes) {
-            let ways =
-                self.counts.get(tally.invariant).map(SavedTally::all_ways).unwrap_or_default();
-            all.extend(ways.into_iter().map(|way| (tally.invariant, way)));
+        for invariant in INVARIANTS.iter().filter(|invariant| invariant.kind != Kind::Sometimes) {
+            let Some(count) = self.counts.get(invariant.name) else { continue };
+            all.extend(count.all_ways().into_iter().map(|way| (invariant.name, way)));
         }
         all
     }
@@ -345,7 +355,7 @@ impl SearchResults {
         }
         for follower in followers {
             let is_its_cause = |cause: &&mut RootCause| {
-                Some(signature(cause.invariant, &cause.way.first.1.stored())) == follower.way.cause
+                Some(cause.way.signature(cause.invariant)) == follower.way.cause
             };
             match causes.iter_mut().find(is_its_cause) {
                 Some(cause) => _ = cause.consequences.insert(follower.invariant),

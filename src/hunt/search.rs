@@ -72,9 +72,9 @@ pub(crate) struct Search {
     results: SearchResults,
     /// Finished seeds that are not in `results` yet.
     pending: BTreeMap<u64, SeedRow>,
-    /// The first hit of a search that has no folder for reports, and whether it needs a stray
-    /// command. One that does not takes precedence.
-    first_hit: Option<(Hit, bool)>,
+    /// The first hit of a search that has no folder for reports, with its seed. One that needs no
+    /// stray command takes precedence.
+    first_hit: Option<(u64, SeedFindings)>,
 }
 
 impl Search {
@@ -180,7 +180,8 @@ impl Search {
     /// them that has no report.
     pub(crate) fn summary(&self) -> (SearchResults, Option<Hit>) {
         let mut results = self.results.clone();
-        let mut unreported = self.first_hit.clone().map(|(hit, _)| hit);
+        let mut unreported =
+            self.first_hit.as_ref().map(|(seed, hit)| (*seed, invariants(&hit.to_report)));
         // These seeds are left over if the search was stopped before a report was complete.
         while let Some(row) = self.next_row(&results) {
             if unreported.is_none()
@@ -287,8 +288,8 @@ impl Search {
         stop: &AtomicBool,
     ) -> Result<ReportStatus, Error> {
         let Some(dir) = self.store.as_ref().map(|store| store.dir.clone()) else {
-            if self.first_hit.as_ref().is_none_or(|&(_, is_stray)| is_stray && !hit.is_stray) {
-                self.first_hit = Some(((seed, invariants(&hit.to_report)), hit.is_stray));
+            if self.first_hit.as_ref().is_none_or(|(_, first)| first.is_stray && !hit.is_stray) {
+                self.first_hit = Some((seed, hit.clone()));
             }
             return Ok(ReportStatus::NotNeeded);
         };
@@ -399,7 +400,13 @@ mod tests {
 
     #[test]
     fn a_saved_run_names_the_model() {
-        let text = "title = \"t\"\nend = \"1s\"\n[cluster]\nmasters = 3\nform = \"nodes.conf\"\n";
+        let text = r#"
+            title = "t"
+            end = "1s"
+            [cluster]
+            masters = 3
+            form = "nodes.conf"
+        "#;
         let base = scenario::parse("t", text, Path::new("")).expect("a scenario");
         assert_eq!(prepare_for_saving(base, &[]).model, Some(MODEL));
     }

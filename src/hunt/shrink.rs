@@ -6,21 +6,25 @@
 //! Zeller, Hildebrandt: Simplifying and isolating failure-inducing input, IEEE TSE 28 (2002),
 //! section 3.
 
+mod topology;
+
 use std::{ops::Range, sync::Arc};
 
+use super::{catch_panic, run, signatures};
 use crate::base::Dur;
 use crate::check::Invariant;
-use crate::redis::tools::clients::ClientSpec;
 use crate::scenario::Scenario;
-use crate::world::plan::{Action, Formation, Plan, Step};
-use crate::world::trigger::Trigger;
-
-use super::{catch_panic, run, signatures};
+use crate::world::plan::{Action, Plan, Step};
+use topology::{Reduction, drop_last, drop_mentions, reduce_topology};
 
 /// Maximum number of runs to spend on shrinking a scenario.
 pub const MOST_RUNS: u64 = 3000;
 /// The limit on runs for real programs, whose runs take a hundred times as long.
 const MAX_REAL_RUNS: u64 = 60;
+
+/// The units to which times are rounded.
+const SECOND: Dur = Dur::secs(1);
+const TENTH: Dur = Dur::ms(100);
 
 struct Shrinker<'a> {
     /// Returns whether a candidate still shows what has to be preserved.
@@ -112,7 +116,7 @@ impl Shrinker<'_> {
     }
 
     /// Applies `change` to a copy of the best scenario, and keeps the copy if it still violates the
-    /// invariants.
+    /// invariants. `change` returns false if there is nothing to try.
     fn try_change(&mut self, change: impl FnOnce(&mut Scenario) -> bool) -> bool {
         let most = if self.best.plan.real_program().is_some() { MAX_REAL_RUNS } else { MOST_RUNS };
         if self.stopped || self.runs >= most {
@@ -132,14 +136,14 @@ impl Shrinker<'_> {
         breaks
     }
 
-    fn plan(scenario: &mut Scenario) -> &mut Plan {
-        Arc::make_mut(&mut scenario.plan)
+    fn try_on_plan(&mut self, change: impl FnOnce(&mut Plan) -> bool) -> bool {
+        self.try_change(|scenario| change(Arc::make_mut(&mut scenario.plan)))
     }
 
     /// Drops steps that only show a caption.
     fn remove_captions(&mut self) {
-        self.try_change(|scenario| {
-            let steps = &mut Self::plan(scenario).steps;
+        self.try_on_plan(|plan| {
+            let steps = &mut plan.steps;
             let before = steps.len();
             steps.retain(|step| !matches!(step.action, Action::Say { .. }));
             steps.len() < before
@@ -158,8 +162,8 @@ impl Shrinker<'_> {
             parts = parts.min(n);
             let size = n.div_ceil(parts);
             let has_dropped = (0..n).step_by(size).any(|from| {
-                self.try_change(|scenario| {
-                    drop_steps(&mut Self::plan(scenario).steps, from..from + size);
+                self.try_on_plan(|plan| {
+                    drop_steps(&mut plan.steps, from..from + size);
                     true
                 })
             });
@@ -177,26 +181,21 @@ impl Shrinker<'_> {
     /// show the impact.
     fn remove_clients(&mut self) {
         for k in (1..self.best.plan.clients.len()).rev() {
-            self.try_change(|scenario| {
-                let name = Self::plan(scenario).clients.remove(k).name;
-                rename_nodes(Self::plan(scenario), &|n| (n != name).then(|| n.to_string()))
+            self.try_on_plan(|plan| {
+                let name = plan.clients.remove(k).name;
+                drop_mentions(plan, &name);
+                true
             });
         }
     }
 
     fn remove_nodes(&mut self) {
-        while self.try_change(|scenario| drop_last(Self::plan(scenario), |n| n.sentinel.is_some()))
-        {
-        }
-        while self
-            .try_change(|scenario| drop_last(Self::plan(scenario), |n| !n.start.is_by_itself()))
-        {
-        }
+        while self.try_on_plan(|plan| drop_last(plan, |n| n.sentinel.is_some())) {}
+        while self.try_on_plan(|plan| drop_last(plan, |n| !n.start.is_by_itself())) {}
         loop {
             let fewer_replicas =
-                self.try_change(|scenario| reduce_topology(Self::plan(scenario), 0, 1));
-            let fewer_masters =
-                self.try_change(|scenario| reduce_topology(Self::plan(scenario), 1, 0));
+                self.try_on_plan(|plan| reduce_topology(plan, Reduction::OneReplicaPerShard));
+            let fewer_masters = self.try_on_plan(|plan| reduce_topology(plan, Reduction::OneShard));
             if !fewer_replicas && !fewer_masters {
                 return;
             }
@@ -216,8 +215,8 @@ impl Shrinker<'_> {
     fn move_earlier(&mut self, k: usize) -> bool {
         let now = self.best.plan.steps[k].at;
         let before = k.checked_sub(1).map_or(Dur::ZERO, |j| self.best.plan.steps[j].at);
-        let after = [0, 1, 2, 5, 10, 15].map(|secs| round_up(before, 1_000_000) + Dur::secs(secs));
-        let near = [100, 200, 500].map(|ms| round_up(before, 100_000) + Dur::ms(ms));
+        let after = [0, 1, 2, 5, 10, 15].map(|secs| round_up(before, SECOND) + Dur::secs(secs));
+        let near = [100, 200, 500].map(|ms| round_up(before, TENTH) + Dur::ms(ms));
         for at in after.into_iter().chain(near) {
             // Shift the later steps by the same amount.
             if (before..now).contains(&at)
@@ -232,12 +231,12 @@ impl Shrinker<'_> {
     fn round_time(&mut self, k: usize) {
         let now = self.best.plan.steps[k].at;
         let next = self.best.plan.steps.get(k + 1).map_or(Dur::MAX, |step| step.at);
-        for at in [round_up(now, 1_000_000), round_up(now, 100_000)] {
-            let set_time = |scenario: &mut Scenario| {
-                Self::plan(scenario).steps[k].at = at;
+        for at in [round_up(now, SECOND), round_up(now, TENTH)] {
+            let set_time = |plan: &mut Plan| {
+                plan.steps[k].at = at;
                 true
             };
-            if at != now && at <= next && self.try_change(set_time) {
+            if at != now && at <= next && self.try_on_plan(set_time) {
                 return;
             }
         }
@@ -246,7 +245,7 @@ impl Shrinker<'_> {
     fn shorten_run(&mut self) {
         let last = self.best.plan.steps.iter().map(|step| step.at).max().unwrap_or_default();
         for tail in [5, 10, 20, 30, 45, 60] {
-            let end = round_up(last, 1_000_000) + Dur::secs(tail);
+            let end = round_up(last, SECOND) + Dur::secs(tail);
             if end >= self.best.script.end {
                 return;
             }
@@ -261,8 +260,8 @@ impl Shrinker<'_> {
     }
 }
 
-fn round_up(time: Dur, unit_us: u64) -> Dur {
-    Dur(time.0.div_ceil(unit_us) * unit_us)
+fn round_up(time: Dur, unit: Dur) -> Dur {
+    Dur(time.0.div_ceil(unit.0) * unit.0)
 }
 
 /// The quantities to minimise, most important first.
@@ -335,136 +334,6 @@ fn shift_earlier(scenario: &mut Scenario, k: usize, by: u64) -> bool {
     }
     scenario.script.end.0 = scenario.script.end.0.saturating_sub(by);
     true
-}
-
-/// Drops the last node that satisfies the predicate `is`, along with its steps. Never drops the
-/// only remaining sentinel.
-fn drop_last(plan: &mut Plan, is: impl Fn(&crate::world::plan::NodeSpec) -> bool) -> bool {
-    let Some(k) = plan.nodes.iter().rposition(is) else { return false };
-    if plan.nodes[k].sentinel.is_some()
-        && plan.nodes.iter().filter(|n| n.sentinel.is_some()).count() == 1
-    {
-        return false;
-    }
-    let gone = plan.nodes.remove(k).name;
-    rename_nodes(plan, &|name| (name != gone).then(|| name.to_string()))
-}
-
-/// Removes `masters` masters, and `replicas` replicas per master. Renumbers the remaining nodes and
-/// updates the steps, so that a step aimed at, say, the second master's first replica still targets
-/// that replica.
-fn reduce_topology(plan: &mut Plan, masters: usize, replicas: usize) -> bool {
-    let deployed =
-        plan.nodes.iter().filter(|n| n.sentinel.is_none() && n.start.is_by_itself()).count();
-    let (old_masters, old_replicas) = match plan.formation {
-        Formation::RedisCli { replicas } => (deployed / (replicas as usize + 1), replicas as usize),
-        Formation::NodesConf { masters } => {
-            (masters as usize, (deployed / (masters as usize).max(1)).max(1) - 1)
-        }
-        Formation::Replicas | Formation::Sentinel => (1, deployed - 1),
-        Formation::None | Formation::Seats(_) => return false,
-    };
-    let least = if matches!(plan.formation, Formation::RedisCli { .. }) { 3 } else { 1 };
-    if old_masters < masters + least || old_replicas < replicas {
-        return false;
-    }
-    let new_masters = old_masters - masters;
-    let new_replicas = old_replicas - replicas;
-    let place = |k: usize| match k.checked_sub(old_masters) {
-        None => (k < new_masters).then_some(k),
-        Some(j) => (j % old_masters < new_masters && j / old_masters < new_replicas)
-            .then(|| new_masters + j / old_masters * new_masters + j % old_masters),
-    };
-    let names: Vec<String> = plan.nodes[..deployed].iter().map(|n| n.name.clone()).collect();
-    match &mut plan.formation {
-        Formation::RedisCli { replicas } => *replicas = new_replicas as u32,
-        Formation::NodesConf { masters } => *masters = new_masters as u32,
-        _ => {}
-    }
-    plan.nodes.drain(new_masters * (new_replicas + 1)..deployed);
-    rename_nodes(plan, &|name| match names.iter().position(|n| n == name) {
-        Some(k) => place(k).map(|k| names[k].clone()),
-        None => Some(name.to_string()),
-    })
-}
-
-/// Renames the nodes in all steps, and drops steps and clients whose node no longer exists. Always
-/// returns true, since renaming cannot fail.
-fn rename_nodes(plan: &mut Plan, to: &dyn Fn(&str) -> Option<String>) -> bool {
-    let steps = std::mem::take(&mut plan.steps);
-    let renamed =
-        |step: Step| Some(Step { at: step.at, action: rename_in_action(step.action, to)? });
-    plan.steps = steps.into_iter().filter_map(renamed).collect();
-    let there: Vec<_> = plan.nodes.iter().map(|n| n.addr()).collect();
-    plan.clients.retain_mut(|c| match &mut c.spec {
-        ClientSpec::Writer { node, .. } | ClientSpec::Prober { node, .. } => there.contains(node),
-        ClientSpec::Sentinel(spec) => {
-            spec.sentinels.retain(|at| there.contains(at));
-            true
-        }
-        ClientSpec::App(_) | ClientSpec::Outside(_) => true,
-    });
-    true
-}
-
-fn rename_in_action(a: Action, to: &dyn Fn(&str) -> Option<String>) -> Option<Action> {
-    let group = |names: Vec<String>| -> Option<Vec<String>> {
-        let all: Vec<String> = names.iter().filter_map(|n| to(n)).collect();
-        (names.is_empty() || !all.is_empty()).then_some(all)
-    };
-    if let Some(mut trigger) = Trigger::decode(&a) {
-        for name in [&mut trigger.event.on, &mut trigger.event.about].into_iter().flatten() {
-            *name = to(name)?;
-        }
-        return Some(trigger.encode());
-    }
-    Some(match a {
-        Action::Kill { node } => Action::Kill { node: to(&node)? },
-        Action::Start { node, wipe } => Action::Start { node: to(&node)?, wipe },
-        Action::Terminate { node } => Action::Terminate { node: to(&node)? },
-        Action::Crash { node } => Action::Crash { node: to(&node)? },
-        Action::Pause { node } => Action::Pause { node: to(&node)? },
-        Action::Resume { node } => Action::Resume { node: to(&node)? },
-        Action::Cut { from, to: other, both } => {
-            Action::Cut { from: group(from)?, to: group(other)?, both }
-        }
-        Action::Heal { from, to: other } => Action::Heal { from: group(from)?, to: group(other)? },
-        Action::Slow { from, to: other, extra } => {
-            Action::Slow { from: group(from)?, to: group(other)?, extra }
-        }
-        Action::ClockJump { node, by_us } => Action::ClockJump { node: to(&node)?, by_us },
-        Action::Command { node, words } => {
-            Action::Command { node: to(&node)?, words: rename_in_words(words, to)? }
-        }
-        Action::Busy { node, time } => Action::Busy { node: to(&node)?, time },
-        Action::DiskFull { node, full } => Action::DiskFull { node: to(&node)?, full },
-        Action::SlowDisk { node, extra } => Action::SlowDisk { node: to(&node)?, extra },
-        Action::Error { node, command, error } => {
-            Action::Error { node: to(&node)?, command, error }
-        }
-        Action::Restart { node, wipe } => Action::Restart { node: to(&node)?, wipe },
-        Action::Move { node, ip, wipe } => Action::Move { node: to(&node)?, ip, wipe },
-        Action::Upgrade { node, version, wipe } => {
-            Action::Upgrade { node: to(&node)?, version, wipe }
-        }
-        Action::RedisCli { words, answers } => {
-            Action::RedisCli { words: rename_in_words(words, to)?, answers }
-        }
-        Action::Copy { from, to } => Action::Copy { from, to },
-        Action::Say { text } => Action::Say { text },
-    })
-}
-
-/// Renames the nodes in placeholders such as `{n1.id}`. `None` if one of them has no new name.
-fn rename_in_words(words: Vec<String>, to: &dyn Fn(&str) -> Option<String>) -> Option<Vec<String>> {
-    let mut renamed = Vec::new();
-    for word in words {
-        renamed.push(match word.strip_prefix('{').and_then(|rest| rest.strip_suffix(".id}")) {
-            Some(name) => format!("{{{}.id}}", to(name)?),
-            None => word,
-        });
-    }
-    Some(renamed)
 }
 
 #[cfg(test)]

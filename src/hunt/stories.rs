@@ -2,7 +2,8 @@
 //! timeouts, and little else happens in its seed. So the deployment is often calm while it should
 //! recover, which is when lost time shows.
 
-use super::swarm::{FaultGenerator, Kind, master_count, move_command};
+use super::generator::FaultGenerator;
+use super::swarm::{Kind, master_count, move_command};
 use crate::base::Dur;
 use crate::trace::happening::{Pattern, happening};
 use crate::world::plan::{Action, NodeSpec};

@@ -4,14 +4,13 @@
 
 use std::collections::BTreeSet;
 
-use super::WINDOW;
+use super::{WINDOW, generator::FaultGenerator};
 use crate::base::release::{REDIS_8_4, VALKEY_9_0};
 use crate::base::{Dur, Error, Lang, Rng, error, localized, text};
 use crate::check::invariant::help_with_name;
 use crate::redis::rules::Version;
-use crate::redis::tools::{cli::master_range, clients::ClientSpec};
-use crate::slot::key_slot;
-use crate::world::plan::{Action, Formation, NodeSpec, Plan, Step};
+use crate::redis::tools::cli::master_range;
+use crate::world::plan::{Action, Formation, Plan, Step};
 
 /// A kind of fault.
 #[derive(Debug)]
@@ -99,8 +98,6 @@ pub const FAULTS: &[Fault] = ROWS;
 
 /// Maximum number of faults per seed.
 const MAX_FAULTS: u32 = 12;
-/// Maximum duration of a fault that ends before the final repair.
-const MAX_FAULT_MS: u32 = 15_000;
 /// Time after CLUSTER FORGET until a node can be added again, with a second to spare.
 /// redis: cluster.c CLUSTER_BLACKLIST_TTL @7.0.15
 const BLACKLIST_TIME: Dur = Dur::secs(61);
@@ -196,7 +193,7 @@ pub(super) fn add_faults(plan: &mut Plan, faults: &[&'static Fault], seed: u64, 
         let faults = drawn.iter().filter(|step| !matches!(step.action, Action::Command { .. }));
         healing = healing_steps(plan, &Vec::from_iter(faults.cloned()), end);
     } else {
-        drawn = draw_storm(plan, &others, seed, begin, WINDOW);
+        drawn = draw_storm(plan, &others, seed, begin);
         healing = healing_steps(plan, &drawn, end);
     }
     end = healing.last().map_or(end, |step| step.at);
@@ -224,42 +221,20 @@ fn draw_stories(plan: &Plan, stories: &[&Fault], seed: u64, begin: Dur) -> Vec<S
     generator.steps
 }
 
-/// Returns a storm's faults as steps sorted by time, all between `begin` and `begin + window`.
+/// Returns a storm's faults as steps sorted by time, all between `begin` and `begin + WINDOW`.
 /// Modifies the plan if a fault requires a different version or network.
-fn draw_storm(
-    plan: &mut Plan,
-    faults: &[&'static Fault],
-    seed: u64,
-    begin: Dur,
-    window: Dur,
-) -> Vec<Step> {
+fn draw_storm(plan: &mut Plan, faults: &[&'static Fault], seed: u64, begin: Dur) -> Vec<Step> {
     let mut generator = FaultGenerator {
         plan,
         rng: Rng::named(seed, "swarm"),
         begin,
-        end: begin + window,
+        end: begin + WINDOW,
         steps: Vec::new(),
     };
-    let is_used = |kind: &Kind| match kind {
-        // FORGET makes runs much longer, so enable it for only one in `faults.len()` seeds.
-        Kind::Forget => Rng::named(seed, "forget").below(faults.len() as u32) == 0,
-        Kind::Upgrade => true,
-        _ => generator.one_in(2),
-    };
-    let mut kinds: Vec<Kind> = faults.iter().map(|f| f.kind).filter(is_used).collect();
-    if kinds.is_empty() {
-        let k = generator.rng.below(faults.len() as u32);
-        kinds.push(faults[k as usize].kind);
-    }
-    if kinds.contains(&Kind::MoveSlot) && kinds.contains(&Kind::MoveRange) {
-        // Never combine these two. After MoveSlot, the repair returns the slot to its original
-        // owner, which would be wrong if MoveRange had also moved it.
-        let dropped = if generator.one_in(2) { Kind::MoveSlot } else { Kind::MoveRange };
-        kinds.retain(|&kind| kind != dropped);
-    }
+    let kinds = draw_kinds(&mut generator, faults, seed);
     // Half of the seeds use a shorter window, so that faults hit operations that are still in
     // progress.
-    let span = if generator.one_in(2) { window } else { Dur(window.0 / 4) };
+    let span = if generator.one_in(2) { WINDOW } else { Dur(WINDOW.0 / 4) };
     for _ in 0..=generator.rng.below(MAX_FAULTS) {
         let kind = kinds[generator.rng.below(kinds.len() as u32) as usize];
         let at = begin + Dur::ms(generator.rng.below64(span.as_ms()));
@@ -290,67 +265,119 @@ fn draw_storm(
     steps
 }
 
-/// Returns steps at time `at` that undo most faults: they restart killed nodes, resume paused ones,
-/// heal partitions, remove delays and undo CLUSTER SETSLOT. CLUSTER FORGET is undone with CLUSTER
-/// MEET after [`BLACKLIST_TIME`]. Powered-off machines stay off, and clock errors remain.
-fn healing_steps(plan: &Plan, steps: &[Step], at: Dur) -> Vec<Step> {
-    let mut down = BTreeSet::new();
-    let mut paused = BTreeSet::new();
-    // Each slot for which CLUSTER SETSLOT was sent, with the node that received the command.
-    let mut moved: BTreeSet<(u16, String)> = BTreeSet::new();
-    let mut slowed = false;
-    let mut cut = false;
-    let mut forgotten = BTreeSet::new();
-    for step in steps {
-        match &step.action {
+/// Returns the kinds of faults that a storm uses.
+fn draw_kinds(generator: &mut FaultGenerator, faults: &[&Fault], seed: u64) -> Vec<Kind> {
+    let is_used = |kind: &Kind| match kind {
+        // FORGET makes runs much longer, so enable it for only one in `faults.len()` seeds.
+        Kind::Forget => Rng::named(seed, "forget").below(faults.len() as u32) == 0,
+        Kind::Upgrade => true,
+        _ => generator.one_in(2),
+    };
+    let mut kinds: Vec<Kind> = faults.iter().map(|f| f.kind).filter(is_used).collect();
+    if kinds.is_empty() {
+        let k = generator.rng.below(faults.len() as u32);
+        kinds.push(faults[k as usize].kind);
+    }
+    if kinds.contains(&Kind::MoveSlot) && kinds.contains(&Kind::MoveRange) {
+        // Never combine these two. After MoveSlot, the repair returns the slot to its original
+        // owner, which would be wrong if MoveRange had also moved it.
+        let dropped = if generator.one_in(2) { Kind::MoveSlot } else { Kind::MoveRange };
+        kinds.retain(|&kind| kind != dropped);
+    }
+    kinds
+}
+
+/// What the faults of a seed leave to be healed.
+#[derive(Default)]
+struct Unhealed<'a> {
+    down: BTreeSet<&'a String>,
+    paused: BTreeSet<&'a String>,
+    has_cuts: bool,
+    has_delays: bool,
+    /// Each slot for which CLUSTER SETSLOT was sent, with the node that received the command.
+    moved: BTreeSet<(u16, &'a String)>,
+    /// The arguments of CLUSTER FORGET, such as `{n4.id}`.
+    forgotten: BTreeSet<&'a String>,
+}
+
+impl<'a> Unhealed<'a> {
+    fn add(&mut self, action: &'a Action) {
+        match action {
             Action::Kill { node } => {
-                down.insert(node.clone());
+                self.down.insert(node);
             }
             Action::Start { node, .. } => {
-                down.remove(node);
+                self.down.remove(node);
             }
             Action::Pause { node } => {
-                paused.insert(node.clone());
+                self.paused.insert(node);
             }
             Action::Resume { node } => {
-                paused.remove(node);
+                self.paused.remove(node);
             }
-            Action::Cut { .. } => cut = true,
-            Action::Slow { .. } => slowed = true,
+            Action::Cut { .. } => self.has_cuts = true,
+            Action::Slow { .. } => self.has_delays = true,
             Action::Command { words, .. } if words[1] == "FORGET" => {
-                forgotten.insert(&words[2]);
+                self.forgotten.insert(&words[2]);
             }
             Action::Command { node, words } => {
                 if let [_, what, slot, ..] = words.as_slice()
                     && what == "SETSLOT"
                     && let Ok(slot) = slot.parse()
                 {
-                    moved.insert((slot, node.clone()));
+                    self.moved.insert((slot, node));
                 }
             }
             _ => {}
         }
     }
-    let heal = cut.then(|| Action::Heal { from: Vec::new(), to: Vec::new() });
-    let all: Vec<String> = all_hosts(plan).collect();
-    let hurry = slowed.then(|| Action::Slow { from: all.clone(), to: all, extra: Dur::ZERO });
-    let resume = paused.into_iter().map(|node| Action::Resume { node });
-    let start = down.into_iter().map(|node| Action::Start { node, wipe: false });
-    let masters = master_count(plan);
-    let back = moved.into_iter().flat_map(|(slot, node)| {
-        let owner = &plan.nodes[initial_owner(slot, masters)].name;
-        let line = |what: &str| format!("CLUSTER SETSLOT {slot} {what}");
-        [line("STABLE"), line(&format!("NODE {{{owner}.id}}"))].map(|line| command(&node, &line))
-    });
-    let all = heal.into_iter().chain(hurry).chain(resume).chain(start).chain(back);
-    // Since Redis 7.2, CLUSTER FORGET propagates to all nodes, so every node needs a MEET.
-    let lost = plan.nodes.iter().filter(|n| forgotten.contains(&format!("{{{}.id}}", n.name)));
-    let meet = lost.flat_map(|lost| {
-        let line = format!("CLUSTER MEET {} {}", lost.address(), lost.conf.port);
-        let others = plan.nodes.iter().filter(|n| n.name != lost.name && n.start.is_by_itself());
-        others.map(move |n| Step { at: at + BLACKLIST_TIME, action: command(&n.name, &line) })
-    });
-    all.map(|action| Step { at, action }).chain(meet).collect()
+
+    /// Returns the repairs that need not wait.
+    fn repairs(&self, plan: &Plan) -> Vec<Action> {
+        let mut repairs = Vec::new();
+        if self.has_cuts {
+            repairs.push(Action::Heal { from: Vec::new(), to: Vec::new() });
+        }
+        if self.has_delays {
+            let all = Vec::from_iter(all_hosts(plan));
+            repairs.push(Action::Slow { from: all.clone(), to: all, extra: Dur::ZERO });
+        }
+        for &node in &self.paused {
+            repairs.push(Action::Resume { node: node.clone() });
+        }
+        for &node in &self.down {
+            repairs.push(Action::Start { node: node.clone(), wipe: false });
+        }
+        for &(slot, node) in &self.moved {
+            let owner = &plan.nodes[initial_owner(slot, master_count(plan))].name;
+            repairs.push(command(node, &format!("CLUSTER SETSLOT {slot} STABLE")));
+            repairs.push(command(node, &format!("CLUSTER SETSLOT {slot} NODE {{{owner}.id}}")));
+        }
+        repairs
+    }
+}
+
+/// Returns steps at time `at` that undo most faults: they restart killed nodes, resume paused ones,
+/// heal partitions, remove delays and undo CLUSTER SETSLOT. CLUSTER FORGET is undone with CLUSTER
+/// MEET after [`BLACKLIST_TIME`]. Powered-off machines stay off, and clock errors remain.
+fn healing_steps(plan: &Plan, steps: &[Step], at: Dur) -> Vec<Step> {
+    let mut unhealed = Unhealed::default();
+    for step in steps {
+        unhealed.add(&step.action);
+    }
+    let repairs = unhealed.repairs(plan);
+    let mut healing = Vec::from_iter(repairs.into_iter().map(|action| Step { at, action }));
+    for lost in &plan.nodes {
+        if !unhealed.forgotten.contains(&format!("{{{}.id}}", lost.name)) {
+            continue;
+        }
+        // Since Redis 7.2, CLUSTER FORGET propagates to all nodes, so every node needs a MEET.
+        let meet = format!("CLUSTER MEET {} {}", lost.address(), lost.conf.port);
+        for node in plan.nodes.iter().filter(|n| n.name != lost.name && n.start.is_by_itself()) {
+            healing.push(Step { at: at + BLACKLIST_TIME, action: command(&node.name, &meet) });
+        }
+    }
+    healing
 }
 
 /// Returns the initial number of masters in a cluster.
@@ -364,7 +391,7 @@ pub(super) fn master_count(plan: &Plan) -> usize {
 }
 
 /// Returns the index of the node that owns a slot initially.
-fn initial_owner(slot: u16, masters: usize) -> usize {
+pub(super) fn initial_owner(slot: u16, masters: usize) -> usize {
     let owns = |i: &u32| {
         let (first, last) = master_range(*i, masters as u32);
         (first..=last).contains(&slot)
@@ -373,7 +400,7 @@ fn initial_owner(slot: u16, masters: usize) -> usize {
 }
 
 /// Returns the names of all nodes and clients.
-fn all_hosts(plan: &Plan) -> impl Iterator<Item = String> {
+pub(super) fn all_hosts(plan: &Plan) -> impl Iterator<Item = String> {
     let nodes = plan.nodes.iter().map(|n| n.name.clone());
     nodes.chain(plan.clients.iter().map(|c| c.name.clone()))
 }
@@ -396,366 +423,6 @@ fn previous_version(plan: &Plan) -> Option<Version> {
     Version::ALL.into_iter().rfind(is_before).or(own.valkey.then_some(Version::REDIS_72))
 }
 
-fn command(node: &str, line: &str) -> Action {
+pub(super) fn command(node: &str, line: &str) -> Action {
     Action::Command { node: node.into(), words: line.split(' ').map(str::to_string).collect() }
-}
-
-pub(super) struct FaultGenerator<'a> {
-    pub plan: &'a Plan,
-    pub rng: Rng,
-    begin: Dur,
-    end: Dur,
-    steps: Vec<Step>,
-}
-
-impl FaultGenerator<'_> {
-    pub fn one_in(&mut self, n: u32) -> bool {
-        self.rng.below(n) == 0
-    }
-
-    /// Returns a random time up to `most_ms` after `at`, but not after the end of the window.
-    fn time_after(&mut self, at: Dur, most_ms: u32) -> Dur {
-        let after = at + Dur::ms(1 + u64::from(self.rng.below(most_ms)));
-        after.min(self.end).max(self.begin)
-    }
-
-    pub fn push(&mut self, at: Dur, action: Action) {
-        self.steps.push(Step { at, action });
-    }
-
-    /// Picks a random node matching `fits` from the initial deployment.
-    pub fn pick_node(&mut self, fits: impl Fn(&NodeSpec) -> bool) -> Option<String> {
-        let all: Vec<&NodeSpec> =
-            self.plan.nodes.iter().filter(|n| n.start.is_by_itself() && fits(n)).collect();
-        let k = self.rng.below(all.len() as u32) as usize;
-        all.get(k).map(|n| n.name.clone())
-    }
-
-    fn inject(&mut self, kind: Kind, at: Dur) {
-        let is_data = |n: &NodeSpec| n.sentinel.is_none();
-        let target = match kind {
-            Kind::RestartEmpty | Kind::Proxy | Kind::Failover | Kind::Force | Kind::BumpEpoch => {
-                self.pick_node(is_data)
-            }
-            Kind::SentinelFailover | Kind::SentinelReset => {
-                self.pick_node(|n| n.sentinel.is_some())
-            }
-            _ => self.pick_node(|_| true),
-        };
-        if let Some(node) = target {
-            self.inject_at_node(kind, at, node);
-        }
-    }
-
-    pub fn inject_at_node(&mut self, kind: Kind, at: Dur, node: String) {
-        match kind {
-            Kind::Kill | Kind::LostName => {
-                self.push(at, Action::Kill { node: node.clone() });
-                if !self.one_in(4) {
-                    let then = self.time_after(at, MAX_FAULT_MS);
-                    self.push(then, Action::Start { node, wipe: false });
-                }
-            }
-            Kind::Restart => self.push(at, Action::Restart { node, wipe: false }),
-            Kind::RestartEmpty => self.push(at, Action::Restart { node, wipe: true }),
-            Kind::PowerOff => {
-                if !self.steps.iter().any(|s| matches!(s.action, Action::Crash { .. })) {
-                    self.push(at, Action::Crash { node });
-                }
-            }
-            Kind::Pause => self.pause(at, node),
-            Kind::Cut => self.cut(at, node),
-            Kind::Slow => {
-                let (from, to) = self.split_off(node);
-                let extra = Dur::ms(u64::from(20 + self.rng.below(1980)));
-                self.slow(at, from, to, extra, MAX_FAULT_MS);
-            }
-            Kind::OneNeighbour => self.slow_all_but_one(at),
-            Kind::Clock => {
-                let by = i64::from(100 + self.rng.below(59_900)) * 1000;
-                let by_us = if self.one_in(2) { -by } else { by };
-                self.push(at, Action::ClockJump { node, by_us });
-            }
-            Kind::Busy => {
-                let time = Dur::ms(u64::from(100 + self.rng.below(9900)));
-                self.push(at, Action::Busy { node, time });
-            }
-            Kind::Failover => self.command(at, &node, "CLUSTER FAILOVER"),
-            Kind::Force => self.command(at, &node, "CLUSTER FAILOVER FORCE"),
-            Kind::BumpEpoch => self.command(at, &node, "CLUSTER BUMPEPOCH"),
-            Kind::MoveSlot => self.move_slot(at),
-            Kind::MoveRange => self.move_range(at),
-            Kind::Reset => self.reset(at),
-            Kind::Proxy => self.proxy(at, node),
-            Kind::Forget => self.forget(at),
-            // Nothing to do here, because `draw_storm` adds the upgrade once per run.
-            Kind::Upgrade => {}
-            Kind::SentinelReset => self.command(at, &node, "SENTINEL RESET *"),
-            Kind::SentinelFailover => self.sentinel_failover(at, &node, ""),
-            Kind::SecondFailure => self.fail_twice(at),
-            Kind::Together => self.fail_together(at),
-            Kind::OneLink => self.delay_one_link(at),
-            Kind::RepeatedFailover => self.repeat_failovers(at),
-            Kind::ReplaceNode => self.replace_node(at),
-            Kind::Reshard => self.reshard(at),
-        }
-    }
-
-    pub fn sentinel_failover(&mut self, at: Dur, node: &str, option: &str) {
-        let conf = self.plan.nodes.iter().find_map(|n| n.sentinel.as_ref());
-        if let Some(m) = conf.and_then(|s| s.masters.first()) {
-            self.command(at, node, &format!("SENTINEL FAILOVER {}{option}", m.name));
-        }
-    }
-
-    pub fn command(&mut self, at: Dur, node: &str, line: &str) {
-        self.push(at, command(node, line));
-    }
-
-    fn pause(&mut self, at: Dur, node: String) {
-        self.push(at, Action::Pause { node: node.clone() });
-        let then = self.time_after(at, MAX_FAULT_MS);
-        self.push(then, Action::Resume { node });
-    }
-
-    /// Adds latency between two groups of hosts, and removes it after at most `most_ms` ms.
-    fn slow(&mut self, at: Dur, from: Vec<String>, to: Vec<String>, extra: Dur, most_ms: u32) {
-        let then = self.time_after(at, most_ms);
-        self.push(at, Action::Slow { from: from.clone(), to: to.clone(), extra });
-        self.push(then, Action::Slow { from, to, extra: Dur::ZERO });
-    }
-
-    /// Picks a random initial replica. Returns its index and its master's index.
-    fn pick_replica(&mut self) -> (usize, usize) {
-        let masters = master_count(self.plan);
-        let replicas = self.plan.nodes.iter().filter(|n| n.start.is_by_itself()).count() - masters;
-        let k = self.rng.below(replicas as u32) as usize;
-        (masters + k, k % masters)
-    }
-
-    /// Delays packets between a replica and all hosts but one (its master or a random node). During
-    /// the delay, pauses or kills a master, or sends CLUSTER FAILOVER to a replica.
-    fn slow_all_but_one(&mut self, at: Dur) {
-        let (node, master) = self.pick_replica();
-        let other = self.rng.below(self.plan.nodes.len() as u32) as usize;
-        let neighbour = if self.one_in(2) { master } else { other };
-        let node = self.plan.nodes[node].name.clone();
-        let neighbour = self.plan.nodes[neighbour].name.clone();
-        let extra = Dur::ms(u64::from(20 + self.rng.below(1980)));
-        let others =
-            all_hosts(self.plan).filter(|name| *name != node && *name != neighbour).collect();
-        self.slow(at, vec![node], others, extra, 5000);
-        let then = self.time_after(at, 3000);
-        let (replica, other) = self.pick_replica();
-        let failing = if self.one_in(2) { master } else { other };
-        match self.rng.below(3) {
-            0 => self.inject_at_node(Kind::Pause, then, self.plan.nodes[failing].name.clone()),
-            1 => self.inject_at_node(Kind::Kill, then, self.plan.nodes[failing].name.clone()),
-            _ => self.inject_at_node(Kind::Failover, then, self.plan.nodes[replica].name.clone()),
-        }
-    }
-
-    /// Returns two groups: the node, and all other hosts.
-    pub fn split_off(&self, node: String) -> (Vec<String>, Vec<String>) {
-        let others = all_hosts(self.plan).filter(|name| *name != node).collect();
-        (vec![node], others)
-    }
-
-    fn cut(&mut self, at: Dur, node: String) {
-        let (from, to) = if self.one_in(2) {
-            self.split_off(node)
-        } else {
-            let all: Vec<String> = all_hosts(self.plan).collect();
-            all.into_iter().partition(|name| *name == node || self.one_in(2))
-        };
-        if to.is_empty() {
-            return;
-        }
-        let both = !self.one_in(4);
-        let all: Vec<String> = all_hosts(self.plan).collect();
-        self.push(at, Action::Cut { from: from.clone(), to, both });
-        if !self.one_in(4) {
-            let then = self.time_after(at, MAX_FAULT_MS);
-            // Keep the names in deployment order, as scenario files do.
-            let from = all.iter().filter(|name| from.contains(name)).cloned().collect();
-            self.push(then, Action::Heal { from, to: all });
-        }
-    }
-
-    /// Picks a slot. Half of the time, it is one that a client writes to.
-    fn pick_slot(&mut self) -> u16 {
-        let any = self.rng.below(crate::slot::SLOTS.into()) as u16;
-        let written = self.one_in(2);
-        let k = self.rng.below(self.plan.clients.len() as u32) as usize;
-        match self.plan.clients.get(k).map(|c| (&c.name, &c.spec)) {
-            Some((name, ClientSpec::App(app))) if written => {
-                let n = self.rng.below(app.keys.count);
-                key_slot(&app.key(name, n))
-            }
-            Some((_, ClientSpec::Writer { key, .. } | ClientSpec::Prober { key, .. }))
-                if written =>
-            {
-                key_slot(key.as_bytes())
-            }
-            _ => any,
-        }
-    }
-
-    /// Starts an atomic migration of at most `most` slots. Returns the indexes of its source and
-    /// its target, or `None` if the version has no such migration.
-    pub fn start_atomic_move(&mut self, at: Dur, most: u16) -> Option<(usize, usize)> {
-        let plan = self.plan;
-        let masters = master_count(self.plan);
-        let command = move_command(plan)?;
-        let from = self.rng.below(masters as u32) as usize;
-        let to = (from + 1 + self.rng.below(masters as u32 - 1) as usize) % masters;
-        let (first, last) = master_range(from as u32, masters as u32);
-        let begin = first + self.rng.below(u32::from(last - first)) as u16;
-        let end = begin + self.rng.below(u32::from(most.min(last - begin))) as u16;
-        let target = &plan.nodes[to].name;
-        if plan.nodes[from].rules.version.release().valkey {
-            let line = format!("{command} {begin} {end} NODE {{{target}.id}}");
-            self.command(at, &plan.nodes[from].name, &line);
-        } else {
-            self.command(at, target, &format!("{command} {begin} {end}"));
-        }
-        Some((from, to))
-    }
-
-    /// Starts an atomic slot migration between two masters. Usually, one of them is also paused or
-    /// failed over around the time of the handover.
-    fn move_range(&mut self, at: Dur) {
-        let plan = self.plan;
-        let masters = master_count(self.plan);
-        let Some((from, to)) = self.start_atomic_move(at, crate::slot::SLOTS) else { return };
-        if self.one_in(4) {
-            return;
-        }
-        // Half of the time, delay propagation of the handover, so that a failover can begin before
-        // other nodes learn of it.
-        let is_late = self.one_in(2);
-        if is_late {
-            let (target, others) = self.split_off(plan.nodes[to].name.clone());
-            let extra = Dur::ms(u64::from(20 + self.rng.below(1980)));
-            self.slow(at, target, others, extra, MAX_FAULT_MS);
-        }
-        let then = self.time_after(at, if is_late { 8000 } else { 100 });
-        let failing = if self.one_in(2) { from } else { to };
-        let successor = plan.nodes.get(failing + masters).filter(|n| n.start.is_by_itself());
-        if let Some(replica) = successor
-            && !self.one_in(3)
-        {
-            self.inject_at_node(Kind::Force, then, replica.name.clone());
-        } else {
-            self.inject_at_node(Kind::Pause, then, plan.nodes[failing].name.clone());
-        }
-    }
-
-    /// Makes all servers connect from the source address of a local proxy. Then restarts `node`, so
-    /// that its client ids are small, and kills one of its connections.
-    fn proxy(&mut self, at: Dur, node: String) {
-        for server in self.plan.nodes.iter().filter(|n| n.sentinel.is_none()) {
-            // Set both in one command, so that shrinking cannot drop just the announced address,
-            // which would be a misconfiguration in any version.
-            let mut own = server.conf.replica_announce_ip.clone();
-            if own.is_empty() {
-                own = server.address().to_string();
-            }
-            let line = format!("CONFIG SET bind-source-addr 127.0.0.6 replica-announce-ip {own}");
-            self.command(at, &server.name, &line);
-        }
-        let restart = self.time_after(at, 1000);
-        self.inject_at_node(Kind::Restart, restart, node.clone());
-        let then = self.time_after(restart, 5000);
-        let id = 1 + self.rng.below(2 * self.plan.nodes.len() as u32);
-        self.command(then, &node, &format!("CLIENT KILL ID {id}"));
-    }
-
-    /// Removes a replica from the cluster and adds it again.
-    fn reset(&mut self, at: Dur) {
-        let (replica, master) = self.pick_replica();
-        let node = &self.plan.nodes[replica];
-        let master = &self.plan.nodes[master];
-        let how = if self.one_in(2) { "HARD" } else { "SOFT" };
-        self.command(at, &node.name, &format!("CLUSTER RESET {how}"));
-        let met = self.time_after(at, 2000);
-        self.command(
-            met,
-            &node.name,
-            &format!("CLUSTER MEET {} {}", master.address(), master.conf.port),
-        );
-        let then = self.time_after(met, 5000);
-        self.command(then, &node.name, &format!("CLUSTER REPLICATE {{{}.id}}", master.name));
-    }
-
-    /// Makes either all or about half of the other nodes forget a replica.
-    fn forget(&mut self, at: Dur) {
-        let plan = self.plan;
-        let replica = self.pick_replica().0;
-        let all = self.one_in(2);
-        for (k, node) in plan.nodes.iter().enumerate().filter(|(_, n)| n.start.is_by_itself()) {
-            if k != replica && (all || self.one_in(2)) {
-                self.command(
-                    at,
-                    &node.name,
-                    &format!("CLUSTER FORGET {{{}.id}}", plan.nodes[replica].name),
-                );
-            }
-        }
-    }
-
-    /// Performs a rolling upgrade to the plan's versions, spread over the window: first sentinels
-    /// and replicas, then each master after a failover.
-    fn upgrade(&mut self) {
-        let plan = self.plan;
-        let masters = master_count(self.plan);
-        let nodes: Vec<&NodeSpec> = plan.nodes.iter().filter(|n| n.start.is_by_itself()).collect();
-        let each = Dur(self.end.saturating_sub(self.begin).0 / nodes.len() as u64);
-        for (turn, (k, node)) in (0..).zip(nodes.iter().enumerate().rev()) {
-            let at = self.begin + Dur(each.0 * turn);
-            if k < masters
-                && let Some(replica) = nodes.get(k + masters)
-            {
-                self.inject_at_node(Kind::Failover, at, replica.name.clone());
-            } else if k == 0 && plan.has_sentinels() {
-                self.inject(Kind::SentinelFailover, at);
-            }
-            let then = self.time_after(at, each.as_ms() as u32);
-            self.push(
-                then,
-                Action::Upgrade {
-                    node: node.name.clone(),
-                    version: node.rules.version,
-                    wipe: false,
-                },
-            );
-        }
-    }
-
-    fn move_slot(&mut self, at: Dur) {
-        let plan = self.plan;
-        let masters = master_count(plan);
-        let slot = self.pick_slot();
-        let owner = initial_owner(slot, masters);
-        let other = (owner + 1 + self.rng.below(masters as u32 - 1) as usize) % masters;
-        let from = &plan.nodes[owner].name;
-        let to = &plan.nodes[other].name;
-        let mut all = vec![
-            (to, format!("IMPORTING {{{from}.id}}")),
-            (from, format!("MIGRATING {{{to}.id}}")),
-            (to, format!("NODE {{{to}.id}}")),
-            (from, format!("NODE {{{to}.id}}")),
-            (to, format!("NODE {{{from}.id}}")),
-            (from, format!("NODE {{{from}.id}}")),
-            (to, "STABLE".to_string()),
-            (from, "STABLE".to_string()),
-        ];
-        let mut at = at;
-        for _ in 0..2 + self.rng.below(5) {
-            let k = self.rng.below(all.len() as u32) as usize;
-            let (node, what) = all.remove(k);
-            self.command(at, node, &format!("CLUSTER SETSLOT {slot} {what}"));
-            at = self.time_after(at, 3000);
-        }
-    }
 }

@@ -121,7 +121,7 @@ impl SearchStore {
             faults: hunt.faults().iter().map(|f| f.name.into()).collect(),
             tries_orders: options.orders,
             checks: names(&options.targets),
-            known: options.known.0.iter().cloned().collect(),
+            known: options.known.signatures(),
             servers,
             program: hunt.base.plan.real_program().map(|program| program.to_string()),
             scenario: source.text.clone(),
