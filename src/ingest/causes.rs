@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, VecDeque};
 
-use super::{Known, servers::LoggedServers};
+use super::{Known, process::LoggedPromotion, servers::LoggedServers};
 use crate::base::Id;
 use crate::redis::registry::Registry;
 use crate::trace::{Event, Fact, FactId, HostId, NodeId};
@@ -51,7 +51,7 @@ fn seen_replaced(
 impl Causes {
     /// Pre-collects information that the logs reveal too late or not at all: each winner's old
     /// master, and any replica-to-master mappings supplied by the user.
-    pub(super) fn from(events: &[Event], known: &Known, servers: LoggedServers<'_>) -> Causes {
+    pub(super) fn new(events: &[Event], known: &Known, servers: LoggedServers<'_>) -> Causes {
         let names = servers.names;
         let mut causes = Causes::default();
         for (replica, master) in &known.masters {
@@ -61,8 +61,8 @@ impl Causes {
             }
         }
         for winner in servers.all() {
-            for (at, upstream) in &winner.promotions {
-                let old = servers.directory.master_node(upstream, names);
+            for LoggedPromotion { at, old_master } in &winner.promotions {
+                let old = servers.directory.master_node(old_master, names);
                 let old = old
                     .or_else(|| node_of(servers.stepped_down_for(winner.host, *at)?, names))
                     .or_else(|| seen_replaced(winner.host, *at, events, servers));
@@ -82,14 +82,16 @@ impl Causes {
             Fact::Promoted { .. } => return Vec::new(),
             _ => return vec![fact],
         }
-        let told = self.replaced_masters.get_mut(&host).and_then(VecDeque::pop_front).flatten();
+        let logged = self.replaced_masters.get_mut(&host).and_then(VecDeque::pop_front).flatten();
         let asked = || node_of(*self.manual_masters.get(&host)?, names);
         let failed = self.failed.get(&host).map(|(_, node)| *node);
         let is_by_command = self.manual_accepted.contains_key(&host) || fact == Fact::TakingOver;
         // A command needs no failure, so a node that has failed may belong to another shard.
         let likely = if is_by_command { self.masters.get(&host).copied() } else { failed };
-        let from = told.or_else(asked).or(likely);
-        [Some(fact), from.map(|from| Fact::Promoted { from })].into_iter().flatten().collect()
+        match logged.or_else(asked).or(likely) {
+            Some(from) => vec![fact, Fact::Promoted { from }],
+            None => vec![fact],
+        }
     }
 
     pub(super) fn cause_of(&self, host: HostId, fact: &Fact) -> FactId {

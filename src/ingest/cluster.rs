@@ -1,30 +1,29 @@
 //! Finds cluster failovers in `notice`-level logs.
 
+use std::collections::{BTreeMap, BTreeSet};
+
+use super::activity::LogActivity;
 use super::causes::node_of;
-use super::elapsed;
-use super::incident::{FailoverOption, Incident};
-use super::outage::{LogActivity, Sign, time_of_day};
-use super::process::LoggedProcess;
+use super::incident::Incident;
+use super::node_history::{NodeHistory, ScheduledElection};
+use super::outage::{Sign, time_of_day};
+use super::process::{LoggedDemotion, LoggedProcess};
 use super::servers::LoggedServers;
 use super::shards::{self, FailoverHistory, Succession};
 use super::verdict::LogVerdict;
-use crate::base::{Dur, Id, Lang, SimTime, tr};
+use super::{Sighting, elapsed};
+use crate::base::{Dur, Id, SimTime, tr};
 use crate::explain::failed_node;
 use crate::redis::registry::Registry;
-use crate::report::counted;
 use crate::trace::phase::Phase;
-use crate::trace::text::{denied_in, headline_in};
-use crate::trace::{
-    CantFailover, DenyReason, Event, Fact, FactId, FailClearReason, HostId, NodeId, Trace,
-};
-use std::collections::{BTreeMap, BTreeSet};
+use crate::trace::{Event, Fact, FactId, FailClearReason, HostId, NodeId, Trace};
 
 /// A node failure, as logged by other nodes.
 #[derive(Default)]
 struct NodeFailure {
     /// When each host marked the node PFAIL. Recording stops once any host marks it FAIL.
-    suspected: Vec<(u64, HostId)>,
-    failed: Option<(u64, HostId)>,
+    suspected: Vec<Sighting>,
+    failed: Option<Sighting>,
     /// Whether the node's slots had no master, or a replica tried to replace the node.
     is_missed: bool,
 }
@@ -42,43 +41,6 @@ enum FailureEnd {
     Unknown,
 }
 
-/// What has happened on a node since it last started or took over, mostly according to its own log.
-#[derive(Default)]
-struct NodeHistory {
-    /// When the node lost contact with its master. Reset to `None` once it has a master again.
-    link_lost_at: Option<u64>,
-    timed_out: Option<u64>,
-    /// When the node was told to take over by a command.
-    commanded_at: Option<u64>,
-    /// The option of that command.
-    option: Option<FailoverOption>,
-    /// The nodes that it has marked FAIL.
-    marked_failed: BTreeSet<NodeId>,
-    /// Whether it reports `cluster_state:fail` because of one of these.
-    misses_slots: bool,
-    /// In a manual failover, when the master paused writes, when its offset arrived, and when the
-    /// node had caught up.
-    paused: Option<u64>,
-    offset_known: Option<u64>,
-    caught_up: Option<u64>,
-    /// When the node last scheduled an election, and the election delay in milliseconds.
-    scheduled: Option<(u64, i64)>,
-    /// The number of replicas that were ahead of the node then.
-    rank: u32,
-    elections: Vec<u64>,
-    /// The epoch of the last election.
-    epoch: u64,
-    /// Votes in the last election, according to the logs of the voters or the node's own count.
-    votes: u32,
-    /// The most recent reason the node logged for being unable to fail over.
-    cant_failover: Option<CantFailover>,
-    /// The most recent reason for which each master refused to vote for the node.
-    denied: BTreeMap<HostId, DenyReason>,
-    failed_master: Option<NodeId>,
-    /// When the node failed or exited, and the evidence for that time.
-    down: Option<(u64, Sign)>,
-}
-
 struct ClusterReader<'a> {
     trace: &'a Trace,
     names: &'a Registry,
@@ -88,8 +50,8 @@ struct ClusterReader<'a> {
     nodes: BTreeMap<NodeId, NodeFailure>,
     hosts: BTreeMap<HostId, NodeHistory>,
     voters: VotersByElection,
-    /// The cluster state that each node last reported. True means ok.
-    states: BTreeMap<HostId, bool>,
+    /// The nodes whose last cluster state is `ok`.
+    reporting_ok: BTreeSet<HostId>,
     /// Times of faults that hit processes with neither a log nor a known node id.
     unattributed_faults: Vec<u64>,
     history: FailoverHistory,
@@ -108,11 +70,11 @@ type VotersByElection = BTreeMap<(HostId, u64), BTreeSet<HostId>>;
 /// vote can be sorted before the start of its election, or after the win.
 fn voters(trace: &Trace, names: &Registry) -> VotersByElection {
     let mut voters = VotersByElection::new();
-    for e in &trace.events {
-        if let Fact::VoteGranted { to, epoch } = e.fact
+    for event in &trace.events {
+        if let Fact::VoteGranted { to, epoch } = event.fact
             && let Some(candidate) = names.owner(to)
         {
-            voters.entry((candidate, epoch)).or_default().insert(e.host);
+            voters.entry((candidate, epoch)).or_default().insert(event.host);
         }
     }
     voters
@@ -140,15 +102,15 @@ pub(super) fn outages(
         nodes: BTreeMap::new(),
         hosts: BTreeMap::new(),
         voters: voters(trace, names),
-        states: BTreeMap::new(),
+        reporting_ok: BTreeSet::new(),
         unattributed_faults: Vec::new(),
         history: FailoverHistory::default(),
         replaced: BTreeSet::new(),
         waiting: BTreeMap::new(),
         incidents: Vec::new(),
     };
-    for (i, e) in trace.events.iter().enumerate() {
-        reader.process_event(FactId::new(i), e);
+    for (i, event) in trace.events.iter().enumerate() {
+        reader.process_event(FactId::new(i), event);
     }
     let (verdict, lost) = shards::judge(servers, &reader.history);
     let is_lost = |node: &NodeId| names.owner(*node).is_some_and(|host| lost.contains(&host));
@@ -162,145 +124,38 @@ pub(super) fn outages(
     (reader.incidents, Some(verdict))
 }
 
-impl NodeHistory {
-    /// Says what a failover with FORCE or TAKEOVER has skipped. The master was marked FAIL at
-    /// `failed`.
-    fn forced_remarks(
-        &self,
-        name: &str,
-        option: FailoverOption,
-        failed: Option<u64>,
-    ) -> Vec<String> {
-        let option = option.word();
-        let mut remarks = vec![tr!(
-            "{option} does not wait for the master's data, and the logs do not show how much of it \
-             {name} lacked",
-            "{option} 不等待主节点的数据，日志中看不出 {name} 缺少多少数据"
-        )];
-        let lost = self.link_lost_at.or(self.timed_out);
-        if let Some(before) = lost.and_then(|lost| self.commanded_at?.checked_sub(lost)) {
-            let before = Dur(before).rounded();
-            remarks.push(tr!(
-                "{name} had lost its master {before} before the command",
-                "命令发出前 {before}，{name} 已与主节点断开"
-            ));
-        }
-        if let Some(at) = failed.map(time_of_day) {
-            remarks.push(tr!("the master was marked FAIL at {at}", "主节点在 {at} 被标记为 FAIL"));
-        }
-        remarks
-    }
-
-    /// Describes the delay that the node announced for its election. Its parts are only known if
-    /// the node follows Redis's formula.
-    fn describe_delay(&self, name: &str, is_like_redis: bool) -> Option<String> {
-        let (_, ms) = self.scheduled.filter(|(_, ms)| *ms > 0)?;
-        // redis: cluster.c clusterHandleSlaveFailover @7.0.15
-        let behind = 1000 * i64::from(self.rank);
-        let random = ms - 500 - behind;
-        let parts = match behind {
-            _ if !is_like_redis || !(0..500).contains(&random) => String::new(),
-            0 => tr!(" (500 fixed + {random} random)", "（固定 500 + 随机 {random}）"),
-            _ => tr!(
-                " (500 fixed + {random} random + {behind} for replicas with newer data)",
-                "（固定 500 + 随机 {random} + 让数据更新的从节点先选 {behind}）"
-            ),
-        };
-        Some(tr!(
-            "{name} waits {ms} ms before asking for votes{parts}",
-            "{name} 等待 {ms} ms 后才请求投票{parts}"
-        ))
-    }
-}
-
-fn refusal(voter: &str, why: &DenyReason) -> String {
-    tr!("{voter} refused: {}", "{voter} 拒绝投票：{}", denied_in(why, Lang::current()))
-}
-
 impl ClusterReader<'_> {
-    fn process_event(&mut self, id: FactId, e: &Event) {
-        let host = e.host;
-        let now = e.clock;
+    fn process_event(&mut self, id: FactId, event: &Event) {
+        let host = event.host;
+        let now = event.clock;
         let log = self.hosts.entry(host).or_default();
-        match &e.fact {
-            Fact::Started { .. } | Fact::Resumed => *log = NodeHistory::default(),
+        match &event.fact {
             Fact::Killed | Fact::Crashed | Fact::Paused => {
                 log.down = Some((now, Sign::Fault));
                 if node_of(host, self.names).is_none() && !self.activity.has_log(host) {
                     self.unattributed_faults.push(now);
                 }
             }
-            Fact::ShutdownRequested | Fact::Exited { .. } => {
-                log.down.get_or_insert((now, Sign::Exit));
-            }
-            Fact::MasterTimedOut => log.timed_out = Some(now),
-            Fact::MasterLinkLost => {
-                // If the replica closed the connection because of a timeout, the master was lost
-                // much earlier, so ignore this timestamp.
-                let is_late = log.timed_out.is_some_and(|at| elapsed(at, now) < Dur::secs(1));
-                log.link_lost_at = log.link_lost_at.or((!is_late).then_some(now));
-            }
-            Fact::SyncDone | Fact::PartialResync { .. } => {
-                log.link_lost_at = None;
-                log.timed_out = None;
-                // If the master that the replica tried to replace is unknown, discard the replica's
-                // elections once it has synced with any master.
-                if log.failed_master.is_none() {
-                    log.elections.clear();
-                }
-            }
-            Fact::ManualAccepted { .. } | Fact::TakingOver => {
-                log.commanded_at = Some(now);
-                log.option = match e.fact {
-                    Fact::TakingOver => Some(FailoverOption::Takeover),
-                    Fact::ManualAccepted { forced: true } => Some(FailoverOption::Force),
-                    _ => None,
-                };
-                if e.fact == Fact::TakingOver {
-                    log.votes = 0;
-                }
-                log.offset_known = None;
-                log.caught_up = None;
-                log.elections.clear();
-            }
             Fact::ManualRequested { by } => {
                 if let Some(replica) = self.names.owner(*by) {
                     self.hosts.entry(replica).or_default().paused = Some(now);
                 }
             }
-            Fact::ManualOffset { .. } => log.offset_known = log.offset_known.or(Some(now)),
-            Fact::ManualReady => log.caught_up = Some(now),
             Fact::ReplacedReturned { node, by, .. } => {
                 self.record_unlogged_successor(*node, *by, now)
             }
-            Fact::SubReplica { .. } | Fact::MigratingTo { .. } => log.commanded_at = None,
-            Fact::Reconfigured { master } => {
-                log.commanded_at = None;
-                log.elections.clear();
-                let victim = log.failed_master.take();
-                let process = self.servers.get(host);
-                let was_master = process.is_some_and(|p| p.demotions.contains(&(now, *master)));
-                let old = if was_master { node_of(host, self.names) } else { victim };
-                if let Some(old) = old {
-                    self.record_unlogged_successor(old, *master, now);
-                }
-                let name = self.names.host_name(host);
-                let last =
-                    self.incidents.iter_mut().rfind(|incident| incident.recap.master == name);
-                if let Some(replaced) = last.filter(|last| last.recap.successor.is_some()) {
-                    replaced.recap.rejoined.get_or_insert(SimTime(now));
-                }
-            }
+            Fact::Reconfigured { master } => self.record_new_master(host, now, *master),
             Fact::ManualTimedOut => self.record_manual_timeout(host, now),
             Fact::Pfail { node } => {
                 let about = self.nodes.entry(*node).or_default();
                 if about.failed.is_none() {
-                    about.suspected.push((now, host));
+                    about.suspected.push(Sighting { at: now, by: host });
                 }
             }
             Fact::FailQuorum { node, .. } | Fact::FailMessage { node, .. } => {
                 log.marked_failed.insert(*node);
-                self.nodes.entry(*node).or_default().failed.get_or_insert((now, host));
+                let failure = self.nodes.entry(*node).or_default();
+                failure.failed.get_or_insert(Sighting { at: now, by: host });
             }
             Fact::FailCleared { node, why } => {
                 log.marked_failed.remove(node);
@@ -312,14 +167,15 @@ impl ClusterReader<'_> {
                     _ => self.close_failure(*node, now, FailureEnd::Back),
                 }
             }
-            Fact::StateChanged { ok } => self.record_state(host, now, *ok),
+            Fact::StateChanged { ok: true } => self.record_ok_state(host, now),
+            Fact::StateChanged { ok: false } => self.record_fail_state(host, now),
             Fact::DownBecause { minority } => {
-                self.record_state(host, now, false);
+                self.record_fail_state(host, now);
                 self.hosts.entry(host).or_default().misses_slots = !minority;
             }
             Fact::ElectionScheduled { delay_ms, rank, .. } => {
-                log.rank = *rank;
-                log.scheduled = Some((now, *delay_ms));
+                log.scheduled =
+                    Some(ScheduledElection { at: now, delay_ms: *delay_ms, rank: *rank });
                 self.record_attempt(id, host);
             }
             Fact::CantFailover { why } => {
@@ -336,7 +192,6 @@ impl ClusterReader<'_> {
                     self.hosts.entry(candidate).or_default().denied.insert(host, *why);
                 }
             }
-            Fact::VotesCounted { votes, .. } => log.votes = log.votes.max(*votes),
             Fact::VoteGranted { to, .. } => {
                 if let Some(candidate) = self.host_without_log(*to) {
                     self.history.unlogged_candidates.insert(candidate, now);
@@ -350,14 +205,34 @@ impl ClusterReader<'_> {
                     succession.epoch.get_or_insert(*epoch);
                 }
             }
-            _ => {}
+            fact => log.record(fact, now),
         }
-        if matches!(e.fact, Fact::ElectionWon { .. } | Fact::TakingOver) {
+        if matches!(event.fact, Fact::ElectionWon { .. } | Fact::TakingOver) {
             // The next fact may identify the master that the winner replaces.
-            let next = self.trace.get(FactId::new(id.index() + 1)).map(|e| &e.fact);
+            let next = self.trace.get(FactId::new(id.index() + 1)).map(|event| &event.fact);
             if !matches!(next, Some(Fact::Promoted { .. })) {
                 self.record_promotion(host, now, None);
             }
+        }
+    }
+
+    /// Records that a node follows the successor of its master, or its own successor.
+    fn record_new_master(&mut self, host: HostId, now: u64, master: NodeId) {
+        let log = self.hosts.entry(host).or_default();
+        log.commanded_at = None;
+        log.elections.clear();
+        let victim = log.failed_master.take();
+        let demotion = LoggedDemotion { at: now, successor: master };
+        let was_master =
+            self.servers.get(host).is_some_and(|node| node.demotions.contains(&demotion));
+        let old = if was_master { node_of(host, self.names) } else { victim };
+        if let Some(old) = old {
+            self.record_unlogged_successor(old, master, now);
+        }
+        let name = self.names.host_name(host);
+        let last = self.incidents.iter_mut().rfind(|incident| incident.recap.master == name);
+        if let Some(replaced) = last.filter(|last| last.recap.successor.is_some()) {
+            replaced.recap.rejoined.get_or_insert(SimTime(now));
         }
     }
 
@@ -373,19 +248,10 @@ impl ClusterReader<'_> {
         incident.option = log.option;
         incident.lasted_until = Some(now);
         incident.ended = Some(now);
-        incident.remarks.push(if !log.elections.is_empty() {
-            tr!("{name} asked for votes, but did not win", "{name} 请求了投票，但没有获胜")
-        } else if log.option.is_some() || log.caught_up.is_some() {
-            tr!("{name} did not start an election", "{name} 没有发起选举")
-        } else if log.offset_known.is_some() {
-            tr!("{name} did not catch up with its master", "{name} 没有追平主节点的数据")
-        } else {
-            tr!("the master's offset never reached {name}", "{name} 一直没有收到主节点的偏移量")
-        });
+        incident.remarks.push(log.explain_timeout(name));
+        incident.remarks.extend(log.refusals(self.names));
         log.elections.clear();
-        for (voter, why) in std::mem::take(&mut log.denied) {
-            incident.remarks.push(refusal(self.names.host_name(voter), &why));
-        }
+        log.denied.clear();
         self.incidents.push(incident);
     }
 
@@ -430,16 +296,18 @@ impl ClusterReader<'_> {
 
     /// Returns the nodes without a log that got a vote after a node had failed.
     fn candidates(&self, failed: NodeId) -> Vec<HostId> {
-        let Some((since, _)) = self.nodes.get(&failed).and_then(|node| node.failed) else {
+        let Some(mark) = self.nodes.get(&failed).and_then(|node| node.failed) else {
             return Vec::new();
         };
-        let voted = self.history.unlogged_candidates.iter().filter(|(_, at)| **at >= since);
+        let voted = self.history.unlogged_candidates.iter().filter(|(_, at)| **at >= mark.at);
         voted.map(|(&host, _)| host).collect()
     }
 
     fn may_have_unlogged_successor(&self, node: NodeId) -> bool {
         let Some(host) = self.names.owner(node) else { return false };
-        if !self.nodes.get(&node).is_some_and(|w| w.is_missed) || self.replaced.contains(&host) {
+        if !self.nodes.get(&node).is_some_and(|failure| failure.is_missed)
+            || self.replaced.contains(&host)
+        {
             return false;
         }
         // The log of a replica would show who has replaced its master.
@@ -467,21 +335,23 @@ impl ClusterReader<'_> {
         own.copied().or_else(|| failed_node(self.trace, id))
     }
 
-    fn record_state(&mut self, host: HostId, now: u64, ok: bool) {
-        self.states.insert(host, ok);
+    fn record_fail_state(&mut self, host: HostId, now: u64) {
+        self.reporting_ok.remove(&host);
+        let log = self.hosts.entry(host).or_default();
+        for node in &log.marked_failed {
+            if let Some(failure) = self.nodes.get_mut(node)
+                && failure.failed.is_some_and(|failed| elapsed(failed.at, now) < Dur::secs(2))
+            {
+                failure.is_missed = true;
+                log.misses_slots = true;
+            }
+        }
+    }
+
+    fn record_ok_state(&mut self, host: HostId, now: u64) {
+        self.reporting_ok.insert(host);
         let log = self.hosts.entry(host).or_default();
         let marked: Vec<NodeId> = log.marked_failed.iter().copied().collect();
-        if !ok {
-            for node in &marked {
-                if let Some(failure) = self.nodes.get_mut(node)
-                    && failure.failed.is_some_and(|(at, _)| elapsed(at, now) < Dur::secs(2))
-                {
-                    failure.is_missed = true;
-                    log.misses_slots = true;
-                }
-            }
-            return;
-        }
         let missed_slots = std::mem::take(&mut log.misses_slots);
         if let Some(outage) = self.waiting.remove(&host).and_then(|i| self.incidents.get_mut(i)) {
             outage.ended = Some(now);
@@ -569,26 +439,22 @@ impl ClusterReader<'_> {
     }
 
     /// Adds the milestones up to the point where the node is marked FAIL.
-    fn add_detection(
-        &self,
-        incident: &mut Incident,
-        suspected: &[(u64, HostId)],
-        failed: (u64, HostId),
-    ) {
+    fn add_detection(&self, incident: &mut Incident, node: NodeId, failure: &NodeFailure) {
+        let Some(failed) = failure.failed else { return };
         let name = |host: HostId| self.names.host_name(host).to_string();
-        let mut first: Option<(u64, HostId)> = None;
+        let mut first: Option<Sighting> = None;
         // Failure reports expire after two node timeouts, so a PFAIL followed by a longer gap is
         // unrelated to this failure.
-        for &(at, by) in suspected.iter().rev() {
-            let next = first.map_or(failed.0, |(at, _)| at);
-            if elapsed(at, next) <= self.node_timeout * 2 {
-                first = Some((at, by));
+        for &suspicion in failure.suspected.iter().rev() {
+            if elapsed(suspicion.at, first.unwrap_or(failed).at) <= self.node_timeout * 2 {
+                first = Some(suspicion);
             }
         }
-        incident.recap.milestones.suspected = first.map(|(at, _)| SimTime(at));
-        incident.recap.first_to_suspect = first.map(|(_, by)| name(by));
-        incident.recap.milestones.failed = Some(SimTime(failed.0));
-        incident.recap.first_to_confirm = Some(name(failed.1));
+        incident.recap.milestones.suspected = first.map(|first| SimTime(first.at));
+        incident.recap.first_to_suspect = first.map(|first| name(first.by));
+        incident.recap.milestones.failed = Some(SimTime(failed.at));
+        incident.recap.first_to_confirm = Some(name(failed.by));
+        self.add_cut_off_remark(incident, node, failed.at);
     }
 
     fn record_succession(&mut self, old: Option<HostId>, new: Option<HostId>) {
@@ -603,9 +469,8 @@ impl ClusterReader<'_> {
     fn record_promotion(&mut self, host: HostId, now: u64, from: Option<NodeId>) {
         let winner = self.names.host_name(host).to_string();
         let failure = from.and_then(|node| self.nodes.remove(&node)).unwrap_or_default();
-        let began = from
-            .zip(failure.failed)
-            .and_then(|(node, (at, _))| self.outage_start(node, at, Some(host)));
+        let failed_at = failure.failed.map(|failed| failed.at);
+        let began = from.and_then(|node| self.outage_start(node, failed_at?, Some(host)));
         let log = std::mem::take(self.hosts.entry(host).or_default());
         let began = log.commanded_at.map(|asked| (asked, Sign::Command)).or(began);
         let old_host = match from {
@@ -614,31 +479,18 @@ impl ClusterReader<'_> {
         };
         let old = old_host.map(|old| self.names.host_name(old).to_string()).or_else(|| {
             let promotions = &self.servers.get(host)?.promotions;
-            promotions.iter().find(|(at, _)| *at == now)?.1.address.clone()
+            promotions.iter().find(|promotion| promotion.at == now)?.old_master.address.clone()
         });
         let mut incident = Incident::new(old, began);
         if let Some(option) = log.commanded_at.and(log.option) {
             incident.option = Some(option);
-            incident.remarks =
-                log.forced_remarks(&winner, option, failure.failed.map(|(at, _)| at));
+            incident.remarks = log.forced_remarks(&winner, option, failed_at);
         }
-        let milestones = &mut incident.recap.milestones;
-        milestones.asked = log.elections.last().copied().map(SimTime);
-        milestones.promoted = Some(SimTime(now));
-        if let Some(command) = log.commanded_at {
-            milestones.is_manual = true;
-            milestones.paused = log.paused.filter(|at| *at >= command).map(SimTime);
-            milestones.offset_known = log.offset_known.map(SimTime);
-            milestones.caught_up = log.caught_up.map(SimTime);
-        } else {
-            if let ([_, .., _], Some((planned, _))) = (&log.elections[..], log.scheduled) {
-                milestones.retried = Some(SimTime(planned));
-            }
-            if let Some(failed) = failure.failed {
-                self.add_detection(&mut incident, &failure.suspected, failed);
-            }
-            if let Some((node, (at, _))) = from.zip(failure.failed) {
-                self.add_cut_off_remark(&mut incident, node, at);
+        log.add_milestones(&mut incident.recap.milestones);
+        incident.recap.milestones.promoted = Some(SimTime(now));
+        if log.commanded_at.is_none() {
+            if let Some(node) = from {
+                self.add_detection(&mut incident, node, &failure);
             }
             let delay = log.describe_delay(&winner, !self.activity.ranks_shards.contains(&host));
             if let Some(why) = delay {
@@ -650,7 +502,7 @@ impl ClusterReader<'_> {
         incident.recap.successor = Some(winner);
         incident.ended = Some(now);
         self.record_succession(old_host, Some(host));
-        if self.states.get(&host) != Some(&true) {
+        if !self.reporting_ok.contains(&host) {
             self.waiting.insert(host, self.incidents.len());
         }
         self.incidents.push(incident);
@@ -666,63 +518,67 @@ impl ClusterReader<'_> {
         if is_replaced || !failure.is_missed && candidates.is_empty() {
             return;
         }
-        let first = self
-            .hosts
-            .iter()
-            .find(|(_, log)| log.failed_master == Some(node))
-            .map(|(&host, _)| host);
-        let began = failure.failed.and_then(|(at, _)| self.outage_start(node, at, first));
+        let replica = self.contenders(node).first().copied();
+        let began = failure.failed.and_then(|failed| self.outage_start(node, failed.at, replica));
         let mut incident = Incident::new(Some(self.name(node)), began);
-        if let Some(failed) = failure.failed {
-            self.add_detection(&mut incident, &failure.suspected, failed);
-            self.add_cut_off_remark(&mut incident, node, failed.0);
-        }
+        self.add_detection(&mut incident, node, &failure);
         incident.ended = (end != FailureEnd::Unknown).then_some(now);
         incident.lasted_until = Some(now);
-        if let FailureEnd::Replaced(winner) = end {
-            let name = winner.map(|host| self.names.host_name(host).to_string());
-            incident.remarks.push(tr!(
-                "the new master left no log, so its election is known only from other nodes",
-                "新的主节点没有留下日志，它的选举情况只能从其他节点得知"
-            ));
-            incident.recap.successor =
-                name.or_else(|| Some(tr!("A node whose log is missing", "一个没有日志的节点")));
-            self.record_succession(self.names.owner(node), winner);
-            self.incidents.push(incident);
-            return;
-        }
-        if failure.failed.is_none() {
-            return;
-        }
-        if end == FailureEnd::Undecided || end == FailureEnd::Unknown && !candidates.is_empty() {
-            incident.is_undecided = true;
-            if end == FailureEnd::Undecided {
+        match end {
+            FailureEnd::Replaced(winner) => {
+                self.add_unlogged_winner(&mut incident, winner);
+                self.record_succession(self.names.owner(node), winner);
+            }
+            _ if failure.failed.is_none() => return,
+            FailureEnd::Undecided => {
+                incident.is_undecided = true;
                 self.record_succession(self.names.owner(node), None);
             }
-            self.incidents.push(incident);
-            return;
+            FailureEnd::Unknown if !candidates.is_empty() => incident.is_undecided = true,
+            FailureEnd::Unknown => self.close_attempts(&mut incident, node),
+            FailureEnd::Back => {
+                let at = time_of_day(now);
+                incident.remarks.push(tr!("it was back at {at}", "它在 {at} 恢复"));
+                self.close_attempts(&mut incident, node);
+            }
         }
-        if end == FailureEnd::Back {
-            let at = time_of_day(now);
-            incident.remarks.push(tr!("it was back at {at}", "它在 {at} 恢复"));
-        }
-        if first.is_none() {
+        self.incidents.push(incident);
+    }
+
+    /// Returns the replicas that have tried to replace a node.
+    fn contenders(&self, node: NodeId) -> Vec<HostId> {
+        let tried = self.hosts.iter().filter(|(_, log)| log.failed_master == Some(node));
+        tried.map(|(&host, _)| host).collect()
+    }
+
+    fn add_unlogged_winner(&self, incident: &mut Incident, winner: Option<HostId>) {
+        incident.remarks.push(tr!(
+            "the new master left no log, so its election is known only from other nodes",
+            "新的主节点没有留下日志，它的选举情况只能从其他节点得知"
+        ));
+        incident.recap.successor = Some(match winner {
+            Some(host) => self.names.host_name(host).to_string(),
+            None => tr!("A node whose log is missing", "一个没有日志的节点"),
+        });
+    }
+
+    /// Says why no replica has replaced a node, and forgets their attempts.
+    fn close_attempts(&mut self, incident: &mut Incident, node: NodeId) {
+        let tried = self.contenders(node);
+        if tried.is_empty() {
             incident.remarks.push(tr!(
                 "no log shows a replica that tried to take over",
                 "日志中没有从节点尝试接替"
             ));
         }
-        let tried = self.hosts.iter().filter(|(_, log)| log.failed_master == Some(node));
-        let tried: Vec<HostId> = tried.map(|(&host, _)| host).collect();
         for host in tried {
-            incident.remarks.extend(self.explain_no_takeover(host, &self.hosts[&host]));
             let log = self.hosts.entry(host).or_default();
+            incident.remarks.extend(log.explain_no_takeover(self.servers.name(host), self.names));
             log.failed_master = None;
             log.cant_failover = None;
             log.elections.clear();
             log.denied.clear();
         }
-        self.incidents.push(incident);
     }
 
     /// Adds an outage if replicas were still asking for votes at the end of the logs, and no log
@@ -740,7 +596,7 @@ impl ClusterReader<'_> {
         incident.recap.milestones.asked = Some(SimTime(first));
         incident.lasted_until = Some(end);
         for (host, log) in &tried {
-            incident.remarks.extend(self.explain_no_takeover(*host, log));
+            incident.remarks.extend(log.explain_no_takeover(servers.name(*host), self.names));
         }
         self.incidents.push(incident);
     }
@@ -763,28 +619,5 @@ impl ClusterReader<'_> {
         incident.title = Some(tr!("The cluster is down", "集群不可用"));
         incident.lasted_until = Some(end);
         self.incidents.push(incident);
-    }
-
-    /// Explains why a replica did not take over.
-    fn explain_no_takeover(&self, host: HostId, log: &NodeHistory) -> Vec<String> {
-        let name = self.names.host_name(host);
-        let Some(&last) = log.elections.last() else {
-            let why = log
-                .cant_failover
-                .map(|why| headline_in(&Fact::CantFailover { why }, self.names, Lang::current()));
-            return why.into_iter().map(|why| format!("{name} {why}")).collect();
-        };
-        let mut out = vec![tr!(
-            "{name} held {} without winning; the last was at {}, in epoch {}, with {} in these logs",
-            "{name} 发起了 {}，都没有获胜；最后一次在 {}，纪元 {}，这些日志中有 {}",
-            counted(log.elections.len(), "election", "次选举"),
-            time_of_day(last),
-            log.epoch,
-            counted(log.votes, "vote", "票")
-        )];
-        for (voter, why) in &log.denied {
-            out.push(refusal(self.names.host_name(*voter), why));
-        }
-        out
     }
 }

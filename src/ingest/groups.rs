@@ -53,11 +53,14 @@ impl<'a> GroupJudge<'a> {
             None => verdict.problems.extend(unfit),
             Some(_) if named.len() > 1 => verdict.problems.extend(self.two_masters(&named)),
             Some(master) => {
-                verdict.witness = self.witness(master, &named[master]);
-                self.add_dissenters(master, &named[master], &running, &mut verdict);
-                self.add_other_masters(master, &named[master], &mut verdict);
-                self.add_replica_problems(master, &named[master], &mut verdict);
-                verdict.problems.extend(self.missing_sentinels(&named[master]));
+                let supporters = &named[master];
+                verdict.witness = self.witness(master, supporters);
+                self.add_dissenters(master, supporters, &running, &mut verdict);
+                self.add_tilts(supporters, &mut verdict);
+                self.add_other_masters(master, supporters, &mut verdict);
+                self.add_unreachable_replicas(supporters, &mut verdict);
+                self.add_replica_problems(master, supporters, &mut verdict);
+                verdict.problems.extend(self.missing_sentinels(supporters));
                 if let Some(server) = self.server_at(master) {
                     verdict.problems.extend(server.disk_problem(self.servers.name(server.host)));
                 }
@@ -85,6 +88,10 @@ impl<'a> GroupJudge<'a> {
         self.servers.get(known.or(self.promoted.get(address).copied())?)
     }
 
+    fn is_at(&self, server: &LoggedProcess, address: &str) -> bool {
+        self.server_at(address).is_some_and(|found| found.host == server.host)
+    }
+
     /// Returns the servers of this group that have a log.
     fn members(&self) -> impl Iterator<Item = &'a LoggedProcess> {
         let mut addresses: BTreeSet<&str> = BTreeSet::new();
@@ -94,10 +101,9 @@ impl<'a> GroupJudge<'a> {
         }
         let mut members: Vec<&LoggedProcess> = self.servers.all().collect();
         members.retain(|server| {
-            let is_it = |at: &&str| self.server_at(at).is_some_and(|s| s.host == server.host);
             let upstream = server.ties.upstream.address.as_deref();
             self.is_only_group
-                || addresses.iter().any(is_it)
+                || addresses.iter().any(|at| self.is_at(server, at))
                 || upstream.is_some_and(|at| addresses.contains(at))
         });
         members.into_iter()
@@ -161,7 +167,7 @@ impl<'a> GroupJudge<'a> {
         Some(problem.at(Gate::Clients))
     }
 
-    /// Adds the sentinels that do not consider `master` a working master, or cannot judge it.
+    /// Adds the sentinels that do not consider `master` a working master.
     fn add_dissenters(
         &self,
         master: &str,
@@ -190,6 +196,10 @@ impl<'a> GroupJudge<'a> {
                 verdict.problems.push(LogProblem::new(harm, text, line).at(Gate::Agreement));
             }
         }
+    }
+
+    /// Adds the sentinels that cannot judge the master, because they are in TILT.
+    fn add_tilts(&self, supporters: &[HostAndView<'a>], verdict: &mut LogVerdict) {
         let tilts: Vec<&Quote> = supporters.iter().filter_map(|(s, _)| self.tilts.get(s)).collect();
         if let Some(line) = tilts.first() {
             let harm = if tilts.len() == supporters.len() { Harm::Doubt } else { Harm::Risk };
@@ -220,9 +230,7 @@ impl<'a> GroupJudge<'a> {
         let down = self.down_replicas(supporters);
         for server in others {
             let name = self.servers.name(server.host);
-            let peer = down.iter().find(|peer| {
-                self.server_at(&peer.address).is_some_and(|other| other.host == server.host)
-            });
+            let peer = down.iter().find(|peer| self.is_at(server, &peer.address));
             let seen_down = peer.and_then(|peer| peer.down.as_ref());
             if let Some(line) = self.servers.exit_evidence(server) {
                 verdict.problems.push(stopped(name, line));
@@ -232,7 +240,11 @@ impl<'a> GroupJudge<'a> {
                 verdict.problems.push(may_be_master(name, master, line));
             }
         }
-        for peer in down {
+    }
+
+    /// Adds the replicas that the sentinels do not reach, and the old masters without a log.
+    fn add_unreachable_replicas(&self, supporters: &[HostAndView<'a>], verdict: &mut LogVerdict) {
+        for peer in self.down_replicas(supporters) {
             let server = self.server_at(&peer.address);
             if server.is_none() && self.views.former_masters.contains(&peer.address) {
                 if let Some(line) = &peer.down {
@@ -273,10 +285,7 @@ impl<'a> GroupJudge<'a> {
     ) {
         let down = self.down_replicas(supporters);
         for server in self.members().filter(|server| server.run.is_replica) {
-            let is_it = |peer: &&ViewedPeer| {
-                self.server_at(&peer.address).is_some_and(|other| other.host == server.host)
-            };
-            if down.iter().any(is_it) {
+            if down.iter().any(|peer| self.is_at(server, &peer.address)) {
                 continue;
             }
             let name = self.servers.name(server.host);
@@ -305,14 +314,14 @@ impl<'a> GroupJudge<'a> {
             |view: &LoggedView| view.sentinels.values().filter(|p| p.down.is_none()).count() + 1;
         let (host, view) = supporters.iter().max_by_key(|(_, view)| reached(view))?;
         let first = view.sentinels.values().find(|peer| peer.down.is_some())?;
-        let text = unreachable_sentinels(view.sentinels.values())?;
-        let mut problem = LogProblem::new(Harm::Risk, text, first.down.as_ref()?);
+        let unreachable = unreachable_sentinels(view.sentinels.values())?;
+        let line = first.down.as_ref()?;
         let known = view.sentinels.len() + 1;
         let needed = votes_needed(known, self.views.quorum);
         let reached = reached(view);
         // A log that begins later names only the sentinels that are down.
         let knows_all = view.sentinels.values().all(|peer| peer.discovered_at.is_some());
-        if reached < needed && knows_all {
+        let mut problem = if reached < needed && knows_all {
             let gate = if reached < self.views.quorum { Gate::Agreement } else { Gate::Votes };
             let text = tr!(
                 "{} cannot lead a failover: that takes {needed} sentinels, and it reaches \
@@ -320,9 +329,10 @@ impl<'a> GroupJudge<'a> {
                 "{} 无法主持故障转移：这需要 {needed} 个哨兵，而它连同自己只能联系到 {reached} 个。",
                 self.servers.name(*host)
             );
-            problem =
-                LogProblem::new(Harm::Risk, text, &problem.evidence).at(gate).because(problem.text);
-        }
+            LogProblem::new(Harm::Risk, text, line).at(gate).because(unreachable)
+        } else {
+            LogProblem::new(Harm::Risk, unreachable, line)
+        };
         problem.details.extend(never_up_hint(first));
         Some(problem)
     }

@@ -21,7 +21,7 @@ struct PendingHandover {
 /// Returns the changes that are not part of a `known` incident, such as a failover by sentinels.
 pub(super) fn find(trace: &Trace, servers: LoggedServers<'_>, known: &[Incident]) -> Vec<Incident> {
     let mut found = failover_commands(trace, servers);
-    found.retain(|incident| !is_part_of(known, incident.span().1));
+    found.retain(|incident| !is_part_of(known, incident.last_time()));
     let mut promotions = Vec::new();
     for event in &trace.events {
         let is_standalone = servers.get(event.host).is_some_and(|server| !server.is_cluster_node);
@@ -49,8 +49,8 @@ fn demotions(servers: LoggedServers<'_>) -> Vec<Incident> {
     let mut incidents = Vec::new();
     for server in servers.all() {
         let name = servers.name(server.host);
-        for &(at, _) in &server.demotions {
-            let mut incident = by_command(Some(name), at, at);
+        for demotion in &server.demotions {
+            let mut incident = by_command(Some(name), demotion.at, demotion.at);
             incident.title = Some(tr!(
                 "{name} found that another node has its slots, and became a replica",
                 "{name} 发现自己的槽已归别的节点所有，于是成为了从节点"

@@ -1,11 +1,12 @@
 //! Determines which node wrote each log.
 
+use std::collections::BTreeSet;
+
 use super::Known;
 use super::scan::{MAX_IDS, ProcessScan};
 use crate::base::{Bilingual, Error, error, listed, text};
 use crate::files::shell_quote;
 use crate::redis::registry::NodeName;
-use std::collections::BTreeSet;
 
 /// Returns the id of the node or sentinel that wrote each log, or `None` where it is unknown. In
 /// order of preference, uses:
@@ -22,7 +23,7 @@ pub(super) fn find(
     errors: &mut Vec<Error>,
     notes: &mut Vec<Bilingual>,
 ) -> Vec<Option<String>> {
-    let mut own: Vec<Option<String>> = scans.iter().map(|l| l.own_id.clone()).collect();
+    let mut own: Vec<Option<String>> = scans.iter().map(|scan| scan.own_id.clone()).collect();
     for (name, id) in &known.ids {
         match logs.iter().position(|log| *log == name.as_str()) {
             _ if NodeName::from_hex(id).is_none() => {
@@ -35,25 +36,20 @@ pub(super) fn find(
                 "--node names {name}, but no log has that name",
                 "--node 指定了 {name}，但没有这个名字的日志"
             )),
-            Some(k) => own[k] = Some(id.clone()),
+            Some(log) => own[log] = Some(id.clone()),
         }
     }
-    for (k, own) in own.iter_mut().enumerate().filter(|(_, own)| own.is_none()) {
-        *own = elected(scans, k);
-    }
-    let open = (0..own.len()).filter(|&k| own[k].is_none());
-    let guesses: Vec<(usize, &String)> =
-        open.filter_map(|k| Some((k, replaced(scans, k, &own)?))).collect();
-    for &(k, id) in &guesses {
-        if guesses.iter().filter(|(_, other)| *other == id).count() == 1 {
-            own[k] = Some(id.clone());
+    for (scan, own) in scans.iter().zip(&mut own) {
+        if own.is_none() {
+            *own = elected(scan, scans);
         }
     }
+    assign_to_replaced_masters(scans, &mut own);
     assign_by_elimination(scans, &mut own);
     let is_cluster = scans.iter().any(|scan| !scan.mentioned.is_empty());
-    let unclear = (0..logs.len()).filter(|&k| own[k].is_none() && is_cluster && scans[k].is_server);
-    let unclear = Vec::from_iter(unclear.map(|k| logs[k]));
-    if let Some(first) = unclear.first() {
+    let unclear = unidentified(&own).filter(|&log| scans[log].is_server);
+    let unclear = Vec::from_iter(unclear.map(|log| logs[log]));
+    if is_cluster && let Some(first) = unclear.first() {
         notes.push(text!(
             "it is not clear which node wrote {}: add `--node {}=ID`",
             "无法确定 {} 是哪个节点的日志：请加上 `--node {}=ID`",
@@ -64,63 +60,107 @@ pub(super) fn find(
     own
 }
 
-/// Gives each server the only unassigned id that other logs mention and its own does not.
-fn assign_by_elimination(scans: &[&ProcessScan], own: &mut [Option<String>]) {
-    let successors: Vec<&str> =
-        scans.iter().filter_map(|l| l.stepped_down.as_ref()).map(|(_, id)| id.as_str()).collect();
-    let all: BTreeSet<&str> =
-        scans.iter().flat_map(|l| l.mentioned.keys()).map(String::as_str).collect();
-    let can_tell = scans.iter().all(|l| l.mentioned.len() <= MAX_IDS);
-    loop {
-        let former = scans.iter().flat_map(|scan| &scan.former_ids);
-        let taken: Vec<&str> = own.iter().flatten().chain(former).map(String::as_str).collect();
-        let free = |k: usize| -> Vec<&str> {
-            let is_free = |id: &&str| {
-                // Only a replica can have become a successor.
-                let fits = scans[k].was_replica || !successors.contains(id);
-                fits && !taken.contains(id) && !scans[k].mentioned.contains_key(*id)
-            };
-            all.iter().copied().filter(is_free).take(2).collect()
-        };
-        let open = (0..scans.len()).filter(|&k| can_tell && own[k].is_none() && scans[k].is_server);
-        let choices: Vec<(usize, Vec<&str>)> = open.map(|k| (k, free(k))).collect();
-        let is_contested = |ids: &[&str]| choices.iter().filter(|(_, its)| its == ids).count() > 1;
-        let found = choices.iter().find(|(k, ids)| {
-            ids.len() == 1 && !is_contested(ids) && !has_missed_mark(scans, *k, ids[0])
-        });
-        let found = found.map(|(k, ids)| (*k, ids[0].to_string()));
-        let Some((k, id)) = found else { break };
-        own[k] = Some(id);
+/// Returns the indexes of the logs whose id is unknown.
+fn unidentified(own: &[Option<String>]) -> impl Iterator<Item = usize> {
+    (0..own.len()).filter(|&log| own[log].is_none())
+}
+
+/// The only id that fits a log.
+struct IdGuess<'a> {
+    log: usize,
+    id: &'a str,
+}
+
+/// Makes a guess for each unidentified log, and returns those whose id fits no other log.
+fn uncontested_guesses<'a>(
+    own: &[Option<String>],
+    guess: impl Fn(usize) -> Option<&'a str>,
+) -> Vec<IdGuess<'a>> {
+    let ids: Vec<_> = unidentified(own).map(guess).collect();
+    let mut guesses = Vec::new();
+    for (log, &id) in unidentified(own).zip(&ids) {
+        if let Some(id) = id
+            && ids.iter().filter(|other| **other == Some(id)).count() == 1
+        {
+            guesses.push(IdGuess { log, id });
+        }
+    }
+    guesses
+}
+
+fn assign_to_replaced_masters(scans: &[&ProcessScan], own: &mut [Option<String>]) {
+    let guesses = uncontested_guesses(own, |log| replaced(scans[log], scans, own));
+    for IdGuess { log, id } in guesses {
+        own[log] = Some(id.to_string());
     }
 }
 
-/// Returns whether log `k` begins after the others have marked a node FAIL. Its silence about
-/// that node then means nothing.
-fn has_missed_mark(scans: &[&ProcessScan], k: usize, id: &str) -> bool {
-    let marks = scans.iter().flat_map(|scan| &scan.marked).filter(|(marked, _)| *marked == id);
-    marks.map(|(_, at)| *at).max().is_some_and(|last| scans[k].earliest > Some(last))
+/// Gives each server the only unassigned id that other logs mention and its own does not.
+fn assign_by_elimination(scans: &[&ProcessScan], own: &mut [Option<String>]) {
+    if scans.iter().any(|scan| scan.mentioned.len() > MAX_IDS) {
+        return;
+    }
+    let demotions = scans.iter().filter_map(|scan| scan.stepped_down.as_ref());
+    let successors: Vec<&str> = demotions.map(|demotion| demotion.successor_id.as_str()).collect();
+    let mut free: BTreeSet<&str> =
+        scans.iter().flat_map(|scan| scan.mentioned.keys()).map(String::as_str).collect();
+    for taken in own.iter().flatten().chain(scans.iter().flat_map(|scan| &scan.former_ids)) {
+        free.remove(taken.as_str());
+    }
+    loop {
+        let guesses = uncontested_guesses(own, |log| only_fit(scans[log], &free, &successors));
+        let found = guesses.iter().find(|it| !has_missed_mark(scans[it.log], scans, it.id));
+        let Some(&IdGuess { log, id }) = found else { break };
+        own[log] = Some(id.to_string());
+        free.remove(id);
+    }
 }
 
-/// Returns the only node that others marked FAIL between the beginning of log `k` and the moment
+/// Returns the only one of the `free` ids that a server can have.
+fn only_fit<'a>(
+    scan: &ProcessScan,
+    free: &BTreeSet<&'a str>,
+    successors: &[&str],
+) -> Option<&'a str> {
+    let mut fitting = free.iter().copied().filter(|id| {
+        // Only a replica can have become a successor.
+        (scan.was_replica || !successors.contains(id)) && !scan.mentioned.contains_key(*id)
+    });
+    let first = fitting.next()?;
+    (scan.is_server && fitting.next().is_none()).then_some(first)
+}
+
+/// Returns whether a log begins after the others have marked a node FAIL. Its silence about that
+/// node then means nothing.
+fn has_missed_mark(scan: &ProcessScan, scans: &[&ProcessScan], id: &str) -> bool {
+    let last_mark = scans.iter().filter_map(|other| other.marked.get(id)).max();
+    last_mark.is_some_and(|&last| scan.earliest > Some(last))
+}
+
+/// Returns the only node that others marked FAIL between the beginning of a log and the moment
 /// its writer stepped down, and that this log never mentions. Every node is told about a FAIL mark,
 /// except the one that has failed.
-fn replaced<'a>(scans: &[&'a ProcessScan], k: usize, own: &[Option<String>]) -> Option<&'a String> {
-    let (stepped_down, _) = scans[k].stepped_down.as_ref()?;
-    let span = scans[k].earliest?..=*stepped_down;
+fn replaced<'a>(
+    scan: &ProcessScan,
+    scans: &[&'a ProcessScan],
+    own: &[Option<String>],
+) -> Option<&'a str> {
+    let span = scan.earliest?..=scan.stepped_down.as_ref()?.at;
     let mut ids = BTreeSet::new();
     for (id, at) in scans.iter().flat_map(|scan| &scan.marked) {
         let is_taken = own.iter().flatten().any(|taken| taken == id);
-        if span.contains(at) && !is_taken && !scans[k].mentioned.contains_key(id) {
-            ids.insert(id);
+        if span.contains(at) && !is_taken && !scan.mentioned.contains_key(id) {
+            ids.insert(id.as_str());
         }
     }
     if ids.len() == 1 { ids.pop_first() } else { None }
 }
 
-/// Returns the node that others voted for in the epochs won by the writer of log `k`.
-fn elected(scans: &[&ProcessScan], k: usize) -> Option<String> {
-    let votes = scans.iter().flat_map(|l| &l.granted);
-    let mut ids = votes.filter(|(epoch, _)| scans[k].won.contains(epoch)).map(|(_, id)| id);
+/// Returns the node that others voted for in the epochs won by the writer of a log.
+fn elected(scan: &ProcessScan, scans: &[&ProcessScan]) -> Option<String> {
+    let votes = scans.iter().flat_map(|voter| &voter.granted);
+    let mut ids =
+        votes.filter(|vote| scan.won.contains(&vote.epoch)).map(|vote| &vote.candidate_id);
     let first = ids.next()?;
     ids.all(|id| id == first).then(|| first.clone())
 }

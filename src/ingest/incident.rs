@@ -84,6 +84,14 @@ impl Incident {
         (first.unwrap_or(0), known.max().unwrap_or(0))
     }
 
+    pub(super) fn first_time(&self) -> u64 {
+        self.span().0
+    }
+
+    pub(super) fn last_time(&self) -> u64 {
+        self.span().1
+    }
+
     /// Returns how long the outage was. `None` if the logs lack its beginning or its end.
     pub fn length(&self) -> Option<Dur> {
         let (first, last) = self.span();

@@ -24,6 +24,24 @@ pub(super) struct HealthMark {
     pub line: Quote,
 }
 
+/// A replica's attempt to replace its master.
+pub(super) struct PendingElection {
+    /// The gate at which it stands.
+    pub gate: Gate,
+    pub line: Quote,
+}
+
+pub(super) struct LoggedPromotion {
+    pub at: u64,
+    pub old_master: Upstream,
+}
+
+#[derive(PartialEq)]
+pub(super) struct LoggedDemotion {
+    pub at: u64,
+    pub successor: NodeId,
+}
+
 /// The part of the state that a restart resets.
 #[derive(Default)]
 pub(super) struct RunState {
@@ -45,8 +63,7 @@ pub(super) struct RunState {
     pub state: Option<HealthMark>,
     /// Whether the state is `fail` for another reason than a node that is marked FAIL.
     pub is_isolated: bool,
-    /// The gate at which its attempt to replace its master stands.
-    pub election: Option<(Gate, Quote)>,
+    pub election: Option<PendingElection>,
     is_asked_to_take_over: bool,
     /// The last warning of a child process, which says why a snapshot fails.
     child_error: Option<Quote>,
@@ -81,10 +98,8 @@ pub(super) struct LoggedProcess {
     pub marks: BTreeMap<NodeId, HealthMark>,
     /// The last refused connection to each address of a master.
     pub refusals: BTreeMap<String, Quote>,
-    /// When it took over, and from whom.
-    pub promotions: Vec<(u64, Upstream)>,
-    /// When it gave up being a master, and for whom.
-    pub demotions: Vec<(u64, NodeId)>,
+    pub promotions: Vec<LoggedPromotion>,
+    pub demotions: Vec<LoggedDemotion>,
     pub data: DataHistory,
     pub full_syncs: FullSyncs,
     pub start_failure: Option<StartFailure>,
@@ -137,7 +152,7 @@ impl LoggedProcess {
 
     /// Returns whether it gave up being a master after this time.
     pub fn has_stepped_down_since(&self, clock: u64) -> bool {
-        self.has_no_slots && self.demotions.last().is_some_and(|(at, _)| *at > clock)
+        self.has_no_slots && self.demotions.last().is_some_and(|demotion| demotion.at > clock)
     }
 
     /// Returns the line in which it reported `cluster_state:fail`, if that is its last state.
@@ -191,7 +206,10 @@ impl LoggedProcess {
     pub fn process_line(&mut self, line: &Line<'_>, fact: Option<&Fact>) {
         self.last = line.clock;
         if self.role_letter.replace(line.role) != Some(line.role) {
-            self.set_role(line.role == 'S', line);
+            match line.role {
+                'S' => self.become_replica(line),
+                _ => self.become_master(line),
+            }
         }
         if !line.is_notice() || self.follow_start(line, fact) || line.role == 'X' {
             return;
@@ -240,19 +258,28 @@ impl LoggedProcess {
         Quote::new(self.host, line.clock, line.text)
     }
 
-    fn set_role(&mut self, is_replica: bool, line: &Line<'_>) {
-        if self.run.is_replica != is_replica || self.role_line.is_none() {
-            self.role_line = Some(self.quote(line));
-            self.run.link = MasterLink::Unknown;
-            self.run.sync_failure = None;
-            self.run.election = None;
+    fn become_master(&mut self, line: &Line<'_>) {
+        if self.run.is_replica || self.role_line.is_none() {
+            self.begin_role(line);
         }
-        self.run.is_replica = is_replica;
-        if is_replica {
-            self.has_no_slots = true;
-            self.was_ever_replica = true;
-            self.new_identity = None;
+        self.run.is_replica = false;
+    }
+
+    fn become_replica(&mut self, line: &Line<'_>) {
+        if !self.run.is_replica || self.role_line.is_none() {
+            self.begin_role(line);
         }
+        self.run.is_replica = true;
+        self.has_no_slots = true;
+        self.was_ever_replica = true;
+        self.new_identity = None;
+    }
+
+    fn begin_role(&mut self, line: &Line<'_>) {
+        self.role_line = Some(self.quote(line));
+        self.run.link = MasterLink::Unknown;
+        self.run.sync_failure = None;
+        self.run.election = None;
     }
 
     fn lose_link(&mut self, line: &Line<'_>) {
@@ -287,7 +314,7 @@ impl LoggedProcess {
         match fact {
             Fact::ByeBye | Fact::Exited { .. } => self.run.exit = Some(self.quote(line)),
             Fact::MasterModeEnabled { .. } => {
-                self.set_role(false, line);
+                self.become_master(line);
                 self.ties.take_upstream();
             }
             Fact::MasterLinkLost | Fact::MasterTimedOut => self.lose_link(line),
@@ -337,19 +364,20 @@ impl LoggedProcess {
                 let is_too_old = *fact == Fact::CantFailover { why: CantFailover::DataAge };
                 let gate = if is_too_old { Gate::Candidate } else { Gate::Votes };
                 if !run.is_asked_to_take_over {
-                    run.election = Some((gate, quote));
+                    run.election = Some(PendingElection { gate, line: quote });
                 }
             }
             Fact::ElectionWon { .. } | Fact::TakingOver => {
                 run.election = None;
                 run.is_asked_to_take_over = false;
-                self.set_role(false, line);
+                self.become_master(line);
                 self.has_no_slots = false;
-                self.promotions.push((line.clock, self.ties.take_upstream()));
+                let old_master = self.ties.take_upstream();
+                self.promotions.push(LoggedPromotion { at: line.clock, old_master });
             }
             Fact::Promoted { from } => {
-                if let Some((_, upstream)) = self.promotions.last_mut() {
-                    upstream.identify(from);
+                if let Some(promotion) = self.promotions.last_mut() {
+                    promotion.old_master.identify(from);
                 }
             }
             Fact::Reconfigured { master }
@@ -358,9 +386,9 @@ impl LoggedProcess {
                 run.election = None;
                 run.is_asked_to_take_over = false;
                 if !self.has_no_slots {
-                    self.demotions.push((line.clock, master));
+                    self.demotions.push(LoggedDemotion { at: line.clock, successor: master });
                 }
-                self.set_role(true, line);
+                self.become_replica(line);
             }
             Fact::VoteGranted { .. } | Fact::VoteDenied { .. } | Fact::ManualRequested { .. } => {}
             _ => return,
@@ -371,7 +399,7 @@ impl LoggedProcess {
     fn apply_other_line(&mut self, line: &Line<'_>) {
         let is = |phrase: &str| captures(phrase, line.text).is_some();
         if connects_to(line.text).is_some() {
-            self.set_role(true, line);
+            self.become_replica(line);
             self.lose_link(line);
         } else if is_sync_error(line.text) || SyncCause::of_transfer(line.text).is_some() {
             self.record_sync_failure(line);
@@ -431,7 +459,11 @@ impl LoggedProcess {
     /// Returns the problem of a replica that is not in sync with its master.
     pub fn link_problem(&self, name: &str) -> Option<LogProblem> {
         let MasterLink::Down(line) = &self.run.link else { return None };
-        let mut problem = match &self.run.sync_failure {
+        if !self.run.is_replica {
+            return None;
+        }
+        let rejection = self.contact.describe_rejection(name);
+        Some(match &self.run.sync_failure {
             Some(failure) => {
                 let why = failure.cause.clause();
                 let text = tr!(
@@ -439,19 +471,20 @@ impl LoggedProcess {
                     "{name} 没有保持同步，因为{why}。"
                 );
                 let refuses_writes = failure.cause == SyncCause::MasterCannotSave;
-                failure.problem(if refuses_writes { Harm::Doubt } else { Harm::Replica }, text)
+                let harm = if refuses_writes { Harm::Doubt } else { Harm::Replica };
+                failure.problem(harm, text, rejection)
             }
             None => {
                 let text =
                     tr!("{name} is not in sync with a master.", "{name} 没有与主节点保持同步。");
-                LogProblem::new(Harm::Replica, text, line).because(tr!(
+                let mut problem = LogProblem::new(Harm::Replica, text, line);
+                problem.details.extend(rejection);
+                problem.because(tr!(
                     "Check the address of its master, and then that master's log.",
                     "请先核对主节点的地址，再查看主节点的日志。"
                 ))
             }
-        };
-        problem.details.splice(..0, self.contact.describe_rejection(name));
-        self.run.is_replica.then_some(problem)
+        })
     }
 }
 

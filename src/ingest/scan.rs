@@ -33,9 +33,11 @@ pub(super) struct LogScan {
     pub year: Option<u64>,
     /// The time of the last line.
     last: u64,
-    /// How often the timestamp increased and decreased between consecutive lines, as
-    /// `[forwards, backwards]`.
-    steps: [u64; 2],
+    /// How often the timestamp increased and decreased between consecutive lines.
+    steps_forward: u64,
+    steps_back: u64,
+    /// Whether the output of several processes with the same name is interleaved.
+    is_interleaved: bool,
 }
 
 /// The result of the first pass for one process.
@@ -49,12 +51,11 @@ pub(super) struct ProcessScan {
     pub mentioned: BTreeMap<String, String>,
     /// Epochs in which the process was elected.
     pub won: Vec<String>,
-    /// The votes that the process cast, as (epoch, candidate) pairs.
-    pub granted: Vec<(String, String)>,
+    pub granted: Vec<ScannedVote>,
     /// When it first marked each node FAIL, by id.
     pub marked: BTreeMap<String, u64>,
-    /// When it last gave up being a master, and the id of its successor.
-    pub stepped_down: Option<(u64, String)>,
+    /// The last time that it gave up being a master.
+    pub stepped_down: Option<ScannedDemotion>,
     /// The time of its earliest line.
     pub earliest: Option<u64>,
     pub was_replica: bool,
@@ -66,7 +67,19 @@ pub(super) struct ProcessScan {
     /// Pids that reappeared after a line from another process.
     returned_pids: BTreeSet<u32>,
     last_pid: u32,
-    starts: bool,
+    expects_new_process: bool,
+}
+
+#[derive(Debug)]
+pub(super) struct ScannedVote {
+    pub epoch: String,
+    pub candidate_id: String,
+}
+
+#[derive(Debug)]
+pub(super) struct ScannedDemotion {
+    pub at: u64,
+    pub successor_id: String,
 }
 
 /// Distinguishes the processes that write to one log.
@@ -123,38 +136,40 @@ impl LogScan {
         };
         scan.writers.is_numbered = is_numbered;
         let mut read = scan.read(log);
-        if read == Ok(true) {
+        if read.is_ok() && scan.is_interleaved {
             scan = LogScan::default();
             scan.writers = Writers { by_pid: true, is_numbered, ..Writers::default() };
             read = scan.read(log);
         }
         if let Err(e) = read {
             errors.push(e);
-        } else if scan.processes.is_empty()
-            && let Some(file) = KubernetesFile::of(&beginning_of(log))
-        {
+        } else if scan.processes.is_empty() {
+            errors.push(scan.not_a_log(log));
+        }
+        scan
+    }
+
+    /// Returns the error for a text without any line of a server.
+    fn not_a_log(&self, log: &impl Source) -> Error {
+        if let Some(file) = KubernetesFile::of(&beginning_of(log)) {
             let help = text!(
                 "save the log of each server and sentinel: `kubectl logs POD -c CONTAINER > \
                  NAME.log`. After a restart, add that of `--previous`",
                 "请保存每台服务器和每个哨兵的日志：`kubectl logs POD -c CONTAINER > NAME.log`。\
                  如果发生过重启，请一并提供 `--previous` 的输出"
             );
-            errors.push(file.refusal().at(log.name()).with_help(help));
-        } else if scan.processes.is_empty() {
-            let (number, text) = scan.first_skipped.clone().unwrap_or((1, String::new()));
-            let error = missing_parts_error(&text)
-                .unwrap_or_else(|| error!("this is not a Redis log", "这不是 Redis 的日志"));
-            let example = "1234:M 23 Nov 2026 09:48:33.119 * Ready";
-            let help = text!("a log line looks like `{example}`", "日志行应该形如 `{example}`");
-            errors.push(error.at(format!("{}:{number}", log.name())).with_help(help));
+            return file.refusal().at(log.name()).with_help(help);
         }
-        scan
+        let (number, text) = self.first_skipped.clone().unwrap_or((1, String::new()));
+        let error = missing_parts_error(&text)
+            .unwrap_or_else(|| error!("this is not a Redis log", "这不是 Redis 的日志"));
+        let example = "1234:M 23 Nov 2026 09:48:33.119 * Ready";
+        let help = text!("a log line looks like `{example}`", "日志行应该形如 `{example}`");
+        error.at(format!("{}:{number}", log.name())).with_help(help)
     }
 
-    /// Reads a log and returns whether it contains interleaved output from several processes.
-    fn read(&mut self, log: &impl Source) -> Result<bool, Error> {
+    fn read(&mut self, log: &impl Source) -> Result<(), Error> {
         let mut unwrapper = Unwrapper::default();
-        let mut is_mixed = false;
         log.read(&mut |number, text| {
             let unwrapped = unwrapper.line(text);
             let Some(line) = line(unwrapped.text) else {
@@ -167,8 +182,8 @@ impl LogScan {
             if self.year.is_none() {
                 self.year = read::year(line.clock);
             }
-            self.steps[0] += u64::from(line.clock > self.last && self.last > 0);
-            self.steps[1] += u64::from(line.clock < self.last);
+            self.steps_forward += u64::from(line.clock > self.last && self.last > 0);
+            self.steps_back += u64::from(line.clock < self.last);
             self.last = line.clock;
             let writer = self.writers.index_of(unwrapped.from, line.pid);
             if writer == self.processes.len() {
@@ -177,10 +192,10 @@ impl LogScan {
             // In Redis 2.8 and earlier, lines start with `[` and do not identify child processes,
             // so multiple pids do not imply that multiple servers share the log.
             let is_marked = !unwrapped.text.starts_with('[');
-            is_mixed |= self.processes[writer].process_line(&line) && is_marked;
+            self.is_interleaved |= self.processes[writer].process_line(&line) && is_marked;
             Ok(())
         })?;
-        Ok(is_mixed)
+        Ok(())
     }
 
     fn skip_line(&mut self, number: u64, text: &str) {
@@ -201,7 +216,7 @@ impl LogScan {
     /// Returns whether the log is in reverse chronological order, as exported by some log
     /// collectors.
     pub fn is_newest_first(&self) -> bool {
-        self.steps[1] > self.steps[0]
+        self.steps_back > self.steps_forward
     }
 
     /// Returns the notes about ignored lines.
@@ -329,17 +344,17 @@ impl ProcessScan {
             self.record_failure(line);
         }
         let is_start = is_start(line.text);
-        self.starts |= is_start;
+        self.expects_new_process |= is_start;
         if line.role == 'C' {
             return false;
         }
-        if line.pid != self.last_pid && !self.pids.insert(line.pid) && !self.starts {
+        if line.pid != self.last_pid && !self.pids.insert(line.pid) && !self.expects_new_process {
             self.returned_pids.insert(line.pid);
         }
         // This is the last line that a process logs, so the next one must come from a new process.
         let says_bye = line.text.ends_with(" is now ready to exit, bye bye...");
         self.last_pid = line.pid;
-        self.starts = is_start || says_bye;
+        self.expects_new_process = is_start || says_bye;
         self.returned_pids.len() > 1
     }
 
@@ -351,15 +366,17 @@ impl ProcessScan {
                 self.marked.entry(id).or_insert(line.clock);
             }
         } else if line.role == 'M' && text.starts_with("Configuration change detected. ") {
-            self.stepped_down = subject().map(|successor| (line.clock, successor));
+            self.stepped_down =
+                subject().map(|successor_id| ScannedDemotion { at: line.clock, successor_id });
         }
     }
 
     fn record_elections(&mut self, text: &str) {
         if let Some(rest) = text.strip_prefix("Failover auth granted to ")
-            && let Some((id, (_, epoch))) = rest.get(..40).zip(rest.split_once(" for epoch "))
+            && let Some(id) = rest.get(..40)
+            && let Some((_, epoch)) = rest.split_once(" for epoch ")
         {
-            self.granted.push((epoch.into(), id.into()));
+            self.granted.push(ScannedVote { epoch: epoch.into(), candidate_id: id.into() });
         }
         if let Some(rest) = text.strip_prefix("configEpoch set to ")
             && let Some(epoch) = rest.strip_suffix(" after successful failover")

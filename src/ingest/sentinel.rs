@@ -137,32 +137,48 @@ impl CollectedLines {
     }
 
     fn measured(mut self, injected: Option<u64>, old: &str, marks: &Marks) -> Option<Extract> {
-        self.lines.sort_by_key(|l| l.clock);
+        self.lines.sort_by_key(|line| line.clock);
         let since = injected.unwrap_or(0);
-        let of_master = |text: &str| {
-            ["+sdown master ", "+try-failover master "].iter().any(|t| text.starts_with(t))
-        };
-        let down = self.lines.iter().find(|l| l.clock + 1000 >= since && of_master(&l.text))?;
+        let down = self.lines.iter().find(|line| line.is_since(since) && line.accuses_master())?;
         let words: Vec<&str> = down.text.split(' ').collect();
         let [_, _, _, ip, port, ..] = words[..] else { return None };
         let address = format!("{ip} {port}");
         let zero = injected.unwrap_or(down.clock);
+        let old = self.writers.iter().find(|writer| writer.name == old);
+        let old = old.map(MeasuredWriter::metric_name).unwrap_or_default();
+        Some(sentinel_metrics::extract(&self.into_lines_since(zero), &old, &address, marks))
+    }
+
+    /// Returns the lines with times relative to `zero`, and with names in place of ids.
+    fn into_lines_since(self, zero: u64) -> Vec<Line> {
         let names: Vec<String> = self.writers.iter().map(MeasuredWriter::metric_name).collect();
-        let old = self.writers.iter().position(|w| w.name == old).map_or("", |k| &names[k]);
-        let ids: Vec<(&str, &str)> = (self.writers.iter().zip(&names))
-            .filter_map(|(w, name)| Some((w.id.as_deref()?, name.as_str())))
-            .collect();
-        let line = |l: CollectedLine| {
-            let mut text = l.text.to_string();
-            for (id, name) in ids.iter().filter(|(id, _)| l.text.contains(id)) {
-                text = text.replace(id, name);
+        let mut lines = Vec::new();
+        for line in self.lines.into_iter().filter(|line| line.is_since(zero)) {
+            let mut text = line.text.to_string();
+            for (writer, name) in self.writers.iter().zip(&names) {
+                if let Some(id) = &writer.id
+                    && line.text.contains(id)
+                {
+                    text = text.replace(id, name);
+                }
             }
-            let ms = (l.clock as f64 - zero as f64) / 1000.0;
-            Line { ms, node: names[l.writer as usize].clone(), level: l.level, text }
-        };
-        let events: Vec<Line> =
-            self.lines.into_iter().filter(|l| l.clock + 1000 >= zero).map(line).collect();
-        Some(sentinel_metrics::extract(&events, old, &address, marks))
+            let ms = (line.clock as f64 - zero as f64) / 1000.0;
+            let node = names[line.writer as usize].clone();
+            lines.push(Line { ms, node, level: line.level, text });
+        }
+        lines
+    }
+}
+
+impl CollectedLine {
+    fn is_since(&self, clock: u64) -> bool {
+        /// Logs cut their times off after the millisecond.
+        const RESOLUTION_US: u64 = 1000;
+        self.clock + RESOLUTION_US >= clock
+    }
+
+    fn accuses_master(&self) -> bool {
+        self.text.starts_with("+sdown master ") || self.text.starts_with("+try-failover master ")
     }
 }
 

@@ -22,10 +22,12 @@ impl Line {
     pub fn by_sentinel(&self) -> bool {
         self.node.starts_with('s')
     }
+
     /// Returns the first word, which in a sentinel's log is the event name.
     pub fn tag(&self) -> &str {
         self.text.split(' ').next().unwrap_or("")
     }
+
     pub fn words(&self) -> Vec<&str> {
         self.text.split(' ').collect()
     }
@@ -111,8 +113,9 @@ const PROMOTED: &str = "MASTER MODE enabled";
 
 /// Returns whether a line is relevant for any metric.
 pub fn is_read(text: &str) -> bool {
-    let of_data = || RETURN.iter().map(|r| r.1).chain([PROMOTED]).any(|words| text.contains(words));
-    text.starts_with(['+', '-']) || of_data()
+    text.starts_with(['+', '-'])
+        || RETURN.iter().any(|(_, message)| text.contains(message))
+        || text.contains(PROMOTED)
 }
 
 /// Returns the name of the metric for the time from metric `a` to metric `b`.
@@ -123,42 +126,50 @@ fn between(a: &str, b: &str) -> String {
 /// Returns whether a trial may lack this metric, because the event that it measures does not always
 /// occur.
 pub fn may_be_missing(metric: &str) -> bool {
-    let between = BETWEEN.iter().any(|(a, b)| metric == between(a, b));
-    let of = |prefix: &str| metric.strip_prefix(prefix);
-    let leader = of("leader_")
-        .is_some_and(|m| m == "sdown" || m == "odown" || LEADER.iter().any(|l| l.1 == m));
-    let back = of("d_return_to_old_").or(of("old_")).is_some_and(|m| {
-        ["convert_to_slave", "sdown_cleared_first", "sdown_cleared_last"].contains(&m)
-            || RETURN.iter().any(|r| r.0 == m)
-    });
-    let at = metric.strip_suffix("_first").or(metric.strip_suffix("_last"));
-    let spread = at.is_some_and(|m| {
-        FIRSTS.iter().any(|f| f.0 == m)
-            || [
-                "slave_reconf_sent",
-                "slave_reconf_inprog",
-                "slave_reconf_done",
-                "d_leader_switch_to_others",
-            ]
-            .contains(&m)
-    });
-    let others =
-        ["try_first", "replica_master_mode", "replica_resync_last", "first_write_new_master"];
-    let other = others.contains(&metric) || metric == "d_switch_first_to_first_write";
-    between || leader || back || spread || other
+    const OTHERS: [&str; 5] = [
+        "try_first",
+        "replica_master_mode",
+        "replica_resync_last",
+        "first_write_new_master",
+        "d_switch_first_to_first_write",
+    ];
+    OTHERS.contains(&metric)
+        || BETWEEN.iter().any(|(from, to)| metric == between(from, to))
+        || is_leader_step(metric)
+        || is_return_step(metric)
+        || is_end_of_range(metric)
+}
+
+fn is_leader_step(metric: &str) -> bool {
+    let Some(step) = metric.strip_prefix("leader_") else { return false };
+    matches!(step, "sdown" | "odown") || LEADER.iter().any(|&(_, name)| name == step)
+}
+
+fn is_return_step(metric: &str) -> bool {
+    let Some(step) = metric.strip_prefix("d_return_to_old_").or(metric.strip_prefix("old_")) else {
+        return false;
+    };
+    matches!(step, "convert_to_slave" | "sdown_cleared_first" | "sdown_cleared_last")
+        || RETURN.iter().any(|&(name, _)| name == step)
+}
+
+fn is_end_of_range(metric: &str) -> bool {
+    let Some(range) = metric.strip_suffix("_first").or(metric.strip_suffix("_last")) else {
+        return false;
+    };
+    matches!(range, "slave_reconf_sent" | "slave_reconf_inprog" | "slave_reconf_done")
+        || range == "d_leader_switch_to_others"
+        || FIRSTS.iter().any(|&(name, _)| name == range)
 }
 
 /// Calculates the metrics. `old` is the address of the original master, such as `127.0.2.1 24000`,
 /// and `old_name` its name.
 pub fn extract(events: &[Line], old_name: &str, old: &str, marks: &Marks) -> Extract {
     let mut metrics = Metrics::new();
-    let (first, attempts) = sentinels_first(events, old);
+    let first = first_times(events, old);
+    let attempts = attempts(events, old);
     for (key, tag) in FIRSTS {
-        put_range(
-            &mut metrics,
-            key,
-            first.iter().filter(|((_, t), _)| t == tag).map(|(_, &ms)| ms),
-        );
+        put_range(&mut metrics, key, first.values().filter_map(|times| times.get(tag)).copied());
     }
     let again = attempts.iter().filter(|a| a.of_new_master).count();
     put(&mut metrics, "n_try_failover", (attempts.len() - again) as f64);
@@ -189,23 +200,32 @@ fn put_range(metrics: &mut Metrics, name: &str, times: impl Iterator<Item = f64>
     put(metrics, &format!("{name}_last"), times.max_by(f64::total_cmp));
 }
 
-/// Returns when each sentinel first logged each event, and all failover attempts. Times are in ms.
+/// When each event was first logged, in ms, by sentinel and event.
+type FirstTimes<'a> = BTreeMap<&'a str, BTreeMap<&'a str, f64>>;
+
 /// SDOWN and ODOWN events only count if they are about the master at the address `old`.
-fn sentinels_first(events: &[Line], old: &str) -> (BTreeMap<(String, String), f64>, Vec<Attempt>) {
-    let mut first: BTreeMap<(String, String), f64> = BTreeMap::new();
+fn first_times<'a>(events: &'a [Line], old: &str) -> FirstTimes<'a> {
+    let mut first = FirstTimes::new();
+    for line in events.iter().filter(|line| line.by_sentinel()) {
+        let tag = line.tag();
+        let counts = match tag {
+            "+sdown" | "-sdown" | "+odown" | "-odown" => {
+                line.words().get(1) == Some(&"master") && line.text.contains(old)
+            }
+            _ => tag.starts_with(['+', '-']),
+        };
+        if counts {
+            first.entry(&line.node).or_default().entry(tag).or_insert(line.ms);
+        }
+    }
+    first
+}
+
+fn attempts(events: &[Line], old: &str) -> Vec<Attempt> {
     let mut attempts: Vec<Attempt> = Vec::new();
     let mut current: BTreeMap<String, usize> = BTreeMap::new();
     for line in events.iter().filter(|line| line.by_sentinel()) {
         let tag = line.tag();
-        let words = line.words();
-        if ["+sdown", "-sdown", "+odown", "-odown"].contains(&tag)
-            && !(words.get(1) == Some(&"master") && line.text.contains(old))
-        {
-            continue;
-        }
-        if tag.starts_with(['+', '-']) {
-            first.entry((line.node.clone(), tag.to_string())).or_insert(line.ms);
-        }
         if tag == "+try-failover" {
             current.insert(line.node.clone(), attempts.len());
             let of_new_master = !line.text.contains(old);
@@ -221,7 +241,10 @@ fn sentinels_first(events: &[Line], old: &str) -> (BTreeMap<(String, String), f6
         let attempt = &mut attempts[i];
         let aborts = tag.starts_with("-failover-abort");
         let step = tag.trim_start_matches('+');
-        if aborts || step == "failover-end-for-timeout" || LEADER.iter().any(|l| l.0 == step) {
+        if aborts
+            || step == "failover-end-for-timeout"
+            || LEADER.iter().any(|&(event, _)| event == step)
+        {
             attempt.steps.entry(step.to_string()).or_insert(line.ms);
             if aborts || tag == "+switch-master" {
                 current.remove(&line.node);
@@ -231,29 +254,30 @@ fn sentinels_first(events: &[Line], old: &str) -> (BTreeMap<(String, String), f6
             current.remove(&line.node);
         }
     }
-    (first, attempts)
+    attempts
 }
 
 /// Adds metrics for when the leader reached each failover step, and for the intervals between
 /// steps.
-fn leader(metrics: &mut Metrics, win: &Attempt, first: &BTreeMap<(String, String), f64>) {
-    let at = |tag: &str| first.get(&(win.by.clone(), tag.to_string())).copied();
+fn leader(metrics: &mut Metrics, win: &Attempt, first: &FirstTimes<'_>) {
+    let at = |tag: &str| first.get(win.by.as_str())?.get(tag).copied();
     put(metrics, "leader_sdown", at("+sdown"));
     put(metrics, "leader_odown", at("+odown"));
     for (step, short) in LEADER {
-        let v = if step == "try" { Some(win.began) } else { win.steps.get(step).copied() };
-        put(metrics, &format!("leader_{short}"), v);
+        let ms = if step == "try" { Some(win.began) } else { win.steps.get(step).copied() };
+        put(metrics, &format!("leader_{short}"), ms);
     }
     for (a, b) in BETWEEN {
         if let (Some(&Some(from)), Some(&Some(to))) = (metrics.get(a), metrics.get(b)) {
             put(metrics, &between(a, b), round1(to - from));
         }
     }
-    let others = first.iter().filter(|((node, tag), _)| *node != win.by && tag == "+switch-master");
+    let others = first.iter().filter(|(node, _)| **node != win.by);
+    let switches = others.filter_map(|(_, times)| times.get("+switch-master"));
     put_range(
         metrics,
         "d_leader_switch_to_others",
-        others.map(|(_, ms)| round1(ms - win.steps["switch-master"])),
+        switches.map(|ms| round1(ms - win.steps["switch-master"])),
     );
 }
 
@@ -265,29 +289,28 @@ fn replicas(
     won_from: Option<f64>,
 ) -> Option<String> {
     let mut reconf: BTreeMap<&str, Vec<f64>> = BTreeMap::new();
-    let mut mode: Option<(f64, &str)> = None;
+    let mut promotion: Option<(f64, &str)> = None;
     for line in events {
         if let Some(step) = line.tag().strip_prefix("+slave-reconf-") {
             reconf.entry(step).or_default().push(line.ms);
         }
         let later = |(at, _): (f64, &str)| won_from.is_some_and(|w| at < w && w <= line.ms);
-        if !line.by_sentinel() && line.text.contains(PROMOTED) && mode.is_none_or(later) {
-            mode = Some((line.ms, &line.node));
+        if !line.by_sentinel() && line.text.contains(PROMOTED) && promotion.is_none_or(later) {
+            promotion = Some((line.ms, &line.node));
         }
     }
     for (step, times) in reconf {
         metrics.insert(format!("slave_reconf_{step}_first"), times.first().copied());
         metrics.insert(format!("slave_reconf_{step}_last"), times.last().copied());
     }
-    let (at, promoted) = mode?;
+    let (at, promoted) = promotion?;
     metrics.insert("replica_master_mode".into(), Some(at));
     let mut synced: BTreeMap<&str, f64> = BTreeMap::new();
-    for line in events.iter().filter(|line| {
-        !line.by_sentinel() && line.node != old && line.node != promoted && line.ms > at
-    }) {
+    for line in events.iter().filter(|line| !line.by_sentinel() && line.ms > at) {
+        let is_other_replica = line.node != old && line.node != promoted;
         let done =
             ["sync: Finished with success", "Successful partial resynchronization with master"];
-        if done.iter().any(|text| line.text.contains(text)) {
+        if is_other_replica && done.iter().any(|text| line.text.contains(text)) {
             synced.entry(&line.node).or_insert(line.ms);
         }
     }

@@ -62,9 +62,9 @@ impl<'a> LoggedServers<'a> {
     pub fn stepped_down_for(self, winner: HostId, promoted: u64) -> Option<HostId> {
         let mut demotions = Vec::new();
         for server in self.all() {
-            for &(at, node) in &server.demotions {
-                if self.is_news_of(winner, promoted, node, at) {
-                    demotions.push((at, server.host));
+            for demotion in &server.demotions {
+                if self.is_news_of(winner, promoted, demotion.successor, demotion.at) {
+                    demotions.push((demotion.at, server.host));
                 }
             }
         }
@@ -115,7 +115,7 @@ impl<'a> LoggedServers<'a> {
     }
 
     /// Withdraws "clients can write" if a replica has lost its master after the witness, and the
-    /// logs `end` before others could notice. That takes up to `detection` microseconds.
+    /// logs `end` before others could notice. That takes up to `detection`.
     pub fn doubt_unnoticed_losses(self, verdict: &mut LogVerdict, end: u64, detection: Dur) {
         let Some(witnessed) = verdict.writes_evidence().map(|line| line.clock) else { return };
         for replica in self.all().filter(|replica| !replica.run.is_isolated) {

@@ -6,6 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use super::causes::node_of;
 use super::elapsed;
 use super::link::MasterLink;
+use super::lost_master::{LoggedLoss, describe_election};
 use super::process::{HealthMark, LoggedProcess};
 use super::servers::{LoggedServers, stopped};
 use super::verdict::{Harm, LogProblem, LogVerdict, Quote, latest};
@@ -30,11 +31,11 @@ pub(super) struct FailoverHistory {
 }
 
 #[derive(Default)]
-struct LoggedShard {
+struct LoggedShard<'a> {
     /// The nodes that are masters according to their last lines, or have no log.
     masters: Vec<HostId>,
     /// The last failover.
-    last: Option<usize>,
+    last: Option<&'a Succession>,
 }
 
 struct ClusterJudge<'a> {
@@ -143,20 +144,19 @@ fn has_rejoined(host: HostId, marks: &[&HealthMark], servers: LoggedServers<'_>)
 
 impl<'a> ClusterJudge<'a> {
     /// Returns the shards by their first masters.
-    fn shards(&self) -> BTreeMap<HostId, LoggedShard> {
-        let successions = &self.history.successions;
-        let mut order: Vec<usize> = (0..successions.len()).collect();
+    fn shards(&self) -> BTreeMap<HostId, LoggedShard<'a>> {
+        let mut successions = Vec::from_iter(&self.history.successions);
         // Epochs order the failovers even if the clocks differ.
         if successions.iter().all(|succession| succession.epoch.is_some()) {
-            order.sort_by_key(|&i| successions[i].epoch);
+            successions.sort_by_key(|succession| succession.epoch);
         }
-        let mut shards: BTreeMap<HostId, LoggedShard> = BTreeMap::new();
+        let mut shards: BTreeMap<HostId, LoggedShard<'a>> = BTreeMap::new();
         let mut shard_of: BTreeMap<HostId, HostId> = BTreeMap::new();
-        for i in order {
-            let Some(old) = successions[i].old else { continue };
+        for succession in successions {
+            let Some(old) = succession.old else { continue };
             let first = *shard_of.entry(old).or_insert(old);
-            shards.entry(first).or_default().last = Some(i);
-            if let Some(new) = successions[i].new {
+            shards.entry(first).or_default().last = Some(succession);
+            if let Some(new) = succession.new {
                 shard_of.insert(new, first);
             }
         }
@@ -210,8 +210,8 @@ impl<'a> ClusterJudge<'a> {
         self.servers.get(host)?.says_fail()
     }
 
-    fn judge_shard(&mut self, shard: &LoggedShard) {
-        let last = shard.last.map(|i| &self.history.successions[i]);
+    fn judge_shard(&mut self, shard: &LoggedShard<'_>) {
+        let last = shard.last;
         let is_served_by_unknown = last.is_some_and(|last| last.new.is_none());
         let winner = last.and_then(|last| last.new).filter(|new| shard.masters.contains(new));
         let mut up = shard.masters.clone();
@@ -228,25 +228,28 @@ impl<'a> ClusterJudge<'a> {
         };
         for &host in &shard.masters {
             if Some(host) == current {
-                self.judge_master(host, last.is_some() && winner.is_some_and(|new| new != host));
+                self.judge_master(host, winner);
+            } else if serving.contains(&host) {
+                self.verdict.problems.extend(self.not_stepped_down(host));
             } else {
-                self.judge_former_master(host, serving.contains(&host));
+                let problem = self.absence_problem(host).or_else(|| self.not_rejoined(host));
+                self.verdict.problems.extend(problem);
             }
         }
     }
 
-    /// Judges the node that should serve a shard. If it `is_outvoted`, it has been replaced by a
-    /// node that does not serve either.
-    fn judge_master(&mut self, host: HostId, is_outvoted: bool) {
+    /// Judges the node that should serve a shard. If another is the `winner` of the last failover,
+    /// that one does not serve.
+    fn judge_master(&mut self, host: HostId, winner: Option<HostId>) {
         if let Some(line) = self.loss_evidence(host) {
-            let problem = self.lost_master(host, line);
+            let problem = self.lost_master(host, line).problem();
             self.verdict.problems.push(problem);
             self.lost.insert(host);
             return;
         }
         self.serving.push(host);
-        if is_outvoted {
-            self.judge_former_master(host, true);
+        if winner.is_some_and(|winner| winner != host) {
+            self.verdict.problems.extend(self.not_stepped_down(host));
         }
         if let Some(node) = self.servers.get(host) {
             self.verdict.problems.extend(node.disk_problem(self.servers.name(host)));
@@ -257,28 +260,27 @@ impl<'a> ClusterJudge<'a> {
         }
     }
 
-    fn judge_former_master(&mut self, host: HostId, seems_to_serve: bool) {
+    /// Returns the problem of a replaced master that has stopped serving.
+    fn not_rejoined(&self, host: HostId) -> Option<LogProblem> {
+        let line = self.loss_evidence(host).or(self.fail_state_line(host))?;
         let name = self.servers.name(host);
-        if !seems_to_serve {
-            let problem = self.absence_problem(host).or_else(|| {
-                let text = tr!(
-                    "{name} was replaced, but has not become a replica.",
-                    "{name} 已被接替，但还没有成为从节点。"
-                );
-                let line = self.loss_evidence(host).or(self.fail_state_line(host))?;
-                Some(LogProblem::new(Harm::Replica, text, line))
-            });
-            self.verdict.problems.extend(problem);
-        } else if let Some(node) = self.servers.get(host)
-            && let Some(line) =
-                node.run.state.as_ref().map(|state| &state.line).or(node.role_line.as_ref())
-        {
-            let text = tr!(
-                "{name} was replaced, but its log does not show that it stepped down.",
-                "{name} 已被接替，但它的日志没有显示它已退位。"
-            );
-            self.verdict.problems.push(LogProblem::new(Harm::Doubt, text, line).at(Gate::Clients));
-        }
+        let text = tr!(
+            "{name} was replaced, but has not become a replica.",
+            "{name} 已被接替，但还没有成为从节点。"
+        );
+        Some(LogProblem::new(Harm::Replica, text, line))
+    }
+
+    /// Returns the problem of a replaced master that still seems to serve.
+    fn not_stepped_down(&self, host: HostId) -> Option<LogProblem> {
+        let node = self.servers.get(host)?;
+        let line = node.run.state.as_ref().map(|state| &state.line).or(node.role_line.as_ref())?;
+        let name = self.servers.name(host);
+        let text = tr!(
+            "{name} was replaced, but its log does not show that it stepped down.",
+            "{name} 已被接替，但它的日志没有显示它已退位。"
+        );
+        Some(LogProblem::new(Harm::Doubt, text, line).at(Gate::Clients))
     }
 
     /// Returns the problem of a node without slots that has exited or is marked FAIL.
@@ -311,168 +313,37 @@ impl<'a> ClusterJudge<'a> {
         replicas
     }
 
-    fn lost_master(&self, host: HostId, line: &Quote) -> LogProblem {
-        let name = self.servers.name(host);
-        let node = self.servers.get(host);
-        let is_cluster_down = self.witnesses.iter().any(|node| node.says_fail().is_some());
-        if node.is_some_and(|node| node.new_identity.is_some()) {
-            let text = tr!(
-                "{name} came back as a new node, and nobody serves its slots.",
-                "{name} 以新节点的身份重启，它原来的槽没有节点负责。"
-            );
-            let gate = if is_cluster_down { Gate::Candidate } else { Gate::Suspicion };
-            return LogProblem::new(Harm::Outage, text, line).at(gate);
+    fn lost_master(&self, host: HostId, line: &'a Quote) -> LoggedLoss<'a> {
+        LoggedLoss {
+            servers: self.servers,
+            host,
+            line,
+            marked_at: self.failed.get(&host).map(|line| line.clock),
+            replicas: self.replicas_of(host),
+            unlogged_candidates: &self.history.unlogged_candidates,
+            is_cluster_down: self.is_cluster_down(),
         }
-        let replicas = self.replicas_of(host);
-        let mut problem = if self.failed.contains_key(&host) {
-            self.not_elected(host, line, &replicas)
-        } else {
-            let text = tr!(
-                "{name} is not running, and no node has marked it FAIL.",
-                "{name} 没有在运行，也没有节点把它标记为 FAIL。"
-            );
-            if is_cluster_down {
-                LogProblem::new(Harm::Outage, text, line).at(Gate::Agreement).because(tr!(
-                    "That takes a majority of the masters.",
-                    "标记 FAIL 需要多数主节点同意。"
-                ))
-            } else {
-                LogProblem::new(Harm::Outage, text, line).at(Gate::Suspicion)
-            }
-        };
-        problem.is_master_down = true;
-        let says_fail_too = is_cluster_down && self.failed.contains_key(&host);
-        let has_candidate = replicas.iter().any(|replica| replica.run.election.is_some());
-        if let Some(sign) = self.sign_of_successor(host, line)
-            && !(says_fail_too && has_candidate)
-        {
-            let text = tr!("{name} is marked FAIL.", "{name} 被标记为 FAIL。");
-            let harm = if says_fail_too { Harm::Outage } else { Harm::Doubt };
-            problem = LogProblem::new(harm, text, line).because(sign);
-            problem.is_master_down = true;
-        } else if replicas.is_empty() && !is_cluster_down {
-            // It may have no slots, or a successor whose log is missing.
-            problem.harm = Harm::Doubt;
-            problem.gate = None;
-            if node.is_none() {
-                problem.details = vec![tr!(
-                    "No node reports that the cluster is down, so it may have no slots.",
-                    "没有节点报告集群下线，所以它可能没有槽。"
-                )];
-            }
-        }
-        problem.down_master = Some(host);
-        problem
     }
 
-    /// Describes the lines after a master's `loss` that suggest a failover whose log is missing.
-    fn sign_of_successor(&self, host: HostId, loss: &Quote) -> Option<String> {
-        const ELECTION: Dur = Dur::secs(2);
-        let may_be_it = |node: &&LoggedProcess| {
-            node_of(node.host, self.servers.names).is_none()
-                && node.has_stepped_down_since(loss.clock)
-        };
-        if self.servers.get(host).is_none()
-            && let Some(node) = self.servers.all().find(may_be_it)
-        {
-            return Some(tr!(
-                "{} became a replica after that. If it is the same node, it has been replaced.",
-                "此后 {} 成为了从节点。如果它们是同一个节点，那么它已被接替。",
-                self.servers.name(node.host)
-            ));
-        }
-        let mut candidates = self.history.unlogged_candidates.clone();
-        candidates.retain(|_, voted| *voted >= loss.clock);
-        let last_vote = *candidates.values().max()?;
-        let who = self.servers.listed(candidates.into_keys());
-        if self.servers.all().all(|node| elapsed(last_vote, node.last) < ELECTION) {
-            return Some(tr!(
-                "Votes went to {who}, and the logs end before the result.",
-                "{who} 得到了选票，但日志在结果出来之前就结束了。"
-            ));
-        }
-        Some(tr!(
-            "Votes went to {who}, but no log says who won, or who replaced whom.",
-            "{who} 得到了选票，但日志没有说明谁获胜，也没有说明谁接替了谁。"
-        ))
-    }
-
-    /// Says why no replica has replaced a master that is marked FAIL.
-    fn not_elected(&self, host: HostId, marked: &Quote, replicas: &[&LoggedProcess]) -> LogProblem {
-        let name = self.servers.name(host);
-        let text = tr!(
-            "{name} is marked FAIL, and no log shows a successor.",
-            "{name} 被标记为 FAIL，日志中没有节点接替它。"
-        );
-        if !self.servers.all().any(|node| node.was_ever_replica) {
-            return LogProblem::new(Harm::Outage, text, marked).because(tr!(
-                "None of these logs is from a replica, so they do not show why.",
-                "这些日志都不是从节点的，因此看不出原因。"
-            ));
-        }
-        let elections = replicas.iter().filter_map(|replica| replica.run.election.as_ref());
-        let failed_at = self.failed.get(&host).map(|line| line.clock);
-        if let Some((gate, line)) = elections.max_by_key(|(gate, _)| *gate == Gate::Votes) {
-            let mut problem = self.stuck_election(text, *gate, line);
-            if *gate == Gate::Votes {
-                problem.pending_since = failed_at;
-            }
-            return problem;
-        }
-        let mut problem = LogProblem::new(Harm::Outage, text, marked);
-        if !replicas.is_empty() || self.servers.directory.had_logged_replica(host) {
-            problem.gate = Some(Gate::Candidate);
-        }
-        for replica in replicas {
-            if replica.run.started.is_some() && !replica.run.has_synced {
-                problem.details.push(tr!(
-                    "{} has not synced since it started, so by default it does not take over.",
-                    "{} 启动以来还没有同步过，因此默认不会接替。",
-                    self.servers.name(replica.host)
-                ));
-            }
-        }
-        if problem.details.is_empty() {
-            problem.pending_since = failed_at;
-            problem.details.push(tr!(
-                "No running replica in these logs tries to take over.",
-                "这些日志中没有正在运行的从节点尝试接替。"
-            ));
-        }
-        problem
-    }
-
-    /// Returns the outage of a shard whose replica says in `line` that it is stuck at `gate`.
-    fn stuck_election(&self, text: String, gate: Gate, line: &Quote) -> LogProblem {
-        let replica = self.servers.name(line.host);
-        let problem = LogProblem::new(Harm::Outage, text, line).at(gate);
-        if gate != Gate::Candidate {
-            return problem
-                .because(tr!("{replica} has not won an election.", "{replica} 还没有赢得选举。"));
-        }
-        let mut problem = problem.because(tr!(
-            "The data of {replica} is too old for cluster-replica-validity-factor.",
-            "{replica} 的数据太旧，超出了 cluster-replica-validity-factor 的限制。"
-        ));
-        if let Some(node) = self.servers.get(line.host) {
-            problem.details.extend(node.contact.describe_rejection(replica));
-        }
-        problem
+    fn is_cluster_down(&self) -> bool {
+        self.witnesses.iter().any(|node| node.says_fail().is_some())
     }
 
     /// Adds the replicas that try to replace a master whose failure is not in the logs.
     fn judge_elections(&mut self) {
         for replica in &self.witnesses {
-            if let Some((gate, line)) = &replica.run.election
+            if let Some(election) = &replica.run.election
                 && replica.marks.is_empty()
                 && !replica.says_ok()
             {
                 let name = self.servers.name(replica.host);
                 let text =
                     tr!("{name} tries to replace its master.", "{name} 正在尝试接替它的主节点。");
-                let mut problem = self.stuck_election(text, *gate, line);
-                problem.is_master_down = true;
-                self.verdict.problems.push(problem);
+                self.verdict.problems.push(LogProblem {
+                    details: describe_election(election, self.servers),
+                    is_master_down: true,
+                    ..LogProblem::new(Harm::Outage, text, &election.line).at(election.gate)
+                });
             }
         }
     }
@@ -485,24 +356,31 @@ impl<'a> ClusterJudge<'a> {
         let is_unanimous = healthy == 0 || failing.is_empty() && !is_one_isolated;
         let stated = failing.len() + healthy;
         self.verdict.shows_agreement = is_unanimous && stated > 1 && stated == self.witnesses.len();
-        let Some(&first) = failing.iter().min_by_key(|line| line.clock) else { return };
-        if self.verdict.writable() == Some(false) {
-            return;
+        if self.verdict.writable() != Some(false) {
+            self.verdict.problems.extend(self.fail_state_problem(&failing, healthy));
         }
+    }
+
+    /// Returns the problem of the nodes that report `failing` states, while `healthy` ones do not.
+    fn fail_state_problem(&self, failing: &[&Quote], healthy: usize) -> Option<LogProblem> {
+        let first = *failing.iter().min_by_key(|line| line.clock)?;
+        // Without the log of a replica, a master that refuses writes may have been replaced.
+        let refusing = failing.iter().copied().find(|line| {
+            self.serving.contains(&line.host)
+                && self.servers.all().any(|node| self.servers.master_of(node) == Some(line.host))
+        });
+        let is_everywhere = healthy == 0 && failing.len() > 1;
+        let harm = if refusing.is_some() || is_everywhere { Harm::Outage } else { Harm::Doubt };
+        let follows_restart = failing.iter().all(|line| {
+            self.servers.get(line.host).is_some_and(|node| node.has_just_restarted(line.clock))
+        });
+
         let who = self.servers.listed(failing.iter().map(|line| line.host));
         let text = match failing.len() {
             1 => tr!("{who} reports cluster_state:fail.", "{who} 报告 cluster_state:fail。"),
             2..=4 => tr!("{who} report cluster_state:fail.", "{who} 报告 cluster_state:fail。"),
             n => tr!("{n} nodes report cluster_state:fail.", "{n} 个节点报告 cluster_state:fail。"),
         };
-        // Without the log of a replica, a master that refuses writes may have been replaced.
-        let is_certain = |line: &&&Quote| {
-            self.serving.contains(&line.host)
-                && self.servers.all().any(|node| self.servers.master_of(node) == Some(line.host))
-        };
-        let is_everywhere = healthy == 0 && failing.len() > 1;
-        let refusing = failing.iter().find(is_certain).copied();
-        let harm = if refusing.is_some() || is_everywhere { Harm::Outage } else { Harm::Doubt };
         let mut problem = LogProblem::new(harm, text, refusing.unwrap_or(first));
         if self.lost.is_empty() {
             problem.gate = (harm == Harm::Outage).then_some(Gate::Agreement);
@@ -512,47 +390,47 @@ impl<'a> ClusterJudge<'a> {
                 "节点连不上多数主节点，或者有些槽没有可用的主节点时，就会这样报告。"
             ));
         }
-        let follows_restart = |line: &&Quote| {
-            self.servers.get(line.host).is_some_and(|node| node.has_just_restarted(line.clock))
-        };
-        if failing.iter().all(follows_restart) {
+        if follows_restart {
             problem = problem.because(tr!(
                 "This follows a restart. Check whether the addresses of the nodes have changed.",
                 "这发生在重启之后。请检查节点的地址是否变了。"
             ));
         }
-        self.verdict.problems.push(problem);
+        Some(problem)
     }
 
     fn judge_replicas(&mut self) {
         for node in self.servers.all().filter(|node| node.has_no_slots) {
             let name = self.servers.name(node.host);
-            let mut problem = self.absence_problem(node.host).or_else(|| node.link_problem(name));
-            let master = self.servers.master_of(node);
-            if problem.is_none()
-                && let Some(line) = &node.role_line
-            {
-                let is_astray = master.is_some_and(|master| {
-                    self.servers.get(master).is_some() && !self.serving.contains(&master)
-                });
-                if !node.run.is_replica || is_astray {
-                    let text = tr!(
-                        "{name} does not follow a working master.",
-                        "{name} 没有跟随正常工作的主节点。"
-                    );
-                    let loss = master.and_then(|master| self.loss_evidence(master));
-                    problem = Some(LogProblem::new(Harm::Replica, text, loss.unwrap_or(line)));
-                }
-            }
+            let problem = self
+                .absence_problem(node.host)
+                .or_else(|| node.link_problem(name))
+                .or_else(|| self.without_working_master(node));
             self.verdict.problems.extend(problem);
             self.verdict.shows_replicas |= node.run.link.synced().is_some();
         }
     }
 
+    fn without_working_master(&self, node: &LoggedProcess) -> Option<LogProblem> {
+        let line = node.role_line.as_ref()?;
+        let master = self.servers.master_of(node);
+        let is_astray = master.is_some_and(|master| {
+            self.servers.get(master).is_some() && !self.serving.contains(&master)
+        });
+        if node.run.is_replica && !is_astray {
+            return None;
+        }
+        let loss = master.and_then(|master| self.loss_evidence(master));
+        let name = self.servers.name(node.host);
+        let text =
+            tr!("{name} does not follow a working master.", "{name} 没有跟随正常工作的主节点。");
+        Some(LogProblem::new(Harm::Replica, text, loss.unwrap_or(line)))
+    }
+
     fn running_address(&self) -> Option<String> {
         let mut hosts = self.serving.clone();
         // If a majority is lost, a master that still says `ok` is one of the silent ones.
-        if self.witnesses.iter().any(|node| node.says_fail().is_some()) {
+        if self.is_cluster_down() {
             hosts.retain(|&host| self.fail_state_line(host).is_some());
         }
         hosts.iter().find_map(|&host| self.servers.directory.address_of(host)).map(str::to_string)

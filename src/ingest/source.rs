@@ -47,14 +47,14 @@ pub trait Source {
         self.read(&mut |number, line| {
             bytes += line.len();
             lines.push((number, line.to_string()));
-            let says = || {
-                tr!(
+            if bytes > MAX_TURNED_BYTES {
+                return Err(tr!(
                     "{}: the newest line comes first: reverse the log with `tac`",
                     "{}: 最新的一行在最前面：请用 `tac` 倒转顺序",
                     self.name()
-                )
-            };
-            if bytes <= MAX_TURNED_BYTES { Ok(()) } else { Err(says()) }
+                ));
+            }
+            Ok(())
         })?;
         for (number, line) in lines.iter().rev() {
             hear(*number, line)?;
@@ -162,15 +162,7 @@ impl LogFile {
         for (_, path) in paths.iter().enumerate().filter(|(i, path)| !paths[..*i].contains(path)) {
             match LogFile::try_open(path) {
                 Err(e) => errors.push(e),
-                Ok(log) => {
-                    match logs
-                        .iter_mut()
-                        .find(|other| other.name == log.name && other.is_rotation_of(path))
-                    {
-                        Some(other) => other.parts.extend(log.parts),
-                        None => logs.push(log),
-                    }
-                }
+                Ok(log) => log.add_to(&mut logs, path),
             }
         }
         if !errors.is_empty() {
@@ -188,6 +180,14 @@ impl LogFile {
             }
         }
         Ok(logs)
+    }
+
+    /// Adds the log at `path`, as a part of another one if they are rotations of each other.
+    fn add_to(self, logs: &mut Vec<LogFile>, path: &Path) {
+        match logs.iter_mut().find(|other| other.name == self.name && other.is_rotation_of(path)) {
+            Some(other) => other.parts.extend(self.parts),
+            None => logs.push(self),
+        }
     }
 
     fn is_rotation_of(&self, path: &Path) -> bool {

@@ -88,16 +88,20 @@ impl StartFailure {
         let is_about_it = |problem: &LogProblem| {
             problem.evidence == self.line || problem.down_master == Some(self.line.host)
         };
-        let mut problem = match verdict.problems.iter().position(is_about_it) {
-            Some(at) => verdict.problems.remove(at),
-            None => LogProblem::new(Harm::Replica, String::new(), &self.line),
+        let problem = match verdict.problems.iter().position(is_about_it) {
+            Some(at) => self.as_cause_of(verdict.problems.remove(at), text),
+            None => LogProblem::new(Harm::Replica, text, &self.line),
         };
-        let consequence = std::mem::replace(&mut problem.text, text);
-        if problem.harm == Harm::Outage {
-            problem.details.insert(0, consequence);
+        verdict.problems.insert(0, LogProblem { has_cause: true, ..problem });
+    }
+
+    /// Returns the problem that `text` describes, and that has the harm of its `consequence`.
+    fn as_cause_of(&self, consequence: LogProblem, text: String) -> LogProblem {
+        let mut details = Vec::new();
+        if consequence.harm == Harm::Outage {
+            details.push(consequence.text);
         }
-        problem.evidence = self.line.clone();
-        problem.has_cause = true;
-        verdict.problems.insert(0, problem);
+        details.extend(consequence.details);
+        LogProblem { text, details, evidence: self.line.clone(), ..consequence }
     }
 }

@@ -1,12 +1,44 @@
 //! Says why sentinels have not replaced a master that they consider down.
 
 use super::groups::{GroupJudge, HostAndView};
-use super::verdict::{Harm, LogProblem};
+use super::verdict::{Harm, LogProblem, Quote};
 use super::views::{LoggedView, unreachable_sentinels};
 use crate::base::{listed, tr};
 use crate::explain::gate::Gate;
 use crate::report::counted;
 use crate::trace::sentinel::Kind;
+
+/// What holds up a failover.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Hindrance {
+    NoQuorum,
+    NoAttempt,
+    /// A sentinel without a log may have won the election.
+    MaybeOutvoted,
+    NotElected,
+    NoSuitableReplica,
+    PromotionTimedOut,
+    NotPromoted,
+}
+
+impl Hindrance {
+    fn gate(self) -> Option<Gate> {
+        match self {
+            Hindrance::NoQuorum => Some(Gate::Agreement),
+            Hindrance::NoAttempt | Hindrance::MaybeOutvoted => None,
+            Hindrance::NotElected => Some(Gate::Votes),
+            Hindrance::NoSuitableReplica => Some(Gate::Candidate),
+            Hindrance::PromotionTimedOut | Hindrance::NotPromoted => Some(Gate::Promotion),
+        }
+    }
+}
+
+struct StuckFailover<'a> {
+    hindrance: Hindrance,
+    line: &'a Quote,
+    /// Whether it may only need more time.
+    is_pending: bool,
+}
 
 impl<'a> GroupJudge<'a> {
     pub(super) fn master_down(&self, running: &[HostAndView<'a>]) -> Option<LogProblem> {
@@ -20,11 +52,52 @@ impl<'a> GroupJudge<'a> {
         };
         let view = &self.views.by_host[&first.host];
         let address = view.announced_master();
+        let server = self.server_at(address);
+        let demoted = server.filter(|server| server.run.is_replica);
+        let stuck = if views().any(|view| view.has_quorum) {
+            self.furthest_attempt(running, first)
+        } else {
+            StuckFailover {
+                hindrance: Hindrance::NoQuorum,
+                line: views().find_map(LoggedView::reset_without_peers).unwrap_or(first),
+                is_pending: !views().all(is_cut_off),
+            }
+        };
+        let harm = match stuck.hindrance {
+            Hindrance::NoQuorum if self.lacks_logs(running) => Harm::Doubt,
+            Hindrance::MaybeOutvoted => Harm::Doubt,
+            _ => Harm::Outage,
+        };
+
+        let mut details = Vec::from_iter(self.address_hint(self.servers.name(first.host), view));
+        details.extend(self.describe_hindrance(&stuck));
+        if stuck.hindrance != Hindrance::NoSuitableReplica {
+            details.extend(self.unreachable_replicas(running));
+        }
+        details.extend(self.idle_sentences());
+        if let Some(server) = demoted {
+            details.push(tr!(
+                "According to its log, {} is a replica.",
+                "根据 {} 的日志，它是从节点。",
+                self.servers.name(server.host)
+            ));
+        }
+        Some(LogProblem {
+            gate: stuck.hindrance.gate(),
+            details,
+            is_master_down: demoted.is_none(),
+            down_master: server.map(|server| server.host),
+            pending_since: stuck.is_pending.then_some(first.clock),
+            ..LogProblem::new(harm, self.describe_suspicion(address, running), stuck.line)
+        })
+    }
+
+    fn describe_suspicion(&self, address: &str, running: &[HostAndView<'a>]) -> String {
+        let views = || running.iter().map(|(_, view)| *view);
         let name = self.name;
         let accusers = views().filter(|view| view.announced_master_down().is_some()).count();
         let is_confirmed = self.views.quorum != 1 && views().any(|view| view.has_quorum);
-        let is_one_opinion = accusers == 1 && !is_confirmed;
-        let text = if is_one_opinion {
+        if accusers == 1 && !is_confirmed {
             tr!(
                 "One sentinel considers the master of {name}, {address}, down.",
                 "有一个哨兵认为 {name} 的主节点 {address} 已下线。"
@@ -34,43 +107,7 @@ impl<'a> GroupJudge<'a> {
                 "The sentinels consider the master of {name}, {address}, down.",
                 "哨兵认为 {name} 的主节点 {address} 已下线。"
             )
-        };
-        let mut problem = LogProblem::new(Harm::Outage, text, first);
-        problem.is_master_down = true;
-        problem.down_master = self.server_at(address).map(|server| server.host);
-        problem.pending_since = Some(first.clock);
-        problem.details.extend(self.address_hint(self.servers.name(first.host), view));
-        if !views().any(|view| view.has_quorum) {
-            problem.gate = Some(Gate::Agreement);
-            problem.details.extend(self.views.without_agreement(self.servers.names));
-            problem.evidence =
-                views().find_map(LoggedView::reset_without_peers).unwrap_or(first).clone();
-            let is_cut_off = |view: &LoggedView| {
-                view.reset_without_peers().is_some()
-                    || view.sentinels.values().any(|peer| peer.down.is_some())
-            };
-            if views().all(is_cut_off) {
-                problem.pending_since = None;
-            }
-            if self.lacks_logs(running) {
-                problem.harm = Harm::Doubt;
-            }
-        } else {
-            self.explain_failed_attempts(running, &mut problem);
         }
-        if problem.gate != Some(Gate::Candidate) {
-            problem.details.extend(self.unreachable_replicas(running));
-        }
-        problem.details.extend(self.idle_sentences());
-        if let Some(server) = self.server_at(address).filter(|server| server.run.is_replica) {
-            problem.is_master_down = false;
-            problem.details.push(tr!(
-                "According to its log, {} is a replica.",
-                "根据 {} 的日志，它是从节点。",
-                self.servers.name(server.host)
-            ));
-        }
-        Some(problem)
     }
 
     /// Returns whether a sentinel without a log may see things differently.
@@ -79,8 +116,12 @@ impl<'a> GroupJudge<'a> {
         self.views.by_host.len() < known.max(2)
     }
 
-    /// Sets the gate at which the attempt that came furthest has stopped.
-    fn explain_failed_attempts(&self, running: &[HostAndView<'a>], problem: &mut LogProblem) {
+    /// Finds where the attempt that came furthest has stopped, after the line `first_down`.
+    fn furthest_attempt(
+        &self,
+        running: &[HostAndView<'a>],
+        first_down: &'a Quote,
+    ) -> StuckFailover<'a> {
         const FURTHEST_LAST: [Kind; 6] = [
             Kind::TryFailover,
             Kind::AbortNotElected,
@@ -89,45 +130,56 @@ impl<'a> GroupJudge<'a> {
             Kind::AbortMasterTimeout,
             Kind::AbortSlaveTimeout,
         ];
-        let steps = running.iter().filter_map(|(_, view)| view.progress.as_ref());
+        let steps = running.iter().filter_map(|&(_, view)| view.progress.as_ref());
         let rank = |kind: &Kind| FURTHEST_LAST.iter().position(|other| other == kind);
         let Some((kind, line)) = steps.max_by_key(|(kind, line)| (rank(kind), line.clock)) else {
-            problem.details.push(tr!(
-                "A quorum agrees, but no sentinel in these logs has begun a failover.",
-                "已达到 quorum，但这些日志中没有哨兵发起故障转移。"
-            ));
-            return;
+            return StuckFailover {
+                hindrance: Hindrance::NoAttempt,
+                line: first_down,
+                is_pending: true,
+            };
         };
-        problem.gate = Some(Gate::Votes);
-        problem.evidence = line.clone();
-        if !matches!(kind, Kind::TryFailover | Kind::Elected) {
-            problem.pending_since = None;
-        }
         let view = &self.views.by_host[&line.host];
-        let sentinel = self.servers.name(line.host);
         let reaches_all = view.sentinels.values().all(|peer| peer.down.is_none());
         let may_have_rival = view.defeats == [1] && reaches_all && self.lacks_logs(running);
-        let details = &mut problem.details;
-        match kind {
-            Kind::AbortNotElected if may_have_rival => {
-                problem.harm = Harm::Doubt;
-                problem.gate = None;
-                details.push(tr!(
-                    "{sentinel} was not elected. Another one may have been, so add their logs.",
-                    "{sentinel} 没有当选。也许别的哨兵当选了，请补上它们的日志。"
-                ));
-            }
-            Kind::TryFailover | Kind::AbortNotElected => {
-                details.push(tr!(
+        let hindrance = match kind {
+            Kind::AbortNotElected if may_have_rival => Hindrance::MaybeOutvoted,
+            Kind::TryFailover | Kind::AbortNotElected => Hindrance::NotElected,
+            Kind::AbortNoGoodSlave => Hindrance::NoSuitableReplica,
+            Kind::AbortSlaveTimeout => Hindrance::PromotionTimedOut,
+            _ => Hindrance::NotPromoted,
+        };
+        StuckFailover {
+            hindrance,
+            line,
+            is_pending: matches!(kind, Kind::TryFailover | Kind::Elected),
+        }
+    }
+
+    fn describe_hindrance(&self, stuck: &StuckFailover<'_>) -> Vec<String> {
+        let view = &self.views.by_host[&stuck.line.host];
+        let sentinel = self.servers.name(stuck.line.host);
+        match stuck.hindrance {
+            Hindrance::NoQuorum => self.views.without_agreement(self.servers.names),
+            Hindrance::NoAttempt => vec![tr!(
+                "A quorum agrees, but no sentinel in these logs has begun a failover.",
+                "已达到 quorum，但这些日志中没有哨兵发起故障转移。"
+            )],
+            Hindrance::MaybeOutvoted => vec![tr!(
+                "{sentinel} was not elected. Another one may have been, so add their logs.",
+                "{sentinel} 没有当选。也许别的哨兵当选了，请补上它们的日志。"
+            )],
+            Hindrance::NotElected => {
+                let mut details = vec![tr!(
                     "No sentinel in these logs has been elected.",
                     "这些日志中没有哨兵当选。"
-                ));
+                )];
                 details.extend(unreachable_sentinels(view.sentinels.values()));
                 details.extend(self.forgotten_peers_hint(sentinel, view));
+                details
             }
-            Kind::AbortNoGoodSlave => {
-                problem.gate = Some(Gate::Candidate);
-                details.push(tr!("No replica is suitable.", "没有合格的从节点。"));
+            Hindrance::NoSuitableReplica => {
+                let mut details = vec![tr!("No replica is suitable.", "没有合格的从节点。")];
                 details.extend(no_replica_hint(sentinel, view));
                 for down in view.replicas.values().filter_map(|peer| self.replica_down(peer)) {
                     details.push(down.text);
@@ -136,14 +188,11 @@ impl<'a> GroupJudge<'a> {
                 if view.replicas.values().any(|replica| replica.down.is_none()) {
                     details.push(selection_hint());
                 }
+                details
             }
-            Kind::AbortSlaveTimeout => {
-                problem.gate = Some(Gate::Promotion);
-                details.push(promotion_hint());
-            }
-            _ => {
-                problem.gate = Some(Gate::Promotion);
-                details.push(tr!("No replica has been promoted.", "还没有从节点被提升。"));
+            Hindrance::PromotionTimedOut => vec![promotion_hint()],
+            Hindrance::NotPromoted => {
+                vec![tr!("No replica has been promoted.", "还没有从节点被提升。")]
             }
         }
     }
@@ -179,27 +228,27 @@ impl<'a> GroupJudge<'a> {
 
     /// Says what to check if a sentinel keeps losing with the same votes. Split votes would vary.
     fn forgotten_peers_hint(&self, sentinel: &str, view: &LoggedView) -> Option<String> {
-        let [.., before, last] = view.defeats[..] else {
-            return (view.defeats.len() == 1).then(|| {
-                tr!(
-                    "A leader needs a majority of SENTINEL SENTINELS, which also lists those that \
-                     are gone.",
-                    "当选需要 SENTINEL SENTINELS 中的多数同意，而已不存在的哨兵也列在其中。"
-                )
-            });
-        };
-        if before != last {
-            return None;
+        match view.defeats[..] {
+            [_] => Some(tr!(
+                "A leader needs a majority of SENTINEL SENTINELS, which also lists those that \
+                 are gone.",
+                "当选需要 SENTINEL SENTINELS 中的多数同意，而已不存在的哨兵也列在其中。"
+            )),
+            [.., before, last] if before == last => Some(tr!(
+                "{sentinel} keeps losing with {}, so it may count sentinels that no longer exist. \
+                 Check SENTINEL SENTINELS {}.",
+                "{sentinel} 每次都以 {}落选，可能把已不存在的哨兵也算在内了。\
+                 请检查 SENTINEL SENTINELS {}。",
+                counted(last, "vote", "票"),
+                self.name
+            )),
+            _ => None,
         }
-        Some(tr!(
-            "{sentinel} keeps losing with {}, so it may count sentinels that no longer exist. \
-             Check SENTINEL SENTINELS {}.",
-            "{sentinel} 每次都以 {}落选，可能把已不存在的哨兵也算在内了。\
-             请检查 SENTINEL SENTINELS {}。",
-            counted(last, "vote", "票"),
-            self.name
-        ))
     }
+}
+
+fn is_cut_off(view: &LoggedView) -> bool {
+    view.reset_without_peers().is_some() || view.sentinels.values().any(|peer| peer.down.is_some())
 }
 
 /// Says what to check if a promotion has timed out.

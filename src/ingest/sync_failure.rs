@@ -196,11 +196,12 @@ pub(super) struct SyncFailure {
 }
 
 impl SyncFailure {
-    /// Returns the problem that `text` describes, with this failure as its evidence.
-    pub fn problem(&self, harm: Harm, text: String) -> LogProblem {
+    /// Returns the problem that `text` and `detail` describe, with this failure as its evidence.
+    pub fn problem(&self, harm: Harm, text: String, detail: Option<String>) -> LogProblem {
         let check = self.cause.what_to_check();
         let mut problem = LogProblem::new(harm, text, &self.line);
         problem.has_cause = check.is_some();
+        problem.details.extend(detail);
         problem.details.extend(check);
         problem
     }

@@ -50,6 +50,13 @@ impl SyncSeries {
     }
 }
 
+#[derive(Clone, Copy)]
+struct LoggedLoop<'a> {
+    series: &'a SyncSeries,
+    /// Whether it goes on when the log ends.
+    goes_on: bool,
+}
+
 /// The full syncs over one link, as one of its ends has logged them.
 #[derive(Default)]
 struct LinkSyncs {
@@ -120,14 +127,14 @@ impl LinkSyncs {
         }
     }
 
-    /// Returns the last loop, and whether it goes on when the log ends at `end`.
-    fn last_loop(&self, end: u64) -> Option<(&SyncSeries, bool)> {
+    /// Returns the last loop in a log that ends at `end`.
+    fn last_loop(&self, end: u64) -> Option<LoggedLoop<'_>> {
         match self.current.as_ref().filter(|series| series.is_loop()) {
             Some(series) => {
                 let is_recent = elapsed(series.changed, end) <= CALM;
-                Some((series, series.state != SyncState::Synced && is_recent))
+                Some(LoggedLoop { series, goes_on: series.state != SyncState::Synced && is_recent })
             }
-            None => Some((self.earlier_loop.as_ref()?, false)),
+            None => Some(LoggedLoop { series: self.earlier_loop.as_ref()?, goes_on: false }),
         }
     }
 }
@@ -231,20 +238,24 @@ impl FullSyncs {
 pub(super) fn add_problems(servers: LoggedServers<'_>, verdict: &mut LogVerdict) {
     let mut logged_by_replicas = Vec::new();
     for replica in servers.all() {
-        let Some((series, goes_on)) = replica.full_syncs.as_replica.last_loop(replica.last) else {
+        let Some(found) = replica.full_syncs.as_replica.last_loop(replica.last) else {
             continue;
         };
+        let series = found.series;
         let failure = failure_on_master(servers, replica, series).or(series.failure.as_ref());
-        if goes_on && let Some(link) = replica.link_problem(servers.name(replica.host)) {
+        if found.goes_on
+            && let Some(link) = replica.link_problem(servers.name(replica.host))
+        {
             // The loop says more than that the link is down.
             verdict.problems.retain(|p| p.harm != Harm::Replica || p.evidence != link.evidence);
         }
-        verdict.problems.push(loop_problem(servers.name(replica.host), series, failure, goes_on));
+        verdict.problems.push(loop_problem(servers.name(replica.host), found, failure));
         logged_by_replicas.push((replica, series));
     }
     for master in servers.all() {
         for (address, link) in &master.full_syncs.as_master {
-            let Some((series, goes_on)) = link.last_loop(master.last) else { continue };
+            let Some(found) = link.last_loop(master.last) else { continue };
+            let series = found.series;
             let is_reported = logged_by_replicas.iter().any(|(replica, its_series)| {
                 may_follow(servers, replica, master) && its_series.overlaps(series)
             });
@@ -252,7 +263,7 @@ pub(super) fn add_problems(servers: LoggedServers<'_>, verdict: &mut LogVerdict)
             let may_be_restarts = series.failure.is_none() && series.count < 5;
             if !is_reported && !may_be_restarts {
                 let failure = series.failure.as_ref();
-                verdict.problems.push(loop_problem(address, series, failure, goes_on));
+                verdict.problems.push(loop_problem(address, found, failure));
             }
         }
     }
@@ -274,34 +285,33 @@ fn failure_on_master<'a>(
     all.filter(|other| other.overlaps(series)).find_map(|other| other.failure.as_ref())
 }
 
-fn loop_problem(
-    replica: &str,
-    series: &SyncSeries,
-    failure: Option<&SyncFailure>,
-    goes_on: bool,
-) -> LogProblem {
+fn loop_problem(replica: &str, found: LoggedLoop<'_>, failure: Option<&SyncFailure>) -> LogProblem {
+    let LoggedLoop { series, goes_on } = found;
     let harm = if goes_on { Harm::SyncLoop } else { Harm::Past };
     let what = if goes_on {
         tr!("{replica} is in a loop of full syncs", "{replica} 陷入了反复全量同步的循环")
     } else {
         tr!("{replica} was in a loop of full syncs", "{replica} 曾陷入反复全量同步的循环")
     };
-    let mut problem = match failure {
-        Some(failure) => {
-            let why = failure.cause.clause();
-            failure.problem(harm, tr!("{what}, because {why}.", "{what}，因为{why}。"))
-        }
-        None => LogProblem::new(harm, tr!("{what}.", "{what}。"), &series.last).because(tr!(
-            "No line says why. A master logs it when client-output-buffer-limit or repl-timeout \
-             makes it drop a replica.",
-            "没有哪行日志说明原因。主节点因 client-output-buffer-limit 或 repl-timeout \
-             断开从节点时，会记录在它自己的日志中。"
-        )),
-    };
     let count = series.count;
     let time = elapsed(series.first, series.last.clock).rounded();
     let extent =
         tr!("{count} full syncs began within {time}.", "{time} 内开始了 {count} 次全量同步。");
-    problem.details.insert(0, extent);
-    problem
+    match failure {
+        Some(failure) => {
+            let why = failure.cause.clause();
+            let text = tr!("{what}, because {why}.", "{what}，因为{why}。");
+            failure.problem(harm, text, Some(extent))
+        }
+        None => {
+            let hint = tr!(
+                "No line says why. A master logs it when client-output-buffer-limit or \
+                 repl-timeout makes it drop a replica.",
+                "没有哪行日志说明原因。主节点因 client-output-buffer-limit 或 repl-timeout \
+                 断开从节点时，会记录在它自己的日志中。"
+            );
+            let text = tr!("{what}.", "{what}。");
+            LogProblem::new(harm, text, &series.last).because(extent).because(hint)
+        }
+    }
 }

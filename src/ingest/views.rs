@@ -3,8 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use super::elapsed;
 use super::verdict::Quote;
+use super::{Sighting, elapsed};
 use crate::base::{Dur, listed, tr};
 use crate::redis::registry::Registry;
 use crate::report::counted;
@@ -313,9 +313,9 @@ impl GroupViews {
     }
 
     /// Returns when the master was first considered down, and by which sentinel.
-    pub fn first_down(&self, master: &str) -> Option<(u64, HostId)> {
+    pub fn first_down(&self, master: &str) -> Option<Sighting> {
         let views = self.by_host.iter().filter(|(_, view)| view.master == master);
-        views.filter_map(|(&by, view)| Some((view.suspected_at?, by))).min()
+        views.filter_map(|(&by, view)| Some(Sighting { at: view.suspected_at?, by })).min()
     }
 
     /// Says why the sentinels that consider the master down have not agreed on that.

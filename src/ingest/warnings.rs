@@ -113,7 +113,16 @@ impl LogWarning {
 
 /// The lines of each kind, in bursts that are close in time.
 #[derive(Default)]
-pub(super) struct Warnings(BTreeMap<(LineClass, String), Vec<LogWarning>>);
+pub(super) struct Warnings {
+    bursts: BTreeMap<WarningKey, Vec<LogWarning>>,
+}
+
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+struct WarningKey {
+    class: LineClass,
+    /// See [`kind_of`].
+    words: String,
+}
 
 impl Warnings {
     /// Adds a line if it reports trouble. `started` is when its process started.
@@ -134,11 +143,11 @@ impl Warnings {
         if is_early && class == LineClass::Symptom && is_sync_error(line.text) {
             class = LineClass::Routine;
         }
-        let mut key = (class, kind_of(line.text));
-        if self.0.len() >= MAX_KINDS && !self.0.contains_key(&key) {
-            key.1.clear();
+        let mut key = WarningKey { class, words: kind_of(line.text) };
+        if self.bursts.len() >= MAX_KINDS && !self.bursts.contains_key(&key) {
+            key.words.clear();
         }
-        let bursts = self.0.entry(key).or_default();
+        let bursts = self.bursts.entry(key).or_default();
         let is_near = |burst: &LogWarning| {
             burst.first.host == host && distance(burst.last, line.clock) <= PAUSE
         };
@@ -164,7 +173,7 @@ impl Warnings {
     /// explain. Trouble that no outage can explain comes first.
     pub fn by_kind(self, outages: &[(u64, u64)], verdict: &LogVerdict) -> Vec<LogWarning> {
         let mut all = Vec::new();
-        for ((class, _), bursts) in self.0 {
+        for (WarningKey { class, .. }, bursts) in self.bursts {
             let is_symptom = matches!(class, LineClass::Symptom | LineClass::Event);
             let (explained, others): (Vec<LogWarning>, Vec<LogWarning>) = bursts
                 .into_iter()

@@ -11,9 +11,9 @@ use super::servers::LoggedServers;
 use super::stuck::{promotion_hint, selection_hint};
 use super::verdict::{Harm, LogProblem, LogVerdict, Quote};
 use super::views::{GroupViews, LoggedView, address, switched_to};
+use super::{Sighting, distance, elapsed};
 use super::{causes::node_of, incident::Incident};
-use super::{distance, elapsed};
-use crate::base::{Dur, Lang, SimTime, listed, tr};
+use crate::base::{Dur, Lang, SimTime, tr};
 use crate::explain::gate::Gate;
 use crate::explain::watch::{describe_slow_lookups, describe_tilt, votes_needed};
 use crate::redis::registry::Registry;
@@ -24,6 +24,13 @@ use crate::trace::{Fact, HostId, Trace};
 
 /// Maximum time for other sentinels to learn of a failover.
 const MAX_PROPAGATION: Dur = Dur::secs(300);
+
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
+struct LoggedCandidacy {
+    /// The id of the candidate.
+    id: Arc<str>,
+    epoch: u64,
+}
 
 /// The votes for one sentinel in one epoch.
 #[derive(Default)]
@@ -46,19 +53,18 @@ struct FailoverAttempt {
     first_to_suspect: Option<HostId>,
     /// See [`LoggedView::agreeing`].
     agreeing: Option<u32>,
-    /// The first vote that the sentinel cast in this attempt, normally for itself: the id of the
-    /// candidate, and the epoch.
-    vote: Option<(Arc<str>, u64)>,
+    /// The first vote that the sentinel cast in this attempt, normally for itself.
+    vote: Option<LoggedCandidacy>,
     /// The index of its outage, once a replica has been promoted.
     outage: Option<usize>,
 }
 
 impl FailoverAttempt {
     /// Creates an attempt of which only the first suspicion is known, if there is one.
-    fn new(by: HostId, master: String, down: Option<(u64, HostId)>, began: u64) -> FailoverAttempt {
-        let suspected = down.map(|(at, _)| SimTime(at));
+    fn new(by: HostId, master: String, down: Option<Sighting>, began: u64) -> FailoverAttempt {
+        let suspected = down.map(|down| SimTime(down.at));
         let milestones = Milestones { by_sentinels: true, suspected, ..Milestones::default() };
-        let first_to_suspect = down.map(|(_, by)| by);
+        let first_to_suspect = down.map(|down| down.by);
         FailoverAttempt {
             by,
             master,
@@ -79,8 +85,6 @@ impl FailoverAttempt {
 /// A monitored master.
 #[derive(Default)]
 struct LoggedGroup {
-    /// The master's name and address.
-    master: String,
     views: GroupViews,
     commanded_at: Option<u64>,
     attempts: Vec<FailoverAttempt>,
@@ -90,6 +94,35 @@ struct LoggedGroup {
     successor: Option<String>,
     /// The last REPLICAOF that a sentinel sent to each data node, keyed by the node's address.
     orders: BTreeMap<String, RoleCommand>,
+}
+
+impl LoggedGroup {
+    /// Records the REPLICAOF that an event shows, if any.
+    fn record_order(&mut self, line: &Quote, kind: Kind, about: &Subject) {
+        let follow = match kind {
+            Kind::ConvertToSlave | Kind::FixSlaveConfig => Some(address(&about.master)),
+            Kind::WaitPromotion | Kind::Promoted => None,
+            _ => return,
+        };
+        self.orders.insert(address(&about.at), RoleCommand { line: line.clone(), follow });
+    }
+
+    fn begin_attempt(&mut self, line: Quote, about: &Subject, first_down: Option<Sighting>) {
+        let view = self.views.by_host.entry(line.host).or_default();
+        let mut attempt =
+            FailoverAttempt::new(line.host, master_label(about), first_down, line.clock);
+        attempt.agreeing = view.agreeing;
+        let milestones = &mut attempt.milestones;
+        milestones.began = self.commanded_at.take().map(SimTime);
+        milestones.is_manual = milestones.began.is_some();
+        milestones.failed = view.agreed.as_ref().map(|agreed| SimTime(agreed.clock));
+        milestones.asked = Some(SimTime(line.clock));
+        if !milestones.is_manual {
+            view.record_quorum(line);
+        }
+        self.attempts.retain(|earlier| earlier.by != attempt.by);
+        self.attempts.push(attempt);
+    }
 }
 
 /// A REPLICAOF command from a sentinel that tells a data node to become a master or a replica.
@@ -121,7 +154,7 @@ struct SentinelReader<'a> {
     /// The data nodes that were promoted to master by a command, with the time of each promotion.
     masters: Vec<(u64, HostId)>,
     /// The votes by candidate and epoch. They are collected in advance, because clocks differ.
-    votes: BTreeMap<(Arc<str>, u64), LoggedVotes>,
+    votes: BTreeMap<LoggedCandidacy, LoggedVotes>,
     /// When a leader saw each replica promoted, by group and address. Also collected in advance.
     promotions: BTreeMap<(Arc<str>, String), Vec<u64>>,
     /// The servers that logged their promotion while a sentinel promoted an address.
@@ -170,8 +203,8 @@ pub(super) fn outages(
             Fact::SyncDone | Fact::PartialResync { .. } => {
                 reader.lost.remove(&e.host);
             }
-            Fact::Started { .. } => reader.record_restart(e.host, false),
-            Fact::Exited { .. } => reader.record_restart(e.host, true),
+            Fact::Started { .. } => reader.record_restart(e.host),
+            Fact::Exited { .. } => reader.record_exit(e.host),
             Fact::MasterModeEnabled { .. } => reader.masters.push((e.clock, e.host)),
             Fact::Sentinel(event) => reader.process_event(e.host, e.clock, event),
             Fact::SentinelNote(note) => reader.process_note(e.host, e.clock, note),
@@ -180,43 +213,6 @@ pub(super) fn outages(
     }
     let verdicts = reader.finish();
     (reader.incidents, verdicts)
-}
-
-/// Detects ids accidentally shared by two sentinels, which appear in the logs as one sentinel
-/// flapping between addresses. Returns two lines per id: the problem and what to check.
-pub(super) fn shared_ids(trace: &Trace) -> Vec<String> {
-    let mut places: BTreeMap<&str, Vec<String>> = BTreeMap::new();
-    let mut shared = BTreeSet::new();
-    for e in &trace.events {
-        let Fact::Sentinel(event) = &e.fact else { continue };
-        let Detail::Moved { ip, port, id } = &event.detail else { continue };
-        let seen = places.entry(id).or_default();
-        let place = format!("{ip}:{port}");
-        match seen.iter().position(|known| *known == place) {
-            None => seen.push(place),
-            // The id has gone back to an earlier address. A repeat of the latest address only means
-            // that another sentinel logged the same change.
-            Some(at) if at + 1 < seen.len() => {
-                shared.insert(&**id);
-            }
-            Some(_) => {}
-        }
-    }
-    let finding = |id: &str| {
-        let places = listed(&places[id]);
-        let id = &id[..id.floor_char_boundary(8)];
-        [
-            tr!(
-                "The sentinels at {places} share the id {id}, so the others know only one of them.",
-                "位于 {places} 的哨兵使用了同一个 ID {id}，因此其他哨兵只认识其中一个。"
-            ),
-            tr!(
-                "Compare the lines `sentinel myid` in their sentinel.conf.",
-                "请比较它们的 sentinel.conf 中的 `sentinel myid` 一行。"
-            ),
-        ]
-    };
-    shared.into_iter().flat_map(finding).collect()
 }
 
 /// Returns the name and address of the master in an event.
@@ -247,12 +243,14 @@ impl SentinelReader<'_> {
     fn look_ahead(&mut self, host: HostId, now: u64, fact: &Fact) {
         match fact {
             Fact::SentinelNote(SentinelNote::VoteHeard { by, leader, epoch }) => {
-                self.votes.entry((leader.clone(), *epoch)).or_default().ids.insert(by.clone());
+                let candidacy = LoggedCandidacy { id: leader.clone(), epoch: *epoch };
+                self.votes.entry(candidacy).or_default().ids.insert(by.clone());
             }
             Fact::Sentinel(event) => {
                 if let Detail::Vote { leader, epoch } = &event.detail {
                     let id = self.id(host);
-                    let ballot = self.votes.entry((leader.clone(), *epoch)).or_default();
+                    let candidacy = LoggedCandidacy { id: leader.clone(), epoch: *epoch };
+                    let ballot = self.votes.entry(candidacy).or_default();
                     ballot.hosts.insert(host);
                     ballot.ids.extend(id);
                 }
@@ -266,14 +264,22 @@ impl SentinelReader<'_> {
     }
 
     /// Forgets what a process had in its memory.
-    fn record_restart(&mut self, host: HostId, has_exited: bool) {
+    fn record_restart(&mut self, host: HostId) {
         self.lost.remove(&host);
         self.tilts.remove(&host);
         for group in self.groups.values_mut() {
             group.attempts.retain(|attempt| attempt.by != host);
             if let Some(view) = group.views.by_host.get_mut(&host) {
                 view.restart();
-                view.has_exited = has_exited;
+            }
+        }
+    }
+
+    fn record_exit(&mut self, host: HostId) {
+        self.record_restart(host);
+        for group in self.groups.values_mut() {
+            if let Some(view) = group.views.by_host.get_mut(&host) {
+                view.has_exited = true;
             }
         }
     }
@@ -297,7 +303,7 @@ impl SentinelReader<'_> {
                 }
             }
             SentinelNote::Delay { until, .. } => {
-                let at = &time_of_day(Dur::secs(*until).0)[..8];
+                let at = &time_of_day(Dur::secs(*until).0)[.."10:05:20".len()];
                 if let Some(last) = self.failed.iter_mut().rfind(|failed| failed.by == host) {
                     last.next_attempt = Some(at.into());
                 }
@@ -315,65 +321,30 @@ impl SentinelReader<'_> {
     }
 
     fn process_event(&mut self, host: HostId, now: u64, e: &SentinelEvent) {
-        let line = || Quote::new(host, now, &format!("{} {e}", e.event.name()));
-        let id = self.id(host);
         if let Detail::Vote { leader, epoch } = &e.detail {
-            let mut attempts = self.groups.values_mut().flat_map(|group| &mut group.attempts);
-            if let Some(attempt) = attempts.find(|a| a.by == host && a.vote.is_none()) {
-                attempt.vote = Some((id.unwrap_or_else(|| leader.clone()), *epoch));
-            }
-            if let Some(view) = self.only_view(host) {
-                view.record_vote(now);
-            }
+            self.record_vote(host, now, leader, *epoch);
             return;
         }
-        match e.event {
-            Kind::Tilt => {
-                self.tilts.insert(host, line());
-            }
-            Kind::TiltOver => {
-                self.tilts.remove(&host);
-            }
-            _ => {}
+        let line = Quote::new(host, now, &format!("{} {e}", e.event.name()));
+        if e.event == Kind::Tilt {
+            self.tilts.insert(host, line.clone());
+        } else if e.event == Kind::TiltOver {
+            self.tilts.remove(&host);
         }
         let Some(about) = &e.about else { return };
-        let is_master = about.kind == Watched::Master;
-        if is_master && e.event == Kind::SdownCleared {
+        if about.kind == Watched::Master && e.event == Kind::SdownCleared {
             self.record_return(host, now, about);
         }
+        let id = self.id(host);
         let group = self.groups.entry(about.group.clone()).or_default();
         let first_down = group.views.first_down(&address(&about.master));
-        group.views.apply_event(line(), e, about);
+        group.record_order(&line, e.event, about);
+        group.views.apply_event(line.clone(), e, about);
         let view = group.views.by_host.entry(host).or_default();
         view.id = id;
-        if is_master && (group.master.is_empty() || e.event == Kind::Sdown) {
-            group.master = master_label(about);
-        }
-        let follow = match e.event {
-            Kind::ConvertToSlave | Kind::FixSlaveConfig => Some(Some(address(&about.master))),
-            Kind::WaitPromotion | Kind::Promoted => Some(None),
-            _ => None,
-        };
-        if let Some(follow) = follow {
-            group.orders.insert(address(&about.at), RoleCommand { line: line(), follow });
-        }
         match e.event {
             Kind::Reset => group.attempts.retain(|attempt| attempt.by != host),
-            Kind::TryFailover => {
-                let agreed = view.agreed.as_ref().map(|line| line.clock);
-                let mut attempt = FailoverAttempt::new(host, master_label(about), first_down, now);
-                attempt.agreeing = view.agreeing;
-                let milestones = &mut attempt.milestones;
-                milestones.began = group.commanded_at.take().map(SimTime);
-                milestones.is_manual = milestones.began.is_some();
-                milestones.failed = agreed.map(SimTime);
-                milestones.asked = Some(SimTime(now));
-                if !milestones.is_manual {
-                    view.record_quorum(line());
-                }
-                group.attempts.retain(|earlier| earlier.by != host);
-                group.attempts.push(attempt);
-            }
+            Kind::TryFailover => group.begin_attempt(line, about, first_down),
             Kind::AbortNotElected
             | Kind::AbortNoGoodSlave
             | Kind::AbortSlaveTimeout
@@ -381,26 +352,38 @@ impl SentinelReader<'_> {
                 let has_begun = group.attempts.iter().any(|attempt| attempt.by == host);
                 if !has_begun && view.up.is_none() {
                     // The log begins in the middle of the attempt.
-                    view.record_quorum(line());
+                    view.record_quorum(line);
                 }
                 self.record_abort(host, now, &about.group, e);
-                return;
             }
-            Kind::Switch => {
-                self.record_switch(host, now, about, e, first_down);
-                return;
-            }
-            _ => {}
+            Kind::Switch => self.record_switch(host, now, about, e, first_down),
+            step => self.record_step(host, now, about, step),
         }
+    }
+
+    fn record_vote(&mut self, host: HostId, now: u64, leader: &Arc<str>, epoch: u64) {
+        let id = self.id(host).unwrap_or_else(|| leader.clone());
+        let mut attempts = self.groups.values_mut().flat_map(|group| &mut group.attempts);
+        if let Some(attempt) = attempts.find(|a| a.by == host && a.vote.is_none()) {
+            attempt.vote = Some(LoggedCandidacy { id, epoch });
+        }
+        if let Some(view) = self.only_view(host) {
+            view.record_vote(now);
+        }
+    }
+
+    /// Records the milestone that a sentinel's attempt reaches with this step, if it is one.
+    fn record_step(&mut self, host: HostId, now: u64, about: &Subject, step: Kind) {
+        let Some(group) = self.groups.get_mut(&about.group) else { return };
         let is_open = group.attempts.iter().any(|a| a.by == host);
-        if matches!(e.event, Kind::Elected | Kind::Promoted) && !is_open {
+        if matches!(step, Kind::Elected | Kind::Promoted) && !is_open {
             // The log begins in the middle of a failover.
             let master = format!("{} ({})", about.group, address(&about.master));
             group.attempts.push(FailoverAttempt::new(host, master, None, now));
         }
         let Some(attempt) = group.attempts.iter_mut().find(|a| a.by == host) else { return };
         let milestones = &mut attempt.milestones;
-        let reached = match e.event {
+        let reached = match step {
             Kind::Elected => &mut milestones.elected,
             Kind::Selected => &mut milestones.selected,
             Kind::WaitPromotion => &mut milestones.instructed,
@@ -411,7 +394,7 @@ impl SentinelReader<'_> {
         *reached = Some(SimTime(now));
         if let Some(outage) = attempt.outage.and_then(|i| self.incidents.get_mut(i)) {
             outage.recap.milestones.reconfigured = attempt.milestones.reconfigured;
-        } else if e.event == Kind::Promoted {
+        } else if step == Kind::Promoted {
             let attempt = attempt.clone();
             self.record_replacement(&about.group, &attempt, address(&about.at), now);
         }
@@ -433,7 +416,7 @@ impl SentinelReader<'_> {
             None => tr!("it was back at {}", "它在 {} 恢复", time_of_day(now)),
         };
         let is_its = |incident: &&mut Incident| {
-            incident.recap.master == master && incident.span().1 >= down.clock
+            incident.recap.master == master && incident.last_time() >= down.clock
         };
         if let Some(tried) = self.incidents.iter_mut().rfind(is_its) {
             if !tried.is_over() {
@@ -444,7 +427,7 @@ impl SentinelReader<'_> {
             return;
         }
         let first = views.first_down(&address(&about.at));
-        let length = elapsed(first.map_or(down.clock, |(at, _)| at), now);
+        let length = elapsed(first.map_or(down.clock, |first| first.at), now);
         if !views.is_down() || length < LONG && !view.has_quorum {
             return;
         }
@@ -560,8 +543,31 @@ impl SentinelReader<'_> {
     fn votes_for(&self, attempt: &FailoverAttempt) -> Option<usize> {
         let vote = attempt.vote.as_ref()?;
         let ballot = self.votes.get(vote)?;
-        let is_own_missing = ballot.hosts.contains(&attempt.by) && !ballot.ids.contains(&vote.0);
+        let is_own_missing = ballot.hosts.contains(&attempt.by) && !ballot.ids.contains(&vote.id);
         Some(ballot.hosts.len().max(ballot.ids.len() + usize::from(is_own_missing)))
+    }
+
+    /// Returns the incident of an attempt that is given up `now`.
+    fn aborted_incident(
+        &self,
+        name: &str,
+        group: &LoggedGroup,
+        attempt: &FailoverAttempt,
+        now: u64,
+    ) -> Incident {
+        let mut incident = self.incident(name, group, attempt);
+        incident.lasted_until = Some(now);
+        let view = &group.views.by_host[&attempt.by];
+        // A command can fail although the master works, and a master can return during an attempt.
+        if view.down.is_none() && attempt.milestones.asked.is_some() {
+            incident.ended = Some(now);
+        }
+        let milestones = &mut incident.recap.milestones;
+        // Giving up ends the phase under way, which is only known if no earlier line is missing.
+        if milestones.is_manual || milestones.suspected.and(milestones.failed).is_some() {
+            milestones.given_up = Some(SimTime(now));
+        }
+        incident
     }
 
     fn record_abort(&mut self, host: HostId, now: u64, name: &Arc<str>, event: &SentinelEvent) {
@@ -573,18 +579,7 @@ impl SentinelReader<'_> {
             return;
         }
         let group = &self.groups[name];
-        let mut incident = self.incident(name, group, &attempt);
-        incident.lasted_until = Some(now);
         let view = &group.views.by_host[&host];
-        // A command can fail although the master works, and a master can return during an attempt.
-        if view.down.is_none() && attempt.milestones.asked.is_some() {
-            incident.ended = Some(now);
-        }
-        let milestones = &mut incident.recap.milestones;
-        // Giving up ends the phase under way, which is only known if no earlier line is missing.
-        if milestones.is_manual || milestones.suspected.and(milestones.failed).is_some() {
-            milestones.given_up = Some(SimTime(now));
-        }
         let by = self.names.host_name(host);
         let votes = self.votes_for(&attempt);
         let is_defeat = event.event == Kind::AbortNotElected;
@@ -595,7 +590,7 @@ impl SentinelReader<'_> {
         };
         let at = self.continued_incident(name, group, &attempt).unwrap_or(self.incidents.len());
         if at == self.incidents.len() {
-            self.incidents.push(incident);
+            self.incidents.push(self.aborted_incident(name, group, &attempt, now));
         }
         let incident = &mut self.incidents[at];
         if !incident.is_over() {
@@ -632,12 +627,11 @@ impl SentinelReader<'_> {
         now: u64,
         about: &Subject,
         event: &SentinelEvent,
-        first_down: Option<(u64, HostId)>,
+        first_down: Option<Sighting>,
     ) {
         let Some(to) = switched_to(&event.detail) else { return };
         let name = &about.group;
         let Some(group) = self.groups.get_mut(name) else { return };
-        group.master = format!("{name} ({to})");
         let own = group.attempts.iter().position(|a| a.by == host);
         let own = own.map(|i| group.attempts.remove(i));
         if let Some(outage) = own.as_ref().and_then(|a| self.incidents.get_mut(a.outage?)) {
@@ -690,10 +684,11 @@ impl SentinelReader<'_> {
                 time_of_day(named.0)
             ));
         }
-        incident.recap.successor = Some(to.clone());
         if let Some(host) = known.or(new.map(|(_, host)| *host)) {
             incident.recap.successor = Some(format!("{to} ({})", self.names.host_name(host)));
             self.promoted.insert(to.clone(), host);
+        } else {
+            incident.recap.successor = Some(to.clone());
         }
         incident.ended = Some(now);
         if let Some(group) = self.groups.get_mut(name) {

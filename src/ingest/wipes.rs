@@ -66,7 +66,7 @@ struct EmptyStart {
     /// When it was promoted, if it was a replica that had never synced.
     promoted: Option<u64>,
     /// When it restarted again, or got data from a master.
-    until: u64,
+    until: Option<u64>,
     /// The addresses of the replicas that copied it soon after, and the lines that say so.
     copied_by: Vec<(String, Quote)>,
     /// Whether a replica asked it for another history, and so may have had data.
@@ -87,6 +87,12 @@ pub(super) struct DataHistory {
     early_refusal: Option<Quote>,
     /// The line with which it became a master, empty and in the middle of its first sync.
     early_promotion: Option<Quote>,
+}
+
+impl EmptyStart {
+    fn lasts_beyond(&self, clock: u64) -> bool {
+        self.until.is_none_or(|until| clock < until)
+    }
 }
 
 impl ReceivedCopy {
@@ -136,7 +142,7 @@ impl DataHistory {
 
     fn end_empty_start(&mut self, now: u64) {
         if let Some(start) = self.empty_starts.last_mut() {
-            start.until = start.until.min(now);
+            start.until = Some(start.until.unwrap_or(now).min(now));
         }
     }
 
@@ -149,7 +155,7 @@ impl DataHistory {
                 started,
                 line,
                 promoted: None,
-                until: u64::MAX,
+                until: None,
                 copied_by: Vec::new(),
                 refused_history: false,
             });
@@ -186,7 +192,7 @@ impl DataHistory {
                     self.early_promotion = Some(quote());
                 }
                 if let Some(start) = self.empty_starts.last_mut()
-                    && line.clock < start.until
+                    && start.lasts_beyond(line.clock)
                 {
                     start.promoted.get_or_insert(line.clock);
                 }
@@ -228,7 +234,7 @@ impl DataHistory {
             }
         } else if let Some(found) = find("Synchronization with replica ~ succeeded")
             && let Some(start) = self.empty_starts.last_mut()
-            && line.clock < start.until
+            && start.lasts_beyond(line.clock)
             && elapsed(start.started, line.clock) < SOON
             && start.copied_by.iter().all(|(known, _)| known != found.words[0])
         {
@@ -355,7 +361,8 @@ fn copy_of<'a>(
         let is_logged_by_it =
             || start.copied_by.iter().any(|(_, line)| distance(line.clock, at) <= CLOCK_ERROR);
         let master = servers.directory.master(&copy.source, servers.names);
-        (start.started..start.until).contains(&at)
+        start.started <= at
+            && start.lasts_beyond(at)
             && master.map_or_else(is_logged_by_it, |master| master == start.line.host)
     };
     let copy = replica.data.copies.iter().find(is_from_it)?;
@@ -375,23 +382,20 @@ fn copy_of<'a>(
     (copies_the_start && had_data).then_some(copy)
 }
 
-impl Wipe<'_> {
-    fn describe(&self, servers: LoggedServers<'_>) -> Option<(Incident, LogProblem)> {
-        let mut replicas: Vec<&str> = Vec::new();
-        let mut lines: Vec<&Quote> = Vec::new();
-        for copy in &self.copies {
-            replicas.push(servers.name(copy.line.host));
-            lines.push(&copy.line);
-        }
+impl<'a> Wipe<'a> {
+    /// Returns each replica's name and line. If none has a log, they come from the master's.
+    fn replicas(&self, servers: LoggedServers<'a>) -> Vec<(&'a str, &'a Quote)> {
         if self.copies.is_empty()
             && let Some(start) = self.start
         {
-            for (address, line) in &start.copied_by {
-                replicas.push(address);
-                lines.push(line);
-            }
+            return start.copied_by.iter().map(|(at, line)| (at.as_str(), line)).collect();
         }
-        let replicas = listed(&replicas);
+        self.copies.iter().map(|&copy| (servers.name(copy.line.host), &copy.line)).collect()
+    }
+
+    fn describe(&self, servers: LoggedServers<'a>) -> Option<(Incident, LogProblem)> {
+        let (names, lines): (Vec<&str>, Vec<&Quote>) = self.replicas(servers).into_iter().unzip();
+        let replicas = listed(&names);
         let last = lines.into_iter().max_by_key(|line| line.clock)?;
         let master = self.start.map(|start| servers.name(start.line.host));
         let promoted = self.start.and_then(|start| start.promoted).filter(|at| *at <= last.clock);
