@@ -37,6 +37,13 @@ pub(super) struct Image {
     kind: ImageKind,
 }
 
+/// The version to simulate for an image.
+pub(super) struct ImageVersion {
+    pub version: Version,
+    /// Whether the tag names it. Otherwise, it is a guess.
+    pub is_named: bool,
+}
+
 impl Image {
     pub fn named(name: &str) -> Image {
         let is_bitnami = name.contains("bitnami");
@@ -53,8 +60,7 @@ impl Image {
         Image { name: name.into(), kind }
     }
 
-    /// Returns the version to simulate, and whether the tag names it.
-    pub fn version(&self) -> (Version, bool) {
+    pub fn version(&self) -> ImageVersion {
         let is_valkey = repository(&self.name).contains("valkey");
         let server = if is_valkey { "valkey" } else { "redis" };
         let number = self.tag_number();
@@ -66,13 +72,13 @@ impl Image {
             if self.kind == ImageKind::Stack { Version::REDIS_74 } else { known[known.len() - 1] };
         // The tag of any other image is the version of that image.
         let Some(major) = major.filter(|major| self.kind != ImageKind::Other || *major >= 5) else {
-            return (newest, false);
+            return ImageVersion { version: newest, is_named: false };
         };
         if let Ok(version) = Version::read(&format!("{server}-{number}")) {
-            return (version, self.kind != ImageKind::Other);
+            return ImageVersion { version, is_named: self.is_known() };
         }
         let fitting = known.iter().rfind(|known| known.release().number[0] <= major);
-        (*fitting.unwrap_or(&known[0]), false)
+        ImageVersion { version: *fitting.unwrap_or(&known[0]), is_named: false }
     }
 
     /// Returns `7.2` for `redis:7.2-alpine`.
@@ -226,6 +232,18 @@ impl Container<'_> {
         ]
     }
 
+    fn bitnami_persistence(&self) -> Vec<String> {
+        let is_cluster = self.image.kind == ImageKind::BitnamiCluster;
+        let appendonly = if self.is_enabled("AOF_ENABLED", "yes") { "yes" } else { "no" };
+        let mut words = owned(&["--appendonly", appendonly]);
+        let save = self.setting_or(&["RDB_POLICY"], "").replace('#', " ");
+        // Only the image for clusters is built with save points.
+        if !save.is_empty() || self.is_enabled("RDB_POLICY_DISABLED", "no") || !is_cluster {
+            words.extend(["--save".into(), save]);
+        }
+        words
+    }
+
     fn start_bitnami_server(&mut self, options: &[String]) {
         let is_cluster = self.image.kind == ImageKind::BitnamiCluster;
         let mut words = Vec::new();
@@ -235,13 +253,7 @@ impl Container<'_> {
         if let Some(file) = file {
             words.push(file);
         } else {
-            let appendonly = if self.is_enabled("AOF_ENABLED", "yes") { "yes" } else { "no" };
-            words.extend(owned(&["--appendonly", appendonly]));
-            let save = self.setting_or(&["RDB_POLICY"], "").replace('#', " ");
-            // Only the image for clusters is built with save points.
-            if !save.is_empty() || self.is_enabled("RDB_POLICY_DISABLED", "no") || !is_cluster {
-                words.extend(["--save".into(), save]);
-            }
+            words.extend(self.bitnami_persistence());
         }
         if let Some(port) = self.setting(&["PORT_NUMBER"])
             && (is_cluster || !is_final)
@@ -263,13 +275,16 @@ impl Container<'_> {
         }
         self.start_server(&[words, self.words_of("EXTRA_FLAGS"), options.to_vec()].concat());
         if is_cluster && self.is_enabled("CLUSTER_CREATOR", "no") {
-            let nodes = self.setting_or(&["NODES"], "");
-            let nodes = nodes.split([' ', ',', ';']).filter(|node| !node.is_empty());
-            let replicas = self.setting_or(&["CLUSTER_REPLICAS"], "1");
-            let replicas = self.parse_number("CLUSTER_REPLICAS", &replicas);
-            self.creations
-                .push(Creation { nodes: nodes.map(ComposeAddress::read).collect(), replicas });
+            self.creations.push(self.bitnami_creation());
         }
+    }
+
+    fn bitnami_creation(&self) -> Creation {
+        let nodes = self.setting_or(&["NODES"], "");
+        let nodes = nodes.split([' ', ',', ';']).filter(|node| !node.is_empty());
+        let replicas = self.setting_or(&["CLUSTER_REPLICAS"], "1");
+        let replicas = self.parse_number("CLUSTER_REPLICAS", &replicas);
+        Creation { nodes: nodes.map(ComposeAddress::read).collect(), replicas }
     }
 
     fn start_bitnami_sentinel(&mut self, options: &[String]) {

@@ -3,12 +3,13 @@
 //!
 //! `yaml` and `variables` read the file, and `service` its services. For each of them, `container`
 //! works out which servers it would start, from its Dockerfile, its image (`images`) and its
-//! scripts (`shell`). `startup` checks that they would start. `deployment` finds out which servers
-//! belong together, and `translate` makes the draft. Start with [`read`].
+//! scripts (`shell`). `startup` checks that they would start. `finder` finds out which servers
+//! form a `deployment`, and `translate` makes the draft. Start with [`read`].
 
 mod container;
 mod deployment;
 mod dockerfile;
+mod finder;
 mod images;
 mod process;
 mod reasons;

@@ -1,7 +1,7 @@
 //! The servers and sentinels of all containers, with the names by which they are reached.
 
 use super::container::Container;
-use super::server::{ComposeAddress, ServerConfig};
+use super::server::{ComposeAddress, ServerConfig, is_loopback};
 use crate::base::{Error, error, tr};
 use crate::report::grouped;
 use crate::scenario::MAX_NODES;
@@ -19,7 +19,73 @@ pub(super) struct ServerCopy<'a> {
     pub names: Vec<&'a str>,
 }
 
+/// A way in which an address can denote a server.
+#[derive(Clone, Copy)]
+pub(super) enum AddressMatch {
+    LoopbackAndPort,
+    NameAndPort,
+    SimilarNameAndPort,
+    SimilarName,
+    PublishedPort,
+    Port,
+}
+
+impl AddressMatch {
+    pub const BEST_FIRST: [AddressMatch; 6] = [
+        AddressMatch::LoopbackAndPort,
+        AddressMatch::NameAndPort,
+        AddressMatch::SimilarNameAndPort,
+        AddressMatch::SimilarName,
+        AddressMatch::PublishedPort,
+        AddressMatch::Port,
+    ];
+}
+
 impl ServerCopy<'_> {
+    /// Returns whether an address that the container `from` uses denotes this server.
+    pub fn matches(
+        &self,
+        address: &ComposeAddress,
+        from: &Container<'_>,
+        how: AddressMatch,
+    ) -> bool {
+        let host = address.host.trim_start_matches("tasks.");
+        let service = self.container.service;
+        let listens = self.port.is_some() && self.port == address.port;
+        match how {
+            AddressMatch::LoopbackAndPort => {
+                listens && is_loopback(host) && service.name == from.service.name
+            }
+            AddressMatch::NameAndPort => listens && self.names.contains(&host),
+            AddressMatch::SimilarNameAndPort => listens && self.has_name_like(host),
+            AddressMatch::SimilarName => !is_loopback(host) && self.has_name_like(host),
+            AddressMatch::PublishedPort => service.published.iter().any(|&(outer, inner)| {
+                Some(outer) == address.port && self.port.is_none_or(|port| port == inner)
+            }),
+            AddressMatch::Port => listens,
+        }
+    }
+
+    fn has_name_like(&self, host: &str) -> bool {
+        let short = host.split('.').next().unwrap_or(host);
+        // Compose puts the project's name before those of containers.
+        let numbered = short.replace('_', "-");
+        let own = self.host.replace('_', "-");
+        self.names.contains(&host)
+            || self.names.contains(&short)
+            || numbered.ends_with(&format!("-{own}"))
+            || numbered.ends_with(&format!("-{own}-1"))
+    }
+
+    pub fn is_called(&self, words: [&str; 2]) -> bool {
+        name_words(&self.host).iter().any(|word| words.contains(&word.as_str()))
+    }
+
+    /// Returns whether its configuration or, if that is missing, its name makes it a replica.
+    pub fn is_replica(&self) -> bool {
+        self.master.is_some() || self.server.is_incomplete && self.is_called(["slave", "replica"])
+    }
+
     /// Returns a warning if an address has this server's name, but a port on which it does not
     /// listen.
     pub fn wrong_port_warning(&self, address: &ComposeAddress) -> Option<String> {
@@ -88,20 +154,22 @@ pub(super) fn processes<'a>(
 }
 
 /// Returns the words of a service's name, without numbers.
-pub(super) fn name_words(name: &str) -> Vec<String> {
+fn name_words(name: &str) -> Vec<String> {
     let words = name.split(|c: char| !c.is_alphabetic()).filter(|word| word.len() > 1);
     words.map(str::to_lowercase).collect()
 }
 
 /// Guesses from its name what a container runs whose image or script is unknown.
 fn guess_from_name(container: &Container<'_>) -> Option<&'static ServerConfig> {
-    const WORDS: [&str; 9] =
-        ["redis", "valkey", "sentinel", "master", "primary", "slave", "replica", "node", "cluster"];
+    const PROGRAMS: [&str; 3] = ["redis", "valkey", "sentinel"];
+    const ROLES: [&str; 6] = ["master", "primary", "slave", "replica", "node", "cluster"];
     let words = name_words(&container.service.name);
-    let is_about_redis = |text: &str| WORDS[..3].iter().any(|word| text.contains(word));
+    let is_about_redis = |text: &str| PROGRAMS.iter().any(|word| text.contains(word));
     let is_opaque = !container.image.is_known() || !container.missing.is_empty();
     let is_server = is_opaque
-        && words.iter().all(|word| WORDS.contains(&word.as_str()))
+        && words
+            .iter()
+            .all(|word| PROGRAMS.contains(&word.as_str()) || ROLES.contains(&word.as_str()))
         && (is_about_redis(&container.service.name) || is_about_redis(&container.image.name));
     let is_sentinel = words.iter().any(|word| word == "sentinel");
     is_server.then_some(if is_sentinel { &UNKNOWN_SENTINEL } else { &UNKNOWN_SERVER })

@@ -145,6 +145,32 @@ impl Container<'_> {
     /// Starts `redis-server` with these arguments. A port that is taken starts nothing.
     pub fn start_server(&mut self, arguments: &[String]) {
         let mut server = ServerConfig::default();
+        let (file, mut options) = self.read_arguments(arguments, &mut server);
+        if options.iter().any(|line| matches!(&*line[0], "version" | "help" | "test-memory")) {
+            return;
+        }
+        server.is_sentinel = options.iter().any(|line| line[0] == "sentinel");
+        server.has_file = file.is_some();
+        // As an option, `--save` needs no value.
+        for line in options.iter_mut().filter(|line| **line == ["save"]) {
+            line.push(String::new());
+        }
+        if let Some(path) = file {
+            options.insert(0, vec!["include".into(), path.clone()]);
+        }
+        self.add_lines(&mut server, options);
+        self.project.budget.spend(server.cost());
+        if server.port().is_none_or(|port| self.ports.insert(port)) {
+            self.servers.push(server);
+        }
+    }
+
+    /// Returns the configuration file and the options among a server's arguments.
+    fn read_arguments<'w>(
+        &self,
+        arguments: &'w [String],
+        server: &mut ServerConfig,
+    ) -> (Option<&'w String>, Vec<ConfigLine>) {
         let mut options: Vec<ConfigLine> = Vec::new();
         let mut file = None;
         for word in arguments {
@@ -161,17 +187,11 @@ impl Container<'_> {
                 file = Some(word);
             }
         }
-        if options.iter().any(|line| matches!(&*line[0], "version" | "help" | "test-memory")) {
-            return;
-        }
-        server.is_sentinel = options.iter().any(|line| line[0] == "sentinel");
-        server.has_file = file.is_some();
-        // As an option, `--save` needs no value.
-        for line in options.iter_mut().filter(|line| **line == ["save"]) {
-            line.push(String::new());
-        }
-        let mut pending = options;
-        pending.splice(0..0, file.map(|path| vec!["include".into(), path.clone()]));
+        (file, options)
+    }
+
+    /// Adds lines to a configuration, with the lines of each file in place of its `include`.
+    fn add_lines(&mut self, server: &mut ServerConfig, mut pending: Vec<ConfigLine>) {
         pending.reverse();
         let mut files = 0;
         while let Some(next) = pending.pop() {
@@ -187,10 +207,6 @@ impl Container<'_> {
                 [first, ..] if is_unknown(first) => server.is_incomplete |= !is_empty(first),
                 _ => server.lines.push(next),
             }
-        }
-        self.project.budget.spend(server.cost());
-        if server.port().is_none_or(|port| self.ports.insert(port)) {
-            self.servers.push(server);
         }
     }
 }

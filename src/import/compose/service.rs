@@ -75,26 +75,17 @@ pub(super) fn read_all(
             "{name} 中的服务超过了 {most} 个"
         ));
     }
+    let reader = ServiceReader { project, file, dir: &project.dir };
     let mut services = Vec::new();
     for (name, definition) in definitions {
         if !name.starts_with("x-") && !definition.entries().is_empty() {
             let mut service = ComposeService { name: name.clone(), ..ComposeService::default() };
             service.addresses.push(name.clone());
-            ServiceReader { project, file, dir: &project.dir }.inherit(
-                &mut service,
-                definition,
-                0,
-            )?;
+            reader.inherit(&mut service, definition, 0)?;
             services.push(service);
         }
     }
-    for (_, definition) in definitions {
-        for (target, alias) in definition.get("links").texts().filter_map(|l| l.split_once(':')) {
-            if let Some(service) = services.iter_mut().find(|service| service.name == target) {
-                service.addresses.push(alias.into());
-            }
-        }
-    }
+    add_link_aliases(&mut services, definitions);
     share_builds(&mut services);
     let includes = (*file.get("include") != Yaml::Null).then_some("`include`");
     let overrides = OVERRIDES.into_iter().find(|name| project.dir.join(name).is_file());
@@ -112,6 +103,16 @@ fn definitions(file: &Yaml) -> &Yaml {
     match file.get("services") {
         Yaml::Null => file,
         services => services,
+    }
+}
+
+fn add_link_aliases(services: &mut [ComposeService], definitions: &[(String, Yaml)]) {
+    for (_, definition) in definitions {
+        for (target, alias) in definition.get("links").texts().filter_map(|l| l.split_once(':')) {
+            if let Some(service) = services.iter_mut().find(|service| service.name == target) {
+                service.addresses.push(alias.into());
+            }
+        }
     }
 }
 
@@ -162,7 +163,10 @@ impl ServiceReader<'_> {
             reader.inherit(service, inherited, depth + 1)?;
         }
         self.program(service, own);
-        self.files(service, own);
+        self.environment(service, own);
+        self.lifecycle(service, own);
+        self.volumes(service, own);
+        self.configs_and_secrets(service, own);
         network(service, own);
         Ok(())
     }
@@ -199,9 +203,15 @@ impl ServiceReader<'_> {
             let arguments = pairs(build.get("args"), self.project);
             service.build = Some(Build { context, dockerfile, arguments });
         }
+        if let Some(dir) = own.get("working_dir").text() {
+            service.working_dir = Some(dir.into());
+        }
         let command = |key| words(self.project, &service.name, key, own.get(key));
         service.entrypoint = command("entrypoint").or(service.entrypoint.take());
         service.command = command("command").or(service.command.take());
+    }
+
+    fn environment(&self, service: &mut ComposeService, own: &Yaml) {
         for entry in own.get("env_file").items() {
             let name = entry.text().or(entry.get("path").text()).unwrap_or_default();
             if let Some(text) = self.project.read(&self.path(name)) {
@@ -213,6 +223,9 @@ impl ServiceReader<'_> {
             }
         }
         service.environment.extend(pairs(own.get("environment"), self.project));
+    }
+
+    fn lifecycle(&self, service: &mut ComposeService, own: &Yaml) {
         for (key, copies) in
             [("scale", own.get("scale")), ("replicas", own.get("deploy").get("replicas"))]
         {
@@ -227,10 +240,7 @@ impl ServiceReader<'_> {
         }
     }
 
-    fn files(&self, service: &mut ComposeService, own: &Yaml) {
-        if let Some(dir) = own.get("working_dir").text() {
-            service.working_dir = Some(dir.into());
-        }
+    fn volumes(&self, service: &mut ComposeService, own: &Yaml) {
         for volume in own.get("volumes").items() {
             let mut parts = volume.text().unwrap_or_default().split(':').map(str::trim);
             let source = volume.get("source").text().or(parts.next());
@@ -246,6 +256,9 @@ impl ServiceReader<'_> {
                 service.mounts.push((target.into(), MountSource::Path(self.path(path))));
             }
         }
+    }
+
+    fn configs_and_secrets(&self, service: &mut ComposeService, own: &Yaml) {
         for (kind, folder) in [("configs", "/"), ("secrets", "/run/secrets/")] {
             for entry in own.get(kind).items() {
                 let Some(name) = entry.text().or(entry.get("source").text()) else { continue };

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use super::container::Container;
+use super::images::ImageVersion;
 use super::server::{ConfigLine, ServerConfig};
 use super::variables::is_unknown;
 use crate::base::tr;
@@ -42,24 +43,8 @@ pub(super) fn check(containers: &[Container<'_>], remarks: &mut Remarks) {
 }
 
 fn reasons(container: &Container<'_>, server: &ServerConfig) -> Vec<String> {
-    let mut reasons = Vec::new();
-    let mut lines = Vec::new();
-    if server.is_sentinel && container.image.is_before_6_2() {
-        lines.push("sentinel resolve-hostnames yes".to_string());
-    }
-    let mut masters = server.sentinel_lines("monitor").filter_map(<[String]>::first);
-    let has_unknown_master = masters.any(|name| is_unknown(name));
-    for line in &server.lines {
-        lines.extend(checkable(container, line, has_unknown_master));
-    }
-    lines.extend(server.unbalanced_lines.iter().filter(|line| !is_unknown(line)).cloned());
-    let text = lines.join("\n");
-    let parsed =
-        if server.is_sentinel { parse_sentinel_conf("", text) } else { parse_conf("", text) };
-    for error in parsed.err().unwrap_or_default() {
-        reasons.push(describe(&error, &lines[..error.place.line]));
-    }
-    let (version, is_named) = container.image.version();
+    let mut reasons = parse_errors(container, server);
+    let ImageVersion { version, is_named } = container.image.version();
     let mut renamed = Renamed::default();
     for line in &server.lines {
         let name = &line[0];
@@ -85,6 +70,24 @@ fn reasons(container: &Container<'_>, server: &ServerConfig) -> Vec<String> {
         ));
     }
     reasons
+}
+
+fn parse_errors(container: &Container<'_>, server: &ServerConfig) -> Vec<String> {
+    let mut lines = Vec::new();
+    if server.is_sentinel && container.image.is_before_6_2() {
+        lines.push("sentinel resolve-hostnames yes".to_string());
+    }
+    let mut masters = server.sentinel_lines("monitor").filter_map(<[String]>::first);
+    let has_unknown_master = masters.any(|name| is_unknown(name));
+    for line in &server.lines {
+        lines.extend(checkable(container, line, has_unknown_master));
+    }
+    lines.extend(server.unbalanced_lines.iter().filter(|line| !is_unknown(line)).cloned());
+    let text = lines.join("\n");
+    let parsed =
+        if server.is_sentinel { parse_sentinel_conf("", text) } else { parse_conf("", text) };
+    let errors = parsed.err().unwrap_or_default();
+    errors.iter().map(|error| describe(error, &lines[..error.place.line])).collect()
 }
 
 /// Returns a line as the parser should see it, or `None` if too little of it is known. `sentinel`

@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use super::deployment::ComposeDeployment;
+use super::images::ImageVersion;
 use super::process::ServerCopy;
 use super::reasons::missing_files;
 use super::server::ServerConfig;
@@ -24,25 +25,7 @@ pub(super) fn draft(
     of_file: Remarks,
 ) -> Draft {
     let mut remarks = deployment.remarks.clone();
-    let containers = || {
-        let own = deployment.processes().map(|process| process.container);
-        own.chain(deployment.helpers.iter().copied())
-    };
-    let missing = missing_files(containers());
-    if !missing.is_empty() {
-        let missing = abbreviated_names(&missing);
-        remarks.leave_out(tr!("Not found: {missing}.", "未找到：{missing}。"));
-    }
-    let mut uncertain: Vec<&str> =
-        containers().filter(|c| c.is_uncertain).map(|c| c.service.name.as_str()).collect();
-    uncertain.dedup();
-    if !uncertain.is_empty() {
-        let services = abbreviated_names(&uncertain);
-        remarks.leave_out(tr!(
-            "Parts of the scripts of {services}, which may change roles or settings.",
-            "{services} 的脚本中的部分内容，它们可能会改变角色或设置。"
-        ));
-    }
+    note_unread_parts(deployment, &mut remarks);
     remarks.append(of_file);
     if let Some(warning) = deployment.loopback_warning() {
         remarks.warn(warning);
@@ -65,6 +48,36 @@ pub(super) fn draft(
     draft.sentinels = sentinels;
 
     remarks.leave_out_directives(&without_effect);
+    note_simplifications(deployment, &mut remarks);
+    draft.remarks = remarks;
+    draft.warn_about_min_replicas();
+    draft
+}
+
+/// Names the files that are missing, and the scripts that could not be followed.
+fn note_unread_parts(deployment: &ComposeDeployment<'_>, remarks: &mut Remarks) {
+    let containers = || {
+        let own = deployment.processes().map(|process| process.container);
+        own.chain(deployment.helpers.iter().copied())
+    };
+    let missing = missing_files(containers());
+    if !missing.is_empty() {
+        let missing = abbreviated_names(&missing);
+        remarks.leave_out(tr!("Not found: {missing}.", "未找到：{missing}。"));
+    }
+    let mut uncertain: Vec<&str> =
+        containers().filter(|c| c.is_uncertain).map(|c| c.service.name.as_str()).collect();
+    uncertain.dedup();
+    if !uncertain.is_empty() {
+        let services = abbreviated_names(&uncertain);
+        remarks.leave_out(tr!(
+            "Parts of the scripts of {services}, which may change roles or settings.",
+            "{services} 的脚本中的部分内容，它们可能会改变角色或设置。"
+        ));
+    }
+}
+
+fn note_simplifications(deployment: &ComposeDeployment<'_>, remarks: &mut Remarks) {
     let first = &deployment.nodes[0];
     if first.container.service.restarts {
         let host = &first.host;
@@ -73,7 +86,7 @@ pub(super) fn draft(
             "{host} 崩溃后 Docker 会重启它，而在场景中它不会恢复。"
         ));
     }
-    if deployment.masters.is_some() && deployment.nodes.len() > masters {
+    if deployment.masters.is_some_and(|masters| deployment.nodes.len() > masters) {
         remarks.assume(tr!(
             "Replicas are assigned to masters in order. redis-cli may pair them differently.",
             "从节点按顺序分配给主节点，redis-cli 的分配可能不同。"
@@ -83,13 +96,10 @@ pub(super) fn draft(
         "All servers can reach each other, so addresses and passwords are left out.",
         "所有服务器都能互相访问，因此省略了地址和密码。"
     ));
-    draft.remarks = remarks;
-    draft.warn_about_min_replicas();
-    draft
 }
 
 fn version(process: &ServerCopy<'_>, remarks: &mut Remarks) -> Version {
-    let (version, is_named) = process.container.image.version();
+    let ImageVersion { version, is_named } = process.container.image.version();
     let image = shown(&process.container.image.name);
     if image.is_empty() {
         remarks.assume(tr!(
@@ -177,8 +187,17 @@ fn sentinels(
             ));
         }
     }
+    note_sentinel_simplifications(first.server, &deployment.nodes[0], remarks);
+    Some(sentinels)
+}
+
+fn note_sentinel_simplifications(
+    sentinel: &ServerConfig,
+    master: &ServerCopy<'_>,
+    remarks: &mut Remarks,
+) {
     for setting in REBOOT_PERIODS {
-        let mut periods = first.server.sentinel_lines(setting).filter_map(|line| line.get(1));
+        let mut periods = sentinel.sentinel_lines(setting).filter_map(|line| line.get(1));
         if periods.any(|period| period != "0") {
             remarks.leave_out(tr!(
                 "`{setting}`, which replaces a master that restarts. A step with SENTINEL SET adds it.",
@@ -186,17 +205,15 @@ fn sentinels(
             ));
         }
     }
-    let mut hosts = first.server.sentinel_lines("monitor").filter_map(|line| line.get(1));
-    if hosts.any(|host| {
-        Address::parse_ip(host).is_none() && deployment.nodes[0].names.contains(&host.as_str())
-    }) {
+    let mut hosts = sentinel.sentinel_lines("monitor").filter_map(|line| line.get(1));
+    if hosts.any(|host| Address::parse_ip(host).is_none() && master.names.contains(&host.as_str()))
+    {
         remarks.assume(tr!(
             "Names always resolve. Docker drops the name of a stopped container, which can stall \
              sentinels.",
             "主机名总能解析。在 Docker 中，已停止的容器的名字无法解析，这可能让哨兵卡住。"
         ));
     }
-    Some(sentinels)
 }
 
 /// Returns `count` sentinels with one sentinel's settings for the master of this name.

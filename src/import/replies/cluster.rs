@@ -38,19 +38,25 @@ pub(super) fn draft(layout: &Layout, translator: &mut Translator<'_>) -> Draft {
     }
     let mut draft = Draft::of_nodes(nodes, true);
     draft.remarks = remarks(layout, &masters, &left_out);
+    let shares = shares(layout, &masters);
+    if !is_even(&shares) {
+        draft.slots = shares;
+    }
+    draft
+}
+
+/// Returns each master's slots. A slot that several claim goes to the first.
+fn shares(layout: &Layout, masters: &[usize]) -> Vec<SlotSet> {
     let mut free = SlotSet::from_range(0..=SLOTS - 1);
     let mut shares = Vec::new();
-    for &master in &masters {
-        let ranges = members[master].slots.iter();
+    for &master in masters {
+        let ranges = layout.members[master].slots.iter();
         let mut slots: SlotSet = ranges.flat_map(|&(first, last)| first..=last).collect();
         slots.keep_all(&free);
         free.remove_all(&slots);
         shares.push(slots);
     }
-    if !is_even(&shares) {
-        draft.slots = shares;
-    }
-    draft
+    shares
 }
 
 fn own_id(witness: &Witness) -> Option<&str> {

@@ -118,13 +118,13 @@ impl<'a> Translator<'a> {
         self.wanted.or(witness.and_then(version_of)).unwrap_or(self.usual_version)
     }
 
-    /// `listed` is a setting that the list of nodes shows.
+    /// The last argument is a setting that the list of nodes shows.
     fn node(
         &mut self,
         host: &str,
         master: Option<usize>,
         witness: Option<&Witness>,
-        listed: (&str, &str),
+        (listed_name, listed_value): (&str, &str),
     ) -> DraftNode {
         let own = witness.map(settings_of).unwrap_or_default();
         if self.usual_settings.keys().any(|name| !own.contains_key(name)) {
@@ -134,7 +134,7 @@ impl<'a> Translator<'a> {
             ));
         }
         let mut values = self.usual_settings.clone();
-        values.insert(listed.0.into(), listed.1.into());
+        values.insert(listed_name.into(), listed_value.into());
         values.extend(own);
         let mut settings = Settings::default();
         for (name, value) in &values {

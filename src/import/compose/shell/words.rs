@@ -9,6 +9,13 @@ struct WordPiece {
     is_quoted: bool,
 }
 
+/// What is being expanded.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Expanding {
+    Word,
+    Document,
+}
+
 impl Shell<'_, '_> {
     /// Expands words to the arguments of a program.
     pub(super) fn expand_fields(&mut self, words: &[String]) -> Vec<String> {
@@ -20,7 +27,7 @@ impl Shell<'_, '_> {
             } else if let Some(numbers) = self.brace_range(word) {
                 fields.extend(numbers);
             } else {
-                split(self.pieces(word, false), &mut fields);
+                split(self.pieces(word, Expanding::Word), &mut fields);
             }
         }
         fields
@@ -28,12 +35,12 @@ impl Shell<'_, '_> {
 
     /// Expands a word without splitting it.
     pub(super) fn expand_word(&mut self, word: &str) -> String {
-        self.pieces(word, false).into_iter().map(|piece| piece.text).collect()
+        self.pieces(word, Expanding::Word).into_iter().map(|piece| piece.text).collect()
     }
 
     /// Expands a here-document, in which quotes are ordinary characters.
     pub(super) fn expand_document(&mut self, text: &str) -> String {
-        self.pieces(text, true).into_iter().map(|piece| piece.text).collect()
+        self.pieces(text, Expanding::Document).into_iter().map(|piece| piece.text).collect()
     }
 
     /// Expands `node{1..6}:6379`.
@@ -51,15 +58,15 @@ impl Shell<'_, '_> {
         self.spend(numbers.len() * 8).then_some(numbers)
     }
 
-    fn pieces(&mut self, word: &str, is_document: bool) -> Vec<WordPiece> {
+    fn pieces(&mut self, word: &str, what: Expanding) -> Vec<WordPiece> {
         let mut pieces = Vec::new();
-        let mut is_quoted = is_document;
+        let mut is_quoted = what == Expanding::Document;
         let mut rest = word;
         while let Some(c) = rest.chars().next() {
             let after = &rest[c.len_utf8()..];
             let mut splits = false;
             let (text, len) = match c {
-                '"' if !is_document => {
+                '"' if what == Expanding::Word => {
                     is_quoted = !is_quoted;
                     (String::new(), 1)
                 }
