@@ -61,6 +61,7 @@ impl Xorshift {
         self.0 ^= self.0 << 17;
         self.0 >> 8
     }
+
     fn below(&mut self, n: u64) -> u64 {
         self.next() % n
     }
@@ -71,7 +72,8 @@ pub fn of_length(len: usize) -> Workload {
     let mut rng = Xorshift(len as u64 + 1);
     let count = (24 * 1024 / len).clamp(16, 1000);
     let letters = b"abcdefghijklmnopqrstuvwxyz:0123456789";
-    let keys = (0..count).map(|_| (0..len).map(|_| letters[rng.below(37) as usize]).collect());
+    let keys = (0..count)
+        .map(|_| (0..len).map(|_| letters[rng.below(letters.len() as u64) as usize]).collect());
     Workload::new(&format!("{len} B"), keys.collect::<Vec<_>>())
 }
 
@@ -137,18 +139,19 @@ pub fn workloads() -> Vec<Workload> {
 
 /// Lists the processor features that the kernels use, and whether this machine has them.
 pub fn processor() -> String {
-    let named = |wanted: bool| {
-        let names =
-            slot::features().into_iter().filter(|&(_, here)| here == wanted).map(|(name, _)| name);
-        let names = names.collect::<Vec<_>>().join(" ");
-        if names.is_empty() { tr!("none", "无") } else { names }
-    };
+    let (present, missing): (Vec<_>, Vec<_>) =
+        slot::features().into_iter().partition(|&(_, is_present)| is_present);
     tr!(
         "processor features: {}; missing: {}\n",
         "处理器特性：{}；缺少：{}\n",
-        named(true),
-        named(false)
+        feature_names(&present),
+        feature_names(&missing)
     )
+}
+
+fn feature_names(features: &[(&str, bool)]) -> String {
+    let names: Vec<&str> = features.iter().map(|&(name, _)| name).collect();
+    if names.is_empty() { tr!("none", "无") } else { names.join(" ") }
 }
 
 type Run<'a> = Box<dyn FnMut(&Keys<'_>, &mut [u16]) + 'a>;
@@ -331,6 +334,9 @@ pub fn measure(
     contenders: &mut [Contender<'_>],
     effort: Effort,
 ) -> Vec<Measured> {
+    /// A sample is disturbed if the fixed work took this many times as long as at best.
+    const MAX_SLOWDOWN: f64 = 1.08;
+    const MIN_ROUNDS: usize = 5;
     let mut out = vec![0; workload.len()];
     let parts = workload.chunks();
     let calmest = warm_up();
@@ -338,13 +344,14 @@ pub fn measure(
         .iter_mut()
         .map(|contender| passes_per_sample(workload, contender, &mut out, effort))
         .collect();
-    let is_steady = |sample: &&Sample| sample.noise < calmest * 1.08;
+    let is_steady = |sample: &&Sample| sample.noise < calmest * MAX_SLOWDOWN;
     // The samples of each contender, for each part of the keys.
     let mut samples = vec![vec![Vec::<Sample>::new(); parts.len()]; contenders.len()];
     let enough = |of_part: &Vec<Sample>| of_part.iter().filter(is_steady).count() >= effort.rounds;
     let begin = Instant::now();
     let mut rounds = 0;
-    while !samples.iter().flatten().all(enough) && (begin.elapsed() < effort.patience || rounds < 5)
+    while !samples.iter().flatten().all(enough)
+        && (begin.elapsed() < effort.patience || rounds < MIN_ROUNDS)
     {
         rounds += 1;
         for ((contender, &n), samples) in contenders.iter_mut().zip(&repeats).zip(&mut samples) {
@@ -361,25 +368,22 @@ pub fn measure(
             }
         }
     }
-    let typical: Vec<(f64, usize)> = samples
-        .iter_mut()
-        .map(|parts| {
-            let calm = parts.iter().map(|of_part| of_part.iter().filter(is_steady).count()).min();
-            let ns: f64 =
-                parts.iter_mut().map(|of_part| median_of_steady(of_part, is_steady)).sum();
-            (ns / workload.len() as f64, calm.unwrap_or(0))
-        })
-        .collect();
-    let measured =
-        contenders.iter().zip(&typical).map(|(contender, &(ns_per_key, calm))| Measured {
+    let mut rows = Vec::new();
+    let mut baseline_ns = None;
+    for (contender, parts) in contenders.iter().zip(&mut samples) {
+        let calm = parts.iter().map(|of_part| of_part.iter().filter(is_steady).count()).min();
+        let ns: f64 = parts.iter_mut().map(|of_part| median_of_steady(of_part, is_steady)).sum();
+        let ns_per_key = ns / workload.len() as f64;
+        rows.push(Measured {
             workload: workload.name.clone(),
             mean_len: workload.mean_len(),
             contender: contender.name.clone(),
             ns_per_key,
-            ratio: typical[0].0 / ns_per_key,
-            calm,
+            ratio: *baseline_ns.get_or_insert(ns_per_key) / ns_per_key,
+            calm: calm.unwrap_or(0),
         });
-    measured.collect()
+    }
+    rows
 }
 
 /// Returns the number of passes over the keys for one measurement.

@@ -7,7 +7,7 @@ use super::statistics::{chi_square, expected_max};
 use super::tags::CountedTag;
 use super::{display_key, read::KeyCounts};
 use crate::base::tr;
-use crate::slot::{Choice, Measure, MovePlan, SLOTS, SlotSet, even_split, plan_moves};
+use crate::slot::{Choice, Measure, Move, MovePlan, SLOTS, SlotSet, Tally, even_split, plan_moves};
 
 pub struct DistributionOptions {
     pub measure: Measure,
@@ -183,49 +183,16 @@ impl Distribution {
         let total = tally.total();
         let measure = options.measure;
         let keys: Vec<u64> = tally.slots().iter().map(|l| l.keys).collect();
-        let (max_slot, max_keys) = (0u16..)
-            .zip(keys.iter().copied())
-            .max_by_key(|&(s, k)| (k, std::cmp::Reverse(s)))
-            .unwrap_or((0, 0));
-        let chi = chi_square(&keys);
-        let mean_keys = total.keys as f64 / keys.len() as f64;
-
-        let master = |m: &Master| {
-            let load = tally.of(&m.slots);
-            let due = f64::from(m.slots.len()) / 16384.0;
-            MasterRow {
-                name: m.name.clone(),
-                slots: m.slots.len(),
-                keys: load.keys,
-                bytes: load.bytes,
-                against_share: if due > 0.0 {
-                    share(load.by(measure), total.by(measure)) / due
-                } else {
-                    0.0
-                },
-            }
-        };
-        let masters = layout.masters.iter().map(master).collect();
+        let masters = layout
+            .masters
+            .iter()
+            .map(|master| MasterRow::of(master, tally, measure, total.by(measure)))
+            .collect();
         let mut unowned = SlotSet::from_range(0..=SLOTS - 1);
         for master in &layout.masters {
             unowned.remove_all(&master.slots);
         }
         let unowned = tally.of(&unowned);
-
-        let tagged = counted.tags.total().keys;
-        let tag = |CountedTag { tag, slot, load }| TagRow {
-            tag: display_key(tag),
-            slot,
-            keys: load.keys,
-            bytes: load.bytes,
-            share: share(load.keys, total.keys),
-        };
-        let tags = TagsReport {
-            keys_with_tag: tagged,
-            share: share(tagged, total.keys),
-            count_may_miss: counted.tags.max_undercount(),
-            top: counted.tags.top(options.top).into_iter().map(tag).collect(),
-        };
 
         let sets = layout.slot_sets();
         let plan = plan_moves(tally, &sets, measure, options.permille, Choice::Any);
@@ -241,22 +208,68 @@ impl Distribution {
             bytes: total.bytes,
             empty_lines_skipped: counted.empty_lines,
             measure: unit_name(measure),
-            slots: SlotsReport {
-                used: keys.iter().filter(|&&k| k > 0).count(),
-                mean_keys,
-                max_keys,
-                max_slot,
-                expected_max_keys: expected_max(mean_keys, 16384),
-                chi_square: chi.map(|c| c.0),
-                p_value: chi.map(|c| c.1),
-            },
+            slots: SlotsReport::of(&keys, total.keys),
             masters,
             unowned: Totals { keys: unowned.keys, bytes: unowned.bytes },
-            tags,
+            tags: TagsReport::of(counted, options.top),
             masters_more_or_less: resize_estimates(counted, &sets, measure),
             balance,
             bytes_per_slot: tally.slots().iter().map(|l| l.bytes).collect(),
             keys_per_slot: keys,
+        }
+    }
+}
+
+impl SlotsReport {
+    fn of(keys_per_slot: &[u64], total_keys: u64) -> SlotsReport {
+        let (max_slot, max_keys) = (0u16..)
+            .zip(keys_per_slot.iter().copied())
+            .max_by_key(|&(slot, keys)| (keys, std::cmp::Reverse(slot)))
+            .unwrap_or((0, 0));
+        let test = chi_square(keys_per_slot);
+        let mean_keys = total_keys as f64 / keys_per_slot.len() as f64;
+        SlotsReport {
+            used: keys_per_slot.iter().filter(|&&keys| keys > 0).count(),
+            mean_keys,
+            max_keys,
+            max_slot,
+            expected_max_keys: expected_max(mean_keys, u32::from(SLOTS)),
+            chi_square: test.map(|test| test.statistic),
+            p_value: test.map(|test| test.p_value),
+        }
+    }
+}
+
+impl MasterRow {
+    fn of(master: &Master, tally: &Tally, measure: Measure, total_load: u64) -> MasterRow {
+        let load = tally.of(&master.slots);
+        let due = f64::from(master.slots.len()) / f64::from(SLOTS);
+        MasterRow {
+            name: master.name.clone(),
+            slots: master.slots.len(),
+            keys: load.keys,
+            bytes: load.bytes,
+            against_share: if due > 0.0 { share(load.by(measure), total_load) / due } else { 0.0 },
+        }
+    }
+}
+
+impl TagsReport {
+    fn of(counted: &KeyCounts, top: usize) -> TagsReport {
+        let total = counted.tally.total();
+        let tagged = counted.tags.total().keys;
+        let tag = |CountedTag { tag, slot, load }| TagRow {
+            tag: display_key(tag),
+            slot,
+            keys: load.keys,
+            bytes: load.bytes,
+            share: share(load.keys, total.keys),
+        };
+        TagsReport {
+            keys_with_tag: tagged,
+            share: share(tagged, total.keys),
+            count_may_miss: counted.tags.max_undercount(),
+            top: counted.tags.top(top).into_iter().map(tag).collect(),
         }
     }
 }
@@ -315,55 +328,71 @@ fn resize(sets: &[SlotSet], n: usize) -> (Vec<SlotSet>, SlotSet) {
     (after.into_iter().map(|(_, slots)| slots).collect(), moved)
 }
 
+/// Slots that move together. `from` and `to` are indexes of masters.
+struct SlotBatch {
+    from: usize,
+    to: usize,
+    slots: Vec<u16>,
+    load: u64,
+}
+
+impl SlotBatch {
+    fn of(step: &Move) -> SlotBatch {
+        SlotBatch { from: step.from, to: step.to, slots: vec![step.slot], load: step.load }
+    }
+
+    fn add(&mut self, step: &Move) {
+        self.slots.push(step.slot);
+        self.load += step.load;
+    }
+
+    fn row(&self, layout: &SlotOwners) -> MovesRow {
+        let from = layout.masters[self.from].name.clone();
+        let to = layout.masters[self.to].name.clone();
+        let slots: SlotSet = self.slots.iter().copied().collect();
+        MovesRow { from, to, count: slots.len(), slots: slots.to_string(), load: self.load }
+    }
+
+    fn command(&self, layout: &SlotOwners, address: &str) -> String {
+        let id = |i: usize| {
+            let master = &layout.masters[i];
+            master.id.clone().unwrap_or_else(|| tr!("<id of {}>", "<{} 的 ID>", master.name))
+        };
+        let nodes = format!("--cluster-from {} --cluster-to {}", id(self.from), id(self.to));
+        let count = self.slots.len();
+        format!(
+            "redis-cli --cluster reshard {address} {nodes} --cluster-slots {count} --cluster-yes"
+        )
+    }
+}
+
 fn moves_report(plan: &MovePlan, layout: &SlotOwners) -> MovesReport {
-    let mut pairs: Vec<((usize, usize), SlotSet, u64)> = Vec::new();
+    let mut batches: Vec<SlotBatch> = Vec::new();
     for step in &plan.moves {
-        match pairs.iter_mut().find(|(pair, ..)| *pair == (step.from, step.to)) {
-            Some((_, slots, load)) => {
-                slots.insert(step.slot);
-                *load += step.load;
-            }
-            None => {
-                pairs.push(((step.from, step.to), [step.slot].into_iter().collect(), step.load))
-            }
+        match batches.iter_mut().find(|batch| batch.from == step.from && batch.to == step.to) {
+            Some(batch) => batch.add(step),
+            None => batches.push(SlotBatch::of(step)),
         }
     }
-    let row = |((from, to), slots, load): ((usize, usize), SlotSet, u64)| {
-        let from = layout.masters[from].name.clone();
-        let to = layout.masters[to].name.clone();
-        MovesRow { from, to, count: slots.len(), slots: slots.to_string(), load }
-    };
-    let slots = plan.moves.len();
-    let moves = pairs.into_iter().map(row).collect();
     MovesReport {
         reached: plan.reached,
-        slots,
+        slots: plan.moves.len(),
         moved: plan.moved(),
         at_least: plan.at_least,
-        moves,
+        moves: batches.iter().map(|batch| batch.row(layout)).collect(),
     }
 }
 
 /// Returns the `redis-cli --cluster reshard` commands for the moves of a plan, in order.
 fn reshard_commands(plan: &MovePlan, layout: &SlotOwners, address: &str) -> Vec<String> {
-    let mut out: Vec<(usize, usize, usize)> = Vec::new();
+    let mut batches: Vec<SlotBatch> = Vec::new();
     // `reshard` takes the lowest slots of the source. So moves from one master to another can share
     // a command, unless the source gives slots to a third master in between.
     for step in &plan.moves {
-        match out.iter_mut().rev().find(|(from, ..)| *from == step.from) {
-            Some((_, to, count)) if *to == step.to => *count += 1,
-            _ => out.push((step.from, step.to, 1)),
+        match batches.iter_mut().rfind(|batch| batch.from == step.from) {
+            Some(batch) if batch.to == step.to => batch.add(step),
+            _ => batches.push(SlotBatch::of(step)),
         }
     }
-    let id = |i: usize| {
-        let m = &layout.masters[i];
-        m.id.clone().unwrap_or_else(|| tr!("<id of {}>", "<{} 的 ID>", m.name))
-    };
-    let command = |(from, to, count)| {
-        let nodes = format!("--cluster-from {} --cluster-to {}", id(from), id(to));
-        format!(
-            "redis-cli --cluster reshard {address} {nodes} --cluster-slots {count} --cluster-yes"
-        )
-    };
-    out.into_iter().map(command).collect()
+    batches.iter().map(|batch| batch.command(layout, address)).collect()
 }

@@ -3,7 +3,7 @@
 
 use crate::base::{Error, error, tr};
 use crate::redis_output::{NodeFlags, NodeLine, paste::try_nodes};
-use crate::slot::{SlotSet, even_split};
+use crate::slot::{SLOTS, SlotSet, even_split};
 
 /// The masters that own slots, and the owner of each slot.
 pub struct SlotOwners {
@@ -22,9 +22,26 @@ pub struct Master {
     pub slots: SlotSet,
 }
 
+impl Master {
+    fn of(node: &NodeLine) -> Master {
+        let mut slots = SlotSet::EMPTY;
+        for &(first, last) in &node.slots {
+            slots.insert_range(first..=last.min(SLOTS - 1));
+        }
+        let (port, _) = node.client_port();
+        let host = if node.ip.is_empty() { &node.hostname } else { &node.ip };
+        let name = if host.is_empty() {
+            node.name.as_str()[..8].to_owned()
+        } else {
+            format!("{host}:{port}")
+        };
+        Master { name, id: Some(node.name.as_str().to_owned()), slots }
+    }
+}
+
 impl SlotOwners {
     fn new(masters: Vec<Master>) -> SlotOwners {
-        let mut owners = vec![None; 16384];
+        let mut owners = vec![None; usize::from(SLOTS)];
         for (i, master) in masters.iter().enumerate() {
             for slot in master.slots.iter() {
                 owners[usize::from(slot)] = Some(i);
@@ -48,21 +65,7 @@ impl SlotOwners {
             .nodes
             .iter()
             .filter(|node| node.flags.has(NodeFlags::MASTER) && !node.slots.is_empty());
-        let master = |node: &NodeLine| {
-            let mut slots = SlotSet::EMPTY;
-            for &(first, last) in &node.slots {
-                slots.insert_range(first..=last.min(16383));
-            }
-            let port = node.client_port().0;
-            let host = if node.ip.is_empty() { &node.hostname } else { &node.ip };
-            let name = if host.is_empty() {
-                node.name.as_str()[..8].to_owned()
-            } else {
-                format!("{host}:{port}")
-            };
-            Master { name, id: Some(node.name.as_str().to_owned()), slots }
-        };
-        let masters: Vec<Master> = owners.map(master).collect();
+        let masters: Vec<Master> = owners.map(Master::of).collect();
         if masters.is_empty() {
             return Err(error!("{file}: no master owns a slot", "{file}: 没有任何主节点拥有槽"));
         }

@@ -2,9 +2,15 @@
 
 use libm::{exp, lgamma, log, log1p};
 
-/// Compares the counts with a uniform distribution. Returns Pearson's chi-square statistic and its
-/// p-value, or `None` if there is nothing to compare.
-pub fn chi_square(counts: &[u64]) -> Option<(f64, f64)> {
+/// The result of Pearson's chi-square test.
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub struct ChiSquare {
+    pub statistic: f64,
+    pub p_value: f64,
+}
+
+/// Compares the counts with a uniform distribution. `None` if there is nothing to compare.
+pub fn chi_square(counts: &[u64]) -> Option<ChiSquare> {
     let total = counts.iter().sum::<u64>() as f64;
     if total == 0.0 || counts.len() < 2 {
         return None;
@@ -12,7 +18,8 @@ pub fn chi_square(counts: &[u64]) -> Option<(f64, f64)> {
     let expected = total / counts.len() as f64;
     let statistic: f64 =
         counts.iter().map(|&count| (count as f64 - expected).powi(2) / expected).sum();
-    Some((statistic, upper_gamma((counts.len() - 1) as f64 / 2.0, statistic / 2.0)))
+    let p_value = upper_gamma((counts.len() - 1) as f64 / 2.0, statistic / 2.0);
+    Some(ChiSquare { statistic, p_value })
 }
 
 /// Returns the expected key count of the fullest of `cells` slots if keys are distributed randomly,
@@ -115,11 +122,11 @@ mod tests {
     #[test]
     fn even_counts_are_no_surprise_and_uneven_ones_are() {
         let even: Vec<u64> = (0..1000).map(|i| 90 + i % 21).collect();
-        assert!(chi_square(&even).unwrap().1 > 0.99);
+        assert!(chi_square(&even).unwrap().p_value > 0.99);
         let mut uneven = even.clone();
         uneven[3] += 500;
         uneven[4] += 500;
-        assert!(chi_square(&uneven).unwrap().1 < 1e-6);
+        assert!(chi_square(&uneven).unwrap().p_value < 1e-6);
         assert_eq!(chi_square(&[]), None);
         assert_eq!(chi_square(&[0, 0]), None);
     }

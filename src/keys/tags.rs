@@ -56,6 +56,7 @@ impl Tag {
         tag.bytes[..len].copy_from_slice(&bytes[..len]);
         tag
     }
+
     fn as_slice(&self) -> &[u8] {
         &self.bytes[..usize::from(self.len)]
     }

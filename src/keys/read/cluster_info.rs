@@ -24,36 +24,53 @@ impl<'a> MasterLine<'a> {
     }
 }
 
-/// Returns text that compares the fullest master with the mean. It starts with a full stop, because
-/// it is appended to a sentence. `None` if the output lists fewer than two masters or no keys, or
-/// if the masters' slot counts differ by more than 1%.
-pub fn describe_spread(text: &str) -> Option<String> {
-    let masters: Vec<MasterLine<'_>> = text.lines().filter_map(MasterLine::parse).collect();
-    let fullest = masters.iter().max_by_key(|m| m.keys)?;
-    let least = masters.iter().map(|m| m.slots).min()?;
-    let most = masters.iter().map(|m| m.slots).max()?;
-    let total = masters.iter().map(|m| m.keys).sum::<u64>() as f64;
-    let count = masters.len() as f64;
-    if masters.len() < 2 || total == 0.0 || (most - least) * 100 > most {
-        return None;
+/// How the fullest master compares with the mean.
+pub struct KeySpread<'a> {
+    fullest: &'a str,
+    /// How far it is above the mean, and how far random keys would deviate, as shares of the mean.
+    above: f64,
+    chance: f64,
+}
+
+impl<'a> KeySpread<'a> {
+    /// Returns `None` if the output lists fewer than two masters or no keys, or if the masters'
+    /// slot counts differ by more than 1%.
+    pub fn of(text: &'a str) -> Option<KeySpread<'a>> {
+        let masters: Vec<MasterLine<'_>> = text.lines().filter_map(MasterLine::parse).collect();
+        let fullest = masters.iter().max_by_key(|m| m.keys)?;
+        let least = masters.iter().map(|m| m.slots).min()?;
+        let most = masters.iter().map(|m| m.slots).max()?;
+        let total = masters.iter().map(|m| m.keys).sum::<u64>() as f64;
+        let count = masters.len() as f64;
+        if masters.len() < 2 || total == 0.0 || (most - least) * 100 > most {
+            return None;
+        }
+        let above = fullest.keys as f64 * count / total - 1.0;
+        // The standard deviation of a binomial distribution, relative to its mean.
+        let chance = ((count - 1.0) / total).sqrt();
+        Some(KeySpread { fullest: fullest.address, above, chance })
     }
-    let above = fullest.keys as f64 * count / total - 1.0;
-    // The standard deviation of a binomial distribution, relative to its mean.
-    let chance = ((count - 1.0) / total).sqrt();
-    let tags = tr!(
-        ". A few hash tags with many keys can cause this, and a list of keys shows them",
-        "。少数带有大量键的哈希标签会造成这种情况，可以通过键的列表找出它们"
-    );
-    let why = if above <= 3.0 * chance { "" } else { tags.as_str() };
-    let found = tr!(
-        "{} has {:.1}% more keys than the average",
-        "{} 的键比平均值多 {:.1}%",
-        fullest.address,
-        above * 100.0
-    );
-    Some(tr!(
-        ". {found}, and with random keys, about {:.2}% are expected{why}",
-        "。{found}，而键随机分布时约为 {:.2}%{why}",
-        chance * 100.0
-    ))
+
+    /// Returns text that starts with a full stop, because it is appended to a sentence.
+    pub fn describe(&self) -> String {
+        let why = if self.above <= 3.0 * self.chance {
+            String::new()
+        } else {
+            tr!(
+                ". A few hash tags with many keys can cause this, and a list of keys shows them",
+                "。少数带有大量键的哈希标签会造成这种情况，可以通过键的列表找出它们"
+            )
+        };
+        let found = tr!(
+            "{} has {:.1}% more keys than the average",
+            "{} 的键比平均值多 {:.1}%",
+            self.fullest,
+            self.above * 100.0
+        );
+        tr!(
+            ". {found}, and with random keys, about {:.2}% are expected{why}",
+            "。{found}，而键随机分布时约为 {:.2}%{why}",
+            self.chance * 100.0
+        )
+    }
 }

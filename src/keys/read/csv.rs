@@ -29,7 +29,13 @@ const RDB_TOOLS: [Option<usize>; 8] =
     [Some(2), None, Some(3), Some(0), Some(1), Some(4), Some(5), Some(7)];
 const RDB_TOOLS_WIDTH: usize = 8;
 
-const COLUMNS_WITHOUT_HEADER: [Option<usize>; 3] = [Some(0), Some(1), Some(2)];
+/// Indexes into [`COLUMNS`].
+const KEY: usize = 0;
+const COUNT: usize = 1;
+const BYTES: usize = 2;
+const TYPE: usize = 4;
+
+const COLUMNS_WITHOUT_HEADER: [Option<usize>; 3] = [Some(KEY), Some(COUNT), Some(BYTES)];
 
 /// Detects the columns of a table. Without a header, they are key, count and bytes.
 pub fn detect_shape(start: &[u8]) -> Shape {
@@ -47,7 +53,6 @@ pub fn count_csv(input: impl Read) -> Result<KeyCounts, InputError> {
     let mut rows = shape.rows(BufReader::with_capacity(1 << 18, start.as_slice().chain(input)))?;
     let header = shape.header.as_ref();
     let columns = header.map_or(&COLUMNS_WITHOUT_HEADER[..], |h| &h.columns);
-    let is_rdb_tools = columns == RDB_TOOLS && header.is_some_and(|h| h.width == RDB_TOOLS_WIDTH);
     let mut counted = KeyCounts::default();
     if header.is_none() && shape.separator != b',' {
         let by = shape.separator.escape_ascii();
@@ -57,84 +62,133 @@ pub fn count_csv(input: impl Read) -> Result<KeyCounts, InputError> {
         ));
     }
     counted.notes.extend(header_notes(&shape.column_names(&start, &COLUMNS), columns));
-    let mut short = 0u64;
-    let mut unsplit = NotedLines::default();
-    let mut uneven = NotedLines::default();
-    let mut unnamed = NotedLines::default();
-    let mut padded = NotedLines::default();
+    let mut counter = RowCounter {
+        columns,
+        width: header.map_or(COLUMNS_WITHOUT_HEADER.len(), |header| header.width),
+        has_header: header.is_some(),
+        counted,
+        odd_rows: OddRows::default(),
+    };
     while let Some(row) = rows.next()? {
-        let is_one_bare_cell = row.width() == 1 && !row.quoted;
-        if is_one_bare_cell && row.get(0).is_some_and(|cell| is_fence(&decode_lossy(cell))) {
-            continue;
-        }
-        let extra_cells =
-            if is_rdb_tools { row.width().saturating_sub(RDB_TOOLS_WIDTH) } else { 0 };
-        let width = header.map_or(COLUMNS_WITHOUT_HEADER.len(), |h| h.width);
-        if row.width() < width && !row.quoted {
-            check_separators(&row, header.is_some())?;
-        }
-        if header.is_none() && is_one_bare_cell && has_other_columns(&row) {
-            unsplit.add(row.line);
-        }
-        let lacks_cells = columns.iter().flatten().any(|&column| column >= row.width());
-        if header.is_some() && (lacks_cells || row.len() > width + extra_cells) {
-            uneven.add(row.line);
-        }
-        let Some(key) = columns[0].and_then(|c| row.span(c, c + extra_cells)) else {
-            short += 1;
-            continue;
-        };
-        let keys = parse_number_cell(&row, columns[1])?;
-        let bytes = parse_number_cell(&row, columns[2].map(|c| c + extra_cells))?;
-        if is_total(key, keys, bytes, &counted) {
-            let what = tr!(
-                "line {} is the total of the lines above it, and is not counted",
-                "第 {} 行是上面各行的合计，不计入",
-                row.line
-            );
-            counted.notes.push(what);
-            continue;
-        }
-        if key.is_empty() && row.width() > 1 {
-            unnamed.add(row.line);
-        } else if key.trim_ascii().len() < key.len() {
-            padded.add(row.line);
-        }
-        let keys = keys.unwrap_or(1);
-        counted.add(
-            key,
-            Load { keys, bytes: bytes.unwrap_or((key.len() as u64).saturating_mul(keys)) },
-        );
+        counter.add(&row)?;
     }
-    if short > 0 {
-        counted.notes.push(tr!(
-            "ignored {short} rows that are too short to have a key",
-            "已忽略 {short} 行：它们太短，没有键"
-        ));
-    }
-    counted.notes.extend(unsplit.note(&tr!(
-        "the whole line counts as one key; only commas, semicolons and tabs separate cells",
-        "整行算作一个键；只有逗号、分号和制表符才分隔单元格"
-    )));
-    counted
-        .notes
-        .extend(uneven.note(&tr!("the cells do not match the header", "单元格与表头不对应")));
-    counted.notes.extend(unnamed.note(&tr!("the key is empty", "键为空")));
-    counted.notes.extend(padded.note(&tr!(
-        "a blank at the start or end counts as part of the key",
-        "首尾的空白算作键的一部分"
-    )));
+    let RowCounter { mut counted, odd_rows, .. } = counter;
+    counted.notes.extend(odd_rows.notes());
     counted.notes.extend(counted.odd_keys.encoding_note());
     counted.notes.extend(counted.odd_keys.nul_note());
     Ok(counted)
 }
 
+struct RowCounter<'a> {
+    /// The positions of the [`COLUMNS`].
+    columns: &'a [Option<usize>],
+    width: usize,
+    has_header: bool,
+    counted: KeyCounts,
+    odd_rows: OddRows,
+}
+
+impl RowCounter<'_> {
+    fn add(&mut self, row: &Row<'_>) -> Result<(), TableError> {
+        if is_one_bare_cell(row) && row.get(0).is_some_and(|cell| is_fence(&decode_lossy(cell))) {
+            return Ok(());
+        }
+        let is_rdb_tools = self.width == RDB_TOOLS_WIDTH && self.columns == RDB_TOOLS;
+        let extra_cells = if is_rdb_tools { row.width().saturating_sub(self.width) } else { 0 };
+        self.check_width(row, extra_cells)?;
+        let Some(key) = self.columns[KEY].and_then(|at| row.span(at, at + extra_cells)) else {
+            self.odd_rows.short += 1;
+            return Ok(());
+        };
+        let keys = parse_number_cell(row, self.columns[COUNT])?;
+        let bytes = parse_number_cell(row, self.columns[BYTES].map(|at| at + extra_cells))?;
+        if is_total(key, keys, bytes, &self.counted) {
+            self.odd_rows.totals.push(row.line);
+            return Ok(());
+        }
+        if key.is_empty() && row.width() > 1 {
+            self.odd_rows.unnamed.add(row.line);
+        } else if key.trim_ascii().len() < key.len() {
+            self.odd_rows.padded.add(row.line);
+        }
+        let keys = keys.unwrap_or(1);
+        let bytes = bytes.unwrap_or((key.len() as u64).saturating_mul(keys));
+        self.counted.add(key, Load { keys, bytes });
+        Ok(())
+    }
+
+    /// Notes or rejects a row whose cells do not fit the table. Its key takes `extra_cells`.
+    fn check_width(&mut self, row: &Row<'_>, extra_cells: usize) -> Result<(), TableError> {
+        if row.width() < self.width && !row.quoted {
+            check_separators(row, self.has_header)?;
+        }
+        if self.has_header {
+            let lacks_cells = self.columns.iter().flatten().any(|&column| column >= row.width());
+            if lacks_cells || row.len() > self.width + extra_cells {
+                self.odd_rows.uneven.add(row.line);
+            }
+        } else if is_one_bare_cell(row) && has_other_columns(row) {
+            self.odd_rows.unsplit.add(row.line);
+        }
+        Ok(())
+    }
+}
+
+fn is_one_bare_cell(row: &Row<'_>) -> bool {
+    row.width() == 1 && !row.quoted
+}
+
+/// The rows that may not have been read as their author meant.
+#[derive(Default)]
+struct OddRows {
+    /// The numbers of the lines that sum up those above them.
+    totals: Vec<u64>,
+    /// The number of rows without a key.
+    short: u64,
+    unsplit: NotedLines,
+    uneven: NotedLines,
+    unnamed: NotedLines,
+    padded: NotedLines,
+}
+
+impl OddRows {
+    fn notes(&self) -> Vec<String> {
+        let OddRows { totals, short, unsplit, uneven, unnamed, padded } = self;
+        let mut notes = Vec::new();
+        for line in totals {
+            notes.push(tr!(
+                "line {} is the total of the lines above it, and is not counted",
+                "第 {} 行是上面各行的合计，不计入",
+                line
+            ));
+        }
+        if *short > 0 {
+            notes.push(tr!(
+                "ignored {short} rows that are too short to have a key",
+                "已忽略 {short} 行：它们太短，没有键"
+            ));
+        }
+        notes.extend(unsplit.note(&tr!(
+            "the whole line counts as one key; only commas, semicolons and tabs separate cells",
+            "整行算作一个键；只有逗号、分号和制表符才分隔单元格"
+        )));
+        notes.extend(uneven.note(&tr!("the cells do not match the header", "单元格与表头不对应")));
+        notes.extend(unnamed.note(&tr!("the key is empty", "键为空")));
+        notes.extend(padded.note(&tr!(
+            "a blank at the start or end counts as part of the key",
+            "首尾的空白算作键的一部分"
+        )));
+        notes
+    }
+}
+
 /// Returns notes about the columns that are not read as their names suggest.
 fn header_notes(names: &[String], columns: &[Option<usize>]) -> Vec<String> {
     let mut notes = Vec::new();
-    for (column, what) in
-        [(columns[1], tr!("a number of keys", "键的数量")), (columns[2], tr!("bytes", "字节数"))]
-    {
+    for (column, what) in [
+        (columns[COUNT], tr!("a number of keys", "键的数量")),
+        (columns[BYTES], tr!("bytes", "字节数")),
+    ] {
         if let Some(name) = column.and_then(|column| names.get(column))
             && has_unit(name)
         {
@@ -150,16 +204,16 @@ fn header_notes(names: &[String], columns: &[Option<usize>]) -> Vec<String> {
             ignored.push(format!("`{name}`"));
         }
     }
-    let missing = match columns {
-        [_, _, None, ..] => tr!(
+    let missing = if columns[BYTES].is_none() {
+        tr!(
             "a column `bytes`, the size of a key is the length of its name",
             " `bytes` 列时，键的大小按键名的长度计算"
-        ),
+        )
+    } else if columns[COUNT].is_none() && columns[TYPE].is_none() {
         // RDB tools print a type, and one row for each key.
-        [_, None, _, _, None, ..] => {
-            tr!("a column `count`, each row is one key", " `count` 列时，每行算作一个键")
-        }
-        _ => return notes,
+        tr!("a column `count`, each row is one key", " `count` 列时，每行算作一个键")
+    } else {
+        return notes;
     };
     if !ignored.is_empty() {
         notes.push(tr!(

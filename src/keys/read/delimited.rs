@@ -51,9 +51,16 @@ struct BlockReader<R> {
     offset: u64,
     is_at_eof: bool,
     /// The counts of all keys that are longer than a block.
-    long_keys: KeyCounts,
-    /// Like `long`, but with a carriage return at the end of a key counted as part of the key.
-    long_keys_with_cr: KeyCounts,
+    long_keys: CrLfCounts,
+}
+
+/// Whether all lines end with CR LF is only known at the end, so such a list is counted both ways.
+#[derive(Default)]
+struct CrLfCounts {
+    /// The keys without their delimiter.
+    trimmed: KeyCounts,
+    /// With a final CR as part of the key. Empty unless the delimiter is [`Delimiter::CrLf`].
+    with_cr: KeyCounts,
 }
 
 impl<R: Read> BlockReader<R> {
@@ -118,14 +125,14 @@ impl<R: Read> BlockReader<R> {
         if self.delimiter == Delimiter::CrLf {
             let mut as_is = key.clone();
             as_is.add(&block[..end]);
-            self.long_keys_with_cr.ending_in_cr += u64::from(block[..end].ends_with(b"\r"));
-            self.long_keys_with_cr.unterminated +=
+            self.long_keys.with_cr.ending_in_cr += u64::from(block[..end].ends_with(b"\r"));
+            self.long_keys.with_cr.unterminated +=
                 u64::from(end == used && !block[..end].ends_with(b"\r"));
-            self.long_keys_with_cr.add_long(as_is);
+            self.long_keys.with_cr.add_long(as_is);
         }
         key.add(self.delimiter.strip_cr(&block[..end]));
         check_length(key.len, at)?;
-        self.long_keys.add_long(key);
+        self.long_keys.trimmed.add_long(key);
         Ok(())
     }
 }
@@ -142,26 +149,9 @@ pub fn count_delimited(
         leftover: Vec::new(),
         offset: 0,
         is_at_eof: false,
-        long_keys: KeyCounts::default(),
-        long_keys_with_cr: KeyCounts::default(),
+        long_keys: CrLfCounts::default(),
     });
-    let work = || -> Result<[KeyCounts; 2], InputError> {
-        let mut counter = Counter { delimiter: end, ..Counter::default() };
-        // Whether all lines end with CR LF is only known at the end, so count the keys with and
-        // without the CR.
-        let mut as_is = (end == Delimiter::CrLf).then(Counter::default);
-        let mut block = Vec::new();
-        loop {
-            let used = source.lock().unwrap_or_else(|e| e.into_inner()).fill(&mut block)?;
-            if used == 0 {
-                return Ok([counter.counted, as_is.unwrap_or_default().counted]);
-            }
-            counter.count(&block[..used]);
-            if let Some(as_is) = &mut as_is {
-                as_is.count(&block[..used]);
-            }
-        }
-    };
+    let work = || count_blocks(&source, end);
     let results: Vec<_> = std::thread::scope(|scope| {
         let lang = Lang::current();
         let spawn = |_| scope.spawn(move || lang.scope(work));
@@ -173,16 +163,35 @@ pub fn count_delimited(
         results
     });
     let source = source.into_inner().unwrap_or_else(|e| e.into_inner());
-    let mut all = source.long_keys;
-    let mut as_is = source.long_keys_with_cr;
+    let CrLfCounts { mut trimmed, mut with_cr } = source.long_keys;
     for counted in results {
-        let [trimmed, literal] = counted?;
-        all.merge(trimmed);
-        as_is.merge(literal);
+        let counted = counted?;
+        trimmed.merge(counted.trimmed);
+        with_cr.merge(counted.with_cr);
     }
-    all.is_crlf = as_is.ending_in_cr > 0
-        && as_is.ending_in_cr + as_is.unterminated == as_is.tally.total().keys;
-    Ok(if end == Delimiter::CrLf && !all.is_crlf { as_is } else { all })
+    trimmed.is_crlf = with_cr.ending_in_cr > 0
+        && with_cr.ending_in_cr + with_cr.unterminated == with_cr.tally.total().keys;
+    Ok(if end == Delimiter::CrLf && !trimmed.is_crlf { with_cr } else { trimmed })
+}
+
+/// Counts blocks on one thread until none is left.
+fn count_blocks(
+    source: &Mutex<BlockReader<impl Read>>,
+    delimiter: Delimiter,
+) -> Result<CrLfCounts, InputError> {
+    let mut trimmed = Counter { delimiter, ..Counter::default() };
+    let mut with_cr = Counter::default();
+    let mut block = Vec::new();
+    loop {
+        let used = source.lock().unwrap_or_else(|e| e.into_inner()).fill(&mut block)?;
+        if used == 0 {
+            return Ok(CrLfCounts { trimmed: trimmed.counted, with_cr: with_cr.counted });
+        }
+        trimmed.count(&block[..used]);
+        if delimiter == Delimiter::CrLf {
+            with_cr.count(&block[..used]);
+        }
+    }
 }
 
 #[derive(Default)]

@@ -3,12 +3,67 @@
 
 use std::num::NonZeroUsize;
 
+use super::cluster_info::KeySpread;
 use super::csv::{count_csv, detect_shape};
 use super::delimited::count_delimited;
 use super::source::KeyList;
-use super::{InputError, KeyCounts, cluster_info, decorated, quoted, rdb, resp, terminal};
+use super::terminal::TerminalStyle;
+use super::{InputError, KeyCounts, decorated, quoted, rdb, resp, terminal};
 use crate::base::{listed, tr};
 use crate::redis_output::paste::{Kind, kind};
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum ListFormat {
+    Bigkeys,
+    Resp,
+    Array,
+    Terminal,
+    Table,
+    Lines,
+}
+
+impl ListFormat {
+    fn detect(list: &KeyList<'_>, csv: bool) -> ListFormat {
+        let (sample, whole) = list.sample();
+        if terminal::is_bigkeys_output(sample) {
+            ListFormat::Bigkeys
+        } else if is_resp(sample) {
+            ListFormat::Resp
+        } else if !is_quoted_table(sample) && quoted::is_array(sample, whole) {
+            ListFormat::Array
+        } else {
+            match terminal::detect_terminal_output(sample, whole) {
+                Some(TerminalStyle::Numbered) => ListFormat::Terminal,
+                _ if csv => ListFormat::Table,
+                Some(TerminalStyle::OnlyQuoted) => ListFormat::Terminal,
+                None => ListFormat::Lines,
+            }
+        }
+    }
+
+    /// `array_line` is the index of the first line that looks like an array.
+    fn note(self, array_line: Option<usize>) -> Option<String> {
+        Some(match self {
+            ListFormat::Resp => tr!(
+                "read as RESP replies; --raw treats each line as a key",
+                "按 RESP 响应读取；--raw 会把每一行当作一个键"
+            ),
+            ListFormat::Array => tr!(
+                "read as an array of keys, as redis-cli prints it; --raw treats each line as a key",
+                "按 redis-cli 输出的键数组读取；--raw 会把每一行当作一个键"
+            ),
+            ListFormat::Lines => {
+                let line = array_line? + 1;
+                tr!(
+                    "line {line} counts as one key; if it is an array of keys, remove the \
+                     other lines",
+                    "第 {line} 行算作一个键；如果它是键的数组，请删去其他行"
+                )
+            }
+            ListFormat::Bigkeys | ListFormat::Terminal | ListFormat::Table => return None,
+        })
+    }
+}
 
 /// Counts the keys of a list in any format. With `csv`, the list is read as a table unless it is
 /// clearly an RDB file, RESP or output of redis-cli.
@@ -17,62 +72,37 @@ pub fn count(
     csv: bool,
     threads: NonZeroUsize,
 ) -> Result<KeyCounts, InputError> {
-    if rdb::is_rdb_file(list.sample().0) {
+    if rdb::is_rdb_file(&list.start) {
         return rdb::count(list.into_reader());
     }
     if !csv {
         list.normalize_line_endings();
     }
     let has_array = |line: &[u8]| line.starts_with(b"[\"") || line.trim_ascii_end() == b"[";
-    let array_line = list.sample().0.split(|&b| b == b'\n').position(has_array);
+    let array_line = list.start.split(|&b| b == b'\n').position(has_array);
     if array_line.is_some() && list.is_pasted() {
         list.strip_paste_noise();
     }
-    let (sample, whole) = list.sample();
-    if let Some(what) = describe_wrong_file(sample) {
+    if let Some(what) = describe_wrong_file(&list.start) {
         return Err(InputError::Other(tr!(
             "{what}; --raw treats each line as a key",
             "{what}；--raw 会把每一行当作一个键"
         )));
     }
-    let mut notes = list.notes.clone();
-    let counted = if terminal::is_bigkeys_output(sample) {
-        terminal::count_bigkeys(list.into_reader())
-    } else if is_resp(sample) {
-        notes.push(tr!(
-            "read as RESP replies; --raw treats each line as a key",
-            "按 RESP 响应读取；--raw 会把每一行当作一个键"
-        ));
-        resp::count(list.into_reader())
-    } else if !is_quoted_table(sample) && quoted::is_array(sample, whole) {
-        notes.push(tr!(
-            "read as an array of keys, as redis-cli prints it; --raw treats each line as a key",
-            "按 redis-cli 输出的键数组读取；--raw 会把每一行当作一个键"
-        ));
-        quoted::count_array(list.into_reader())
-    } else if let Some(numbers) = terminal::detect_terminal_output(sample, whole)
-        && (numbers || !csv)
-    {
-        terminal::count_terminal_output(list.into_reader(), threads)
-    } else if csv {
-        if list.is_pasted() {
-            list.strip_paste_noise();
-            notes.clone_from(&list.notes);
-        }
-        count_csv(list.into_reader())
-    } else {
+    let format = ListFormat::detect(&list, csv);
+    if format == ListFormat::Lines || format == ListFormat::Table && list.is_pasted() {
         list.strip_paste_noise();
-        notes.clone_from(&list.notes);
-        if let Some(index) = array_line {
-            let line = index + 1;
-            notes.push(tr!(
-                "line {line} counts as one key; if it is an array of keys, remove the other lines",
-                "第 {line} 行算作一个键；如果它是键的数组，请删去其他行"
-            ));
-        }
-        count_lines(list, &mut notes, threads)
+    }
+    let mut notes = list.notes.clone();
+    notes.extend(format.note(array_line));
+    let mut counted = match format {
+        ListFormat::Bigkeys => terminal::count_bigkeys(list.into_reader())?,
+        ListFormat::Resp => resp::count(list.into_reader())?,
+        ListFormat::Array => quoted::count_array(list.into_reader())?,
+        ListFormat::Terminal => terminal::count_terminal_output(list.into_reader(), threads)?,
+        ListFormat::Table => count_csv(list.into_reader())?,
+        ListFormat::Lines => count_lines(list, &mut notes, threads)?,
     };
-    let mut counted = counted?;
     counted.notes.splice(..0, notes);
     Ok(counted)
 }
@@ -83,19 +113,19 @@ fn count_lines(
     notes: &mut Vec<String>,
     threads: NonZeroUsize,
 ) -> Result<KeyCounts, InputError> {
-    if has_header(list.sample().0) {
+    if has_header(&list.start) {
         notes.push(tr!(
             "treated as one key per line, but it has a header: use --csv to read a table",
             "按每行一个键处理，但文件有表头：读取表格请用 --csv"
         ));
     }
-    let sample = list.sample().0;
+    let sample = &list.start;
     notes.extend(decorated::decoration_note(sample).or_else(|| decorated::indent_note(sample)));
     let end = list.delimiter();
-    let marked = list.has_bom;
+    let has_bom = list.has_bom;
     let counted = count_delimited(list.into_reader(), end, threads)?;
     let mut left_out = Vec::new();
-    if marked {
+    if has_bom {
         left_out.push(tr!("the byte-order mark at the start", "开头的字节序标记"));
     }
     if counted.is_crlf {
@@ -109,24 +139,23 @@ fn count_lines(
         ));
     }
     let all = counted.tally.total().keys;
-    let mut note_suffix = |count: u64, what: &str, command: &str| {
-        if count > 0 {
-            let note = tr!(
-                "{count} of {all} keys end with {what}, which counts as part of the key; remove \
-                 it with `{command}`",
-                "{all} 个键中有 {count} 个以{what}结尾，它算作键的一部分；可以用 `{command}` 去掉"
-            );
-            notes.push(note);
-        }
-    };
-    note_suffix(
-        if counted.is_crlf { 0 } else { counted.ending_in_cr },
-        &tr!("a CR", "回车符"),
-        "tr -d '\\r'",
-    );
-    note_suffix(counted.ending_in_blank, &tr!("a blank", "空白"), "sed 's/[[:blank:]]*$//'");
+    if counted.ending_in_cr > 0 && !counted.is_crlf {
+        notes.push(suffix_note(counted.ending_in_cr, all, &tr!("a CR", "回车符"), "tr -d '\\r'"));
+    }
+    if counted.ending_in_blank > 0 {
+        let blank = tr!("a blank", "空白");
+        notes.push(suffix_note(counted.ending_in_blank, all, &blank, "sed 's/[[:blank:]]*$//'"));
+    }
     notes.extend(counted.odd_keys.nul_note());
     Ok(counted)
+}
+
+fn suffix_note(count: u64, all: u64, what: &str, command: &str) -> String {
+    tr!(
+        "{count} of {all} keys end with {what}, which counts as part of the key; remove \
+         it with `{command}`",
+        "{all} 个键中有 {count} 个以{what}结尾，它算作键的一部分；可以用 `{command}` 去掉"
+    )
 }
 
 /// Returns whether the sample has a header with at least two recognised column names.
@@ -152,7 +181,7 @@ fn describe_wrong_file(sample: &[u8]) -> Option<String> {
     if sample.starts_with(b"VALKEY0") {
         return Some(tr!(
             "this is an RDB file of Valkey, but only the format of Redis 3.2 to 7.2 is \
-                 supported",
+             supported",
             "这是 Valkey 的 RDB 文件，但目前只支持 Redis 3.2 到 7.2 的格式"
         ));
     }
@@ -161,7 +190,7 @@ fn describe_wrong_file(sample: &[u8]) -> Option<String> {
         return None;
     }
     let kind = kind(&text)?;
-    let judgement = cluster_info::describe_spread(&text).unwrap_or_default();
+    let judgement = KeySpread::of(&text).map(|spread| spread.describe()).unwrap_or_default();
     Some(tr!(
         "this is {kind}, not a list of keys: `redis-cli --scan` lists them{judgement}",
         "这是{kind}，不是键的列表：可以用 `redis-cli --scan` 列出键{judgement}"

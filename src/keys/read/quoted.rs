@@ -138,14 +138,14 @@ pub fn count_array(input: impl Read) -> Result<KeyCounts, InputError> {
     // The first element of the current array, if it is a number. If an array follows it, it is
     // SCAN's cursor, not a key.
     let mut cursor = None::<Vec<u8>>;
-    let mut opened = false;
+    let mut is_at_array_start = false;
     while let Some(&first) = input.fill_buf()?.first() {
         if first != b'"' {
             if first == b'[' {
                 cursor = None;
             }
             let blank = first == b',' || first.is_ascii_whitespace();
-            opened = first == b'[' || (opened && blank);
+            is_at_array_start = first == b'[' || (is_at_array_start && blank);
             if !blank && first != b'[' && first != b']' {
                 let what = tr!(
                     "expected a quoted string, as before; --raw treats each line as a key",
@@ -157,40 +157,43 @@ pub fn count_array(input: impl Read) -> Result<KeyCounts, InputError> {
             at += 1;
             continue;
         }
-        text.clear();
-        text.push(b'"');
-        input.consume(1);
-        loop {
-            let room = (super::MAX_KEY_BYTES + 2).saturating_sub(text.len()) as u64;
-            let read = input.by_ref().take(room).read_until(b'"', &mut text)?;
-            if read > 0 && text.ends_with(b"\"") && is_closed(&text[1..text.len() - 1]) {
-                break;
-            }
-            check_length(text.len().saturating_sub(1), at)?;
-            if read == 0 {
-                let what = tr!(
-                    "unclosed quote; the list may be cut off",
-                    "引号没有闭合；列表可能被截断了"
-                );
-                return Err(InputError::Syntax { at, what });
-            }
-        }
+        read_string(&mut input, &mut text, at)?;
         if let Some(key) = cursor.take() {
             counted.add_key(&key);
         }
         let key = unquote(&text).unwrap_or(Cow::Borrowed(&text));
-        if opened && key.iter().all(u8::is_ascii_digit) {
+        if is_at_array_start && key.iter().all(u8::is_ascii_digit) {
             cursor = Some(key.into_owned());
         } else {
             counted.add_key(&key);
         }
-        opened = false;
+        is_at_array_start = false;
         at += text.len() as u64;
     }
     if let Some(key) = &cursor {
         counted.add_key(key);
     }
     Ok(counted)
+}
+
+/// Replaces `text` with the string that begins at byte `at`, including its quotes.
+fn read_string(input: &mut impl BufRead, text: &mut Vec<u8>, at: u64) -> Result<(), InputError> {
+    text.clear();
+    text.push(b'"');
+    input.consume(1);
+    loop {
+        let room = (super::MAX_KEY_BYTES + 2).saturating_sub(text.len()) as u64;
+        let read = input.by_ref().take(room).read_until(b'"', text)?;
+        if read > 0 && text.ends_with(b"\"") && is_closed(&text[1..text.len() - 1]) {
+            return Ok(());
+        }
+        check_length(text.len().saturating_sub(1), at)?;
+        if read == 0 {
+            let what =
+                tr!("unclosed quote; the list may be cut off", "引号没有闭合；列表可能被截断了");
+            return Err(InputError::Syntax { at, what });
+        }
+    }
 }
 
 #[cfg(test)]

@@ -15,44 +15,48 @@ pub fn count(input: impl Read) -> Result<KeyCounts, InputError> {
     let mut counted = KeyCounts::default();
     let mut open: Vec<OpenList> = Vec::new();
     let mut key = Vec::new();
-    while let Some((kind, number)) = reader.read_header()? {
-        let is_list = matches!(kind, b'*' | b'~' | b'>' | b'%' | b'|');
-        let skipped = open.last().is_some_and(|l| l.is_skipped);
+    while let Some(header) = reader.read_header()? {
+        let skipped = open.last().is_some_and(|list| list.is_skipped);
         if let Some(list) = open.last_mut() {
             // If an array follows, the first element is a SCAN cursor.
-            let is_cursor = is_list && list.remaining == 1;
+            let is_cursor = matches!(header, RespHeader::List(..)) && list.remaining == 1;
             if let Some(first) = list.first.take()
                 && !is_cursor
             {
                 counted.add_key(&first);
             }
             // Attributes do not count as elements of the array.
-            list.remaining -= u64::from(kind != b'|');
+            if !matches!(header, RespHeader::List(ListKind::Attributes, _)) {
+                list.remaining -= 1;
+            }
         }
-        if matches!(kind, b'$' | b'=') && number >= 0 {
-            reader.read_bulk(number, &mut key)?;
-            match open.last_mut() {
-                _ if skipped || kind == b'=' => {}
-                Some(list) if list.may_be_scan => {
-                    list.first = Some(std::mem::take(&mut key));
-                    list.may_be_scan = false;
+        match header {
+            RespHeader::Verbatim(len @ 0..) => reader.read_bulk(len, &mut key)?,
+            RespHeader::Bulk(len @ 0..) => {
+                reader.read_bulk(len, &mut key)?;
+                match open.last_mut() {
+                    _ if skipped => {}
+                    Some(list) if list.may_be_scan => {
+                        list.first = Some(std::mem::take(&mut key));
+                        list.may_be_scan = false;
+                    }
+                    _ => counted.add_key(&key),
                 }
-                _ => counted.add_key(&key),
             }
-        } else if is_list && number > 0 {
-            if open.len() == MAX_DEPTH {
-                let what = tr!("the reply is nested too deeply", "响应嵌套得太深");
-                return Err(InputError::Syntax { at: reader.offset, what });
+            RespHeader::List(kind, len @ 1..) => {
+                if open.len() == MAX_DEPTH {
+                    let what = tr!("the reply is nested too deeply", "响应嵌套得太深");
+                    return Err(InputError::Syntax { at: reader.offset, what });
+                }
+                let has_pairs = matches!(kind, ListKind::Map | ListKind::Attributes);
+                open.push(OpenList {
+                    remaining: if has_pairs { len as u64 * 2 } else { len as u64 },
+                    is_skipped: skipped || has_pairs || kind == ListKind::Push,
+                    may_be_scan: kind == ListKind::Array && len == 2,
+                    first: None,
+                });
             }
-            let pairs = matches!(kind, b'%' | b'|');
-            let left = if pairs { (number as u64).saturating_mul(2) } else { number as u64 };
-            let skipped = skipped || pairs || kind == b'>';
-            open.push(OpenList {
-                remaining: left,
-                is_skipped: skipped,
-                may_be_scan: kind == b'*' && left == 2,
-                first: None,
-            });
+            _ => {}
         }
         while let Some(list) = open.pop_if(|list| list.remaining == 0) {
             if let Some(first) = list.first {
@@ -65,6 +69,69 @@ pub fn count(input: impl Read) -> Result<KeyCounts, InputError> {
     let what =
         tr!("the reply is cut off: {more} should follow", "响应被截断了：后面应当还有 {more}");
     Err(InputError::Syntax { at: reader.offset, what })
+}
+
+/// The first line of a value, with its length. A negative length means null.
+#[derive(Clone, Copy)]
+enum RespHeader {
+    Bulk(i64),
+    Verbatim(i64),
+    List(ListKind, i64),
+    /// A value that fits in its line.
+    Simple,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum ListKind {
+    Array,
+    Set,
+    Push,
+    Map,
+    Attributes,
+}
+
+impl RespHeader {
+    fn parse(line: &[u8]) -> Result<RespHeader, String> {
+        let Some(text) = line.strip_suffix(b"\r\n") else {
+            return Err(tr!(
+                "expected a line of RESP, which ends with CR LF",
+                "这里应当是一行以 CR LF 结尾的 RESP"
+            ));
+        };
+        match text.first() {
+            Some(b'$') => Ok(RespHeader::Bulk(length_in(text)?)),
+            Some(b'=') => Ok(RespHeader::Verbatim(length_in(text)?)),
+            Some(b'*') => Ok(RespHeader::List(ListKind::Array, length_in(text)?)),
+            Some(b'~') => Ok(RespHeader::List(ListKind::Set, length_in(text)?)),
+            Some(b'>') => Ok(RespHeader::List(ListKind::Push, length_in(text)?)),
+            Some(b'%') => Ok(RespHeader::List(ListKind::Map, length_in(text)?)),
+            Some(b'|') => Ok(RespHeader::List(ListKind::Attributes, length_in(text)?)),
+            Some(b'+' | b':' | b'_' | b',' | b'#' | b'(') => Ok(RespHeader::Simple),
+            Some(b'-' | b'!') => Err(tr!(
+                "the reply is an error: {}",
+                "响应是一条错误：{}",
+                text[1..].escape_ascii()
+            )),
+            _ => {
+                let start = text[..text.len().min(40)].escape_ascii();
+                Err(tr!(
+                    "'{start}' is not RESP: lines start with one of * $ + : -",
+                    "'{start}' 不是 RESP：每行应以 * $ + : - 之一开头"
+                ))
+            }
+        }
+    }
+}
+
+fn length_in(header: &[u8]) -> Result<i64, String> {
+    let length = std::str::from_utf8(&header[1..]).ok().and_then(|digits| digits.parse().ok());
+    length.ok_or_else(|| {
+        tr!(
+            "expected a number after the first character of '{}'",
+            "'{}' 的第一个字符之后应当是数字",
+            header.escape_ascii()
+        )
+    })
 }
 
 /// An array that is being read.
@@ -87,47 +154,15 @@ struct RespReader<R> {
 }
 
 impl<R: Read> RespReader<R> {
-    /// Reads the next line. Returns its type and, for arrays and strings, its length.
-    fn read_header(&mut self) -> Result<Option<(u8, i64)>, InputError> {
+    fn read_header(&mut self) -> Result<Option<RespHeader>, InputError> {
         let at = self.offset;
-        let wrong = |what: String| InputError::Syntax { at, what };
         let mut line = Vec::new();
         // The longest lines are error messages, which are much shorter than this.
         self.offset += (&mut self.input).take(64 << 10).read_until(b'\n', &mut line)? as u64;
         if line.is_empty() {
             return Ok(None);
         }
-        let Some(text) = line.strip_suffix(b"\r\n") else {
-            return Err(wrong(tr!(
-                "expected a line of RESP, which ends with CR LF",
-                "这里应当是一行以 CR LF 结尾的 RESP"
-            )));
-        };
-        Err(wrong(match text {
-            [kind @ (b'*' | b'$' | b'~' | b'>' | b'%' | b'|' | b'='), number @ ..] => {
-                match std::str::from_utf8(number).ok().and_then(|n| n.parse().ok()) {
-                    Some(number) => return Ok(Some((*kind, number))),
-                    None => {
-                        tr!(
-                            "expected a number after the first character of '{}'",
-                            "'{}' 的第一个字符之后应当是数字",
-                            text.escape_ascii()
-                        )
-                    }
-                }
-            }
-            [kind @ (b'+' | b':' | b'_' | b',' | b'#' | b'('), ..] => return Ok(Some((*kind, 0))),
-            [b'-' | b'!', error @ ..] => {
-                tr!("the reply is an error: {}", "响应是一条错误：{}", error.escape_ascii())
-            }
-            _ => {
-                let start = text[..text.len().min(40)].escape_ascii();
-                tr!(
-                    "'{start}' is not RESP: lines start with one of * $ + : -",
-                    "'{start}' 不是 RESP：每行应以 * $ + : - 之一开头"
-                )
-            }
-        }))
+        RespHeader::parse(&line).map(Some).map_err(|what| InputError::Syntax { at, what })
     }
 
     fn read_bulk(&mut self, len: i64, key: &mut Vec<u8>) -> Result<(), InputError> {

@@ -33,7 +33,7 @@ pub fn open(path: &Path) -> Result<(Input, Option<u64>), Error> {
 /// Anything else is kept byte for byte, because keys may contain arbitrary bytes.
 pub struct KeyList<'a> {
     /// The first [`SAMPLE_BYTES`] bytes, or the whole list if it is shorter.
-    start: Vec<u8>,
+    pub start: Vec<u8>,
     rest: Box<dyn Read + Send + 'a>,
     /// Whether `start` is the whole list.
     is_complete: bool,
@@ -103,28 +103,11 @@ impl<'a> KeyList<'a> {
     /// Removes prompts, commands, code fences and quote marks that were pasted with the list. If
     /// the list is too long to fit in `start`, only lines above the first key are removed.
     pub fn strip_paste_noise(&mut self) {
-        let whole = self.is_complete;
-        let text = match std::str::from_utf8(&self.start) {
-            Err(_) if whole => return,
-            // The sample may end in the middle of a multi-byte character.
-            Err(e) => std::str::from_utf8(&self.start[..e.valid_up_to()]).unwrap_or_default(),
-            Ok(text) => text,
-        };
-        if !whole {
-            let around = text
-                .lines()
-                .take_while(|l| l.trim().is_empty() || is_shell_noise(l) || is_fence(l));
-            let lines = around.collect::<Vec<_>>();
-            let Some(first) = lines.iter().find(|l| !l.trim().is_empty()) else { return };
-            self.notes.push(tr!(
-                "ignored `{}` above the keys; --raw keeps it",
-                "已忽略键上方的 `{}`；--raw 会保留它",
-                first.trim()
-            ));
-            let len = memchr::memchr_iter(b'\n', &self.start).nth(lines.len() - 1).unwrap_or(0) + 1;
-            self.start.drain(..len);
+        if !self.is_complete {
+            self.strip_noise_above_keys();
             return;
         }
+        let Ok(text) = std::str::from_utf8(&self.start) else { return };
         let quoted =
             text.lines().all(|l| l.is_empty() || l.starts_with("> ")) && !text.trim().is_empty();
         let pasted = clean_verbatim(text);
@@ -135,6 +118,22 @@ impl<'a> KeyList<'a> {
         let keys: String = pasted.lines().map(|(_, line)| format!("{line}\n")).collect();
         self.notes.push(tr!("{note}; --raw keeps all", "{note}；--raw 会全部保留"));
         self.start = keys.into_bytes();
+    }
+
+    fn strip_noise_above_keys(&mut self) {
+        // The sample may end in the middle of a multi-byte character.
+        let text = self.start.utf8_chunks().next().map_or("", |chunk| chunk.valid());
+        let around =
+            text.lines().take_while(|l| l.trim().is_empty() || is_shell_noise(l) || is_fence(l));
+        let lines = around.collect::<Vec<_>>();
+        let Some(first) = lines.iter().find(|l| !l.trim().is_empty()) else { return };
+        self.notes.push(tr!(
+            "ignored `{}` above the keys; --raw keeps it",
+            "已忽略键上方的 `{}`；--raw 会保留它",
+            first.trim()
+        ));
+        let len = memchr::memchr_iter(b'\n', &self.start).nth(lines.len() - 1).unwrap_or(0) + 1;
+        self.start.drain(..len);
     }
 
     pub fn into_reader(self) -> impl Read + Send + 'a {

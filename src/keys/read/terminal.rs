@@ -29,6 +29,17 @@ enum TerminalLine<'a> {
     Other,
 }
 
+impl TerminalLine<'_> {
+    /// Returns whether it begins a list that is the second item of another, as in SCAN's reply.
+    fn follows_cursor(&self) -> bool {
+        match self {
+            TerminalLine::Key { number, depth, .. } => *number == 2 && *depth > 1,
+            TerminalLine::Nothing { number } => *number == 2,
+            TerminalLine::Other => false,
+        }
+    }
+}
+
 fn parse_line(line: &[u8]) -> TerminalLine<'_> {
     let mut rest = line.trim_ascii();
     while let Some(quoted) = rest.strip_prefix(b"> ") {
@@ -67,23 +78,26 @@ fn strip_item_number(text: &[u8]) -> Option<(u32, &[u8])> {
     Some((std::str::from_utf8(&text[..digits]).ok()?.parse().ok()?, after.trim_ascii_start()))
 }
 
-/// Returns whether the keys in redis-cli's terminal output are numbered, or `None` if the sample is
-/// not terminal output or has no keys. `whole` is true if the sample is the entire list.
-pub fn detect_terminal_output(sample: &[u8], whole: bool) -> Option<bool> {
+/// How terminal output shows its keys.
+pub enum TerminalStyle {
+    Numbered,
+    OnlyQuoted,
+}
+
+/// Returns `None` if the sample is not terminal output or has no keys. `whole` is true if the
+/// sample is the entire list.
+pub fn detect_terminal_output(sample: &[u8], whole: bool) -> Option<TerminalStyle> {
     let end = if whole { sample.len() } else { memchr::memrchr(b'\n', sample)? };
-    let mut keys = false;
-    let mut has_numbers = false;
+    let mut style = None;
     for line in sample[..end].split(|&b| b == b'\n') {
         match parse_line(line) {
-            TerminalLine::Key { depth, .. } => {
-                keys = true;
-                has_numbers = has_numbers || depth > 0;
-            }
+            TerminalLine::Key { depth: 0, .. } => style = style.or(Some(TerminalStyle::OnlyQuoted)),
+            TerminalLine::Key { .. } => style = Some(TerminalStyle::Numbered),
             TerminalLine::Nothing { .. } => {}
             TerminalLine::Other => return None,
         }
     }
-    keys.then_some(has_numbers)
+    style
 }
 
 /// Counts the keys in terminal output. If a line turns out not to be terminal output, treats the
@@ -111,13 +125,8 @@ pub fn count_terminal_output(
         } else {
             parse_line(text)
         };
-        let is_cursor = match &item {
-            TerminalLine::Key { number, depth, .. } => *number == 2 && *depth > 1,
-            TerminalLine::Nothing { number } => *number == 2,
-            TerminalLine::Other => false,
-        };
         if let Some(key) = first.take()
-            && !is_cursor
+            && !item.follows_cursor()
         {
             parsed.add_key(&key);
         }
