@@ -2,7 +2,7 @@
 
 use serde::Serialize;
 
-use super::outages::{ms, names, since_formed};
+use super::json::{ms, names, since_formed};
 use crate::base::tr;
 use crate::explain::blame::{Blame, describe_fault};
 use crate::explain::losses::{LostWrites, Removal};

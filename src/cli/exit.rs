@@ -2,6 +2,9 @@
 
 use std::process::ExitCode;
 
+use super::output;
+use crate::base::Error;
+
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Exit {
     Success = 0,
@@ -26,4 +29,13 @@ impl From<Exit> for ExitCode {
     fn from(exit: Exit) -> ExitCode {
         ExitCode::from(exit as u8)
     }
+}
+
+/// Returns the exit code of a command. If the command failed, prints the error to stderr and
+/// returns 2.
+pub(super) fn finish(result: Result<ExitCode, Error>) -> ExitCode {
+    result.unwrap_or_else(|e| {
+        output::error(e);
+        Exit::Error.into()
+    })
 }

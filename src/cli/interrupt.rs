@@ -11,7 +11,8 @@ use std::time::Duration;
 
 use signal_hook::consts::{SIGINT, SIGTERM};
 
-use super::{exit::Exit, finish, output};
+use super::exit::{Exit, finish};
+use super::output;
 use crate::base::halt::{self, Halt, MAX_DATA_BYTES};
 use crate::base::{error, text, tr};
 use crate::files::size;

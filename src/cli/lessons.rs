@@ -8,11 +8,12 @@ use std::{path::PathBuf, process::ExitCode};
 use clap::Args;
 
 use super::destinations::Destinations;
-use super::export::{Receipt, write_output};
-use super::play::parse_size;
-use super::{finish, output};
+use super::exit::{Exit, finish};
+use super::options::resolve_lang;
+use super::output::{self, result_cell};
+use super::receipt::{Receipt, write_output};
+use super::screenshot::parse_size;
 use crate::base::{Error, error, text, tr};
-use crate::cli::exit::Exit;
 use crate::report::{Cell, Column, Report, Table, Tone, counted};
 use crate::scenario::lesson::check::{Checks, verify, verify_completeness};
 use crate::scenario::lesson::course::{self, CORE_SIGN};
@@ -81,21 +82,6 @@ pub struct LessonsArgs {
     replay: Option<PathBuf>,
     #[arg(from_global)]
     lang: Option<Lang>,
-}
-
-/// Parses the value of `--lang`.
-pub(super) fn parse_lang(text: &str) -> Result<Lang, Error> {
-    Lang::of(text).ok_or_else(|| {
-        error!(
-            "unknown language `{text}`; the languages are en and zh",
-            "没有 `{text}` 这种语言；可用的语言是 en 和 zh"
-        )
-    })
-}
-
-/// Returns the language given by `--lang`, falling back to the user's locale.
-pub(super) fn resolve_lang(lang: Option<Lang>) -> Lang {
-    lang.unwrap_or_else(|| Lang::detect(crate::platform::locales()))
 }
 
 pub fn run(args: &LessonsArgs) -> ExitCode {
@@ -332,7 +318,7 @@ fn check_report(lessons: &[LoadedLesson], checks: &[Checks]) -> Report {
         let mut table = Table::new([Column::left(""), Column::left("")]);
         for (ok, text) in &checks.lines {
             if !ok || report.is_verbose() {
-                table.row([super::run::result_cell(*ok), text.into()]);
+                table.row([result_cell(*ok), text.into()]);
             }
         }
         report.table(table);

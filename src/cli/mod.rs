@@ -1,6 +1,8 @@
 //! L6: the command line. Each subcommand has a module here and a row in `subcommands`.
+//!
+//! Subcommands do not import from each other. What they share is in the other modules.
 
-use std::io::{self, Write as _};
+use std::io::Write as _;
 use std::sync::LazyLock;
 use std::{ffi::OsString, path::Path, process::ExitCode};
 
@@ -8,15 +10,14 @@ use clap::error::{ContextKind, ContextValue, ErrorKind};
 use clap::{ArgMatches, Args, CommandFactory as _, FromArgMatches as _, Parser};
 
 use crate::base::{Error, Localized, error, localized, tr};
-use crate::files::{decode_text, load_text, read_limited, shell_quote};
-use crate::redis_output::{MAX_TEXT_BYTES, check_limits};
+use crate::files::shell_quote;
 use crate::report::Detail;
-use crate::scenario::{Scenario, lesson::Lang, library};
+use crate::scenario::lesson::Lang;
+use crate::scenario::library;
 use crate::trace::MODEL;
 use crate::tui::theme::Palette;
 use exit::Exit;
-use interrupt::stop_on_ctrl_c;
-use progress::{Job, format_progress, progress_bar};
+use options::{parse_lang, parse_palette, resolve_lang};
 
 #[doc(hidden)]
 pub use deprecated::*;
@@ -31,18 +32,26 @@ pub mod export;
 mod help;
 pub mod hunt;
 pub mod ingest;
+mod input;
 mod interrupt;
+mod json;
 pub mod lab;
 pub mod lessons;
 pub mod limits;
 mod new;
+mod notes;
+mod operations;
+mod options;
 mod outages;
 mod output;
 mod overrides;
 pub mod play;
 mod progress;
+mod receipt;
+mod recording;
 pub mod run;
 mod scenarios;
+mod screenshot;
 pub mod serve;
 mod servers;
 pub mod slot;
@@ -124,13 +133,13 @@ static VERSION: LazyLock<String> =
     "不带命令时打开播放器。各命令的说明见 `slotscope COMMAND --help`。"
 ))]
 struct GlobalOptions {
-    #[arg(long, global = true, display_order = 900, value_parser = lessons::parse_lang)]
+    #[arg(long, global = true, display_order = 900, value_parser = parse_lang)]
     #[arg(help = tr!(
         "Language: en or zh [default: from the environment]",
         "语言：en 或 zh [默认：取自环境变量]"
     ))]
     lang: Option<Lang>,
-    #[arg(long, value_name = "NAME", global = true, display_order = 900, value_parser = play::parse_palette)]
+    #[arg(long, value_name = "NAME", global = true, display_order = 900, value_parser = parse_palette)]
     #[arg(help = tr!(
         "Colours: okabe-ito, brightness (greys) or plain (none)",
         "配色：okabe-ito、brightness（灰度）或 plain（无色）"
@@ -152,23 +161,6 @@ impl GlobalOptions {
             Detail::Answer
         } else {
             Detail::Normal
-        }
-    }
-}
-
-/// Output format of a result.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, clap::ValueEnum)]
-enum Format {
-    Text,
-    Json,
-}
-
-impl Format {
-    /// Returns the language of the output. JSON is always English.
-    fn lang(self) -> Lang {
-        match self {
-            Format::Text => Lang::current(),
-            Format::Json => Lang::En,
         }
     }
 }
@@ -220,7 +212,7 @@ pub fn command() -> clap::Command {
 fn parse_arguments() -> ArgMatches {
     let mut words = typed::normalize_arguments(&command(), std::env::args_os().collect());
     // Help and errors are written while the arguments are parsed, so the language comes first.
-    lessons::resolve_lang(typed::find_lang_option(&words)).make_current();
+    resolve_lang(typed::find_lang_option(&words)).make_current();
     command().try_get_matches_from(&words).unwrap_or_else(|error| {
         let Some(ContextValue::String(word)) = error.get(ContextKind::InvalidSubcommand) else {
             exit_for_clap(&error, &words)
@@ -283,56 +275,4 @@ fn reject(message: Error) -> ! {
     output::error(message);
     typed::print_hints();
     std::process::exit(Exit::Error as i32)
-}
-
-/// Returns the exit code of a command. If the command failed, prints the error to stderr and
-/// returns 2.
-fn finish(result: Result<ExitCode, Error>) -> ExitCode {
-    result.unwrap_or_else(|e| {
-        output::error(e);
-        Exit::Error.into()
-    })
-}
-
-/// Joins the errors of one input. Of many, keeps the first few and the last, which may be a hint.
-fn join_errors(mut errors: Vec<Error>) -> Error {
-    const FIRST: usize = 5;
-    if errors.len() > FIRST + 2 {
-        let last = errors.len() - 1;
-        let more = last - FIRST;
-        errors.splice(FIRST..last, [error!("... {more} more errors", "……另有 {more} 处错误")]);
-    }
-    Error::listed(errors)
-}
-
-/// Parses a duration such as `5s`, or a number of milliseconds.
-fn parse_milliseconds(text: &str) -> Result<u64, Error> {
-    text.parse().or_else(|_| crate::base::Dur::parse(text)?.whole_ms())
-}
-
-/// Reads pasted text from a file or, for `-`, standard input. The error includes the path.
-fn read_paste(path: &Path) -> Result<String, Error> {
-    let limit = MAX_TEXT_BYTES as u64;
-    let text = if path == Path::new("-") {
-        read_limited(io::stdin(), limit).and_then(decode_text)
-    } else {
-        load_text(path, limit)
-    };
-    let text = text.map_err(|error| error.at(path.display()))?.text;
-    check_limits(text.as_bytes()).map_err(|error| error.at(path.display()))?;
-    Ok(text)
-}
-
-/// Prints the scenario's notes about directives without effect to stderr.
-fn note_ignored_directives(scenario: &Scenario) {
-    for note in scenario.ignored_directives() {
-        output::note(note);
-    }
-}
-
-/// Prints which of the scenario's settings real servers do not get to stderr.
-fn note_overrides(scenario: &Scenario) {
-    if let Some(note) = scenario.overrides_note() {
-        output::note(note);
-    }
 }

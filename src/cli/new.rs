@@ -7,9 +7,12 @@ use std::process::ExitCode;
 
 use clap::builder::RangedU64ValueParser;
 
-use super::{finish, join_errors, output, read_paste};
+use super::destinations::Destinations;
+use super::exit::finish;
+use super::input::{join_errors, read_paste};
+use super::options::parse_version;
+use super::output;
 use crate::base::{Dur, Error, error, text, tr};
-use crate::cli::destinations::Destinations;
 use crate::explain::summary::abbreviated_names;
 use crate::files::{create_if_absent, replace_file, shell_quote};
 use crate::import::{compose, replies};
@@ -97,7 +100,7 @@ pub(super) struct NewArgs {
         "让客户端每次写入后用 WAIT 等待这么多个从节点确认"
     ))]
     wait: Option<usize>,
-    #[arg(long, value_name = "VERSION", value_parser = output::parse_version, help = tr!(
+    #[arg(long, value_name = "VERSION", value_parser = parse_version, help = tr!(
         "Redis or Valkey version to simulate, such as valkey-9.1 [default: that of the source, \
          or the newest Redis]",
         "要模拟的 Redis 或 Valkey 版本，例如 valkey-9.1 [默认：输入中的版本，或最新的 Redis]"

@@ -5,14 +5,14 @@ use std::cmp::Reverse;
 use serde::Serialize;
 
 use super::causes::FaultJson;
-use crate::base::{Dur, SimTime, tr};
+use super::json::{ms, names, since_formed};
+use crate::base::tr;
 use crate::explain::grounds::behind_causes;
 use crate::explain::outage::{self, spared_sentence, stalls_sentence, story, why_stuck};
 use crate::explain::summary::Summary;
 use crate::report::{Cell, Column, Report, Table, Tone, counted, grouped};
 use crate::service::{Account, Outage, Reason, Span};
 use crate::slot::SLOTS;
-use crate::trace::HostId;
 use crate::world::World;
 
 /// The number of outages, and of times with two masters, that get a row without `-v`.
@@ -249,21 +249,6 @@ fn outage_json<'a>(w: &'a World, outage: &Outage) -> OutageJson<'a> {
     OutageJson { from_ms, to_ms, slots, clients: names(w, outage.clients.keys()), causes }
 }
 
-pub(super) fn names<'a, 'b>(
-    w: &'a World,
-    hosts: impl IntoIterator<Item = &'b HostId>,
-) -> Vec<&'a str> {
-    hosts.into_iter().map(|&host| w.names.host_name(host)).collect()
-}
-
 fn ends(w: &World, span: Span) -> (f64, Option<f64>) {
     (since_formed(w, span.from), span.is_over.then(|| since_formed(w, span.to)))
-}
-
-pub(super) fn since_formed(w: &World, at: SimTime) -> f64 {
-    ms(at.since(w.formed_at.unwrap_or_default()))
-}
-
-pub(super) fn ms(time: Dur) -> f64 {
-    time.0 as f64 / 1000.0
 }

@@ -8,11 +8,12 @@ use std::sync::OnceLock;
 
 use serde::Serialize;
 
-use crate::base::{Error, error};
+use crate::base::{Error, error, tr};
 use crate::files::{acts, printable};
 use crate::platform::terminal::enable_escapes;
-use crate::redis::rules::Version;
-use crate::report::{DEFAULT_WIDTH, Detail, Report, Screen, Severity, Styles, ascii, notice};
+use crate::report::{
+    Cell, DEFAULT_WIDTH, Detail, Report, Screen, Severity, Styles, Tone, ascii, notice,
+};
 use crate::tui::theme::Palette;
 
 /// Reports are not fitted to fewer columns than this.
@@ -41,6 +42,15 @@ pub(super) fn report() -> Report {
     Report::new(preferences().detail)
 }
 
+/// Returns the word that marks the result of a check in a table.
+pub(super) fn result_cell(ok: bool) -> Cell {
+    if ok {
+        Cell::new(Tone::Good, tr!("ok", "通过"))
+    } else {
+        Cell::new(Tone::Bad, tr!("FAILED", "失败"))
+    }
+}
+
 /// Prints a report to standard output.
 ///
 /// # Errors
@@ -54,7 +64,7 @@ pub(super) fn show(report: &Report) -> Result<(), Error> {
     EscapedStdout::new(|text| Cow::Borrowed(text)).print(|out| out.write_all(text.as_bytes()))
 }
 
-/// Prints an error to standard error. Commands return theirs to [`finish`](super::finish).
+/// Prints an error to standard error. Commands return theirs to [`finish`](super::exit::finish).
 pub(super) fn error(message: impl Into<Error>) {
     print_notice(Severity::Error, &message.into());
 }
@@ -91,23 +101,13 @@ fn screen(stream: &impl IsTerminal) -> Screen {
     if !shows_styles || var("NO_COLOR").is_some() {
         return Screen { width, styles: Styles::None };
     }
-    let named = || super::play::parse_palette(&var("SLOTSCOPE_PALETTE")?).ok();
+    let named = || Palette::of(&var("SLOTSCOPE_PALETTE")?);
     let styles = match preferences().palette.or_else(named).unwrap_or_default() {
         Palette::OkabeIto => Styles::Colours,
         Palette::Brightness => Styles::Brightness,
         Palette::Plain => Styles::None,
     };
     Screen { width, styles }
-}
-
-/// Parses a version argument. If the release is too new to be modelled, warns and falls back to an
-/// older release's rules.
-pub(super) fn parse_version(name: &str) -> Result<Version, Error> {
-    let version = Version::read(name)?;
-    if let Some(substitute) = version.substitute_note() {
-        note(substitute);
-    }
-    Ok(version)
 }
 
 /// Prints text for programs, such as CSV or a scenario, to standard output.

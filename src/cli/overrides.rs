@@ -2,7 +2,7 @@
 
 use std::{path::Path, sync::Arc};
 
-use super::output;
+use super::options::parse_version;
 use crate::base::{Error, tr};
 use crate::check::recovery::RunLength;
 use crate::files::shell_quote;
@@ -19,7 +19,7 @@ pub(super) struct Overrides {
         "修改场景中的一项设置，例如 cluster-node-timeout=5s。可重复使用"
     ))]
     pub set: Vec<Setting>,
-    #[arg(long, value_name = "VERSION", value_parser = output::parse_version, help = tr!(
+    #[arg(long, value_name = "VERSION", value_parser = parse_version, help = tr!(
         "Redis or Valkey version to simulate, such as valkey-9.1 [default: the scenario's]",
         "要模拟的 Redis 或 Valkey 版本，例如 valkey-9.1 [默认：场景中的版本]"
     ))]

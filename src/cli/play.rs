@@ -3,23 +3,28 @@
 use std::hash::{BuildHasher as _, RandomState};
 use std::io::IsTerminal;
 use std::path::{Path, PathBuf};
-use std::{process::ExitCode, sync::Arc};
+use std::process::ExitCode;
 
 use clap::Args;
 
 use super::destinations::Destinations;
-use super::export::write_output;
-use super::{finish, lessons, output, overrides::Overrides};
-use crate::base::{Error, SimTime, error, text, tr};
+use super::exit::finish;
+use super::options::{parse_palette, resolve_lang};
+use super::output;
+use super::overrides::Overrides;
+use super::receipt::write_output;
+use super::screenshot::{new_model, parse_moment, parse_size, press_keys};
+use crate::base::{Error, error, text, tr};
 use crate::report::{Cell, Column, Report, Table, Tone};
 use crate::scenario::{self, Directives, Scenario, lesson::Lang};
 use crate::serve::send_command;
+use crate::tui::cast::settle;
+use crate::tui::lesson::progress;
+use crate::tui::library::Library;
+use crate::tui::live::Live;
 use crate::tui::session::{AnyScreen, Session};
 use crate::tui::theme::{Depth, Palette, Theme};
-use crate::tui::{
-    self, Model, cast::settle, layout, lesson::progress, library::Library, live::Live, picture,
-    text,
-};
+use crate::tui::{self, layout, picture};
 
 #[derive(Args, Debug)]
 #[command(about = tr!(
@@ -98,7 +103,7 @@ pub fn run(args: &PlayArgs) -> ExitCode {
 /// Opens the home screen, which lists the lessons and scenarios. Without a terminal, prints
 /// getting-started hints instead.
 pub fn open(lang: Option<Lang>, palette: Option<Palette>) -> ExitCode {
-    let lang = lessons::resolve_lang(lang);
+    let lang = resolve_lang(lang);
     let opened = theme(palette).and_then(|theme| {
         if !is_terminal() {
             return output::show(&introduction());
@@ -178,7 +183,7 @@ fn play(args: &PlayArgs, file: &Path) -> Result<(), Error> {
             "`slotscope run` 可以输出运行经过，`export --svg` 可以把它画成图片"
         )));
     }
-    let library = library(lessons::resolve_lang(args.lang), theme(args.palette)?);
+    let library = library(resolve_lang(args.lang), theme(args.palette)?);
     let seed = args.seed.unwrap_or_else(|| library.seed_for(&loaded));
     run_session(library.screen_of(loaded, seed), library)
 }
@@ -194,7 +199,7 @@ fn watch(args: &PlayArgs, port: u16) -> Result<(), Error> {
             ),
         ));
     }
-    let lang = lessons::resolve_lang(args.lang);
+    let lang = resolve_lang(args.lang);
     let theme = theme(args.palette)?;
     let dir = tempfile::tempdir()
         .map_err(|e| error!("cannot create a temporary folder: {e}", "无法创建临时目录：{e}"))?;
@@ -228,58 +233,8 @@ fn make_picture(args: &PlayArgs, scenario: &Scenario, seed: u64) -> Result<Strin
     Ok(model.lang.scope(|| picture::picture(&model)))
 }
 
-/// Presses keys as shortcuts. The prompt appears only afterwards, so that it takes none of them.
-pub(super) fn press_keys(model: &mut Model, keys: &str) {
-    model.show_prompt(false);
-    for c in keys.chars() {
-        tui::press(model, c);
-        settle(model);
-    }
-    model.show_prompt(true);
-}
-
-/// Parses a time such as `12` or `250ms`, counted from the formation of the deployment.
-pub(super) fn parse_moment(model: &Model, at: &str) -> Result<SimTime, Error> {
-    let us = text::parse_time(at)?;
-    let zero = model.timeline().formed_at().unwrap_or_default();
-    Ok(SimTime(zero.0.saturating_add_signed(us)))
-}
-
-pub(super) fn parse_size(text: &str) -> Result<(u16, u16), Error> {
-    let size = text
-        .split_once('x')
-        .and_then(|(width, height)| Some((width.parse().ok()?, height.parse().ok()?)));
-    let fits = |&(width, height): &(u16, u16)| {
-        (layout::SMALLEST.0..=400).contains(&width) && (layout::SMALLEST.1..=200).contains(&height)
-    };
-    size.filter(fits).ok_or_else(|| {
-        let (width, height) = layout::SMALLEST;
-        error!(
-            "--size `{text}`: must be columns and rows such as 120x36, \
-             from {width}x{height} to 400x200",
-            "--size `{text}`：必须是列数和行数，例如 120x36，范围从 {width}x{height} 到 400x200"
-        )
-    })
-}
-
-pub(super) fn new_model(scenario: &Scenario, seed: u64, theme: Theme, size: (u16, u16)) -> Model {
-    Model::new(Arc::clone(&scenario.plan), seed, Some(scenario.script.end), theme, size)
-        .with_stage()
-}
-
 fn is_terminal() -> bool {
     std::io::stdin().is_terminal() && std::io::stdout().is_terminal()
-}
-
-/// Parses the value of `--palette`.
-pub(super) fn parse_palette(text: &str) -> Result<Palette, Error> {
-    Palette::of(text).ok_or_else(|| {
-        let names = Palette::ALL.map(Palette::name).join(", ");
-        error!(
-            "unknown palette `{text}`; the palettes are {names}",
-            "没有 `{text}` 这种配色；可用的配色是 {names}"
-        )
-    })
 }
 
 /// Returns the theme for this terminal. Without `--palette`, the palette comes from

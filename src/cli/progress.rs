@@ -8,7 +8,8 @@ use std::time::{Duration, Instant};
 
 use indicatif::{ProgressBar, ProgressStyle};
 
-use super::{output, stop_on_ctrl_c};
+use super::interrupt::stop_on_ctrl_c;
+use super::output;
 use crate::base::halt::unless_interrupted;
 use crate::base::{Dur, Lang, SimTime, tr};
 use crate::check::recovery::RunLength;

@@ -4,7 +4,8 @@ use std::io::Write as _;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
-use super::{finish, output};
+use super::exit::finish;
+use super::output;
 use crate::base::{Error, Lang, error, text, tr};
 use crate::files::{create_if_absent, path_error, shell_quote};
 use crate::params::{did_you_mean, nearest};

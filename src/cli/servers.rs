@@ -3,10 +3,12 @@
 use std::path::{Path, PathBuf};
 use std::{fs, sync::Arc};
 
+use super::notes::{note_ignored_directives, note_overrides};
 use crate::base::{Error, error, text, tr};
-use crate::files::{path_error, replace_file, shell_quote};
+use crate::files::{path_error, printable, replace_file, shell_quote};
 use crate::preload;
 use crate::real_server::Executable;
+use crate::report::Report;
 use crate::scenario::{Directives, Scenario};
 use crate::servers::{defect_folder::Witnesses, processes::Program};
 use crate::world::World;
@@ -35,9 +37,9 @@ impl ServerOptions {
     /// Prints which of the scenario's settings have no effect on the model or on the programs.
     pub fn note_unused_settings(&self, scenario: &Scenario) {
         if self.paths.is_empty() {
-            super::note_ignored_directives(scenario);
+            note_ignored_directives(scenario);
         } else {
-            super::note_overrides(scenario);
+            note_overrides(scenario);
         }
     }
 
@@ -121,7 +123,25 @@ pub(super) fn write_logs(dir: &Path, w: &World) -> Result<(), Error> {
     fs::create_dir_all(dir).map_err(|e| path_error(dir, &e))?;
     for host in w.node_hosts() {
         let log = w.real_log(host).unwrap_or_default();
-        replace_file(&dir.join(super::run::log_name(w.names.host_name(host))), &log)?;
+        replace_file(&dir.join(log_name(w.names.host_name(host))), &log)?;
     }
     Ok(())
+}
+
+pub(super) fn log_name(node: &str) -> String {
+    format!("{node}.log")
+}
+
+/// Adds what the log says about the first real server that has ended against the plan.
+pub(super) fn add_mishaps(report: &mut Report, w: &World) {
+    let Some(mishap) = w.mishaps.first().filter(|mishap| !mishap.log.is_empty()) else { return };
+    let node = w.names.host_name(mishap.host);
+    report.heading(tr!(
+        "From the log of {node} (all of it: --log DIR):",
+        "{node} 的日志摘录（完整日志：--log DIR）："
+    ));
+    for line in &mishap.log {
+        report.item(printable(line));
+    }
+    report.blank();
 }

@@ -14,15 +14,18 @@ mod sentinel;
 use std::path::{Path, PathBuf};
 use std::{process::ExitCode, sync::Arc, sync::atomic::Ordering};
 
-use super::servers::{self, ServerOptions};
-use super::{Format, ending::Ending, finish, output, overrides::Overrides, stop_on_ctrl_c};
+use super::destinations::Destinations;
+use super::ending::Ending;
+use super::exit::{Exit, finish};
+use super::interrupt::stop_on_ctrl_c;
+use super::options::Format;
+use super::overrides::Overrides;
+use super::progress::{Threads, run_to_end};
+use super::servers::{self, ServerOptions, add_mishaps, log_name};
+use super::{notes, output};
 use crate::base::halt::unless_interrupted;
 use crate::base::{Error, Lang, error, text, tr};
 use crate::check::Outcome;
-use crate::cli::destinations::Destinations;
-use crate::cli::exit::Exit;
-use crate::cli::progress::{Threads, run_to_end};
-use crate::explain::outage::story;
 use crate::explain::recap::Recap;
 use crate::explain::summary::{Summary, abbreviated_names};
 use crate::hindsight::{self, Original};
@@ -118,7 +121,7 @@ fn try_run(args: &ExplainArgs) -> Result<ExitCode, Error> {
     let Loaded { mut scenario, source, .. } =
         args.overrides.load(&args.file, args.servers.directives())?;
     scenario.seed = args.seed.unwrap_or(scenario.seed);
-    let log_names = scenario.plan.nodes.iter().map(|node| super::run::log_name(&node.name));
+    let log_names = scenario.plan.nodes.iter().map(|node| log_name(&node.name));
     Destinations::default()
         .file("--save", args.save.as_deref())
         .folder_with("--log", args.log.as_deref(), log_names)
@@ -239,7 +242,7 @@ fn report(
         let mut report = output::report();
         if let Some(mishap) = w.mishaps.first() {
             report.answer(Tone::Bad, tr!("{}.", "{}。", mishap.describe(w)));
-            super::run::add_mishaps(&mut report, w);
+            add_mishaps(&mut report, w);
         }
         answer::add(&mut report, w, &summary, ending, has_phases);
         if let Some(reruns) = reruns {
@@ -291,7 +294,7 @@ fn add_footer(
     report.blank();
     add_notes(report, scenario);
     if report.is_verbose() {
-        report.aside(super::run::title(scenario, scenario.seed));
+        report.aside(notes::title(scenario, scenario.seed));
     } else if args.save.is_none() && rehearsed.is_some_and(|r| !r.advice.plans().is_empty()) {
         report.aside(tr!(
             "Details: -v. To watch the rehearsal: --save FILE",
@@ -310,7 +313,7 @@ fn add_footer(
 }
 
 fn add_notes(report: &mut Report, scenario: &Scenario) {
-    super::run::add_notes(report, scenario);
+    notes::add_notes(report, scenario);
     if scenario.plan.has_random_pairs() {
         let pairs = replica_assignments(&scenario.plan, scenario.seed);
         report.aside(tr!("With this seed, {}.", "用这个种子时，{}。", abbreviated_names(&pairs)));
@@ -358,7 +361,7 @@ fn write_bug_report(
     scenario: &Scenario,
     dir: &Path,
 ) -> Result<ExitCode, Error> {
-    let witnesses = super::servers::witnesses(scenario, &args.verify, args.trials)?;
+    let witnesses = servers::witnesses(scenario, &args.verify, args.trials)?;
     let outcome = hunt::run(scenario);
     let broken: Vec<_> =
         outcome.findings.iter().filter(|f| f.is_broken()).map(|f| f.invariant).collect();
@@ -379,43 +382,4 @@ fn write_bug_report(
     report.answer(Tone::Plain, tr!("Wrote {}.", "已写入 {}。", dir.join("report.md").display()));
     output::show(&report)?;
     Ok(Exit::Interrupted.when(stop.load(Ordering::Relaxed)))
-}
-
-/// Explains why no replica took over in any run: the deployment did not form, no master was lost,
-/// or a failover was impossible.
-pub(super) fn explain_missing_failover(scenario: &Scenario, seed: u64) -> Error {
-    let world = scenario.run(seed, scenario.explained_at()).world;
-    let summary = Summary::of(&world);
-    if let Some(conditions) = &summary.unformed {
-        return error!(
-            "the deployment does not form. It is waiting for:\n{}",
-            "部署无法组建完成。它还在等待：\n{}",
-            conditions.join("\n")
-        );
-    }
-    match summary.lost.first() {
-        Some(lost) => {
-            let mut lines = vec![tr!(
-                "no replica took over in any run: {} was lost.",
-                "每次运行都没有从节点接替：{} 发生了故障。",
-                lost.masters[0]
-            )];
-            lines.extend_from_slice(&lost.causes);
-            Error::new(lines.join("\n")).with_help(text!(
-                "`slotscope explain` simulates whether the deployment recovers later",
-                "`slotscope explain` 会模拟部署之后能否恢复"
-            ))
-        }
-        None => match summary.account.open_outage() {
-            Some(outage) => error!(
-                "no run recovers, so there is nothing to compare: {}",
-                "每次运行都没有恢复，所以无法比较不可用时间：{}",
-                story(&world, outage, &[])
-            ),
-            None => error!(
-                "no replica took over in any run: the scenario must lose a master",
-                "每次运行都没有从节点接替：场景中必须有主节点发生故障"
-            ),
-        },
-    }
 }

@@ -2,7 +2,7 @@
 //! survive when the run ends.
 
 use crate::base::{Dur, tr};
-use crate::cli::Job;
+use crate::cli::progress::Job;
 use crate::explain::summary::abbreviated_names;
 use crate::files::shell_quote;
 use crate::hindsight::words::{gain_text, no_help_text, price_text};

@@ -1,17 +1,21 @@
 //! `slotscope export`: saves a run as a web page, a website, a picture or a recording, or writes
 //! files to deploy it on real servers.
 
-use std::io::Write as _;
 use std::path::{Path, PathBuf};
 use std::{fs, process::ExitCode};
 
 use clap::{ArgGroup, Args};
 
-use super::{finish, output, overrides::Overrides};
+use super::exit::finish;
+use super::notes::note_ignored_directives;
+use super::options::parse_lang;
+use super::output;
+use super::overrides::Overrides;
+use super::receipt::{Receipt, write_output};
 use crate::base::{Error, error, text, tr};
 use crate::files::{path_error, replace_file, shell_quote};
 use crate::platform::files::set_mode;
-use crate::report::{Report, Tone, counted, grouped};
+use crate::report::{Report, Tone, counted};
 use crate::scenario::{self, Directives, Loaded, Scenario, Source, lesson::Lang};
 use crate::servers::files::{SCRIPT, are_secret, homes, script, starts_once};
 use crate::servers::loopback::{left_out, own_ports, placed};
@@ -58,7 +62,7 @@ pub struct ExportArgs {
         "生成配置文件和脚本，用来运行真实的服务器"
     ))]
     deploy: Option<PathBuf>,
-    #[arg(long, value_parser = super::lessons::parse_lang, help = tr!(
+    #[arg(long, value_parser = parse_lang, help = tr!(
         "Language of the page or picture: en or zh [default: en]",
         "网页或图片的语言：en 或 zh [默认：en]"
     ))]
@@ -77,7 +81,7 @@ fn export(args: &ExportArgs) -> Result<(), Error> {
     let source = args.overrides.apply(scenario::source(&args.file)?, Directives::Known)?;
     let loaded = Loaded::read(source, Directives::Known)?;
     let Loaded { scenario, source, .. } = &loaded;
-    super::note_ignored_directives(scenario);
+    note_ignored_directives(scenario);
     let seed = args.seed.unwrap_or(scenario.seed);
     let lang = args.lang.unwrap_or_default();
     check_outputs(args, &loaded)?;
@@ -139,41 +143,6 @@ fn missing_engine_error() -> Error {
         "这个程序在构建时没有包含网页引擎"
     )
     .with_help(text!("run src/web/engine.sh and reinstall", "运行 src/web/engine.sh，然后重新安装"))
-}
-
-/// The report that says which files were written.
-pub(super) struct Receipt {
-    report: Report,
-    is_stdout_used: bool,
-}
-
-impl Receipt {
-    pub fn new() -> Receipt {
-        Receipt { report: output::report(), is_stdout_used: false }
-    }
-
-    /// Records a file that has been written. `purpose` is a sentence about it.
-    pub fn add_file(&mut self, path: &Path, purpose: &str) {
-        if path == Path::new("-") {
-            self.is_stdout_used = true;
-            return;
-        }
-        // A device or a pipe may be standard output under another name.
-        let Some(file) = fs::metadata(path).ok().filter(fs::Metadata::is_file) else {
-            self.is_stdout_used = true;
-            return;
-        };
-        let size = grouped(file.len().div_ceil(1000));
-        let path = path.display();
-        let text =
-            tr!("Wrote {path} ({size} kB). {purpose}", "已写入 {path}（{size} kB）。{purpose}");
-        self.report.answer(Tone::Plain, text);
-    }
-
-    /// Prints the report, unless it would end up inside a file that went to standard output.
-    pub fn show(&self) -> Result<(), Error> {
-        if self.is_stdout_used { Ok(()) } else { output::show(&self.report) }
-    }
 }
 
 fn earlier_end_hint() -> String {
@@ -264,12 +233,4 @@ fn write_deployment(
     report.text(tr!("Start the servers with:", "启动服务器："));
     report.command(format!("{} start", shell_quote(&script_path.to_string_lossy())));
     Ok(())
-}
-
-/// Writes text to a file, or to standard output if the path is `-`.
-pub(super) fn write_output(out: &Path, text: &str) -> Result<(), Error> {
-    if out == Path::new("-") {
-        return output::print(|out| out.write_all(text.as_bytes()));
-    }
-    replace_file(out, text.as_bytes())
 }

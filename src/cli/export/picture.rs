@@ -6,19 +6,25 @@ use std::process::ExitCode;
 
 use clap::{ArgGroup, Args};
 
-use super::{Receipt, length, write_output};
+use super::length;
 use crate::base::{Dur, Error, Localized, SimTime, error, localized, text, tr};
 use crate::cli::destinations::Destinations;
-use crate::cli::play::{new_model, parse_moment, parse_palette, parse_size, press_keys};
-use crate::cli::{finish, lessons, output, overrides::Overrides};
+use crate::cli::exit::finish;
+use crate::cli::options::{parse_lang, parse_palette};
+use crate::cli::output;
+use crate::cli::overrides::Overrides;
+use crate::cli::receipt::{Receipt, write_output};
+use crate::cli::screenshot::{new_model, parse_moment, parse_size, press_keys};
 use crate::files;
 use crate::report::grouped;
 use crate::scenario::{Directives, Loaded, Scenario, Source, lesson::Lang};
 use crate::tui::cast::{self, Recording, settle};
+use crate::tui::home::Offers;
+use crate::tui::library::Library;
 use crate::tui::picture::Animation;
+use crate::tui::session::Catalog;
 use crate::tui::theme::{Depth, Palette, Theme};
 use crate::tui::{Model, panel::Panel, picture, text};
-use crate::tui::{home::Offers, library::Library, session::Catalog};
 
 const HEADING: Localized = localized("Pictures and recordings", "图片和录像");
 
@@ -39,7 +45,7 @@ pub struct ShotArgs {
         "随机种子 [默认：场景中的种子]"
     ))]
     seed: Option<u64>,
-    #[arg(long, value_parser = lessons::parse_lang, help = tr!(
+    #[arg(long, value_parser = parse_lang, help = tr!(
         "Language of the screen: en or zh [default: en]",
         "画面的语言：en 或 zh [默认：en]"
     ))]

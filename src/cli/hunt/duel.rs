@@ -8,7 +8,8 @@ use super::{HuntArgs, summary::steps_table};
 use crate::base::halt::unless_interrupted;
 use crate::base::{Error, Lang, error, text, tr};
 use crate::cli::exit::Exit;
-use crate::cli::{Job, format_progress, output};
+use crate::cli::output;
+use crate::cli::progress::{Job, format_progress};
 use crate::files::shell_quote;
 use crate::hunt::duel::{
     Both, Case, Description, Difference, Duel, Origin, ROUNDS, Referee, SeedPlan, Side, Which,

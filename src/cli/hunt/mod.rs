@@ -11,14 +11,18 @@ use std::{process::ExitCode, str::FromStr};
 
 use indicatif::ProgressBar;
 
+use super::destinations::Destinations;
+use super::exit::{Exit, finish};
+use super::interrupt::stop_on_ctrl_c;
+use super::options::parse_version;
+use super::output;
+use super::overrides::Overrides;
+use super::progress::{format_progress, progress_bar};
 use super::servers::{ServerOptions, describe_server_as, witnesses};
-use super::{finish, format_progress, output, overrides::Overrides, progress_bar, stop_on_ctrl_c};
 use crate::base::halt::unless_interrupted;
 use crate::base::{Dur, Error, Lang, error, text, tr};
 use crate::check::Invariant;
 use crate::check::invariant::violable;
-use crate::cli::destinations::Destinations;
-use crate::cli::exit::Exit;
 use crate::files::{load_text, lookalike, replace_file};
 use crate::hunt::search::{Driver, Search, SearchOptions, prepare_for_saving};
 use crate::hunt::shrink::shrink;
@@ -127,7 +131,7 @@ pub struct HuntArgs {
         long,
         value_name = "A,B",
         value_delimiter = ',',
-        value_parser = output::parse_version,
+        value_parser = parse_version,
         conflicts_with_all = ["version", "paths"],
         help = tr!(
             "Give two versions the same faults, and report where one is clearly worse",

@@ -7,7 +7,8 @@ use std::time::Instant;
 use super::{HuntArgs, duel};
 use crate::base::{Error, Lang, error, tr};
 use crate::cli::exit::Exit;
-use crate::cli::{Job, output};
+use crate::cli::output;
+use crate::cli::progress::{Job, format_progress};
 use crate::hunt::duel::{
     Both, Case, Difference, Duel, Effort, Judge, Referee, Ruling, Side, Which,
 };
@@ -70,7 +71,7 @@ pub(super) fn run(
     describe(&trials, program.map(|program| program.title()), &mut report);
     output::show(&report)?;
     if job.is_stopped() {
-        let done = crate::cli::format_progress(trials.len() as u64, rules.len() as u64);
+        let done = format_progress(trials.len() as u64, rules.len() as u64);
         output::warn(tr!("stopped after {done} rules", "已中止，试了 {done} 条规则"));
         return Ok(Exit::Interrupted.into());
     }

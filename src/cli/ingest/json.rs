@@ -5,7 +5,7 @@ use serde::Serialize;
 
 use super::report::format_timestamp;
 use super::verdict::{log_names, problem_text};
-use crate::base::Dur;
+use crate::cli::json::ms;
 use crate::ingest::incident::{FailoverOption, Incident};
 use crate::ingest::verdict::{LogProblem, Quote};
 use crate::ingest::{Analysis, outage::Sign, warnings::LogWarning};
@@ -122,10 +122,6 @@ fn sign_name(sign: Sign) -> &'static str {
 
 fn phase_json(time: PhaseTime) -> PhaseTimeJson {
     PhaseTimeJson { ms: ms(time.length()), name: time.phase.name().en }
-}
-
-fn ms(length: Dur) -> f64 {
-    length.0 as f64 / 1000.0
 }
 
 fn verdict_json(analysis: &Analysis) -> LogVerdictJson<'_> {

@@ -4,12 +4,14 @@
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
-use super::{Format, finish, join_errors, output, parse_milliseconds};
+use super::destinations::Destinations;
+use super::exit::finish;
+use super::input::join_errors;
+use super::options::{Format, parse_milliseconds};
+use super::output;
 use crate::base::{Error, Lang, error, tr};
-use crate::cli::destinations::Destinations;
 use crate::files::{Output, path_error, replace_with};
 use crate::ingest::{self, ALWAYS, Blow, Fault, Known, LogFile};
-
 use crate::trace::read::clock;
 
 mod json;

@@ -1,7 +1,8 @@
 //! The report of `slotscope ingest`.
 
-use super::{IngestArgs, output, verdict};
+use super::{IngestArgs, verdict};
 use crate::base::{Dur, Error, Lang, tr};
+use crate::cli::output;
 use crate::files::shell_quote;
 use crate::ingest::incident::{FailoverOption, Incident, unresolved};
 use crate::ingest::outage::{Sign, time_of_day};

@@ -6,12 +6,16 @@ use std::{path::PathBuf, process::ExitCode, sync::Arc};
 
 use serde::Serialize;
 
-use super::{QuantilesJson, Threads, write_chart};
+use super::no_failover::explain_missing_failover;
+use super::{QuantilesJson, write_chart};
 use crate::base::{Dur, Error, Lang, error, tr};
 use crate::cli::destinations::Destinations;
-use crate::cli::exit::Exit;
-use crate::cli::{Format, Job, finish, format_progress, output, parse_milliseconds};
-use crate::cli::{explain::explain_missing_failover, overrides::Overrides, servers::ServerOptions};
+use crate::cli::exit::{Exit, finish};
+use crate::cli::options::{Format, parse_milliseconds};
+use crate::cli::output;
+use crate::cli::overrides::Overrides;
+use crate::cli::progress::{Job, Threads, format_progress};
+use crate::cli::servers::ServerOptions;
 use crate::lab::bounds::Sample;
 use crate::lab::budget::{Detector, Goal, MeasuredCost, Pauses, TIMEOUTS, Trials};
 use crate::lab::budget::{add_missing_fault, best_candidate, measure_timeouts, next_timeout};

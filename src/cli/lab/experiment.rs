@@ -9,8 +9,10 @@ use super::outputs::{Finished, Outputs, remove_leftovers};
 use crate::base::halt::unless_interrupted;
 use crate::base::{Dur, Error, Lang, error, text, tr};
 use crate::cli::exit::Exit;
+use crate::cli::output;
+use crate::cli::overrides::Overrides;
+use crate::cli::progress::Job;
 use crate::cli::servers::{ServerOptions, write_logs};
-use crate::cli::{Job, output, overrides::Overrides};
 use crate::lab::experiment::{
     Experiment, FORMAT, Grid, Identity, SCENARIO, SERVER, Shard, Sweep, VERSION_OPTION,
 };

@@ -6,9 +6,11 @@ use std::process::ExitCode;
 
 use serde::Serialize;
 
-use super::{finish, servers::describe_server_as, verify::recording::Replay};
+use super::exit::finish;
+use super::progress::Threads;
+use super::recording::Replay;
+use super::servers::describe_server_as;
 use crate::base::{Error, error, tr};
-use crate::cli::progress::Threads;
 use crate::files;
 use crate::lab::bounds::{Sample, Value};
 use crate::lab::report::chart::Chart;
@@ -17,6 +19,7 @@ use crate::scenario::{self, Loaded, Scenario};
 
 pub mod budget;
 mod experiment;
+mod no_failover;
 pub mod no_return;
 mod outputs;
 pub mod versions;
@@ -71,15 +74,6 @@ enum LabCommand {
     Versions(versions::VersionsArgs),
     NoReturn(no_return::NoReturnArgs),
     Merge(experiment::MergeArgs),
-}
-
-// The output format for the results of trials.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, clap::ValueEnum)]
-pub(super) enum LabFormat {
-    Text,
-    Json,
-    Jsonl,
-    Csv,
 }
 
 pub fn run(args: &LabArgs) -> ExitCode {

@@ -9,8 +9,12 @@ use crate::base::halt::unless_interrupted;
 use crate::base::{Dur, Error, Lang, tr};
 use crate::check::Violation;
 use crate::cli::destinations::Destinations;
-use crate::cli::exit::Exit;
-use crate::cli::{Format, Job, finish, format_progress, output, overrides::Overrides};
+use crate::cli::exit::{Exit, finish};
+use crate::cli::notes::note_ignored_directives;
+use crate::cli::options::Format;
+use crate::cli::output;
+use crate::cli::overrides::Overrides;
+use crate::cli::progress::{Job, format_progress};
 use crate::lab::no_return::{Answer, CERTAIN, CLOSE, Ending, Leap, Moment, Question};
 use crate::lab::no_return::{Examined, UnfinishedAt, examine_runs_of_length, turning_events};
 use crate::lab::report::{Scale, odds, verdict::recovery_warning};
@@ -100,7 +104,7 @@ pub fn run(args: &NoReturnArgs) -> ExitCode {
 fn try_run(args: &NoReturnArgs) -> Result<ExitCode, Error> {
     let Loaded { scenario, source, .. } = args.overrides.load(&args.file, Directives::Known)?;
     let length = args.overrides.run_length(&source);
-    crate::cli::note_ignored_directives(&scenario);
+    note_ignored_directives(&scenario);
     Destinations::default().file("--svg", args.svg.as_deref()).check()?;
     let question = Question {
         scenario: &scenario,

@@ -3,10 +3,11 @@
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
-use super::{LabFormat, wrote_message};
+use super::wrote_message;
 use crate::base::{Error, Lang, error, text, tr};
 use crate::cli::destinations::Destinations;
 use crate::cli::exit::Exit;
+use crate::cli::options::LabFormat;
 use crate::cli::output;
 use crate::files;
 use crate::lab::experiment::Grid;

@@ -6,12 +6,17 @@ use std::{path::PathBuf, process::ExitCode};
 
 use serde::Serialize;
 
-use super::{QuantilesJson, Threads, write_chart};
+use super::no_failover::explain_missing_failover;
+use super::{QuantilesJson, write_chart};
 use crate::base::{Error, Lang, error, listed, text, tr};
 use crate::check::recovery::RunLength;
 use crate::cli::destinations::Destinations;
-use crate::cli::exit::Exit;
-use crate::cli::{Job, explain::explain_missing_failover, finish, output, overrides::Overrides};
+use crate::cli::exit::{Exit, finish};
+use crate::cli::notes::note_ignored_directives;
+use crate::cli::options::parse_version;
+use crate::cli::output;
+use crate::cli::overrides::Overrides;
+use crate::cli::progress::{Job, Threads};
 use crate::explain::summary::abbreviated_names;
 use crate::lab::bounds;
 use crate::lab::budget::Trials;
@@ -48,7 +53,7 @@ pub struct VersionsArgs {
         long,
         value_name = "VERSION,...",
         value_delimiter = ',',
-        value_parser = output::parse_version,
+        value_parser = parse_version,
         help = tr!(
             "Versions to compare, oldest first, such as redis-7.2,valkey-9.1 [default: all]",
             "要比较的版本，旧的在前，例如 redis-7.2,valkey-9.1 [默认：全部]"
@@ -115,7 +120,7 @@ fn try_run(args: &VersionsArgs) -> Result<ExitCode, Error> {
     }
     let Loaded { scenario, source, .. } = args.overrides.load(&args.file, Directives::Known)?;
     let length = args.overrides.run_length(&source);
-    crate::cli::note_ignored_directives(&scenario);
+    note_ignored_directives(&scenario);
     if scenario.plan.nodes.iter().any(|node| !node.rules.overrides().is_empty()) {
         output::note(tr!(
             "each version runs with its own rules, so the scenario's `rules` have no effect",

@@ -7,7 +7,7 @@ use super::LoadedLesson;
 use crate::base::{Dur, Error, Lang, error, text, tr};
 use crate::cli::exit::Exit;
 use crate::cli::output;
-use crate::cli::run::result_cell;
+use crate::cli::output::result_cell;
 use crate::files::load_text;
 use crate::player::console::{self, Request};
 use crate::player::path::{ExamReport, goal_line};

@@ -3,20 +3,12 @@
 use crate::base::{Lang, localized, tr};
 use crate::check::{CheckedRun, InvariantResult, InvariantStatus, Outcome, SkipReason, Verdict};
 use crate::cli::output;
-use crate::report::{Cell, Column, Report, Table, Tone, counted};
+use crate::cli::output::result_cell;
+use crate::report::{Column, Report, Table, Tone, counted};
 use crate::world::World;
 
 /// The number of failures that are described without `-v`.
 const MAX_FAILURES: usize = 3;
-
-/// Returns the word that marks the result of a check in a table.
-pub(in crate::cli) fn result_cell(ok: bool) -> Cell {
-    if ok {
-        Cell::new(Tone::Good, tr!("ok", "通过"))
-    } else {
-        Cell::new(Tone::Bad, tr!("FAILED", "失败"))
-    }
-}
 
 /// Turns the scenario's expectations that were not met into a note.
 pub(super) fn excuse_expectations(outcome: &mut Outcome) {
@@ -74,20 +66,6 @@ pub(super) fn failure(outcome: &Outcome) -> Option<String> {
 /// The other verdicts, such as that on a rolling restart, have no line in the scenario.
 fn is_expectation(verdict: &Verdict) -> bool {
     verdict.line > 0
-}
-
-/// Adds what the log says about the first real server that has ended against the plan.
-pub(in crate::cli) fn add_mishaps(report: &mut Report, w: &World) {
-    let Some(mishap) = w.mishaps.first().filter(|mishap| !mishap.log.is_empty()) else { return };
-    let node = w.names.host_name(mishap.host);
-    report.heading(tr!(
-        "From the log of {node} (all of it: --log DIR):",
-        "{node} 的日志摘录（完整日志：--log DIR）："
-    ));
-    for line in &mishap.log {
-        report.item(crate::files::printable(line));
-    }
-    report.blank();
 }
 
 /// Adds the failed checks, or a line that says that all have passed.

@@ -2,7 +2,8 @@
 
 use serde::Serialize;
 
-use crate::base::{Dur, Error, Histogram, SimTime, error, text};
+use crate::base::{Error, Histogram, error, text};
+use crate::cli::json::{ms, since_formed};
 use crate::explain::experience::Experience;
 use crate::lab::report::chart::Chart;
 use crate::lab::report::course::{self, Course};
@@ -121,14 +122,6 @@ pub(super) struct ChoiceJson<'a> {
     selector: String,
     /// The nodes and clients.
     hosts: Vec<&'a str>,
-}
-
-fn since_formed(w: &World, at: SimTime) -> f64 {
-    ms(at.since(w.formed_at.unwrap_or_default()))
-}
-
-fn ms(time: Dur) -> f64 {
-    time.0 as f64 / 1000.0
 }
 
 fn quantiles(times: &Histogram) -> Option<QuantilesJson> {

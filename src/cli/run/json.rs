@@ -6,9 +6,9 @@ use serde::Serialize;
 
 use super::experience::{self, ChoiceJson, ReplicationJson, RequestsJson};
 use crate::advice::json::DiagnosisJson;
-use crate::base::Dur;
 use crate::check::{self, CheckedRun, Finding, Outcome, Verdict, ledger::Ledger};
 use crate::cli::causes::LossJson;
+use crate::cli::json::ms;
 use crate::cli::{ending::Ending, outages::ServiceJson};
 use crate::explain::{self, Failover, experience::Experience};
 use crate::redis::tools::clients::App;
@@ -251,8 +251,4 @@ impl CheckJson {
         let invariant = finding.invariant;
         CheckJson { name: invariant.name, kind: invariant.kind.name(), ok: finding.is_ok() }
     }
-}
-
-fn ms(time: Dur) -> f64 {
-    time.0 as f64 / 1000.0
 }

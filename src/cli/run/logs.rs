@@ -4,14 +4,11 @@ use std::fmt::Write as _;
 use std::{fs, io, path::Path};
 
 use crate::base::{Error, Id, tr};
+use crate::cli::servers::log_name;
 use crate::params::{Config, LogLevel};
 use crate::trace::log::{LogLine, Logger};
 use crate::trace::{self, Fact};
 use crate::world::World;
-
-pub(in crate::cli) fn log_name(node: &str) -> String {
-    format!("{node}.log")
-}
 
 /// The log level of a node. `None` lets every line through, including debug lines.
 #[derive(Clone, Copy)]

@@ -6,30 +6,26 @@ mod json;
 mod logs;
 mod report;
 mod series;
-pub(super) mod story;
+mod story;
 mod timeline;
 mod writes;
 
 use std::{fs, path::PathBuf, process::ExitCode};
 
-use super::{
-    Format, finish, output,
-    overrides::Overrides,
-    progress::run_to_end,
-    servers::{self, ServerOptions},
-};
+use super::destinations::Destinations;
+use super::exit::{Exit, finish};
+use super::notes::title;
+use super::options::Format;
+use super::output;
+use super::overrides::Overrides;
+use super::progress::run_to_end;
+use super::servers::{self, ServerOptions, log_name};
 use crate::base::{Error, Lang, tr};
 use crate::check::Outcome;
-use crate::cli::destinations::Destinations;
-use crate::cli::exit::Exit;
 use crate::files::{path_error, replace_file, replace_with};
 use crate::scenario::{Loaded, Scenario};
 use crate::trace::Level;
 use crate::world::World;
-pub(super) use {
-    checks::add_mishaps, checks::result_cell, logs::log_name, report::add_notes, report::title,
-    report::version_names,
-};
 
 #[derive(clap::Args, Debug)]
 #[command(about = tr!(

@@ -5,6 +5,8 @@ use std::collections::BTreeMap;
 use super::{checks, story::RunStory, timeline, writes::Writes};
 use crate::base::{Lang, tr};
 use crate::check::{CheckedRun, Outcome};
+use crate::cli::notes::{add_notes, title};
+use crate::cli::servers::add_mishaps;
 use crate::cli::{causes, ending::Ending, outages, output};
 use crate::explain::experience::Experience;
 use crate::explain::summary::{Summary, abbreviated_names};
@@ -12,8 +14,8 @@ use crate::lab::report::course::{self, Course};
 use crate::report::{DEFAULT_WIDTH, Report, Table, Tone, counted, wrap};
 use crate::scenario::Scenario;
 use crate::trace::MODEL;
-use crate::world::unsimulated;
-use crate::world::{World, plan::Plan, probe::health::Overall};
+use crate::world::probe::health::Overall;
+use crate::world::{World, unsimulated};
 
 /// The verdict should be within this many lines of the top of the report.
 const VERDICT_LINES: usize = 3;
@@ -26,8 +28,8 @@ const MAX_FAULT_LINES: usize = 14;
 /// A report that is still longer than this keeps fewer of them, but never fewer than the minimum.
 const MAX_LINES: usize = 30;
 const MIN_FAULT_LINES: usize = 6;
-/// The number of notes, or of reasons why a deployment does not form, without `-v`.
-const MAX_REMARKS: usize = 3;
+/// The number of reasons why a deployment does not form, without `-v`.
+const MAX_CONDITIONS: usize = 3;
 /// The number of failovers whose phases `-v` shows. The slowest ones are chosen.
 const MAX_FAILOVERS: usize = 20;
 
@@ -84,57 +86,16 @@ fn join_verdict(w: &World, ending: &Ending<'_>, summary: &Summary, writes: &Writ
     tr!("{verdict} {writes}", "{verdict}{writes}")
 }
 
-/// Returns the scenario's title with its versions and the seed.
-pub(in crate::cli) fn title(scenario: &Scenario, seed: u64) -> String {
-    let title = scenario.title_in(Lang::current());
-    tr!("{title} ({}, seed {seed})", "{title}（{}，种子 {seed}）", version_names(&scenario.plan))
-}
-
-/// Adds the notes about the scenario, such as directives without effect.
-pub(in crate::cli) fn add_notes(report: &mut Report, scenario: &Scenario) {
-    let notes = &scenario.notes;
-    let most = if report.is_verbose() { notes.len() } else { MAX_REMARKS };
-    for note in notes.iter().take(most) {
-        report.note(note);
-    }
-    if notes.len() > most {
-        let others = counted(notes.len() - most, "more note", "条注意事项");
-        report.aside(tr!("{others}: -v", "另有 {others}：-v"));
-    }
-}
-
-/// Names the versions of the nodes, such as "Redis 7.0".
-pub(in crate::cli) fn version_names(plan: &Plan) -> String {
-    if let Some(program) = plan.real_program() {
-        return match &program.upgrade {
-            Some(new) => {
-                tr!("real {}, then {}", "真实的 {}，然后是 {}", program.title(), new.title())
-            }
-            None => tr!("real {}", "真实的 {}", program.title()),
-        };
-    }
-    let mut names = Vec::new();
-    for version in plan.nodes.iter().map(|node| node.rules.version) {
-        let name = version.name();
-        let number = name.split_once('-').map_or("", |(_, number)| number);
-        let name = format!("{} {number}", version.release().title());
-        if !names.contains(&name) {
-            names.push(name);
-        }
-    }
-    abbreviated_names(&names)
-}
-
 impl RunReport<'_> {
     fn short_report(&self, story: Table, has_picture: bool) -> Report {
         let mut report = self.start_report();
         if let Some(conditions) = &self.summary.unformed {
             report.text(tr!("It is waiting for:", "它还在等待："));
-            for condition in conditions.iter().take(MAX_REMARKS) {
+            for condition in conditions.iter().take(MAX_CONDITIONS) {
                 report.item(condition);
             }
-            if conditions.len() > MAX_REMARKS {
-                let more = conditions.len() - MAX_REMARKS;
+            if conditions.len() > MAX_CONDITIONS {
+                let more = conditions.len() - MAX_CONDITIONS;
                 report.item(tr!("and {more} more", "另有 {more} 项"));
             }
         }
@@ -249,7 +210,7 @@ impl RunReport<'_> {
         }
         add_notes(&mut report, self.scenario);
         report.blank();
-        checks::add_mishaps(&mut report, &self.checked.outcome.world);
+        add_mishaps(&mut report, &self.checked.outcome.world);
         report
     }
 

@@ -1,12 +1,10 @@
 //! Condenses repeated faults and commands, such as those of a rolling restart, into single lines.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::mem::Discriminant;
 
-use super::story::{host_names, with_places};
 use crate::base::{Dur, SimTime, listed, tr};
+use crate::cli::operations::{Operation, OperationKind, host_names, with_places};
 use crate::report::grouped;
-use crate::trace::{Fact, HostId};
 use crate::world::World;
 use crate::world::journal::Entry;
 use crate::world::routine::Routine;
@@ -16,43 +14,6 @@ const MIN_LENGTH: usize = 3;
 /// The shortest series that is condensed, if its line only describes the first member.
 const MIN_LENGTH_OF_SIMILAR: usize = 5;
 const MAX_NAMES: usize = 9;
-
-/// A fault, a repair or a command.
-#[derive(Clone, Debug)]
-pub(super) struct Operation {
-    pub at: SimTime,
-    pub text: String,
-    pub hosts: Vec<HostId>,
-    pub kind: OperationKind,
-    pub is_command: bool,
-}
-
-/// Operations of the same kind can form a series.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) enum OperationKind {
-    Kill,
-    Shutdown,
-    Start,
-    /// What happens to the hosts, in the plural: "lose power".
-    Predicate(String),
-    Fact(Discriminant<Fact>),
-    Delay,
-    EndOfDelay,
-    /// Only operations with the same text belong together.
-    Text(String),
-}
-
-impl OperationKind {
-    pub fn predicate(&self) -> Option<String> {
-        match self {
-            OperationKind::Kill => Some(tr!("are killed", "被杀死")),
-            OperationKind::Shutdown => Some(tr!("shut down", "关闭")),
-            OperationKind::Start => Some(tr!("start", "启动")),
-            OperationKind::Predicate(predicate) => Some(predicate.clone()),
-            _ => None,
-        }
-    }
-}
 
 /// Operations that share a line.
 pub(super) struct Series {

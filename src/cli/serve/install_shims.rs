@@ -5,7 +5,8 @@ use std::path::{Path, PathBuf};
 use std::{fs, process::ExitCode};
 
 use crate::base::{Error, error, listed, text, tr};
-use crate::cli::{finish, output};
+use crate::cli::exit::finish;
+use crate::cli::output;
 use crate::files::{path_error, shell_quote};
 use crate::platform::{UnixOnly, files::symlink};
 use crate::report::Tone;

@@ -7,7 +7,8 @@ use std::sync::mpsc::{self, Receiver, SyncSender};
 use std::time::Duration;
 
 use crate::base::{Dur, Error, Lang, SimTime, error, text, tr};
-use crate::cli::run::{story, version_names};
+use crate::cli::notes::version_names;
+use crate::cli::operations;
 use crate::cli::{ending::Ending, output};
 use crate::explain::{self, recap::KeyMoment, recap::Recap};
 use crate::files::shell_quote;
@@ -139,10 +140,10 @@ impl EventFeed {
         let events = &w.trace.events[self.events..];
         let events = &events[events.partition_point(|e| e.at < formed)..];
         self.events = w.trace.events.len();
-        let mut moments = story::faults(w, events);
+        let mut moments = operations::faults(w, events);
         if self.steps != w.plan.steps.len() || !events.is_empty() {
             self.steps = w.plan.steps.len();
-            let delays = story::delays(w);
+            let delays = operations::delays(w);
             let known = std::mem::replace(&mut self.delays, delays.len());
             moments.extend(delays.into_iter().skip(known));
         }
@@ -186,7 +187,7 @@ impl EventFeed {
                 self.printed.push(promotion);
                 let ended = recap.outage.filter(|outage| outage.is_over);
                 self.printed_outages.extend(ended.map(|outage| outage.from));
-                moments.extend(story::takeover_moment(recap));
+                moments.extend(operations::takeover_moment(recap));
             }
         }
         moments

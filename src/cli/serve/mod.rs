@@ -6,7 +6,11 @@ use std::hash::{BuildHasher as _, RandomState};
 use std::time::{SystemTime, UNIX_EPOCH};
 use std::{collections::BTreeMap, path::PathBuf, process::ExitCode};
 
-use super::{finish, interrupt::stop_flag, output, overrides::Overrides, servers::ServerOptions};
+use super::exit::finish;
+use super::interrupt::stop_flag;
+use super::output;
+use super::overrides::Overrides;
+use super::servers::ServerOptions;
 use crate::base::release::REDIS_7_0;
 use crate::base::{Error, error, text, tr};
 use crate::platform::{UnixOnly, process};

@@ -16,6 +16,7 @@ use signal_hook::iterator::Signals;
 
 use super::{install_shims::NAMES, universe, unix_socket};
 use crate::base::Error;
+use crate::cli::options::parse_version;
 use crate::cli::output;
 use crate::files::{decode_text, load_text, printable, read_limited};
 use crate::params::{Config, MAX_CONF_BYTES, follow_includes, without_effect};
@@ -111,7 +112,7 @@ SLOTSCOPE_VERSION=valkey-9.1 sets its version.
 fn version() -> Result<Version, Error> {
     let wanted = std::env::var(VERSION).ok().filter(|name| !name.is_empty());
     wanted.map_or(Ok(Version::default()), |name| {
-        output::parse_version(&name).map_err(|error| error.at(VERSION))
+        parse_version(&name).map_err(|error| error.at(VERSION))
     })
 }
 

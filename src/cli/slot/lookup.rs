@@ -5,7 +5,8 @@ use std::collections::BTreeSet;
 use serde::Serialize;
 
 use crate::base::{Error, Localized, localized, tr};
-use crate::cli::{Format, output};
+use crate::cli::options::Format;
+use crate::cli::output;
 use crate::keys::{braces::TagProposal, display_key, layout::SlotOwners, odd::OddKeys};
 use crate::report::{Column, Report, Table, Tone};
 use crate::slot::{TagRule, hash_tag, key_slot};

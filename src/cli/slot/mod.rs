@@ -8,6 +8,20 @@ use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::{ffi::OsString, num::NonZeroUsize, process::ExitCode, time::Duration};
 
+use super::destinations::Destinations;
+use super::exit::{Exit, finish};
+use super::input::read_paste;
+use super::options::Format;
+use super::output;
+use crate::base::{Error, Lang, error, text, tr};
+use crate::files;
+use crate::keys::distribution::{Distribution, DistributionOptions};
+use crate::keys::read::delimited::{Delimiter, count_delimited};
+use crate::keys::read::source::{self, Input, KeyList};
+use crate::keys::read::{InputError, KeyCounts, decorated, format, resp};
+use crate::keys::{groups::Groups, layout::SlotOwners};
+use crate::slot::Measure;
+
 mod groups;
 mod heat;
 mod lookup;
@@ -16,18 +30,7 @@ mod summary;
 #[cfg(test)]
 mod tests;
 
-use super::destinations::Destinations;
-use super::{Format, finish, output, read_paste};
-use crate::base::{Error, Lang, error, text, tr};
-use crate::cli::exit::Exit;
-use crate::files;
 pub use crate::keys::bench;
-use crate::keys::distribution::{Distribution, DistributionOptions};
-use crate::keys::read::delimited::{Delimiter, count_delimited};
-use crate::keys::read::source::{self, Input, KeyList};
-use crate::keys::read::{InputError, KeyCounts, decorated, format, resp};
-use crate::keys::{groups::Groups, layout::SlotOwners};
-use crate::slot::Measure;
 
 /// The options of `slotscope slot`.
 #[derive(clap::Args, Debug)]

@@ -1,7 +1,9 @@
 //! `slotscope slot --bench`: runs the benchmark and reports its results.
 
 use crate::base::{Error, tr};
-use crate::cli::{Format, output, progress_bar};
+use crate::cli::options::Format;
+use crate::cli::output;
+use crate::cli::progress::progress_bar;
 use crate::keys::bench::{self, BASELINE, Effort, Measured};
 use crate::report::{Column, Report, Table, Tone};
 

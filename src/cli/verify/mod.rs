@@ -4,11 +4,16 @@ use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::{ops::RangeInclusive, process::ExitCode, sync::Mutex};
 
+use super::destinations::Destinations;
+use super::exit::{Exit, finish};
+use super::interrupt::stop_on_ctrl_c;
+use super::notes::{note_ignored_directives, note_overrides};
+use super::options::{Format, LabFormat, parse_version};
+use super::output;
+use super::progress::{format_progress, progress_bar};
+use super::recording::Replay;
 use super::servers::ServerOptions;
-use super::{Format, finish, format_progress, lab, output, progress_bar, stop_on_ctrl_c};
 use crate::base::{Error, Lang, error, text, tr};
-use crate::cli::destinations::Destinations;
-use crate::cli::exit::Exit;
 use crate::fidelity::compare::{Options, compare};
 use crate::fidelity::report::text;
 use crate::fidelity::wall_clock::{Subject, trial};
@@ -21,7 +26,6 @@ use crate::redis::rules::Version;
 use crate::scenario::{self, Directives, Loaded, Scenario, Source, vary::Setting};
 use crate::servers::processes::{Ports, Program};
 
-pub(super) mod recording;
 mod survey;
 mod virtual_time;
 
@@ -115,7 +119,7 @@ pub struct VerifyArgs {
     ))]
     set: Vec<Setting>,
     #[arg(long, visible_alias = "redis-version", value_name = "VERSION")]
-    #[arg(value_parser = output::parse_version)]
+    #[arg(value_parser = parse_version)]
     #[arg(help = tr!(
         "Version to simulate, such as redis-7.4 or valkey-9.1 [default: the server's]",
         "要模拟的版本，例如 redis-7.4 或 valkey-9.1 [默认：与服务器相同]"
@@ -178,24 +182,20 @@ fn try_run(args: &VerifyArgs) -> Result<ExitCode, Error> {
     if let Some(note) = scenario.start_from_files() {
         output::note(note);
     }
-    super::note_ignored_directives(&scenario);
+    note_ignored_directives(&scenario);
     if args.compare.is_some() {
-        let repeat = recording::Replay {
+        let repeat = Replay {
             trials: args.simulated,
             seed: args.seed,
             recording: args.compare.as_deref(),
             report: args.report.as_deref(),
-            format: if args.format == Format::Json {
-                lab::LabFormat::Json
-            } else {
-                lab::LabFormat::Text
-            },
+            format: if args.format == Format::Json { LabFormat::Json } else { LabFormat::Text },
         };
         servers.install(&mut scenario)?;
         return repeat.run(&scenario);
     }
     if args.is_virtual {
-        super::note_overrides(&scenario);
+        note_overrides(&scenario);
         return virtual_time::one(args, &scenario, &servers.programs(false)?[0]);
     }
     Destinations::default().folder("--out", args.out.as_deref()).check()?;

@@ -5,10 +5,13 @@ use std::path::Path;
 use std::process::ExitCode;
 use std::sync::Arc;
 
-use super::{VerifyArgs, open_store, recording::Replay};
+use super::{VerifyArgs, open_store};
 use crate::base::{Error, error, text, tr};
 use crate::cli::exit::Exit;
-use crate::cli::{Format, Job, lab, output};
+use crate::cli::options::{Format, LabFormat};
+use crate::cli::output;
+use crate::cli::progress::Job;
+use crate::cli::recording::Replay;
 use crate::fidelity::agreement::{self, Judgement};
 use crate::fidelity::compare::Comparison;
 use crate::fidelity::report::text;
@@ -145,13 +148,8 @@ fn compare(
 
 fn trials(scenario: &Scenario, count: u64, seed: u64, job: &Job) -> Result<Vec<TrialRow>, Error> {
     if let Some(oracle) = &scenario.oracle {
-        let replay = Replay {
-            trials: count,
-            seed,
-            recording: None,
-            report: None,
-            format: lab::LabFormat::Text,
-        };
+        let replay =
+            Replay { trials: count, seed, recording: None, report: None, format: LabFormat::Text };
         return replay.run_trials(scenario, &oracle.scenario, None, job);
     }
     Ok(par_filter_map(count as usize, |trial| {

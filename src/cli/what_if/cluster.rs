@@ -8,11 +8,12 @@ use super::json::{OutagesJson, UnitJson, version_name};
 use super::present::{self, CurrentState, PresentJson};
 use super::report::{Doubles, Interruption, Proof, Repair, SurveySummary};
 use super::rows::{CLASSES, ClassCounts, FailedUnit, FailureRow, UnitNoun};
-use super::{
-    Format, Job, MAX_MOVES, NamedText, WhatIfArgs, already_down_note, assumptions, conclude,
-    join_errors, output,
-};
+use super::{MAX_MOVES, NamedText, WhatIfArgs, already_down_note, assumptions, conclude};
 use crate::base::{Dur, Error, tr};
+use crate::cli::input::join_errors;
+use crate::cli::options::Format;
+use crate::cli::output;
+use crate::cli::progress::Job;
 use crate::report::{counted, grouped};
 use crate::what_if::evidence::{Evidence, Reading};
 use crate::what_if::grow::{add_host, add_masters};

@@ -7,17 +7,19 @@ use std::ops::RangeInclusive;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
-use super::{Format, Job, finish, join_errors, output, parse_milliseconds, read_paste};
+use super::destinations::Destinations;
+use super::exit::finish;
+use super::input::{join_errors, read_paste};
+use super::options::{Format, parse_milliseconds, parse_version};
+use super::output;
+use super::progress::Job;
 use crate::base::{Error, error, text, tr};
-use crate::cli::destinations::Destinations;
 use crate::explain::summary::abbreviated_names;
+use crate::redis::rules::Version;
 use crate::what_if::evidence::live::{self, LiveTarget};
 use crate::what_if::evidence::{Address, Evidence, Reading};
-
-use crate::redis::rules::Version;
 use crate::what_if::{host_map, sentinels::is_sentinel, survey::Observer};
 use gate::GateOption;
-
 use present::CurrentState;
 use report::SurveySummary;
 use scenario::{Input, ScenarioDeployment};
@@ -128,7 +130,7 @@ pub struct WhatIfArgs {
         "把方案写成 shell 脚本：先备份数据，并检查每一步"
     ))]
     script: Option<PathBuf>,
-    #[arg(long, value_name = "VERSION", value_parser = output::parse_version, help = tr!(
+    #[arg(long, value_name = "VERSION", value_parser = parse_version, help = tr!(
         "Redis or Valkey version to simulate, such as valkey-9.1 [default: detected from the \
          input, or redis-7.0]",
         "要模拟的 Redis 或 Valkey 版本，例如 valkey-9.1 [默认：根据输入判断，否则为 redis-7.0]"

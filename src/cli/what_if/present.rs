@@ -7,10 +7,13 @@ use std::process::ExitCode;
 use serde::Serialize;
 
 use super::json::version_name;
-use super::{Format, Job, NamedText, WhatIfArgs, output};
+use super::{NamedText, WhatIfArgs};
 use crate::base::{Error, error, text, tr};
 use crate::cli::exit::Exit;
-use crate::cli::{progress_bar, stop_on_ctrl_c};
+use crate::cli::interrupt::stop_on_ctrl_c;
+use crate::cli::options::Format;
+use crate::cli::output;
+use crate::cli::progress::{Job, progress_bar};
 use crate::files::{replace_file, shell_quote};
 use crate::redis_output::paste::{Kind, kind};
 use crate::report::{Report, Tone};

@@ -8,11 +8,12 @@ use super::json::{OutagesJson, UnitJson, version_name};
 use super::present::{self, CurrentState, PresentJson};
 use super::report::{Doubles, Interruption, Proof, Repair, SurveySummary};
 use super::rows::{CLASSES, ClassCounts, FailedUnit, FailureRow, UnitNoun};
-use super::{
-    Format, Job, MAX_MOVES, NamedText, WhatIfArgs, already_down_note, assumptions, conclude,
-    join_errors, output,
-};
+use super::{MAX_MOVES, NamedText, WhatIfArgs, already_down_note, assumptions, conclude};
 use crate::base::{Dur, Error, Lang, tr};
+use crate::cli::input::join_errors;
+use crate::cli::options::Format;
+use crate::cli::output;
+use crate::cli::progress::Job;
 use crate::lab::parallel::par_map;
 use crate::report::counted;
 use crate::what_if::Class;

@@ -4,7 +4,7 @@ use serde::Serialize;
 
 use crate::base::Dur;
 use crate::cli::explain::reruns::{Reruns, outcome_name, victim_name};
-use crate::cli::outages::ms;
+use crate::cli::json::ms;
 use crate::hindsight::Change;
 use crate::hindsight::words::{gain_text, price_text};
 use crate::rerun::readiness::Readiness;

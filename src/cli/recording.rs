@@ -1,14 +1,15 @@
-//! `slotscope verify --compare`: reproduces a recording of real Redis in the simulator and compares
-//! the results.
+//! Reproduces a recording of real Redis in the simulator and compares the results, for `verify` and
+//! `lab`.
 
 use std::io::Write as _;
 use std::{path::Path, process::ExitCode, sync::Arc};
 
+use super::destinations::Destinations;
+use super::exit::Exit;
+use super::options::LabFormat;
+use super::output;
+use super::progress::{Job, format_progress};
 use crate::base::{Error, Lang, error, tr};
-use crate::cli::destinations::Destinations;
-use crate::cli::exit::Exit;
-use crate::cli::lab::LabFormat;
-use crate::cli::{Job, format_progress, output};
 use crate::fidelity::agreement::short_times;
 use crate::fidelity::cluster::{SCENARIOS, Setup, Trial};
 use crate::fidelity::compare::{Comparison, Exceptions, Options, compare_recording_except};
@@ -27,7 +28,7 @@ use crate::scenario::Scenario;
 const TRIALS_PER_CLUSTER: u64 = 5;
 
 /// Options for repeating the trials of a recording in the simulator.
-pub(in crate::cli) struct Replay<'a> {
+pub(super) struct Replay<'a> {
     pub trials: u64,
     pub seed: u64,
     pub recording: Option<&'a Path>,
@@ -38,7 +39,7 @@ pub(in crate::cli) struct Replay<'a> {
 impl Replay<'_> {
     /// Runs the trials of a scenario with an `[oracle]` table and compares them with the recording,
     /// if there is one.
-    pub(in crate::cli) fn run(&self, scenario: &Scenario) -> Result<ExitCode, Error> {
+    pub(super) fn run(&self, scenario: &Scenario) -> Result<ExitCode, Error> {
         let Some(oracle) = &scenario.oracle else {
             return Err(error!(
                 "only a scenario with an `[oracle]` table, such as the built-in `S1`, repeats a \

@@ -1,0 +1,20 @@
+//! Names and times in the JSON of all commands.
+
+use crate::base::{Dur, SimTime};
+use crate::trace::HostId;
+use crate::world::World;
+
+pub(super) fn names<'a, 'b>(
+    w: &'a World,
+    hosts: impl IntoIterator<Item = &'b HostId>,
+) -> Vec<&'a str> {
+    hosts.into_iter().map(|&host| w.names.host_name(host)).collect()
+}
+
+pub(super) fn since_formed(w: &World, at: SimTime) -> f64 {
+    ms(at.since(w.formed_at.unwrap_or_default()))
+}
+
+pub(super) fn ms(time: Dur) -> f64 {
+    time.0 as f64 / 1000.0
+}

@@ -1,0 +1,66 @@
+//! What commands say about the scenario itself: its title, its versions and its unused settings.
+
+use super::output;
+use crate::base::{Lang, tr};
+use crate::explain::summary::abbreviated_names;
+use crate::report::{Report, counted};
+use crate::scenario::Scenario;
+use crate::world::plan::Plan;
+
+/// The number of notes in a report without `-v`.
+const MAX_NOTES: usize = 3;
+
+/// Returns the scenario's title with its versions and the seed.
+pub(super) fn title(scenario: &Scenario, seed: u64) -> String {
+    let title = scenario.title_in(Lang::current());
+    tr!("{title} ({}, seed {seed})", "{title}（{}，种子 {seed}）", version_names(&scenario.plan))
+}
+
+/// Names the versions of the nodes, such as "Redis 7.0".
+pub(super) fn version_names(plan: &Plan) -> String {
+    if let Some(program) = plan.real_program() {
+        return match &program.upgrade {
+            Some(new) => {
+                tr!("real {}, then {}", "真实的 {}，然后是 {}", program.title(), new.title())
+            }
+            None => tr!("real {}", "真实的 {}", program.title()),
+        };
+    }
+    let mut names = Vec::new();
+    for version in plan.nodes.iter().map(|node| node.rules.version) {
+        let name = version.name();
+        let number = name.split_once('-').map_or("", |(_, number)| number);
+        let name = format!("{} {number}", version.release().title());
+        if !names.contains(&name) {
+            names.push(name);
+        }
+    }
+    abbreviated_names(&names)
+}
+
+/// Adds the notes about the scenario, such as directives without effect.
+pub(super) fn add_notes(report: &mut Report, scenario: &Scenario) {
+    let notes = &scenario.notes;
+    let most = if report.is_verbose() { notes.len() } else { MAX_NOTES };
+    for note in notes.iter().take(most) {
+        report.note(note);
+    }
+    if notes.len() > most {
+        let others = counted(notes.len() - most, "more note", "条注意事项");
+        report.aside(tr!("{others}: -v", "另有 {others}：-v"));
+    }
+}
+
+/// Prints the scenario's notes about directives without effect to stderr.
+pub(super) fn note_ignored_directives(scenario: &Scenario) {
+    for note in scenario.ignored_directives() {
+        output::note(note);
+    }
+}
+
+/// Prints which of the scenario's settings real servers do not get to stderr.
+pub(super) fn note_overrides(scenario: &Scenario) {
+    if let Some(note) = scenario.overrides_note() {
+        output::note(note);
+    }
+}

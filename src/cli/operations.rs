@@ -1,0 +1,353 @@
+//! The faults, repairs, commands and takeovers of a run in one line each, for `run` and `serve`.
+
+use std::collections::BTreeSet;
+use std::mem::{Discriminant, discriminant};
+
+use crate::base::{Dur, Id as _, Lang, SimTime, tr};
+use crate::explain::recap::{KeyMoment, Recap};
+use crate::explain::summary::abbreviated_names;
+use crate::trace::text::{Topic, headline_in};
+use crate::trace::{Event, Fact, HostId, Names as _};
+use crate::world::World;
+use crate::world::plan::Action;
+use crate::world::probe::stances::Role;
+use crate::world::routine::{Group, Selector};
+
+/// Longer lines, such as commands with many arguments, are cut to this many characters.
+const MAX_LINE_CHARS: usize = 120;
+/// Longer replies are left to `-v`.
+const MAX_REPLY_BYTES: usize = 20;
+/// If a process needs longer to exit, the SIGTERM has its own line.
+const PROMPT_EXIT: Dur = Dur::secs(1);
+
+/// A fault, a repair or a command.
+#[derive(Clone, Debug)]
+pub(super) struct Operation {
+    pub at: SimTime,
+    pub text: String,
+    pub hosts: Vec<HostId>,
+    pub kind: OperationKind,
+    pub is_command: bool,
+}
+
+/// Operations of the same kind can form a series.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) enum OperationKind {
+    Kill,
+    Shutdown,
+    Start,
+    /// What happens to the hosts, in the plural: "lose power".
+    Predicate(String),
+    Fact(Discriminant<Fact>),
+    Delay,
+    EndOfDelay,
+    /// Only operations with the same text belong together.
+    Text(String),
+}
+
+impl OperationKind {
+    pub fn predicate(&self) -> Option<String> {
+        match self {
+            OperationKind::Kill => Some(tr!("are killed", "被杀死")),
+            OperationKind::Shutdown => Some(tr!("shut down", "关闭")),
+            OperationKind::Start => Some(tr!("start", "启动")),
+            OperationKind::Predicate(predicate) => Some(predicate.clone()),
+            _ => None,
+        }
+    }
+}
+
+/// Returns all faults, repairs and commands in chronological order.
+pub(super) fn operations(w: &World, events: &[Event]) -> Vec<Operation> {
+    let mut all = slow_shutdowns(w, events);
+    all.extend(fault_operations(w, events));
+    all.extend(delay_operations(w));
+    all.extend(commands(w, events));
+    all.sort_by_key(|operation| operation.at);
+    all
+}
+
+fn key_moment(operation: Operation) -> KeyMoment {
+    KeyMoment { at: operation.at, text: operation.text }
+}
+
+/// Returns the end of a failover in one line, if a replica was promoted.
+pub(super) fn takeover_moment(recap: &Recap) -> Option<KeyMoment> {
+    let at = recap.milestones.promoted?;
+    let replacement = recap.replacement()?;
+    let text = match recap.outage.filter(|outage| outage.is_over) {
+        Some(outage) => {
+            let outage = outage.length().readable();
+            tr!("{replacement} (outage: {outage})", "{replacement}（不可用时间 {outage}）")
+        }
+        None => replacement,
+    };
+    Some(KeyMoment { at, text })
+}
+
+/// Describes the faults and repairs among the events. Similar ones at one time share a line.
+pub(super) fn faults(w: &World, events: &[Event]) -> Vec<KeyMoment> {
+    fault_operations(w, events).into_iter().map(key_moment).collect()
+}
+
+fn fault_operations(w: &World, events: &[Event]) -> Vec<Operation> {
+    let is_fault = |e: &&Event| match e.fact {
+        Fact::Formed | Fact::Begun | Fact::Say { .. } => false,
+        Fact::Command { .. } | Fact::ToolStarted { .. } | Fact::FileCopied { .. } => false,
+        // A sentinel's echo of a command.
+        Fact::Sentinel(_) | Fact::SentinelNote(_) => false,
+        Fact::Started { .. } | Fact::Exited { .. } => e.host.index() < w.plan.nodes.len(),
+        _ => Topic::of(&e.fact) == Topic::Action,
+    };
+    let faults: Vec<&Event> = events.iter().filter(is_fault).collect();
+    let is_alike =
+        |a: &&Event, b: &&Event| a.at == b.at && discriminant(&a.fact) == discriminant(&b.fact);
+    faults.chunk_by(is_alike).map(|group| describe_fault(w, group)).collect()
+}
+
+fn describe_fault(w: &World, group: &[&Event]) -> Operation {
+    let first = group[0];
+    let hosts = Vec::from_iter(group.iter().map(|e| e.host));
+    let kind = kind_of_fault(group);
+    let singular = match first.fact {
+        Fact::Killed => Some(tr!("is killed", "被杀死")),
+        Fact::Crashed => Some(tr!("loses power", "断电")),
+        Fact::Paused => Some(tr!("is paused", "被暂停")),
+        Fact::Resumed => Some(tr!("resumes", "继续运行")),
+        Fact::Started { .. } => Some(tr!("starts", "启动")),
+        _ if kind == OperationKind::Shutdown => Some(tr!("shuts down", "关闭")),
+        _ => None,
+    };
+    let text = if let Some((singular, plural)) = singular.zip(kind.predicate()) {
+        let names = target_names(w, first.at, &hosts);
+        format!("{names} {}", if hosts.len() == 1 { singular } else { plural })
+    } else if matches!(first.fact, Fact::LinkCut { .. } | Fact::LinkHealed { .. }) {
+        describe_links(w, group)
+    } else if hosts.len() == 1 {
+        let name = target_names(w, first.at, &hosts);
+        format!("{name} {}", headline_in(&first.fact, &w.names, Lang::current()))
+    } else {
+        let others = target_names(w, first.at, &hosts[1..]);
+        tr!("{}; likewise {others}", "{}；{others} 也类似", sentence(w, first))
+    };
+    Operation { at: first.at, text, hosts, kind, is_command: false }
+}
+
+fn kind_of_fault(group: &[&Event]) -> OperationKind {
+    match &group[0].fact {
+        Fact::Killed => OperationKind::Kill,
+        Fact::Started { .. } => OperationKind::Start,
+        Fact::Exited { .. } if group.iter().all(|e| matches!(e.fact, Fact::Exited { code: 0 })) => {
+            OperationKind::Shutdown
+        }
+        Fact::Crashed => OperationKind::Predicate(tr!("lose power", "断电")),
+        Fact::Paused => OperationKind::Predicate(tr!("are paused", "被暂停")),
+        Fact::Resumed => OperationKind::Predicate(tr!("resume", "继续运行")),
+        Fact::Moved { .. } => OperationKind::Predicate(tr!("get new addresses", "更换地址")),
+        Fact::Upgraded { release } => {
+            OperationKind::Predicate(tr!("switch to {release}", "换成 {release} 版本"))
+        }
+        fact => OperationKind::Fact(discriminant(fact)),
+    }
+}
+
+/// Describes each SIGTERM after which the process goes on for a while, or never exits.
+fn slow_shutdowns(w: &World, events: &[Event]) -> Vec<Operation> {
+    let mut operations = Vec::new();
+    for (at, step) in w.step_times().filter(|(at, _)| *at <= w.now()) {
+        let Action::Terminate { node } = &step.action else { continue };
+        let Some(host) = w.host(node) else { continue };
+        if w.stances.at(host, at).is_some_and(|(_, stance)| stance.role == Role::Down) {
+            continue;
+        }
+        let later = &events[events.partition_point(|e| e.at < at)..];
+        let mut soon = later.iter().take_while(|e| e.at <= at + PROMPT_EXIT);
+        if soon.any(|e| e.host == host && matches!(e.fact, Fact::Exited { .. })) {
+            continue;
+        }
+        let name = target_names(w, at, &[host]);
+        let text = tr!("{name} is sent SIGTERM", "{name} 收到 SIGTERM");
+        let kind = OperationKind::Predicate(tr!("are sent SIGTERM", "收到 SIGTERM"));
+        operations.push(Operation { at, text, hosts: vec![host], kind, is_command: false });
+    }
+    operations
+}
+
+/// Describes links that were cut or healed together.
+fn describe_links(w: &World, group: &[&Event]) -> String {
+    let ends = |e: &&Event| match e.fact {
+        Fact::LinkCut { from, to } | Fact::LinkHealed { from, to } => Some((from, to)),
+        _ => None,
+    };
+    let links: BTreeSet<(HostId, HostId)> = group.iter().filter_map(ends).collect();
+    let Some(&(from, to)) = links.first() else { return String::new() };
+    let senders: BTreeSet<HostId> = links.iter().filter(|l| l.1 == to).map(|l| l.0).collect();
+    let receivers: BTreeSet<HostId> = links.iter().filter(|l| l.0 == from).map(|l| l.1).collect();
+    let has_all = |a: &BTreeSet<HostId>, b: &BTreeSet<HostId>| {
+        a.iter().all(|a| b.iter().all(|b| links.contains(&(*a, *b))))
+    };
+    let pairs = senders.len() * receivers.len();
+    let is_one_way = links.len() == pairs && has_all(&senders, &receivers);
+    let is_both_ways =
+        links.len() == 2 * pairs && has_all(&senders, &receivers) && has_all(&receivers, &senders);
+    let is_cut = matches!(group[0].fact, Fact::LinkCut { .. });
+    let mut sides = [senders, receivers];
+    if is_both_ways {
+        sides.sort_by_key(BTreeSet::len);
+    }
+    let [first, second] = sides.map(|side| target_names(w, group[0].at, &Vec::from_iter(side)));
+    if is_cut && is_one_way {
+        tr!("packets from {first} to {second} are dropped", "{first} 发给 {second} 的报文开始丢失")
+    } else if is_cut && is_both_ways {
+        tr!("a partition separates {first} from {second}", "网络分区把 {first} 与 {second} 隔开")
+    } else if is_cut {
+        tr!("the network is cut in several places", "网络在多处被切断")
+    } else if is_one_way || is_both_ways {
+        tr!("{first} can reach {second} again", "{first} 与 {second} 之间的网络恢复")
+    } else {
+        tr!("several network links are restored", "多处网络恢复")
+    }
+}
+
+/// Describes the delays that have been set so far. The trace has no events for them.
+pub(super) fn delays(w: &World) -> Vec<KeyMoment> {
+    delay_operations(w).into_iter().map(key_moment).collect()
+}
+
+fn delay_operations(w: &World) -> Vec<Operation> {
+    let mut operations = Vec::new();
+    for (at, step) in w.step_times().filter(|(at, _)| *at <= w.now()) {
+        let Action::Slow { from, extra, .. } = &step.action else { continue };
+        let hosts = Vec::from_iter(from.iter().filter_map(|name| w.host(name)));
+        let names = target_names(w, at, &hosts);
+        let (kind, text) = if *extra == Dur::ZERO {
+            let text = tr!("a delay on links of {names} ends", "{names} 的链路延迟结束");
+            (OperationKind::EndOfDelay, text)
+        } else {
+            let extra = extra.readable();
+            let text =
+                tr!("links of {names} get a delay of {extra}", "{names} 的链路增加 {extra} 的延迟");
+            (OperationKind::Delay, text)
+        };
+        operations.push(Operation { at, text, hosts, kind, is_command: false });
+    }
+    operations
+}
+
+/// Describes what the operator types, and how redis-cli ends.
+fn commands(w: &World, events: &[Event]) -> Vec<Operation> {
+    let mut operations = Vec::new();
+    for event in events {
+        let name = w.names.host_name(event.host);
+        let mut plural = None;
+        let text = match &event.fact {
+            Fact::Command { text, reply } => {
+                let command = shorten_command(w, text);
+                if let Some(reply) = short_reply(reply) {
+                    plural = Some(tr!(
+                        "answer `{command}` with `{reply}`",
+                        "收到 `{command}`，返回 `{reply}`"
+                    ));
+                    tr!(
+                        "{name} answers `{command}` with `{reply}`",
+                        "{name} 收到 `{command}`，返回 `{reply}`"
+                    )
+                } else {
+                    plural = Some(tr!("receive `{command}`", "收到 `{command}`"));
+                    tr!("{name} receives `{command}`", "{name} 收到 `{command}`")
+                }
+            }
+            Fact::ToolStarted { line } => format!("`redis-cli {}`", shorten_command(w, line)),
+            Fact::ToolEnded { code } => {
+                tr!("redis-cli ends with exit code {code}", "redis-cli 结束，退出码 {code}")
+            }
+            Fact::FileCopied { .. } => {
+                let copies = headline_in(&event.fact, &w.names, Lang::current());
+                tr!("the operator {copies}", "运维人员 {copies}")
+            }
+            _ => continue,
+        };
+        let kind = match plural {
+            Some(plural) => OperationKind::Predicate(plural),
+            None => OperationKind::Text(text.clone()),
+        };
+        let hosts = vec![event.host];
+        operations.push(Operation { at: event.at, text, hosts, kind, is_command: true });
+    }
+    operations
+}
+
+/// Returns a short reply or the code of an error. A plain OK is not worth mentioning.
+fn short_reply(reply: &str) -> Option<&str> {
+    let reply = reply.trim();
+    if let Some(error) = reply.strip_prefix("(error) ") {
+        return error.split(' ').next();
+    }
+    let is_short = (1..=MAX_REPLY_BYTES).contains(&reply.len()) && !reply.contains('\n');
+    (is_short && reply != "OK").then_some(reply)
+}
+
+/// Replaces node ids with names, and cuts a command that is too long.
+fn shorten_command(w: &World, command: &str) -> String {
+    let named = |word: &str| w.names.called_by(word).unwrap_or_else(|| word.into());
+    let command = command.split(' ').map(named).collect::<Vec<_>>().join(" ");
+    match command.char_indices().nth(MAX_LINE_CHARS) {
+        Some((end, _)) => format!("{}...", &command[..end]),
+        None => command,
+    }
+}
+
+fn sentence(w: &World, event: &Event) -> String {
+    format!(
+        "{} {}",
+        w.names.host_name(event.host),
+        headline_in(&event.fact, &w.names, Lang::current())
+    )
+}
+
+pub(super) fn host_names(w: &World, hosts: impl IntoIterator<Item = HostId>) -> String {
+    abbreviated_names(&hosts.into_iter().map(|host| w.names.host_name(host)).collect::<Vec<_>>())
+}
+
+/// Names the hosts of a fault, with their place if a selector such as `any zone` chose it.
+fn target_names(w: &World, at: SimTime, hosts: &[HostId]) -> String {
+    with_places(w, host_names(w, hosts.iter().copied()), [(at, hosts)])
+}
+
+/// Appends the places that selectors chose for these faults, each given by its time and hosts.
+pub(super) fn with_places<'a>(
+    w: &World,
+    names: String,
+    faults: impl IntoIterator<Item = (SimTime, &'a [HostId])>,
+) -> String {
+    let mut places = BTreeSet::new();
+    for (at, hosts) in faults {
+        let Some(group) = chosen_group(w, at, hosts) else { continue };
+        for name in hosts.iter().filter_map(|&host| group.name_in(&w.hosts[host].place)) {
+            places.insert(match group {
+                Group::Zone => tr!("zone {name}", "可用区 {name}"),
+                Group::Rack => tr!("rack {name}", "机架 {name}"),
+                _ => tr!("host {name}", "主机 {name}"),
+            });
+        }
+    }
+    if places.is_empty() {
+        return names;
+    }
+    tr!("{names} ({})", "{names}（{}）", abbreviated_names(&Vec::from_iter(places)))
+}
+
+/// Returns the group from which the latest selectors before a fault chose its hosts, if they did.
+fn chosen_group(w: &World, at: SimTime, hosts: &[HostId]) -> Option<Group> {
+    let choices = &w.routines.choices;
+    let earlier = &choices[..choices.partition_point(|choice| choice.at <= at)];
+    let latest = earlier.last()?.at;
+    for choice in earlier.iter().rev().take_while(|choice| choice.at == latest) {
+        if let Selector::Any(_, group) = choice.selector
+            && hosts.iter().all(|host| choice.hosts.contains(host))
+        {
+            return Some(group);
+        }
+    }
+    None
+}

@@ -1,0 +1,48 @@
+//! Sets up the player for a picture of its screen.
+
+use std::sync::Arc;
+
+use crate::base::{Error, SimTime, error};
+use crate::scenario::Scenario;
+use crate::tui::cast::settle;
+use crate::tui::theme::Theme;
+use crate::tui::{self, Model, layout, text};
+
+pub(super) fn new_model(scenario: &Scenario, seed: u64, theme: Theme, size: (u16, u16)) -> Model {
+    Model::new(Arc::clone(&scenario.plan), seed, Some(scenario.script.end), theme, size)
+        .with_stage()
+}
+
+/// Presses keys as shortcuts. The prompt appears only afterwards, so that it takes none of them.
+pub(super) fn press_keys(model: &mut Model, keys: &str) {
+    model.show_prompt(false);
+    for c in keys.chars() {
+        tui::press(model, c);
+        settle(model);
+    }
+    model.show_prompt(true);
+}
+
+/// Parses a time such as `12` or `250ms`, counted from the formation of the deployment.
+pub(super) fn parse_moment(model: &Model, at: &str) -> Result<SimTime, Error> {
+    let us = text::parse_time(at)?;
+    let zero = model.timeline().formed_at().unwrap_or_default();
+    Ok(SimTime(zero.0.saturating_add_signed(us)))
+}
+
+pub(super) fn parse_size(text: &str) -> Result<(u16, u16), Error> {
+    let size = text
+        .split_once('x')
+        .and_then(|(width, height)| Some((width.parse().ok()?, height.parse().ok()?)));
+    let fits = |&(width, height): &(u16, u16)| {
+        (layout::SMALLEST.0..=400).contains(&width) && (layout::SMALLEST.1..=200).contains(&height)
+    };
+    size.filter(fits).ok_or_else(|| {
+        let (width, height) = layout::SMALLEST;
+        error!(
+            "--size `{text}`: must be columns and rows such as 120x36, \
+             from {width}x{height} to 400x200",
+            "--size `{text}`：必须是列数和行数，例如 120x36，范围从 {width}x{height} 到 400x200"
+        )
+    })
+}
