@@ -3,6 +3,7 @@
 mod replay;
 
 use std::io::{self, Write};
+use std::sync::Arc;
 use std::{path::PathBuf, process::ExitCode};
 
 use clap::Args;
@@ -24,8 +25,9 @@ use crate::tui::lesson::walk::{self, Tour};
 use crate::tui::picture::svg;
 use crate::tui::theme::{Depth, Theme};
 
+const MIN_SIZE: (u16, u16) = (80, 24);
 /// The sizes in which `--check` looks at every screen.
-const CHECKED_SIZES: [(u16, u16); 2] = [(80, 24), (120, 36)];
+const CHECKED_SIZES: [(u16, u16); 2] = [MIN_SIZE, (120, 36)];
 
 #[derive(Args, Debug)]
 #[command(about = tr!(
@@ -92,7 +94,7 @@ pub fn run(args: &LessonsArgs) -> ExitCode {
 struct LoadedLesson {
     file: PathBuf,
     content: Loaded,
-    lesson: std::sync::Arc<Lesson>,
+    lesson: Arc<Lesson>,
 }
 
 impl LoadedLesson {
@@ -116,20 +118,9 @@ impl LoadedLesson {
 
 fn try_run(args: &LessonsArgs) -> Result<ExitCode, Error> {
     let lang = resolve_lang(args.lang);
-    let size = [parse_size(&args.size)?];
-    if size[0].0 < CHECKED_SIZES[0].0 || size[0].1 < CHECKED_SIZES[0].1 {
-        return Err(error!(
-            "--size `{}`: lessons need at least 80x24",
-            "--size `{}`：课程至少需要 80x24", args.size
-        ));
-    }
-    if args.svg.is_some() && args.names.len() > 1 {
-        return Err(error!("--svg takes one lesson", "--svg 一次只能处理一课"));
-    }
+    let size = parse_size(&args.size)?;
+    check_options(args, size)?;
     if let Some(file) = &args.replay {
-        if args.names.len() > 1 {
-            return Err(error!("--replay takes one lesson", "--replay 一次只能处理一课"));
-        }
         return replay::run(file, args.names.first());
     }
     let mut files = args.names.clone();
@@ -146,13 +137,41 @@ fn try_run(args: &LessonsArgs) -> Result<ExitCode, Error> {
         output::show(&list(&lessons))?;
         return Ok(ExitCode::SUCCESS);
     }
+    print_lessons(args, &lessons, lang, size)?;
+    Ok(ExitCode::SUCCESS)
+}
+
+fn check_options(args: &LessonsArgs, (width, height): (u16, u16)) -> Result<(), Error> {
+    let (min_width, min_height) = MIN_SIZE;
+    if width < min_width || height < min_height {
+        return Err(error!(
+            "--size `{}`: lessons need at least 80x24",
+            "--size `{}`：课程至少需要 80x24", args.size
+        ));
+    }
+    if args.svg.is_some() && args.names.len() > 1 {
+        return Err(error!("--svg takes one lesson", "--svg 一次只能处理一课"));
+    }
+    if args.replay.is_some() && args.names.len() > 1 {
+        return Err(error!("--replay takes one lesson", "--replay 一次只能处理一课"));
+    }
+    Ok(())
+}
+
+/// Prints the screens, the picture, the scripts or the text of each lesson.
+fn print_lessons(
+    args: &LessonsArgs,
+    lessons: &[LoadedLesson],
+    lang: Lang,
+    size: (u16, u16),
+) -> Result<(), Error> {
     let mut report = output::report();
-    for loaded in &lessons {
+    for loaded in lessons {
         if args.screens {
-            output::print(|out| print_screens(out, loaded.tour(&[lang], &size)))?;
+            output::print(|out| print_screens(out, loaded.tour(&[lang], &[size])))?;
         } else if let Some(out) = &args.svg {
             Destinations::default().file_or_stdout("--svg", Some(out)).check()?;
-            write_output(out, &picture(loaded.tour(&[lang], &size), args.screen)?)?;
+            write_output(out, &picture(loaded.tour(&[lang], &[size]), args.screen)?)?;
             let mut receipt = Receipt::new();
             receipt.add_file(
                 out,
@@ -167,8 +186,7 @@ fn try_run(args: &LessonsArgs) -> Result<ExitCode, Error> {
             describe(&mut report, loaded);
         }
     }
-    output::show(&report)?;
-    Ok(ExitCode::SUCCESS)
+    output::show(&report)
 }
 
 fn title(lesson: &Lesson) -> String {

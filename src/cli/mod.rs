@@ -224,24 +224,32 @@ fn parse_arguments() -> ArgMatches {
                 .try_get_matches_from(&words)
                 .unwrap_or_else(|e| exit_for_clap(&e, &words));
         }
-        let is_scenario = library::find(word).is_some() || Path::new(word).is_file();
-        let is_misspelt = !is_scenario && error.get(ContextKind::SuggestedSubcommand).is_some();
+        let is_misspelt =
+            !is_scenario(word) && error.get(ContextKind::SuggestedSubcommand).is_some();
         if is_misspelt || error.kind() != ErrorKind::InvalidSubcommand {
             exit_for_clap(&error, &words);
         }
-        let help = if is_scenario {
-            let command = format!("slotscope play {}", shell_quote(word));
-            tr!("this is a scenario. Play it:\n  {command}", "这是一个场景，播放它：\n  {command}")
-        } else if let Some(near) = library::nearest(word) {
-            tr!("did you mean `slotscope play {near}`?", "是不是想用 `slotscope play {near}`？")
-        } else {
-            tr!(
-                "`slotscope` opens the player, and `slotscope --help` lists the commands",
-                "`slotscope` 打开播放器，`slotscope --help` 列出全部命令"
-            )
-        };
-        reject(error!("unknown command `{word}`", "未知命令 `{word}`").with_help(help))
+        reject(unknown_command_error(word))
     })
+}
+
+fn is_scenario(word: &str) -> bool {
+    library::find(word).is_some() || Path::new(word).is_file()
+}
+
+fn unknown_command_error(word: &str) -> Error {
+    let help = if is_scenario(word) {
+        let command = format!("slotscope play {}", shell_quote(word));
+        tr!("this is a scenario. Play it:\n  {command}", "这是一个场景，播放它：\n  {command}")
+    } else if let Some(near) = library::nearest(word) {
+        tr!("did you mean `slotscope play {near}`?", "是不是想用 `slotscope play {near}`？")
+    } else {
+        tr!(
+            "`slotscope` opens the player, and `slotscope --help` lists the commands",
+            "`slotscope` 打开播放器，`slotscope --help` 列出全部命令"
+        )
+    };
+    error!("unknown command `{word}`", "未知命令 `{word}`").with_help(help)
 }
 
 /// Prints what clap stopped for (help, the version or an error) and exits.

@@ -18,7 +18,7 @@ use crate::files::{create_if_absent, replace_file, shell_quote};
 use crate::import::{compose, replies};
 use crate::redis::rules::Version;
 use crate::redis_output::paste::KubernetesFile;
-use crate::report::{Column, Report, Screen, Table, Tone, counted};
+use crate::report::{Column, Report, Table, Tone, counted};
 use crate::scenario::MAX_NODES;
 use crate::scenario::draft::{Draft, NodeGroup, Remarks, Sentinels};
 
@@ -219,7 +219,7 @@ fn from_file(args: &NewArgs, source: &Path) -> Result<Draft, Error> {
     if !replies::are_replies(&text) {
         return Err(error!(
             "{name} is neither a compose file nor the output of CLUSTER NODES or \
-                 SENTINEL MASTERS",
+             SENTINEL MASTERS",
             "{name} 既不是 compose 文件，也不是 CLUSTER NODES 或 SENTINEL MASTERS 的输出"
         )
         .with_help(text!(
@@ -300,7 +300,7 @@ fn add_remarks(report: &mut Report, remarks: &Remarks) {
         if hidden > 0 {
             longer.aside(more_in_file(hidden));
         }
-        let fits = longer.render(Screen::PLAIN).lines().count() <= LINES_BEFORE_COMMANDS;
+        let fits = longer.height() <= LINES_BEFORE_COMMANDS;
         if fits || most == 0 || report.is_verbose() {
             *report = longer;
             return;

@@ -1,7 +1,7 @@
 //! The faults, repairs, commands and takeovers of a run in one line each, for `run` and `serve`.
 
 use std::collections::BTreeSet;
-use std::mem::{Discriminant, discriminant};
+use std::mem::{Discriminant, discriminant, swap};
 
 use crate::base::{Dur, Id as _, Lang, SimTime, tr};
 use crate::explain::recap::{KeyMoment, Recap};
@@ -173,39 +173,65 @@ fn slow_shutdowns(w: &World, events: &[Event]) -> Vec<Operation> {
     operations
 }
 
+/// Links from each host of one group to each host of another.
+struct LinkBundle {
+    senders: Vec<HostId>,
+    receivers: Vec<HostId>,
+    /// Whether it includes the links back. Then `senders` is the smaller group.
+    is_both_ways: bool,
+}
+
+impl LinkBundle {
+    /// Returns `None` if the links of these events have no such pattern.
+    fn of(events: &[&Event]) -> Option<LinkBundle> {
+        let mut links = BTreeSet::new();
+        for event in events {
+            if let Fact::LinkCut { from, to } | Fact::LinkHealed { from, to } = event.fact {
+                links.insert((from, to));
+            }
+        }
+        let &(first_sender, first_receiver) = links.first()?;
+        let mut senders = Vec::new();
+        let mut receivers = Vec::new();
+        for &(from, to) in &links {
+            if to == first_receiver {
+                senders.push(from);
+            }
+            if from == first_sender {
+                receivers.push(to);
+            }
+        }
+        let has_all = |from: &[HostId], to: &[HostId]| {
+            from.iter().all(|&a| to.iter().all(|&b| links.contains(&(a, b))))
+        };
+        let pairs = senders.len() * receivers.len();
+        let is_both_ways = links.len() == 2 * pairs && has_all(&receivers, &senders);
+        if !has_all(&senders, &receivers) || links.len() != pairs && !is_both_ways {
+            return None;
+        }
+        if is_both_ways && receivers.len() < senders.len() {
+            swap(&mut senders, &mut receivers);
+        }
+        Some(LinkBundle { senders, receivers, is_both_ways })
+    }
+}
+
 /// Describes links that were cut or healed together.
 fn describe_links(w: &World, group: &[&Event]) -> String {
-    let ends = |e: &&Event| match e.fact {
-        Fact::LinkCut { from, to } | Fact::LinkHealed { from, to } => Some((from, to)),
-        _ => None,
-    };
-    let links: BTreeSet<(HostId, HostId)> = group.iter().filter_map(ends).collect();
-    let Some(&(from, to)) = links.first() else { return String::new() };
-    let senders: BTreeSet<HostId> = links.iter().filter(|l| l.1 == to).map(|l| l.0).collect();
-    let receivers: BTreeSet<HostId> = links.iter().filter(|l| l.0 == from).map(|l| l.1).collect();
-    let has_all = |a: &BTreeSet<HostId>, b: &BTreeSet<HostId>| {
-        a.iter().all(|a| b.iter().all(|b| links.contains(&(*a, *b))))
-    };
-    let pairs = senders.len() * receivers.len();
-    let is_one_way = links.len() == pairs && has_all(&senders, &receivers);
-    let is_both_ways =
-        links.len() == 2 * pairs && has_all(&senders, &receivers) && has_all(&receivers, &senders);
     let is_cut = matches!(group[0].fact, Fact::LinkCut { .. });
-    let mut sides = [senders, receivers];
-    if is_both_ways {
-        sides.sort_by_key(BTreeSet::len);
-    }
-    let [first, second] = sides.map(|side| target_names(w, group[0].at, &Vec::from_iter(side)));
-    if is_cut && is_one_way {
-        tr!("packets from {first} to {second} are dropped", "{first} 发给 {second} 的报文开始丢失")
-    } else if is_cut && is_both_ways {
-        tr!("a partition separates {first} from {second}", "网络分区把 {first} 与 {second} 隔开")
-    } else if is_cut {
-        tr!("the network is cut in several places", "网络在多处被切断")
-    } else if is_one_way || is_both_ways {
+    let bundle = match LinkBundle::of(group) {
+        Some(bundle) => bundle,
+        None if is_cut => return tr!("the network is cut in several places", "网络在多处被切断"),
+        None => return tr!("several network links are restored", "多处网络恢复"),
+    };
+    let first = target_names(w, group[0].at, &bundle.senders);
+    let second = target_names(w, group[0].at, &bundle.receivers);
+    if !is_cut {
         tr!("{first} can reach {second} again", "{first} 与 {second} 之间的网络恢复")
+    } else if bundle.is_both_ways {
+        tr!("a partition separates {first} from {second}", "网络分区把 {first} 与 {second} 隔开")
     } else {
-        tr!("several network links are restored", "多处网络恢复")
+        tr!("packets from {first} to {second} are dropped", "{first} 发给 {second} 的报文开始丢失")
     }
 }
 
@@ -238,24 +264,10 @@ fn delay_operations(w: &World) -> Vec<Operation> {
 fn commands(w: &World, events: &[Event]) -> Vec<Operation> {
     let mut operations = Vec::new();
     for event in events {
-        let name = w.names.host_name(event.host);
-        let mut plural = None;
         let text = match &event.fact {
             Fact::Command { text, reply } => {
-                let command = shorten_command(w, text);
-                if let Some(reply) = short_reply(reply) {
-                    plural = Some(tr!(
-                        "answer `{command}` with `{reply}`",
-                        "收到 `{command}`，返回 `{reply}`"
-                    ));
-                    tr!(
-                        "{name} answers `{command}` with `{reply}`",
-                        "{name} 收到 `{command}`，返回 `{reply}`"
-                    )
-                } else {
-                    plural = Some(tr!("receive `{command}`", "收到 `{command}`"));
-                    tr!("{name} receives `{command}`", "{name} 收到 `{command}`")
-                }
+                operations.push(describe_command(w, event, text, reply));
+                continue;
             }
             Fact::ToolStarted { line } => format!("`redis-cli {}`", shorten_command(w, line)),
             Fact::ToolEnded { code } => {
@@ -267,14 +279,31 @@ fn commands(w: &World, events: &[Event]) -> Vec<Operation> {
             }
             _ => continue,
         };
-        let kind = match plural {
-            Some(plural) => OperationKind::Predicate(plural),
-            None => OperationKind::Text(text.clone()),
-        };
+        let kind = OperationKind::Text(text.clone());
         let hosts = vec![event.host];
         operations.push(Operation { at: event.at, text, hosts, kind, is_command: true });
     }
     operations
+}
+
+fn describe_command(w: &World, event: &Event, command: &str, reply: &str) -> Operation {
+    let name = w.names.host_name(event.host);
+    let command = shorten_command(w, command);
+    let (text, plural) = match short_reply(reply) {
+        Some(reply) => (
+            tr!(
+                "{name} answers `{command}` with `{reply}`",
+                "{name} 收到 `{command}`，返回 `{reply}`"
+            ),
+            tr!("answer `{command}` with `{reply}`", "收到 `{command}`，返回 `{reply}`"),
+        ),
+        None => (
+            tr!("{name} receives `{command}`", "{name} 收到 `{command}`"),
+            tr!("receive `{command}`", "收到 `{command}`"),
+        ),
+    };
+    let kind = OperationKind::Predicate(plural);
+    Operation { at: event.at, text, hosts: vec![event.host], kind, is_command: true }
 }
 
 /// Returns a short reply or the code of an error. A plain OK is not worth mentioning.

@@ -20,26 +20,16 @@ const MAX_ROWS: usize = 3;
 /// The maximum number of rows with `-v`.
 const MAX_VERBOSE_ROWS: usize = 50;
 
+struct OutageRow {
+    span: Span,
+    slots: String,
+    cause: String,
+}
+
 /// Adds a row for each of the longest outages and times with two masters.
 pub(super) fn add_table(report: &mut Report, w: &World, summary: &Summary) {
-    let mut rows: Vec<(Span, String, String)> = Vec::new();
     let most = if report.is_verbose() { MAX_VERBOSE_ROWS } else { MAX_ROWS };
-    let rank = |span: Span| (span.is_over, Reverse(span.length()));
-    let mut outages = Vec::from_iter(&summary.account.outages);
-    outages.sort_by_key(|outage| rank(outage.span));
-    for outage in outages.iter().take(most) {
-        rows.push((outage.span, extent(outage), story(w, outage, &summary.failovers)));
-    }
-    for time in summary.account.splits() {
-        let masters = outage::names(w, &time.masters);
-        let text = tr!("two masters: {masters}", "两个主节点：{masters}");
-        rows.push((time.span, String::new(), text));
-    }
-    let others = (outages.len() + summary.account.splits().count()).saturating_sub(most);
-    rows.sort_by_key(|(span, ..)| rank(*span));
-    rows.truncate(most);
-    rows.sort_by_key(|(span, ..)| span.from);
-
+    let all = summary.account.outages.len() + summary.account.splits().count();
     let mut columns =
         vec![Column::right(tr!("from", "开始")), Column::right(tr!("lasted", "时长"))];
     if w.is_cluster() {
@@ -53,20 +43,41 @@ pub(super) fn add_table(report: &mut Report, w: &World, summary: &Summary) {
         cells.push(text);
         table.row(cells);
     };
-    for (span, slots, text) in rows {
+    for OutageRow { span, slots, cause } in longest_rows(w, summary, most) {
         let from = span.from.since(w.formed_at.unwrap_or_default()).readable();
         let length = span.length().readable();
         let length = if span.is_over { length } else { format!("≥{length}") };
-        add_row(from, length, slots, text.into());
+        add_row(from, length, slots, cause.into());
     }
-    if others > 0 {
-        let others = counted(others, "shorter one", "次较短的");
+    if all > most {
+        let others = counted(all - most, "shorter one", "次较短的");
         let text = Cell::new(Tone::Dim, tr!("and {others}", "另有 {others}"));
         add_row(String::new(), String::new(), String::new(), text);
     }
     report.blank();
     report.table(table);
     report.blank();
+}
+
+/// Returns at most `most` rows in chronological order. Times that are not over count as longest.
+fn longest_rows(w: &World, summary: &Summary, most: usize) -> Vec<OutageRow> {
+    let rank = |span: Span| (span.is_over, Reverse(span.length()));
+    let mut outages = Vec::from_iter(&summary.account.outages);
+    outages.sort_by_key(|outage| rank(outage.span));
+    let mut rows = Vec::new();
+    for outage in outages.iter().take(most) {
+        let cause = story(w, outage, &summary.failovers);
+        rows.push(OutageRow { span: outage.span, slots: extent(outage), cause });
+    }
+    for time in summary.account.splits() {
+        let masters = outage::names(w, &time.masters);
+        let cause = tr!("two masters: {masters}", "两个主节点：{masters}");
+        rows.push(OutageRow { span: time.span, slots: String::new(), cause });
+    }
+    rows.sort_by_key(|row| rank(row.span));
+    rows.truncate(most);
+    rows.sort_by_key(|row| row.span.from);
+    rows
 }
 
 /// Says how many slots were down at once.

@@ -245,10 +245,12 @@ fn theme(chosen: Option<Palette>) -> Result<Theme, Error> {
     let colorterm = crate::platform::terminal::colorterm();
     let term = var("TERM");
     let depth = Depth::detect(no_color.as_deref(), colorterm.as_deref(), term.as_deref());
-    let named = || {
-        var("SLOTSCOPE_PALETTE")
-            .map(|v| parse_palette(&v).map_err(|error| error.at("SLOTSCOPE_PALETTE")))
+    let palette = match (chosen, var("SLOTSCOPE_PALETTE")) {
+        (Some(palette), _) => palette,
+        (None, Some(name)) => {
+            parse_palette(&name).map_err(|error| error.at("SLOTSCOPE_PALETTE"))?
+        }
+        (None, None) => Palette::default(),
     };
-    let palette = chosen.map(Ok).or_else(named).transpose()?;
-    Ok(Theme::new(depth).with(palette.unwrap_or_default()))
+    Ok(Theme::new(depth).with(palette))
 }

@@ -9,6 +9,7 @@ use std::time::{Duration, Instant};
 use indicatif::{ProgressBar, ProgressStyle};
 
 use super::interrupt::stop_on_ctrl_c;
+use super::options::Format;
 use super::output;
 use crate::base::halt::unless_interrupted;
 use crate::base::{Dur, Lang, SimTime, tr};
@@ -133,26 +134,24 @@ pub(super) fn form(scenario: &Scenario) -> World {
     run.world
 }
 
-/// Runs a scenario to its end, or until Ctrl-C. Its verdicts are worded for people if they are to
-/// read them. Returns `None` if it was stopped before the deployment had formed.
+/// Runs a scenario to its end, or until Ctrl-C, and words its `verdicts` for that format. Returns
+/// `None` if it was stopped before the deployment had formed.
 pub(super) fn run_to_end(
     scenario: &Scenario,
     seed: u64,
     level: Level,
     length: RunLength,
-    is_for_people: bool,
+    verdicts: Format,
 ) -> Option<Run> {
     let job = Job::for_one_run(stop_on_ctrl_c());
     let end = scenario.script.over();
     let onlooker = job.onlooker_with(move |world| status(world, end, length));
     let mut run = Run::watched(&scenario.plan, seed, level, onlooker);
-    let mut lang = Lang::En;
-    if is_for_people {
+    if verdicts == Format::Text {
         run.word_for_people();
-        lang = Lang::current();
     }
-    if lang.scope(|| unless_interrupted(|| run.advance_to_end(&scenario.script, length))).is_none()
-    {
+    let advance = || run.advance_to_end(&scenario.script, length);
+    if verdicts.lang().scope(|| unless_interrupted(advance)).is_none() {
         run.stop();
     }
     job.bar.finish_and_clear();

@@ -17,6 +17,7 @@ use crate::fidelity::report::{text, write_comparison};
 use crate::fidelity::{recording::Recording, replication, sentinel};
 use crate::lab::parallel::{par_filter_map, par_map};
 use crate::lab::report::rows::{self, TrialRow};
+use crate::lab::samples::Samples;
 use crate::lab::{experiment::samples, stats::Bootstrap};
 use crate::real_server::Executable;
 use crate::redis::rules::Version;
@@ -76,8 +77,7 @@ impl Replay<'_> {
         self.print(&rows, recording.as_ref(), scenario.plan.real_program())
     }
 
-    /// Runs the trials. In cluster scenarios, several trials share a cluster, as they do in a
-    /// recorder job.
+    /// Runs the trials of the recorder's scenario `name`.
     pub(super) fn run_trials(
         &self,
         scenario: &Scenario,
@@ -114,7 +114,16 @@ impl Replay<'_> {
             }
             return self.run_separate_trials(job, |k, seed| setup.trial(k, seed));
         }
-        let mut setup = Setup::new(name, scenario.plan.clone());
+        self.run_cluster_trials(Setup::new(name, scenario.plan.clone()), recording, job)
+    }
+
+    /// Several trials share a cluster, as they do in a recorder job.
+    fn run_cluster_trials(
+        &self,
+        mut setup: Setup,
+        recording: Option<&Recording>,
+        job: &Job,
+    ) -> Result<Vec<TrialRow>, Error> {
         let mut jobs = 1;
         if let Some(recording) = recording {
             setup.adopt(&recording.params);
@@ -181,6 +190,26 @@ impl Replay<'_> {
         Ok(trials.into_iter().map(trial_row).collect())
     }
 
+    fn compare(
+        &self,
+        samples: &Samples,
+        recording: &Recording,
+        program: Option<&Executable>,
+    ) -> Comparison {
+        let shown = self.recording.map_or(String::new(), |p| p.display().to_string());
+        // The notes of a comparison are part of its JSON.
+        let is_for_people = self.format == LabFormat::Text && self.report.is_none();
+        let lang = if is_for_people { Lang::current() } else { Lang::En };
+        lang.scope(|| {
+            let except = if program.is_some() {
+                short_times(&recording.samples())
+            } else {
+                Exceptions::new()
+            };
+            compare_recording_except(&shown, samples, recording, Options::default(), except)
+        })
+    }
+
     fn print(
         &self,
         rows: &[TrialRow],
@@ -189,37 +218,9 @@ impl Replay<'_> {
     ) -> Result<ExitCode, Error> {
         let samples = &samples(rows);
         let summary = rows::summarise(samples, Bootstrap::default());
-        let comparison: Option<Comparison> = recording.map(|recording| {
-            let shown = self.recording.map_or(String::new(), |p| p.display().to_string());
-            // The notes of a comparison are part of its JSON.
-            let is_for_people = self.format == LabFormat::Text && self.report.is_none();
-            let lang = if is_for_people { Lang::current() } else { Lang::En };
-            lang.scope(|| {
-                let except = if program.is_some() {
-                    short_times(&recording.samples())
-                } else {
-                    Exceptions::new()
-                };
-                compare_recording_except(&shown, samples, recording, Options::default(), except)
-            })
-        });
+        let comparison = recording.map(|recording| self.compare(samples, recording, program));
         let printed = match (self.format, &comparison) {
-            (LabFormat::Text, Some(comparison)) => {
-                let mut report = output::report();
-                match program {
-                    Some(program) => {
-                        let side = tr!("{} in virtual time", "虚拟时间中的 {} ", program.title());
-                        text::describe_side(
-                            comparison,
-                            &side,
-                            Some(tr!("the recording", "录制结果")),
-                            &mut report,
-                        );
-                    }
-                    None => text::describe(comparison, None, &mut report),
-                }
-                output::show(&report)
-            }
+            (LabFormat::Text, Some(comparison)) => show_comparison(comparison, program),
             (LabFormat::Text, None) => {
                 let mut report = output::report();
                 rows::describe_summary(&mut report, samples, &summary);
@@ -249,6 +250,17 @@ impl Replay<'_> {
             _ => ExitCode::SUCCESS,
         })
     }
+}
+
+fn show_comparison(comparison: &Comparison, program: Option<&Executable>) -> Result<(), Error> {
+    let mut report = output::report();
+    if let Some(program) = program {
+        let side = tr!("{} in virtual time", "虚拟时间中的 {} ", program.title());
+        text::describe_side(comparison, &side, Some(tr!("the recording", "录制结果")), &mut report);
+    } else {
+        text::describe(comparison, None, &mut report);
+    }
+    output::show(&report)
 }
 
 fn trial_row(trial: Trial) -> TrialRow {

@@ -8,6 +8,9 @@ use crate::tui::cast::settle;
 use crate::tui::theme::Theme;
 use crate::tui::{self, Model, layout, text};
 
+const MAX_WIDTH: u16 = 400;
+const MAX_HEIGHT: u16 = 200;
+
 pub(super) fn new_model(scenario: &Scenario, seed: u64, theme: Theme, size: (u16, u16)) -> Model {
     Model::new(Arc::clone(&scenario.plan), seed, Some(scenario.script.end), theme, size)
         .with_stage()
@@ -31,18 +34,18 @@ pub(super) fn parse_moment(model: &Model, at: &str) -> Result<SimTime, Error> {
 }
 
 pub(super) fn parse_size(text: &str) -> Result<(u16, u16), Error> {
-    let size = text
-        .split_once('x')
-        .and_then(|(width, height)| Some((width.parse().ok()?, height.parse().ok()?)));
-    let fits = |&(width, height): &(u16, u16)| {
-        (layout::SMALLEST.0..=400).contains(&width) && (layout::SMALLEST.1..=200).contains(&height)
-    };
-    size.filter(fits).ok_or_else(|| {
-        let (width, height) = layout::SMALLEST;
-        error!(
-            "--size `{text}`: must be columns and rows such as 120x36, \
-             from {width}x{height} to 400x200",
-            "--size `{text}`：必须是列数和行数，例如 120x36，范围从 {width}x{height} 到 400x200"
-        )
-    })
+    let (min_width, min_height) = layout::SMALLEST;
+    if let Some((width, height)) = text.split_once('x')
+        && let (Ok(width), Ok(height)) = (width.parse(), height.parse())
+        && (min_width..=MAX_WIDTH).contains(&width)
+        && (min_height..=MAX_HEIGHT).contains(&height)
+    {
+        return Ok((width, height));
+    }
+    Err(error!(
+        "--size `{text}`: must be columns and rows such as 120x36, \
+         from {min_width}x{min_height} to {MAX_WIDTH}x{MAX_HEIGHT}",
+        "--size `{text}`：必须是列数和行数，例如 120x36，\
+         范围从 {min_width}x{min_height} 到 {MAX_WIDTH}x{MAX_HEIGHT}"
+    ))
 }

@@ -32,13 +32,19 @@ enum Share {
     Promotion,
 }
 
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum PhaseTable {
+    Shown,
+    Omitted,
+}
+
 /// Adds what happened, and why.
 pub(super) fn add(
     report: &mut Report,
     w: &World,
     summary: &Summary,
     ending: &Ending<'_>,
-    has_phases: bool,
+    phases: PhaseTable,
 ) {
     let mut history = summary.verdict(w);
     if let Some(share) = summary.clean_failover().and_then(share_sentence)
@@ -54,7 +60,7 @@ pub(super) fn add(
     {
         outages::add_table(report, w, summary);
     }
-    let has_room = has_phases && !ending.is_alarming() || report.is_verbose();
+    let has_room = phases == PhaseTable::Shown && !ending.is_alarming() || report.is_verbose();
     match summary.slowest() {
         Some(slowest) if has_room => {
             add_failovers(report, w, summary, slowest);

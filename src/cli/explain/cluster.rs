@@ -1,12 +1,13 @@
 //! The details of failovers in a cluster: phases, chain of causes, votes and mechanisms.
 
-use super::{MAX_IN_DETAIL, add_mechanisms, add_reasons};
+use super::details::{MAX_IN_DETAIL, add_mechanisms, add_reasons};
 use crate::base::{Id as _, Lang, SimTime, tr};
+use crate::explain::summary::abbreviated_names;
 use crate::explain::{self, Ballot, Failover};
-
 use crate::report::{Cell, Column, Report, Table, Tone};
+use crate::scenario::Scenario;
 use crate::trace::text::{denied_in, headline_in};
-use crate::trace::{Event, Fact, FailoverKind};
+use crate::trace::{Event, Fact, FailoverKind, HostId, Level};
 use crate::world::World;
 
 pub(super) fn add(report: &mut Report, w: &World) {
@@ -31,6 +32,24 @@ pub(super) fn add(report: &mut Report, w: &World) {
         }
         add_mechanisms(report, &mechanisms(w, failover));
     }
+}
+
+/// Says which master `redis-cli` has given each replica.
+pub(super) fn add_replica_assignments(report: &mut Report, scenario: &Scenario) {
+    let mut w = World::new(scenario.plan.clone(), scenario.seed, Level::Headline);
+    w.run_until_formed();
+    let mut pairs = Vec::new();
+    for replica in w.node_hosts() {
+        let Some(master) = master_of(&w, replica) else { continue };
+        let [replica, master] = [replica, master].map(|host| w.names.host_name(host));
+        pairs.push(tr!("{replica} follows {master}", "{replica} 跟随 {master}"));
+    }
+    report.aside(tr!("With this seed, {}.", "用这个种子时，{}。", abbreviated_names(&pairs)));
+}
+
+fn master_of(w: &World, replica: HostId) -> Option<HostId> {
+    let bus = w.bus(replica)?;
+    w.names.owner(bus.master_row(bus.me())?.id)
 }
 
 pub(super) fn mechanisms(w: &World, failover: &Failover) -> Vec<String> {

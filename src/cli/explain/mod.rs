@@ -1,47 +1,41 @@
 //! `slotscope explain`: why writes were down or lost, and what would have helped.
 //!
-//! `answer` writes the default report. `cluster` and `sentinel` add the details of `-v`, and `json`
-//! has the same details for programs. `reruns` tries what would have helped, and `plan` rehearses
-//! the way out if the run ends in trouble.
+//! `report` lays the text out, beginning with the `answer`. `cluster` and `sentinel` add the
+//! details of `-v`, and `json` has the same details for programs. `reruns` tries what would have
+//! helped, and `plan` rehearses the way out if the run ends in trouble.
 
 mod answer;
+mod bug_report;
 mod cluster;
+mod details;
 mod json;
 mod plan;
+mod report;
 mod reruns;
 mod sentinel;
 
 use std::path::{Path, PathBuf};
-use std::{process::ExitCode, sync::Arc, sync::atomic::Ordering};
+use std::process::ExitCode;
 
 use super::destinations::Destinations;
 use super::ending::Ending;
 use super::exit::{Exit, finish};
-use super::interrupt::stop_on_ctrl_c;
 use super::options::Format;
+use super::output;
 use super::overrides::Overrides;
 use super::progress::{Threads, run_to_end};
-use super::servers::{self, ServerOptions, add_mishaps, log_name};
-use super::{notes, output};
+use super::servers::{self, ServerOptions, log_name};
 use crate::base::halt::unless_interrupted;
-use crate::base::{Error, Lang, error, text, tr};
+use crate::base::{Error, Lang, tr};
 use crate::check::Outcome;
-use crate::explain::recap::Recap;
-use crate::explain::summary::{Summary, abbreviated_names};
 use crate::hindsight::{self, Original};
-use crate::hunt::{self, report::ClientImpact};
-use crate::redis::bus::node::ME;
-use crate::report::{Column, Report, Table, Tone};
 use crate::rerun::readiness::Victim;
 use crate::scenario::{Directives, Loaded, Scenario, Source};
 use crate::servers::defect_folder;
-use crate::trace::Level;
-use crate::world::{World, plan::Plan};
+use crate::world::World;
+use json::ExplanationJson;
 use plan::Rehearsed;
-use reruns::{DEFAULT_BUDGET, MAX_HELPS, Reruns};
-
-/// The number of failovers up to which `-v` explains each one.
-const MAX_IN_DETAIL: usize = 20;
+use reruns::{DEFAULT_BUDGET, Reruns};
 
 #[derive(clap::Args, Debug)]
 #[command(about = tr!(
@@ -121,72 +115,106 @@ fn try_run(args: &ExplainArgs) -> Result<ExitCode, Error> {
     let Loaded { mut scenario, source, .. } =
         args.overrides.load(&args.file, args.servers.directives())?;
     scenario.seed = args.seed.unwrap_or(scenario.seed);
-    let log_names = scenario.plan.nodes.iter().map(|node| log_name(&node.name));
-    Destinations::default()
-        .file("--save", args.save.as_deref())
-        .folder_with("--log", args.log.as_deref(), log_names)
-        .folder_with("--report", args.report.as_deref(), defect_folder::FILES)
-        .check()?;
-    if args.save.is_some() || args.report.is_some() {
-        // Both contain the scenario, and a file cannot express every one.
-        crate::scenario::write(&scenario).map_err(|why| Error::new(why).at(args.file.display()))?;
-    }
+    args.check_outputs(&scenario)?;
     if let Some(dir) = &args.report {
-        return write_bug_report(args, &scenario, dir);
+        return bug_report::write(args, &scenario, dir);
     }
     args.servers.install(&mut scenario)?;
     let length = args.overrides.run_length(&source);
-    let Some(run) = run_to_end(&scenario, scenario.seed, scenario.explained_at(), length, false)
+    // No verdict of an expectation is shown, so they need no wording for people.
+    let Some(run) =
+        run_to_end(&scenario, scenario.seed, scenario.explained_at(), length, Format::Json)
     else {
         return Ok(Exit::Interrupted.into());
     };
     let has_ended = !run.is_stopped();
-    let mut is_stopped = !has_ended;
     let outcome = run.finish(&scenario.script);
-    let w = &outcome.world;
     if let Some(dir) = &args.log {
-        servers::write_logs(dir, w)?;
+        servers::write_logs(dir, &outcome.world)?;
     }
-    let ending = Ending::of_run(&outcome);
-    let mut reruns = None;
-    if args.wants_reruns(w) && !is_stopped {
-        reruns = unless_interrupted(|| args.rerun(source, &scenario, &outcome, &ending))
-            .unwrap_or(Ok(None))?;
-        is_stopped = reruns.is_none();
-    }
-    let reruns = reruns.as_ref();
-    let mut rehearsed = None;
-    if args.wants_plan(&ending) && !is_stopped {
-        rehearsed = unless_interrupted(|| Rehearsed::rehearse(&outcome)).flatten();
-        is_stopped = rehearsed.is_none();
-    }
-    if is_stopped && has_ended {
+    let mut explained = ExplainedRun {
+        scenario: &scenario,
+        world: &outcome.world,
+        ending: Ending::of_run(&outcome),
+        reruns: None,
+        rehearsed: None,
+    };
+    let is_complete = has_ended && explained.investigate(args, source, &outcome)?;
+    if has_ended && !is_complete {
         output::warn(tr!("stopped before all reruns were done", "已中止，重跑没有全部完成"));
     }
-    let rehearsed = rehearsed.as_ref();
-    // The result is printed even if the rehearsal cannot be saved.
-    let save_to = if is_stopped { None } else { args.save.as_deref() };
-    let saved = save_to.map(|path| plan::save(path, &scenario, rehearsed));
-    match args.format {
-        Format::Text => {
-            let mut report = report(args, &scenario, w, &ending, rehearsed, reruns);
-            if let (Some(path), Some(Ok(()))) = (&args.save, &saved) {
-                plan::add_saved(&mut report, path);
+    let save_to = if is_complete { args.save.as_deref() } else { None };
+    explained.save_and_print(args, save_to)?;
+    Ok(Exit::Interrupted.when(!is_complete))
+}
+
+/// A run, and what further runs have found out about it.
+struct ExplainedRun<'a> {
+    scenario: &'a Scenario,
+    world: &'a World,
+    ending: Ending<'a>,
+    reruns: Option<Reruns>,
+    rehearsed: Option<Rehearsed>,
+}
+
+impl ExplainedRun<'_> {
+    /// Adds the reruns and the plan, if the output needs them. Returns false after Ctrl-C.
+    fn investigate(
+        &mut self,
+        args: &ExplainArgs,
+        source: Source,
+        outcome: &Outcome,
+    ) -> Result<bool, Error> {
+        if args.wants_reruns(self.world) {
+            let rerun = || args.rerun(source, self.scenario, outcome, &self.ending);
+            self.reruns = unless_interrupted(rerun).unwrap_or(Ok(None))?;
+            if self.reruns.is_none() {
+                return Ok(false);
             }
-            output::show(&report)?;
         }
-        Format::Json => {
-            output::sorted_json(
-                &Lang::En
-                    .scope(|| json::ExplanationJson::of(&scenario, w, &ending, rehearsed, reruns)),
-            )?;
+        if args.wants_plan(&self.ending) {
+            self.rehearsed = unless_interrupted(|| Rehearsed::rehearse(outcome)).flatten();
+            return Ok(self.rehearsed.is_some());
         }
+        Ok(true)
     }
-    saved.transpose()?;
-    Ok(Exit::Interrupted.when(is_stopped))
+
+    /// The result is printed even if the rehearsal cannot be saved.
+    fn save_and_print(&self, args: &ExplainArgs, save_to: Option<&Path>) -> Result<(), Error> {
+        let saved = match save_to {
+            Some(path) => plan::save(path, self.scenario, self.rehearsed.as_ref()),
+            None => Ok(()),
+        };
+        match args.format {
+            Format::Text => {
+                let mut report = report::describe(args, self);
+                if let (Some(path), Ok(())) = (save_to, &saved) {
+                    plan::add_saved(&mut report, path);
+                }
+                output::show(&report)?;
+            }
+            Format::Json => output::sorted_json(&Lang::En.scope(|| ExplanationJson::of(self)))?,
+        }
+        saved
+    }
 }
 
 impl ExplainArgs {
+    fn check_outputs(&self, scenario: &Scenario) -> Result<(), Error> {
+        let log_names = scenario.plan.nodes.iter().map(|node| log_name(&node.name));
+        Destinations::default()
+            .file("--save", self.save.as_deref())
+            .folder_with("--log", self.log.as_deref(), log_names)
+            .folder_with("--report", self.report.as_deref(), defect_folder::FILES)
+            .check()?;
+        if self.save.is_some() || self.report.is_some() {
+            // Both contain the scenario, and a file cannot express every one.
+            crate::scenario::write(scenario)
+                .map_err(|why| Error::new(why).at(self.file.display()))?;
+        }
+        Ok(())
+    }
+
     fn wants_reruns(&self, w: &World) -> bool {
         let is_shown = matches!(self.format, Format::Json) || !output::report().is_quiet();
         is_shown && self.budget > 0 && w.formed_at.is_some() && !w.is_real()
@@ -227,159 +255,4 @@ impl ExplainArgs {
         let is_for_program = self.save.is_some() || matches!(self.format, Format::Json);
         is_for_program || output::report().is_verbose() || ending.needs_plan()
     }
-}
-
-fn report(
-    args: &ExplainArgs,
-    scenario: &Scenario,
-    w: &World,
-    ending: &Ending<'_>,
-    rehearsed: Option<&Rehearsed>,
-    reruns: Option<&Reruns>,
-) -> Report {
-    let summary = ending.summary();
-    let lay_out = |most: usize, has_phases: bool| {
-        let mut report = output::report();
-        if let Some(mishap) = w.mishaps.first() {
-            report.answer(Tone::Bad, tr!("{}.", "{}。", mishap.describe(w)));
-            add_mishaps(&mut report, w);
-        }
-        answer::add(&mut report, w, &summary, ending, has_phases);
-        if let Some(reruns) = reruns {
-            reruns.add_helps(&mut report, most);
-        }
-        report.blank();
-        ending.add_state(&mut report, &summary.lost);
-        if let Some(reruns) = reruns {
-            reruns.add_readiness(&mut report, w);
-        }
-        if let Some(rehearsed) = rehearsed {
-            rehearsed.add_to(&mut report, ending);
-        }
-        add_details(&mut report, w, &summary);
-        add_footer(&mut report, args, scenario, &summary, rehearsed);
-        report
-    };
-    if output::report().is_verbose() {
-        return lay_out(usize::MAX, true);
-    }
-    let full = lay_out(MAX_HELPS, true);
-    if full.fits_screen() {
-        return full;
-    }
-    // The phases explain only the outage, so they give way to a worse harm.
-    let has_phases = summary.losses.as_ref().is_none_or(Vec::is_empty);
-    let mut shorter = (1..=MAX_HELPS).rev().map(|most| lay_out(most, has_phases));
-    shorter.find(Report::fits_screen).unwrap_or_else(|| lay_out(1, has_phases))
-}
-
-fn add_details(report: &mut Report, w: &World, summary: &Summary) {
-    if !report.is_verbose() || summary.unformed.is_some() {
-        return;
-    }
-    if w.plan.has_sentinels() {
-        sentinel::add(report, w);
-    } else {
-        cluster::add(report, w);
-    }
-}
-
-fn add_footer(
-    report: &mut Report,
-    args: &ExplainArgs,
-    scenario: &Scenario,
-    summary: &Summary,
-    rehearsed: Option<&Rehearsed>,
-) {
-    report.blank();
-    add_notes(report, scenario);
-    if report.is_verbose() {
-        report.aside(notes::title(scenario, scenario.seed));
-    } else if args.save.is_none() && rehearsed.is_some_and(|r| !r.advice.plans().is_empty()) {
-        report.aside(tr!(
-            "Details: -v. To watch the rehearsal: --save FILE",
-            "详情：-v。要观看演练：--save FILE"
-        ));
-    } else if !summary.failovers.is_empty() || !summary.attempts.is_empty() {
-        report.aside(tr!("Each step and the rule behind it: -v", "每一步及其背后的规则：-v"));
-    } else {
-        let mut words = args.overrides.command_words(&args.file) + &args.servers.command_words();
-        if let Some(seed) = args.seed {
-            words += &format!(" --seed {seed}");
-        }
-        report.aside(tr!("To see all events of this run:", "查看这次运行的全部事件："));
-        report.command(format!("slotscope run {words} -v"));
-    }
-}
-
-fn add_notes(report: &mut Report, scenario: &Scenario) {
-    notes::add_notes(report, scenario);
-    if scenario.plan.has_random_pairs() {
-        let pairs = replica_assignments(&scenario.plan, scenario.seed);
-        report.aside(tr!("With this seed, {}.", "用这个种子时，{}。", abbreviated_names(&pairs)));
-    }
-}
-
-/// Says which master `redis-cli` has given each replica.
-fn replica_assignments(plan: &Arc<Plan>, seed: u64) -> Vec<String> {
-    let mut w = World::new(plan.clone(), seed, Level::Headline);
-    w.run_until_formed();
-    let pair = |h| {
-        let bus = w.bus(h).filter(|bus| bus.my_master_or_me() != ME)?;
-        let master = w.names.owner(bus.row(bus.my_master_or_me()).id)?;
-        Some(tr!("{} follows {}", "{} 跟随 {}", w.names.host_name(h), w.names.host_name(master)))
-    };
-    w.node_hosts().filter_map(pair).collect()
-}
-
-/// Adds all phases of a failover, each with what determined its length.
-fn add_reasons(report: &mut Report, recap: &Recap) {
-    let mut table = Table::new([Column::left(""), Column::right(""), Column::left("")]);
-    for time in recap.milestones.phases() {
-        let reason = recap.reasons.get(&time.phase).cloned().or_else(|| recap.phase_note(time));
-        table.row([
-            time.phase.name().to_string(),
-            time.length().readable(),
-            reason.unwrap_or_default(),
-        ]);
-    }
-    report.blank();
-    report.table(table);
-}
-
-/// Adds the unusual circumstances of a failover.
-fn add_mechanisms(report: &mut Report, sentences: &[String]) {
-    for sentence in sentences {
-        report.blank();
-        report.text(sentence);
-    }
-}
-
-/// Writes a bug report folder for the defect that the scenario exposes.
-fn write_bug_report(
-    args: &ExplainArgs,
-    scenario: &Scenario,
-    dir: &Path,
-) -> Result<ExitCode, Error> {
-    let witnesses = servers::witnesses(scenario, &args.verify, args.trials)?;
-    let outcome = hunt::run(scenario);
-    let broken: Vec<_> =
-        outcome.findings.iter().filter(|f| f.is_broken()).map(|f| f.invariant).collect();
-    if broken.is_empty() && !(outcome.ok() && ClientImpact::minimum(scenario, &outcome).lost > 0) {
-        let file = args.file.display();
-        return Err(error!(
-            "{file} shows no defect with seed {}",
-            "{file} 在种子 {} 下没有表现出缺陷", scenario.seed
-        )
-        .with_help(text!(
-            "the run must violate an invariant, or lose writes as `expect.writes` says",
-            "这次运行必须违反某个不变量，或者如 `expect.writes` 所预期的那样丢失写入"
-        )));
-    }
-    let stop = stop_on_ctrl_c();
-    Lang::En.scope(|| defect_folder::write(dir, scenario, &broken, &witnesses, &stop))?;
-    let mut report = output::report();
-    report.answer(Tone::Plain, tr!("Wrote {}.", "已写入 {}。", dir.join("report.md").display()));
-    output::show(&report)?;
-    Ok(Exit::Interrupted.when(stop.load(Ordering::Relaxed)))
 }

@@ -1,6 +1,6 @@
 //! The details of failovers by sentinels: phases, votes, the choice of a replica and timers.
 
-use super::{MAX_IN_DETAIL, add_mechanisms, add_reasons};
+use super::details::{MAX_IN_DETAIL, add_mechanisms, add_reasons};
 use crate::base::{SimTime, tr};
 use crate::explain::recap::Recap;
 use crate::explain::sentinel::{Attempt, Clock, Outcome, analyse};

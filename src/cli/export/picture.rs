@@ -26,6 +26,8 @@ use crate::tui::session::Catalog;
 use crate::tui::theme::{Depth, Palette, Theme};
 use crate::tui::{Model, panel::Panel, picture, text};
 
+/// The number of names that the error about an unknown node lists.
+const MAX_LISTED_NODES: usize = 12;
 const HEADING: Localized = localized("Pictures and recordings", "图片和录像");
 
 #[derive(Args, Debug)]
@@ -284,6 +286,15 @@ impl PictureArgs {
         let t = parse_moment(m, &self.at).map_err(|error| error.at("--at"))?;
         m.seek(t);
         settle(m);
+        self.run_commands(m)?;
+        self.select_view(m)?;
+        settle(m);
+        press_keys(m, &self.keys);
+        Ok(())
+    }
+
+    /// Runs the lines of `--do`, and lets the time of `--then` pass.
+    fn run_commands(&self, m: &mut Model) -> Result<(), Error> {
         for line in &self.lines {
             m.note = None;
             if let Err(why) = m.try_run_line(line) {
@@ -302,6 +313,10 @@ impl PictureArgs {
             settle(m);
             m.note = None;
         }
+        Ok(())
+    }
+
+    fn select_view(&self, m: &mut Model) -> Result<(), Error> {
         if let Some(name) = &self.node {
             m.node = find_node(m, name).map_err(|error| error.at("--node"))?;
         }
@@ -315,28 +330,31 @@ impl PictureArgs {
         }
         if let Some(view) = &self.view {
             m.show_stage(false);
-            m.show_panel(Panel::named(view).ok_or_else(|| {
-                let names: Vec<_> = Panel::ALL.iter().map(|p| p.name().to_lowercase()).collect();
-                tr!(
-                    "--view {view}: must be one of {}",
-                    "--view {view}：必须是以下之一：{}",
-                    names.join(", ")
-                )
-            })?);
+            m.show_panel(find_panel(view)?);
         } else {
             m.show_panel(Panel::Events);
         }
         m.expanded = self.zoom;
-        settle(m);
-        press_keys(m, &self.keys);
         Ok(())
     }
+}
+
+fn find_panel(view: &str) -> Result<Panel, String> {
+    Panel::named(view).ok_or_else(|| {
+        let names: Vec<_> = Panel::ALL.iter().map(|p| p.name().to_lowercase()).collect();
+        tr!(
+            "--view {view}: must be one of {}",
+            "--view {view}：必须是以下之一：{}",
+            names.join(", ")
+        )
+    })
 }
 
 /// Returns the index of the node with this name.
 fn find_node(m: &Model, name: &str) -> Result<usize, Error> {
     (0..m.nodes()).find(|&i| m.node_name(i) == name).ok_or_else(|| {
-        let names: Vec<&str> = (0..m.nodes().min(12)).map(|i| m.node_name(i)).collect();
+        let names: Vec<&str> =
+            (0..m.nodes().min(MAX_LISTED_NODES)).map(|i| m.node_name(i)).collect();
         error!(
             "no node is named `{name}`; the names are {}",
             "没有名为 `{name}` 的节点；现有的节点是 {}",

@@ -58,9 +58,15 @@ pub(super) fn run(
     }
     duel.differences.sort_by_key(|difference| difference.worse == Which::Old);
     let is_stopped = referee.job.is_stopped();
-    let aimed_progress = (referee.job.bar.position().min(aimed_pairs), aimed_pairs);
-    let summary =
-        DuelSummary { args, duel: &duel, description: &description, aimed_progress, is_stopped };
+    let aimed_pairs_done = referee.job.bar.position().min(aimed_pairs);
+    let summary = DuelSummary {
+        args,
+        duel: &duel,
+        description: &description,
+        aimed_pairs,
+        aimed_pairs_done,
+        is_stopped,
+    };
     summary.conclude(bases)
 }
 
@@ -151,8 +157,9 @@ struct DuelSummary<'a> {
     args: &'a HuntArgs,
     duel: &'a Duel,
     description: &'a Description<'a>,
-    /// The pairs of runs of aimed scenarios that are done, and those that were planned.
-    aimed_progress: (u64, u64),
+    /// The planned pairs of runs of aimed scenarios.
+    aimed_pairs: u64,
+    aimed_pairs_done: u64,
     is_stopped: bool,
 }
 
@@ -161,9 +168,7 @@ impl DuelSummary<'_> {
     fn conclude(&self, bases: &[Scenario]) -> Result<ExitCode, Error> {
         // The findings are printed even if they cannot be saved.
         let pages = self.write_reports();
-        let to_save = self.args.save.as_deref().zip(self.duel.differences.first());
-        let saved = to_save.map(|(path, found)| self.description.save(found, path).map(|()| path));
-        let saved = saved.transpose();
+        let saved = self.save_first();
         let mut report = output::report();
         self.write(bases, pages.as_deref().unwrap_or_default(), &mut report);
         report.blank();
@@ -176,6 +181,15 @@ impl DuelSummary<'_> {
             return Ok(Exit::Interrupted.into());
         }
         Ok(Exit::Found.when(self.has_failed()))
+    }
+
+    /// Returns the file of `--save`, if there was a difference to write to it.
+    fn save_first(&self) -> Result<Option<&Path>, Error> {
+        let (Some(path), Some(first)) = (&self.args.save, self.duel.differences.first()) else {
+            return Ok(None);
+        };
+        self.description.save(first, path)?;
+        Ok(Some(path))
     }
 
     fn write_reports(&self) -> Result<Vec<PathBuf>, Error> {
@@ -326,9 +340,8 @@ impl DuelSummary<'_> {
 
     fn unfinished_text(&self) -> String {
         let Both { old, new } = &self.description.names;
-        let (done, planned) = self.aimed_progress;
-        let progress = if self.duel.seeds.tried() == 0 && planned > 0 {
-            let pairs = format_progress(done, planned);
+        let progress = if self.duel.seeds.tried() == 0 && self.aimed_pairs > 0 {
+            let pairs = format_progress(self.aimed_pairs_done, self.aimed_pairs);
             tr!(
                 "during the aimed scenarios, after {pairs} pairs of runs",
                 "定向场景运行了 {pairs} 对"

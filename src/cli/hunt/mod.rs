@@ -1,5 +1,6 @@
 //! `slotscope hunt`: searches for fault sequences that violate an invariant, and shrinks them.
 
+mod catalogue;
 mod duel;
 mod planted;
 mod summary;
@@ -208,7 +209,7 @@ impl FromStr for Seeds {
 pub fn run(args: &HuntArgs) -> ExitCode {
     if args.checks {
         let mut report = output::report();
-        summary::catalogue(&mut report);
+        catalogue::describe(&mut report);
         return finish(output::show(&report).map(|()| ExitCode::SUCCESS));
     }
     finish(try_run(args))
@@ -322,6 +323,11 @@ fn try_run(args: &HuntArgs) -> Result<ExitCode, Error> {
         let bases = args.bases(&sides)?;
         return duel::run(args, &bases, Both { old: old.clone(), new: new.clone() }, end);
     }
+    run_search(args, options, &sides)
+}
+
+/// Searches the model or, if `sides` has one, a real program.
+fn run_search(args: &HuntArgs, options: SearchOptions, sides: &[Side]) -> Result<ExitCode, Error> {
     let Some(file) = args.file.as_deref() else {
         return Err(error!(
             "hunt needs a scenario to inject faults into",
@@ -332,8 +338,8 @@ fn try_run(args: &HuntArgs) -> Result<ExitCode, Error> {
             "请指定一个文件，或试试 `slotscope hunt hunt/cluster`"
         )));
     };
-    let Loaded { scenario: mut base, source, .. } = args.load(file, &sides)?;
-    if let [side] = sides.as_slice() {
+    let Loaded { scenario: mut base, source, .. } = args.load(file, sides)?;
+    if let [side] = sides {
         base = side.apply(&base)?;
     }
     args.servers.note_unused_settings(&base);
@@ -413,10 +419,7 @@ fn conclude(
     if let Some((seed, broken)) = unreported.clone()
         && args.report.is_none()
     {
-        let found = search.scenario_of(seed);
-        let shrunk = unless_interrupted(|| shrink_with_progress(&found, &broken, stop));
-        let (small, runs) = shrunk.unwrap_or_else(|| (found.clone(), 0));
-        reduced = Some(Reduced { original: found, reduced_scenario: small, broken, runs });
+        reduced = Some(reduce(search.scenario_of(seed), broken, stop));
     }
     // The finding is printed even if it cannot be saved, and saved even if it cannot be printed.
     let saved = args.save.as_deref().zip(reduced.as_ref()).map(|(path, run)| save(path, run));
@@ -432,13 +435,17 @@ fn conclude(
         output::warn(tr!("stopped after {seeds}", "已中止，运行了 {seeds}"));
     }
     saved.transpose().and(shown)?;
-    Ok(if is_stopped {
-        Exit::Interrupted.into()
-    } else if summary.has_found() {
-        Exit::Found.into()
-    } else {
-        ExitCode::SUCCESS
-    })
+    if is_stopped {
+        return Ok(Exit::Interrupted.into());
+    }
+    Ok(Exit::Found.when(summary.has_found()))
+}
+
+/// Keeps the original run if the reduction is halted.
+fn reduce(original: Scenario, broken: Vec<&'static Invariant>, stop: &AtomicBool) -> Reduced {
+    let shrunk = unless_interrupted(|| shrink_with_progress(&original, &broken, stop));
+    let (reduced_scenario, runs) = shrunk.unwrap_or_else(|| (original.clone(), 0));
+    Reduced { original, reduced_scenario, broken, runs }
 }
 
 fn save(path: &Path, reduced: &Reduced) -> Result<(), Error> {

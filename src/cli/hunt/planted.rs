@@ -19,7 +19,7 @@ use crate::redis::rules::{Rule, all, rule};
 use crate::report::{Cell, Column, Report, Table, Tone, counted};
 use crate::scenario::Scenario;
 
-/// That of `verify --all --trials 3` in aimed scenarios.
+/// The effort of `verify --all --trials 3` in aimed scenarios.
 const EFFORT: Effort = Effort { seeds: 3, simulated: None };
 
 /// What the checks have made of one mistake.

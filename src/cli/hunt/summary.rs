@@ -4,12 +4,13 @@ use std::{cmp::Reverse, collections::BTreeSet, path::Path};
 
 use super::HuntArgs;
 use crate::base::{Lang, listed, tr};
-use crate::check::invariant::{INVARIANTS, Kind};
+use crate::check::invariant::Kind;
 use crate::check::{Invariant, InvariantResult};
 use crate::files::shell_quote;
 use crate::hunt::results::{RootCause, SearchResults, Way};
 use crate::hunt::search::{Hit, Search};
-use crate::hunt::{self, WINDOW, swarm::FAULTS, upstream::Precedent};
+use crate::hunt::upstream::Precedent;
+use crate::hunt::{self, WINDOW};
 use crate::lab::steps::step_in_words;
 use crate::report::{Cell, Column, Report, Table, Tone, counted, grouped};
 use crate::scenario::Scenario;
@@ -27,6 +28,19 @@ type ViolatedWay = (&'static str, Way);
 struct CauseRow {
     cause: RootCause,
     precedent: Option<Precedent>,
+}
+
+enum SearchVerdict {
+    NothingRun,
+    /// No seed violates all of the invariants of `--check`.
+    TargetsNotTogether,
+    /// The one invariant of `--check` has no new violation, but some seeds had known ones.
+    NothingNewForTarget,
+    TargetHolds,
+    NothingNew,
+    Violated {
+        invariants: usize,
+    },
 }
 
 /// The result of a search.
@@ -61,8 +75,9 @@ impl SearchSummary<'_> {
     pub fn write(&self, report: &mut Report) {
         let violated = self.results.violations();
         let causes = self.ordered_causes();
-        self.verdict(report, &violated);
+        self.answer(report, self.verdict(&violated));
         self.scope(report);
+        self.omitted_seeds(report);
         report.blank();
         self.causes(report, &causes);
         self.expected_violations(report, &violated);
@@ -110,37 +125,58 @@ impl SearchSummary<'_> {
         self.base.script.breaks.iter().any(|i| i.name == invariant)
     }
 
-    fn verdict(&self, report: &mut Report, violated: &[ViolatedWay]) {
-        let seeds = counted(self.results.run, "seed", "个种子");
-        let count = BTreeSet::from_iter(violated.iter().map(|(invariant, _)| invariant)).len();
-        let text = if self.results.run == 0 {
-            tr!("No seed has finished, so nothing was checked.", "还没有种子运行完，未做任何检查。")
-        } else if !self.has_found() && !self.args.check.is_empty() {
-            let targets = listed(&self.args.check);
-            if self.args.check.len() > 1 {
-                tr!(
-                    "No run was found that violates {targets} together ({seeds}).",
-                    "在 {seeds}中，没有找到同时违反 {targets} 的运行。"
-                )
-            } else if self.results.known + self.results.partly_known > 0 {
-                tr!(
-                    "No new violation of {targets} was found in {seeds}.",
-                    "在 {seeds}中，没有发现对 {targets} 的新违反。"
-                )
+    fn verdict(&self, violated: &[ViolatedWay]) -> SearchVerdict {
+        let results = &self.results;
+        if results.run == 0 {
+            return SearchVerdict::NothingRun;
+        }
+        if !self.has_found() && !self.args.check.is_empty() {
+            return if self.args.check.len() > 1 {
+                SearchVerdict::TargetsNotTogether
+            } else if results.known + results.partly_known > 0 {
+                SearchVerdict::NothingNewForTarget
             } else {
+                SearchVerdict::TargetHolds
+            };
+        }
+        match BTreeSet::from_iter(violated.iter().map(|(invariant, _)| invariant)).len() {
+            0 if results.known > 0 => SearchVerdict::NothingNew,
+            invariants => SearchVerdict::Violated { invariants },
+        }
+    }
+
+    fn answer(&self, report: &mut Report, verdict: SearchVerdict) {
+        let seeds = counted(self.results.run, "seed", "个种子");
+        let targets = listed(&self.args.check);
+        let text = match verdict {
+            SearchVerdict::NothingRun => tr!(
+                "No seed has finished, so nothing was checked.",
+                "还没有种子运行完，未做任何检查。"
+            ),
+            SearchVerdict::TargetsNotTogether => tr!(
+                "No run was found that violates {targets} together ({seeds}).",
+                "在 {seeds}中，没有找到同时违反 {targets} 的运行。"
+            ),
+            SearchVerdict::NothingNewForTarget => tr!(
+                "No new violation of {targets} was found in {seeds}.",
+                "在 {seeds}中，没有发现对 {targets} 的新违反。"
+            ),
+            SearchVerdict::TargetHolds => {
                 tr!("{targets} was not violated in {seeds}.", "在 {seeds}中，{targets} 未被违反。")
             }
-        } else if count == 0 && self.results.known > 0 {
-            tr!("{seeds} run: no new violation was found.", "在 {seeds}中，没有发现新的违反。")
-        } else if count == 0 {
-            tr!("{seeds} run: no invariant was violated.", "在 {seeds}中，没有不变量被违反。")
-        } else if count == 1 {
-            tr!("{seeds} run: 1 invariant was violated.", "在 {seeds}中，有 1 个不变量被违反。")
-        } else {
-            tr!(
+            SearchVerdict::NothingNew => {
+                tr!("{seeds} run: no new violation was found.", "在 {seeds}中，没有发现新的违反。")
+            }
+            SearchVerdict::Violated { invariants: 0 } => {
+                tr!("{seeds} run: no invariant was violated.", "在 {seeds}中，没有不变量被违反。")
+            }
+            SearchVerdict::Violated { invariants: 1 } => {
+                tr!("{seeds} run: 1 invariant was violated.", "在 {seeds}中，有 1 个不变量被违反。")
+            }
+            SearchVerdict::Violated { invariants: count } => tr!(
                 "{seeds} run: {count} invariants were violated.",
                 "在 {seeds}中，有 {count} 个不变量被违反。"
-            )
+            ),
         };
         let is_complete = self.results.run > 0 && !self.is_stopped;
         let clean = if is_complete { Tone::Good } else { Tone::Warning };
@@ -174,6 +210,10 @@ impl SearchSummary<'_> {
                 tr!("Tried {orders} of delivery.", "消息送达尝试了 {orders}。")
             });
         }
+    }
+
+    fn omitted_seeds(&self, report: &mut Report) {
+        let done = self.results.seeds();
         if self.results.known > 0 {
             let known = counted(self.results.known, "seed", "个种子");
             report.text(tr!(
@@ -220,12 +260,13 @@ impl SearchSummary<'_> {
         let shown = listed_causes(report, causes);
         for row in shown {
             let RootCause { invariant, way, .. } = &row.cause;
+            let (first_seed, _) = way.first;
             let is_excused = way.is_stray || self.is_expected(invariant);
             let tone = if is_excused { Tone::Warning } else { Tone::Bad };
             table.row([
                 Cell::new(tone, format!("{invariant}{}", if way.is_stray { " *" } else { "" })),
                 grouped(way.seeds).into(),
-                way.first.0.to_string().into(),
+                first_seed.to_string().into(),
                 self.description(row).into(),
             ]);
         }
@@ -244,7 +285,8 @@ impl SearchSummary<'_> {
     /// Gives an example of a cause, what follows from it, and where to read more.
     fn description(&self, row: &CauseRow) -> String {
         let RootCause { invariant, way, consequences } = &row.cause;
-        let mut parts = vec![way.first.1.to_string()];
+        let (_, example) = &way.first;
+        let mut parts = vec![example.to_string()];
         if !consequences.is_empty() {
             let names = listed(&Vec::from_iter(consequences));
             parts.push(tr!("then {names}", "随后违反 {names}"));
@@ -285,6 +327,16 @@ impl SearchSummary<'_> {
                 listed(&faults)
             ));
         }
+        self.tallies(report);
+        if !violated.is_empty() {
+            report.heading(tr!("Lines for a --known file", "可写入 --known 文件的行"));
+        }
+        for (invariant, Way { first: (_, example), .. }) in violated {
+            report.command(format!("`{invariant}: {}`", example.stored()));
+        }
+    }
+
+    fn tallies(&self, report: &mut Report) {
         let mut invariants = Table::new([
             Column::left(tr!("invariant", "不变量")),
             Column::right(tr!("seeds checked", "已检查的种子")),
@@ -314,12 +366,6 @@ impl SearchSummary<'_> {
         for table in [invariants, events] {
             report.blank();
             report.table(table);
-        }
-        if !violated.is_empty() {
-            report.heading(tr!("Lines for a --known file", "可写入 --known 文件的行"));
-        }
-        for (invariant, way) in violated {
-            report.command(format!("`{invariant}: {}`", way.first.1.stored()));
         }
     }
 
@@ -435,41 +481,6 @@ impl Reduced {
     }
 }
 
-/// Lists the invariants, the rare events and the kinds of faults.
-pub(super) fn catalogue(report: &mut Report) {
-    let columns = || [Column::fixed(""), Column::left(""), Column::left("")];
-    let count = INVARIANTS.iter().filter(|i| i.kind != Kind::Sometimes).count();
-    report.answer(
-        Tone::Strong,
-        tr!(
-            "hunt checks {count} invariants and can inject {} kinds of faults.",
-            "hunt 检查 {count} 个不变量，可以注入 {} 种故障。",
-            FAULTS.len()
-        ),
-    );
-    for (kind, heading) in [
-        (Kind::Always, tr!("Invariants at all times (--check)", "始终成立的不变量（--check）")),
-        (
-            Kind::Eventually,
-            tr!("Invariants after the faults (--check)", "故障之后的不变量（--check）"),
-        ),
-        (Kind::Sometimes, tr!("Rare events that are counted", "会被计数的罕见事件")),
-    ] {
-        let mut table = Table::new(columns());
-        for invariant in INVARIANTS.iter().filter(|i| i.kind == kind) {
-            table.row([kind.name(), invariant.name, invariant.meaning().get(Lang::current())]);
-        }
-        report.heading(heading);
-        report.table(table);
-    }
-    let mut table = Table::new(columns());
-    for fault in FAULTS {
-        table.row(["fault", fault.name, fault.description()]);
-    }
-    report.heading(tr!("Faults (--faults)", "故障（--faults）"));
-    report.table(table);
-}
-
 pub(super) fn steps_table(report: &mut Report, plan: &Plan) {
     let steps: Vec<_> = plan.scheduled().collect();
     let mut table = Table::new([Column::right(""), Column::left("")]);
@@ -481,7 +492,8 @@ pub(super) fn steps_table(report: &mut Report, plan: &Plan) {
 }
 
 fn is_example(way: &Way, result: &InvariantResult) -> bool {
-    result.violation().is_some_and(|(_, violation)| violation.stored() == way.first.1.stored())
+    let (_, example) = &way.first;
+    result.violation().is_some_and(|(_, violation)| violation.stored() == example.stored())
 }
 
 fn listed_causes<'a>(report: &Report, all: &'a [CauseRow]) -> &'a [CauseRow] {

@@ -147,7 +147,8 @@ fn sorted_entries(folder: &Path) -> Result<Vec<PathBuf>, Error> {
     Ok(entries)
 }
 
-fn try_run(args: &IngestArgs) -> Result<(), Error> {
+/// Opens the logs and checks the output. The error lists everything that is wrong with them.
+fn open_logs(args: &IngestArgs) -> Result<Vec<LogFile>, Error> {
     let mut errors = Vec::new();
     let mut paths = Vec::new();
     for path in &args.logs {
@@ -167,6 +168,11 @@ fn try_run(args: &IngestArgs) -> Result<(), Error> {
     if !errors.is_empty() {
         return Err(join_errors(errors));
     }
+    Ok(logs)
+}
+
+fn try_run(args: &IngestArgs) -> Result<(), Error> {
+    let logs = open_logs(args)?;
     let known = Known {
         ids: args.node.clone(),
         faults: args.fault.clone(),

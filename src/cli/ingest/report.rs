@@ -9,7 +9,7 @@ use crate::ingest::outage::{Sign, time_of_day};
 use crate::ingest::verdict::Harm;
 use crate::ingest::warnings::LogWarning;
 use crate::ingest::{Analysis, Fault, Ingested};
-use crate::report::{Cell, Column, Report, Screen, Table, Tone, counted};
+use crate::report::{Cell, Column, Report, Table, Tone, counted};
 use crate::trace::read::is_without_year;
 use crate::trace::text::{Topic, headline_in};
 use crate::trace::{Event, Fact, Level, log::Date};
@@ -18,8 +18,6 @@ use crate::trace::{Event, Fact, Level, log::Date};
 const MAX_INCIDENTS: usize = 4;
 /// Without `-v`, the number of remarks to keep at each end of a long list.
 const REMARKS_PER_END: usize = 3;
-/// The number of lines that a report without `-v` should not exceed.
-const SCREEN_LINES: usize = 24;
 /// The timeline is laid out in parts of this many rows, because it can have millions.
 const TIMELINE_ROWS: usize = 10_000;
 
@@ -32,7 +30,7 @@ pub(super) enum Room {
 
 pub(super) fn show(args: &IngestArgs, analysis: &Analysis) -> Result<(), Error> {
     let mut report = overview(args, analysis, Room::Enough);
-    if !report.is_verbose() && report.render(Screen::PLAIN).lines().count() > SCREEN_LINES {
+    if !report.is_verbose() && !report.fits_screen() {
         report = overview(args, analysis, Room::Tight);
     }
     let events: Vec<&Event> = if report.is_verbose() && !args.brief {
@@ -66,31 +64,7 @@ fn overview(args: &IngestArgs, analysis: &Analysis, room: Room) -> Report {
     }
     let incidents = &incidents;
     let unresolved: Vec<&Incident> = unresolved(incidents).iter().map(|&i| &incidents[i]).collect();
-    let summary = summary(incidents, &unresolved);
-    match worst {
-        None if incidents.is_empty()
-            && analysis.warnings.iter().any(LogWarning::needs_attention) =>
-        {
-            let trouble = verdict::first_meaning(analysis)
-                .unwrap_or_else(|| tr!("Some lines report trouble.", "有些日志行报告了异常。"));
-            report.answer(Tone::Warning, tr!("{trouble} {summary}", "{trouble}{summary}"));
-        }
-        None => {
-            report.answer(Tone::Strong, summary);
-        }
-        Some(harm) if harm.outranks_downtime() || incidents.is_empty() => {
-            verdict::add_verdict(&mut report, analysis, room);
-            report.blank();
-            if !incidents.is_empty() {
-                report.answer(Tone::Strong, summary);
-            }
-        }
-        Some(_) => {
-            report.answer(Tone::Strong, summary);
-            verdict::add_verdict(&mut report, analysis, room);
-            report.blank();
-        }
-    }
+    add_answer(&mut report, analysis, incidents, &unresolved, room);
     let logs = counted(analysis.logs, "log", "份日志");
     report.aside(match analysis.span {
         Some(times) => tr!("{logs}, {}", "{logs}，{}", format_span(times)),
@@ -121,6 +95,46 @@ fn overview(args: &IngestArgs, analysis: &Analysis, room: Room) -> Report {
     } else {
         verdict::add_verdict(&mut report, analysis, room);
     }
+    add_hint(&mut report, incidents, room);
+    report
+}
+
+/// Adds the summary of the incidents and any problem that remains, the more important one first.
+fn add_answer(
+    report: &mut Report,
+    analysis: &Analysis,
+    incidents: &[Incident],
+    unresolved: &[&Incident],
+    room: Room,
+) {
+    let summary = summary(incidents, unresolved);
+    match analysis.verdict.problems.first().map(|worst| worst.harm) {
+        None if incidents.is_empty()
+            && analysis.warnings.iter().any(LogWarning::needs_attention) =>
+        {
+            let trouble = verdict::first_meaning(analysis)
+                .unwrap_or_else(|| tr!("Some lines report trouble.", "有些日志行报告了异常。"));
+            report.answer(Tone::Warning, tr!("{trouble} {summary}", "{trouble}{summary}"));
+        }
+        None => {
+            report.answer(Tone::Strong, summary);
+        }
+        Some(harm) if harm.outranks_downtime() || incidents.is_empty() => {
+            verdict::add_verdict(report, analysis, room);
+            report.blank();
+            if !incidents.is_empty() {
+                report.answer(Tone::Strong, summary);
+            }
+        }
+        Some(_) => {
+            report.answer(Tone::Strong, summary);
+            verdict::add_verdict(report, analysis, room);
+            report.blank();
+        }
+    }
+}
+
+fn add_hint(report: &mut Report, incidents: &[Incident], room: Room) {
     if room == Room::Tight {
         report.aside(tr!(
             "More details, and the merged timeline: -v",
@@ -135,7 +149,6 @@ fn overview(args: &IngestArgs, analysis: &Analysis, room: Room) -> Report {
             }
         });
     }
-    report
 }
 
 fn summary(incidents: &[Incident], unresolved: &[&Incident]) -> String {
@@ -218,7 +231,8 @@ fn add_list(report: &mut Report, incidents: &[Incident]) {
         list.row([Cell::new(Tone::Dim, tr!("{earlier} earlier", "更早还有 {earlier} 次"))]);
     }
     for incident in &incidents[earlier..] {
-        list.row([format_timestamp(incident.span().0), incident_sentence(incident)]);
+        let (began, _) = incident.span();
+        list.row([format_timestamp(began), incident_sentence(incident)]);
     }
     report.blank();
     report.table(list);
@@ -248,12 +262,11 @@ fn add_incident(report: &mut Report, incident: &Incident, room: Room) {
         report.blank();
     }
     let (first, last) = incident.span();
-    let mut when =
-        tr!("{} ({}).", "{}（{}）。", format_span((first, last)), Dur(last - first).readable());
-    if first == last {
-        when = tr!("{}.", "{}。", format_timestamp(first));
-    }
-    report.text(when);
+    report.text(if first == last {
+        tr!("{}.", "{}。", format_timestamp(first))
+    } else {
+        tr!("{} ({}).", "{}（{}）。", format_span((first, last)), Dur(last - first).readable())
+    });
     if let Some(evidence) = start_evidence(incident)
         && (room == Room::Enough || incident.length().is_some())
     {
@@ -263,9 +276,13 @@ fn add_incident(report: &mut Report, incident: &Incident, room: Room) {
         let at = time_of_day(at.0);
         report.text(tr!("{} became a replica at {at}.", "{} 在 {at} 成为从节点。", recap.master));
     }
+    add_remarks(report, incident, room);
+}
+
+fn add_remarks(report: &mut Report, incident: &Incident, room: Room) {
     let mut remarks = incident.remarks.clone();
     if report.is_verbose() {
-        remarks.splice(..0, recap.reasons.values().cloned());
+        remarks.splice(..0, incident.recap.reasons.values().cloned());
     } else if remarks.len() > 2 * REMARKS_PER_END + 1 {
         let end = remarks.len() - REMARKS_PER_END;
         remarks.splice(
@@ -358,7 +375,8 @@ fn timeline(events: &[&Event], all: &Ingested, zero: u64) -> Table {
 /// Formats the date part of a timestamp, including the year if the logs have one.
 fn format_date(clock: u64) -> String {
     let date = Date(clock).to_string();
-    if is_without_year(clock) { date[..6].to_string() } else { date[..11].to_string() }
+    let pattern = if is_without_year(clock) { "DD Mon" } else { "DD Mon YYYY" };
+    date[..pattern.len()].to_string()
 }
 
 /// Formats a timestamp as Redis does, and as `--from` accepts it.

@@ -199,21 +199,7 @@ pub(super) fn add_warnings(report: &mut Report, analysis: &Analysis, room: Room)
     }
     let shown = max_shown(report, room, MAX_WARNINGS);
     for warning in warnings.iter().take(shown) {
-        let line = format_quote(&warning.first, analysis);
-        report.item(match (warning.count, warning.hosts.len()) {
-            (1, _) => line,
-            (count, 1) => tr!("{line} ({count} such lines)", "{line}（同类共 {count} 行）"),
-            (count, 2..=3) => {
-                let logs = listed(&log_names(warning, analysis));
-                tr!("{line} ({count} such lines in {logs})", "{line}（{logs} 中同类共 {count} 行）")
-            }
-            (count, logs) => {
-                tr!(
-                    "{line} ({count} such lines in {logs} logs)",
-                    "{line}（{logs} 份日志中同类共 {count} 行）"
-                )
-            }
-        });
+        report.item(format_warning(warning, analysis));
         if let Some(meaning) = warning.meaning().filter(|meaning| !said.contains(meaning)) {
             report.item(&meaning);
             said.push(meaning);
@@ -225,6 +211,25 @@ pub(super) fn add_warnings(report: &mut Report, analysis: &Analysis, room: Room)
         report.aside(tr!("{lines} of {kinds}: -v", "另有 {kinds}，共 {lines}：-v"));
     }
     report.blank();
+}
+
+/// Quotes the first line of a kind, and says how many there are.
+fn format_warning(warning: &LogWarning, analysis: &Analysis) -> String {
+    let line = format_quote(&warning.first, analysis);
+    match (warning.count, warning.hosts.len()) {
+        (1, _) => line,
+        (count, 1) => tr!("{line} ({count} such lines)", "{line}（同类共 {count} 行）"),
+        (count, 2..=3) => {
+            let logs = listed(&log_names(warning, analysis));
+            tr!("{line} ({count} such lines in {logs})", "{line}（{logs} 中同类共 {count} 行）")
+        }
+        (count, logs) => {
+            tr!(
+                "{line} ({count} such lines in {logs} logs)",
+                "{line}（{logs} 份日志中同类共 {count} 行）"
+            )
+        }
+    }
 }
 
 pub(super) fn log_names<'a>(warning: &LogWarning, analysis: &'a Analysis) -> Vec<&'a str> {

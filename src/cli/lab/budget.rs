@@ -116,6 +116,7 @@ impl BudgetArgs {
 const DEFAULT_TIMEOUTS: [u64; 6] = [1000, 2000, 5000, 10_000, 15_000, 30_000];
 /// The number of timeouts that are listed without `-v`.
 const MAX_LISTED: usize = 10;
+const BAR_WIDTH: usize = 24;
 
 /// Parses a time with a unit, or a number of milliseconds.
 fn parse_duration(text: &str) -> Result<Dur, Error> {
@@ -231,6 +232,26 @@ fn measure(
     Ok((measured, job.is_stopped().then_some(Interruption { done, planned })))
 }
 
+/// The reason why no timeout is recommended.
+enum NoRecommendation<'a> {
+    Stopped,
+    NoTrialRecovers,
+    /// The trials cannot show whether this timeout meets the goal.
+    Undecided(&'a MeasuredCost),
+    /// With each timeout, some trials never recover.
+    EndlessOutages {
+        limit: Dur,
+    },
+    LongOutages {
+        limit: Dur,
+        best: &'a MeasuredCost,
+        longest_ms: f64,
+    },
+    /// The timeouts with few enough failovers have trials that never recover.
+    CandidatesDoNotRecover,
+    TooManyFailovers,
+}
+
 /// The result of the command.
 struct BudgetReport<'a> {
     args: &'a BudgetArgs,
@@ -275,7 +296,9 @@ impl BudgetReport<'_> {
     }
 
     fn verdict(&self) -> String {
-        let Some(choice) = self.recommendation() else { return self.why_no_recommendation() };
+        let Some(choice) = self.recommendation() else {
+            return self.describe(self.why_no_recommendation());
+        };
         let setting = format!("{} {}", self.detector.directive(), choice.cost.timeout);
         let trials = counted(choice.runs, "trial", "次试验");
         if let Some(limit) = self.args.max_outage {
@@ -298,61 +321,88 @@ impl BudgetReport<'_> {
         )
     }
 
-    fn why_no_recommendation(&self) -> String {
+    fn why_no_recommendation(&self) -> NoRecommendation<'_> {
         if self.stopped.is_some() {
-            return tr!(
-                "Stopped: not all timeouts have been compared, so none is recommended.",
-                "已中止：还没有比较完所有超时时间，因此不做推荐。"
-            );
+            return NoRecommendation::Stopped;
         }
         if self.measured.iter().all(MeasuredCost::never_recovers) {
-            return tr!(
-                "No timeout is recommended: with each one, no trial recovers.",
-                "不做推荐：无论使用哪个超时时间，都没有一次试验恢复。"
-            );
+            return NoRecommendation::NoTrialRecovers;
         }
         let goal = self.args.goal();
         if let Some(open) = self.measured.iter().find(|m| !m.meets(goal) && !m.misses(goal)) {
-            let timeout = timeout_text(open);
-            return tr!(
-                "No timeout is recommended: the trials cannot show whether {timeout} stays within the \
-                 limit. Give it more --trials, or try other --timeouts.",
-                "不做推荐：这些试验无法确定 {timeout} 是否满足限制。请增加 --trials，或用 \
-                 --timeouts 尝试其他取值。"
-            );
+            return NoRecommendation::Undecided(open);
         }
         if let Some(limit) = self.args.max_outage {
-            let limit = limit.rounded();
-            let longest = |m: &'_ MeasuredCost| m.outage.quantile(1.0)?.exact();
-            let all = self.measured.iter().filter_map(|m| Some((longest(m)?, timeout_text(m))));
-            let Some((longest, timeout)) = all.min_by(|a, b| a.0.total_cmp(&b.0)) else {
-                return tr!(
+            let longest =
+                self.measured.iter().filter_map(|m| Some((m, m.outage.quantile(1.0)?.exact()?)));
+            return match longest.min_by(|(_, a), (_, b)| a.total_cmp(b)) {
+                Some((best, longest_ms)) => {
+                    NoRecommendation::LongOutages { limit, best, longest_ms }
+                }
+                None => NoRecommendation::EndlessOutages { limit },
+            };
+        }
+        if self.measured.iter().any(|m| m.meets(goal)) {
+            return NoRecommendation::CandidatesDoNotRecover;
+        }
+        NoRecommendation::TooManyFailovers
+    }
+
+    fn describe(&self, reason: NoRecommendation<'_>) -> String {
+        match reason {
+            NoRecommendation::Stopped => tr!(
+                "Stopped: not all timeouts have been compared, so none is recommended.",
+                "已中止：还没有比较完所有超时时间，因此不做推荐。"
+            ),
+            NoRecommendation::NoTrialRecovers => tr!(
+                "No timeout is recommended: with each one, no trial recovers.",
+                "不做推荐：无论使用哪个超时时间，都没有一次试验恢复。"
+            ),
+            NoRecommendation::Undecided(open) => {
+                let timeout = timeout_text(open);
+                tr!(
+                    "No timeout is recommended: the trials cannot show whether {timeout} stays \
+                     within the limit. Give it more --trials, or try other --timeouts.",
+                    "不做推荐：这些试验无法确定 {timeout} 是否满足限制。请增加 --trials，或用 \
+                     --timeouts 尝试其他取值。"
+                )
+            }
+            NoRecommendation::EndlessOutages { limit } => {
+                let limit = limit.rounded();
+                tr!(
                     "No timeout keeps the outage within {limit}: with each one, some trials never \
                      recover.",
                     "没有哪个超时时间能让不可用时间不超过 {limit}：每个取值都有试验始终未恢复。"
-                );
-            };
-            let longest = Scale::Time.exact(longest);
-            return tr!(
-                "No timeout that was tried keeps the p99 outage within {limit}. The best is \
-                 {timeout}, with outages of up to {longest}.",
-                "试过的超时时间都不能让 p99 不可用时间保持在 {limit} 以内。\
-                 最好的是 {timeout}，不可用时间最长 {longest}。"
-            );
+                )
+            }
+            NoRecommendation::LongOutages { limit, best, longest_ms } => {
+                let limit = limit.rounded();
+                let timeout = timeout_text(best);
+                let longest = Scale::Time.exact(longest_ms);
+                tr!(
+                    "No timeout that was tried keeps the p99 outage within {limit}. The best is \
+                     {timeout}, with outages of up to {longest}.",
+                    "试过的超时时间都不能让 p99 不可用时间保持在 {limit} 以内。\
+                     最好的是 {timeout}，不可用时间最长 {longest}。"
+                )
+            }
+            NoRecommendation::CandidatesDoNotRecover => {
+                let limit = failover_rate_text(self.args.limit);
+                tr!(
+                    "No timeout is recommended: with those that have at most {limit}, some trials \
+                     never recover.",
+                    "不做推荐：不超过{limit}的那些超时时间，都有试验始终未恢复。"
+                )
+            }
+            NoRecommendation::TooManyFailovers => {
+                let limit = failover_rate_text(self.args.limit);
+                tr!(
+                    "No timeout that was tried has at most {limit}. Try longer --timeouts, or \
+                     avoid the pauses.",
+                    "试过的超时时间都超过了{limit}。请用 --timeouts 尝试更大的值，或设法避免暂停。"
+                )
+            }
         }
-        let limit = failover_rate_text(self.args.limit);
-        if self.measured.iter().any(|m| m.meets(goal)) {
-            return tr!(
-                "No timeout is recommended: with those that have at most {limit}, some trials \
-                 never recover.",
-                "不做推荐：不超过{limit}的那些超时时间，都有试验始终未恢复。"
-            );
-        }
-        tr!(
-            "No timeout that was tried has at most {limit}. Try longer --timeouts, or avoid the \
-             pauses.",
-            "试过的超时时间都超过了{limit}。请用 --timeouts 尝试更大的值，或设法避免暂停。"
-        )
     }
 
     fn write(&self, report: &mut Report) {
@@ -507,7 +557,7 @@ impl BudgetReport<'_> {
             let remark = if 2 * count <= measured.cost.outage.len() {
                 tr!("in {count} of {trials}", "{trials}中出现 {count} 次")
             } else if phase.is_part_of_outage() && phase != Phase::FirstWrite {
-                bar(median(times), median(&measured.outage), 24)
+                bar(median(times), median(&measured.outage), BAR_WIDTH)
             } else {
                 tr!("after the outage", "不计入不可用时间")
             };
@@ -535,21 +585,21 @@ impl BudgetReport<'_> {
         });
     }
 
-    fn chart(&self) -> Chart {
-        let line = |name: String, quantile: f64| {
-            let point = |m: &MeasuredCost| {
-                let estimate = Estimate::of(m.outage.quantile(quantile)?);
-                Some((
-                    m.cost.timeout as f64,
-                    Estimate {
-                        not_recovered: m.cost.unserved,
-                        never_recovers: m.never_recovers(),
-                        ..estimate
-                    },
-                ))
+    fn line(&self, name: String, quantile: f64) -> Line {
+        let mut points = Vec::new();
+        for measured in self.sorted() {
+            let Some(outage) = measured.outage.quantile(quantile) else { continue };
+            let estimate = Estimate {
+                not_recovered: measured.cost.unserved,
+                never_recovers: measured.never_recovers(),
+                ..Estimate::of(outage)
             };
-            Line { name, points: self.sorted().into_iter().filter_map(point).collect() }
-        };
+            points.push((measured.cost.timeout as f64, estimate));
+        }
+        Line { name, points }
+    }
+
+    fn chart(&self) -> Chart {
         let mut guides = Vec::new();
         if let Some(limit) = self.args.max_outage {
             let label = tr!("limit: {}", "上限：{}", limit.rounded());
@@ -562,9 +612,9 @@ impl BudgetReport<'_> {
         }
         let trials = counted(self.args.trials, "trial", "次试验");
         let tail = if self.measured.iter().all(|m| m.outage.supports(0.99)) {
-            line("p99".into(), 0.99)
+            self.line("p99".into(), 0.99)
         } else {
-            line(tr!("longest", "最长"), 1.0)
+            self.line(tr!("longest", "最长"), 1.0)
         };
         Chart {
             title: self.verdict(),
@@ -578,7 +628,7 @@ impl BudgetReport<'_> {
                 x: Axis { title: self.detector.directive().into(), scale: Scale::Time },
                 y: Axis { title: tr!("outage", "不可用时间"), scale: Scale::Time },
                 legend_title: String::new(),
-                lines: vec![line(tr!("median", "中位数"), 0.5), tail],
+                lines: vec![self.line(tr!("median", "中位数"), 0.5), tail],
                 guides,
             })
             .with_room_for_no_recovery(),

@@ -1,13 +1,14 @@
 //! Experiments of `slotscope lab`: trials, sweeps, shards and reports.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
-use std::{process::ExitCode, sync::OnceLock};
+use std::process::ExitCode;
+use std::sync::{Mutex, OnceLock};
 
 use super::LabArgs;
-use super::outputs::{Finished, Outputs, remove_leftovers};
+use super::outputs::{Finished, MixedWarning, Outputs, remove_leftovers};
 use crate::base::halt::unless_interrupted;
-use crate::base::{Dur, Error, Lang, error, text, tr};
+use crate::base::{Dur, Error, error, text, tr};
 use crate::cli::exit::Exit;
 use crate::cli::output;
 use crate::cli::overrides::Overrides;
@@ -16,7 +17,7 @@ use crate::cli::servers::{ServerOptions, write_logs};
 use crate::lab::experiment::{
     Experiment, FORMAT, Grid, Identity, SCENARIO, SERVER, Shard, Sweep, VERSION_OPTION,
 };
-use crate::lab::metric::{self, Metric};
+use crate::lab::metric::Metric;
 use crate::lab::parallel::par_filter_map;
 use crate::lab::remaining::{Progress, Remaining, missing, try_share};
 use crate::lab::report::{course, rows::TrialRow, verdict};
@@ -101,87 +102,6 @@ impl ExperimentArgs {
     }
 }
 
-#[derive(clap::Args, Debug)]
-#[command(about = tr!(
-    "Merge the parts of an experiment, or report on a stored one",
-    "合并实验的各个部分，或为已保存的实验生成报告"
-))]
-pub struct MergeArgs {
-    #[arg(value_name = "DIR", required = true, help = tr!(
-        "Folders written by `slotscope lab --out`, one for each --shard",
-        "`slotscope lab --out` 写入的目录，每个 --shard 一个"
-    ))]
-    dirs: Vec<PathBuf>,
-    #[command(flatten)]
-    outputs: Outputs,
-}
-
-pub(super) fn merge(args: &MergeArgs) -> Result<ExitCode, Error> {
-    let merged = store::try_merge_with_notes(&args.dirs)?;
-    args.outputs.destinations(None).check()?;
-    for note in &merged.notes {
-        output::note(note);
-    }
-    let grid = Grid::try_new(merged.identity)?;
-    args.outputs.check(&grid)?;
-    let rows = merged.rows;
-    let points = grid.numbers();
-    if let Some(row) = rows.iter().find(|row| !points.contains_key(row.variant.as_str())) {
-        return Err(error!("the experiment has no variant `{}`", "实验中没有 `{}`", row.variant));
-    }
-    if rows.is_empty() {
-        return Err(error!("no trial has finished yet", "还没有已完成的试验"));
-    }
-    let progress = Progress::of(&grid, &rows, Shard::WHOLE);
-    let metrics = stored_metrics(&args.outputs.metric, &rows)?;
-    let mixed_warning = merged.mixed_dir.map(|dir| {
-        let note = || store::mixed_note(&dir);
-        (Lang::En.scope(note), note())
-    });
-    let finished = Finished {
-        grid: &grid,
-        provenance: &merged.provenance,
-        rows,
-        courses: Vec::new(),
-        caveat: None,
-        metrics,
-        mixed_warning,
-    };
-    let code = args.outputs.write(finished, None)?;
-    let Some(progress) = progress else { return Ok(code) };
-    let message = text!("the report has only {progress}", "报告只包含 {progress}");
-    // A script that joins shards relies on the exit code to notice a lost one.
-    if merged.is_sharded {
-        let help = text!(
-            "run the other shards, or --resume those that stopped",
-            "请运行其余的部分，或用 --resume 继续中断的部分"
-        );
-        return Err(Error::new(message).with_help(help));
-    }
-    output::warn(message);
-    Ok(code)
-}
-
-/// Returns the metrics that these names mean, if the trials have them.
-fn stored_metrics(names: &[String], rows: &[TrialRow]) -> Result<Vec<Metric>, Error> {
-    let stored: BTreeSet<&String> = rows.iter().flat_map(|row| row.metrics.keys()).collect();
-    let mut known = Vec::from_iter(stored.into_iter().map(|name| Metric::parse(name)));
-    let has_sentinels = known.contains(&Metric::NewMaster);
-    if known.iter().any(|metric| matches!(metric, Metric::GapOf(_))) {
-        known.push(Metric::Gap);
-    }
-    known.extend([Metric::Outage, Metric::FirstFailover]);
-    let mut metrics = Vec::new();
-    for name in names {
-        let metric = Metric::from_option(name, has_sentinels);
-        if !known.contains(&metric) && !metric.is_derived() {
-            return Err(metric::unknown_metric_error(&metric, known));
-        }
-        metrics.push(metric);
-    }
-    Ok(metrics)
-}
-
 /// Returns the sweep that compares several scenarios. It uses their names if those differ.
 fn scenario_sweep(sources: &[Source]) -> Result<Sweep, Error> {
     let names = sources.iter().map(|source| source.name.clone()).collect();
@@ -239,18 +159,25 @@ fn prepare(args: &LabArgs, sources: Vec<Source>) -> Result<(Experiment, Vec<Metr
         names.iter().map(|name| experiment.metric(name)).collect::<Result<Vec<_>, _>>()?;
     if let Some(precision) = &options.precision {
         try_share(precision)?;
-        let mut metric = metrics.first().cloned().unwrap_or(Metric::Outage);
-        if matches!(metric, Metric::Outage | Metric::FirstWrite)
-            && let Some(earlier) = options.out.as_deref().and_then(store::earlier_precision_metric)
-        {
-            metric = earlier;
-        }
+        let metric = precision_metric(&metrics, options.out.as_deref());
         experiment.grid.identity.precision = Some((metric.name(), precision.clone()));
     }
     for note in experiment.notes() {
         output::note(note);
     }
     Ok((experiment, metrics))
+}
+
+/// Returns the metric that `--precision` applies to. A stored experiment keeps its own measure of
+/// the outage.
+fn precision_metric(metrics: &[Metric], folder: Option<&Path>) -> Metric {
+    let metric = metrics.first().cloned().unwrap_or(Metric::Outage);
+    match metric {
+        Metric::Outage | Metric::FirstWrite => {
+            folder.and_then(store::earlier_precision_metric).unwrap_or(metric)
+        }
+        _ => metric,
+    }
 }
 
 pub(super) fn run(args: &LabArgs, mut sources: Vec<Source>) -> Result<ExitCode, Error> {
@@ -270,41 +197,27 @@ pub(super) fn run(args: &LabArgs, mut sources: Vec<Source>) -> Result<ExitCode, 
     };
     // A shard has no reports.
     let folder = if shard.of == 1 { options.out.as_deref() } else { None };
-    options
-        .outputs
-        .destinations(folder)
-        .folder("--out", options.out.as_deref())
-        .reserve("--out", options.out.as_deref(), store::file_names(shard))
-        .folder("--log", options.log.as_deref())
-        .check()?;
-    if shard.of > 1 && (options.outputs.svg.is_some() || options.outputs.html.is_some()) {
-        output::warn(
-            error!(
-                "a shard writes no --svg or --html",
-                "只运行一份试验时，不会写出 --svg 和 --html"
-            )
-            .with_help(text!(
-                "give them to `slotscope lab merge`",
-                "请在 `slotscope lab merge` 中使用这些选项"
-            )),
-        );
-    }
-    let (store, rows, mixed) = match &options.out {
-        Some(dir) => {
-            let adopted = experiment.adopt_rules_of(dir);
-            let opened = Store::try_open_for(dir, &experiment, shard, options.resume)?;
-            for note in opened.notes.iter().chain(&adopted) {
-                output::note(note);
-            }
-            (Some(opened.store), opened.rows, opened.mixed_in_english.zip(opened.mixed))
+    check_outputs(options, shard, folder)?;
+    let mut store = None;
+    let mut rows = Vec::new();
+    let mut mixed_warning = None;
+    if let Some(dir) = &options.out {
+        let adopted = experiment.adopt_rules_of(dir);
+        let opened = Store::try_open_for(dir, &experiment, shard, options.resume)?;
+        for note in opened.notes.iter().chain(&adopted) {
+            output::note(note);
         }
-        None => (None, Vec::new(), None),
-    };
+        store = Some(opened.store);
+        rows = opened.rows;
+        if let (Some(in_english), Some(localized)) = (opened.mixed_in_english, opened.mixed) {
+            mixed_warning = Some(MixedWarning { in_english, localized });
+        }
+    }
     if let Some(dir) = folder {
         remove_leftovers(dir);
     }
-    let (rows, lengths) =
-        run_trials(&experiment, shard, rows, store.as_ref(), options.log.as_deref())?;
+    let lengths =
+        run_trials(&experiment, shard, &mut rows, store.as_ref(), options.log.as_deref())?;
     let stopped = Progress::of(&experiment.grid, &rows, shard);
     if let Some(progress) = stopped {
         let stopped = error!("stopped after {progress}", "已中止，完成了 {progress}");
@@ -336,11 +249,38 @@ pub(super) fn run(args: &LabArgs, mut sources: Vec<Source>) -> Result<ExitCode, 
             courses,
             caveat: experiment.caveat(),
             metrics,
-            mixed_warning: mixed,
+            mixed_warning,
         };
         code = options.outputs.write(finished, folder)?;
     }
     Ok(if stopped.is_some() { Exit::Interrupted.into() } else { code })
+}
+
+fn check_outputs(
+    options: &ExperimentArgs,
+    shard: Shard,
+    folder: Option<&Path>,
+) -> Result<(), Error> {
+    options
+        .outputs
+        .destinations(folder)
+        .folder("--out", options.out.as_deref())
+        .reserve("--out", options.out.as_deref(), store::file_names(shard))
+        .folder("--log", options.log.as_deref())
+        .check()?;
+    if shard.of > 1 && (options.outputs.svg.is_some() || options.outputs.html.is_some()) {
+        output::warn(
+            error!(
+                "a shard writes no --svg or --html",
+                "只运行一份试验时，不会写出 --svg 和 --html"
+            )
+            .with_help(text!(
+                "give them to `slotscope lab merge`",
+                "请在 `slotscope lab merge` 中使用这些选项"
+            )),
+        );
+    }
+    Ok(())
 }
 
 /// Names the folder with a trial's logs: `seed-7`, inside one for its variant if there are several.
@@ -359,22 +299,22 @@ fn resume_help() -> String {
     )
 }
 
-/// Runs the remaining trials. Stops early if the user interrupts or a result cannot be stored.
-/// Returns all trials, and for each point the lengths of those that have run now and can be drawn.
+/// Adds the remaining trials to `rows`. Stops early after Ctrl-C, or if a result cannot be stored.
+/// Returns, for each point, the lengths of the new trials that can be drawn.
 fn run_trials(
     experiment: &Experiment,
     shard: Shard,
-    mut rows: Vec<TrialRow>,
+    rows: &mut Vec<TrialRow>,
     store: Option<&Store>,
     logs: Option<&Path>,
-) -> Result<(Vec<TrialRow>, Vec<Vec<Dur>>), Error> {
+) -> Result<Vec<Vec<Dur>>, Error> {
     let job =
         Job::new(missing(&experiment.grid, &[], shard).len() as u64, &tr!("trials", "次试验"));
     job.advance(rows.len() as u64);
     let points = experiment.grid.points.len();
     let mut lengths = vec![Vec::new(); points];
     let store_error = OnceLock::new();
-    let mishaps = std::sync::Mutex::new(std::collections::BTreeMap::new());
+    let mishaps = Mutex::new(BTreeMap::new());
     let should_stop = || job.is_stopped() || store_error.get().is_some();
     let run = |(point, trial): (usize, u64)| {
         if should_stop() {
@@ -397,7 +337,7 @@ fn run_trials(
     };
     let mut remaining = Remaining::new(&experiment.grid, shard)?;
     while !should_stop() {
-        let todo = remaining.next(&rows);
+        let todo = remaining.next(rows);
         if todo.is_empty() {
             break;
         }
@@ -414,7 +354,7 @@ fn run_trials(
     }
     match store_error.into_inner() {
         Some(error) => Err(error.with_help(resume_help())),
-        None => Ok((rows, lengths)),
+        None => Ok(lengths),
     }
 }
 

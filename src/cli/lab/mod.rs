@@ -19,6 +19,7 @@ use crate::scenario::{self, Loaded, Scenario};
 
 pub mod budget;
 mod experiment;
+mod merge;
 mod no_failover;
 pub mod no_return;
 mod outputs;
@@ -73,7 +74,7 @@ enum LabCommand {
     Budget(budget::BudgetArgs),
     Versions(versions::VersionsArgs),
     NoReturn(no_return::NoReturnArgs),
-    Merge(experiment::MergeArgs),
+    Merge(merge::MergeArgs),
 }
 
 pub fn run(args: &LabArgs) -> ExitCode {
@@ -81,7 +82,7 @@ pub fn run(args: &LabArgs) -> ExitCode {
         Some(LabCommand::Budget(args)) => budget::run(args),
         Some(LabCommand::Versions(args)) => versions::run(args),
         Some(LabCommand::NoReturn(args)) => no_return::run(args),
-        Some(LabCommand::Merge(args)) => finish(experiment::merge(args)),
+        Some(LabCommand::Merge(args)) => finish(merge::run(args)),
         None => finish(try_run(args)),
     }
 }

@@ -97,6 +97,18 @@ struct NoReturnJson<'a> {
     undecided: usize,
 }
 
+impl<'a> NoReturnJson<'a> {
+    fn of(answer: &'a Answer, unfinished: &UnfinishedAt) -> Self {
+        let mut json = NoReturnJson { answer, futures: 0, not_recovered: 0, undecided: 0 };
+        for moment in &answer.moments {
+            json.futures += u64::from(moment.of);
+            json.not_recovered += unfinished[&moment.at_us].not_recovered as usize;
+            json.undecided += unfinished[&moment.at_us].undecided as usize;
+        }
+        json
+    }
+}
+
 pub fn run(args: &NoReturnArgs) -> ExitCode {
     finish(try_run(args))
 }
@@ -126,12 +138,7 @@ fn try_run(args: &NoReturnArgs) -> Result<ExitCode, Error> {
         ));
         return Ok(Exit::Interrupted.into());
     };
-    let mut json = NoReturnJson { answer: &answer, futures: 0, not_recovered: 0, undecided: 0 };
-    for moment in &answer.moments {
-        json.futures += u64::from(moment.of);
-        json.not_recovered += unfinished[&moment.at_us].not_recovered as usize;
-        json.undecided += unfinished[&moment.at_us].undecided as usize;
-    }
+    let json = NoReturnJson::of(&answer, &unfinished);
     let branches = counted(json.futures, "branch", "个分支");
     let warning = recovery_warning(json.not_recovered, &branches, length);
 
@@ -158,6 +165,16 @@ fn try_run(args: &NoReturnArgs) -> Result<ExitCode, Error> {
         output::warn(tr!("stopped after {done} branches", "已中止，完成了 {done} 个分支"));
     }
     written.map(|()| Exit::Interrupted.when(answer.stopped.is_some()))
+}
+
+/// When the outcome became certain.
+enum Certainty {
+    SearchStopped,
+    BranchesUndecided,
+    Never,
+    FromStart,
+    Between(Dur, Dur),
+    From(Dur),
 }
 
 /// The result of the command.
@@ -193,38 +210,54 @@ impl Odds<'_> {
         }
     }
 
+    fn certainty(&self) -> Certainty {
+        let moments = &self.answer.moments;
+        let at = match self.answer.certain_from_us {
+            Some(0) => return Certainty::FromStart,
+            Some(us) => Dur(us),
+            None if self.answer.stopped.is_some() => return Certainty::SearchStopped,
+            None if moments.iter().any(|moment| self.has_undecided_branches(moment)) => {
+                return Certainty::BranchesUndecided;
+            }
+            None => return Certainty::Never,
+        };
+        match moments.iter().map(|moment| Dur(moment.at_us)).rfind(|&before| before < at) {
+            Some(before) if before + CLOSE < at && before.readable() != at.readable() => {
+                Certainty::Between(before, at)
+            }
+            _ => Certainty::From(at),
+        }
+    }
+
     fn verdict(&self) -> String {
         let outcome = self.outcome();
-        let Some(at) = self.answer.certain_from_us.map(Dur) else {
-            return if self.answer.stopped.is_some() {
-                tr!(
-                    "The search was stopped, so the point of no return is unknown.",
-                    "搜索已中止，无法确定何时成为定局。"
-                )
-            } else if self.answer.moments.iter().any(|moment| self.has_undecided_branches(moment)) {
-                tr!(
-                    "Some branches ended undecided, so the point of no return is unknown.",
-                    "有些分支到结束时仍无定论，无法确定何时成为定局。"
-                )
-            } else {
-                tr!("{outcome} was never certain.", "{outcome}始终不是定局。")
-            };
-        };
-        if at == Dur::ZERO {
-            return tr!(
+        match self.certainty() {
+            Certainty::SearchStopped => tr!(
+                "The search was stopped, so the point of no return is unknown.",
+                "搜索已中止，无法确定何时成为定局。"
+            ),
+            Certainty::BranchesUndecided => tr!(
+                "Some branches ended undecided, so the point of no return is unknown.",
+                "有些分支到结束时仍无定论，无法确定何时成为定局。"
+            ),
+            Certainty::Never => tr!("{outcome} was never certain.", "{outcome}始终不是定局。"),
+            Certainty::FromStart => tr!(
                 "{outcome} was certain from the start: the scenario decides it, not chance.",
                 "{outcome}从一开始就是定局：它由场景决定，而非出于偶然。"
-            );
+            ),
+            Certainty::Between(before, at) => {
+                let [earlier, time] = [before, at].map(Dur::readable);
+                tr!(
+                    "{outcome} became certain between {earlier} and {time}.",
+                    "{outcome}在 {earlier} 到 {time} 之间成为定局。"
+                )
+            }
+            Certainty::From(at) => self.relate_to_first_fault(&outcome, at),
         }
+    }
+
+    fn relate_to_first_fault(&self, outcome: &str, at: Dur) -> String {
         let time = at.readable();
-        let before = self.answer.moments.iter().rfind(|moment| moment.at_us < at.0);
-        let earlier = before.map(|moment| Dur(moment.at_us).readable()).unwrap_or_default();
-        if before.is_some_and(|moment| at.0 - moment.at_us > CLOSE.0) && earlier != time {
-            return tr!(
-                "{outcome} became certain between {earlier} and {time}.",
-                "{outcome}在 {earlier} 到 {time} 之间成为定局。"
-            );
-        }
         let plan = &self.question.scenario.plan;
         let first_fault = plan.scheduled().find(|(_, step, _)| is_fault(&step.action));
         // The time of a step with a trigger is only its earliest.
@@ -336,12 +369,9 @@ impl Odds<'_> {
             Column::right(tr!("95% interval", "95% 置信区间")),
         ]);
         // Of consecutive points with equal odds, only the first and the last are shown.
-        let is_inner = |i: usize| {
-            let three = i.checked_sub(1).and_then(|first| moments.get(first..=i + 1));
-            three.is_some_and(|three| {
-                three.iter().all(|moment| self.share(moment) == self.share(&three[0]))
-            })
-        };
+        let shares = Vec::from_iter(moments.iter().map(|moment| self.share(moment)));
+        let is_inner =
+            |i: usize| i > 0 && shares[i - 1] == shares[i] && shares.get(i + 1) == Some(&shares[i]);
         for (i, moment) in moments.iter().enumerate() {
             if !is_inner(i) {
                 let (low, high) = moment.interval();

@@ -62,8 +62,13 @@ pub(super) struct Finished<'a> {
     pub caveat: Option<String>,
     /// The metrics of `--metric`.
     pub metrics: Vec<Metric>,
-    /// The warning that a folder mixes two experiments, in English and in the current language.
-    pub mixed_warning: Option<(String, String)>,
+    pub mixed_warning: Option<MixedWarning>,
+}
+
+/// The warning that a folder mixes two experiments.
+pub(super) struct MixedWarning {
+    pub in_english: String,
+    pub localized: String,
 }
 
 impl Outputs {
@@ -96,10 +101,11 @@ impl Outputs {
     /// Returns exit code 1 if an expectation or an invariant failed in any trial, or for
     /// `--fail-if-worse`.
     pub fn write(&self, finished: Finished<'_>, folder: Option<&Path>) -> Result<ExitCode, Error> {
-        let Finished { grid, provenance, mut rows, courses, caveat, metrics, mixed_warning: mixed } =
+        let Finished { grid, provenance, mut rows, courses, caveat, metrics, mixed_warning } =
             finished;
         let older = mark_older_trials(&mut rows);
-        let (mixed_in_english, mixed) = mixed.unzip();
+        let (mixed_in_english, mixed) =
+            mixed_warning.map(|it| (it.in_english, it.localized)).unzip();
         let mut results = Results::new(grid, rows, RESAMPLES);
         let notes = |rows: &[TrialRow], mixed: Option<String>| {
             let mut notes = older_trials_notes(rows, older);
@@ -131,16 +137,8 @@ impl Outputs {
             errors.push(error);
         }
         Error::check_all(errors)?;
-        let mut has_failed = Failures::of(&study).is_some();
-        if self.fail_if_worse {
-            if let Some(reason) = verdict::worse_variant(&study) {
-                output::warn(reason);
-                has_failed = true;
-            } else if let Some(doubt) = verdict::suspected_variant(&study) {
-                output::warn(doubt);
-            }
-        }
-        Ok(Exit::Failed.when(has_failed))
+        let is_worse = self.fail_if_worse && warn_if_worse(&study);
+        Ok(Exit::Failed.when(is_worse || Failures::of(&study).is_some()))
     }
 
     fn print(&self, study: &Study<'_>, written: &[&Path]) -> Result<(), Error> {
@@ -161,6 +159,18 @@ impl Outputs {
         }
         printed
     }
+}
+
+/// Returns whether a variant is worse than the first one. Also warns of a mere suspicion.
+fn warn_if_worse(study: &Study<'_>) -> bool {
+    if let Some(reason) = verdict::worse_variant(study) {
+        output::warn(reason);
+        return true;
+    }
+    if let Some(doubt) = verdict::suspected_variant(study) {
+        output::warn(doubt);
+    }
+    false
 }
 
 /// Removes the partial reports of killed processes. The caller must have locked the folder.

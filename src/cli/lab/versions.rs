@@ -160,13 +160,12 @@ fn try_run(args: &VersionsArgs) -> Result<ExitCode, Error> {
     written.map(|()| Exit::Interrupted.when(is_stopped))
 }
 
-/// Returns the results of each value of `--killed`, and whether the work was interrupted.
-fn measure(
+/// Returns each value of `--killed` with its scenario, or else the unmodified scenario.
+fn subjects(
     args: &VersionsArgs,
     scenario: &Scenario,
-    length: RunLength,
-) -> Result<(Vec<KilledCase>, bool), Error> {
-    let mut subjects: Vec<(Option<usize>, Scenario)> = Vec::new();
+) -> Result<Vec<(Option<usize>, Scenario)>, Error> {
+    let mut subjects = Vec::new();
     for &n in &args.killed {
         let subject = if n > 0 { killing(scenario, n) } else { None };
         let Some(subject) = subject else {
@@ -180,49 +179,36 @@ fn measure(
     if subjects.is_empty() {
         subjects.push((None, scenario.clone()));
     }
+    Ok(subjects)
+}
+
+/// Returns the results of each value of `--killed`, and whether the work was interrupted.
+fn measure(
+    args: &VersionsArgs,
+    scenario: &Scenario,
+    length: RunLength,
+) -> Result<(Vec<KilledCase>, bool), Error> {
+    let subjects = subjects(args, scenario)?;
     let versions = if args.versions.is_empty() { &Version::ALL[..] } else { &args.versions };
     let planned = args.trials * (versions.len() * subjects.len()) as u64;
     let job = Job::new(planned, &tr!("trials", "次试验"));
-    let tick = || job.advance(1);
-    // The number of trials that the search for causes needs is not known in advance.
-    let tick_extra = || {
-        job.bar.inc_length(1);
-        tick()
-    };
     let trials = Trials { count: args.trials, first_seed: args.seed };
-    let mut cases: Vec<KilledCase> = Vec::new();
-    for (killed, scenario) in &subjects {
-        let mut rows: Vec<VersionRow> = Vec::new();
+    let mut cases = Vec::new();
+    for (killed, scenario) in subjects {
+        let mut rows = Vec::new();
         for &version in versions {
-            let Some(figures) =
-                figures_of_length(scenario, length, &Rules::of(version), trials, &tick)
-            else {
-                break;
-            };
-            let tests = versions.len() - 1;
-            let change = rows.last().and_then(|row| figures.change_since(&row.figures, tests));
-            let longer = rows.last().and_then(|row| figures.longer_than(&row.figures));
-            let differs = longer.is_some_and(|ms| ms.abs() >= figures.min_noticeable_change());
-            let mut effects = None;
-            // Changes of two phases may cancel each other out.
-            if let Some(before) = rows.last()
-                && (differs
-                    || change.is_some()
-                    || !figures.changed_phases(&before.figures).is_empty())
-            {
-                let upgrade = Upgrade {
-                    scenario,
-                    older: before.version,
-                    newer: version,
-                    baseline: &figures,
-                    trials,
-                    tick: &tick_extra,
-                };
-                effects = upgrade.causes(figures.min_noticeable_change());
+            let rules = Rules::of(version);
+            let measured = figures_of_length(&scenario, length, &rules, trials, &|| job.advance(1));
+            let Some(figures) = measured else { break };
+            let mut row =
+                VersionRow { version, figures, change: None, differs: false, effects: None };
+            if let Some(before) = rows.last() {
+                row.compare_with(before, versions.len() - 1);
+                row.effects = row.find_effects(before, &scenario, trials, &job);
             }
-            rows.push(VersionRow { version, figures, change, differs, effects });
+            rows.push(row);
         }
-        cases.push(KilledCase { killed: *killed, rows });
+        cases.push(KilledCase { killed, rows });
     }
     job.bar.finish_and_clear();
     Ok((cases, job.is_stopped()))
@@ -259,6 +245,42 @@ struct VersionRow {
 }
 
 impl VersionRow {
+    /// `tests` is the number of such comparisons in the table.
+    fn compare_with(&mut self, before: &VersionRow, tests: usize) {
+        self.change = self.figures.change_since(&before.figures, tests);
+        let longer = self.figures.longer_than(&before.figures);
+        self.differs = longer.is_some_and(|ms| ms.abs() >= self.figures.min_noticeable_change());
+    }
+
+    /// Searches for the rules behind the difference from `before`, if there is one.
+    fn find_effects(
+        &self,
+        before: &VersionRow,
+        scenario: &Scenario,
+        trials: Trials,
+        job: &Job,
+    ) -> Option<Vec<RuleEffect>> {
+        let has_same_outage = !self.differs && self.change.is_none();
+        // Changes of two phases may cancel each other out.
+        if has_same_outage && self.figures.changed_phases(&before.figures).is_empty() {
+            return None;
+        }
+        // The number of trials that the search needs is not known in advance.
+        let tick = || {
+            job.bar.inc_length(1);
+            job.advance(1)
+        };
+        let upgrade = Upgrade {
+            scenario,
+            older: before.version,
+            newer: self.version,
+            baseline: &self.figures,
+            trials,
+            tick: &tick,
+        };
+        upgrade.causes(self.figures.min_noticeable_change())
+    }
+
     fn outage(&self, quantile: f64) -> Option<bounds::Value> {
         self.figures.outages().quantile(quantile)
     }
@@ -339,6 +361,10 @@ impl KilledCase {
             let versions = abbreviated_names(&down);
             return tr!("No trial recovers with {versions}.", "{versions} 没有一次试验恢复。");
         }
+        self.compare_medians()
+    }
+
+    fn compare_medians(&self) -> String {
         let known = |row: &VersionRow| Some((row.outage(0.5)?.exact()?, row.version));
         let medians: Option<Vec<(f64, Version)>> = self.rows.iter().map(known).collect();
         let Some(mut medians) = medians else {
@@ -347,7 +373,7 @@ impl KilledCase {
                 "有些版本的不可用时间中位数未知。"
             );
         };
-        medians.sort_by(|a, b| a.0.total_cmp(&b.0));
+        medians.sort_by(|(a, _), (b, _)| a.total_cmp(b));
         let (Some(&(low, fastest)), Some(&(high, slowest))) = (medians.first(), medians.last())
         else {
             return tr!("No version was measured.", "还没有测量任何版本。");
@@ -452,16 +478,14 @@ impl KilledCase {
         ]);
         let mut causes = Vec::new();
         for row in &self.rows {
-            causes.extend(
-                row.significant_effects().map(|effect| (row, &effect.cause, &effect.without)),
-            );
+            causes.extend(row.significant_effects().map(|effect| (row, effect)));
         }
-        causes.sort_by(|a, b| b.1.worth.abs().total_cmp(&a.1.worth.abs()));
+        causes.sort_by(|(_, a), (_, b)| b.cause.worth.abs().total_cmp(&a.cause.worth.abs()));
         let count = if report.is_verbose() { causes.len() } else { LISTED_RULES };
-        for (row, cause, without) in causes.iter().take(count) {
+        for (row, RuleEffect { cause, without, .. }) in causes.iter().take(count) {
             let mut phases = row.figures.changed_phases(without);
             phases.retain(|(_, ms)| -cause.worth * ms > 0.0);
-            let largest = phases.into_iter().max_by(|a, b| a.1.abs().total_cmp(&b.1.abs()));
+            let largest = phases.into_iter().max_by(|(_, a), (_, b)| a.abs().total_cmp(&b.abs()));
             table.row([
                 if self.rows.len() > 2 { row.version.name() } else { String::new() },
                 format!("{}={}", cause.key, cause.to),
@@ -476,7 +500,8 @@ impl KilledCase {
         }
         // The descriptions of rules exist only in English.
         if report.is_verbose() && Lang::current() == Lang::En {
-            for (_, Cause { key, from, to, .. }, _) in causes {
+            for (_, effect) in causes {
+                let Cause { key, from, to, .. } = &effect.cause;
                 report.blank();
                 report.text(format!("{key} changed from `{from}` to `{to}`. {}", rule_doc(key)));
             }

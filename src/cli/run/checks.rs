@@ -1,6 +1,6 @@
 //! The results of expectations and invariants in the report of a run.
 
-use crate::base::{Lang, localized, tr};
+use crate::base::tr;
 use crate::check::{CheckedRun, InvariantResult, InvariantStatus, Outcome, SkipReason, Verdict};
 use crate::cli::output;
 use crate::cli::output::result_cell;
@@ -85,9 +85,12 @@ pub(super) fn add_result(report: &mut Report, run: &CheckedRun) {
         let others = counted(failures.len() - most, "other check", "项检查");
         report.paragraph(Tone::Bad, tr!("{others} failed too.", "另有 {others}失败。"));
     }
-    if !failures.is_empty() {
-        return;
+    if failures.is_empty() {
+        add_success(report, run);
     }
+}
+
+fn add_success(report: &mut Report, run: &CheckedRun) {
     if run.is_stopped {
         let text = tr!(
             "Stopped early. No check has failed so far.",
@@ -104,7 +107,7 @@ pub(super) fn add_result(report: &mut Report, run: &CheckedRun) {
         0 => tr!("no invariant violated", "没有违反不变量"),
         n => tr!("{} violated as expected", "按预期违反了 {}", counted(n, "invariant", "个不变量")),
     };
-    let text = match outcome.verdicts.iter().filter(|v| is_expectation(v)).count() {
+    let text = match run.outcome.verdicts.iter().filter(|v| is_expectation(v)).count() {
         0 => tr!("ok: {invariants}", "通过：{invariants}"),
         n => tr!(
             "ok: {} met, {invariants}",
@@ -112,8 +115,7 @@ pub(super) fn add_result(report: &mut Report, run: &CheckedRun) {
             counted(n, "expectation", "项预期")
         ),
     };
-    let unchecked =
-        unchecked(run, report.is_verbose()).join(localized(", ", "、").get(Lang::current()));
+    let unchecked = unchecked(run, report.is_verbose()).join(&tr!(", ", "、"));
     if unchecked.is_empty() {
         report.paragraph(Tone::Good, text);
     } else {
@@ -176,7 +178,10 @@ pub(super) fn add_all(report: &mut Report, run: &CheckedRun) {
         table.row([result_cell(verdict.ok), verdict.at.readable().into(), (&verdict.text).into()]);
     }
     report.table(table);
+    add_invariants(report, run);
+}
 
+fn add_invariants(report: &mut Report, run: &CheckedRun) {
     report.heading(tr!("Invariants", "不变量"));
     let mut held = Vec::new();
     let mut skipped: Vec<(SkipReason, Vec<&str>)> = Vec::new();
@@ -184,7 +189,7 @@ pub(super) fn add_all(report: &mut Report, run: &CheckedRun) {
         let name = finding.invariant.name;
         match finding.status {
             InvariantStatus::Passed => held.push(name),
-            InvariantStatus::Violated(..) => report.item(with_time(finding, &outcome.world)),
+            InvariantStatus::Violated(..) => report.item(with_time(finding, &run.outcome.world)),
             InvariantStatus::Skipped(why) => {
                 match skipped.iter_mut().find(|(known, _)| *known == why) {
                     Some((_, names)) => names.push(name),
@@ -193,7 +198,7 @@ pub(super) fn add_all(report: &mut Report, run: &CheckedRun) {
             }
         }
     }
-    let list = |names: &[&str]| names.join(localized(", ", "、").get(Lang::current()));
+    let list = |names: &[&str]| names.join(&tr!(", ", "、"));
     report.item(tr!("{} held: {}", "{} 个成立：{}", held.len(), list(&held)));
     for (why, names) in skipped {
         report.item(tr!(

@@ -93,12 +93,10 @@ fn try_run(args: &RunArgs) -> Result<ExitCode, Error> {
     let has_files = args.trace.is_some() || args.log.is_some();
     let level = if has_files { Level::Debug } else { scenario.explained_at() };
     let length = args.overrides.run_length(&source);
-    let is_for_people = matches!(args.format, Format::Text);
-    let Some(run) = run_to_end(&scenario, seed, level, length, is_for_people) else {
+    let Some(run) = run_to_end(&scenario, seed, level, length, args.format) else {
         return Ok(Exit::Interrupted.into());
     };
-    let lang = if is_for_people { Lang::current() } else { Lang::En };
-    let mut checked = lang.scope(|| run.conclude(&scenario.script));
+    let mut checked = args.format.lang().scope(|| run.conclude(&scenario.script));
     if !args.overrides.is_empty() && source.is_built_in_story(&scenario) {
         checks::excuse_expectations(&mut checked.outcome);
     }

@@ -22,7 +22,7 @@ const VERDICT_LINES: usize = 3;
 /// The number of moments in the longest and in the shortest story. Faults may need more.
 const MAX_MOMENTS: usize = 12;
 const MIN_MOMENTS: usize = 2;
-const MOMENTS_BESIDE_PICTURE: usize = 6;
+const MOMENTS_BESIDE_CHART: usize = 6;
 /// Faults and commands get this many lines even if the report then needs more than one screen.
 const MAX_FAULT_LINES: usize = 14;
 /// A report that is still longer than this keeps fewer of them, but never fewer than the minimum.
@@ -32,6 +32,12 @@ const MIN_FAULT_LINES: usize = 6;
 const MAX_CONDITIONS: usize = 3;
 /// The number of failovers whose phases `-v` shows. The slowest ones are chosen.
 const MAX_FAILOVERS: usize = 20;
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum RequestChart {
+    Shown,
+    Omitted,
+}
 
 struct RunReport<'a> {
     scenario: &'a Scenario,
@@ -57,18 +63,21 @@ pub(super) fn describe(scenario: &Scenario, checked: &CheckedRun, arguments: &st
     }
     let story = RunStory::of(&outcome.world, &run.summary, scenario.lesson.is_some());
     // Shorten the story somewhat before dropping the chart of requests.
-    let with_picture = (MOMENTS_BESIDE_PICTURE..=MAX_MOMENTS).rev().map(|moments| (moments, true));
-    let without = (MIN_MOMENTS..=MAX_MOMENTS).rev().map(|moments| (moments, false));
-    for (moments, has_picture) in with_picture.chain(without) {
-        let report = run.short_report(story.table(moments, MAX_FAULT_LINES), has_picture);
-        if report.fits_screen() {
-            return report;
+    for (chart, fewest) in
+        [(RequestChart::Shown, MOMENTS_BESIDE_CHART), (RequestChart::Omitted, MIN_MOMENTS)]
+    {
+        for moments in (fewest..=MAX_MOMENTS).rev() {
+            let report = run.short_report(story.table(moments, MAX_FAULT_LINES), chart);
+            if report.fits_screen() {
+                return report;
+            }
         }
     }
-    let mut report = run.short_report(story.table(MOMENTS_BESIDE_PICTURE, MAX_FAULT_LINES), true);
+    let mut report =
+        run.short_report(story.table(MOMENTS_BESIDE_CHART, MAX_FAULT_LINES), RequestChart::Shown);
     for faults in (MIN_FAULT_LINES..=MAX_FAULT_LINES).rev() {
         if report.height() > MAX_LINES {
-            report = run.short_report(story.table(MIN_MOMENTS, faults), false);
+            report = run.short_report(story.table(MIN_MOMENTS, faults), RequestChart::Omitted);
         }
     }
     report
@@ -87,7 +96,7 @@ fn join_verdict(w: &World, ending: &Ending<'_>, summary: &Summary, writes: &Writ
 }
 
 impl RunReport<'_> {
-    fn short_report(&self, story: Table, has_picture: bool) -> Report {
+    fn short_report(&self, story: Table, chart: RequestChart) -> Report {
         let mut report = self.start_report();
         if let Some(conditions) = &self.summary.unformed {
             report.text(tr!("It is waiting for:", "它还在等待："));
@@ -103,7 +112,7 @@ impl RunReport<'_> {
         if self.needs_table_of_outages() {
             outages::add_table(&mut report, &self.checked.outcome.world, &self.summary);
         }
-        if has_picture {
+        if chart == RequestChart::Shown {
             self.add_requests(&mut report);
         }
         self.writes.add_clients(&mut report);

@@ -116,15 +116,26 @@ fn add_collapsed(table: &mut Table, w: &World, events: &[&Event]) {
     }
 }
 
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+struct NodePair {
+    from: NodeId,
+    to: NodeId,
+}
+
+/// The slots that moved in one node's slot table, and the events that reported them.
+#[derive(Debug, Default)]
+struct SeenMoves {
+    slots: u32,
+    events: u32,
+}
+
 /// Slots that are migrated one at a time between two nodes.
 #[derive(Debug)]
 struct SlotSeries {
-    pair: (NodeId, NodeId),
+    pair: NodePair,
     first: SimTime,
     last: SimTime,
-    /// For each node, how many slots moved in its slot table, and how many events reported those
-    /// moves.
-    seen: BTreeMap<HostId, (u32, u32)>,
+    seen: BTreeMap<HostId, SeenMoves>,
 }
 
 impl SlotSeries {
@@ -134,10 +145,10 @@ impl SlotSeries {
                 .owner(node)
                 .map_or_else(|| tr!("a node", "某个节点"), |h| w.names.host_name(h).to_string())
         };
-        let slots = self.seen.values().map(|&(slots, _)| slots).max().unwrap_or(0);
+        let slots = self.seen.values().map(|seen| seen.slots).max().unwrap_or(0);
         let slots = counted(slots, "slot", "个槽");
-        let from = name(self.pair.0);
-        let to = name(self.pair.1);
+        let from = name(self.pair.from);
+        let to = name(self.pair.to);
         let last = format_time(w, self.last);
         tr!(
             "move {slots} from {from} to {to} in their slot tables, one by one until {last}",
@@ -146,9 +157,9 @@ impl SlotSeries {
     }
 }
 
-fn moved_slots(event: &Event) -> Option<((NodeId, NodeId), u16)> {
+fn moved_slots(event: &Event) -> Option<(NodePair, u16)> {
     match event.fact {
-        Fact::SlotsMoved { to, from, count } => Some(((from, to), count)),
+        Fact::SlotsMoved { to, from, count } => Some((NodePair { from, to }, count)),
         _ => None,
     }
 }
@@ -157,7 +168,7 @@ fn moved_slots(event: &Event) -> Option<((NodeId, NodeId), u16)> {
 /// line. Ignores slots that move together, as in a failover.
 fn find_migrations(events: &[&Event]) -> Vec<SlotSeries> {
     let mut all: Vec<SlotSeries> = Vec::new();
-    let mut latest: BTreeMap<(NodeId, NodeId), usize> = BTreeMap::new();
+    let mut latest: BTreeMap<NodePair, usize> = BTreeMap::new();
     for event in events {
         let Some((pair, count)) = moved_slots(event) else { continue };
         let open =
@@ -168,11 +179,11 @@ fn find_migrations(events: &[&Event]) -> Vec<SlotSeries> {
         }
         latest.insert(pair, i);
         all[i].last = event.at;
-        let (slots, reports) = all[i].seen.entry(event.host).or_default();
-        *slots += u32::from(count);
-        *reports += 1;
+        let seen = all[i].seen.entry(event.host).or_default();
+        seen.slots += u32::from(count);
+        seen.events += 1;
     }
-    all.retain(|m| m.seen.values().any(|&(_, reports)| reports > 2));
+    all.retain(|series| series.seen.values().any(|seen| seen.events > 2));
     all
 }
 

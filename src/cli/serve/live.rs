@@ -137,30 +137,7 @@ struct EventFeed {
 impl EventFeed {
     fn poll(&mut self, w: &World) -> Option<Report> {
         let formed = w.formed_at?;
-        let events = &w.trace.events[self.events..];
-        let events = &events[events.partition_point(|e| e.at < formed)..];
-        self.events = w.trace.events.len();
-        let mut moments = operations::faults(w, events);
-        if self.steps != w.plan.steps.len() || !events.is_empty() {
-            self.steps = w.plan.steps.len();
-            let delays = operations::delays(w);
-            let known = std::mem::replace(&mut self.delays, delays.len());
-            moments.extend(delays.into_iter().skip(known));
-        }
-        let is_down = !self.service.look(w, w.now()).is_up();
-        let is_back = std::mem::replace(&mut self.was_down, is_down) && !is_down;
-        // The analysis reads the whole trace, so it runs only when an outage may have ended.
-        let may_end_outage = |fact: &Fact| match fact {
-            Fact::Promoted { .. } | Fact::Ready { .. } | Fact::Resumed => true,
-            Fact::Sentinel(event) => event.event == Kind::Promoted,
-            _ => false,
-        };
-        let has_news = is_back || self.is_waiting || events.iter().any(|e| may_end_outage(&e.fact));
-        if self.analyses_failovers && has_news {
-            let summary = explain::summary::Summary::of(w);
-            moments.extend(self.new_failovers(w, &summary.failovers));
-            moments.extend(self.new_outages(w, &summary.account));
-        }
+        let mut moments = self.new_moments(w, formed);
         if moments.is_empty() {
             return None;
         }
@@ -175,13 +152,36 @@ impl EventFeed {
         Some(report)
     }
 
+    fn new_moments(&mut self, w: &World, formed: SimTime) -> Vec<KeyMoment> {
+        let events = &w.trace.events[self.events..];
+        let events = &events[events.partition_point(|e| e.at < formed)..];
+        self.events = w.trace.events.len();
+        let mut moments = operations::faults(w, events);
+        if self.steps != w.plan.steps.len() || !events.is_empty() {
+            self.steps = w.plan.steps.len();
+            let delays = operations::delays(w);
+            let known = std::mem::replace(&mut self.delays, delays.len());
+            moments.extend(delays.into_iter().skip(known));
+        }
+        let is_down = !self.service.look(w, w.now()).is_up();
+        let is_back = std::mem::replace(&mut self.was_down, is_down) && !is_down;
+        // The analysis reads the whole trace, so it runs only when an outage may have ended.
+        let has_news = is_back || self.is_waiting || events.iter().any(|e| may_end_outage(&e.fact));
+        if self.analyses_failovers && has_news {
+            let summary = explain::summary::Summary::of(w);
+            moments.extend(self.new_failovers(w, &summary.failovers));
+            moments.extend(self.new_outages(w, &summary.account));
+        }
+        moments
+    }
+
     fn new_failovers(&mut self, w: &World, failovers: &[Recap]) -> Vec<KeyMoment> {
         let mut moments = Vec::new();
         self.is_waiting = false;
         for recap in failovers {
             let promotion = (recap.milestones.promoted, recap.master.clone());
             let is_open = recap.outage.is_some_and(|outage| !outage.is_over);
-            if is_open && promotion.0.is_some_and(|at| w.now() < at + SPREAD_TIME) {
+            if is_open && recap.milestones.promoted.is_some_and(|at| w.now() < at + SPREAD_TIME) {
                 self.is_waiting = true;
             } else if !self.printed.contains(&promotion) {
                 self.printed.push(promotion);
@@ -208,6 +208,14 @@ impl EventFeed {
             }
         }
         moments
+    }
+}
+
+fn may_end_outage(fact: &Fact) -> bool {
+    match fact {
+        Fact::Promoted { .. } | Fact::Ready { .. } | Fact::Resumed => true,
+        Fact::Sentinel(event) => event.event == Kind::Promoted,
+        _ => false,
     }
 }
 

@@ -28,6 +28,11 @@ pub(super) mod shim;
 #[cfg(unix)]
 mod unix_socket;
 
+/// The first ports without `--port`.
+const SERVER_PORT: u16 = 6379;
+const CLUSTER_PORT: u16 = 7000;
+const SENTINEL_PORT: u32 = 26379;
+
 /// The options that describe a deployment.
 const DEPLOYMENT: [&str; 10] = [
     "file",
@@ -244,20 +249,7 @@ fn with_current_time(scenario: &Scenario, mut source: Source) -> Source {
 
 /// Generates a scenario for the deployment that the options describe.
 fn from_options(args: &ServeArgs) -> Result<Source, Error> {
-    let masters = args.masters.unwrap_or(if args.sentinels.is_some() { 1 } else { 3 });
-    if args.sentinels.is_some() && masters != 1 {
-        return Err(error!(
-            "--sentinels works with one master; for more, write a scenario file",
-            "--sentinels 只支持一个主节点；需要多个时，请编写场景文件"
-        ));
-    }
-    if masters == 2 {
-        return Err(error!(
-            "--masters 2: a cluster needs at least three masters, a standalone server is \
-                    one",
-            "--masters 2：集群至少需要三个主节点，单机服务器则是一个"
-        ));
-    }
+    let masters = master_count(args)?;
     let replicas = match (args.replicas, args.sentinels, masters) {
         (Some(n), ..) => n,
         (None, Some(_), _) => 2,
@@ -268,9 +260,60 @@ fn from_options(args: &ServeArgs) -> Result<Source, Error> {
     let port = match args.port {
         Some(0) => ports::find_free(count as usize, &[])?,
         Some(port) => port,
-        None if masters == 1 => 6379,
-        None => 7000,
+        None if masters == 1 => SERVER_PORT,
+        None => CLUSTER_PORT,
     };
+    let config = config_lines(args)?;
+    let title = match (masters, args.sentinels) {
+        (1, None) => "A server for real clients",
+        (1, Some(_)) => "A master with sentinels for real clients",
+        _ => "A cluster for real clients",
+    };
+    let mut text = format!("title = \"{title}\"\nend = \"1s\"\n\n");
+    let _ = match masters {
+        1 => writeln!(text, "[replication]\nreplicas = {replicas}\nbase-port = {port}\n{config}"),
+        _ => writeln!(
+            text,
+            "[cluster]\nmasters = {masters}\nreplicas-per-master = {replicas}\nbase-port = \
+             {port}\n{config}\nform = \"nodes.conf\""
+        ),
+    };
+    if let Some(sentinels) = args.sentinels {
+        let port = if args.port.is_some() { u32::from(port) + 1 + replicas } else { SENTINEL_PORT };
+        let _ = writeln!(text, "\n[sentinel]\nsentinels = {sentinels}\nbase-port = {port}");
+    }
+    text.push_str("\n[network]\npreset = \"loopback\"\n");
+    if !args.overrides.set.is_empty() {
+        text = try_varied_text("served", &text, &args.overrides.set, args.servers.directives())?;
+    }
+    Ok(Source {
+        name: "served".into(),
+        shown: tr!("the options", "命令行选项"),
+        text,
+        dir: PathBuf::new(),
+    })
+}
+
+fn master_count(args: &ServeArgs) -> Result<u32, Error> {
+    let masters = args.masters.unwrap_or(if args.sentinels.is_some() { 1 } else { 3 });
+    if args.sentinels.is_some() && masters != 1 {
+        return Err(error!(
+            "--sentinels works with one master; for more, write a scenario file",
+            "--sentinels 只支持一个主节点；需要多个时，请编写场景文件"
+        ));
+    }
+    if masters == 2 {
+        return Err(error!(
+            "--masters 2: a cluster needs at least three masters, a standalone server is \
+             one",
+            "--masters 2：集群至少需要三个主节点，单机服务器则是一个"
+        ));
+    }
+    Ok(masters)
+}
+
+/// Returns the keys `config` and `version` of the deployment, as TOML.
+fn config_lines(args: &ServeArgs) -> Result<String, Error> {
     let mut config = BTreeMap::from([("save".to_string(), String::new())]);
     let programs = args.servers.programs(false)?;
     let version = programs.first().map_or(args.overrides.version, |real| real.release.version());
@@ -291,32 +334,5 @@ fn from_options(args: &ServeArgs) -> Result<Source, Error> {
     if let Some(version) = args.overrides.version {
         let _ = write!(config, "\nversion = \"{version}\"");
     }
-    let title = match (masters, args.sentinels) {
-        (1, None) => "A server for real clients".to_string(),
-        (1, Some(_)) => "A master with sentinels for real clients".to_string(),
-        _ => "A cluster for real clients".to_string(),
-    };
-    let mut text = format!("title = \"{title}\"\nend = \"1s\"\n\n");
-    let _ = match masters {
-        1 => writeln!(text, "[replication]\nreplicas = {replicas}\nbase-port = {port}\n{config}"),
-        _ => writeln!(
-            text,
-            "[cluster]\nmasters = {masters}\nreplicas-per-master = {replicas}\nbase-port = \
-             {port}\n{config}\nform = \"nodes.conf\""
-        ),
-    };
-    if let Some(sentinels) = args.sentinels {
-        let port = args.port.map_or(26379, |_| u32::from(port) + 1 + replicas);
-        let _ = writeln!(text, "\n[sentinel]\nsentinels = {sentinels}\nbase-port = {port}");
-    }
-    text.push_str("\n[network]\npreset = \"loopback\"\n");
-    if !args.overrides.set.is_empty() {
-        text = try_varied_text("served", &text, &args.overrides.set, args.servers.directives())?;
-    }
-    Ok(Source {
-        name: "served".into(),
-        shown: tr!("the options", "命令行选项"),
-        text,
-        dir: PathBuf::new(),
-    })
+    Ok(config)
 }

@@ -69,28 +69,31 @@ pub fn run(name: &'static str) -> ExitCode {
     let words: Vec<String> =
         words.iter().map(|w| String::from_utf8_lossy(w).into_owned()).collect();
     let done = match words.first().map(String::as_str) {
-        Some("-v" | "--version") => version().map(Version::release).and_then(|release| {
-            output::print(|out| {
-                writeln!(
-                    out,
-                    "{} server v={} sha=00000000:0 malloc=libc bits=64 build=0 (simulated by \
-                     slotscope {})",
-                    release.title(),
-                    release.version_text(),
-                    env!("CARGO_PKG_VERSION")
-                )
-            })
-        }),
+        Some("-v" | "--version") => print_version(),
         Some("-h" | "--help") => output::print(|out| out.write_all(USAGE.as_bytes())),
         _ => start(name, &words, saved_args.is_some()),
     };
     match done {
         Ok(()) => ExitCode::SUCCESS,
-        Err(wrong) => {
-            print_like_redis(wrong.to_string().trim_end());
+        Err(error) => {
+            print_like_redis(error.to_string().trim_end());
             ExitCode::FAILURE
         }
     }
+}
+
+fn print_version() -> Result<(), Error> {
+    let release = version()?.release();
+    output::print(|out| {
+        writeln!(
+            out,
+            "{} server v={} sha=00000000:0 malloc=libc bits=64 build=0 (simulated by \
+             slotscope {})",
+            release.title(),
+            release.version_text(),
+            env!("CARGO_PKG_VERSION")
+        )
+    })
 }
 
 /// Writes to standard error in English and without a label, because scripts read it as they read
@@ -130,8 +133,8 @@ struct ServerArguments {
 
 /// redis: server.c main, checkForSentinelMode @7.0.15
 fn parse_command_line(name: &str, words: &[String]) -> ServerArguments {
-    let mut line = ServerArguments { is_sentinel: name == NAMES[1], ..ServerArguments::default() };
-    line.is_sentinel |= words.iter().any(|word| word == "--sentinel");
+    let is_sentinel = name == "redis-sentinel" || words.iter().any(|word| word == "--sentinel");
+    let mut line = ServerArguments { is_sentinel, ..ServerArguments::default() };
     let mut rest = words;
     if let Some((first, after)) = words.split_first().filter(|(first, _)| !first.starts_with('-')) {
         line.file = Some(first.clone());
@@ -186,8 +189,8 @@ impl ProcessSettings {
             let mut read = |path: &Path| Ok(load_text(path, MAX_CONF_BYTES as u64)?.text);
             let first = read(&whole).map_err(fail)?;
             let all = follow_includes(&whole, first, &mut read);
-            if let Some(wrong) = all.mistakes.first() {
-                return Err(Error::new(format!("{}: {}", all.files[wrong.file].0, wrong.message)));
+            if let Some(error) = all.mistakes.first() {
+                return Err(Error::new(format!("{}: {}", all.files[error.file].0, error.message)));
             }
             text = all.text;
             file = Some(whole);
@@ -262,7 +265,7 @@ fn run_node(settings: &ProcessSettings) -> Result<(), Error> {
     // Install the signal handlers before the port opens. Otherwise, a signal sent right after the
     // first reply could be lost or bypass the shutdown.
     let signals = Signals::new([SIGHUP, SIGINT, SIGTERM]).map_err(|e| format!("signals: {e}"))?;
-    let mut stream = join(settings).inspect_err(|wrong| log.write(&wrong.to_string()))?;
+    let mut stream = join(settings).inspect_err(|error| log.write(&error.to_string()))?;
     if let Some(note) = &settings.note {
         log.write(&format!("# {note}"));
     }
@@ -276,18 +279,9 @@ fn run_node(settings: &ProcessSettings) -> Result<(), Error> {
     }
     let socket = unix_socket::listen(conf)
         .map_err(|e| format!("Failed opening Unix socket: {e}"))
-        .inspect_err(|wrong| log.write(wrong))?;
+        .inspect_err(|error| log.write(error))?;
     forward_signals(signals, &stream)?;
-    let mut pid_file = match conf.pidfile.as_str() {
-        "" => conf.daemonize.then_some(PID_FILE),
-        file => Some(file),
-    };
-    if let Some(file) = pid_file
-        && let Err(e) = fs::write(file, format!("{}\n", std::process::id()))
-    {
-        log.write(&format!("# Failed to write PID file: {e}"));
-        pid_file = None;
-    }
+    let pid_file = write_pid_file(conf, &log);
     let code = write_log(&mut stream, &log)?;
     if code == KILLED {
         let _ = process::signal(std::process::id(), Signal::KILL);
@@ -296,6 +290,20 @@ fn run_node(settings: &ProcessSettings) -> Result<(), Error> {
         let _ = fs::remove_file(file);
     }
     std::process::exit(code as i32)
+}
+
+/// Returns the file, if one was written.
+fn write_pid_file<'a>(conf: &'a Config, log: &ServerLog) -> Option<&'a str> {
+    let file = match conf.pidfile.as_str() {
+        "" if conf.daemonize => PID_FILE,
+        "" => return None,
+        file => file,
+    };
+    if let Err(e) = fs::write(file, format!("{}\n", std::process::id())) {
+        log.write(&format!("# Failed to write PID file: {e}"));
+        return None;
+    }
+    Some(file)
 }
 
 /// The log file, or standard output. The file is reopened for each line, so that it can be rotated.
@@ -396,10 +404,10 @@ fn write_log(stream: &mut TcpStream, log: &ServerLog) -> Result<i64, Error> {
             match value {
                 Value::Int(code) => return Ok(code),
                 Value::Bulk(line) => log.write(&String::from_utf8_lossy(&line)),
-                Value::Error(wrong) => {
-                    let wrong = wrong.trim_start_matches("ERR ").to_string();
-                    log.write(&wrong);
-                    return Err(wrong.into());
+                Value::Error(error) => {
+                    let error = error.trim_start_matches("ERR ").to_string();
+                    log.write(&error);
+                    return Err(error.into());
                 }
                 _ => {}
             }

@@ -167,21 +167,7 @@ fn try_run(args: &SlotArgs) -> Result<ExitCode, Error> {
         speed::run(&args.kernel, args.format)?;
         return Ok(ExitCode::SUCCESS);
     }
-    // clap does not enforce `requires` if another argument conflicts with --keys.
-    let needs_list = args.null || args.raw || args.resp || args.csv || args.svg.is_some();
-    if needs_list && args.keys.is_none() {
-        return Err(error!(
-            "--null, --raw, --resp, --csv and --svg need --keys FILE",
-            "--null、--raw、--resp、--csv 和 --svg 需要与 --keys FILE 一起使用"
-        ));
-    }
-    let reads_stdin = |path: &Option<PathBuf>| path.as_deref() == Some(Path::new("-"));
-    if reads_stdin(&args.nodes) && (reads_stdin(&args.keys) || reads_stdin(&args.groups)) {
-        return Err(error!(
-            "only one file can be read from standard input",
-            "只能从标准输入读取一个文件"
-        ));
-    }
+    check_options(args)?;
     let layout = match &args.nodes {
         Some(path) => {
             let (layout, note) =
@@ -207,6 +193,25 @@ fn try_run(args: &SlotArgs) -> Result<ExitCode, Error> {
         lookup::show(&keys, &layout, args.format)?;
     }
     Ok(ExitCode::SUCCESS)
+}
+
+fn check_options(args: &SlotArgs) -> Result<(), Error> {
+    // clap does not enforce `requires` if another argument conflicts with --keys.
+    let needs_list = args.null || args.raw || args.resp || args.csv || args.svg.is_some();
+    if needs_list && args.keys.is_none() {
+        return Err(error!(
+            "--null, --raw, --resp, --csv and --svg need --keys FILE",
+            "--null、--raw、--resp、--csv 和 --svg 需要与 --keys FILE 一起使用"
+        ));
+    }
+    let reads_stdin = |path: &Option<PathBuf>| path.as_deref() == Some(Path::new("-"));
+    if reads_stdin(&args.nodes) && (reads_stdin(&args.keys) || reads_stdin(&args.groups)) {
+        return Err(error!(
+            "only one file can be read from standard input",
+            "只能从标准输入读取一个文件"
+        ));
+    }
+    Ok(())
 }
 
 fn check_groups(path: &Path, layout: &SlotOwners, format: Format) -> Result<ExitCode, Error> {

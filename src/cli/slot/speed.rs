@@ -7,8 +7,10 @@ use crate::cli::progress::progress_bar;
 use crate::keys::bench::{self, BASELINE, Effort, Measured};
 use crate::report::{Column, Report, Table, Tone};
 
+const SINGLE: &str = "key_slot";
+const BATCH: &str = "key_slots";
 /// The functions that programs call, which use the best kernel of the machine.
-const IN_USE: [&str; 3] = [BASELINE, "key_slot", "key_slots"];
+const IN_USE: [&str; 3] = [BASELINE, SINGLE, BATCH];
 const TYPICAL_WORKLOADS: [&str; 6] = ["9 B", "16 B", "64 B", "1024 B", "tagged", "mixed 1M"];
 
 pub fn run(kernels: &[String], format: Format) -> Result<(), Error> {
@@ -45,7 +47,7 @@ fn answer(report: &mut Report, rows: &[Measured], kernels: &[String]) {
     let in_use = crate::slot::kernels().last().map_or("", |kernel| kernel.name);
     let (kernel, single, batch) = match kernels.first() {
         Some(kernel) => (kernel.as_str(), kernel.clone(), format!("{kernel} batch")),
-        None => (in_use, IN_USE[1].into(), IN_USE[2].into()),
+        None => (in_use, SINGLE.into(), BATCH.into()),
     };
     // The last workload has realistic keys.
     let speed = |name: &str| {

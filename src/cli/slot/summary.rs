@@ -9,9 +9,20 @@ use crate::report::{Cell, Column, Report, Table, Tone, bar, counted, grouped, pe
 const MAX_MASTERS: usize = 8;
 const MAX_TAGS: usize = 3;
 const MAX_COMMANDS: usize = 3;
+/// A deviation within this many percentage points of the threshold is rounded to it.
+const ROUNDING_MARGIN: f64 = 0.05;
+const BAR_WIDTH: usize = 16;
 
 pub fn describe(list: &Distribution, report: &mut Report) {
     KeyListSummary { list }.describe(report);
+}
+
+/// How even the load is after the moves of a plan.
+enum Evenness {
+    WithinPercent(f64),
+    /// The loads miss the threshold, but differ by at most one.
+    BestPossible,
+    Uneven,
 }
 
 struct KeyListSummary<'a> {
@@ -109,7 +120,7 @@ impl KeyListSummary<'_> {
         let excess = self.percent_above_average(furthest);
         let off = format!("{:.*}%", usize::from(excess.abs() < 10.0), excess.abs());
         // The plan rounds its bounds to whole keys, which matters in a short list.
-        if self.is_balanced() && excess.abs() >= threshold + 0.05 {
+        if self.is_balanced() && excess.abs() >= threshold + ROUNDING_MARGIN {
             let text = tr!(
                 "There are too few keys to judge the load to within {threshold}%.",
                 "键太少，无法按 {threshold}% 的精度判断负载是否均衡。"
@@ -168,7 +179,7 @@ impl KeyListSummary<'_> {
             if report.is_verbose() {
                 row.push(format!("{:.3}", master.against_share).into());
             } else {
-                row.push(Cell::new(Tone::Accent, bar(self.load(master), most, 16)));
+                row.push(Cell::new(Tone::Accent, bar(self.load(master), most, BAR_WIDTH)));
             }
             table.row(row);
         }
@@ -321,9 +332,10 @@ impl KeyListSummary<'_> {
         loads
     }
 
-    fn describe_plan(&self, plan: &MovesReport) -> String {
-        let slots = counted(plan.slots, "slot", "个槽");
-        let load = self.format_load(plan.moved);
+    fn evenness_after(&self, plan: &MovesReport) -> Evenness {
+        if !plan.reached {
+            return Evenness::Uneven;
+        }
         let threshold = self.list.balance.threshold_percent;
         let loads = self.loads_after(plan);
         let least = loads.iter().copied().min().unwrap_or(0);
@@ -331,24 +343,34 @@ impl KeyListSummary<'_> {
         let average = loads.iter().sum::<u64>() as f64 / loads.len() as f64;
         let furthest = 100.0 * (most as f64 - average).max(average - least as f64) / average;
         // The plan rounds its bounds to whole keys, which matters in a short list.
-        let misses_threshold = furthest >= threshold + 0.05;
-        if plan.reached && misses_threshold && most - least <= 1 {
-            tr!(
+        let misses_threshold = furthest >= threshold + ROUNDING_MARGIN;
+        if !misses_threshold {
+            Evenness::WithinPercent(threshold)
+        } else if most - least <= 1 {
+            Evenness::BestPossible
+        } else {
+            Evenness::WithinPercent((furthest * 10.0).ceil() / 10.0)
+        }
+    }
+
+    fn describe_plan(&self, plan: &MovesReport) -> String {
+        let slots = counted(plan.slots, "slot", "个槽");
+        let load = self.format_load(plan.moved);
+        let threshold = self.list.balance.threshold_percent;
+        match self.evenness_after(plan) {
+            Evenness::BestPossible => tr!(
                 "Moving {slots} ({load}) makes the load as even as these keys allow.",
                 "迁移 {slots}（{load}）后，负载就达到了这些键所能达到的最均衡状态。"
-            )
-        } else if plan.reached {
-            let within = if misses_threshold { (furthest * 10.0).ceil() / 10.0 } else { threshold };
-            tr!(
+            ),
+            Evenness::WithinPercent(within) => tr!(
                 "Moving {slots} ({load}) brings all masters within {within}% of the average.",
                 "迁移 {slots}（{load}）后，所有主节点与平均值相差不超过 {within}%。"
-            )
-        } else {
-            tr!(
+            ),
+            Evenness::Uneven => tr!(
                 "No moves were found that bring all masters within {threshold}% of the average, \
                  because single slots hold too much.",
                 "单个槽的负载太大，没有找到能让所有主节点与平均值相差不超过 {threshold}% 的迁移方案。"
-            )
+            ),
         }
     }
 

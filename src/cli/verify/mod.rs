@@ -1,33 +1,26 @@
 //! `slotscope verify`: compares the simulator with real servers or with a recording of them.
 
+use std::ops::RangeInclusive;
 use std::path::{Path, PathBuf};
-use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
-use std::{ops::RangeInclusive, process::ExitCode, sync::Mutex};
+use std::process::ExitCode;
 
-use super::destinations::Destinations;
-use super::exit::{Exit, finish};
-use super::interrupt::stop_on_ctrl_c;
+use super::exit::finish;
 use super::notes::{note_ignored_directives, note_overrides};
 use super::options::{Format, LabFormat, parse_version};
 use super::output;
-use super::progress::{format_progress, progress_bar};
 use super::recording::Replay;
 use super::servers::ServerOptions;
-use crate::base::{Error, Lang, error, text, tr};
-use crate::fidelity::compare::{Options, compare};
-use crate::fidelity::report::text;
-use crate::fidelity::wall_clock::{Subject, trial};
-use crate::lab::experiment::{FORMAT, Identity, Shard, samples};
-use crate::lab::store::restore_built_in_scenarios;
-use crate::lab::{
-    parallel::try_par_map, provenance::Provenance, report::rows::TrialRow, store::Store,
-};
+use crate::base::{Error, error, text, tr};
+use crate::lab::experiment::{FORMAT, Identity, Shard};
+use crate::lab::provenance::Provenance;
+use crate::lab::report::rows::TrialRow;
+use crate::lab::store::{Store, restore_built_in_scenarios};
 use crate::redis::rules::Version;
 use crate::scenario::{self, Directives, Loaded, Scenario, Source, vary::Setting};
-use crate::servers::processes::{Ports, Program};
 
 mod survey;
 mod virtual_time;
+mod wall_clock;
 
 /// The options of `slotscope verify`.
 #[derive(clap::Args, Debug)]
@@ -198,69 +191,7 @@ fn try_run(args: &VerifyArgs) -> Result<ExitCode, Error> {
         note_overrides(&scenario);
         return virtual_time::one(args, &scenario, &servers.programs(false)?[0]);
     }
-    Destinations::default().folder("--out", args.out.as_deref()).check()?;
-    let subject = Subject::new(&scenario).map_err(|wrong| wrong.join("\n\n"))?;
-    if let Some(range) = &args.ports {
-        let nodes = subject.plan.nodes.len() as u64;
-        let jobs = args.jobs.min(args.trials);
-        if (range.len() as u64) < nodes * jobs {
-            return Err(error!(
-                "--ports has {} ports, but needs {}: {nodes} nodes times {jobs} for --jobs",
-                "--ports 只有 {} 个端口，但需要 {} 个：{nodes} 个节点乘以 --jobs 的 {jobs}",
-                range.len(),
-                nodes * jobs
-            ));
-        }
-        Ports::restrict(range.clone());
-    }
-    let program = Program::find(args.server.first().map(PathBuf::as_path))?;
-    let subject = subject.on(&program.path, args.version.unwrap_or(program.version));
-    let mut settings = vec![program.setting()];
-    settings.extend(args.version.map(|v| format!("version={v}")));
-    let (store, done) = match &args.out {
-        Some(dir) => {
-            let (store, rows) = open_store(args, dir, &source, &scenario, settings)?;
-            (Some(store), rows)
-        }
-        None => (None, Vec::new()),
-    };
-    let stop = stop_on_ctrl_c();
-    let is_stopped = || stop.load(Ordering::Relaxed);
-    let simulate = |i: usize| {
-        if is_stopped() {
-            return Ok(None);
-        }
-        trial::simulated(&subject, i as u64, args.seed.wrapping_add(i as u64)).map(Some)
-    };
-    let simulated = try_par_map(args.simulated as usize, simulate)?;
-    let simulated: Vec<TrialRow> = simulated.into_iter().flatten().collect();
-    let real = run_real_trials(args, &subject, done, store.as_ref(), &stop)?;
-    if is_stopped() {
-        let done = format_progress(real.len() as u64, args.trials);
-        let mut message = error!(
-            "stopped after {done} real trials, without a verdict",
-            "已停止，完成了 {done} 次真实试验，没有结论"
-        );
-        if args.out.is_some() {
-            message = message.with_help(text!("continue with --resume", "可以用 --resume 继续"));
-        }
-        output::warn(message);
-        return Ok(Exit::Interrupted.into());
-    }
-    let lang = args.format.lang();
-    let comparison =
-        lang.scope(|| compare(&samples(&simulated), &samples(&real), Options::default()));
-    if args.format == Format::Json {
-        output::json(&comparison)?;
-    } else {
-        let mut report = output::report();
-        text::describe(&comparison, Some(program.to_string()), &mut report);
-        for what in &subject.left_out {
-            report.aside(tr!("Left out on both sides: {what}", "两侧都未包含：{what}"));
-        }
-        output::show(&report)?;
-    }
-    Ok(Exit::Found.when(!comparison.passes))
+    wall_clock::one(args, &scenario, &source)
 }
 
 /// Opens the folder for the real trials of a scenario, and returns those that it has. The first of
@@ -291,65 +222,4 @@ fn open_store(
         output::note(note);
     }
     Ok((opened.store, opened.rows))
-}
-
-/// Runs the remaining trials on real servers, `--jobs` at a time. Failed trials are reported and
-/// discarded. Stops early if `stop` is set, or if at least three trials have failed and failures
-/// outnumber successes.
-fn run_real_trials(
-    args: &VerifyArgs,
-    subject: &Subject,
-    mut rows: Vec<TrialRow>,
-    store: Option<&Store>,
-    stop: &AtomicBool,
-) -> Result<Vec<TrialRow>, Error> {
-    let todo: Vec<u64> = (0..args.trials).filter(|i| rows.iter().all(|r| r.trial != *i)).collect();
-    let bar = progress_bar(args.trials, &tr!("real trials", "次真实试验"));
-    bar.inc(rows.len() as u64);
-    let next = AtomicU64::new(0);
-    let results: Mutex<(Vec<TrialRow>, Vec<Error>)> = Mutex::default();
-    let failed = AtomicBool::new(false);
-    let worker = || {
-        while let Some(&i) = todo.get(next.fetch_add(1, Ordering::Relaxed) as usize) {
-            if stop.load(Ordering::Relaxed) || failed.load(Ordering::Relaxed) {
-                return;
-            }
-            let row = trial::real(subject, i, args.seed.wrapping_add(i), stop);
-            let stored = row.and_then(|row| {
-                if let Some(store) = store {
-                    store.add(&row)?;
-                }
-                Ok(row)
-            });
-            let mut results = results.lock().unwrap_or_else(std::sync::PoisonError::into_inner);
-            let (finished, errors) = &mut *results;
-            match stored {
-                Ok(row) => finished.push(row),
-                Err(_) if stop.load(Ordering::Relaxed) => return,
-                Err(e) => errors.push(error!("trial {i}: {e}", "第 {i} 次试验：{e}")),
-            }
-            if errors.len() >= 3 && errors.len() > finished.len() {
-                failed.store(true, Ordering::Relaxed);
-            }
-            bar.inc(1);
-        }
-    };
-    let lang = Lang::current();
-    std::thread::scope(|scope| {
-        for _ in 0..args.jobs {
-            scope.spawn(|| lang.scope(worker));
-        }
-    });
-    bar.finish_and_clear();
-    let (new, errors) = results.into_inner().unwrap_or_else(std::sync::PoisonError::into_inner);
-    rows.extend(new);
-    rows.sort_by_key(|r| r.trial);
-    let all_failed = rows.is_empty() && !errors.is_empty() && !stop.load(Ordering::Relaxed);
-    if failed.load(Ordering::Relaxed) || all_failed {
-        Error::check_all(errors.clone())?;
-    }
-    for error in errors {
-        output::warn(error.within(|trial| text!("left out {trial}", "已舍弃{trial}")));
-    }
-    Ok(rows)
 }

@@ -59,16 +59,7 @@ pub(super) fn all(args: &VerifyArgs, programs: &[Arc<Executable>]) -> Result<Exi
         .check()?;
     let subjects = subjects(args)?;
     let job = Job::new((subjects.len() * programs.len()) as u64, &tr!("comparisons", "次比较"));
-    let mut judges = Vec::new();
-    for program in programs {
-        let mut judge = Judge::new(Side::Real(program.clone()));
-        if let Some(dir) = &args.out {
-            for note in judge.keep_in(&dir.join(program.to_string()))? {
-                output::note(note);
-            }
-        }
-        judges.push(judge);
-    }
+    let mut judges = judges(args, programs)?;
     // The table is a page of the book.
     let lang = if args.table.is_some() { Lang::En } else { args.format.lang() };
     let mut agreement = Agreement::new(programs, args.trials, args.simulated);
@@ -81,7 +72,7 @@ pub(super) fn all(args: &VerifyArgs, programs: &[Arc<Executable>]) -> Result<Exi
             if !job.advance(1) {
                 break 'survey;
             }
-            // All of them take hours.
+            // The whole survey takes hours, so differences are shown at once.
             if let Judgement::Differs(harms) = &judgement
                 && output::report().is_verbose()
             {
@@ -111,6 +102,21 @@ pub(super) fn all(args: &VerifyArgs, programs: &[Arc<Executable>]) -> Result<Exi
         replace_file(path, lang.scope(|| agreement.markdown()).as_bytes())?;
     }
     Ok(Exit::Found.when(agreement.has_differences()))
+}
+
+/// Returns a judge for each program. With `--out`, they keep their runs there.
+fn judges(args: &VerifyArgs, programs: &[Arc<Executable>]) -> Result<Vec<Judge>, Error> {
+    let mut judges = Vec::new();
+    for program in programs {
+        let mut judge = Judge::new(Side::Real(program.clone()));
+        if let Some(dir) = &args.out {
+            for note in judge.keep_in(&dir.join(program.to_string()))? {
+                output::note(note);
+            }
+        }
+        judges.push(judge);
+    }
+    Ok(judges)
 }
 
 fn subjects(args: &VerifyArgs) -> Result<Vec<Subject>, Error> {

@@ -5,10 +5,10 @@ use std::{cmp::Reverse, collections::BTreeSet, process::ExitCode};
 use serde::{Serialize, Serializer};
 
 use super::json::{OutagesJson, UnitJson, version_name};
-use super::present::{self, CurrentState, PresentJson};
-use super::report::{Doubles, Interruption, Proof, Repair, SurveySummary};
+use super::present::{CurrentState, PresentJson, SurveyResult};
+use super::report::{Doubles, FatalCounts, Interruption, Proof, Repair, SurveySummary};
 use super::rows::{CLASSES, ClassCounts, FailedUnit, FailureRow, UnitNoun};
-use super::{MAX_MOVES, NamedText, WhatIfArgs, already_down_note, assumptions, conclude};
+use super::{MAX_MOVES, NamedText, WhatIfArgs, already_down_note, assumptions, conclude, partial};
 use crate::base::{Dur, Error, tr};
 use crate::cli::input::join_errors;
 use crate::cli::options::Format;
@@ -46,8 +46,7 @@ struct ClusterAdvice {
     /// Whether a third host is needed. With only two hosts, one of them always runs at least half
     /// of the masters.
     needs_host: bool,
-    /// Number of single points of failure before and after the commands.
-    fatal_counts: (usize, usize),
+    fatal_counts: FatalCounts,
     /// About the former single points of failure.
     confirmed: Proof,
     /// The node, host, rack or zone whose temporary failure creates the most new single points of
@@ -65,7 +64,7 @@ pub(super) fn run(
     let lang = args.format.lang();
     let mut layout = match Layout::of(reading, lang).map_err(join_errors) {
         Ok(layout) => layout,
-        Err(error) => return present::report_without_layout(args, reading, present, error),
+        Err(error) => return partial::report_without_layout(args, reading, present, error),
     };
     layout.version = args.version_of(reading.text);
     layout.flatten_chains();
@@ -74,7 +73,7 @@ pub(super) fn run(
     }
     present.lacks_master = is_master_down(&layout);
     if !present.needs_survey(args) {
-        return present.conclude(args, Vec::new(), job.is_stopped(), None);
+        return present.conclude(args, SurveyResult::skipped(&job));
     }
     let members = layout.members.iter();
     let surveyed = members.map(|m| Surveyed { address: &m.addr, id: &m.id, is_down: m.failing });
@@ -114,6 +113,43 @@ fn is_master_down(layout: &Layout) -> bool {
     layout.voters().any(|k| layout.members[k].failing)
 }
 
+/// Returns the number of single points of failure.
+fn fatal_count(layout: &Layout) -> usize {
+    let shards = Shards::of(layout);
+    let units = layout.units();
+    units.iter().filter(|unit| shards.summarise_loss(&unit.nodes).class == Class::Fatal).count()
+}
+
+struct Rearrangement {
+    changes: Vec<ClusterChange>,
+    after: Layout,
+    needs_host: bool,
+}
+
+/// Adds masters if there are too few, and moves roles and replicas. Adds a third host if that
+/// removes the remaining single points of failure.
+fn rearrange(layout: &Layout, fatal_before: usize, job: &Job) -> Rearrangement {
+    let repair = |base: &Layout| repair_while(base, MAX_MOVES, &|| job.goes_on());
+    let grown = if fatal_before > 0 { add_masters(layout) } else { None };
+    let (mut changes, base) = grown.unwrap_or_else(|| (Vec::new(), layout.clone()));
+    let (mut moves, mut after) = repair(&base);
+    let mut needs_host = false;
+    if fatal_count(&after) > 0
+        && changes.is_empty()
+        && let Some((additions, with_host)) = add_host(layout)
+    {
+        needs_host = true;
+        let (moves_with_host, repaired) = repair(&with_host);
+        if fatal_count(&repaired) == 0 {
+            changes = additions;
+            moves = moves_with_host;
+            after = repaired;
+        }
+    }
+    changes.extend(moves.into_iter().map(ClusterChange::Move));
+    Rearrangement { changes, after, needs_host }
+}
+
 /// Finds changes that remove single points of failure, and rehearses them. Then simulates the
 /// previously fatal failures again.
 fn find_advice(
@@ -127,34 +163,12 @@ fn find_advice(
     if is_master_down(layout) {
         return Ok(ClusterAdvice::default());
     }
-    let fatal = |layout: &Layout| {
-        let shards = Shards::of(layout);
-        layout
-            .units()
-            .iter()
-            .filter(|u| shards.summarise_loss(&u.nodes).class == Class::Fatal)
-            .count()
-    };
-    let before = fatal(layout);
-    let repair = |base: &Layout| repair_while(base, MAX_MOVES, &|| job.goes_on());
-    let grown = if before > 0 { add_masters(layout) } else { None };
-    let (mut tasks, base) = grown.unwrap_or_else(|| (Vec::new(), layout.clone()));
-    let (mut moves, mut after) = repair(&base);
-    let two_hosts = if fatal(&after) > 0 && tasks.is_empty() { add_host(layout) } else { None };
-    let needs_host = two_hosts.is_some();
-    if let Some((widening, wide)) = two_hosts {
-        let (more, wider) = repair(&wide);
-        if fatal(&wider) == 0 {
-            tasks = widening;
-            moves = more;
-            after = wider;
-        }
-    }
-    tasks.extend(moves.into_iter().map(ClusterChange::Move));
-    if tasks.is_empty() {
+    let before = fatal_count(layout);
+    let Rearrangement { changes, after, needs_host } = rearrange(layout, before, job);
+    if changes.is_empty() {
         return Ok(ClusterAdvice { needs_host, ..ClusterAdvice::default() });
     }
-    let plan = match approve(rehearse(layout, &tasks, args.node_timeout(), job), evidence, None) {
+    let plan = match approve(rehearse(layout, &changes, args.node_timeout(), job), evidence, None) {
         Ok(plan) => plan,
         Err(rejection) => {
             let rejection = Some(rejection);
@@ -165,7 +179,7 @@ fn find_advice(
         plan: Some(plan),
         rejection: None,
         needs_host,
-        fatal_counts: (before, fatal(&after)),
+        fatal_counts: FatalCounts { before, after: fatal_count(&after) },
         confirmed: survey.prove(&after, args.node_timeout(), job)?.into(),
         relapse: worst_weakening(&after, job),
     })
@@ -200,6 +214,30 @@ impl ClusterFindings<'_> {
         let layout = survey.layout;
         let placed = layout.members.iter().filter(|m| m.maybe.is_empty());
         let hosts = placed.map(|m| &m.host).collect::<BTreeSet<_>>().len();
+        let rows = |cases, most| {
+            let ranked = CLASSES.iter().flat_map(|&class| self.ranked(cases, class, most));
+            ranked.map(|case| self.row(case)).collect()
+        };
+        SurveySummary {
+            subject: tr!("cluster", "集群"),
+            deployment: self.describe_deployment(hosts),
+            options: "--hosts, --version, --node-timeout",
+            hosts,
+            present: &self.present,
+            notes: self.notes(),
+            singles: rows(&survey.singles, usize::MAX),
+            doubles: Doubles {
+                counts: ClassCounts::of(survey.doubles.iter().map(|case| case.summary.class)),
+                worst: rows(&survey.doubles, Doubles::max_rows(args.show)),
+            },
+            repair: self.repair(),
+            stopped: self.stopped,
+        }
+    }
+
+    fn describe_deployment(&self, hosts: usize) -> String {
+        let ClusterFindings { args, survey, .. } = self;
+        let layout = survey.layout;
         let nodes = counted(layout.members.len(), "node", "个节点");
         let mut known = vec![tr!("{nodes} on {}", "{nodes}，{}", counted(hosts, "host", "台主机"))];
         let mut assumed = Vec::new();
@@ -210,7 +248,12 @@ impl ClusterFindings<'_> {
         ] {
             if is_known { known.push(setting) } else { assumed.push(setting) }
         }
-        let deployment = tr!("{}.", "{}。", known.join(&tr!(", ", "，"))) + &assumptions(&assumed);
+        tr!("{}.", "{}。", known.join(&tr!(", ", "，"))) + &assumptions(&assumed)
+    }
+
+    fn notes(&self) -> Vec<String> {
+        let ClusterFindings { args, survey, .. } = self;
+        let layout = survey.layout;
         let mut notes = Vec::from_iter(already_down_note(&failing_addresses(layout)));
         notes.extend(GuessedHosts::of(&layout.members).map(|guess| guess.note()));
         notes.extend(layout.notes.iter().cloned());
@@ -227,25 +270,7 @@ impl ClusterFindings<'_> {
                 "每次试验只模拟受影响的分片和参与投票的主节点。"
             ));
         }
-        let rows = |cases, most| {
-            let ranked = CLASSES.iter().flat_map(|&class| self.ranked(cases, class, most));
-            ranked.map(|case| self.row(case)).collect()
-        };
-        SurveySummary {
-            subject: tr!("cluster", "集群"),
-            deployment,
-            options: "--hosts, --version, --node-timeout",
-            hosts,
-            present: &self.present,
-            notes,
-            singles: rows(&survey.singles, usize::MAX),
-            doubles: Doubles {
-                counts: ClassCounts::of(survey.doubles.iter().map(|case| case.summary.class)),
-                worst: rows(&survey.doubles, Doubles::max_rows(args.show)),
-            },
-            repair: self.repair(),
-            stopped: self.stopped,
-        }
+        notes
     }
 
     fn row(&self, case: &Case) -> FailureRow<'_> {
@@ -291,21 +316,7 @@ impl ClusterFindings<'_> {
             )),
             _ => {}
         }
-        let after_failover = advice.relapse.as_ref().map(|relapse| {
-            let Weakening { failed: first, first_fatal: next, fatal_count: count } = relapse;
-            // The roles are those after the changes, so a node is named without one.
-            let [first, next] = [first, next].map(|unit| FailedUnit::of(unit, |_| UnitNoun::Node));
-            let others = match count - 1 {
-                0 => String::new(),
-                more => tr!(", and {more} more", "（另外还有 {more} 个）"),
-            };
-            tr!(
-                "Once {first} has failed and come back, there is a new single point of failure: \
-                 {next}{others}. Run CLUSTER FAILOVER on the former masters to restore their roles.",
-                "{first} 故障并恢复之后，会出现新的单点：{next}{others}。\
-                 届时请在原主节点上执行 CLUSTER FAILOVER，换回角色。"
-            )
-        });
+        let after_failover = advice.relapse.as_ref().map(describe_relapse);
         Repair {
             requirements: needs,
             plan: advice.plan.as_ref(),
@@ -366,6 +377,22 @@ impl ClusterFindings<'_> {
             why: verdict.why,
         }
     }
+}
+
+fn describe_relapse(relapse: &Weakening) -> String {
+    let Weakening { failed: first, first_fatal: next, fatal_count: count } = relapse;
+    // The roles are those after the changes, so a node is named without one.
+    let [first, next] = [first, next].map(|unit| FailedUnit::of(unit, |_| UnitNoun::Node));
+    let others = match count - 1 {
+        0 => String::new(),
+        more => tr!(", and {more} more", "（另外还有 {more} 个）"),
+    };
+    tr!(
+        "Once {first} has failed and come back, there is a new single point of failure: \
+         {next}{others}. Run CLUSTER FAILOVER on the former masters to restore their roles.",
+        "{first} 故障并恢复之后，会出现新的单点：{next}{others}。\
+         届时请在原主节点上执行 CLUSTER FAILOVER，换回角色。"
+    )
 }
 
 /// Orders failures that are equally bad, in the same way in every language.

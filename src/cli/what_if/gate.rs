@@ -17,8 +17,8 @@ pub(super) struct GateOption {
 enum GateLimit {
     /// Maximum number of nodes, hosts, racks or zones whose failure alone is fatal.
     Fatal(usize),
-    /// A quantile of the outage, and the time in ms that it must stay below.
-    Outage(f64, f64),
+    /// A quantile of the outage, and the time that it must stay below.
+    Outage { quantile: f64, limit_ms: f64 },
 }
 
 impl std::str::FromStr for GateOption {
@@ -40,14 +40,15 @@ impl GateLimit {
         match text.split_whitespace().collect::<Vec<_>>()[..] {
             ["fatal", "=" | "<=", n] => n.parse().ok().map(GateLimit::Fatal),
             [q, "outage", "<", limit] => {
-                let q = match q {
+                let quantile = match q {
                     "p50" | "median" => 0.5,
                     "p90" => 0.9,
                     "p99" => 0.99,
                     "max" => 1.0,
                     _ => return None,
                 };
-                Some(GateLimit::Outage(q, Dur::parse(limit).ok()?.0 as f64 / 1000.0))
+                let limit_ms = Dur::parse(limit).ok()?.0 as f64 / 1000.0;
+                Some(GateLimit::Outage { quantile, limit_ms })
             }
             _ => None,
         }
@@ -67,15 +68,15 @@ impl GateOption {
                 counted(fatal.len(), "single failure", "种单个故障"),
                 first.title()
             ),
-            (GateLimit::Fatal(_), _) | (GateLimit::Outage(..), [_, ..]) => {
+            (GateLimit::Fatal(_), _) | (GateLimit::Outage { .. }, [_, ..]) => {
                 tr!("the failure of {} is fatal", "{} 的故障是致命的", fatal[0].title())
             }
-            (GateLimit::Outage(q, limit), []) => singles.iter().find_map(|row| {
-                let is_harmless = row.class == Class::Survivable;
-                let downtime =
-                    if is_harmless { Downtime::Ms(0.0) } else { row.outages.quantile(q)? };
-                (downtime >= Downtime::Ms(limit)).then(|| outage_too_long_message(row, downtime))
-            })?,
+            (GateLimit::Outage { quantile, limit_ms }, []) => {
+                let mut outages =
+                    singles.iter().filter_map(|row| Some((row, outage(row, quantile)?)));
+                let (row, downtime) = outages.find(|(_, time)| *time >= Downtime::Ms(limit_ms))?;
+                outage_too_long_message(row, downtime)
+            }
         };
         Some(self.failure_message(&why))
     }
@@ -88,6 +89,13 @@ impl GateOption {
     fn failure_message(&self, why: &str) -> String {
         tr!("gate `{}` failed: {why}", "未通过 `{}` 检查：{why}", self.text)
     }
+}
+
+fn outage(row: &FailureRow<'_>, quantile: f64) -> Option<Downtime> {
+    if row.class == Class::Survivable {
+        return Some(Downtime::Ms(0.0));
+    }
+    row.outages.quantile(quantile)
 }
 
 fn outage_too_long_message(row: &FailureRow<'_>, downtime: Downtime) -> String {
@@ -111,7 +119,10 @@ mod tests {
     #[test]
     fn parses_conditions() {
         assert_eq!(GateLimit::parse("fatal = 0"), Some(GateLimit::Fatal(0)));
-        assert_eq!(GateLimit::parse("p99 outage < 8s"), Some(GateLimit::Outage(0.99, 8000.0)));
+        assert_eq!(
+            GateLimit::parse("p99 outage < 8s"),
+            Some(GateLimit::Outage { quantile: 0.99, limit_ms: 8000.0 })
+        );
         for bad in ["", "fatal", "p98 outage < 8s", "p99 outage < 8", "p99 outage > 8s"] {
             assert!(bad.parse::<GateOption>().is_err(), "{bad}");
         }

@@ -20,14 +20,14 @@ use crate::what_if::evidence::live::{self, LiveTarget};
 use crate::what_if::evidence::{Address, Evidence, Reading};
 use crate::what_if::{host_map, sentinels::is_sentinel, survey::Observer};
 use gate::GateOption;
-use present::CurrentState;
+use present::{CurrentState, SurveyResult};
 use report::SurveySummary;
 use scenario::{Input, ScenarioDeployment};
 
 mod cluster;
 mod gate;
 mod json;
-
+mod partial;
 mod present;
 mod report;
 mod rows;
@@ -238,13 +238,13 @@ fn node_timeout(evidence: &Evidence) -> Option<u64> {
     if shortest != longest {
         output::warn(tr!(
             "the nodes' {SETTING} ranges from {shortest} to {longest}, but {simulated} is \
-                 simulated for all",
+             simulated for all",
             "各节点的 {SETTING} 从 {shortest} 到 {longest} 不等，模拟时统一使用 {simulated}"
         ));
     } else if simulated != longest {
         output::warn(tr!(
             "the nodes' {SETTING} is {longest}, but {simulated} is simulated, which is the \
-                 limit",
+             limit",
             "节点的 {SETTING} 是 {longest}，超出了可模拟的范围，模拟时使用 {simulated}"
         ));
     }
@@ -288,10 +288,17 @@ fn try_run(args: &WhatIfArgs) -> Result<ExitCode, Error> {
         host_map::check_for_gate(text).map_err(|error| error.at(name))?;
     }
     let reading = reading.map_err(|errors| {
-        present::report_clues(args, &paste.name, &paste.text, join_errors(errors))
+        partial::report_clues(args, &paste.name, &paste.text, join_errors(errors))
     })?;
     let job = Job::new(0, &tr!("trials", "次试验"));
-    let present = CurrentState::examine(args, &paste, &reading.evidence, simulation, &job)?;
+    let mut present = match simulation {
+        Some(world) => CurrentState::of_simulation(world),
+        None => CurrentState::of_replies(args, &paste.text, &reading.evidence),
+    };
+    // Rehearsals take time, so the facts are printed before them.
+    present.show_facts(args)?;
+    present.rehearse(args, &reading.evidence);
+    present.show_outlook(args)?;
     if is_sentinel(&paste.text) {
         sentinels::run(args, &reading, hosts.as_ref(), present, job)
     } else {
@@ -308,12 +315,12 @@ fn print_script(args: &WhatIfArgs) -> Result<ExitCode, Error> {
 /// Ends a report that has a survey, and returns the exit code.
 fn conclude(args: &WhatIfArgs, summary: &SurveySummary<'_>) -> Result<ExitCode, Error> {
     let failures = args.gate.iter().filter_map(|gate| gate.failure(&summary.singles));
-    summary.present.conclude(
-        args,
-        failures.collect(),
-        summary.stopped.is_some(),
-        summary.repair.plan,
-    )
+    let survey = SurveyResult {
+        gate_failures: failures.collect(),
+        plan: summary.repair.plan,
+        is_stopped: summary.stopped.is_some(),
+    };
+    summary.present.conclude(args, survey)
 }
 
 /// Returns the sentence about what the input does not show. Empty if nothing is assumed.
@@ -337,9 +344,11 @@ impl Observer for Job {
     fn goes_on(&self) -> bool {
         !self.is_stopped()
     }
+
     fn expects(&self, more: u64) {
         self.bar.inc_length(more);
     }
+
     fn one_more(&self) {
         self.bar.inc(1);
     }

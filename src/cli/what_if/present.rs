@@ -6,30 +6,25 @@ use std::process::ExitCode;
 
 use serde::Serialize;
 
-use super::json::version_name;
-use super::{NamedText, WhatIfArgs};
-use crate::base::{Error, error, text, tr};
+use super::WhatIfArgs;
+use crate::base::{Error, tr};
 use crate::cli::exit::Exit;
-use crate::cli::interrupt::stop_on_ctrl_c;
 use crate::cli::options::Format;
 use crate::cli::output;
-use crate::cli::progress::{Job, progress_bar};
+use crate::cli::progress::Job;
 use crate::files::{replace_file, shell_quote};
-use crate::redis_output::paste::{Kind, kind};
-use crate::report::{Report, Tone};
+use crate::report::Report;
 use crate::scenario;
-use crate::what_if::evidence::{Evidence, Reading, Witness};
-use crate::what_if::trouble::{Assumptions, Calm, Examiner, FollowUp, Present, Surveyed};
-use crate::what_if::trouble::{Trouble, TroubleJson, clues};
-use crate::what_if::{procedure::RehearsedProcedure, sentinels::is_sentinel};
+use crate::what_if::evidence::{Evidence, Witness};
+use crate::what_if::procedure::RehearsedProcedure;
+use crate::what_if::trouble::{
+    Assumptions, Calm, Examiner, FollowUp, Present, Surveyed, Trouble, TroubleJson,
+};
 use crate::world::World;
-
-/// The number of clues that follow the first.
-const MAX_CLUES: usize = 6;
 
 #[derive(Default)]
 pub(super) struct CurrentState {
-    trouble: Option<Box<Trouble>>,
+    pub trouble: Option<Box<Trouble>>,
     /// Empty if there is trouble.
     calm: Calm,
     /// `None` if all processes have been asked.
@@ -37,6 +32,20 @@ pub(super) struct CurrentState {
     pub examiner: Examiner,
     /// Whether the survey would start from a deployment that lacks a master.
     pub lacks_master: bool,
+}
+
+/// What the survey contributes to the files and to the exit code.
+#[derive(Default)]
+pub(super) struct SurveyResult<'a> {
+    pub gate_failures: Vec<String>,
+    pub plan: Option<&'a RehearsedProcedure>,
+    pub is_stopped: bool,
+}
+
+impl SurveyResult<'_> {
+    pub fn skipped(job: &Job) -> Self {
+        SurveyResult { is_stopped: job.is_stopped(), ..SurveyResult::default() }
+    }
 }
 
 /// The fields that the present state adds to the JSON of a report.
@@ -55,72 +64,55 @@ enum Basis {
     Simulation,
 }
 
-/// The report on a text that does not show a whole deployment. It has the lists of a full report,
-/// but they are empty.
-#[derive(Serialize)]
-struct PartialReportJson<'a> {
-    #[serde(flatten)]
-    present: PresentJson<'a>,
-    /// Only with sentinels.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    already_down: Option<Vec<&'a str>>,
-    /// Only in a cluster.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    already_failing: Option<Vec<&'a str>>,
-    commands: [(); 0],
-    double: [(); 0],
-    notes: Vec<String>,
-    rules: String,
-    script: [(); 0],
-    single: [(); 0],
-}
-
 impl CurrentState {
-    /// Prints the facts about any trouble at once. Then rehearses the remedies, and prints the
-    /// result. `simulation` is the deployment itself, if it comes from a scenario.
-    pub fn examine(
-        args: &WhatIfArgs,
-        paste: &NamedText,
-        evidence: &Evidence,
-        simulation: Option<World>,
-        job: &Job,
-    ) -> Result<CurrentState, Error> {
-        let lang = args.format.lang();
-        let mut state = CurrentState::default();
-        if let Some(world) = simulation {
-            state.examiner = Examiner::of_world(world);
-            return Ok(state);
-        }
+    /// The state of a scenario's deployment, which has just formed.
+    pub fn of_simulation(world: World) -> CurrentState {
+        CurrentState { examiner: Examiner::of_world(world), ..CurrentState::default() }
+    }
+
+    pub fn of_replies(args: &WhatIfArgs, text: &str, evidence: &Evidence) -> CurrentState {
+        let empty = CurrentState::default();
         if evidence.witnesses.iter().any(names_several_masters) {
-            return Ok(state);
+            return empty;
         }
-        let version = args.version_of(&paste.text);
+        let version = args.version_of(text);
         let assumed = Assumptions { version, node_timeout_ms: args.node_timeout() };
-        let mut trouble = match lang.scope(|| Present::of(evidence, &assumed)) {
-            Present::Troubled(trouble) => trouble,
-            Present::Calm(calm) => {
-                return Ok(CurrentState { question: calm.question(), calm, ..state });
-            }
-        };
-        let is_text = args.format == Format::Text;
-        if is_text {
-            let mut report = output::report();
-            trouble.add_facts(&mut report);
-            output::show(&report)?;
+        match args.format.lang().scope(|| Present::of(evidence, &assumed)) {
+            Present::Troubled(trouble) => CurrentState { trouble: Some(trouble), ..empty },
+            Present::Calm(calm) => CurrentState { question: calm.question(), calm, ..empty },
         }
-        lang.scope(|| rehearse(&mut trouble, evidence, job));
+    }
+
+    /// Prints the facts about any trouble.
+    pub fn show_facts(&self, args: &WhatIfArgs) -> Result<(), Error> {
+        let (Some(trouble), Format::Text) = (&self.trouble, args.format) else { return Ok(()) };
+        let mut report = output::report();
+        trouble.add_facts(&mut report);
+        output::show(&report)
+    }
+
+    /// Rehearses the remedies for any trouble. Ctrl-C ends the command, because there is nothing
+    /// to save and a single rehearsal can take seconds.
+    pub fn rehearse(&mut self, args: &WhatIfArgs, evidence: &Evidence) {
+        let Some(trouble) = &mut self.trouble else { return };
+        args.format.lang().scope(|| {
+            let job = Job::new(0, &tr!("rehearsals", "次演练"));
+            trouble.rehearse(evidence, &job);
+            job.bar.finish_and_clear();
+        });
+        self.question = trouble.question();
+    }
+
+    /// Prints the result of the rehearsals.
+    pub fn show_outlook(&self, args: &WhatIfArgs) -> Result<(), Error> {
+        let (Some(trouble), Format::Text) = (&self.trouble, args.format) else { return Ok(()) };
         let mut report = output::report();
         let shows_steps = args.shows_steps() && !report.is_quiet();
         trouble.add_outlook(&mut report, shows_steps);
         if shows_steps && !trouble.script().is_empty() {
             add_script_hint(&mut report, args);
         }
-        state.question = trouble.question();
-        state.trouble = Some(trouble);
-        if is_text {
-            state.show_next(&report)?;
-        }
-        Ok(state)
+        self.show_next(&report)
     }
 
     /// Rebuilds the deployment for a survey of these processes.
@@ -201,14 +193,8 @@ impl CurrentState {
     }
 
     /// Writes the files, prints the gates that have failed, and returns the exit code.
-    /// `failures`, `is_stopped` and `plan` are the results of the survey.
-    pub fn conclude(
-        &self,
-        args: &WhatIfArgs,
-        mut failures: Vec<String>,
-        is_stopped: bool,
-        plan: Option<&RehearsedProcedure>,
-    ) -> Result<ExitCode, Error> {
+    pub fn conclude(&self, args: &WhatIfArgs, survey: SurveyResult<'_>) -> Result<ExitCode, Error> {
+        let SurveyResult { gate_failures: mut failures, plan, is_stopped } = survey;
         if self.is_urgent() {
             failures = args.gate.iter().map(|gate| gate.failure_in_trouble()).collect();
         }
@@ -276,16 +262,6 @@ impl CurrentState {
     }
 }
 
-/// Shows the progress of the rehearsals. Ctrl-C ends the command, because there is nothing to save
-/// and a single rehearsal can take seconds.
-fn rehearse(trouble: &mut Trouble, evidence: &Evidence, job: &Job) {
-    stop_on_ctrl_c();
-    let bar = progress_bar(0, &tr!("rehearsals", "次演练"));
-    let rehearsals = Job { bar, stop: job.stop.clone() };
-    trouble.rehearse(evidence, &rehearsals);
-    rehearsals.bar.finish_and_clear();
-}
-
 pub(super) fn add_script_hint(report: &mut Report, args: &WhatIfArgs) {
     if args.script.is_none() {
         report.aside(tr!(
@@ -295,79 +271,7 @@ pub(super) fn add_script_hint(report: &mut Report, args: &WhatIfArgs) {
     }
 }
 
-/// Prints the clues in a text that is not enough for a report. Returns the error that follows them:
-/// `error`, unless that only says which reply is expected.
-pub(super) fn report_clues(args: &WhatIfArgs, name: &str, text: &str, error: Error) -> Error {
-    let clues = clues(text);
-    let (Some((first, others)), Format::Text) = (clues.split_first(), args.format) else {
-        return error;
-    };
-    let mut report = output::report();
-    report.answer(Tone::Warning, first);
-    for clue in others.iter().take(MAX_CLUES) {
-        report.item(clue);
-    }
-    if let Err(error) = output::show(&report) {
-        return error;
-    }
-    let kind = kind(text);
-    let is_specific = matches!(kind, Some(Kind::ClusterNodes | Kind::SentinelMasters | Kind::Log));
-    if is_specific || kind.is_some() && error.help().is_some() {
-        return error;
-    }
-    let error = error!("the text shows only a part of the deployment", "文本只给出了部署的一部分");
-    error.at(name).with_help(text!(
-        "with a cluster or sentinels, ask all processes: `slotscope what-if redis://HOST:PORT`",
-        "如果是集群或哨兵部署，请询问全部进程：`slotscope what-if redis://HOST:PORT`"
-    ))
-}
-
-/// Ends the report on a text that shows trouble, but not a whole deployment.
-/// `error` says what it lacks, and is returned if there is no trouble.
-pub(super) fn report_without_layout(
-    args: &WhatIfArgs,
-    reading: &Reading<'_>,
-    mut present: CurrentState,
-    error: Error,
-) -> Result<ExitCode, Error> {
-    let Reading { name, text, evidence, .. } = reading;
-    present.lacks_master = true;
-    let Some(trouble) = &present.trouble else {
-        if evidence.witnesses.iter().any(names_several_masters) {
-            return Err(error);
-        }
-        return Err(report_clues(args, name, text, error));
-    };
-    let has_sentinels = is_sentinel(text);
-    if args.format == Format::Json {
-        let report = args.format.lang().scope(|| PartialReportJson {
-            present: present.json(),
-            already_down: has_sentinels.then(|| trouble.failing()),
-            already_failing: (!has_sentinels).then(|| trouble.failing()),
-            commands: [],
-            double: [],
-            notes: present.json_notes(),
-            rules: version_name(args.version_of(text)),
-            script: [],
-            single: [],
-        });
-        output::sorted_json(&report)?;
-    }
-    // With sentinels, replies are missing, and the advice may be different with them.
-    if has_sentinels || output::report().is_verbose() {
-        let why = match error.help() {
-            Some(_) => error.statement().to_string(),
-            None => error.to_string(),
-        };
-        output::warn(tr!(
-            "the text does not show the whole deployment:\n{why}",
-            "文本没有给出完整的部署：\n{why}"
-        ));
-    }
-    present.conclude(args, Vec::new(), false, None)
-}
-
 /// Returns whether a sentinel's replies are about several deployments, which must not be mixed.
-fn names_several_masters(witness: &Witness) -> bool {
+pub(super) fn names_several_masters(witness: &Witness) -> bool {
     witness.records.iter().filter(|record| record.contains_key("quorum")).count() > 1
 }

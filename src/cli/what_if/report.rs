@@ -75,14 +75,20 @@ impl Doubles<'_> {
     }
 }
 
+/// The number of single points of failure before and after the changes.
+#[derive(Clone, Copy, Default)]
+pub(super) struct FatalCounts {
+    pub before: usize,
+    pub after: usize,
+}
+
 /// The changes that remove single points of failure.
 pub(super) struct Repair<'a> {
     /// Sentences that say what the deployment lacks.
     pub requirements: Vec<String>,
     pub plan: Option<&'a RehearsedProcedure>,
     pub rejection: Option<&'a Rejection>,
-    /// Number of single points of failure before and after the changes.
-    pub fatal_counts: (usize, usize),
+    pub fatal_counts: FatalCounts,
     /// About the failures that are fatal without the changes.
     pub confirmed: Proof,
     pub holds_after_failover: bool,
@@ -90,6 +96,18 @@ pub(super) struct Repair<'a> {
     pub after_failover: Option<String>,
     /// The message to show if no change helps.
     pub no_repair_message: String,
+}
+
+/// Whether the deployment survives every single failure.
+enum Survival<'a> {
+    /// `certain` is the number of fatal failures that rest on no guess.
+    Fatal {
+        worst: &'a FailureRow<'a>,
+        certain: usize,
+    },
+    NotAlways(&'a FailureRow<'a>),
+    ByLayout,
+    Simulated,
 }
 
 impl SurveySummary<'_> {
@@ -153,71 +171,53 @@ impl SurveySummary<'_> {
         self.fatal_rows().into_iter().min_by_key(|row| row.guessed.is_some())
     }
 
+    fn survival(&self) -> Survival<'_> {
+        if let Some(worst) = self.worst_row() {
+            let certain = self.fatal_rows().iter().filter(|row| row.guessed.is_none()).count();
+            return Survival::Fatal { worst, certain };
+        }
+        match self.singles.iter().find(|row| row.outages.unrecovered_trials() > 0) {
+            Some(row) => Survival::NotAlways(row),
+            None if self.present.examiner.has_tried_all() => Survival::Simulated,
+            None => Survival::ByLayout,
+        }
+    }
+
     fn add_verdict(&self, report: &mut Report) {
         let subject = &self.subject;
-        let is_tried = self.present.examiner.has_tried_all();
-        let fatal = self.fatal_rows();
-        let certain = fatal.iter().filter(|row| row.guessed.is_none()).count();
-        let Some(worst) = self.worst_row() else {
-            let (tone, verdict) =
-                match self.singles.iter().find(|row| row.outages.unrecovered_trials() > 0) {
-                    Some(row) => (
-                        Tone::Warning,
-                        tr!(
-                            "The {subject} did not always recover from the failure of {}.",
-                            "{} 故障后，{subject}并非每次都能恢复。",
-                            row.title()
-                        ),
-                    ),
-                    None if self.present.has_trouble() && !is_tried => (
-                        Tone::Plain,
-                        tr!(
-                            "Apart from that, the layout has no single point of failure.",
-                            "除此之外，单看布局没有单点。"
-                        ),
-                    ),
-                    None if self.present.has_trouble() => (
-                        Tone::Plain,
-                        tr!(
-                            "Apart from that, the {subject} has no single point of failure.",
-                            "除此之外，{subject}没有单点。"
-                        ),
-                    ),
-                    None if !is_tried => (
-                        Tone::Plain,
-                        tr!(
-                            "By its layout, the {subject} would survive any single failure.",
-                            "单看布局，{subject}能承受任何单个故障。"
-                        ),
-                    ),
-                    None => (
-                        Tone::Good,
-                        tr!(
-                            "The {subject} would survive any single failure.",
-                            "{subject}能承受任何单个故障。"
-                        ),
-                    ),
-                };
-            report.answer(tone, verdict);
-            return;
+        let has_trouble = self.present.has_trouble();
+        let survival = self.survival();
+        let tone = match survival {
+            Survival::Fatal { .. } => Tone::Bad,
+            Survival::NotAlways(_) => Tone::Warning,
+            Survival::Simulated if !has_trouble => Tone::Good,
+            Survival::Simulated | Survival::ByLayout => Tone::Plain,
         };
-        let worst = worst.title();
-        let verdict = match certain {
-            0 => tr!(
-                "The {subject} might not survive the failure of {worst}.",
-                "{subject}可能承受不了{worst} 的故障。"
+        let verdict = match survival {
+            Survival::Fatal { worst, certain } => fatal_verdict(subject, &worst.title(), certain),
+            Survival::NotAlways(row) => tr!(
+                "The {subject} did not always recover from the failure of {}.",
+                "{} 故障后，{subject}并非每次都能恢复。",
+                row.title()
             ),
-            1 => tr!(
-                "The {subject} would not survive the failure of {worst}.",
-                "{subject}承受不了{worst} 的故障。"
+            Survival::ByLayout if has_trouble => tr!(
+                "Apart from that, the layout has no single point of failure.",
+                "除此之外，单看布局没有单点。"
             ),
-            _ => tr!(
-                "The {subject} has {} single points of failure, such as {worst}.",
-                "{subject}有 {} 个单点，例如{worst}。",
-                grouped(certain)
+            Survival::Simulated if has_trouble => tr!(
+                "Apart from that, the {subject} has no single point of failure.",
+                "除此之外，{subject}没有单点。"
+            ),
+            Survival::ByLayout => tr!(
+                "By its layout, the {subject} would survive any single failure.",
+                "单看布局，{subject}能承受任何单个故障。"
+            ),
+            Survival::Simulated => tr!(
+                "The {subject} would survive any single failure.",
+                "{subject}能承受任何单个故障。"
             ),
         };
-        report.answer(Tone::Bad, verdict);
+        report.answer(tone, verdict);
     }
 
     fn add_all_failures(&self, report: &mut Report, most: usize) {
@@ -320,7 +320,7 @@ impl Repair<'_> {
             1 => (tr!("This change", "这项改动"), "s"),
             count => (tr!("These {count} changes", "这 {count} 项改动"), ""),
         };
-        match self.fatal_counts {
+        match (self.fatal_counts.before, self.fatal_counts.after) {
             (0, 0) => tr!("{changes} reduce{s} that risk:", "{changes}可以降低这种风险："),
             (1, 0) => tr!(
                 "{changes} remove{s} the only single point of failure:",
@@ -336,6 +336,24 @@ impl Repair<'_> {
                 counted(left, "single point", "个单点")
             ),
         }
+    }
+}
+
+fn fatal_verdict(subject: &str, worst: &str, certain: usize) -> String {
+    match certain {
+        0 => tr!(
+            "The {subject} might not survive the failure of {worst}.",
+            "{subject}可能承受不了{worst} 的故障。"
+        ),
+        1 => tr!(
+            "The {subject} would not survive the failure of {worst}.",
+            "{subject}承受不了{worst} 的故障。"
+        ),
+        _ => tr!(
+            "The {subject} has {} single points of failure, such as {worst}.",
+            "{subject}有 {} 个单点，例如{worst}。",
+            grouped(certain)
+        ),
     }
 }
 

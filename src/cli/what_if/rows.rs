@@ -200,21 +200,33 @@ pub(super) fn detailed_table(rows: &[FailureRow<'_>], counts: ClassCounts, most:
     table
 }
 
+/// Single failures of one kind of target that have the same effect.
+struct FailureGroup<'a> {
+    noun: UnitNoun,
+    effect: String,
+    members: Vec<&'a FailureRow<'a>>,
+}
+
+fn group_by_effect<'a>(rows: &'a [FailureRow<'a>], class: Class) -> Vec<FailureGroup<'a>> {
+    let mut groups: Vec<FailureGroup<'a>> = Vec::new();
+    for row in rows.iter().filter(|row| row.class == class) {
+        let noun = row.targets[0].noun;
+        let effect = row.effect(&row.reason.general);
+        match groups.iter_mut().find(|group| group.noun == noun && group.effect == effect) {
+            Some(group) => group.members.push(row),
+            None => groups.push(FailureGroup { noun, effect, members: vec![row] }),
+        }
+    }
+    groups
+}
+
 /// Lists single failures with one row for all that have the same effect, and up to `most` rows for
 /// each class. `hosts` is the number of hosts, including those with only one node.
 pub(super) fn grouped_singles_table(rows: &[FailureRow<'_>], hosts: usize, most: usize) -> Table {
     let mut table = new_table();
     for class in CLASSES {
-        let mut groups: Vec<(UnitNoun, String, Vec<&FailureRow<'_>>)> = Vec::new();
-        for row in rows.iter().filter(|row| row.class == class) {
-            let noun = row.targets[0].noun;
-            let effect = row.effect(&row.reason.general);
-            match groups.iter_mut().find(|group| group.0 == noun && group.1 == effect) {
-                Some((.., members)) => members.push(row),
-                None => groups.push((noun, effect, vec![row])),
-            }
-        }
-        for (noun, effect, members) in groups.iter().take(most) {
+        let groups = group_by_effect(rows, class);
+        for FailureGroup { noun, effect, members } in groups.iter().take(most) {
             let all = match noun {
                 UnitNoun::Host => hosts,
                 _ => rows.iter().filter(|row| row.targets[0].noun == *noun).count(),
@@ -228,7 +240,7 @@ pub(super) fn grouped_singles_table(rows: &[FailureRow<'_>], hosts: usize, most:
         add_overflow_row(
             &mut table,
             class,
-            groups.iter().skip(most).map(|group| group.2.len()).sum(),
+            groups.iter().skip(most).map(|group| group.members.len()).sum(),
         );
     }
     table

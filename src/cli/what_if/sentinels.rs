@@ -5,10 +5,10 @@ use std::{collections::BTreeSet, process::ExitCode};
 use serde::Serialize;
 
 use super::json::{OutagesJson, UnitJson, version_name};
-use super::present::{self, CurrentState, PresentJson};
-use super::report::{Doubles, Interruption, Proof, Repair, SurveySummary};
+use super::present::{CurrentState, PresentJson, SurveyResult};
+use super::report::{Doubles, FatalCounts, Interruption, Proof, Repair, SurveySummary};
 use super::rows::{CLASSES, ClassCounts, FailedUnit, FailureRow, UnitNoun};
-use super::{MAX_MOVES, NamedText, WhatIfArgs, already_down_note, assumptions, conclude};
+use super::{MAX_MOVES, NamedText, WhatIfArgs, already_down_note, assumptions, conclude, partial};
 use crate::base::{Dur, Error, Lang, tr};
 use crate::cli::input::join_errors;
 use crate::cli::options::Format;
@@ -63,7 +63,7 @@ pub(super) fn run(
     let lang = args.format.lang();
     let (mut watch, asked) = match Watch::of(reading, lang).map_err(join_errors) {
         Ok(read) => read,
-        Err(error) => return present::report_without_layout(args, reading, present, error),
+        Err(error) => return partial::report_without_layout(args, reading, present, error),
     };
     watch.version = args.version_of(reading.text);
     if let Some(hosts) = hosts {
@@ -77,52 +77,61 @@ pub(super) fn run(
     }
     present.lacks_master = watch.is_master_down();
     if !present.needs_survey(args) {
-        return present.conclude(args, Vec::new(), job.is_stopped(), None);
+        return present.conclude(args, SurveyResult::skipped(&job));
     }
-    let down = watch.down();
-    let units: Vec<Unit> =
-        watch.units().into_iter().filter(|u| !u.nodes.is_subset(&down)).collect();
-    let mut singles: Vec<SentinelCase> =
-        units.iter().map(|u| SentinelCase::of(&watch, vec![u.clone()])).collect();
-    let mut doubles = if args.single { Vec::new() } else { double_failures(&watch, &units) };
-    let processes = watch.processes.iter();
-    let surveyed = processes.map(|p| Surveyed { address: &p.addr, id: "", is_down: p.down });
-    present.prepare_survey(args, &reading.evidence, &Vec::from_iter(surveyed));
-    for cases in [&mut singles, &mut doubles] {
-        submit(cases, &down, &mut present.examiner, &job);
-    }
-    let has_objection = singles.iter().any(|case| case.objection.is_some());
-    let failovers = singles.iter().filter(|case| case.judged.class == Class::Degraded).count();
-    job.expects(failovers as u64 * args.trials);
-    let outages = par_map(singles.len(), |i| singles[i].simulate(&watch, args.trials, &job));
-    for (case, outages) in singles.iter_mut().zip(outages) {
-        case.outages = outages;
-    }
-    job.bar.finish_and_clear();
-    let advice = if job.goes_on() && present.is_healthy() && !has_objection {
-        lang.scope(|| find_advice(&watch, asked.as_ref(), &reading.evidence, &job))
-    } else {
-        let fatal = singles.iter().filter(|case| case.judged.class == Class::Fatal).count();
-        SentinelAdvice { fatal, ..no_advice(&watch) }
-    };
-    let stopped = (!job.goes_on()).then(|| {
-        let is_tried = |case: &&SentinelCase| {
-            case.judged.class != Class::Degraded || case.outages.trials() as u64 == args.trials
-        };
-        let tried = singles.iter().filter(is_tried).count();
-        let all = singles.len();
-        Interruption {
-            losses: (all + doubles.len()) as u64,
-            losses_tried: (tried + doubles.len()) as u64,
-        }
-    });
-    let findings = SentinelFindings { watch: &watch, present, singles, doubles, advice, stopped };
+    let findings = survey(args, &watch, asked.as_ref(), &reading.evidence, present, &job);
     let summary = findings.summary(args.show, args.known_version(reading.text).is_some());
     match args.format {
         Format::Text => summary.present.show_next(&summary.report(args))?,
         Format::Json => output::sorted_json(&lang.scope(|| findings.json()))?,
     }
     conclude(args, &summary)
+}
+
+/// Judges and simulates the failures, and looks for changes that help.
+fn survey<'a>(
+    args: &WhatIfArgs,
+    watch: &'a Watch,
+    asked: Option<&Address>,
+    evidence: &Evidence,
+    mut present: CurrentState,
+    job: &Job,
+) -> SentinelFindings<'a> {
+    let down = watch.down();
+    let units: Vec<Unit> =
+        watch.units().into_iter().filter(|u| !u.nodes.is_subset(&down)).collect();
+    let mut singles: Vec<SentinelCase> =
+        units.iter().map(|u| SentinelCase::of(watch, vec![u.clone()])).collect();
+    let mut doubles = if args.single { Vec::new() } else { double_failures(watch, &units) };
+    let processes = watch.processes.iter();
+    let surveyed = processes.map(|p| Surveyed { address: &p.addr, id: "", is_down: p.down });
+    present.prepare_survey(args, evidence, &Vec::from_iter(surveyed));
+    for cases in [&mut singles, &mut doubles] {
+        submit(cases, &down, &mut present.examiner, job);
+    }
+    let has_objection = singles.iter().any(|case| case.objection.is_some());
+    let failovers = singles.iter().filter(|case| case.judged.class == Class::Degraded).count();
+    job.expects(failovers as u64 * args.trials);
+    let outages = par_map(singles.len(), |i| singles[i].simulate(watch, args.trials, job));
+    for (case, outages) in singles.iter_mut().zip(outages) {
+        case.outages = outages;
+    }
+    job.bar.finish_and_clear();
+    let advice = if job.goes_on() && present.is_healthy() && !has_objection {
+        args.format.lang().scope(|| find_advice(watch, asked, evidence, job))
+    } else {
+        let fatal = singles.iter().filter(|case| case.judged.class == Class::Fatal).count();
+        SentinelAdvice { fatal, ..no_advice(watch) }
+    };
+    let stopped = job.is_stopped().then(|| interruption(&singles, &doubles, args.trials));
+    SentinelFindings { watch, present, singles, doubles, advice, stopped }
+}
+
+fn interruption(singles: &[SentinelCase], doubles: &[SentinelCase], trials: u64) -> Interruption {
+    let failovers = singles.iter().filter(|case| case.judged.class == Class::Degraded);
+    let unfinished = failovers.filter(|case| case.outages.trials() as u64 != trials).count();
+    let losses = (singles.len() + doubles.len()) as u64;
+    Interruption { losses, losses_tried: losses - unfinished as u64 }
 }
 
 /// Marks the cases to which the examiner objects as fatal.
@@ -334,7 +343,7 @@ impl SentinelFindings<'_> {
             requirements: if now == 0 && next > 0 { vec![risk(next)] } else { Vec::new() },
             plan: advice.plan.as_ref(),
             rejection: advice.rejection.as_ref(),
-            fatal_counts: (now, advice.fatal),
+            fatal_counts: FatalCounts { before: now, after: advice.fatal },
             confirmed: advice.confirmed,
             holds_after_failover: advice.fatal_after_failover == 0
                 && advice.confirmed_after_failover.losses > 0

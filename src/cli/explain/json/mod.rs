@@ -2,14 +2,12 @@
 
 use serde::Serialize;
 
-use super::plan::Rehearsed;
-use super::reruns::Reruns;
+use super::ExplainedRun;
 use crate::advice::json::{AdviceJson, DiagnosisJson};
 use crate::base::SimTime;
-use crate::cli::{causes::LossJson, ending::Ending, outages::ServiceJson};
+use crate::cli::causes::LossJson;
+use crate::cli::outages::ServiceJson;
 use crate::explain::Phase;
-use crate::scenario::Scenario;
-use crate::world::World;
 use cluster::ClusterJson;
 use reruns::RerunsJson;
 use sentinel::SentinelJson;
@@ -51,13 +49,9 @@ struct PhaseJson {
 }
 
 impl<'a> ExplanationJson<'a> {
-    pub fn of(
-        scenario: &'a Scenario,
-        w: &'a World,
-        ending: &Ending<'_>,
-        rehearsed: Option<&Rehearsed>,
-        reruns: Option<&Reruns>,
-    ) -> Self {
+    pub fn of(run: &'a ExplainedRun<'_>) -> Self {
+        let ExplainedRun { scenario, world: w, ending, .. } = run;
+        let rehearsed = run.rehearsed.as_ref();
         let directory = &ending.directory;
         let deployment = if w.plan.has_sentinels() {
             DeploymentJson::Sentinel { sentinel: SentinelJson::of(w) }
@@ -71,7 +65,7 @@ impl<'a> ExplanationJson<'a> {
             service: ServiceJson::of(w),
             verdict: ending.json(),
             losses: LossJson::all(w, &ending.summary()),
-            reruns: reruns.map(|reruns| RerunsJson::of(w, reruns)),
+            reruns: run.reruns.as_ref().map(|reruns| RerunsJson::of(w, reruns)),
             advice: rehearsed.map(|rehearsed| rehearsed.advice.json(directory)),
             deployment,
         }

@@ -1,0 +1,178 @@
+//! `slotscope verify`: compares the model with real servers that run on loopback, in real time.
+
+use std::ops::RangeInclusive;
+use std::path::PathBuf;
+use std::process::ExitCode;
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+use std::sync::{Mutex, PoisonError};
+
+use super::{VerifyArgs, open_store};
+use crate::base::{Error, Lang, error, text, tr};
+use crate::cli::destinations::Destinations;
+use crate::cli::exit::Exit;
+use crate::cli::interrupt::stop_on_ctrl_c;
+use crate::cli::options::Format;
+use crate::cli::output;
+use crate::cli::progress::{format_progress, progress_bar};
+use crate::fidelity::compare::{Options, compare};
+use crate::fidelity::report::text;
+use crate::fidelity::wall_clock::{Subject, trial};
+use crate::lab::experiment::samples;
+use crate::lab::parallel::try_par_map;
+use crate::lab::report::rows::TrialRow;
+use crate::lab::store::Store;
+use crate::scenario::{Scenario, Source};
+use crate::servers::processes::{Ports, Program};
+
+/// Compares one scenario.
+pub(super) fn one(
+    args: &VerifyArgs,
+    scenario: &Scenario,
+    source: &Source,
+) -> Result<ExitCode, Error> {
+    Destinations::default().folder("--out", args.out.as_deref()).check()?;
+    let subject = Subject::new(scenario).map_err(|errors| errors.join("\n\n"))?;
+    if let Some(range) = &args.ports {
+        restrict_ports(args, &subject, range)?;
+    }
+    let program = Program::find(args.server.first().map(PathBuf::as_path))?;
+    let subject = subject.on(&program.path, args.version.unwrap_or(program.version));
+    let mut settings = vec![program.setting()];
+    settings.extend(args.version.map(|v| format!("version={v}")));
+    let (store, done) = match &args.out {
+        Some(dir) => {
+            let (store, rows) = open_store(args, dir, source, scenario, settings)?;
+            (Some(store), rows)
+        }
+        None => (None, Vec::new()),
+    };
+    let stop = stop_on_ctrl_c();
+    let simulated = run_simulated_trials(args, &subject, &stop)?;
+    let real = run_real_trials(args, &subject, done, store.as_ref(), &stop)?;
+    if stop.load(Ordering::Relaxed) {
+        let done = format_progress(real.len() as u64, args.trials);
+        let message = error!(
+            "stopped after {done} real trials, without a verdict",
+            "已停止，完成了 {done} 次真实试验，没有结论"
+        );
+        let help =
+            args.out.is_some().then(|| text!("continue with --resume", "可以用 --resume 继续"));
+        output::warn(message.with_optional_help(help));
+        return Ok(Exit::Interrupted.into());
+    }
+    let lang = args.format.lang();
+    let comparison =
+        lang.scope(|| compare(&samples(&simulated), &samples(&real), Options::default()));
+    if args.format == Format::Json {
+        output::json(&comparison)?;
+    } else {
+        let mut report = output::report();
+        text::describe(&comparison, Some(program.to_string()), &mut report);
+        for what in &subject.left_out {
+            report.aside(tr!("Left out on both sides: {what}", "两侧都未包含：{what}"));
+        }
+        output::show(&report)?;
+    }
+    Ok(Exit::Found.when(!comparison.passes))
+}
+
+fn restrict_ports(
+    args: &VerifyArgs,
+    subject: &Subject,
+    range: &RangeInclusive<u16>,
+) -> Result<(), Error> {
+    let nodes = subject.plan.nodes.len() as u64;
+    let jobs = args.jobs.min(args.trials);
+    if (range.len() as u64) < nodes * jobs {
+        return Err(error!(
+            "--ports has {} ports, but needs {}: {nodes} nodes times {jobs} for --jobs",
+            "--ports 只有 {} 个端口，但需要 {} 个：{nodes} 个节点乘以 --jobs 的 {jobs}",
+            range.len(),
+            nodes * jobs
+        ));
+    }
+    Ports::restrict(range.clone());
+    Ok(())
+}
+
+fn run_simulated_trials(
+    args: &VerifyArgs,
+    subject: &Subject,
+    stop: &AtomicBool,
+) -> Result<Vec<TrialRow>, Error> {
+    let rows = try_par_map(args.simulated as usize, |i| {
+        if stop.load(Ordering::Relaxed) {
+            return Ok(None);
+        }
+        trial::simulated(subject, i as u64, args.seed.wrapping_add(i as u64)).map(Some)
+    })?;
+    Ok(rows.into_iter().flatten().collect())
+}
+
+#[derive(Default)]
+struct RealTrials {
+    finished: Vec<TrialRow>,
+    errors: Vec<Error>,
+}
+
+/// Runs the remaining trials on real servers, `--jobs` at a time. Failed trials are reported and
+/// discarded. Stops early if `stop` is set, or if at least three trials have failed and failures
+/// outnumber successes.
+fn run_real_trials(
+    args: &VerifyArgs,
+    subject: &Subject,
+    mut rows: Vec<TrialRow>,
+    store: Option<&Store>,
+    stop: &AtomicBool,
+) -> Result<Vec<TrialRow>, Error> {
+    let todo: Vec<u64> = (0..args.trials).filter(|i| rows.iter().all(|r| r.trial != *i)).collect();
+    let bar = progress_bar(args.trials, &tr!("real trials", "次真实试验"));
+    bar.inc(rows.len() as u64);
+    let next = AtomicU64::new(0);
+    let results: Mutex<RealTrials> = Mutex::default();
+    let failed = AtomicBool::new(false);
+    let worker = || {
+        while let Some(&i) = todo.get(next.fetch_add(1, Ordering::Relaxed) as usize) {
+            if stop.load(Ordering::Relaxed) || failed.load(Ordering::Relaxed) {
+                return;
+            }
+            let row = trial::real(subject, i, args.seed.wrapping_add(i), stop);
+            let stored = row.and_then(|row| {
+                if let Some(store) = store {
+                    store.add(&row)?;
+                }
+                Ok(row)
+            });
+            let mut results = results.lock().unwrap_or_else(PoisonError::into_inner);
+            let RealTrials { finished, errors } = &mut *results;
+            match stored {
+                Ok(row) => finished.push(row),
+                Err(_) if stop.load(Ordering::Relaxed) => return,
+                Err(e) => errors.push(error!("trial {i}: {e}", "第 {i} 次试验：{e}")),
+            }
+            if errors.len() >= 3 && errors.len() > finished.len() {
+                failed.store(true, Ordering::Relaxed);
+            }
+            bar.inc(1);
+        }
+    };
+    let lang = Lang::current();
+    std::thread::scope(|scope| {
+        for _ in 0..args.jobs {
+            scope.spawn(|| lang.scope(worker));
+        }
+    });
+    bar.finish_and_clear();
+    let RealTrials { finished, errors } =
+        results.into_inner().unwrap_or_else(PoisonError::into_inner);
+    rows.extend(finished);
+    rows.sort_by_key(|r| r.trial);
+    let all_failed = rows.is_empty() && !errors.is_empty() && !stop.load(Ordering::Relaxed);
+    if failed.load(Ordering::Relaxed) || all_failed {
+        Error::check_all(errors.clone())?;
+    }
+    for error in errors {
+        output::warn(error.within(|trial| text!("left out {trial}", "已舍弃{trial}")));
+    }
+    Ok(rows)
+}
