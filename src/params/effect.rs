@@ -3,8 +3,7 @@
 
 use super::later::{NEW_VALUES, NewValue};
 use super::{Config, Later, Unmodelled, directive, directive_at, directive_index, later};
-use crate::base::Lang;
-use crate::base::{Localized, localized, tr};
+use crate::base::{Lang, Localized, localized, tr};
 
 const WITHOUT_EFFECT: Localized =
     localized("without effect in the simulator", "在模拟器中不起作用");
@@ -145,27 +144,32 @@ pub fn without_effect(
     all: &[Unmodelled],
     reported: &mut Vec<String>,
 ) -> Option<String> {
-    let mut names: Vec<String> = Vec::new();
+    let mut entries = Vec::new();
     for setting in all {
-        if reported.contains(&setting.name) {
-            continue;
+        if !reported.contains(&setting.name) {
+            entries.push(describe(setting));
+            reported.push(setting.name.clone());
         }
-        let reason = REASONS.iter().find(|reason| reason.en == setting.why);
-        let why = reason.map_or(setting.why, |reason| reason.get(Lang::current()));
-        let name = &setting.name;
-        names.push(if why == NOT_MODELLED {
-            format!("`{name}`")
-        } else {
-            tr!("`{name}` ({why})", "`{name}`（{why}）")
-        });
-        reported.push(setting.name.clone());
     }
-    let list = names.join(&tr!(", ", "、"));
-    (!names.is_empty())
-        .then(|| tr!("{file}: {WITHOUT_EFFECT}: {list}", "{file}: {WITHOUT_EFFECT}：{list}"))
+    if entries.is_empty() {
+        return None;
+    }
+    let list = entries.join(&tr!(", ", "、"));
+    Some(tr!("{file}: {WITHOUT_EFFECT}: {list}", "{file}: {WITHOUT_EFFECT}：{list}"))
 }
 
-/// Returns whether the note came from [`without_effect`], in any language.
+fn describe(setting: &Unmodelled) -> String {
+    let name = &setting.name;
+    if setting.why == NOT_MODELLED {
+        return format!("`{name}`");
+    }
+    let reason = REASONS.iter().find(|reason| reason.en == setting.why);
+    let why = reason.map_or(setting.why, |reason| reason.get(Lang::current()));
+    tr!("`{name}` ({why})", "`{name}`（{why}）")
+}
+
+/// Returns whether the note came from [`without_effect`], in any language. Only its text can tell,
+/// because the public `Scenario::notes` is a list of strings.
 pub(crate) fn is_ignored_settings_note(note: &str) -> bool {
     Lang::ALL.into_iter().any(|lang| note.contains(WITHOUT_EFFECT.get(lang)))
 }

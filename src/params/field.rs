@@ -57,15 +57,18 @@ macro_rules! choices {
                 let all = [$(($word, $name::$variant),)* $($(($new_word, $name::$new),)*)?];
                 all.into_iter().find(|(name, _)| name.eq_ignore_ascii_case(word)).map(|(_, found)| found)
             }
+
             /// Returns the name that Redis uses.
             pub fn as_str(self) -> &'static str {
                 match self { $($name::$variant => $word,)* $($($name::$new => $new_word,)*)? }
             }
         }
+
         impl Field for $name {
             fn from_text(text: &str) -> Self {
                 $name::named(text).unwrap_or_else(|| unreachable!("unchecked {}: {text}", stringify!($name)))
             }
+
             fn to_text(&self) -> String {
                 self.as_str().into()
             }
@@ -107,6 +110,7 @@ macro_rules! integers {
             fn from_text(text: &str) -> Self {
                 text.parse().unwrap_or_else(|_| unreachable!("unchecked number: {text}"))
             }
+
             fn to_text(&self) -> String {
                 self.to_string()
             }
@@ -119,6 +123,7 @@ impl Field for bool {
     fn from_text(text: &str) -> Self {
         text == "yes"
     }
+
     fn to_text(&self) -> String {
         if *self { "yes" } else { "no" }.into()
     }
@@ -128,6 +133,7 @@ impl Field for String {
     fn from_text(text: &str) -> Self {
         text.into()
     }
+
     fn to_text(&self) -> String {
         self.clone()
     }
@@ -137,6 +143,7 @@ impl Field for Vec<String> {
     fn from_text(text: &str) -> Self {
         text.split(' ').filter(|word| !word.is_empty()).map(str::to_string).collect()
     }
+
     fn to_text(&self) -> String {
         self.join(" ")
     }
@@ -151,6 +158,7 @@ impl Field for Vec<SavePoint> {
         };
         words.chunks_exact(2).map(point).collect()
     }
+
     fn to_text(&self) -> String {
         let points: Vec<String> =
             self.iter().map(|p| format!("{} {}", p.seconds, p.changes)).collect();
@@ -168,6 +176,7 @@ impl Field for OutputLimits {
         };
         OutputLimits { normal: limit(1), replica: limit(5), pubsub: limit(9) }
     }
+
     fn to_text(&self) -> String {
         let one = |class: &str, limit: &OutputLimit| {
             format!("{class} {} {} {}", limit.hard_bytes, limit.soft_bytes, limit.soft_seconds)
@@ -182,6 +191,7 @@ impl Field for Option<ReplicaOf> {
         let (host, port) = text.rsplit_once(' ')?;
         Some(ReplicaOf { host: host.into(), port: Field::from_text(port) })
     }
+
     fn to_text(&self) -> String {
         self.as_ref().map(|master| format!("{} {}", master.host, master.port)).unwrap_or_default()
     }

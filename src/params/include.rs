@@ -90,8 +90,10 @@ impl Whole {
                     }
                     copied_to = start;
                 }
-                Err((message, help)) => {
-                    self.mistakes.push(BadInclude { file, place, message, help })
+                Err(error) => {
+                    let message = error.message(&named);
+                    let help = error.help();
+                    self.mistakes.push(BadInclude { file, place, message, help });
                 }
             }
         }
@@ -121,55 +123,40 @@ impl Whole {
         let folder = ancestors.last().and_then(|file| file.parent()).unwrap_or(Path::new(""));
         let path = folder.join(named);
         if ancestors.len() > MAX_INCLUDE_DEPTH {
-            return Err((
-                tr!(
-                    "includes are nested more than {MAX_INCLUDE_DEPTH} levels deep",
-                    "include 的嵌套超过了 {MAX_INCLUDE_DEPTH} 层"
-                ),
-                None,
-            ));
+            return Err(IncludeError::TooDeep);
         }
         let mut found = Vec::new();
         for path in expand_wildcards(&path) {
             if let Some(first) = ancestors.iter().position(|file| *file == path) {
-                let cycle =
-                    ancestors[first..].iter().chain([&path]).map(|file| file.display().to_string());
-                let cycle = cycle.collect::<Vec<_>>().join(" > ");
-                return Err((
-                    tr!("the file includes itself: {cycle}", "文件包含了自身：{cycle}"),
-                    Some(tr!("remove the line", "请删除这一行")),
-                ));
+                return Err(IncludeError::Cycle([&ancestors[first..], &[path]].concat()));
             }
-            match (read(&path), path.file_name().map(|name| folder.join(name))) {
-                (Ok(text), _) => found.push((path, text)),
-                // Files copied from a server still refer to each other by absolute path, so fall
-                // back to the including file's folder.
-                (Err(why), Some(beside))
-                    if Path::new(named).has_root() && !ancestors.contains(&beside) =>
-                {
-                    let Ok(text) = read(&beside) else {
-                        return Err(missing_file_error(named, &why));
-                    };
-                    self.notes.push(tr!(
-                        "{named} is not on this machine, so {} is read instead",
-                        "本机没有 {named}，改为读取 {}",
-                        beside.display()
-                    ));
-                    found.push((beside, text));
+            let why = match read(&path) {
+                Ok(text) => {
+                    found.push((path, text));
+                    continue;
                 }
-                (Err(why), _) => return Err(missing_file_error(named, &why)),
+                Err(why) => why,
+            };
+            // Files copied from a server still refer to each other by absolute path, so fall back
+            // to the including file's folder.
+            if Path::new(named).has_root()
+                && let Some(beside) = path.file_name().map(|name| folder.join(name))
+                && !ancestors.contains(&beside)
+                && let Ok(text) = read(&beside)
+            {
+                self.notes.push(tr!(
+                    "{named} is not on this machine, so {} is read instead",
+                    "本机没有 {named}，改为读取 {}",
+                    beside.display()
+                ));
+                found.push((beside, text));
+            } else {
+                return Err(IncludeError::Unreadable(why));
             }
         }
         let bytes = found.iter().map(|(_, text)| text.len()).sum::<usize>() + self.text.len();
         if bytes > MAX_CONF_BYTES {
-            return Err((
-                tr!(
-                    "with {named}, the configuration is larger than {} MiB",
-                    "加上 {named} 后，配置超过了 {} MiB",
-                    MAX_CONF_BYTES >> 20
-                ),
-                None,
-            ));
+            return Err(IncludeError::TooLarge);
         }
         Ok(found)
     }
@@ -192,17 +179,45 @@ pub fn ascii_comments(mut bytes: Vec<u8>) -> Option<String> {
     String::from_utf8(bytes).ok()
 }
 
-/// An error message with an optional suggestion.
-type IncludeError = (String, Option<String>);
+enum IncludeError {
+    TooDeep,
+    Cycle(Vec<PathBuf>),
+    Unreadable(String),
+    TooLarge,
+}
 
-fn missing_file_error(named: &str, why: &str) -> IncludeError {
-    (
-        format!("{named}: {why}"),
-        Some(tr!(
-            "copy it into the folder of the file that includes it",
-            "请把它复制到引用它的文件所在的目录"
-        )),
-    )
+impl IncludeError {
+    /// `named` is the path in the `include` line.
+    fn message(&self, named: &str) -> String {
+        match self {
+            IncludeError::TooDeep => tr!(
+                "includes are nested more than {MAX_INCLUDE_DEPTH} levels deep",
+                "include 的嵌套超过了 {MAX_INCLUDE_DEPTH} 层"
+            ),
+            IncludeError::Cycle(files) => {
+                let names: Vec<_> = files.iter().map(|file| file.display().to_string()).collect();
+                let cycle = names.join(" > ");
+                tr!("the file includes itself: {cycle}", "文件包含了自身：{cycle}")
+            }
+            IncludeError::Unreadable(why) => format!("{named}: {why}"),
+            IncludeError::TooLarge => tr!(
+                "with {named}, the configuration is larger than {} MiB",
+                "加上 {named} 后，配置超过了 {} MiB",
+                MAX_CONF_BYTES >> 20
+            ),
+        }
+    }
+
+    fn help(&self) -> Option<String> {
+        match self {
+            IncludeError::Cycle(_) => Some(tr!("remove the line", "请删除这一行")),
+            IncludeError::Unreadable(_) => Some(tr!(
+                "copy it into the folder of the file that includes it",
+                "请把它复制到引用它的文件所在的目录"
+            )),
+            IncludeError::TooDeep | IncludeError::TooLarge => None,
+        }
+    }
 }
 
 /// Returns the path in an `include` line.

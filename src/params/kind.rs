@@ -406,11 +406,12 @@ fn read_save(words: &[&str], old: &str) -> Result<String, String> {
         return Err(invalid());
     }
     let mut points: Vec<String> = if old.is_empty() { Vec::new() } else { vec![old.to_string()] };
-    for pair in words.chunks_exact(2) {
+    let (pairs, _) = words.as_chunks();
+    for [seconds, changes] in pairs {
         let seconds =
-            parse_c_integer(pair[0]).filter(|&seconds| seconds >= 1).ok_or_else(invalid)?;
+            parse_c_integer(seconds).filter(|&seconds| seconds >= 1).ok_or_else(invalid)?;
         let changes =
-            parse_c_integer(pair[1]).filter(|&changes| changes >= 0).ok_or_else(invalid)?;
+            parse_c_integer(changes).filter(|&changes| changes >= 0).ok_or_else(invalid)?;
         points.push(format!("{seconds} {}", changes as i32));
     }
     Ok(points.join(" "))
@@ -422,8 +423,9 @@ fn read_output_limit(words: &[&str], old: &str) -> Result<String, String> {
         return Err("Wrong number of arguments in buffer limit configuration.".into());
     }
     let mut values: Vec<String> = old.split(' ').map(str::to_string).collect();
-    for group in words.chunks_exact(4) {
-        let class = match group[0].to_ascii_lowercase().as_str() {
+    let (groups, _) = words.as_chunks();
+    for [class, hard, soft, seconds] in groups {
+        let class = match class.to_ascii_lowercase().as_str() {
             "normal" => 0,
             "slave" | "replica" => 1,
             "pubsub" => 2,
@@ -432,10 +434,10 @@ fn read_output_limit(words: &[&str], old: &str) -> Result<String, String> {
         let error = || {
             "Error in hard, soft or soft_seconds setting in buffer limit configuration.".to_string()
         };
-        let hard = parse_memory(group[1]).ok_or_else(error)?;
-        let soft = parse_memory(group[2]).ok_or_else(error)?;
+        let hard = parse_memory(hard).ok_or_else(error)?;
+        let soft = parse_memory(soft).ok_or_else(error)?;
         let seconds =
-            parse_c_integer(group[3]).map(|s| s as i32).filter(|&s| s >= 0).ok_or_else(error)?;
+            parse_c_integer(seconds).map(|s| s as i32).filter(|&s| s >= 0).ok_or_else(error)?;
         for (place, limit) in [hard, soft, seconds as u64].into_iter().enumerate() {
             // Each class has its name and three limits.
             values[class * 4 + 1 + place] = limit.to_string();
@@ -485,21 +487,9 @@ fn read_percentiles(words: &[&str]) -> Result<String, String> {
     let words = if words == [""] { &[] } else { words };
     let mut shown = Vec::new();
     for word in words {
-        let (whole, part) = word.split_once('.').unwrap_or((word, ""));
-        let digits = |text: &str| text.bytes().all(|b| b.is_ascii_digit());
-        let negative = whole.starts_with('-');
-        let whole = whole.strip_prefix(['-', '+']).unwrap_or(whole);
-        if !digits(whole) || !digits(part) || whole.len() + part.len() == 0 || word.len() > 64 {
-            return Err("Invalid latency-tracking-info-percentiles parameters".into());
-        }
-        let mut micros =
-            whole.parse::<u64>().unwrap_or(if whole.is_empty() { 0 } else { u64::MAX / 4_000_000 });
-        micros = micros.saturating_mul(1_000_000);
-        let six: String = part.chars().chain("000000".chars()).take(6).collect();
-        let round_up = part.as_bytes().get(6).is_some_and(|&b| b >= b'5');
-        micros =
-            micros.saturating_add(six.parse::<u64>().unwrap_or(0)).saturating_add(round_up.into());
-        if micros > 100_000_000 || (negative && micros > 0) {
+        let micros =
+            parse_millionths(word).ok_or("Invalid latency-tracking-info-percentiles parameters")?;
+        if micros > 100_000_000 || (word.starts_with('-') && micros > 0) {
             let text =
                 "latency-tracking-info-percentiles parameters should sit between [0.0,100.0]";
             return Err(text.into());
@@ -508,6 +498,19 @@ fn read_percentiles(words: &[&str]) -> Result<String, String> {
         shown.push(text.trim_end_matches('0').trim_end_matches('.').to_string());
     }
     Ok(shown.join(" "))
+}
+
+/// Parses a decimal number, and returns its magnitude in millionths. Large numbers saturate.
+fn parse_millionths(word: &str) -> Option<u64> {
+    let magnitude = word.strip_prefix(['-', '+']).unwrap_or(word);
+    let (whole, fraction) = magnitude.split_once('.').unwrap_or((magnitude, ""));
+    let is_numeric = whole.bytes().chain(fraction.bytes()).all(|b| b.is_ascii_digit());
+    if !is_numeric || whole.len() + fraction.len() == 0 || word.len() > 64 {
+        return None;
+    }
+    let truncated = format!("{whole}{fraction:0<6.6}").parse().unwrap_or(u64::MAX);
+    let rounds_up = fraction.as_bytes().get(6).is_some_and(|&b| b >= b'5');
+    Some(truncated.saturating_add(rounds_up.into()))
 }
 
 /// redis: server.c expandProcTitleTemplate @7.0.15

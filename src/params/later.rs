@@ -29,10 +29,12 @@ impl Later {
     pub fn is_in(&self, release: Release) -> bool {
         release.has(self.since) && !(self.was_removed() && release.includes(REDIS_7_0))
     }
+
     /// Returns whether the directive was removed in Redis 7.0.
     pub(super) fn was_removed(&self) -> bool {
         REMOVED_IN_7_0.contains(&self.name)
     }
+
     /// Returns whether the simulator models the directive, in the releases that support it.
     pub fn is_modelled(&self) -> bool {
         MODELLED.contains(&self.name)

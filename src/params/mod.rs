@@ -24,19 +24,20 @@ mod include;
 mod kind;
 mod later;
 mod nearest;
+mod reader;
 mod reference;
+mod releases;
 mod rewrite;
 #[doc(hidden)]
 pub mod sentinel;
-mod strange;
 mod table;
 mod written;
 
+pub(crate) use conf::parse_for_real_server;
 pub use conf::{
     ConfError, ConfFile, MAX_CONF_BYTES, MAX_CONF_ERRORS, Place, SENTINEL_PORT, Setting,
     Unmodelled, parse_conf, parse_sentinel_conf,
 };
-pub(crate) use conf::{parse_for_real_server, takes_free_text};
 pub(crate) use declared::Declared;
 #[doc(hidden)]
 pub use effect::without_effect;
@@ -58,14 +59,17 @@ pub use later::{CLUSTER_DATABASES, GOSSIP_SHARE, LATER, Later, MANUAL_TIMEOUT};
 #[doc(hidden)]
 pub use nearest::nearest;
 pub(crate) use nearest::{choices, did_you_mean, suggestion, unknown};
+pub(crate) use reader::takes_free_text;
 #[doc(hidden)]
 pub use reference::reference_markdown;
+#[doc(hidden)]
+pub use releases::{is_of_versions, strange_to};
 pub use rewrite::rewrite;
 pub use sentinel::{MonitorConf, SentinelConf};
-#[doc(hidden)]
-pub use strange::{is_of_versions, strange_to};
 pub use table::{Config, DIRECTIVES, Directive};
 pub(crate) use written::LOAD_MODULE;
+
+use std::ops::Range;
 
 use crate::base::Release;
 use crate::base::release::REDIS_7_0;
@@ -96,11 +100,12 @@ impl SetError {
             _ => format!("ERR {self}"),
         }
     }
+
     /// Returns the reason, as redis-server prints it for a line of its configuration file.
     pub fn file_message(&self) -> &str {
         match self {
             SetError::Refused { why, .. } => why,
-            _ => "Bad directive or wrong number of arguments",
+            _ => conf::BAD_DIRECTIVE,
         }
     }
 }
@@ -123,7 +128,7 @@ pub fn directive(name: &str) -> Option<&'static Directive> {
 /// Returns every name that a directive has in any release, with the directive.
 pub(crate) fn all_names() -> Vec<(&'static str, &'static Directive)> {
     let mut names = Vec::new();
-    for directive in (0..DIRECTIVES.len() + LATER.len()).map(directive_at) {
+    for directive in all_indices().map(directive_at) {
         names.push((directive.name, directive));
         names.extend(directive.alias.map(|alias| (alias, directive)));
     }
@@ -175,10 +180,28 @@ impl Config {
         if words.is_empty() || !words.len().is_multiple_of(2) {
             return Err(SetError::Syntax);
         }
+        let assignments = self.check_assignments(&words, context)?;
+        let mut next = self.clone();
+        let mut changed = Vec::new();
+        for Assignment { index, canonical, value } in assignments {
+            let refuse = |why| SetError::Refused { name: canonical.into(), why };
+            if next.assign(index, value).map_err(refuse)? {
+                changed.push(directive_at(index));
+            }
+        }
+        *self = next;
+        Ok(changed)
+    }
+
+    /// Checks that CONFIG SET may change all directives in these pairs of names and values.
+    fn check_assignments<'a>(
+        &self,
+        words: &'a [String],
+        context: SetContext,
+    ) -> Result<Vec<Assignment<'a>>, SetError> {
         let mut found: Vec<Assignment<'_>> = Vec::new();
-        for pair in words.chunks_exact(2) {
-            let name = &pair[0];
-            let value = &pair[1];
+        let (pairs, _) = words.as_chunks();
+        for [name, value] in pairs {
             let (index, canonical) =
                 self.lookup(name).ok_or_else(|| SetError::Unknown(name.clone()))?;
             let refuse = |why: &str| Err(SetError::Refused { name: name.clone(), why: why.into() });
@@ -197,34 +220,32 @@ impl Config {
             }
             found.push(Assignment { index, canonical, value });
         }
-        let mut next = self.clone();
-        let mut changed = Vec::new();
-        for Assignment { index, canonical, value } in found {
-            let directive = directive_at(index);
-            let mut words: Vec<&str> = if !directive.kind.takes_many() {
-                vec![value]
-            } else if value.is_empty() {
-                Vec::new()
-            } else {
-                value.split(' ').collect()
-            };
-            let old = next.text_at(index);
-            let base = if directive.kind == Kind::Save { "" } else { &old };
-            let refuse = |why| SetError::Refused { name: canonical.into(), why };
-            let new =
-                read_words(directive, &mut words, base, Some(self.release)).map_err(refuse)?;
-            if new != old || directive.is_volatile() {
-                next.store_at(index, &new);
-                if directive.name == "repl-backlog-size" {
-                    // redis: replication.c resizeReplicationBacklog @7.0.15. A configuration file
-                    // may set a smaller backlog.
-                    next.repl_backlog_size = next.repl_backlog_size.max(MIN_BACKLOG);
-                }
-                changed.push(directive);
-            }
+        Ok(found)
+    }
+
+    /// Applies one pair of CONFIG SET, and returns whether that counts as a change.
+    fn assign(&mut self, index: usize, value: &str) -> Result<bool, String> {
+        let directive = directive_at(index);
+        let mut words: Vec<&str> = if !directive.kind.takes_many() {
+            vec![value]
+        } else if value.is_empty() {
+            Vec::new()
+        } else {
+            value.split(' ').collect()
+        };
+        let old = self.text_at(index);
+        let base = if directive.kind == Kind::Save { "" } else { &old };
+        let new = read_words(directive, &mut words, base, Some(self.release))?;
+        if new == old && !directive.is_volatile() {
+            return Ok(false);
         }
-        *self = next;
-        Ok(changed)
+        self.store_at(index, &new);
+        if directive.name == "repl-backlog-size" {
+            // redis: replication.c resizeReplicationBacklog @7.0.15. A configuration file may set a
+            // smaller backlog.
+            self.repl_backlog_size = self.repl_backlog_size.max(MIN_BACKLOG);
+        }
+        Ok(true)
     }
 
     /// Returns the value of a directive, given by name or alias, in the format of CONFIG GET.
@@ -236,6 +257,7 @@ impl Config {
     pub fn adapt(&mut self, release: Release) {
         self.release = release;
     }
+
     pub fn release(&self) -> Release {
         self.release
     }
@@ -243,7 +265,8 @@ impl Config {
     /// Returns the configured value of a numeric directive that Redis 7.0.15 does not have. `None`
     /// if it has its default value, or if the server's release does not have the directive.
     pub fn set_number(&self, name: &str) -> Option<u32> {
-        self.others.get(&(self.lookup(name)?.0 as u16))?.parse().ok()
+        let (index, _) = self.lookup(name)?;
+        self.others.get(&(index as u16))?.parse().ok()
     }
 
     /// Returns whether a directive that Redis 7.0.15 does not have differs from its default.
@@ -283,8 +306,7 @@ impl Config {
                 }
                 continue;
             }
-            let known =
-                (0..DIRECTIVES.len() + LATER.len()).filter(|&index| self.has_directive(index));
+            let known = all_indices().filter(|&index| self.has_directive(index));
             for index in known.filter(|&index| !directive_at(index).is_hidden()) {
                 for name in
                     self.names(index).filter(|n| glob_match(pattern.as_bytes(), n.as_bytes(), true))
@@ -506,6 +528,10 @@ fn read_words(
 /// CONFIG_REPL_BACKLOG_MIN_SIZE @7.0.15
 const MIN_BACKLOG: u64 = 16 << 10;
 
+fn all_indices() -> Range<usize> {
+    0..DIRECTIVES.len() + LATER.len()
+}
+
 /// Returns a directive by index. Indices past the end of [`DIRECTIVES`] refer to [`LATER`].
 fn directive_at(index: usize) -> &'static Directive {
     DIRECTIVES.get(index).unwrap_or_else(|| &LATER[index - DIRECTIVES.len()])
@@ -518,7 +544,7 @@ fn directive_index(name: &str) -> Option<usize> {
         .find(|row| row.name.eq_ignore_ascii_case(name))
         .map_or(name, |row| row.old);
     let is_name = |known: &str| known.eq_ignore_ascii_case(name);
-    (0..DIRECTIVES.len() + LATER.len()).find(|&index| {
+    all_indices().find(|&index| {
         let directive = directive_at(index);
         is_name(directive.name) || directive.alias.is_some_and(is_name)
     })

@@ -99,6 +99,54 @@ impl MonitorConf {
             renamed: Vec::new(),
         }
     }
+
+    fn failover_options(&self) -> [NumericOption; 3] {
+        let option = |name, value, default| NumericOption { name, value, default };
+        [
+            option("down-after-milliseconds", self.down_after_ms, DEFAULT_DOWN_AFTER_MS),
+            option("failover-timeout", self.failover_timeout_ms, DEFAULT_FAILOVER_TIMEOUT_MS),
+            option("parallel-syncs", self.parallel_syncs, DEFAULT_PARALLEL_SYNCS),
+        ]
+    }
+
+    /// Appends the lines about this master, without their first word `sentinel`.
+    fn write_lines(&self, lines: &mut Vec<String>) {
+        let name = &self.name;
+        let of = |key: &str| format!("{key} {name}");
+        lines.push(format!("monitor {name} {} {} {}", self.host, self.port, self.quorum));
+        for option in self.failover_options() {
+            lines.extend(number_line(&of(option.name), option.value, option.default));
+        }
+        lines.extend(text_line(&of("notification-script"), self.notification_script.as_deref()));
+        lines.extend(text_line(
+            &of("client-reconfig-script"),
+            self.client_reconfig_script.as_deref(),
+        ));
+        lines.extend(text_line(&of("auth-pass"), self.auth_pass.as_deref()));
+        lines.extend(text_line(&of("auth-user"), self.auth_user.as_deref()));
+        lines.extend(number_line(
+            &of("master-reboot-down-after-period"),
+            self.reboot_down_after_ms,
+            0,
+        ));
+        lines.push(format!("config-epoch {name} {}", self.config_epoch));
+        lines.push(format!("leader-epoch {name} {}", self.leader_epoch));
+        for (host, port) in &self.replicas {
+            lines.push(format!("known-replica {name} {host} {port}"));
+        }
+        for (host, port, id) in &self.sentinels {
+            lines.push(format!("known-sentinel {name} {host} {port} {id}"));
+        }
+        for (old, new) in &self.renamed {
+            lines.push(format!("rename-command {name} {old} {new}"));
+        }
+    }
+}
+
+struct NumericOption {
+    name: &'static str,
+    value: i64,
+    default: i64,
 }
 
 /// A `sentinel` line: the words after `sentinel`, and their positions.
@@ -192,7 +240,7 @@ pub(super) fn read(lines: &[SentinelLine]) -> Result<SentinelConf, Vec<LineMista
     let mut invalid_masters: Vec<&str> = Vec::new();
     for pass in [Pass::Global, Pass::Monitor, Pass::PerMaster] {
         for line in lines.iter().filter(|line| Pass::of(line) == pass) {
-            let Err((word, refusal)) = conf.apply_line(&line.words) else { continue };
+            let Err(LineError { word, refusal }) = conf.apply_line(&line.words) else { continue };
             let master = line.words.get(1).map_or("", String::as_str);
             if pass == Pass::Monitor {
                 invalid_masters.push(master);
@@ -238,6 +286,14 @@ enum Refusal {
 }
 
 impl Refusal {
+    fn at_word(self, index: usize) -> LineError {
+        LineError { word: Some(index), refusal: self }
+    }
+
+    fn of_line(self) -> LineError {
+        LineError { word: None, refusal: self }
+    }
+
     /// Returns Sentinel's message.
     fn message(self) -> &'static str {
         match self {
@@ -268,8 +324,11 @@ impl Refusal {
     }
 }
 
-/// An error in a line: the index of the offending word (`None` for the whole line), and the reason.
-type LineError = (Option<usize>, Refusal);
+struct LineError {
+    /// The index of the offending word. `None` for the whole line.
+    word: Option<usize>,
+    refusal: Refusal,
+}
 
 impl SentinelConf {
     /// Applies a line of a scenario's `conf-lines`, given as the words after `sentinel`. Unlike in
@@ -281,14 +340,16 @@ impl SentinelConf {
         let option = words.first().ok_or((Refusal::Unknown.message(), None))?;
         match self.apply_line(words) {
             Ok(()) => {}
-            Err((_, Refusal::DuplicateMaster)) => {
+            Err(LineError { refusal: Refusal::DuplicateMaster, .. }) => {
                 for master in self.masters.iter_mut().filter(|m| m.name == words[1]) {
                     master.host.clone_from(&words[2]);
                     master.port = atoi(&words[3]) as u16;
                     master.quorum = atoi(&words[4]);
                 }
             }
-            Err((_, refusal)) => return Err((refusal.message(), refusal.help(option))),
+            Err(LineError { refusal, .. }) => {
+                return Err((refusal.message(), refusal.help(option)));
+            }
         }
         for master in &mut self.masters {
             master.auth_pass.take_if(|password| password.is_empty());
@@ -308,29 +369,11 @@ impl SentinelConf {
         // A saved file leaves out default values.
         for (own, base) in self.masters.iter().zip(&base.masters) {
             let name = &own.name;
-            let mut restore_default = |option: &str, value: i64, base_value: i64, default: i64| {
-                if value == default && value != base_value {
-                    lines.push(format!("sentinel {option} {name} {value}"));
+            for (own, base) in own.failover_options().iter().zip(base.failover_options()) {
+                if own.value == own.default && own.value != base.value {
+                    lines.push(format!("sentinel {} {name} {}", own.name, own.value));
                 }
-            };
-            restore_default(
-                "down-after-milliseconds",
-                own.down_after_ms,
-                base.down_after_ms,
-                DEFAULT_DOWN_AFTER_MS,
-            );
-            restore_default(
-                "failover-timeout",
-                own.failover_timeout_ms,
-                base.failover_timeout_ms,
-                DEFAULT_FAILOVER_TIMEOUT_MS,
-            );
-            restore_default(
-                "parallel-syncs",
-                own.parallel_syncs,
-                base.parallel_syncs,
-                DEFAULT_PARALLEL_SYNCS,
-            );
+            }
             if own.auth_pass.is_none() && base.auth_pass.is_some() {
                 lines.push(format!("sentinel auth-pass {name} \"\""));
             }
@@ -344,37 +387,36 @@ impl SentinelConf {
     /// deviates: scripts need not exist on the disk.
     fn apply_line(&mut self, words: &[String]) -> Result<(), LineError> {
         let &Subdirective { name, argument_counts, .. } =
-            find_subdirective(&words[0]).ok_or((Some(0), Refusal::Unknown))?;
+            find_subdirective(&words[0]).ok_or(Refusal::Unknown.at_word(0))?;
         if !argument_counts.contains(&(words.len() - 1)) {
-            return Err((None, Refusal::Unknown));
+            return Err(Refusal::Unknown.of_line());
         }
-        let word = |i: usize| words[i].as_str();
+        let value = words[1].as_str();
         let non_empty = |text: &str| Some(text.to_string()).filter(|t| !t.is_empty());
         match name {
             "monitor" => return self.apply_monitor(words),
-            "current-epoch" => self.current_epoch = self.current_epoch.max(strtoull(word(1))),
-            "myid" if words[1].len() != RUN_ID_LEN => {
-                return Err((Some(1), Refusal::Other("Malformed Sentinel id in myid option.")));
+            "current-epoch" => self.current_epoch = self.current_epoch.max(strtoull(value)),
+            "myid" if value.len() != RUN_ID_LEN => {
+                return Err(Refusal::Other("Malformed Sentinel id in myid option.").at_word(1));
             }
-            "myid" => self.myid = Some(words[1].clone()),
-            "announce-ip" => self.announce_ip = non_empty(word(1)),
-            "announce-port" => self.announce_port = atoi(word(1)),
-            "sentinel-user" => self.sentinel_user = non_empty(word(1)),
-            "sentinel-pass" => self.sentinel_pass = non_empty(word(1)),
+            "myid" => self.myid = Some(value.into()),
+            "announce-ip" => self.announce_ip = non_empty(value),
+            "announce-port" => self.announce_port = atoi(value),
+            "sentinel-user" => self.sentinel_user = non_empty(value),
+            "sentinel-pass" => self.sentinel_pass = non_empty(value),
             "deny-scripts-reconfig" => {
                 let message = "Please specify yes or no for the deny-scripts-reconfig options.";
                 self.deny_scripts_reconfig =
-                    yes_no(word(1)).ok_or((Some(1), Refusal::Other(message)))?;
+                    yes_no(value).ok_or(Refusal::Other(message).at_word(1))?;
             }
             "resolve-hostnames" => {
                 let message = "Please specify yes or no for the resolve-hostnames option.";
-                self.resolve_hostnames =
-                    yes_no(word(1)).ok_or((Some(1), Refusal::Other(message)))?;
+                self.resolve_hostnames = yes_no(value).ok_or(Refusal::Other(message).at_word(1))?;
             }
             "announce-hostnames" => {
                 let message = "Please specify yes or no for the announce-hostnames option.";
                 self.announce_hostnames =
-                    yes_no(word(1)).ok_or((Some(1), Refusal::Other(message)))?;
+                    yes_no(value).ok_or(Refusal::Other(message).at_word(1))?;
             }
             // Ignore lines in the old format, which has no run id.
             "known-sentinel" if words.len() == 4 => {}
@@ -386,11 +428,11 @@ impl SentinelConf {
     fn apply_monitor(&mut self, words: &[String]) -> Result<(), LineError> {
         let quorum = atoi(&words[4]);
         if quorum <= 0 {
-            return Err((Some(4), Refusal::Other("Quorum must be 1 or greater.")));
+            return Err(Refusal::Other("Quorum must be 1 or greater.").at_word(4));
         }
         let port = self.checked_port(words, 2)?;
         if self.masters.iter().any(|master| master.name == words[1]) {
-            return Err((Some(1), Refusal::DuplicateMaster));
+            return Err(Refusal::DuplicateMaster.at_word(1));
         }
         self.masters.push(MonitorConf::new(&words[1], &words[2], port, quorum));
         Ok(())
@@ -400,9 +442,9 @@ impl SentinelConf {
     /// sentinel.c createSentinelAddr @7.0.15
     fn checked_port(&self, words: &[String], at: usize) -> Result<u16, LineError> {
         let port = u16::try_from(atoi(&words[at + 1]))
-            .map_err(|_| (Some(at + 1), Refusal::Other(BAD_PORT)))?;
+            .map_err(|_| Refusal::Other(BAD_PORT).at_word(at + 1))?;
         if !self.resolve_hostnames && words[at].parse::<std::net::IpAddr>().is_err() {
-            return Err((Some(at), Refusal::Unresolved));
+            return Err(Refusal::Unresolved.at_word(at));
         }
         Ok(port)
     }
@@ -412,7 +454,7 @@ impl SentinelConf {
             .masters
             .iter()
             .position(|master| master.name == words[1])
-            .ok_or((Some(1), Refusal::NoMaster))?;
+            .ok_or(Refusal::NoMaster.at_word(1))?;
         let port = match name {
             "known-slave" | "known-replica" | "known-sentinel" => self.checked_port(words, 2)?,
             _ => 0,
@@ -434,29 +476,29 @@ impl SentinelConf {
             }
             "leader-epoch" => master.leader_epoch = strtoull(&words[2]),
             "known-slave" | "known-replica" if master.replicas.contains(&(value(), port)) => {
-                return Err((None, Refusal::Other(DUPLICATE_REPLICA)));
+                return Err(Refusal::Other(DUPLICATE_REPLICA).of_line());
             }
             "known-slave" | "known-replica" => master.replicas.push((value(), port)),
             "known-sentinel" if master.sentinels.iter().any(|(.., id)| *id == words[4]) => {
-                return Err((Some(4), Refusal::Other(DUPLICATE_SENTINEL)));
+                return Err(Refusal::Other(DUPLICATE_SENTINEL).at_word(4));
             }
             "known-sentinel" => master.sentinels.push((value(), port, words[4].clone())),
             "rename-command"
                 if master.renamed.iter().any(|(old, _)| old.eq_ignore_ascii_case(&words[2])) =>
             {
-                return Err((
-                    Some(2),
-                    Refusal::Other("Same command renamed multiple times with rename-command."),
-                ));
+                return Err(Refusal::Other(
+                    "Same command renamed multiple times with rename-command.",
+                )
+                .at_word(2));
             }
             "rename-command" => master.renamed.push((value(), words[3].clone())),
             "master-reboot-down-after-period" | "primary-reboot-down-after-period" => {
                 master.reboot_down_after_ms = atoi(&words[2]);
                 if master.reboot_down_after_ms < 0 {
-                    return Err((Some(2), Refusal::Other("negative time parameter.")));
+                    return Err(Refusal::Other("negative time parameter.").at_word(2));
                 }
             }
-            _ => return Err((None, Refusal::Unknown)),
+            _ => return Err(Refusal::Unknown.of_line()),
         }
         Ok(())
     }
@@ -479,50 +521,7 @@ impl SentinelConf {
             lines.push("announce-hostnames yes".into());
         }
         for master in &self.masters {
-            let name = &master.name;
-            let of = |key: &str| format!("{key} {name}");
-            lines.push(format!("monitor {name} {} {} {}", master.host, master.port, master.quorum));
-            lines.extend(number_line(
-                &of("down-after-milliseconds"),
-                master.down_after_ms,
-                DEFAULT_DOWN_AFTER_MS,
-            ));
-            lines.extend(number_line(
-                &of("failover-timeout"),
-                master.failover_timeout_ms,
-                DEFAULT_FAILOVER_TIMEOUT_MS,
-            ));
-            lines.extend(number_line(
-                &of("parallel-syncs"),
-                master.parallel_syncs,
-                DEFAULT_PARALLEL_SYNCS,
-            ));
-            lines.extend(text_line(
-                &of("notification-script"),
-                master.notification_script.as_deref(),
-            ));
-            lines.extend(text_line(
-                &of("client-reconfig-script"),
-                master.client_reconfig_script.as_deref(),
-            ));
-            lines.extend(text_line(&of("auth-pass"), master.auth_pass.as_deref()));
-            lines.extend(text_line(&of("auth-user"), master.auth_user.as_deref()));
-            lines.extend(number_line(
-                &of("master-reboot-down-after-period"),
-                master.reboot_down_after_ms,
-                0,
-            ));
-            lines.push(format!("config-epoch {name} {}", master.config_epoch));
-            lines.push(format!("leader-epoch {name} {}", master.leader_epoch));
-            for (host, port) in &master.replicas {
-                lines.push(format!("known-replica {name} {host} {port}"));
-            }
-            for (host, port, id) in &master.sentinels {
-                lines.push(format!("known-sentinel {name} {host} {port} {id}"));
-            }
-            for (old, new) in &master.renamed {
-                lines.push(format!("rename-command {name} {old} {new}"));
-            }
+            master.write_lines(&mut lines);
         }
         lines.push(format!("current-epoch {}", self.current_epoch));
         if let Some(ip) = &self.announce_ip {
@@ -548,7 +547,7 @@ fn number_line(key: &str, value: i64, default: i64) -> Option<String> {
 fn parse_positive(word: &str) -> Result<i64, LineError> {
     Some(atoi(word))
         .filter(|&ms| ms > 0)
-        .ok_or((Some(2), Refusal::Other("negative or zero time parameter.")))
+        .ok_or(Refusal::Other("negative or zero time parameter.").at_word(2))
 }
 
 pub(crate) fn yes_no(word: &str) -> Option<bool> {
@@ -567,9 +566,12 @@ mod tests {
     use crate::base::fuzz;
     use crate::params::parse_sentinel_conf;
 
-    const CHAPTER: &str = "port 26379\ndir /tmp\nsentinel monitor mymaster 127.0.0.1 6379 \
-                           2\nsentinel down-after-milliseconds mymaster 30000\nsentinel \
-                           failover-timeout mymaster 180000\nsentinel parallel-syncs mymaster 1\n";
+    const CHAPTER: &str = "port 26379\n\
+                           dir /tmp\n\
+                           sentinel monitor mymaster 127.0.0.1 6379 2\n\
+                           sentinel down-after-milliseconds mymaster 30000\n\
+                           sentinel failover-timeout mymaster 180000\n\
+                           sentinel parallel-syncs mymaster 1\n";
 
     fn errors(text: &str) -> Vec<String> {
         let errors = parse_sentinel_conf("sentinel.conf", text).expect_err("it is wrong");
@@ -589,12 +591,20 @@ mod tests {
     fn reads_back_what_it_saved() {
         let id = "a".repeat(40);
         let text = format!(
-            "sentinel myid {id}\nsentinel monitor m 10.0.0.1 1 2\nsentinel \
-             down-after-milliseconds m 5\nsentinel failover-timeout m 6\nsentinel parallel-syncs \
-             m 7\nsentinel auth-pass m x\nsentinel master-reboot-down-after-period m 8\nsentinel \
-             config-epoch m 3\nsentinel leader-epoch m 4\nsentinel known-replica m 10.0.0.2 \
-             1\nsentinel known-sentinel m 10.0.1.1 2 {id}\nsentinel rename-command m CONFIG \
-             X\nsentinel current-epoch 9\nsentinel announce-ip \"1.2.3.4\"\n"
+            "sentinel myid {id}\n\
+             sentinel monitor m 10.0.0.1 1 2\n\
+             sentinel down-after-milliseconds m 5\n\
+             sentinel failover-timeout m 6\n\
+             sentinel parallel-syncs m 7\n\
+             sentinel auth-pass m x\n\
+             sentinel master-reboot-down-after-period m 8\n\
+             sentinel config-epoch m 3\n\
+             sentinel leader-epoch m 4\n\
+             sentinel known-replica m 10.0.0.2 1\n\
+             sentinel known-sentinel m 10.0.1.1 2 {id}\n\
+             sentinel rename-command m CONFIG X\n\
+             sentinel current-epoch 9\n\
+             sentinel announce-ip \"1.2.3.4\"\n"
         );
         let read = |text: &str| parse_sentinel_conf("f", text).unwrap().sentinel.unwrap();
         let conf = read(&text);
@@ -640,8 +650,10 @@ mod tests {
         for (line, want) in more {
             assert_eq!(errors(&format!("{CHAPTER}sentinel {line}\n")), [want], "{line}");
         }
-        let all = "sentinel monitor m 127.0.0.1 x 0\nport 70000\nsentinel down-after-milliseconds \
-                   m 1\nsentinel x y\n";
+        let all = "sentinel monitor m 127.0.0.1 x 0\n\
+                   port 70000\n\
+                   sentinel down-after-milliseconds m 1\n\
+                   sentinel x y\n";
         assert_eq!(errors(all).len(), 3, "a line about a spoilt master is no mistake of its own");
     }
 

@@ -5,10 +5,11 @@
 //! Directives in the first part have a typed field; those in the second part are stored as text and
 //! have no effect. Directives of other releases are in `later`.
 
+use std::collections::BTreeMap;
+
 use super::field::*;
 use super::kind::{Form, Kind, Number, TextRule, Unit};
 use crate::base::Release;
-use std::collections::BTreeMap;
 
 /// A directive of redis.conf.
 #[derive(Debug)]
@@ -39,28 +40,34 @@ impl Directive {
     pub fn is_runtime(&self) -> bool {
         !self.flags.contains(ConfigFlags::IMMUTABLE)
     }
+
     /// Returns whether the directive has an effect in the simulator.
     pub fn is_modelled(&self) -> bool {
         self.field.is_some() && !self.flags.contains(ConfigFlags::NO_EFFECT)
     }
+
     /// Returns whether CONFIG SET requires `enable-protected-configs`.
     pub fn is_protected(&self) -> bool {
         self.flags.contains(ConfigFlags::PROTECTED)
     }
+
     /// Returns whether CONFIG SET refuses to change the directive while the dataset is being
     /// loaded.
     pub fn is_denied_while_loading(&self) -> bool {
         self.flags.contains(ConfigFlags::DENY_LOADING)
     }
+
     /// Returns whether the value is a secret.
     pub fn is_sensitive(&self) -> bool {
         self.flags.contains(ConfigFlags::SENSITIVE)
     }
+
     /// Returns whether CONFIG GET shows the directive only if it is requested by its exact name,
     /// not by a pattern.
     pub fn is_hidden(&self) -> bool {
         self.flags.contains(ConfigFlags::HIDDEN)
     }
+
     /// Returns whether setting the directive to its current value counts as a change.
     pub fn is_volatile(&self) -> bool {
         self.flags.contains(ConfigFlags::VOLATILE)
@@ -100,15 +107,19 @@ const OOM_SCORE_ADJ: Kind =
 pub(super) const fn int(min: i128, max: i128) -> Kind {
     Kind::Number(Number { form: Form::Integer, unit: Unit::Count, unsigned: false, min, max })
 }
+
 const fn uint(min: i128, max: i128) -> Kind {
     Kind::Number(Number { form: Form::Integer, unit: Unit::Count, unsigned: true, min, max })
 }
+
 pub(super) const fn mem(min: i128, max: i128) -> Kind {
     Kind::Number(Number { form: Form::Memory, unit: Unit::Bytes, unsigned: false, min, max })
 }
+
 pub(super) const fn umem(min: i128, max: i128) -> Kind {
     Kind::Number(Number { form: Form::Memory, unit: Unit::Bytes, unsigned: true, min, max })
 }
+
 pub(super) const fn mem_or_percent(min: i128, max: i128) -> Kind {
     Kind::Number(Number {
         form: Form::MemoryOrPercent,
@@ -118,12 +129,15 @@ pub(super) const fn mem_or_percent(min: i128, max: i128) -> Kind {
         max,
     })
 }
+
 const fn octal(min: i128, max: i128) -> Kind {
     Kind::Number(Number { form: Form::Octal, unit: Unit::Count, unsigned: true, min, max })
 }
+
 pub(super) const fn choice(names: &'static [&'static str]) -> Kind {
     Kind::Choice { names, same: &[] }
 }
+
 pub(super) const fn flags(names: &'static [&'static str]) -> Kind {
     Kind::Flags(names)
 }
