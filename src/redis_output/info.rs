@@ -147,7 +147,7 @@ pub fn subfields(value: &str) -> Vec<(&str, &str)> {
 impl InfoSection {
     /// Returns the value of the first field with this name.
     pub fn get(&self, name: &str) -> Option<&str> {
-        self.fields.iter().find(|field| field.0 == name).map(|field| field.1.as_str())
+        self.fields.iter().find(|(field, _)| field == name).map(|(_, value)| value.as_str())
     }
 }
 

@@ -82,7 +82,8 @@ impl TextError {
     }
 
     fn excerpt(&self) -> String {
-        excerpt(&self.line_text, self.caret.0, self.caret.1)
+        let (start, width) = self.caret;
+        excerpt(&self.line_text, start, width)
     }
 }
 

@@ -139,6 +139,7 @@ impl NodeName {
             .all(|b| b.is_ascii_lowercase() || b.is_ascii_digit())
             .then_some(NodeName(bytes))
     }
+
     pub fn as_str(&self) -> &str {
         std::str::from_utf8(&self.0).unwrap_or_default()
     }
@@ -175,6 +176,7 @@ impl NodeFlags {
     pub fn has(self, flags: NodeFlags) -> bool {
         self.0 & flags.0 == flags.0
     }
+
     /// Returns the union of both sets.
     #[must_use]
     pub fn with(self, flags: NodeFlags) -> NodeFlags {
@@ -257,7 +259,7 @@ fn read_line(line: &Line<'_>, found: &mut NodesText) -> Result<(), TextError> {
         found.vars = Some(read_vars(line, &words)?);
         return Ok(());
     }
-    if words.len() < 8 {
+    let Some((fields, slots)) = words.split_first_chunk() else {
         let message = tr!(
             "this line has {}, but a node needs at least 8: id, address, flags, master, ping sent, \
              pong received, epoch and link state",
@@ -266,8 +268,8 @@ fn read_line(line: &Line<'_>, found: &mut NodesText) -> Result<(), TextError> {
             counted(words.len(), "field", "个字段")
         );
         return Err(line.error_at(line.text.trim(), message));
-    }
-    found.nodes.push(read_node(line, &words)?);
+    };
+    found.nodes.push(read_node(line, fields, slots)?);
     Ok(())
 }
 
@@ -279,11 +281,12 @@ fn read_vars(line: &Line<'_>, words: &[&str]) -> Result<NodesVars, TextError> {
             tr!("this variable has no value", "这个变量没有值"),
         ));
     }
-    for pair in words[1..].chunks_exact(2) {
-        let value = parse_number(line, pair[1], EPOCH)?;
-        if pair[0].eq_ignore_ascii_case("currentEpoch") {
+    let (pairs, _) = words[1..].as_chunks();
+    for [name, value] in pairs {
+        let value = parse_number(line, value, EPOCH)?;
+        if name.eq_ignore_ascii_case("currentEpoch") {
             vars.current_epoch = value;
-        } else if pair[0].eq_ignore_ascii_case("lastVoteEpoch") {
+        } else if name.eq_ignore_ascii_case("lastVoteEpoch") {
             vars.last_vote_epoch = value;
         }
         // Any other variable is skipped. Redis does the same, and logs a warning.
@@ -291,40 +294,29 @@ fn read_vars(line: &Line<'_>, words: &[&str]) -> Result<NodesVars, TextError> {
     Ok(vars)
 }
 
-fn read_node(line: &Line<'_>, words: &[&str]) -> Result<NodeLine, TextError> {
+fn read_node(line: &Line<'_>, fields: &[&str; 8], slots: &[&str]) -> Result<NodeLine, TextError> {
+    let &[name, address, flags, master, ping_sent, pong_received, epoch, link_state] = fields;
     let mut node = NodeLine {
-        name: parse_name(line, words[0])?,
+        name: parse_name(line, name)?,
         ip: String::new(),
         port: 0,
         cport: 0,
         hostname: String::new(),
         aux: Vec::new(),
-        flags: parse_flags(line, words[2])?,
-        master: match words[3] {
+        flags: parse_flags(line, flags)?,
+        master: match master {
             "-" => None,
             text => Some(parse_name(line, text)?),
         },
-        ping_sent: parse_number(line, words[4], TIME)?,
-        pong_received: parse_number(line, words[5], TIME)?,
-        epoch: parse_number(line, words[6], EPOCH)?,
-        connected: match words[7] {
-            "connected" => true,
-            "disconnected" => false,
-            text => {
-                return Err(line.error_at(
-                    text,
-                    tr!(
-                        "not a link state: connected or disconnected",
-                        "不是有效的连接状态，应为 connected 或 disconnected"
-                    ),
-                ));
-            }
-        },
+        ping_sent: parse_number(line, ping_sent, TIME)?,
+        pong_received: parse_number(line, pong_received, TIME)?,
+        epoch: parse_number(line, epoch, EPOCH)?,
+        connected: parse_link_state(line, link_state)?,
         slots: Vec::new(),
         open: Vec::new(),
     };
-    parse_address(line, words[1], &mut node)?;
-    for &word in &words[8..] {
+    parse_address(line, address, &mut node)?;
+    for &word in slots {
         if word.starts_with('[') {
             node.open.push(parse_open_slot(line, word)?);
         } else {
@@ -332,6 +324,21 @@ fn read_node(line: &Line<'_>, words: &[&str]) -> Result<NodeLine, TextError> {
         }
     }
     Ok(node)
+}
+
+/// Returns whether the link is connected.
+fn parse_link_state(line: &Line<'_>, word: &str) -> Result<bool, TextError> {
+    match word {
+        "connected" => Ok(true),
+        "disconnected" => Ok(false),
+        _ => {
+            let message = tr!(
+                "not a link state: connected or disconnected",
+                "不是有效的连接状态，应为 connected 或 disconnected"
+            );
+            Err(line.error_at(word, message))
+        }
+    }
 }
 
 /// Parses `ip:port[@cport][,hostname[,aux]...]`. The ip may contain colons or be empty.
@@ -461,10 +468,11 @@ mod tests {
 
     fn sample() -> String {
         format!(
-            "{A} 127.0.1.1:7000@17000,a.example myself,master - 0 1795427309000 1 connected 0-99 \
-             200 [5->-{B}] [300-<-{B}]\n{B} ::1:7001@17001 slave,fail?,nofailover {A} \
-             1795427313370 0 1 disconnected\n{} :0@0 noflags - 0 0 0 disconnected\nvars \
-             currentEpoch 7 lastVoteEpoch 6\n",
+            "{A} 127.0.1.1:7000@17000,a.example myself,master - 0 1795427309000 1 connected \
+             0-99 200 [5->-{B}] [300-<-{B}]\n\
+             {B} ::1:7001@17001 slave,fail?,nofailover {A} 1795427313370 0 1 disconnected\n\
+             {} :0@0 noflags - 0 0 0 disconnected\n\
+             vars currentEpoch 7 lastVoteEpoch 6\n",
             "0".repeat(40)
         )
     }
@@ -500,10 +508,13 @@ mod tests {
     #[test]
     fn mistakes_have_places() {
         let text = format!(
-            "{A} 127.0.0.1:7000@17000 myself,master - 0 0 1 connected 0-16384\nshort line\n{A} \
-             127.0.0.1:7000@17000 mastr - 0 0 1 connected\n{A} nowhere master - 0 0 1 \
-             connected\n{} 127.0.0.1:7000@17000 master - 0 0 1 connected\n{A} \
-             127.0.0.1:7000@17000 master - 0 0 1 connected [5-{B}]\nvars currentEpoch\n",
+            "{A} 127.0.0.1:7000@17000 myself,master - 0 0 1 connected 0-16384\n\
+             short line\n\
+             {A} 127.0.0.1:7000@17000 mastr - 0 0 1 connected\n\
+             {A} nowhere master - 0 0 1 connected\n\
+             {} 127.0.0.1:7000@17000 master - 0 0 1 connected\n\
+             {A} 127.0.0.1:7000@17000 master - 0 0 1 connected [5-{B}]\n\
+             vars currentEpoch\n",
             &A[1..]
         );
         let errors = parse_nodes(&text).unwrap_err();

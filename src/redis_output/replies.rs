@@ -184,20 +184,24 @@ impl<'a> Fields<'a> {
         };
         Ok(Fields { at: at.into(), pairs })
     }
+
     fn take(&mut self, name: &str) -> Option<&'a Value> {
         let place = self.pairs.iter().position(|(key, _)| key.as_str() == Some(name))?;
         Some(self.pairs.remove(place).1)
     }
+
     fn require(&mut self, name: &str) -> Read<(&'a Value, String)> {
         let Some(value) = self.take(name) else {
             return error_at(&self.at, format!("no field '{name}'"));
         };
         Ok((value, join(&self.at, name)))
     }
+
     fn read<T>(&mut self, name: &str, read: impl FnOnce(&'a Value, &str) -> Read<T>) -> Read<T> {
         let (value, at) = self.require(name)?;
         read(value, &at)
     }
+
     fn read_optional<T>(
         &mut self,
         name: &str,

@@ -1,8 +1,8 @@
 //! Detects what kind of text was pasted.
 
-use std::fmt;
+use std::{cmp::Reverse, collections::BTreeMap, fmt};
 
-use super::around::is_number;
+use super::shell::is_number;
 use crate::base::{Bilingual, listed, tr};
 use crate::params::directive;
 use crate::redis_output::NodeName;
@@ -142,22 +142,22 @@ impl fmt::Display for Kind {
 /// Detects the kind of `text`, which should already have gone through [`clean`](super::clean).
 /// Returns `None` if unrecognised.
 pub fn kind(text: &str) -> Option<Kind> {
-    let mut votes = [0_usize; KINDS.len()];
+    let mut votes: BTreeMap<Kind, usize> = BTreeMap::new();
     for kind in text.lines().filter_map(|line| kind_of_line(line.trim())) {
-        votes[kind as usize] += 1;
+        *votes.entry(kind).or_default() += 1;
     }
     // Most lines of a sentinel.conf may also occur in a redis.conf, and `--cluster check` begins
     // like `--cluster info`.
-    for (kind, part) in
-        [(Kind::SentinelConf, Kind::RedisConf), (Kind::ClusterCheck, Kind::ClusterTotals)]
-    {
-        if votes[kind as usize] > 0 {
-            votes[part as usize] = 0;
-        }
+    if votes.contains_key(&Kind::SentinelConf) {
+        votes.remove(&Kind::RedisConf);
     }
-    let most =
-        KINDS.iter().map(|row| row.kind).max_by_key(|&k| (votes[k as usize], std::cmp::Reverse(k)));
-    most.filter(|&k| votes[k as usize] > 0).or_else(|| kind_of_reply(text))
+    if votes.contains_key(&Kind::ClusterCheck) {
+        votes.remove(&Kind::ClusterTotals);
+    }
+    match votes.into_iter().max_by_key(|&(kind, count)| (count, Reverse(kind))) {
+        Some((kind, _)) => Some(kind),
+        None => kind_of_reply(text),
+    }
 }
 
 /// If the text is of a known kind that is not wanted, returns a sentence that says what it is,

@@ -50,8 +50,19 @@ pub struct Unwrapper {
     has_seen_both_headers: bool,
 }
 
+/// The parts of a syslog header that names a server.
+struct ServerHeader {
+    /// The position of the timestamp in the line.
+    time: Range<usize>,
+    pid: u32,
+}
+
 /// Maximum number of wrappers to remove from a log line, such as JSON and syslog headers.
 const MAX_WRAPPERS: usize = 6;
+
+/// Fields in which log collectors store the line, in order of preference.
+const MESSAGE_FIELDS: [&str; 8] =
+    ["log", "MESSAGE", "message", "msg", "line", "textPayload", "@message", "_raw"];
 
 /// Fields in which log collectors store the process name, in order of preference.
 const NAME_FIELDS: [&str; 10] = [
@@ -113,7 +124,7 @@ impl Unwrapper {
         text.clear();
         text.push_str(&plain_sentences(&without_colours(line)));
         self.from.clear();
-        let start = self.strip_wrappers(&mut text);
+        let start = if self.read_heading(&mut text) { 0 } else { self.strip_wrappers(&mut text) };
         self.line = text;
         if !self.from.is_ascii() || self.from.trim().len() < self.from.len() {
             self.from = plain_sentences(&self.from).trim().into();
@@ -123,47 +134,48 @@ impl Unwrapper {
         Unwrapped { from, text: &self.line[start..] }
     }
 
-    /// Returns the offset at which the server's own log line starts. If the line is in another
-    /// format, such as JSON, `text` is first converted to the standard Redis log format.
-    fn strip_wrappers(&mut self, text: &mut String) -> usize {
+    /// Returns whether the line names the source of the lines below it, and remembers that name.
+    fn read_heading(&mut self, text: &mut String) -> bool {
         if let Some((label, rest)) = text.split_once("==> ")
             && let Some(file) = rest.trim_end().strip_suffix(" <==")
         {
             self.heading = Some(file_name(file).trim().into());
             self.tail_label = parse_label(label).map(|(name, _)| name.into()).unwrap_or_default();
             text.clear();
-            return 0;
+            return true;
         }
         if let Some(name) = name_in_command(text).or_else(|| name_in_heading(text)) {
             self.heading = Some(name);
-            return 0;
+            return true;
         }
+        false
+    }
+
+    /// Returns the offset at which the server's own log line starts. If the line is in another
+    /// format, such as JSON, `text` is first converted to the standard Redis log format.
+    fn strip_wrappers(&mut self, text: &mut String) -> usize {
         let mut start = 0;
-        // The timestamp's position and the process id, if the line has a syslog header that names a
-        // server.
-        let mut noted: Option<(Range<usize>, String)> = None;
+        let mut server_header: Option<ServerHeader> = None;
         for _ in 0..MAX_WRAPPERS {
             let rest = &text[start..];
             if is_server_line(rest.as_bytes()) {
-                self.has_seen_both_headers |= noted.is_some();
+                self.has_seen_both_headers |= server_header.is_some();
                 return start;
             }
             if rest.starts_with('{') {
                 let Some(inner) = self.unwrap_json(rest) else { break };
                 *text = plain_sentences(&inner).into_owned();
                 start = 0;
-                noted = None;
+                server_header = None;
             } else if let Some(line) = convert_logfmt(rest) {
                 *text = line;
                 return 0;
-            } else if let Some(stamp) = timestamp_len(rest) {
-                let from = start;
-                let to = start + stamp;
-                start = to + text[to..].len()
-                    - text[to..].strip_prefix(' ').unwrap_or(&text[to..]).len();
+            } else if let Some(len) = timestamp_len(rest) {
+                let time = start..start + len;
+                start += len + usize::from(rest[len..].starts_with(' '));
                 if let Some(log) = Syslog::read(&text[start..]) {
                     self.from = log.name();
-                    noted = log.is_server().then(|| (from..to, log.pid.to_string()));
+                    server_header = log.is_server().then_some(ServerHeader { time, pid: log.pid });
                     start += log.len;
                 }
             } else if let Some((name, len)) = parse_label(rest) {
@@ -177,26 +189,29 @@ impl Unwrapper {
         }
         let rest = &text[start..];
         let is_text = !rest.is_empty() && !rest.starts_with(' ') && !self.has_seen_both_headers;
-        if is_text && let Some((stamp, pid)) = noted {
+        if is_text && let Some(ServerHeader { time, pid }) = server_header {
             // With `syslog-enabled`, the server logs only the message, without its own header.
             let is_event = rest.starts_with(['+', '-']) || rest.starts_with("Sentinel ");
             let role = if is_event || self.from.contains("sentinel") { 'X' } else { 'M' };
-            *text = format!("{pid}:{role} {} * {rest}", &text[stamp]);
+            *text = format!("{pid}:{role} {} * {rest}", &text[time]);
             return 0;
         }
-        match find_server_line(text.as_bytes()) {
-            Some(at) => {
-                if self.from.is_empty() {
-                    self.from = name_in_prefix(&text[..at]);
-                }
-                if text[..at].ends_with('"') {
-                    *text = unquote_cell(&text[at..]);
-                    return 0;
-                }
-                at
-            }
-            None => start,
+        self.strip_unknown_prefix(text).unwrap_or(start)
+    }
+
+    /// Like [`Self::strip_wrappers`], for a prefix of unknown format. Returns `None` if the text
+    /// does not contain a server's log line.
+    fn strip_unknown_prefix(&mut self, text: &mut String) -> Option<usize> {
+        let start = find_server_line(text.as_bytes())?;
+        let (prefix, line) = text.split_at(start);
+        if self.from.is_empty() {
+            self.from = name_in_prefix(prefix);
         }
+        if prefix.ends_with('"') {
+            *text = unquote_cell(line);
+            return Some(0);
+        }
+        Some(start)
     }
 
     /// Extracts the log line from a docker, journald or collector JSON object, or converts a line
@@ -204,7 +219,7 @@ impl Unwrapper {
     fn unwrap_json(&mut self, text: &str) -> Option<String> {
         let object: Value = serde_json::from_str(text.trim_end().trim_end_matches(',')).ok()?;
         let word = |key: &str| object.get(key).and_then(Value::as_str);
-        if let (Some(pid), Some(role), Some(said)) =
+        if let (Some(pid), Some(role), Some(message)) =
             (object.get("pid"), word("role"), word("message"))
         {
             return Some(standard_line(
@@ -212,17 +227,15 @@ impl Unwrapper {
                 role,
                 word("timestamp")?,
                 word("level")?,
-                said,
+                message,
             ));
         }
-        const MESSAGE_FIELDS: [&str; 8] =
-            ["log", "MESSAGE", "message", "msg", "line", "textPayload", "@message", "_raw"];
-        let said = MESSAGE_FIELDS.iter().find_map(|key| word(key))?.trim_end().to_string();
+        let message = MESSAGE_FIELDS.iter().find_map(|key| word(key))?.trim_end().to_string();
         if let Some(name) = NAME_FIELDS.iter().find_map(|key| find_name(&object, key, 3)) {
             let program = word("SYSLOG_IDENTIFIER").map_or_else(String::new, |p| format!("/{p}"));
             self.from = format!("{}{program}", name.trim_start_matches('/'));
         }
-        Some(said)
+        Some(message)
     }
 }
 
@@ -351,21 +364,22 @@ fn file_name(path: &str) -> &str {
 /// Returns the length of the timestamp at the start of a line: `2026-12-20T10:55:28.421Z`,
 /// `Dec 20 10:55:28`.
 fn timestamp_len(text: &str) -> Option<usize> {
-    let fits = |form: &str| {
-        let fits = |(form, b): (u8, u8)| match form {
-            b'0' => b.is_ascii_digit(),
-            b'A' => b.is_ascii_alphabetic(),
-            b'_' => b == b' ' || b.is_ascii_digit(),
-            b'T' => b == b'T' || b == b' ',
-            form => b == form,
-        };
-        text.len() >= form.len() && form.bytes().zip(text.bytes()).all(fits)
-    };
     let forms = ["0000-00-00T00:00:00", "AAA _0 00:00:00", "AAA 0 00:00:00"];
-    let form = forms.into_iter().find(|form| fits(form))?;
+    let form = forms.into_iter().find(|form| starts_with_form(text, form))?;
     // Include the fraction of a second and the time zone.
     let end = text[form.len()..].find(|c: char| !(c.is_ascii_digit() || ".,+:-Z".contains(c)));
     Some(end.map_or(text.len(), |end| form.len() + end))
+}
+
+fn starts_with_form(text: &str, form: &str) -> bool {
+    let fits = |(symbol, byte): (u8, u8)| match symbol {
+        b'0' => byte.is_ascii_digit(),
+        b'A' => byte.is_ascii_alphabetic(),
+        b'_' => byte == b' ' || byte.is_ascii_digit(),
+        b'T' => byte == b'T' || byte == b' ',
+        _ => byte == symbol,
+    };
+    text.len() >= form.len() && form.bytes().zip(text.bytes()).all(fits)
 }
 
 /// The header that syslog and journald put after the date, such as `host redis-server[12]: `.

@@ -19,11 +19,12 @@
 //! assert_eq!(kind(&pasted.text), Some(Kind::ClusterInfo));
 //! ```
 
-mod around;
+mod colours;
 mod kind;
 mod kubernetes;
 pub mod log;
 mod nodes;
+mod shell;
 mod table;
 mod transcript;
 
@@ -31,12 +32,13 @@ use std::{borrow::Cow, fmt};
 
 #[doc(hidden)]
 pub use crate::redis_output::deprecated::paste::*;
-pub use around::is_shell_noise;
+pub(crate) use colours::without_colours;
 pub use kind::{Kind, kind, mistaken};
 pub(crate) use kind::{kind_of_line, wrong_kind};
 pub(crate) use kubernetes::KubernetesFile;
 pub use nodes::nodes;
 pub(crate) use nodes::{Views, errors_without_nodes, has_nodes, join_lines, try_nodes};
+pub use shell::is_shell_noise;
 pub(crate) use transcript::{
     CliLogin, Exchange, Question, Transcript, address_in_url, host_and_port,
 };
@@ -66,7 +68,7 @@ pub struct LeftOut {
 impl fmt::Display for LeftOut {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         const SHOWN: usize = 70;
-        let words = around::without_password(self.first.trim());
+        let words = shell::without_password(self.first.trim());
         let cut = if words.chars().count() > SHOWN { "..." } else { "" };
         let words: String = words.chars().take(SHOWN).collect();
         let words = printable(&words);
@@ -141,7 +143,7 @@ fn without_clutter<'a>(lines: impl Iterator<Item = Cow<'a, str>>) -> Vec<Line<'a
     unquote(&mut lines);
     unfence(&mut lines);
     unquote(&mut lines);
-    around::leave_out_shell_noise(&mut lines);
+    shell::leave_out_shell_noise(&mut lines);
     lines
 }
 
@@ -236,10 +238,10 @@ fn join<'a>(text: &'a str, lines: &[Line<'_>]) -> Pasted<'a> {
         (1..).zip(lines).filter(|(_, l)| l.is_removed).map(|(number, _)| number).collect();
     let first = numbers.first().map_or("", |n| &lines[n - 1].text).to_string();
     let left_out = (!numbers.is_empty()).then_some(LeftOut { lines: numbers, first });
-    let as_it_was = !text.contains('\r')
+    let is_unchanged = !text.contains('\r')
         && left_out.is_none()
         && lines.iter().map(|l| l.text.len() + 1).sum::<usize>() == text.len() + 1;
-    if as_it_was {
+    if is_unchanged {
         return Pasted { text: Cow::Borrowed(text), left_out };
     }
     let kept: Vec<&str> =
@@ -274,50 +276,6 @@ fn lines(text: &str) -> impl Iterator<Item = &str> {
     text.strip_prefix('\u{feff}').unwrap_or(text).split(end).map(|line| line.trim_end_matches('\r'))
 }
 
-/// Removes terminal escape sequences.
-pub(crate) fn without_colours(line: &str) -> Cow<'_, str> {
-    let line = colour_without_escape(line).map_or(line, |len| &line[len..]);
-    if !line.contains('\x1b') && !line.contains("^[[") {
-        return Cow::Borrowed(line);
-    }
-    let mut out = String::with_capacity(line.len());
-    let mut rest = line;
-    while let Some(c) = rest.chars().next() {
-        let spelled = || rest.strip_prefix("^[").filter(|r| r.starts_with('['));
-        if let Some(after) = rest.strip_prefix('\x1b').or_else(spelled) {
-            rest = &after[escape_sequence_len(after)..];
-            continue;
-        }
-        out.push(c);
-        rest = &rest[c.len_utf8()..];
-    }
-    Cow::Owned(out)
-}
-
-/// Returns the length of a terminal escape sequence, excluding the ESC. Examples: `[1;31m`,
-/// `]0;title BEL`, `(B`, `=`.
-fn escape_sequence_len(text: &str) -> usize {
-    let end = |from: usize, is_last: &dyn Fn(char) -> bool| {
-        let last = text[from..].char_indices().find(|(_, c)| is_last(*c));
-        last.map_or(text.len(), |(at, c)| from + at + c.len_utf8())
-    };
-    match text.as_bytes().first() {
-        Some(b'[') => end(1, &|c| !matches!(c, ' '..='?')),
-        Some(b']') => end(1, &|c| matches!(c, '\x07' | '\\')),
-        Some(b'(' | b')') => text.chars().take(2).map(char::len_utf8).sum(),
-        _ => text.chars().next().map_or(0, char::len_utf8),
-    }
-}
-
-/// Returns the length of a leading colour code that has lost its ESC, such as `[0m` or `[29;1m`.
-/// Web pages drop the ESC character.
-fn colour_without_escape(line: &str) -> Option<usize> {
-    let inside = line.strip_prefix('[')?;
-    let len = inside.find(|c: char| !c.is_ascii_digit() && c != ';')?;
-    (len > 0 && inside[len..].starts_with('m') && !inside[len..].starts_with("m]"))
-        .then_some(len + 2)
-}
-
 /// Strips email and Markdown quote prefixes (`> `) if every line has one.
 fn unquote(lines: &mut [Line<'_>]) {
     // Lines that start with `>>> ` are redis-cli headings, not quotes.
@@ -339,32 +297,33 @@ fn unquote(lines: &mut [Line<'_>]) {
 
 /// Removes code fences and the text outside them.
 fn unfence(lines: &mut [Line<'_>]) {
-    const FENCES: [&str; 2] = ["```", "~~~"];
     // In chats, text may share a line with the fence: "```id 10.0.0.1:7000 ...".
-    let is_fence = |text: &str| {
-        let word = FENCES.iter().find_map(|fence| text.trim().strip_prefix(fence));
-        word.is_some_and(|w| {
-            !w.trim().contains(|c: char| c.is_whitespace() || c == ':' || c == '`')
-        })
-    };
     for line in lines.iter_mut().filter(|l| l.text.contains("```") && !is_fence(&l.text)) {
         let text = line.text.trim();
         let inner = text.strip_prefix("```").unwrap_or(text);
         let inner = inner.strip_suffix("```").unwrap_or(inner).to_string();
         line.text = Cow::Owned(inner);
     }
-    let fences: Vec<usize> = (0..lines.len()).filter(|&i| is_fence(&lines[i].text)).collect();
     // With only one fence, there is no way to tell which side is the code block, so remove only the
     // fence itself.
-    let prose = fences.len() > 1;
-    let mut inside = !prose;
-    for (i, line) in lines.iter_mut().enumerate() {
-        let fence = fences.binary_search(&i).is_ok();
-        inside ^= fence && prose;
-        if fence || !inside {
+    let has_prose = lines.iter().filter(|line| is_fence(&line.text)).count() > 1;
+    let mut is_inside = false;
+    for line in lines {
+        if is_fence(&line.text) {
+            is_inside = !is_inside;
+            line.leave_out();
+        } else if has_prose && !is_inside {
             line.leave_out();
         }
     }
+}
+
+/// Returns whether the line has a code fence, followed by at most the name of a language.
+fn is_fence(line: &str) -> bool {
+    let language = ["```", "~~~"].iter().find_map(|fence| line.trim().strip_prefix(fence));
+    language.is_some_and(|name| {
+        !name.trim().contains(|c: char| c.is_whitespace() || c == ':' || c == '`')
+    })
 }
 
 #[cfg(test)]

@@ -3,9 +3,9 @@
 use std::collections::BTreeMap;
 
 use super::kind::is_id;
-use super::table::{IdAliases, Table, find_row, long_id, tables};
+use super::table::{IdAliases, Table, find_row, is_link_state, long_id, tables};
 use super::{Kind, LeftOut, are_line_numbers, clean, kind, wrong_kind};
-use crate::base::{Error, error, text, tr};
+use crate::base::{Bilingual, Error, error, text, tr};
 use crate::files::lookalike;
 use crate::redis_output::{
     MAX_TEXT_ERRORS, NodesText, TextError, check_limits, is_check, parse_check, parse_nodes,
@@ -31,15 +31,20 @@ pub(crate) fn try_nodes(name: &str, text: &str) -> Result<(NodesText, Option<Str
         _ => lookalike::explain(errors, name, text),
     })?;
     let last = views.pop().unwrap_or_default();
-    let more = (!views.is_empty()).then(|| {
-        tr!(
+    let mut notes = Vec::new();
+    if !views.is_empty() {
+        notes.push(tr!(
             "{} nodes replied, and only the last reply is used",
             "有 {} 个节点的回复，只采用最后一个",
             views.len() + 1
-        )
-    });
-    let notes: Vec<String> = more.into_iter().chain(note).collect();
-    Ok((last, (!notes.is_empty()).then(|| notes.join(&tr!("; ", "；")))))
+        ));
+    }
+    notes.extend(note);
+    Ok((last, join_notes(&notes)))
+}
+
+fn join_notes(notes: &[String]) -> Option<String> {
+    (!notes.is_empty()).then(|| notes.join(&tr!("; ", "；")))
 }
 
 /// Like [`nodes`], but returns one table for each node that was queried, in order.
@@ -105,38 +110,53 @@ fn starts_with_yaml_key(line: &str) -> bool {
 
 /// Words the errors of a text. If it is not a table of nodes at all, one error says so.
 fn error_messages(name: &str, text: &str, errors: &[TextError]) -> Vec<Error> {
-    if let Some(format) = foreign_format(text) {
+    match OtherText::detect(text) {
+        Some(other) => vec![other.error().at(name)],
+        None => first_few(errors.iter().map(|error| error.in_file(name).into()), MAX_TEXT_ERRORS),
+    }
+}
+
+/// A text that is not a table of nodes, not even a damaged one.
+enum OtherText {
+    ForeignFormat(&'static str),
+    WrongKind(Bilingual),
+    Unknown,
+}
+
+impl OtherText {
+    fn detect(text: &str) -> Option<OtherText> {
+        if let Some(format) = foreign_format(text) {
+            return Some(OtherText::ForeignFormat(format));
+        }
+        if let Some(mistake) = wrong_kind(text, &[Kind::ClusterNodes, Kind::ClusterCheck]) {
+            return Some(OtherText::WrongKind(mistake));
+        }
+        // Every line of a table has a link state, even if its id is damaged.
+        let has_link_state = text.split_whitespace().any(is_link_state);
+        let starts_with_id = text.split_whitespace().next().is_some_and(is_id);
+        (kind(text).is_none() && !has_link_state && !starts_with_id).then_some(OtherText::Unknown)
+    }
+
+    fn error(self) -> Error {
         let command = Kind::ClusterNodes.command().unwrap_or_default();
-        let error = error!(
-            "this is {format}, not the reply of a running node or sentinel",
-            "这是 {format} 文件，不是运行中的节点或哨兵的回复"
-        )
-        .at(name);
-        let help = text!(
-            "pass the output of `{command}`, or run `slotscope what-if redis://HOST:PORT` with the \
-             address of a node or a sentinel",
-            "请提供 `{command}` 的输出，或用某个节点或哨兵的地址运行 \
-             `slotscope what-if redis://HOST:PORT`"
-        );
-        return vec![error.with_help(help)];
+        match self {
+            OtherText::ForeignFormat(format) => error!(
+                "this is {format}, not the reply of a running node or sentinel",
+                "这是 {format} 文件，不是运行中的节点或哨兵的回复"
+            )
+            .with_help(text!(
+                "pass the output of `{command}`, or run `slotscope what-if redis://HOST:PORT` with \
+                 the address of a node or a sentinel",
+                "请提供 `{command}` 的输出，或用某个节点或哨兵的地址运行 \
+                 `slotscope what-if redis://HOST:PORT`"
+            )),
+            OtherText::WrongKind(mistake) => Error::new(mistake),
+            OtherText::Unknown => {
+                error!("this is not the output of CLUSTER NODES", "这不是 CLUSTER NODES 的输出")
+                    .with_help(text!("save the output of `{command}`", "请保存 `{command}` 的输出"))
+            }
+        }
     }
-    if let Some(mistake) = wrong_kind(text, &[Kind::ClusterNodes, Kind::ClusterCheck]) {
-        return vec![Error::new(mistake).at(name)];
-    }
-    // Every line of a table has a link state, even if its id is damaged.
-    let has_link_state =
-        text.split_whitespace().any(|word| matches!(word, "connected" | "disconnected"));
-    let starts_with_id = text.split_whitespace().next().is_some_and(is_id);
-    if kind(text).is_none() && !has_link_state && !starts_with_id {
-        let command = Kind::ClusterNodes.command().unwrap_or_default();
-        let error =
-            error!("this is not the output of CLUSTER NODES", "这不是 CLUSTER NODES 的输出")
-                .at(name);
-        return vec![
-            error.with_help(text!("save the output of `{command}`", "请保存 `{command}` 的输出")),
-        ];
-    }
-    first_few(errors.iter().map(|error| error.in_file(name).into()), MAX_TEXT_ERRORS)
 }
 
 pub(crate) struct View {
@@ -164,11 +184,12 @@ impl Views {
         let mut numbered: Vec<(usize, &str)> = Vec::new();
         if let Some(unquoted) = unquote_reply(&text) {
             text = unquoted;
-            numbered.extend((lines.first().map_or(1, |first| first.0)..).zip(text.lines()));
+            let first = lines.first().map_or(1, |&(number, _)| number);
+            numbered.extend((first..).zip(text.lines()));
         } else {
             for &(number, line) in lines {
                 // A removed line ends a table.
-                if numbered.last().is_some_and(|last| last.0 + 1 < number) {
+                if numbered.last().is_some_and(|(previous, _)| previous + 1 < number) {
                     numbered.push((number - 1, ""));
                 }
                 numbered.push((number, line));
@@ -229,15 +250,20 @@ impl Views {
     /// replaced by the next one.
     pub fn latest(&self, left_out: Option<&LeftOut>) -> (Vec<NodesText>, Option<String>) {
         let asked = |table: &NodesText| table.myself().map(|me| me.name);
-        let count = self.all.len() + self.invalid;
         let mut latest: Vec<NodesText> = Vec::new();
         for View { table, .. } in &self.all {
             let own = asked(table);
             latest.retain(|other| own.is_some() && asked(other).is_some_and(|id| Some(id) != own));
             latest.push(table.clone());
         }
+        let note = self.note(latest.len(), left_out);
+        (latest, note)
+    }
+
+    fn note(&self, used_tables: usize, left_out: Option<&LeftOut>) -> Option<String> {
+        let count = self.all.len() + self.invalid;
         let mut notes = Vec::new();
-        if latest.len() < count {
+        if used_tables < count {
             notes.push(tr!(
                 "there are {count} tables of nodes, and only the last one is used",
                 "有 {count} 张节点表，只采用最后一张"
@@ -250,7 +276,7 @@ impl Views {
             ));
         }
         notes.extend(left_out.map(|lines| lines.to_string()));
-        (latest, (!notes.is_empty()).then(|| notes.join(&tr!("; ", "；"))))
+        join_notes(&notes)
     }
 }
 

@@ -10,6 +10,11 @@ const ID_LEN: usize = 40;
 /// Maximum length of a deliberately abbreviated id. A longer incomplete id is rejected as corrupt.
 const MAX_SHORT_ID_LEN: usize = 20;
 
+// Positions of words in a row.
+const FLAGS_FIELD: usize = 2;
+const MASTER_FIELD: usize = 3;
+const LINK_STATE_FIELD: usize = 7;
+
 /// A table extracted from the surrounding text.
 #[derive(Default)]
 pub(super) struct Table {
@@ -40,39 +45,45 @@ struct PastedRow {
     block: usize,
 }
 
+impl PastedRow {
+    fn is_myself(&self) -> bool {
+        self.text
+            .split_ascii_whitespace()
+            .nth(FLAGS_FIELD)
+            .is_some_and(|flags| flags.starts_with("myself"))
+    }
+}
+
 /// Finds the node tables in a list of numbered lines. Returns `None` if no line describes a node.
 pub(super) fn tables(lines: &[(usize, &str)]) -> Option<Tables> {
     let width = lines.iter().map(|(_, l)| l.chars().count()).max()?;
     let mut rows: Vec<PastedRow> = Vec::new();
     let mut left_out: Vec<usize> = Vec::new();
     let mut block = 0;
-    let mut before = "";
-    let mut words = IdAliases::new();
+    let mut previous_prefix = "";
+    let mut aliases = IdAliases::new();
     // Whether the previous line was part of the most recent row.
-    let mut open = false;
+    let mut is_in_row = false;
     for (i, &(number, full)) in lines.iter().enumerate() {
         let start = if leading_id(full).is_some() { 0 } else { find_row(full).unwrap_or(0) };
         let (prefix, line) = full.split_at(start);
-        let whole = leading_id(line).is_some();
-        let is_short = !whole && is_row(line);
-        let last = if open { rows.last_mut() } else { None };
-        let begins = is_short
-            || whole
-                && (line.contains(':') || last.as_ref().is_none_or(|r| has_all_fields(&r.text)));
-        if begins {
-            let text = if is_short { with_long_ids(line, &mut words) } else { line.to_string() };
-            block += usize::from(!open || prefix != before);
+        let open_row = if is_in_row { rows.last_mut() } else { None };
+        if let Some(text) = begin_row(line, open_row.as_deref(), &mut aliases) {
+            if !is_in_row || prefix != previous_prefix {
+                block += 1;
+            }
             rows.push(PastedRow { line: number, id: leading_id(&text), text, block });
-            open = true;
-            before = prefix;
-        } else if let Some(row) = last.filter(|row| is_continuation(&row.text, line)) {
+            is_in_row = true;
+            previous_prefix = prefix;
+        } else if let Some(row) = open_row.filter(|row| is_continuation(&row.text, line)) {
             // If the previous line is shorter than the terminal width, its trailing space was
             // trimmed, so restore it.
-            let is_full = lines[i - 1].1.chars().count() == width;
+            let (_, previous) = lines[i - 1];
+            let is_full = previous.chars().count() == width;
             row.text += if is_full { "" } else { " " };
             row.text += line;
         } else {
-            open = false;
+            is_in_row = false;
             if is_damaged(line) || line.starts_with("vars ") {
                 rows.push(PastedRow { line: number, text: line.into(), id: None, block });
             } else if !line.trim().is_empty() {
@@ -80,11 +91,20 @@ pub(super) fn tables(lines: &[(usize, &str)]) -> Option<Tables> {
             }
         }
     }
-    rows.iter().any(|row| row.id.is_some()).then(|| Tables {
-        tables: split_into_tables(rows),
-        left_out,
-        aliases: words,
-    })
+    if rows.iter().all(|row| row.id.is_none()) {
+        return None;
+    }
+    Some(Tables { tables: split_into_tables(rows), left_out, aliases })
+}
+
+/// If the line begins a new row, returns its text with ids of full length.
+fn begin_row(line: &str, open_row: Option<&PastedRow>, aliases: &mut IdAliases) -> Option<String> {
+    if leading_id(line).is_none() {
+        return is_row(line).then(|| with_long_ids(line, aliases));
+    }
+    // A row may have been wrapped just before the id of its master.
+    let is_wrapped = !line.contains(':') && open_row.is_some_and(|row| !has_all_fields(&row.text));
+    (!is_wrapped).then(|| line.to_string())
 }
 
 /// Splits rows into tables. If a node reappears in a later block of consecutive rows, that block
@@ -92,31 +112,30 @@ pub(super) fn tables(lines: &[(usize, &str)]) -> Option<Tables> {
 /// but only if both tables then have a `myself` row. Otherwise, the duplicate stays in the table
 /// and the parser reports an error.
 fn split_into_tables(rows: Vec<PastedRow>) -> Vec<Table> {
-    let is_me = |row: &PastedRow| {
-        row.text.split_ascii_whitespace().nth(2).is_some_and(|f| f.starts_with("myself"))
-    };
-    let mut me_ahead: usize = rows.iter().filter(|row| is_me(row)).count();
+    let mut myself_rows_left = rows.iter().filter(|row| row.is_myself()).count();
     let mut tables = Vec::new();
     let mut current = Vec::<PastedRow>::new();
-    let mut seen = BTreeMap::new();
-    let mut has_me = false;
+    let mut block_of_node: BTreeMap<NodeName, usize> = BTreeMap::new();
+    let mut has_myself = false;
     for row in rows {
-        let first: Option<usize> = row.id.and_then(|id| seen.get(&id).copied());
-        if first.is_some_and(|block| block < row.block || has_me && me_ahead > 0) {
-            let from = match first {
-                Some(block) if block < row.block => {
-                    current.partition_point(|r| r.block < row.block)
-                }
-                _ => current.len(),
-            };
-            let next = current.split_off(from);
+        let next_table_start = match row.id.and_then(|id| block_of_node.get(&id)) {
+            Some(&block) if block < row.block => {
+                Some(current.partition_point(|earlier| earlier.block < row.block))
+            }
+            Some(_) if has_myself && myself_rows_left > 0 => Some(current.len()),
+            _ => None,
+        };
+        if let Some(start) = next_table_start {
+            let next = current.split_off(start);
             tables.push(std::mem::replace(&mut current, next));
-            seen = current.iter().filter_map(|r| Some((r.id?, r.block))).collect();
-            has_me = current.iter().any(is_me);
+            block_of_node = current.iter().filter_map(|row| Some((row.id?, row.block))).collect();
+            has_myself = current.iter().any(PastedRow::is_myself);
         }
-        me_ahead -= usize::from(is_me(&row));
-        has_me |= is_me(&row);
-        seen.extend(row.id.map(|id| (id, row.block)));
+        if row.is_myself() {
+            myself_rows_left -= 1;
+            has_myself = true;
+        }
+        block_of_node.extend(row.id.map(|id| (id, row.block)));
         current.push(row);
     }
     tables.push(current);
@@ -176,15 +195,15 @@ fn as_short_id(word: &str) -> Option<&str> {
 
 /// Replaces the words that stand for node ids in a row: its own, its master's, and those in open
 /// slots.
-fn with_long_ids(line: &str, words: &mut IdAliases) -> String {
+fn with_long_ids(line: &str, aliases: &mut IdAliases) -> String {
     let mut row = Vec::new();
     for (i, word) in line.split_ascii_whitespace().enumerate() {
         let arrow = word.find("->-").or_else(|| word.find("-<-"));
         row.push(match (arrow, word.strip_suffix(']')) {
-            _ if i == 0 || i == 3 => long_id(word, words),
+            _ if i == 0 || i == MASTER_FIELD => long_id(word, aliases),
             (Some(at), Some(open)) => {
                 let (slot, node) = open.split_at(at + "->-".len());
-                format!("{slot}{}]", long_id(node, words))
+                format!("{slot}{}]", long_id(node, aliases))
             }
             _ => word.into(),
         });
@@ -192,9 +211,9 @@ fn with_long_ids(line: &str, words: &mut IdAliases) -> String {
     row.join(" ")
 }
 
-/// Returns the id that a word stands for, and records it in `words`. The id is padded with `x`,
+/// Returns the id that a word stands for, and records it in `aliases`. The id is padded with `x`,
 /// which never occurs in a real one.
-pub(super) fn long_id(word: &str, words: &mut IdAliases) -> String {
+pub(super) fn long_id(word: &str, aliases: &mut IdAliases) -> String {
     let id = match as_short_id(word) {
         Some(start) => format!("{start:x<ID_LEN$}"),
         None if is_alias(word) => {
@@ -206,16 +225,16 @@ pub(super) fn long_id(word: &str, words: &mut IdAliases) -> String {
         }
         None => return word.into(),
     };
-    words.extend(NodeName::new(&id).map(|name| (name, word.to_string())));
+    aliases.extend(NodeName::new(&id).map(|name| (name, word.to_string())));
     id
 }
 
 /// Returns whether a row has all the fields that precede the slots.
 fn has_all_fields(row: &str) -> bool {
-    row.split_ascii_whitespace().nth(7).is_some_and(is_link_state)
+    row.split_ascii_whitespace().nth(LINK_STATE_FIELD).is_some_and(is_link_state)
 }
 
-fn is_link_state(word: &str) -> bool {
+pub(super) fn is_link_state(word: &str) -> bool {
     matches!(word, "connected" | "disconnected")
 }
 
@@ -226,7 +245,8 @@ fn is_continuation(row: &str, line: &str) -> bool {
             || word.starts_with('[')
             || word.ends_with(']')
     };
-    let is_replica = row.split_ascii_whitespace().nth(3).is_some_and(|master| master != "-");
+    let is_replica =
+        row.split_ascii_whitespace().nth(MASTER_FIELD).is_some_and(|master| master != "-");
     let has_slots = !is_replica && line.split_ascii_whitespace().all(is_slots);
     !line.trim().is_empty() && (!has_all_fields(row) || has_slots)
 }

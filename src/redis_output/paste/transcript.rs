@@ -1,6 +1,6 @@
 //! Splits the text of a terminal into commands and what they printed.
 
-use super::around::{is_cli, runs_cli, split_cli_prompt, strip_shell_prompt};
+use super::shell::{is_cli, runs_cli, split_cli_prompt, strip_shell_prompt};
 use super::{Line, Pasted, cleaned_lines, join};
 use crate::resp::split_words;
 
@@ -159,9 +159,9 @@ fn parse_cli_arguments(arguments: &[String]) -> Question {
             "-u" if is_option => {
                 let url = words.next().unwrap_or_default();
                 question.login.uses_tls |= url.starts_with("rediss://");
-                if let Some(address) = address_in_url(url) {
-                    host = address.0;
-                    port = address.1.to_string();
+                if let Some((url_host, url_port)) = address_in_url(url) {
+                    host = url_host;
+                    port = url_port.to_string();
                 }
             }
             _ if is_option && OPTIONS_WITH_VALUE.split(' ').any(|option| option == word) => {

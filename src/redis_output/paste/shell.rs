@@ -20,17 +20,18 @@ const TOOL_MESSAGES: [&str; 7] = [
 
 /// Removes all lines that do not belong to a reply.
 pub(super) fn leave_out_shell_noise(lines: &mut [Line<'_>]) {
-    let mut goes_on = false;
-    let mut asked = false;
+    let mut continues_command = false;
+    let mut follows_prompt = false;
     for line in lines.iter_mut().filter(|l| !l.is_removed) {
         let text = line.text.trim();
         // If the newline after a command was lost, the first row of the reply is on the same line.
         // Keep such lines.
-        let out =
-            goes_on || (asked && text == "OK") || is_shell_noise(text) && find_row(text).is_none();
-        goes_on = out && text.ends_with('\\');
-        asked = out && strip_prompt(text).is_some();
-        if out {
+        let is_noise = continues_command
+            || (follows_prompt && text == "OK")
+            || is_shell_noise(text) && find_row(text).is_none();
+        continues_command = is_noise && text.ends_with('\\');
+        follows_prompt = is_noise && strip_prompt(text).is_some();
+        if is_noise {
             line.leave_out();
         }
     }
@@ -42,7 +43,7 @@ pub(super) fn leave_out_shell_noise(lines: &mut [Line<'_>]) {
 pub fn is_shell_noise(line: &str) -> bool {
     let line = lookalike::plain_blanks(line);
     let line = line.trim();
-    TOOL_MESSAGES.iter().any(|said| line.starts_with(said))
+    TOOL_MESSAGES.iter().any(|message| line.starts_with(message))
         || is_duration(line)
         || runs_cli(line)
         || strip_prompt(line).is_some()
@@ -78,10 +79,10 @@ pub(super) fn split_cli_prompt(line: &str) -> Option<(&str, &str)> {
         _ => head,
     };
     let head = head.strip_prefix("redis ").unwrap_or(head);
-    let place = !head.contains(char::is_whitespace)
+    let is_address = !head.contains(char::is_whitespace)
         && (head.starts_with('/')
             || head.rsplit_once(':').is_some_and(|(h, port)| !h.is_empty() && is_number(port)));
-    (place || head == "not connected").then(|| (head, command.trim_start()))
+    (is_address || head == "not connected").then(|| (head, command.trim_start()))
 }
 
 /// Returns whether a command is one of those that people quote after a bare `>`.
@@ -103,17 +104,19 @@ pub(super) fn strip_shell_prompt(line: &str) -> Option<&str> {
     })?;
     let head = line[..at].trim();
     let command = line[at + sign.len_utf8()..].trim_start();
-    let user = head.split_once('@').is_some_and(|(user, host)| {
+    let is_bare_prompt = head.is_empty() && sign != '#' && sign != '%';
+    (is_prompt_text(head) || is_bare_prompt || runs_cli(command)).then_some(command)
+}
+
+/// Returns whether the text is what shells print before `$`: `user@host`, their name, or a folder.
+fn is_prompt_text(text: &str) -> bool {
+    let is_login = text.split_once('@').is_some_and(|(user, host)| {
         !host.is_empty()
             && !user.contains(['"', '=', ':'])
             && (!user.contains(' ') || user == "I have no name!")
     });
-    let shell = user
-        || head.starts_with("bash-")
-        || head.starts_with("sh-")
-        || (head.starts_with(['/', '~']) && !head.contains(' '));
-    let is_prompt = shell || (head.is_empty() && sign != '#' && sign != '%') || runs_cli(command);
-    is_prompt.then_some(command)
+    let is_folder = text.starts_with(['/', '~']) && !text.contains(' ');
+    is_login || is_folder || text.starts_with("bash-") || text.starts_with("sh-")
 }
 
 /// Returns whether the command runs redis-cli, valkey-cli or keydb-cli, directly or with a tool
