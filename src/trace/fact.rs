@@ -12,7 +12,7 @@ use crate::base::{Dur, placeholder};
 /// The task of [`Fact::Busy`] when a scenario blocks a process.
 pub(crate) const SLOW_COMMAND: &str = "slow command";
 
-fn is_none(number: &u64) -> bool {
+fn is_zero(number: &u64) -> bool {
     *number == 0
 }
 
@@ -289,7 +289,7 @@ pub enum Fact {
         rank: u32,
         offset: i64,
         /// Number of other failed shards whose elections go first.
-        #[serde(skip_serializing_if = "is_none")]
+        #[serde(skip_serializing_if = "is_zero")]
         shard_rank: u64,
     },
     /// This replica's rank changed, which shifted its election time by `added_ms` (negative if
@@ -307,7 +307,7 @@ pub enum Fact {
     ElectionStarted {
         epoch: u64,
         /// The failed master's configEpoch, for versions that log it.
-        #[serde(skip_serializing_if = "is_none")]
+        #[serde(skip_serializing_if = "is_zero")]
         config_epoch: u64,
     },
     /// This master granted its vote.

@@ -3,8 +3,9 @@
 
 use std::fmt;
 
+use self::About::{Address, Host, Nobody, Node};
 use super::sentinel::{Kind, Place, SentinelEvent};
-use super::{EpochCause, Fact, HostId};
+use super::{EpochCause, Fact, HostId, NodeId};
 use crate::base::{Lang, Localized, localized, tr};
 
 /// A kind of event.
@@ -51,13 +52,11 @@ impl HostKind {
 /// The node, host or instance that a fact is about, besides the host that recorded it.
 pub(crate) enum About {
     Nobody,
-    Node(crate::trace::NodeId),
+    Node(NodeId),
     Host(HostId),
     /// The instance at this address.
     Address(Place),
 }
-
-use About::{Address, Host, Nobody, Node};
 
 /// Returns the instance that a sentinel event is about.
 fn subject_of(e: &SentinelEvent) -> About {
@@ -325,6 +324,7 @@ impl fmt::Display for Pattern {
         Ok(())
     }
 }
+
 impl fmt::Debug for Pattern {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         fmt::Display::fmt(self, f)

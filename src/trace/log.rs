@@ -9,12 +9,12 @@
 
 use std::{collections::BTreeMap, fmt, sync::Arc};
 
-use crate::base::{Hex, Release};
-
 use super::LogLevel::{Debug, Notice, Warning};
 use super::calendar::CalendarDate;
 use super::text::{Names, log_line, packet_kind};
-use super::{Event, Fact, HostId, Job, LogLevel, NodeId, wording::Writer};
+use super::wording::{Votes, Writer};
+use super::{Event, Fact, HostId, Job, LogLevel, NodeId};
+use crate::base::{Hex, Release};
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct LogLine {
@@ -109,11 +109,11 @@ impl LoggingProcess {
         if self.is_replica { 'S' } else { 'M' }
     }
 
-    fn line(&self, e: &Event, level: LogLevel, text: String) -> LogLine {
-        LogLine { pid: self.pid, role: self.role(), clock: e.clock, level, text }
+    fn line(&self, event: &Event, level: LogLevel, text: String) -> LogLine {
+        LogLine { pid: self.pid, role: self.role(), clock: event.clock, level, text }
     }
 
-    fn fork_line(&self, e: &Event, job: Job) -> LogLine {
+    fn fork_line(&self, event: &Event, job: Job) -> LogLine {
         // Process ids are synthetic. A child's pid falls between its parent's and the next host's.
         let child = self.pid + 50 + self.children % 50;
         let what = match job {
@@ -122,11 +122,11 @@ impl LoggingProcess {
             Job::Aof => "Background append only file rewriting",
             Job::Slots => "Background slot migration",
         };
-        self.line(e, Notice, format!("{what} started by pid {child}"))
+        self.line(event, Notice, format!("{what} started by pid {child}"))
     }
 
     /// Returns the lines that a process logs before it has a role, starting with `first`.
-    fn banner(&self, e: &Event, first: LogLine) -> [LogLine; 3] {
+    fn banner(&self, event: &Event, first: LogLine) -> [LogLine; 3] {
         let version = format!(
             "Redis version={}, bits=64, commit=00000000, modified=0, pid={}, just started",
             self.release.version_text(),
@@ -134,78 +134,78 @@ impl LoggingProcess {
         );
         let lines = [
             first,
-            self.line(e, Warning, version),
-            self.line(e, Warning, "Configuration loaded".into()),
+            self.line(event, Warning, version),
+            self.line(event, Warning, "Configuration loaded".into()),
         ];
         lines.map(|line| LogLine { role: 'C', ..line })
     }
 
-    /// Appends the start-up lines that are due before `e`. `rest` is the trace from `e` on.
-    fn add_startup_lines(&mut self, e: &Event, rest: &[Event], out: &mut Vec<LogLine>) {
+    /// Appends the start-up lines that are due before `event`. `rest` is the trace from `event` on.
+    fn add_startup_lines(&mut self, event: &Event, rest: &[Event], out: &mut Vec<LogLine>) {
         if self.stage == Startup::Launched {
             self.stage = Startup::ClockLogged;
-            out.push(self.line(e, Notice, "monotonic clock: POSIX clock_gettime".into()));
+            out.push(self.line(event, Notice, "monotonic clock: POSIX clock_gettime".into()));
         }
         if self.stage == Startup::ClockLogged
-            && matches!(e.fact, Fact::Ready { .. } | Fact::Loaded { .. })
+            && matches!(event.fact, Fact::Ready { .. } | Fact::Loaded { .. })
         {
             self.stage = Startup::ModeLogged;
             let mode = if self.is_cluster { "cluster" } else { "standalone" };
-            let mut own_events = rest.iter().filter(|later| later.host == e.host);
+            let mut own_events = rest.iter().filter(|later| later.host == event.host);
             let port = own_events.find_map(|later| match later.fact {
                 Fact::Ready { port } => Some(port),
                 _ => None,
             });
             if let Some(port) = port {
-                out.push(self.line(e, Notice, format!("Running mode={mode}, port={port}.")));
+                out.push(self.line(event, Notice, format!("Running mode={mode}, port={port}.")));
             }
-            out.push(self.line(e, Warning, "Server initialized".into()));
+            out.push(self.line(event, Warning, "Server initialized".into()));
         }
     }
 
     /// Appends the lines that come before the main line of the event.
-    fn add_lines_before(&self, e: &Event, out: &mut Vec<LogLine>) {
-        match &e.fact {
+    fn add_lines_before(&self, event: &Event, out: &mut Vec<LogLine>) {
+        match &event.fact {
             Fact::Loaded { keys, .. } => {
-                out.push(self.loading_line(e));
+                out.push(self.loading_line(event));
                 let counts = format!("keys loaded: {keys}, keys expired: {}", self.expired_keys);
-                out.push(self.line(e, Notice, format!("Done loading RDB, {counts}.")));
+                out.push(self.line(event, Notice, format!("Done loading RDB, {counts}.")));
             }
             Fact::ReplicaSynced { addr } if self.saves_to_sockets => {
                 let next = "Waiting for REPLCONF ACK from slave to enable streaming";
                 let text =
                     format!("Streamed RDB transfer with replica {addr} succeeded (socket). {next}");
-                out.push(self.line(e, Notice, text));
+                out.push(self.line(event, Notice, text));
             }
             _ => {}
         }
     }
 
     /// Appends the lines that come after the main line of the event.
-    fn add_lines_after(&self, e: &Event, names: &impl Names, out: &mut Vec<LogLine>) {
-        match &e.fact {
+    fn add_lines_after(&self, event: &Event, names: &impl Names, out: &mut Vec<LogLine>) {
+        match &event.fact {
             Fact::PartialResync { new_replid } => {
                 if let Some(new) = new_replid {
                     let text = format!("Master replication ID changed to {}", Hex(new));
-                    out.push(self.line(e, Warning, text));
+                    out.push(self.line(event, Warning, text));
                 }
                 let text = "MASTER <-> REPLICA sync: Master accepted a Partial Resynchronization.";
-                out.push(self.line(e, Notice, text.into()));
+                out.push(self.line(event, Notice, text.into()));
             }
-            Fact::SyncLoading => out.push(self.loading_line(e)),
+            Fact::SyncLoading => out.push(self.loading_line(event)),
             Fact::PacketReceived { from, kind, .. } => {
                 if let kind @ ("ping" | "pong" | "meet") = packet_kind(*kind) {
                     let text = format!("{kind} packet received: {}", names.node_hex(*from));
-                    out.push(self.line(e, Debug, text));
+                    out.push(self.line(event, Debug, text));
                 }
             }
             _ => {}
         }
     }
 
-    fn loading_line(&self, e: &Event) -> LogLine {
+    fn loading_line(&self, event: &Event) -> LogLine {
         let version = self.release.version_text();
-        self.line(e, Notice, format!("Loading RDB produced by version {version}"))
+        self.line(event, Notice, format!("Loading RDB produced by version {version}"))
     }
 }
 
@@ -239,15 +239,11 @@ impl Logger {
         names: &impl Names,
         out: &mut Vec<LogLine>,
     ) {
-        let e = &events[i];
+        let event = &events[i];
         let begin = out.len();
         self.lines_of_7_0(events, i, names, out);
-        let Some(process) =
-            self.processes.get(&e.host).filter(|process| process.release != Release::default())
-        else {
-            return;
-        };
-        if matches!(e.fact, Fact::Sentinel(_)) {
+        let Some(process) = self.processes.get(&event.host) else { return };
+        if process.release == Release::default() || matches!(event.fact, Fact::Sentinel(_)) {
             return;
         }
         let port_of = |node| self.processes.get(&names.owner(node)?)?.port;
@@ -259,12 +255,11 @@ impl Logger {
             node_names: &process.node_names,
         };
         let mut new = out.split_off(begin);
-        new.retain_mut(|line| writer.reword(&e.fact, line));
+        new.retain_mut(|line| writer.reword(&event.fact, line));
         out.append(&mut new);
-        if let Some(text) =
-            writer.extra_line(&e.fact, self.votes_needed.map(|needed| (process.votes, needed)))
-        {
-            out.push(LogLine { role: process.server_role(), ..process.line(e, Notice, text) });
+        let votes = self.votes_needed.map(|needed| Votes { received: process.votes, needed });
+        if let Some(text) = writer.extra_line(&event.fact, votes) {
+            out.push(LogLine { role: process.server_role(), ..process.line(event, Notice, text) });
         }
     }
 
@@ -275,31 +270,31 @@ impl Logger {
         names: &impl Names,
         out: &mut Vec<LogLine>,
     ) {
-        let e = &events[i];
-        let process = self.track(e, names);
-        if let Fact::ChildForked { job } = e.fact {
-            out.push(process.fork_line(e, job));
+        let event = &events[i];
+        let process = self.track(event, names);
+        if let Fact::ChildForked { job } = event.fact {
+            out.push(process.fork_line(event, job));
         }
-        let Some((level, text)) = log_line(&e.fact, names) else { return };
-        let main = process.line(e, level, text);
-        if let Fact::Started { .. } = e.fact {
-            out.extend(process.banner(e, main));
+        let Some((level, text)) = log_line(&event.fact, names) else { return };
+        let main = process.line(event, level, text);
+        if let Fact::Started { .. } = event.fact {
+            out.extend(process.banner(event, main));
             return;
         }
-        process.add_startup_lines(e, &events[i..], out);
-        process.add_lines_before(e, out);
+        process.add_startup_lines(event, &events[i..], out);
+        process.add_lines_before(event, out);
         out.push(main);
-        process.add_lines_after(e, names, out);
+        process.add_lines_after(event, names, out);
     }
 
     /// Updates the state of the process that the event is about, and returns that process.
-    fn track(&mut self, e: &Event, names: &impl Names) -> &mut LoggingProcess {
-        let process = self.processes.entry(e.host).or_default();
-        match e.fact {
+    fn track(&mut self, event: &Event, names: &impl Names) -> &mut LoggingProcess {
+        let process = self.processes.entry(event.host).or_default();
+        match event.fact {
             Fact::Started { pid, .. } => {
                 *process = LoggingProcess {
                     pid,
-                    release: names.release(e.host, pid),
+                    release: names.release(event.host, pid),
                     ..LoggingProcess::default()
                 };
             }

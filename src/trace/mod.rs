@@ -76,18 +76,21 @@ impl NodeId {
         self != NodeId::NONE
     }
 }
+
 impl ConnId {
     pub const NONE: ConnId = ConnId(u32::MAX);
     pub fn is_some(self) -> bool {
         self != ConnId::NONE
     }
 }
+
 impl FactId {
     /// No recorded cause.
     pub const NONE: FactId = FactId(u32::MAX);
     pub fn is_some(self) -> bool {
         self != FactId::NONE
     }
+
     /// Returns this cause, or `other` if there is none.
     pub fn or(self, other: FactId) -> FactId {
         if self.is_some() { self } else { other }

@@ -35,6 +35,7 @@ impl Serialize for NodeId {
         serialize_tagged(serializer, NODE, self.0)
     }
 }
+
 impl Serialize for HostId {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         serialize_tagged(serializer, HOST, self.0)
@@ -125,12 +126,15 @@ mod tests {
         fn node_hex(&self, node: NodeId) -> String {
             format!("{:040x}", node.0)
         }
+
         fn nick(&self, node: NodeId) -> String {
             format!("n{}", node.0)
         }
+
         fn owner(&self, node: NodeId) -> Option<HostId> {
             (node.0 < 3).then_some(HostId(node.0))
         }
+
         fn host(&self, host: HostId) -> &str {
             ["n0", "n1", "n2"].get(host.0 as usize).copied().unwrap_or("world")
         }

@@ -156,22 +156,27 @@ macro_rules! kinds {
         pub enum Kind {
             $($(#[$doc])* $name,)*
         }
+
         impl Kind {
             pub const ALL: &[Kind] = &[$(Kind::$name,)*];
             /// Returns the event name as logged, which is also its Pub/Sub channel.
             pub fn name(self) -> &'static str {
                 match self { $(Kind::$name => $text,)* }
             }
+
             pub fn log_level(self) -> LogLevel {
                 match self { $(Kind::$name => LogLevel::$level,)* }
             }
+
             /// Returns the coarsest trace level that records the event.
             pub fn level(self) -> Level {
                 match self { $(Kind::$name => Level::$keep,)* }
             }
+
             pub fn topic(self) -> Topic {
                 match self { $(Kind::$name => Topic::$topic,)* }
             }
+
             /// Describes the event in the current language.
             fn describe(self, $instance: &str, $group: &str, $detail: &str, $role: &str) -> String {
                 match self { $(Kind::$name => tr!($en, $zh),)* }
@@ -296,9 +301,11 @@ impl Kind {
         !matches!(self, NewEpoch | Vote | Switch | Tilt | TiltOver)
             && !matches!(self, ScriptStarted | ScriptEnded | ScriptFailed | ScriptTimedOut)
     }
+
     pub fn is_published(self) -> bool {
         self.log_level() != LogLevel::Debug
     }
+
     pub fn named(name: &str) -> Option<Kind> {
         Kind::ALL.iter().copied().find(|k| k.name() == name)
     }
@@ -322,10 +329,12 @@ impl SentinelEvent {
     pub fn payload(&self) -> String {
         self.to_string()
     }
+
     /// Returns the name of the monitored master, if the event is about one.
     pub fn group(&self) -> Option<&str> {
         self.about.as_ref().map(|s| s.group.as_ref())
     }
+
     /// Returns whether the event is about the monitored master itself.
     pub fn about_master(&self) -> bool {
         self.about.as_ref().is_some_and(|s| s.kind == Watched::Master)

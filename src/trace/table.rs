@@ -810,12 +810,15 @@ mod tests {
         fn node_hex(&self, node: NodeId) -> String {
             node.0.to_string().repeat(40)
         }
+
         fn nick(&self, node: NodeId) -> String {
             format!("n{}", node.0)
         }
+
         fn host(&self, _: HostId) -> &str {
             "n1"
         }
+
         fn owner(&self, _: NodeId) -> Option<HostId> {
             None
         }

@@ -40,21 +40,26 @@ pub trait Names {
     fn called_by(&self, _id: &str) -> Option<String> {
         None
     }
+
     /// Looks up a node by its id, given as 40 hex digits.
     fn node_of(&self, _id: &str) -> Option<NodeId> {
         None
     }
+
     /// Returns the id of the node's shard, for versions that have shard ids.
     fn shard_hex(&self, _node: NodeId) -> Option<String> {
         None
     }
+
     fn ip(&self, _host: HostId) -> Option<Ipv4Addr> {
         None
     }
+
     /// Returns the server version of the process.
     fn release(&self, _host: HostId, _pid: u32) -> Release {
         Release::default()
     }
+
     /// Returns the name of the node's host, or the full node id if the host is unknown.
     fn called(&self, node: NodeId) -> String {
         self.owner(node).map_or_else(|| self.node_hex(node), |h| self.host(h).to_string())

@@ -108,6 +108,12 @@ const WARNINGS: &[&str] = &[
     "You can't have keys",
 ];
 
+/// The state of an election.
+pub(super) struct Votes {
+    pub received: u32,
+    pub needed: u32,
+}
+
 /// The server writing a log line, with the information about other nodes that the line may need.
 pub(super) struct Writer<'a, N> {
     pub release: Release,
@@ -148,38 +154,44 @@ impl<N: Names> Writer<'_, N> {
         {
             return false;
         }
-        let applies = |row: &&(Release, &str, LogLevel)| {
-            self.release.includes(row.0) && strip_phrase(row.1, &line.text).is_some()
-        };
-        let is_trouble = || WARNINGS.iter().any(|begin| line.text.starts_with(begin));
-        if let Some((_, _, level)) = LEVELS.iter().find(applies) {
-            line.level = *level;
-        } else if line.level == LogLevel::Warning
-            && self.release.includes(REDIS_7_2)
-            && !is_trouble()
-        {
-            line.level = LogLevel::Notice;
+        line.level = self.level_of(line);
+        let reworded = self.detailed_line(fact).or_else(|| self.reworded_line(&line.text));
+        line.text = self.replace_words(reworded.as_ref().unwrap_or(&line.text));
+        true
+    }
+
+    fn level_of(&self, line: &LogLine) -> LogLevel {
+        for &(since, phrase, level) in LEVELS {
+            if self.release.includes(since) && strip_phrase(phrase, &line.text).is_some() {
+                return level;
+            }
         }
-        let rows = LINES
+        let is_demoted = line.level == LogLevel::Warning
+            && self.release.includes(REDIS_7_2)
+            && !WARNINGS.iter().any(|start| line.text.starts_with(start));
+        if is_demoted { LogLevel::Notice } else { line.level }
+    }
+
+    fn reworded_line(&self, text: &str) -> Option<String> {
+        LINES
             .iter()
             .filter(|(since, _)| self.release.includes(*since))
-            .flat_map(|(_, rows)| *rows);
-        let mut rows = rows.filter_map(|(old, new)| self.replace_phrase(&line.text, old, new));
-        if let Some(text) = self.detailed_line(fact).or_else(|| rows.next()) {
-            line.text = text;
-        }
-        // Don't replace words in a client's name (after ` from '`) or a master's name (after
-        // ` of '`).
-        let name = line.text.find(" from '").or_else(|| line.text.find(" of '"));
-        let (ours, theirs) = line.text.split_at(name.unwrap_or(line.text.len()));
-        let mut text = ours.to_string();
+            .flat_map(|(_, rows)| *rows)
+            .find_map(|(old, new)| self.replace_phrase(text, old, new))
+    }
+
+    /// Applies [`WORDS`], except in a client's name (after ` from '`) or a master's name (after
+    /// ` of '`).
+    fn replace_words(&self, line: &str) -> String {
+        let name_start = line.find(" from '").or_else(|| line.find(" of '"));
+        let (message, name) = line.split_at(name_start.unwrap_or(line.len()));
+        let mut text = message.to_string();
         for (since, old, new) in WORDS {
             if self.release.includes(*since) {
                 text = text.replace(old, new);
             }
         }
-        line.text = text + theirs;
-        true
+        text + name
     }
 
     fn replace_phrase(&self, text: &str, old: &str, new: &str) -> Option<String> {
@@ -227,9 +239,8 @@ impl<N: Names> Writer<'_, N> {
             .unwrap_or_else(|| "0".repeat(40))
     }
 
-    /// Returns the extra line, if any, that this release logs but 7.0.15 does not. `votes` is
-    /// (received, needed), if known.
-    pub fn extra_line(&self, fact: &Fact, votes: Option<(u32, u32)>) -> Option<String> {
+    /// Returns the extra line, if any, that this release logs but 7.0.15 does not.
+    pub fn extra_line(&self, fact: &Fact, votes: Option<Votes>) -> Option<String> {
         match *fact {
             Fact::Promoted { from } if self.release.includes(VALKEY_8_1) => {
                 let id = self.names.node_hex(from);
@@ -243,8 +254,10 @@ impl<N: Names> Writer<'_, N> {
             Fact::CantFailover { why: CantFailover::WaitingVotes }
                 if self.release.includes(REDIS_7_2) =>
             {
-                let (got, needed) = votes?;
-                Some(format!("Needed quorum: {needed}. Number of votes received so far: {got}"))
+                let Votes { received, needed } = votes?;
+                Some(format!(
+                    "Needed quorum: {needed}. Number of votes received so far: {received}"
+                ))
             }
             _ => None,
         }
@@ -280,24 +293,31 @@ mod tests {
         fn node_hex(&self, node: NodeId) -> String {
             node.0.to_string().repeat(40)
         }
+
         fn nick(&self, node: NodeId) -> String {
             format!("n{}", node.0)
         }
+
         fn host(&self, _: HostId) -> &str {
             "n1"
         }
+
         fn owner(&self, node: NodeId) -> Option<HostId> {
             Some(HostId(node.0))
         }
+
         fn node_of(&self, id: &str) -> Option<NodeId> {
             id[..1].parse().ok().map(NodeId)
         }
+
         fn shard_hex(&self, _: NodeId) -> Option<String> {
             Some("f".repeat(40))
         }
+
         fn ip(&self, host: HostId) -> Option<Ipv4Addr> {
             Some(Ipv4Addr::new(10, 0, 0, host.0 as u8))
         }
+
         fn release(&self, _: HostId, _: u32) -> Release {
             self.0
         }
@@ -397,38 +417,53 @@ mod tests {
     fn each_release_has_its_own_words() {
         assert_eq!(
             logged("redis", "7.4.1").join("\n"),
-            "* oO0OoO0OoO0Oo Redis is starting oO0OoO0OoO0Oo\n* Redis version=7.4.1, bits=64, \
-             commit=00000000, modified=0, pid=7, just started\n* monotonic clock: POSIX \
-             clock_gettime\n* Running mode=standalone, port=7000.\n* Server initialized\n* Ready \
-             to accept connections tcp\n* Before turning into a replica, using my own master \
-             parameters to synthesize a cached master: I may be able to synchronize with the new \
-             master with just a partial transfer.\n. *** NODE 1 possibly failing\n* FAIL message \
-             received from 2 () about 1 ()\n# Cluster state changed: fail\n* Start of election \
-             delayed for 50 milliseconds (rank #0, offset 9).\n* Starting a failover election for \
-             epoch 7.\n* Currently unable to failover: Waiting for votes, but majority still not \
-             reached.\n* Needed quorum: 2. Number of votes received so far: 1\n* Failover \
-             election won: I'm the new master.\n# Failover auth denied to 2 (): its master is \
-             up\n* Clear FAIL state for node 1 ():replica is reachable again.\n* Configuration \
-             change detected. Reconfiguring myself as a replica of 2 ()"
+            "* oO0OoO0OoO0Oo Redis is starting oO0OoO0OoO0Oo\n\
+             * Redis version=7.4.1, bits=64, commit=00000000, modified=0, pid=7, just started\n\
+             * monotonic clock: POSIX clock_gettime\n\
+             * Running mode=standalone, port=7000.\n\
+             * Server initialized\n\
+             * Ready to accept connections tcp\n\
+             * Before turning into a replica, using my own master parameters to synthesize a \
+             cached master: I may be able to synchronize with the new master with just a partial \
+             transfer.\n\
+             . *** NODE 1 possibly failing\n\
+             * FAIL message received from 2 () about 1 ()\n\
+             # Cluster state changed: fail\n\
+             * Start of election delayed for 50 milliseconds (rank #0, offset 9).\n\
+             * Starting a failover election for epoch 7.\n\
+             * Currently unable to failover: Waiting for votes, but majority still not reached.\n\
+             * Needed quorum: 2. Number of votes received so far: 1\n\
+             * Failover election won: I'm the new master.\n\
+             # Failover auth denied to 2 (): its master is up\n\
+             * Clear FAIL state for node 1 ():replica is reachable again.\n\
+             * Configuration change detected. Reconfiguring myself as a replica of 2 ()"
         );
         assert_eq!(
             logged("valkey", "9.1.2").join("\n"),
-            "* oO0OoO0OoO0Oo Valkey is starting oO0OoO0OoO0Oo\n* Valkey version=9.1.2, bits=64, \
-             commit=00000000, modified=0, pid=7, just started\n* monotonic clock: POSIX \
-             clock_gettime\n* Running mode=standalone, port=7000.\n* Server initialized\n* Ready \
-             to accept connections tcp\n* Before turning into a replica, using my own primary \
-             parameters to synthesize a cached primary: I may be able to synchronize with the new \
-             primary with just a partial transfer.\n* NODE 1 (10.0.0.1:7000) possibly failing.\n* \
-             FAIL message received from 2 (10.0.0.2:7000) about 1 (10.0.0.1:7000)\n# Cluster \
-             state changed: fail\n* Start of election delayed for 50 milliseconds (rank #0, \
-             primary rank #2, offset 9).\n* Starting a failover election for epoch 7, node config \
-             epoch is 3\n* Currently unable to failover: Waiting for votes, but majority still \
-             not reached.\n* Needed quorum: 2. Number of votes received so far: 1\n* Failover \
-             election won: I'm the new primary.\n* Setting myself to primary in shard f after \
-             failover; my old primary is 1 (10.0.0.1:7000)\n# Failover auth denied to 2 \
-             (10.0.0.2:7000): its primary is up\n* Clear FAIL state for node 1 (10.0.0.1:7000): \
-             replica is reachable again.\n* Configuration change detected. Reconfiguring myself \
-             as a replica of node 2 (10.0.0.2:7000) in shard f"
+            "* oO0OoO0OoO0Oo Valkey is starting oO0OoO0OoO0Oo\n\
+             * Valkey version=9.1.2, bits=64, commit=00000000, modified=0, pid=7, just started\n\
+             * monotonic clock: POSIX clock_gettime\n\
+             * Running mode=standalone, port=7000.\n\
+             * Server initialized\n\
+             * Ready to accept connections tcp\n\
+             * Before turning into a replica, using my own primary parameters to synthesize a \
+             cached primary: I may be able to synchronize with the new primary with just a \
+             partial transfer.\n\
+             * NODE 1 (10.0.0.1:7000) possibly failing.\n\
+             * FAIL message received from 2 (10.0.0.2:7000) about 1 (10.0.0.1:7000)\n\
+             # Cluster state changed: fail\n\
+             * Start of election delayed for 50 milliseconds (rank #0, primary rank #2, offset \
+             9).\n\
+             * Starting a failover election for epoch 7, node config epoch is 3\n\
+             * Currently unable to failover: Waiting for votes, but majority still not reached.\n\
+             * Needed quorum: 2. Number of votes received so far: 1\n\
+             * Failover election won: I'm the new primary.\n\
+             * Setting myself to primary in shard f after failover; my old primary is 1 \
+             (10.0.0.1:7000)\n\
+             # Failover auth denied to 2 (10.0.0.2:7000): its primary is up\n\
+             * Clear FAIL state for node 1 (10.0.0.1:7000): replica is reachable again.\n\
+             * Configuration change detected. Reconfiguring myself as a replica of node 2 \
+             (10.0.0.2:7000) in shard f"
         );
     }
 }

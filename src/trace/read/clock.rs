@@ -28,31 +28,26 @@ pub fn clock(text: &str) -> Option<u64> {
         *words.get_mut(count)? = word;
         count += 1;
     }
-    match words[..count] {
-        [ms] if ms.len() >= 12 && ms.bytes().all(|b| b.is_ascii_digit()) => ms
-            .parse::<u64>()
-            .ok()?
-            .checked_mul(1000)
-            .filter(|&us| us < days_since_epoch(10_000, 1, 1) * DAY),
+    let (midnight, time) = match words[..count] {
+        [ms] if ms.len() >= 12 && ms.bytes().all(|b| b.is_ascii_digit()) => {
+            let us = ms.parse::<u64>().ok()?.checked_mul(1000)?;
+            return (us < days_since_epoch(10_000, 1, 1) * DAY).then_some(us);
+        }
         [iso] => {
             let (date, time) = iso.split_once('T')?;
-            iso_date(date)?.checked_add(time_of_day(time)?)
+            (iso_date(date)?, time)
         }
-        [date, time] => iso_date(date)?.checked_add(time_of_day(time)?),
+        [date, time] => (iso_date(date)?, time),
         [day, month, time] if day.starts_with(|c: char| c.is_ascii_digit()) => {
-            named_month_date(NO_YEAR, month, day)?.checked_add(time_of_day(time)?)
+            (named_month_date(NO_YEAR, month, day)?, time)
         }
-        [month, day, time] => {
-            named_month_date(NO_YEAR, month, day)?.checked_add(time_of_day(time)?)
+        [month, day, time] => (named_month_date(NO_YEAR, month, day)?, time),
+        [day, month, year, time] | [_, month, day, time, year] => {
+            (named_month_date(year.parse().ok()?, month, day)?, time)
         }
-        [day, month, year, time] => {
-            named_month_date(year.parse().ok()?, month, day)?.checked_add(time_of_day(time)?)
-        }
-        [_, month, day, time, year] => {
-            named_month_date(year.parse().ok()?, month, day)?.checked_add(time_of_day(time)?)
-        }
-        _ => None,
-    }
+        _ => return None,
+    };
+    midnight.checked_add(time_of_day(time)?)
 }
 
 /// Parses `23 Nov 2026 09:48:33.119`, by far the most common format.

@@ -32,45 +32,54 @@ pub(super) fn parse_event(text: &str) -> Option<SentinelEvent> {
     let event = Kind::named(name)?;
     let words: Vec<&str> = payload.split(' ').filter(|w| !w.is_empty()).collect();
     if event == Kind::Switch {
-        let [group, ip, port, new_ip, new_port] = words[..] else { return None };
-        let (from, host) = parse_place(ip, port)?;
-        let (to, new_host) = parse_place(new_ip, new_port)?;
-        let detail = match (&host, &new_host) {
-            (None, None) => Detail::Switch { from, to },
-            _ => Detail::Words(format!("from {ip}:{port} to {new_ip}:{new_port}").into()),
-        };
-        let group: Arc<str> = group.into();
-        let about = Subject {
-            kind: Watched::Master,
-            name: group.clone(),
-            at: from,
-            group,
-            master: from,
-            host,
-        };
-        return Some(SentinelEvent { event, about: Some(about), detail });
+        return parse_switch(&words);
     }
-    let kind = match words.first() {
-        Some(&"master" | &"primary") => Some(Watched::Master),
-        Some(&"slave" | &"replica") => Some(Watched::Slave),
-        Some(&"sentinel") => Some(Watched::Sentinel),
+    if let [kind, name, ip, port, rest @ ..] = &words[..]
+        && let Some(kind) = parse_watched(kind)
+    {
+        let (at, host) = parse_place(ip, port)?;
+        let (group, master, rest) = match rest {
+            ["@", group, ip, port, rest @ ..] => {
+                let (master, _) = parse_place(ip, port)?;
+                (*group, master, rest)
+            }
+            rest => (*name, at, rest),
+        };
+        let about = Subject { kind, name: (*name).into(), at, group: group.into(), master, host };
+        return Some(SentinelEvent {
+            event,
+            about: Some(about),
+            detail: parse_detail(event, rest)?,
+        });
+    }
+    Some(SentinelEvent { event, about: None, detail: parse_detail(event, &words)? })
+}
+
+fn parse_switch(words: &[&str]) -> Option<SentinelEvent> {
+    let &[group, ip, port, new_ip, new_port] = words else { return None };
+    let (from, host) = parse_place(ip, port)?;
+    let (to, new_host) = parse_place(new_ip, new_port)?;
+    let detail = match (&host, &new_host) {
+        (None, None) => Detail::Switch { from, to },
+        _ => Detail::Words(format!("from {ip}:{port} to {new_ip}:{new_port}").into()),
+    };
+    let group: Arc<str> = group.into();
+    let about =
+        Subject { kind: Watched::Master, name: group.clone(), at: from, group, master: from, host };
+    Some(SentinelEvent { event: Kind::Switch, about: Some(about), detail })
+}
+
+fn parse_watched(word: &str) -> Option<Watched> {
+    match word {
+        "master" | "primary" => Some(Watched::Master),
+        "slave" | "replica" => Some(Watched::Slave),
+        "sentinel" => Some(Watched::Sentinel),
         _ => None,
-    };
-    let (about, rest) = match (kind, &words[..]) {
-        (Some(kind), [_, name, ip, port, rest @ ..]) => {
-            let (at, host) = parse_place(ip, port)?;
-            let (group, master, rest) = match rest {
-                ["@", group, ip, port, rest @ ..] => (*group, parse_place(ip, port)?.0, rest),
-                rest => (*name, at, rest),
-            };
-            (
-                Some(Subject { kind, name: (*name).into(), at, group: group.into(), master, host }),
-                rest,
-            )
-        }
-        _ => (None, &words[..]),
-    };
-    let detail = match (event, rest) {
+    }
+}
+
+fn parse_detail(event: Kind, words: &[&str]) -> Option<Detail> {
+    Some(match (event, words) {
         (_, []) => Detail::None,
         (_, ["#quorum", counts]) => {
             let (count, quorum) = counts.split_once('/')?;
@@ -91,8 +100,7 @@ pub(super) fn parse_event(text: &str) -> Option<SentinelEvent> {
             code: code.parse().ok()?,
         },
         (_, words) => Detail::Words(words.join(" ").into()),
-    };
-    Some(SentinelEvent { event, about, detail })
+    })
 }
 
 /// Parses a sentinel log line that is not an event.
@@ -112,16 +120,14 @@ pub(super) fn parse_note(text: &str) -> Option<SentinelNote> {
     if let Some(rest) = text.strip_prefix("Failed to resolve hostname '") {
         return Some(SentinelNote::Unresolved { host: rest.trim_end_matches('\'').into() });
     }
-    let begins = |begin: &str| text.starts_with(begin);
-    match text {
-        _ if begins("WARNING: Sentinel was not able to save") => {
-            return Some(SentinelNote::SaveFailed);
-        }
-        _ if begins("Sentinel CRASH because of") => return Some(SentinelNote::Crash),
-        _ if begins("Failure simulation: this Sentinel will crash after ") => {
-            return Some(SentinelNote::WillCrash { after_promotion: text.contains("promoting") });
-        }
-        _ => {}
+    if text.starts_with("WARNING: Sentinel was not able to save") {
+        return Some(SentinelNote::SaveFailed);
+    }
+    if text.starts_with("Sentinel CRASH because of") {
+        return Some(SentinelNote::Crash);
+    }
+    if text.starts_with("Failure simulation: this Sentinel will crash after ") {
+        return Some(SentinelNote::WillCrash { after_promotion: text.contains("promoting") });
     }
     let (by, rest) = text.split_once(" voted for ")?;
     let (leader, epoch) = rest.split_once(' ')?;

@@ -41,40 +41,43 @@ pub fn line(text: &str) -> Option<Line<'_>> {
     let (head, rest) = text.trim_end().split_once(' ')?;
     let (pid, role) = match head.strip_prefix('[') {
         Some(head) => (head.strip_suffix(']')?, None),
-        None => {
-            let (pid, role) = head.split_once(':')?;
-            (pid, Some(role).filter(|r| matches!(*r, "M" | "S" | "X" | "C"))?.chars().next())
-        }
+        None => match head.split_once(':')? {
+            (pid, role @ ("M" | "S" | "X" | "C")) => (pid, role.chars().next()),
+            _ => return None,
+        },
     };
-    let (time, mark, text) = split_at_level(rest)?;
-    let level = match mark {
-        b'.' => LogLevel::Debug,
-        b'-' => LogLevel::Verbose,
-        b'*' => LogLevel::Notice,
-        _ => LogLevel::Warning,
-    };
+    let (time, level, text) = split_at_level(rest)?;
     let role = role.unwrap_or_else(|| guess_role(text));
     Some(Line { pid: pid.parse().ok()?, role, clock: clock(time)?, level, text })
 }
 
-/// Splits a log line into its timestamp, level character (such as `*` or `#`) and message.
-fn split_at_level(rest: &str) -> Option<(&str, u8, &str)> {
-    /// Maximum length of a timestamp, in bytes.
-    const MAX_TIMESTAMP_LEN: usize = 40;
-    let bytes = rest.as_bytes();
-    // Finds the level character (such as `*` or `#`) after a timestamp that ends at `end`. Markdown
-    // may escape it with a backslash.
-    let mark = |end: usize| {
-        let at = end + 1 + usize::from(bytes.get(end + 1) == Some(&b'\\'));
-        let is_mark = bytes.get(end) == Some(&b' ')
-            && matches!(bytes.get(at), Some(b'.' | b'-' | b'*' | b'#'))
-            && bytes.get(at + 1).is_none_or(|b| *b == b' ');
-        is_mark.then_some((end, at))
-    };
+/// Splits a log line into its timestamp, level and message.
+fn split_at_level(line: &str) -> Option<(&str, LogLevel, &str)> {
     const USUAL_TIMESTAMP_LEN: usize = "23 Nov 2026 09:48:33.119".len();
-    let (end, at) = mark(USUAL_TIMESTAMP_LEN)
-        .or_else(|| (0..MAX_TIMESTAMP_LEN.min(bytes.len())).find_map(mark))?;
-    Some((rest.get(..end)?, bytes[at], rest.get(at + 2..).unwrap_or("")))
+    const MAX_TIMESTAMP_LEN: usize = 40;
+    let split_at = |end: usize| {
+        let (time, rest) = line.split_at_checked(end)?;
+        let (level, text) = strip_level(rest.strip_prefix(' ')?)?;
+        Some((time, level, text))
+    };
+    split_at(USUAL_TIMESTAMP_LEN).or_else(|| (0..MAX_TIMESTAMP_LEN).find_map(split_at))
+}
+
+/// Parses the level character that begins the text, and returns the message after it.
+fn strip_level(text: &str) -> Option<(LogLevel, &str)> {
+    // Markdown may escape the character with a backslash.
+    let text = text.strip_prefix('\\').unwrap_or(text);
+    let level = match text.as_bytes().first()? {
+        b'.' => LogLevel::Debug,
+        b'-' => LogLevel::Verbose,
+        b'*' => LogLevel::Notice,
+        b'#' => LogLevel::Warning,
+        _ => return None,
+    };
+    match &text[1..] {
+        "" => Some((level, "")),
+        rest => Some((level, rest.strip_prefix(' ')?)),
+    }
 }
 
 /// Guesses the process's role from the message, for old log formats that do not include it.
@@ -129,12 +132,15 @@ mod tests {
         fn node_hex(&self, node: NodeId) -> String {
             format!("{:040x}", node.0)
         }
+
         fn nick(&self, node: NodeId) -> String {
             node.0.to_string()
         }
+
         fn host(&self, _: super::super::HostId) -> &str {
             "n"
         }
+
         fn owner(&self, _: NodeId) -> Option<super::super::HostId> {
             None
         }

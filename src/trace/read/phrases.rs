@@ -19,7 +19,15 @@ pub(crate) struct Captures<'a> {
     ids: [&'a str; 2],
     pub words: [&'a str; 2],
     pub numbers: [i64; 3],
-    count: [usize; 3],
+    filled: Filled,
+}
+
+/// The number of captures of each kind so far.
+#[derive(Clone, Copy, Default)]
+struct Filled {
+    ids: usize,
+    words: usize,
+    numbers: usize,
 }
 
 /// A pattern's captures, with node ids resolved.
@@ -222,7 +230,7 @@ pub(super) fn fact(text: &str, node: &mut dyn FnMut(&str) -> Option<NodeId>) -> 
             continue;
         }
         let mut nodes = [NodeId::NONE; 2];
-        for (to, id) in nodes.iter_mut().zip(captured.ids).take(captured.count[0]) {
+        for (to, id) in nodes.iter_mut().zip(captured.ids).take(captured.filled.ids) {
             *to = node(id)?;
         }
         return make(&Fields { nodes, words: captured.words, numbers: captured.numbers });
@@ -249,48 +257,32 @@ fn matches_phrase<'a>(mut phrase: &[u8], mut text: &'a str, captured: &mut Captu
                 let sign = usize::from(text.starts_with('-'));
                 let digits = text[sign..].bytes().take_while(u8::is_ascii_digit).count();
                 let Ok(number) = text[..sign + digits].parse() else { return false };
-                captured.numbers[captured.count[2]] = number;
-                captured.count[2] += 1;
+                captured.numbers[captured.filled.numbers] = number;
+                captured.filled.numbers += 1;
                 text = &text[sign + digits..];
             }
             b'@' => {
                 let Some(id) = text.get(..40).filter(|id| is_id(id)) else { return false };
-                captured.ids[captured.count[0]] = id;
-                captured.count[0] += 1;
+                captured.ids[captured.filled.ids] = id;
+                captured.filled.ids += 1;
                 text = &text[40..];
-                let name = text.strip_prefix(" (").and_then(|t| t.find(')'));
-                text = name.map_or(text, |end| &text[end + 3..]);
-            }
-            b'~' => {
-                let at = captured.count[1];
-                let count = captured.count;
-                // `~` is non-greedy: it matches the shortest text that lets the rest of the pattern
-                // match.
-                let mut ends = text.char_indices().map(|(i, _)| i).chain([text.len()]);
-                let found = ends.find(|&i| {
-                    captured.count = [count[0], count[1] + 1, count[2]];
-                    matches_phrase(rest, &text[i..], captured)
-                });
-                if let (Some(end), Some(word)) = (found, captured.words.get_mut(at)) {
-                    *word = &text[..end];
+                if text.starts_with(" (")
+                    && let Some((_, after_name)) = text.split_once(')')
+                {
+                    text = after_name;
                 }
-                return found.is_some();
             }
+            b'~' => return matches_after_any_text(rest, text, captured),
             _ => {
-                let known = phrase;
-                let line = text.as_bytes();
-                let begins = |text: &[u8], word: &[u8]| {
-                    text.len() >= word.len() && text[..word.len()].eq_ignore_ascii_case(word)
-                };
-                let same = SYNONYMS
-                    .iter()
-                    .find(|(ours, theirs)| begins(known, ours) && begins(line, theirs));
-                if let Some((ours, theirs)) = same {
-                    phrase = &phrase[ours.len()..];
-                    text = &text[theirs.len()..];
+                let synonym = SYNONYMS.iter().find(|(word, synonym)| {
+                    starts_with_word(phrase, word) && starts_with_word(text.as_bytes(), synonym)
+                });
+                if let Some((word, synonym)) = synonym {
+                    phrase = &phrase[word.len()..];
+                    text = &text[synonym.len()..];
                     continue;
                 }
-                if !line.first().is_some_and(|b| b.eq_ignore_ascii_case(&first)) {
+                if !text.as_bytes().first().is_some_and(|b| b.eq_ignore_ascii_case(&first)) {
                     return false;
                 }
                 text = &text[1..];
@@ -298,6 +290,25 @@ fn matches_phrase<'a>(mut phrase: &[u8], mut text: &'a str, captured: &mut Captu
         }
         phrase = rest;
     }
+}
+
+/// Matches `~`, which captures the shortest text that lets the `rest` of the pattern match.
+fn matches_after_any_text<'a>(rest: &[u8], text: &'a str, captured: &mut Captures<'a>) -> bool {
+    let before = captured.filled;
+    for end in text.char_indices().map(|(i, _)| i).chain([text.len()]) {
+        captured.filled = Filled { words: before.words + 1, ..before };
+        if matches_phrase(rest, &text[end..], captured) {
+            if let Some(word) = captured.words.get_mut(before.words) {
+                *word = &text[..end];
+            }
+            return true;
+        }
+    }
+    false
+}
+
+fn starts_with_word(text: &[u8], word: &[u8]) -> bool {
+    text.len() >= word.len() && text[..word.len()].eq_ignore_ascii_case(word)
 }
 
 /// Returns whether the word is a node or sentinel id: 40 hex digits.
