@@ -7,6 +7,9 @@ use super::{args::split_args, value::Value};
 /// PROTO_INLINE_MAX_SIZE @7.0.15
 const MAX_LINE: usize = 64 * 1024;
 
+const MAX_WORDS_BEFORE_AUTH: i64 = 10;
+const MAX_BULK_BEFORE_AUTH: i64 = 16_384;
+
 /// Maximum nesting depth of a reply.
 const MAX_DEPTH: usize = 64;
 
@@ -109,7 +112,7 @@ impl RequestReader {
         let taken = line.len() + 2;
         match count {
             None => return fail("invalid multibulk length"),
-            Some(11..) if self.limits.must_authenticate => {
+            Some(count) if count > MAX_WORDS_BEFORE_AUTH && self.limits.must_authenticate => {
                 return fail("unauthenticated multibulk length");
             }
             Some(count) => {
@@ -122,32 +125,10 @@ impl RequestReader {
 
     fn read_bulks(&mut self) -> Result<Option<Vec<Vec<u8>>>, ProtocolError> {
         while self.words_left > 0 {
-            let len = match self.bulk_len {
-                Some(len) => len,
-                None => {
-                    let Some(line) = self.buffer.header_line("too big bulk count string")? else {
-                        return Ok(None);
-                    };
-                    let first = line.first().copied().unwrap_or(b'\r');
-                    if first != b'$' {
-                        return fail(match first {
-                            0 => "expected '$', got '".to_string(),
-                            b'\r' | b'\n' => "expected '$', got ' '".to_string(),
-                            other => format!("expected '$', got '{}'", other as char),
-                        });
-                    }
-                    let len = integer(&line[1..]).filter(|&len| len >= 0);
-                    let taken = line.len() + 2;
-                    let Some(len) = len.filter(|&len| len as u64 <= self.limits.max_bulk) else {
-                        return fail("invalid bulk length");
-                    };
-                    if len > 16384 && self.limits.must_authenticate {
-                        return fail("unauthenticated bulk length");
-                    }
-                    self.buffer.skip(taken);
-                    *self.bulk_len.insert(len as usize)
-                }
-            };
+            if self.bulk_len.is_none() {
+                self.bulk_len = self.read_bulk_len()?;
+            }
+            let Some(len) = self.bulk_len else { return Ok(None) };
             let rest = self.buffer.rest();
             if rest.len() < len + 2 {
                 return Ok(None);
@@ -159,6 +140,29 @@ impl RequestReader {
         }
         Ok(Some(std::mem::take(&mut self.words)))
     }
+
+    /// Reads the `$LENGTH` line before an argument. Returns `None` if more input is needed.
+    fn read_bulk_len(&mut self) -> Result<Option<usize>, ProtocolError> {
+        let Some(line) = self.buffer.header_line("too big bulk count string")? else {
+            return Ok(None);
+        };
+        let digits = match line {
+            [b'$', digits @ ..] => digits,
+            [0, ..] => return fail("expected '$', got '"),
+            [] | [b'\r' | b'\n', ..] => return fail("expected '$', got ' '"),
+            [other, ..] => return fail(format!("expected '$', got '{}'", *other as char)),
+        };
+        let len = match integer(digits) {
+            Some(len @ 0..) if len as u64 <= self.limits.max_bulk => len,
+            _ => return fail("invalid bulk length"),
+        };
+        if len > MAX_BULK_BEFORE_AUTH && self.limits.must_authenticate {
+            return fail("unauthenticated bulk length");
+        }
+        let taken = line.len() + 2;
+        self.buffer.skip(taken);
+        Ok(Some(len as usize))
+    }
 }
 
 /// Parses RESP2 and RESP3 replies. Strings that [`Value`] stores as text must be valid UTF-8.
@@ -169,8 +173,14 @@ pub struct ReplyReader {
     max_len: usize,
     /// Incomplete lists, outermost first.
     open_lists: Vec<OpenList>,
-    /// Type byte and length of the string currently being read.
-    string: Option<(u8, usize)>,
+    string: Option<OpenString>,
+}
+
+/// A string of which only the header has been read.
+#[derive(Clone, Copy, Debug)]
+struct OpenString {
+    kind: u8,
+    len: usize,
 }
 
 #[derive(Clone, Debug)]
@@ -216,19 +226,8 @@ impl ReplyReader {
     /// if more input is needed.
     fn read_leaf(&mut self) -> Result<Option<Value>, ProtocolError> {
         loop {
-            if let Some((kind, len)) = self.string {
-                let rest = self.buffer.rest();
-                if rest.len() < len + 2 {
-                    return Ok(None);
-                }
-                let (bytes, end) = rest[..len + 2].split_at(len);
-                if end != b"\r\n" {
-                    return fail("a string does not end with a line end");
-                }
-                let value = string_value(kind, bytes)?;
-                self.buffer.skip(len + 2);
-                self.string = None;
-                return Ok(Some(value));
+            if let Some(string) = self.string {
+                return self.read_string(string);
             }
             let Some(line) = self.buffer.header_line("too big line in a reply")? else {
                 return Ok(None);
@@ -254,7 +253,7 @@ impl ReplyReader {
                         return fail("length out of range");
                     };
                     if matches!(kind, b'$' | b'!' | b'=') {
-                        self.string = Some((kind, len));
+                        self.string = Some(OpenString { kind, len });
                         None
                     } else {
                         self.open_list(kind, len)?
@@ -267,6 +266,22 @@ impl ReplyReader {
                 return Ok(Some(value));
             }
         }
+    }
+
+    fn read_string(&mut self, string: OpenString) -> Result<Option<Value>, ProtocolError> {
+        let OpenString { kind, len } = string;
+        let rest = self.buffer.rest();
+        if rest.len() < len + 2 {
+            return Ok(None);
+        }
+        let (bytes, end) = rest[..len + 2].split_at(len);
+        if end != b"\r\n" {
+            return fail("a string does not end with a line end");
+        }
+        let value = string_value(kind, bytes)?;
+        self.buffer.skip(len + 2);
+        self.string = None;
+        Ok(Some(value))
     }
 
     /// Starts parsing a list. An empty list is already complete and is returned immediately.

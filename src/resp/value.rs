@@ -48,22 +48,27 @@ impl Value {
     pub fn ok() -> Self {
         Value::Status(Cow::Borrowed("OK"))
     }
+
     /// Creates a status reply, as in `Value::status("PONG")`.
     pub fn status(text: impl Into<Cow<'static, str>>) -> Self {
         Value::Status(text.into())
     }
+
     /// Creates an error reply, as in `Value::error("ERR syntax error")`.
     pub fn error(text: impl Into<String>) -> Self {
         Value::Error(text.into())
     }
+
     /// Creates a bulk string.
     pub fn bulk(bytes: impl AsRef<[u8]>) -> Self {
         Value::Bulk(bytes.as_ref().to_vec())
     }
+
     /// Creates a verbatim string of format `txt`, the reply type of INFO and CLUSTER NODES.
     pub fn text(text: impl AsRef<[u8]>) -> Self {
         Value::Verbatim { format: *b"txt", text: text.as_ref().to_vec() }
     }
+
     /// Creates an array of bulk strings.
     pub fn bulks<B: AsRef<[u8]>>(items: impl IntoIterator<Item = B>) -> Self {
         Value::Array(items.into_iter().map(Value::bulk).collect())
@@ -77,6 +82,7 @@ impl Value {
     pub fn is_error(&self) -> bool {
         matches!(self, Value::Error(_))
     }
+
     /// Returns the bytes of any kind of string, including errors and doubles.
     pub fn as_bytes(&self) -> Option<&[u8]> {
         match self {
@@ -86,6 +92,7 @@ impl Value {
             _ => None,
         }
     }
+
     /// Returns the text of any kind of string, including errors and doubles, if it is UTF-8.
     pub fn as_str(&self) -> Option<&str> {
         match self {
@@ -94,6 +101,7 @@ impl Value {
             _ => self.as_bytes().and_then(|bytes| std::str::from_utf8(bytes).ok()),
         }
     }
+
     /// Returns the value of an integer reply.
     pub fn as_int(&self) -> Option<i64> {
         match self {
@@ -101,6 +109,7 @@ impl Value {
             _ => None,
         }
     }
+
     /// Returns the items of an array, set or push.
     pub fn as_array(&self) -> Option<&[Value]> {
         match self {
@@ -108,6 +117,7 @@ impl Value {
             _ => None,
         }
     }
+
     /// Returns the key-value pairs of a map, or of the flat array that represents a map in RESP2.
     pub fn as_pairs(&self) -> Option<Vec<(&Value, &Value)>> {
         match self {
@@ -123,12 +133,14 @@ impl Value {
     pub fn encode(&self, protocol: Protocol, out: &mut Vec<u8>) {
         self.emit(protocol, out);
     }
+
     /// Returns the encoded value.
     pub fn to_bytes(&self, protocol: Protocol) -> Vec<u8> {
         let mut out = Vec::with_capacity(self.encoded_len(protocol));
         self.emit(protocol, &mut out);
         out
     }
+
     /// Returns the length of the encoded value in bytes, without encoding it.
     pub fn encoded_len(&self, protocol: Protocol) -> usize {
         if let Value::Status(text) = self {
@@ -139,6 +151,7 @@ impl Value {
         self.emit(protocol, &mut len);
         len.0
     }
+
     /// Converts the reply to RESP2. For example, maps become flat arrays.
     pub fn into_resp2(self) -> Self {
         let list = |items: Vec<Value>| items.into_iter().map(Value::into_resp2).collect();
@@ -314,6 +327,7 @@ trait Sink {
     fn byte(&mut self, byte: u8) {
         self.put(&[byte]);
     }
+
     fn number(&mut self, number: u64);
 }
 
@@ -321,6 +335,7 @@ impl Sink for Vec<u8> {
     fn put(&mut self, bytes: &[u8]) {
         self.extend_from_slice(bytes);
     }
+
     fn number(&mut self, number: u64) {
         self.extend_from_slice(number.to_string().as_bytes());
     }
@@ -332,6 +347,7 @@ impl Sink for Length {
     fn put(&mut self, bytes: &[u8]) {
         self.0 += bytes.len();
     }
+
     fn number(&mut self, number: u64) {
         self.0 += decimal_len(number);
     }
