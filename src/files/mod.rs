@@ -6,15 +6,16 @@ mod deprecated;
 mod inputs;
 mod lock;
 pub(crate) mod lookalike;
+mod number;
 mod read;
 pub mod table;
 mod utf16;
 mod write;
 
 use std::borrow::Cow;
+use std::io::{self, ErrorKind};
 
 use crate::base::{Bilingual, Error, tr};
-use std::io::{self, ErrorKind};
 
 #[doc(hidden)]
 pub use deprecated::*;
@@ -29,9 +30,9 @@ pub use write::Output;
 #[cfg(all(feature = "lab", feature = "terminal"))]
 pub(crate) use write::write_error;
 pub(crate) use write::{
-    create_if_absent, ensure_writable, replace_file, replace_with, replace_without_sync,
+    create_if_absent, ensure_writable, remove_leftovers, replace_file, replace_with,
+    replace_without_sync, update_state,
 };
-pub(crate) use write::{remove_leftovers, update_state};
 
 /// Returns whether a terminal would interpret the character instead of displaying it. This covers
 /// control characters other than newline and tab, as well as bidirectional formatting marks.

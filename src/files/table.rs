@@ -9,7 +9,9 @@ use std::io::{self, BufRead};
 use memchr::{memchr, memchr_iter, memchr3, memrchr};
 
 use super::{decode_lossy, lookalike};
-use crate::base::{Error, Localized, error, localized, tr};
+use crate::base::{Localized, localized, tr};
+
+pub use super::number::whole_number;
 
 /// Maximum length of a row in bytes. A spreadsheet allows 32,767 characters per cell.
 pub const MAX_ROW_BYTES: usize = 16 << 20;
@@ -119,9 +121,9 @@ impl<R: BufRead> Rows<R> {
             }
             // A line containing only `""` counts as one empty cell, whereas an empty line or `;;;`
             // is skipped.
-            let written = self.quoted && self.ends.len() == 1;
+            let is_one_quoted_cell = self.quoted && self.ends.len() == 1;
             let blank = |b: &u8| *b == self.separator || b.is_ascii_whitespace();
-            if written || !self.bytes.iter().all(blank) {
+            if is_one_quoted_cell || !self.bytes.iter().all(blank) {
                 break line;
             }
         };
@@ -225,6 +227,11 @@ impl<R: BufRead> Rows<R> {
             self.bytes.push(b'"');
             self.input.consume(1);
         }
+        self.after_closing_quote()
+    }
+
+    /// Skips the spaces after a quoted cell. Returns whether another cell follows.
+    fn after_closing_quote(&mut self) -> Result<bool, TableError> {
         let closed = self.bytes.len();
         let line = self.line;
         let more = self.rest_of_cell(line)?;
@@ -299,8 +306,8 @@ impl Shape {
     /// back to a comma. If the first line is `sep=;` or similar, only that separator is tried.
     pub fn of(start: &[u8], wanted: &[&[&str]], fits: impl Fn(&Row<'_>) -> bool) -> Shape {
         let start = &start[..start.len().min(SAMPLE_BYTES)];
-        let told = declared_separator(start);
-        let separators: Vec<u8> = told.map_or(SEPARATORS.to_vec(), |s| vec![s]);
+        let declared = declared_separator(start);
+        let separators: Vec<u8> = declared.map_or(SEPARATORS.to_vec(), |s| vec![s]);
         let headers =
             separators.iter().filter_map(|&separator| find_header(start, separator, wanted));
         let named = |shape: &Shape| shape.header.iter().flat_map(|h| &h.columns).flatten().count();
@@ -309,12 +316,16 @@ impl Shape {
         if let Some(found) = headers.min_by_key(|shape| std::cmp::Reverse(named(shape))) {
             return found;
         }
-        let above = u64::from(told.is_some());
-        let plain =
-            |separator| Shape { separator, padded: false, above, fits: false, header: None };
-        let fitting =
-            separators.iter().copied().map(plain).find(|shape| shape.all_fit(start, &fits));
-        fitting.map_or(plain(separators[0]), |shape| Shape { fits: true, ..shape })
+        let above = u64::from(declared.is_some());
+        let fallback =
+            Shape { separator: separators[0], padded: false, above, fits: false, header: None };
+        for separator in separators {
+            let shape = Shape { separator, fits: true, ..fallback.clone() };
+            if shape.all_fit(start, &fits) {
+                return shape;
+            }
+        }
+        fallback
     }
 
     /// Returns a reader for the rows below the header.
@@ -376,19 +387,21 @@ fn find_header(start: &[u8], separator: u8, wanted: &[&[&str]]) -> Option<Shape>
     // A row with only one of the wanted names counts as the header only if it is the first row, or
     // if all rows above it are titles. Such a row looks the same with every separator, so accept it
     // only with the first separator, or with the one that a `sep=` line declares.
-    let mut titled = separator == SEPARATORS[0] || declared_separator(start) == Some(separator);
+    let mut one_name_suffices =
+        separator == SEPARATORS[0] || declared_separator(start) == Some(separator);
     for _ in 0..MAX_HEADER_ROW {
         let row = rows.next().ok()??;
         let typed = row.cells().flat_map(|cell| names_in(cell, wanted));
         let names: Vec<String> = typed.map(|name| normalized_name(&name)).collect();
         let place = |known: &&[&str]| names.iter().position(|n| known.contains(&n.as_str()));
         let columns: Vec<Option<usize>> = wanted.iter().map(place).collect();
-        if columns.first()?.is_some() && (titled || columns.iter().flatten().count() > 1) {
+        if columns.first()?.is_some() && (one_name_suffices || columns.iter().flatten().count() > 1)
+        {
             let padded = row.len() > 1 && row.cells().skip(1).all(|cell| cell.starts_with(b" "));
             let header = Some(Header { columns, width: row.width() + names.len() - row.len() });
             return Some(Shape { separator, padded, above: rows.line - 1, fits: false, header });
         }
-        titled &= names
+        one_name_suffices &= names
             .first()
             .is_some_and(|n| n.starts_with("sep=") || row.len() == 1 && n.contains(' '));
     }
@@ -415,58 +428,6 @@ fn names_in(cell: &[u8], wanted: &[&[&str]]) -> Vec<String> {
 pub(crate) fn normalized_name(cell: &str) -> String {
     let text = lookalike::normalized(cell).to_lowercase().replace(['_', '-'], " ");
     text.split(['(', '[']).next().unwrap_or("").trim().to_string()
-}
-
-/// Parses a whole number in the formats that people and spreadsheets use: `1234`, `1 234`,
-/// `1.234.567`, `1234,00`.
-///
-/// # Errors
-/// If the cell is not a whole number, or is ambiguous, like `1.234`.
-pub fn whole_number(cell: &[u8]) -> Result<u64, String> {
-    let typed = decode_lossy(cell);
-    parse_plain_number(lookalike::plain(&typed).trim())
-        .map_err(|why| lookalike::with_fix(why.into(), &typed))
-}
-
-fn parse_plain_number(text: &str) -> Result<u64, Error> {
-    if let Ok(number) = text.parse() {
-        return Ok(number);
-    }
-    let fraction = text.rsplit_once(['.', ',']).filter(|(_, part)| matches!(*part, "0" | "00"));
-    let whole = fraction.map_or(text, |(whole, _)| whole);
-    let Some(mark) = whole.chars().find(|c| !c.is_ascii_digit()) else {
-        return whole.parse().map_err(|_| not_a_whole_number(text));
-    };
-    let mut groups = whole.split(mark);
-    let first = groups.next().unwrap_or("");
-    let has_three_digits =
-        |group: &str| group.len() == 3 && group.bytes().all(|b| b.is_ascii_digit());
-    let known = matches!(mark, ' ' | '\'' | '.' | ',');
-    if !known || !(1..=3).contains(&first.len()) || !groups.all(has_three_digits) {
-        return Err(not_a_whole_number(text));
-    }
-    if matches!(mark, '.' | ',') && fraction.is_none() && whole.matches(mark).count() == 1 {
-        let digits = whole.replace(mark, "");
-        return Err(error!(
-            "'{whole}' could be {digits}, or {first} and a fraction: write it without the \
-             separator",
-            "'{whole}' 既可能是 {digits}，也可能是整数部分为 {first} 的小数，请去掉分隔符"
-        ));
-    }
-    whole.replace(mark, "").parse().map_err(|_| not_a_whole_number(text))
-}
-
-fn not_a_whole_number(text: &str) -> Error {
-    let is_rounded = text.starts_with(|c: char| c.is_ascii_digit()) && text.contains(['E', 'e']);
-    let text = text.escape_debug();
-    if is_rounded {
-        return error!(
-            "'{text}' should be a whole number: a spreadsheet has rounded it, so give its \
-             column a plain format",
-            "'{text}' 应为整数：它被电子表格舍入了，请把这一列设为普通数字格式"
-        );
-    }
-    error!("'{text}' should be a whole number", "'{text}' 应为整数")
 }
 
 #[cfg(test)]
@@ -526,30 +487,6 @@ mod tests {
                 .starts_with("line 1: a row of more than 16 MiB")
         );
         assert!(says(&vec![b','; MAX_CELLS + 1]).starts_with("line 1: more than 16384 cells"));
-    }
-
-    #[test]
-    fn parses_numbers_in_common_formats() {
-        for text in [
-            "1234",
-            " 1234 ",
-            "1 234",
-            "1\u{a0}234",
-            "1'234",
-            "1234,0",
-            "1234.00",
-            "1.234,00",
-            "1,234.0",
-        ] {
-            assert_eq!(whole_number(text.as_bytes()), Ok(1234), "{text}");
-        }
-        assert_eq!(whole_number(b"1.234.567"), Ok(1_234_567));
-        for text in ["", "many", "12,5", "1,23", "-1", "1 23", "1.234,567", "99999999999999999999"]
-        {
-            assert!(whole_number(text.as_bytes()).is_err(), "{text}");
-        }
-        assert!(whole_number(b"1,23457E+12").unwrap_err().contains("has rounded it"));
-        assert!(whole_number(b"1,234").unwrap_err().contains("could be 1234, or 1 and a fraction"));
     }
 
     proptest! {
