@@ -76,6 +76,13 @@ struct ColumnWidth {
     min: usize,
 }
 
+/// Where a cell stands in a row that has more lines than the cell.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Align {
+    Top,
+    Bottom,
+}
+
 impl Table {
     pub fn new(columns: impl IntoIterator<Item = Column>) -> Table {
         let columns: Vec<Column> = columns.into_iter().collect();
@@ -99,16 +106,16 @@ impl Table {
         if self.rows.is_empty() {
             return lines;
         }
-        for mut part in self.column_groups(screen.width) {
-            shrink(&mut part, screen.width);
+        for mut group in self.column_groups(screen.width) {
+            shrink(&mut group, screen.width);
             if !lines.is_empty() {
                 lines.push(String::new());
             }
             if self.header.iter().any(|title| !title.text.is_empty()) {
-                lines.extend(self.row_lines(&self.header, &part, true, screen));
+                lines.extend(self.row_lines(&self.header, &group, Align::Bottom, screen));
             }
             for row in &self.rows {
-                lines.extend(self.row_lines(row, &part, false, screen));
+                lines.extend(self.row_lines(row, &group, Align::Top, screen));
             }
         }
         lines
@@ -117,18 +124,18 @@ impl Table {
     /// Splits the columns into groups that can be fitted to `room`. Empty columns are left out.
     fn column_groups(&self, room: usize) -> Vec<Vec<ColumnWidth>> {
         let all = (0..self.columns.len()).map(|index| self.measure(index));
-        let mut parts: Vec<Vec<ColumnWidth>> = Vec::new();
-        let mut part: Vec<ColumnWidth> = Vec::new();
-        for fit in all.filter(|fit| fit.room > 0) {
-            let needed = total_width(part.iter().chain([&fit]).map(|fit| fit.min));
-            if needed > room && part.len() > 1 {
-                let first = part[0];
-                parts.push(std::mem::replace(&mut part, vec![first]));
+        let mut groups: Vec<Vec<ColumnWidth>> = Vec::new();
+        let mut group: Vec<ColumnWidth> = Vec::new();
+        for column in all.filter(|column| column.room > 0) {
+            let needed = total_width(group.iter().chain([&column]).map(|column| column.min));
+            if needed > room && group.len() > 1 {
+                let first = group[0];
+                groups.push(std::mem::replace(&mut group, vec![first]));
             }
-            part.push(fit);
+            group.push(column);
         }
-        parts.push(part);
-        parts
+        groups.push(group);
+        groups
     }
 
     fn measure(&self, index: usize) -> ColumnWidth {
@@ -147,34 +154,33 @@ impl Table {
     fn row_lines(
         &self,
         row: &[Cell],
-        part: &[ColumnWidth],
-        is_header: bool,
-        on: Screen,
+        group: &[ColumnWidth],
+        align: Align,
+        screen: Screen,
     ) -> Vec<String> {
-        let wrapped = |fit: &ColumnWidth| -> Vec<String> {
-            row[fit.index]
+        let wrapped = |column: &ColumnWidth| -> Vec<String> {
+            row[column.index]
                 .text
                 .split('\n')
-                .flat_map(|line| wrap::wrap_cell(line, fit.room))
+                .flat_map(|line| wrap::wrap_cell(line, column.room))
                 .collect()
         };
-        let mut cells: Vec<Vec<String>> = part.iter().map(wrapped).collect();
+        let mut cells: Vec<Vec<String>> = group.iter().map(wrapped).collect();
         let height = cells.iter().map(Vec::len).max().unwrap_or(0);
         for cell in &mut cells {
             let missing = height - cell.len();
             cell.resize(height, String::new());
-            // Titles stand on their column.
-            if is_header {
+            if align == Align::Bottom {
                 cell.rotate_right(missing);
             }
         }
         let mut lines = Vec::new();
         for y in 0..height {
             let mut texts = Vec::new();
-            for (fit, cell) in part.iter().zip(&cells) {
-                let text = on.paint(row[fit.index].tone, &cell[y]);
-                let padding = " ".repeat(fit.room.saturating_sub(width(&cell[y])));
-                let is_right_aligned = self.columns[fit.index].is_right_aligned;
+            for (column, cell) in group.iter().zip(&cells) {
+                let text = screen.paint(row[column.index].tone, &cell[y]);
+                let padding = " ".repeat(column.room.saturating_sub(width(&cell[y])));
+                let is_right_aligned = self.columns[column.index].is_right_aligned;
                 texts.push(if is_right_aligned { padding + &text } else { text + &padding });
             }
             lines.push(format!("{INDENT}{}", texts.join(GAP)).trim_end().to_string());
@@ -190,13 +196,13 @@ fn total_width(columns: impl Iterator<Item = usize>) -> usize {
 }
 
 /// Takes room from the columns that can spare the most, until the table fits.
-fn shrink(part: &mut [ColumnWidth], room: usize) {
-    for fit in &mut *part {
-        fit.room = fit.room.min(room).max(fit.min);
+fn shrink(group: &mut [ColumnWidth], room: usize) {
+    for column in &mut *group {
+        column.room = column.room.min(room).max(column.min);
     }
-    while total_width(part.iter().map(|fit| fit.room)) > room {
-        match part.iter_mut().max_by_key(|fit| fit.room - fit.min) {
-            Some(fit) if fit.room > fit.min => fit.room -= 1,
+    while total_width(group.iter().map(|column| column.room)) > room {
+        match group.iter_mut().max_by_key(|column| column.room - column.min) {
+            Some(column) if column.room > column.min => column.room -= 1,
             _ => return,
         }
     }
