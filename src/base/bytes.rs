@@ -39,6 +39,7 @@ impl Inline {
         let last = NonZeroU64::new(u64::from_ne_bytes(c)).expect("a length plus one");
         Inline { text: [u64::from_ne_bytes(a), u64::from_ne_bytes(b)], last }
     }
+
     fn text(&self) -> &[u8] {
         let bytes = self.as_bytes();
         &bytes[..usize::from(bytes[MAX_INLINE]) - 1]
@@ -131,16 +132,19 @@ impl<const N: usize> From<&[u8; N]> for Bytes {
         Bytes::from(&text[..])
     }
 }
+
 impl From<Vec<u8>> for Bytes {
     fn from(text: Vec<u8>) -> Bytes {
         Bytes::from(&text[..])
     }
 }
+
 impl From<&str> for Bytes {
     fn from(text: &str) -> Bytes {
         Bytes::from(text.as_bytes())
     }
 }
+
 impl From<String> for Bytes {
     fn from(text: String) -> Bytes {
         Bytes::from(text.as_bytes())
@@ -158,6 +162,7 @@ impl AsRef<[u8]> for Bytes {
         self
     }
 }
+
 impl Borrow<[u8]> for Bytes {
     fn borrow(&self) -> &[u8] {
         self
@@ -175,6 +180,7 @@ impl PartialEq for Bytes {
         }
     }
 }
+
 impl Eq for Bytes {}
 
 impl PartialEq<[u8]> for Bytes {
@@ -182,16 +188,19 @@ impl PartialEq<[u8]> for Bytes {
         **self == *other
     }
 }
+
 impl PartialEq<&[u8]> for Bytes {
     fn eq(&self, other: &&[u8]) -> bool {
         **self == **other
     }
 }
+
 impl<const N: usize> PartialEq<[u8; N]> for Bytes {
     fn eq(&self, other: &[u8; N]) -> bool {
         **self == *other
     }
 }
+
 impl<const N: usize> PartialEq<&[u8; N]> for Bytes {
     fn eq(&self, other: &&[u8; N]) -> bool {
         **self == **other
@@ -203,6 +212,7 @@ impl PartialOrd for Bytes {
         Some(self.cmp(other))
     }
 }
+
 impl Ord for Bytes {
     fn cmp(&self, other: &Bytes) -> Ordering {
         (**self).cmp(&**other)

@@ -67,18 +67,23 @@ impl Quantiles {
     pub fn min(&self) -> Dur {
         self.bounds[0]
     }
+
     pub fn p50(&self) -> Dur {
         self.bounds[1]
     }
+
     pub fn p90(&self) -> Dur {
         self.bounds[2]
     }
+
     pub fn p99(&self) -> Dur {
         self.bounds[3]
     }
+
     pub fn max(&self) -> Dur {
         self.bounds[4]
     }
+
     /// Returns the mean, rounded down.
     pub fn mean(&self) -> Dur {
         self.mean

@@ -1,6 +1,10 @@
 //! Fuzzing helpers for parser tests.
 
 use proptest::prelude::*;
+use proptest::sample::{Index, select};
+
+/// Bytes that mean something to most parsers.
+const SYNTAX: &[u8] = b" -:@,[]><\n\"0x";
 
 /// Returns the number of inputs to try: `all` or a sample, unless `SLOTSCOPE_FUZZ_CASES` is set.
 #[allow(clippy::disallowed_methods)]
@@ -9,29 +13,46 @@ pub fn cases(all: u32) -> u32 {
     std::env::var("SLOTSCOPE_FUZZ_CASES").ok().and_then(|text| text.parse().ok()).unwrap_or(usual)
 }
 
-/// Random edits of an input: position, kind of edit, and a byte.
-pub type Changes = Vec<(prop::sample::Index, u8, u8)>;
-
-pub fn changes() -> impl Strategy<Value = Changes> {
-    prop::collection::vec((any::<prop::sample::Index>(), 0u8..6, any::<u8>()), 0..8)
+#[derive(Clone, Copy, Debug)]
+enum Edit {
+    Replace,
+    ReplaceWithSyntax,
+    Remove,
+    Insert,
+    Truncate,
+    Repeat,
 }
 
-/// Applies random edits to an input: replaces, removes, inserts or repeats bytes, or truncates the
-/// input.
-pub fn mutate(text: &[u8], changes: &Changes) -> Vec<u8> {
+/// A random edit of an input.
+#[derive(Clone, Debug)]
+pub struct Change {
+    at: Index,
+    edit: Edit,
+    byte: u8,
+}
+
+pub fn changes() -> impl Strategy<Value = Vec<Change>> {
+    use Edit::*;
+    let edit = select(vec![Replace, ReplaceWithSyntax, Remove, Insert, Truncate, Repeat]);
+    let parts = (any::<Index>(), edit, any::<u8>());
+    prop::collection::vec(parts.prop_map(|(at, edit, byte)| Change { at, edit, byte }), 0..8)
+}
+
+/// Applies random edits to an input.
+pub fn mutate(text: &[u8], changes: &[Change]) -> Vec<u8> {
     let mut text = text.to_vec();
-    for (at, kind, byte) in changes {
+    for Change { at, edit, byte } in changes {
         if text.is_empty() {
             break;
         }
         let at = at.index(text.len());
-        match kind {
-            0 => text[at] = *byte,
-            1 => text[at] = b" -:@,[]><\n\"0x"[*byte as usize % 13],
-            2 => drop(text.remove(at)),
-            3 => text.insert(at, *byte),
-            4 => text.truncate(at),
-            _ => {
+        match edit {
+            Edit::Replace => text[at] = *byte,
+            Edit::ReplaceWithSyntax => text[at] = SYNTAX[*byte as usize % SYNTAX.len()],
+            Edit::Remove => drop(text.remove(at)),
+            Edit::Insert => text.insert(at, *byte),
+            Edit::Truncate => text.truncate(at),
+            Edit::Repeat => {
                 let end = (at + *byte as usize).min(text.len());
                 let part = text[at..end].to_vec();
                 text.splice(at..at, part);

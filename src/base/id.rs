@@ -20,10 +20,12 @@ macro_rules! id_type {
             fn new(index: usize) -> Self {
                 Self(index as u32)
             }
+
             fn index(self) -> usize {
                 self.0 as usize
             }
         }
+
         impl std::fmt::Debug for $name {
             fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
                 write!(f, concat!($prefix, "{}"), self.0)
@@ -43,31 +45,40 @@ impl<I: Id, T> IdVec<I, T> {
     pub const fn new() -> Self {
         IdVec { items: Vec::new(), marker: PhantomData }
     }
+
     pub fn push(&mut self, item: T) -> I {
         self.items.push(item);
         I::new(self.items.len() - 1)
     }
+
     pub fn len(&self) -> usize {
         self.items.len()
     }
+
     pub fn is_empty(&self) -> bool {
         self.items.is_empty()
     }
+
     pub fn get(&self, id: I) -> Option<&T> {
         self.items.get(id.index())
     }
+
     pub fn iter(&self) -> std::slice::Iter<'_, T> {
         self.items.iter()
     }
+
     pub fn get_mut(&mut self, id: I) -> Option<&mut T> {
         self.items.get_mut(id.index())
     }
+
     pub fn iter_mut(&mut self) -> std::slice::IterMut<'_, T> {
         self.items.iter_mut()
     }
+
     pub fn ids(&self) -> impl ExactSizeIterator<Item = I> + use<I, T> {
         (0..self.items.len()).map(I::new)
     }
+
     pub fn enumerate(&self) -> impl Iterator<Item = (I, &T)> {
         self.items.iter().enumerate().map(|(i, item)| (I::new(i), item))
     }
@@ -78,22 +89,26 @@ impl<I: Id, T> Default for IdVec<I, T> {
         Self::new()
     }
 }
+
 impl<I: Id, T> Index<I> for IdVec<I, T> {
     type Output = T;
     fn index(&self, id: I) -> &T {
         &self.items[id.index()]
     }
 }
+
 impl<I: Id, T> IndexMut<I> for IdVec<I, T> {
     fn index_mut(&mut self, id: I) -> &mut T {
         &mut self.items[id.index()]
     }
 }
+
 impl<I: Id, T> FromIterator<T> for IdVec<I, T> {
     fn from_iter<It: IntoIterator<Item = T>>(iter: It) -> Self {
         IdVec { items: iter.into_iter().collect(), marker: PhantomData }
     }
 }
+
 impl<I: Id, T: fmt::Debug> fmt::Debug for IdVec<I, T> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         self.items.fmt(f)

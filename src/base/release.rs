@@ -82,19 +82,23 @@ impl Release {
     pub fn server(self) -> &'static str {
         if self.valkey { "valkey" } else { "redis" }
     }
+
     /// Returns `Redis` or `Valkey`.
     pub fn title(self) -> &'static str {
         if self.valkey { "Valkey" } else { "Redis" }
     }
+
     /// Formats the version number, such as `7.0.15`.
     pub fn version_text(self) -> String {
         let [major, minor, patch] = self.number;
         format!("{major}.{minor}.{patch}")
     }
+
     /// Returns the `redis_version` in INFO. Valkey reports the version that it was forked from.
     pub fn redis_version(self) -> Release {
         if self.valkey { Release { valkey: false, number: LAST_SHARED } } else { self }
     }
+
     /// Packs the version into an integer, one byte per component.
     pub fn version_number(self) -> u32 {
         self.number.iter().fold(0, |all, part| all << 8 | part)

@@ -30,16 +30,20 @@ impl Dur {
     pub const fn us(us: u64) -> Dur {
         Dur(us)
     }
+
     pub const fn ms(ms: u64) -> Dur {
         Dur(ms * 1000)
     }
+
     pub const fn secs(secs: u64) -> Dur {
         Dur(secs * 1_000_000)
     }
+
     /// Returns the duration in whole milliseconds, rounded down.
     pub const fn as_ms(self) -> u64 {
         self.0 / 1000
     }
+
     /// Returns the duration in milliseconds, or an error if a fraction would be lost.
     #[cfg(feature = "engine")]
     pub(crate) fn whole_ms(self) -> Result<u64, Error> {
@@ -51,10 +55,12 @@ impl Dur {
         }
         Ok(self.as_ms())
     }
+
     /// Rounds up to whole milliseconds, the unit of `epoll_wait` timeouts.
     pub const fn ceil_ms(self) -> Dur {
         Dur(self.0.div_ceil(1000) * 1000)
     }
+
     pub const fn saturating_sub(self, other: Dur) -> Dur {
         Dur(self.0.saturating_sub(other.0))
     }
@@ -69,12 +75,12 @@ impl Dur {
             1..1_000 => (1, "µs"),
             1_000..1_000_000 => (1_000, "ms"),
             1_000_000..100_000_000 => (1_000_000, "s"),
-            _ if us.is_multiple_of(60_000_000) => (60_000_000, "min"),
+            _ if us.is_multiple_of(60_000_000) => return format!("{} min", us / 60_000_000),
             _ => return format!("{} min {} s", us / 60_000_000, us / 1_000_000 % 60),
         };
         let whole = us / unit;
         match whole {
-            _ if self.0.is_multiple_of(unit) || name == "min" => format!("{whole} {name}"),
+            _ if self.0.is_multiple_of(unit) => format!("{whole} {name}"),
             0..10 => format!("{whole}.{:02} {name}", us % unit / (unit / 100)),
             10..100 => format!("{whole}.{} {name}", us % unit / (unit / 10)),
             _ => format!("{whole} {name}"),
@@ -102,15 +108,15 @@ impl Dur {
         let trimmed = text.trim();
         let digits =
             trimmed.find(|c: char| !c.is_ascii_digit() && c != '.').unwrap_or(trimmed.len());
-        let (num, unit) = trimmed.split_at(digits);
-        let bad = || {
+        let (number, unit) = trimmed.split_at(digits);
+        let malformed = || {
             tr!(
                 "`{text}` is not a duration such as `250ms` or `1.5s`",
                 "`{text}` 不是有效的时长，应写成 `250ms` 或 `1.5s` 这样"
             )
         };
-        if num.is_empty() {
-            return Err(bad());
+        if number.is_empty() {
+            return Err(malformed());
         }
         let scale: u64 = match unit.trim() {
             "us" | "µs" => 1,
@@ -132,20 +138,19 @@ impl Dur {
                 ));
             }
         };
-
-        let (whole, frac) = num.split_once('.').unwrap_or((num, ""));
-        if (whole.is_empty() && frac.is_empty()) || frac.contains('.') || frac.len() > 9 {
-            return Err(bad());
-        }
-        let whole: u64 = if whole.is_empty() { 0 } else { whole.parse().map_err(|_| bad())? };
-        let mut us = whole.checked_mul(scale).ok_or_else(bad)?;
-        if !frac.is_empty() {
-            let fraction: u64 = frac.parse().map_err(|_| bad())?;
-            let part = u128::from(fraction) * u128::from(scale) / 10u128.pow(frac.len() as u32);
-            us = us.checked_add(part as u64).ok_or_else(bad)?;
-        }
-        Ok(Dur(us))
+        scale_decimal(number, scale).map(Dur).ok_or_else(malformed)
     }
+}
+
+/// Multiplies a decimal number by `scale`. Returns `None` if it is malformed or too large.
+fn scale_decimal(number: &str, scale: u64) -> Option<u64> {
+    let (whole, fraction) = number.split_once('.').unwrap_or((number, ""));
+    if number == "." || fraction.len() > 9 {
+        return None;
+    }
+    let value = |digits: &str| if digits.is_empty() { Some(0_u64) } else { digits.parse().ok() };
+    let part = u128::from(value(fraction)?) * u128::from(scale) / 10u128.pow(fraction.len() as u32);
+    value(whole)?.checked_mul(scale)?.checked_add(part as u64)
 }
 
 impl SimTime {
@@ -163,10 +168,12 @@ impl NodeTime {
     pub const fn ms(self) -> u64 {
         self.0 / 1000
     }
+
     /// Returns the whole seconds since the epoch, like Redis's `server.unixtime`.
     pub const fn unix(self) -> u64 {
         self.0 / 1_000_000
     }
+
     pub const fn since(self, earlier: NodeTime) -> Dur {
         Dur(self.0.saturating_sub(earlier.0))
     }
@@ -180,6 +187,7 @@ macro_rules! impl_add_dur {
                 Self(self.0.saturating_add(duration.0))
             }
         }
+
         impl AddAssign<Dur> for $t {
             fn add_assign(&mut self, duration: Dur) {
                 *self = *self + duration;
@@ -197,6 +205,7 @@ impl Sub for Dur {
         Dur(self.0 - other.0)
     }
 }
+
 impl Mul<u64> for Dur {
     type Output = Dur;
     fn mul(self, factor: u64) -> Dur {
@@ -214,11 +223,13 @@ impl fmt::Debug for SimTime {
         write_secs(self.0, f)
     }
 }
+
 impl fmt::Debug for NodeTime {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write_secs(self.0, f)
     }
 }
+
 /// Uses the largest unit (s, ms or us) that represents the duration exactly. Round-trips through
 /// [`Dur::parse`].
 impl fmt::Display for Dur {
@@ -233,6 +244,7 @@ impl fmt::Display for Dur {
         }
     }
 }
+
 impl fmt::Debug for Dur {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         fmt::Display::fmt(self, f)
