@@ -1,23 +1,25 @@
-//! What each node, sentinel and client is doing, in a few words.
+//! What each server is doing, in a few words, and what all actors have in common.
 
-use super::timers::{PING_OVERDUE_AFTER, fill};
-use super::{
-    Actor, AtRisk, Cue, Phrase, Scene, format_bytes,
-    writes::{only_reads, waits_for_replicas},
-};
-use crate::base::{Dur, Id, Localized, SimTime, localized, tr};
+use super::timers::fill;
+use super::{Actor, AtRisk, Cue, Phrase, Scene, format_bytes};
+use crate::base::{Dur, Id, SimTime, localized, tr};
 use crate::player::{panels::Ink, text::about, words};
-use crate::redis::tools::clients::ClientSpec;
 use crate::scenario::lesson::pointer::Pointer;
 use crate::trace::{Fact, HostId};
-use crate::world::plan::Action;
-use crate::world::probe::sentinels::{GroupView, SentinelView};
 use crate::world::probe::view::{Opinion, Process};
 
 /// How long a master says for whom it has voted.
 const VOTE_SHOWN: Dur = Dur::secs(1);
 /// An election that has shown no progress for this long is over.
 pub(super) const ELECTION_SHOWN: Dur = Dur::secs(5);
+
+/// How far a replica's election has come.
+#[derive(Clone, Copy)]
+enum Candidacy {
+    Scheduled { at: SimTime, due: SimTime, rank: u32 },
+    Asking,
+    Counting { votes: u32, needed: u32 },
+}
 
 impl Scene<'_> {
     /// Returns an actor that has a name and an address, but nothing else to say.
@@ -56,7 +58,7 @@ impl Scene<'_> {
     }
 
     /// Returns the actor of a node that does not reply.
-    fn silent_actor(&self, node: usize, cue: &Cue) -> Actor {
+    pub(super) fn silent_actor(&self, node: usize, cue: &Cue) -> Actor {
         let process = self.node(node).process;
         if !self.was_started(node) {
             let line = Phrase::new(tr!(self.lang, "not started", "未启动"), Ink::Faint);
@@ -141,7 +143,7 @@ impl Scene<'_> {
             (localized("at risk", "可能丢失"), Ink::Warn)
         } else if self.is_refusing(node) {
             (localized("refuses", "拒绝"), Ink::Bad)
-        } else if self.election_line(node).is_some() {
+        } else if self.candidacy(node).is_some() {
             (localized("candidate", "候选"), Ink::Accent)
         } else if is_replica && self.lanes.at(node, self.now()).syncing {
             (localized("syncing", "同步中"), Ink::Accent)
@@ -172,9 +174,11 @@ impl Scene<'_> {
         if cue.has(&Pointer::Epoch(actor.name.clone())) {
             actor.lit = true;
             actor.lines.splice(0..0, self.epoch_line(node));
-        } else if let Some((line, timer)) = self.election_line(node) {
-            actor.lines.insert(0, line);
-            actor.timer = timer;
+        } else if let Some(candidacy) = self.candidacy(node) {
+            actor.lines.insert(0, self.candidacy_line(candidacy));
+            if let Candidacy::Scheduled { at, due, .. } = candidacy {
+                actor.timer = Some(fill(self.now().since(at), due.since(at)));
+            }
         } else if self.is_decided_by_epoch(node) {
             let place = usize::from(!is_ordinary);
             actor.lines.splice(place..place, self.epoch_line(node));
@@ -195,19 +199,19 @@ impl Scene<'_> {
             ];
             return Some(Phrase::of(forms, Ink::Faint));
         }
-        let (suspected, failed) = self.verdict_words();
+        let (verdict, ink) = self.verdict(view.opinion);
         Some(match view.opinion {
             Opinion::Failed => {
                 let text = if self.is_cluster() {
-                    tr!(self.lang, "{failed}: masters agree", "{failed}：主节点已认定")
+                    tr!(self.lang, "{verdict}: masters agree", "{verdict}：主节点已认定")
                 } else {
-                    tr!(self.lang, "{failed}: quorum agrees", "{failed}：达到法定人数")
+                    tr!(self.lang, "{verdict}: quorum agrees", "{verdict}：达到法定人数")
                 };
-                Phrase::new(text, Ink::Bad).or(failed)
+                Phrase::new(text, ink).or(verdict)
             }
             Opinion::Suspected => {
-                let text = tr!(self.lang, "{suspected}: suspected", "{suspected}：疑似下线");
-                Phrase::new(text, Ink::Warn).or(suspected)
+                let text = tr!(self.lang, "{verdict}: suspected", "{verdict}：疑似下线");
+                Phrase::new(text, ink).or(verdict)
             }
             _ if view.process == Process::Starting => {
                 Phrase::new(tr!(self.lang, "loading", "加载中"), Ink::Warn)
@@ -225,11 +229,6 @@ impl Scene<'_> {
             }
             _ => Phrase::new(tr!(self.lang, "no reply", "没有响应"), Ink::Bad),
         })
-    }
-
-    /// Returns Redis's words for one node's suspicion, and for an agreed failure.
-    pub(super) fn verdict_words(&self) -> (&'static str, &'static str) {
-        if self.is_cluster() { ("PFAIL", "FAIL") } else { ("SDOWN", "ODOWN") }
     }
 
     fn master_lines(&self, node: usize) -> Vec<Phrase> {
@@ -273,16 +272,15 @@ impl Scene<'_> {
             || (0..self.node_count()).any(has_dump)
     }
 
-    pub(super) fn keys_line(&self, node: usize) -> Phrase {
-        self.key_count(self.world.dataset(HostId::new(node)).keys())
+    fn keys_line(&self, node: usize) -> Phrase {
+        Phrase::new(self.key_count(self.world.dataset(HostId::new(node)).keys()), Ink::Text)
     }
 
-    pub(super) fn key_count(&self, keys: u64) -> Phrase {
-        let text = match keys {
+    pub(super) fn key_count(&self, keys: u64) -> String {
+        match keys {
             1 => tr!(self.lang, "1 key", "1 个键"),
             _ => tr!(self.lang, "{keys} keys", "{keys} 个键"),
-        };
-        Phrase::new(text, Ink::Text)
+        }
     }
 
     pub(super) fn slot_count(&self, slots: u64) -> Phrase {
@@ -293,7 +291,7 @@ impl Scene<'_> {
         Phrase::new(text, Ink::Text)
     }
 
-    fn vote_line(&self, candidate: &str) -> Phrase {
+    pub(super) fn vote_line(&self, candidate: &str) -> Phrase {
         let forms = [
             tr!(self.lang, "voted for {candidate}", "投给了 {candidate}"),
             tr!(self.lang, "vote: {candidate}", "投 {candidate}"),
@@ -313,38 +311,27 @@ impl Scene<'_> {
         if is_working || knows_all && self.shard_of(node).is_some() {
             return None;
         }
-        Some(match known {
-            0 => {
-                let forms = [
-                    tr!(self.lang, "knows nobody", "不认识任何节点"),
-                    tr!(self.lang, "alone", "孤立"),
-                ];
-                Phrase::of(forms, Ink::Warn)
-            }
-            1 => {
-                let forms = [tr!(self.lang, "knows 1 other", "认识 1 个节点"), self.knows(known)];
-                Phrase::of(forms, Ink::Text)
-            }
-            _ if knows_all => {
-                let forms = [
-                    tr!(self.lang, "no slots, knows {known} others", "没有槽，认识 {known} 个节点"),
-                    tr!(self.lang, "no slots, knows {known}", "无槽，认识 {known} 个"),
-                    tr!(self.lang, "no slots", "没有槽"),
-                ];
-                Phrase::of(forms, Ink::Text)
-            }
-            _ => {
-                let forms = [
-                    tr!(self.lang, "knows {known} others", "认识 {known} 个节点"),
-                    self.knows(known),
-                ];
-                Phrase::of(forms, Ink::Text)
-            }
-        })
+        let forms = match known {
+            0 => vec![
+                tr!(self.lang, "knows nobody", "不认识任何节点"),
+                tr!(self.lang, "alone", "孤立"),
+            ],
+            1 => vec![tr!(self.lang, "knows 1 other", "认识 1 个节点"), self.knows(known)],
+            _ if knows_all => vec![
+                tr!(self.lang, "no slots, knows {known} others", "没有槽，认识 {known} 个节点"),
+                tr!(self.lang, "no slots, knows {known}", "无槽，认识 {known} 个"),
+                tr!(self.lang, "no slots", "没有槽"),
+            ],
+            _ => vec![
+                tr!(self.lang, "knows {known} others", "认识 {known} 个节点"),
+                self.knows(known),
+            ],
+        };
+        Some(Phrase::of(forms, if known == 0 { Ink::Warn } else { Ink::Text }))
     }
 
     /// The shortest way to say how many others a node or a sentinel knows.
-    fn knows(&self, others: usize) -> String {
+    pub(super) fn knows(&self, others: usize) -> String {
         tr!(self.lang, "knows {others}", "认识 {others} 个")
     }
 
@@ -354,30 +341,11 @@ impl Scene<'_> {
         if self.view.nodes.iter().all(|other| other.doubts == 0) {
             return None;
         }
-        let holding = |opinion: Opinion| -> Vec<usize> {
-            let all = 0..self.node_count();
-            let held = Vec::from_iter(all.filter(|&other| self.opinion(node, other) == opinion));
-            let is_open = held.iter().any(|&other| self.successor(other).is_none());
-            if is_open { held } else { Vec::new() }
-        };
-        let suspects = holding(Opinion::Suspected);
+        let suspects = self.open_doubts(node, Opinion::Suspected);
         if !suspects.is_empty() {
-            let names = self.names(&suspects);
-            let count = suspects.len();
-            let forms = [
-                tr!(self.lang, "suspects {names}", "怀疑 {names}"),
-                tr!(self.lang, "suspects {count} nodes", "怀疑 {count} 个节点"),
-                tr!(self.lang, "{names}: PFAIL", "{names}：PFAIL"),
-                tr!(self.lang, "suspects {count}", "怀疑 {count} 个"),
-            ];
-            let mut line = Phrase::of(forms, Ink::Warn);
-            if count == 1 && self.first_to_suspect(suspects[0]) == Some(node) {
-                let first = tr!(self.lang, "first to suspect {names}", "最先怀疑 {names}");
-                line.forms.insert(0, first);
-            }
-            return Some(line);
+            return Some(self.suspects_line(node, &suspects));
         }
-        let mut failed = holding(Opinion::Failed);
+        let mut failed = self.open_doubts(node, Opinion::Failed);
         failed.retain(|&other| self.is_responsive(other));
         if failed.is_empty() {
             return None;
@@ -389,6 +357,32 @@ impl Scene<'_> {
             tr!(self.lang, "sees {count} FAIL", "{count} 个已下线"),
         ];
         Some(Phrase::of(forms, Ink::Bad))
+    }
+
+    /// Returns the nodes of which `holder` has this opinion, unless all have been replaced.
+    fn open_doubts(&self, holder: usize, opinion: Opinion) -> Vec<usize> {
+        let all = 0..self.node_count();
+        let doubted = Vec::from_iter(all.filter(|&other| self.opinion(holder, other) == opinion));
+        let is_open = doubted.iter().any(|&other| self.successor(other).is_none());
+        if is_open { doubted } else { Vec::new() }
+    }
+
+    fn suspects_line(&self, node: usize, suspects: &[usize]) -> Phrase {
+        let names = self.names(suspects);
+        let count = suspects.len();
+        let mut forms = Vec::new();
+        if let [only] = suspects
+            && self.first_to_suspect(*only) == Some(node)
+        {
+            forms.push(tr!(self.lang, "first to suspect {names}", "最先怀疑 {names}"));
+        }
+        forms.extend([
+            tr!(self.lang, "suspects {names}", "怀疑 {names}"),
+            tr!(self.lang, "suspects {count} nodes", "怀疑 {count} 个节点"),
+            tr!(self.lang, "{names}: PFAIL", "{names}：PFAIL"),
+            tr!(self.lang, "suspects {count}", "怀疑 {count} 个"),
+        ]);
+        Phrase::of(forms, Ink::Warn)
     }
 
     /// Returns what a cluster node thinks of another.
@@ -446,50 +440,48 @@ impl Scene<'_> {
         lines
     }
 
-    /// Describes a replica's election, if it has one scheduled or open, and how much of its delay
-    /// has passed.
-    fn election_line(&self, node: usize) -> Option<(Phrase, Option<u32>)> {
+    /// Returns `None` unless the node is a replica whose election is scheduled or open.
+    fn candidacy(&self, node: usize) -> Option<Candidacy> {
         if self.failover.is_none() || !self.is_responsive(node) || self.is_master(node) {
             return None;
         }
         for event in self.recent_events_of(node) {
-            let phrase = match event.fact {
+            return match event.fact {
                 Fact::VoteReceived { votes, needed, .. } => {
-                    let forms = [
-                        tr!(
-                            self.lang,
-                            "has {votes} of {needed} votes",
-                            "已得 {votes} 票，需 {needed} 票"
-                        ),
-                        tr!(self.lang, "{votes}/{needed} votes", "{votes}/{needed} 票"),
-                    ];
-                    Phrase::of(forms, Ink::Accent)
+                    Some(Candidacy::Counting { votes, needed })
                 }
-                Fact::ElectionStarted { .. } => {
-                    let forms = [
-                        tr!(self.lang, "asks for votes", "请求投票"),
-                        tr!(self.lang, "candidate", "候选"),
-                    ];
-                    Phrase::of(forms, Ink::Accent)
-                }
+                Fact::ElectionStarted { .. } => Some(Candidacy::Asking),
                 Fact::ElectionScheduled { delay_ms, rank, .. } => {
                     let due = SimTime(event.at.0.saturating_add_signed(delay_ms * 1000));
-                    let wait = about(Dur::ms(due.since(self.now().min(due)).as_ms()));
-                    let forms = [
-                        tr!(self.lang, "rank {rank}: asks in {wait}", "排名 {rank}：{wait} 后拉票"),
-                        tr!(self.lang, "asks in {wait}", "{wait} 后拉票"),
-                        tr!(self.lang, "in {wait}", "{wait} 后"),
-                    ];
-                    let line = Phrase::of(forms, Ink::Accent);
-                    let timer = fill(self.now().since(event.at), due.since(event.at));
-                    return Some((line, Some(timer)));
+                    Some(Candidacy::Scheduled { at: event.at, due, rank })
                 }
-                Fact::ElectionWon { .. } | Fact::Reconfigured { .. } | Fact::Killed => return None,
+                Fact::ElectionWon { .. } | Fact::Reconfigured { .. } | Fact::Killed => None,
                 _ => continue,
             };
-            return Some((phrase, None));
         }
         None
+    }
+
+    fn candidacy_line(&self, candidacy: Candidacy) -> Phrase {
+        let forms = match candidacy {
+            Candidacy::Scheduled { due, rank, .. } => {
+                let wait = about(Dur::ms(due.since(self.now().min(due)).as_ms()));
+                vec![
+                    tr!(self.lang, "rank {rank}: asks in {wait}", "排名 {rank}：{wait} 后拉票"),
+                    tr!(self.lang, "asks in {wait}", "{wait} 后拉票"),
+                    tr!(self.lang, "in {wait}", "{wait} 后"),
+                ]
+            }
+            Candidacy::Asking => vec![
+                tr!(self.lang, "asks for votes", "请求投票"),
+                tr!(self.lang, "candidate", "候选"),
+            ],
+            Candidacy::Counting { votes, needed } => vec![
+                tr!(self.lang, "has {votes} of {needed} votes", "已得 {votes} 票，需 {needed} 票"),
+                tr!(self.lang, "{votes}/{needed} votes", "{votes}/{needed} 票"),
+            ],
+        };
+        Phrase::of(forms, Ink::Accent)
     }
 
     /// Returns the candidate that a master has just voted for.
@@ -502,14 +494,14 @@ impl Scene<'_> {
     }
 
     fn redirection_line(&self, node: usize) -> Option<Phrase> {
-        let bounces = self.redirections();
-        if let Some(bounce) = bounces.iter().find(|bounce| bounce.from == node) {
-            let word = bounce.word;
-            let target = self.name(bounce.to);
+        let redirections = self.redirections();
+        if let Some(redirection) = redirections.iter().find(|it| it.from == node) {
+            let word = redirection.word;
+            let target = self.name(redirection.to);
             let text = tr!(self.lang, "{word}: go to {target}", "{word}：去找 {target}");
             return Some(Phrase::new(text, Ink::Warn).or(word));
         }
-        let is_asked_again = bounces.iter().any(|bounce| bounce.to == node && bounce.is_retried);
+        let is_asked_again = redirections.iter().any(|it| it.to == node && it.is_retried);
         is_asked_again.then(|| {
             let forms = [
                 tr!(self.lang, "gets the second try", "收到重发的请求"),
@@ -518,212 +510,4 @@ impl Scene<'_> {
             Phrase::of(forms, Ink::Good)
         })
     }
-
-    // ---- sentinels ------------------------------------------------------------------------------
-
-    pub(super) fn sentinel_actors(&self, order: &[usize], cue: &Cue) -> Vec<Actor> {
-        let mut views = self.world.sentinel_views();
-        views.sort_by_key(|view| order.iter().position(|&node| node == view.host.index()));
-        views.iter().map(|view| self.sentinel_actor(view, cue)).collect()
-    }
-
-    fn sentinel_actor(&self, view: &SentinelView, cue: &Cue) -> Actor {
-        let node = view.host.index();
-        if !self.is_responsive(node) {
-            let mut actor = self.silent_actor(node, cue);
-            actor.lines = vec![
-                Phrase::new(tr!(self.lang, "cannot vote", "无法投票"), Ink::Faint)
-                    .or(NO_VOTE.get(self.lang)),
-            ];
-            actor.state = Some(Phrase::new(&actor.role, actor.ink));
-            return actor;
-        }
-        let lines = match main_group(view) {
-            Some(group) if view.tilt => {
-                let forms = [tr!(self.lang, "TILT: stands by", "TILT：暂不行动"), "TILT".into()];
-                vec![Phrase::of(forms, Ink::Warn), self.sentinel_vote(view, group)]
-            }
-            Some(group) => {
-                vec![self.sentinel_opinion(node, group), self.sentinel_vote(view, group)]
-            }
-            None => vec![Phrase::new(tr!(self.lang, "no master", "未监控"), Ink::Faint)],
-        };
-        let role = tr!(self.lang, "sentinel", "哨兵");
-        let timer = main_group(view).and_then(|group| self.silence_timer(node, group));
-        let state = lines
-            .first()
-            .filter(|opinion| opinion.ink != Ink::Text)
-            .map(|opinion| Phrase::new(&opinion.forms[opinion.forms.len() - 1], opinion.ink));
-        Actor { role, ink: Ink::Paused, lines, timer, state, ..self.bare_actor(node, '◇', cue) }
-    }
-
-    /// Returns how full a sentinel's timer for its master is, while that is silent.
-    fn silence_timer(&self, sentinel: usize, group: &GroupView) -> Option<u32> {
-        let master = &group.master;
-        if master.s_down || master.silent <= PING_OVERDUE_AFTER {
-            return None;
-        }
-        Some(self.timer(sentinel, self.host_named(&master.name)?)?.fill)
-    }
-
-    fn sentinel_opinion(&self, sentinel: usize, group: &GroupView) -> Phrase {
-        let master = &group.master;
-        let name = &master.name;
-        let first = self.host_named(name).and_then(|master| self.first_to_suspect(master));
-        if master.o_down {
-            Phrase::new(format!("{name} ODOWN"), Ink::Bad).or("ODOWN")
-        } else if master.s_down && first == Some(sentinel) {
-            let text = tr!(self.lang, "{name} SDOWN, the first", "{name} SDOWN，最先");
-            Phrase::new(text, Ink::Warn).or(format!("{name} SDOWN")).or("SDOWN")
-        } else if master.s_down {
-            Phrase::new(format!("{name} SDOWN"), Ink::Warn).or("SDOWN")
-        } else if master.silent > PING_OVERDUE_AFTER {
-            let time = super::format_clock(master.silent.0 as i64);
-            let forms = [
-                tr!(self.lang, "{name} silent for {time}", "{name} 已 {time} 无响应"),
-                tr!(self.lang, "{name} silent {time}", "{name} 沉默 {time}"),
-                tr!(self.lang, "{name} silent", "{name} 无响应"),
-            ];
-            Phrase::of(forms, Ink::Warn)
-        } else {
-            let forms = [
-                tr!(self.lang, "master {name} is up", "主节点 {name} 正常"),
-                tr!(self.lang, "{name} is up", "{name} 正常"),
-            ];
-            Phrase::of(forms, Ink::Text)
-        }
-    }
-
-    fn sentinel_vote(&self, view: &SentinelView, group: &GroupView) -> Phrase {
-        if is_leading(group) {
-            let forms = [
-                tr!(self.lang, "leads the failover", "主持故障转移"),
-                tr!(self.lang, "leader", "领头"),
-            ];
-            return Phrase::of(forms, Ink::Accent);
-        }
-        match &group.leader {
-            Some(leader) if *leader == view.name => {
-                let forms = [
-                    tr!(self.lang, "voted for itself", "投给了自己"),
-                    tr!(self.lang, "vote: {leader}", "投 {leader}"),
-                ];
-                Phrase::of(forms, Ink::Good)
-            }
-            Some(leader) => self.vote_line(leader),
-            None if group.master.s_down => Phrase::new(NO_VOTE.get(self.lang), Ink::Faint),
-            None if group.sentinels.iter().any(|peer| peer.name == view.name) => {
-                let known = group.sentinels.len();
-                let forms = [
-                    tr!(self.lang, "knows {known}, one is itself", "认识 {known} 个，包括自己"),
-                    tr!(self.lang, "knows itself", "认识自己"),
-                ];
-                Phrase::of(forms, Ink::Warn)
-            }
-            None => self.known_sentinels_line(group.sentinels.len()),
-        }
-    }
-
-    fn known_sentinels_line(&self, known: usize) -> Phrase {
-        let line = if known == 1 {
-            Phrase::new(tr!(self.lang, "knows 1 other", "认识 1 个其他哨兵"), Ink::Faint)
-        } else {
-            let forms = [
-                tr!(self.lang, "knows {known} other sentinels", "认识 {known} 个其他哨兵"),
-                tr!(self.lang, "knows {known} others", "认识 {known} 个哨兵"),
-            ];
-            Phrase::of(forms, Ink::Faint)
-        };
-        line.or(self.knows(known))
-    }
-
-    // ---- clients --------------------------------------------------------------------------------
-
-    /// Returns the scenario's clients, and the operator's redis-cli if it is used.
-    pub(super) fn client_actors(&self, cue: &Cue) -> Vec<Actor> {
-        let recent = self.writes_since(self.ago(Dur::secs(1)));
-        let mut actors = Vec::new();
-        for client in self.client_hosts() {
-            let own = recent.iter().filter(|write| write.client == client);
-            let (succeeded, failed): (Vec<_>, Vec<_>) = own.partition(|write| write.succeeded());
-            let lines = self.client_lines(client, succeeded.len(), failed.len());
-            let targets = self.write_targets(client);
-            let target = if let [only] = targets[..] { Some(only) } else { None };
-            actors.push(Actor { lines, target, ..self.bare_actor(client, '»', cue) });
-        }
-        let is_command =
-            |action: &Action| matches!(action, Action::Command { .. } | Action::RedisCli { .. });
-        if self.world.plan.steps.iter().any(|step| is_command(&step.action)) {
-            actors.push(Actor { ink: Ink::Accent, ..self.bare_actor(self.operator(), '»', cue) });
-        }
-        actors
-    }
-
-    /// Describes a client by its writes in the last second.
-    fn client_lines(&self, client: usize, succeeded: usize, failed: usize) -> Vec<Phrase> {
-        let spec = &self.world.plan.clients[client - self.node_count()].spec;
-        let is_silent = matches!(spec, ClientSpec::Prober { .. } | ClientSpec::Outside(_));
-        if is_silent || self.world.formed_at.is_none() {
-            return Vec::new();
-        }
-        if only_reads(spec) {
-            return vec![Phrase::new(tr!(self.lang, "only reads", "只读"), Ink::Text)];
-        }
-        let is_beginning = self.now() < self.formed_at() + Dur::secs(1);
-        let line = match (succeeded, failed) {
-            (_, 0) if is_beginning => Phrase::new(tr!(self.lang, "writing", "写入中"), Ink::Text),
-            (0, 0) => {
-                let forms = [
-                    tr!(self.lang, "no write succeeds", "没有写入成功"),
-                    tr!(self.lang, "stalled", "停滞"),
-                ];
-                Phrase::of(forms, Ink::Warn)
-            }
-            (0, _) if waits_for_replicas(spec) => {
-                let forms = [
-                    tr!(self.lang, "no write is confirmed", "写入都未获确认"),
-                    tr!(self.lang, "unconfirmed", "未确认"),
-                ];
-                Phrase::of(forms, Ink::Warn)
-            }
-            (0, _) => {
-                let forms = [
-                    tr!(self.lang, "all writes fail", "写入全部失败"),
-                    tr!(self.lang, "failing", "失败"),
-                ];
-                Phrase::of(forms, Ink::Bad)
-            }
-            (_, 0) => {
-                let forms = [
-                    tr!(self.lang, "{succeeded} writes/s", "每秒写入 {succeeded} 次"),
-                    tr!(self.lang, "{succeeded}/s", "每秒 {succeeded}"),
-                ];
-                Phrase::of(forms, Ink::Text)
-            }
-            _ => {
-                let forms = [
-                    tr!(
-                        self.lang,
-                        "{succeeded}/s OK, {failed}/s fail",
-                        "每秒成功 {succeeded}，失败 {failed}"
-                    ),
-                    tr!(self.lang, "some fail", "部分失败"),
-                ];
-                Phrase::of(forms, Ink::Warn)
-            }
-        };
-        vec![line]
-    }
-}
-
-const NO_VOTE: Localized = localized("no vote", "未投票");
-
-/// Returns the master that a sentinel finds down or, if there is none, its first.
-pub(super) fn main_group(view: &SentinelView) -> Option<&GroupView> {
-    view.groups.iter().find(|group| group.master.s_down).or(view.groups.first())
-}
-
-/// Whether the sentinel has won its election, and is carrying out the failover.
-pub(super) fn is_leading(group: &GroupView) -> bool {
-    group.in_failover && !group.waits.iter().any(|wait| wait.name == "election")
 }

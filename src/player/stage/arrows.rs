@@ -3,39 +3,16 @@
 use super::packet::packet_arrow;
 use super::timers::{fill, is_worrying};
 use super::{Arrow, ArrowKind, Cue, FULL_LENGTH, Scene, map::MovingSlot, pace::MAX_FLIGHT};
-use crate::base::{Dur, Id, SimTime, tr};
+use crate::base::{Dur, Id, tr};
 use crate::player::panels::Ink;
 use crate::redis::bus::packet::Kind;
 use crate::scenario::lesson::pointer::Pointer;
 use crate::trace::{Event, Fact, HostId, NodeId};
 
-/// How long a command or a redirection stays on the stage.
-pub(super) const COMMAND_SHOWN: Dur = Dur::secs(2);
 /// How long a message that has changed something stays on the stage.
 pub(super) const NEWS_SHOWN: Dur = Dur::ms(800);
 /// How long a dot takes from one end of a link to the other.
-const DOT_TRAVEL_TIME: Dur = Dur::ms(600);
-
-/// A request that a node has sent on to another.
-pub(super) struct Redirection {
-    pub client: usize,
-    pub from: usize,
-    pub to: usize,
-    /// `MOVED` or `ASK`.
-    pub word: &'static str,
-    at: SimTime,
-    /// Whether the client has sent the request again.
-    pub is_retried: bool,
-}
-
-/// A command of the operator that a node has answered.
-#[derive(Clone, Copy)]
-struct AnsweredCommand<'a> {
-    node: usize,
-    text: &'a str,
-    reply: &'a str,
-    at: SimTime,
-}
+pub(super) const DOT_TRAVEL_TIME: Dur = Dur::ms(600);
 
 pub(super) fn arrow(from: usize, to: usize, kind: ArrowKind, ink: Ink) -> Arrow {
     Arrow { from, to, kind, label: String::new(), ink, broken: false, way: None, lit: false }
@@ -43,6 +20,10 @@ pub(super) fn arrow(from: usize, to: usize, kind: ArrowKind, ink: Ink) -> Arrow 
 
 pub(super) fn message(from: usize, to: usize, label: impl Into<String>, ink: Ink) -> Arrow {
     Arrow { label: label.into(), ..arrow(from, to, ArrowKind::Message, ink) }
+}
+
+fn broken_link(from: usize, to: usize, label: String, ink: Ink) -> Arrow {
+    Arrow { label, broken: true, ..arrow(from, to, ArrowKind::Cut, ink) }
 }
 
 impl Scene<'_> {
@@ -153,112 +134,8 @@ impl Scene<'_> {
             let runs = |node: usize| node < self.node_count() && self.node(node).process.runs();
             if runs(from) && runs(to) && is_same_side && !is_drawn {
                 let label = tr!(self.lang, "cut", "断开");
-                arrows.push(Arrow {
-                    label,
-                    broken: true,
-                    ..arrow(from, to, ArrowKind::Cut, Ink::Bad)
-                });
+                arrows.push(broken_link(from, to, label, Ink::Bad));
             }
-        }
-        arrows
-    }
-
-    // ---- commands and redirections --------------------------------------------------------------
-
-    /// Returns the operator's recent commands, the latest first.
-    fn recent_commands(&self) -> impl Iterator<Item = AnsweredCommand<'_>> {
-        let events = self.events_since(self.ago(COMMAND_SHOWN)).iter().rev();
-        events.filter_map(|event| match &event.fact {
-            Fact::Command { text, reply } if event.host.index() < self.node_count() => {
-                Some(AnsweredCommand { node: event.host.index(), text, reply, at: event.at })
-            }
-            _ => None,
-        })
-    }
-
-    /// Returns the latest redirection of the operator and of each client, if it is recent.
-    pub(super) fn redirections(&self) -> Vec<Redirection> {
-        let mut bounces: Vec<Redirection> = self.operator_redirection().into_iter().collect();
-        for client in self.client_hosts() {
-            bounces.extend(self.client_redirection(client));
-        }
-        bounces
-    }
-
-    fn operator_redirection(&self) -> Option<Redirection> {
-        let mut commands =
-            self.recent_commands().filter(|command| !command.text.eq_ignore_ascii_case("ASKING"));
-        let last = commands.next()?;
-        let before = commands.next().filter(|before| before.text == last.text);
-        let bounce = |command: AnsweredCommand<'_>| {
-            let mut words = command.reply.strip_prefix("(error) ")?.split(' ');
-            let first = words.next()?;
-            let word = ["MOVED", "ASK"].into_iter().find(|word| *word == first)?;
-            let to = self.node_at(words.next_back()?)?;
-            Some(Redirection {
-                client: self.operator(),
-                from: command.node,
-                to,
-                word,
-                at: command.at,
-                is_retried: to == last.node,
-            })
-        };
-        bounce(last).or_else(|| bounce(before?))
-    }
-
-    fn client_redirection(&self, client: usize) -> Option<Redirection> {
-        let app = self.world.client(HostId::new(client))?.app()?;
-        let redirect = app.last_redirect?;
-        let passed =
-            self.world.hosts[HostId::new(client)].clock.read(self.now()).since(redirect.at);
-        if passed > COMMAND_SHOWN {
-            return None;
-        }
-        Some(Redirection {
-            client,
-            from: self.host_in_map(app, redirect.from)?,
-            to: self.host_in_map(app, redirect.to)?,
-            word: if redirect.is_ask { "ASK" } else { "MOVED" },
-            at: self.ago(passed),
-            is_retried: true,
-        })
-    }
-
-    /// Draws each bounce as two arrows, along which a dot goes there, back and on.
-    fn command_arrows(&self) -> Vec<Arrow> {
-        let bounces = self.redirections();
-        let mut arrows = Vec::new();
-        for bounce in &bounces {
-            let word = bounce.word;
-            let refusal = tr!(self.lang, "gets {word}", "收到 {word}");
-            let mut first = message(bounce.client, bounce.from, refusal, Ink::Warn);
-            let again = tr!(self.lang, "again", "重发");
-            let mut second = message(bounce.client, bounce.to, again, Ink::Good);
-            let way =
-                (self.now().since(bounce.at).0 * u64::from(FULL_LENGTH) / DOT_TRAVEL_TIME.0) as u32;
-            match way / FULL_LENGTH {
-                0 => first.way = Some(way),
-                1 => first.way = Some(2 * FULL_LENGTH - way),
-                2 => second.way = Some(way - 2 * FULL_LENGTH),
-                _ => {}
-            }
-            if bounce.is_retried {
-                arrows.push(second);
-            }
-            arrows.push(first);
-        }
-        if bounces.iter().all(|bounce| bounce.client != self.operator())
-            && let Some(command) = self.recent_commands().next()
-        {
-            let is_write =
-                self.followed_write().is_some_and(|write| write.is_sent_as(command.text));
-            let label =
-                if is_write { self.travelling_write().unwrap_or_default() } else { String::new() };
-            let passed = self.now().since(command.at);
-            let way = (passed < DOT_TRAVEL_TIME).then(|| fill(passed, DOT_TRAVEL_TIME));
-            arrows
-                .push(Arrow { way, ..message(self.operator(), command.node, label, Ink::Accent) });
         }
         arrows
     }
@@ -286,6 +163,7 @@ impl Scene<'_> {
         let record = self.timeline.record();
         let first = record.partition_point(|e| e.at < self.ago(MAX_FLIGHT));
         let mut arrows = Vec::new();
+        let mut answered_requests = Vec::new();
         for (index, sent) in record.iter().enumerate().skip(first) {
             if sent.at > self.now() {
                 break;
@@ -301,16 +179,13 @@ impl Scene<'_> {
             for read in later.filter(|read| read.at > self.now() && self.is_receipt(sent, read)) {
                 let way = Some(fill(self.now().since(sent.at), read.at.since(sent.at)));
                 let arrow = message(sent.host.index(), read.host.index(), &label, ink);
+                if matches!(sent.fact, Fact::VoteGranted { .. }) {
+                    answered_requests.push((arrow.to, arrow.from));
+                }
                 arrows.push(Arrow { way, ..arrow });
             }
         }
-        // A vote answers its request.
-        let votes: Vec<(usize, usize)> = arrows
-            .iter()
-            .filter(|arrow| arrow.ink == Ink::Good)
-            .map(|vote| (vote.to, vote.from))
-            .collect();
-        arrows.retain(|arrow| !votes.contains(&(arrow.from, arrow.to)));
+        arrows.retain(|arrow| !answered_requests.contains(&(arrow.from, arrow.to)));
         arrows
     }
 
@@ -335,28 +210,28 @@ impl Scene<'_> {
         let mut pings = Vec::new();
         for pointer in &cue.pointers {
             let Pointer::Arrow(a, b) = pointer else { continue };
-            let Some((a, b)) = self.host_named(a).zip(self.host_named(b)) else { continue };
-            let joins = |from: usize, to: usize| (from, to) == (a, b) || (from, to) == (b, a);
-            if a.max(b) >= self.node_count() || arrows.iter().any(|it| joins(it.from, it.to)) {
-                continue;
+            if let Some(a) = self.host_named(a)
+                && let Some(b) = self.host_named(b)
+                && a.max(b) < self.node_count()
+                && !arrows.iter().any(|arrow| [(a, b), (b, a)].contains(&(arrow.from, arrow.to)))
+            {
+                pings.extend(self.ping_between(a, b));
             }
-            let waits = |&(node, peer): &(usize, usize)| {
-                self.silence(node, peer).is_some_and(|silence| is_worrying(&silence))
-            };
-            if let Some((from, to)) = [(a, b), (b, a)].into_iter().find(waits) {
-                let label = tr!(self.lang, "no reply", "没有响应");
-                pings.push(Arrow {
-                    label,
-                    broken: true,
-                    ..arrow(from, to, ArrowKind::Cut, Ink::Warn)
-                });
-                continue;
-            }
-            let latest = self.beats().rfind(|(packet, kind)| {
-                *kind == Kind::Ping && joins(packet.from.index(), packet.to.index())
-            });
-            pings.extend(latest.map(|(packet, _)| packet_arrow(packet)));
         }
         pings
+    }
+
+    fn ping_between(&self, a: usize, b: usize) -> Option<Arrow> {
+        let directions = [(a, b), (b, a)];
+        for (from, to) in directions {
+            if self.silence(from, to).is_some_and(|silence| is_worrying(&silence)) {
+                let label = tr!(self.lang, "no reply", "没有响应");
+                return Some(broken_link(from, to, label, Ink::Warn));
+            }
+        }
+        let (latest, _) = self.beats().rfind(|(packet, kind)| {
+            *kind == Kind::Ping && directions.contains(&(packet.from.index(), packet.to.index()))
+        })?;
+        Some(packet_arrow(latest))
     }
 }

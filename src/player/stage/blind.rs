@@ -25,7 +25,8 @@ struct NodesReply {
 
 /// A range of slots and its owner, as a reply names them.
 struct RepliedClaim {
-    slots: (u16, u16),
+    first: u16,
+    last: u16,
     owner: Option<usize>,
     has_failed: bool,
 }
@@ -135,7 +136,8 @@ impl Scene<'_> {
                 let master = row.nodes.first()?;
                 let owner = self.node_at(&format!("{}:{}", master.endpoint.as_ref()?, master.port));
                 claims.push(RepliedClaim {
-                    slots: (row.first, row.last),
+                    first: row.first,
+                    last: row.last,
                     owner,
                     has_failed: false,
                 });
@@ -146,24 +148,20 @@ impl Scene<'_> {
                 let master = masters.min_by_key(|node| node.health == "fail")?;
                 let owner = self.node_at(&format!("{}:{}", master.ip, master.port?));
                 let has_failed = master.health == "fail";
-                claims.extend(shard.slots.iter().map(|&slots| RepliedClaim {
-                    slots,
-                    owner,
-                    has_failed,
-                }));
+                for &(first, last) in &shard.slots {
+                    claims.push(RepliedClaim { first, last, owner, has_failed });
+                }
             }
         } else {
             for line in self.nodes_reply(exchange)?.lines {
                 let owner = self.reported_node(&line);
                 let has_failed = line.flags.has(NodeFlags::FAIL);
-                claims.extend(line.slots.iter().map(|&slots| RepliedClaim {
-                    slots,
-                    owner,
-                    has_failed,
-                }));
+                for &(first, last) in &line.slots {
+                    claims.push(RepliedClaim { first, last, owner, has_failed });
+                }
             }
         }
-        claims.sort_by_key(|claim| claim.slots);
+        claims.sort_by_key(|claim| (claim.first, claim.last));
         Some(claims)
     }
 
@@ -197,7 +195,7 @@ impl Scene<'_> {
         if let Some(report) = report
             && let Some(line) = report.lines.iter().find(|l| self.reported_node(l) == Some(node))
         {
-            self.describe(&mut actor, line, report);
+            self.apply_report(&mut actor, line, report);
         }
         if actor.lines.is_empty() {
             actor.lines.push(Phrase::new(tr!(self.lang, "not asked", "还没问过"), Ink::Faint));
@@ -234,7 +232,7 @@ impl Scene<'_> {
     }
 
     /// Adds what the report says about a node. Bad news goes before anything else.
-    fn describe(&self, actor: &mut Actor, line: &NodeLine, report: &NodesReply) {
+    fn apply_report(&self, actor: &mut Actor, line: &NodeLine, report: &NodesReply) {
         let is_master = line.flags.has(NodeFlags::MASTER);
         let role = if is_master {
             localized("master", "主节点")
@@ -286,31 +284,33 @@ impl Scene<'_> {
             let ranges = vec![all_slots(Fill::Unknown, Phrase::new(unknown, Ink::Faint))];
             return SlotMap { title: String::new(), ranges, marks, lit };
         };
-        let mut owned: Vec<SlotRange> = Vec::new();
-        for &RepliedClaim { slots: (first, last), owner, has_failed } in &claims {
+        let ranges = self.claimed_ranges(&claims);
+        let teller = self.name(by);
+        let time = format_clock(self.relative(at));
+        let title = tr!(self.lang, "{teller} at {time}", "{teller}，{time}");
+        SlotMap { title, ranges, marks, lit }
+    }
+
+    /// Returns a range for each of the sorted claims, and for each gap that they leave.
+    fn claimed_ranges(&self, claims: &[RepliedClaim]) -> Vec<SlotRange> {
+        let mut ranges = Vec::new();
+        let mut next = 0;
+        for &RepliedClaim { first, last, owner, has_failed } in claims {
+            if first > next {
+                ranges.push(self.believed_range(next, first - 1, None));
+            }
             let name = owner.map_or("?", |node| self.name(node));
             let (fill, label) = if has_failed {
                 (Fill::Unserved, Phrase::new(format!("{name} FAIL"), Ink::Bad))
             } else {
                 (Fill::Served, Phrase::new(name, owner.map_or(Ink::Text, Ink::Node)))
             };
-            owned.push(SlotRange { first, last, fill, label });
-        }
-        let mut ranges = Vec::new();
-        let mut next = 0;
-        for range in owned {
-            if range.first > next {
-                ranges.push(self.believed_range(next, range.first - 1, None));
-            }
-            next = range.last + 1;
-            ranges.push(range);
+            ranges.push(SlotRange { first, last, fill, label });
+            next = last + 1;
         }
         if next < SLOTS {
             ranges.push(self.believed_range(next, SLOTS - 1, None));
         }
-        let teller = self.name(by);
-        let time = format_clock(self.relative(at));
-        let title = tr!(self.lang, "{teller} at {time}", "{teller}，{time}");
-        SlotMap { title, ranges, marks, lit }
+        ranges
     }
 }

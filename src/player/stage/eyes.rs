@@ -2,7 +2,7 @@
 //! is stale.
 
 use super::arrows::arrow;
-use super::{Actor, ArrowKind, Cue, Fill, Phrase, Scene, Span, StageFrame};
+use super::{Actor, ArrowKind, Cue, Fill, Phrase, Scene, SlotMap, Span, StageFrame};
 use crate::base::{Id, localized, tr};
 use crate::player::panels::Ink;
 use crate::trace::HostId;
@@ -18,6 +18,16 @@ struct NodeBelief {
 
 const UNKNOWN: NodeBelief =
     NodeBelief { opinion: Opinion::Unknown, role: Role::Unknown, master: None };
+
+/// What is true of a node, contrary to a belief.
+enum Correction {
+    ReplacedBy(usize),
+    Frozen,
+    Down,
+    Running,
+    Master,
+    ReplicaOf(usize),
+}
 
 impl Scene<'_> {
     /// Replaces the nodes, the links and the map of the true stage by what a host believes.
@@ -44,21 +54,14 @@ impl Scene<'_> {
         for client in &mut stage.clients {
             client.lit |= client.host == eyes;
         }
-        stage.wall = None;
-        stage.mesh.retain(|link| link.is_watched);
-        stage.packets.retain(|packet| packet.is_watched);
-        stage.arrows.retain(|arrow| match arrow.kind {
-            ArrowKind::Message => arrow.from == eyes || arrow.to == eyes,
-            ArrowKind::Traffic => arrow.from == eyes,
-            ArrowKind::Replication | ArrowKind::Cut => false,
-        });
-        for (replica, belief) in beliefs.iter().enumerate() {
-            if let Some(master) = belief.master {
-                stage.arrows.push(arrow(master, replica, ArrowKind::Replication, Ink::Faint));
-            }
-        }
+        show_believed_links(eyes, &beliefs, stage);
         stage.maps = Vec::from_iter(self.believed_map(eyes));
-        let mut ranges = stage.maps.iter().flat_map(|map| &map.ranges);
+        stage.status = self.view_status(eyes, stale, &stage.maps);
+    }
+
+    /// Says whose view this is, and how many of its beliefs about nodes are stale.
+    fn view_status(&self, eyes: usize, stale: usize, maps: &[SlotMap]) -> Vec<Span> {
+        let mut ranges = maps.iter().flat_map(|map| &map.ranges);
         let verdict = match stale {
             0 if ranges.any(|range| range.fill == Fill::Stale) => {
                 Span::new(tr!(self.lang, "stale map", "映射表已过时"), Ink::Warn)
@@ -68,7 +71,7 @@ impl Scene<'_> {
         };
         let observer = self.name(eyes);
         let whose = tr!(self.lang, "as {observer} sees it", "{observer} 的视角");
-        stage.status = vec![Span::new(whose, Ink::Accent), verdict];
+        vec![Span::new(whose, Ink::Accent), verdict]
     }
 
     /// Returns the caption of a view: what the host believes, in its own words.
@@ -189,12 +192,25 @@ impl Scene<'_> {
 
     /// Returns the mark for a belief that is stale.
     fn correction(&self, node: usize, belief: NodeBelief) -> Option<Phrase> {
-        let truth = self.truth_against(node, belief)?;
+        let truth = match self.truth_against(node, belief)? {
+            Correction::ReplacedBy(successor) => {
+                let successor = self.name(successor);
+                tr!(self.lang, "{successor} took over", "{successor} 已接替")
+            }
+            Correction::Frozen => tr!(self.lang, "it is frozen", "它被暂停了"),
+            Correction::Down => tr!(self.lang, "it is down", "它已宕机"),
+            Correction::Running => tr!(self.lang, "it runs", "它在运行"),
+            Correction::Master => tr!(self.lang, "it is master", "它是主节点"),
+            Correction::ReplicaOf(master) => {
+                let master = self.name(master);
+                tr!(self.lang, "it copies {master}", "它在复制 {master}")
+            }
+        };
         Some(Phrase::new(format!("≠ {truth}"), Ink::Faint).or("≠"))
     }
 
-    /// Says what is true of a node, if the belief about it is not.
-    fn truth_against(&self, node: usize, belief: NodeBelief) -> Option<String> {
+    /// Returns `None` if the belief is true.
+    fn truth_against(&self, node: usize, belief: NodeBelief) -> Option<Correction> {
         let is_doubted = matches!(belief.opinion, Opinion::Suspected | Opinion::Failed);
         let process = self.node(node).process;
         let is_leader = self.is_master(node) && self.shards.iter().any(|it| it.master == node);
@@ -202,27 +218,38 @@ impl Scene<'_> {
             && let Some(successor) = self.successor(node)
             && !is_doubted
         {
-            let successor = self.name(successor);
-            return Some(tr!(self.lang, "{successor} took over", "{successor} 已接替"));
+            return Some(Correction::ReplacedBy(successor));
         }
         match belief.opinion {
-            Opinion::Fine if process == Process::Paused => {
-                Some(tr!(self.lang, "it is frozen", "它被暂停了"))
-            }
-            Opinion::Fine if !process.runs() => Some(tr!(self.lang, "it is down", "它已宕机")),
+            Opinion::Fine if process == Process::Paused => Some(Correction::Frozen),
+            Opinion::Fine if !process.runs() => Some(Correction::Down),
             _ if !self.is_responsive(node) => None,
-            _ if is_leader && belief.role != Role::Master => {
-                Some(tr!(self.lang, "it is master", "它是主节点"))
-            }
-            Opinion::Suspected | Opinion::Failed => Some(tr!(self.lang, "it runs", "它在运行")),
+            _ if is_leader && belief.role != Role::Master => Some(Correction::Master),
+            Opinion::Suspected | Opinion::Failed => Some(Correction::Running),
             Opinion::Unknown | Opinion::Stranger => None,
             Opinion::Fine => {
                 let master = self.master_of(node)?;
                 let is_right =
                     belief.role == Role::Replica && belief.master.is_none_or(|it| it == master);
-                let master = self.name(master);
-                (!is_right).then(|| tr!(self.lang, "it copies {master}", "它在复制 {master}"))
+                if is_right { None } else { Some(Correction::ReplicaOf(master)) }
             }
+        }
+    }
+}
+
+/// Keeps only the links that a host takes part in, and adds the replication that it believes in.
+fn show_believed_links(eyes: usize, beliefs: &[NodeBelief], stage: &mut StageFrame) {
+    stage.wall = None;
+    stage.mesh.retain(|link| link.is_watched);
+    stage.packets.retain(|packet| packet.is_watched);
+    stage.arrows.retain(|arrow| match arrow.kind {
+        ArrowKind::Message => arrow.from == eyes || arrow.to == eyes,
+        ArrowKind::Traffic => arrow.from == eyes,
+        ArrowKind::Replication | ArrowKind::Cut => false,
+    });
+    for (replica, belief) in beliefs.iter().enumerate() {
+        if let Some(master) = belief.master {
+            stage.arrows.push(arrow(master, replica, ArrowKind::Replication, Ink::Faint));
         }
     }
 }

@@ -10,6 +10,8 @@ use crate::world::probe::lanes::{FailoverPhases, MarkKind};
 
 /// How long after a promotion the first write is looked for.
 const FIRST_WRITE_DEADLINE: Dur = Dur::secs(120);
+/// How long after its request for votes a manual failover counts as open.
+const HANDOVER_SHOWN: Dur = Dur::secs(2);
 
 /// The phases of an automatic failover whose first election succeeds.
 pub(super) const USUAL_PHASES: [Phase; 4] =
@@ -52,7 +54,7 @@ impl Scene<'_> {
     /// Returns the failover that is under way or, if there is none, the last one, unless another
     /// outage has begun since.
     pub(super) fn find_failover(&self) -> Option<FailoverProgress> {
-        if !self.is_cluster() && !self.world.plan.has_sentinels() {
+        if !self.can_fail_over() {
             return None;
         }
         let masters = self.shards.iter().map(|shard| shard.master);
@@ -60,8 +62,8 @@ impl Scene<'_> {
         if troubled.peek().is_some() {
             return troubled.find_map(|master| self.open_failover(master));
         }
-        let is_done = |f: &&FailoverPhases| f.won.is_some_and(|won| won <= self.now());
-        let last = self.lanes.failovers.iter().filter(is_done).max_by_key(|f| f.won);
+        let is_done = |it: &&FailoverPhases| it.won.is_some_and(|won| won <= self.now());
+        let last = self.lanes.failovers.iter().filter(is_done).max_by_key(|it| it.won);
         let handover = self.open_handover(last.and_then(|failover| failover.won));
         if handover.is_some() {
             return handover;
@@ -78,8 +80,7 @@ impl Scene<'_> {
     /// Returns the finished and the open failovers, except the one that the stage is about.
     pub(super) fn other_failovers(&self) -> Vec<FailoverProgress> {
         let mut all = Vec::new();
-        if self.world.formed_at.is_none() || !self.is_cluster() && !self.world.plan.has_sentinels()
-        {
+        if self.world.formed_at.is_none() || !self.can_fail_over() {
             return all;
         }
         for known in &self.lanes.failovers {
@@ -94,6 +95,10 @@ impl Scene<'_> {
             all.retain(|other| (other.victim, other.began) != (followed.victim, followed.began));
         }
         all
+    }
+
+    fn can_fail_over(&self) -> bool {
+        self.is_cluster() || self.world.plan.has_sentinels()
     }
 
     /// Whether a master is cut off or has been declared failed, or is down and missed.
@@ -129,12 +134,12 @@ impl Scene<'_> {
             return None;
         }
         let fault = self.fault_time(victim);
-        let is_open = |f: &&FailoverPhases| {
-            f.victim.index() == victim && f.won.is_none_or(|won| won > self.now())
+        let is_open = |it: &&FailoverPhases| {
+            it.victim.index() == victim && it.won.is_none_or(|won| won > self.now())
         };
         let known = self.lanes.failovers.iter().find(is_open);
-        let suspected = known.and_then(|f| f.suspected).filter(|at| *at <= self.now());
-        let began = fault.or(known.and_then(|f| f.fault)).or(suspected)?.min(self.now());
+        let suspected = known.and_then(|it| it.suspected).filter(|at| *at <= self.now());
+        let began = fault.or(known.and_then(|it| it.fault)).or(suspected)?.min(self.now());
         let host = HostId::new(victim);
         let outage = self.account.outage_of(host, began, self.now()).or(self.account.open_outage());
         let began = outage.map_or(began, |outage| absent_since(outage, host, began));
@@ -142,7 +147,7 @@ impl Scene<'_> {
         let done = drawn_phases(&Milestones {
             began: Some(began),
             suspected,
-            failed: known.and_then(|f| f.failed).filter(|at| *at <= self.now()),
+            failed: known.and_then(|it| it.failed).filter(|at| *at <= self.now()),
             asked,
             ..Milestones::default()
         });
@@ -166,7 +171,7 @@ impl Scene<'_> {
     /// Returns a manual failover whose votes are being collected.
     fn open_handover(&self, last_won: Option<SimTime>) -> Option<FailoverProgress> {
         let (candidate, began) = self.latest_vote_request()?;
-        let is_recent = began > self.ago(Dur::secs(2)) && last_won.is_none_or(|won| won < began);
+        let is_recent = began > self.ago(HANDOVER_SHOWN) && last_won.is_none_or(|won| won < began);
         if !is_recent || self.is_sentinel(candidate) {
             return None;
         }

@@ -1,10 +1,14 @@
 //! The small pictures of single ideas, which a lesson brings on stage by pointing at them.
 
+use std::collections::BTreeMap;
+
 use super::{
     AtRisk, Cue, FULL_LENGTH, Figure, FigureRow, Gauge, Scene, Segment, Span, Texture, format_bytes,
 };
 use crate::base::{Id, Localized, localized, tr};
 use crate::player::panels::Ink;
+use crate::player::text::padded;
+use crate::redis::StoredData;
 use crate::redis::data::keyspace::Databases;
 use crate::scenario::lesson::pointer::Pointer;
 use crate::slot::{SLOTS, crc16, hash_tag};
@@ -80,34 +84,6 @@ impl Scene<'_> {
     /// Shows how a key leads to its slot.
     fn hashing_rows(&self, key: &str) -> Vec<FigureRow> {
         let tag = String::from_utf8_lossy(hash_tag(key.as_bytes()));
-        let has_tag = tag.len() < key.len();
-        let parts = if has_tag { key.split_once(&format!("{{{tag}}}")) } else { None };
-        let shown = match parts {
-            Some((before, after)) => vec![
-                Span::new(format!("{before}{{"), Ink::Faint),
-                Span::new(&*tag, Ink::Voice),
-                Span::new(format!("}}{after}"), Ink::Faint),
-                Span::new(
-                    tr!(
-                        self.lang,
-                        "   has a tag, and only the tag is hashed",
-                        "   有哈希标签，只对标签求哈希"
-                    ),
-                    Ink::Text,
-                ),
-            ],
-            None => vec![
-                Span::new(key, Ink::Voice),
-                Span::new(
-                    tr!(
-                        self.lang,
-                        "   has no tag, so the whole key is hashed",
-                        "   没有哈希标签，对整个键求哈希"
-                    ),
-                    Ink::Text,
-                ),
-            ],
-        };
         let checksum = crc16(tag.as_bytes());
         let slot = checksum % SLOTS;
         let mut sum = vec![
@@ -123,9 +99,34 @@ impl Scene<'_> {
             ));
         }
         vec![
-            FigureRow::text(tr!(self.lang, "key", "键"), shown),
+            FigureRow::text(tr!(self.lang, "key", "键"), self.key_spans(key, &tag)),
             FigureRow::text(tr!(self.lang, "slot", "槽"), sum),
         ]
+    }
+
+    /// Highlights the part of a key that is hashed.
+    fn key_spans(&self, key: &str, tag: &str) -> Vec<Span> {
+        if tag.len() < key.len()
+            && let Some((before, after)) = key.split_once(&format!("{{{tag}}}"))
+        {
+            let note = tr!(
+                self.lang,
+                "   has a tag, and only the tag is hashed",
+                "   有哈希标签，只对标签求哈希"
+            );
+            return vec![
+                Span::new(format!("{before}{{"), Ink::Faint),
+                Span::new(tag, Ink::Voice),
+                Span::new(format!("}}{after}"), Ink::Faint),
+                Span::new(note, Ink::Text),
+            ];
+        }
+        let note = tr!(
+            self.lang,
+            "   has no tag, so the whole key is hashed",
+            "   没有哈希标签，对整个键求哈希"
+        );
+        vec![Span::new(key, Ink::Voice), Span::new(note, Ink::Text)]
     }
 
     fn keys_per_master(&self) -> Option<Vec<FigureRow>> {
@@ -133,12 +134,12 @@ impl Scene<'_> {
         let masters = (0..self.node_count()).filter(|&node| self.is_master(node));
         let masters: Vec<usize> = masters.collect();
         let most = masters.iter().map(|&master| keys(master)).max()?;
-        let one = |&master: &usize| {
+        let row = |&master: &usize| {
             let filled = segment(keys(master), most, Texture::Solid, self.colour(master));
-            let count = Span::new(&self.keys_line(master).forms[0], Ink::Text);
+            let count = Span::new(self.key_count(keys(master)), Ink::Text);
             bar(self.name(master), vec![filled], count)
         };
-        Some(masters.iter().map(one).collect())
+        Some(masters.iter().map(row).collect())
     }
 
     /// Shows the replication stream of a master, and how much of it a replica has.
@@ -192,7 +193,7 @@ impl Scene<'_> {
                 } else {
                     String::new()
                 };
-                let label = crate::player::text::padded(label.get(self.lang), 11);
+                let label = padded(label.get(self.lang), 11);
                 rows.push(FigureRow::text(
                     heading,
                     [vec![Span::new(label, Ink::Faint)], entries].concat(),
@@ -215,7 +216,8 @@ impl Scene<'_> {
     }
 
     pub(super) fn verdict(&self, opinion: Opinion) -> (String, Ink) {
-        let (suspected, failed) = self.verdict_words();
+        let (suspected, failed) =
+            if self.is_cluster() { ("PFAIL", "FAIL") } else { ("SDOWN", "ODOWN") };
         match opinion {
             Opinion::Fine => (tr!(self.lang, "fine", "正常"), Ink::Good),
             Opinion::Suspected => (suspected.into(), Ink::Warn),
@@ -227,7 +229,7 @@ impl Scene<'_> {
 
     /// Groups the other nodes, or the sentinels, by what they think of one node.
     fn opinions_of(&self, node: usize) -> Option<Vec<FigureRow>> {
-        let mut holders = std::collections::BTreeMap::<Opinion, Vec<usize>>::new();
+        let mut holders = BTreeMap::<Opinion, Vec<usize>>::new();
         for other in
             (0..self.node_count()).filter(|&other| other != node && self.is_responsive(other))
         {
@@ -316,19 +318,7 @@ impl Scene<'_> {
         };
         let mut dump =
             vec![disk.rdb.as_ref().map_or_else(none, |rdb| self.describe_keys(&rdb.data))];
-        let mut log = vec![match disk.aof.as_ref().map(|aof| &aof.written) {
-            Some(crate::redis::StoredData::Data(data)) => self.describe_keys(data),
-            Some(crate::redis::StoredData::AsOf(_)) if self.world.dataset(host).keys() == 0 => {
-                Span::new(tr!(self.lang, "0 keys", "0 个键"), Ink::Warn)
-            }
-            Some(crate::redis::StoredData::AsOf(_)) => {
-                Span::new(tr!(self.lang, "every write so far", "到目前为止的每次写入"), Ink::Text)
-            }
-            None if self.world.server(host).is_some_and(|server| server.conf.appendonly) => {
-                Span::new(tr!(self.lang, "being written", "正在写入"), Ink::Text)
-            }
-            None => none(),
-        }];
+        let mut log = vec![self.describe_aof(host).unwrap_or_else(none)];
         let (loaded, has_file) = if self.world.saved_config(host).appendonly {
             (&mut log, disk.aof.is_some() || self.is_responsive(node))
         } else {
@@ -347,10 +337,27 @@ impl Scene<'_> {
         ]
     }
 
+    /// Returns `None` if the node has no append-only file, and is not writing one.
+    fn describe_aof(&self, host: HostId) -> Option<Span> {
+        Some(match self.world.hosts[host].disk.aof.as_ref().map(|aof| &aof.written) {
+            Some(StoredData::Data(data)) => self.describe_keys(data),
+            Some(StoredData::AsOf(_)) if self.world.dataset(host).keys() == 0 => {
+                Span::new(tr!(self.lang, "0 keys", "0 个键"), Ink::Warn)
+            }
+            Some(StoredData::AsOf(_)) => {
+                Span::new(tr!(self.lang, "every write so far", "到目前为止的每次写入"), Ink::Text)
+            }
+            None if self.world.server(host)?.conf.appendonly => {
+                Span::new(tr!(self.lang, "being written", "正在写入"), Ink::Text)
+            }
+            None => return None,
+        })
+    }
+
     /// Counts the keys of a dataset, and names them if there are few.
     fn describe_keys(&self, data: &Databases) -> Span {
-        let count = data.keys_and_bytes().0;
-        let mut text = self.key_count(count).forms.swap_remove(0);
+        let (count, _) = data.keys_and_bytes();
+        let mut text = self.key_count(count);
         if (1..=NAMED_KEYS).contains(&count) {
             let keys = data.non_empty().flat_map(|(_, keyspace)| keyspace.iter());
             let mut names: Vec<_> = keys.map(|(key, _)| String::from_utf8_lossy(key)).collect();

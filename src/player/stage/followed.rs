@@ -1,6 +1,6 @@
 //! The keys that the learner or the lesson has named, and the way of the latest write.
 
-use super::arrows::COMMAND_SHOWN;
+use super::commands::COMMAND_SHOWN;
 use super::{Cue, Figure, FigureRow, Phrase, Scene, SlotMark, Span};
 use crate::base::{Bytes, Dur, Id, tr};
 use crate::files::printable;
@@ -35,6 +35,23 @@ impl FollowedWrite {
     pub fn is_sent_as(&self, text: &str) -> bool {
         self.exchange.request.as_ref().is_some_and(|words| words.join(" ") == text)
     }
+}
+
+/// What has become of an acknowledged write.
+enum WriteFate {
+    NoChange,
+    Deleted,
+    DeletedExceptOn(Vec<usize>),
+    Expired,
+    Gone,
+    MissingOnNewMaster {
+        holders: Vec<usize>,
+        master: usize,
+    },
+    OnlyOn(usize),
+    /// Several nodes have it, but not the one that acknowledged it.
+    MovedTo(Vec<usize>),
+    CopiedTo(Vec<usize>),
 }
 
 pub(super) fn words_of(request: &[String]) -> Vec<Bytes> {
@@ -196,7 +213,7 @@ impl Scene<'_> {
         if exchange.status == CommandStatus::Failed {
             stations.push(Span::new(tr!(self.lang, "not stored", "没有写入"), Ink::Warn));
         } else if let Some(effect) = self.effect() {
-            let fate = self.fate(effect, node);
+            let fate = self.describe_fate(self.fate(effect, node));
             is_news |= matches!(fate.ink, Ink::Warn | Ink::Bad);
             stations.push(fate);
         }
@@ -215,22 +232,20 @@ impl Scene<'_> {
         Span::new(tr!(self.lang, "{node}: {reply}", "{node}：{reply}"), ink)
     }
 
-    /// Says where the latest write is, which `taker` has acknowledged.
-    fn fate(&self, effect: &LastWrite, taker: usize) -> Span {
+    /// `taker` is the node that has acknowledged the write.
+    fn fate(&self, effect: &LastWrite, taker: usize) -> WriteFate {
         if effect.after == effect.before {
-            return Span::new(tr!(self.lang, "no change", "没有改动"), Ink::Text);
+            return WriteFate::NoChange;
         }
         let Some(after) = &effect.after else { return self.fate_of_deletion(&effect.key) };
         let now_ms = self.world.hosts[HostId::new(taker)].clock.read(self.now()).ms();
         if after.expires.is_some_and(|expires| expires < now_ms) {
-            return Span::new(tr!(self.lang, "expired", "已过期"), Ink::Text);
+            return WriteFate::Expired;
         }
         let mut holders = self.holders();
         if holders.is_empty() {
-            let text = tr!(self.lang, "gone: no running node has it", "没了：运行中的节点都没有它");
-            return Span::new(text, Ink::Bad);
+            return WriteFate::Gone;
         }
-        let names = self.names(&holders);
         let shard = match self.shard_for(key_slot(&effect.key)) {
             Some(shard) if self.is_cluster() => self.shards.get(shard),
             _ => self.shard_of(taker),
@@ -239,32 +254,62 @@ impl Scene<'_> {
             && self.successor(taker).is_some()
             && !holders.contains(&master)
         {
-            let master = self.name(master);
-            let text = tr!(
-                self.lang,
-                "only on {names}, not on the new master {master}",
-                "只在 {names} 上，新的主节点 {master} 没有它"
-            );
-            return Span::new(text, Ink::Bad);
+            return WriteFate::MissingOnNewMaster { holders, master };
         }
-        if holders.len() == 1 {
-            return Span::new(tr!(self.lang, "only on {names}", "只在 {names} 上"), Ink::Warn);
+        if let [only] = holders[..] {
+            return WriteFate::OnlyOn(only);
         }
         if !holders.contains(&taker) {
-            return Span::new(tr!(self.lang, "now on {names}", "现在在 {names} 上"), Ink::Good);
+            return WriteFate::MovedTo(holders);
         }
         holders.retain(|&node| node != taker);
-        let copies = self.names(&holders);
-        Span::new(tr!(self.lang, "copied to {copies}", "已复制到 {copies}"), Ink::Good)
+        WriteFate::CopiedTo(holders)
     }
 
-    fn fate_of_deletion(&self, key: &[u8]) -> Span {
+    fn fate_of_deletion(&self, key: &[u8]) -> WriteFate {
         let has_it = |node: &usize| self.stored(*node, key).is_some();
-        let names = self.names(&Vec::from_iter((0..self.node_count()).filter(has_it)));
-        if names.is_empty() {
-            return Span::new(tr!(self.lang, "deleted", "已删除"), Ink::Good);
-        }
-        let text = tr!(self.lang, "deleted, but it is on {names}", "已删除，但 {names} 上有它");
-        Span::new(text, Ink::Warn)
+        let holders = Vec::from_iter((0..self.node_count()).filter(has_it));
+        if holders.is_empty() { WriteFate::Deleted } else { WriteFate::DeletedExceptOn(holders) }
+    }
+
+    fn describe_fate(&self, fate: WriteFate) -> Span {
+        let (text, ink) = match fate {
+            WriteFate::NoChange => (tr!(self.lang, "no change", "没有改动"), Ink::Text),
+            WriteFate::Deleted => (tr!(self.lang, "deleted", "已删除"), Ink::Good),
+            WriteFate::DeletedExceptOn(holders) => {
+                let names = self.names(&holders);
+                (
+                    tr!(self.lang, "deleted, but it is on {names}", "已删除，但 {names} 上有它"),
+                    Ink::Warn,
+                )
+            }
+            WriteFate::Expired => (tr!(self.lang, "expired", "已过期"), Ink::Text),
+            WriteFate::Gone => (
+                tr!(self.lang, "gone: no running node has it", "没了：运行中的节点都没有它"),
+                Ink::Bad,
+            ),
+            WriteFate::MissingOnNewMaster { holders, master } => {
+                let names = self.names(&holders);
+                let master = self.name(master);
+                let text = tr!(
+                    self.lang,
+                    "only on {names}, not on the new master {master}",
+                    "只在 {names} 上，新的主节点 {master} 没有它"
+                );
+                (text, Ink::Bad)
+            }
+            WriteFate::OnlyOn(node) => {
+                (tr!(self.lang, "only on {}", "只在 {} 上", self.name(node)), Ink::Warn)
+            }
+            WriteFate::MovedTo(holders) => {
+                let names = self.names(&holders);
+                (tr!(self.lang, "now on {names}", "现在在 {names} 上"), Ink::Good)
+            }
+            WriteFate::CopiedTo(holders) => {
+                let copies = self.names(&holders);
+                (tr!(self.lang, "copied to {copies}", "已复制到 {copies}"), Ink::Good)
+            }
+        };
+        Span::new(text, ink)
     }
 }

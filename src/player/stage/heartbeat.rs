@@ -3,6 +3,8 @@
 //! A packet takes a fraction of a millisecond. The stage stretches its way, and shows an answer
 //! only once the question is seen to have arrived.
 
+use std::ops::Range;
+
 use super::timers::fill;
 use super::{Cue, FULL_LENGTH, MeshLink, PacketChoice, Scene, ShownPacket};
 use crate::base::{Dur, Id, SimTime};
@@ -27,10 +29,10 @@ pub(super) fn beat_of(message: &Message) -> Option<Kind> {
 }
 
 /// Returns when a packet is seen to leave, and to arrive.
-fn shown_times(packet: &Tapped) -> (SimTime, SimTime) {
+fn shown_times(packet: &Tapped) -> Range<SimTime> {
     let is_answer = beat_of(&packet.message) == Some(Kind::Pong);
     let leaves = if is_answer { packet.sent + TRAVEL_TIME } else { packet.sent };
-    (leaves, packet.arrives.unwrap_or(leaves).max(leaves + TRAVEL_TIME))
+    leaves..packet.arrives.unwrap_or(leaves).max(leaves + TRAVEL_TIME)
 }
 
 impl Scene<'_> {
@@ -60,12 +62,12 @@ impl Scene<'_> {
         let watcher = self.watcher(cue);
         let mut packets = Vec::new();
         for (packet, kind) in self.beats() {
-            let (leaves, arrives) = shown_times(packet);
-            if !(leaves..arrives).contains(&self.now()) {
+            let shown = shown_times(packet);
+            if !shown.contains(&self.now()) {
                 continue;
             }
             let is_lost = packet.arrives.is_none();
-            let way = fill(self.now().since(leaves), arrives.since(leaves));
+            let way = fill(self.now().since(shown.start), shown.end.since(shown.start));
             let from = packet.from.index();
             let to = packet.to.index();
             packets.push(ShownPacket {
@@ -92,7 +94,7 @@ impl Scene<'_> {
         let (packet, _) = self.beats().find(|&(packet, kind)| {
             let is_sign = packet.arrives.is_some() && (self.is_cluster() || kind == Kind::Pong);
             let ends = (packet.from.index(), packet.to.index());
-            is_sign && ends == (peer, node) && self.now() < shown_times(packet).1
+            is_sign && ends == (peer, node) && self.now() < shown_times(packet).end
         })?;
         Some(packet.silence? + self.now().since(packet.sent))
     }

@@ -19,11 +19,53 @@ pub(super) struct MovingSlot {
     pub to: usize,
 }
 
+/// How the owner of a range serves it.
+enum RangeService {
+    Serving,
+    NotUp(Process),
+    Refusing,
+    ContestedBy(usize),
+    /// Some clients can reach the owner, but this one cannot.
+    NotFor(usize),
+    /// The owner is behind a wall.
+    CutOff,
+    /// The owner is on the main side, but clients cannot reach it.
+    OutOfReach,
+    NoWrites,
+}
+
 impl Scene<'_> {
     pub(super) fn maps(&self, cue: &Cue) -> Vec<SlotMap> {
         if !self.is_cluster() {
             return Vec::new();
         }
+        let ranges = if self.world.servers().next().is_some() {
+            self.view.slots.iter().map(|run| self.actual_range(run)).collect()
+        } else {
+            let down = tr!(self.lang, "no node is running", "没有节点在运行");
+            vec![all_slots(Fill::Unserved, Phrase::new(down, Ink::Bad))]
+        };
+        let believed = Vec::from_iter(cue.pointers.iter().filter_map(|it| self.pointed_map(it)));
+        let title =
+            if believed.is_empty() { String::new() } else { tr!(self.lang, "actual", "实际") };
+        let marks = self.slot_marks(cue);
+        let mut maps = vec![SlotMap { title, ranges, marks, lit: cue.has(&Pointer::Slots) }];
+        maps.extend(believed);
+        maps
+    }
+
+    fn pointed_map(&self, pointer: &Pointer) -> Option<SlotMap> {
+        match pointer {
+            Pointer::ClientMap(client) => {
+                Some(SlotMap { lit: true, ..self.believed_map(self.host_named(client)?)? })
+            }
+            Pointer::View(node) => self.differing_map(node),
+            _ => None,
+        }
+    }
+
+    /// Marks the slots that are pointed at or moving, or else the slot of the latest write.
+    fn slot_marks(&self, cue: &Cue) -> Vec<SlotMark> {
         let mut marks = self.pointed_slots(cue);
         for MovingSlot { slot, from, to } in self.moving_slots() {
             let from = self.name(from);
@@ -45,28 +87,7 @@ impl Scene<'_> {
         if marks.is_empty() {
             marks.extend(self.followed_slot());
         }
-        let ranges = if self.world.servers().next().is_some() {
-            self.view.slots.iter().map(|run| self.actual_range(run)).collect()
-        } else {
-            let down = tr!(self.lang, "no node is running", "没有节点在运行");
-            vec![all_slots(Fill::Unserved, Phrase::new(down, Ink::Bad))]
-        };
-        let lit = cue.has(&Pointer::Slots);
-        let mut maps = vec![SlotMap { title: String::new(), ranges, marks, lit }];
-        for pointer in &cue.pointers {
-            maps.extend(match pointer {
-                Pointer::ClientMap(client) => {
-                    let map = self.host_named(client).and_then(|host| self.believed_map(host));
-                    map.map(|map| SlotMap { lit: true, ..map })
-                }
-                Pointer::View(node) => self.differing_map(node),
-                _ => None,
-            });
-        }
-        if maps.len() > 1 {
-            maps[0].title = tr!(self.lang, "actual", "实际");
-        }
-        maps
+        marks
     }
 
     pub(super) fn pointed_slots(&self, cue: &Cue) -> Vec<SlotMark> {
@@ -91,48 +112,77 @@ impl Scene<'_> {
         (0..self.node_count()).filter_map(moving).collect()
     }
 
+    fn range_service(&self, run: &SlotRun, owner: usize) -> RangeService {
+        let process = self.node(owner).process;
+        if process != Process::Up {
+            RangeService::NotUp(process)
+        } else if self.is_refusing(owner) {
+            RangeService::Refusing
+        } else if let Some(rival) = self.other_claimant(owner, run.first) {
+            RangeService::ContestedBy(rival)
+        } else if let Some(client) = self.excluded_client(owner) {
+            RangeService::NotFor(client)
+        } else if self.is_unserved(run) {
+            match self.service.reason_of(HostId::new(owner)) {
+                Some(Reason::CutOff) if self.is_cut_off(owner) => RangeService::CutOff,
+                Some(Reason::CutOff) => RangeService::OutOfReach,
+                _ => RangeService::NoWrites,
+            }
+        } else {
+            RangeService::Serving
+        }
+    }
+
     fn actual_range(&self, run: &SlotRun) -> SlotRange {
         let Some(owner) = run.owner else { return self.believed_range(run.first, run.last, None) };
-        let name = self.name(owner);
-        let process = self.node(owner).process;
-        let (fill, label) = if process != Process::Up {
-            let state = if process.is_down() {
-                localized("down", "宕机")
-            } else {
-                words::process(process)
-            };
-            let label = Phrase::new(format!("{name} {}", state.get(self.lang)), Ink::Bad);
-            (Fill::Unserved, label.or(format!("✗ {name}")))
-        } else if self.is_refusing(owner) {
-            let forms = [
+        let service = self.range_service(run, owner);
+        let is_served = match service {
+            RangeService::Serving | RangeService::NotFor(_) => true,
+            RangeService::ContestedBy(_) => {
+                !self.is_unserved(run) || self.excluded_client(owner).is_some()
+            }
+            _ => false,
+        };
+        let (fill, ink) =
+            if is_served { (Fill::Served, self.colour(owner)) } else { (Fill::Unserved, Ink::Bad) };
+        let label = Phrase::of(self.range_labels(owner, service), ink);
+        SlotRange { first: run.first, last: run.last, fill, label }
+    }
+
+    /// Returns the forms of a range's label, longest first.
+    fn range_labels(&self, owner: usize, service: RangeService) -> Vec<String> {
+        let name = self.name(owner).to_string();
+        match service {
+            RangeService::Serving => vec![name],
+            RangeService::NotUp(process) => {
+                let state = if process.is_down() {
+                    localized("down", "宕机")
+                } else {
+                    words::process(process)
+                };
+                vec![format!("{name} {}", state.get(self.lang)), format!("✗ {name}")]
+            }
+            RangeService::Refusing => vec![
                 tr!(self.lang, "{name} not serving", "{name} 不提供服务"),
                 tr!(self.lang, "{name} refuses", "{name} 拒绝"),
-            ];
-            (Fill::Unserved, Phrase::of(forms, Ink::Bad).or(name))
-        } else if let Some(rival) = self.other_claimant(owner, run.first) {
-            let label = self.rival_claims(owner, rival).or(name);
-            if self.is_unserved(run) && self.excluded_client(owner).is_none() {
-                (Fill::Unserved, Phrase { ink: Ink::Bad, ..label })
-            } else {
-                (Fill::Served, label)
+                name,
+            ],
+            RangeService::ContestedBy(rival) => self.rival_claims(owner, rival),
+            RangeService::NotFor(client) => {
+                let client = self.name(client);
+                vec![
+                    tr!(self.lang, "{name}, but not for {client}", "{name}，但 {client} 连不上"),
+                    name,
+                ]
             }
-        } else if let Some(client) = self.excluded_client(owner) {
-            let client = self.name(client);
-            let text = tr!(self.lang, "{name}, but not for {client}", "{name}，但 {client} 连不上");
-            (Fill::Served, Phrase::new(text, self.colour(owner)).or(name))
-        } else if self.is_unserved(run) {
-            let text = match self.service.reason_of(HostId::new(owner)) {
-                Some(Reason::CutOff) if self.is_cut_off(owner) => {
-                    tr!(self.lang, "{name} cut off", "{name} 已断开")
-                }
-                Some(Reason::CutOff) => tr!(self.lang, "{name} out of reach", "连不上 {name}"),
-                _ => tr!(self.lang, "{name} takes no writes", "{name} 不接受写入"),
-            };
-            (Fill::Unserved, Phrase::new(text, Ink::Bad).or(name))
-        } else {
-            (Fill::Served, Phrase::new(name, self.colour(owner)))
-        };
-        SlotRange { first: run.first, last: run.last, fill, label }
+            RangeService::CutOff => vec![tr!(self.lang, "{name} cut off", "{name} 已断开"), name],
+            RangeService::OutOfReach => {
+                vec![tr!(self.lang, "{name} out of reach", "连不上 {name}"), name]
+            }
+            RangeService::NoWrites => {
+                vec![tr!(self.lang, "{name} takes no writes", "{name} 不接受写入"), name]
+            }
+        }
     }
 
     /// Whether some client cannot write to any slot of the range.
@@ -152,13 +202,12 @@ impl Scene<'_> {
         self.client_hosts().find(is_excluded)
     }
 
-    fn rival_claims(&self, owner: usize, rival: usize) -> Phrase {
-        let ink = self.colour(owner);
+    fn rival_claims(&self, owner: usize, rival: usize) -> Vec<String> {
         let epoch = self.node(owner).epoch;
         let rival_epoch = self.node(rival).epoch;
         let owner = self.name(owner);
         let rival = self.name(rival);
-        let forms = [
+        vec![
             tr!(
                 self.lang,
                 "{owner} in epoch {epoch}, {rival} in epoch {rival_epoch}",
@@ -170,8 +219,8 @@ impl Scene<'_> {
                 "{owner} 纪元 {epoch}，{rival} 纪元 {rival_epoch}"
             ),
             tr!(self.lang, "{owner} or {rival}?", "{owner} 还是 {rival}？"),
-        ];
-        Phrase::of(forms, ink)
+            owner.into(),
+        ]
     }
 
     /// Returns another running master that also claims the slot.
@@ -222,8 +271,20 @@ impl Scene<'_> {
         } else {
             self.client_slots(host).unwrap_or_default()
         };
+        let ranges = self.compared_ranges(&runs);
+        let narrow =
+            ranges.iter().find(|it| it.fill == Fill::Stale && it.last - it.first < NARROW_RANGE);
+        let mark =
+            narrow.map(|it| SlotMark { slot: it.first, label: it.label.clone(), lit: false });
+        let believer = self.name(host);
+        let title = tr!(self.lang, "{believer}'s map", "{believer} 的映射表");
+        Some(SlotMap { title, marks: Vec::from_iter(mark), ranges, lit: false })
+    }
+
+    /// Splits believed ranges where the actual owner changes, and joins those that look alike.
+    fn compared_ranges(&self, runs: &[SlotRun]) -> Vec<SlotRange> {
         let mut ranges = Vec::new();
-        for believed in &runs {
+        for believed in runs {
             let overlaps =
                 |run: &&SlotRun| run.first <= believed.last && believed.first <= run.last;
             for actual in self.view.slots.iter().filter(overlaps) {
@@ -244,13 +305,7 @@ impl Scene<'_> {
             }
             is_same
         });
-        let is_stale = |range: &&SlotRange| range.fill == Fill::Stale;
-        let marks = ranges.iter().filter(is_stale).filter(|it| it.last - it.first < NARROW_RANGE);
-        let marks =
-            marks.map(|it| SlotMark { slot: it.first, label: it.label.clone(), lit: false });
-        let believer = self.name(host);
-        let title = tr!(self.lang, "{believer}'s map", "{believer} 的映射表");
-        Some(SlotMap { title, marks: marks.take(1).collect(), ranges, lit: false })
+        ranges
     }
 
     /// Returns a range as somebody believes it to be, and says so if the belief is stale.

@@ -1,14 +1,17 @@
 //! The two hurdles of a failover: enough voters must agree that the master is down, and a majority
 //! must vote for one candidate. Each meter counts what one node knows.
 
-use super::actors::main_group;
+use super::sentinels::main_group;
 use super::{Cue, Figure, FigureRow, Gauge, Scene, Span, suspicion::Suspicion};
 use crate::base::{Id, Localized, localized, tr};
 use crate::player::panels::Ink;
+use crate::redis::rules::majority;
 use crate::scenario::lesson::pointer::Pointer;
 use crate::trace::Fact;
 use crate::world::probe::sentinels::GroupView;
 use crate::world::probe::view::Opinion;
+
+const ELECTION: Localized = localized("election", "选举");
 
 /// How many of the voters there are for something, and how many it takes.
 #[derive(Clone, Copy)]
@@ -26,6 +29,19 @@ struct LatestBallot<'a> {
     votes: usize,
 }
 
+/// How close the counting node is to declaring a master failed.
+#[derive(Clone, Copy)]
+enum Agreement {
+    Counting,
+    /// It has enough reports, but does not suspect the master itself.
+    Unconvinced,
+    /// It has enough reports, but has not counted them yet.
+    Uncounted,
+    Declared,
+    /// Another node has declared the failure.
+    Told,
+}
+
 impl Scene<'_> {
     /// Returns the meters that the cue points at. Otherwise, it is those at which somebody has
     /// begun to count, and in a cluster only the latest.
@@ -33,21 +49,20 @@ impl Scene<'_> {
         if !self.is_cluster() {
             return self.sentinel_meters(cue).unwrap_or_default();
         }
-        let lit = cue.has(&Pointer::Majority);
-        if !lit && !self.is_failover_open() {
+        if cue.has(&Pointer::Majority) {
+            return vec![Figure::new(self.cluster_meters(cue), true)];
+        }
+        if !self.is_failover_open() {
             return Vec::new();
         }
-        let mut rows = self.cluster_meters(cue);
-        if lit {
-            return vec![Figure::new(rows, true)];
-        }
-        if self.cluster_ballot().is_none() {
-            if self.suspicion(cue).is_none_or(|suspicion| suspicion.count == 0) {
-                return Vec::new();
-            }
-            rows.pop();
-        }
-        Vec::from_iter(rows.pop().map(|row| Figure::new(vec![row], false)))
+        let latest = if let Some(ballot) = self.cluster_ballot() {
+            self.election_meter(ELECTION, self.empty_tally(), Some(ballot))
+        } else if self.suspicion(cue).is_some_and(|suspicion| suspicion.count > 0) {
+            self.agreement_meter(self.empty_tally(), cue)
+        } else {
+            return Vec::new();
+        };
+        vec![Figure::new(vec![latest], false)]
     }
 
     fn is_failover_open(&self) -> bool {
@@ -123,10 +138,10 @@ impl Scene<'_> {
         );
         let label = localized("quorum", "quorum 法定人数");
         let agreement = self.meter(label, quorum, text, count >= needed);
-        let majority = VoterTally { needed: (group.voters / 2 + 1).max(needed), ..quorum };
+        let electorate = VoterTally { needed: majority(group.voters).max(needed), ..quorum };
         let ballot = self.sentinel_ballot(&groups);
         let is_electing = ballot.is_some() && self.is_failover_open();
-        let election = self.election_meter(localized("majority", "多数派"), majority, ballot);
+        let election = self.election_meter(localized("majority", "多数派"), electorate, ballot);
         let mut meters = Vec::new();
         if count > 0 || cue.has(&Pointer::Quorum) {
             meters.push(Figure::new(vec![agreement], cue.has(&Pointer::Quorum)));
@@ -140,42 +155,55 @@ impl Scene<'_> {
     /// Returns the sentinel with the most votes in the latest epoch.
     fn sentinel_ballot<'g>(&self, groups: &[(usize, &'g GroupView)]) -> Option<LatestBallot<'g>> {
         let epoch = groups.iter().map(|(_, group)| group.leader_epoch).max()?;
-        let mut votes: Vec<(&str, &str)> = Vec::new();
-        for (voter, group) in groups.iter().filter(|(_, group)| group.leader_epoch == epoch) {
-            votes.extend(group.leader.as_deref().map(|leader| (self.name(*voter), leader)));
+        let voters = groups.iter().filter(|(_, group)| group.leader_epoch == epoch);
+        let candidates = voters.filter_map(|(_, group)| group.leader.as_deref());
+        candidates
+            .map(|candidate| {
+                let votes = self.known_votes(groups, candidate, epoch);
+                LatestBallot { candidate, epoch, votes }
+            })
+            .max_by_key(|ballot| ballot.votes)
+    }
+
+    /// Counts the votes for a sentinel. While it is at work, only those that have reached it count.
+    fn known_votes(&self, groups: &[(usize, &GroupView)], candidate: &str, epoch: u64) -> usize {
+        let mut voters = Vec::new();
+        for (sentinel, group) in groups {
+            if group.leader_epoch == epoch && group.leader.as_deref() == Some(candidate) {
+                voters.push(self.name(*sentinel));
+            }
         }
-        // A candidate that is at work counts only the votes that have reached it.
-        let has_arrived = |voter: &str, leader: &str| {
-            let own = groups.iter().find(|(sentinel, _)| self.name(*sentinel) == leader);
-            let Some((_, own)) = own.filter(|(_, own)| own.in_failover) else { return true };
-            let mut peers = own.sentinels.iter().filter(|peer| peer.name == voter);
-            voter == leader || peers.any(|peer| peer.voted_for.as_deref() == Some(leader))
-        };
-        let count = |name: &str| {
-            votes
-                .iter()
-                .filter(|(voter, leader)| *leader == name && has_arrived(voter, name))
-                .count()
-        };
-        let candidate = votes.iter().map(|(_, leader)| *leader).max_by_key(|name| count(name))?;
-        Some(LatestBallot { candidate, epoch, votes: count(candidate) })
+        if let Some((_, own)) = groups.iter().find(|(node, _)| self.name(*node) == candidate)
+            && own.in_failover
+        {
+            voters.retain(|&voter| {
+                let mut peers = own.sentinels.iter().filter(|peer| peer.name == voter);
+                voter == candidate || peers.any(|peer| peer.voted_for.as_deref() == Some(candidate))
+            });
+        }
+        voters.len()
+    }
+
+    /// Returns the tally of a cluster's masters before any is counted.
+    fn empty_tally(&self) -> VoterTally {
+        let voters = self.voting_nodes().len();
+        VoterTally { count: 0, needed: majority(voters), voters }
     }
 
     fn cluster_meters(&self, cue: &Cue) -> Vec<FigureRow> {
-        let voters = self.voting_nodes().len();
-        let all = VoterTally { count: 0, needed: voters / 2 + 1, voters };
+        let all = self.empty_tally();
         let mut rows = Vec::new();
         if !self.failover.as_ref().is_some_and(|failover| failover.is_manual) {
             rows.push(self.agreement_meter(all, cue));
         }
-        rows.push(self.election_meter(localized("election", "选举"), all, self.cluster_ballot()));
+        rows.push(self.election_meter(ELECTION, all, self.cluster_ballot()));
         rows
     }
 
     fn agreement_meter(&self, all: VoterTally, cue: &Cue) -> FigureRow {
         let label = localized("agreement", "达成共识");
         let needed = all.needed;
-        let Some(Suspicion { suspect, counter, count, declared, .. }) = self.suspicion(cue) else {
+        let Some(suspicion) = self.suspicion(cue) else {
             let text = tr!(
                 self.lang,
                 "nobody is suspected; {needed} masters must agree",
@@ -183,35 +211,46 @@ impl Scene<'_> {
             );
             return self.meter(label, all, text, false);
         };
-        let is_told = declared.is_none() && self.opinion(counter, suspect) == Opinion::Failed;
-        let node = self.name(counter);
-        let master = self.name(suspect);
-        let text = if is_told {
-            tr!(
+        let agreement = self.agreement(&suspicion, needed);
+        let node = self.name(suspicion.counter);
+        let master = self.name(suspicion.suspect);
+        let count = suspicion.count;
+        let text = match agreement {
+            Agreement::Told => tr!(
                 self.lang,
                 "{node} has been told that {master} is FAIL",
                 "{node} 已被告知 {master} 是 FAIL"
-            )
-        } else if declared.is_some() || count < needed {
-            tr!(
+            ),
+            Agreement::Counting | Agreement::Declared => tr!(
                 self.lang,
                 "{node} counts masters that suspect {master}: {count} ({needed} needed)",
                 "{node} 数到 {count} 个主节点怀疑 {master}，需要 {needed} 个"
-            )
-        } else if self.suspects(counter, suspect) {
-            tr!(
+            ),
+            Agreement::Uncounted => tr!(
                 self.lang,
                 "{node} has enough against {master}, but counts at the next gossip",
                 "{node} 关于 {master} 的报告够了，下一条 gossip 到了才统计"
-            )
-        } else {
-            tr!(
+            ),
+            Agreement::Unconvinced => tr!(
                 self.lang,
                 "{node} has enough reports, but does not suspect {master} itself",
                 "{node} 收到的报告够了，但它自己还没怀疑 {master}"
-            )
+            ),
         };
-        self.meter(label, VoterTally { count, ..all }, text, is_told || declared.is_some())
+        let is_met = matches!(agreement, Agreement::Declared | Agreement::Told);
+        self.meter(label, VoterTally { count, ..all }, text, is_met)
+    }
+
+    fn agreement(&self, suspicion: &Suspicion, needed: usize) -> Agreement {
+        if suspicion.declared.is_some() {
+            return Agreement::Declared;
+        }
+        match self.opinion(suspicion.counter, suspicion.suspect) {
+            Opinion::Failed => Agreement::Told,
+            _ if suspicion.count < needed => Agreement::Counting,
+            Opinion::Suspected => Agreement::Uncounted,
+            _ => Agreement::Unconvinced,
+        }
     }
 
     fn cluster_ballot(&self) -> Option<LatestBallot<'_>> {

@@ -12,6 +12,8 @@ pub(crate) mod axis;
 mod blind;
 mod caption;
 mod checklist;
+mod clients;
+mod commands;
 mod conf;
 mod epochs;
 mod eyes;
@@ -26,9 +28,12 @@ mod meters;
 mod pace;
 mod packet;
 mod parts;
+mod sentinels;
 mod shards;
 mod sides;
 mod situation;
+mod status;
+mod strips;
 mod suspicion;
 mod table;
 mod timers;
@@ -50,13 +55,13 @@ use std::{cell::OnceCell, collections::BTreeMap};
 use self::{
     failover::FailoverProgress, followed::FollowedWrite, shards::StageShard, writes::AtRisk,
 };
-use super::{accounts::Accounts, panels::Ink, protection::Prospect, words};
-use crate::base::{Dur, Id, Lang, SimTime, tr};
+use super::{accounts::Accounts, protection::Prospect};
+use crate::base::{Dur, Id, Lang, SimTime};
 use crate::scenario::lesson::pointer::Pointer;
 use crate::service::{Account, Service};
 use crate::trace::{Event, HostId, NodeId};
 use crate::world::probe::lanes::Lanes;
-use crate::world::probe::view::{ClusterView, HealthLevel, NodeView, Observer, Process, Role};
+use crate::world::probe::view::{ClusterView, NodeView, Observer, Process, Role};
 use crate::world::probe::waits::Wait;
 use crate::world::{World, timeline::Timeline};
 
@@ -194,45 +199,6 @@ impl<'a> Scene<'a> {
             self.look_through(eyes, &mut stage, cue);
         }
         stage
-    }
-
-    fn status(&self) -> Vec<Span> {
-        // A node that has not joined yet reports a failure, although the cluster works.
-        let is_working = self.is_cluster() && self.service.is_up();
-        let level = if is_working { HealthLevel::Healthy } else { self.view.health.level };
-        let is_missing = |node: &usize| !self.is_responsive(*node) && self.was_started(*node);
-        let missing = (0..self.node_count()).filter(is_missing).count();
-        let state = if self.sides.len() > 1 {
-            Span::new(tr!(self.lang, "partitioned", "网络分区"), Ink::Warn)
-        } else if self.is_cluster() && self.shards.is_empty() && missing == 0 {
-            Span::new(tr!(self.lang, "no cluster yet", "尚未组成集群"), Ink::Faint)
-        } else if self.world.servers().any(|(_, server)| server.is_out_of_memory()) {
-            Span::new(tr!(self.lang, "memory full", "内存已满"), Ink::Bad)
-        } else if self.service.has_two_masters() {
-            Span::new(tr!(self.lang, "two masters", "两个主节点"), Ink::Bad)
-        } else if self.is_only_migration_broken() {
-            Span::new(tr!(self.lang, "new keys fail", "新键写不进"), Ink::Bad)
-        } else if level != HealthLevel::Unhealthy && self.is_down() {
-            Span::new(tr!(self.lang, "writes down", "无法写入"), Ink::Bad)
-        } else if level != HealthLevel::Unhealthy && missing == 1 {
-            Span::new(tr!(self.lang, "1 node down", "1 个节点不可用"), Ink::Warn)
-        } else if level != HealthLevel::Unhealthy && missing > 1 {
-            Span::new(tr!(self.lang, "{missing} nodes down", "{missing} 个节点不可用"), Ink::Warn)
-        } else if level == HealthLevel::Healthy && !self.world.net.cuts.is_empty() {
-            Span::new(tr!(self.lang, "link cut", "链路断开"), Ink::Warn)
-        } else if level == HealthLevel::Healthy && self.failing_client().is_some() {
-            Span::new(tr!(self.lang, "writes fail", "写入失败"), Ink::Warn)
-        } else if level == HealthLevel::Healthy && self.is_unprotected() {
-            Span::new(tr!(self.lang, "unprotected", "缺少保护"), Ink::Warn)
-        } else {
-            Span::new(words::health(level).get(self.lang), level.into())
-        };
-        let mut status = vec![state];
-        let lost = self.accounts.at(self.now()).map_or(0, |ledger| ledger.lost);
-        if lost > 0 {
-            status.push(Span::new(tr!(self.lang, "lost {lost}", "丢失 {lost}"), Ink::Bad));
-        }
-        status
     }
 
     // ---- the run --------------------------------------------------------------------------------

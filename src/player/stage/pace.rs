@@ -15,6 +15,9 @@ const MESSAGE_SHOWN: Dur = Dur::ms(800);
 pub(super) const MAX_FLIGHT: Dur = Dur::ms(200);
 /// The longest wall-clock time that a vote may take in slow motion.
 const SLOW_VOTE: Dur = Dur::secs(10);
+/// The simulated time for which playback stays slow after a failure is agreed on, and after a vote.
+const AGREEMENT_SHOWN: Dur = Dur::ms(1500);
+const VICTORY_SHOWN: Dur = Dur::us(300);
 /// Speeds for votes, which are slower than any that the user can choose.
 const SLOWEST: [(u64, u64); 3] = [(1, 10_000), (2, 10_000), (5, 10_000)];
 
@@ -61,7 +64,7 @@ impl Scene<'_> {
         }
         let agreed = self.failover.as_ref().and_then(|f| f.end_of(Phase::Agreement));
         match self.situation {
-            Situation::Failed(_) if agreed > Some(self.ago(Dur::ms(1500))) => {
+            Situation::Failed(_) if agreed > Some(self.ago(AGREEMENT_SHOWN)) => {
                 Some(Speed { simulated: 2, real: 10 })
             }
             Situation::Silent(_) => Some(Speed::times(2)),
@@ -82,7 +85,7 @@ impl Scene<'_> {
         let limit = asked + MAX_FLIGHT;
         let mut marks = self.lanes.lanes[candidate].marks.iter();
         let won = marks.find(|m| m.kind == MarkKind::Won && (asked..=limit).contains(&m.at));
-        let end = won.map_or(limit, |mark| mark.at) + Dur::us(300);
+        let end = won.map_or(limit, |mark| mark.at) + VICTORY_SHOWN;
         (self.now() < end).then(|| end.since(asked))
     }
 }

@@ -47,12 +47,14 @@ impl Scene<'_> {
             None => tr!(self.lang, "{size}, does not get through", "{size}，无法送达"),
         };
         let heading = format!("{} {from} → {to}", title(&picked.message));
-        let mut rows = vec![FigureRow::text(heading, vec![Span::new(fate, Ink::Faint)])];
-        if let Message::Bus(packet) = &picked.message {
-            rows[0].text.insert(0, Span::new(self.header_of(packet) + "   ", Ink::Text));
-            if packet.kind.is_heartbeat() {
-                rows.push(FigureRow::text("gossip", self.gossip_of(packet)));
-            }
+        let fate = Span::new(fate, Ink::Faint);
+        let Message::Bus(packet) = &picked.message else {
+            return Some(Figure::new(vec![FigureRow::text(heading, vec![fate])], true));
+        };
+        let header = Span::new(self.header_of(packet) + "   ", Ink::Text);
+        let mut rows = vec![FigureRow::text(heading, vec![header, fate])];
+        if packet.kind.is_heartbeat() {
+            rows.push(FigureRow::text("gossip", self.gossip_of(packet)));
         }
         Some(Figure::new(rows, true))
     }

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use super::{Scene, arrows::COMMAND_SHOWN};
+use super::{Scene, commands::COMMAND_SHOWN};
 use crate::base::Id;
 use crate::trace::HostId;
 use crate::world::World;

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use super::actors::is_leading;
+use super::sentinels::is_leading;
 use super::{Scene, shards::StageShard};
 use crate::base::Id;
 use crate::redis::rules::majority;
@@ -157,22 +157,11 @@ impl Scene<'_> {
     /// Reads the step of a failover from what the nodes think now. Its history would mislead,
     /// because suspicions are withdrawn and elections expire.
     fn shard_situation(&self, shard: &StageShard) -> Option<Situation> {
-        if let Some((left, needed)) = self.missing_majority() {
-            return Some(Situation::NoMajority { victim: shard.master, left, needed });
+        if let Some(situation) = self.missing_majority(shard.master) {
+            return Some(situation);
         }
         let Some(failover) = &self.failover else {
-            let master = shard.master;
-            let is_back =
-                self.is_responsive(master) || self.node(master).process == Process::Starting;
-            return match (self.is_cut_off(master), is_back) {
-                (true, true) => Some(Situation::CutOff(master)),
-                (false, true)
-                    if self.service.reason_of(HostId::new(master)) != Some(Reason::Busy) =>
-                {
-                    None
-                }
-                _ => Some(Situation::ShardLost(master)),
-            };
+            return self.situation_without_failover(shard.master);
         };
         let victim = failover.victim;
         let verdict = self.verdict_on(victim);
@@ -185,6 +174,17 @@ impl Scene<'_> {
             _ if !self.is_responsive(victim) => Some(Situation::Silent(victim)),
             _ => self.is_cut_off(victim).then_some(Situation::CutOff(victim)),
         })
+    }
+
+    fn situation_without_failover(&self, master: usize) -> Option<Situation> {
+        let is_back = self.is_responsive(master) || self.node(master).process == Process::Starting;
+        if is_back && self.is_cut_off(master) {
+            Some(Situation::CutOff(master))
+        } else if !is_back || self.service.reason_of(HostId::new(master)) == Some(Reason::Busy) {
+            Some(Situation::ShardLost(master))
+        } else {
+            None
+        }
     }
 
     /// Returns the worst that a running node thinks of a master.
@@ -243,8 +243,8 @@ impl Scene<'_> {
         (0..self.node_count()).filter(has_vote).collect()
     }
 
-    /// If too few voters can take part in an election, returns how many can, and how many must.
-    fn missing_majority(&self) -> Option<(usize, usize)> {
+    /// Returns [`Situation::NoMajority`] if too few voters can take part in an election.
+    fn missing_majority(&self, victim: usize) -> Option<Situation> {
         let electorate = self.voting_nodes();
         let present = |side: &Vec<usize>| {
             electorate
@@ -254,6 +254,7 @@ impl Scene<'_> {
         };
         let left = self.sides.iter().map(present).max().unwrap_or(0);
         let needed = majority(electorate.len());
-        (left < needed && electorate.len() > 1).then_some((left, needed))
+        let is_missing = left < needed && electorate.len() > 1;
+        is_missing.then_some(Situation::NoMajority { victim, left, needed })
     }
 }

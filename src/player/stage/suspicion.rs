@@ -49,7 +49,7 @@ impl Scene<'_> {
         })
     }
 
-    pub(super) fn suspects(&self, node: usize, other: usize) -> bool {
+    fn suspects(&self, node: usize, other: usize) -> bool {
         matches!(self.opinion(node, other), Opinion::Suspected | Opinion::Failed)
     }
 

@@ -2,7 +2,7 @@
 
 use std::cmp::Reverse;
 
-use super::actors::main_group;
+use super::sentinels::main_group;
 use super::timers::is_worrying;
 use super::{Cue, Figure, FigureRow, FigureShape, Phrase, Scene, Span, format_clock};
 use crate::base::{Dur, Id, tr};
@@ -19,11 +19,23 @@ const MAX_SIDES: usize = 3;
 /// More nodes are counted instead of named.
 const MAX_NAMES: usize = 3;
 
+/// Whom a node misses.
+enum Worry {
+    Nobody,
+    /// A replica that watches no peers has lost the link to its master.
+    Master,
+    /// All peers have been silent for at least this long.
+    Everybody(Dur),
+    /// The peers of which it thinks the worst.
+    Peers(Vec<usize>, Opinion),
+}
+
 impl Scene<'_> {
     /// Returns what a running node would say: its role, whom it misses, and what it does with
     /// writes. The first form of each phrase is a sentence.
     pub(super) fn voice(&self, node: usize) -> Vec<Phrase> {
-        let phrases = [self.own_role(node), self.own_worry(node), self.own_answer(node)];
+        let worry = self.worry(node).map(|worry| self.describe_worry(worry));
+        let phrases = [self.own_role(node), worry, self.own_answer(node)];
         phrases.into_iter().flatten().collect()
     }
 
@@ -68,49 +80,59 @@ impl Scene<'_> {
         Some(Phrase::new(text, Ink::Text))
     }
 
-    /// Says which peers the node misses. `None` if it watches nobody, and misses nothing.
-    fn own_worry(&self, node: usize) -> Option<Phrase> {
+    /// Returns `None` if the node watches nobody, and misses nothing.
+    fn worry(&self, node: usize) -> Option<Worry> {
         let silences = self.silences(node);
         if silences.is_empty() {
-            let text = tr!(self.lang, "My link to it is down.", "我和它的连接断了。");
-            return (self.node(node).link == Some(false)).then(|| Phrase::new(text, Ink::Warn));
+            return (self.node(node).link == Some(false)).then_some(Worry::Master);
         }
         let mut missed = Vec::from_iter(silences.iter().filter(|(_, it)| is_worrying(it)));
         let Some(worst) = missed.iter().map(|(_, silence)| severity(silence)).max() else {
-            return Some(Phrase::new(
-                tr!(self.lang, "All seems well.", "看起来一切正常。"),
-                Ink::Text,
-            ));
+            return Some(Worry::Nobody);
         };
         if missed.len() == silences.len() && missed.len() > 1 {
-            let shortest = missed.iter().map(|(_, silence)| silence.passed).min()?;
-            let time = format_clock(shortest.0 as i64);
-            let forms = [
-                tr!(
-                    self.lang,
-                    "I have heard from nobody for {time}.",
-                    "我已经 {time} 没听到任何节点了。"
-                ),
-                tr!(self.lang, "I hear nobody.", "我听不到任何节点。"),
-            ];
-            return Some(Phrase::of(forms, Ink::Warn));
+            return missed.iter().map(|(_, silence)| silence.passed).min().map(Worry::Everybody);
         }
         missed.retain(|(_, silence)| severity(silence) == worst);
-        let count = missed.len();
-        let who = match count {
-            ..=MAX_NAMES => self.names(&Vec::from_iter(missed.iter().map(|(peer, _)| *peer))),
-            _ => tr!(self.lang, "{count} nodes", "{count} 个节点"),
-        };
-        Some(match missed[0].1.opinion {
-            Opinion::Failed => Phrase::new(
-                tr!(self.lang, "I take {who} for dead.", "我认定 {who} 已下线。"),
-                Ink::Bad,
-            ),
-            Opinion::Suspected => {
-                Phrase::new(tr!(self.lang, "I suspect {who}.", "我怀疑 {who}。"), Ink::Warn)
+        Some(Worry::Peers(missed.iter().map(|(peer, _)| *peer).collect(), worst))
+    }
+
+    fn describe_worry(&self, worry: Worry) -> Phrase {
+        match worry {
+            Worry::Nobody => {
+                Phrase::new(tr!(self.lang, "All seems well.", "看起来一切正常。"), Ink::Text)
             }
-            _ => Phrase::new(tr!(self.lang, "I wait for {who}.", "我在等 {who}。"), Ink::Warn),
-        })
+            Worry::Master => Phrase::new(
+                tr!(self.lang, "My link to it is down.", "我和它的连接断了。"),
+                Ink::Warn,
+            ),
+            Worry::Everybody(silence) => {
+                let time = format_clock(silence.0 as i64);
+                let forms = [
+                    tr!(
+                        self.lang,
+                        "I have heard from nobody for {time}.",
+                        "我已经 {time} 没听到任何节点了。"
+                    ),
+                    tr!(self.lang, "I hear nobody.", "我听不到任何节点。"),
+                ];
+                Phrase::of(forms, Ink::Warn)
+            }
+            Worry::Peers(peers, opinion) => {
+                let who = match peers.len() {
+                    ..=MAX_NAMES => self.names(&peers),
+                    count => tr!(self.lang, "{count} nodes", "{count} 个节点"),
+                };
+                let text = match opinion {
+                    Opinion::Failed => {
+                        tr!(self.lang, "I take {who} for dead.", "我认定 {who} 已下线。")
+                    }
+                    Opinion::Suspected => tr!(self.lang, "I suspect {who}.", "我怀疑 {who}。"),
+                    _ => tr!(self.lang, "I wait for {who}.", "我在等 {who}。"),
+                };
+                Phrase::new(text, if opinion == Opinion::Failed { Ink::Bad } else { Ink::Warn })
+            }
+        }
     }
 
     /// Says what a master does with a write, or that a replica finds the whole cluster down.
@@ -138,14 +160,7 @@ impl Scene<'_> {
             return None;
         }
         let lit = cue.has(&Pointer::Beliefs) || !cue.is_lesson;
-        let masters = Vec::from_iter(speakers.iter().map(|&node| self.believed_master(node)));
-        let agree = masters.iter().all(|master| *master == masters[0]);
-        let is_calm = |&node: &usize| !self.silences(node).iter().any(|(_, it)| is_worrying(it));
-        if let Some(master) = masters[0]
-            && !is_split
-            && agree
-            && speakers.iter().all(is_calm)
-        {
+        if !is_split && let Some(master) = self.agreed_master(&speakers) {
             let master = self.name(master);
             let label = tr!(self.lang, "both sides", "两边");
             let text = tr!(self.lang, "{master} is the master.", "{master} 是主节点。");
@@ -160,6 +175,19 @@ impl Scene<'_> {
         };
         let rows = speakers.iter().map(row).collect();
         Some(Figure { shape: FigureShape::SideBySide, ..Figure::new(rows, lit) })
+    }
+
+    /// Returns the master that all these nodes name, if none of them misses a peer.
+    fn agreed_master(&self, nodes: &[usize]) -> Option<usize> {
+        let master = self.believed_master(*nodes.first()?);
+        for &node in nodes {
+            if self.believed_master(node) != master
+                || self.silences(node).iter().any(|(_, silence)| is_worrying(silence))
+            {
+                return None;
+            }
+        }
+        master
     }
 
     /// Returns the sides of a partition that has just ended.
@@ -209,6 +237,9 @@ impl Scene<'_> {
     }
 }
 
-fn severity(silence: &Silence) -> (bool, bool) {
-    (silence.opinion == Opinion::Failed, silence.opinion == Opinion::Suspected)
+fn severity(silence: &Silence) -> Opinion {
+    match silence.opinion {
+        Opinion::Suspected | Opinion::Failed => silence.opinion,
+        _ => Opinion::Fine,
+    }
 }

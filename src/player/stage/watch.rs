@@ -1,7 +1,7 @@
 //! The messages of sentinels: hellos, votes, orders to replicas, and the questions of clients.
 
-use super::actors::main_group;
 use super::arrows::{NEWS_SHOWN, message};
+use super::sentinels::main_group;
 use super::{Arrow, Cue, Scene};
 use crate::base::{Id, localized, tr};
 use crate::player::panels::Ink;

@@ -3,33 +3,40 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::shards::StageShard;
-use super::{Cue, FULL_LENGTH, Figure, FigureRow, Gauge, Scene, Segment, Span, Texture, TimeAxis};
-use crate::base::{Dur, Id, NodeTime, SimTime, tr};
+use super::{Cue, Scene, Texture};
+use crate::base::{Dur, Id, NodeTime, SimTime};
 use crate::check::ledger::{WriteSet, unreplicated};
-use crate::player::panels::Ink;
 use crate::redis::tools::clients::{App, ClientSpec, Outcome, topology};
 use crate::scenario::lesson::pointer::Pointer;
 use crate::trace::{Fact, HostId};
 use crate::world::probe::view::Process;
-
-/// A strip has this many cells, unless they would be shorter than [`MIN_CELL`].
-const MAX_CELLS: i64 = 100;
-const MIN_CELL: Dur = Dur::ms(250);
-/// A client that has heard nothing for this long is stalled.
-const STALLED_AFTER: Dur = Dur::secs(1);
-/// A longer name is the whole label of its strip.
-const MAX_NAME: usize = 8;
-/// The largest number of strips.
-const MAX_STRIPS: usize = 4;
 
 /// A write that has ended.
 pub(super) struct EndedWrite {
     pub at: SimTime,
     pub client: usize,
     /// `None` if the client does not use slots.
-    slot: Option<u16>,
-    /// The key and the number of the write, as in [`WriteSet`]. `None` if it failed.
-    acked: Option<(u32, u32)>,
+    pub slot: Option<u16>,
+    /// `None` if it failed.
+    acked: Option<AckedWrite>,
+}
+
+/// Identifies a client's write in a [`WriteSet`].
+#[derive(Clone, Copy)]
+struct AckedWrite {
+    key: u32,
+    number: u32,
+}
+
+impl AckedWrite {
+    /// A client that is not an application numbers all its writes in one sequence.
+    fn in_sequence(index: usize) -> AckedWrite {
+        AckedWrite { key: 0, number: index as u32 + 1 }
+    }
+
+    fn is_in(self, writes: &WriteSet, client: HostId) -> bool {
+        writes.contains(client, self.key, self.number)
+    }
 }
 
 impl EndedWrite {
@@ -59,21 +66,9 @@ impl AtRisk {
         masters.map(|&master| HostId::new(master)).collect()
     }
 
-    fn contains(&self, client: HostId, key: u32, number: u32) -> bool {
-        self.by_master.values().any(|writes| writes.contains(client, key, number))
+    fn contains(&self, client: HostId, write: AckedWrite) -> bool {
+        self.by_master.values().any(|writes| write.is_in(writes, client))
     }
-}
-
-/// The writes of one client, or to one shard.
-#[derive(Clone)]
-struct Strip {
-    label: String,
-    ink: Ink,
-    /// Whether the client uses WAIT.
-    uses_wait: bool,
-    cells: Vec<Texture>,
-    counts: BTreeMap<Texture, u64>,
-    latest: SimTime,
 }
 
 pub(super) fn only_reads(client: &ClientSpec) -> bool {
@@ -92,7 +87,9 @@ impl Scene<'_> {
         let mut writes = Vec::new();
         for event in self.events_since(from) {
             let (slot, acked) = match event.fact {
-                Fact::WriteAcked { key, version, slot, .. } => (slot, Some((key, version))),
+                Fact::WriteAcked { key, version, slot, .. } => {
+                    (slot, Some(AckedWrite { key, number: version }))
+                }
                 Fact::WriteFailed { slot, .. } => (slot, None),
                 _ => continue,
             };
@@ -103,33 +100,36 @@ impl Scene<'_> {
                 acked,
             });
         }
-        // Only applications record each write in the trace.
-        let simulated = |at: NodeTime| SimTime(at.0.saturating_sub(self.world.plan.epoch_us));
         for client in self.client_hosts() {
-            if let Some(writer) = self.world.client(HostId::new(client)) {
-                for (index, write) in writer.writes.iter().enumerate().rev() {
-                    let Some((at, outcome)) = write.done else { continue };
-                    if simulated(at) < from {
-                        break;
-                    }
-                    let acked = (outcome == Outcome::Acked).then_some((0, index as u32 + 1));
-                    writes.push(EndedWrite {
-                        at: simulated(at),
-                        client,
-                        slot: Some(write.slot),
-                        acked,
-                    });
-                }
-            }
-            if let Some(writer) = self.world.sentinel_client(HostId::new(client)) {
-                let acks = writer.acks.iter().enumerate().rev();
-                for (index, ack) in acks.take_while(|(_, ack)| simulated(ack.1) >= from) {
-                    let acked = Some((0, index as u32 + 1));
-                    writes.push(EndedWrite { at: simulated(ack.1), client, slot: None, acked });
-                }
-            }
+            self.add_untraced_writes(client, from, &mut writes);
         }
         writes
+    }
+
+    /// Only applications record each write in the trace. Other clients keep their own lists.
+    fn add_untraced_writes(&self, client: usize, from: SimTime, writes: &mut Vec<EndedWrite>) {
+        let simulated = |at: NodeTime| SimTime(at.0.saturating_sub(self.world.plan.epoch_us));
+        if let Some(writer) = self.world.client(HostId::new(client)) {
+            for (index, write) in writer.writes.iter().enumerate().rev() {
+                let Some((at, outcome)) = write.done else { continue };
+                let at = simulated(at);
+                if at < from {
+                    break;
+                }
+                let acked = (outcome == Outcome::Acked).then_some(AckedWrite::in_sequence(index));
+                writes.push(EndedWrite { at, client, slot: Some(write.slot), acked });
+            }
+        }
+        if let Some(writer) = self.world.sentinel_client(HostId::new(client)) {
+            for (index, &(_, at, _)) in writer.acks.iter().enumerate().rev() {
+                let at = simulated(at);
+                if at < from {
+                    break;
+                }
+                let acked = Some(AckedWrite::in_sequence(index));
+                writes.push(EndedWrite { at, client, slot: None, acked });
+            }
+        }
     }
 
     /// Returns the host of a node in an application's slot map.
@@ -242,112 +242,12 @@ impl Scene<'_> {
             let client = HostId::new(write.client);
             let texture = match write.acked {
                 None => Texture::Failed,
-                Some((key, n)) if lost.is_some_and(|l| l.contains(client, key, n)) => Texture::Lost,
-                Some((key, n)) if at_risk.contains(client, key, n) => Texture::Hatched,
+                Some(acked) if lost.is_some_and(|lost| acked.is_in(lost, client)) => Texture::Lost,
+                Some(acked) if at_risk.contains(client, acked) => Texture::Hatched,
                 Some(_) => Texture::Solid,
             };
             graded.push((write, texture));
         }
         graded
-    }
-
-    /// Returns a strip along the axis for each client or, if there is only one, for each shard.
-    pub(super) fn writes_figure(
-        &self,
-        writes: &[(EndedWrite, Texture)],
-        axis: &TimeAxis,
-        lit: bool,
-    ) -> Option<Figure> {
-        let length = axis.to - axis.from;
-        let cells = (length / MIN_CELL.0 as i64).min(MAX_CELLS);
-        let by_shard =
-            self.client_hosts().len() == 1 && (2..=MAX_STRIPS).contains(&self.shards.len());
-        let mut strips = self.empty_strips(by_shard, cells as usize);
-        for (write, texture) in writes {
-            let row = if by_shard {
-                write.slot.and_then(|slot| self.shard_for(slot))
-            } else {
-                write.client.checked_sub(self.node_count())
-            };
-            let Some(strip) = row.and_then(|row| strips.get_mut(row)) else { continue };
-            strip.latest = strip.latest.max(write.at);
-            let since = self.relative(write.at) - axis.from;
-            if (0..length).contains(&since) {
-                let cell = &mut strip.cells[(since * cells / length) as usize];
-                *cell = (*cell).max(*texture);
-                *strip.counts.entry(*texture).or_default() += 1;
-            }
-        }
-        if by_shard && strips.iter().any(|strip| !strip.counts.is_empty()) {
-            strips.retain(|strip| !strip.counts.is_empty());
-        }
-        if self.world.plan.clients.iter().all(|client| only_reads(&client.spec)) {
-            return None;
-        }
-        let rows: Vec<FigureRow> = strips.into_iter().map(|strip| self.strip_row(strip)).collect();
-        (!rows.is_empty()).then_some(Figure::new(rows, lit))
-    }
-
-    fn empty_strips(&self, by_shard: bool, cells: usize) -> Vec<Strip> {
-        let clients = &self.world.plan.clients;
-        let strip = |host: usize, ink| Strip {
-            uses_wait: clients
-                .get(host.saturating_sub(self.node_count()))
-                .is_some_and(|client| waits_for_replicas(&client.spec)),
-            label: match self.name(host) {
-                name if name.len() > MAX_NAME => name.into(),
-                name if by_shard => tr!(self.lang, "writes to {name}", "写入 {name}"),
-                name => tr!(self.lang, "writes of {name}", "{name} 的写入"),
-            },
-            ink,
-            cells: vec![Texture::Empty; cells],
-            counts: BTreeMap::new(),
-            latest: SimTime::ZERO,
-        };
-        if by_shard {
-            let masters = self.shards.iter().map(|shard| shard.master);
-            return masters.map(|master| strip(master, self.colour(master))).collect();
-        }
-        self.client_hosts().take(MAX_STRIPS).map(|client| strip(client, Ink::Good)).collect()
-    }
-
-    fn strip_row(&self, strip: Strip) -> FigureRow {
-        let ink = |texture| match texture {
-            Texture::Solid => strip.ink,
-            Texture::Hatched => Ink::Warn,
-            Texture::Lost => Ink::Bad,
-            Texture::Failed | Texture::Empty => Ink::Faint,
-        };
-        let mut segments = Vec::new();
-        let edge = |cell: usize| cell as u32 * FULL_LENGTH / strip.cells.len() as u32;
-        let mut first = 0;
-        for run in strip.cells.chunk_by(|a, b| a == b) {
-            let length = edge(first + run.len()) - edge(first);
-            first += run.len();
-            segments.push(Segment { length, texture: run[0], ink: ink(run[0]) });
-        }
-        let mut text: Vec<Span> = Vec::new();
-        for texture in [Texture::Lost, Texture::Hatched, Texture::Failed] {
-            if let Some(count) = strip.counts.get(&texture) {
-                let gap = if text.is_empty() { "" } else { "  " };
-                let count = match texture {
-                    Texture::Lost => tr!(self.lang, "{count} lost", "丢失 {count} 条"),
-                    Texture::Hatched => tr!(self.lang, "{count} at risk", "{count} 条可能丢失"),
-                    _ if strip.uses_wait => {
-                        tr!(self.lang, "{count} unconfirmed", "{count} 条未确认")
-                    }
-                    _ => tr!(self.lang, "{count} failed", "失败 {count} 条"),
-                };
-                text.push(Span::new(format!("{gap}{} {count}", texture.sign()), ink(texture)));
-            }
-        }
-        if text.is_empty() && !strip.counts.is_empty() {
-            text.push(if self.is_down() && strip.latest < self.ago(STALLED_AFTER) {
-                Span::new(tr!(self.lang, "stalled", "停滞"), Ink::Warn)
-            } else {
-                Span::new(tr!(self.lang, "no errors", "没有错误"), Ink::Faint)
-            });
-        }
-        FigureRow { label: strip.label, gauge: Some(Gauge::Bar(segments)), text }
     }
 }

@@ -40,8 +40,10 @@ impl Scene<'_> {
     }
 
     fn last_exchange(&self, last: &LastAction<'_>) -> Option<CommandExchange> {
-        let latest = || exchanges(self.timeline, self.lang).pop();
-        is_command(last.action).then(latest).flatten().filter(|exchange| exchange.at == last.at)
+        if !is_command(last.action) {
+            return None;
+        }
+        exchanges(self.timeline, self.lang).pop().filter(|exchange| exchange.at == last.at)
     }
 
     pub(super) fn lesson_on_action(&self) -> Option<&'static str> {
@@ -83,22 +85,29 @@ impl Scene<'_> {
     /// first, describes how that was undone.
     fn describe_changes(&self, last: &LastAction<'_>) -> Vec<String> {
         let snapshot = self.accounts.around_action.of(self.timeline, last);
-        let since = |earlier: &World| {
-            let mut all = changes::between(earlier, self.world);
-            all.retain(|change| !self.is_part_of_failover(change, last.at));
-            let described = all.iter().take(MAX_CHANGES).map(|it| self.describe_change(it));
-            Vec::from_iter(described)
-        };
-        let sentences = since(&snapshot.before);
-        if !sentences.is_empty() || !is_command(last.action) {
-            return sentences;
+        let mut sentences = Vec::new();
+        let mut changes = self.changes_since(&snapshot.before, last);
+        if changes.is_empty()
+            && is_command(last.action)
+            && let Some(just_after) = snapshot.just_after(self.timeline)
+        {
+            changes = self.changes_since(just_after, last);
+            if !changes.is_empty() {
+                sentences.push(tr!(
+                    self.lang,
+                    "Its effect has not lasted.",
+                    "命令的效果没有保持住。"
+                ));
+            }
         }
-        let mut undone = snapshot.just_after(self.timeline).map_or(Vec::new(), since);
-        if !undone.is_empty() {
-            undone
-                .insert(0, tr!(self.lang, "Its effect has not lasted.", "命令的效果没有保持住。"));
-        }
-        undone
+        sentences.extend(changes.iter().take(MAX_CHANGES).map(|it| self.describe_change(it)));
+        sentences
+    }
+
+    fn changes_since(&self, earlier: &World, last: &LastAction<'_>) -> Vec<Change> {
+        let mut all = changes::between(earlier, self.world);
+        all.retain(|change| !self.is_part_of_failover(change, last.at));
+        all
     }
 
     /// Whether the sentence about the situation covers a change.

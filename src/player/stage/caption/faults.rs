@@ -99,16 +99,7 @@ impl Scene<'_> {
 
     /// Describes the cuts that do not split the network, by the host that has the most.
     fn cut_links(&self, told: &Hosts) -> Option<String> {
-        let side_of = |host: usize| self.sides.iter().position(|side| side.contains(&host));
-        let mut apart: BTreeMap<HostId, Hosts> = BTreeMap::new();
-        for &(from, to) in self.world.net.cuts.keys() {
-            let a = from.index();
-            let b = to.index();
-            if side_of(a) == side_of(b) && self.is_in_use(a) && self.is_in_use(b) {
-                apart.entry(from).or_default().insert(to);
-                apart.entry(to).or_default().insert(from);
-            }
-        }
+        let apart = self.cuts_within_sides();
         let (host, others) = apart.iter().rev().max_by_key(|(_, others)| others.len())?;
         if told.contains(host) && self.world.hosts[*host].is_active() {
             return None;
@@ -122,6 +113,21 @@ impl Scene<'_> {
             Some(doubt) => tr!(self.lang, "{clause}. {doubt}", "{clause}。{doubt}"),
             None => clause,
         })
+    }
+
+    /// Returns for each host the others on its own side that it cannot reach.
+    fn cuts_within_sides(&self) -> BTreeMap<HostId, Hosts> {
+        let side_of = |host: usize| self.sides.iter().position(|side| side.contains(&host));
+        let mut apart: BTreeMap<HostId, Hosts> = BTreeMap::new();
+        for &(from, to) in self.world.net.cuts.keys() {
+            let a = from.index();
+            let b = to.index();
+            if side_of(a) == side_of(b) && self.is_in_use(a) && self.is_in_use(b) {
+                apart.entry(from).or_default().insert(to);
+                apart.entry(to).or_default().insert(from);
+            }
+        }
+        apart
     }
 
     /// Says why nothing follows from the suspicion of a few against a master that runs.
@@ -143,14 +149,15 @@ impl Scene<'_> {
         }
         let suspects = |node: &HostId| self.opinion(node.index(), master) == Opinion::Suspected;
         let doubters = Hosts::from_iter(self.world.node_hosts().filter(suspects));
-        (self.is_cluster() && self.is_master(master) && !doubters.is_empty()).then(|| {
-            tr!(
-                self.lang,
-                "{} {name} (PFAIL), but a failover needs most masters to agree",
-                "{} 怀疑 {name}（PFAIL），但故障转移需要多数主节点同意",
-                self.with_verb(&doubters, "suspects", "suspect")
-            )
-        })
+        if !self.is_cluster() || !self.is_master(master) || doubters.is_empty() {
+            return None;
+        }
+        Some(tr!(
+            self.lang,
+            "{} {name} (PFAIL), but a failover needs most masters to agree",
+            "{} 怀疑 {name}（PFAIL），但故障转移需要多数主节点同意",
+            self.with_verb(&doubters, "suspects", "suspect")
+        ))
     }
 
     /// Returns the faults that leave a node running and in reach.
@@ -159,11 +166,11 @@ impl Scene<'_> {
             |node| self.world.server(node).is_some_and(|it| !it.persist.bgsave_ok);
         let mut faults = Vec::new();
         for entry in self.world.journal.in_force(self.now()).filter(|it| it.until > self.now()) {
-            let hosts =
-                entry.node.map_or_else(|| entry.sides[0].clone(), |node| Hosts::from([node]));
+            let [senders, receivers] = &*entry.sides;
+            let hosts = entry.node.map_or_else(|| senders.clone(), |node| Hosts::from([node]));
             let names = self.listed(&hosts);
             let clause = match &*entry.action {
-                Action::Slow { extra, .. } if entry.sides[1].len() > 1 => tr!(
+                Action::Slow { extra, .. } if receivers.len() > 1 => tr!(
                     self.lang,
                     "Packets to and from {names} take {} longer",
                     "进出 {names} 的报文要多花 {}",
@@ -173,7 +180,7 @@ impl Scene<'_> {
                     self.lang,
                     "Packets between {names} and {} take {} longer",
                     "{names} 与 {} 之间的报文要多花 {}",
-                    self.listed(&entry.sides[1]),
+                    self.listed(receivers),
                     about(*extra)
                 ),
                 Action::DiskFull { .. } if entry.node.is_some_and(has_failed_to_save) => tr!(
@@ -204,14 +211,16 @@ impl Scene<'_> {
         let is_tilted =
             |node: &HostId| self.world.sentinel(*node).is_some_and(|it| it.is_in_tilt());
         let hosts = Hosts::from_iter(self.world.node_hosts().filter(is_tilted));
-        let clause = tr!(
+        if hosts.is_empty() {
+            return None;
+        }
+        Some(tr!(
             self.lang,
             "{} in TILT mode: after a jump in time, a sentinel distrusts itself for 30 s, and \
              finds no master down",
             "{} 进入了 TILT 模式：发现时间跳变后，哨兵在 30 秒内不相信自己的判断，不会认定主节点下线",
             self.with_verb(&hosts, "is", "are")
-        );
-        (!hosts.is_empty()).then_some(clause)
+        ))
     }
 
     /// Returns sentences about the running masters that the deployment does not use.

@@ -13,26 +13,7 @@ const HARM_SHOWN: Dur = Dur::secs(10);
 impl Scene<'_> {
     pub(super) fn harm(&self) -> Vec<Span> {
         let mut sentences = Vec::from_iter(self.explain_loss());
-        let at_risk = self.writes_at_risk(&Cue::default());
-        let masters = at_risk.masters();
-        if !masters.is_empty() {
-            let writes = self.acknowledged_writes(at_risk.total());
-            let names = self.listed(&masters);
-            let text = if masters.len() == 1 {
-                tr!(
-                    self.lang,
-                    "At risk: {writes} that only {names} has. A failover would lose them.",
-                    "有 {writes}只在 {names} 上，一旦故障转移就会丢失。"
-                )
-            } else {
-                tr!(
-                    self.lang,
-                    "At risk: {writes} that only {names} have.",
-                    "有 {writes}只在 {names} 上，可能丢失。"
-                )
-            };
-            sentences.push(Span::new(text, Ink::Warn));
-        }
+        sentences.extend(self.explain_risk());
         sentences.extend(self.stale_reads());
         if !self.is_down() {
             let stuck = self.stuck_client().or_else(|| self.tied_client());
@@ -40,6 +21,30 @@ impl Scene<'_> {
             sentences.extend(stuck.map(|text| Span::new(text, Ink::Warn)));
         }
         sentences
+    }
+
+    fn explain_risk(&self) -> Option<Span> {
+        let at_risk = self.writes_at_risk(&Cue::default());
+        let masters = at_risk.masters();
+        if masters.is_empty() {
+            return None;
+        }
+        let writes = self.acknowledged_writes(at_risk.total());
+        let names = self.listed(&masters);
+        let text = if masters.len() == 1 {
+            tr!(
+                self.lang,
+                "At risk: {writes} that only {names} has. A failover would lose them.",
+                "有 {writes}只在 {names} 上，一旦故障转移就会丢失。"
+            )
+        } else {
+            tr!(
+                self.lang,
+                "At risk: {writes} that only {names} have.",
+                "有 {writes}只在 {names} 上，可能丢失。"
+            )
+        };
+        Some(Span::new(text, Ink::Warn))
     }
 
     /// Names the latest cause of a loss and, if that is another one, the cause of most losses.
@@ -79,11 +84,10 @@ impl Scene<'_> {
 
     /// Counts the recent reads that have returned an outdated value.
     fn stale_reads(&self) -> Option<Span> {
-        let counts = |at| self.accounts.at(at).map_or((0, 0), |it| (it.stale_reads, it.reads));
-        let (stale_before, reads_before) = counts(self.ago(HARM_SHOWN));
-        let (stale, reads) = counts(self.now());
-        let stale = stale.saturating_sub(stale_before);
-        let reads = reads.saturating_sub(reads_before);
+        let now = self.accounts.at(self.now())?;
+        let before = self.accounts.at(self.ago(HARM_SHOWN));
+        let stale = now.stale_reads.saturating_sub(before.map_or(0, |ledger| ledger.stale_reads));
+        let reads = now.reads.saturating_sub(before.map_or(0, |ledger| ledger.reads));
         if stale == 0 {
             return None;
         }

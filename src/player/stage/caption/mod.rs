@@ -8,6 +8,7 @@
 
 mod action;
 mod background;
+mod clauses;
 mod failover;
 mod faults;
 mod harm;
@@ -15,6 +16,8 @@ mod outage;
 mod phrasebook;
 mod protection;
 mod reply;
+
+use std::collections::BTreeSet;
 
 use super::{Scene, Situation, Span};
 use crate::base::{Id, tr};
@@ -78,6 +81,19 @@ impl Scene<'_> {
     fn state(&self) -> Vec<String> {
         let mut sentences = Vec::from_iter(self.explanation());
         sentences.extend(self.further_trouble());
+        let faults = self.faults(&self.explained_hosts()).into_iter().take(MAX_FAULTS);
+        sentences.extend(faults.map(|clause| self.sentence(&clause)));
+        if self.situation == Situation::Weakened && self.are_writes_fine() {
+            sentences.push(tr!(self.lang, "Writes still succeed.", "写入照常成功。"));
+        }
+        if self.is_at_rest() {
+            sentences.extend(self.stray_masters());
+        }
+        sentences
+    }
+
+    /// Returns the hosts whose absence the sentences about the situation have named.
+    fn explained_hosts(&self) -> BTreeSet<HostId> {
         let mut told = self.service.absent_masters();
         told.extend(self.service.cut_pairs.iter().map(|(client, _)| *client));
         told.extend(self.situation.victim().map(HostId::new));
@@ -89,15 +105,7 @@ impl Scene<'_> {
         if let Situation::ShardLost(master) = self.situation {
             told.extend(self.silent_replicas_of_lost(master));
         }
-        let faults = self.faults(&told).into_iter().take(MAX_FAULTS);
-        sentences.extend(faults.map(|clause| self.sentence(&clause)));
-        if self.situation == Situation::Weakened && self.are_writes_fine() {
-            sentences.push(tr!(self.lang, "Writes still succeed.", "写入照常成功。"));
-        }
-        if self.is_at_rest() {
-            sentences.extend(self.stray_masters());
-        }
-        sentences
+        told
     }
 
     /// Whether writes are served, and no failover is under way.

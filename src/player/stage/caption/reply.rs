@@ -69,31 +69,66 @@ impl Reply<'_> {
         }
         let has_succeeded = self.exchange.status == CommandStatus::Done;
         let of_error = self.error().and_then(|error| phrasebook::error(error_code(error)));
-        let of_setting = || {
-            let names = match self.words().first()?.to_lowercase().as_str() {
-                "config" => self.words().get(2),
-                "sentinel" => self.words().get(3),
-                _ => None,
-            };
-            phrasebook::setting(names?)
-        };
-        of_error.or_else(of_setting).or_else(|| phrasebook::command(self.words(), has_succeeded))
+        of_error
+            .or_else(|| phrasebook::setting(self.setting_name()?))
+            .or_else(|| phrasebook::command(self.words(), has_succeeded))
+    }
+
+    fn setting_name(&self) -> Option<&str> {
+        let (command, arguments) = self.words().split_first()?;
+        match (command.to_lowercase().as_str(), arguments) {
+            ("config", [_, name, ..]) | ("sentinel", [_, _, name, ..]) => Some(name),
+            _ => None,
+        }
     }
 
     pub fn lesson(&self, is_cluster: bool) -> Option<&'static str> {
-        let of_key = || {
-            if !is_cluster {
-                return None;
+        match self.meaning().and_then(|meaning| meaning.lesson) {
+            None if is_cluster => self.lesson_on_key(),
+            lesson => lesson,
+        }
+    }
+
+    fn lesson_on_key(&self) -> Option<&'static str> {
+        let key = self.keys().into_iter().next()?;
+        let has_tag = hash_tag(&key).len() < key.len();
+        match self.exchange.redirects.first() {
+            Some(hop) => phrasebook::error(error_code(&hop.error))?.lesson,
+            None if has_tag => Some("lessons/08-hash-tags"),
+            None => Some("lessons/06-hash-slots"),
+        }
+    }
+}
+
+/// How the value that a read has found compares with the learner's latest write.
+enum ReadValue {
+    Expired,
+    Latest,
+    Outdated,
+    Missing,
+}
+
+impl ReadValue {
+    /// `before` is the world just before the read. Returns `None` if there is nothing to say.
+    fn of(key: &[u8], node: HostId, before: &World) -> Option<ReadValue> {
+        // A write that was still on its way may have arrived before the read, or after it.
+        if before.tools().any(|tool| !tool.is_done()) {
+            return None;
+        }
+        let stored = before.stored_key(node, key);
+        let write = before.last_write().filter(|write| *write.key == *key);
+        let written = write.filter(|it| it.after != it.before).and_then(|it| it.after.as_ref());
+        let now_ms = before.hosts[node].clock.read(before.now()).ms();
+        let has_expired = written.and_then(|it| it.expires).is_some_and(|at| at < now_ms);
+        match (stored, written) {
+            _ if has_expired => Some(ReadValue::Expired),
+            (Some(stored), Some(written)) if stored.object == written.object => {
+                Some(ReadValue::Latest)
             }
-            let key = self.keys().into_iter().next()?;
-            let has_tag = hash_tag(&key).len() < key.len();
-            match self.exchange.redirects.first() {
-                Some(hop) => phrasebook::error(error_code(&hop.error))?.lesson,
-                None if has_tag => Some("lessons/08-hash-tags"),
-                None => Some("lessons/06-hash-slots"),
-            }
-        };
-        self.meaning().and_then(|meaning| meaning.lesson).or_else(of_key)
+            (_, Some(_)) => Some(ReadValue::Outdated),
+            (None, None) => Some(ReadValue::Missing),
+            (Some(_), None) => None,
+        }
     }
 }
 
@@ -150,20 +185,12 @@ impl Scene<'_> {
         let keys = reply.keys();
         let name = self.name(node);
         if let (Some(key), Some(target)) = (keys.first(), self.redirection_target(error)) {
-            return self.explain_redirection(key, error_code(error), node, target, snapshot);
+            return vec![self.explain_redirection(key, error_code(error), node, target, snapshot)];
         }
-        let mut slots = keys.iter().map(|key| (key, key_slot(key)));
         if error_code(error) == "CROSSSLOT"
-            && let Some((one, slot)) = slots.next()
-            && let Some((other, other_slot)) = slots.find(|(_, other)| *other != slot)
+            && let Some(sentence) = self.explain_different_slots(&keys, name)
         {
-            let one = key_name(one);
-            let other = key_name(other);
-            return vec![tr!(
-                self.lang,
-                "{one} is in slot {slot} and {other} in slot {other_slot}, so {name} has refused.",
-                "{one} 在槽 {slot}，{other} 在槽 {other_slot}，所以 {name} 拒绝执行。"
-            )];
+            return vec![sentence];
         }
         let role = self.role_in(&snapshot.before, node);
         let mut sentences = vec![match error.strip_prefix("ERR ") {
@@ -192,6 +219,19 @@ impl Scene<'_> {
         sentences
     }
 
+    fn explain_different_slots(&self, keys: &[Bytes], name: &str) -> Option<String> {
+        let mut slots = keys.iter().map(|key| (key, key_slot(key)));
+        let (one, slot) = slots.next()?;
+        let (other, other_slot) = slots.find(|(_, other)| *other != slot)?;
+        let one = key_name(one);
+        let other = key_name(other);
+        Some(tr!(
+            self.lang,
+            "{one} is in slot {slot} and {other} in slot {other_slot}, so {name} has refused.",
+            "{one} 在槽 {slot}，{other} 在槽 {other_slot}，所以 {name} 拒绝执行。"
+        ))
+    }
+
     /// Returns the node that a MOVED or an ASK names.
     fn redirection_target(&self, error: &str) -> Option<usize> {
         let ["MOVED" | "ASK", _, address] = Vec::from_iter(error.split(' '))[..] else {
@@ -207,13 +247,13 @@ impl Scene<'_> {
         from: usize,
         to: usize,
         snapshot: &Snapshot,
-    ) -> Vec<String> {
+    ) -> String {
         let place = self.describe_slot_of(key);
         let is_its_replica =
             snapshot.before.followed_by(HostId::new(from)) == Some(HostId::new(to));
         let from = self.name(from);
         let to = self.name(to);
-        vec![if code == "ASK" {
+        if code == "ASK" {
             tr!(
                 self.lang,
                 "{place}, which is moving to {to}. {from} does not have the key, so it replied ASK.",
@@ -233,7 +273,7 @@ impl Scene<'_> {
                 "{place}, so {from} replied MOVED and named {to} as its owner.",
                 "{place}，所以 {from} 返回 MOVED，指出这个槽归 {to}。"
             )
-        }]
+        }
     }
 
     fn describe_slot_of(&self, key: &[u8]) -> String {
@@ -263,84 +303,85 @@ impl Scene<'_> {
         let Some(key) = reply.keys().into_iter().next() else {
             return Vec::from_iter(self.summary_of(reply, name));
         };
-        let mut sentences = Vec::new();
-        let host = HostId::new(node);
-        if let Some(hop) = reply.exchange.redirects.first() {
-            let asked = reply.addressee(self.world).map_or("", |asked| self.name(asked));
-            sentences.push(tr!(
-                self.lang,
-                "{}, so {asked} replied {}, and redis-cli went on to {name}.",
-                "{}，所以 {asked} 返回 {}，redis-cli 随即转向 {name}。",
-                self.describe_slot_of(&key),
-                error_code(&hop.error)
-            ));
-        } else if self.is_cluster() {
-            let place = self.describe_slot_of(&key);
-            sentences.push(tr!(
-                self.lang,
-                "{place}, and {name} has served it.",
-                "{place}，由 {name} 处理。"
-            ));
-        }
-        if let Some(master) = snapshot.before.followed_by(host) {
-            let master = self.name(master.index());
-            sentences.push(tr!(
-                self.lang,
-                "{name} has used its own copy, which can differ from that of its master {master}.",
-                "{name} 用的是自己的副本，可能与它的主节点 {master} 不一致。"
-            ));
-        } else if reply.has_flag(CommandFlags::WRITE) && !self.is_cluster() {
-            sentences.push(tr!(
-                self.lang,
-                "{name} has taken the write as a master, and replied without waiting for a replica.",
-                "{name} 作为主节点接受了写入，没有等从节点就回复了。"
-            ));
-        } else if reply.has_flag(CommandFlags::WRITE) {
-            sentences.push(tr!(
-                self.lang,
-                "{name} replied without waiting for a replica.",
-                "{name} 没有等从节点，就直接回复了。"
-            ));
-        } else if !self.is_cluster() {
-            sentences.push(tr!(
-                self.lang,
-                "{name} has answered as a master, from its own memory.",
-                "{name} 作为主节点，用自己内存里的数据作了回复。"
-            ));
-        }
+        let mut sentences = Vec::from_iter(self.explain_route(reply, &key, name));
+        sentences.extend(self.explain_role(reply, node, &snapshot.before));
         if reply.has_flag(CommandFlags::READONLY) {
             sentences.extend(self.explain_read(&key, node, &snapshot.before));
         }
         sentences
     }
 
-    /// Compares what a node had of a key with the learner's latest write.
-    fn explain_read(&self, key: &[u8], node: usize, before: &World) -> Option<String> {
-        // A write that was still on its way may have arrived before the read, or after it.
-        if before.tools().any(|tool| !tool.is_done()) {
-            return None;
+    /// Says how a key has led to the node with this name.
+    fn explain_route(&self, reply: &Reply<'_>, key: &[u8], name: &str) -> Option<String> {
+        let place = self.describe_slot_of(key);
+        match reply.exchange.redirects.first() {
+            Some(hop) => {
+                let asked = reply.addressee(self.world).map_or("", |asked| self.name(asked));
+                Some(tr!(
+                    self.lang,
+                    "{place}, so {asked} replied {}, and redis-cli went on to {name}.",
+                    "{place}，所以 {asked} 返回 {}，redis-cli 随即转向 {name}。",
+                    error_code(&hop.error)
+                ))
+            }
+            None if self.is_cluster() => Some(tr!(
+                self.lang,
+                "{place}, and {name} has served it.",
+                "{place}，由 {name} 处理。"
+            )),
+            None => None,
         }
-        let stored = before.stored_key(HostId::new(node), key);
-        let write = before.last_write().filter(|write| *write.key == *key);
-        let written = write.filter(|it| it.after != it.before).and_then(|it| it.after.as_ref());
-        let now_ms = before.hosts[HostId::new(node)].clock.read(before.now()).ms();
-        let has_expired = written.and_then(|it| it.expires).is_some_and(|at| at < now_ms);
+    }
+
+    /// Says what it means that a master or a replica has served the command.
+    fn explain_role(&self, reply: &Reply<'_>, node: usize, before: &World) -> Option<String> {
+        let name = self.name(node);
+        let master = before.followed_by(HostId::new(node)).map(|master| self.name(master.index()));
+        let is_write = reply.has_flag(CommandFlags::WRITE);
+        Some(match master {
+            Some(master) => tr!(
+                self.lang,
+                "{name} has used its own copy, which can differ from that of its master {master}.",
+                "{name} 用的是自己的副本，可能与它的主节点 {master} 不一致。"
+            ),
+            None if is_write && self.is_cluster() => tr!(
+                self.lang,
+                "{name} replied without waiting for a replica.",
+                "{name} 没有等从节点，就直接回复了。"
+            ),
+            None if is_write => tr!(
+                self.lang,
+                "{name} has taken the write as a master, and replied without waiting for a replica.",
+                "{name} 作为主节点接受了写入，没有等从节点就回复了。"
+            ),
+            None if self.is_cluster() => return None,
+            None => tr!(
+                self.lang,
+                "{name} has answered as a master, from its own memory.",
+                "{name} 作为主节点，用自己内存里的数据作了回复。"
+            ),
+        })
+    }
+
+    fn explain_read(&self, key: &[u8], node: usize, before: &World) -> Option<String> {
+        let value = ReadValue::of(key, HostId::new(node), before)?;
         let node = self.name(node);
         let key = key_name(key);
-        Some(match (stored, written) {
-            _ if has_expired => tr!(self.lang, "{key} has expired.", "{key} 已经过期。"),
-            (Some(stored), Some(written)) if stored.object == written.object => tr!(
+        Some(match value {
+            ReadValue::Expired => tr!(self.lang, "{key} has expired.", "{key} 已经过期。"),
+            ReadValue::Latest => tr!(
                 self.lang,
                 "{node} has the value of the latest write.",
                 "{node} 上有最近一次写入的值。"
             ),
-            (_, Some(_)) => tr!(
+            ReadValue::Outdated => tr!(
                 self.lang,
                 "{node} does not have the value that was last written to {key}.",
                 "{node} 上没有最近一次写入 {key} 的值。"
             ),
-            (None, None) => tr!(self.lang, "{node} has no key {key}.", "{node} 上没有键 {key}。"),
-            (Some(_), None) => return None,
+            ReadValue::Missing => {
+                tr!(self.lang, "{node} has no key {key}.", "{node} 上没有键 {key}。")
+            }
         })
     }
 
