@@ -3,9 +3,9 @@
 
 use super::{Ink, PanelContext, PanelLine};
 use crate::base::{Id, Localized, localized, tr};
-use crate::player::text::padded;
+use crate::player::{text::padded, words};
 use crate::trace::HostId;
-use crate::world::probe::health::Overall;
+use crate::world::probe::health::{Health, Overall};
 
 const RULE: [Localized; 4] = [
     localized(
@@ -42,7 +42,7 @@ pub(super) fn lines(cx: &PanelContext<'_>) -> Vec<PanelLine> {
         fail = health.slots_fail,
         epoch = health.current_epoch
     );
-    let level = cx.localize(crate::player::words::health(health.level));
+    let level = cx.localize(words::health(health.level));
     let mut out = vec![vec![(format!(" {level} "), ink), (numbers, Ink::Text)]];
     out.extend(health.issues.iter().map(|issue| vec![(format!("   {issue}"), ink)]));
     let what =
@@ -51,12 +51,7 @@ pub(super) fn lines(cx: &PanelContext<'_>) -> Vec<PanelLine> {
     for (i, verdict) in cx.details.health.iter().enumerate() {
         let (text, ink) = match verdict {
             None => (cx.localize(localized("does not answer", "没有响应")), Ink::Faint),
-            Some(v) if v.hides_a_failure => (v.text(cx.lang), Ink::Bad),
-            Some(v) => match v.overall {
-                Overall::Healthy => (v.text(cx.lang), Ink::Good),
-                Overall::Degraded => (v.text(cx.lang), Ink::Warn),
-                Overall::Unhealthy => (v.text(cx.lang), Ink::Bad),
-            },
+            Some(verdict) => (verdict.text(cx.lang), ink_of(verdict)),
         };
         out.push(vec![
             (format!("   {}", padded(cx.name(HostId::new(i)), 9)), Ink::Text),
@@ -65,4 +60,13 @@ pub(super) fn lines(cx: &PanelContext<'_>) -> Vec<PanelLine> {
     }
     out.extend(RULE.map(|rule| vec![(format!(" · {}", rule.get(cx.lang)), Ink::Faint)]));
     out
+}
+
+fn ink_of(verdict: &Health) -> Ink {
+    match verdict.overall {
+        _ if verdict.hides_a_failure => Ink::Bad,
+        Overall::Healthy => Ink::Good,
+        Overall::Degraded => Ink::Warn,
+        Overall::Unhealthy => Ink::Bad,
+    }
 }

@@ -14,6 +14,7 @@ use crate::player::accounts::Accounts;
 use crate::scenario::lesson::panel::Panel;
 use crate::trace::HostId;
 use crate::world::probe::beliefs::{Beliefs, SlotBelief};
+use crate::world::probe::health::Health;
 use crate::world::probe::inspect::{Entry, LinkView};
 use crate::world::probe::view::{ClusterView, HealthLevel};
 use crate::world::probe::{messages::Flight, sentinels::SentinelView};
@@ -86,17 +87,21 @@ impl<'a> PanelContext<'a> {
     fn now(&self) -> SimTime {
         self.timeline.now()
     }
+
     /// Formats the time since the deployment was formed, in seconds.
     fn time(&self, t: SimTime) -> String {
         let formed = self.timeline.formed_at().unwrap_or_default();
         super::text::seconds(t.0 as i64 - formed.0 as i64, 3)
     }
+
     fn name(&self, host: HostId) -> &'a str {
         self.timeline.names().host_name(host)
     }
+
     fn localize(&self, text: Localized) -> String {
         text.get(self.lang).to_string()
     }
+
     /// Returns a heading with an explanation.
     fn heading(&self, name: &str, more: &str) -> PanelLine {
         let more = if more.is_empty() { String::new() } else { format!("  {more}") };
@@ -121,7 +126,7 @@ pub struct Details {
     pub failovers: Vec<Failover>,
     /// Each node's health, as a monitoring system would report it. `None` if the node does not
     /// respond.
-    pub health: Vec<Option<crate::world::probe::health::Health>>,
+    pub health: Vec<Option<Health>>,
 }
 
 impl Details {

@@ -4,14 +4,51 @@ use super::{Ink, PanelContext, PanelLine};
 use crate::base::{Localized, localized, tr};
 use crate::check::Ledger;
 use crate::player::text::padded;
-use crate::world::plan::ClientPlan;
 
-const KEPT: Localized = localized("kept", "保留");
-const LOST: Localized = localized("lost", "丢失");
-const UNKNOWN: Localized = localized("unknown", "未知");
-const REFUSED: Localized = localized("refused", "被拒绝");
 /// Width of the bars.
 const BAR_WIDTH: usize = 16;
+
+/// One way in which a write can end.
+struct WriteOutcome {
+    name: Localized,
+    meaning: Localized,
+    ink: Ink,
+    count: fn(&Ledger) -> u64,
+}
+
+const KEPT: WriteOutcome = WriteOutcome {
+    name: localized("kept", "保留"),
+    meaning: localized("acknowledged, and still there", "已确认，数据还在"),
+    ink: Ink::Good,
+    count: |ledger| ledger.kept,
+};
+const LOST: WriteOutcome = WriteOutcome {
+    name: localized("lost", "丢失"),
+    meaning: localized("acknowledged, but gone", "已确认，数据没了"),
+    ink: Ink::Bad,
+    count: |ledger| ledger.lost,
+};
+const UNSERVED: WriteOutcome = WriteOutcome {
+    name: localized("unavailable", "无法访问"),
+    meaning: localized("acknowledged, but its master is down", "已确认，但它的主节点现在不可用"),
+    ink: Ink::Warn,
+    count: |ledger| ledger.unserved,
+};
+const UNKNOWN: WriteOutcome = WriteOutcome {
+    name: localized("unknown", "未知"),
+    meaning: localized(
+        "never answered: may have succeeded or not",
+        "没有响应：可能写了，也可能没写",
+    ),
+    ink: Ink::Warn,
+    count: |ledger| ledger.unknown,
+};
+const REFUSED: WriteOutcome = WriteOutcome {
+    name: localized("refused", "被拒绝"),
+    meaning: localized("rejected, or no connection: not written", "被拒绝或连接失败：没有写入"),
+    ink: Ink::Paused,
+    count: |ledger| ledger.refused,
+};
 
 pub(super) fn lines(cx: &PanelContext<'_>) -> Vec<PanelLine> {
     if cx.accounts.clients() == 0 {
@@ -32,44 +69,41 @@ pub(super) fn lines(cx: &PanelContext<'_>) -> Vec<PanelLine> {
     let sent = tr!(cx.lang, " {count} writes sent so far", " 到现在共发出 {count} 次写入");
     let mut out = vec![vec![(sent, Ink::Strong), (behind, Ink::Warn)]];
     out.extend(client_rows(cx));
-    let unserved =
-        localized("acknowledged, but its master is down", "已确认，但它的主节点现在不可用");
-    let unknown =
-        localized("never answered: may have succeeded or not", "没有响应：可能写了，也可能没写");
-    let refused =
-        localized("rejected, or no connection: not written", "被拒绝或连接失败：没有写入");
-    let rows = [
-        (
-            KEPT,
-            ledger.kept,
-            Ink::Good,
-            localized("acknowledged, and still there", "已确认，数据还在"),
-        ),
-        (LOST, ledger.lost, Ink::Bad, localized("acknowledged, but gone", "已确认，数据没了")),
-        (localized("unavailable", "无法访问"), ledger.unserved, Ink::Warn, unserved),
-        (UNKNOWN, ledger.unknown, Ink::Warn, unknown),
-        (REFUSED, ledger.refused, Ink::Paused, refused),
-    ];
-    for (name, n, ink, what) in rows {
-        let ink = if n == 0 { Ink::Faint } else { ink };
-        let mut line = vec![(format!("   {}{n:>8} ", padded(&cx.localize(name), 11)), ink)];
-        let full =
-            (n * BAR_WIDTH as u64).div_ceil(ledger.sent.max(1)).min(BAR_WIDTH as u64) as usize;
-        line.extend([("█".repeat(full), ink), ("░".repeat(BAR_WIDTH - full), Ink::Faint)]);
-        line.push((format!(" {}", cx.localize(what)), Ink::Faint));
-        out.push(line);
-    }
+    out.extend([KEPT, LOST, UNSERVED, UNKNOWN, REFUSED].map(|it| outcome_row(cx, &it, ledger)));
     if ledger.reads > 0 {
-        let ink = if ledger.stale_reads > 0 { Ink::Warn } else { Ink::Text };
-        let reads = format!("{:>8}", ledger.reads);
-        let stale = ledger.stale_reads;
-        let text = tr!(
-            cx.lang,
-            "   reads      {reads}, {stale} of them stale",
-            "   读取       {reads}，其中 {stale} 次是旧数据"
-        );
-        out.push(vec![(text, ink)]);
+        out.push(reads_row(cx, ledger));
     }
+    push_causes(cx, ledger, &mut out);
+    push_loss_times(cx, &mut out);
+    out
+}
+
+fn outcome_row(cx: &PanelContext<'_>, outcome: &WriteOutcome, ledger: &Ledger) -> PanelLine {
+    let count = (outcome.count)(ledger);
+    let ink = if count == 0 { Ink::Faint } else { outcome.ink };
+    let full =
+        (count * BAR_WIDTH as u64).div_ceil(ledger.sent.max(1)).min(BAR_WIDTH as u64) as usize;
+    vec![
+        (format!("   {}{count:>8} ", padded(&cx.localize(outcome.name), 11)), ink),
+        ("█".repeat(full), ink),
+        ("░".repeat(BAR_WIDTH - full), Ink::Faint),
+        (format!(" {}", cx.localize(outcome.meaning)), Ink::Faint),
+    ]
+}
+
+fn reads_row(cx: &PanelContext<'_>, ledger: &Ledger) -> PanelLine {
+    let ink = if ledger.stale_reads > 0 { Ink::Warn } else { Ink::Text };
+    let reads = format!("{:>8}", ledger.reads);
+    let stale = ledger.stale_reads;
+    let text = tr!(
+        cx.lang,
+        "   reads      {reads}, {stale} of them stale",
+        "   读取       {reads}，其中 {stale} 次是旧数据"
+    );
+    vec![(text, ink)]
+}
+
+fn push_causes(cx: &PanelContext<'_>, ledger: &Ledger, out: &mut Vec<PanelLine>) {
     for (cause, count) in &ledger.lost_by_cause {
         let why = cause.text().get(cx.lang);
         let lost = tr!(cx.lang, " lost {count}: {why}", " 丢失 {count}：{why}");
@@ -80,6 +114,9 @@ pub(super) fn lines(cx: &PanelContext<'_>) -> Vec<PanelLine> {
             out.push(vec![(format!("     {text}"), Ink::Text)]);
         }
     }
+}
+
+fn push_loss_times(cx: &PanelContext<'_>, out: &mut Vec<PanelLine>) {
     let mut losses = Vec::new();
     for (at, count) in cx.accounts.losses() {
         let time = cx.time(at);
@@ -94,29 +131,23 @@ pub(super) fn lines(cx: &PanelContext<'_>) -> Vec<PanelLine> {
         out.push(cx.heading(&cx.localize(localized("losses", "丢失")), &cx.localize(next)));
         out.push(vec![(format!("   {}", losses.join(", ")), Ink::Text)]);
     }
-    out
 }
 
 /// Returns a row with the write counts of each client. Empty if there is only one client, or if
 /// there are too many.
 fn client_rows(cx: &PanelContext<'_>) -> Vec<PanelLine> {
-    let plan = &cx.timeline.world().plan;
-    let wide = plan.clients.iter().map(|c| c.name.len()).max().unwrap_or(0);
-    let row = |(client, ledger): (&ClientPlan, &Ledger)| {
-        let counts = [
-            (KEPT, ledger.kept, Ink::Good),
-            (LOST, ledger.lost, Ink::Bad),
-            (UNKNOWN, ledger.unknown, Ink::Warn),
-            (REFUSED, ledger.refused, Ink::Paused),
-        ];
-        let mut line = vec![(format!("   {:<wide$}", client.name), Ink::Strong)];
-        line.extend(counts.map(|(name, n, ink)| {
-            (
-                padded(&format!("  {} {n}", cx.localize(name)), 16),
-                if n == 0 { Ink::Faint } else { ink },
-            )
-        }));
-        line
-    };
-    plan.clients.iter().zip(cx.accounts.by_client(cx.now()).unwrap_or_default()).map(row).collect()
+    let clients = &cx.timeline.world().plan.clients;
+    let ledgers = cx.accounts.by_client(cx.now()).unwrap_or_default();
+    let width = clients.iter().map(|client| client.name.len()).max().unwrap_or(0);
+    let mut rows = Vec::new();
+    for (client, ledger) in clients.iter().zip(ledgers) {
+        let mut row = vec![(format!("   {:<width$}", client.name), Ink::Strong)];
+        for outcome in [KEPT, LOST, UNKNOWN, REFUSED] {
+            let count = (outcome.count)(ledger);
+            let ink = if count == 0 { Ink::Faint } else { outcome.ink };
+            row.push((padded(&format!("  {} {count}", cx.localize(outcome.name)), 16), ink));
+        }
+        rows.push(row);
+    }
+    rows
 }

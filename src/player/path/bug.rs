@@ -8,10 +8,13 @@ use crate::player::panels::Ink;
 use crate::scenario::lesson::goal::{GoalResult, all_met};
 use crate::scenario::lesson::staging::{Bug, Variant};
 
+/// The version of a script that has the mistake. All others are attempts to fix it.
+const ORIGINAL: usize = 0;
+
 #[derive(Default)]
 pub(super) struct BugState {
     step: BugStep,
-    /// The versions that have failed. Version 0 is the script with its mistake.
+    /// The versions that have failed.
     failed: Vec<usize>,
     /// The goals after the last run.
     results: Vec<GoalResult>,
@@ -28,10 +31,17 @@ enum BugStep {
     Fixed(usize),
 }
 
+impl BugState {
+    /// `version` is the one that ran last.
+    fn is_fixed_by(&self, version: usize) -> bool {
+        version != ORIGINAL && all_met(&self.results)
+    }
+}
+
 impl LessonPath {
     pub(super) fn begin_bug(&mut self, i: usize) {
         self.bug = BugState::default();
-        self.clock = LessonClock::at(LessonRun::Script(i, 0), self.staging.bugs[i].at);
+        self.clock = LessonClock::at(LessonRun::Script(i, ORIGINAL), self.staging.bugs[i].at);
     }
 
     /// Returns whether the card of a bug shows the script, rather than its output.
@@ -46,9 +56,9 @@ impl LessonPath {
     pub(super) fn continue_bug(&mut self, i: usize) {
         let order = self.staging.bugs[i].order(self.seed);
         match self.bug.step {
-            BugStep::Read => self.run_script(i, 0),
+            BugStep::Read => self.run_script(i, ORIGINAL),
             BugStep::Pick => self.run_script(i, order[self.highlighted]),
-            BugStep::Ran(version) if version > 0 && all_met(&self.bug.results) => {
+            BugStep::Ran(version) if self.bug.is_fixed_by(version) => {
                 self.bug.step = BugStep::Fixed(version);
             }
             BugStep::Ran(version) => {
@@ -77,13 +87,13 @@ impl LessonPath {
         match self.bug.step {
             BugStep::Read => {
                 card.text(bug.text.get(lang), Ink::Voice);
-                card.blocks.push(listing(bug, &bug.variants[0], Ink::Text));
+                card.blocks.push(listing(bug, &bug.variants[ORIGINAL], Ink::Text));
                 card.button(LessonInput::Enter, words::RUN.get(lang));
             }
             BugStep::Ran(_) if self.clock.is_playing() => card.aside(words::RUNNING.get(lang)),
             BugStep::Ran(version) => self.outcome_card(card, bug, version, lang),
             BugStep::Pick => {
-                card.blocks.push(listing(bug, &bug.variants[0], Ink::Bad));
+                card.blocks.push(listing(bug, &bug.variants[ORIGINAL], Ink::Bad));
                 card.text(words::PICK.get(lang), Ink::Strong);
                 let choice = |version: usize| CardChoice {
                     pieces: vec![TextPiece {
@@ -113,7 +123,7 @@ impl LessonPath {
         for met in &self.bug.results {
             card.verdict(met.ok, &goal_line(met, None, lang));
         }
-        if version > 0 && all_met(&self.bug.results) {
+        if self.bug.is_fixed_by(version) {
             return;
         }
         if let Some(why) = &variant.why {
@@ -121,7 +131,7 @@ impl LessonPath {
         }
         card.button(
             LessonInput::Enter,
-            if version == 0 { words::FIX } else { words::TRY_ANOTHER }.get(lang),
+            if version == ORIGINAL { words::FIX } else { words::TRY_ANOTHER }.get(lang),
         );
     }
 }

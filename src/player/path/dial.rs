@@ -118,22 +118,14 @@ impl DialState {
     fn comparison(&self, dial: &Dial, lang: Lang) -> Figure {
         let titles = dial.readings.iter().map(|it| Span::new(it.label.get(lang), Ink::Text));
         let mut rows = vec![FigureRow::text(dial.label.get(lang), titles.collect())];
-        let numbers = |notch: usize| Some(&self.results.get(&notch)?.as_ref().ok()?.numbers);
-        let first_number = |notch: usize| numbers(notch).and_then(|numbers| numbers[0]);
+        let first_number = |notch: usize| self.numbers(notch)?[0];
         let largest = (0..dial.notches.len()).filter_map(first_number).max().unwrap_or(0);
         for (notch, value) in dial.notches.iter().enumerate() {
             let (sign, ink) =
                 if notch == self.notch { ('●', Ink::Accent) } else { ('○', Ink::Text) };
             let part = u128::from(first_number(notch).unwrap_or(0)) * u128::from(FULL_LENGTH);
             let length = part.div_ceil(largest.max(1).into()) as u32;
-            let mut text = Vec::new();
-            for (index, reading) in dial.readings.iter().enumerate() {
-                text.push(match numbers(notch).map(|numbers| numbers[index]) {
-                    None => Span::new("…", Ink::Faint),
-                    Some(None) => Span::new(reading.text(None, lang), Ink::Warn),
-                    Some(number) => Span::new(reading.text(number, lang), ink),
-                });
-            }
+            let text = self.readings(dial, notch, ink, lang);
             rows.push(FigureRow {
                 label: format!("{sign} {}", value.label.get(lang)),
                 gauge: Some(Gauge::Bar(vec![Segment { length, texture: Texture::Solid, ink }])),
@@ -141,5 +133,22 @@ impl DialState {
             });
         }
         Figure { shape: FigureShape::Table, ..Figure::new(rows, true) }
+    }
+
+    /// Returns `None` until the notch has been run.
+    fn numbers(&self, notch: usize) -> Option<&[Option<u64>]> {
+        Some(&self.results.get(&notch)?.as_ref().ok()?.numbers)
+    }
+
+    fn readings(&self, dial: &Dial, notch: usize, ink: Ink, lang: Lang) -> Vec<Span> {
+        let Some(numbers) = self.numbers(notch) else {
+            return vec![Span::new("…", Ink::Faint); dial.readings.len()];
+        };
+        let mut spans = Vec::new();
+        for (reading, &number) in dial.readings.iter().zip(numbers) {
+            let ink = if number.is_some() { ink } else { Ink::Warn };
+            spans.push(Span::new(reading.text(number, lang), ink));
+        }
+        spans
     }
 }

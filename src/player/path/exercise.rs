@@ -106,6 +106,15 @@ fn goal_text(met: &GoalResult, without: Option<&GoalResult>, lang: Lang) -> Stri
     }
 }
 
+fn has_typed(mistake: &Mistake, actions: &[(SimTime, Action)]) -> bool {
+    let line = |action: &Action| steps::line(action).to_lowercase();
+    let typed: Vec<String> = actions.iter().map(|(_, action)| line(action)).collect();
+    match &mistake.like {
+        Some(part) => typed.iter().any(|line| line.contains(&part.to_lowercase())),
+        None => mistake.steps.iter().all(|step| typed.contains(&line(&step.action))),
+    }
+}
+
 impl LessonPath {
     pub fn assignment(&self) -> &Assignment {
         &self.assignment
@@ -246,15 +255,9 @@ impl LessonPath {
             self.exercise.has_passed = true;
         } else {
             // The latest commands explain the result better than those of an earlier try.
-            let latest = ExerciseAttempt {
-                actions: attempt.actions.get(earlier..).unwrap_or(&[]),
-                ..attempt
-            };
-            let made_in = |attempt| {
-                let mut mistakes = self.assignment.task.mistakes.iter();
-                mistakes.position(|mistake| self.has_made(mistake, attempt, &outcome.results))
-            };
-            outcome.mistake = made_in(latest).or_else(|| made_in(attempt));
+            let latest = attempt.actions.get(earlier..).unwrap_or(&[]);
+            let made_in = |actions| self.find_mistake(actions, &outcome.results);
+            outcome.mistake = made_in(latest).or_else(|| made_in(attempt.actions));
             let lacks_advice = outcome.mistake.is_none() && !outcome.is_harmful();
             // The result of an exam counts the hints, so there they come only on request.
             if lacks_advice && !attempt.actions.is_empty() && self.assignment.faults.is_empty() {
@@ -266,24 +269,15 @@ impl LessonPath {
         self.clock = LessonClock { run: self.clock.run, from: attempt.now, to: end };
     }
 
-    /// Returns whether the learner has taken the steps of a mistake, and misses the same goals.
-    fn has_made(
-        &self,
-        mistake: &Mistake,
-        attempt: ExerciseAttempt<'_>,
-        results: &[GoalResult],
-    ) -> bool {
-        let line = |action: &Action| steps::line(action).to_lowercase();
-        let typed: Vec<String> = attempt.actions.iter().map(|(_, action)| line(action)).collect();
-        let has_typed = match &mistake.like {
-            Some(part) => typed.iter().any(|line| line.contains(&part.to_lowercase())),
-            None => mistake.steps.iter().all(|step| typed.contains(&line(&step.action))),
-        };
-        if !has_typed {
-            return false;
-        }
-        let expected = self.assignment.check(&mistake.steps, Dur::ZERO);
-        expected.iter().zip(results).all(|(a, b)| a.ok == b.ok)
+    /// Returns the first mistake whose steps are among the actions, and that misses the same goals.
+    fn find_mistake(&self, actions: &[(SimTime, Action)], results: &[GoalResult]) -> Option<usize> {
+        self.assignment.task.mistakes.iter().position(|mistake| {
+            if !has_typed(mistake, actions) {
+                return false;
+            }
+            let expected = self.assignment.check(&mistake.steps, Dur::ZERO);
+            expected.iter().zip(results).all(|(a, b)| a.ok == b.ok)
+        })
     }
 
     pub(super) fn exercise_card(&self, card: &mut Card, attempt: ExerciseAttempt<'_>, lang: Lang) {
@@ -294,14 +288,20 @@ impl LessonPath {
         }
         card.cue.is_blind = task.blind;
         card.cue.pointers.clone_from(&task.pointers);
-        let Some(outcome) = &self.exercise.outcome else {
-            self.task_card(card, attempt, lang);
-            return;
-        };
-        if self.clock.is_playing() {
-            card.aside(words::CHECKING.get(lang));
-            return;
+        match &self.exercise.outcome {
+            None => self.task_card(card, attempt, lang),
+            Some(_) if self.clock.is_playing() => card.aside(words::CHECKING.get(lang)),
+            Some(outcome) => self.checked_card(card, outcome, attempt, lang),
         }
+    }
+
+    fn checked_card(
+        &self,
+        card: &mut Card,
+        outcome: &CheckResult,
+        attempt: ExerciseAttempt<'_>,
+        lang: Lang,
+    ) {
         for (i, met) in outcome.results.iter().enumerate() {
             card.verdict(met.ok, &goal_line(met, outcome.baseline.get(i), lang));
         }
@@ -313,7 +313,7 @@ impl LessonPath {
         card.heading = words::NOT_YET.get(lang).into();
         card.cue.only_typed = !attempt.actions.is_empty();
         if let Some(i) = outcome.mistake {
-            card.text(task.mistakes[i].why.get(lang), Ink::Voice);
+            card.text(self.assignment.task.mistakes[i].why.get(lang), Ink::Voice);
         } else if outcome.is_harmful() {
             card.text(words::UNDO_HARM.get(lang), Ink::Voice);
         } else if attempt.actions.is_empty() {

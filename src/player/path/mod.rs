@@ -193,6 +193,16 @@ fn stops(lesson: &Lesson, staging: &Staging) -> Vec<ScheduledStop> {
         });
     }
     timed.sort_by_key(|(at, order, _)| (*at, *order));
+    let mut all = vec![ScheduledStop { stop: Stop::Goal, at: Some(Dur::ZERO) }];
+    all.extend(timed.into_iter().map(|(at, _, stop)| ScheduledStop { stop, at: Some(at) }));
+    all.extend(
+        closing_stops(lesson, staging).into_iter().map(|stop| ScheduledStop { stop, at: None }),
+    );
+    all
+}
+
+/// Returns the stops that follow the lesson's own run.
+fn closing_stops(lesson: &Lesson, staging: &Staging) -> Vec<Stop> {
     let mut rest = Vec::new();
     if staging.dial.is_some() {
         rest.push(Stop::Dial);
@@ -209,10 +219,7 @@ fn stops(lesson: &Lesson, staging: &Staging) -> Vec<ScheduledStop> {
     if !lesson.commands.is_empty() {
         rest.push(Stop::Commands);
     }
-    let mut all = vec![ScheduledStop { stop: Stop::Goal, at: Some(Dur::ZERO) }];
-    all.extend(timed.into_iter().map(|(at, _, stop)| ScheduledStop { stop, at: Some(at) }));
-    all.extend(rest.into_iter().map(|stop| ScheduledStop { stop, at: None }));
-    all
+    rest
 }
 
 impl LessonPath {
@@ -482,11 +489,18 @@ impl LessonPath {
                 );
             }
         }
+        self.add_navigation(&mut card, lang);
+        card
+    }
+
+    fn add_navigation(&self, card: &mut Card, lang: Lang) {
         if card.buttons.is_empty() {
-            let label = match (self.index + 1 == self.stops.len(), self.has_next) {
-                (false, _) => words::CONTINUE,
-                (true, true) => words::NEXT_LESSON,
-                (true, false) => words::ALL_LESSONS,
+            let label = if self.index + 1 < self.stops.len() {
+                words::CONTINUE
+            } else if self.has_next {
+                words::NEXT_LESSON
+            } else {
+                words::ALL_LESSONS
             };
             card.button(LessonInput::Enter, label.get(lang));
         }
@@ -501,7 +515,6 @@ impl LessonPath {
         if self.index > 0 && self.stop() != Stop::Exercise {
             card.button(LessonInput::Back, words::BACK.get(lang));
         }
-        card
     }
 
     /// Fills the card for the way between two stops. The stage keeps the figures of the stop

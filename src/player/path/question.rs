@@ -5,8 +5,8 @@ use super::{LessonPath, words};
 use crate::base::{Lang, tr};
 use crate::player::answers::{answer, tolerance, with_unit};
 use crate::player::panels::Ink;
-use crate::scenario::lesson::Answer;
 use crate::scenario::lesson::exam::{Truth, replay};
+use crate::scenario::lesson::{Answer, Prediction};
 
 /// The learner's answer to a question, along with the correct answer.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -20,6 +20,43 @@ pub struct Reply {
 
 /// The truth of a question that the run does not answer, which can happen with another seed.
 const UNDECIDED: Truth = Truth::Choice(usize::MAX);
+
+/// How the learner's answer compares with the truth.
+#[derive(Clone, Copy)]
+enum Accuracy {
+    Exact,
+    CloseEnough,
+    Close,
+    Wrong,
+}
+
+impl Accuracy {
+    fn of(reply: Reply, prediction: &Prediction) -> Accuracy {
+        match (reply.given, reply.truth) {
+            (given, truth) if given == truth => Accuracy::Exact,
+            _ if reply.right => Accuracy::CloseEnough,
+            (Some(given), Some(truth)) if prediction.is_close(given, truth) => Accuracy::Close,
+            _ => Accuracy::Wrong,
+        }
+    }
+
+    /// `truth` is the sentence with the right answer.
+    fn describe(self, given: &str, truth: &str, lang: Lang) -> String {
+        let said = match self {
+            Accuracy::Exact => return tr!(lang, "Correct: {given}.", "答对了，是{given}。"),
+            Accuracy::CloseEnough => tr!(
+                lang,
+                "You said {given}, which is close enough.",
+                "你的预测是{given}，在误差范围内。"
+            ),
+            Accuracy::Close => {
+                tr!(lang, "You said {given}, which is close.", "你的预测是{given}，很接近。")
+            }
+            Accuracy::Wrong => you_said(given, lang),
+        };
+        tr!(lang, "{said} {truth}", "{said}{truth}")
+    }
+}
 
 impl LessonPath {
     pub(super) fn give_answer(&mut self, i: usize) {
@@ -96,38 +133,24 @@ impl LessonPath {
             return;
         };
         let truth = tr!(lang, "The answer is {truth}.", "正确答案是{truth}。");
-        let is_close = reply.given.zip(reply.truth).is_some_and(|(a, b)| prediction.is_close(a, b));
-        let said = self.quoted(i, reply.given, lang).map(|given| match (reply.right, is_close) {
-            (true, _) if reply.given == reply.truth => {
-                tr!(lang, "Correct: {given}.", "答对了，是{given}。")
+        match self.quoted(i, reply.given, lang) {
+            Some(given) => {
+                let text = Accuracy::of(reply, prediction).describe(&given, &truth, lang);
+                card.verdict(reply.right, &text);
             }
-            (true, _) => tr!(
-                lang,
-                "You said {given}, which is close enough.",
-                "你的预测是{given}，在误差范围内。"
-            ),
-            (false, true) => {
-                tr!(lang, "You said {given}, which is close.", "你的预测是{given}，很接近。")
-            }
-            (false, false) => you_said(&given, lang),
-        });
-        match said {
             None => card.text(&truth, Ink::Strong),
-            Some(said) if reply.given == reply.truth => card.verdict(true, &said),
-            Some(said) => card.verdict(reply.right, &tr!(lang, "{said} {truth}", "{said}{truth}")),
         }
         card.text(prediction.because.get(lang), Ink::Voice);
     }
 
     /// Returns an answer to question `i` as a part of a sentence. Choices get quotation marks.
     fn quoted(&self, i: usize, given: Option<Truth>, lang: Lang) -> Option<String> {
-        let mut text = answer(&self.lesson.predictions[i], given?, lang)?;
-        if matches!(given, Some(Truth::Choice(_))) {
-            text = format!("“{}”", text.trim_end_matches(['.', '。']));
-        } else if lang == Lang::Zh {
-            text.insert(0, ' ');
-        }
-        Some(text)
+        let text = answer(&self.lesson.predictions[i], given?, lang)?;
+        Some(match given? {
+            Truth::Choice(_) => format!("“{}”", text.trim_end_matches(['.', '。'])),
+            _ if lang == Lang::Zh => format!(" {text}"),
+            _ => text,
+        })
     }
 }
 
