@@ -284,6 +284,7 @@ impl Accounts {
     pub fn next_loss(&self, after: SimTime) -> Option<SimTime> {
         self.losses().map(|(t, _)| t).find(|t| *t > after)
     }
+
     pub fn last_loss(&self, before: SimTime) -> Option<SimTime> {
         self.losses().rev().map(|(t, _)| t).find(|t| *t < before)
     }

@@ -1,4 +1,4 @@
-//! Parses and tab-completes console input.
+//! Parses console input.
 //!
 //! A line can be:
 //! - a command for a node: `7003> CLUSTER FAILOVER FORCE`, or `PING` for the selected node
@@ -10,7 +10,8 @@
 //!
 //! Menus and keys produce the same lines.
 
-use super::{files, launch::Launch, shell};
+pub use super::completion::{complete, completions};
+use super::{checks, files, launch::Launch, shell};
 use crate::base::{Bilingual, Dur, Error, Localized, error, localized, text};
 use crate::files::lookalike;
 #[doc(hidden)]
@@ -20,7 +21,7 @@ use crate::redis::{Addr, server::command};
 use crate::resp::split_args;
 use crate::scenario::{lesson::Lang, typed};
 use crate::slot::{SLOTS, key_slot};
-use crate::world::plan::{Action, Plan};
+use crate::world::plan::{Action, NodeSpec, Plan};
 use crate::world::probe::view::Opinion;
 
 /// The error for an unknown node names this many of the nodes.
@@ -155,71 +156,6 @@ pub(crate) fn help(is_cluster: bool, lang: Lang) -> Vec<String> {
     rows.iter().map(|(form, what)| format!("{form:<width$}  {}", what.get(lang))).collect()
 }
 
-/// Redis commands offered by tab completion. Others must be typed in full.
-const COMMANDS: &[&str] = &[
-    "CLUSTER FAILOVER",
-    "CLUSTER FAILOVER FORCE",
-    "CLUSTER FAILOVER TAKEOVER",
-    "CLUSTER NODES",
-    "CLUSTER INFO",
-    "CLUSTER SLOTS",
-    "CLUSTER SHARDS",
-    "CLUSTER LINKS",
-    "CLUSTER MYID",
-    "CLUSTER MEET",
-    "CLUSTER FORGET",
-    "CLUSTER REPLICATE",
-    "CLUSTER RESET",
-    "CLUSTER RESET HARD",
-    "CLUSTER KEYSLOT",
-    "CLUSTER COUNTKEYSINSLOT",
-    "CLUSTER GETKEYSINSLOT",
-    "CLUSTER SETSLOT",
-    "CLUSTER ADDSLOTS",
-    "CLUSTER DELSLOTS",
-    "CLUSTER BUMPEPOCH",
-    "CLUSTER COUNT-FAILURE-REPORTS",
-    "CONFIG GET",
-    "CONFIG SET",
-    "DBSIZE",
-    "DEBUG SLEEP",
-    "DEL",
-    "FLUSHALL",
-    "GET",
-    "INFO",
-    "INFO replication",
-    "INFO server",
-    "INFO persistence",
-    "KEYS",
-    "PING",
-    "REPLICAOF",
-    "ROLE",
-    "SAVE",
-    "BGSAVE",
-    "BLPOP",
-    "SENTINEL FAILOVER",
-    "SENTINEL MASTERS",
-    "SENTINEL SENTINELS",
-    "SENTINEL REPLICAS",
-    "SENTINEL CKQUORUM",
-    "SENTINEL RESET",
-    "SET",
-    "SHUTDOWN",
-    "WAIT",
-];
-
-/// Tab completions for `redis-cli --cluster`.
-const CLI: &[&str] = &[
-    "redis-cli --cluster check {",
-    "redis-cli --cluster info {",
-    "redis-cli --cluster fix {",
-    "redis-cli --cluster reshard {",
-    "redis-cli --cluster rebalance {",
-    "redis-cli --cluster add-node {",
-    "redis-cli --cluster del-node {",
-    "redis-cli --cluster call {",
-];
-
 /// Splits `7003> PING` into the node and the command.
 pub fn named(line: &str) -> Option<(&str, &str)> {
     line.split_once('>').filter(|(name, _)| !name.contains([' ', '"', '\'']))
@@ -246,27 +182,13 @@ pub(crate) fn parse_among(
     plan: &Plan,
     selected: usize,
 ) -> Result<Request, Error> {
-    let line = shell::without_prefix(line);
-    let plain = lookalike::plain(line);
-    let is_verb = |word: &str| VERBS.iter().any(|verb| verb.word == word);
-    // A command for a node may contain keys, which keep their bytes.
-    let has_keys = line.starts_with("redis-cli ") && !plain.contains("--cluster");
-    let starts_with_verb = plain.split_whitespace().next().is_some_and(is_verb);
-    let mut line = if starts_with_verb && !has_keys { plain.trim() } else { line };
-    if line.starts_with("redis-cli ") {
-        line = typed::without_comment(line);
-        if let Some(pipe) = typed::pipe(line) {
-            return Err(error!(
-                "The console is not a shell. Leave out `{pipe}`.",
-                "控制台不是 shell，请去掉 `{pipe}`。"
-            ));
-        }
-    }
-    let (node, rest) = match named(line) {
+    let line = normalize(line)?;
+    let addressed = named(&line);
+    let (node, rest) = match addressed {
         Some((name, rest)) => (find_node(plan, lookalike::plain(name).trim())?, rest.trim()),
-        None => (selected, line),
+        None => (selected, line.as_str()),
     };
-    let names_node = !std::ptr::eq(rest, line);
+    let names_node = addressed.is_some();
     let words: Vec<String> = split_args(rest)
         .map_err(|_| error!("Unbalanced quotes", "引号不成对"))?
         .iter()
@@ -282,25 +204,44 @@ pub(crate) fn parse_among(
         return VerbLine { verb, arguments: &words[1..], text: rest, plan }.parse();
     }
     shell::check_program(&words, plan)?;
-    super::checks::check_spelling(&words, if names_node { &[] } else { verbs })?;
+    checks::check_spelling(&words, if names_node { &[] } else { verbs })?;
     let node = plan.nodes[node].name.clone();
     let words: Vec<String> = words.iter().map(|w| with_ip_and_port(w, plan)).collect();
     let words = typed::command_with_nodes(&words, &plan.nodes);
     Ok(Request::Do(vec![Action::Command { node, words }]))
 }
 
+fn is_verb(word: &str) -> bool {
+    VERBS.iter().any(|verb| verb.word == word)
+}
+
+/// Removes what a pasted line brings along: a prompt, lookalike characters and a comment.
+fn normalize(line: &str) -> Result<String, Error> {
+    let line = shell::without_prefix(line);
+    let plain = lookalike::plain(line);
+    // A command for a node may contain keys, which keep their bytes.
+    let has_keys = line.starts_with("redis-cli ") && !plain.contains("--cluster");
+    let starts_with_verb = plain.split_whitespace().next().is_some_and(is_verb);
+    let mut line = if starts_with_verb && !has_keys { plain.trim() } else { line };
+    if line.starts_with("redis-cli ") {
+        line = typed::without_comment(line);
+        if let Some(pipe) = typed::pipe(line) {
+            return Err(error!(
+                "The console is not a shell. Leave out `{pipe}`.",
+                "控制台不是 shell，请去掉 `{pipe}`。"
+            ));
+        }
+    }
+    Ok(line.into())
+}
+
 /// Finds a node by its name, its port or its address.
 pub(super) fn find_node(plan: &Plan, word: &str) -> Result<usize, Error> {
-    plan.nodes.iter().position(|n| n.is_called_by(word) || n.addr().to_string() == word).ok_or_else(
-        || {
-            let names: Vec<&str> = node_names(plan).take(MAX_LISTED_NODES).collect();
-            let names = names.join(", ");
-            error!(
-                "No node is named `{word}`. Nodes: {names}",
-                "没有节点 `{word}`。现有节点：{names}"
-            )
-        },
-    )
+    let is_meant = |node: &NodeSpec| node.is_called_by(word) || node.addr().to_string() == word;
+    plan.nodes.iter().position(is_meant).ok_or_else(|| {
+        let names = Vec::from_iter(node_names(plan).take(MAX_LISTED_NODES)).join(", ");
+        error!("No node is named `{word}`. Nodes: {names}", "没有节点 `{word}`。现有节点：{names}")
+    })
 }
 
 fn node_names(plan: &Plan) -> impl Iterator<Item = &str> {
@@ -504,59 +445,6 @@ fn parse_redis_cli(words: &[String], plan: &Plan) -> Result<Action, Error> {
     CommandLine::parse(&words)?;
     let answers = if has_subcommand(&words) { vec!["yes".into()] } else { Vec::new() };
     Ok(Action::RedisCli { words, answers })
-}
-
-/// Returns every possible completion of `line`.
-pub fn completions(line: &str, plan: &Plan) -> Vec<String> {
-    let (prompt, typed) = match named(line) {
-        Some((name, rest)) => (format!("{name}> "), rest.trim_start()),
-        None => (String::new(), line.trim_start()),
-    };
-    let mut out: Vec<String> = Vec::new();
-    if prompt.is_empty() {
-        let verb = typed.split(' ').next().unwrap_or("");
-        if typed.contains(' ') && VERBS.iter().any(|v| v.word == verb && v.form.contains("NODE")) {
-            let (before, last) = typed.rsplit_once(' ').unwrap_or(("", typed));
-            let names = plan.nodes.iter().map(|n| n.name.as_str()).chain(["from"]);
-            out.extend(names.filter(|n| n.starts_with(last)).map(|n| format!("{before} {n}")));
-        } else {
-            out.extend(
-                VERBS.iter().filter(|v| v.word.starts_with(typed)).map(|v| v.word.to_string()),
-            );
-            let names = plan.nodes.iter().filter(|n| n.name.starts_with(typed));
-            out.extend(names.map(|n| format!("{}> ", n.name)));
-        }
-        out.extend(CLI.iter().filter(|c| c.starts_with(typed)).map(|c| (*c).to_string()));
-        if typed.starts_with("redis-cli")
-            && let Some((before, part)) = typed.rsplit_once('{')
-        {
-            let names = plan.nodes.iter().filter(|n| n.name.starts_with(part));
-            out.extend(names.map(|n| format!("{before}{{{}}}", n.name)));
-        }
-    }
-    let upper = typed.to_uppercase();
-    let commands =
-        COMMANDS.iter().filter(|c| !typed.is_empty() && c.to_uppercase().starts_with(&upper));
-    out.extend(commands.map(|c| format!("{prompt}{c}")));
-    out.retain(|c| c.trim_end() != line.trim_end() || c.len() > line.len());
-    out
-}
-
-/// Extends the line to the longest common prefix of its completions.
-pub fn complete(line: &str, plan: &Plan) -> String {
-    let all = completions(line, plan);
-    let Some(first) = all.first() else { return line.to_string() };
-    let agree = |other: &String| {
-        let same = first.chars().zip(other.chars()).take_while(|(a, b)| a == b);
-        same.map(|(a, _)| a.len_utf8()).sum::<usize>()
-    };
-    let common = all.iter().map(agree).min().unwrap_or(0);
-    let whole = if all.len() == 1 && !first.ends_with([' ', '{']) {
-        format!("{first} ")
-    } else {
-        first[..common].to_string()
-    };
-    if whole.len() > line.len() { whole } else { line.to_string() }
 }
 
 /// The action menu for the selected node, as (key, description, console command).

@@ -136,16 +136,32 @@ mod tests {
     use crate::trace::Level;
     use crate::world::World;
 
-    const CLUSTER: &str = "[cluster]\nform = 'settled'\nconfig.cluster-node-timeout = 1000";
-    const SENTINELS: &str =
-        "[replication]\nreplicas = 2\n[sentinel]\ndown-after-milliseconds = 1000";
-    const PAUSES: &str =
-        "at = '1s'\ndo.pause = 'any master'\nfor = '4s'\ntimes = 10\nevery = '30s'";
+    const CLUSTER: &str = r#"
+        title = "t"
+        [cluster]
+        form = "settled"
+        config.cluster-node-timeout = 1000
+    "#;
+    const SENTINELS: &str = r#"
+        title = "t"
+        [replication]
+        replicas = 2
+        [sentinel]
+        down-after-milliseconds = 1000
+    "#;
+    const PAUSES: &str = r#"
+        [[step]]
+        at = "1s"
+        do.pause = "any master"
+        for = "4s"
+        times = 10
+        every = "30s"
+    "#;
 
     #[test]
     fn reading_in_parts_finds_the_same_as_reading_at_once() {
         for deployment in [CLUSTER, SENTINELS] {
-            let text = format!("title = 't'\n{deployment}\n[[step]]\n{PAUSES}");
+            let text = format!("{deployment}{PAUSES}");
             let plan = crate::scenario::parse("t", &text, "".as_ref()).expect("a scenario").plan;
             let mut w = World::new(plan, 1, Level::Notice);
             let mut in_parts = RunningPromotions::default();

@@ -16,10 +16,29 @@ const SENTINEL_PORT: u16 = 26379;
 /// The highest number in the name of a new node.
 const MAX_NUMBER: u16 = 99;
 
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+enum NodeKind {
+    #[default]
+    Server,
+    Sentinel,
+}
+
+impl NodeKind {
+    fn of(node: &NodeSpec) -> NodeKind {
+        if node.sentinel.is_some() { NodeKind::Sentinel } else { NodeKind::Server }
+    }
+}
+
+/// A name and a port that no node has.
+struct Vacancy {
+    name: String,
+    port: u16,
+}
+
 /// What a command line of redis-server or redis-sentinel asks for.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Launch {
-    is_sentinel: bool,
+    kind: NodeKind,
     port: u16,
     /// Whether it names a configuration file, which represents the settings of the other nodes.
     has_file: bool,
@@ -37,11 +56,12 @@ impl Launch {
     /// Reads the arguments of a program. The name of a configuration file tells the port, as in
     /// `7006/redis.conf`.
     pub fn parse(program: &str, arguments: &[String]) -> Result<Launch, Error> {
-        let mut launch = Launch { is_sentinel: program == "redis-sentinel", ..Launch::default() };
+        let kind = if program == "redis-sentinel" { NodeKind::Sentinel } else { NodeKind::Server };
+        let mut launch = Launch { kind, ..Launch::default() };
         let mut port = None;
         for word in arguments.iter().filter(|word| *word != "&") {
             match (word.strip_prefix("--"), launch.directives.last_mut()) {
-                (Some("sentinel"), _) => launch.is_sentinel = true,
+                (Some("sentinel"), _) => launch.kind = NodeKind::Sentinel,
                 (Some(name), _) => launch.directives.push((name.to_lowercase(), Vec::new())),
                 (None, Some((_, values))) => values.push(word.clone()),
                 (None, None) => {
@@ -52,15 +72,12 @@ impl Launch {
             }
         }
         for (_, values) in launch.directives.extract_if(.., |(name, _)| name == "port") {
-            let text = values.join(" ");
-            port = Some(text.parse().ok().filter(|port| *port > 0).ok_or_else(|| {
-                error!(
-                    "`--port {text}`: the port must be a number from 1 to 65535.",
-                    "`--port {text}`：端口必须是 1 到 65535 之间的数字。"
-                )
-            })?);
+            port = Some(parse_port(&values.join(" "))?);
         }
-        launch.port = port.unwrap_or(if launch.is_sentinel { SENTINEL_PORT } else { SERVER_PORT });
+        launch.port = port.unwrap_or(match launch.kind {
+            NodeKind::Server => SERVER_PORT,
+            NodeKind::Sentinel => SENTINEL_PORT,
+        });
         Ok(launch)
     }
 
@@ -74,8 +91,8 @@ impl Launch {
             ));
         };
         let name = &node.name;
-        if node.sentinel.is_some() != self.is_sentinel || !self.agrees_with(&node.conf) {
-            let other = free_line(plan, self.is_sentinel);
+        if NodeKind::of(node) != self.kind || !self.agrees_with(&node.conf) {
+            let other = free_line(plan, self.kind);
             return Err(error!(
                 "Port {port} belongs to {name}, which has other settings. Type `start {name}`, or \
                  `{other}` for a new node.",
@@ -99,8 +116,8 @@ impl Launch {
     /// Checks that the new node would be of a kind that the deployment has.
     fn check_kind(&self, plan: &Plan) -> Result<(), Error> {
         let is_cluster = is_cluster(plan);
-        let server = free_line(plan, false);
-        if self.is_sentinel && !plan.has_sentinels() {
+        let server = new_server_line(plan);
+        if self.kind == NodeKind::Sentinel && !plan.has_sentinels() {
             return Err(error!(
                 "This deployment has no sentinels. Open `sentinel/sandbox` for those, or start a \
                  node with `{server}`.",
@@ -128,38 +145,54 @@ impl Launch {
     }
 }
 
+fn parse_port(text: &str) -> Result<u16, Error> {
+    match text.parse() {
+        Ok(port) if port > 0 => Ok(port),
+        _ => Err(error!(
+            "`--port {text}`: the port must be a number from 1 to 65535.",
+            "`--port {text}`：端口必须是 1 到 65535 之间的数字。"
+        )),
+    }
+}
+
 fn is_cluster(plan: &Plan) -> bool {
     plan.nodes.iter().any(|node| node.conf.cluster_enabled)
 }
 
-fn first_of_kind(plan: &Plan, is_sentinel: bool) -> Option<&NodeSpec> {
-    plan.nodes.iter().find(|node| node.sentinel.is_some() == is_sentinel)
+fn first_of_kind(plan: &Plan, kind: NodeKind) -> Option<&NodeSpec> {
+    plan.nodes.iter().find(|node| NodeKind::of(node) == kind)
 }
 
 /// Returns the names and ports that new nodes may have. The numbers of both go up together, so n7
 /// has port 7006 if n1 has 7000.
-fn free_seats(plan: &Plan, is_sentinel: bool) -> Vec<(String, u16)> {
-    let Some(first) = first_of_kind(plan, is_sentinel) else { return Vec::new() };
-    let letter = if is_sentinel { 's' } else { 'n' };
-    let mut seats = Vec::new();
+fn vacancies(plan: &Plan, kind: NodeKind) -> Vec<Vacancy> {
+    let Some(first) = first_of_kind(plan, kind) else { return Vec::new() };
+    let letter = if kind == NodeKind::Sentinel { 's' } else { 'n' };
+    let mut free = Vec::new();
     for number in 1..=MAX_NUMBER {
         let name = format!("{letter}{number}");
         let port = first.conf.port.saturating_add(number - 1);
         if !plan.nodes.iter().any(|node| node.name == name || node.conf.port == port) {
-            seats.push((name, port));
+            free.push(Vacancy { name, port });
         }
     }
-    seats
+    free
 }
 
 /// Returns a line that starts a new node on the next free port.
-pub(super) fn free_line(plan: &Plan, is_sentinel: bool) -> String {
-    let port = free_seats(plan, is_sentinel).first().map_or(SERVER_PORT, |(_, port)| *port);
-    match is_sentinel {
-        true => format!("redis-sentinel sentinel-{port}.conf"),
-        false if is_cluster(plan) => format!("redis-server --port {port} --cluster-enabled yes"),
-        false => format!("redis-server --port {port}"),
+fn free_line(plan: &Plan, kind: NodeKind) -> String {
+    let port = vacancies(plan, kind).first().map_or(SERVER_PORT, |vacancy| vacancy.port);
+    match kind {
+        NodeKind::Sentinel => format!("redis-sentinel sentinel-{port}.conf"),
+        NodeKind::Server if is_cluster(plan) => {
+            format!("redis-server --port {port} --cluster-enabled yes")
+        }
+        NodeKind::Server => format!("redis-server --port {port}"),
     }
+}
+
+pub(super) fn new_server_line(plan: &Plan) -> String {
+    free_line(plan, NodeKind::Server)
 }
 
 /// Returns the nodes that a line would start, and that the plan lacks.
@@ -171,10 +204,10 @@ pub(crate) fn new_nodes(line: &str, plan: &Plan) -> Result<Vec<NewNode>, Error> 
     let mut nodes = Vec::new();
     match verb.as_str() {
         "start" | "start-empty" => {
-            for is_sentinel in [false, true] {
-                for (name, port) in free_seats(plan, is_sentinel) {
+            for kind in [NodeKind::Server, NodeKind::Sentinel] {
+                for Vacancy { name, port } in vacancies(plan, kind) {
                     if arguments.contains(&name) || arguments.contains(&port.to_string()) {
-                        let launch = Launch { is_sentinel, port, ..Launch::default() };
+                        let launch = Launch { kind, port, ..Launch::default() };
                         nodes.push(NewNode { name, launch });
                     }
                 }
@@ -184,9 +217,9 @@ pub(crate) fn new_nodes(line: &str, plan: &Plan) -> Result<Vec<NewNode>, Error> 
             let launch = Launch::parse(verb, arguments)?;
             if plan.nodes.iter().all(|node| node.conf.port != launch.port) {
                 launch.check_kind(plan)?;
-                let seats = free_seats(plan, launch.is_sentinel);
-                let seat = seats.iter().find(|(_, port)| *port == launch.port).or(seats.first());
-                nodes.extend(seat.map(|(name, _)| NewNode { name: name.clone(), launch }));
+                let free = vacancies(plan, launch.kind);
+                let vacancy = free.iter().find(|it| it.port == launch.port).or(free.first());
+                nodes.extend(vacancy.map(|it| NewNode { name: it.name.clone(), launch }));
             }
         }
         _ => {}
@@ -212,12 +245,14 @@ impl NewNode {
     /// Says what the node is, and how to put it to use.
     pub fn greeting(&self, plan: &Plan, lang: Lang) -> String {
         let name = &self.name;
-        let first = first_of_kind(plan, self.launch.is_sentinel).map_or("", |node| &node.name);
+        let first = first_of_kind(plan, self.launch.kind).map_or("", |node| &node.name);
         let what = tr!(lang, "{name} is configured like {first}.", "{name} 的配置沿用 {first}。");
         let has_master = |(name, _): &(String, _)| name == "replicaof" || name == "slaveof";
         let next = if is_cluster(plan) {
             format!("redis-cli --cluster add-node {name} {first}")
-        } else if self.launch.is_sentinel || self.launch.directives.iter().any(has_master) {
+        } else if self.launch.kind == NodeKind::Sentinel
+            || self.launch.directives.iter().any(has_master)
+        {
             return what;
         } else {
             format!("{name}> REPLICAOF {first}")

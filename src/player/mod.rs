@@ -1,6 +1,7 @@
 //! L5: the parts of the player that the terminal and browser front ends share.
 //!
 //! - [`console`] parses a line that the user types, and [`transcript`] lists the replies.
+//! - `completion` completes a line when the user presses Tab.
 //! - `pending` decides whether time must run for a command, and `files` has the file commands.
 //! - `launch` adds the nodes that a line starts, and `shell` answers the other lines of tutorials.
 //! - `checks` finds typos in a line, and faults that would do nothing.
@@ -29,6 +30,7 @@ pub mod answers;
 pub(crate) mod branches;
 pub(crate) mod checks;
 pub(crate) mod coach;
+mod completion;
 pub(crate) mod connection;
 pub mod console;
 mod deprecated;

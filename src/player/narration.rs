@@ -25,9 +25,11 @@ pub(crate) fn current<'a>(
         return Some((at, text));
     }
     let mut later = past.iter().rev().take_while(|event| event.at > at);
-    let is_outdated = later.any(|event| is_change(&event.fact))
-        || last_change(&accounts.service(timeline).1) > Some(at);
-    (!is_outdated).then_some((at, text))
+    if later.any(|event| is_change(&event.fact)) {
+        return None;
+    }
+    let (_, account) = accounts.service(timeline);
+    (last_change(&account) <= Some(at)).then_some((at, text))
 }
 
 fn is_change(fact: &Fact) -> bool {

@@ -1,6 +1,6 @@
 //! Decides whether time must run for the user's last command to finish.
 
-use crate::base::{Dur, Id};
+use crate::base::{Dur, Id, SimTime};
 use crate::check;
 use crate::redis::{Addr, tools::cli::Admin, tools::cli::has_subcommand};
 use crate::trace::{Event, Fact, FactId, HostId, sentinel::Kind};
@@ -52,8 +52,7 @@ pub(super) fn blocker(world: &World, tool: &Admin) -> Option<CommandBlocker> {
 /// end that wait. The transcript names the node.
 pub(crate) fn is_pending(timeline: &Timeline) -> bool {
     let world = timeline.world();
-    let last = timeline.actions().iter().rfind(|(at, _)| *at <= world.now());
-    let Some((at, action)) = last else { return false };
+    let Some((at, action)) = last_action(timeline) else { return false };
     let events = &world.trace.events;
     let first = events.partition_point(|e| e.at < *at);
     match action {
@@ -61,20 +60,7 @@ pub(crate) fn is_pending(timeline: &Timeline) -> bool {
             let command = (first..events.len()).find(|&i| is_command(&events[i]));
             command.is_some_and(|i| events[i].at == *at && is_node_working(world, i))
         }
-        Action::RedisCli { .. } => {
-            let started =
-                events[first..].iter().find(|e| matches!(e.fact, Fact::ToolStarted { .. }));
-            let Some(host) = started.map(|e| e.host) else { return false };
-            let Some(tool) = world.tool(host) else { return false };
-            if !tool.is_done() {
-                let is_stuck = matches!(blocker(world, tool), Some(CommandBlocker::Silent(_)));
-                return !is_stuck && !tool.is_listening();
-            }
-            let has_ended = |e: &Event| e.host == host && matches!(e.fact, Fact::ToolEnded { .. });
-            let while_running = (first..events.len()).take_while(|&i| !has_ended(&events[i]));
-            let command = while_running.filter(|&i| is_command(&events[i])).last();
-            command.is_some_and(|i| is_node_working(world, i))
-        }
+        Action::RedisCli { .. } => is_tool_working(world, first),
         Action::Start { node, .. } | Action::Restart { node, .. } => {
             world.host(node).is_some_and(|host| world.process(host) == Process::Starting)
         }
@@ -82,30 +68,51 @@ pub(crate) fn is_pending(timeline: &Timeline) -> bool {
     }
 }
 
+fn last_action(timeline: &Timeline) -> Option<&(SimTime, Action)> {
+    timeline.actions().iter().rfind(|(at, _)| *at <= timeline.now())
+}
+
+/// Returns whether the first redis-cli from this index in the trace on is still at work, or the
+/// node that got its last command.
+fn is_tool_working(world: &World, first: usize) -> bool {
+    let events = &world.trace.events;
+    let started = events[first..].iter().find(|e| matches!(e.fact, Fact::ToolStarted { .. }));
+    let Some(host) = started.map(|e| e.host) else { return false };
+    let Some(tool) = world.tool(host) else { return false };
+    if !tool.is_done() {
+        let is_stuck = matches!(blocker(world, tool), Some(CommandBlocker::Silent(_)));
+        return !is_stuck && !tool.is_listening();
+    }
+    let has_ended = |e: &Event| e.host == host && matches!(e.fact, Fact::ToolEnded { .. });
+    let while_running = (first..events.len()).take_while(|&i| !has_ended(&events[i]));
+    let command = while_running.filter(|&i| is_command(&events[i])).last();
+    command.is_some_and(|i| is_node_working(world, i))
+}
+
 /// Returns whether redis-cli has only just sent the user's last command, and has no reply yet.
 pub(crate) fn is_reply_imminent(timeline: &Timeline) -> bool {
-    let last = timeline.actions().iter().rfind(|(at, _)| *at <= timeline.now());
-    let Some((at, Action::RedisCli { .. })) = last else { return false };
+    let Some((at, Action::RedisCli { .. })) = last_action(timeline) else { return false };
     timeline.now().since(*at) < ORDINARY_REPLY && is_pending(timeline)
 }
 
 /// Returns whether the user's last action is still starting a node or running `redis-cli
 /// --cluster`, or whether gossip is still spreading what that has changed.
 pub(crate) fn is_changing_cluster(timeline: &Timeline) -> bool {
-    let world = timeline.world();
-    match timeline.actions().iter().rfind(|(at, _)| *at <= world.now()) {
+    match last_action(timeline) {
         Some((_, Action::Start { .. })) => is_pending(timeline),
         Some((_, Action::RedisCli { words, .. })) if has_subcommand(words) => {
             let changes = changes_cluster(words.iter().map(String::as_str));
-            let events = world.trace.events.iter().rev();
-            let mut recent = events.take_while(|e| world.now().since(e.at) < MAX_GOSSIP_TIME);
-            is_pending(timeline)
-                || changes
-                    && !check::nodes_agree(world)
-                    && recent.any(|e| matches!(e.fact, Fact::ToolEnded { code: 0 }))
+            is_pending(timeline) || changes && is_gossip_spreading(timeline.world())
         }
         _ => false,
     }
+}
+
+/// Returns whether the nodes disagree, shortly after redis-cli has succeeded.
+fn is_gossip_spreading(world: &World) -> bool {
+    let events = world.trace.events.iter().rev();
+    let mut recent = events.take_while(|e| world.now().since(e.at) < MAX_GOSSIP_TIME);
+    !check::nodes_agree(world) && recent.any(|e| matches!(e.fact, Fact::ToolEnded { code: 0 }))
 }
 
 /// Returns whether the words of a line run `redis-cli --cluster` to change members or slots.
@@ -126,9 +133,10 @@ fn is_node_working(world: &World, command: usize) -> bool {
     if !matches!(world.process(node), Process::Up | Process::Busy) {
         return false;
     }
-    if world.awaits_reply(FactId::new(command)) {
-        return true;
-    }
+    world.awaits_reply(FactId::new(command)) || has_open_failover(node, events)
+}
+
+fn has_open_failover(node: HostId, events: &[Event]) -> bool {
     let mut is_open = false;
     for event in events.iter().filter(|event| event.host == node) {
         match &event.fact {

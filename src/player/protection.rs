@@ -34,10 +34,15 @@ pub(crate) struct Prospect {
 /// Belongs to one run. It must be replaced when an action changes that run.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Protection {
-    /// The moment that was judged last, with its answers.
-    known: Option<(SimTime, Vec<Prospect>)>,
+    known: Option<Judgement>,
     /// The moment that is being judged.
     work: Option<(SimTime, Work)>,
+}
+
+#[derive(Clone, Debug)]
+struct Judgement {
+    at: SimTime,
+    prospects: Vec<Prospect>,
 }
 
 #[derive(Clone, Debug)]
@@ -62,19 +67,16 @@ struct Drills {
 impl Accounts {
     /// Returns the prospects of the masters. Empty while they are unknown or writes are down.
     pub(crate) fn prospects(&self, timeline: &Timeline) -> &[Prospect] {
-        let (Some(moment), Some((judged, prospects))) =
-            (self.moment_to_judge(timeline), &self.protection.known)
-        else {
-            return &[];
-        };
+        let Some(moment) = self.moment_to_judge(timeline) else { return &[] };
+        let Some(known) = &self.protection.known else { return &[] };
         // The previous answers stay for the few frames that the next ones take.
-        let is_recent = *judged <= moment && moment.since(*judged) <= PERIOD;
-        if is_recent { prospects } else { &[] }
+        let is_recent = known.at <= moment && moment.since(known.at) <= PERIOD;
+        if is_recent { &known.prospects } else { &[] }
     }
 
     /// Returns whether [`Accounts::judge_protection`] has work to do.
     pub(crate) fn is_protection_due(&self, timeline: &Timeline) -> bool {
-        let judged = self.protection.known.as_ref().map(|(at, _)| *at);
+        let judged = self.protection.known.as_ref().map(|known| known.at);
         self.moment_to_judge(timeline).is_some_and(|moment| judged != Some(moment))
     }
 
@@ -100,7 +102,7 @@ impl Accounts {
             Work::Drills(mut drills) => {
                 drills.advance(events);
                 if drills.masters.is_empty() {
-                    protection.known = Some((at, drills.prospects));
+                    protection.known = Some(Judgement { at, prospects: drills.prospects });
                 } else {
                     protection.work = Some((at, Work::Drills(drills)));
                 }
@@ -134,7 +136,8 @@ impl Accounts {
 
 impl Drills {
     fn of(world: World, mut account: RunningAccount) -> Drills {
-        let mut masters = masters(&account.read(&world).0);
+        let (service, _) = account.read(&world);
+        let mut masters = masters(&service);
         masters.reverse();
         Drills { world, account, masters, drill: None, obstacle: None, prospects: Vec::new() }
     }

@@ -65,7 +65,7 @@ pub(crate) fn try_save(
     if !create_if_absent(file, text.as_bytes())? {
         return Err(name_taken(file));
     }
-    created.0.clear();
+    created.paths.clear();
     Ok(())
 }
 
@@ -154,15 +154,7 @@ fn with_copied_files(run: &Run<'_>, file: &Path, created: &mut Created) -> Resul
 /// contents are identical.
 fn copy_file(named: &Named, file: &Path, created: &mut Created) -> Result<String, Error> {
     let dir = file.parent().unwrap_or(Path::new(""));
-    let own = Path::new(&named.name);
-    let last = own.file_name().unwrap_or_default().to_string_lossy();
-    let stem = file.file_stem().unwrap_or_default().to_string_lossy();
-    // Files outside the scenario's folder are copied into it.
-    let is_inside = own.components().all(|c| matches!(c, Component::Normal(_) | Component::CurDir));
-    let first = if is_inside { named.name.clone() } else { last.to_string() };
-    let others =
-        (1..).map(|i| if i == 1 { format!("{stem}-{last}") } else { format!("{stem}-{i}-{last}") });
-    for name in std::iter::once(first).chain(others) {
+    for name in names_for_copy(named, file) {
         let path = dir.join(&name);
         if path.parent().is_some_and(|folder| created.create_folder(folder).is_err())
             && name == named.name
@@ -171,7 +163,7 @@ fn copy_file(named: &Named, file: &Path, created: &mut Created) -> Result<String
             continue;
         }
         if create_if_absent(&path, named.text.as_bytes())? {
-            created.0.push(path);
+            created.paths.push(path);
             return Ok(name);
         }
         if scenario::source(&path).is_ok_and(|existing| existing.text == named.text) {
@@ -181,10 +173,24 @@ fn copy_file(named: &Named, file: &Path, created: &mut Created) -> Result<String
     unreachable!("the names never run out")
 }
 
+/// Returns an endless list of names for a copy next to `file`, the best first.
+fn names_for_copy(named: &Named, file: &Path) -> impl Iterator<Item = String> {
+    let own = Path::new(&named.name);
+    let last = own.file_name().unwrap_or_default().to_string_lossy();
+    let stem = file.file_stem().unwrap_or_default().to_string_lossy();
+    // Files outside the scenario's folder are copied into it.
+    let is_inside = own.components().all(|c| matches!(c, Component::Normal(_) | Component::CurDir));
+    let first = if is_inside { named.name.clone() } else { last.to_string() };
+    let second = format!("{stem}-{last}");
+    [first, second].into_iter().chain((2..).map(move |i| format!("{stem}-{i}-{last}")))
+}
+
 /// The files and folders that were created so far. They are removed on drop, unless the list was
 /// cleared after a successful save.
 #[derive(Default)]
-struct Created(Vec<PathBuf>);
+struct Created {
+    paths: Vec<PathBuf>,
+}
 
 impl Created {
     /// Creates a folder and its parents.
@@ -192,7 +198,7 @@ impl Created {
         let missing = dir.ancestors().take_while(|d| !d.as_os_str().is_empty() && !d.is_dir());
         for d in missing.collect::<Vec<_>>().into_iter().rev() {
             fs::create_dir(d)?;
-            self.0.push(d.to_path_buf());
+            self.paths.push(d.to_path_buf());
         }
         Ok(())
     }
@@ -200,7 +206,7 @@ impl Created {
 
 impl Drop for Created {
     fn drop(&mut self) {
-        for path in self.0.iter().rev() {
+        for path in self.paths.iter().rev() {
             // A folder that has since gained other files is left in place.
             let _ = fs::remove_file(path).or_else(|_| fs::remove_dir(path));
         }

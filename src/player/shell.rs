@@ -1,6 +1,6 @@
 //! Answers for what a tutorial types into a shell, where the console needs another line.
 
-use super::launch::free_line;
+use super::launch::new_server_line;
 use crate::base::{Error, Lang, error, tr};
 use crate::redis::tools::cli::{CommandLine, Operation};
 use crate::world::plan::{Formation, Plan};
@@ -50,7 +50,7 @@ pub(super) fn check_program(words: &[String], plan: &Plan) -> Result<(), Error> 
         ));
     }
     if PROGRAMS.contains(&program.as_str()) {
-        let line = free_line(plan, false);
+        let line = new_server_line(plan);
         return Err(error!(
             "There is no shell for `{program}`, and nothing to set up. `{line}` starts a node, and \
              `help` lists the commands.",
@@ -65,8 +65,10 @@ pub(super) fn check_program(words: &[String], plan: &Plan) -> Result<(), Error> 
 fn as_redis_cli(arguments: &[String]) -> String {
     let mut line = String::from("redis-cli --cluster");
     for word in arguments {
-        line.push(' ');
-        line.push_str(&word.replacen("--", "--cluster-", usize::from(word.starts_with("--"))));
+        line += &match word.strip_prefix("--") {
+            Some(option) => format!(" --cluster-{option}"),
+            None => format!(" {word}"),
+        };
     }
     if arguments.is_empty() { line + " check n1" } else { line }
 }
@@ -100,7 +102,7 @@ pub(super) fn check_reshard(words: &[String], plan: &Plan) -> Result<(), Error> 
 pub(super) fn hint_after_failure(words: &[String], plan: &Plan, lang: Lang) -> Option<String> {
     let is_deployed = |at| plan.nodes.iter().any(|it| it.listens_at(at) && it.start.is_by_itself());
     let is_formed = plan.formation != Formation::None;
-    let line = free_line(plan, false);
+    let line = new_server_line(plan);
     match CommandLine::parse(words).ok()?.operation {
         Operation::Create { nodes } if is_formed && nodes.iter().any(|at| is_deployed(*at)) => {
             Some(tr!(

@@ -144,6 +144,12 @@ pub fn changes(action: &Action) -> bool {
         .is_none_or(|c| c.spec.has_any(CommandFlags::WRITE | CommandFlags::ADMIN))
 }
 
+/// Returns the times of the plan's steps that can change the run.
+pub(super) fn change_times(plan: &Plan) -> impl Iterator<Item = Dur> {
+    let is_change = |action| changes(action) && !matches!(action, &Action::Say { .. });
+    plan.steps.iter().filter(move |step| is_change(&step.action)).map(|step| step.at)
+}
+
 /// Formats an action as a TOML scenario step, preceded by a blank line.
 pub fn toml(plan: &Plan, at: Dur, action: &Action) -> String {
     let key = if matches!(action, Action::Say { .. }) { "" } else { "do." };
@@ -172,18 +178,24 @@ fn first_step_after(text: &str, at: Dur) -> Option<usize> {
         if bare.starts_with('[') && !bare.starts_with("[step.") {
             header = (bare == "[[step]]").then_some(place);
         } else if let Some(begin) = header
-            && let Some(rest) = bare.strip_prefix("at")
+            && step_time(bare).is_some_and(|time| time > at)
         {
-            let value = rest.trim_start().strip_prefix('=').map(str::trim);
-            let value =
-                value.map(|v| v.split('#').next().unwrap_or("").trim().trim_matches(['"', '\'']));
-            if value.and_then(|v| Dur::parse(v).ok()).is_some_and(|t| t > at) {
-                return Some(begin);
-            }
+            return Some(begin);
         }
         place += line.len();
     }
     None
+}
+
+/// Reads a line such as `at = "2s" # comment`.
+fn step_time(line: &str) -> Option<Dur> {
+    let value = value_of(line, "at")?.split('#').next()?;
+    Dur::parse(value.trim().trim_matches(['"', '\''])).ok()
+}
+
+/// Returns what follows the `=`, if the line sets this key.
+fn value_of<'a>(line: &'a str, key: &str) -> Option<&'a str> {
+    line.trim_start().strip_prefix(key)?.trim_start().strip_prefix('=')
 }
 
 /// Sets a top-level key in the text of a scenario.
@@ -194,8 +206,7 @@ pub fn with_key(text: &str, key: &str, value: &str) -> String {
         if old.trim_start().starts_with('[') {
             break;
         }
-        let rest = old.trim_start().strip_prefix(key).map(str::trim_start);
-        if rest.is_some_and(|r| r.starts_with('=')) {
+        if value_of(old, key).is_some() {
             return format!("{}{line}{}", &text[..place], &text[place + old.len()..]);
         }
         place += old.len();
@@ -212,8 +223,13 @@ mod tests {
 
     #[test]
     fn replaces_or_adds_a_key() {
-        let text = "title = \"a\"\nseed = 3\n[cluster]\nend = 4\n";
-        assert_eq!(with_key(text, "seed", "7"), "title = \"a\"\nseed = 7\n[cluster]\nend = 4\n");
+        let text = r#"
+title = "a"
+seed = 3
+[cluster]
+end = 4
+"#;
+        assert_eq!(with_key(text, "seed", "7"), text.replace("seed = 3", "seed = 7"));
         assert_eq!(with_key(text, "end", "9"), format!("end = 9\n{text}"));
     }
 

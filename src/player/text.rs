@@ -4,7 +4,7 @@ use crate::base::{Dur, Lang, Localized, localized, tr};
 pub(crate) use crate::report::wrap::padded;
 use crate::trace::text::write_error;
 use crate::trace::{Event, Fact, HostId, Level, Names, text::headline_in};
-use crate::world::timeline::Timeline;
+use crate::world::{NO_HOST, timeline::Timeline};
 
 /// Formats microseconds as seconds with a sign: `+12.346`.
 pub fn seconds(us: i64, decimals: usize) -> String {
@@ -40,27 +40,24 @@ pub fn moment(since: Dur) -> String {
 }
 
 /// Formats a speed: `1x`, `0.05x`, `2,000x`.
-pub fn speed((mul, div): (u64, u64)) -> String {
-    if div == 1 {
-        let n = mul.to_string();
-        if mul >= 1000 {
-            format!("{},{}x", &n[..n.len() - 3], &n[n.len() - 3..])
-        } else {
-            format!("{n}x")
-        }
-    } else {
-        let digits = div.ilog10() as usize;
-        let fraction = format!("{mul:0digits$}");
+pub fn speed((simulated, real): (u64, u64)) -> String {
+    if real != 1 {
+        let digits = real.ilog10() as usize;
+        let fraction = format!("{simulated:0digits$}");
         format!("0.{}x", fraction.trim_end_matches('0'))
+    } else if simulated >= 1000 {
+        format!("{},{:03}x", simulated / 1000, simulated % 1000)
+    } else {
+        format!("{simulated}x")
     }
 }
 
 /// Parses a time or a duration, in seconds or with a unit. Returns microseconds.
 pub fn parse_time(text: &str) -> Result<i64, String> {
-    let t = text.trim().trim_start_matches('+');
-    let (sign, t) = t.strip_prefix('-').map_or((1, t), |rest| (-1, rest));
-    let bare = t.ends_with(|c: char| c.is_ascii_digit() || c == '.');
-    let with_unit = if bare { format!("{t}s") } else { t.to_string() };
+    let signed = text.trim().trim_start_matches('+');
+    let (sign, amount) = signed.strip_prefix('-').map_or((1, signed), |rest| (-1, rest));
+    let lacks_unit = amount.ends_with(|c: char| c.is_ascii_digit() || c == '.');
+    let with_unit = if lacks_unit { format!("{amount}s") } else { amount.to_string() };
     let duration = Dur::parse(&with_unit)?;
     i64::try_from(duration.0).map(|us| sign * us).map_err(|_| format!("`{text}` is too far away"))
 }
@@ -83,7 +80,7 @@ pub(crate) fn describe(timeline: &Timeline, event: &Event, lang: Lang) -> String
     if timeline.world().is_cluster() {
         return words_in(timeline.names(), event, lang);
     }
-    let is_server = |by: &HostId| *by == HostId(u32::MAX);
+    let is_server = |by: &HostId| *by == NO_HOST;
     match &event.fact {
         Fact::WriteAccepted { by, .. } if is_server(by) => {
             localized("accepts a write", "接受写入").get(lang).into()

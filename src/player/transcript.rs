@@ -193,17 +193,7 @@ impl<'a> ExchangeReader<'a> {
             return;
         };
         if let Some(&(arrived, value)) = self.answers.get(&command) {
-            // redis-cli speaks RESP2, but prints reports such as INFO without quoting them.
-            let text = match value {
-                Value::Verbatim { .. } => value.to_string(),
-                _ => value.clone().into_resp2().to_string(),
-            };
-            exchange.reply.extend(text.lines().map(|line| line.trim_end_matches('\r').into()));
-            let took = arrived.since(exchange.at);
-            if took >= SLOW_REPLY {
-                let ms = took.as_ms();
-                exchange.reply.push(format!("({}.{:02}s)", ms / 1000, ms % 1000 / 10).into());
-            }
+            exchange.reply = reply_lines(value, arrived.since(exchange.at));
             if value.is_error() {
                 exchange.status = CommandStatus::Failed;
             }
@@ -282,6 +272,21 @@ impl<'a> ExchangeReader<'a> {
     }
 }
 
+/// Formats a reply as redis-cli does on a terminal.
+fn reply_lines(value: &Value, took: Dur) -> Vec<Arc<str>> {
+    // redis-cli speaks RESP2, but prints reports such as INFO without quoting them.
+    let text = match value {
+        Value::Verbatim { .. } => value.to_string(),
+        _ => value.clone().into_resp2().to_string(),
+    };
+    let mut lines = Vec::from_iter(text.lines().map(|line| line.trim_end_matches('\r').into()));
+    if took >= SLOW_REPLY {
+        let ms = took.as_ms();
+        lines.push(format!("({}.{:02}s)", ms / 1000, ms % 1000 / 10).into());
+    }
+    lines
+}
+
 #[cfg(test)]
 mod tests {
     use std::path::Path;
@@ -289,14 +294,33 @@ mod tests {
     use super::*;
     use crate::trace::Level;
 
-    const SCENARIO: &str = "title = 'Steps'\nend = '9s'\n[replication]\nreplicas = 1\n\
-        [[step]]\nat = '1s'\ndo.command = { node = 'n1', run = 'SET a \"b c\"' }\n\
-        [[step]]\nat = '1s'\ndo.command = { node = 'n1', run = 'INCR a' }\n\
-        [[step]]\nat = '2s'\ndo.command = { node = 'n1', run = 'BLPOP list 2' }\n\
-        [[step]]\nat = '2s'\ndo.redis-cli.run = '-p 7000 GET a'\n\
-        [[step]]\nat = '5s'\ndo.kill = 'n2'\n\
-        [[step]]\nat = '6s'\ndo.command = { node = 'n2', run = 'PING' }\n\
-        [[step]]\nat = '6s'\ndo.remove = ['/backup/none']\n";
+    const SCENARIO: &str = r#"
+        title = 'Steps'
+        end = '9s'
+        [replication]
+        replicas = 1
+        [[step]]
+        at = '1s'
+        do.command = { node = 'n1', run = 'SET a "b c"' }
+        [[step]]
+        at = '1s'
+        do.command = { node = 'n1', run = 'INCR a' }
+        [[step]]
+        at = '2s'
+        do.command = { node = 'n1', run = 'BLPOP list 2' }
+        [[step]]
+        at = '2s'
+        do.redis-cli.run = '-p 7000 GET a'
+        [[step]]
+        at = '5s'
+        do.kill = 'n2'
+        [[step]]
+        at = '6s'
+        do.command = { node = 'n2', run = 'PING' }
+        [[step]]
+        at = '6s'
+        do.remove = ['/backup/none']
+    "#;
 
     fn summary(timeline: &Timeline) -> Vec<String> {
         let line = |e: CommandExchange| {

@@ -45,9 +45,7 @@ pub(crate) fn is_request(line: &str) -> bool {
 /// Returns the times of the steps that change the run, including the user's actions so far.
 fn change_times(world: &World) -> impl Iterator<Item = SimTime> {
     let formed = world.formed_at.unwrap_or_default();
-    let is_change = |action| steps::changes(action) && !matches!(action, &Action::Say { .. });
-    let all = world.plan.steps.iter().filter(move |step| is_change(&step.action));
-    all.map(move |step| formed + step.at)
+    steps::change_times(&world.plan).map(move |at| formed + at)
 }
 
 /// Returns when advice is due without a request, if there is an outage then: once nobody has done

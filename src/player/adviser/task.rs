@@ -70,9 +70,9 @@ fn actions(step: &RemedyStep, world: &World) -> Vec<Action> {
 fn slow_hosts(world: &World) -> Vec<HostId> {
     let mut links: Vec<[HostId; 2]> = world.net.slow.keys().map(|&(a, b)| [a, b]).collect();
     let mut hosts = Vec::new();
-    while let Some(&ends) = links.first() {
+    while let Some(&[a, b]) = links.first() {
         let count = |host: &HostId| links.iter().filter(|link| link.contains(host)).count();
-        let host = if count(&ends[0]) >= count(&ends[1]) { ends[0] } else { ends[1] };
+        let host = if count(&a) >= count(&b) { a } else { b };
         links.retain(|link| !link.contains(&host));
         hosts.push(host);
     }
@@ -108,7 +108,8 @@ impl PlanTask {
     }
 
     pub fn is_done_by(&self, typed: &Action) -> bool {
-        matches!(self, PlanTask::Type { action, .. } if line(action).eq_ignore_ascii_case(&line(typed)))
+        let PlanTask::Type { action, .. } = self else { return false };
+        line(action).eq_ignore_ascii_case(&line(typed))
     }
 
     /// Returns whether this is a wait that began at `since`, and has ended.

@@ -92,13 +92,18 @@ impl Coach {
         run: WatchedRun<'_>,
         source: Option<&Source>,
     ) -> Result<CoachReply, Error> {
-        match line.split_whitespace().collect::<Vec<_>>()[..] {
-            [CHALLENGES] => self.challenges.check_offered()?,
-            [CHALLENGES, number] => self.challenges.show_solution(number)?,
+        let topic = match line.split_whitespace().collect::<Vec<_>>()[..] {
+            [CHALLENGES] => {
+                self.challenges.check_offered()?;
+                Topic::Challenges
+            }
+            [CHALLENGES, number] => {
+                self.challenges.show_solution(number)?;
+                Topic::Challenges
+            }
             [REVIEW] => {
                 self.current_review(run, source)?;
-                self.open = Some(Topic::Review);
-                return Ok(CoachReply::ShowMenu);
+                Topic::Review
             }
             [REVIEW, BACK] => return self.end_replay(),
             [REVIEW, number] => {
@@ -112,8 +117,8 @@ impl Coach {
                     "用法：challenges [编号]，或 review [编号|back]"
                 ));
             }
-        }
-        self.open = Some(Topic::Challenges);
+        };
+        self.open = Some(topic);
         Ok(CoachReply::ShowMenu)
     }
 

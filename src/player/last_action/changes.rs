@@ -245,13 +245,17 @@ fn value(w: &World, node: HostId, name: &str) -> Option<String> {
         return server.conf.value(name);
     }
     let sentinel = w.sentinel(node)?;
-    let option = SENTINEL_OPTIONS.iter().position(|&option| option == name)?;
     let mut values = Vec::new();
     for &id in &sentinel.group_order {
         let group = &sentinel.groups[id];
-        let down_after = sentinel.master(id).down_after;
-        let all = [group.quorum, down_after, group.failover_timeout, group.parallel_syncs];
-        values.push(all[option].to_string());
+        let value = match name {
+            "quorum" => group.quorum,
+            "down-after-milliseconds" => sentinel.master(id).down_after,
+            "failover-timeout" => group.failover_timeout,
+            "parallel-syncs" => group.parallel_syncs,
+            _ => return None,
+        };
+        values.push(value.to_string());
     }
     (!values.is_empty()).then(|| values.join("/"))
 }

@@ -14,7 +14,7 @@ use crate::report::counted;
 use crate::rerun::{Harm, HarmKind};
 use crate::scenario::vary::try_varied_text;
 use crate::scenario::{Directives, Loaded, Source};
-use crate::world::plan::{Action, Plan};
+use crate::world::plan::Plan;
 
 /// The most changes that are listed.
 const MAX_HELPS: usize = 4;
@@ -145,7 +145,7 @@ impl Review {
         let text = try_varied_text(name, text, settings, Directives::Known)?;
         let source = Source { text, shown: name.clone(), ..self.source.clone() };
         let loaded = Loaded::read(source, Directives::Known)?;
-        let first_fault = fault_times(&loaded.scenario.plan).min().unwrap_or_default();
+        let first_fault = steps::change_times(&loaded.scenario.plan).min().unwrap_or_default();
         self.replayed = Some(index);
         self.chosen = index;
         Ok(ChangedRun { loaded, from: first_fault.saturating_sub(LEAD_IN), to: length + LEAD_OUT })
@@ -213,12 +213,6 @@ impl Review {
     }
 }
 
-/// Returns the times of the steps that change the run.
-fn fault_times(plan: &Plan) -> impl Iterator<Item = Dur> {
-    let is_fault = |action| steps::changes(action) && !matches!(action, &Action::Say { .. });
-    plan.steps.iter().filter(move |step| is_fault(&step.action)).map(|step| step.at)
-}
-
 fn change_text(help: &Help) -> String {
     Vec::from_iter(help.change.settings.iter().map(ToString::to_string)).join(" ")
 }
@@ -229,16 +223,16 @@ fn verdict(Hindsight { harm, helps, tried, untried }: &Hindsight) -> String {
         return too_long_text();
     }
     let mut sentences = vec![harm_text(harm)];
+    if !untried.is_empty() {
+        let changes = counted(untried.len(), "change", "项改动");
+        let text = tr!("It is too long to try {changes}.", "运行太长，有 {changes}没有试。");
+        sentences.push(text);
+    }
     sentences.push(if helps.is_empty() {
         no_help_text(*tried)
     } else {
         tr!("With the same faults, this would have helped:", "同样的故障下，这些改动有用：")
     });
-    if !untried.is_empty() {
-        let changes = counted(untried.len(), "change", "项改动");
-        let text = tr!("It is too long to try {changes}.", "运行太长，有 {changes}没有试。");
-        sentences.insert(1, text);
-    }
     sentences.join(&tr!(" ", ""))
 }
 
