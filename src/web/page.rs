@@ -4,10 +4,11 @@
 //! The single file contains pre-recorded engine replies. If this program was built with the engine,
 //! the file can embed the engine too, so that the reader can change the run.
 
+use std::io::Write as _;
 use std::sync::Arc;
 
 use base64::prelude::{BASE64_STANDARD, Engine as _};
-use miniz_oxide::deflate::compress_to_vec_zlib;
+use flate2::{Compression, write::ZlibEncoder};
 use serde_json::{Value, json};
 
 use super::{Session, recording};
@@ -17,8 +18,8 @@ use crate::scenario::{Loaded, Scenario, Source, lesson::staging::Staging, librar
 use crate::world::plan::Plan;
 
 const PAGE: &str = include_str!("page/index.html");
-const STYLE: (&str, &str) =
-    (r#"<link rel="stylesheet" href="style.css">"#, include_str!("page/style.css"));
+const STYLE: &str = include_str!("page/style.css");
+const STYLE_LINK: &str = r#"<link rel="stylesheet" href="style.css">"#;
 
 /// The page's scripts, as (HTML line that loads the script, its contents).
 const SCRIPTS: &[(&str, &str)] = include!(concat!(env!("OUT_DIR"), "/scripts.rs"));
@@ -65,6 +66,7 @@ pub fn page(mut session: Session, can_run: bool, most: usize) -> Result<Option<S
     });
     // Panels need a running simulator.
     data["info"]["panels"] = json!([]);
+    // The frames are JSON text already, so they are spliced in before the closing brace.
     let mut data = data.to_string();
     data.pop();
     data.push_str(",\"frames\":");
@@ -72,8 +74,7 @@ pub fn page(mut session: Session, can_run: bool, most: usize) -> Result<Option<S
     let Some(frames) = recording::frames(&mut session, left) else { return Ok(None) };
     data.push_str(&frames);
     data.push('}');
-    // `unpack` in `load.js` decodes this.
-    let data = BASE64_STANDARD.encode(compress_to_vec_zlib(data.as_bytes(), 6));
+    let data = pack(&data);
     let engine = match ENGINE {
         Some(engine) if can_run => format!("<script>{engine}</script>\n"),
         _ => String::new(),
@@ -81,6 +82,13 @@ pub fn page(mut session: Session, can_run: bool, most: usize) -> Result<Option<S
     Ok(Some(with_scripts(&format!(
         "<script type=\"text/plain\" id=\"recording\">{data}</script>\n{engine}"
     ))))
+}
+
+/// Compresses and encodes a text for `unpack` in `load.js`.
+fn pack(text: &str) -> String {
+    let mut encoder = ZlibEncoder::new(Vec::new(), Compression::new(6));
+    let packed = encoder.write_all(text.as_bytes()).and_then(|()| encoder.finish());
+    BASE64_STANDARD.encode(packed.expect("writing to memory cannot fail"))
 }
 
 /// Returns the files for a web site that opens with this run and can run every built-in scenario.
@@ -125,7 +133,7 @@ fn source_text(session: &Session) -> Option<String> {
 /// Returns the page with its stylesheet and scripts inlined, and `more` inserted before the first
 /// script.
 fn with_scripts(more: &str) -> String {
-    let mut page = PAGE.replace(STYLE.0, &format!("<style>\n{}</style>", STYLE.1));
+    let mut page = PAGE.replace(STYLE_LINK, &format!("<style>\n{STYLE}</style>"));
     for (place, script) in SCRIPTS {
         page = page.replace(place, &format!("<script>\n{script}</script>"));
     }
